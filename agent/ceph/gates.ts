@@ -1,15 +1,18 @@
 /**
- * Asks Ceph whether a node's daemons may stop, and whether they are back. It changes nothing. Ceph's health does not count, because a
- * clock skew, an old crash or our own flag is a warning too.
+ * Asks Ceph whether a node's daemons may stop, and whether they are back. It changes nothing. Ceph's warnings do not count, because a
+ * clock skew, an old crash or our own flag is one too.
  */
 import { listed } from '../conf/named-node.ts';
 import { isOrAre } from '../counted.ts';
 import {
   ASK_GROUPS,
+  ASK_HEALTH,
   ASK_MAPS,
   askOtherMaps,
+  disturbingFlags,
   idsOf,
   ownDaemons,
+  readErrors,
   readGroups,
   readOsdMap,
   tracesIn,
@@ -23,6 +26,11 @@ export interface StoppingDaemons {
   readonly running: readonly string[];
   /** A sentence when placement groups are not clean, though Ceph allows the stop. */
   readonly degraded: string | null;
+  /** The OSDs and monitors of all nodes that are up. */
+  readonly up: readonly string[];
+  /** Empty for a node without OSDs. */
+  readonly flags: ReturnType<typeof disturbingFlags>;
+  readonly errors: ReturnType<typeof readErrors>;
 }
 
 /** Ceph refuses with this error number. It has no ok-to-stop for a manager, which no client needs. */
@@ -40,6 +48,7 @@ export const cephMayStop = (shell: RootShell): Promise<CephAnswer<StoppingDaemon
       ASK_GROUPS,
       ...kinds.map((kind) => call(`${kind} ok-to-stop`, [kind, 'ok-to-stop', ...idsOf(own, kind)])),
       ...askOtherMaps(own),
+      ASK_HEALTH,
     ]);
     for (const kind of kinds) {
       const refusal = output.refusal(`${kind} ok-to-stop`, EBUSY);
@@ -50,7 +59,14 @@ export const cephMayStop = (shell: RootShell): Promise<CephAnswer<StoppingDaemon
     const { outdated, unclean } = readGroups(output, readOsdMap(maps));
     if (outdated !== null) return { kind: 'unknown', reason: outdated };
     const up = [...upInMaps(maps), ...upInOtherMaps(output, own)];
-    return { kind: 'yes', running: own.filter((name) => up.includes(name)), degraded: unclean };
+    return {
+      kind: 'yes',
+      running: own.filter((name) => up.includes(name)),
+      degraded: unclean,
+      up: upInMaps(maps),
+      flags: kinds.includes('osd') ? disturbingFlags(readOsdMap(maps)) : [],
+      errors: readErrors(output),
+    };
   });
 
 /**

@@ -103,6 +103,38 @@ export function upInOtherMaps(output: Output, daemons: readonly string[]): strin
   ];
 }
 
+/** These are always set, or do not touch a restart (BENIGN_OSDMAP_FLAGS in PVE/Ceph/Services.pm of pve-manager). */
+const HARMLESS_FLAGS =
+  /^(noout|noscrub|nodeep-scrub|nosnaptrim|noautoscale|notieragent|sortbitwise|recovery_deletes|purged_snapdirs|pglog_hardlimit|)$/;
+
+/** `on` is the OSD, host or class of devices that has the flag; null for the whole cluster. */
+export function disturbingFlags(map: OsdMap): { readonly flag: string; readonly on: string | null }[] {
+  const groups = Object.entries({ ...map.crush_node_flags, ...map.device_class_flags });
+  return [
+    ...map.flags.split(',').map((flag) => ({ flag, on: null })),
+    ...groups.flatMap(([on, flags]) => flags.map((flag) => ({ flag, on }))),
+    ...map.osds.flatMap(({ osd, state }) =>
+      state.flatMap((flag) => (flag.startsWith('no') ? { flag, on: `osd.${osd}` } : [])),
+    ),
+  ].filter(({ flag }) => !HARMLESS_FLAGS.test(flag));
+}
+
+export const ASK_HEALTH = call('health', ['health']);
+
+/** health_check_t::dump in src/mon/health_check.h. */
+const health = z.object({
+  checks: z.record(
+    z.string(),
+    z.object({ severity: z.string(), summary: z.object({ message: z.string() }), muted: z.optional(z.boolean()) }),
+  ),
+});
+
+/** An update raises the AUTH_INSECURE errors itself, and they end only after all monitors have restarted (the same file of pve-manager). */
+export const readErrors = (output: Output): { readonly code: string; readonly message: string }[] =>
+  Object.entries(output.json('health', health).checks).flatMap(([code, { muted, severity, summary }]) =>
+    severity === 'HEALTH_ERR' && muted !== true && !code.startsWith('AUTH_INSECURE_') ? { code, ...summary } : [],
+  );
+
 /** Each placement group has three kilobytes of statistics, so only four fields leave the node. */
 export const ASK_GROUPS = call(
   'pg ls',
@@ -150,3 +182,7 @@ export function readGroups(output: Output, { osds, pools }: OsdMap): Groups {
     outdated: isFresh ? null : "Ceph's manager has no current statistics of all placement groups yet.",
   };
 }
+
+/** The number of groups in the sentence `unclean`; Infinity for any other sentence. It falls while Ceph recovers. */
+export const uncleanIn = (sentence: string): number =>
+  Number(/^(\d+) of \d+ placement/.exec(sentence)?.[1] ?? Infinity);

@@ -1,7 +1,8 @@
 /** Puts the facts for the answer together. The app and `pvecm may-stop` both call it. Pure. */
 import type { ClusterFacts, NodeFacts } from '../health/cluster/facts.ts';
 import type { Verdict } from '../health/verdict.ts';
-import type { NodeWork, RunningJob, StopDetails, StopFacts, StopGuest, StopKind } from './facts.ts';
+import type { StopDetails, StopFacts, StopGuest, StopKind } from './facts.ts';
+import type { NodeWork } from './gates/list.ts';
 
 export interface ListedGuest extends Pick<StopGuest, 'vmid' | 'name' | 'kind' | 'memory'> {
   readonly ownStorages?: readonly string[] | undefined;
@@ -44,11 +45,12 @@ export function stopFacts(known: Known, nodeId: number, kind: StopKind): StopFac
 
 /** A guest's lock shows a backup also where the node cannot be asked, and one that the app has begun. */
 function workOf({ details, guests }: Known, node: NodeFacts | undefined): NodeWork {
-  const work = details?.work ?? { ceph: { kind: 'none' }, jobs: [], hasAllBackups: false, doubts: [] };
-  const locked = (work.hasAllBackups ? [] : (guests ?? []))
+  const work = details?.work ?? { doubts: [] };
+  const { hasAll = false, jobs = [] } = work.backups ?? {};
+  const locked = (hasAll || node?.state === 'away' ? [] : (guests ?? []))
     .filter((guest) => guest.node === node?.name && guest.lock === 'backup')
-    .map(({ vmid }): RunningJob => ({ kind: 'backup', vmid }));
-  return { ...work, jobs: [...work.jobs, ...locked] };
+    .map(({ vmid }) => ({ vmid }));
+  return { ...work, backups: { hasAll, jobs: [...jobs, ...locked] } };
 }
 
 /** The measurements in /etc/pve stand in for the report of a node that has given none. */

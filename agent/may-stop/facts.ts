@@ -1,8 +1,7 @@
 /** The facts from which "may this node stop now?" is answered: those of the cluster, and those of the node's guests and services. */
-import type { StoppingDaemons } from '../ceph/gates.ts';
-import type { CephAnswer } from '../ceph/script.ts';
 import type { ClusterFacts } from '../health/cluster/facts.ts';
 import type { Finding } from '../health/finding.ts';
+import type { NodeWork } from './gates/list.ts';
 
 /**
  * `off`: the node is switched off. `pause`: only its engine stops, for some seconds. `leave`: the node also leaves the cluster, which
@@ -50,22 +49,6 @@ export interface GuestLimits {
   readonly barred: readonly string[];
   /** Another node could start it after this one is gone. */
   readonly canRestart: boolean;
-}
-
-export type RunningJob =
-  /** `vmid` is null for a job of several guests. */
-  | { readonly kind: 'backup'; readonly vmid: number | null }
-  | { readonly kind: 'replication'; readonly vmid: number; readonly from: string; readonly to: string };
-
-/** The work that a stop of the node would harm. */
-export interface NodeWork {
-  readonly ceph: CephAnswer<StoppingDaemons>;
-  /** The node's backups, and replication from it and to it. */
-  readonly jobs: readonly RunningJob[];
-  /** `jobs` has every backup, so a guest's `lock: backup` is a leftover if none is listed. Proxmox VE does not remove such locks. */
-  readonly hasAllBackups: boolean;
-  /** A sentence for each node that did not tell its jobs. */
-  readonly doubts: readonly string[];
 }
 
 /** Facts that are in no report, because they cost time. They are read when somebody asks. */

@@ -2,7 +2,7 @@
 import { listed } from '../conf/named-node.ts';
 import type { Finding } from '../health/finding.ts';
 import type { StopFacts, StopGuest } from './facts.ts';
-import { costs, fact, prevents } from './reasons.ts';
+import { costs, fact } from './reasons.ts';
 import { spread } from './spread.ts';
 
 const MAX_NAMES = 5;
@@ -29,29 +29,10 @@ export function guestFindings(facts: StopFacts, name: string, hasQuorum: boolean
   return [...stoppingGuests(facts, guests, name, hasQuorum), ...services];
 }
 
-/** A pause of the engine interrupts no job. */
-export function jobFindings({ guests, kind, work }: StopFacts, name: string): Finding[] {
-  if (work === undefined || kind === 'pause') return [];
-  const guestOf = (vmid: number): string => {
-    const guest = guests?.find((one) => one.vmid === vmid);
-    return guest === undefined ? `guest ${vmid}` : nameOf(guest);
-  };
-  const backups = work.jobs.filter((job) => job.kind === 'backup');
-  const saved = [...new Set(backups.flatMap(({ vmid }) => (vmid === null ? [] : guestOf(vmid))))];
-  const backup = `${name} backs up ${listed(saved) || 'its guests'}. Wait for the end of that job.`;
-  return [
-    ...(backups.length === 0 ? [] : [prevents('backup', 'a backup runs', backup)]),
-    ...work.jobs
-      .filter((job) => job.kind === 'replication')
-      .map(({ from, to, vmid }) =>
-        prevents(
-          'replication',
-          'a replication runs',
-          `${from} replicates ${guestOf(vmid)} to ${to}. Wait for its end.`,
-        ),
-      ),
-    ...work.doubts.map((sentence) => fact('unknown', sentence)),
-  ];
+/** Names a guest by its number where it is not in the list. */
+export function guestIn({ guests }: Pick<StopFacts, 'guests'>, vmid: number): string {
+  const guest = guests?.find((one) => one.vmid === vmid);
+  return guest === undefined ? `guest ${vmid}` : nameOf(guest);
 }
 
 function leavingGuests(guests: readonly StopGuest[], name: string, rooms: StopFacts['rooms']): Finding[] {

@@ -1,8 +1,9 @@
 /** Answers "may this node stop now?", with all reasons for and against. Pure. */
 import { listed } from '../conf/named-node.ts';
-import { worstFirst, type Finding } from '../health/finding.ts';
+import { findingText, worstFirst, type Finding } from '../health/finding.ts';
 import type { StopFacts } from './facts.ts';
-import { guestFindings, jobFindings } from './guests.ts';
+import { gateFindings } from './gates/list.ts';
+import { guestFindings, guestIn } from './guests.ts';
 import { costs, fact, prevents } from './reasons.ts';
 import { leavingVotes, stateOfOthers, stoppingVotes } from './votes.ts';
 
@@ -36,7 +37,8 @@ function findings(facts: StopFacts): readonly Finding[] {
   const self = nodes.find((one) => one.nodeId === nodeId);
   if (self === undefined || self.state === 'away') {
     const name = self?.name ?? `node ${nodeId}`;
-    return [fact('away', `${name} is not in the ring: the others already go on without it.`), ...cephFindings(facts)];
+    const away = fact('away', `${name} is not in the ring: the others already go on without it.`);
+    return [away, ...workFindings(facts, name)];
   }
   const votes = kind === 'leave' ? leavingVotes(facts, self) : stoppingVotes(facts, self);
   const hasQuorum = !votes.some(({ severity }) => severity === 'error');
@@ -44,24 +46,18 @@ function findings(facts: StopFacts): readonly Finding[] {
     ...underWay.map((sentence) => prevents('change', 'a change of the cluster is under way', sentence)),
     ...guestFindings(facts, self.name, hasQuorum),
     ...votes,
-    ...cephFindings(facts),
-    ...jobFindings(facts, self.name),
+    ...workFindings(facts, self.name),
     ...clusterFaults(facts, self.name),
     ...(kind === 'leave' ? [] : stateOfOthers(facts, self)),
   ];
 }
 
-/** Ceph does not depend on the ring, so its daemons stop only with the machine. */
-function cephFindings({ kind, work }: StopFacts): Finding[] {
-  const ceph = kind === 'off' ? work?.ceph : undefined;
-  if (ceph === undefined || ceph.kind === 'none') return [];
-  if (ceph.kind !== 'yes')
-    return [prevents('ceph', ceph.kind === 'no' ? 'Ceph needs the node' : "Ceph's state is unknown", ceph.reason)];
-  const { degraded, running } = ceph;
-  return [
-    ...(degraded === null ? [] : [costs('ceph', 'Ceph is not clean', degraded)]),
-    fact('ceph', `Ceph goes on without ${listed(running) || "the node's daemons, which are down already"}.`),
-  ];
+/** A pause of the engine harms no work. Ceph does not depend on the ring, so its daemons stop only with the machine. */
+function workFindings(facts: StopFacts, name: string): Finding[] {
+  const { kind, work } = facts;
+  if (work === undefined || kind === 'pause') return [];
+  const node = { name, guestOf: (vmid: number) => guestIn(facts, vmid) };
+  return gateFindings(work, node, (gate) => kind === 'off' || gate.outlivesRing !== true);
 }
 
 /** A fault of this node alone goes with it when it leaves the cluster. */
@@ -74,4 +70,4 @@ const clusterFaults = ({ faults = [], kind }: StopFacts, name: string): Finding[
 
 /** "Yes, but 2 guests stop." and a line for each finding. */
 export const answerText = ({ findings, headline }: StopAnswer): string =>
-  `${headline}.\n${findings.map(({ message }) => `  ${message}\n`).join('')}`;
+  `${headline}.\n${findings.map((one) => `  ${findingText(one)}\n`).join('')}`;

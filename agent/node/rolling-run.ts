@@ -1,7 +1,7 @@
 /** Keeps the record of the last rolling update or reboot in the tree. A write succeeds only if the record is as it was read. */
 import type { ExpectedFile } from '../pmxcfs/control.ts';
 import { isUnderWay, type Run } from '../rolling/run.ts';
-import { readStoredRun, storedText } from '../rolling/stored.ts';
+import { hasEnded, readStoredRun, storedText } from '../rolling/stored.ts';
 import { stateWords, titleOf } from '../rolling/words.ts';
 import type { TreeAccess } from './node.ts';
 import { TASK_FORMAT, type Task } from './task-log/task.ts';
@@ -14,6 +14,8 @@ export interface RunRead {
   readonly run: Run | null;
   /** Why this agent cannot read the record; null when it can. */
   readonly fault: string | null;
+  /** The record cannot be read, and may be that of an open run. */
+  readonly mayBeOpen: boolean;
   readonly file: ExpectedFile;
 }
 
@@ -24,6 +26,7 @@ export async function readRun(tree: Pick<TreeAccess, 'read'>): Promise<RunRead> 
   return {
     run: read?.ok === true ? read.value : null,
     fault: read?.ok === false ? `/etc/pve/${RUN_FILE} ${read.error}` : null,
+    mayBeOpen: read?.ok === false && !hasEnded(text ?? ''),
     file: { path: RUN_FILE, contents: text === null ? null : toBase64(text) },
   };
 }
@@ -53,11 +56,19 @@ export async function writeRun(
 }
 
 /** Names a run for the changes that it holds off; null when it holds off none. */
-export function holdingRun(run: Run | null): Record<'id' | 'sentence' | 'words', string> | null {
+export function holdingRun({ fault, mayBeOpen, run }: RunRead): Record<'id' | 'sentence' | 'words', string> | null {
+  if (mayBeOpen) {
+    const words = `a rolling update or reboot may be under way, and ${fault}`;
+    return { id: RUN_FILE, words, sentence: `A${words.slice(1)}.` };
+  }
   if (!isUnderWay(run)) return null;
   const words = `${run.author} runs a rolling ${run.kind} of the nodes`;
   return { id: run.id, words, sentence: `${words}. Wait for its end, or say "pvecm rolling abort".` };
 }
+
+/** Never rejects: without pmxcfs no change can begin anyway. */
+export const knownHoldingRun = (tree: Pick<TreeAccess, 'read'>): Promise<ReturnType<typeof holdingRun>> =>
+  readRun(tree).then(holdingRun, () => null);
 
 /** Every node derives the same task from the record, so the task outlives each leader. */
 export function taskOfRun(run: Run): Task {

@@ -51,6 +51,8 @@ export interface HaResource {
   readonly state: 'running' | 'starting' | 'stopping' | 'moving' | 'stopped' | 'failed' | 'blocked';
   /** The nodes on which the resource runs. */
   readonly nodes: readonly string[];
+  /** The nodes on which a promotable clone has its promoted role. Missing when there is none. */
+  readonly promotedOn?: readonly string[];
   /** False when a person has stopped the resource. */
   readonly isWanted: boolean;
   /** False while Pacemaker neither starts nor stops the resource. */

@@ -31,6 +31,7 @@ export function readMonitor(text: string, configuration: Configuration): SeenSta
           vmid: guestOf(primitive)?.vmid ?? null,
           group: primitive.group,
           nodes: found.nodes,
+          ...(found.promotedOn && { promotedOn: found.promotedOn }),
           isManaged: found.isManaged,
           isWanted: found.isWanted,
           state: found.state === 'stopped' && found.isWanted && own.length > 0 ? 'failed' : found.state,
@@ -58,7 +59,7 @@ function nodeOf(element: Element): HaNode {
   return { name: valueOf(element, 'name'), state: state() };
 }
 
-type Seen = Pick<HaResource, 'state' | 'nodes' | 'isManaged' | 'isWanted'>;
+type Seen = Pick<HaResource, 'state' | 'nodes' | 'promotedOn' | 'isManaged' | 'isWanted'>;
 const UNSEEN: Seen = { state: 'stopped', nodes: [], isManaged: true, isWanted: true };
 
 /**
@@ -71,8 +72,18 @@ export function seenResources(list: Element | null): ReadonlyMap<string, Seen> {
     const id = valueOf(element, 'id').replace(/:\d+$/, '');
     const one = seenIn(element);
     const former = found.get(id);
-    const strongest = former === undefined || former.state === 'stopped' ? one : former;
-    found.set(id, { ...strongest, nodes: [...(former?.nodes ?? []), ...one.nodes] });
+    const strongest =
+      former === undefined || former.state === 'stopped' || Object.values(PENDING).includes(one.state) ? one : former;
+    // Pacemaker before 2.1 calls the role Master.
+    const promotedOn = [
+      ...(former?.promotedOn ?? []),
+      ...(/^(Promoted|Master)$/.test(valueOf(element, 'role')) ? one.nodes : []),
+    ];
+    found.set(id, {
+      ...strongest,
+      nodes: [...(former?.nodes ?? []), ...one.nodes],
+      ...(promotedOn.length > 0 && { promotedOn }),
+    });
   }
   return found;
 }
@@ -84,6 +95,8 @@ const PENDING: Readonly<Record<string, HaResource['state']>> = {
   Starting: 'starting',
   Stopping: 'stopping',
   Migrating: 'moving',
+  Promoting: 'starting',
+  Demoting: 'stopping',
 };
 
 function seenIn(element: Element): Seen {

@@ -4,7 +4,7 @@
  */
 import type { Checkup } from '../health/checkup/checkup.ts';
 import type { ClusterFacts } from '../health/cluster/facts.ts';
-import type { NodeWork } from '../may-stop/facts.ts';
+import type { NodeWork } from '../may-stop/gates/list.ts';
 import { err, type Result } from '../result.ts';
 import type { StandbyForecast } from './ha-forecast.ts';
 
@@ -21,7 +21,7 @@ export interface SeenNode {
   readonly isStarting: boolean;
   /** It reads the run's record at its boot, and starts no guest of `staysOff`. */
   readonly keepsGuestsOff: boolean;
-  /** Corosync or Pacemaker is not enabled at boot, as pcs leaves them. `not-started`: one of them does not run now. */
+  /** Corosync, its qdevice or Pacemaker is not enabled at boot, as pcs leaves them. `not-started`: one of them does not run now. */
   readonly autostart?: 'disabled' | 'not-started';
   /** Work that belongs to none of its guests, as a clause: "VM 100 migrates there". */
   readonly busyWith: string | null;
@@ -45,6 +45,10 @@ export interface SeenGuest {
   readonly memoryUsed: number | null;
   /** Its node starts it at a boot. */
   readonly onBoot: boolean;
+  /** Its option `startup`; `up` is in seconds. An older agent does not tell. */
+  readonly startup?: { readonly order: number | null; readonly up: number };
+  /** Why its last start has failed, where its node keeps that. */
+  readonly failure?: string;
   /** The operation that works on it: backup. */
   readonly busyWith: string | null;
   /** A migration copies volumes of these storages, which no other node has. Unused disks and snapshots count. */
@@ -74,6 +78,9 @@ interface SeenHa {
     readonly vmid: number | null;
     readonly state: string;
     readonly nodes: readonly string[];
+    readonly promotedOn?: readonly string[];
+    readonly failures?: readonly Record<'node' | 'operation' | 'reason', string>[];
+    readonly note?: string;
   }[];
 }
 
@@ -95,7 +102,7 @@ export type Question = { readonly node: string } &
   (
     | { readonly kind: 'forecast'; readonly after: readonly string[] }
     | { readonly kind: 'start'; readonly vmid: number }
-    | { readonly kind: 'work' }
+    | { readonly kind: 'work'; readonly before?: 'update' }
     | { readonly kind: 'software' }
     | { readonly kind: 'checkup' }
     | { readonly kind: 'ceph-is-back'; readonly daemons: readonly string[] }
@@ -109,7 +116,7 @@ export interface Replies {
   readonly forecast: StandbyForecast;
   /** The guest would start on its node with the file that it has now: its disks, discs, devices and bridges are there. */
   readonly start: null;
-  /** The node's backups and replication, and whether Ceph can do without it. */
+  /** The answers of may-stop's gates before a stop of the node, or before its update. */
   readonly work: NodeWork;
   readonly 'ceph-is-back': null;
   /** The guest passes the checks of a migration: disks, devices, bridges, machine type and processor. */
@@ -120,8 +127,14 @@ export interface Replies {
     readonly refusal: string | null;
     /** The number of updates that wait; null when it is unknown. */
     readonly waiting: number | null;
+    readonly names?: readonly string[];
   };
-  readonly update: { readonly state: 'not-begun' | 'running' | 'done' | 'failed'; readonly reason: string | null };
+  readonly update: {
+    readonly state: 'not-begun' | 'running' | 'done' | 'failed';
+    readonly reason: string | null;
+    /** The lines that it has printed. */
+    readonly lines?: number;
+  };
   /** It examines the whole cluster. */
   readonly checkup: Pick<Checkup, 'findings' | 'silent'>;
 }

@@ -1,6 +1,5 @@
-/** The conditions that a run waits for. Each gate returns whole sentences on what is missing, or null when it is open. Pure. */
+/** The conditions that one look at the cluster shows; may-stop/gates/ has those that need a question. Each returns whole sentences on what is missing, or null when it is open. Pure. */
 import type { Finding } from '../health/finding.ts';
-import type { NodeWork } from '../may-stop/facts.ts';
 import { mayStop } from '../may-stop/may-stop.ts';
 import { nodeIn, type Replies, type Seen } from './facts.ts';
 import { haStateOf } from './placement.ts';
@@ -66,23 +65,19 @@ export function clusterObstacles(seen: Seen): string[] {
   ];
 }
 
-/**
- * The answer of may-stop for the empty node: votes, links and the witness, and with `work` also Ceph, backups and replication. Its
- * warnings count against the stop, because they mean a node that is cut off, or a Ceph that is not clean.
- */
-export function stopOf({ cluster }: Seen, name: string, work?: NodeWork): Record<'against' | 'notes', Finding[]> {
+/** A warning counts against a stop, because it means a node that is cut off, or a Ceph that is not clean. */
+export const isAgainst = ({ id, severity }: Finding): boolean => severity !== 'info' || id === 'unknown';
+
+/** The answer of may-stop for the empty node: votes, links and the witness. */
+export function stopOf({ cluster }: Seen, name: string): Record<'against' | 'notes', Finding[]> {
   const nodeId = cluster.nodes.find((one) => one.name === name)?.nodeId ?? 0;
   const empty = { guests: [], rooms: [], pacemaker: null };
-  const { findings } = mayStop({ ...cluster, ...empty, ...(work && { work }), underWay: [], nodeId, kind: 'off' });
-  const isAgainst = ({ id, severity }: Finding): boolean => severity !== 'info' || id === 'unknown';
+  const { findings } = mayStop({ ...cluster, ...empty, underWay: [], nodeId, kind: 'off' });
   return {
     against: findings.filter(isAgainst),
     notes: findings.filter((one) => !isAgainst(one) && one.id !== 'quorum'),
   };
 }
-
-/** A job ends by itself, so a run waits for it however long it takes. */
-export const isJob = ({ id }: Finding): boolean => id === 'backup' || id === 'replication';
 
 export function whyHaIsBusy({ ha }: Seen): string | null {
   const resources = ha?.ok === true ? ha.value.resources : [];

@@ -1,7 +1,8 @@
-/** Empties the node in turn, and brings its guests home afterwards. Each function returns null when its part is done. Pure. */
+/** Empties the node in turn. Each function returns null when its part is done. Pure. */
 import { listed } from '../conf/named-node.ts';
-import { guestName, nodeIn, type SeenGuest } from './facts.ts';
+import { guestName, nodeIn, type Seen } from './facts.ts';
 import { whyHaIsBusy } from './gates.ts';
+import { waitForGates, waitForGuest, whyLockIsStale } from './pass-gates.ts';
 import { haStateOf, placesOn, roomsBeside, runningOn, whyNoStart, type Placement } from './placement.ts';
 import { act, goOn, pause, waitForGate, waitForWork, type Moment, type Step } from './steps.ts';
 
@@ -11,18 +12,18 @@ export function standbyOf({ seen, turn: { node } }: Moment): Record<'isNoted' | 
   return { isNoted, isInForce: seen.ha === null ? isNoted : haStateOf(seen, node) === 'standby' };
 }
 
-const busyWords = (guest: SeenGuest): string => `${guestName(guest)} is busy (${guest.busyWith}).`;
-
 /** Waits until nothing works on the node or on its guests, also on those that are off. */
 export function waitForRest(moment: Moment): Step | null {
   const { seen, turn } = moment;
   const [own, guests] = [nodeIn(seen, turn.node), seen.guests.filter(({ node }) => node === turn.node)];
   const unknown = guests.find(({ state }) => state === 'unknown');
   if (unknown !== undefined) return waitForGate(moment, `It is unknown whether ${guestName(unknown)} runs.`);
-  const busy = guests.find(({ busyWith }) => busyWith !== null);
-  const other = own.ok && own.value.busyWith !== null ? `${turn.node} is busy: ${own.value.busyWith}.` : null;
-  const work = (busy === undefined ? null : busyWords(busy)) ?? other ?? whyHaIsBusy(seen);
-  return work === null ? null : waitForWork(moment, work);
+  // A gate of may-stop tells of a stale lock.
+  const busy = guests.find((guest) => guest.busyWith !== null && whyLockIsStale(moment, guest) === null);
+  if (busy !== undefined) return waitForGuest(moment, busy);
+  if (own.ok && own.value.busyWith !== null) return waitForWork(moment, `${turn.node} is busy: ${own.value.busyWith}.`);
+  const haWork = whyHaIsBusy(seen);
+  return haWork === null ? null : waitForGate(moment, haWork);
 }
 
 /** Places all that runs on the node now. Returns a step when something has no place. */
@@ -60,7 +61,6 @@ export function emptyNode(moment: Moment): Step | null {
     const guests = placeAnew(moment);
     return Array.isArray(guests) ? goOn(moment, { guests, isPlaced: true }) : guests;
   }
-  // The guests that stop are last, so that they are off for the shortest time.
   const { isInForce, isNoted } = standbyOf(moment);
   // HA that rebalances would fill the node again, so the standby then begins as soon as HA's guests that stay are off.
   const isHeldBack = ({ vmid }: Placement): boolean =>
@@ -69,7 +69,8 @@ export function emptyNode(moment: Moment): Step | null {
     !isInForce &&
     seen.guests.some((one) => one.vmid === vmid && one.ha === null);
   const own = here.flatMap((place) => (place?.byHa === false && !isHeldBack(place) ? [place] : []));
-  const next = own.find(({ target }) => target !== null) ?? own[0];
+  // The guests that stop are last, so that they are off for the shortest time. They stop in the reverse order of their start.
+  const next = own.find(({ target }) => target !== null) ?? inStartOrder(seen, own).at(-1);
   if (next !== undefined) {
     const { name, target, vmid } = next;
     // Hours may have passed since the places were checked.
@@ -83,7 +84,8 @@ export function emptyNode(moment: Moment): Step | null {
     // The moves so far may have changed the targets that HA chooses.
     const guests = placeAnew(moment);
     return Array.isArray(guests)
-      ? act(moment, { kind: 'standby', node, isOn: true }, `Put ${node} into standby`)
+      ? // The standby stops Pacemaker's copy of DRBD, and the moves may have taken hours.
+        (waitForGates(moment) ?? act(moment, { kind: 'standby', node, isOn: true }, `Put ${node} into standby`))
       : guests;
   }
   return waitForEmpty(moment);
@@ -96,51 +98,16 @@ function waitForEmpty(moment: Moment): Step | null {
     ...runningOn(seen, turn.node).map(guestName),
     ...resources.flatMap(({ id, nodes, vmid }) => (vmid === null && nodes.includes(turn.node) ? id : [])),
   ];
-  if (left.length > 0) return waitForGate(moment, `HA has not taken ${listed(left)} off ${turn.node}.`);
-  const lost = seen.guests.find(
-    ({ node, state, vmid }) =>
-      node !== turn.node && state !== 'running' && turn.guests.some((one) => one.vmid === vmid),
-  );
-  if (lost === undefined) return null;
-  const details = { choices: ['leave'], ids: [String(lost.vmid)], patienceS: 60 } as const;
-  return waitForGate(moment, `${guestName(lost)} has moved to ${lost.node}, and does not run there.`, details);
+  if (left.length === 0) return null;
+  return waitForGate(moment, `HA has not taken ${listed(left)} off ${turn.node}.`, {
+    topic: 'empty',
+    progress: -left.length,
+  });
 }
 
-/** Shuts down a guest that the node has started by itself: it was off on purpose, and takes the room of those that come home. */
-export function stopSelfStarted(moment: Moment): Step | null {
-  const { seen, turn } = moment;
-  const own = nodeIn(seen, turn.node);
-  if (turn.staysOff.length === 0) return null;
-  const started = runningOn(seen, turn.node).find(({ vmid }) => turn.staysOff.includes(vmid));
-  if (started === undefined || (own.ok && own.value.keepsGuestsOff)) return goOn(moment, { staysOff: [] });
-  if (started.busyWith !== null) return waitForWork(moment, busyWords(started));
-  const action = { kind: 'shut-down', node: turn.node, vmid: started.vmid } as const;
-  return act(moment, action, `Shut down ${guestName(started)}, which has started with ${turn.node}`);
-}
-
-/** Brings one guest home, and then takes it off the list. */
-export function bringHome(moment: Moment, place: Placement): Step {
-  const { seen, turn } = moment;
-  const [{ name, vmid, way }, home] = [place, turn.node];
-  const done = (...notes: string[]): Step =>
-    goOn(moment, { guests: turn.guests.filter((one) => one !== place) }, notes);
-  const about = { choices: ['leave'], ids: [String(vmid)] } as const;
-  const guest = seen.guests.find((one) => one.vmid === vmid);
-  if (guest === undefined) return done(`${name} does not exist any more.`);
-  const { busyWith, ha, memory, memoryUsed, node, state } = guest;
-  if (state === 'unknown') return waitForGate(moment, `It is unknown whether ${name} runs on ${node}.`, about);
-  const work = busyWith === null ? whyHaIsBusy(seen) : busyWords(guest);
-  if (work !== null) return waitForWork(moment, work);
-  if (state === 'off' && way === 'shut-down') return act(moment, { kind: 'start', node, vmid }, `Start ${name}`);
-  if (node === home) return state === 'off' ? done(`${name} does not run any more.`) : done();
-  if (ha !== null && standbyOf(moment).isInForce)
-    return done(`${name} stays on ${node}, because ${home} is in standby.`);
-  if (ha?.prefers === home && state === 'running')
-    return waitForGate(moment, `HA has not moved ${name} back to ${home}.`, about);
-  if (ha !== null && ha.prefers !== null) return done(`${name} stays on ${node}: HA prefers ${ha.prefers} for it.`);
-  const own = nodeIn(seen, home);
-  // A node may have promised its guests more memory than it has, so the part in use counts.
-  if (state === 'running' && own.ok && own.value.freeMemory < (memoryUsed ?? memory))
-    return waitForGate(moment, `${home} lacks the memory for ${name}.`, { ...about, patienceS: 60 });
-  return act(moment, { kind: 'migrate', node, vmid, target: home }, `Migrate ${name} back to ${home}`);
+/** A guest without an order starts last, as at a boot. */
+export function inStartOrder(seen: Seen, places: readonly Placement[]): Placement[] {
+  const orders = new Map(seen.guests.map(({ startup, vmid }) => [vmid, startup?.order]));
+  const rank = ({ vmid }: Placement): number => orders.get(vmid) ?? Number.MAX_SAFE_INTEGER;
+  return places.toSorted((a, b) => rank(a) - rank(b) || a.vmid - b.vmid);
 }

@@ -4,10 +4,11 @@
  */
 import { err, messageOf } from '../result.ts';
 import { Inquiry, keyOf, sentence, type Answer, type Question, type Seen } from './facts.ts';
+import type { Fault } from './gates.ts';
 import { nextStep } from './next-step.ts';
 import { planRun, type RollingPlan, type RollingRequest } from './plan.ts';
 import { isUnderWay, type Run } from './run.ts';
-import { afterFailure, type Action, type Step } from './steps.ts';
+import { afterFailure, afterFaults, type Action, type Step, type Wait } from './steps.ts';
 
 export interface Observer {
   look(): Promise<Seen>;
@@ -19,8 +20,8 @@ export interface LeaderPorts extends Observer {
   read(): Promise<Run | null>;
   /** Stores `next` only if the record still is `present`, and says whether it did. */
   write(present: Run, next: Run): Promise<boolean>;
-  /** Resolves to sentences for the notes of the run. Null when the node did nothing, because it is busy or the record has changed. */
-  act(action: Action, run: Run): Promise<readonly string[] | null>;
+  /** Resolves to the faults that it has met. Null when the node did nothing, because it is busy or the record has changed. */
+  act(action: Action, run: Run): Promise<readonly Fault[] | null>;
   readonly clock: { now(): number; monotonic(): number };
 }
 
@@ -50,10 +51,30 @@ export async function makePlan(observer: Observer, request: RollingRequest): Pro
   }
 }
 
+/** Counts the time of each wait. A new leader counts from zero, which only delays a pause. */
+class WaitClock {
+  readonly #topics = new Map<string, { readonly ms: number; readonly progress: number }>();
+  #last: { readonly topic: string; readonly atMs: number } | null = null;
+
+  waitedMs({ progress, topic }: Wait, nowMs: number): number {
+    const known = this.#topics.get(topic);
+    if (known === undefined || progress > known.progress) return 0;
+    return known.ms + (this.#last?.topic === topic ? nowMs - this.#last.atMs : 0);
+  }
+
+  note(wait: Wait, nowMs: number): void {
+    const { progress, topic } = wait;
+    const best = Math.max(progress, this.#topics.get(topic)?.progress ?? -Infinity);
+    this.#topics.set(topic, { ms: this.waitedMs(wait, nowMs), progress: best });
+    this.#last = { topic, atMs: nowMs };
+  }
+}
+
 export class Leader {
   readonly #ports: LeaderPorts;
-  /** Tracks how long the run has waited without progress. A new leader counts from zero, which only delays a pause. */
-  #wait: { readonly seen: Set<string>; sinceMs: number; revision: number } | null = null;
+  #waits = new WaitClock();
+  /** The revision of the last wait. After any other step the waits count anew. */
+  #waitedAt = 0;
 
   constructor(ports: LeaderPorts) {
     this.#ports = ports;
@@ -64,15 +85,16 @@ export class Leader {
     const ports = this.#ports;
     // The record is read before the look, so that the look shows all actions that the record knows.
     const run = await ports.read();
-    if (run?.revision !== this.#wait?.revision) this.#wait = null;
+    if (run?.revision !== this.#waitedAt) this.#waits = new WaitClock();
     if (!isUnderWay(run)) return 'rests';
     const step = await this.#decided(run);
     if (step.run !== run && !(await ports.write(run, step.run))) return 'goes-on';
-    this.#note(step);
+    if (step.kind === 'wait') this.#waits.note(step.wait, ports.clock.monotonic());
+    this.#waitedAt = step.kind === 'wait' ? step.run.revision : 0;
     if (step.kind !== 'act') return step.kind === 'wait' ? 'waits' : 'goes-on';
     const { action, after } = step;
     const next = await ports.act(action, step.run).then(
-      (notes) => notes && { ...after, notes: [...new Set([...after.notes, ...notes])] },
+      (faults) => faults && afterFaults(after, faults),
       (error: unknown) => afterFailure(step.run, action, messageOf(error)),
     );
     if (next === null) return 'waits';
@@ -83,21 +105,11 @@ export class Leader {
 
   async #decided(run: Run): Promise<Exclude<Step, { kind: 'ask' }>> {
     const { clock } = this.#ports;
-    const waitedMs = (progress: string): number =>
-      this.#wait?.seen.has(progress) === true ? clock.monotonic() - this.#wait.sinceMs : 0;
+    const waitedMs = (wait: Wait): number => this.#waits.waitedMs(wait, clock.monotonic());
     for (let seen = await this.#ports.look(); ;) {
       const step = nextStep(run, seen, { nowMs: clock.now(), waitedMs });
       if (step.kind !== 'ask') return step;
       seen = await withAnswers(this.#ports, seen, step.questions);
     }
-  }
-
-  #note(step: Exclude<Step, { kind: 'ask' }>): void {
-    if (step.kind !== 'wait' || step.progress === null) return void (this.#wait = null);
-    const nowMs = this.#ports.clock.monotonic();
-    const wait = (this.#wait ??= { seen: new Set(), sinceMs: nowMs, revision: 0 });
-    if (!wait.seen.has(step.progress)) wait.sinceMs = nowMs;
-    wait.seen.add(step.progress);
-    wait.revision = step.run.revision;
   }
 }

@@ -2,9 +2,14 @@
  * Decides the next step of a run from its record and from what is seen now. A leader keeps no other state, so any leader can go on at
  * any point. Pure.
  */
+import { uncleanIn } from '../ceph/maps.ts';
+import { compare, differences } from './comparison.ts';
+import { watchNodes } from './crashes.ts';
 import { Inquiry, nodeIn, type Seen } from './facts.ts';
-import { clusterObstacles, faultsIn, faultsOfCheckup, isJob, stopOf, whyAbsent } from './gates.ts';
-import { bringHome, emptyNode, placeAnew, standbyOf, stopSelfStarted, waitForRest } from './guests-away.ts';
+import { clusterObstacles, faultsIn, faultsOfCheckup, stopOf, whyAbsent } from './gates.ts';
+import { emptyNode, placeAnew, standbyOf, waitForRest } from './guests-away.ts';
+import { ledgerOf, observed, withRunning, withStopOf, type Running } from './ledger.ts';
+import { waitForCopies, waitForGates } from './pass-gates.ts';
 import { wouldStartOn } from './plan.ts';
 import type { Run, Turn } from './run.ts';
 import {
@@ -20,27 +25,41 @@ import {
   type Step,
   type Times,
 } from './steps.ts';
+import { awaitsNode, restore, startServices, waitForNode } from './way-home.ts';
 
+/** The record is written at each step, and a node may get hundreds of updates. */
+const NAMED_PACKAGES = 30;
 /** A check-up takes seconds on every node, and a finding that outlasts this is no after-effect of a boot. */
 const CHECKUP_PATIENCE_S = 180;
 
 /** `run` is under way. */
 export function nextStep(run: Run, seen: Seen, times: Times): Step {
   const inquiry = new Inquiry(seen);
-  const step = decide(run, inquiry, times);
-  return inquiry.open.length > 0 ? { kind: 'ask', questions: inquiry.open } : step;
+  const step = decide(observed(run, seen, times.nowMs), inquiry, times);
+  if (inquiry.open.length > 0) return { kind: 'ask', questions: inquiry.open };
+  // Only the ledger is new.
+  if (step.kind === 'wait' && step.run !== run) return { ...step, run: { ...step.run, revision: run.revision + 1 } };
+  if (step.kind !== 'act' || !('vmid' in step.action)) return step;
+  const { kind, vmid } = step.action;
+  const isContainer = seen.guests.some((one) => one.vmid === vmid && one.kind === 'container');
+  if (kind !== 'shut-down' && !(kind === 'migrate' && isContainer)) return step;
+  return { ...step, run: withStopOf(step.run, vmid, times.nowMs), after: withStopOf(step.after, vmid, times.nowMs) };
 }
 
 function decide(run: Run, inquiry: Inquiry, times: Times): Step {
-  const [{ turn }, { seen }] = [run, inquiry];
-  const [acting] = [...seen.nodes].find(([, own]) => own.ok && own.value.isActing) ?? [];
-  if (acting !== undefined) return waitForWork({ run }, `${acting} still works on the last step.`);
+  const { turn } = run;
+  const { seen } = inquiry;
   if (turn === null) {
     const next = run.abort === null ? run.nodes.find(({ state }) => state === 'waiting') : undefined;
-    if (next !== undefined) return write(run, { turn: newTurn(next.name) });
-    return write(run, { outcome: { kind: run.abort === null ? 'done' : 'aborted', atMs: times.nowMs } });
+    if (next !== undefined) return write(run, { turn: { ...newTurn(next.name), startedMs: times.nowMs } });
+    const outcome = { kind: run.abort === null ? 'done' : 'aborted', atMs: times.nowMs } as const;
+    return write(run, { ...differences(run, seen), outcome });
   }
   const moment = { run, turn, seen, inquiry, ...times };
+  const crash = watchNodes(moment);
+  if (crash !== null) return crash;
+  const [acting] = [...seen.nodes].find(([, own]) => own.ok && own.value.isActing) ?? [];
+  if (acting !== undefined) return waitForWork(moment, `${acting} still works on the last step.`);
   if (isLeaving(moment) && turn.phase !== 'home' && turn.phase !== 'settle') return leave(moment);
   return PHASES[turn.phase](moment);
 }
@@ -64,31 +83,46 @@ const newTurn = (node: string): Turn => ({
 
 export const updateId = ({ id }: Pick<Run, 'id'>, { attempt }: Pick<Turn, 'attempt'>): string => `${id}-${attempt}`;
 
-function endTurn({ run, turn }: Moment): Step {
+function endTurn({ nowMs, run, turn }: Moment): Step {
+  const { node, packages = null, startedMs = nowMs } = turn;
   const state = turn.isSkipped || turn.phase === 'check' ? 'skipped' : 'done';
-  return write(run, { turn: null, nodes: run.nodes.map((one) => (one.name === turn.node ? { ...one, state } : one)) });
+  const ledger = ledgerOf(run);
+  const ended = state === 'done' ? [{ node, tookMs: Math.max(0, nowMs - startedMs), packages }] : [];
+  return write(run, {
+    turn: null,
+    nodes: run.nodes.map((one) => (one.name === node ? { ...one, state } : one)),
+    ledger: { ...ledger, turns: [...ledger.turns, ...ended] },
+  });
 }
 
-/** All nodes work, and the others keep quorum without this one. */
+/** All nodes work, all runs that ran, and the others keep quorum without this node. */
 function waitForCluster(moment: Moment): Step | null {
   const { seen, turn } = moment;
   if (!seen.cluster.nodes.some(({ name }) => name === turn.node))
     return pause(moment, `${turn.node} is no node of the cluster any more.`);
+  const start = turn.phase === 'check' ? null : startServices(moment);
+  if (start !== null) return start;
   const obstacle = clusterObstacles(seen)[0] ?? stopOf(seen, turn.node).against[0]?.message;
-  return obstacle === undefined ? waitForFaults(moment, faultsIn(seen)) : waitForGate(moment, obstacle);
-}
-
-/** No backup or replication needs the node, and Ceph can do without it. */
-function waitForStorage(moment: Moment): Step | null {
-  const { inquiry, seen, turn } = moment;
-  const work = inquiry.ask({ kind: 'work', node: turn.node });
-  if (!work.ok) return waitForGate(moment, work.error);
-  const [against] = stopOf(seen, turn.node, work.value).against;
-  return against === undefined ? null : (isJob(against) ? waitForWork : waitForGate)(moment, against.message);
+  if (obstacle !== undefined) return waitForGate(moment, obstacle);
+  return compare(moment) ?? waitForFaults(moment, faultsIn(seen));
 }
 
 /** These gates hold again before each step that may take the node away, because hours may lie between two of them. */
-const prepare = (moment: Moment): Step | null => waitForCluster(moment) ?? emptyNode(moment) ?? waitForStorage(moment);
+const prepare = (moment: Moment): Step | null => waitForCluster(moment) ?? emptyNode(moment) ?? waitForGates(moment);
+
+/** Only a question shows Ceph's daemons, so they come into the ledger when a node has passed its gates. */
+function withCeph({ inquiry, run, turn }: Moment): Run {
+  const work = inquiry.ask({ kind: 'work', node: turn.node });
+  const up = work.ok && work.value.ceph?.kind === 'yes' ? work.value.ceph.up : [];
+  return withRunning(
+    run,
+    up.map((id): Running => ({ kind: 'ceph', id, name: `Ceph's ${id}`, nodes: [] })),
+  );
+}
+
+/** An update is alive while it prints lines. */
+const waitForUpdate = (moment: Moment, lines = 0): Step =>
+  waitForGate(moment, `${moment.turn.node} installs its updates.`, { progress: lines });
 
 const refresh = (moment: Moment): Step =>
   act(moment, { kind: 'refresh', node: moment.turn.node }, `Refresh the package lists of ${moment.turn.node}`, {
@@ -99,17 +133,23 @@ const PHASES: Readonly<Record<Turn['phase'], (moment: Moment) => Step>> = {
   check: (moment) => {
     const { inquiry, run, turn } = moment;
     const { node } = turn;
-    const gate = waitForCluster(moment) ?? waitForRest(moment) ?? waitForStorage(moment);
+    const gate = waitForCluster(moment) ?? waitForRest(moment) ?? waitForGates(moment);
     if (gate !== null) return gate;
     const software = run.kind === 'update' ? inquiry.ask({ kind: 'software', node }) : null;
     if (software?.ok === false) return waitForGate(moment, software.error);
-    const { byHand: updateByHand = null, refusal = null } = software?.value ?? {};
-    if (software !== null && updateByHand === null && !turn.isRefreshed) return refresh(moment);
+    const { byHand: updateByHand = null, names = [], refusal = null, waiting = null } = software?.value ?? {};
+    const installs = software !== null && updateByHand === null;
+    if (installs && !turn.isRefreshed) return refresh(moment);
     if (refusal !== null) return pause(moment, `${node} cannot be updated. ${refusal}`);
-    const guests = placeAnew(moment);
+    const guests = (installs ? waitForGates(moment, 'update') : null) ?? placeAnew(moment);
     if (!Array.isArray(guests)) return guests;
     const wasStandby = standbyOf(moment).isInForce;
-    return goOn(moment, { phase: 'empty', guests, isPlaced: true, wasStandby, updateByHand });
+    const packages = installs &&
+      waiting !== null && { packages: { count: waiting, names: names.slice(0, NAMED_PACKAGES) } };
+    return goOn(
+      { ...moment, run: withCeph(moment) },
+      { phase: 'empty', guests, isPlaced: true, wasStandby, updateByHand, ...packages },
+    );
   },
 
   empty: (moment) => {
@@ -118,7 +158,7 @@ const PHASES: Readonly<Record<Turn['phase'], (moment: Moment) => Step>> = {
     const gate = prepare(moment);
     if (gate !== null) return gate;
     const work = inquiry.ask({ kind: 'work', node });
-    const daemons = work.ok && work.value.ceph.kind === 'yes' ? work.value.ceph.running : [];
+    const daemons = work.ok && work.value.ceph?.kind === 'yes' ? work.value.ceph.running : [];
     // The flag comes before the update, which may restart Ceph's daemons.
     if (daemons.length > 0 && turn.noout !== 'set') {
       const wanted = { ...moment, turn: { ...turn, daemons, noout: 'wanted' } } as const;
@@ -132,13 +172,15 @@ const PHASES: Readonly<Record<Turn['phase'], (moment: Moment) => Step>> = {
     const [{ node }, id] = [turn, updateId(run, turn)];
     const update = inquiry.ask({ kind: 'update', node, id });
     if (!update.ok) return waitForGate(moment, update.error);
-    const { reason, state } = update.value;
-    if (state === 'running') return waitForWork(moment, `${node} installs its updates.`);
+    const { lines, reason, state } = update.value;
+    if (state === 'running') return waitForUpdate(moment, lines);
     if (state === 'done') return toReboot(moment);
     if (state === 'failed')
       return pause(moment, `The update of ${node} has failed. ${reason ?? ''}`.trim(), { kind: 'update-failed' });
     if (!turn.isRefreshed) return waitForCluster(moment) ?? refresh(moment);
-    return prepare(moment) ?? act(moment, { kind: 'update', node, id }, `Update ${node}`);
+    return (
+      prepare(moment) ?? waitForGates(moment, 'update') ?? act(moment, { kind: 'update', node, id }, `Update ${node}`)
+    );
   },
 
   reboot: (moment) => {
@@ -150,7 +192,7 @@ const PHASES: Readonly<Record<Turn['phase'], (moment: Moment) => Step>> = {
     if (boot !== turn.boot) return goOn(moment, { phase: 'return' });
     const gate = prepare(moment);
     if (gate !== null) return gate;
-    const ready = { ...moment, turn: { ...turn, staysOff: staysOffOn(moment) } };
+    const ready = { ...moment, turn: { ...turn, staysOff: staysOffOn(moment), isOrdered: true } };
     if (rebootByHand === null) return act(ready, { kind: 'reboot', node, boot }, `Reboot ${node}`);
     return pause(ready, `${node} is empty. Reboot it yourself, and then resume: ${rebootByHand}.`, { kind: 'planned' });
   },
@@ -159,17 +201,23 @@ const PHASES: Readonly<Record<Turn['phase'], (moment: Moment) => Step>> = {
     const { inquiry, seen, turn } = moment;
     const { daemons, node } = turn;
     const absence = whyAbsent(seen, node);
-    const gate = absence === null ? waitForFaults(moment, faultsIn(seen)) : waitForReturn(moment, absence);
+    const gate =
+      startServices(moment) ??
+      (absence === null ? waitForFaults(moment, faultsIn(seen)) : waitForGate(moment, absence));
     if (gate !== null) return gate;
     const ceph = daemons.length === 0 ? null : inquiry.ask({ kind: 'ceph-is-back', node, daemons });
-    return ceph?.ok === false ? waitForGate(moment, ceph.error) : goOn(moment, { phase: 'home' });
+    if (ceph?.ok !== false) return goOn(moment, { phase: 'home' });
+    return waitForGate(moment, ceph.error, { topic: 'ceph', progress: -uncleanIn(ceph.error) });
   },
 
   home: restore,
 
   settle: (moment) => {
-    const { inquiry, run, turn } = moment;
-    if (run.abort !== null || turn.isSkipped) return endTurn(moment);
+    const { inquiry, run, seen, turn } = moment;
+    const copies = (): Step | null => (whyAbsent(seen, turn.node) === null ? waitForCopies(moment) : null);
+    if (run.abort !== null) return copies() ?? endTurn(moment);
+    const gate = compare(moment) ?? (turn.isSkipped ? endTurn(moment) : copies());
+    if (gate !== null) return gate;
     const checkup = inquiry.ask({ kind: 'checkup', node: turn.node });
     if (!checkup.ok) return waitForGate(moment, checkup.error);
     const [silent] = checkup.value.silent;
@@ -177,15 +225,6 @@ const PHASES: Readonly<Record<Turn['phase'], (moment: Moment) => Step>> = {
     return waitForFaults(moment, faultsOfCheckup(checkup.value), { patienceS: CHECKUP_PATIENCE_S }) ?? endTurn(moment);
   },
 };
-
-/** The node has rebooted. Its cluster's services ran before, so the run starts them where the boot does not. */
-function waitForReturn(moment: Moment, absence: string): Step {
-  const { node } = moment.turn;
-  const own = nodeIn(moment.seen, node);
-  return own.ok && own.value.autostart === 'not-started'
-    ? act(moment, { kind: 'start-services', node }, `Start Corosync and Pacemaker on ${node}`)
-    : waitForGate(moment, absence);
-}
 
 const staysOffOn = ({ seen, turn }: Moment): number[] =>
   wouldStartOn(seen, turn.node)
@@ -200,7 +239,13 @@ function toReboot(moment: Moment): Step {
   if (gate !== null) return gate;
   const own = nodeIn(seen, turn.node);
   if (!own.ok) return waitForGate(moment, own.error);
-  const next = { ...turn, phase: 'reboot', boot: own.value.boot, staysOff: staysOffOn(moment) } as const;
+  const next = {
+    ...turn,
+    phase: 'reboot',
+    boot: own.value.boot,
+    staysOff: staysOffOn(moment),
+    isOrdered: isPersons,
+  } as const;
   if (!isPersons) return goOn(moment, next);
   const work = turn.updateByHand === null ? 'Do your work on it' : 'Update it yourself';
   return pause({ ...moment, turn: next }, `${turn.node} is empty. ${work}, and then resume.`, { kind: 'planned' });
@@ -210,60 +255,15 @@ function toReboot(moment: Moment): Step {
 function leave(moment: Moment): Step {
   const { inquiry, run, seen, turn } = moment;
   const { boot, node, phase } = turn;
-  if (phase === 'check') return endTurn(moment);
+  if (phase === 'check') return run.abort === null ? (compare(moment) ?? endTurn(moment)) : endTurn(moment);
   const own = nodeIn(seen, node);
   if (phase === 'update' && !run.abort?.givenUp && (own.ok || awaitsNode(moment))) {
     const update = inquiry.ask({ kind: 'update', node, id: updateId(run, turn) });
     if (!update.ok) return waitForGate(moment, update.error);
-    if (update.value.state === 'running') return waitForWork(moment, `${node} installs its updates.`);
+    if (update.value.state === 'running') return waitForUpdate(moment, update.value.lines);
   }
   const hasRebooted = phase === 'return' || (phase === 'reboot' && own.ok && own.value.boot !== boot);
   const absence = whyAbsent(seen, node);
-  if (absence !== null && awaitsNode(moment)) return (hasRebooted ? waitForReturn : waitForGate)(moment, absence);
+  if (absence !== null && awaitsNode(moment)) return waitForNode(moment, absence);
   return goOn(moment, { phase: 'home', isSkipped: !hasRebooted, ...(!hasRebooted && { staysOff: [] }) });
-}
-
-const awaitsNode = ({ run, seen, turn }: Moment): boolean =>
-  run.abort?.waitsForNode !== false && seen.cluster.nodes.some(({ name }) => name === turn.node);
-
-/** Takes back all that the turn has changed. */
-function restore(moment: Moment): Step {
-  const { run, seen, turn } = moment;
-  const { node } = turn;
-  const absence = whyAbsent(seen, node);
-  if (absence !== null && awaitsNode(moment)) return waitForGate(moment, absence);
-  const { isInForce, isNoted } = standbyOf(moment);
-  const isMember = seen.cluster.nodes.some(({ name }) => name === node);
-  // The guests that HA brings back come first, because it refuses other moves meanwhile.
-  const isPreferred = (vmid: number): boolean =>
-    seen.guests.some((one) => one.vmid === vmid && one.ha?.prefers === node);
-  const guests = turn.guests.toSorted((a, b) => Number(isPreferred(b.vmid)) - Number(isPreferred(a.vmid)));
-  const parts: (() => Step | null)[] = [
-    () =>
-      turn.noout === 'none'
-        ? null
-        : act(moment, { kind: 'noout', node, isOn: false }, `Unset Ceph's noout for ${node}`, { noout: 'none' }),
-    () => (absence === null ? stopSelfStarted(moment) : null),
-    () =>
-      isMember && !turn.wasStandby && (isInForce || isNoted)
-        ? act(moment, { kind: 'standby', node, isOn: false }, `End the standby of ${node}`)
-        : null,
-    ...(absence === null ? guests : []).map((place) => () => bringHome(moment, place)),
-  ];
-  const givenUp = run.abort?.givenUp ?? null;
-  const notes = absence === null ? [] : [`The run has not waited for ${node}. ${absence}`];
-  for (const part of parts) {
-    const step = part();
-    if (step === null || step.kind === 'ask') continue;
-    if (givenUp === null) return step;
-    const hindrance = step.kind === 'wait' ? step.run.waitsFor : (step.run.pause?.reason ?? null);
-    if (hindrance !== null) notes.push(hindrance);
-    else if (step.kind !== 'act' || !givenUp.includes(step.run.doing ?? '')) return step;
-  }
-  for (const { name, vmid } of turn.guests) {
-    const guest = seen.guests.find((one) => one.vmid === vmid);
-    if (guest !== undefined && guest.node !== node) notes.push(`${name} stays on ${guest.node}.`);
-    else if (guest?.state !== 'running') notes.push(`${name} was not started again.`);
-  }
-  return goOn(moment, { phase: 'settle', guests: [] }, notes);
 }

@@ -5,7 +5,8 @@
 import { nodeNamed } from '../conf/named-node.ts';
 import { counted } from '../counted.ts';
 import { guestName, nodeIn, sentence, type Inquiry, type Seen } from './facts.ts';
-import { clusterObstacles, faultsIn, faultsOfCheckup, isJob, stopOf, type Fault } from './gates.ts';
+import { clusterObstacles, faultsIn, faultsOfCheckup, stopOf, type Fault } from './gates.ts';
+import { planGates } from './pass-gates.ts';
 import { ALL, placesOn, runningOn, type Choices, type NodePlaces, type Stuck } from './placement.ts';
 
 /** A server with much memory takes ten minutes to boot. */
@@ -20,6 +21,8 @@ export interface RollingRequest extends Choices {
   readonly holds: boolean;
   /** The run pauses when a wait has made no progress for so many seconds. */
   readonly patienceS: number;
+  /** The keys of the objections that the person accepts. */
+  readonly accepts?: readonly string[];
 }
 
 export interface PlannedNode extends Pick<NodePlaces, 'guests' | 'services'> {
@@ -36,6 +39,8 @@ export interface RollingPlan {
   readonly stuck: readonly Stuck[];
   /** Sentences on all else that keeps the run from beginning. */
   readonly obstacles: readonly string[];
+  /** The person may accept these. Each is an obstacle until then. An older agent has none. */
+  readonly objections?: readonly Fault[];
   /** In the order of their turns. */
   readonly nodes: readonly PlannedNode[];
   readonly skipped: readonly string[];
@@ -47,7 +52,7 @@ export interface RollingPlan {
 export function planRun(inquiry: Inquiry, request: RollingRequest): RollingPlan {
   const { seen } = inquiry;
   const { mistakes, order, skipped } = orderOf(seen, request);
-  const first = [...mistakes, ...unknownChoices(seen, request), ...clusterObstacles(seen)];
+  const first = [...mistakes, ...unknownChoices(seen, request), ...clusterObstacles(seen), ...absenceRemedy(seen)];
   const plan = { kind: request.kind, isPossible: false, stuck: [], nodes: [], skipped, known: [] };
   const [anyNode] = order;
   if (first.length > 0 || anyNode === undefined)
@@ -58,17 +63,27 @@ export function planRun(inquiry: Inquiry, request: RollingRequest): RollingPlan 
   const unexamined = checkup.ok
     ? checkup.value.silent.map(({ name, reason }) => `The check-up gets no answer from ${name}: ${reason}`)
     : [checkup.error];
-  const obstacles = [...new Set([...turns.flatMap((turn) => turn.obstacles), ...unexamined])];
+  const objections = turns.flatMap((turn) => turn.objections);
+  const open = objections.flatMap(({ key, text }) => (request.accepts?.includes(key) === true ? [] : text));
+  const obstacles = [...new Set([...turns.flatMap((turn) => turn.obstacles), ...open, ...unexamined])];
   const stuck = turns.flatMap((turn) => turn.stuck);
   return {
     ...plan,
     isPossible: obstacles.length === 0 && stuck.every(({ chosen }) => chosen !== null),
     stuck,
     obstacles,
+    objections,
     nodes: turns.map(({ node }) => node),
     known: [...faultsIn(seen), ...(checkup.ok ? faultsOfCheckup(checkup.value) : [])],
   };
 }
+
+const absenceRemedy = ({ cluster }: Seen): string[] =>
+  cluster.nodes.some(({ state }) => state === 'away')
+    ? [
+        'A run takes a node down only while all others work, also the skipped ones. Start each absent node, or remove it from the cluster.',
+      ]
+    : [];
 
 /** Without names, the node with the fewest running guests is first: an update that breaks it then costs least. */
 function orderOf(seen: Seen, request: RollingRequest): Record<'mistakes' | 'order' | 'skipped', string[]> {
@@ -114,13 +129,13 @@ export const wouldStartOn = ({ guests }: Seen, node: string): Seen['guests'] =>
 function planNode(inquiry: Inquiry, request: RollingRequest, name: string, earlier: readonly string[]) {
   const { seen } = inquiry;
   const own = nodeIn(seen, name);
-  const work = inquiry.ask({ kind: 'work', node: name });
-  const stop = stopOf(seen, name, work.ok ? work.value : undefined);
-  const notes = stop.notes.map(({ message }) => message);
-  const obstacles = stop.against
-    .filter((one) => !isJob(one))
-    .map(({ id, message }) => (id === 'quorum' ? `${message} Add a witness or a node, or skip ${name}.` : message));
-  if (!work.ok) obstacles.push(work.error);
+  const gates = planGates(inquiry, name, request.kind === 'update');
+  const stop = stopOf(seen, name);
+  const notes = [...stop.notes.map(({ message }) => message), ...gates.notes];
+  const obstacles = stop.against.map(({ id, message }) =>
+    id === 'quorum' ? `${message} Add a witness or a node, or skip ${name}.` : message,
+  );
+  obstacles.push(...gates.obstacles);
   const { guests, haSteps, services, stuck, unknown } = placesOn(inquiry, name, request, [], earlier);
   if (unknown !== null) obstacles.push(unknown);
   // The way home needs the same disks, discs and bridges as a start.
@@ -143,8 +158,8 @@ function planNode(inquiry: Inquiry, request: RollingRequest, name: string, earli
   if (own.ok && own.value.rebootByHand !== null)
     notes.push(`The run pauses when ${name} is empty, and you reboot it: ${own.value.rebootByHand}.`);
   if (own.ok && own.value.autostart !== undefined)
-    notes.push(`Corosync or Pacemaker is not enabled on ${name}, so the run starts them after the reboot.`);
+    notes.push(`A service of the cluster is not enabled on ${name}, so the run starts it after the reboot.`);
   const after = own.ok && own.value.keepsGuestsOff ? 'stays off' : 'starts with its node, and is shut down again';
   for (const guest of wouldStartOn(seen, name)) notes.push(`${guestName(guest)} is off and has onboot. It ${after}.`);
-  return { node: { name, guests, services, haSteps, notes }, stuck, obstacles };
+  return { node: { name, guests, services, haSteps, notes }, stuck, obstacles, objections: gates.objections };
 }

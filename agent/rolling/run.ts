@@ -1,6 +1,7 @@
 /** The record of a run, and the changes that a person makes to it. stored.ts has its schema. Pure. */
 import { listed } from '../conf/named-node.ts';
 import { err, ok, type Result } from '../result.ts';
+import { isRebootDue, keyOfItem, type Ledger, type Packages } from './ledger.ts';
 import { ALL, type Choices, type Placement, type Stuck } from './placement.ts';
 import type { RollingPlan, RollingRequest } from './plan.ts';
 
@@ -28,8 +29,14 @@ export interface Turn {
   /** This is the node's boot id before the reboot. The node has rebooted when it reports another one. */
   readonly boot: string | null;
   readonly isSkipped: boolean;
-  /** Counts the tries of each action since the last resume or abort. The key is the action's title. */
+  /** Counts the tries of each action since the last resume or abort. The key is `actionKey` of steps.ts. */
   readonly tries: Readonly<Record<string, number>>;
+  /** An older agent writes none of the fields below, and drops them when it leads. */
+  readonly startedMs?: number;
+  /** The reboot was ordered, or left to the person. Only then may the node be away. */
+  readonly isOrdered?: boolean;
+  /** The updates that waited after the refresh. */
+  readonly packages?: Packages;
 }
 
 export type PauseChoice = 'resume' | 'copy-disks' | 'shut-down' | 'leave' | 'accept' | 'skip-node' | 'abort';
@@ -76,12 +83,14 @@ export interface Run extends Begun, Choices, Pick<RollingRequest, 'holds' | 'kin
     readonly by: string;
     /** False when the wait for the node was overdue already. */
     readonly waitsForNode: boolean;
-    /** After a second abort the run waits for nothing, and leaves out the actions with these titles, which have failed. */
+    /** After a second abort the run waits for nothing, and leaves out the actions with these keys, which have failed. */
     readonly givenUp: readonly string[] | null;
   } | null;
   /** Sentences on all that is not as it was before the run. */
   readonly notes: readonly string[];
   readonly outcome: { readonly kind: 'done' | 'aborted'; readonly atMs: number } | null;
+  /** Missing until the first step, and after an older agent has written the record. */
+  readonly ledger?: Ledger;
 }
 
 /** Only a run that is under way has a leader, and holds other changes off. A paused one lets the person mend the cluster. */
@@ -103,7 +112,7 @@ export function newRun(begun: Begun, request: RollingRequest, plan: RollingPlan)
     migrate: named(request.migrate ?? [], 'migrate').filter((id) => id !== ALL),
     shutDown: named(shutDown, 'shut-down').filter((id) => id !== ALL),
     nodes: plan.nodes.map(({ guests, name }) => ({ name, state: 'waiting', guests })),
-    known: [...new Set(plan.known.map(({ key }) => key))],
+    known: [...new Set([...plan.known.map(({ key }) => key), ...(request.accepts ?? [])])],
     turn: null,
     doing: null,
     waitsFor: null,
@@ -123,6 +132,8 @@ export interface Resumption extends Omit<Choices, 'migrate'> {
 
 const ENDED = 'no rolling update or reboot is under way';
 
+const withoutBoots = (run: Run): Run => (run.ledger ? { ...run, ledger: { ...run.ledger, boots: {} } } : run);
+
 export function resumed(run: Run | null, asked: Resumption): Result<Run, string> {
   if (run?.outcome !== null) return err(ENDED);
   const { pause, turn } = run;
@@ -139,11 +150,15 @@ export function resumed(run: Run | null, asked: Resumption): Result<Run, string>
   const meant = (ids: readonly string[]): readonly string[] => (ids.includes(ALL) ? pause.ids : ids);
   const left = turn.guests.filter(({ vmid }) => meant(asked.leave).includes(String(vmid)));
   return ok({
-    ...run,
+    ...withoutBoots(run),
     revision: run.revision + 1,
     copyDisks: [...run.copyDisks, ...meant(asked.copyDisks)],
     shutDown: [...run.shutDown, ...meant(asked.shutDown)],
-    known: [...run.known, ...(asked.accepts ? pause.faults : [])],
+    known: [
+      ...run.known,
+      ...(asked.accepts ? pause.faults : []),
+      ...left.map(({ vmid }) => keyOfItem({ kind: 'guest', id: `${vmid}` })),
+    ],
     turn: {
       ...turn,
       guests: turn.guests.filter((one) => !left.includes(one)),
@@ -179,8 +194,22 @@ export function aborted(run: Run | null, by: string): Result<Run, string> {
       ? { by, waitsForNode: run.pause?.kind !== 'overdue', givenUp: null }
       : { by, waitsForNode: false, givenUp: run.abort.givenUp ?? [] };
   const turn = run.turn && { ...run.turn, tries: {} };
-  return ok({ ...run, revision: run.revision + 1, abort, turn, doing: null, waitsFor: null, pause: null });
+  return ok({
+    ...withoutBoots(run),
+    revision: run.revision + 1,
+    abort,
+    turn,
+    doing: null,
+    waitsFor: null,
+    pause: null,
+  });
 }
+
+/** The node that may be away now, because its reboot was ordered. */
+export const expectedAway = (run: Run | null): string | null =>
+  run?.outcome === null && run.turn !== null && (isRebootDue(run.turn) || run.turn.phase === 'return')
+    ? run.turn.node
+    : null;
 
 /** The guests that a node must not start at its boot. */
 export const keptOffOn = (run: Run | null, node: string): readonly number[] =>

@@ -2,12 +2,15 @@
 import { cephIsBack } from '../ceph/gates.ts';
 import { setNoout, takeBackNoout } from '../ceph/noout.ts';
 import { CEPH_SCRIPT_MS, type CephAnswer } from '../ceph/script.ts';
-import { askWork } from '../may-stop/work.ts';
+import { askWork } from '../may-stop/gates/list.ts';
+import { agreedRemovals } from '../may-stop/gates/removals.ts';
 import { err, ok } from '../result.ts';
+import { quoteAll } from '../shell-word.ts';
 import { readRefresh, REFRESH_SCRIPT } from '../updates/refresh.ts';
 import { LOOK_SCRIPT, readSoftware } from '../updates/software.ts';
-import { readUpgrade, startScript, stateScript } from '../updates/upgrade.ts';
+import { lastLinesScript, readUpgrade, startScript } from '../updates/upgrade.ts';
 import type { Answer, Question } from './facts.ts';
+import type { Fault } from './gates.ts';
 import type { Run } from './run.ts';
 import type { Action } from './steps.ts';
 
@@ -30,8 +33,6 @@ export const rebootLine = (node: string, { author, kind }: Pick<Run, 'author' | 
 /** The scripts have shorter limits of their own. */
 const PACKAGES_MS = 120_000;
 const REFRESH_MS = 600_000;
-/** No update prints so many lines. */
-const WITHOUT_OUTPUT = 1e9;
 /** After this time the check-up reports the flag as left behind, if the node's OSDs are up. */
 const NOOUT_S = 4 * 3600;
 
@@ -45,8 +46,15 @@ export async function askByShell(
   const { node } = question;
   switch (question.kind) {
     case 'work': {
-      const asked = shells.nodes.map((name) => ({ name, isInRing: true, shell: cephShell(shells, name) }));
-      return shells.nodes.includes(node) ? ok(await askWork(asked, node, shells)) : err(`${node} is not in the ring.`);
+      if (!shells.nodes.includes(node)) return err(`${node} is not in the ring.`);
+      const { before = 'stop' } = question;
+      const limitMs = before === 'stop' ? CEPH_SCRIPT_MS : PACKAGES_MS;
+      const asked = shells.nodes.map((name) => ({
+        name,
+        isInRing: true,
+        shell: (script: string) => shells.run(name, script, limitMs),
+      }));
+      return ok(await askWork(asked, node, { isProxmox: shells.isProxmox, before }));
     }
     case 'ceph-is-back': {
       const why = whyNot(await cephIsBack(cephShell(shells, node), question.daemons));
@@ -58,25 +66,32 @@ export async function askByShell(
       const { byHand, waiting } = software.value;
       // Lists that cannot be read yet are no obstacle: the run refreshes them, and the update checks itself again.
       const { refusal = null, updates = null } = waiting.ok ? waiting.value : {};
-      return ok({ byHand, refusal, waiting: updates?.length ?? null });
+      return ok({ byHand, refusal, waiting: updates?.length ?? null, names: updates?.map(({ name }) => name) ?? [] });
     }
     case 'update': {
-      const upgrade = readUpgrade(await shells.run(node, stateScript(question.id, WITHOUT_OUTPUT), PACKAGES_MS));
+      const upgrade = readUpgrade(await shells.run(node, lastLinesScript(question.id, 0), PACKAGES_MS));
       if (!upgrade.ok) return upgrade;
-      const { reason, state } = upgrade.value;
-      return ok({ reason, state: state === 'refused' || state === 'interrupted' ? 'failed' : state });
+      const { nextLine: lines, reason, state } = upgrade.value;
+      return ok({ lines, reason, state: state === 'refused' || state === 'interrupted' ? 'failed' : state });
     }
   }
 }
 
-/** Resolves to sentences for the notes of the run. */
+export type ShellAction = Extract<Action, { kind: 'mend' | 'noout' | 'refresh' | 'update' }>;
+
+export const isByShell = (action: Action): action is ShellAction => /^(mend|noout|refresh|update)$/.test(action.kind);
+
+/** Resolves to the faults that the action has met. */
 export async function actByShell(
   shells: Shells,
-  action: Extract<Action, { kind: 'noout' | 'refresh' | 'update' }>,
-  run: string,
-): Promise<string[]> {
+  action: ShellAction,
+  { id: run, known }: Pick<Run, 'id' | 'known'>,
+): Promise<Fault[]> {
   const { node } = action;
   switch (action.kind) {
+    case 'mend':
+      await shells.run(node, `PATH=$PATH:/usr/sbin ${quoteAll(action.command)}`, PACKAGES_MS);
+      return [];
     case 'noout': {
       const why = action.isOn
         ? whyNot(await setNoout(cephShell(shells, node), { run, node, forS: NOOUT_S }))
@@ -87,11 +102,16 @@ export async function actByShell(
     case 'refresh': {
       const refreshed = readRefresh(await shells.run(node, REFRESH_SCRIPT, REFRESH_MS));
       if (!refreshed.ok) throw new Error(refreshed.error);
-      return refreshed.value.problems.map((problem) => `On ${node}, ${problem}`);
+      // The other nodes usually have the same repositories, so one answer of the person serves them all.
+      return refreshed.value.problems.map((problem) => ({
+        key: `repository:${/\b[a-z+]+:\/\S*?(?=,? )/.exec(problem)?.[0] ?? node}`,
+        text: `On ${node}, ${problem}`,
+      }));
     }
     case 'update': {
       // Without an answer the update may have begun, so the next question decides.
-      const upgrade = readUpgrade(await shells.run(node, startScript(action.id), PACKAGES_MS).catch(() => ''));
+      const script = startScript(action.id, agreedRemovals(known));
+      const upgrade = readUpgrade(await shells.run(node, script, PACKAGES_MS).catch(() => ''));
       // A start that has failed leaves nothing on the node from which a question could learn the reason.
       if (upgrade.ok && upgrade.value.reason !== null && upgrade.value.lines.length === 0)
         throw new Error(upgrade.value.reason);

@@ -10,6 +10,8 @@ export type Action = { readonly node: string } & (
   | { readonly kind: 'standby'; readonly isOn: boolean }
   | { readonly kind: 'noout'; readonly isOn: boolean }
   | { readonly kind: 'refresh' }
+  /** The command of a gate's finding. */
+  | { readonly kind: 'mend'; readonly command: readonly string[] }
   /** Only for a node whose `autostart` is `not-started`. */
   | { readonly kind: 'start-services' }
   /** It only starts the update, and never a second one with this id. */
@@ -22,16 +24,22 @@ export type Action = { readonly node: string } & (
 export type Step =
   | { readonly kind: 'ask'; readonly questions: readonly Question[] }
   | { readonly kind: 'write'; readonly run: Run }
-  /** `progress`: a value that was not seen before in this wait means progress. Null for a wait that may last for ever. */
-  | { readonly kind: 'wait'; readonly run: Run; readonly progress: string | null }
+  | { readonly kind: 'wait'; readonly run: Run; readonly wait: Wait }
   /** `after`: the record when the action has succeeded. */
   | { readonly kind: 'act'; readonly run: Run; readonly action: Action; readonly after: Run };
 
+export interface Wait {
+  /** The waits of one topic share a clock. */
+  readonly topic: string;
+  /** Only a value above all earlier ones is progress. */
+  readonly progress: number;
+}
+
 export interface Times {
-  /** Milliseconds since 1970. It only tells people when the run has ended. */
+  /** Milliseconds since 1970. It only tells people how long things took. */
   readonly nowMs: number;
-  /** How long the present wait has made no progress; 0 when this value of `progress` is new to it. */
-  readonly waitedMs: (progress: string) => number;
+  /** How long the run has waited on this topic without progress, since its last action or change of phase. */
+  readonly waitedMs: (wait: Wait) => number;
 }
 
 /** All that a decision within a turn reads. */
@@ -69,25 +77,42 @@ function pauseOf(moment: Pick<Moment, 'run' | 'turn'>, reason: string, details: 
 export const pause = (moment: Moment, reason: string, details: PauseDetails = {}): Step =>
   write(moment.run, { turn: moment.turn, pause: pauseOf(moment, reason, details) });
 
-/** Waits for work that ends by itself, however long it takes. */
-export const waitForWork = ({ run }: Pick<Moment, 'run'>, reason: string): Step => ({
+const waiting = (run: Run, reason: string, wait: Wait): Step => ({
   kind: 'wait',
   run: run.waitsFor === reason ? run : changed(run, { waitsFor: reason }),
-  progress: null,
+  wait,
 });
 
-interface WaitDetails extends PauseDetails {
-  readonly progress?: string;
-  readonly patienceS?: number;
-}
+/** A reason may hold a count, a time or an id that changes while nothing gets better. */
+const topicOf = (reason: string): string => reason.replace(/\S*\d\S*/g, '');
+
+const NO_PROGRESS = 'The run sees no progress.';
+
+type WaitDetails = PauseDetails & Partial<Wait> & { readonly patienceS?: number };
 
 /** Waits for a gate. Time never opens one: a wait without progress pauses the run. */
 export function waitForGate(moment: Moment, reason: string, details: WaitDetails = {}): Step {
   const { run, waitedMs } = moment;
-  const { patienceS = run.patienceS, progress = reason } = details;
-  if (waitedMs(progress) >= Math.min(patienceS, run.patienceS) * 1000)
-    return pause(moment, reason, { ...details, kind: 'overdue' });
-  return { kind: 'wait', run: run.waitsFor === reason ? run : changed(run, { waitsFor: reason }), progress };
+  const { patienceS = run.patienceS, progress = -Infinity, topic = topicOf(reason) } = details;
+  const isOverdue = waitedMs({ topic, progress }) >= Math.min(patienceS, run.patienceS) * 1000;
+  if (!isOverdue) return waiting(run, reason, { topic, progress });
+  return pause(moment, progress === -Infinity ? reason : `${reason} ${NO_PROGRESS}`, { kind: 'overdue', ...details });
+}
+
+/** A backup or a migration may work for long without a sign, so it gets this many times the patience. */
+const WORK_PATIENCE = 8;
+
+/** Waits for a living task. */
+export function waitForWork(moment: Moment, reason: string, progress = -Infinity): Step {
+  const wait = { topic: topicOf(reason), progress };
+  const isOverdue = moment.waitedMs(wait) >= WORK_PATIENCE * moment.run.patienceS * 1000;
+  return isOverdue ? pause(moment, `${reason} ${NO_PROGRESS}`, { kind: 'overdue' }) : waiting(moment.run, reason, wait);
+}
+
+/** Null when the time is over. */
+export function waitForTime({ run, waitedMs }: Moment, reason: string, topic: string, seconds: number): Step | null {
+  const wait = { topic, progress: -Infinity };
+  return waitedMs(wait) >= seconds * 1000 ? null : waiting(run, reason, wait);
 }
 
 /** Null when the run knows all these faults. */
@@ -96,13 +121,22 @@ export function waitForFaults(moment: Moment, faults: readonly Fault[], details:
   if (found.length === 0) return null;
   const keys = found.map(({ key }) => key);
   const reason = [...new Set(found.map(({ text }) => text))].join(' ');
-  return waitForGate(moment, reason, { ...details, choices: ['accept'], faults: keys, progress: keys.join() });
+  return waitForGate(moment, reason, { ...details, choices: ['accept'], faults: keys, topic: keys.join() });
 }
+
+/** Names an action in the record. An older agent has stored titles, which match no key. */
+export const actionKey = (action: Action): string =>
+  Object.entries(action)
+    .sort(([a], [b]) => a.localeCompare(b, 'en'))
+    .map(([name, value]) => `${name}=${String(value)}`)
+    .join(' ');
+
+export const triesOf = ({ tries }: Turn, action: Action): number => tries[actionKey(action)] ?? 0;
 
 /** `title` is an imperative. `done`: the changes of the turn when the action has succeeded. */
 export function act(moment: Moment, action: Action, title: string, done: Partial<Turn> = {}): Step {
-  const tries = (moment.turn.tries[title] ?? 0) + 1;
-  const turn = { ...moment.turn, tries: { ...moment.turn.tries, [title]: tries } };
+  const tries = triesOf(moment.turn, action) + 1;
+  const turn = { ...moment.turn, tries: { ...moment.turn.tries, [actionKey(action)]: tries } };
   if (tries > MAX_TRIES)
     return pause(moment, `"${title}" has had no effect ${MAX_TRIES} times.`, choicesAfter(turn, action));
   const begun = changed(moment.run, { turn, doing: title, waitsFor: null });
@@ -116,12 +150,24 @@ function choicesAfter({ phase }: Turn, action: Action): PauseDetails {
   return action.kind === 'migrate' ? { ids, choices: ['shut-down'] } : {};
 }
 
+/** The record after an action that has met these faults. `run`: the record of its success. */
+export function afterFaults(run: Run, faults: readonly Fault[]): Run {
+  const open = faults.filter(({ key }) => !run.known.includes(key));
+  if (open.length === 0 || run.turn === null)
+    return { ...run, notes: [...new Set([...run.notes, ...faults.map(({ text }) => text)])] };
+  const details = { choices: ['accept'], faults: open.map(({ key }) => key) } as const;
+  return { ...run, pause: pauseOf({ run, turn: run.turn }, open.map(({ text }) => text).join(' '), details) };
+}
+
 /** The record after a failed action. `run`: as it was stored before the action. */
 export function afterFailure(run: Run, action: Action, message: string): Run {
   const { abort, doing, notes, turn } = run;
   if (turn === null || doing === null) return run;
   const reason = `"${doing}" has failed: ${sentence(message)}`;
   if (abort?.givenUp)
-    return changed(run, { abort: { ...abort, givenUp: [...abort.givenUp, doing] }, notes: [...notes, reason] });
+    return changed(run, {
+      abort: { ...abort, givenUp: [...abort.givenUp, actionKey(action)] },
+      notes: [...notes, reason],
+    });
   return changed(run, { pause: pauseOf({ run, turn }, reason, choicesAfter(turn, action)) });
 }

@@ -4,7 +4,10 @@ import { err, ok, type Result } from '../result.ts';
 import type { RollingRequest } from './plan.ts';
 import type { Resumption, Run } from './run.ts';
 
-/** Raised when an older agent would misread the record. An update may install a newer agent in the middle of a run. */
+/**
+ * An update may install a newer agent in the middle of a run, and a node that cannot read the record refuses every action. So a new field is
+ * optional, and an enumeration gets no new value.
+ */
 export const RUN_FORMAT = 1;
 
 const words = z.array(z.string());
@@ -20,6 +23,7 @@ export const requestSchema = z.object({
   skip: words,
   holds: z.boolean(),
   patienceS: z.number().check(z.minimum(1)),
+  accepts: z.exactOptional(words),
 }) satisfies z.ZodMiniType<RollingRequest>;
 
 export const resumptionSchema = z.object({
@@ -40,6 +44,32 @@ const placements = z.array(
   }),
 );
 
+const packages = z.object({ count: z.number(), names: words });
+
+const ledger = z.object({
+  ran: z.array(
+    z.object({
+      kind: z.enum(['guest', 'resource', 'promoted', 'ceph']),
+      id: z.string(),
+      name: z.string(),
+      nodes: words,
+    }),
+  ),
+  boots: z.record(z.string(), z.string()),
+  trips: z.array(
+    z.object({
+      key: z.string(),
+      name: z.string(),
+      node: z.string(),
+      moves: z.number(),
+      offMs: z.number(),
+      offSinceMs: z.nullable(z.number()),
+    }),
+  ),
+  turns: z.array(z.object({ node: z.string(), tookMs: z.number(), packages: z.nullable(packages) })),
+  strays: z.array(z.object({ vmid: z.number(), name: z.string(), home: z.string() })),
+});
+
 const turn = z.object({
   node: z.string(),
   phase: z.enum(['check', 'empty', 'update', 'reboot', 'return', 'home', 'settle']),
@@ -55,6 +85,9 @@ const turn = z.object({
   boot: text,
   isSkipped: z.boolean(),
   tries: z.record(z.string(), z.number()),
+  startedMs: z.exactOptional(z.number()),
+  isOrdered: z.exactOptional(z.boolean()),
+  packages: z.exactOptional(packages),
 });
 
 const pause = z.object({
@@ -87,6 +120,7 @@ export const runSchema = z.object({
   abort: z.nullable(z.object({ by: z.string(), waitsForNode: z.boolean(), givenUp: z.nullable(words) })),
   notes: words,
   outcome: z.nullable(z.object({ kind: z.enum(['done', 'aborted']), atMs: z.number() })),
+  ledger: z.exactOptional(ledger),
 }) satisfies z.ZodMiniType<Run>;
 
 export const storedText = (run: Run): string => `${JSON.stringify({ format: RUN_FORMAT, ...run })}\n`;
@@ -100,5 +134,14 @@ export function readStoredRun(json: string): Result<Run, string> {
     return err(`has format ${format}, and this agent reads format ${RUN_FORMAT}: use a node with the newer agent`);
   } catch {
     return err('is damaged: end any standby and noout of the run by hand, and remove the file');
+  }
+}
+
+/** For a record that cannot be read whole. Every format has an `outcome` once its run is over. */
+export function hasEnded(json: string): boolean {
+  try {
+    return z.object({ outcome: z.object({}) }).safeParse(JSON.parse(json)).success;
+  } catch {
+    return false;
   }
 }

@@ -1,7 +1,9 @@
 /** The plan and the state of a run as text. Pure. */
 import { listed } from '../conf/named-node.ts';
+import { ledgerOf } from './ledger.ts';
 import type { Placement } from './placement.ts';
 import type { PlannedNode, RollingPlan } from './plan.ts';
+import { resultLines } from './result.ts';
 import type { PauseChoice, Run, Turn } from './run.ts';
 
 export function titleOf({ kind, nodes }: { kind: Run['kind']; nodes: readonly { readonly name: string }[] }): string {
@@ -35,10 +37,17 @@ export function planText(plan: RollingPlan): string {
     const decision = chosen === null ? `Choose: ${choices.map(flag).join(', or ')}` : `Chosen: ${flag(chosen)}`;
     return [`  ${name} ${isInterrupted === true ? 'in the turn of' : 'on'} ${node}: ${reason}`, `    ${decision}`];
   });
+  const { objections = [] } = plan;
+  const isObjection = (line: string): boolean => objections.some(({ text }) => text === line);
+  const objectionLines = objections.flatMap(({ key, text }) => [
+    `  ${text}`,
+    `    ${obstacles.includes(text) ? 'Repair it, or choose' : 'Chosen'}: --accept ${key}`,
+  ]);
   const indented = (lines: readonly string[]): string[] => [...new Set(lines)].map((line) => `  ${line}`);
   return [
     ...section('These cannot simply move:', stuckLines),
-    ...section('The run cannot begin:', indented(obstacles)),
+    ...section('These need your consent:', objectionLines),
+    ...section('The run cannot begin:', indented(obstacles.filter((line) => !isObjection(line)))),
     ...section(`${titleOf(plan)}:`, nodes.flatMap(nodeLines)),
     ...(skipped.length === 0 ? [] : [`Skipped: ${listed(skipped)}.`, '']),
     ...section('The run does not stop for these faults, which exist already:', indented(known.map(({ text }) => text))),
@@ -59,15 +68,16 @@ const PHASES: Readonly<Record<Turn['phase'], string>> = {
 export function stateWords({ abort, doing, outcome, pause, turn, waitsFor }: Run): string {
   if (outcome !== null) return outcome.kind === 'done' ? 'The run is done.' : `${abort?.by} has aborted the run.`;
   if (pause !== null) return `The run is paused. ${pause.reason}`;
-  if (waitsFor !== null) return `Waiting: ${waitsFor}`;
-  if (doing !== null) return `${doing} ...`;
-  return turn === null ? 'The run goes on.' : `${turn.node} ${PHASES[turn.phase]}.`;
+  const aborting = abort === null ? '' : 'The run is being aborted. ';
+  if (waitsFor !== null) return `${aborting}Waiting: ${waitsFor}`;
+  if (doing !== null) return `${aborting}${doing} ...`;
+  return aborting.trim() || (turn === null ? 'The run goes on.' : `${turn.node} ${PHASES[turn.phase]}.`);
 }
 
 /** The news that a run has paused or ended, for somebody who does not look at it. */
-export function restWords({ kind, outcome, pause }: Run): string {
+export function restWords({ kind, notes, outcome, pause }: Run): string {
   if (outcome === null) return `The rolling ${kind} is paused. ${pause?.reason ?? ''}`;
-  return `The rolling ${kind} ${outcome.kind === 'done' ? 'is done' : 'was aborted'}.`;
+  return `The rolling ${kind} ${outcome.kind === 'done' ? 'is done' : 'was aborted'}.${notes.length === 0 ? '' : ' Not all is as it was.'}`;
 }
 
 function choiceLines({ abort, pause, turn }: Run): string[] {
@@ -87,10 +97,13 @@ function choiceLines({ abort, pause, turn }: Run): string[] {
   return rows.map(([command, effect]) => `  pvecm rolling ${command.padEnd(width)}   ${effect}`);
 }
 
+export const lacksGuests = (run: Run, node: string): boolean => ledgerOf(run).strays.some(({ home }) => home === node);
+
 /** These words are shown after the node's name. */
-export function nodeWords({ abort, outcome, pause, turn }: Run, { name, state }: Run['nodes'][number]): string {
+export function nodeWords(run: Run, { name, state }: Run['nodes'][number]): string {
+  const { abort, outcome, pause, turn } = run;
   if (turn?.node === name) return pause === null ? PHASES[turn.phase] : 'is paused';
-  if (state !== 'waiting') return state;
+  if (state !== 'waiting') return lacksGuests(run, name) ? `${state}, and lacks a guest` : state;
   return outcome === null && abort === null ? 'waits' : 'not begun';
 }
 
@@ -100,6 +113,7 @@ export function runText(run: Run): string {
   return [
     `${titleOf(run)} (begun by ${author}${abort !== null && outcome === null ? `, being aborted by ${abort.by}` : ''})`,
     ...nodes.map((node) => `  ${node.name.padEnd(width)}  ${nodeWords(run, node)}`),
+    ...resultLines(run),
     ...notes.map((note) => `Note: ${note}`),
     stateWords(run),
     ...choiceLines(run),

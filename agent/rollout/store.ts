@@ -108,7 +108,7 @@ async function writeFirstRecord(tree: TreeAccess, rollout: Rollout): Promise<voi
     if (read.rollout !== null && (read.rollout.outcome === null || isOvertaken(rollout, read.rollout)))
       throw new RolloutOpen(read.rollout);
     const rolling = await readRun(tree);
-    const holding = holdingRun(rolling.run);
+    const holding = holdingRun(rolling);
     if (holding !== null) throw new RolloutOpen(holding.sentence);
     await keepUnread(tree, read);
     if (read.rollout !== null) await fileEnded(tree, read.rollout);
@@ -155,7 +155,7 @@ export function openRolloutText(open: Rollout): string {
 /** A sentence about the change of the cluster that is under way, of whatever kind; null when there is none. */
 export async function changeUnderWay(tree: TreeAccess): Promise<string | null> {
   const rollout = await lastRollout(tree);
-  return isOpen(rollout) ? openRolloutText(rollout) : (holdingRun((await readRun(tree)).run)?.sentence ?? null);
+  return isOpen(rollout) ? openRolloutText(rollout) : (holdingRun(await readRun(tree))?.sentence ?? null);
 }
 
 /** Keeps the record of an ended rollout when another one takes its place. */

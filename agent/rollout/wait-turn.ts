@@ -1,6 +1,6 @@
 /** Lets changes of the cluster that were asked for at the same time run one after the other. */
 import type { Node } from '../node/node.ts';
-import { holdingRun, knownRun } from '../node/rolling-run.ts';
+import { knownHoldingRun } from '../node/rolling-run.ts';
 import { throwIfCancelled, type Say } from '../procedure.ts';
 import { ClusterLock, holderWords } from './cluster-lock.ts';
 import { isOpen, joiningOf, stageOf, wordsOf, type Rollout } from './record.ts';
@@ -77,7 +77,7 @@ async function untilFree(node: Ports, lock: ClusterLock, { say, signal, withinMs
     const [last, holder] = [await lastRollout(tree).catch(() => null), await lock.holder().catch(() => null)];
     const other = isOpen(last)
       ? { id: last.id, words: wordsOf(last).underWay }
-      : (holdingRun(await knownRun(tree)) ?? (holder && { id: holder.id, words: holderWords(holder) }));
+      : ((await knownHoldingRun(tree)) ?? (holder && { id: holder.id, words: holderWords(holder) }));
     if (other === null && awaited.id === '') return last;
     const [canWrite, now] = [await isWritable(node), clock.monotonic()];
     if (canWrite) writableMs = now;

@@ -27,12 +27,23 @@ elif [ -z "$RINGMASTER_ROOT" ] && { [ -d /var/lib/rpm ] || [ -d /usr/lib/sysimag
   for one in dnf zypper; do ! command -v $one >/dev/null || manager=$one; done
 fi`;
 
+/**
+ * Prints the name of each program that holds a lock of dpkg or rpm. It takes no lock itself, which would make a package manager fail.
+ * The fifth field of proc_locks(5) is the process.
+ */
+export const INSTALLERS_SHELL = String.raw`for pid in $(awk '$2 == "POSIX" && $4 == "WRITE" { print $5 }' /proc/locks | sort -u); do
+  ! ls -l "/proc/$pid/fd" 2>/dev/null |
+    grep -qE " $RINGMASTER_ROOT/(var/lib/dpkg/lock(-frontend)?|(var/lib|usr/lib/sysimage)/rpm/[.]rpm[.]lock)$" ||
+    cat "/proc/$pid/comm" 2>/dev/null
+done`;
+
 /** Without one of these a node leaves its cluster, or cannot be reached. */
 const VITAL = 'proxmox-ve pve-manager pve-cluster corosync pacemaker ringmaster-agent openssh-server';
 
 /**
  * `simulate` prints the steps of a dist-upgrade. It takes no lock, and writes neither apt's caches nor its planner's log.
- * `judge` reads such steps, and prints a line for each that is refused. A release shows in base-files (12.4 to 13.8 on Debian, 12ubuntu4
+ * `judge` reads such steps, and prints a line for each that is refused. Its argument is `any`, or the packages that may be removed.
+ * A release shows in base-files (12.4 to 13.8 on Debian, 12ubuntu4
  * to 13ubuntu10 on Ubuntu), in libc6 if base-files is held, and in the first number of Proxmox VE and of Ceph.
  */
 export const APT_SHELL = `unfinished() {
@@ -44,7 +55,7 @@ simulate() {
     $(repair_option) dist-upgrade
 }
 judge() {
-  awk -v vital=' ${VITAL} ' '
+  awk -v vital=' ${VITAL} ' -v agreed=" $1 " '
     function release(name, version) {
       sub(/^[0-9]+:/, "", version)
       if (name == "base-files" && match(version, /^[0-9.]+ubuntu[0-9]+/)) return substr(version, 1, RLENGTH)
@@ -52,7 +63,7 @@ judge() {
       return substr(version, 1, RLENGTH)
     }
     { name = $2; sub(/:.*/, "", name) }
-    ($1 == "Remv" || $1 == "Purg") && index(vital, " " name " ") { removed[name] = 1 }
+    ($1 == "Remv" || $1 == "Purg") && (index(vital, " " name " ") || (agreed != " any " && !index(agreed, " " name " "))) { removed[name] = 1 }
     $1 == "Inst" { delete removed[name] }
     $1 == "Inst" && $3 ~ /^[[]/ && name ~ /^(base-files|libc6|proxmox-ve|pve-manager|ceph-mon|ceph-osd)$/ {
       old = substr($3, 2, length($3) - 2); new = substr($4, 2)
@@ -60,6 +71,13 @@ judge() {
     }
     END { for (name in removed) print "removes", name }'
 }`;
+
+/** A step is `Inst NAME …` or `Remv NAME …` (pkgSimulate in apt-pkg/algorithms.cc). apt may remove a package and install it again. */
+export function removalsIn(steps: string): string[] {
+  const names = (pattern: RegExp): string[] => [...steps.matchAll(pattern)].map(([, name = '']) => name);
+  const installed = names(/^Inst (\S+)/gm);
+  return [...new Set(names(/^(?:Remv|Purg) (\S+)/gm))].filter((name) => !installed.includes(name));
+}
 
 /** The lines of `judge` as sentences. Null when it has printed none. */
 export function readRefusal(printed: string): string | null {

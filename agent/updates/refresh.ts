@@ -27,6 +27,8 @@ const REFRESH_S = 540;
 
 export const REFRESH_SCRIPT = scriptOf([{ name: 'refresh', command: REFRESH }], REFRESH_S);
 
+const CONFIRM = ' If you expect that, run "apt-get update --allow-releaseinfo-change" there.';
+
 export interface Refreshed {
   /** A sentence for each repository that failed while another answered. */
   readonly problems: readonly string[];
@@ -50,11 +52,17 @@ export function readRefresh(stdout: string): Result<Refreshed, string> {
   const fetches = [...text.matchAll(/^(Hit|Get|Ign|Err):(\d+) (\S+) (.*)\n(?: +(.*))?/gm)];
   const last = [...new Map(fetches.map((found) => [found[2], found])).values()];
   const errors = last.filter(([, kind]) => kind === 'Err');
-  const problems = [...new Set(errors.map(([, , , address = '', , why = '']) => problemOf(address, why)))];
+  const unfetched = errors.map(([, , , address = '', , why = '']) => problemOf(address, why));
+  // apt fetches the files of a repository that has changed its label or suite, or is not signed, and rejects it afterwards.
+  const rejected = [...text.matchAll(/^E: (?:The r|R)epository '((\S+).*?)' (.*?)\.?$/gm)]
+    .filter(([, , address]) => !errors.some((error) => error[3] === address))
+    .map(
+      ([, , address, why = '']) => `apt rejects ${address}, which ${why}.${why.startsWith('changed') ? CONFIRM : ''}`,
+    );
+  const problems = [...new Set([...rejected, ...unfetched])];
   const hasAnswer = last.some(([, kind]) => kind === 'Hit' || kind === 'Get');
   if (!hasAnswer && problems.length > 0) return err(`No package list was refreshed. ${problems.join(' ')}`);
   if (!hasAnswer) return failed(code === 0 ? 'apt has no repository' : errorsIn(text));
-  // A repository that has changed its suite, or is not signed, has no line of its own.
   return ok({ problems: code !== 0 && problems.length === 0 ? [`${errorsIn(text)}.`] : problems });
 }
 

@@ -8,6 +8,7 @@ import {
   errorsIn,
   MANAGER_SHELL,
   readRefusal,
+  removalsIn,
   saidTo,
   scriptOf,
   type Answers,
@@ -64,7 +65,7 @@ case $manager in
   apt)
     steps=$(simulate 2>&1); code=$?
     printf '%s\\n' "$steps"
-    printf '%s\\n' "$steps" | judge
+    printf '%s\\n' "$steps" | judge any
     unfinished | sed 's/^/unfinished /'
     exit $code ;;
   dnf)
@@ -157,7 +158,7 @@ function readApt(text: string): Waiting {
   const keptBack = /^The following packages have been kept back:\n((?: .*\n)+)/m.exec(text)?.[1];
   return {
     updates: [...updates.values()],
-    removals: names(/^(?:Remv|Purg) (\S+)/gm).filter((name) => !updates.has(name)),
+    removals: removalsIn(text),
     keptBack: keptBack?.trim().split(/\s+/) ?? [],
     unfinished: names(/^unfinished (\S+)$/gm),
     restarts: RESTARTING.filter((name) => updates.has(name)),

@@ -2,7 +2,7 @@
  * Runs `apt-get dist-upgrade` in a transient unit of systemd. The unit outlives the connection that starts it, and the services that
  * the update restarts. Its folder keeps its state across a reboot:
  *
- * - `run` is the script of the unit, and `check` the hook that apt calls.
+ * - `run` is the script of the unit, and `check` the hook that apt calls. `agreed` has the packages that may be removed.
  * - `begun` has the boot id and the process id. It is made once, so an id never runs twice.
  * - `output` has all that was printed, `refusal` the lines of `judge`, and `ended` the exit code.
  */
@@ -28,7 +28,9 @@ const FOLDER = '"$RINGMASTER_ROOT"/var/lib/ringmaster-updates';
 const KEPT_UPDATES = 20;
 /** unattended-upgrades may install a kernel and build its modules. */
 const LOCK_WAIT_S = 900;
-const MOST_LINES = 5000;
+/** One answer has at most so many lines of so many bytes, which keeps it below the app's limit for received data. */
+const MOST_LINES = 1500;
+const LINE_BYTES = 400;
 const QUESTION_S = 60;
 
 /** `by_hand` prints a word for the reason why no update can be started here. It needs MANAGER_SHELL. */
@@ -51,7 +53,7 @@ export function readByHand(word: string): string | null {
 const CHECK = `${APT_SHELL}
 awk 'steps && $5 == "**REMOVE**" { print "Remv", $1 }
   steps && $5 !~ /^[*][*]/ { print "Inst", $1, ($2 == "-" ? "" : "[" $2 "]"), "(" $4 }
-  $0 == "" { steps = 1 }' | judge > "$RINGMASTER_UPDATE/refusal" || exit
+  $0 == "" { steps = 1 }' | judge "$(cat "$RINGMASTER_UPDATE/agreed")" > "$RINGMASTER_UPDATE/refusal" || exit
 [ ! -s "$RINGMASTER_UPDATE/refusal" ]`;
 
 /**
@@ -87,7 +89,7 @@ upgrade() {
     when_unlocked dpkg --admindir="\${status%/*}" ${KEEP_CONFIGURATION.join(' ')} --configure --pending
   fi
   # This spares the download of an update that the hook would refuse.
-  simulate 2>/dev/null | judge > "$dir/refusal"
+  simulate 2>/dev/null | judge "$(cat "$dir/agreed")" > "$dir/refusal"
   [ ! -s "$dir/refusal" ] || return 1
   when_unlocked apt-get -q -y $(repair_option) -o Dpkg::Use-Pty=0 \\
     ${KEEP_CONFIGURATION.map((option) => `-o Dpkg::Options::=${option}`).join(' ')} \\
@@ -99,6 +101,7 @@ echo $? > "$dir/ended.new" && sync "$dir/ended.new" "$dir/output" && mv "$dir/en
 /**
  * It prints the state, a form feed, the end of the output, a form feed, and the output after line `from`. The process is looked for
  * before its result, which it writes last. systemd is not asked about a unit that has begun: an update may restart systemd too.
+ * dpkg draws its progress with carriage returns, so a line begins after the last one.
  */
 const STATE_SHELL = `state() {
   boot='' pid=''
@@ -114,8 +117,15 @@ const STATE_SHELL = `state() {
 tell() {
   state
   printf '\\f'; tail -n 100 "$dir/output" 2>/dev/null | tr -d '\\f'
-  printf '\\f'; tail -n +$(($1 + 1)) "$dir/output" 2>/dev/null | head -n ${MOST_LINES}
+  printf '\\f'; tail -n +$(($1 + 1)) "$dir/output" 2>/dev/null | head -n ${MOST_LINES} |
+    sed -E 's/.*\\r(.)/\\1/; s/^(.{${LINE_BYTES}}).+/\\1.../'
   exit 0
+}
+tell_last() {
+  lines=$(cat "$dir/output" 2>/dev/null | wc -l)
+  from=$((lines > $1 ? lines - $1 : 0))
+  echo from $from
+  tell $from
 }`;
 
 function folderOf(id: string): string {
@@ -127,7 +137,7 @@ function folderOf(id: string): string {
  * Starts the update unless this id has begun, and answers as `stateScript()` does. KillMode and TimeoutStopSec are those of Debian's
  * apt-daily-upgrade.service. systemd refuses a second unit of the same name.
  */
-export function startScript(id: string): string {
+export function startScript(id: string, mayRemove: readonly string[] = []): string {
   const command = `${folderOf(id)}
 ${MANAGER_SHELL}
 ${BY_HAND_SHELL}
@@ -136,7 +146,7 @@ ${STATE_SHELL}
 [ -z "$(by_hand)" ] || { echo by-hand "$(by_hand)"; exit 0; }
 put() { printf '%s\\n' "$2" > "$dir/$1.$$" && mv "$dir/$1.$$" "$dir/$1"; }
 umask 077
-mkdir -p "$dir" && put check ${quote(CHECK)} && put run ${quote(RUN)} || exit
+mkdir -p "$dir" && put agreed ${quote(['-', ...mayRemove.map((name) => name.replace(/:.*/, ''))].join(' '))} && put check ${quote(CHECK)} && put run ${quote(RUN)} || exit
 ls -t ${FOLDER} | tail -n +${KEPT_UPDATES + 1} | while read -r old; do rm -rf ${FOLDER}/"$old"; done
 said=$(systemd-run --quiet --collect --unit=ringmaster-update-${id}.service --description='Update of this node (Ringmaster)' \\
   -p KillMode=process -p TimeoutStopSec=900 -p IgnoreSIGPIPE=no /bin/sh "$dir/run" "$dir" 2>&1) ||
@@ -151,6 +161,10 @@ export function stateScript(id: string, fromLine = 0): string {
   const command = `${folderOf(id)}\n${STATE_SHELL}\necho from ${from}\ntell ${from}`;
   return scriptOf([{ name: 'upgrade', command }], QUESTION_S);
 }
+
+/** Changes nothing. The answer has the last lines of the output. */
+export const lastLinesScript = (id: string, count: number): string =>
+  scriptOf([{ name: 'upgrade', command: `${folderOf(id)}\n${STATE_SHELL}\ntell_last ${count}` }], QUESTION_S);
 
 export interface Upgrade {
   /** `refused`: the update has changed no package. `interrupted`: the node has rebooted in the middle of it. */
@@ -180,9 +194,7 @@ function upgradeIn(answers: Answers, name: string): Result<Upgrade, string> {
   // A running update may still add to its last line.
   if (lines.at(-1) === '' || ending.state === 'running') lines.pop();
   const from = Number(/^from (\d+)$/m.exec(head)?.[1] ?? 0);
-  // dpkg draws its progress with carriage returns.
-  const shown = lines.map((line) => line.trimEnd().split('\r').at(-1) ?? '');
-  return ok({ ...ending, lines: shown, nextLine: from + lines.length });
+  return ok({ ...ending, lines: lines.map((line) => line.trimEnd()), nextLine: from + lines.length });
 }
 
 function endingOf(head: string, end: string): Pick<Upgrade, 'state' | 'reason'> | null {
@@ -232,8 +244,7 @@ export const LAST_UPGRADE: Question = {
 dir=\${begun%/*}
 ${STATE_SHELL}
 echo begun "$(stat -c %Y "$begun")"
-lines=$(cat "$dir/output" 2>/dev/null | wc -l)
-tell $((lines > ${MOST_LINES} ? lines - ${MOST_LINES} : 0))`,
+tell_last ${MOST_LINES}`,
 };
 
 export function readLastUpgrade(answers: Answers): LastUpgrade | null {

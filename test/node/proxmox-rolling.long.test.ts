@@ -188,9 +188,9 @@ describe('a rolling reboot on Proxmox VE', { skip: whyNoCorosyncLab }, () => {
         'pve1# reboot',
         'pve1# qm shutdown 103 --timeout 180',
         'ha-manager crm-command node-maintenance disable pve1',
+        'pve1# qm start 102',
         'other# qm migrate 100 pve1 --online --with-local-disks --with-conntrack-state 1',
         'other# ha-manager migrate vm:101 pve1',
-        'pve1# qm start 102',
       ],
     );
     assert.deepEqual(notes, []);

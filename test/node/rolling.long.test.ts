@@ -45,7 +45,10 @@ void describe('a rolling reboot', { skip: whyNoGuests }, () => {
       /paused\. pve3 is not in the ring\.\n +pvecm rolling resume /,
     );
     lab.good('start', 'pve3');
-    assert.match(lab.run('pve1', 'pvecm rolling resume'), /pve1 +done\n +pve2 +done\n +pve3 +done\nThe run is done\./);
+    assert.match(
+      lab.run('pve1', 'pvecm rolling resume'),
+      /pve1 +done\n +pve2 +done\n +pve3 +done\nIt took [^]*VM 7500 .*: 2 moves, no downtime seen\n[^]*The run is done\./,
+    );
   });
 
   void test('has rebooted each node once, and left every guest as it was', async () => {

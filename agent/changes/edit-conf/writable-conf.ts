@@ -2,7 +2,7 @@
 import { allowanceOf } from '../../engine/allowance.ts';
 import { readTreeConf } from '../../node/conf-write.ts';
 import type { Node } from '../../node/node.ts';
-import { holdingRun, knownRun } from '../../node/rolling-run.ts';
+import { knownHoldingRun } from '../../node/rolling-run.ts';
 import { Failure, throwIfCancelled, type Say } from '../../procedure.ts';
 import { LONGEST_JOIN_MS } from '../../rollout/joining.ts';
 import { isOpen, joiningOf } from '../../rollout/record.ts';
@@ -50,7 +50,7 @@ async function confIfWritable(node: Node): Promise<WritableConf | string> {
   const { rollout, file } = await readRecord(node.tree);
   refuseNewer(file);
   if (isOpen(rollout)) return openRolloutText(rollout);
-  const rolling = holdingRun(await knownRun(node.tree));
+  const rolling = await knownHoldingRun(node.tree);
   if (rolling !== null) return rolling.sentence;
   const text = await readTreeConf(node);
   if (text === null) throw new Error('there is no corosync.conf in the configuration tree');

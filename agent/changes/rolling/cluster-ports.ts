@@ -18,9 +18,10 @@ import { within, withinOr } from '../../os/wait.ts';
 import { readStandbyForecast, standbyForecastScript } from '../../pacemaker/standby-forecast.ts';
 import { err, messageOf, ok, type Result } from '../../result.ts';
 import { sentence, type Answer, type Question, type Seen, type SeenGuest } from '../../rolling/facts.ts';
+import type { Fault } from '../../rolling/gates.ts';
 import type { LeaderPorts } from '../../rolling/lead.ts';
 import type { Run } from '../../rolling/run.ts';
-import { actByShell, askByShell, type Shells } from '../../rolling/scripts.ts';
+import { actByShell, askByShell, isByShell, type Shells } from '../../rolling/scripts.ts';
 import type { Action } from '../../rolling/steps.ts';
 import { ClusterLock, holderWords } from '../../rollout/cluster-lock.ts';
 import { isOpen } from '../../rollout/record.ts';
@@ -216,10 +217,9 @@ export class ClusterPorts implements LeaderPorts {
     return missing === '' ? null : `${missing} does not exist on ${node}`;
   }
 
-  async act(action: Action, run: Run): Promise<readonly string[] | null> {
+  async act(action: Action, run: Run): Promise<readonly Fault[] | null> {
     const { author, id, kind, revision } = run;
-    if (action.kind === 'noout' || action.kind === 'refresh' || action.kind === 'update')
-      return actByShell(this.#shells(), action, id);
+    if (isByShell(action)) return actByShell(this.#shells(), action, run);
     if (action.kind === 'start-services') throw new Error('the agent starts its services itself');
     // Any node can end the standby of one that is dead.
     const isAnywhere = action.kind === 'standby' && !this.#answering.some(([name]) => name === action.node);

@@ -14,12 +14,14 @@ import { openGuests } from '../../guests/open-guests.ts';
 import { readBootStarts } from '../../guests/power/boot-starts.ts';
 import { whyNoRestart } from '../../guests/power/check-start.ts';
 import { powerGuest } from '../../guests/power/power-guest.ts';
+import { publishedBy } from '../../guests/reports/published-guests.ts';
 import { settingsOf } from '../../guests/reports/report-guests.ts';
 import { copiedStorages } from '../../guests/storages/own-storages.ts';
 import { storageReports } from '../../guests/storages/status.ts';
 import { readStartup } from '../../guests/conf/startup.ts';
 import type { Storage } from '../../guests/conf/storage-conf.ts';
 import type { Source } from '../../health/cluster/collect.ts';
+import { packages } from '../../may-stop/gates/packages.ts';
 import type { Node } from '../../node/node.ts';
 import { knownRun } from '../../node/rolling-run.ts';
 import { readGuestsNote } from '../../os/guests-note.ts';
@@ -32,7 +34,7 @@ import { lookAtPacemaker, storedConfiguration } from '../../pacemaker/pacemaker.
 import { UNWATCHED } from '../../procedure.ts';
 import type { Replies, SeenGuest, SeenNode } from '../../rolling/facts.ts';
 import type { Run } from '../../rolling/run.ts';
-import { rebootLine } from '../../rolling/scripts.ts';
+import { rebootLine, type ShellAction } from '../../rolling/scripts.ts';
 import type { Action } from '../../rolling/steps.ts';
 import { BOOT_ID_SCRIPT } from '../../updates/node-shell.ts';
 import { markStandby, standbyHa } from '../ha/standby.ts';
@@ -45,7 +47,7 @@ export interface NodeLook {
   readonly hasHa: boolean;
 }
 
-type NodeAction = Exclude<Action, { kind: 'noout' | 'refresh' | 'update' | 'start-services' }>;
+type NodeAction = Exclude<Action, ShellAction | { kind: 'start-services' }>;
 
 /** The calls of `ringmaster-agent rolling-part`. */
 export interface RollingPart {
@@ -70,6 +72,7 @@ const hasHa = (): boolean => (storedConfiguration()?.primitives.length ?? 0) > 0
 export function guestOfFile(file: GuestFile, storages: readonly Storage[]): SeenGuest {
   const { conf, kind, node, vmid } = file;
   const { isTemplate, memory, name, onBoot } = settingsOf(file);
+  const startup = readStartup(conf.options.get('startup'));
   return {
     vmid,
     kind,
@@ -79,6 +82,7 @@ export function guestOfFile(file: GuestFile, storages: readonly Storage[]): Seen
     memory,
     memoryUsed: null,
     onBoot: onBoot && !isTemplate,
+    ...(startup.ok && { startup: startup.value }),
     busyWith: null,
     ownStorages: copiedStorages(conf, kind, storages),
     // The tables of guests/conf know every other line, and a start allows the ids of a map.
@@ -143,12 +147,15 @@ export function rollingPart(
       storageReports(storages, self.hostname),
       Promise.all((running.length === 0 ? [] : usableRunners(ports)).map((runner) => runner.usage().catch(() => []))),
     ]);
+    const published = await publishedBy(tree, self.hostname);
     const guests = files.map(async (file): Promise<SeenGuest> => {
       const process = processes.find(({ vmid }) => vmid === file.vmid);
       const guest = { ...guestOfFile(file, storages), ...(process && (await startOf(file, process))) };
       const used = usage.flat().find(({ vmid }) => vmid === file.vmid)?.memory ?? 0;
+      const failure = published.guests[file.vmid]?.detail;
       return {
         ...guest,
+        ...(failure !== undefined && { failure }),
         state: running.includes(file.vmid) ? 'running' : 'off',
         memoryUsed: used === 0 ? null : Math.min(used, guest.memory),
         busyWith: await operationOn(file),
@@ -172,11 +179,14 @@ export function rollingPart(
     return { report, node, guests: await Promise.all(guests), hasHa: hasHa() };
   }
 
-  /** The leader saw this node empty some seconds ago, so the node checks its guests and the ring again before it reboots. */
+  /** The leader saw this node empty some seconds ago, so the node checks its guests, its packages and the ring again before it reboots. */
   async function reboot(wantedBoot: string, run: Pick<Run, 'author' | 'kind'>): Promise<void> {
     if ((await bootId()) !== wantedBoot || isRebootOrdered(layout)) return;
     const [guest] = [...(await runningHere(ports)), ...migratingGuests(ports)];
     if (guest !== undefined) throw new Error(`guest ${guest} has come to ${self.hostname} at this moment`);
+    const node = { name: self.hostname, isInRing: true, shell: (script: string) => runProgram('sh', ['-c', script]) };
+    const [installer] = (await packages.ask({ node, others: [], isProxmox: false })).installers;
+    if (installer !== undefined) throw new Error(`${installer} has begun to install packages at this moment`);
     const members = self.engine.status()?.members ?? [];
     if (members.length < 2 || members.some(({ state }) => state !== 'member'))
       throw new Error('a node has left the ring at this moment');

@@ -4,14 +4,14 @@ import { beginRolling, rollingCalls } from '../../changes/rolling/calls.ts';
 import { readLease } from '../../changes/rolling/leadership.ts';
 import { authorOf, type Node } from '../../node/node.ts';
 import { Peers } from '../../node/peers/peers.ts';
-import { knownRun } from '../../node/rolling-run.ts';
+import { readRun } from '../../node/rolling-run.ts';
 import { whyNotWritable } from '../../node/wait-for.ts';
 import { updateId } from '../../rolling/next-step.ts';
 import { USUAL_PATIENCE_S, type RollingRequest } from '../../rolling/plan.ts';
 import { isUnderWay, type Run } from '../../rolling/run.ts';
 import { planText, runText, stateWords } from '../../rolling/words.ts';
 import { TURN_MS } from '../../rollout/wait-turn.ts';
-import { readUpgrade, stateScript } from '../../updates/upgrade.ts';
+import { lastLinesScript, readUpgrade, stateScript } from '../../updates/upgrade.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
 import { agreed, complain, print } from '../terminal.ts';
 
@@ -35,6 +35,7 @@ interface BeginOptions extends ChoiceOptions {
   readonly migrate?: string[];
   readonly skip?: string[];
   readonly hold?: boolean;
+  readonly accept?: string[];
   readonly patience: number;
   readonly plan?: boolean;
   readonly yes?: boolean;
@@ -79,6 +80,7 @@ export function addRollingCommands(program: Command, context: PvecmContext): voi
         list,
       )
       .option('--skip <nodes>', 'leave these nodes out', list)
+      .option('--accept <keys>', 'go on despite these objections of the plan, such as remove:PACKAGE', list)
       .option('--hold', 'pause before each reboot, for work on the empty node')
       .option(
         '--patience <seconds>',
@@ -134,6 +136,7 @@ async function begin(context: PvecmContext, kind: Run['kind'], nodes: string[], 
     shutDown,
     holds,
     patienceS,
+    accepts: options.accept ?? [],
   };
   await context.clusterStatus();
   const plan = await rollingCalls(node).planRolling(request);
@@ -156,10 +159,11 @@ async function begin(context: PvecmContext, kind: Run['kind'], nodes: string[], 
   await follow(context, run, options);
 }
 
-/** The lines that the update of the node in turn has printed after `from`. */
-async function updateOutput(node: Node, run: Run, from: number): Promise<readonly string[]> {
+/** The lines that the update of the node in turn has printed after `from`, or its last ones. */
+async function updateOutput(node: Node, run: Run, from: number | 'last'): Promise<readonly string[]> {
   if (run.turn?.phase !== 'update') return [];
-  const script = stateScript(updateId(run, run.turn), from);
+  const id = updateId(run, run.turn);
+  const script = from === 'last' ? lastLinesScript(id, STATUS_LINES) : stateScript(id, from);
   const ran = await new Peers(node).run(run.turn.node, script).catch(() => null);
   const upgrade = readUpgrade(ran?.stdout ?? '');
   return upgrade.ok ? upgrade.value.lines : [];
@@ -167,7 +171,7 @@ async function updateOutput(node: Node, run: Run, from: number): Promise<readonl
 
 async function status({ node }: PvecmContext, run: Run, options: JsonOption): Promise<void> {
   const leader = isUnderWay(run) ? (await readLease(node.tree, run.id)).leader : null;
-  const output = (await updateOutput(node, run, 0)).slice(-STATUS_LINES);
+  const output = await updateOutput(node, run, 'last');
   const readOnly = run.outcome === null ? await whyNotWritable(node) : null;
   const more = [
     ...(leader === null ? [] : [`${leader} leads the run.`]),
@@ -189,6 +193,8 @@ async function follow(context: PvecmContext, begun: Run, options: FollowOptions,
     const lines = options.json === true ? [] : await updateOutput(node, run, from);
     for (const line of lines) tell(`  ${line}`);
     Object.assign(shown, { update, lines: from + lines.length, atMs: node.clock.monotonic() });
+    // One answer has only a part of a long output.
+    if (lines.length > STATUS_LINES && !signal.aborted) await showOutput(run);
   };
   let run: Run = begun;
   const goesOn = (): boolean => isUnderWay(run);
@@ -196,7 +202,9 @@ async function follow(context: PvecmContext, begun: Run, options: FollowOptions,
     if (stateWords(run) !== shown.words) tell((shown.words = stateWords(run)));
     await node.clock.sleep(POLL_MS, signal);
     // pmxcfs restarts during an update of this node.
-    const next = (await knownRun(node.tree)) ?? run;
+    const read = await readRun(node.tree).catch(() => null);
+    if (read?.run === null) throw new Error(read.fault ?? 'the record of the run was removed');
+    const next = read?.run ?? run;
     if (next.id !== run.id) throw new Error('the run has ended, and another one has begun: see "pvecm log"');
     const isOver = next.turn?.phase !== 'update' || next.pause !== null;
     if (isOver || node.clock.monotonic() - shown.atMs >= OUTPUT_MS) await showOutput(run);

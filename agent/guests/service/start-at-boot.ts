@@ -94,6 +94,11 @@ export class BootStarter {
     const { clock, node, tree } = this.#ports;
     // Ignore reports from an earlier epoch, which may be from before a power cut.
     const published = new Map([...(await allPublished(tree))].filter(([, one]) => one.epoch === epoch));
+    // The end of an interrupted migration has started it. The order skips it, so it would stay on the list for good.
+    const begun = own.find(
+      ({ vmid }) => published.get(node)?.guests[vmid]?.state === 'running' && !this.#failures.has(vmid),
+    );
+    if (begun !== undefined) return begun;
     const { start } = nextToStart({
       self: node,
       guests: files.map(bootGuest),

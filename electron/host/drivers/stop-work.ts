@@ -1,6 +1,7 @@
-/** Adds Ceph's answer and the running jobs to a driver's facts about a node that is to stop. It changes nothing. */
+/** Adds the answers of the gates to a driver's facts about a node that is to stop. It changes nothing. */
 import { CEPH_SCRIPT_MS } from '../../../agent/ceph/script.ts';
-import { askWork, type AskedNode } from '../../../agent/may-stop/work.ts';
+import type { AskedNode } from '../../../agent/may-stop/gates/gate.ts';
+import { askWork, gateFindings } from '../../../agent/may-stop/gates/list.ts';
 import { messageOf } from '../../../agent/result.ts';
 import { sanitized } from '../agent/received.ts';
 import type { ClusterMember, StopDetails } from '../api.ts';
@@ -30,8 +31,8 @@ export async function withWork(
   const asked = askWork(nodes, node.name, { isProxmox: adopted?.manager === 'proxmox' });
   const [told, work] = await Promise.all([
     details.catch(async (error: unknown): Promise<StopDetails> => {
-      const { ceph, jobs } = await asked;
-      if (jobs.length === 0 && (ceph.kind === 'none' || ceph.kind === 'yes')) throw error;
+      const found = gateFindings(await asked, { name: node.name, guestOf: String });
+      if (!found.some(({ severity }) => severity === 'error')) throw error;
       return sanitized({ pacemaker: messageOf(error), free: {}, ownStorages: {} });
     }),
     asked,

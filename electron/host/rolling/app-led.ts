@@ -191,10 +191,10 @@ export class AppLedRuns {
       },
       ask: (question) => edge.ask(question),
       act: async (action, run) => {
-        const notes = await edge.act(action, run);
+        const faults = await edge.act(action, run);
         // The app has followed this action to its end, however long it took.
-        if (notes !== null) attend((led) => led.run);
-        return notes;
+        if (faults !== null) attend((led) => led.run);
+        return faults;
       },
     };
   }

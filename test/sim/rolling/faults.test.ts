@@ -71,9 +71,7 @@ const DEFECTS: readonly (readonly [string, Defect, keyof typeof FAULTS, RegExp])
   [
     'silence of Ceph counts as yes',
     assumes('work', {
-      ceph: { kind: 'yes', running: ['osd.1'], degraded: null },
-      jobs: [],
-      hasAllBackups: false,
+      ceph: { kind: 'yes', running: ['osd.1'], degraded: null, up: [], flags: [], errors: [] },
       doubts: [],
     }),
     'Ceph falls silent',

@@ -96,7 +96,7 @@ describe('the plan', () => {
     const request = { kind: 'reboot', nodes: [], skip: [], copyDisks: [], shutDown: [] } as const;
     assert.equal((await makePlan(mute, { ...request, holds: false, patienceS: 1 })).isPossible, false);
     world.node('pve3').isUp = false;
-    assert.equal(await refusal({ nodes: ['pve1'] }), 'pve3 is not in the ring.');
+    assert.match(await refusal({ skip: ['pve3'] }), /^pve3 is not in the ring\. .*also the skipped ones\. Start each/);
   });
 });
 
@@ -183,7 +183,7 @@ describe('a run', () => {
     world.add(101, 'pve1', { barred: { pve2: why, pve3: why } });
     assert.equal((await planOf(world)).stuck[0]?.reason, `${why}.`);
     await endsWell(await SimulatedRun.begin(world, { nodes: ['pve1'], shutDown: ['101'] }));
-    assert.deepEqual(kinds(world), ['migrate', 'shut-down', 'standby', 'reboot', 'standby', 'migrate', 'start']);
+    assert.deepEqual(kinds(world), ['migrate', 'shut-down', 'standby', 'reboot', 'standby', 'start', 'migrate']);
   });
 
   test('goes on with a new leader at every step, and updates only when asked to', async () => {

@@ -41,7 +41,7 @@ export class SimulatedRun {
   defect: (ports: LeaderPorts) => Partial<LeaderPorts> = () => ({});
   #leader: Leader | null = null;
 
-  private constructor(world: World, run: Run) {
+  constructor(world: World, run: Run) {
     this.world = world;
     this.run = run;
     world.keptOff = (node) => keptOffOn(this.run, node);
@@ -62,7 +62,7 @@ export class SimulatedRun {
 
   #newLeader(): Leader {
     const { world } = this;
-    const act = async (action: Action): Promise<readonly string[]> => {
+    const act = async (action: Action): Promise<[]> => {
       const { mishap } = this;
       this.mishap = null;
       if (mishap === 'dies' || mishap === 'dies-late') this.killLeader();

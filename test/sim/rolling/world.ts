@@ -31,6 +31,10 @@ export interface SimNode {
   byHand: string | null;
   refusal: string | null;
   reboots: number;
+  isOsdDown: boolean;
+  /** Its answers to the gates, apart from Ceph's. */
+  work: Partial<Replies['work']>;
+  removals: string[];
   readonly updates: Map<string, 'running' | 'done' | 'failed'>;
 }
 
@@ -85,6 +89,9 @@ export class World {
       processor: 'Xeon',
       boot: 1,
       reboots: 0,
+      isOsdDown: false,
+      work: {},
+      removals: [],
       isUp: true,
       isRebooting: false,
       isActing: false,
@@ -210,10 +217,12 @@ export class World {
     return this.nodes.find(({ inStandby, isUp, name }) => name !== from && isUp && !inStandby)?.name;
   }
 
-  #cephWithout({ nodeId }: SimNode): Replies['work']['ceph'] {
+  #cephWithout({ nodeId }: SimNode): NonNullable<Replies['work']['ceph']> {
     if (this.shape.hasCeph !== true) return { kind: 'none' };
     if (this.ceph === 'silent') return { kind: 'unknown', reason: 'Ceph is silent.' };
-    return { kind: 'yes', running: [`osd.${nodeId}`], degraded: this.ceph === 'clean' ? null : 'Ceph is recovering.' };
+    const up = this.nodes.flatMap((one) => (one.isUp && !one.isOsdDown ? `osd.${one.nodeId}` : []));
+    const degraded = this.ceph === 'clean' ? null : 'Ceph is recovering.';
+    return { kind: 'yes', running: [`osd.${nodeId}`], degraded, up, flags: [], errors: [] };
   }
 
   ask(question: Question): Answer {
@@ -239,7 +248,11 @@ export class World {
         return why === undefined ? ok(null) : err(why);
       }
       case 'work':
-        return ok({ ceph: this.#cephWithout(node), jobs: [], hasAllBackups: false, doubts: [] });
+        return ok(
+          question.before === 'update'
+            ? { removals: node.removals, doubts: [] }
+            : { ceph: this.#cephWithout(node), doubts: [], ...node.work },
+        );
       case 'ceph-is-back':
         return this.ceph === 'clean' ? ok(null) : err(`Ceph is ${this.ceph}.`);
       case 'migration': {
@@ -274,7 +287,8 @@ export class World {
     const guest = this.guests.find(({ vmid }) => 'vmid' in action && vmid === action.vmid);
     const slowly = (seconds: number, effect: () => void): number => {
       node.isActing = true;
-      this.after(seconds, () => ((node.isActing = false), effect()));
+      // A crash ends the action.
+      this.after(seconds, () => node.isActing && ((node.isActing = false), effect()));
       return seconds;
     };
     this.#breach(node.isActing, `two actions ran at once on ${node.name}, so a guest may run twice`);
@@ -300,6 +314,7 @@ export class World {
       case 'noout':
         node.hasNoout = action.isOn;
         return 0;
+      case 'mend':
       case 'refresh':
         return 0;
       case 'start-services':
@@ -311,7 +326,7 @@ export class World {
         const end = this.failsNextUpdate ? 'failed' : 'done';
         this.failsNextUpdate = false;
         node.updates.set(action.id, 'running');
-        this.after(20, () => node.updates.set(action.id, end));
+        this.after(20, () => node.updates.get(action.id) === 'running' && node.updates.set(action.id, end));
         return 0;
       }
       case 'reboot':
@@ -375,6 +390,13 @@ export class World {
       for (const guest of this.runningOn(node.name)) guest.state = 'off';
       this.after(15, () => node.isBroken || this.boot(node));
     });
+  }
+
+  /** It stays off until somebody boots it. */
+  crash(node: SimNode): void {
+    Object.assign(node, { isUp: false, isActing: false });
+    for (const guest of this.runningOn(node.name)) guest.state = 'off';
+    for (const [id, state] of node.updates) if (state === 'running') node.updates.set(id, 'failed');
   }
 
   boot(node: SimNode): void {

@@ -12,6 +12,12 @@ const words = async (asked: Promise<CephAnswer>): Promise<string> => {
   return 'reason' in answer ? `${answer.kind}: ${answer.reason}` : answer.kind;
 };
 const stopped = (node: CephNode): string[] => node.calls().filter((line) => line.includes('ok-to-stop'));
+/** The rest of a yes while only these OSDs are up. */
+const beside = (...osds: number[]) => ({
+  up: ['mon.a', 'mon.b', 'mon.c', ...osds.map((osd) => `osd.${osd}`)],
+  flags: [],
+  errors: [],
+});
 const DOWN = { up: 0, state: ['exists'] };
 
 test('a client and the leftovers of a purged Ceph are no daemons, and Ceph is not called for them', async (context) => {
@@ -35,7 +41,12 @@ test('a daemon counts by its folder, its unit or its socket, and the UUID says w
   node.write(`var/lib/ceph/${uuidOf(9)}/mon.b/config`, '');
   node.answer('pg ls', { pg_ready: true }).answer('osd dump', osdDump({ 1: DOWN }, { pools: [] }));
   await node.socket('ceph-osd.2.asok');
-  assert.deepEqual(await cephMayStop(node.shell), { kind: 'yes', running: ['osd.2', 'mon.b'], degraded: null });
+  assert.deepEqual(await cephMayStop(node.shell), {
+    kind: 'yes',
+    running: ['osd.2', 'mon.b'],
+    degraded: null,
+    ...beside(0, 2),
+  });
   assert.deepEqual(stopped(node), ['osd ok-to-stop 2 1', 'mon ok-to-stop b']);
   await node.socket('ceph-osd.0.asok');
   assert.match(await words(cephMayStop(node.shell)), /^unknown: The node runs osd\.0, which the Ceph cluster/);
@@ -74,6 +85,7 @@ test('a yes of Ceph does not count while its statistics still have an OSD that i
     kind: 'yes',
     running: ['osd.0', 'mon.a'],
     degraded: '2 of 2 placement groups are not clean: 2 active+undersized.',
+    ...beside(0, 2),
   });
 });
 
@@ -119,7 +131,12 @@ test('the gate waits for managers and metadata servers that ran, and not for a d
   node.answer('mgr dump', { active_name: 'b', standbys: [] }).answer('osd dump', osdDump({ 0: { ...DOWN, in: 0 } }));
   assert.equal(await words(cephIsBack(node.shell)), "no: Ceph's mgr.a and mds.a are not back.");
   node.answer('fs dump', withMds('up:active'));
-  assert.deepEqual(await cephMayStop(node.shell), { kind: 'yes', running: ['mon.a', 'mds.a'], degraded: null });
+  assert.deepEqual(await cephMayStop(node.shell), {
+    kind: 'yes',
+    running: ['mon.a', 'mds.a'],
+    degraded: null,
+    ...beside(1, 2),
+  });
   assert.equal(stopped(node).at(-1), 'mds ok-to-stop a');
   assert.equal(await words(cephIsBack(node.shell, ['mon.a', 'mds.a'])), 'yes');
 });

@@ -81,7 +81,7 @@ export class CephNode {
     context.after(() => rmSync(this.root, { recursive: true }));
     this.write('bin/ceph', CEPH).write('etc/ceph/ceph.conf', '[global]\n');
     this.answer('quorum_status', quorumStatus()).answer('osd dump', osdDump()).answer('pg ls', pgList());
-    this.answer('osd tree', osdTree()).answer('config-key dump', {});
+    this.answer('osd tree', osdTree()).answer('config-key dump', {}).answer('health', { checks: {} });
   }
 
   readonly shell: RootShell = async (script) => {

@@ -9,7 +9,7 @@ import { tryLock } from '../../../agent/guests/gate/process-lock.ts';
 import { stopFacts } from '../../../agent/may-stop/collect.ts';
 import type { StopKind } from '../../../agent/may-stop/facts.ts';
 import { answerText, mayStop } from '../../../agent/may-stop/may-stop.ts';
-import { askWork } from '../../../agent/may-stop/work.ts';
+import { askWork } from '../../../agent/may-stop/gates/list.ts';
 import { CephNode, osdDump, quorumStatus } from '../ceph/ceph-node.ts';
 
 interface Case {
@@ -112,7 +112,7 @@ test('a job of ours also counts while it prunes, when its guest has no lock any 
   ];
   const vmid = 900_000_000 + process.pid;
   const runs = async (): Promise<boolean> =>
-    (await askWork(nodes, 'pve1', { isProxmox: false })).jobs.some((job) => job.vmid === vmid);
+    (await askWork(nodes, 'pve1', { isProxmox: false })).backups?.jobs.some((job) => job.vmid === vmid) === true;
   const unlock = await tryLock(`vzdump-${vmid}`);
   assert.equal(await runs(), true);
   await unlock?.();
@@ -133,4 +133,79 @@ test('a replication counts from the node and to it, while its process lives', as
   assert.match(await answer(), /^No: a replication runs\.\n {2}pve2 replicates guest 200 to pve1\./);
   node.write(STATE, '{"101":');
   assert.match(await answer(), /The jobs of pve1 are unknown: pve-replication-state\.json cannot be read/);
+});
+
+test('a failed replication names its job, its reason and the command that repeats it', async (context) => {
+  const [node, source] = [new CephNode(context), new CephNode(context)];
+  const state = JSON.stringify({ 200: { 'local/pve1': { fail_count: 1, error: 'ssh failed: exit code 255' } } });
+  const jobs = (more: string): Promise<string> => {
+    for (const one of [node, source]) one.write('etc/pve/replication.cfg', `local: 200-3\n\ttarget pve1\n${more}`);
+    return said([node, source.write(STATE, state), new CephNode(context)], PROXMOX);
+  };
+  assert.equal(
+    await jobs(''),
+    'Yes, but a replica is old.\n  The replica of guest 200 on pve1 is old, because the job 200-3 has failed: ssh failed: exit code 255. Run "pvesr schedule-now 200-3" on pve2.\n',
+  );
+  assert.equal(await jobs('\tdisable 1\n'), 'Yes.\n');
+});
+
+test('a lock is stale unless a living task works on its guest', async (context) => {
+  const node = new CephNode(context).write('etc/pve/nodes/pve1/qemu-server/101.conf', 'lock: snapshot-delete\n');
+  node.write('etc/pve/nodes/pve1/qemu-server/102.conf', 'lock: suspended\n');
+  const answer = (tasks: string): Promise<string> => said([node.write(ACTIVE, tasks), null, null], PROXMOX);
+  const stale =
+    /^Yes, but a guest has a stale lock\.\n.*"snapshot-delete" of web \(101\).*"qm unlock 101" on pve1\.\n$/;
+  assert.match(await answer(`${task('qmdelsnapshot', '101', 1)} 0\n${task('vncproxy', '101')} 0\n`), stale);
+  assert.equal(await answer(`${task('qmdelsnapshot', '101')} 0\n`), 'Yes.\n');
+});
+
+test("Ceph's flags and errors say no, and its warnings do not", async (context) => {
+  const node = new CephNode(context).withDaemons(0);
+  const answer = (): Promise<string> => said([node, null, null]);
+  const check = (severity: string, muted = false) => ({ severity, summary: { message: '1 scrub errors' }, muted });
+  const harmless = {
+    RECENT_CRASH: check('HEALTH_WARN'),
+    AUTH_INSECURE_KEYS: check('HEALTH_ERR'),
+    PG_DAMAGED: check('HEALTH_ERR', true),
+  };
+  node.answer('health', { checks: harmless }).answer('osd dump', osdDump({}, { flags: 'noout,noscrub,sortbitwise' }));
+  assert.match(await answer(), /^Yes\./);
+  node.answer('osd dump', osdDump({}, { flags: 'nodown,sortbitwise', crush_node_flags: { h1: ['noup', 'noout'] } }));
+  assert.match(
+    await answer(),
+    /^No: Ceph has nodown set\.\n.*"ceph osd unset nodown"\.\n.*"ceph osd unset-group noup h1"\.\n$/,
+  );
+  node.answer('osd dump', osdDump()).answer('health', { checks: { OSD_SCRUB_ERRORS: check('HEALTH_ERR') } });
+  assert.match(await answer(), /^No: Ceph reports an error\.\n.*HEALTH_ERR: 1 scrub errors \(OSD_SCRUB_ERRORS\)/);
+});
+
+/** The lines follow tests/v9/events2-sync.test of drbd-utils, and print_notifications in its user/v84/drbdsetup.c. */
+test('DRBD says no unless a connected peer is up to date', async (context) => {
+  const node = new CephNode(context).write('bin/drbdsetup', '#!/bin/sh\ncat "$RINGMASTER_ROOT/events"\n');
+  const answer = (
+    ...peers: readonly (readonly [name: string, replication: string, disk: string])[]
+  ): Promise<string> => {
+    const lines = peers.map(
+      ([name, replication, disk]) =>
+        `exists peer-device name:r0 peer-node-id:1 conn-name:${name} volume:0 replication:${replication} peer-disk:${disk} resync-suspended:no received:5 sent:10 out-of-sync:2500 pending:0 unacked:0\n`,
+    );
+    node.write('events', `exists device name:r0 volume:0 minor:1000 disk:UpToDate size:5\n${lines.join('')}exists -\n`);
+    return said([node, null, null]);
+  };
+  assert.equal(await answer(), 'Yes.\n', 'without the module nobody calls drbdsetup');
+  node.write('proc/drbd', 'version: 9.2.13\n');
+  const whole = ['pve2', 'Established', 'UpToDate'] as const;
+  assert.equal(await answer(whole, ['pve3', 'Established', 'Diskless']), 'Yes.\n');
+  assert.match(
+    await answer(['pve2', 'SyncSource', 'Inconsistent']),
+    /^No: DRBD resync.*\n.*r0 between pve1 and pve2: 3 MiB are left/,
+  );
+  assert.match(
+    await answer(['peer', 'Off', 'DUnknown']),
+    /^No: .*\n.*whole copy of DRBD's r0: its peer is not connected/,
+  );
+  assert.match(await answer(['pve2', 'Established', 'Diskless']), /^No: .*\n.*pve2 is Diskless/);
+  assert.match(await answer(whole, ['pve3', 'Off', 'DUnknown']), /^Yes, but DRBD lacks a peer/);
+  node.write('bin/drbdsetup', '#!/bin/sh\necho "Could not connect to the driver" >&2; exit 20\n');
+  assert.match(await answer(), /DRBD's state on pve1 is unknown: Could not connect to the driver\./);
 });

@@ -52,6 +52,14 @@ describe('the record', () => {
     assert.match((await readRun(ports.tree)).fault ?? '', /rolling\.json is damaged/);
   });
 
+  test('holds other changes off while it cannot be read, unless it has ended', async () => {
+    const { ports, tree } = memoryNode('pve1');
+    const held = (text: string): Promise<string | null> => (tree?.set(RUN_FILE, text), changeUnderWay(ports.tree));
+    assert.match((await held(STORED.slice(0, 100))) ?? '', /^A rolling update or reboot may be under way.*is damaged/);
+    assert.match((await held('{"format":2,"outcome":null}')) ?? '', /has format 2/);
+    assert.equal(await held('{"format":2,"outcome":{"kind":"done"}}'), null);
+  });
+
   test('keeps a guest off at the boot of the node in turn', async () => {
     const toStart = (run: Run): Promise<number[]> => {
       const { ports, tree } = nodeWith(run);
@@ -155,17 +163,17 @@ describe('a node with a root of its own', () => {
   test('is updated by hand, and refuses to start an update', async () => {
     const software = await askByShell(shells, { kind: 'software', node: 'pve1' });
     assert.match(JSON.stringify(software), /"byHand":"This node has no packages/);
-    await assert.rejects(actByShell(shells, { kind: 'update', node: 'pve1', id: 'run-1' }, 'run'), /has no packages/);
+    await assert.rejects(actByShell(shells, { kind: 'update', node: 'pve1', id: 'run-1' }, PAUSED), /has no packages/);
   });
 
   test('tells how its update has ended', async () => {
     const state = () => askByShell(shells, { kind: 'update', node: 'pve1', id: 'run-2' });
-    assert.deepEqual(await state(), ok({ state: 'not-begun', reason: null }));
+    assert.deepEqual(await state(), ok({ state: 'not-begun', reason: null, lines: 0 }));
     const folder = join(root, 'var/lib/ringmaster-updates/run-2');
     mkdirSync(folder, { recursive: true });
     writeFileSync(join(folder, 'begun'), 'an-earlier-boot 7\n');
     assert.match(JSON.stringify(await state()), /rebooted in the middle.*"state":"failed"/);
     writeFileSync(join(folder, 'ended'), '0\n');
-    assert.deepEqual(await state(), ok({ state: 'done', reason: null }));
+    assert.deepEqual(await state(), ok({ state: 'done', reason: null, lines: 0 }));
   });
 });

@@ -3,6 +3,7 @@
  * runs the update itself.
  */
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -10,11 +11,13 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, describe, test } from 'node:test';
+import { askWork, gateFindings } from '../../../agent/may-stop/gates/list.ts';
 import type { Result } from '../../../agent/result.ts';
 import { readRefresh, REFRESH_SCRIPT } from '../../../agent/updates/refresh.ts';
 import { LOOK_SCRIPT, readSoftware } from '../../../agent/updates/software.ts';
-import { readUpgrade, startScript, stateScript } from '../../../agent/updates/upgrade.ts';
+import { lastLinesScript, readUpgrade, startScript, stateScript } from '../../../agent/updates/upgrade.ts';
 import { KERNELS_SCRIPT, readKernels } from '../../../agent/updates/versions.ts';
+import { sanitized } from '../../../electron/host/agent/received.ts';
 import { must } from '../../../electron/lab/run.ts';
 import { publishScript, type OwnPackage } from './own-repository.ts';
 
@@ -59,7 +62,11 @@ function labNode(installed?: readonly Installed[]) {
     assert.deepEqual(valueOf(readRefresh(await sh(REFRESH_SCRIPT))), { problems: [] });
     return look();
   };
-  return { root, put, sh, look, publish, offered };
+  const gates = async (before: 'stop' | 'update') => {
+    const work = await askWork([{ name: 'pve1', isInRing: true, shell: sh }], 'pve1', { isProxmox: false, before });
+    return gateFindings(work, { name: 'pve1', guestOf: String }).map(({ key, message }) => `${key}: ${message}`);
+  };
+  return { root, put, sh, look, publish, offered, gates };
 }
 
 describe('with apt', { skip: !existsSync('/usr/bin/apt-get') && 'needs apt' }, () => {
@@ -141,6 +148,60 @@ describe('with apt', { skip: !existsSync('/usr/bin/apt-get') && 'needs apt' }, (
     assert.ok(!existsSync(join(node.root, 'var/lib/apt/periodic/update-success-stamp')));
   });
 
+  test('a repository that apt rejects is named beside one that is dead', async () => {
+    const node = labNode([['tool', '1']]);
+    const label = (name: string): Promise<string> =>
+      node.sh(`cd ${node.root}/repository && printf 'Label: ${name}\\nDate: %s\\nSHA256:\\n %s %s Packages\\n' "$(date -Ru)" \\
+        "$(sha256sum < Packages | cut -c -64)" "$(wc -c < Packages)" > Release`);
+    await node.publish([{ name: 'tool', version: '2' }]);
+    await label('Old');
+    assert.deepEqual(valueOf(readRefresh(await node.sh(REFRESH_SCRIPT))), { problems: [] });
+    await label('Newer');
+    node.put('etc/apt/sources.list.d/vendor.list', `deb [trusted=yes] copy:${node.root}/gone ./\n`);
+    const { problems } = valueOf(readRefresh(await node.sh(REFRESH_SCRIPT)));
+    assert.match(
+      problems.join('\n'),
+      /^apt rejects copy:\S+repository, which changed its 'Label' value from 'Old' to 'Newer'\. If you.*\ncopy:\S+gone failed/,
+    );
+  });
+
+  test('each removal is an objection of its own', async () => {
+    const node = labNode([
+      ['librados2', '18.2.1'],
+      ['ceph-mon', '18.2.1'],
+      ['ceph-osd', '18.2.1'],
+    ]);
+    assert.deepEqual(await node.gates('update'), []);
+    await node.offered([
+      {
+        name: 'librados2',
+        version: '18.2.4',
+        fields: ['Essential: yes', 'Breaks: ceph-mon (<< 18.2.4), ceph-osd (<< 18.2.4)'],
+      },
+    ]);
+    assert.deepEqual(
+      (await node.gates('update')).sort(),
+      ['ceph-mon', 'ceph-osd'].map((name) => `remove:${name}: The update would remove ${name} from pve1.`),
+    );
+  });
+
+  test('a stop waits for a program that holds the lock of dpkg, and then for what dpkg has left', async () => {
+    const node = labNode([['tool', '1']]);
+    assert.deepEqual(await node.gates('stop'), []);
+    // apt-get holds the lock while it waits for the answer to its question.
+    const apt = spawn('apt-get', ['remove', 'tool'], {
+      env: { APT_CONFIG: `${node.root}/etc/apt/root.conf`, PATH: '/usr/bin:/bin' },
+    });
+    await once(apt.stdout, 'data');
+    const whileLocked = await node.gates('stop');
+    apt.stdin.end('n\n');
+    await once(apt, 'close');
+    assert.deepEqual(whileLocked, ['undefined: A package manager works on pve1: apt-get.']);
+    assert.deepEqual(await labNode([['kernel', '1', 'install ok half-configured']]).gates('stop'), [
+      'dpkg:pve1: dpkg has not finished kernel on pve1, so the node may not boot.',
+    ]);
+  });
+
   test('a broken list of sources makes the updates unknown, and the rest is told', async () => {
     const node = labNode([['tool', '1']]);
     node.put('etc/apt/sources.list', 'nonsense\n');
@@ -170,6 +231,24 @@ test('a lab node never touches the packages of its machine', async () => {
   const started = valueOf(readUpgrade(await node.sh(startScript('run-1'))));
   assert.deepEqual([started.state, started.reason], ['refused', byHand]);
   assert.equal(valueOf(readUpgrade(await node.sh(stateScript('run-1')))).state, 'not-begun');
+});
+
+test('a long output comes in parts that the app takes, and its last lines are the last', async () => {
+  const node = labNode();
+  const lines = Array.from({ length: 12_000 }, (_, index) => `${index} ${'x'.repeat(index % 2 === 0 ? 210 : 900)}`);
+  const files = { begun: 'a-boot 7', ended: '100', output: [...lines, '10%\r20%\r', 'E: dpkg has failed'].join('\n') };
+  for (const [name, text] of Object.entries(files)) node.put(`var/lib/ringmaster-updates/long/${name}`, `${text}\n`);
+  const read = async (script: string) => valueOf(sanitized(readUpgrade(await node.sh(script))));
+  assert.deepEqual((await read(lastLinesScript('long', 2))).lines, ['20%', 'E: dpkg has failed']);
+  assert.equal(sanitized(await node.look()).lastUpdate?.lines.at(-1), 'E: dpkg has failed');
+  const numbers: string[] = [];
+  for (
+    let part = await read(stateScript('long'));
+    part.lines.length > 0;
+    part = await read(stateScript('long', part.nextLine))
+  )
+    numbers.push(...part.lines.map((line) => line.split(' ')[0] ?? ''));
+  assert.deepEqual(numbers, [...lines.map((_, index) => `${index}`), '20%', 'E:']);
 });
 
 test('an id that is no plain word is refused, and an answer that broke off is no state', () => {

@@ -17,9 +17,12 @@ import { requestPacemakerStandby } from './standby.ts';
 /** The kernel keeps 15 characters of a program's name. */
 const LISTS_MACHINES = "grep -sxE 'qemu-system-.*|qemu-kvm|kvm' /proc/[0-9]*/comm";
 
+/** These are the units that "pcs cluster start" starts. */
+const UNITS = `corosync $(! grep -qsE '^[[:space:]]*model:[[:space:]]*net' /etc/corosync/corosync.conf || echo corosync-qdevice) pacemaker`;
+
 /** A unit whose start is queued is still inactive. */
 const AUTOSTART = `[ -d /run/systemd/system ] || exit 0
-for unit in corosync pacemaker; do
+for unit in ${UNITS}; do
   systemctl --quiet is-enabled $unit && continue
   echo disabled
   systemctl --quiet is-active $unit || [ -n "$(systemctl list-jobs --no-legend $unit.service)" ] || echo not-started
@@ -46,7 +49,12 @@ function renamed({ isPaused, nodes, resources }: HaView, names: ReadonlyMap<stri
   return {
     isPaused,
     nodes: nodes.map(({ name, state }) => ({ name: ours(name), state })),
-    resources: resources.map((one) => ({ ...one, vmid: null, nodes: one.nodes.map(ours) })),
+    resources: resources.map((one) => ({
+      ...one,
+      vmid: null,
+      nodes: one.nodes.map(ours),
+      promotedOn: one.promotedOn?.map(ours) ?? [],
+    })),
   };
 }
 
@@ -88,7 +96,7 @@ export const pacemakerWorkloads = (fleet: Fleet, clusterId: string): Workloads =
   },
 
   act: async (_startServices, run) => {
-    const ran = await run('systemctl start --no-block corosync pacemaker');
+    const ran = await run(`systemctl start --no-block ${UNITS}`);
     if (ran?.hasFailed === true) throw new Error(ran.output);
     return ran !== null;
   },

@@ -144,6 +144,7 @@ function guestOf(look: ProxmoxLook, guest: GuestView): SeenGuest {
   const { options } = conf;
   const memory = memoryOf(conf);
   const lock = options.get('lock') ?? null;
+  const startup = readProperties(options.get('startup') ?? '', 'order');
   return {
     vmid,
     kind,
@@ -154,6 +155,10 @@ function guestOf(look: ProxmoxLook, guest: GuestView): SeenGuest {
     memory,
     memoryUsed: memoryUsed ? Math.min(memoryUsed, memory) : null,
     onBoot: isOn(options.get('onboot')) && !isOn(options.get('template')),
+    startup: {
+      order: startup.has('order') ? Number(startup.get('order')) || 0 : null,
+      up: Number(startup.get('up')) || 0,
+    },
     // A machine that is suspended to disk keeps its lock until it starts.
     busyWith: lock === 'suspended' ? null : lock,
     ownStorages: own === undefined ? [] : copiedStorages(volumesOf(own.files, guest)),

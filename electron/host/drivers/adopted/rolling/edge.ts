@@ -7,8 +7,15 @@ import {
 } from '../../../../../agent/health/readers/sections.ts';
 import { err, messageOf, ok, type Result } from '../../../../../agent/result.ts';
 import { sentence, type Answer, type Question, type Seen, type SeenNode } from '../../../../../agent/rolling/facts.ts';
+import type { Fault } from '../../../../../agent/rolling/gates.ts';
 import type { Run } from '../../../../../agent/rolling/run.ts';
-import { actByShell, askByShell, type Shells } from '../../../../../agent/rolling/scripts.ts';
+import {
+  actByShell,
+  askByShell,
+  isByShell,
+  type ShellAction,
+  type Shells,
+} from '../../../../../agent/rolling/scripts.ts';
 import type { Action } from '../../../../../agent/rolling/steps.ts';
 import { sanitized } from '../../../agent/received.ts';
 import type { ClusterMember } from '../../../api.ts';
@@ -23,7 +30,7 @@ import type { StandbyNode } from '../../driver.ts';
 import { BUSY, lockedScript, nodeQuestions, readNode, rebootScript, releaseScript } from './node-scripts.ts';
 import type { NodeLook } from './node-scripts.ts';
 
-type OwnAction = Exclude<Action, { kind: 'noout' | 'reboot' | 'refresh' | 'standby' | 'update' }>;
+type OwnAction = Exclude<Action, ShellAction | { kind: 'reboot' | 'standby' }>;
 
 /** Runs a command on the node of an action. Resolves to null when the node is busy or its connection is lost. */
 export type RunLocked = (command: string) => Promise<{ readonly hasFailed: boolean; readonly output: string } | null>;
@@ -106,13 +113,10 @@ export class AdoptedEdge implements RollingEdge {
     }
   }
 
-  async act(action: Action, run: Run): Promise<readonly string[] | null> {
+  async act(action: Action, run: Run): Promise<readonly Fault[] | null> {
     const { node } = action;
+    if (isByShell(action)) return sanitized(await actByShell(this.#shells(), action, run));
     switch (action.kind) {
-      case 'noout':
-      case 'refresh':
-      case 'update':
-        return sanitized(await actByShell(this.#shells(), action, run.id));
       case 'standby':
         await this.#workloads.standby(this.#node(node), action.isOn);
         return [];

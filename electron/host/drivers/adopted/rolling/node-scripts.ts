@@ -6,7 +6,7 @@ import type { Run } from '../../../../../agent/rolling/run.ts';
 import { CANNOT_REBOOT, REBOOT_PROGRAM, rebootLine } from '../../../../../agent/rolling/scripts.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
 import { visibleLine } from '../../../../../agent/visible-text.ts';
-import { BOOT_ID_SCRIPT } from '../../../../../agent/updates/node-shell.ts';
+import { BOOT_ID_SCRIPT, INSTALLERS_SHELL } from '../../../../../agent/updates/node-shell.ts';
 
 export type Answers = ReadonlyMap<string, Answer>;
 
@@ -21,7 +21,7 @@ export const releaseScript = (run: Pick<Run, 'id'>): string => `rm -f ${noteOf(r
 
 function marksScript(led: Run | undefined): string {
   const own = led === undefined ? '' : `! -name led-${led.id}`;
-  const note = led && `${MAKE_FOLDER} && echo led-by ${quote(led.author)} > ${noteOf(led)}`;
+  const note = led && `${MAKE_FOLDER} && printf 'led-by %s\\n' ${quote(led.author)} > ${noteOf(led)}`;
   return `${note ?? ''}
 [ ! -d ${FOLDER} ] || find ${FOLDER} -name 'led-*' ${own} -mmin -${LED_MINUTES} -exec cat {} +
 [ ! -e ${FOLDER}/lock ] || flock -n -s ${FOLDER}/lock true || echo acting
@@ -97,11 +97,12 @@ interface Reboot {
   readonly listsGuests: string;
 }
 
-/** The leader saw the node empty some seconds ago, so the node checks its guests and the ring again. It needs NODE_SHELL. */
+/** The leader saw the node empty some seconds ago, so the node checks its guests, its packages and the ring again. It needs NODE_SHELL. */
 export const rebootScript = ({ boot, listsGuests, node, nodeIds }: Reboot, run: Run): string => `
 [ "$(${BOOT_ID_SCRIPT})" = ${quote(boot)} ] && [ ! -e ${FOLDER}/reboot-ordered ] || exit 0
 [ -z "$(${listsGuests}
 )" ] || { echo 'A guest runs on the node at this moment.'; exit 1; }
+[ -z "$(${INSTALLERS_SHELL})" ] || { echo 'A package manager has begun to work at this moment.'; exit 1; }
 lacks=$(ring_lacks 'yes ${nodeIds.join(' ')}' "$(ring)")
 [ -z "$lacks" ] || { echo "$lacks"; exit 1; }
 logger -t ringmaster ${quote(`cluster: notice: ${rebootLine(node, run)}`)}

@@ -1,0 +1,65 @@
+/** Ceph can do without the node's daemons. */
+import { cephMayStop, mayRunCeph, type StoppingDaemons } from '../../ceph/gates.ts';
+import { uncleanIn } from '../../ceph/maps.ts';
+import type { CephAnswer } from '../../ceph/script.ts';
+import { listed } from '../../conf/named-node.ts';
+import { costs, fact, prevents } from '../reasons.ts';
+import type { Gate, GateFinding } from './gate.ts';
+
+/** With these flags Ceph does not notice a stopped OSD, does not take it back, or serves nobody. */
+const NEVER = /^(nodown|noup|pause(rd|wr)?|full)$/;
+
+function flagFinding({ flag, on }: StoppingDaemons['flags'][number]): GateFinding {
+  const message = `Ceph has the flag ${flag}${on === null ? '' : ` on ${on}`}, which disturbs the restart of an OSD.`;
+  const name = flag.replace(/^pause..$/, 'pause');
+  const remedy = `Clear it with "ceph osd ${on === null ? `unset ${name}` : `unset-group ${name} ${on}`}".`;
+  return NEVER.test(flag)
+    ? prevents('ceph', `Ceph has ${flag} set`, message, remedy)
+    : { ...costs('ceph', `Ceph has ${flag} set`, message, remedy), key: `ceph-flag:${flag}` };
+}
+
+export const ceph: Gate<CephAnswer<StoppingDaemons>> = {
+  before: 'stop',
+  outlivesRing: true,
+  unknown: (name) => `Ceph's state on ${name} is unknown`,
+
+  /** A node that cannot be asked counts as one with Ceph only if Ceph has daemons up that no other node has. */
+  ask: async ({ node: { isInRing, shell }, others }) => {
+    const isPossible = (): Promise<boolean> => mayRunCeph(others.map((one) => one.shell));
+    // A login to a node that is off fails only after seconds.
+    if (!isInRing) return (await isPossible()) ? cephMayStop(shell) : { kind: 'none' };
+    const seen = { hasAnswered: false };
+    const answer = await cephMayStop(async (script) => {
+      const printed = await shell(script);
+      seen.hasAnswered ||= printed.includes('\fdaemons');
+      return printed;
+    });
+    return seen.hasAnswered || (await isPossible()) ? answer : { kind: 'none' };
+  },
+
+  judge: (answer) => {
+    if (answer.kind === 'none') return [];
+    if (answer.kind !== 'yes')
+      return [
+        prevents('ceph', answer.kind === 'no' ? 'Ceph needs the node' : "Ceph's state is unknown", answer.reason),
+      ];
+    const { degraded, errors, flags, running } = answer;
+    const against = [
+      ...flags.map(flagFinding),
+      ...errors.map(({ code, message }) =>
+        prevents(
+          'ceph',
+          'Ceph reports an error',
+          `Ceph reports HEALTH_ERR: ${message} (${code}).`,
+          `Repair it, or mute it with "ceph health mute ${code}".`,
+        ),
+      ),
+      ...(degraded === null
+        ? []
+        : [{ ...costs('ceph', 'Ceph is not clean', degraded), progress: -uncleanIn(degraded) }]),
+    ];
+    if (against.some(({ severity }) => severity === 'error')) return against;
+    const daemons = listed(running) || "the node's daemons, which are down already";
+    return [...against, fact('ceph', `Ceph goes on without ${daemons}.`)];
+  },
+};

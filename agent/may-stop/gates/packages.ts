@@ -1,0 +1,57 @@
+/** No package manager works on the node, and dpkg has finished all that it began. A reboot in the middle may leave a kernel without its initrd. */
+import { listed } from '../../conf/named-node.ts';
+import { INSTALLERS_SHELL } from '../../updates/node-shell.ts';
+import { costs, prevents } from '../reasons.ts';
+import { wholeOutput, type Gate } from './gate.ts';
+
+interface Packages {
+  /** The programs that hold a lock of the package database. */
+  readonly installers: readonly string[];
+  /** The size of dpkg's log, which grows with each step. */
+  readonly logBytes: number;
+  readonly unfinished: readonly string[];
+}
+
+/** dpkg keeps its journal in the folder `updates` until it ends in order. The letters of a status are those of dpkg-query(1). */
+const SCRIPT = String.raw`admin=$RINGMASTER_ROOT/var/lib/dpkg
+[ -s "$admin/status" ] || [ -d "$RINGMASTER_ROOT/var/lib/rpm" ] || [ -d "$RINGMASTER_ROOT/usr/lib/sysimage/rpm" ] || exit 0
+(${INSTALLERS_SHELL}) | sed 's/^/installer /'
+[ -s "$admin/status" ] || exit 0
+echo "log $(stat -c %s "$RINGMASTER_ROOT/var/log/dpkg.log" 2>/dev/null)"
+all=$(dpkg-query --admindir="$admin" -W -f='${'$'}{db:Status-Abbrev} ${'$'}{Package}\n' 2>&1) || { echo "$all"; exit 1; }
+printf '%s\n' "$all" | sed -n 's/^\(.[HUFWt].\|..R\) /unfinished /p'
+[ -z "$(ls "$admin/updates" 2>/dev/null)" ] || echo journal`;
+
+const NAMED = 5;
+
+export const packages: Gate<Packages> = {
+  before: 'stop',
+  unknown: (name) => `The state of the package manager on ${name} is unknown`,
+
+  ask: async ({ node }) => {
+    const printed = await wholeOutput(node, SCRIPT);
+    const all = (word: string): string[] => [
+      ...new Set([...printed.matchAll(new RegExp(`^${word} (.+)`, 'gm'))].map(([, text = '']) => text)),
+    ];
+    const unfinished = all('unfinished');
+    return {
+      installers: all('installer'),
+      logBytes: Number(all('log')[0] ?? 0),
+      unfinished: unfinished.length === 0 && /^journal$/m.test(printed) ? ['its last run'] : unfinished,
+    };
+  },
+
+  judge: ({ installers, logBytes, unfinished }, { name }) => {
+    if (installers.length > 0) {
+      const message = `A package manager works on ${name}: ${listed(installers)}.`;
+      const finding = prevents('packages', 'a package manager works', message, 'Wait for the end of the installation.');
+      return [{ ...finding, ends: 'itself', progress: logBytes }];
+    }
+    if (unfinished.length === 0) return [];
+    const more = unfinished.length - NAMED;
+    const names = listed(more > 1 ? [...unfinished.slice(0, NAMED), `${more} more packages`] : unfinished);
+    const message = `dpkg has not finished ${names} on ${name}, so the node may not boot.`;
+    const finding = costs('packages', 'dpkg is half done', message, 'Run "dpkg --configure -a" there.');
+    return [{ ...finding, key: `dpkg:${name}`, ends: 'never', isMendedByUpdate: true }];
+  },
+};

@@ -1,0 +1,58 @@
+/** No replication of Proxmox VE runs from the node or to it, and the last run of each has succeeded. */
+import { messageOf } from '../../result.ts';
+import { costs, fact, prevents } from '../reasons.ts';
+import type { Gate, GateFinding } from './gate.ts';
+import { tasksOn, type Replication } from './proxmox-tasks.ts';
+
+interface Around {
+  readonly jobs: readonly Replication[];
+  /** A sentence for each other node that did not tell its jobs. */
+  readonly doubts: readonly string[];
+}
+
+function judgeJob({ error, from, id, ticks, to }: Replication, guest: string): GateFinding[] {
+  if (ticks !== null) {
+    const finding = prevents(
+      'replication',
+      'a replication runs',
+      `${from} replicates ${guest} to ${to}. Wait for its end.`,
+    );
+    return [{ ...finding, ends: 'itself', progress: ticks, isQuiet: true }];
+  }
+  if (id === null || error === null) return [];
+  const reason = error
+    .replace(/\s+/g, ' ')
+    .replace(/[. ]+$/, '')
+    .slice(-300);
+  const message = `The replica of ${guest} on ${to} is old, because the job ${id} has failed: ${reason}.`;
+  // Proxmox VE tries a failed job again only after 5 to 30 minutes (job_status in PVE/ReplicationState.pm).
+  const command = ['pvesr', 'schedule-now', id];
+  const finding = costs('replica', 'a replica is old', message, `Run "${command.join(' ')}" on ${from}.`);
+  return [{ ...finding, key: `replica:${id}`, mend: { node: from, command } }];
+}
+
+export const replication: Gate<Around> = {
+  before: 'stop',
+  guardsCopies: true,
+  unknown: (name) => `The replication of ${name} is unknown`,
+
+  ask: async ({ isProxmox, node, others }) => {
+    if (!isProxmox) return { jobs: [], doubts: [] };
+    const { replications, targets } = await tasksOn(node);
+    const doubts: string[] = [];
+    const incoming = (targets.includes(node.name) ? others : []).map(async (source) => {
+      try {
+        return (await tasksOn(source)).replications.filter(({ to }) => to === node.name);
+      } catch (error) {
+        doubts.push(`The jobs of ${source.name} are unknown: ${messageOf(error).replace(/\.$/, '')}.`);
+        return [];
+      }
+    });
+    return { jobs: [...replications, ...(await Promise.all(incoming)).flat()], doubts: doubts.sort() };
+  },
+
+  judge: ({ doubts, jobs }, { guestOf }) => [
+    ...jobs.flatMap((job) => judgeJob(job, guestOf(job.vmid))),
+    ...doubts.map((doubt) => fact('unknown', doubt)),
+  ],
+};

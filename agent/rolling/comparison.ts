@@ -1,0 +1,119 @@
+/** Compares what runs now with the ledger. Pure. */
+import { listed } from '../conf/named-node.ts';
+import { sentence, type Seen } from './facts.ts';
+import { whyHaIsBusy } from './gates.ts';
+import { keyOfItem, ledgerOf, runningIn, type Running, type Stray } from './ledger.ts';
+import type { Run } from './run.ts';
+import { waitForGate, type Moment, type Step } from './steps.ts';
+
+/** A guest that reboots is off for a moment. */
+const GRACE_S = 5;
+/** HA and Ceph need a round of their monitors before they show that they start or promote something. */
+const SLOW_GRACE_S = 30;
+
+interface Loss {
+  readonly item: Running;
+  readonly text: string;
+  /** Some program may still bring it back. */
+  readonly isPending: boolean;
+}
+
+function haEntry({ ha }: Seen, { id, kind }: Running) {
+  const resources = ha?.ok === true ? ha.value.resources : [];
+  return resources.find((one) => (kind === 'guest' ? `${one.vmid}` : one.id) === id);
+}
+
+function stateWords(item: Running, nodes: readonly string[], seen: Seen): string {
+  const { id, kind, name } = item;
+  const guest = seen.guests.find(({ vmid }) => `${vmid}` === id);
+  if ((kind === 'guest' ? guest : haEntry(seen, item)) === undefined) return `${name} does not exist any more.`;
+  if (kind === 'guest')
+    return guest?.state === 'unknown'
+      ? `It is unknown whether ${name} runs on ${guest.node}.`
+      : `${name} does not run on ${guest?.node}.`;
+  const [is, was] = kind === 'promoted' ? ['is promoted', 'was promoted'] : ['runs', 'ran'];
+  return `${id} ${is} ${nodes.length === 0 ? 'nowhere' : `only on ${listed(nodes)}`}, and ${was} on ${listed(item.nodes)}.`;
+}
+
+/** `away`: the node whose copies of a clone may be missing. */
+function lossesIn(run: Run, seen: Seen, away: string | null): Loss[] {
+  const now = new Map(runningIn(seen).map((one) => [keyOfItem(one), one.nodes]));
+  return ledgerOf(run).ran.flatMap((item): Loss[] => {
+    const nodes = now.get(keyOfItem(item)) ?? [];
+    const needed = Math.max(1, item.nodes.filter((node) => node !== away).length);
+    if (item.kind === 'ceph' || nodes.length >= needed) return [];
+    if (item.kind !== 'guest' && seen.ha?.ok === false) return [];
+    // The loss of the resource says it all.
+    if (item.kind === 'promoted' && !now.has(keyOfItem({ ...item, kind: 'resource' }))) return [];
+    const inHa = haEntry(seen, item);
+    const [failure] = inHa?.failures ?? [];
+    const own = item.kind === 'guest' ? seen.guests.find(({ vmid }) => `${vmid}` === item.id)?.failure : undefined;
+    const reason = failure
+      ? `Its ${failure.operation} has failed on ${failure.node}: ${failure.reason}`
+      : (inHa?.note ?? own);
+    const text = `${stateWords(item, nodes, seen)}${reason ? ` ${sentence(reason)}` : ''}`;
+    return [{ item, text, isPending: inHa !== undefined && !/^(failed|blocked)$/.test(inHa.state) }];
+  });
+}
+
+function pauseFor(moment: Moment, losses: readonly Loss[]): Step | null {
+  const { run, turn } = moment;
+  const open = losses.filter(({ item }) => !run.known.includes(keyOfItem(item)));
+  if (open.length === 0) return null;
+  const ids = open.flatMap(({ item }) => (item.kind === 'guest' ? item.id : []));
+  const isOwn = ids.length === open.length && ids.every((id) => turn.guests.some(({ vmid }) => `${vmid}` === id));
+  return waitForGate(moment, open.map(({ text }) => text).join(' '), {
+    topic: 'loss',
+    patienceS: open.every(({ isPending }) => isPending) ? SLOW_GRACE_S : GRACE_S,
+    kind: 'failed',
+    ids,
+    choices: isOwn ? ['shut-down', 'leave'] : ['accept'],
+    // gates.ts knows a failed resource by the second key.
+    faults: open.flatMap(({ item }) => [keyOfItem(item), `resource ${haEntry(moment.seen, item)?.id ?? item.id}`]),
+  });
+}
+
+/** Pauses for all that ran, does not run now, and was not agreed to. */
+export function compare(moment: Moment): Step | null {
+  const { run, seen, turn } = moment;
+  const isAway = turn.phase !== 'check' && turn.phase !== 'settle';
+  const isAgreed = (item: Running): boolean =>
+    [item.id, haEntry(seen, item)?.id].some((id) => id !== undefined && run.shutDown.includes(id)) ||
+    turn.guests.some(({ vmid, way }) => item.kind === 'guest' && `${vmid}` === item.id && way === 'shut-down');
+  // A backup in the mode "stop" starts its guest again.
+  const isInBackup = ({ id, kind }: Running): boolean =>
+    kind === 'guest' && seen.guests.some(({ busyWith, vmid }) => `${vmid}` === id && busyWith === 'backup');
+  const losses = lossesIn(run, seen, isAway ? turn.node : null).filter(
+    ({ item }) => !(isAway && isAgreed(item)) && !isInBackup(item),
+  );
+  const step = pauseFor(moment, losses);
+  const busy = step === null ? null : whyHaIsBusy(seen);
+  return busy === null ? step : waitForGate(moment, busy);
+}
+
+/** `up`: the OSDs and monitors that are up. */
+export const compareCeph = (moment: Moment, up: readonly string[]): Step | null =>
+  pauseFor(
+    moment,
+    ledgerOf(moment.run).ran.flatMap((item) =>
+      item.kind === 'ceph' && !up.includes(item.id) ? { item, text: `${item.name} is down.`, isPending: true } : [],
+    ),
+  );
+
+/** Returns the notes and the ledger of a run that ends now. */
+export function differences(run: Run, seen: Seen): Pick<Run, 'ledger' | 'notes'> {
+  const ledger = ledgerOf(run);
+  const guests = new Map(seen.guests.map((one) => [`${one.vmid}`, one]));
+  const strays = ledger.ran.flatMap(({ id, kind, name, nodes: [home = ''] }): Stray[] => {
+    const guest = kind === 'guest' ? guests.get(id) : undefined;
+    const isAsBefore = guest === undefined || (guest.node === home && guest.state === 'running');
+    return isAsBefore ? [] : [{ vmid: guest.vmid, name, home }];
+  });
+  const moved = strays.flatMap(({ home, name, vmid }) => {
+    const { node } = guests.get(`${vmid}`) ?? { node: home };
+    const isTold = run.notes.some((note) => note.startsWith(`${name} stays on ${node}`));
+    return node === home || isTold ? [] : `${name} stays on ${node}.`;
+  });
+  const lost = lossesIn(run, seen, null).map(({ text }) => text);
+  return { ledger: { ...ledger, strays }, notes: [...new Set([...run.notes, ...lost, ...moved])] };
+}

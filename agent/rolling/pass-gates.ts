@@ -1,0 +1,122 @@
+/** Turns the findings of may-stop's gates into the steps of a run, and into the lines of a plan. Pure. */
+import { findingText, worstFirst } from '../health/finding.ts';
+import type { GateFinding } from '../may-stop/gates/gate.ts';
+import { gateFindings, type NodeWork } from '../may-stop/gates/list.ts';
+import { compareCeph } from './comparison.ts';
+import { guestName, type Inquiry, type Seen, type SeenGuest } from './facts.ts';
+import { isAgainst, type Fault } from './gates.ts';
+import { act, pause, triesOf, waitForGate, waitForWork, type Moment, type Step } from './steps.ts';
+
+/** A task may end between the reads of its lock and of its process. */
+const STALE_LOCK_S = 30;
+
+function findingsOf(
+  seen: Seen,
+  name: string,
+  work: NodeWork,
+  only?: Parameters<typeof gateFindings>[2],
+): GateFinding[] {
+  const guestOf = (vmid: number): string => {
+    const guest = seen.guests.find((one) => one.vmid === vmid);
+    return guest === undefined ? `guest ${vmid}` : guestName(guest);
+  };
+  return worstFirst(gateFindings(work, { name, guestOf }, only));
+}
+
+export interface PlannedGates {
+  readonly notes: readonly string[];
+  readonly obstacles: readonly string[];
+  /** The run begins when the person has accepted each. */
+  readonly objections: readonly Fault[];
+}
+
+export function planGates(inquiry: Inquiry, node: string, isUpdate: boolean): PlannedGates {
+  const answers = [
+    inquiry.ask({ kind: 'work', node }),
+    ...(isUpdate ? [inquiry.ask({ kind: 'work', node, before: 'update' })] : []),
+  ];
+  const found = answers.flatMap((work) => (work.ok ? findingsOf(inquiry.seen, node, work.value) : []));
+  const passes = (one: GateFinding): boolean =>
+    !isAgainst(one) || one.ends === 'itself' || (isUpdate && one.isMendedByUpdate === true);
+  const against = found.filter((one) => !passes(one));
+  const noteOf = ({ ends, isMendedByUpdate, message }: GateFinding): string => {
+    if (isMendedByUpdate === true) return `${message} The update finishes that first.`;
+    return ends === 'itself' ? `The run waits: ${message}` : message;
+  };
+  return {
+    notes: found.filter(passes).map(noteOf),
+    obstacles: [
+      ...answers.flatMap((work) => (work.ok ? [] : work.error)),
+      ...against.flatMap((one) => (one.key === undefined ? findingText(one) : [])),
+    ],
+    objections: against.flatMap((one) => (one.key === undefined ? [] : { key: one.key, text: findingText(one) })),
+  };
+}
+
+const unaccepted = ({ run }: Moment, found: readonly GateFinding[]): GateFinding[] =>
+  found.filter((one) => isAgainst(one) && (one.key === undefined || !run.known.includes(one.key)));
+
+function waitFor(moment: Moment, found: readonly GateFinding[]): Step | null {
+  const [first] = found;
+  if (first === undefined) return null;
+  const { ends, id, isQuiet, key, message, progress } = first;
+  if (ends === 'itself' && isQuiet === true) return waitForWork(moment, message, progress);
+  const same = found.filter((one) => one === first || (key !== undefined && one.key !== undefined && one.id === id));
+  const remedies = new Set(same.flatMap(({ remedy }) => remedy?.text ?? []));
+  const reason = [...same.map((one) => one.message), ...remedies].join(' ');
+  const faults = same.flatMap((one) => one.key ?? []);
+  const choice = { faults, choices: faults.length === 0 ? [] : (['accept'] as const) };
+  if (ends === 'never') return pause(moment, reason, choice);
+  return waitForGate(moment, reason, {
+    ...choice,
+    // Each resynchronization has a measure of its own.
+    topic: `${id} ${ends}`,
+    ...(progress !== undefined && { progress }),
+    ...(id === 'stale-lock' && { patienceS: STALE_LOCK_S }),
+  });
+}
+
+/** The node in turn may stop, or be updated. */
+export function waitForGates(moment: Moment, before?: 'update'): Step | null {
+  const { inquiry, run, seen, turn } = moment;
+  const work = inquiry.ask({ kind: 'work', node: turn.node, ...(before && { before }) });
+  if (!work.ok) return waitForGate(moment, work.error);
+  const { ceph } = work.value;
+  const willUpdate = run.kind === 'update' && turn.phase !== 'reboot';
+  const found = findingsOf(seen, turn.node, work.value).filter((one) => !willUpdate || one.isMendedByUpdate !== true);
+  return (ceph?.kind === 'yes' ? compareCeph(moment, ceph.up) : null) ?? waitFor(moment, unaccepted(moment, found));
+}
+
+/** The node is back. Mends what its absence has broken, and waits until its copies are whole. An abort only mends. */
+export function waitForCopies(moment: Moment): Step | null {
+  const { inquiry, run, seen, turn } = moment;
+  const work = inquiry.ask({ kind: 'work', node: turn.node });
+  if (!work.ok) return run.abort === null ? waitForGate(moment, work.error) : null;
+  const found = unaccepted(
+    moment,
+    findingsOf(seen, turn.node, work.value, (gate) => gate.guardsCopies === true),
+  );
+  for (const { mend } of found) {
+    if (mend === undefined || triesOf(turn, { kind: 'mend', ...mend }) > 0) continue;
+    return act(moment, { kind: 'mend', ...mend }, `Run "${mend.command.join(' ')}" on ${mend.node}`);
+  }
+  const { ceph } = work.value;
+  if (run.abort !== null) return null;
+  return (ceph?.kind === 'yes' ? compareCeph(moment, ceph.up) : null) ?? waitFor(moment, found);
+}
+
+/** Null unless the guest has a lock that no task holds. */
+export function whyLockIsStale({ inquiry, seen }: Moment, { busyWith, node, vmid }: SeenGuest): string | null {
+  const work = busyWith === null ? null : inquiry.ask({ kind: 'work', node });
+  const found = work?.ok === true ? findingsOf(seen, node, work.value) : [];
+  const stale = found.find(({ key }) => key === `lock:${vmid}`);
+  return stale === undefined ? null : findingText(stale);
+}
+
+/** Waits for the living task that works on the guest. */
+export function waitForGuest(moment: Moment, guest: SeenGuest): Step {
+  const work = moment.inquiry.ask({ kind: 'work', node: guest.node });
+  const backup = (work.ok ? findingsOf(moment.seen, guest.node, work.value) : []).find(({ id }) => id === 'backup');
+  const progress = guest.busyWith === 'backup' ? backup?.progress : undefined;
+  return waitForWork(moment, `${guestName(guest)} is busy (${guest.busyWith}).`, progress);
+}

@@ -1,0 +1,145 @@
+/** Takes back all that a turn has changed: Ceph's flag, the standby, and the moves and stops of guests. Pure. */
+import { guestName, nodeIn, type SeenGuest } from './facts.ts';
+import { whyAbsent, whyHaIsBusy } from './gates.ts';
+import { inStartOrder, standbyOf } from './guests-away.ts';
+import { keyOfItem } from './ledger.ts';
+import { waitForGuest, whyLockIsStale } from './pass-gates.ts';
+import { runningOn, type Placement } from './placement.ts';
+import { act, actionKey, goOn, waitForGate, waitForTime, type Moment, type Step } from './steps.ts';
+
+/** An abort does not wait for a node whose absence has paused the run, unless that is back and only has to finish its boot. */
+export function awaitsNode({ run: { abort }, seen, turn }: Moment): boolean {
+  const state = seen.cluster.nodes.find(({ name }) => name === turn.node)?.state;
+  return state !== undefined && (abort?.waitsForNode !== false || (abort.givenUp === null && state !== 'away'));
+}
+
+/** The services of the cluster ran when the turn began. A boot or an update starts only those that are enabled. */
+export function startServices(moment: Moment): Step | null {
+  const { node } = moment.turn;
+  const own = nodeIn(moment.seen, node);
+  return own.ok && own.value.autostart === 'not-started' && !own.value.isRebooting
+    ? act(moment, { kind: 'start-services', node }, `Start the services of the cluster on ${node}`)
+    : null;
+}
+
+export const waitForNode = (moment: Moment, absence: string): Step =>
+  startServices(moment) ?? waitForGate(moment, absence);
+
+/** Shuts down a guest that the node has started by itself: it was off on purpose, and takes the room of those that come home. */
+function stopSelfStarted(moment: Moment): Step | null {
+  const { seen, turn } = moment;
+  const own = nodeIn(seen, turn.node);
+  if (turn.staysOff.length === 0) return null;
+  const started = runningOn(seen, turn.node).find(({ vmid }) => turn.staysOff.includes(vmid));
+  if (started === undefined || (own.ok && own.value.keepsGuestsOff)) return goOn(moment, { staysOff: [] });
+  if (started.busyWith !== null) return waitForGuest(moment, started);
+  const action = { kind: 'shut-down', node: turn.node, vmid: started.vmid } as const;
+  return act(moment, action, `Shut down ${guestName(started)}, which has started with ${turn.node}`);
+}
+
+/** The run has stopped it, also if it only moved a container, and nobody has accepted that it stays off. */
+const isToStart = ({ run }: Moment, { vmid, way }: Placement): boolean =>
+  (way !== 'live' || run.shutDown.includes(`${vmid}`)) &&
+  !run.known.includes(keyOfItem({ kind: 'guest', id: `${vmid}` }));
+
+/** The option `startup` gives a guest `up` seconds before the next one starts. */
+function waitForUp(moment: Moment, place: Placement, { startup, vmid }: SeenGuest): Step | null {
+  const { seen, turn } = moment;
+  const isOff = (other: Placement): boolean =>
+    isToStart(moment, other) && seen.guests.some((one) => one.vmid === other.vmid && one.state === 'off');
+  if (place.way !== 'shut-down' || !startup?.up || !turn.guests.some(isOff)) return null;
+  return waitForTime(
+    moment,
+    `${place.name} gets ${startup.up} s before the next guest starts.`,
+    `up ${vmid}`,
+    startup.up,
+  );
+}
+
+/** Brings one guest home, and then takes it off the list. The comparison tells of one that does not run. */
+function bringHome(moment: Moment, place: Placement): Step {
+  const { run, seen, turn } = moment;
+  const { name, vmid } = place;
+  const home = turn.node;
+  const done = (...notes: string[]): Step =>
+    goOn(moment, { guests: turn.guests.filter((one) => one !== place) }, notes);
+  const about = { choices: ['leave'], ids: [String(vmid)] } as const;
+  const guest = seen.guests.find((one) => one.vmid === vmid);
+  if (guest === undefined) return done();
+  const { busyWith, ha, memory, memoryUsed, node, state } = guest;
+  if (state === 'unknown') {
+    const isDead = seen.cluster.nodes.some((one) => one.name === node && one.state === 'away');
+    if (isDead && run.abort !== null) return done();
+    return waitForGate(moment, `It is unknown whether ${name} runs on ${node}.`, about);
+  }
+  const isToBeStarted = state === 'off' && isToStart(moment, place);
+  const haWork = whyHaIsBusy(seen);
+  if (node === home && !isToBeStarted && haWork === null) return waitForUp(moment, place, guest) ?? done();
+  const stale = whyLockIsStale(moment, guest);
+  if (stale !== null) return waitForGate(moment, stale, { ...about, patienceS: 30 });
+  if (busyWith !== null) return waitForGuest(moment, guest);
+  if (haWork !== null) return waitForGate(moment, haWork);
+  const start = (): Step => act(moment, { kind: 'start', node, vmid }, `Start ${name}`);
+  if (node === home) return start();
+  const stays = (note: string): Step => (isToBeStarted ? start() : done(note));
+  if (ha !== null && standbyOf(moment).isInForce)
+    return stays(`${name} stays on ${node}, because ${home} is in standby.`);
+  if (ha?.prefers === home && state === 'running')
+    return waitForGate(moment, `HA has not moved ${name} back to ${home}.`, about);
+  if (ha !== null && ha.prefers !== null && ha.prefers !== home)
+    return stays(`${name} stays on ${node}: HA prefers ${ha.prefers} for it.`);
+  const own = nodeIn(seen, home);
+  // A node may have promised its guests more memory than it has, so the part in use counts.
+  if (state === 'running' && own.ok && own.value.freeMemory < (memoryUsed ?? memory))
+    return waitForGate(moment, `${home} lacks the memory for ${name}.`, { ...about, patienceS: 60 });
+  return act(moment, { kind: 'migrate', node, vmid, target: home }, `Migrate ${name} back to ${home}`);
+}
+
+/**
+ * The guests that are off come first, in the order of `startup`. Those that HA brings back follow, because it refuses other moves
+ * meanwhile. A guest with a stale lock is last, so that it holds up no other.
+ */
+function homeOrder(moment: Moment): Placement[] {
+  const { seen, turn } = moment;
+  const rank = (place: Placement): number => {
+    const guest = seen.guests.find(({ vmid }) => vmid === place.vmid);
+    if (guest !== undefined && whyLockIsStale(moment, guest) !== null) return 3;
+    if (place.way === 'shut-down' || guest?.state === 'off') return 0;
+    return guest?.ha?.prefers === turn.node ? 1 : 2;
+  };
+  const ranks = new Map(turn.guests.map((place) => [place, rank(place)]));
+  return inStartOrder(seen, turn.guests).sort((a, b) => (ranks.get(a) ?? 0) - (ranks.get(b) ?? 0));
+}
+
+export function restore(moment: Moment): Step {
+  const { run, seen, turn } = moment;
+  const { node } = turn;
+  const absence = whyAbsent(seen, node);
+  if (absence !== null && awaitsNode(moment)) return waitForNode(moment, absence);
+  const { isInForce, isNoted } = standbyOf(moment);
+  const isMember = seen.cluster.nodes.some(({ name }) => name === node);
+  const parts: (() => Step | null)[] = [
+    () => startServices(moment),
+    () =>
+      turn.noout === 'none'
+        ? null
+        : act(moment, { kind: 'noout', node, isOn: false }, `Unset Ceph's noout for ${node}`, { noout: 'none' }),
+    () => (absence === null ? stopSelfStarted(moment) : null),
+    () =>
+      isMember && !turn.wasStandby && (isInForce || isNoted)
+        ? act(moment, { kind: 'standby', node, isOn: false }, `End the standby of ${node}`)
+        : null,
+    ...(absence === null ? homeOrder(moment) : []).map((place) => () => bringHome(moment, place)),
+  ];
+  const givenUp = run.abort?.givenUp ?? null;
+  const notes = absence === null ? [] : [`The run has not waited for ${node}. ${absence}`];
+  for (const part of parts) {
+    const step = part();
+    if (step === null || step.kind === 'ask') continue;
+    if (givenUp === null) return step;
+    const hindrance = step.kind === 'wait' ? step.run.waitsFor : (step.run.pause?.reason ?? null);
+    if (hindrance !== null) notes.push(hindrance);
+    else if (step.kind !== 'act' || !givenUp.includes(actionKey(step.action))) return step;
+  }
+  return goOn(moment, { phase: 'settle', guests: [] }, notes);
+}

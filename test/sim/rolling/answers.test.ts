@@ -1,0 +1,346 @@
+/** Tests that a run answers for all that ran: its comparison, its gates, its waits, and nodes that die. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { describe, test } from 'node:test';
+import { ok } from '../../../agent/result.ts';
+import type { Seen } from '../../../agent/rolling/facts.ts';
+import { expectedAway, type Run } from '../../../agent/rolling/run.ts';
+import { readStoredRun } from '../../../agent/rolling/stored.ts';
+import { planText, runText } from '../../../agent/rolling/words.ts';
+import { planOf, SimulatedRun } from './runs.ts';
+import { World, type Shape } from './world.ts';
+
+function cluster(shape: Partial<Shape> = {}): World {
+  const world = new World({ nodes: 3, ...shape });
+  world.add(100, 'pve1');
+  return world;
+}
+
+const FIRST = { nodes: ['pve1'] };
+const reboots = ({ nodes }: World): number => nodes.reduce((sum, node) => sum + node.reboots, 0);
+const places = ({ guests }: World): string[] => guests.map(({ node, state }) => `${state} on ${node}`);
+const reasonOf = async (run: Promise<Run>): Promise<string> => (await run).pause?.reason ?? 'it has not paused';
+
+function once(sim: SimulatedRun, isDue: () => boolean, happen: () => unknown): void {
+  sim.beforeStep = () => {
+    if (!isDue()) return;
+    sim.beforeStep = () => undefined;
+    happen();
+  };
+}
+
+type Resource = NonNullable<Seen['ha'] & { ok: true }>['value']['resources'][number];
+
+/** HA lists this resource too. */
+function withResource(sim: SimulatedRun, now: () => Partial<Resource>): void {
+  sim.defect = ({ look }) => ({
+    look: async () => {
+      const seen = await look();
+      const resources = [{ id: 'db', vmid: null, state: 'running', nodes: [], ...now() }];
+      return { ...seen, ha: seen.ha?.ok === true ? ok({ ...seen.ha.value, resources }) : seen.ha };
+    },
+  });
+}
+
+describe('the comparison', () => {
+  test('pauses before the reboot for a moved resource that does not start, with the reason of HA', async () => {
+    const world = cluster({ hasHa: true });
+    const sim = await SimulatedRun.begin(world, FIRST);
+    const failed = { state: 'failed', failures: [{ node: 'pve2', operation: 'start', reason: 'no such device' }] };
+    withResource(sim, () => (world.node('pve1').inStandby ? failed : { nodes: ['pve1'] }));
+    assert.equal(
+      await reasonOf(sim.lead()),
+      'db runs nowhere, and ran on pve1. Its start has failed on pve2: no such device.',
+    );
+    assert.deepEqual([reboots(world), world.nowS < 30], [0, true]);
+    assert.equal((await sim.resume({ accepts: true })).outcome?.kind, 'done');
+  });
+
+  test('knows roles and clones, and excuses only the copy on the node in turn', async () => {
+    const during = async (state: Partial<Resource>, shutDown: string[] = []): Promise<string> => {
+      const world = cluster({ hasHa: true });
+      const sim = await SimulatedRun.begin(world, FIRST);
+      sim.run = { ...sim.run, shutDown };
+      withResource(sim, () =>
+        world.node('pve1').inStandby ? state : { nodes: ['pve1', 'pve2', 'pve3'], promotedOn: ['pve1'] },
+      );
+      return (await sim.lead()).pause?.reason ?? 'done';
+    };
+    const nodes = ['pve2', 'pve3'];
+    assert.equal(await during({ nodes, promotedOn: ['pve3'] }), 'done');
+    assert.equal(await during({ nodes }), 'db is promoted nowhere, and was promoted on pve1.');
+    assert.equal(await during({ nodes }, ['db']), 'done');
+    assert.match(
+      await during({ nodes: ['pve3'], promotedOn: ['pve3'] }),
+      /^db runs only on pve3, and ran on pve1, pve2/,
+    );
+  });
+
+  test('does not call a run done while a guest of another node is off, and names it in the result', async () => {
+    const world = cluster();
+    const other = world.add(101, 'pve3', { failure: 'its disk is full' });
+    const sim = await SimulatedRun.begin(world, FIRST);
+    once(
+      sim,
+      () => sim.run.turn?.phase === 'home',
+      () => (other.state = 'off'),
+    );
+    assert.equal(await reasonOf(sim.lead()), 'VM 101 does not run on pve3. its disk is full.');
+    const { ledger, notes } = await sim.resume({ accepts: true });
+    assert.deepEqual([notes.length, ledger?.strays], [1, [{ vmid: 101, name: 'VM 101', home: 'pve3' }]]);
+  });
+
+  test('misses a daemon of Ceph on another node, though Ceph is clean without it', async () => {
+    const world = cluster({ hasCeph: true });
+    const sim = await SimulatedRun.begin(world, FIRST);
+    once(
+      sim,
+      () => sim.run.turn?.phase === 'empty',
+      () => (world.node('pve3').isOsdDown = true),
+    );
+    assert.deepEqual([await reasonOf(sim.lead()), reboots(world)], ["Ceph's osd.3 is down.", 0]);
+  });
+
+  for (const choice of ['abort', 'shut-down'])
+    test(`starts a container at home that did not start on its target: ${choice}`, async () => {
+      const world = new World({ nodes: 3 });
+      const guest = world.add(100, 'pve1', { kind: 'container' });
+      const sim = await SimulatedRun.begin(world, FIRST);
+      once(
+        sim,
+        () => guest.node !== 'pve1',
+        () => (guest.state = 'off'),
+      );
+      assert.equal(await reasonOf(sim.lead()), 'CT 100 does not run on pve2.');
+      const { notes } = await (choice === 'abort' ? sim.abort().lead() : sim.resume({ shutDown: ['100'] }));
+      assert.deepEqual([notes, places(world), reboots(world)], [[], ['running on pve1'], choice === 'abort' ? 0 : 1]);
+    });
+
+  test('stops and starts in the order of startup, with its delays, and tells the result', async () => {
+    const world = cluster();
+    for (const [vmid, order, up] of [
+      [101, null, 0],
+      [102, 2, 0],
+      [103, 1, 90],
+    ] as const)
+      world.add(vmid, 'pve1', { startup: { order, up } });
+    const sim = await SimulatedRun.begin(world, { ...FIRST, kind: 'update', shutDown: ['101', '102', '103'] });
+    const startedS = new Map<number, number>();
+    sim.beforeStep = () => {
+      const last = world.actions.at(-1);
+      if (last?.kind === 'start' && !startedS.has(last.vmid)) startedS.set(last.vmid, world.nowS);
+    };
+    const text = runText(await sim.lead());
+    const stopped = world.actions.flatMap((action) => (action.kind === 'shut-down' ? action.vmid : []));
+    assert.deepEqual(
+      [stopped, [...startedS.keys()]],
+      [
+        [101, 102, 103],
+        [103, 102, 101],
+      ],
+    );
+    assert.ok((startedS.get(102) ?? 0) - (startedS.get(103) ?? 0) >= 90);
+    assert.match(
+      text,
+      /It took 3 min\.\n +pve1: 3 min, 3 packages\n +VM 100: 2 moves, no downtime seen\n +VM 101: down for about 3 min\n/,
+    );
+  });
+});
+
+describe('a gate', () => {
+  const syncing = (outOfSyncKib: number) => ({
+    drbd: [{ name: 'r0', peers: [{ name: 'pve2', replication: 'SyncSource', disk: 'Inconsistent', outOfSyncKib }] }],
+  });
+
+  test('waits as long as DRBD gets on, and pauses when its number only changes', async () => {
+    for (const getsOn of [true, false]) {
+      const world = cluster();
+      const sim = await SimulatedRun.begin(world, FIRST);
+      const leftKib = (): number => (getsOn ? 1000 - world.nowS : 5000 + world.nowS) * 1024;
+      sim.beforeStep = () => void (world.node('pve1').work = leftKib() > 0 ? syncing(leftKib()) : {});
+      const { outcome, pause } = await sim.lead();
+      if (getsOn) assert.deepEqual([outcome?.kind, world.nowS > 1000], ['done', true]);
+      else assert.deepEqual([/^DRBD resync.*no progress\.$/.test(pause?.reason ?? ''), world.actions], [true, []]);
+    }
+  });
+
+  test('is asked again between the last migration and the standby', async () => {
+    const world = cluster();
+    const sim = await SimulatedRun.begin(world, FIRST);
+    once(
+      sim,
+      () => world.actions.length > 0,
+      () => (world.node('pve1').work = syncing(1)),
+    );
+    assert.deepEqual([(await sim.lead()).pause?.kind, world.node('pve1').inStandby], ['overdue', false]);
+  });
+
+  test('pauses for a reason whose number changes, and for work that never ends', async () => {
+    const world = cluster();
+    const sim = await SimulatedRun.begin(world, FIRST);
+    sim.defect = () => ({ ask: () => Promise.reject(new Error(`no answer at ${world.nowS} s`)) });
+    assert.match(await reasonOf(sim.lead()), /^no answer at 6\d s/);
+    const busy = await SimulatedRun.begin(cluster(), FIRST);
+    busy.world.add(101, 'pve1', { busyWith: 'backup' });
+    assert.equal(await reasonOf(busy.lead()), 'VM 101 is busy (backup). The run sees no progress.');
+  });
+
+  test('lets an update remove only what the person has named, also after the refresh', async () => {
+    const world = cluster();
+    const request = { ...FIRST, kind: 'update' } as const;
+    world.node('pve1').removals = ['old-tool'];
+    const plan = await planOf(world, request);
+    assert.equal(plan.isPossible, false);
+    assert.match(
+      planText(plan),
+      /^These need your consent:\n.*remove old-tool from pve1.*\n.*--accept remove:old-tool\n\n/,
+    );
+    const sim = await SimulatedRun.begin(world, { ...request, accepts: ['remove:old-tool'] });
+    once(
+      sim,
+      () => world.actions.length > 0,
+      () => world.node('pve1').removals.push('ceph-osd'),
+    );
+    assert.match(await reasonOf(sim.lead()), /^The update would remove ceph-osd from pve1\. A missing/);
+    assert.equal(world.actions.length, 1);
+    assert.equal((await sim.resume({ accepts: true })).outcome?.kind, 'done');
+  });
+
+  test('asks once about a repository that fails on all nodes, before anything moves', async () => {
+    const sim = await SimulatedRun.begin(cluster(), { kind: 'update' });
+    const fault = { key: 'repository:http://vendor', text: 'The vendor is dead.' };
+    sim.defect = ({ act }) => ({
+      act: async (action, run) => (action.kind === 'refresh' ? [fault] : act(action, run)),
+    });
+    assert.deepEqual([await reasonOf(sim.lead()), sim.world.actions], [fault.text, []]);
+    const { notes, outcome } = await sim.resume({ accepts: true });
+    assert.deepEqual([outcome?.kind, notes], ['done', [fault.text]]);
+  });
+
+  test('names a stale lock in the plan, and such a lock keeps no other guest off in an abort', async () => {
+    const world = cluster();
+    const lock = (vmid: number): void => {
+      Object.assign(world.guests.find((one) => one.vmid === vmid) ?? {}, { busyWith: 'snapshot-delete' });
+      world.node('pve1').work = { locks: [{ vmid, lock: 'snapshot-delete', tool: 'qm' }] };
+    };
+    world.add(101, 'pve1', { state: 'off' });
+    for (const vmid of [102, 103]) world.add(vmid, 'pve1');
+    lock(101);
+    assert.match(planText(await planOf(world, FIRST)), /"qm unlock 101" on pve1\.\n.*--accept lock:101/);
+    const sim = await SimulatedRun.begin(world, {
+      ...FIRST,
+      holds: true,
+      shutDown: ['102', '103'],
+      accepts: ['lock:101'],
+    });
+    assert.equal((await sim.lead()).pause?.kind, 'planned');
+    lock(102);
+    assert.match(await reasonOf(sim.abort().lead()), /"qm unlock 102"/);
+    assert.deepEqual(places(world), ['running on pve1', 'off on pve1', 'off on pve1', 'running on pve1']);
+  });
+
+  test('repeats a replication that the reboot has broken', async () => {
+    const world = cluster();
+    const sim = await SimulatedRun.begin(world, FIRST);
+    const job = { id: '200-0', vmid: 200, from: 'pve2', to: 'pve1', ticks: null, error: 'no route to host' };
+    const mends = () => world.actions.filter(({ kind }) => kind === 'mend');
+    sim.beforeStep = () => {
+      const isBroken = reboots(world) > 0 && mends().length === 0;
+      world.node('pve1').work = { replication: { jobs: isBroken ? [job] : [], doubts: [] } };
+    };
+    assert.equal((await sim.lead()).outcome?.kind, 'done');
+    assert.deepEqual(mends(), [{ kind: 'mend', node: 'pve2', command: ['pvesr', 'schedule-now', '200-0'] }]);
+  });
+
+  test('starts a Pacemaker that its update has stopped, also in an abort', async () => {
+    for (const aborts of [false, true]) {
+      const world = cluster({ hasHa: true });
+      const sim = await SimulatedRun.begin(world, { ...FIRST, kind: 'update' });
+      once(
+        sim,
+        () => world.node('pve1').updates.size > 0,
+        () => {
+          world.node('pve1').autostart = 'not-started';
+          if (aborts) sim.abort();
+        },
+      );
+      assert.deepEqual(
+        [(await sim.lead()).outcome?.kind, places(world)],
+        [aborts ? 'aborted' : 'done', ['running on pve1']],
+      );
+    }
+  });
+});
+
+describe('a node that dies at any step', () => {
+  for (const name of ['pve1', 'pve2'])
+    for (const isBackAtOnce of [false, true])
+      test(`${name}${isBackAtOnce ? ', back at once,' : ''} pauses the run, which then goes on or is aborted`, async () => {
+        for (let step = 1; ; step++) {
+          const world = cluster();
+          const sim = await SimulatedRun.begin(world, { ...FIRST, kind: 'update' });
+          const crash = { atS: -1, actions: 0 };
+          once(
+            sim,
+            () => sim.steps === step && sim.run.turn !== null && expectedAway(sim.run) !== name,
+            () => {
+              world.crash(world.node(name));
+              if (isBackAtOnce) world.boot(world.node(name));
+              Object.assign(crash, { atS: world.nowS, actions: world.actions.length });
+            },
+          );
+          const { pause } = await sim.lead();
+          if (step >= sim.steps) return assert.ok(step > 15);
+          if (crash.atS < 0) continue;
+          assert.match(
+            pause?.reason ?? '',
+            new RegExp(`^${name} has (left the ring|rebooted), and the run had not ordered`),
+            `step ${step}`,
+          );
+          assert.equal(world.actions.length, crash.actions);
+          if (!isBackAtOnce) world.boot(world.node(name));
+          world.pass(30);
+          for (const guest of world.guests) guest.state = 'running';
+          let run = await (step % 2 === 0 ? sim.resume() : sim.abort().lead());
+          if (run.pause?.kind === 'update-failed') run = await sim.resume();
+          assert.deepEqual(
+            [run.pause, run.notes, places(world), world.node('pve1').inStandby],
+            [null, [], ['running on pve1'], false],
+            `step ${step}`,
+          );
+        }
+      });
+
+  test('holds up no abort, whose result names the guest that it has taken with it', async () => {
+    const world = cluster();
+    const sim = await SimulatedRun.begin(world, FIRST);
+    once(
+      sim,
+      () => world.node('pve1').inStandby,
+      () => world.crash(world.node('pve2')),
+    );
+    await sim.lead();
+    const text = runText(await sim.abort().lead());
+    assert.match(
+      text,
+      /pve1 +skipped, and lacks a guest\n[^]*unknown whether VM 100 runs on pve2\.\nNote: VM 100 stays on pve2\./,
+    );
+    assert.ok(world.nowS < 60);
+  });
+});
+
+test('an open run of the first release with this record goes on', async () => {
+  const stored = readStoredRun(
+    readFileSync(new URL('../../fixtures/formats/rolling-1/rolling.json', import.meta.url), 'utf8'),
+  );
+  const run = stored.ok ? stored.value : assert.fail(stored.error);
+  const world = new World({ nodes: 3, hasCeph: true });
+  for (const { target, vmid } of run.turn?.guests ?? [])
+    world.add(vmid, target ?? 'pve1', { state: target ? 'running' : 'off' });
+  Object.assign(world.node('pve1'), { boot: 2, inStandby: true, hasNoout: true });
+  const { notes, outcome } = await new SimulatedRun(world, run).resume();
+  assert.deepEqual(
+    [outcome?.kind, notes, world.breaches, new Set(places(world))],
+    ['done', [], [], new Set(['running on pve1'])],
+  );
+});
