@@ -1,4 +1,5 @@
 /** The texts that pvecm prints. `status` and `nodes` have the layout of corosync-quorumtool(8), as in Proxmox VE's pvecm(1). */
+import type { Consequence } from '../conf/index.ts';
 import { answersAndWarnings } from '../changes/dependents/answer-words.ts';
 import type { EngineStatus, MemberStatus, WitnessContact } from '../engine/engine.ts';
 import type { FileSystemStatus } from '../pmxcfs/control.ts';
@@ -184,15 +185,23 @@ const EFFECT = {
   'whole-restart': 'needs a restart of all nodes at once',
 } as const;
 
+/** One indented line for each: `Votes needed: 2 of 3 -> 4 of 7`. */
+export const consequenceLines = (rows: readonly Consequence[]): string[] =>
+  rows.map(({ title, before, after, detail, trend }) => {
+    const values = before === null || before === after ? after : `${before} -> ${after}`;
+    const mark = trend === 'worse' || trend === 'better' ? ` [${trend}]` : '';
+    return `  ${title}: ${values}${mark}${detail === null ? '' : `. ${detail}`}`;
+  });
+
 export function formatPlan(plan: ApplyPlan): string {
   const { dependents, fromVersion, version, changes, nodes, merged, method } = plan;
   const lines = [
     `corosync.conf version ${fromVersion} becomes version ${version}:`,
     ...(changes.length === 0 ? ['  Comments or order only.'] : []),
-    ...changes.map(
-      ({ sentence, effect, silent }) =>
-        `  ${sentence} [${EFFECT[effect]}${silent ? '; a reload alone would change nothing' : ''}]`,
-    ),
+    ...changes.map(({ sentence, effect }) => `  ${sentence} [${EFFECT[effect]}]`),
+    // The next line tells of the restart.
+    ...(plan.consequences === undefined ? [] : ['Consequences:']),
+    ...consequenceLines(plan.consequences?.filter(({ topic }) => topic !== 'restart') ?? []),
     METHOD[method],
     ...(merged ? ['The file was changed since you opened it: both changes are merged.'] : []),
     ...nodes.map(({ name, effect, drift }) => `  ${name} ${effect}${drift === null ? '' : ` It ${drift}.`}`),

@@ -1,11 +1,18 @@
 /** IP addresses. Corosync reads them with getaddrinfo(3), which accepts the notations of inet_aton(3), as ipaddr.js does. */
 import ipaddr from 'ipaddr.js';
+import { remembered } from './remembered.ts';
 
 type Address = ipaddr.IPv4 | ipaddr.IPv6;
 
+/** The editor reads each address of 32 nodes with 8 links several times at every key. */
+const KEPT_ADDRESSES = 1024;
+
 /** The first test spares each host name the exception that ipaddr.js throws and catches. */
-const parseIpv4 = (text: string): ipaddr.IPv4 | null =>
-  /^[0-9][0-9a-fx.]*$/i.test(text) && ipaddr.IPv4.isValid(text) ? ipaddr.IPv4.parse(text) : null;
+const parseIpv4 = remembered(
+  (text): ipaddr.IPv4 | null =>
+    /^[0-9][0-9a-fx.]*$/i.test(text) && ipaddr.IPv4.isValid(text) ? ipaddr.IPv4.parse(text) : null,
+  KEPT_ADDRESSES,
+);
 
 /**
  * ipaddr.js differs from inet_pton(3) in three ways. It refuses a zone such as `%eth0.7`, accepts any notation for an embedded IPv4
@@ -45,10 +52,10 @@ export function addressBits(text: string): { readonly family: 4 | 6; readonly bi
 }
 
 /** The canonical spelling of an address, for comparisons. Any other text is returned unchanged. */
-export function plainAddress(text: string): string {
+export const plainAddress = remembered((text): string => {
   const address = parse(text);
   return address === null ? text : `${address.toNormalizedString()}${/%.*$/.exec(text)?.[0] ?? ''}`;
-}
+}, KEPT_ADDRESSES);
 
 /** The broadcast address of an IPv4 network, or null. */
 export function broadcastOf(address: string, prefix: number): string | null {

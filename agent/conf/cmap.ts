@@ -8,15 +8,17 @@ import { perDocument } from './remembered.ts';
 import { type ConfDocument, type Entry, type Section, parse, sectionsAt } from './syntax.ts';
 
 /** The value of every key as text, from the line in effect. */
-export function cmapOf(source: string | ConfDocument): Map<string, string> {
-  const document = typeof source === 'string' ? parse(source) : source;
+export const cmapOf = (source: string | ConfDocument): Map<string, string> =>
+  new Map(keysOf(typeof source === 'string' ? parse(source) : source));
+
+const keysOf = perDocument((document: ConfDocument) => {
   const keys = new Map<string, string>();
   for (const { entry, path, key, wins } of storedEntries(document)) {
     if (key === null || !wins) continue;
     keys.set(key, path === 'uidgid' ? '1' : valueOf(path, entry));
   }
   return keys;
-}
+});
 
 /** Numbers are stored in plain form: `007` as 7. */
 function valueOf(path: string, { name, value }: Entry): string {

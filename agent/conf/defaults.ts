@@ -1,7 +1,7 @@
 /** The transport, timers and links that each engine uses where the file leaves them out. */
 import { type CorosyncConf, model, wholeNumber } from './model.ts';
 import { type ConfDocument, entryAt } from './syntax.ts';
-import { cmapOf } from './cmap.ts';
+import { storedEntries } from './cmap.ts';
 import { encryptionOf } from './encryption.ts';
 import type { KeyFact } from './key-facts.ts';
 import type { Dialect, Subject } from './rules/report.ts';
@@ -155,8 +155,8 @@ export function effectiveTimers(document: ConfDocument, dialect: Dialect = 'coro
   const coefficient =
     entryAt(document, 'totem', 'token_coefficient') === null ? DEFAULT_COEFFICIENT : value('token_coefficient');
   // Only nodes with an address on link 0 count (measured: without link 0 no coefficient is added).
-  const placed = [...cmapOf(document).keys()].flatMap(
-    (key) => /^nodelist\.node\.(\d+)\.ring0+_addr$/.exec(key)?.[1] ?? [],
+  const placed = storedEntries(document).flatMap(({ entry, key }) =>
+    /^ring0+_addr$/.test(entry.name) ? (/^nodelist\.node\.(\d+)\.ring0+_addr$/.exec(key ?? '')?.[1] ?? []) : [],
   );
   const nodes = new Set(placed).size;
   const standard = dialect === 'corosync2' ? DEFAULT_TOKEN_2 : DEFAULT_TOKEN;

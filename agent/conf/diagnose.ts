@@ -4,7 +4,7 @@ import { parse, type ConfDocument } from './syntax.ts';
 import { checkCharacters } from './rules/characters.ts';
 import { checkRings, forCorosync2 } from './rules/corosync2.ts';
 import { checkAddresses } from './rules/addresses.ts';
-import { checkBraces, checkLines, checkNames, checkTrailing } from './rules/lines.ts';
+import { checkBraces, checkLines, checkNames, checkTrailing, wrongLineEnds } from './rules/lines.ts';
 import { checkRareKeys, checkDotted, checkSections } from './rules/rare-keys.ts';
 import { checkEnvironment } from './rules/environment.ts';
 import { checkForming, checkTotem } from './rules/totem.ts';
@@ -79,9 +79,9 @@ export function diagnose(
   const subject = { document: parse(text), dialect, environment, proxmox, hasTree };
   const { found, report: plain } = collector();
   const report = dialect === 'corosync2' ? forCorosync2(plain) : plain;
-  const limit = exceeded(subject.document);
+  const limit = exceeded(subject.document) ?? wrongLineEnds(subject.document);
   if (limit !== null) {
-    report.error(limit);
+    plain.error(limit);
     return found;
   }
   for (const check of LINE_RULES) check(subject, report);
@@ -105,7 +105,7 @@ const isSyntaxError = ({ rule, severity }: Diagnostic): boolean => severity === 
 
 /** Tells it without the other rules. */
 export function parses(document: ConfDocument, dialect: Dialect): boolean {
-  if (exceeded(document) !== null) return false;
+  if ((exceeded(document) ?? wrongLineEnds(document)) !== null) return false;
   const { found, report } = collector();
   const subject = { document, dialect, environment: null, proxmox: false, hasTree: false };
   for (const check of [checkLines, checkBraces])

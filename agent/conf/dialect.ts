@@ -1,9 +1,11 @@
 /** Finds out which program a corosync.conf was written for. Corosync 2 and 3 read the same syntax, and differ in their keys. */
+import { visibleText } from '../visible-text.ts';
 import { storedEntries } from './cmap.ts';
-import { diagnose } from './diagnose.ts';
-import { isNewKey, isOldValue, OLD_SECTIONS } from './rules/corosync2.ts';
-import type { Dialect } from './rules/report.ts';
-import { allSections, parse, type ConfDocument } from './syntax.ts';
+import { diagnose, syntaxErrorOf } from './diagnose.ts';
+import { remembered } from './remembered.ts';
+import { isNewKey, OLD_SECTIONS } from './rules/corosync2.ts';
+import type { Diagnostic, Dialect } from './rules/report.ts';
+import { allSections, nameRange, parse, sectionsAt, type ConfDocument, type Range } from './syntax.ts';
 
 function signOfThree(document: ConfDocument): string | undefined {
   for (const { entry, path } of storedEntries(document)) {
@@ -14,36 +16,58 @@ function signOfThree(document: ConfDocument): string | undefined {
   return undefined;
 }
 
-/** Corosync 3 ignores or refuses these. `ringnumber: 0` and `bindnetaddr` prove nothing: upgraded clusters keep them. */
-function signOfTwo(document: ConfDocument): string | undefined {
-  const entry = [...storedEntries(document)].find(
+/**
+ * Finds a key or section that only Corosync 2 has. A value is no sign, because it may be a mistake. Upgraded clusters keep
+ * `rrp_mode: none` and `ringnumber: 0`, but each of them has a nodelist.
+ */
+function signOfTwo(document: ConfDocument): { readonly words: string; readonly at: Range } | undefined {
+  const hasNodes = sectionsAt(document, 'nodelist').length > 0;
+  const entry = storedEntries(document).find(
     ({ entry: { name, value } }) =>
-      (name === 'rrp_mode' && value !== 'none') || (name === 'ringnumber' && value !== '0') || isOldValue(name, value),
+      (name === 'rrp_mode' && (value !== 'none' || !hasNodes)) ||
+      (name === 'ringnumber' && (value !== '0' || !hasNodes)),
   )?.entry;
-  if (entry !== undefined) return `${entry.name}: ${entry.value}`;
+  if (entry !== undefined) return { words: `${entry.name}: ${entry.value}`, at: nameRange(entry) };
   const section = [...allSections(document.root)].find(({ path }) => OLD_SECTIONS.has(path) || path === 'service');
-  return section && `a ${section.name} section`;
+  return section && { words: `a ${section.name} section`, at: nameRange(section) };
 }
 
+const errorsOf = (text: string, dialect: Dialect): Diagnostic[] =>
+  diagnose(text, { dialect }).filter(({ severity }) => severity === 'error');
+
 /** Returns the dialect and the reason for it, as a clause such as "because it has rrp_mode: passive". */
-export function recogniseDialect(text: string): { readonly dialect: Dialect; readonly why: string } {
+export const recogniseDialect = remembered((text): { readonly dialect: Dialect; readonly why: string } => {
   const document = parse(text);
   const three = signOfThree(document);
   if (three !== undefined) return { dialect: 'corosync3', why: `because it has ${three}` };
-  const errorsOf = (dialect: Dialect): string[] =>
-    diagnose(text, { dialect }).flatMap(({ rule, severity }) => (severity === 'error' ? rule : []));
-  const [ofTwo, ofThree] = [errorsOf('corosync2'), errorsOf('corosync3')];
-  const refused = (rule: string): boolean => ofThree.includes(rule) && !ofTwo.includes(rule);
-  const has = (name: string): boolean => [...storedEntries(document)].some(({ entry }) => entry.name === name);
-  const two =
-    signOfTwo(document) ??
-    (refused('crypto-needs-knet') ? 'encryption without knet' : undefined) ??
-    (refused('nodelist-missing') && has('bindnetaddr') ? 'bindnetaddr and no nodelist' : undefined) ??
-    (refused('nodeid-missing') && ofTwo.length === 0 && !has('name') ? 'nodes without ids' : undefined) ??
-    (has('ringnumber') && ofTwo.length === 0 && ofThree.length > 0 ? 'ringnumber' : undefined);
+  const two = signOfTwo(document);
+  const byDefault = { dialect: 'corosync3', why: 'because it has no key that only Corosync 2 has' } as const;
+  if (two === undefined) return byDefault;
+  const isRefused = errorsOf(text, 'corosync3').length > 0;
   // Corosync 3 runs with some old lines, and a cluster that was upgraded may have gained links since.
-  if (two === undefined || (ofThree.length === 0 && ofTwo.length > 0))
-    return { dialect: 'corosync3', why: 'because nothing in it needs Corosync 2' };
-  const other = ofThree.length > 0 ? 'Corosync 3 would refuse it' : 'Corosync 3 takes it too';
-  return { dialect: 'corosync2', why: `because it has ${two}; ${other} (--dialect corosync3)` };
+  if (!isRefused && errorsOf(text, 'corosync2').length > 0)
+    return { dialect: 'corosync3', why: `which takes it in spite of ${two.words}` };
+  const other = isRefused ? 'Corosync 3 would refuse it' : 'Corosync 3 takes it too';
+  return { dialect: 'corosync2', why: `because it has ${two.words}; ${other} (--dialect corosync3)` };
+});
+
+/** Warns when the file was taken for one of Corosync 2, and Corosync 3 would refuse it. For a dialect of `recogniseDialect` only. */
+export function dialectWarning(text: string): Diagnostic | null {
+  const sign = signOfTwo(parse(text));
+  if (sign === undefined || recogniseDialect(text).dialect !== 'corosync2') return null;
+  const ofTwo = diagnose(text, { dialect: 'corosync2' });
+  if (syntaxErrorOf(ofTwo) !== null) return null;
+  const error = errorsOf(text, 'corosync3').find(
+    ({ line, rule }) => !ofTwo.some((one) => one.severity === 'error' && one.rule === rule && one.line === line),
+  );
+  if (error === undefined) return null;
+  return {
+    ...error,
+    rule: 'dialect-inferred',
+    severity: 'warning',
+    message: `Corosync 3 would refuse this file: ${error.message}`,
+    why: `It was checked for Corosync 2, because line ${sign.at.line} has ${visibleText(sign.words)}.`,
+    fix: null,
+    timeBomb: false,
+  };
 }

@@ -1,6 +1,7 @@
 /** The differences of two files: nodes, addresses and values. Comments and order are ignored. */
 import { standardOf } from './defaults.ts';
 import { keyFact } from './keys.ts';
+import { perDocument } from './remembered.ts';
 import type { Dialect } from './rules/report.ts';
 import { linkOfKey, nodeOf, wholeNumber, type ConfNode } from './model.ts';
 import {
@@ -50,6 +51,30 @@ export function changesBetween(before: ConfDocument, after: ConfDocument): Chang
   return [...nodeChanges(before, after), ...valueChanges(before, after)];
 }
 
+export interface Edit {
+  readonly before: ConfDocument;
+  readonly after: ConfDocument;
+  readonly changes: readonly Change[];
+}
+
+const editsTo = perDocument((after: ConfDocument) =>
+  perDocument((before: ConfDocument): Edit => ({ before, after, changes: changesBetween(before, after) })),
+);
+
+/** Compares two files once, for all the checks of one key press. */
+export const editOf = (before: ConfDocument, after: ConfDocument): Edit => editsTo(after)(before);
+
+export const isKeyOf = (change: Change, section: string, ...names: readonly string[]): boolean =>
+  change.kind === 'value' && change.section === section && names.includes(change.name);
+
+export const changesNodelist = ({ kind }: Change): boolean => kind === 'node-added' || kind === 'node-removed';
+
+export const changesVotes = (change: Change): boolean =>
+  changesNodelist(change) ||
+  change.kind === 'votes' ||
+  change.kind === 'node-renumbered' ||
+  (change.kind === 'value' && /^quorum(\.|$)/.test(change.section));
+
 /** The whole line of a change, for a finding. */
 export const placeOfChange = ({ at }: Change, after: ConfDocument): Range => lineRange(after, at.line);
 
@@ -66,7 +91,7 @@ function keyIn(section: Section, name: string): Range {
   return entry === undefined ? placeOfSection(section) : nameRange(entry);
 }
 
-/** Pairs nodes by nodeid, and the remaining ones by name: a changed nodeid is then reported as such. */
+/** Pairs nodes by name and addresses, then by nodeid, then by name: a changed or swapped nodeid is then reported as such. */
 function paired(before: readonly PlacedNode[], after: readonly PlacedNode[]): Map<PlacedNode, PlacedNode> {
   const pairs = new Map<PlacedNode, PlacedNode>();
   const taken = new Set<PlacedNode>();
@@ -79,6 +104,10 @@ function paired(before: readonly PlacedNode[], after: readonly PlacedNode[]): Ma
       taken.add(old);
     }
   };
+  const isSameMachine = (old: ConfNode, next: ConfNode): boolean =>
+    old.name !== null && old.name === next.name && old.addresses.length > 0 && addressesOf(old) === addressesOf(next);
+  pair((old, next) => old.nodeId === next.nodeId && isSameMachine(old, next));
+  pair(isSameMachine);
   pair((old, next) => old.nodeId !== null && old.nodeId === next.nodeId);
   pair((old, next) => old.name !== null && old.name === next.name);
   return pairs;

@@ -2,9 +2,11 @@
 import { consequencesOf } from './consequences/consequences.ts';
 import { diagnose, syntaxErrorOf } from './diagnose.ts';
 import { reloadFindings } from './effects.ts';
+import { withoutVersion } from './edits.ts';
 import type { ConfFacts } from './facts.ts';
 import { diagnoseMachines } from './machines/diagnose-machines.ts';
 import type { Machine } from './machines/machine.ts';
+import { refusalErrors } from './refusals/refusals.ts';
 import type { Diagnostic } from './rules/report.ts';
 
 /** An error waits for the next start only when a reload takes the file, and takes that line without harm. */
@@ -29,6 +31,9 @@ export function editProblems(
   const isFree = ({ line }: Diagnostic): boolean => !all.some((one) => one.severity === 'error' && one.line === line);
   // A finding with a fix is kept, because it names the right value.
   all.push(...diagnoseMachines(text, { running, dialect, machines }).filter((one) => isFree(one) || one.fix !== null));
+  // The apply stops at the errors of the text too.
+  if (withoutVersion(text) !== withoutVersion(running) && !ofText.some(({ severity }) => severity === 'error'))
+    all.push(...refusalErrors(running, text, facts).filter(isFree));
   all.push(...consequencesOf(text, facts).warnings.filter(isFree));
   return all.sort((a, b) => a.line - b.line);
 }

@@ -4,10 +4,10 @@
  * most changes that it ignores.
  */
 import { bundledTransport, standardOf } from './defaults.ts';
-import { type Change, changesBetween, sentenceOf } from './difference.ts';
+import { type Change, editOf, sentenceOf } from './difference.ts';
 import type { KnownMember, KnownRing } from './facts.ts';
 import { BUNDLED_KEYS, isBundledKey, keyFact, WHOLE_RESTART_KEYS } from './keys.ts';
-import { linksOf, wholeNumber } from './model.ts';
+import { linksOf, model, wholeNumber } from './model.ts';
 import type { Diagnostic, Dialect } from './rules/report.ts';
 import { type ConfDocument, type Range, entryAt, parse } from './syntax.ts';
 
@@ -45,7 +45,7 @@ const WHOLE: Outcome = { effect: 'whole-restart', reload: 'ignores' };
 /** The changes from the running file to a new one. */
 export function plannedChanges(before: string, after: string, dialect: Dialect = 'corosync3'): PlannedChange[] {
   const documents = { before: parse(before), after: parse(after) };
-  return changesBetween(documents.before, documents.after).map((change) => {
+  return editOf(documents.before, documents.after).changes.map((change) => {
     const outcome = dialect === 'bundled' ? bundledOutcome(change, documents) : outcomeOf(change, documents);
     return {
       sentence: sentenceOf(change, dialect, transportOf(documents.after)),
@@ -100,6 +100,9 @@ function outcomeOf(change: Change, documents: Documents): Outcome {
     case 'votes':
       return LIVE;
     case 'node-renumbered':
+      // To Corosync, the node that had this id has got other addresses.
+      if (model(documents.before).nodelist.some(({ nodeId }) => nodeId === change.node.nodeId))
+        return { effect: 'whole-restart', reload: 'refuses' };
       return {
         effect: 'whole-restart',
         reload: 'destroys',

@@ -15,6 +15,11 @@ export interface KnownMember {
   readonly state: 'member' | 'absent';
   /** The number of its guests. */
   readonly guests?: number | null;
+  /** Its links to the others. A peer that is not listed is reached. */
+  readonly links?: readonly {
+    readonly link: number;
+    readonly peers: readonly { readonly peer: number; readonly state: string }[];
+  }[];
 }
 
 /** The ring as it is now. The status of an engine is one. */
@@ -40,6 +45,8 @@ export interface ConfFacts {
   readonly hasTree: boolean;
   /** The cluster belongs to Proxmox VE. */
   readonly proxmox?: boolean;
+  /** The nodes that run Corosync 2, each with its version. */
+  readonly withCorosync2?: readonly string[] | undefined;
   readonly ring?: KnownRing | undefined;
   /** The armed one with the shortest timeout. */
   readonly watchdog?: ArmedWatchdog | null | undefined;

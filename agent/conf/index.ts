@@ -67,4 +67,5 @@ export { LIMITS } from './rules/limits.ts';
 export type { Diagnostic, Dialect, Environment, PathFact } from './rules/report.ts';
 export { remembered } from './remembered.ts';
 export { parse, print, type ConfDocument } from './syntax.ts';
-export { recogniseDialect } from './dialect.ts';
+export { dialectWarning, recogniseDialect } from './dialect.ts';
+export { confTextOf, MAX_CONF_BYTES } from './bytes.ts';

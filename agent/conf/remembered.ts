@@ -3,18 +3,21 @@ const MAX_REMEMBERED = 4;
 
 /** Returns a function like `read` that keeps its results for the last texts. `read` must depend on the text only. */
 export function remembered<T>(read: (text: string) => T, most = MAX_REMEMBERED): (text: string) => T {
-  const known = new Map<string, { readonly result: T }>();
+  const known = new Map<string, { readonly result: T; isUsed: boolean }>();
   return (text) => {
     const found = known.get(text);
     if (found !== undefined) {
-      // A text that is still in use must outlast those that are read once.
-      known.delete(text);
-      known.set(text, found);
+      found.isUsed = true;
       return found.result;
     }
     const result = read(text);
-    if (known.size >= most) known.delete(known.keys().next().value ?? '');
-    known.set(text, { result });
+    // The oldest text goes. One that was asked for again gets a second chance, so that it outlasts those that are read once.
+    for (const [old, kept] of known) {
+      if (known.size < most) break;
+      known.delete(old);
+      if (kept.isUsed) known.set(old, { ...kept, isUsed: false });
+    }
+    known.set(text, { result, isUsed: false });
     return result;
   };
 }

@@ -1,15 +1,10 @@
-/** The place of a change in the draft, and the fix that takes the change back. */
+/** Finds the change of a draft that causes a finding, and the fix that takes it back. */
 import { counted } from '../counted.ts';
-import type { Change } from './difference.ts';
-import { deletionOfLines, type TextEdit } from './edits.ts';
+import type { Change, Edit } from './difference.ts';
+import { applyEdits, deletionOfLines, type TextEdit } from './edits.ts';
 import { model, type ConfNode } from './model.ts';
 import { type Fix, removingLines } from './rules/report.ts';
-import { sectionsAt, valueRange, type ConfDocument, type Section } from './syntax.ts';
-
-export interface Documents {
-  readonly before: ConfDocument;
-  readonly after: ConfDocument;
-}
+import { parse, print, sectionsAt, valueRange, type ConfDocument, type Section } from './syntax.ts';
 
 /** `node`: one of the nodelist of this document's model, or an equal one. */
 export function sectionOfNode(document: ConfDocument, node: ConfNode): Section | undefined {
@@ -37,8 +32,7 @@ export function keyEdits(
   return [insertion((last ?? section).line + 1, `${indent}${name}: ${value}${text.endsWith('\r') ? '\r' : ''}\n`)];
 }
 
-export const fixOf = (title: string, edits: readonly TextEdit[]): Fix | null =>
-  edits.length === 0 ? null : { title, edits };
+const fixOf = (title: string, edits: readonly TextEdit[]): Fix | null => (edits.length === 0 ? null : { title, edits });
 
 /** Copies a section of the running file to the end of a section of the draft. */
 function copied(before: ConfDocument, section: Section | undefined, into: Section | undefined): TextEdit[] {
@@ -47,8 +41,9 @@ function copied(before: ConfDocument, section: Section | undefined, into: Sectio
   return [insertion(into.closeLine, lines.map(({ text }) => `${text}\n`).join(''))];
 }
 
-/** Null where no small edit takes the change back. `all`: every change of the draft, since a link returns on all its nodes. */
-export function restoring(change: Change, all: readonly Change[], { before, after }: Documents): Fix | null {
+/** Null where no small edit takes the change back. A link returns on all its nodes, and all ids return together. */
+function restoring(change: Change, edit: Edit): Fix | null {
+  const { before, after, changes: all } = edit;
   const ofNode = (node: ConfNode, name: string, value: string | number | null): TextEdit[] =>
     keyEdits(after, sectionOfNode(after, node), name, value === null ? null : String(value));
   switch (change.kind) {
@@ -86,11 +81,11 @@ export function restoring(change: Change, all: readonly Change[], { before, afte
         ),
       );
     case 'value':
-      return restoringValue(change, { before, after });
+      return restoringValue(change, edit);
   }
 }
 
-function restoringValue(change: Extract<Change, { kind: 'value' }>, { before, after }: Documents): Fix | null {
+function restoringValue(change: Extract<Change, { kind: 'value' }>, { before, after }: Edit): Fix | null {
   const { section: path, name, before: was, after: is, at } = change;
   const sections = sectionsAt(after, path);
   if (is !== null) {
@@ -104,4 +99,24 @@ function restoringValue(change: Extract<Change, { kind: 'value' }>, { before, af
         copied(before, sectionsAt(before, 'quorum.device')[0], sectionsAt(after, 'quorum')[0]),
       )
     : null;
+}
+
+/** Each try reads a file, and the editor asks at every key. */
+const MAX_TRIES = 3;
+
+/** Finds the change whose undoing helps most. `relief`: 2 when the harm is gone in that file, 1 when it is another, else 0. */
+export function causeAmong(
+  causes: readonly Change[],
+  edit: Edit,
+  relief: (undone: ConfDocument) => number,
+): { readonly change: Change; readonly fix: Fix | null } | null {
+  const subjects = new Set<string | Change>();
+  const distinct = causes.filter((change) => {
+    const subject = change.kind === 'address' ? `link ${change.link}` : change;
+    return !subjects.has(subject) && subjects.add(subject);
+  });
+  const tried = distinct.slice(0, MAX_TRIES).map((change) => ({ change, fix: restoring(change, edit) }));
+  if (tried.length < 2) return tried[0] ?? null;
+  const reliefs = tried.map(({ fix }) => (fix === null ? 0 : relief(parse(applyEdits(print(edit.after), fix.edits)))));
+  return tried[reliefs.indexOf(Math.max(...reliefs))] ?? null;
 }

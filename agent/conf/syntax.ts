@@ -109,9 +109,12 @@ function classifyText(text: string, line: number): Line {
 
 /** The editor reads the draft, the running file and a few variants of them many times at each key. */
 const KEPT_DOCUMENTS = 12;
+/** In characters. A file of 32 nodes with 8 links has a quarter of that, and a daemon must not hoard larger ones. */
+const LONGEST_KEPT = 48_000;
+const keptDocumentOf = remembered(documentOf, KEPT_DOCUMENTS);
 
 /** Accepts any text. `print` returns the same text. Callers share the result, and must not change it. */
-export const parse = remembered(documentOf, KEPT_DOCUMENTS);
+export const parse = (text: string): ConfDocument => (text.length > LONGEST_KEPT ? documentOf : keptDocumentOf)(text);
 
 function documentOf(text: string): ConfDocument {
   const lines = text.split('\n').map((part, index) => classify(part, index + 1));

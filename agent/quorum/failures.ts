@@ -41,7 +41,8 @@ export function afterFailures(
   const lost = ring.reduce((sum, { nodeId, votes }) => (failed.includes(nodeId) ? sum + votes : sum), 0);
   const votes = Math.max(0, quorum.totalVotes - lost);
   if (!quorum.quorate || rest.length === 0) return { votes, quorate: false };
-  const keepsTieNode = rest.some(({ nodeId }) => nodeId === tieNodeOf(ring, quorum));
+  const tieNode = tieNodeOf(ring, quorum);
+  const keepsTieNode = rest.some(({ nodeId }) => nodeId === tieNode);
   if (quorum.flags.includes('2Node')) {
     // Only the node with the lower id continues alone (quorum.ts, tree-votes.ts). Corosync lets both, and relies on fencing.
     if (deciding !== 'corosync') return { votes, quorate: keepsTieNode };

@@ -1,6 +1,7 @@
 /** The votes of the cluster that a corosync.conf makes, when all its nodes have met. */
 import { BUNDLED } from '../conf/engines.ts';
 import { model, type CorosyncConf } from '../conf/model.ts';
+import { MAX_NODES } from '../conf/rules/limits.ts';
 import type { Dialect } from '../conf/rules/report.ts';
 import { parse } from '../conf/syntax.ts';
 import type { NodeId } from '../totem/ids.ts';
@@ -23,9 +24,6 @@ export interface Voting {
   /** False when Corosync has no quorum provider: then every part goes on. */
   readonly isCounted: boolean;
 }
-
-/** PROCESSOR_COUNT_MAX of Corosync's totem.h. */
-const MAX_NODES = 384;
 
 export function votingOf({ nodelist, quorum: keys }: CorosyncConf, { dialect, hasTree }: Reader): Voting {
   // Corosync 2 needs no nodelist: each node then has one vote.

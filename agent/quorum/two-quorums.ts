@@ -3,6 +3,7 @@
  * an older version only if that is impossible; otherwise both groups could write to their trees.
  */
 import type { CorosyncConf } from '../conf/model.ts';
+import type { Dialect } from '../conf/rules/report.ts';
 
 /** `returning`: the version that a restarting node uses. `running`: the version that other nodes may be running. */
 export function couldBothHaveQuorum(returning: CorosyncConf, running: CorosyncConf): boolean {
@@ -16,6 +17,49 @@ export function couldBothHaveQuorum(returning: CorosyncConf, running: CorosyncCo
     ? areApart(old, present, less, other) || areApart(old, present, needed, otherLess)
     : areApart(old, present, less, otherLess);
 }
+
+export interface TwoQuorums {
+  /** The key of the section `quorum` that allows it. */
+  readonly key: 'expected_votes' | 'two_node';
+  readonly clause: string;
+  /** A sentence. */
+  readonly remedy: string;
+}
+
+/**
+ * Says how two parts of a cluster can both have Corosync's quorum with one file; null when they cannot. Two nodes with two_node
+ * do so on purpose, and rely on fencing. The bundled engine counts by safer rules (quorum.ts).
+ */
+export function twoQuorumsOf({ nodelist, quorum }: CorosyncConf, dialect: Dialect): TwoQuorums | null {
+  if (dialect === 'bundled' || quorum.provider === null) return null;
+  const both = 'two parts of a divided cluster can both have quorum';
+  if (quorum.twoNode && !quorum.autoTieBreaker && nodelist.length > 2)
+    return {
+      key: 'two_node',
+      clause: `with two_node and ${nodelist.length} nodes, ${both}`,
+      remedy: 'Remove two_node.',
+    };
+  const { expectedVotes: expected, device } = quorum;
+  // With these two keys the highest number of votes ever seen counts, and expected_votes is a floor (votequorum(5)).
+  if (expected === null || quorum.twoNode || quorum.allowDownscale || quorum.expectedVotesTracking) return null;
+  const all = nodelist.reduce((sum, { votes }) => sum + votes, 0);
+  const ofWitness = device?.votes ?? 0;
+  if (expected >= all + ofWitness) return null;
+  // A part that starts alone expects the votes of the file, or its own if those are more. The witness votes for one part.
+  const needed = quorum.waitForAll ? expected : Math.floor(expected / 2) + 1;
+  let parts = new Set([0]);
+  for (const { votes } of nodelist)
+    parts = new Set([...parts, ...[...parts].map((sum) => sum + votes)].filter((sum) => sum <= Math.min(all, MAX_SUM)));
+  if (![...parts].some((part) => part > 0 && part + ofWitness >= needed && all - part >= needed)) return null;
+  return {
+    key: 'expected_votes',
+    clause: `with expected_votes ${expected} and ${all + ofWitness} votes, ${both} after a restart`,
+    remedy: `Set expected_votes to ${all + ofWitness}.`,
+  };
+}
+
+/** Bounds the work for absurd numbers of votes. */
+const MAX_SUM = 10_000;
 
 /** Can these nodes have quorum together when all of them start with this version? */
 export function couldHaveQuorum(conf: CorosyncConf, nodes: ReadonlySet<number>): boolean {

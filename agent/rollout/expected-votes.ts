@@ -3,7 +3,7 @@
  * change that it makes, so the votes expected before a reload are expected after it too.
  */
 import { listedNodes } from '../engine/settings.ts';
-import { type CountedVotes, loweredVotes } from './harm-to-ring.ts';
+import { type CountedVotes, loweredVotes } from '../quorum/absent-votes.ts';
 import type { Clock } from '../node/node.ts';
 
 interface Ports {

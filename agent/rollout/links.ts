@@ -8,6 +8,7 @@ import {
   type ConfNode,
   type CorosyncConf,
 } from '../conf/index.ts';
+import { losesPeer, whyLost } from '../conf/refusals/links.ts';
 import type { EngineStatus } from '../engine/engine.ts';
 
 /**
@@ -45,18 +46,10 @@ export function silentLinks(text: string, status: EngineStatus, nodes: readonly 
  */
 export function nodesLeftBehind(before: string, after: string, status: EngineStatus): string[] {
   if (status.engine === 'corosync' && status.transport !== 'knet') return [];
-  const [old, next] = [model(parse(before)), model(parse(after))];
+  const loses = losesPeer(parse(before), parse(after));
   return status.members.flatMap(({ nodeId, name, local, state }) => {
-    const links = status.links.filter(({ peer, connected }) => peer === nodeId && connected);
-    const stay = links.filter(({ link }) => addressOn(old, nodeId, link) === addressOn(next, nodeId, link));
-    const isListed = next.nodelist.some((node) => node.nodeId === nodeId);
-    // When no link stays, the addresses change as a whole, and the new ones are proven by themselves.
-    const areKept = next.nodelist.some((node) =>
-      node.addresses.some(({ link, address }) => addressOn(old, node.nodeId, link) === address),
-    );
-    return local || state !== 'member' || !isListed || !areKept || links.length === 0 || stay.length > 0
-      ? []
-      : [name ?? `node ${nodeId}`];
+    const links = status.links.flatMap(({ link, peer, connected }) => (peer === nodeId && connected ? link : []));
+    return !local && state === 'member' && loses(nodeId, links) ? [name ?? `node ${nodeId}`] : [];
   });
 }
 
@@ -64,11 +57,7 @@ export function nodesLeftBehind(before: string, after: string, status: EngineSta
 export function whyLeftBehind(before: string, after: string, status: EngineStatus): string | null {
   const behind = nodesLeftBehind(before, after, status);
   if (behind.length === 0) return null;
-  const why =
-    linksOf(before).length > 1
-      ? 'the other links are down'
-      : 'the address on the only link changes. Add a second link first, or change the addresses of all nodes together';
-  return `it would no longer reach ${behind.join(', ')}: ${why}`;
+  return `it would no longer reach ${behind.join(', ')}: ${whyLost(parse(before))}`;
 }
 
 /** The nodes have an address in common between both files, so that the ring goes on while they change one after the other. */

@@ -142,6 +142,8 @@ export interface NodeReport {
   readonly standby?: readonly Standby[];
   /** Only while the node lacks the votes for quorum, and has a watchdog that resets it then. Missing from older agents. */
   readonly watchdog?: ArmedWatchdog;
+  /** The same watchdog, also while the node has quorum. Missing from older agents. */
+  readonly armedWatchdog?: ArmedWatchdog;
 }
 
 export interface RejectedConf {

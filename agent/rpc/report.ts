@@ -10,7 +10,7 @@ import { readStandby } from '../node/standby.ts';
 import { nodeLayout } from '../os/layout.ts';
 import { networkAddresses } from '../os/network-addresses.ts';
 import { agentVersion } from '../os/program.ts';
-import { armedWatchdog } from '../pacemaker/fencing/own-sbd.ts';
+import { armedWatchdog, recentWatchdog } from '../pacemaker/fencing/own-sbd.ts';
 import type { Node } from '../node/node.ts';
 import { healthProblemOf, type HealthProblem } from '../health/node/reported.ts';
 import { presentStatus } from '../inspect/present-status.ts';
@@ -69,6 +69,8 @@ export async function composeReport(
   // Do not report the last status of a process that does not answer now.
   const fileSystem = isOfPmxcfs(trouble, status, told) ? null : told;
   const watchdog = status !== null && lacksVotes(status) ? await withDeadline(node.clock, armedWatchdog()) : null;
+  const armed =
+    status?.engine === 'corosync' ? await withDeadline(node.clock, recentWatchdog(node.clock.monotonic())) : null;
   return {
     hostname: nodeLayout().hostname,
     agentVersion: agentVersion(),
@@ -89,6 +91,7 @@ export async function composeReport(
     underWay: underWay === 'late' ? null : underWay,
     ...(Array.isArray(standby) && { standby }),
     ...(watchdog !== null && watchdog !== 'late' && { watchdog }),
+    ...(armed !== null && armed !== 'late' && { armedWatchdog: armed }),
     ...measured,
   };
 }

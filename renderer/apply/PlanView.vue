@@ -4,6 +4,7 @@ import { computed } from 'vue';
 import type { ConfPlan } from '../../electron/host/api.ts';
 import DependentAnswers from './DependentAnswers.vue';
 import ChangeList from './ChangeList.vue';
+import ConsequenceList from './ConsequenceList.vue';
 import Badge from '../ui/Badge.vue';
 import Banner from '../ui/Banner.vue';
 import Fold from '../ui/Fold.vue';
@@ -13,6 +14,10 @@ const { plan } = defineProps<{ plan: ConfPlan }>();
 /** Whether to disarm high availability during the trial, where the plan offers it. */
 const disarmHa = defineModel<boolean>('disarmHa', { required: true });
 const warnings = computed(() => plan.warnings.filter((one) => !plan.dependents?.some(({ detail }) => detail === one)));
+/** The line of the method tells of the restart. */
+const consequences = computed(
+  () => plan.consequences?.filter(({ topic, trend }) => topic !== 'restart' && trend !== 'same') ?? [],
+);
 /** The line of the method already says what happens on these nodes. */
 const usual = computed(() => {
   const groups = Map.groupBy(plan.nodes, ({ effect }) => effect);
@@ -56,6 +61,10 @@ const METHODS = {
     <section>
       <h3>What changes</h3>
       <ChangeList :differences="plan.changes" :from-version="plan.fromVersion" :to-version="plan.version" />
+    </section>
+    <section v-if="consequences.length > 0">
+      <h3>What it means</h3>
+      <ConsequenceList :rows="consequences" />
     </section>
     <section v-if="exceptions.length > 0">
       <h3>What happens on {{ usual.length === 0 ? 'each node' : 'some nodes' }}</h3>

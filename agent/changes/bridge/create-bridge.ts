@@ -4,7 +4,7 @@ import type { Node } from '../../node/node.ts';
 import { Peers } from '../../node/peers/peers.ts';
 import { engineStatus, whyNotWritable } from '../../node/wait-for.ts';
 import type { NodeLayout } from '../../os/layout.ts';
-import { restartRisk } from '../../pacemaker/fencing/quorum-risk.ts';
+import { restartRisk } from '../../conf/watchdogs/quorum-risk.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import { changeUnderWay } from '../../rollout/store.ts';

@@ -1,7 +1,7 @@
 /** The kinds of change of a cluster's shape, and the answers that its dependents give to them. Pure. */
 import type { EngineKind } from '../../conf/engines.ts';
 import { deviceOf, model, parse, type ConfNode } from '../../conf/index.ts';
-import type { ConfStep } from '../../pacemaker/fencing/quorum-risk.ts';
+import type { ConfStep } from '../../conf/watchdogs/quorum-risk.ts';
 
 /** Null stands for no address, on a link that is added or removed. */
 export interface AddressChange {

@@ -2,6 +2,7 @@
  * Lists all that depends on the shape of the cluster, with its answer to each kind of change: it follows, warns, refuses, or is not
  * concerned. Every plan asks this list through ask.ts. Pure.
  */
+import { guestsStayWords, witnessKnowsNameWords } from '../../conf/refusals/names.ts';
 import { deviceOf, restingHost } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
 import { counted } from '../../counted.ts';
@@ -104,8 +105,7 @@ const GUESTS: Dependent = {
     'edit-nodes': async ({ removed, renamed }, facts) => {
       const said: Said[] = [];
       for (const { from, to } of renamed)
-        if ((await guestsOn(facts, from)).length > 0)
-          said.push(...refuses(`The guests of ${from} do not follow an edit. Use "pvecm rename-node ${from} ${to}".`));
+        if ((await guestsOn(facts, from)).length > 0) said.push(...refuses(guestsStayWords(from, to)));
       for (const name of removed)
         if ((await guestsOn(facts, name)).length > 0)
           said.push(...warns(`The guests of ${name} stay in /etc/pve/nodes/${name}, and no node starts them.`));
@@ -143,12 +143,7 @@ const WITNESS: Dependent = {
     ),
     dissolve: withWitness((_change, host) => warns(`${host} keeps its service, which no cluster asks afterwards.`)),
     'leave-alone': withWitness((_change, host) => follows(`This host forgets its credentials for ${host}.`)),
-    // corosync-qnetd compares the name with the client's certificate, and the bundled witness finds its key by it.
-    'rename-cluster': withWitness((_change, host) =>
-      refuses(
-        `The witness ${host} knows the cluster by its name. Remove it ("pvecm qdevice remove"), rename the cluster, and set it up again.`,
-      ),
-    ),
+    'rename-cluster': withWitness((_change, host) => refuses(witnessKnowsNameWords(host))),
     engine: withWitness((_change, host, { status }) =>
       refuses(
         `The witness ${host} can vote for ${ENGINE_NAMES[status.engine]} only. Remove it ("pvecm qdevice remove"), move the cluster, and set it up again.`,

@@ -46,6 +46,7 @@ import {
   type ApplyPlan,
   type PlanRequest,
 } from './plan.ts';
+import { armedWatchdog } from '../../pacemaker/fencing/own-sbd.ts';
 import { whyLeftBehind } from '../../rollout/links.ts';
 
 export interface ApplyRequest {
@@ -160,7 +161,8 @@ export async function planText(node: Node, wanted: PlanRequest): Promise<ApplyPl
   const { status, present } = await changeableConf(node);
   const running = (node.rejectedConf()?.text === present ? node.files.readConf() : null) ?? present;
   const [facts, history] = [await allFacts(node.tree), await endedApplies(node)];
-  const plan = planApply({ status, present, running, facts, history, digest: node.digest }, wanted);
+  const watchdog = status.engine === 'corosync' ? await armedWatchdog() : null;
+  const plan = planApply({ status, present, running, facts, history, watchdog, digest: node.digest }, wanted);
   if (!plan.ok) throw new Error(plan.error);
   const { method, text: after, warnings } = plan.value;
   const changes = changesOfEdit({ before: running, after, restarts: method !== 'reload' });

@@ -8,9 +8,11 @@
  */
 import { dialectOfEngine } from '../../conf/engines.ts';
 import type { Writer } from '../../rollout/task-log/hand-edit.ts';
-import { plannedChanges, setConfigVersion } from '../../conf/index.ts';
+import { plannedChanges, setConfigVersion, type CorosyncConf } from '../../conf/index.ts';
 import { confStages } from './apply.ts';
-import { changesAbsentNode, harmToRing } from '../../rollout/harm-to-ring.ts';
+import { proposalOf, whyRefused } from '../../conf/refusals/refusals.ts';
+import { costsQuorum, cutsMemberOff } from '../../conf/refusals/ring.ts';
+import type { MemberStatus } from '../../engine/engine.ts';
 import { modelOf, versionOf } from '../../node/conf-write.ts';
 import { BY_HAND, isByHand, type Rollout } from '../../rollout/record.ts';
 import { addedBy } from '../../rollout/kinds/conf-change.ts';
@@ -32,12 +34,13 @@ export function rolloutByHand(
 ): Rollout {
   const [present, next] = [modelOf(before), modelOf(after)];
   const added = addedBy({ before, after }).map(({ nodeId }) => nodeId);
+  const dialect = dialectOfEngine(status.engine);
+  const facts = { dialect, hasTree: true, ring: status };
   const harm = (joining: readonly number[]): string | null =>
-    harmToRing(status, present, next, { joining, isOurs: true, restarts: false });
+    whyRefused(proposalOf(before, after, { facts, joining, restarts: false }), [cutsMemberOff, costsQuorum]);
   const refusal = harm(added) ?? changesAbsentNode(present, next, status.members);
   const awaits = harm([]) !== null;
   const [fromVersion, version] = [versionOf(before) ?? 0, versionOf(after) ?? 0];
-  const dialect = dialectOfEngine(status.engine);
   const sentences = plannedChanges(before, setConfigVersion(after, fromVersion), dialect).map((one) => one.sentence);
   const rollout = newRollout({
     node,
@@ -51,4 +54,24 @@ export function rolloutByHand(
   });
   const undo = refusal === null ? null : { by: node.hostname, reason: refusal };
   return { ...rollout, id: `${BY_HAND}${rollout.id}`, from, undo };
+}
+
+/**
+ * Why the file must wait for a node that is not in the ring, or null. Only that node can check its new address, and with
+ * a wrong address the others would never reach it again.
+ */
+function changesAbsentNode(
+  before: CorosyncConf,
+  after: CorosyncConf,
+  members: readonly Pick<MemberStatus, 'nodeId' | 'name' | 'state'>[],
+): string | null {
+  const entry = (conf: CorosyncConf, id: number): string =>
+    JSON.stringify(conf.nodelist.find(({ nodeId }) => nodeId === id)?.addresses ?? null);
+  const changed = members.find(
+    ({ nodeId, state }) =>
+      state === 'absent' && entry(after, nodeId) !== 'null' && entry(before, nodeId) !== entry(after, nodeId),
+  );
+  if (changed === undefined) return null;
+  const name = changed.name ?? `node ${changed.nodeId}`;
+  return `the address of ${name} would change while it is not in the ring, so it cannot say whether the new one is its own`;
 }

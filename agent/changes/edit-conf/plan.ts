@@ -1,6 +1,7 @@
 /** Plans an apply and describes it before anything is changed. Pure. */
 import { dialectOfEngine } from '../../conf/engines.ts';
 import {
+  consequencesOf,
   diagnose,
   diagnoseMachines,
   isSilent,
@@ -10,16 +11,17 @@ import {
   refusalOf,
   setConfigVersion,
   withoutVersion,
+  type ConfFacts,
+  type Consequence,
   type Diagnostic,
-  type PlannedChange,
 } from '../../conf/index.ts';
 import type { EngineStatus, MemberStatus } from '../../engine/engine.ts';
 import { err, ok, type Result } from '../../result.ts';
 import { modelOf, versionOf } from '../../node/conf-write.ts';
 import type { NodeFacts } from '../../rollout/record.ts';
 import type { ApplyMethod } from '../../rollout/kinds/conf-change.ts';
-import { whyNotNamed } from '../../conf/valid-names.ts';
-import { harmToRing } from '../../rollout/harm-to-ring.ts';
+import { methodOf, methodOn } from '../../conf/effects.ts';
+import { proposalOf, whyRefused } from '../../conf/refusals/refusals.ts';
 import type { WithDependents } from '../dependents/change.ts';
 import { waitingEdits, waitingWarning } from './waiting-edits.ts';
 
@@ -61,6 +63,8 @@ export interface ApplyPlan extends WithDependents {
     readonly advice: string | null;
   }[];
   readonly nodes: readonly PlannedNode[];
+  /** Missing from older agents. `warnings` repeats those that get worse. */
+  readonly consequences?: readonly Consequence[];
   readonly warnings: readonly string[];
   /** The cluster's file has changed since the person opened it, and `text` contains both changes. */
   readonly merged: boolean;
@@ -90,8 +94,9 @@ export interface Known {
   readonly proxmox?: boolean;
   /** False where there is no replicated tree: then only quorum is lost for a moment. */
   readonly hasTree?: boolean;
-  /** A node runs Corosync 2, which takes files that Corosync 3 refuses. */
-  readonly isCorosync2?: boolean;
+  /** The nodes that run Corosync 2, which takes files that Corosync 3 refuses. */
+  readonly withCorosync2?: readonly string[];
+  readonly watchdog?: ConfFacts['watchdog'];
 }
 
 export interface Wanted extends PlanRequest {
@@ -101,22 +106,16 @@ export interface Wanted extends PlanRequest {
 
 /** The plan, or why it cannot be done: one sentence or several, ready for a person. */
 export function planApply(known: Known, wanted: Wanted): Result<ApplyPlan, string> {
-  const { status, present, running = present, facts, digest, proxmox = false } = known;
+  const { status, present, running = present, facts, digest } = known;
   const dialect = dialectOfEngine(status.engine);
   const merged = mergeWith(known, wanted);
   if (!merged.ok) return merged;
   const version = Math.max(highestVersion(known), versionOf(merged.value.text) ?? 0);
   const raised = raiseConfigVersion(merged.value.text, highestVersion(known));
-  const found = diagnose(raised.text, {
-    dialect: known.isCorosync2 === true ? 'corosync2' : dialect,
-    proxmox,
-    hasTree: !proxmox && known.hasTree !== false,
-  });
+  const cluster = confFactsOf(known);
+  const found = diagnose(raised.text, cluster);
   const errors = found.filter(({ severity }) => severity === 'error');
   if (errors.length > 0) return err(errorWords(errors));
-  const earlier = [present, running, ...known.history.flatMap(({ before, after }) => [before, after])];
-  const strangeName = whyNotNamed(raised.text, earlier, known);
-  if (strangeName !== null) return err(strangeName);
   // Compare both texts with the same config_version, because the list of changes must not name the raised number.
   const sameVersion = setConfigVersion(raised.text, versionOf(running) ?? raised.version);
   const edits = waitingEdits(running, dialect === 'corosync3' ? status.members : [], facts);
@@ -129,14 +128,16 @@ export function planApply(known: Known, wanted: Wanted): Result<ApplyPlan, strin
   const after = modelOf(raised.text);
   const members = status.members.filter(({ state }) => state === 'member');
   const wantedMethod = methodOf(changes);
-  const isOurs = !proxmox && known.hasTree !== false;
-  const joining = wanted.joining ?? [];
-  const refusal = harmToRing(status, modelOf(running), after, { joining, isOurs, restarts: wantedMethod !== 'reload' });
+  const earlier = [present, ...known.history.flatMap(({ before, after }) => [before, after])];
+  const circumstances = { facts: cluster, earlier, joining: wanted.joining ?? [], restarts: wantedMethod !== 'reload' };
+  const refusal = whyRefused(proposalOf(running, raised.text, circumstances));
   if (refusal !== null) return err(refusal);
-  const method = wantedMethod === 'rolling-restart' && !canSpareAny(status, members) ? 'whole-restart' : wantedMethod;
+  const method = methodOn(wantedMethod, status);
+  const consequences = consequencesOf(raised.text, { ...cluster, running: edits.asRun });
   const warnings = [
-    ...found.filter(({ severity }) => severity === 'warning').map(({ line, message }) => `Line ${line}: ${message}`),
+    ...found.filter(({ severity }) => severity === 'warning').map(onLine),
     ...waitingWarning(waiting, edits.nodes),
+    ...consequences.warnings.map(onLine),
     ...methodWarnings(wantedMethod, method, known.hasTree ?? true),
     ...(version > highestVersion(known) + 1 ? [`config_version leaps to ${raised.version}.`] : []),
   ];
@@ -155,10 +156,18 @@ export function planApply(known: Known, wanted: Wanted): Result<ApplyPlan, strin
         ? plannedNode(member, members, method, digest(present), facts.get(member.nodeId))
         : removedNode(member, facts.get(member.nodeId)),
     ),
+    consequences: consequences.rows,
     warnings,
     merged: merged.value.merged,
   });
 }
+
+function confFactsOf({ hasTree, proxmox = false, status, watchdog, withCorosync2 = [] }: Known) {
+  const dialect = withCorosync2.length > 0 ? 'corosync2' : dialectOfEngine(status.engine);
+  return { dialect, hasTree: !proxmox && hasTree !== false, proxmox, ring: status, watchdog, withCorosync2 } as const;
+}
+
+const onLine = ({ line, message }: Diagnostic): string => `Line ${line}: ${message}`;
 
 /** Refuses a plan that the machines rule out, and adds what else they show to its warnings. */
 export function heldAgainstMachines<Plan extends Pick<ApplyPlan, 'text' | 'warnings'>>(
@@ -168,7 +177,7 @@ export function heldAgainstMachines<Plan extends Pick<ApplyPlan, 'text' | 'warni
   const found = diagnoseMachines(plan.text, cluster);
   const errors = found.filter(({ severity }) => severity === 'error');
   if (errors.length > 0) return err(errors.slice(0, 5).map(refusalOf).join('. '));
-  const warnings = found.map(({ line, message }) => `Line ${line}: ${message}`);
+  const warnings = found.map(onLine);
   return ok({ ...plan, warnings: [...new Set([...plan.warnings, ...warnings])] });
 }
 
@@ -230,14 +239,6 @@ function baseOf({ present, history, digest }: Known, { text, baseDigest, editedM
   return null;
 }
 
-const ORDER = ['none', 'live', 'rolling-restart', 'whole-restart'] as const;
-
-function methodOf(changes: readonly PlannedChange[]): ApplyMethod {
-  const worst = changes.reduce((most, { effect }) => Math.max(most, ORDER.indexOf(effect)), 0);
-  const effect = ORDER[worst] ?? 'none';
-  return effect === 'none' || effect === 'live' ? 'reload' : effect;
-}
-
 function methodWarnings(wanted: ApplyMethod, method: ApplyMethod, hasTree: boolean): string[] {
   if (method === 'reload') return [];
   if (method !== 'whole-restart')
@@ -248,11 +249,6 @@ function methodWarnings(wanted: ApplyMethod, method: ApplyMethod, hasTree: boole
       ? 'No node can restart its engine without the cluster losing quorum, so all restart at once'
       : 'All nodes restart their engine at once';
   return [`${why}: ${meanwhile} until the ring is formed again.`];
-}
-
-/** Tells whether the cluster keeps quorum when any one of its members fails. */
-function canSpareAny({ quorum }: EngineStatus, members: readonly MemberStatus[]): boolean {
-  return members.length > 1 && members.every(({ votes }) => quorum.totalVotes - votes >= quorum.quorum);
 }
 
 /** Describes a node that the file no longer lists. That node is off: the plan refuses to drop one that runs. */

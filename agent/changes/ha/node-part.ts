@@ -15,7 +15,7 @@ import type { DeviceAnswer } from '../../pacemaker/fencing/judge-device.ts';
 import { ownSbd } from '../../pacemaker/fencing/own-sbd.ts';
 import { SBD_FILE, watchdogSettings, type Sbd } from '../../pacemaker/fencing/sbd.ts';
 import { ensureWatchdog, ownMachine, type Watchdog } from '../../pacemaker/fencing/softdog.ts';
-import type { FencingTimes } from '../../pacemaker/fencing/times.ts';
+import type { FencingTimes } from '../../conf/watchdogs/times.ts';
 import { isInstalled, leavePacemaker, lookAtPacemaker } from '../../pacemaker/pacemaker.ts';
 import { UNWATCHED, type Say } from '../../procedure.ts';
 import { installByApt } from '../../node/packages/apt-get.ts';

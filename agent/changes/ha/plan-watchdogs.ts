@@ -1,8 +1,8 @@
 /** Plans watchdog fencing: the timeouts for this cluster, and the nodes that need them. Pure. */
 import { watchdogWaitOf, type Configuration } from '../../pacemaker/configuration.ts';
-import { isArmed } from '../../pacemaker/fencing/self-fencing.ts';
+import { isArmed } from '../../conf/watchdogs/self-fencing.ts';
 import { isSoftdog, SOFTDOG_LIMIT, whyNoSoftdog } from '../../pacemaker/fencing/softdog.ts';
-import { fencingTimes, type FencingTimes } from '../../pacemaker/fencing/times.ts';
+import { fencingTimes, type FencingTimes } from '../../conf/watchdogs/times.ts';
 import type { Check } from '../../procedure.ts';
 import type { FencingRequest } from './ha-requests.ts';
 import type { HaNodeFacts } from './node-part.ts';

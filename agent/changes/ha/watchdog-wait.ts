@@ -1,7 +1,7 @@
 /** Sets the time for which Pacemaker waits until a lost node has reset itself. */
 import { fencingOption, watchdogWaitOf } from '../../pacemaker/configuration.ts';
 import { secondsOf } from '../../pacemaker/fencing/sbd.ts';
-import type { FencingTimes } from '../../pacemaker/fencing/times.ts';
+import type { FencingTimes } from '../../conf/watchdogs/times.ts';
 import { presentConfiguration, setProperty } from '../../pacemaker/pacemaker.ts';
 
 /** Lengthens the time for which Pacemaker waits for a watchdog, where it does so. False when Pacemaker does not answer here. */

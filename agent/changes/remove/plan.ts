@@ -3,7 +3,7 @@ import { counted } from '../../counted.ts';
 import { fitDevice, removeKey, removeNode } from '../../conf/index.ts';
 import { type EngineStatus, type MemberStatus, nameOfMember } from '../../engine/engine.ts';
 import { err, ok, type Result } from '../../result.ts';
-import { loweredVotes, mayGoOnElsewhere } from '../../rollout/harm-to-ring.ts';
+import { loweredVotes, mayGoOnElsewhere } from '../../quorum/absent-votes.ts';
 import { waitingEdits, waitingWarning } from '../edit-conf/waiting-edits.ts';
 import { planApply, type ApplyPlan, type Known } from '../edit-conf/plan.ts';
 import type { DependentAnswer, WithDependents } from '../dependents/change.ts';

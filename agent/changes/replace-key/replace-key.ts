@@ -5,7 +5,7 @@ import { changeableConf } from '../edit-conf/apply.ts';
 import { answerLines } from '../dependents/answer-words.ts';
 import { consentOfDependents } from '../dependents/ask.ts';
 import type { DependentAnswer } from '../dependents/change.ts';
-import { isRefusedForSbd } from '../../pacemaker/fencing/self-fencing.ts';
+import { isRefusedForSbd } from '../../conf/watchdogs/self-fencing.ts';
 import { isEncrypted } from '../../node/conf-write.ts';
 import { proofOf } from '../../rollout/news/exchange.ts';
 import { keepProof } from '../../rollout/news/former-keys.ts';

@@ -1,19 +1,7 @@
 /** `pvecm conf`: checks a corosync.conf, applies it on every node with automatic rollback, and shows what was applied. */
-import { readFileSync, realpathSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { statSync } from 'node:fs';
 import { type Command, Option } from 'commander';
-import * as z from 'zod/mini';
-import { dialectOfEngine } from '../../conf/engines.ts';
-import {
-  besideReload,
-  diagnose,
-  plannedChanges,
-  reloadFindings,
-  type Diagnostic,
-  recogniseDialect,
-  type Dialect,
-  type Environment,
-} from '../../conf/index.ts';
+import { plannedChanges } from '../../conf/index.ts';
 import {
   confirmApply,
   endedApplies,
@@ -32,6 +20,8 @@ import type { ApplyPlan, PlanRequest } from '../../rpc/api.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
 import { formatHistory, formatOpen, formatPlan } from '../pvecm-output.ts';
 import { agreed, complain, print } from '../terminal.ts';
+import { readConfFile } from './conf-file.ts';
+import { addCheck } from './pvecm-conf-check.ts';
 
 const SECOND = 1000;
 const DEFAULT_CONFIRM_S = 60;
@@ -110,7 +100,7 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
 }
 
 const requestFrom = (file: string): PlanRequest => ({
-  text: readFileSync(file, 'utf8'),
+  text: readConfFile(file),
   baseDigest: null,
   editedMs: statSync(file).mtimeMs,
 });
@@ -207,136 +197,4 @@ async function compareNodes(context: PvecmContext, options: JsonOption): Promise
   ];
   answer(options, { version, digest, nodes, differences }, text.join(''));
   context.exitCode = nodes.every(({ same }) => same) ? 0 : 1;
-}
-
-const EXIT_ERRORS = 1;
-const EXIT_UNREADABLE = 2;
-
-/** The JSON that `--env` reads. */
-const environmentSchema = z.object({
-  hostname: z.string(),
-  ips: z.array(z.string()),
-  hosts: z._default(z.record(z.string(), z.string()), {}),
-  authkey: z._default(z.boolean(), true),
-  paths: z.exactOptional(
-    z.record(
-      z.string(),
-      z.object({ kind: z.enum(['missing', 'file', 'folder', 'unreadable']), bytes: z.exactOptional(z.number()) }),
-    ),
-  ),
-}) satisfies z.ZodMiniType<Environment>;
-
-interface CheckOptions extends JsonOption {
-  /** Earlier releases call the bundled engine `ringmaster` here. */
-  readonly dialect?: Dialect | 'ringmaster';
-  readonly env?: string;
-  readonly against?: string;
-}
-
-function addCheck(conf: Command, context: PvecmContext): void {
-  conf
-    .command('check <file...>')
-    .description('say what is wrong in a file and why; needs neither a cluster nor root')
-    .addOption(
-      new Option(
-        '--dialect <dialect>',
-        'program that is to read the file; ringmaster is another name for bundled. Without it: the engine of this node for its own files, else the one that the file is written for',
-      ).choices(['corosync3', 'corosync2', 'bundled', 'ringmaster'] satisfies CheckOptions['dialect'][]),
-    )
-    .option('--env <file>', 'JSON of the machine: hostname, ips, hosts, authkey')
-    .option('--against <file>', 'the file that runs: also say what a reload would not bring into effect')
-    .addOption(jsonOption)
-    .action((files: string[], options: CheckOptions) => void (context.exitCode = check(files, options, context.node)));
-}
-
-const PROGRAMS: Readonly<Record<Dialect, string>> = {
-  corosync3: 'Corosync 3',
-  corosync2: 'Corosync 2',
-  bundled: 'the bundled engine',
-};
-
-/** `text`: the file that runs, where one is given, because a reload does not change the program. */
-function dialectOf(file: string, text: string, { engine, files, paths }: Node): { dialect: Dialect; why: string } {
-  // The nodes of Proxmox VE and Pacemaker have their file at the same path.
-  const isOwn =
-    files.hasTree() && [paths.conf, join(paths.mount, 'corosync.conf')].some((own) => isSameFile(file, own));
-  if (!isOwn) return recogniseDialect(text);
-  return { dialect: dialectOfEngine(engine.choice()), why: 'which this node runs' };
-}
-
-function isSameFile(one: string, other: string): boolean {
-  try {
-    return realpathSync(one) === realpathSync(other);
-  } catch {
-    return false;
-  }
-}
-
-function check(files: readonly string[], options: CheckOptions, node: Node): number {
-  let environment: Environment | undefined;
-  let running: string | null = null;
-  try {
-    if (options.env !== undefined) environment = environmentSchema.parse(JSON.parse(readFileSync(options.env, 'utf8')));
-    if (options.against !== undefined) running = readFileSync(options.against, 'utf8');
-  } catch (error) {
-    const file = environment === undefined && options.env !== undefined ? options.env : options.against;
-    complain(`pvecm: ${file} cannot be used: ${messageOf(error)}\n`);
-    return EXIT_UNREADABLE;
-  }
-  let worst = 0;
-  for (const file of files) {
-    let text: string;
-    try {
-      text = readFileSync(file, 'utf8');
-    } catch (error) {
-      worst = EXIT_UNREADABLE;
-      const at = { line: 1, column: 1, endLine: 1, endColumn: 1 };
-      const unreadable = { rule: 'unreadable', severity: 'error', ...at, message: messageOf(error) };
-      if (options.json === true) answer(options, { file, errors: [unreadable], warnings: [], live: false }, '');
-      else complain(`${file}: cannot be read: ${messageOf(error)}\n`);
-      continue;
-    }
-    const { dialect, why } =
-      options.dialect === undefined
-        ? dialectOf(file, running ?? text, node)
-        : {
-            dialect: options.dialect === 'ringmaster' ? ('bundled' as const) : options.dialect,
-            why: 'as --dialect says',
-          };
-    const hasTree = dialect === 'bundled' || (dialect === 'corosync3' && node.files.hasTree());
-    const ofText = diagnose(text, { dialect, hasTree, ...(environment === undefined ? {} : { environment }) });
-    const ofReload = running === null ? [] : reloadFindings(running, text, dialect);
-    const found = [...besideReload(ofText, ofReload), ...ofReload];
-    const errors = found.filter(({ severity }) => severity === 'error');
-    const warnings = found.filter(({ severity }) => severity === 'warning');
-    // `live`: would a reload bring the whole file into effect? It accepts errors that only prevent the next start.
-    const held = found.some(({ rule }) => ['needs-restart', 'reload-refused', 'reload-destroys'].includes(rule));
-    const live = errors.every(({ timeBomb }) => timeBomb) && !held;
-    const taken = `${file}: checked for ${PROGRAMS[dialect]}, ${why}\n`;
-    answer(
-      options,
-      { file, errors: errors.map(asJson), warnings: warnings.map(asJson), live, dialect },
-      asText(file, found) + taken,
-    );
-    if (errors.length > 0) worst = Math.max(worst, EXIT_ERRORS);
-  }
-  return worst;
-}
-
-function asJson({ rule, severity, line, column, endLine, endColumn, message, why, fix, timeBomb }: Diagnostic): object {
-  const place = { rule, severity, line, column, endLine, endColumn, message, why };
-  return { ...place, ...(timeBomb ? { timeBomb } : {}), ...(fix === null ? {} : { fix }) };
-}
-
-/** In the format of a compiler: place, severity, message; below it the reason and the fix. */
-function asText(file: string, found: readonly Diagnostic[]): string {
-  if (found.length === 0) return `${file}: no problems found\n`;
-  const isRefused = found.some(({ rule }) => rule === 'reload-refused');
-  const lines = found.map(({ line, column, severity, rule, message, why, fix, timeBomb }) => {
-    const later =
-      timeBomb && !isRefused ? ' A running cluster accepts it at a reload, and does not start with it.' : '';
-    const way = fix === null ? '' : `\n    fix: ${fix.title}`;
-    return `${file}:${line}:${column}: ${severity}: ${message} [${rule}]\n    ${why}${later}${way}\n`;
-  });
-  return lines.join('');
 }

@@ -2,13 +2,13 @@
 import { votingOf } from '../../quorum/of-file.ts';
 import { visibleText } from '../../visible-text.ts';
 import { collector, parses } from '../diagnose.ts';
-import { changesBetween, placeOfChange, type Change } from '../difference.ts';
-import { applyEdits } from '../edits.ts';
+import { editOf, placeOfChange, type Edit } from '../difference.ts';
 import { methodOf, methodOn, plannedChanges } from '../effects.ts';
 import type { ConfFacts } from '../facts.ts';
 import { model } from '../model.ts';
-import { restoring, type Documents } from '../restore.ts';
-import type { Diagnostic, Fix, Mistake } from '../rules/report.ts';
+import { perDocument } from '../remembered.ts';
+import { causeAmong } from '../restore.ts';
+import type { Diagnostic, Mistake } from '../rules/report.ts';
 import { lineRange, parse, print, type ConfDocument } from '../syntax.ts';
 import { LINKS, SECURITY } from './network.ts';
 import { OUTAGE } from './outage.ts';
@@ -38,24 +38,31 @@ export interface Consequences {
   readonly criticalNodes: readonly number[];
 }
 
-interface Edit extends Documents {
-  readonly changes: readonly Change[];
-}
-
 interface Compared {
   readonly row: Consequence;
   readonly warning: Mistake | null;
 }
 
+/** The editor asks twice at each key: for the problems, and for the rows. */
+const known = perDocument((_draft: ConfDocument) => new Map<string, Consequences>());
+
 /** Never throws. */
 export function consequencesOf(text: string, facts: ConfFacts): Consequences {
-  const after = parse(text);
+  const { dialect, hasTree, proxmox, ring, running, watchdog } = facts;
+  const votes = ring?.members.map(({ state, votes: own }) => (state === 'member' ? own : null));
+  const key = `${JSON.stringify([dialect, hasTree, proxmox, watchdog, votes, ring?.quorum])}${running}`;
+  const document = parse(text);
+  const answers = known(document);
+  const found = answers.get(key) ?? consequencesIn(document, facts);
+  answers.clear();
+  answers.set(key, found);
+  return found;
+}
+
+function consequencesIn(after: ConfDocument, facts: ConfFacts): Consequences {
   if (!parses(after, facts.dialect)) return { rows: [], warnings: [], criticalNodes: [] };
   const before = facts.running === null ? null : parse(facts.running);
-  const edit =
-    before === null || !parses(before, facts.dialect)
-      ? null
-      : { before, after, changes: changesBetween(before, after) };
+  const edit = before === null || !parses(before, facts.dialect) ? null : editOf(before, after);
   const of = <Judged extends Judgement>(topic: Topic<Judged>): Compared => compared(topic, after, edit, facts);
   const all = [of(NODES), of(LINKS), of(VOTES), of(OUTAGE), of(SECURITY)];
   const { found, report } = collector();
@@ -95,26 +102,6 @@ function compared<Judged extends Judgement>(
     row: { ...both, trend: 'worse', line: at.line },
     warning: { rule: `worse-${topic.topic}`, at, ...harm, fix: cause?.fix ?? null },
   };
-}
-
-/** Each try reads a file, and the editor asks at every key. */
-const MAX_TRIES = 4;
-
-/** Finds the change whose undoing helps most. `relief`: 2 when the harm is gone in that file, 1 when it is another, else 0. */
-function causeAmong(
-  causes: readonly Change[],
-  edit: Edit,
-  relief: (undone: ConfDocument) => number,
-): { readonly change: Change; readonly fix: Fix | null } | null {
-  const subjects = new Set<string | Change>();
-  const distinct = causes.filter((change) => {
-    const subject = change.kind === 'address' ? `link ${change.link}` : change;
-    return !subjects.has(subject) && subjects.add(subject);
-  });
-  const tried = distinct.slice(0, MAX_TRIES).map((change) => ({ change, fix: restoring(change, edit.changes, edit) }));
-  if (tried.length < 2) return tried[0] ?? null;
-  const reliefs = tried.map(({ fix }) => (fix === null ? 0 : relief(parse(applyEdits(print(edit.after), fix.edits)))));
-  return tried[reliefs.indexOf(Math.max(...reliefs))] ?? null;
 }
 
 const RESTARTS = {

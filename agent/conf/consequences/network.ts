@@ -1,10 +1,11 @@
 /** The topics of the network: the links that may fail, and who can read or forge the packets. */
 import { transportOf } from '../defaults.ts';
+import { isKeyOf } from '../difference.ts';
 import { encryptionOf } from '../encryption.ts';
 import { linksOf, model } from '../model.ts';
 import type { Dialect } from '../rules/report.ts';
 import { entryAt, sectionsAt, type ConfDocument } from '../syntax.ts';
-import { isKeyOf, type Judgement, type Topic } from './topic.ts';
+import type { Judgement, Topic } from './topic.ts';
 
 interface Links extends Judgement {
   /** The number of links that reach every node. */

@@ -1,12 +1,11 @@
 /** The topic of time: how long a dead node stops the ring, and whether a watchdog fires first. */
 import { effectiveTimers, timersOf } from '../defaults.ts';
+import { changesNodelist, isKeyOf } from '../difference.ts';
 import type { ArmedWatchdog } from '../facts.ts';
 import { model } from '../model.ts';
 import { entryAt, sectionsAt } from '../syntax.ts';
-import { changesNodelist, isKeyOf, type Judgement, type Topic } from './topic.ts';
-
-/** Proxmox VE's watchdog fires after 60 s, and warns from 50 s on (watchdog-mux.c). A node cannot feed it while the ring stands still. */
-export const PROXMOX_RING_S = 50;
+import { PROXMOX_RING_S } from '../watchdogs/self-fencing.ts';
+import { type Judgement, type Topic } from './topic.ts';
 
 const KEYS = ['token', 'consensus', 'token_coefficient'];
 

@@ -2,11 +2,11 @@
 import { counted } from '../../counted.ts';
 import { afterFailures, survivableAtOnce, survivableFailures } from '../../quorum/failures.ts';
 import { votingOf, type Voting } from '../../quorum/of-file.ts';
-import type { Change } from '../difference.ts';
+import { changesVotes } from '../difference.ts';
 import { model } from '../model.ts';
 import { listed } from '../named-node.ts';
 import { entryAt, sectionsAt, type ConfDocument } from '../syntax.ts';
-import { changesNodelist, type Judgement, type Topic } from './topic.ts';
+import type { Judgement, Topic } from './topic.ts';
 
 interface NamedVoter {
   readonly nodeId: number;
@@ -22,12 +22,6 @@ interface Survival extends Judgement {
   readonly spare: readonly NamedVoter[];
   readonly isCounted: boolean;
 }
-
-const concernsVotes = (change: Change): boolean =>
-  changesNodelist(change) ||
-  change.kind === 'votes' ||
-  change.kind === 'node-renumbered' ||
-  (change.kind === 'value' && /^quorum(\.|$)/.test(change.section));
 
 /** Names at most three nodes, so that the words stay short. */
 const some = (nodes: readonly NamedVoter[]): string => {
@@ -72,7 +66,7 @@ function survivalDetail(
 export const NODES: Topic<Survival> = {
   topic: 'nodes',
   title: 'Survives losing',
-  concerns: concernsVotes,
+  concerns: changesVotes,
   judge(document, facts) {
     const conf = model(document);
     const voting = votingOf(conf, facts);
@@ -121,7 +115,7 @@ interface Needed extends Judgement {
 export const VOTES: Topic<Needed> = {
   topic: 'votes',
   title: 'Votes needed',
-  concerns: concernsVotes,
+  concerns: changesVotes,
   judge(document, facts) {
     const voting = votingOf(model(document), facts);
     const { isCounted, quorum, witness } = voting;

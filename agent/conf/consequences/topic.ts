@@ -21,8 +21,3 @@ export interface Topic<Judged extends Judgement> {
   /** Can this change alter the judgement? */
   concerns(change: Change): boolean;
 }
-
-export const isKeyOf = (change: Change, section: string, ...names: readonly string[]): boolean =>
-  change.kind === 'value' && change.section === section && names.includes(change.name);
-
-export const changesNodelist = ({ kind }: Change): boolean => kind === 'node-added' || kind === 'node-removed';

@@ -1,11 +1,10 @@
 /** A corosync.conf must not exceed these limits. A larger one gets one finding at once, and no other rule reads it. */
+import { MAX_CONF_BYTES } from '../bytes.ts';
 import { type ConfDocument, MAX_PATH_LENGTH, allSections, lineRange, nameRange, print, sectionsAt } from '../syntax.ts';
 import type { Mistake } from './report.ts';
 
-/** /etc/pve holds no larger file. Bytes. */
-const MAX_FILE_SIZE = 1024 * 1024;
 /** PROCESSOR_COUNT_MAX of Corosync's totem.h. It does not check the number, and writes beyond its memory (seen with 390). */
-const MAX_NODES = 384;
+export const MAX_NODES = 384;
 
 export const LIMITS = [
   `At most ${MAX_NODES} nodes.`,
@@ -16,7 +15,7 @@ export const LIMITS = [
 
 /** Null for a file within the limits. */
 export function exceeded(document: ConfDocument): Mistake | null {
-  if (new TextEncoder().encode(print(document)).length > MAX_FILE_SIZE) {
+  if (new TextEncoder().encode(print(document)).length > MAX_CONF_BYTES) {
     return {
       rule: 'file-too-large',
       at: lineRange(document, 1),

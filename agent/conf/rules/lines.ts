@@ -8,9 +8,10 @@ import {
   allSections,
   lineRange,
   nameRange,
+  print,
   valueRange,
 } from '../syntax.ts';
-import { type Fix, type Report, type Subject, removingLines, replacing } from './report.ts';
+import { type Fix, type Mistake, type Report, type Subject, removingLines, replacing } from './report.ts';
 
 /** In bytes, without the line feed. */
 const MAX_LINE_LENGTH = 510;
@@ -45,6 +46,25 @@ export function checkLines({ document }: Subject, report: Report): void {
     }
     checkLine(line, at, report);
   }
+}
+
+/** Old editors of macOS, and some terminals, end lines with a carriage return alone. Corosync reads such lines as one. */
+export function wrongLineEnds(document: ConfDocument): Mistake | null {
+  const { lines } = document;
+  // A carriage return inside a value or a comment is a letter to Corosync (measured), so only a lost section counts.
+  const joined = lines.find(
+    ({ text }) =>
+      /[{}][ \t]*\r+[^\r]|\r[^\r]*[{}]/.test(text.slice(0, 4096)) && (lines.length <= 2 || !/^[ \t]*#/.test(text)),
+  );
+  if (joined === undefined) return null;
+  const whole = { line: 1, column: 1, endLine: lines.length, endColumn: (lines.at(-1)?.text.length ?? 0) + 1 };
+  return {
+    rule: 'line-ends',
+    at: { line: joined.line, column: 1, endLine: joined.line, endColumn: joined.text.indexOf('\r') + 2 },
+    message: 'Lines end with a carriage return (CR) alone.',
+    why: 'Corosync ends a line only at a line feed (LF), so it reads them as one line and refuses the file.',
+    fix: replacing('Change the line ends to LF', whole, print(document).replaceAll(/\r\n?/g, '\n')),
+  };
 }
 
 function checkLine(line: Line, at: ReturnType<typeof lineRange>, report: Report): void {

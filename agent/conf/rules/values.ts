@@ -6,6 +6,7 @@ import { type StoredEntry, storedEntries } from '../cmap.ts';
 import { type Entry, type Section, allSections, entryAt, lineRange, nameRange, valueRange } from '../syntax.ts';
 import { isNewKey, isOldValue, OLD_SECTIONS } from './corosync2.ts';
 import { type Report, type Subject, nearest, removingLines, replacing } from './report.ts';
+import { numberMeant, unitName } from './units.ts';
 
 export function checkValues(subject: Subject, report: Report): void {
   for (const section of allSections(subject.document.root)) {
@@ -112,20 +113,21 @@ function checkType({ entry, wins }: StoredEntry, fact: KeyFact, { dialect, hasTr
       return value !== null && value >= least && value <= largest(fact, type.max);
     };
     if (fits(entry.value)) return;
-    const digits = digitsOf(entry.value);
+    const digits = numberMeant(entry.value, fact);
     const words =
       type.max === 255 && fact.section === 'quorum' && /^(yes|on|true)$/i.test(entry.value)
         ? '1'
         : /^(no|off|false)$/i.test(entry.value)
           ? '0'
           : digits;
+    const unit = unitName(fact);
     const say = isUnchecked(fact) && !fact.section.endsWith('device') ? report.warn : report.error;
     say({
       rule: 'number',
       at,
-      message: `${fact.name} must be a whole number from ${type.min} to ${type.max}, not "${entry.value}".`,
+      message: `${fact.name} must be a whole number${unit === null ? '' : ` of ${unit}`} from ${type.min} to ${type.max}, not "${entry.value}".`,
       why: whyNoNumber(fact),
-      fix: words === undefined || !fits(words) ? null : replacing(`Change to ${words}`, at, words),
+      fix: words === null || !fits(words) ? null : replacing(`Change to ${words}`, at, words),
     });
   } else if (type.kind === 'choice' && !type.values.includes(normal(fact, entry.value))) {
     if (wins || CHECKED_WHEN_READ.has(`${fact.section}.${fact.name}`)) {
@@ -141,12 +143,6 @@ function whyNoNumber({ section }: KeyFact): string {
   return section.startsWith('resources.')
     ? 'Corosync does not take it: the default counts.'
     : 'Corosync refuses the file.';
-}
-
-/** `1000` for `1,000`, `1 000`, `1.000` and `1000 ms`. */
-function digitsOf(text: string): string | undefined {
-  const grouped = /^[0-9]{1,3}(?:([.,'’ \u00a0\u202f])[0-9]{3})(?:\1[0-9]{3})*(?![0-9])/.exec(text)?.[0];
-  return grouped?.replace(/[^0-9]/g, '') ?? /^[0-9]+/.exec(text)?.[0];
 }
 
 /** Corosync also accepts priorities in capitals, and `error` for `err` (tried). */

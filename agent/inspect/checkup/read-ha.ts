@@ -5,7 +5,7 @@ import { readStorages } from '../../guests/conf/storage-conf.ts';
 import type { PacemakerFacts, ProxmoxFacts, Watchdog } from '../../health/checkup/facts.ts';
 import { fencingOption, isTrue, readConfiguration, watchdogWaitOf } from '../../pacemaker/configuration.ts';
 import type { Sbd } from '../../pacemaker/fencing/sbd.ts';
-import { isArmed, PROXMOX_RING_S } from '../../pacemaker/fencing/self-fencing.ts';
+import { isArmed, PROXMOX_RING_S } from '../../conf/watchdogs/self-fencing.ts';
 import { readMonitor } from '../../pacemaker/monitor.ts';
 
 /** Null where Pacemaker does not run. Throws when the answer is no XML. */

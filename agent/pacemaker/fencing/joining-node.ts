@@ -5,7 +5,7 @@ import { presentConfiguration } from '../pacemaker.ts';
 import { runTool } from '../run-command.ts';
 import { whyNoNewcomer } from './newcomer.ts';
 import { ownSbd } from './own-sbd.ts';
-import { isArmed } from './self-fencing.ts';
+import { isArmed } from '../../conf/watchdogs/self-fencing.ts';
 
 export interface WatchdogTerms {
   /** stonith-watchdog-timeout, negative when it is not known. Absent without watchdog fencing, and from an older agent. */

@@ -1,7 +1,7 @@
 /** Decides whether a node may join a cluster that fences with watchdogs. Pure. */
 import type { Sbd } from './sbd.ts';
-import type { Watchdogs } from './self-fencing.ts';
-import { fencingTimes } from './times.ts';
+import type { Watchdogs } from '../../conf/watchdogs/self-fencing.ts';
+import { fencingTimes } from '../../conf/watchdogs/times.ts';
 
 export interface NewcomerSbd {
   readonly name: string;

@@ -3,10 +3,20 @@ import { existsSync } from 'node:fs';
 import type { ArmedWatchdog } from '../../health/cluster/facts.ts';
 import { runToolWell } from '../run-command.ts';
 import { readSbd, SBD_FILES, SBD_SHELL, type Sbd } from './sbd.ts';
-import { watchdogOfSbd } from './self-fencing.ts';
+import { watchdogOfSbd } from '../../conf/watchdogs/self-fencing.ts';
 
 export const ownSbd = async (): Promise<Sbd | null> =>
   SBD_FILES.some((file) => existsSync(file)) ? readSbd(await runToolWell('sh', ['-c', SBD_SHELL])) : null;
 
 /** Null where none is armed, and when that cannot be found out. */
 export const armedWatchdog = (): Promise<ArmedWatchdog | null> => ownSbd().then(watchdogOfSbd, () => null);
+
+/** A look starts a shell, and the node reports every second. */
+const LOOK_EVERY_MS = 10_000;
+let last: { readonly atMs: number; readonly watchdog: Promise<ArmedWatchdog | null> } | null = null;
+
+/** Like `armedWatchdog`, but the answer may be some seconds old. `nowMs` is of a monotonic clock. */
+export function recentWatchdog(nowMs: number): Promise<ArmedWatchdog | null> {
+  if (last === null || Math.abs(nowMs - last.atMs) > LOOK_EVERY_MS) last = { atMs: nowMs, watchdog: armedWatchdog() };
+  return last.watchdog;
+}

@@ -1,17 +1,9 @@
 /** Reads and writes the settings of sbd, the daemon that feeds a node's watchdog (sbd(8) 1.5.2). Pure. */
+import type { SbdState } from '../../conf/watchdogs/self-fencing.ts';
 
-export interface Sbd {
-  readonly runs: boolean;
-  /** systemd starts it with Corosync and with Pacemaker. Debian enables it at installation. */
-  readonly isEnabled: boolean;
-  /** With a disk, a node without quorum stays up for as long as it reads the disk. */
-  readonly hasDisk: boolean;
-  /** Seconds after which the watchdog resets the node. */
-  readonly timeoutS: number;
+export interface Sbd extends SbdState {
   /** SBD_OPTS sets the timeout, and wins over SBD_WATCHDOG_TIMEOUT. */
   readonly hasTimeoutOption: boolean;
-  /** The file was edited after sbd started, so sbd may run with other settings. */
-  readonly isStale: boolean;
 }
 
 export const SBD_FILE = '/etc/default/sbd';

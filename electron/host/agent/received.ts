@@ -141,6 +141,11 @@ const nodeFinding = z.object({
   sinceMs: time.nullable(),
 });
 
+const watchdog = z
+  .object({ by: z.enum(['sbd', 'Proxmox VE']), timeoutS: count })
+  .optional()
+  .catch(undefined);
+
 const report = z.looseObject({
   hostname: name,
   agentVersion: name,
@@ -214,10 +219,8 @@ const report = z.looseObject({
     .max(MAX_NODES)
     .optional(),
   guestsWaiting: sentence.nullable().optional(),
-  watchdog: z
-    .object({ by: z.enum(['sbd', 'Proxmox VE']), timeoutS: count })
-    .optional()
-    .catch(undefined),
+  watchdog,
+  armedWatchdog: watchdog,
   standby: z
     .array(
       z.object({

@@ -191,7 +191,9 @@ export function clusterView(
   const told = live ? (fileSystem?.writability.kind ?? 'unknown') : 'unknown';
   // pmxcfs learns of a lost quorum a moment after the engine.
   const writability = told === 'writable' && !engine.quorum.quorate ? 'unknown' : told;
-  const [watchdog] = reachable.flatMap(({ report }) => report.watchdog ?? []).sort((a, b) => a.timeoutS - b.timeoutS);
+  const [watchdog] = reachable
+    .flatMap(({ report }) => report.armedWatchdog ?? [])
+    .sort((a, b) => a.timeoutS - b.timeoutS);
 
   const view: ClusterState = {
     id,

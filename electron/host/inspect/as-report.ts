@@ -11,7 +11,7 @@ import type {
 import type { ArmedWatchdog } from '../../../agent/health/cluster/facts.ts';
 import { clusterConf, versionOf } from '../../../agent/health/cluster/inspected.ts';
 import { fault } from '../../../agent/health/node/fault.ts';
-import { watchdogOfSbd } from '../../../agent/pacemaker/fencing/self-fencing.ts';
+import { watchdogOfSbd } from '../../../agent/conf/watchdogs/self-fencing.ts';
 import type { NodeReport, OpenApply, OpenFirewallChange } from '../../../agent/rpc/api.ts';
 import { nodeId, type NodeId } from '../../../agent/totem/ids.ts';
 import { isConfigured, localNode, type AdoptedFacts } from './facts.ts';
@@ -23,7 +23,8 @@ const TREE_HANGS = 'requests to /etc/pve get no answer: see "journalctl -u pve-c
 export function asReport(facts: AdoptedFacts): NodeReport {
   const engine = isConfigured(facts) ? engineStatus(facts) : null;
   const standby = standbyOf(facts, engine?.members ?? []);
-  const watchdog = engine?.quorum.quorate === false ? watchdogOf(facts) : null;
+  const armedWatchdog = watchdogOf(facts);
+  const watchdog = engine?.quorum.quorate === false ? armedWatchdog : null;
   return {
     hostname: facts.hostname,
     agentVersion: '',
@@ -39,6 +40,7 @@ export function asReport(facts: AdoptedFacts): NodeReport {
     rejectedConf: null,
     ...(standby !== undefined && { standby }),
     ...(watchdog !== null && { watchdog }),
+    ...(armedWatchdog !== null && { armedWatchdog }),
     apply: openApply(facts),
     firewallChange: openFirewallChange(facts),
     ...(lacksTree(facts) && {

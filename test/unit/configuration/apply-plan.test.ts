@@ -146,7 +146,10 @@ describe('the plan of an apply', () => {
       const { method, warnings } = good(edited([1, 2, 3]), (text) =>
         set('token: 4000')(text.replace('ip_version: ipv4', 'ip_version: ipv4-6')),
       );
-      assert.deepEqual([method, warnings], ['reload', []]);
+      assert.deepEqual(
+        [method, warnings],
+        ['reload', ['Line 42: A dead node would stop the ring for 10.2 s instead of 8 s.']],
+      );
     });
 
     test('brings that edit alone into effect when the file is applied as it is', () => {

@@ -1,7 +1,7 @@
 /** `pvecm conf check`: exit codes, the report in JSON, and the checks for a certain machine. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
@@ -11,7 +11,7 @@ const entry = join(import.meta.dirname, '../../../agent/cli/main.ts');
 const directory = mkdtempSync(join(tmpdir(), 'ringmaster-conf-'));
 after(() => rmSync(directory, { recursive: true, force: true }));
 
-const file = (name: string, text: string): string => {
+const file = (name: string, text: string | Uint8Array): string => {
   writeFileSync(join(directory, name), text);
   return join(directory, name);
 };
@@ -26,6 +26,7 @@ interface Report {
   readonly errors: { readonly rule: string; readonly line: number; readonly fix?: { readonly title: string } }[];
   readonly warnings: { readonly rule: string }[];
   readonly live: boolean;
+  readonly consequences: { readonly topic: string; readonly trend: string }[];
 }
 const report = (stdout: string): Report[] =>
   stdout
@@ -47,11 +48,50 @@ const GOOD = newConf({
 });
 const good = file('good.conf', GOOD);
 
+const CONSEQUENCES = `  Survives losing: no node
+  Survives losing: no link
+  Votes needed: 2 of 2
+  A dead node stops the ring for: 6.6 s
+  Packets: encrypted. Only holders of the key can read or forge them.
+`;
+
 describe('pvecm conf check', () => {
+  test('says what gets worse than in the running file', () => {
+    const open = file('open.conf', GOOD.replace('secauth: on', 'secauth: off'));
+    const [found] = report(check(open, '--against', good, '--json').stdout);
+    assert.deepEqual(
+      found?.warnings.map(({ rule }) => rule),
+      ['worse-security'],
+    );
+    assert.deepEqual(
+      found.consequences.flatMap(({ topic, trend }) => (trend === 'same' ? [] : topic)),
+      ['security'],
+    );
+  });
+
+  test('names the one cause for CR line ends, UTF-16 and a huge file, and takes a comment in Latin-1', () => {
+    const huge = file('huge.log', '');
+    truncateSync(huge, 3_000_000_000);
+    const { status, stdout } = check(
+      file('cr.conf', `# old Mac\n${GOOD}`.replaceAll('\n', '\r')),
+      file('marked.conf', Buffer.from(`\ufeff${GOOD}`, 'utf16le')),
+      file('unmarked.conf', Buffer.from(GOOD, 'utf16le').swap16()),
+      huge,
+      file('latin.conf', Buffer.from(`# Büro\n${GOOD}`, 'latin1')),
+      '--json',
+    );
+    assert.equal(status, 1);
+    assert.deepEqual(
+      report(stdout).map(({ errors, warnings }) => [...errors, ...warnings].map(({ rule }) => rule).join()),
+      ['line-ends', 'not-text', 'not-text', 'file-too-large', ''],
+    );
+    assert.match(stdout, /saved as UTF-16, .*\n.*saved as UTF-16BE, /);
+  });
+
   test('exits with 0 for a good file, and for one with warnings only', () => {
     assert.deepEqual(check(good), {
       status: 0,
-      stdout: `${good}: no problems found\n${good}: checked for Corosync 3, because it has linknumber\n`,
+      stdout: `${good}: no problems found\n${good}: checked for Corosync 3, because it has linknumber\n${CONSEQUENCES}`,
       stderr: '',
     });
     const odd = file('odd.conf', GOOD.replace('link_mode', 'link_node'));
@@ -145,7 +185,7 @@ describe('pvecm conf check', () => {
     assert.equal(status, 0);
     assert.match(
       stdout,
-      /no problems found\n.*checked for Corosync 2, because it has rrp_mode: passive; Corosync 3 would refuse/,
+      /warning: Corosync 3 would refuse this file: .*\n.*\n.*checked for Corosync 2, because it has rrp_mode: passive; Corosync 3 would refuse/,
     );
     assert.match(check('--json', '--dialect', 'corosync3', old).stdout, /crypto-needs-knet.*"dialect":"corosync3"/);
     assert.doesNotMatch(check(file('two.conf', GOOD.replace('quorum {', '$&\n  two_node: 1'))).stdout, /etc\/pve/);

@@ -1,7 +1,7 @@
 /** The verdicts are those of `corosync -t` of versions 2.4.6 and 3.1.7, or of their sources where -t does not look. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { diagnose, recogniseDialect } from '../../../agent/conf/index.ts';
+import { diagnose, dialectWarning, recogniseDialect } from '../../../agent/conf/index.ts';
 
 const nodes = (second = false): string =>
   `nodelist {\n${[1, 2].map((id) => `node {\nring0_addr: 10.0.0.${id}\n${second ? `ring1_addr: 10.0.1.${id}\n` : ''}nodeid: ${id}\n}\n`).join('')}}\n`;
@@ -13,8 +13,6 @@ const conf = (totem: string, rest = nodes()): string =>
 test('a working file of Corosync 2 is recognised, and gets no advice', () => {
   for (const text of [
     conf('transport: udpu\nrrp_mode: passive\nsecauth: off', nodes(true)),
-    conf('transport: udpu\nsecauth: on'),
-    conf('crypto_cipher: 3des\ncrypto_hash: sha1'),
     conf(ring(0, 'ttl: 4\n'), ''),
     conf(`rrp_mode: active\n${ring(0)}${ring(1)}`),
     conf(`transport: udpu\n${ring(0, 'member {\nmemberaddr: 10.0.0.1\n}\n')}`, 'qb {\nipc_type: shm\n}\n'),
@@ -45,4 +43,29 @@ test('the files that Corosync 2 refuses get an error', () => {
     const errors = diagnose(text, { dialect: 'corosync2' }).filter(({ severity }) => severity === 'error');
     assert.equal(errors.map((one) => one.rule).join(), rule);
   }
+});
+
+test('a mistake is no evidence of Corosync 2', () => {
+  for (const text of [
+    conf('transport: udpu\nsecauth: on'),
+    conf(`transport: udpu\nsecauth: on\n${ring(0)}`),
+    conf('crypto_cipher: 3des\ncrypto_hash: sha1'),
+    conf('transport: iba'),
+    conf('').replaceAll(/nodeid.*\n/g, ''),
+  ]) {
+    assert.equal(recogniseDialect(text).dialect, 'corosync3', text);
+    assert.ok(
+      diagnose(text).some(({ severity }) => severity === 'error'),
+      text,
+    );
+    assert.ok(!diagnose(text, { dialect: 'corosync2' }).some(({ severity }) => severity === 'error'), text);
+  }
+});
+
+test('an inferred Corosync 2 gets a warning where Corosync 3 would refuse the file', () => {
+  const text = conf('transport: udpu\nrrp_mode: passive\nsecauth: on', nodes(true));
+  assert.match(dialectWarning(text)?.message ?? '', /^Corosync 3 would refuse this file: /);
+  assert.equal(dialectWarning(text)?.why, 'It was checked for Corosync 2, because line 6 has rrp_mode: passive.');
+  assert.equal(dialectWarning(conf('rrp_mode: passive')), null);
+  assert.equal(dialectWarning(conf('transport: udpu\nsecauth: on')), null);
 });

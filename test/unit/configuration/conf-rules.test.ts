@@ -12,7 +12,7 @@ const IN_THE_CORPUS = [
   'config-version-positive consensus-below-join consensus-below-token crypto-needs-knet device-excludes',
   'device-majority device-votes dotted-number expected-votes families-mixed family-not-allowed first-node-empty',
   'interface-without-link key-length key-outside-section knet-mtu line-too-long link-missing link-number',
-  'links-need-knet links-need-names local-address-absent local-address-missing local-missing member-key',
+  'line-ends links-need-knet links-need-names local-address-absent local-address-missing local-missing member-key',
   'missing-closing-brace multicast-address multicast-missing name-not-stored name-twice no-crypto',
   'no-quorum node-empty node-name-missing nodeid-knet nodeid-missing nodeid-twice nodelist-missing',
   'not-a-line nul-byte number ping-timeout poll-period priority priority-needs-knet quorum-provider quotes',
@@ -97,7 +97,7 @@ describe('rules', () => {
       ["1'250'000", '1250000'],
       ['3.000', '3000'],
       ['800 ms', '800'],
-      ['10,5', '10'],
+      ['10,5 s', '10500'],
     ] as const) {
       const text = GOOD.replace('version: 2\n', `version: 2\n  token: ${given}\n`);
       const [found] = diagnose(text).filter(({ rule }) => rule === 'number');

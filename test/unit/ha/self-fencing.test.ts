@@ -13,7 +13,7 @@ import {
   withDevice,
 } from '../../../agent/conf/index.ts';
 import { whyNoNewcomer } from '../../../agent/pacemaker/fencing/newcomer.ts';
-import { restartRisk, type Ring } from '../../../agent/pacemaker/fencing/quorum-risk.ts';
+import { restartRisk, type Ring } from '../../../agent/conf/watchdogs/quorum-risk.ts';
 import { readSbd, secondsOf, type Sbd } from '../../../agent/pacemaker/fencing/sbd.ts';
 import {
   isRefusedForSbd,
@@ -21,8 +21,8 @@ import {
   judgeSelfFencing,
   whyNotBeside,
   whyRollbackTooLate,
-} from '../../../agent/pacemaker/fencing/self-fencing.ts';
-import { fencingTimes } from '../../../agent/pacemaker/fencing/times.ts';
+} from '../../../agent/conf/watchdogs/self-fencing.ts';
+import { fencingTimes } from '../../../agent/conf/watchdogs/times.ts';
 import type { Result } from '../../../agent/result.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 import { withSbd } from '../../../electron/host/drivers/adopted/fencing.ts';
@@ -53,7 +53,7 @@ function ringOf(conf: string, away: readonly number[] = []): Ring {
     state: away.includes(id ?? 0) ? ('absent' as const) : ('member' as const),
   }));
   const totalVotes = members.length - away.length + (deviceOf(conf)?.votes ?? 0);
-  return { members, quorum: { quorate: true, expectedVotes: 0, highestExpected: 0, totalVotes, quorum: 0, flags: [] } };
+  return { members, quorum: { quorate: true, expectedVotes: 0, totalVotes, quorum: 0, flags: [] } };
 }
 
 function said(

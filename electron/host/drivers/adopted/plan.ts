@@ -10,12 +10,11 @@ import { whyNoReload } from '../../../../agent/changes/edit-conf/waiting-edits.t
 import { clusterConf, versionOf } from '../../../../agent/health/cluster/inspected.ts';
 import type { NodeFacts } from '../../../../agent/rollout/record.ts';
 import { model, parse, type Machine } from '../../../../agent/conf/index.ts';
-import { listed, proxmoxName } from '../../../../agent/conf/named-node.ts';
+import { listed } from '../../../../agent/conf/named-node.ts';
 import { startupSettings } from '../../../../agent/engine/startup-settings.ts';
 import type { EngineStatus } from '../../../../agent/engine/engine.ts';
-import { quote } from '../../../../agent/shell-word.ts';
-import { err, ok, type Result } from '../../../../agent/result.ts';
-import type { AdoptedManager, ApplyPlan } from '../../api.ts';
+import { ok, type Result } from '../../../../agent/result.ts';
+import type { AdoptedManager, ApplyPlan, ClusterState } from '../../api.ts';
 import type { AdoptedFacts } from '../../inspect/facts.ts';
 
 export interface PlanSurvey {
@@ -23,6 +22,7 @@ export interface PlanSurvey {
   readonly nodes: readonly { readonly name: string; readonly nodeId: number; readonly facts: AdoptedFacts }[];
   readonly status: EngineStatus;
   readonly present: string;
+  readonly view?: Pick<ClusterState, 'watchdog'>;
   /** Without them only the addresses of the nodes are known. */
   readonly machines?: readonly Machine[];
 }
@@ -37,27 +37,20 @@ export function planAdopted(
   const { manager, nodes, status, present } = survey;
   const facts = factsOf(nodes, digest);
   const proxmox = manager === 'proxmox';
-  const isCorosync2 = nodes.some(({ facts: { major } }) => major === 2);
-  const ofText = planApply({ status, present, facts, history, digest, proxmox, hasTree: proxmox, isCorosync2 }, wanted);
+  const older = nodes.filter(({ facts: { major } }) => major !== null && major < 3);
+  const withCorosync2 = older.map(({ name, facts: { versions } }) => `${name} (${versions.corosync ?? 'Corosync 2'})`);
+  const { watchdog } = survey.view ?? {};
+  const known = { status, present, facts, history, digest, proxmox, hasTree: proxmox, withCorosync2, watchdog };
+  const ofText = planApply(known, wanted);
   if (!ofText.ok) return ofText;
   const planned = heldAgainstMachines(ofText.value, {
     running: present,
-    dialect: isCorosync2 ? 'corosync2' : 'corosync3',
+    dialect: older.length > 0 ? 'corosync2' : 'corosync3',
     machines:
       survey.machines ??
       nodes.map(({ nodeId, name, facts: { addresses } }) => ({ nodeId, name, addresses, isCurrent: true })),
   });
   if (!planned.ok) return planned;
-  const refusal = proxmox ? whyNotOnProxmox(survey, planned.value) : null;
-  if (refusal !== null) return err(refusal);
-  const older = nodes.filter(({ facts: { major } }) => major !== null && major < 3);
-  const { transport } = model(parse(planned.value.text)).totem;
-  if (older.length > 0 && (transport === 'knet' || transport === 'sctp')) {
-    const names = older.map(({ name, facts: { versions } }) => `${name} (${versions.corosync ?? 'Corosync 2'})`);
-    return err(
-      `${names.join(', ')} does not support knet, which came with Corosync 3. Keep this file until every node is upgraded, then install it and restart all nodes together.`,
-    );
-  }
   const warnings = [...planned.value.warnings, ...ofManager(manager, planned.value, nodes)];
   const [oldName, newName] = [present, planned.value.text].map((text) => model(parse(text)).totem.clusterName);
   if (proxmox && oldName !== newName)
@@ -82,30 +75,6 @@ export function planAdopted(
       : node,
   );
   return ok({ ...planned.value, warnings, nodes: nodesOf });
-}
-
-export const couldNotReturn = (names: string, count: number): string =>
-  `${names} ${count === 1 ? 'is' : 'are'} not in the ring, and could not return after this change: Corosync ends where its corosync.conf is older than that of the others. Start ${count === 1 ? 'it' : 'them'} first, or remove what never comes back from the cluster.`;
-
-/**
- * Refuses a change after which a node of Proxmox VE would be without its cluster. Corosync ends on a node whose file is older than that of the others
- * (seen with 3.1.7), and its file system looks for each node by the name of the host.
- */
-function whyNotOnProxmox({ present }: PlanSurvey, { nodes, text }: ApplyPlan): string | null {
-  const away = nodes.filter(({ state }) => state === 'absent').map(({ name }) => name);
-  if (away.length > 0) return couldNotReturn(away.join(', '), away.length);
-  const [old, next] = [model(parse(present)), model(parse(text))];
-  // `qdevice setup` and `qdevice remove` of Proxmox VE do more than change the file (PVE/CLI/pvecm.pm).
-  const hosts = [old, next].map(({ quorum }) => quorum.device?.host ?? null);
-  if (hosts[0] !== hosts[1])
-    return `Proxmox VE sets up and removes a QDevice with pvecm, which also takes care of its certificates and its service: run "pvecm qdevice setup ${quote(hosts[1] ?? hosts[0] ?? '')}" or "pvecm qdevice remove" on any node.`;
-  const before = new Map(old.nodelist.map((node) => [node.nodeId, proxmoxName(node)]));
-  const renamed = next.nodelist.find(
-    (node) => before.has(node.nodeId) && before.get(node.nodeId) !== proxmoxName(node),
-  );
-  return renamed === undefined
-    ? null
-    : `${before.get(renamed.nodeId) ?? renamed.nodeId} cannot get another name here: Proxmox VE looks for each node by the name of its host.`;
 }
 
 /** Why a reload would fail to make this change now; null when it would work. */

@@ -1,5 +1,5 @@
 /** Holds a change of an adopted cluster against the watchdogs of its nodes. */
-import { type ConfStep, quorumRisk, type Ring } from '../../../../agent/pacemaker/fencing/quorum-risk.ts';
+import { type ConfStep, quorumRisk, type Ring } from '../../../../agent/conf/watchdogs/quorum-risk.ts';
 import { readSbd, SBD_SHELL, secondsOf, type Sbd } from '../../../../agent/pacemaker/fencing/sbd.ts';
 import { whyNoNewcomer } from '../../../../agent/pacemaker/fencing/newcomer.ts';
 import {
@@ -8,7 +8,7 @@ import {
   whyRollbackTooLate,
   type NodeSbd,
   type Verdict,
-} from '../../../../agent/pacemaker/fencing/self-fencing.ts';
+} from '../../../../agent/conf/watchdogs/self-fencing.ts';
 import type { ApplyPlan, Check } from '../../api.ts';
 import { ASK_PACEMAKER_SHELL } from './fencing-shell.ts';
 import { askFencing } from './fencing.ts';

@@ -1,7 +1,7 @@
 /** Opens and applies the corosync.conf of a cluster with our agent. */
 import { dialectOfEngine } from '../../../../agent/conf/engines.ts';
 import { heldAgainstMachines } from '../../../../agent/changes/edit-conf/plan.ts';
-import { namesToResolve, parse } from '../../../../agent/conf/index.ts';
+import { consequencesOf, namesToResolve, parse } from '../../../../agent/conf/index.ts';
 import type { ApplyConfRequest, ConfPlan, EndedApply, NodeConf, OpenedConf } from '../../api.ts';
 import { author } from '../../author.ts';
 import { machinesOf } from '../../fleet/machines.ts';
@@ -50,11 +50,19 @@ export async function planConf(
   const hosts = fleet.reachableMembers(clusterId);
   if (!hosts.some(({ agent }) => agent.kind === 'running' && agent.upgrade !== undefined)) return plan;
   // An older agent tells a plan nothing of its machine, so the app asks.
-  const held = heldAgainstMachines(plan, {
-    running: (await member.readConf()).tree?.text ?? '',
-    dialect: dialectOfEngine(fleet.cluster(clusterId).engine),
-    machines: await machinesOf(fleet, clusterId, namesToResolve(parse(plan.text))),
-  });
+  const running = (await member.readConf()).tree?.text ?? '';
+  const { engine, watchdog } = fleet.cluster(clusterId);
+  const dialect = dialectOfEngine(engine);
+  const consequences =
+    plan.consequences ?? consequencesOf(plan.text, { running, dialect, hasTree: true, watchdog }).rows;
+  const held = heldAgainstMachines(
+    { ...plan, consequences },
+    {
+      running,
+      dialect,
+      machines: await machinesOf(fleet, clusterId, namesToResolve(parse(plan.text))),
+    },
+  );
   if (!held.ok) throw new Error(held.error);
   return held.value;
 }

@@ -11,7 +11,7 @@ import { blockedWords } from '../../../../../agent/firewall/rules/judge-files.ts
 import { fullSentence, Procedure, type Say } from '../../../../../agent/procedure.ts';
 import type { FirewallChange } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
-import { whyRollbackTooLate } from '../../../../../agent/pacemaker/fencing/self-fencing.ts';
+import { whyRollbackTooLate } from '../../../../../agent/conf/watchdogs/self-fencing.ts';
 import { notConnected } from '../../../fleet/remote-host.ts';
 import { askFencing } from '../fencing.ts';
 import { fileScript } from './file-script.ts';

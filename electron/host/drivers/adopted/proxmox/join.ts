@@ -14,7 +14,7 @@ import type { RemoteHost } from '../../../fleet/remote-host.ts';
 import { TREE_CONF } from '../../../inspect/questions.ts';
 import { nameUnknown } from '../../../ssh/login-failures.ts';
 import { describeNewNode, reachesMembers, type PreparedJoin } from '../new-node.ts';
-import { couldNotReturn } from '../plan.ts';
+import { couldNotReturn } from '../../../../../agent/conf/refusals/adopted.ts';
 import { nobodyAt, refusesSsh } from '../reach-members.ts';
 import { selfFencingChecks } from '../self-fencing.ts';
 import { checkNewcomer, lookAtNewcomer } from './join-rules.ts';

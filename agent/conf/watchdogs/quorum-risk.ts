@@ -1,6 +1,9 @@
 /** Decides whether a change of corosync.conf may cost the quorum, even for a moment, and even if it goes wrong. Pure. */
-import { cmapOf, effectiveTimers, model, parse, type CorosyncConf } from '../../conf/index.ts';
-import type { EngineStatus } from '../../engine/engine.ts';
+import { cmapOf } from '../cmap.ts';
+import { effectiveTimers } from '../defaults.ts';
+import type { KnownRing } from '../facts.ts';
+import { model, type CorosyncConf } from '../model.ts';
+import { parse } from '../syntax.ts';
 
 export interface ConfStep {
   readonly before: string;
@@ -9,7 +12,7 @@ export interface ConfStep {
   readonly restarts: boolean;
 }
 
-export type Ring = Pick<EngineStatus, 'members' | 'quorum'>;
+export type Ring = Pick<KnownRing, 'members' | 'quorum'>;
 
 /** Keys that cannot part the nodes, and keys that are judged by their effect below. Every other key counts as a risk. */
 const JUDGED =

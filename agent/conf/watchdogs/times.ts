@@ -1,5 +1,8 @@
 /** Computes the timeouts of watchdog fencing, which follow from those of the ring and of the witness. Pure. */
-import { cmapOf, effectiveTimers, parse, restingHost } from '../../conf/index.ts';
+import { effectiveTimers } from '../defaults.ts';
+import { restingHost } from '../device.ts';
+import { model, wholeNumber } from '../model.ts';
+import { entryAt, parse } from '../syntax.ts';
 
 export interface TimesInput {
   /** The cluster's corosync.conf. */
@@ -36,10 +39,12 @@ const USUAL_GIVE_UP_S = 60;
 
 export function fencingTimes({ askedS, conf, presentS = [], waitS: presentWaitS = 0 }: TimesInput): FencingTimes {
   const document = parse(conf);
-  const [keys, { consensus, token }] = [cmapOf(document), effectiveTimers(document)];
+  const { consensus, token } = effectiveTimers(document);
   const ringS = Math.ceil((token + consensus) / 1000);
-  const syncS = Math.floor(Number(keys.get('quorum.device.sync_timeout') ?? SYNC_TIMEOUT_MS) / 1000);
-  const witnessS = keys.has('quorum.device.model') ? syncS : null;
+  const syncS = Math.floor(
+    (wholeNumber(entryAt(document, 'quorum.device', 'sync_timeout')?.value ?? null) ?? SYNC_TIMEOUT_MS) / 1000,
+  );
+  const witnessS = model(document).quorum.device === null ? null : syncS;
   // A witness that rests votes again after the next join or removal.
   const restingS = restingHost(conf) === null ? 0 : Number(RESTING_SYNC.exec(conf)?.[1] ?? SYNC_TIMEOUT_MS) / 1000;
   const leastS = Math.ceil(Math.max(ringS, witnessS ?? restingS)) + MARGIN_S;

@@ -1,13 +1,26 @@
 /** Decides whether a change of corosync.conf may make a healthy node reset itself by its watchdog. Pure. */
-import { effectiveTimers, model, parse } from '../../conf/index.ts';
-import type { ArmedWatchdog } from '../../health/cluster/facts.ts';
+import { effectiveTimers } from '../defaults.ts';
+import type { ArmedWatchdog } from '../facts.ts';
+import { model } from '../model.ts';
+import { parse } from '../syntax.ts';
 import { quorumRisk, type ConfStep, type Ring } from './quorum-risk.ts';
-import type { Sbd } from './sbd.ts';
 import { fencingTimes } from './times.ts';
+
+export interface SbdState {
+  readonly runs: boolean;
+  /** systemd starts it with Corosync and with Pacemaker. Debian enables it at installation. */
+  readonly isEnabled: boolean;
+  /** With a disk, a node without quorum stays up for as long as it reads the disk. */
+  readonly hasDisk: boolean;
+  /** Seconds after which the watchdog resets the node. */
+  readonly timeoutS: number;
+  /** The file was edited after sbd started, so sbd may run with other settings. */
+  readonly isStale: boolean;
+}
 
 export interface NodeSbd {
   readonly node: string;
-  readonly sbd: Sbd | null;
+  readonly sbd: SbdState | null;
 }
 
 export interface Watchdogs {
@@ -25,9 +38,9 @@ export interface Verdict {
 const SAFE: Verdict = { refusal: null, warnings: [] };
 
 /** Without a disk, sbd resets a node that lost quorum. It ignores maintenance mode (compute_status in sbd-pacemaker.c). */
-export const isArmed = (sbd: Sbd | null): boolean => sbd !== null && sbd.runs && !sbd.hasDisk;
+export const isArmed = (sbd: SbdState | null): boolean => sbd !== null && sbd.runs && !sbd.hasDisk;
 
-export const watchdogOfSbd = (sbd: Sbd | null): ArmedWatchdog | null =>
+export const watchdogOfSbd = (sbd: SbdState | null): ArmedWatchdog | null =>
   sbd !== null && isArmed(sbd) ? { by: 'sbd', timeoutS: sbd.timeoutS } : null;
 
 export const cannotBeDisarmed = (timeoutS: number): string =>
@@ -40,7 +53,7 @@ const SWITCH_SBD_OFF =
 export const isRefusedForSbd = (reason: string): boolean => /sbd resets a node \d+ s after it lost quorum/.test(reason);
 
 /** Why a change that may cost the quorum is refused beside this sbd, or null. `harm`: a sentence that says how it would be lost. */
-export const whyNotBeside = (sbd: Sbd | null, harm: string): string | null =>
+export const whyNotBeside = (sbd: SbdState | null, harm: string): string | null =>
   sbd !== null && isArmed(sbd) ? `${harm} ${cannotBeDisarmed(sbd.timeoutS)} ${SWITCH_SBD_OFF}` : null;
 
 export function judgeSelfFencing(ring: Ring, step: ConfStep, { keeper, nodes }: Watchdogs): Verdict {

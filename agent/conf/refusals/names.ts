@@ -1,0 +1,39 @@
+/** Refuses names that no command would give, and new names that the things around the cluster would not follow. */
+import { deviceOf, restingHost } from '../device.ts';
+import { isKeyOf, type Change } from '../difference.ts';
+import { print } from '../syntax.ts';
+import { whyNotNamed } from '../valid-names.ts';
+import type { RefusalRule } from './refusal.ts';
+
+const renamesCluster = (change: Change): boolean => isKeyOf(change, 'totem', 'cluster_name');
+
+export const hasStrangeName: RefusalRule = ({ before, after, changes, earlier, facts }) => {
+  const hasTree = facts.hasTree || facts.proxmox === true;
+  const reason = whyNotNamed(print(after), [print(before), ...earlier], { hasTree });
+  const causes = changes.filter(
+    (one) => one.kind === 'node-renamed' || one.kind === 'node-added' || renamesCluster(one),
+  );
+  return reason === null ? null : { rule: 'name-refused', reason, causes };
+};
+
+export const guestsStayWords = (from: string, to: string): string =>
+  `The guests of ${from} do not follow an edit. Use "pvecm rename-node ${from} ${to}".`;
+
+/** corosync-qnetd compares the name with the client's certificate, and the bundled witness finds its key by it. */
+export const witnessKnowsNameWords = (host: string): string =>
+  `The witness ${host} knows the cluster by its name. Remove it ("pvecm qdevice remove"), rename the cluster, and set it up again.`;
+
+/** In the apply the dependents of the cluster answer this (changes/dependents/list.ts). */
+export const strandsDependent: RefusalRule = ({ before, changes, facts: { hasTree, ring } }) => {
+  if (!hasTree) return null;
+  for (const change of changes) {
+    if (change.kind === 'node-renamed' && change.before.name !== null) {
+      const guests = ring?.members.find(({ nodeId }) => nodeId === change.node.nodeId)?.guests ?? 0;
+      const reason = guestsStayWords(change.before.name, change.node.name ?? 'NAME');
+      if (guests > 0) return { rule: 'guests-stay', reason, causes: [change] };
+    }
+    const host = renamesCluster(change) ? (deviceOf(print(before))?.host ?? restingHost(print(before))) : null;
+    if (host !== null) return { rule: 'witness-knows-name', reason: witnessKnowsNameWords(host), causes: [change] };
+  }
+  return null;
+};

@@ -1,0 +1,24 @@
+/** The types that the rules for refusing an edit share. */
+import type { Change, Edit } from '../difference.ts';
+import type { ConfFacts } from '../facts.ts';
+
+export interface Refusal {
+  /** Stable name of the rule. */
+  readonly rule: string;
+  /** The words of the apply. The first sentence says what is wrong, the others what to do. */
+  readonly reason: string;
+  /** The changes that may cause it. */
+  readonly causes: readonly Change[];
+}
+
+export interface Proposal extends Edit {
+  readonly facts: Omit<ConfFacts, 'running'>;
+  /** Engines restart with this change, and forget the votes that "pvecm expected" has set. */
+  readonly restarts: boolean;
+  /** Nodes that the file adds and that start as soon as it runs: they count as present. */
+  readonly joining: readonly number[];
+  /** Other files that the cluster has had. Their names may return. */
+  readonly earlier: readonly string[];
+}
+
+export type RefusalRule = (proposal: Proposal) => Refusal | null;

@@ -1,0 +1,88 @@
+/** The rules by which an apply refuses a file. The plan of an apply runs them, and the editor does so at each key. */
+import { collector } from '../diagnose.ts';
+import { editOf, placeOfChange } from '../difference.ts';
+import { methodOf, plannedChanges } from '../effects.ts';
+import type { ConfFacts } from '../facts.ts';
+import { causeAmong } from '../restore.ts';
+import type { Diagnostic } from '../rules/report.ts';
+import { parse, placeOfKey, print } from '../syntax.ts';
+import { judgeProxmoxFencing, judgeSelfFencing } from '../watchdogs/self-fencing.ts';
+import { changesProxmoxWitness, locksAbsentNodeOut, needsCorosync3, renamesProxmoxNode } from './adopted.ts';
+import { leavesMemberBehind } from './links.ts';
+import { hasStrangeName, strandsDependent } from './names.ts';
+import type { Proposal, RefusalRule } from './refusal.ts';
+import { allowsTwoQuorums, costsQuorum, cutsMemberOff } from './ring.ts';
+
+/** In the apply the same judges get the settings of sbd from each node. */
+const firesWatchdog: RefusalRule = ({ before, after, changes, restarts, facts: { hasTree, ring, watchdog } }) => {
+  if (!watchdog || ring === undefined) return null;
+  const step = { before: print(before), after: print(after), restarts };
+  const sbd = { runs: true, isEnabled: true, hasDisk: false, isStale: false, timeoutS: watchdog.timeoutS };
+  const nodes = [{ node: 'a node', sbd }];
+  const { refusal } =
+    watchdog.by === 'sbd'
+      ? judgeSelfFencing(ring, step, { keeper: hasTree ? 'agent' : 'administrator', nodes })
+      : judgeProxmoxFencing(ring, step);
+  return refusal === null ? null : { rule: 'watchdog', reason: refusal, causes: changes };
+};
+
+const OF_THE_PLAN: readonly RefusalRule[] = [
+  ...[hasStrangeName, cutsMemberOff, costsQuorum, allowsTwoQuorums],
+  ...[locksAbsentNodeOut, changesProxmoxWitness, renamesProxmoxNode, needsCorosync3],
+];
+/** The apply asks the nodes themselves for these. The editor judges by their last reports. */
+const OF_THE_NODES: readonly RefusalRule[] = [strandsDependent, firesWatchdog, leavesMemberBehind];
+
+type Circumstances = Pick<Proposal, 'facts' | 'restarts'> & Partial<Pick<Proposal, 'joining' | 'earlier'>>;
+
+export const proposalOf = (running: string, text: string, circumstances: Circumstances): Proposal => ({
+  ...editOf(parse(running), parse(text)),
+  joining: [],
+  earlier: [],
+  ...circumstances,
+});
+
+/** The reason of the first rule that refuses, or null. */
+export function whyRefused(proposal: Proposal, rules = OF_THE_PLAN): string | null {
+  for (const rule of rules) {
+    const refusal = rule(proposal);
+    if (refusal !== null) return refusal.reason;
+  }
+  return null;
+}
+
+/** The refusals of a draft as errors, each on the line that causes it. */
+export function refusalErrors(running: string, text: string, facts: ConfFacts): Diagnostic[] {
+  const propose = (draft: string): Proposal =>
+    proposalOf(running, draft, {
+      facts,
+      restarts: methodOf(plannedChanges(running, draft, facts.dialect)) !== 'reload',
+    });
+  const proposal = propose(text);
+  const { found, report } = collector();
+  for (const rule of [...OF_THE_PLAN, ...OF_THE_NODES]) {
+    const refusal = rule(proposal);
+    if (refusal === null) continue;
+    const cause = causeAmong(refusal.causes, proposal, (undone) => {
+      const left = rule(propose(print(undone)));
+      return left === null ? 2 : left.reason === refusal.reason ? 0 : 1;
+    });
+    const at =
+      cause === null
+        ? placeOfKey(proposal.after, 'totem', 'config_version')
+        : placeOfChange(cause.change, proposal.after);
+    report.error({ rule: refusal.rule, at, ...sentencesOf(refusal.reason), fix: cause?.fix ?? null });
+    // The other rules would count the votes of nodes under the wrong ids.
+    if (rule === cutsMemberOff) break;
+  }
+  return found;
+}
+
+/** A reason may begin with the name of a node, which keeps its spelling. */
+function sentencesOf(reason: string): { readonly message: string; readonly why: string } {
+  const whole = `${reason.replace(/^(the|two|with) /, (word) => word.charAt(0).toUpperCase() + word.slice(1)).replace(/\.$/, '')}.`;
+  const end = whole.indexOf('. ');
+  return end < 0
+    ? { message: whole, why: 'The apply would refuse this file.' }
+    : { message: whole.slice(0, end + 1), why: whole.slice(end + 2) };
+}

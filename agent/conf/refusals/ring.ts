@@ -1,0 +1,80 @@
+/** Refuses a file that would cut a running node off, or cost the quorum. */
+import { loweredVotes, mayGoOnElsewhere } from '../../quorum/absent-votes.ts';
+import { twoQuorumsOf } from '../../quorum/two-quorums.ts';
+import { quote, quoteAll } from '../../shell-word.ts';
+import { changesVotes } from '../difference.ts';
+import type { KnownRing } from '../facts.ts';
+import { model } from '../model.ts';
+import { listed, nameOrId } from '../named-node.ts';
+import type { RefusalRule } from './refusal.ts';
+
+export const cutsMemberOff: RefusalRule = ({ changes, facts: { ring } }) => {
+  for (const change of changes) {
+    if (change.kind !== 'node-removed' && change.kind !== 'node-renumbered') continue;
+    const { nodeId } = 'before' in change ? change.before : change.node;
+    const member = ring?.members.find((one) => one.nodeId === nodeId && one.state === 'member');
+    if (member === undefined) continue;
+    const name = member.name ?? `node ${member.nodeId}`;
+    return change.kind === 'node-removed'
+      ? {
+          rule: 'member-removed',
+          reason: `${name} is in the ring: it would be cut off. Choose "Remove from the cluster" for it, or run "pvecm delnode ${quote(nameOrId(member))}".`,
+          causes: [change],
+        }
+      : {
+          rule: 'member-renumbered',
+          reason: `the nodeid of ${name} would change from ${member.nodeId} to ${change.node.nodeId ?? 'none'}: a running node keeps its number`,
+          causes: [change],
+        };
+  }
+  return null;
+};
+
+export const costsQuorum: RefusalRule = ({ after, changes, facts: { ring, hasTree }, joining, restarts }) => {
+  if (ring === undefined) return null;
+  const { nodelist, quorum: keys } = model(after);
+  const { device } = keys;
+  const expected = keys.expectedVotes ?? nodelist.reduce((sum, { votes }) => sum + votes, device?.votes ?? 0);
+  const needed = keys.twoNode ? 1 : Math.floor(expected / 2) + 1;
+  const { localNode, members, quorum } = ring;
+  const inRing = new Set<number | null>([
+    ...members.filter(({ state }) => state === 'member').map(({ nodeId }) => nodeId),
+    ...joining,
+  ]);
+  const hasWitness =
+    quorum.witness !== undefined &&
+    quorum.witness.host === device?.host &&
+    quorum.witness.members.some(({ nodeId, votes }) => nodeId === localNode && votes);
+  const present = nodelist
+    .filter(({ nodeId }) => inRing.has(nodeId))
+    .reduce((sum, { votes }) => sum + votes, hasWitness ? device.votes : 0);
+  // A half with the node that breaks ties has quorum now, and keeps it.
+  const isHalf = keys.autoTieBreaker && quorum.quorate && present * 2 === expected && !restarts;
+  if (present >= needed || isHalf) return null;
+  // With our agent, expected votes hold over a reload (rollout/expected-votes.ts).
+  const lowered = hasTree && !restarts ? loweredVotes(ring) : null;
+  if (lowered !== null && present * 2 > lowered) return null;
+  const missing = quorum.quorate ? 'would lose quorum' : 'has no quorum, and would have none afterwards';
+  return {
+    rule: 'quorum-lost',
+    reason: `the cluster ${missing}: ${needed} votes would be needed, and the nodes in the ring have ${present}${hasTree ? wayOut(ring) : ''}`,
+    causes: changes.filter(changesVotes),
+  };
+};
+
+/** Names the command that removes all absent nodes: the present ones always have quorum after it. */
+function wayOut(ring: KnownRing): string {
+  const away = ring.members.filter(({ state }) => state === 'absent').map(nameOrId);
+  if (away.length === 0) return '';
+  const them = away.length === 1 ? 'it' : 'them together';
+  const command = `pvecm delnode ${quoteAll(away)}${ring.quorum.quorate && !mayGoOnElsewhere(ring) ? '' : ' --off'}`;
+  return `. If ${listed(away)} ${away.length === 1 ? 'is' : 'are'} switched off and will not come back, remove ${them}: ${command}`;
+}
+
+/** A cluster that has this fault already can still be changed. Its check-up reports the fault. */
+export const allowsTwoQuorums: RefusalRule = ({ before, after, changes, facts: { dialect } }) => {
+  const fault = twoQuorumsOf(model(after), dialect);
+  return fault === null || twoQuorumsOf(model(before), dialect) !== null
+    ? null
+    : { rule: 'two-quorums', reason: `${fault.clause}. ${fault.remedy}`, causes: changes.filter(changesVotes) };
+};

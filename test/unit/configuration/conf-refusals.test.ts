@@ -1,0 +1,184 @@
+/** The editor shows as an error what the plan of an apply refuses. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { planApply } from '../../../agent/changes/edit-conf/plan.ts';
+import {
+  addNode,
+  applyEdits,
+  diagnose,
+  editProblems,
+  model,
+  newConf,
+  parse,
+  removeNode,
+  setValue,
+  withDevice,
+  type ConfFacts,
+  type Diagnostic,
+} from '../../../agent/conf/index.ts';
+import type { EngineStatus } from '../../../agent/engine/engine.ts';
+import type { Result } from '../../../agent/result.ts';
+import { nodeId } from '../../../agent/totem/ids.ts';
+
+const nodeOf = (id: number) => ({
+  nodeId: id,
+  name: `n${id}`,
+  votes: 1,
+  addresses: [{ link: 0, address: `10.0.0.${id}` }],
+});
+const confOf = (count: number): string =>
+  newConf({
+    clusterName: 'c',
+    transport: 'knet',
+    secauth: 'on',
+    nodes: Array.from({ length: count }, (_, index) => nodeOf(index + 1)),
+  });
+const THREE = confOf(3);
+
+function made(result: Result<string, string>): string {
+  assert.ok(result.ok);
+  return result.value;
+}
+
+function statusOf(running: string, away: readonly number[] = []): EngineStatus {
+  const members = model(parse(running)).nodelist.map((node) => ({
+    ...node,
+    nodeId: nodeId(node.nodeId ?? 0),
+    local: node.nodeId === 1,
+    state: away.includes(node.nodeId ?? 0) ? ('absent' as const) : ('member' as const),
+  }));
+  const expectedVotes = members.length;
+  const votes = { expectedVotes, highestExpected: expectedVotes, totalVotes: expectedVotes - away.length };
+  return {
+    engine: 'corosync',
+    state: { kind: 'operational' },
+    clusterName: 'c',
+    configVersion: 1,
+    transport: 'knet',
+    localNode: nodeId(1),
+    ringId: null,
+    members,
+    links: [],
+    quorum: { ...votes, quorate: true, quorum: Math.floor(expectedVotes / 2) + 1, flags: [] },
+  } as const;
+}
+
+const factsOf = (running: string, more: Partial<ConfFacts> = {}): ConfFacts => ({
+  running,
+  dialect: 'corosync3',
+  hasTree: more.proxmox !== true,
+  ring: statusOf(running),
+  ...more,
+});
+const errorsOf = (text: string, facts: ConfFacts): Diagnostic[] =>
+  editProblems(text, facts).filter(({ severity }) => severity === 'error');
+const lineAt = (text: string, line: number): string => text.split('\n')[line - 1]?.trim() ?? '';
+
+/** The draft has this one error on this line, and its fix leaves none. */
+function refused(draft: string, facts: ConfFacts, rule: string, line: string): Diagnostic {
+  const errors = errorsOf(draft, facts);
+  assert.deepEqual(
+    errors.map((one) => [one.rule, lineAt(draft, one.line)]),
+    [[rule, line]],
+  );
+  const [error] = errors;
+  assert.ok(error?.fix);
+  assert.deepEqual(editProblems(applyEdits(draft, error.fix.edits), facts), editProblems(facts.running ?? '', facts));
+  return error;
+}
+
+test('the editor and the plan refuse the same drafts in the same words', () => {
+  const swapped = THREE.replaceAll(/nodeid: ([12])/g, (_, id) => `nodeid: ${3 - Number(id)}`);
+  const withWitness = withDevice(confOf(2), 'w');
+  const cases: readonly (readonly [string, string, string, string, { away?: number[]; proxmox?: boolean }?])[] = [
+    [THREE, made(removeNode(THREE, 2)), 'member-removed', 'nodelist {'],
+    [THREE, swapped, 'member-renumbered', 'nodeid: 2'],
+    [THREE, THREE.replace('nodeid: 3', 'nodeid: 9'), 'member-renumbered', 'nodeid: 9'],
+    [confOf(1), made(addNode(confOf(1), nodeOf(2))), 'quorum-lost', 'node {'],
+    [THREE, THREE.replace('quorum_votes: 1', 'quorum_votes: 5'), 'quorum-lost', 'quorum_votes: 5', { away: [1] }],
+    [THREE, THREE.replace('name: n2', 'name: n_2'), 'name-refused', 'name: n_2'],
+    [confOf(4), setValue(confOf(4), 'quorum', 'expected_votes', '3'), 'two-quorums', 'expected_votes: 3'],
+    [THREE, setValue(THREE, 'quorum', 'two_node', '1'), 'two-quorums', 'two_node: 1'],
+    [THREE, THREE.replace('name: n2', 'name: m2'), 'proxmox-rename', 'name: m2', { proxmox: true }],
+    [withWitness, withWitness.replace('host: w', 'host: v'), 'proxmox-qdevice', 'host: v', { proxmox: true }],
+  ];
+  for (const [present, text, rule, line, { away = [], proxmox = false } = {}] of cases) {
+    const status = statusOf(present, away);
+    const { message } = refused(text, factsOf(present, { proxmox, ring: status }), rule, line);
+    const known = { status, present, proxmox, facts: new Map(), history: [], digest: (one: string) => one };
+    const plan = planApply(known, { text, baseDigest: present, editedMs: null });
+    assert.ok(!plan.ok && plan.error.toLowerCase().startsWith(message.toLowerCase().slice(0, -1)), rule);
+  }
+});
+
+test('an absent node may be removed, but Proxmox VE takes no edit without it', () => {
+  const ring = statusOf(THREE, [3]);
+  assert.deepEqual(errorsOf(made(removeNode(THREE, 3)), factsOf(THREE, { ring })), []);
+  const facts = factsOf(THREE, { ring, proxmox: true });
+  assert.deepEqual(errorsOf(THREE, facts), []);
+  assert.equal(errorsOf(`${THREE}# more\n`, facts)[0]?.rule, 'proxmox-node-away');
+});
+
+test('the editor refuses what the nodes would: by their watchdog, their guests and their links', () => {
+  const slow = setValue(THREE, 'totem', 'token', '30000');
+  const sbd = factsOf(THREE, { hasTree: false, watchdog: { by: 'sbd', timeoutS: 15 } });
+  assert.match(refused(slow, sbd, 'watchdog', 'token: 30000').message, /stand still for 68 s.*\(15 s\)/);
+  refused(setValue(THREE, 'totem', 'link_mode', 'active'), sbd, 'watchdog', 'link_mode: active');
+  refused(
+    slow,
+    factsOf(THREE, { proxmox: true, watchdog: { by: 'Proxmox VE', timeoutS: 60 } }),
+    'watchdog',
+    'token: 30000',
+  );
+  assert.deepEqual(errorsOf(slow, factsOf(THREE)), []);
+
+  const status = statusOf(THREE);
+  const members = status.members.map((one) => ({ ...one, guests: one.nodeId - 1, links: [{ link: 0, peers: [] }] }));
+  const ours = factsOf(THREE, { dialect: 'bundled', ring: { ...status, members } });
+  refused(THREE.replace('name: n2', 'name: m2'), ours, 'guests-stay', 'name: m2');
+  assert.deepEqual(errorsOf(THREE.replace('name: n1', 'name: m1'), ours), []);
+  refused(THREE.replace('10.0.0.3', '10.0.0.9'), ours, 'member-left-behind', 'ring0_addr: 10.0.0.9');
+  assert.deepEqual(errorsOf(THREE.replaceAll('10.0.0.', '10.0.7.'), ours), []);
+});
+
+test('the plan repeats the consequences and their warnings', () => {
+  const known = {
+    status: statusOf(THREE),
+    present: THREE,
+    facts: new Map(),
+    history: [],
+    digest: (one: string) => one,
+  };
+  const text = THREE.replace('quorum_votes: 1', 'quorum_votes: 5');
+  const plan = planApply(known, { text, baseDigest: THREE, editedMs: null });
+  assert.ok(plan.ok);
+  assert.match(plan.value.warnings.join(), /^Line \d+: The cluster would lose quorum when n1 fails\.$/);
+  assert.equal(plan.value.consequences?.[0]?.after, 'any node but n1');
+});
+
+test('the fix for a value with a unit keeps its meaning, and is missing where it would be a guess', () => {
+  const fixOf = (name: string, value: string): string | null =>
+    diagnose(setValue(THREE, 'totem', name, value)).find(({ rule }) => rule === 'number')?.fix?.edits[0]?.text ?? null;
+  const tokens = {
+    '5s': '5000',
+    '5 Sec': '5000',
+    '1.5s': '1500',
+    '1,5 s': '1500',
+    '1.500 s': '1500',
+    '2min': '120000',
+  };
+  const more = {
+    '500ms': '500',
+    '10,000 ms': '10000',
+    '"5s"': '5000',
+    '5s # slow': '5000',
+    '5.5': null,
+    '5k': null,
+    '1e4': null,
+  };
+  for (const [value, meant] of Object.entries({ ...tokens, ...more }))
+    assert.equal(fixOf('token', value), meant, value);
+  assert.equal(fixOf('knet_pmtud_interval', '2min'), '120');
+  assert.equal(fixOf('netmtu', '1500 bytes'), '1500');
+  assert.equal(fixOf('netmtu', '9k'), null);
+});
