@@ -1,6 +1,7 @@
 /** The answer for a node, which follows the state of its cluster while it is shown. */
 import { computed, onMounted, onUnmounted, shallowRef, type ComputedRef, type Ref } from 'vue';
 import type { StopFacts, StopKind } from '../../agent/may-stop/facts.ts';
+import { gateFindings } from '../../agent/may-stop/gates/list.ts';
 import { mayStop, type StopAnswer } from '../../agent/may-stop/may-stop.ts';
 import type { StopDetails } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
@@ -33,7 +34,7 @@ export function useStopAnswer(clusterId: string, nodeId: number, kind: StopKind)
     await run(async () => void (details.value = await backend.askBeforeStop(clusterId, nodeId)));
     isAsked.value = true;
     const work = kind === 'pause' ? undefined : details.value?.work;
-    if (work !== undefined && (work.ceph.kind !== 'none' || work.jobs.length > 0))
+    if (work !== undefined && gateFindings(work, { name: '', guestOf: String }).some(({ id }) => id !== 'unknown'))
       setTimeout(() => void ask(), AGAIN_MS);
   };
   onMounted(ask);
