@@ -57,11 +57,32 @@ export function restingHost(text: string): string | null {
   return deviceOf(`quorum {\n${textOf(lines.slice(1).map(uncommented))}\n}`)?.host ?? null;
 }
 
+/** The file after nodes were added or removed, with a witness, a two_node and an expected_votes that fit them. */
+export function fitVotes(text: string): string {
+  const { nodelist, quorum } = model(parse(text));
+  // Beside a third node, two_node would give quorum to each node alone.
+  return fitExpectedVotes(
+    fitDevice(quorum.twoNode && nodelist.length > 2 ? removeKey(text, 'quorum', 'two_node') : text),
+  );
+}
+
 /**
- * The file after nodes were added or removed: the witness votes or rests as the votes now need it. One with the algorithm lms
+ * expected_votes overrides the nodelist (votequorum(5)). When it stays behind, two halves can both have quorum after a restart.
+ * With allow_downscale it is a floor, and may be lower.
+ */
+export function fitExpectedVotes(text: string): string {
+  const { nodelist, quorum } = model(parse(text));
+  const { allowDownscale, device, expectedVotes } = quorum;
+  const all = nodelist.reduce((sum, { votes }) => sum + votes, device?.votes ?? 0);
+  const fits = expectedVotes === null || expectedVotes === all || (allowDownscale && expectedVotes < all);
+  return fits || nodelist.length === 0 || all === 0 ? text : setValue(text, 'quorum', 'expected_votes', String(all));
+}
+
+/**
+ * The witness votes or rests as the votes now need it. One with the algorithm lms
  * was wanted for an odd number of votes, and keeps voting.
  */
-export function fitDevice(text: string): string {
+function fitDevice(text: string): string {
   const device = deviceOf(text);
   const halves = hasHalves(text);
   if (device === null) {

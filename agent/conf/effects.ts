@@ -3,6 +3,7 @@
  * all together. Measured for each kind of edit on running clusters of Corosync 3.1.7, whose reload reports "Done" for
  * most changes that it ignores.
  */
+import { afterFailures, type Votes } from '../quorum/failures.ts';
 import { bundledTransport, standardOf } from './defaults.ts';
 import { type Change, editOf, sentenceOf } from './difference.ts';
 import type { KnownMember, KnownRing } from './facts.ts';
@@ -68,14 +69,13 @@ export const methodOf = (changes: readonly Pick<PlannedChange, 'effect'>[]): Met
 /** The nodes restart one after the other only if the cluster keeps quorum without any one of them. */
 export function methodOn(
   wanted: Method,
-  {
-    members,
-    quorum,
-  }: Pick<KnownRing, 'quorum'> & { readonly members: readonly Pick<KnownMember, 'state' | 'votes'>[] },
+  { members, quorum }: Pick<KnownRing, 'members'> & { readonly quorum: Votes },
 ): Method {
+  if (wanted !== 'rolling-restart') return wanted;
   const ring = members.filter(({ state }) => state === 'member');
-  const canSpareAny = ring.length > 1 && ring.every(({ votes }) => quorum.totalVotes - votes >= quorum.quorum);
-  return wanted === 'rolling-restart' && !canSpareAny ? 'whole-restart' : wanted;
+  const canSpare = ({ nodeId }: KnownMember): boolean =>
+    afterFailures([nodeId], ring, quorum, 'corosync').votes >= quorum.quorum;
+  return ring.length > 1 && ring.every(canSpare) ? wanted : 'whole-restart';
 }
 
 /** Does a reload report success and ignore the change? */

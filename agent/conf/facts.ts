@@ -26,13 +26,7 @@ export interface KnownMember {
 export interface KnownRing {
   /** Every node of the running file. */
   readonly members: readonly KnownMember[];
-  readonly quorum: Votes & {
-    readonly witness?: {
-      readonly host: string;
-      readonly votes: number;
-      readonly members: readonly { readonly nodeId: number; readonly votes: boolean }[];
-    };
-  };
+  readonly quorum: Votes & { readonly witness?: { readonly host: string } };
   /** The node that has counted these votes. */
   readonly localNode: number;
 }

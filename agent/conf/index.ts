@@ -13,7 +13,7 @@ export {
   type BundledTransport,
   type DerivedValue,
 } from './defaults.ts';
-export { deviceOf, fitDevice, hasHalves, restingHost, withDevice, withoutDevice } from './device.ts';
+export { deviceOf, fitExpectedVotes, fitVotes, hasHalves, restingHost, withDevice, withoutDevice } from './device.ts';
 export { consequencesOf, type Consequence, type Consequences } from './consequences/consequences.ts';
 export { diagnose, syntaxErrorOf } from './diagnose.ts';
 export type { ConfFacts } from './facts.ts';

@@ -33,7 +33,7 @@ export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): Fi
     const halts = hasFiles
       ? '/etc/pve would be read-only, and no guest could start or migrate'
       : 'services that need quorum would stop';
-    const sentence = `${parted}Without ${name} the others have ${votes}: ${halts}.`;
+    const sentence = `${parted}Without ${name} the others have ${votes}: ${halts}.${lackingWitness(facts, working)}`;
     return [prevents('quorum', 'the rest would lose quorum', sentence)];
   }
   const behind = working.filter(({ state }) => state === 'behind');
@@ -44,6 +44,13 @@ export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): Fi
   const keeps = fact('quorum', `Without ${name} the others keep quorum: ${votes}.`);
   if (cut.length === 0) return [keeps];
   return [costs('links', `${namesOf(cut)} would be cut off`, parted.trim()), keeps];
+}
+
+/** A sentence on the nodes that the witness leaves out while it votes for others; empty when there are none. */
+function lackingWitness({ quorum: { witness }, witnessAway }: StopFacts, staying: readonly NodeFacts[]): string {
+  if (witness === undefined || witness.votes === 0 || witnessAway) return '';
+  const lacking = staying.filter(({ nodeId }) => witness.members.some((one) => one.nodeId === nodeId && !one.votes));
+  return lacking.length === 0 ? '' : ` The witness does not vote for ${namesOf(lacking)}.`;
 }
 
 function partWithout({ apart, deciding, nodes, quorum }: StopFacts, gone: readonly number[]): PartLeft {

@@ -1,5 +1,5 @@
 /** Computes what failures of nodes would do to the quorum of the cluster as it is now. */
-import type { EngineKind } from '../conf/engines.ts';
+import { BUNDLED, type EngineKind } from '../conf/engines.ts';
 
 export interface Voter {
   readonly nodeId: number;
@@ -18,6 +18,11 @@ export interface Votes {
   readonly tieNode?: number;
   /** All nodes that may break a tie, the preferred one first, where corosync.conf is known. */
   readonly tieOrder?: readonly number[];
+  /** The votes that the witness can give, and the members that get them now. */
+  readonly witness?: {
+    readonly votes: number;
+    readonly members: readonly { readonly nodeId: number; readonly votes: boolean }[];
+  };
 }
 
 /**
@@ -30,7 +35,30 @@ export type Deciding = EngineKind | 'tree';
 export const decidingOn = (engine: EngineKind, hasTree: boolean): Deciding =>
   engine === 'corosync' && hasTree ? 'tree' : engine;
 
-/** Votes and quorum if these members of the ring failed together now. */
+const sumOf = (nodes: readonly Voter[]): number => nodes.reduce((sum, { votes }) => sum + votes, 0);
+
+/** Null when the witness tells nothing of this node. */
+const hasWitnessVote = ({ witness }: Votes, { nodeId }: Voter): boolean | null =>
+  witness?.members.find((one) => one.nodeId === nodeId)?.votes ?? null;
+
+/**
+ * The votes of the witness that all of these members of the ring can count on. `totalVotes` is the count of one node. Corosync counts
+ * the witness only on a node whose own qdevice casts the vote (calculate_quorum in exec/votequorum.c). In the bundled engine one
+ * member gets it for its whole ring.
+ */
+export function witnessVotesOf(
+  rest: readonly Voter[],
+  ring: readonly Voter[],
+  quorum: Votes,
+  deciding: Deciding,
+): number {
+  const counted = quorum.totalVotes - sumOf(ring);
+  if (quorum.witness === undefined || rest.length === 0) return counted;
+  const gets = (node: Voter): boolean => hasWitnessVote(quorum, node) ?? counted > 0;
+  return (deciding === BUNDLED ? rest.some(gets) : rest.every(gets)) ? quorum.witness.votes : 0;
+}
+
+/** Votes and quorum if these members of the ring failed together now, as the survivor with the fewest votes counts them. */
 export function afterFailures(
   failed: readonly number[],
   ring: readonly Voter[],
@@ -38,8 +66,7 @@ export function afterFailures(
   deciding: Deciding,
 ): { readonly votes: number; readonly quorate: boolean } {
   const rest = ring.filter(({ nodeId }) => !failed.includes(nodeId));
-  const lost = ring.reduce((sum, { nodeId, votes }) => (failed.includes(nodeId) ? sum + votes : sum), 0);
-  const votes = Math.max(0, quorum.totalVotes - lost);
+  const votes = Math.max(0, sumOf(rest) + witnessVotesOf(rest, ring, quorum, deciding));
   if (!quorum.quorate || rest.length === 0) return { votes, quorate: false };
   const tieNode = tieNodeOf(ring, quorum);
   const keepsTieNode = rest.some(({ nodeId }) => nodeId === tieNode);
@@ -64,7 +91,7 @@ function tieNodeOf(ring: readonly Voter[], { tieNode, tieOrder }: Votes): number
   return tieNode !== undefined && ids.includes(tieNode) ? tieNode : Math.min(...ids);
 }
 
-/** The orders of failures that end the quorum soonest. The node that breaks ties may matter more than its votes. */
+/** The orders of failures that end the quorum soonest. The node that breaks ties, and those that get the vote of the witness, may matter more than their votes. */
 function worstOrders(ring: readonly Voter[], quorum: Votes): Voter[][] {
   const rank = ({ nodeId }: Voter): number => {
     const place = quorum.tieOrder?.indexOf(nodeId) ?? -1;
@@ -72,7 +99,13 @@ function worstOrders(ring: readonly Voter[], quorum: Votes): Voter[][] {
   };
   const heaviest = ring.toSorted((a, b) => b.votes - a.votes || rank(a) - rank(b));
   const tieNode = tieNodeOf(ring, quorum);
-  return [heaviest, heaviest.toSorted((a, b) => Number(b.nodeId === tieNode) - Number(a.nodeId === tieNode))];
+  const first = (matters: (node: Voter) => boolean): Voter[] =>
+    heaviest.toSorted((a, b) => Number(matters(b)) - Number(matters(a)));
+  return [
+    heaviest,
+    first(({ nodeId }) => nodeId === tieNode),
+    ...(quorum.witness === undefined ? [] : [first((node) => hasWitnessVote(quorum, node) === true)]),
+  ];
 }
 
 /** How many members may fail at the same moment, whichever they are. */

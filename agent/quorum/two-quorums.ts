@@ -1,9 +1,10 @@
 /**
- * Whether two versions of corosync.conf could give quorum to two groups of nodes that share no node. A node may return to
+ * Whether one corosync.conf, or two versions of it, could give quorum to two groups of nodes that share no node. A node may return to
  * an older version only if that is impossible; otherwise both groups could write to their trees.
  */
 import type { CorosyncConf } from '../conf/model.ts';
 import type { Dialect } from '../conf/rules/report.ts';
+import { votingOf } from './of-file.ts';
 
 /** `returning`: the version that a restarting node uses. `running`: the version that other nodes may be running. */
 export function couldBothHaveQuorum(returning: CorosyncConf, running: CorosyncConf): boolean {
@@ -20,7 +21,7 @@ export function couldBothHaveQuorum(returning: CorosyncConf, running: CorosyncCo
 
 export interface TwoQuorums {
   /** The key of the section `quorum` that allows it. */
-  readonly key: 'expected_votes' | 'two_node';
+  readonly key: 'auto_tie_breaker' | 'expected_votes' | 'two_node';
   readonly clause: string;
   /** A sentence. */
   readonly remedy: string;
@@ -30,7 +31,8 @@ export interface TwoQuorums {
  * Says how two parts of a cluster can both have Corosync's quorum with one file; null when they cannot. Two nodes with two_node
  * do so on purpose, and rely on fencing. The bundled engine counts by safer rules (quorum.ts).
  */
-export function twoQuorumsOf({ nodelist, quorum }: CorosyncConf, dialect: Dialect): TwoQuorums | null {
+export function twoQuorumsOf(conf: CorosyncConf, dialect: Dialect): TwoQuorums | null {
+  const { nodelist, quorum } = conf;
   if (dialect === 'bundled' || quorum.provider === null) return null;
   const both = 'two parts of a divided cluster can both have quorum';
   if (quorum.twoNode && !quorum.autoTieBreaker && nodelist.length > 2)
@@ -38,6 +40,12 @@ export function twoQuorumsOf({ nodelist, quorum }: CorosyncConf, dialect: Dialec
       key: 'two_node',
       clause: `with two_node and ${nodelist.length} nodes, ${both}`,
       remedy: 'Remove two_node.',
+    };
+  if (hasFalseTie(conf))
+    return {
+      key: 'auto_tie_breaker',
+      clause: `with auto_tie_breaker and an odd sum of unequal votes, ${both}`,
+      remedy: 'Remove auto_tie_breaker.',
     };
   const { expectedVotes: expected, device } = quorum;
   // With these two keys the highest number of votes ever seen counts, and expected_votes is a floor (votequorum(5)).
@@ -47,9 +55,7 @@ export function twoQuorumsOf({ nodelist, quorum }: CorosyncConf, dialect: Dialec
   if (expected >= all + ofWitness) return null;
   // A part that starts alone expects the votes of the file, or its own if those are more. The witness votes for one part.
   const needed = quorum.waitForAll ? expected : Math.floor(expected / 2) + 1;
-  let parts = new Set([0]);
-  for (const { votes } of nodelist)
-    parts = new Set([...parts, ...[...parts].map((sum) => sum + votes)].filter((sum) => sum <= Math.min(all, MAX_SUM)));
+  const parts = partsOf(nodelist).keys();
   if (![...parts].some((part) => part > 0 && part + ofWitness >= needed && all - part >= needed)) return null;
   return {
     key: 'expected_votes',
@@ -60,6 +66,24 @@ export function twoQuorumsOf({ nodelist, quorum }: CorosyncConf, dialect: Dialec
 
 /** Bounds the work for absurd numbers of votes. */
 const MAX_SUM = 10_000;
+
+/** Every sum of votes that some of these nodes have together, with the fewest nodes that have it. */
+function partsOf(nodes: readonly { readonly votes: number }[]): Map<number, number> {
+  const parts = new Map([[0, 0]]);
+  for (const { votes } of nodes) {
+    for (const [sum, count] of new Map(parts))
+      if (sum + votes <= MAX_SUM) parts.set(sum + votes, Math.min(count + 1, parts.get(sum + votes) ?? Infinity));
+  }
+  return parts;
+}
+
+/** Corosync takes the smaller part of an odd sum for a half, when the majority has fewer nodes than votes (failures.ts; measured). */
+function hasFalseTie(conf: CorosyncConf): boolean {
+  const { ring, quorum } = votingOf(conf, { dialect: 'corosync3', hasTree: false });
+  const tieNode = quorum.tieOrder?.find((id) => ring.some(({ nodeId }) => nodeId === id));
+  if (tieNode === undefined || quorum.totalVotes % 2 === 0 || quorum.expectedVotes > quorum.totalVotes) return false;
+  return (partsOf(ring.filter(({ nodeId }) => nodeId !== tieNode)).get(quorum.quorum) ?? Infinity) < quorum.quorum;
+}
 
 /** Can these nodes have quorum together when all of them start with this version? */
 export function couldHaveQuorum(conf: CorosyncConf, nodes: ReadonlySet<number>): boolean {

@@ -4,7 +4,7 @@
  * differ by the vote of one node, or by two added to an even number. So the file that adds several hosts gives them no vote, and each gets its vote by a change of
  * its own once all have joined.
  */
-import { raiseConfigVersion, setNodeKey } from '../../conf/index.ts';
+import { fitExpectedVotes, raiseConfigVersion, setNodeKey } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { listedNodes } from '../../engine/settings.ts';
@@ -65,7 +65,7 @@ function withVotes(conf: string, voteless: readonly number[], voters: readonly n
   if (voters.length === 0) return null;
   const { configVersion: fromVersion, nodes } = listedNodes(conf);
   const names = voters.map((voter) => nodes.find(({ nodeId }) => nodeId === voter)?.name ?? `node ${voter}`);
-  const { text: after, version } = raiseConfigVersion(text, fromVersion);
+  const { text: after, version } = raiseConfigVersion(fitExpectedVotes(text), fromVersion);
   return {
     kind: 'conf',
     fromVersion,

@@ -3,7 +3,7 @@ import { counted } from '../../counted.ts';
 import {
   addNode,
   deviceOf,
-  fitDevice,
+  fitVotes,
   namesToResolve,
   parse,
   raiseConfigVersion,
@@ -55,7 +55,7 @@ export function withNodes(
     const witness = deviceOf(after)?.host ?? restingHost(after);
     const wasWitness = witness === name || addresses.some(({ address }) => address === witness);
     // A node that joins stops being the cluster's witness: both votes would be lost together.
-    after = wasWitness ? withoutDevice(edited.value) : fitDevice(edited.value);
+    after = fitVotes(wasWitness ? withoutDevice(edited.value) : edited.value);
     places.push(place.value);
   }
   return ok({ ...raiseConfigVersion(after, modelOf(text).totem.configVersion ?? 0), places });

@@ -1,5 +1,5 @@
 /** Takes a node that has not joined out of corosync.conf. */
-import { fitDevice, raiseConfigVersion, removeNode } from '../../conf/index.ts';
+import { fitVotes, raiseConfigVersion, removeNode } from '../../conf/index.ts';
 import { confStages } from '../edit-conf/apply.ts';
 import { ConfChanged, modelOf } from '../../node/conf-write.ts';
 import { authorOf, type Node } from '../../node/node.ts';
@@ -21,7 +21,7 @@ export async function takeOut(self: Node, nodeId: number, signal: AbortSignal, s
     const edited = removeNode(before, nodeId);
     if (!edited.ok) throw new Error(edited.error);
     const fromVersion = totem.configVersion ?? 0;
-    const { text: after, version } = raiseConfigVersion(fitDevice(edited.value), fromVersion);
+    const { text: after, version } = raiseConfigVersion(fitVotes(edited.value), fromVersion);
     const asked = `Take node ${nodeId}, which has not joined, out of corosync.conf`;
     const status = await engineStatus(self);
     if (status === null) throw new Error('this node belongs to no cluster');

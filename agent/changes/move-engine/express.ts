@@ -1,6 +1,16 @@
 /** Rewrites corosync.conf for the other engine. Pure. */
 import { ENGINE_NAMES, BUNDLED, dialectOfEngine, type EngineKind } from '../../conf/engines.ts';
-import { bundledTransport, diagnose, isOldDialect, model, parse, rrpToKnet, setValue } from '../../conf/index.ts';
+import {
+  bundledTransport,
+  diagnose,
+  fitExpectedVotes,
+  isOldDialect,
+  model,
+  parse,
+  rrpToKnet,
+  setValue,
+} from '../../conf/index.ts';
+import { twoQuorumsOf } from '../../quorum/two-quorums.ts';
 import { err, ok, type Result } from '../../result.ts';
 import { isEncrypted } from '../../node/conf-write.ts';
 
@@ -37,6 +47,13 @@ function forCorosync(text: string): Result<Expressed, string> {
     if (!converted.ok) return converted;
     made = converted.value.text;
     notes.push(...converted.value.notes);
+  }
+  // The bundled engine expects all votes whatever the file says.
+  if (twoQuorumsOf(model(parse(made)), 'corosync3')?.key === 'expected_votes') {
+    made = fitExpectedVotes(made);
+    notes.push(
+      'expected_votes is raised to the sum of all votes: with fewer, Corosync could give quorum to two parts.',
+    );
   }
   const encrypted = isEncrypted(made, 'totem');
   const transport = bundledTransport(parse(made));

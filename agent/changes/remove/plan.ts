@@ -1,6 +1,6 @@
 /** Plans the removal of nodes, and describes it before anything is changed. Pure. */
 import { counted } from '../../counted.ts';
-import { fitDevice, removeKey, removeNode } from '../../conf/index.ts';
+import { fitVotes, removeKey, removeNode } from '../../conf/index.ts';
 import { type EngineStatus, type MemberStatus, nameOfMember } from '../../engine/engine.ts';
 import { err, ok, type Result } from '../../result.ts';
 import { loweredVotes, mayGoOnElsewhere } from '../../quorum/absent-votes.ts';
@@ -146,7 +146,7 @@ function withoutNodes(present: string, leaving: readonly MemberStatus[]): Result
     text = edited.value;
   }
   // votequorum(5): two_node is for two.
-  return ok(fitDevice(modelOf(present).quorum.twoNode ? removeKey(text, 'quorum', 'two_node') : text));
+  return ok(fitVotes(modelOf(present).quorum.twoNode ? removeKey(text, 'quorum', 'two_node') : text));
 }
 
 const sum = (nodes: readonly MemberStatus[]): number => nodes.reduce((total, { votes }) => total + votes, 0);

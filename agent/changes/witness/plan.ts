@@ -1,6 +1,6 @@
 /** Decides whether a cluster can have a witness, and describes the change before it is made. Pure. */
 import { counted } from '../../counted.ts';
-import { deviceOf, hasHalves, withDevice, withoutDevice } from '../../conf/index.ts';
+import { deviceOf, fitExpectedVotes, hasHalves, withDevice, withoutDevice } from '../../conf/index.ts';
 import { type EngineStatus, nameOfMember } from '../../engine/engine.ts';
 import { err, ok, type Result } from '../../result.ts';
 
@@ -40,13 +40,13 @@ export function withWitness(
         'If a node is about to leave or join, "pvecm qdevice setup --force" sets it up all the same.',
     );
   }
-  return ok(withDevice(present, host));
+  return ok(fitExpectedVotes(withDevice(present, host)));
 }
 
 /** The corosync.conf without its witness; null when there is none. */
 export function withoutWitness(present: string): string | null {
   const text = withoutDevice(present);
-  return text === present ? null : text;
+  return text === present ? null : fitExpectedVotes(text);
 }
 
 /** Says what the witness does for this cluster. */

@@ -114,7 +114,10 @@ function restartOf({ before, after }: Edit, facts: ConfFacts): Consequence {
   const changes = plannedChanges(print(before), print(after), facts.dialect);
   const wanted = methodOf(changes);
   const { ring: nodes, quorum } = votingOf(model(before), facts);
-  const method = methodOn(wanted, facts.ring ?? { quorum, members: nodes.map((one) => ({ ...one, state: 'member' })) });
+  const method = methodOn(
+    wanted,
+    facts.ring ?? { quorum, members: nodes.map((one) => ({ ...one, name: null, state: 'member' })) },
+  );
   const meanwhile = facts.hasTree || facts.proxmox === true ? '/etc/pve is read-only' : 'There is no quorum';
   return {
     topic: 'restart',

@@ -1,4 +1,5 @@
 /** Decides whether a change of corosync.conf may cost the quorum, even for a moment, and even if it goes wrong. Pure. */
+import { witnessVotesOf } from '../../quorum/failures.ts';
 import { cmapOf } from '../cmap.ts';
 import { effectiveTimers } from '../defaults.ts';
 import type { KnownRing } from '../facts.ts';
@@ -75,13 +76,16 @@ function lacking(ring: Ring, conf: CorosyncConf, nodes: readonly number[], withW
   const needed = Math.floor(Math.max(conf.quorum.expectedVotes ?? 0, sum(conf.nodelist) + deviceVotes) / 2) + 1;
   const sure =
     sum(conf.nodelist.filter(({ nodeId }) => nodes.includes(nodeId ?? 0))) +
-    (withWitness ? Math.min(deviceVotes, witnessVotes(ring)) : 0);
+    (withWitness ? Math.min(deviceVotes, witnessVotes(ring, nodes)) : 0);
   return sure >= needed ? null : `${needed} votes are needed, and only ${sure} ${sure === 1 ? 'is' : 'are'} certain`;
 }
 
-/** The votes that the witness gives now. */
-const witnessVotes = ({ members, quorum }: Ring): number =>
-  Math.max(0, quorum.totalVotes - members.reduce((sum, one) => sum + (one.state === 'member' ? one.votes : 0), 0));
+/** The votes that the witness gives to each of these nodes now. */
+function witnessVotes({ members, quorum }: Ring, nodes: readonly number[]): number {
+  const ring = members.filter(({ state }) => state === 'member');
+  const rest = ring.filter(({ nodeId }) => nodes.includes(nodeId));
+  return Math.max(0, witnessVotesOf(rest, ring, quorum, 'corosync'));
+}
 
 /** The same question for a restart of Corosync on one node. */
 export function restartRisk(ring: Ring, conf: string, nodeId: number): string | null {

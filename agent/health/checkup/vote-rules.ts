@@ -1,6 +1,8 @@
 /** Rules for votes: quorum, absent nodes, two nodes, and the witness. */
+import { BUNDLED } from '../../conf/engines.ts';
 import { model, parse } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
+import { twoQuorumsOf } from '../../quorum/two-quorums.ts';
 import { finding, type Finding } from '../finding.ts';
 import { nameIn, verbFor, type CheckupFacts, type CheckupRule } from './facts.ts';
 
@@ -78,4 +80,17 @@ const witnessWithoutVote: CheckupRule = (facts) => {
   ];
 };
 
-export const VOTE_RULES = [witnessWithoutVote, twoNodes];
+const twoQuorums: CheckupRule = ({ cluster, examined }) => {
+  const own = examined.find(({ conf }) => conf !== null);
+  if (own === undefined) return [];
+  const fault = twoQuorumsOf(model(parse(own.conf ?? '')), cluster.deciding === BUNDLED ? 'bundled' : 'corosync3');
+  if (fault === null) return [];
+  return [
+    finding('two-quorums', 'error', `corosync.conf is unsafe: ${fault.clause}.`, {
+      evidence: [{ node: own.name, text: `The section quorum of corosync.conf sets ${fault.key}.` }],
+      remedy: { text: fault.remedy, action: { kind: 'edit-conf' } },
+    }),
+  ];
+};
+
+export const VOTE_RULES = [twoQuorums, witnessWithoutVote, twoNodes];

@@ -3,19 +3,10 @@
  * and `pvecm` that of its own node. Nothing else derives these facts, so the same question has the same answer everywhere.
  */
 import type { EngineKind } from '../../conf/engines.ts';
-import { decidingOn } from '../../quorum/failures.ts';
+import { decidingOn, type Votes } from '../../quorum/failures.ts';
 import type { EngineStateFacts } from '../node/facts.ts';
 import { findingsIn, type ReportedState } from '../node/reported.ts';
-import type {
-  BrokenLink,
-  ClusterFacts,
-  Facts,
-  HostFacts,
-  Inspection,
-  NodeFacts,
-  ReportedFacts,
-  Votes,
-} from './facts.ts';
+import type { BrokenLink, ClusterFacts, Facts, HostFacts, Inspection, NodeFacts, ReportedFacts } from './facts.ts';
 
 interface Member {
   readonly nodeId: number;
@@ -33,10 +24,6 @@ interface Member {
   readonly hostId?: string | null;
 }
 
-interface WitnessVotes {
-  readonly witness?: { readonly votes: number; readonly members: readonly { readonly votes: boolean }[] };
-}
-
 /** The fields of a node's report (agent/rpc/api.ts) that facts are made from. */
 interface Report extends ReportedState {
   readonly hostname: string;
@@ -49,7 +36,7 @@ interface Report extends ReportedState {
     readonly members: readonly Member[];
     readonly links: readonly { readonly link: number; readonly peer: number; readonly state: string }[];
     readonly detours?: ReportedFacts['detours'];
-    readonly quorum: Votes & WitnessVotes & { readonly predecessors?: readonly unknown[] };
+    readonly quorum: Votes & { readonly predecessors?: readonly unknown[] };
   };
   readonly fileSystem: {
     readonly synced: boolean;
@@ -99,6 +86,8 @@ export function collectFacts({ shown, all, members = shown.report.engine.members
       totalVotes: leaving.reduce((sum, { votes }) => sum - votes, quorum.totalVotes),
       quorum: quorum.quorum,
       flags: quorum.flags,
+      ...(quorum.tieNode !== undefined && { tieNode: quorum.tieNode }),
+      ...(quorum.witness !== undefined && { witness: quorum.witness }),
     },
     deciding: decidingOn(engine, hasAgent(shown.report)),
     hasFiles: hasAgent(shown.report) || all.some(({ inspection }) => inspection?.manager === 'proxmox'),
@@ -128,7 +117,7 @@ function detoursIn(live: readonly Source[], nodes: readonly NodeFacts[]): Report
   return [...Map.groupBy(told, ({ from, to }) => pairOf(from, to).join()).values()].flatMap((same) => same.slice(0, 1));
 }
 
-const isWitnessAway = ({ witness }: WitnessVotes): boolean =>
+const isWitnessAway = ({ witness }: Votes): boolean =>
   witness !== undefined && witness.votes > 0 && !witness.members.some(({ votes }) => votes);
 
 const hasAgent = ({ agentVersion }: Report): boolean => agentVersion !== '';

@@ -1,5 +1,5 @@
 /** The one set of facts about a cluster, with or without our agent. collect.ts makes it; every rule reads it. */
-import type { Deciding } from '../../quorum/failures.ts';
+import type { Deciding, Votes } from '../../quorum/failures.ts';
 import type { EngineStateFacts } from '../node/facts.ts';
 import type { NodeFinding } from '../node/fault.ts';
 import type { Pause } from '../readers/read-cmap.ts';
@@ -26,15 +26,6 @@ export interface NodeFacts {
   readonly freeMemory?: number | null;
   /** The number of its guests; null when unknown. */
   readonly guests?: number | null;
-}
-
-export interface Votes {
-  readonly quorate: boolean;
-  readonly expectedVotes: number;
-  /** Includes the votes that a witness gives. */
-  readonly totalVotes: number;
-  readonly quorum: number;
-  readonly flags: readonly string[];
 }
 
 export interface BrokenLink {

@@ -4,7 +4,7 @@ import {
   addNode,
   deviceOf,
   diagnose,
-  fitDevice,
+  fitVotes,
   newConf,
   removeNode,
   restingHost,
@@ -29,12 +29,12 @@ const conf = (count: number): string =>
 const added = (text: string, id: number): string => {
   const made = addNode(text, node(id));
   assert.ok(made.ok);
-  return fitDevice(made.value);
+  return fitVotes(made.value);
 };
 const removed = (text: string, id: number): string => {
   const made = removeNode(text, id);
   assert.ok(made.ok);
-  return fitDevice(made.value);
+  return fitVotes(made.value);
 };
 
 describe('the witness in corosync.conf', () => {
@@ -90,6 +90,6 @@ describe('the witness in corosync.conf', () => {
   });
 
   test('that nobody has set up is never added', () => {
-    for (const count of [1, 2, 3, 4]) assert.equal(fitDevice(conf(count)), conf(count));
+    for (const count of [1, 2, 3, 4]) assert.equal(fitVotes(conf(count)), conf(count));
   });
 });

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import {
   addNode,
   deviceOf,
-  fitDevice,
+  fitVotes,
   model,
   parse,
   removeNode,
@@ -37,10 +37,10 @@ const LONG = sbd({ timeoutS: 35 });
 
 const must = (made: Result<string, string>): string => (made.ok ? made.value : assert.fail(made.error));
 const joined = (conf: string, id: number): string =>
-  fitDevice(
+  fitVotes(
     must(addNode(conf, { nodeId: id, name: `pve${id}`, votes: 1, addresses: [{ link: 0, address: `10.0.0.${id}` }] })),
   );
-const without = (conf: string, id: number): string => fitDevice(must(removeNode(conf, id)));
+const without = (conf: string, id: number): string => fitVotes(must(removeNode(conf, id)));
 const totem = (conf: string, key: string, value: string): string => setValue(conf, 'totem', key, value);
 
 function ringOf(conf: string, away: readonly number[] = []): Ring {

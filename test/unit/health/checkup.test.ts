@@ -106,6 +106,14 @@ test('a healthy cluster has notes only, also Proxmox VE with HA and one card for
   assert.deepEqual(ids(usual), ['info migration', 'info one-link']);
 });
 
+test('a file with which two parts can both have quorum is an error', () => {
+  const withQuorum = (name: string, value: string): Checkup =>
+    checked(() => ({ conf: setValue(CONF, 'quorum', name, value) }));
+  assert.ok(ids(withQuorum('expected_votes', '1')).includes('error two-quorums'));
+  assert.ok(ids(withQuorum('two_node', '1')).includes('error two-quorums'));
+  assert.ok(!ids(withQuorum('expected_votes', '3')).includes('error two-quorums'));
+});
+
 test('a node that does not answer and a check that cannot be made are named', () => {
   const checkup = checked((id) => (id < 3 ? { pings: { kind: 'missing' } } : {}), listed(), {
     silent: [{ name: 'db4', reason: 'it is off' }],

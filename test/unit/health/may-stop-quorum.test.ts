@@ -5,9 +5,20 @@ import type { NodeFacts } from '../../../agent/health/cluster/facts.ts';
 import type { StopFacts } from '../../../agent/may-stop/facts.ts';
 import { stoppingVotes } from '../../../agent/may-stop/votes.ts';
 import type { QuorumSettings } from '../../../agent/quorum/quorum.ts';
+import { survivableFailures } from '../../../agent/quorum/failures.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 import { QuorumCluster } from '../engine/quorum-cluster.ts';
 
+const NOTHING = {
+  hasFiles: true,
+  apart: [],
+  linksDown: [],
+  witnessAway: false,
+  underWay: [],
+  guests: [],
+  rooms: [],
+  pacemaker: null,
+} as const;
 const PLAIN: Omit<QuorumSettings, 'votes'> = {
   expectedVotes: null,
   twoNode: false,
@@ -47,14 +58,7 @@ function compare(count: number, more: Partial<QuorumSettings>, away: readonly nu
     nodes,
     quorum,
     deciding: 'totem',
-    hasFiles: true,
-    apart: [],
-    linksDown: [],
-    witnessAway: false,
-    underWay: [],
-    guests: [],
-    rooms: [],
-    pacemaker: null,
+    ...NOTHING,
   };
   const self = nodes.find((one) => one.nodeId === leaver) ?? assert.fail();
   const mayStop = !stoppingVotes(facts, self).some(({ severity }) => severity === 'error');
@@ -92,3 +96,25 @@ for (const [name, more, counts] of [
         );
     }
   });
+
+test('the vote of the witness counts only where the survivor has it', () => {
+  const nodes = [1, 2].map((id): NodeFacts => ({ nodeId: id, name: `pve${id}`, votes: 1, state: 'works' }));
+  const members = [1, 2].map((id) => ({ nodeId: id, votes: id === 1 }));
+  // The report of either node gives the same answers.
+  for (const totalVotes of [3, 2]) {
+    const quorum = {
+      quorate: true,
+      expectedVotes: 3,
+      totalVotes,
+      quorum: 2,
+      flags: [],
+      witness: { votes: 1, members },
+    };
+    const facts = { ...NOTHING, kind: 'off', nodeId: 1, nodes, quorum, deciding: 'corosync' } as const;
+    const [first, second] = nodes.map((node) => stoppingVotes(facts, node)[0]);
+    assert.equal(first?.severity, 'error');
+    assert.match(first.message, /have 1 of 3 votes, 2 needed: .* The witness does not vote for pve2\.$/);
+    assert.match(second?.message ?? '', /keep quorum: 2 of 3/);
+    assert.equal(survivableFailures(nodes, quorum, 'corosync'), 0);
+  }
+});

@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
-import { addNode, model, parse, removeKey } from '../../../../../agent/conf/index.ts';
+import { addNode, fitExpectedVotes, model, parse, removeKey } from '../../../../../agent/conf/index.ts';
 import { checkPlainName } from '../../../../../agent/conf/valid-names.ts';
 import { Procedure } from '../../../../../agent/procedure.ts';
 import { messageOf, type Result } from '../../../../../agent/result.ts';
@@ -79,7 +79,12 @@ function planAddition(
   if (!added.ok) return added;
   // votequorum(5): two_node is for two.
   const text = model(parse(survey.present)).quorum.twoNode ? removeKey(added.value, 'quorum', 'two_node') : added.value;
-  const wanted = { text, baseDigest: digestOf(survey.present), editedMs: null, joining: [nodeId] };
+  const wanted = {
+    text: fitExpectedVotes(text),
+    baseDigest: digestOf(survey.present),
+    editedMs: null,
+    joining: [nodeId],
+  };
   return planAdopted(survey, wanted, [], digestOf);
 }
 

@@ -3,7 +3,7 @@
  * load a file without it, on trial.
  */
 import { hostname } from 'node:os';
-import { model, parse, removeNode } from '../../../../../agent/conf/index.ts';
+import { fitExpectedVotes, model, parse, removeNode } from '../../../../../agent/conf/index.ts';
 import { removalWord } from '../../../../../agent/pacemaker/configuration.ts';
 import { Procedure, type Say } from '../../../../../agent/procedure.ts';
 import { messageOf } from '../../../../../agent/result.ts';
@@ -134,7 +134,7 @@ async function planned(survey: Survey, nodeId: number): Promise<ApplyPlan> {
     one.nodeId === nodeId ? { ...one, state: 'absent' as const } : one,
   );
   const asIf = { ...survey, status: { ...survey.status, members } };
-  const wanted = { text: edited.value, baseDigest: digestOf(survey.present), editedMs: null };
+  const wanted = { text: fitExpectedVotes(edited.value), baseDigest: digestOf(survey.present), editedMs: null };
   const plan = planAdopted(asIf, wanted, [], digestOf);
   if (!plan.ok) throw new Error(plan.error);
   return plan.value;

@@ -2,6 +2,7 @@
  * Checks the rules that Proxmox VE applies before its cluster gets a node: `assert_joinable` in PVE/Cluster/Setup.pm, `addnode`
  * in PVE/API2/ClusterConfig.pm, `verify_conf` in PVE/Corosync.pm, `qdevice` in PVE/CLI/pvecm.pm, and pvecm(1).
  */
+import { twoQuorumsOf } from '../../../../../agent/quorum/two-quorums.ts';
 import { model, parse } from '../../../../../agent/conf/index.ts';
 import { proxmoxName } from '../../../../../agent/conf/named-node.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
@@ -103,4 +104,12 @@ export function whyLinksRefused(conf: string): string | null {
       return `corosync.conf has interface sections, and none for link ${link}: pvecm adds no node to such a file. Correct it under Configuration.`;
   }
   return null;
+}
+
+/** `after`: the file with the new node. pvecm changes nothing in its section quorum (addnode in PVE/API2/ClusterConfig.pm). */
+export function checkVotes(after: string): Check[] {
+  const fault = twoQuorumsOf(model(parse(after)), 'corosync3');
+  if (fault === null) return [];
+  const detail = `pvecm would leave ${fault.key} as it is, and ${fault.clause}. Remove ${fault.key} from corosync.conf first.`;
+  return [{ id: 'two-quorums', title: 'Only one part of the cluster can have quorum', state: 'fail', detail }];
 }

@@ -17,7 +17,7 @@ import { describeNewNode, reachesMembers, type PreparedJoin } from '../new-node.
 import { couldNotReturn } from '../../../../../agent/conf/refusals/adopted.ts';
 import { nobodyAt, refusesSsh } from '../reach-members.ts';
 import { selfFencingChecks } from '../self-fencing.ts';
-import { checkNewcomer, lookAtNewcomer } from './join-rules.ts';
+import { checkNewcomer, checkVotes, lookAtNewcomer } from './join-rules.ts';
 
 const PVECM_MS = 180_000;
 /** /etc/pve lists the new node, and the ring has it, at most this long after pvecm has ended. Milliseconds. */
@@ -157,11 +157,14 @@ export async function prepareProxmoxJoin(fleet: Fleet, clusterId: string, link: 
     await reachesMembers(node),
     await loginCheck(survey, host),
   ];
-  // The file that pvecm will write, as far as the timeouts go.
+  // The file that pvecm will write, as far as the votes and the timeouts go.
   const added = checkPlainName(name).ok ? addNode(survey.present, { nodeId, name, votes: 1, addresses }) : null;
   if (added?.ok === true) {
     const step = { before: survey.present, after: added.value, restarts: false };
-    checks.push(...(await selfFencingChecks(survey, step, { host, startsPacemaker: false })));
+    checks.push(
+      ...checkVotes(added.value),
+      ...(await selfFencingChecks(survey, step, { host, startsPacemaker: false })),
+    );
   }
   const run = (watch: Watch): Promise<void> => joinProxmox({ survey, name, nodeId, addresses, version }, host, watch);
   return { nodeId, addresses, checks, run };

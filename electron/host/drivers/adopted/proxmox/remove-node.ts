@@ -101,7 +101,15 @@ async function planProxmoxRemoval(survey: Survey, nodeId: number, name: string):
   const guests = await guestsOf(first, name);
   const { totalVotes, expectedVotes, quorum } = survey.status.quorum;
   const votes = survey.status.members.find((one) => one.nodeId === nodeId)?.votes ?? 0;
-  const expected = expectedVotes - votes;
+  // pvecm leaves expected_votes as it is (delnode in PVE/API2/ClusterConfig.pm).
+  const given = model(parse(survey.present)).quorum.expectedVotes;
+  const expected = Math.max(given ?? 0, expectedVotes - votes);
+  const stale =
+    expected > expectedVotes - votes
+      ? [
+          `corosync.conf keeps "expected_votes: ${expected}", so the vote of ${name} stays expected. Remove that line afterwards.`,
+        ]
+      : [];
   const left = guestsLeft(guests, name);
   return {
     nodeId,
@@ -113,7 +121,7 @@ async function planProxmoxRemoval(survey: Survey, nodeId: number, name: string):
     after: { present: totalVotes, expected, quorum: Math.floor(expected / 2) + 1 },
     guests: guests.map(({ id }) => id),
     sentences: [],
-    warnings: left === null ? [] : [left],
+    warnings: [...stale, ...(left === null ? [] : [left])],
   };
 }
 
