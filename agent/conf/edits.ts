@@ -208,16 +208,22 @@ function indentStep(document: ConfDocument): string {
   return '  ';
 }
 
-function insertLines(document: ConfDocument, section: Section, lines: readonly string[]): string {
+/** `line`: the number that the first new line gets; null for the end of the file. */
+function insertLines(
+  document: ConfDocument,
+  section: Section,
+  lines: readonly string[],
+  line = section.closeLine,
+): string {
   const neighbour = section.sections.at(-1)?.line ?? section.entries.at(-1)?.line;
   const indent =
     neighbour === undefined
       ? indentOf(lineText(document, section.line)) + indentStep(document)
       : indentOf(lineText(document, neighbour));
-  const ending = document.lines.some((line) => line.text.endsWith('\r')) ? '\r' : '';
-  const before = (section.closeLine ?? document.lines.length + 1) - 1;
+  const ending = document.lines.some(({ text }) => text.endsWith('\r')) ? '\r' : '';
+  const before = (line ?? document.lines.length + 1) - 1;
   const all = print(document).split('\n');
-  all.splice(before, 0, ...lines.map((line) => `${indent}${line}${ending}`));
+  all.splice(before, 0, ...lines.map((one) => `${indent}${one}${ending}`));
   return all.join('\n');
 }
 
@@ -274,11 +280,15 @@ export function interfacesOf(text: string, link: number): Section[] {
   return sectionsAt(parse(text), 'totem.interface').filter((section) => numberOf(section) === String(link));
 }
 
-/** Adds an interface section with these settings of a link. Throws when whyNotValue refuses a value. */
+/** Adds an interface section with these settings of a link, below the others. Throws when whyNotValue refuses a value. */
 export function addInterface(text: string, link: number, values: Readonly<Record<string, string>>): string {
-  const lines = Object.entries(values).map(([name, value]) => `  ${name}: ${mustBeValue(value)}`);
-  const [totem] = sectionsAt(parse(text), 'totem');
-  return totem === undefined ? text : insertAtEnd(text, totem, ['interface {', `  linknumber: ${link}`, ...lines, '}']);
+  const document = parse(text);
+  const [totem] = sectionsAt(document, 'totem');
+  if (totem === undefined) return text;
+  const keys = Object.entries({ linknumber: String(link), ...values });
+  const lines = keys.map(([name, value]) => `${indentStep(document)}${name}: ${mustBeValue(value)}`);
+  const last = totem.sections.findLast(({ name }) => name === 'interface')?.closeLine ?? null;
+  return insertLines(document, totem, ['interface {', ...lines, '}'], last === null ? totem.closeLine : last + 1);
 }
 
 /** Gives nodes, by nodeid, other addresses on a link that they have. */

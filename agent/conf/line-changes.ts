@@ -35,17 +35,19 @@ export function lineChanges(oldText: string, newText: string): LineChange[] {
       ? [{ buffer1: [0, before.length], buffer2: [0, after.length] }]
       : diffIndices(before, after);
   let freeLine = 0;
-  return stretches.map(({ buffer1: [oldAt = 0, oldCount = 0], buffer2: [newAt = 0, newCount = 0] }) => {
+  return stretches.map(({ buffer1: [oldAt = 0, oldCount = 0], buffer2: [newAt = 0, newCount = 0] }, index) => {
     const mark = oldCount === 0 ? 'added' : newCount === 0 ? 'removed' : 'changed';
-    const room = head + newAt - freeLine;
-    const up =
+    const next = stretches[index + 1]?.buffer2[0] ?? Infinity;
+    // One common line stays between two changes.
+    const room = { up: head + newAt - freeLine, down: next - newAt - newCount - 1 };
+    const shift =
       mark === 'changed'
         ? 0
         : mark === 'added'
-          ? linesUpToSection(news, head + newAt, newCount, room)
-          : linesUpToSection(olds, head + oldAt, oldCount, room);
-    const oldFrom = head + oldAt - up;
-    const from = head + newAt - up;
+          ? shiftToSection(news, head + newAt, newCount, room)
+          : shiftToSection(olds, head + oldAt, oldCount, room);
+    const oldFrom = head + oldAt + shift;
+    const from = head + newAt + shift;
     freeLine = from + newCount + 1;
     return {
       mark,
@@ -58,14 +60,20 @@ export function lineChanges(oldText: string, newText: string): LineChange[] {
 }
 
 /**
- * Sections begin and end alike, so a section that was added or removed is first found from its second line on. Returns by how many
- * lines the same change can move up to begin with its section; 0 when it cannot.
+ * Sections begin and end alike, so a section that was added or removed may be found a line too early or too late. Returns by how many
+ * lines the same change can move to begin with its section; 0 when it cannot.
  */
-function linesUpToSection(lines: readonly string[], from: number, count: number, room: number): number {
-  for (let up = 0; up <= room; up += 1) {
-    if (lines[from - up]?.includes('{') === true) return up;
-    if (lines[from - up - 1] !== lines[from - up - 1 + count]) break;
-  }
+function shiftToSection(
+  lines: readonly string[],
+  from: number,
+  count: number,
+  room: { up: number; down: number },
+): number {
+  const opens = (at: number): boolean => lines[at]?.includes('{') === true;
+  const repeats = (at: number): boolean => lines[at] !== undefined && lines[at] === lines[at + count];
+  if (opens(from)) return 0;
+  for (let by = 1; by <= room.up && repeats(from - by); by += 1) if (opens(from - by)) return -by;
+  for (let by = 1; by <= room.down && repeats(from + by - 1); by += 1) if (opens(from + by)) return by;
   return 0;
 }
 
@@ -74,7 +82,7 @@ export function editsBetween(oldText: string, newText: string): TextEdit[] {
   const olds = linesOf(oldText);
   const end = oldText.includes('\r\n') ? '\r\n' : '\n';
   const endOfLine = (line: number): number => (olds[line - 1]?.length ?? 0) + 1;
-  return lineChanges(oldText, newText).map(({ oldLine: line, before, after }): TextEdit => {
+  const edits = lineChanges(oldText, newText).map(({ oldLine: line, before, after }): TextEdit => {
     const last = line + before.length - 1;
     if (before.length > 0 && after.length > 0) return replacement(line, before, after, end);
     if (last < olds.length)
@@ -83,6 +91,10 @@ export function editsBetween(oldText: string, newText: string): TextEdit[] {
     const text = after.map((one) => end + one).join('');
     return { line: line - 1, column: endOfLine(line - 1), endLine: last, endColumn: endOfLine(last), text };
   });
+  // Two edits meet in an empty last line. Two insertions at one place would have no order.
+  const [one, other] = edits.slice(-2);
+  if (other === undefined || one?.endLine !== other.line || one.endColumn !== other.column) return edits;
+  return [...edits.slice(0, -2), { ...other, line: one.line, column: one.column, text: one.text + other.text }];
 }
 
 /** Leaves out what the first lines have in common at their beginning, so that a cursor there stays. */

@@ -15,13 +15,13 @@ import {
   parse,
   plainAddress,
   plannedChanges,
-  removeKey,
   removeLink,
   rrpToKnet,
   setValue,
   type ConfNode,
 } from '../../conf/index.ts';
 import { interfacesOf, setInSection } from '../../conf/edits.ts';
+import { spareLink, bundledTransportOf, withoutLink, withRingMode } from '../../conf/link-edits.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { engineCommand } from '../../os/engine-preference.ts';
 import { err, ok, type Result } from '../../result.ts';
@@ -242,7 +242,7 @@ function pathTo(
     return ok({ after, between: [], last: { title, command: engineCommand(engine, 'reload') } });
   }
   if (request.kind === 'remove-link') {
-    const after = withRingMode(removeLink(present, link));
+    const after = withoutLink(present, link);
     const last = { title: `Leave link ${link}`, command: engineCommand(engine, 'reload') };
     return after.ok ? ok({ after: after.value, between: [], last }) : after;
   }
@@ -269,7 +269,7 @@ function pathTo(
  * long as every link keeps its port.
  */
 function asKnet(text: string, hasPriority: boolean): Result<string, string> {
-  const transport = transportOf(text);
+  const transport = bundledTransportOf(text);
   if (transport === 'knet') return ok(text);
   if (transport === 'udp')
     return err(
@@ -374,28 +374,9 @@ function withSpare(
   );
 }
 
-const transportOf = (text: string) => bundledTransport(parse(text)) ?? 'knet';
-
 function portOf(text: string, link: number): number {
-  const links = bundledLinks(model(parse(text)), transportOf(text));
+  const links = bundledLinks(model(parse(text)), bundledTransportOf(text));
   return links.find((one) => one.link === link)?.port ?? 5405 + link;
-}
-
-/** A link that no node uses: 0 to 7 with knet, and two rings with the other transports. */
-function spareLink(text: string): number | null {
-  const used = linksOf(text);
-  const all = transportOf(text) === 'knet' ? [0, 1, 2, 3, 4, 5, 6, 7] : [0, 1];
-  return all.find((link) => !used.includes(link)) ?? null;
-}
-
-/** With udp and udpu a second ring is used only with an rrp_mode, and a single one only without. */
-function withRingMode(made: Result<string, string>): Result<string, string> {
-  if (!made.ok || transportOf(made.value) === 'knet') return made;
-  const { rrpMode } = model(parse(made.value)).totem;
-  const isRedundant = rrpMode === 'passive' || rrpMode === 'active';
-  const hasTwo = linksOf(made.value).length > 1;
-  if (isRedundant === hasTwo) return made;
-  return ok(hasTwo ? setValue(made.value, 'totem', 'rrp_mode', 'passive') : removeKey(made.value, 'totem', 'rrp_mode'));
 }
 
 function wordsOf(present: string, addresses: ReadonlyMap<number, string>): string {
