@@ -21,13 +21,12 @@ const emit = defineEmits<{ set: [address: string]; typed: [address: string] }>()
 const OTHER = 'other';
 const typing = ref(false);
 const input = useTemplateRef('input');
-/** The contents of the text field. The cluster's data, which arrives every second, must not replace what is being typed. */
+/** The contents of the text field. Only another value replaces what is being typed, for instance after an undo. */
 const entered = ref(value);
-const hasFocus = ref(false);
 watch(
   () => value,
   (now) => {
-    if (!hasFocus.value) entered.value = now;
+    if (now !== entered.value.trim()) entered.value = now;
   },
 );
 const options = computed(() => {
@@ -46,7 +45,6 @@ function choose(chosen: string): void {
 }
 
 function leave(): void {
-  hasFocus.value = false;
   typing.value = false;
   const address = entered.value.trim();
   entered.value = address;
@@ -63,7 +61,6 @@ function leave(): void {
     :aria-label="label"
     :placeholder="placeholder"
     spellcheck="false"
-    @focus="hasFocus = true"
     @input="emit('typed', entered.trim())"
     @keydown.enter="input?.blur()"
     @blur="leave"

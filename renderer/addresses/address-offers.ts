@@ -70,3 +70,18 @@ export function onlyCommonNetwork(machines: readonly Machine[]): ReadonlyMap<num
   if (network === undefined || common.length > 1) return new Map();
   return new Map(machines.map((machine) => [machine.node.nodeId ?? 0, onlyOn(machine, network) ?? '']));
 }
+
+/** The last number of an IPv4 address, or the last group of an IPv6 address. */
+const HOST_PART = /(?<=^\d+\.\d+\.\d+\.)\d+$|(?<=:)[0-9a-f]+$/i;
+
+/**
+ * Guesses a node's address on a new link from that of another node: most sites give a machine the same last number in every network.
+ * Null unless the other node follows that habit.
+ */
+export function likeAddress(node: ConfNode, other: ConfNode, othersNew: string): string | null {
+  const hostOf = (address = ''): string | undefined => HOST_PART.exec(address)?.[0];
+  const own = hostOf(node.addresses[0]?.address);
+  const others = hostOf(othersNew);
+  if (own === undefined || others === undefined || others !== hostOf(other.addresses[0]?.address)) return null;
+  return othersNew.replace(HOST_PART, own);
+}

@@ -3,10 +3,15 @@ import type { Effect } from '../../agent/conf/index.ts';
 import Badge from '../ui/Badge.vue';
 
 /** The changes in plain sentences, each with its effect on the running nodes. */
-const { differences, fromVersion, toVersion } = defineProps<{
+const {
+  differences,
+  fromVersion = 0,
+  toVersion = null,
+} = defineProps<{
   differences: readonly { readonly sentence: string; readonly effect: Effect; readonly advice: string | null }[];
-  fromVersion: number;
-  toVersion: number;
+  fromVersion?: number;
+  /** Null where the version is shown elsewhere. */
+  toVersion?: number | null;
 }>();
 
 const EFFECT = {
@@ -30,7 +35,7 @@ const EFFECT = {
       <span class="sentence">Only comments, order or spacing change.</span>
       <Badge tone="quiet">no effect</Badge>
     </li>
-    <li class="change muted">
+    <li v-if="toVersion !== null" class="change muted">
       <span class="sentence">config_version changes from {{ fromVersion }} to {{ toVersion }}.</span>
       <Badge tone="accent">automatic</Badge>
     </li>

@@ -51,7 +51,7 @@ function reveal(row: Consequence): void {
   align-items: baseline;
   gap: 0 var(--gap-3);
   width: 100%;
-  padding: var(--gap-1) 0;
+  padding: 2px 0;
   border: 0;
   background: none;
   color: inherit;

@@ -1,10 +1,11 @@
 <script setup lang="ts">
 import { ref } from 'vue';
 import { useToasts } from '../stores/toasts.ts';
-import { readConf } from './draft.ts';
+import { readConf } from './local-file.ts';
 
 /** Loads a dropped file into the editor. Undo restores the old text. */
-const emit = defineEmits<{ take: [text: string] }>();
+defineProps<{ hint: string }>();
+const emit = defineEmits<{ take: [text: string, name: string] }>();
 const toasts = useToasts();
 const over = ref(false);
 
@@ -23,7 +24,7 @@ async function drop(event: DragEvent): Promise<void> {
   over.value = false;
   const file = event.dataTransfer?.files[0];
   if (file === undefined) return;
-  await toasts.attempt('Could not open the file', async () => emit('take', await readConf(file)));
+  await toasts.attempt('Could not open the file', async () => emit('take', await readConf(file), file.name));
 }
 </script>
 
@@ -37,7 +38,7 @@ async function drop(event: DragEvent): Promise<void> {
     @drop.capture="drop"
   >
     <slot />
-    <p v-if="over" class="hint">Drop to load this file into the editor. Nothing is written until you apply.</p>
+    <p v-if="over" class="hint">{{ hint }}</p>
   </div>
 </template>
 
@@ -45,10 +46,8 @@ async function drop(event: DragEvent): Promise<void> {
 .area {
   position: relative;
   display: flex;
-  flex: 1;
   flex-direction: column;
-  min-width: 0;
-  min-height: 0;
+  height: 100%;
 }
 
 .hint {

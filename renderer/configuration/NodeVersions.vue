@@ -1,62 +1,52 @@
 <script setup lang="ts">
 import { computed } from 'vue';
-import type { ClusterView } from '../../electron/host/api.ts';
-import { linksOf } from '../addresses/choices.ts';
-import { useDialogs } from '../stores/dialogs.ts';
-import Button from '../ui/Button.vue';
-import NameWithState from '../ui/NameWithState.vue';
+import { listed } from '../../agent/conf/named-node.ts';
+import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
 
-/** The config_version that each node has on disk, and the one its engine runs. Below: the way to change their addresses. */
-const { cluster, version, readOnly, changed } = defineProps<{
+/** Says in one line which config_version the nodes run, and names those that differ. */
+const { cluster, version } = defineProps<{
   cluster: ClusterView;
   /** The version in /etc/pve. */
   version: number | null;
-  readOnly: boolean;
-  /** The file has edits that are not applied. */
-  changed: boolean;
 }>();
-const dialogs = useDialogs();
 
-const rows = computed(() =>
-  cluster.members.map((member) => {
-    const { diskVersion, runningVersion } = member;
-    const known = diskVersion !== null || runningVersion !== null;
-    const current = version !== null && diskVersion === version && runningVersion === version;
-    const words = !known
-      ? member.state === 'absent'
-        ? 'Not in the ring'
-        : member.hostId === null
-          ? 'Not asked'
-          : 'Unreachable'
-      : diskVersion === runningVersion
-        ? `Version ${runningVersion ?? '?'}`
-        : `Version ${runningVersion ?? '?'}, on disk ${diskVersion ?? '?'}`;
-    return { member, words, tone: current ? ('good' as const) : known ? ('warn' as const) : ('quiet' as const) };
-  }),
-);
+const MAX_NAMES = 3;
+
+function stateOf({ diskVersion, hostId, runningVersion, state }: ClusterMember): string {
+  if (diskVersion === null && runningVersion === null)
+    return state === 'absent' ? 'not in the ring' : hostId === null ? 'not asked' : 'unreachable';
+  return `version ${runningVersion ?? '?'}${diskVersion === runningVersion ? '' : `, on disk ${diskVersion ?? '?'}`}`;
+}
+
+const summary = computed(() => {
+  const current = `version ${version ?? '?'}`;
+  const others = cluster.members.filter((member) => stateOf(member) !== current);
+  if (others.length === 0) return { isOdd: false, words: `All nodes run ${current}.` };
+  const sentences = [...new Set(others.map(stateOf))].map((state) => {
+    const names = others.filter((member) => stateOf(member) === state).map(({ name }) => name);
+    return `${names.length > MAX_NAMES ? `${names.length} nodes` : listed(names)}: ${state}.`;
+  });
+  const rest = others.length < cluster.members.length ? [`Others: ${current}.`] : [];
+  return {
+    isOdd: others.some((member) => stateOf(member).startsWith('version')),
+    words: [...sentences, ...rest].join(' '),
+  };
+});
 </script>
 
 <template>
-  <ul class="stack-2">
-    <li v-for="{ member, words, tone } in rows" :key="member.nodeId" :data-testid="`node-version-${member.name}`">
-      <NameWithState :name="member.name" :state="words" :tone="tone" />
-    </li>
-  </ul>
-  <Button
-    v-if="cluster.capabilities.changeLive"
-    size="s"
-    class="addresses"
-    :disabled="readOnly || changed"
-    :title="changed ? 'Apply or discard your edit first.' : 'While the cluster runs'"
-    data-testid="open-addresses"
-    @click="dialogs.open({ kind: 'addresses', clusterId: cluster.id, link: linksOf(cluster)[0] ?? 0 })"
+  <p
+    class="truncate small-text"
+    :class="summary.isOdd ? 'odd' : 'muted'"
+    :title="summary.words"
+    data-testid="node-versions"
   >
-    Change addresses…
-  </Button>
+    {{ summary.words }}
+  </p>
 </template>
 
 <style scoped>
-.addresses {
-  margin-top: var(--gap-3);
+.odd {
+  color: var(--warn);
 }
 </style>

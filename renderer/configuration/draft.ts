@@ -1,8 +1,6 @@
 /** Runs the state machine of edit-state.ts for one cluster: it stores the edits, and reads the cluster whenever that is due. */
 import { shallowRef, type ShallowRef } from 'vue';
-import { dialectOfEngine } from '../../agent/conf/engines.ts';
-import type { Dialect } from '../../agent/conf/index.ts';
-import type { BackendApi, ClusterView } from '../../electron/host/api.ts';
+import type { BackendApi } from '../../electron/host/api.ts';
 import { asError } from '../connection/call.ts';
 import { CONF_DRAFTS, draftKey, type Drafts } from '../drafts/drafts.ts';
 import { needsRead, startState, step, type Edit, type EditEvent, type Edits, type EditState } from './edit-state.ts';
@@ -96,22 +94,4 @@ export function openDraft(clusterId: string, { backend, drafts, now, pause }: Su
     },
     close: () => void (isClosed = true),
   };
-}
-
-/** The program that reads the cluster's file. For a cluster without our agent its Corosync version decides. */
-export const dialectOf = ({ engine, adopted }: Pick<ClusterView, 'engine' | 'adopted'>): Dialect =>
-  adopted?.dialect ?? dialectOfEngine(engine);
-
-/** In bytes; far more than any corosync.conf. */
-const MAX_FILE_SIZE = 1_000_000;
-
-/** The text of a local file. Rejects with a sentence when it is too large or not text. */
-export async function readConf(file: File): Promise<string> {
-  if (file.size > MAX_FILE_SIZE) throw new Error(`${file.name} is too large for a corosync.conf.`);
-  const bytes = new Uint8Array(await file.arrayBuffer());
-  try {
-    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: false }).decode(bytes);
-  } catch {
-    throw new Error(`${file.name} is not a text file.`);
-  }
 }

@@ -32,10 +32,10 @@ export const useConfEditor = defineStore('conf-editor', () => {
   // The news of a changed file is lost while a connection is down, but every snapshot tells the versions.
   watch(
     () => {
-      const { apply, configVersion, id, members = [], reportedBy, writability } = fleet.cluster ?? {};
+      const { apply, configVersion, id, members = [], reportedBy, trial, writability } = fleet.cluster ?? {};
       const versions = members.map(({ diskVersion, runningVersion }) => [diskVersion, runningVersion]);
       const applies = fleet.operations.filter(({ clusterId, kind }) => clusterId === id && kind === 'apply-conf');
-      const trials = [apply?.id, apply?.phase, ...applies.map((one) => [one.id, one.state])];
+      const trials = [apply?.id, apply?.phase, trial?.id, ...applies.map((one) => [one.id, one.state])];
       return JSON.stringify([configVersion, reportedBy, writability, versions, trials]);
     },
     () => send({ kind: 'cluster-changed' }),

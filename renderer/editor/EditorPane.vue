@@ -1,10 +1,13 @@
 <script setup lang="ts">
 import { onBeforeUnmount, onMounted, ref, useTemplateRef, watch } from 'vue';
 import type { Diagnostic, Machine } from '../../agent/conf/index.ts';
+import { editsBetween } from '../../agent/conf/line-changes.ts';
 import { copyAddress } from '../ui/copy-address.ts';
 import type { Target } from '../routing/route.ts';
 import { useTheme } from '../stores/theme.ts';
-import { markersOf, openTexts } from './text-help.ts';
+import { changeMarks, litMarks, noteMarks } from './line-marks.ts';
+import type { LineNote } from './line-note.ts';
+import { markersOf, openTexts, rangeOf } from './text-help.ts';
 import { hoversOutliveEditors, COMMON, COROSYNC, monaco, newModel, themeName } from './monaco.ts';
 
 /** The text editor, for corosync.conf unless told otherwise. Only opening another file resets the undo history. */
@@ -16,6 +19,9 @@ const {
   readOnly = null,
   companion = '',
   machines = [],
+  origin = null,
+  notes = [],
+  litBlocks = [],
   addressOf = (line: number): Target => ({ screen: 'configuration', rest: String(line) }),
 } = defineProps<{
   problems?: readonly Diagnostic[];
@@ -30,15 +36,22 @@ const {
   companion?: string;
   /** The machines whose addresses and names are offered. */
   machines?: readonly Machine[];
-  addressOf?: (line: number) => Target;
+  /** The gutter marks the lines that differ from this text. */
+  origin?: string | null;
+  notes?: readonly LineNote[];
+  /** Lines that stand out. */
+  litBlocks?: readonly { readonly from: number; readonly to: number }[];
+  /** Null for a text whose lines have no address. */
+  addressOf?: ((line: number) => Target) | null | undefined;
 }>();
 const text = defineModel<string>({ required: true });
-const emit = defineEmits<{ review: [] }>();
+const emit = defineEmits<{ review: []; cursor: [line: number] }>();
 
 const theme = useTheme();
 const place = useTemplateRef<HTMLDivElement>('place');
 let editor: monaco.editor.IStandaloneCodeEditor | null = null;
 let model: monaco.editor.ITextModel | null = null;
+let marks: monaco.editor.IEditorDecorationsCollection | null = null;
 /** Is there anything to undo and to redo? */
 const undoable = ref({ undo: false, redo: false });
 const countSteps = (): void =>
@@ -50,8 +63,14 @@ function show(): void {
   if (model === null) return;
   openTexts.set(model, { problems, companion, machines });
   monaco.editor.setModelMarkers(model, 'problems', markersOf(problems, name));
-  // An observer in test/bench/editor.ts gets the mark. The browser would keep every mark for ever.
-  performance.clearMarks(performance.mark('corosync.conf: markers').name);
+}
+
+function mark(): void {
+  marks?.set([
+    ...(origin === null ? [] : changeMarks(origin, text.value)),
+    ...noteMarks(notes),
+    ...litMarks(litBlocks),
+  ]);
 }
 
 function readOnlyOptions(): monaco.editor.IEditorOptions {
@@ -81,18 +100,29 @@ onMounted(() => {
     lightbulb: { enabled: monaco.editor.ShowLightbulbIconMode.OnCode },
     occurrencesHighlight: 'off',
     selectionHighlight: false,
+    renderWhitespace: 'none',
   });
   hoversOutliveEditors();
   const keybindings = [monaco.KeyMod.CtrlCmd | monaco.KeyCode.KeyS];
   const review = editor.addAction({ id: 'review', label: 'Compare', keybindings, run: () => emit('review') });
-  const copy = editor.addAction({
-    id: 'copy-address',
-    label: 'Copy address of this line',
-    contextMenuGroupId: '9_cutcopypaste',
-    run: (here) => copyAddress(addressOf(here.getPosition()?.lineNumber ?? 1)),
-  });
+  const copy =
+    addressOf &&
+    editor.addAction({
+      id: 'copy-address',
+      label: 'Copy address of this line',
+      contextMenuGroupId: '9_cutcopypaste',
+      run: (here) => copyAddress(addressOf(here.getPosition()?.lineNumber ?? 1)),
+    });
   // Monaco keeps actions in a list of the whole page, and with them the editor and its screen.
-  editor.onDidDispose(() => [review, copy].forEach((action) => action.dispose()));
+  editor.onDidDispose(() => [review, copy].forEach((action) => action?.dispose()));
+  editor.onDidChangeCursorPosition(({ position }) => emit('cursor', position.lineNumber));
+  // The list of problems may grow over the line in which one types.
+  editor.onDidLayoutChange(() => {
+    const position = editor?.hasTextFocus() === true ? editor.getPosition() : null;
+    if (position !== null) editor?.revealPosition(position);
+  });
+  marks = editor.createDecorationsCollection();
+  mark();
   show();
 });
 
@@ -124,15 +154,23 @@ let outside = { line: 0, version: -1, atMs: 0 };
 watch(text, (fresh) => {
   if (model === null || model.getValue() === fresh) return;
   // A change from outside (the form, a fix, a discard) can be undone like any other.
-  const change = changedPart(model.getValue(), fresh);
-  const range = monaco.Range.fromPositions(model.getPositionAt(change.from), model.getPositionAt(change.to));
+  const edits = editsBetween(model.getValue(), fresh);
+  const [first] = edits;
+  if (first === undefined) return;
+  const isInOneLine = edits.length === 1 && first.line === first.endLine;
   const { line, version, atMs } = outside;
   const typesOn =
-    line === range.startLineNumber && version === model.getAlternativeVersionId() && Date.now() - atMs < ONE_STEP_MS;
+    isInOneLine &&
+    line === first.line &&
+    version === model.getAlternativeVersionId() &&
+    Date.now() - atMs < ONE_STEP_MS;
   if (!typesOn) model.pushStackElement();
-  model.pushEditOperations([], [{ range, text: change.text }], () => null);
-  outside = { line: range.startLineNumber, version: model.getAlternativeVersionId(), atMs: Date.now() };
+  const operations = edits.map((edit) => ({ range: rangeOf(edit), text: edit.text }));
+  model.pushEditOperations(editor?.getSelections() ?? [], operations, () => null);
+  outside = { line: first.line, version: model.getAlternativeVersionId(), atMs: Date.now() };
 });
+// The marks need the lines of the model, which the watchers above bring up to date.
+watch(() => [text.value, origin, notes, litBlocks], mark, { flush: 'post' });
 watch(
   () => theme.dark,
   (dark) => monaco.editor.setTheme(themeName(dark)),
@@ -144,6 +182,12 @@ function reveal(line: number, column: number): void {
   editor?.revealLineInCenterIfOutsideViewport(line);
   editor?.focus();
 }
+/** Selects whole lines and scrolls to them. The focus stays where it is. */
+function select(from: number, to: number): void {
+  const last = Math.min(to, model?.getLineCount() ?? 1);
+  editor?.setSelection(new monaco.Selection(last, model?.getLineMaxColumn(last) ?? 1, from, 1));
+  editor?.revealLinesInCenterIfOutsideViewport(from, last);
+}
 /** Monaco's types leave these out. Its commands of the same names act on the text field that has the focus. */
 interface Steps {
   undo(): void;
@@ -152,20 +196,7 @@ interface Steps {
 const steps = (): Steps | null => model as (monaco.editor.ITextModel & Steps) | null;
 const undo = (): void => steps()?.undo();
 const redo = (): void => steps()?.redo();
-defineExpose({ reveal, undo, redo, undoable, focus: () => editor?.focus() });
-
-/** The part of a text that another one replaces: from where it begins to differ to where both end alike. */
-function changedPart(
-  before: string,
-  after: string,
-): { readonly from: number; readonly to: number; readonly text: string } {
-  const shorter = Math.min(before.length, after.length);
-  let from = 0;
-  while (from < shorter && before[from] === after[from]) from += 1;
-  let same = 0;
-  while (same < shorter - from && before.at(-1 - same) === after.at(-1 - same)) same += 1;
-  return { from, to: before.length - same, text: after.slice(from, after.length - same) };
-}
+defineExpose({ reveal, select, undo, redo, undoable, focus: () => editor?.focus() });
 </script>
 
 <template>
@@ -176,5 +207,42 @@ function changedPart(
 .editor {
   width: 100%;
   height: 100%;
+}
+
+/* Monaco sets the width of a mark itself, so the bar is a border. */
+.editor :deep(.gutter-mark) {
+  margin-left: 4px;
+  border-left: 3px solid var(--changed);
+}
+
+.editor :deep(.gutter-added) {
+  border-color: var(--good);
+}
+
+.editor :deep(.gutter-removed) {
+  border-color: transparent;
+}
+
+.editor :deep(.gutter-removed)::after {
+  content: '';
+  position: absolute;
+  bottom: -5px;
+  left: -3px;
+  border: 5px solid transparent;
+  border-left: 7px solid var(--bad);
+}
+
+.editor :deep(.lit-line) {
+  background: color-mix(in oklab, var(--accent) 9%, transparent);
+}
+
+.editor :deep(.view-line .line-note) {
+  color: var(--changed);
+  font-weight: 600;
+}
+
+.editor :deep(.view-line .muted-note) {
+  color: var(--text-faint);
+  font: var(--type-s);
 }
 </style>

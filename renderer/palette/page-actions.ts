@@ -10,6 +10,7 @@ import {
   Download,
   FilePlus,
   FolderPlus,
+  FileSearch,
   HeartPulse,
   History,
   Pause,
@@ -24,6 +25,7 @@ import type { Component } from 'vue';
 import type { ClusterView, GuestView } from '../../electron/host/api.ts';
 import { whyNot, type Action } from '../guests/why-not.ts';
 import { showManual } from '../routing/overlays.ts';
+import { LOCAL_FILE } from '../configuration/local-file.ts';
 import { askPage, goTo, type PageAction, type Screen } from '../routing/route.ts';
 import { SCREEN_LABELS } from '../routing/screens.ts';
 import { useDialogs } from '../stores/dialogs.ts';
@@ -39,19 +41,21 @@ interface Part {
 
 export function partsOfPages(cluster: ClusterView | null): Part[] {
   const manual = { text: 'Manual', icon: BookOpen, detail: 'Help', run: showManual };
-  if (cluster === null) return [manual];
   const part = (text: string, icon: Component, screen: Screen, rest = '', query = {}): Part => ({
     text,
     icon,
     detail: SCREEN_LABELS[screen].text,
     run: () => goTo({ screen, rest, query }),
   });
+  const file = part('Edit a corosync.conf without a cluster', FileSearch, 'configuration', LOCAL_FILE);
+  if (cluster === null) return [file, manual];
   return [
     ...(cluster.capabilities.realMachines ? [part('High availability', HeartPulse, 'guests', 'ha')] : []),
     ...(cluster.capabilities.editGuests ? [part('Backup jobs', CalendarClock, 'guests', 'backups')] : []),
     { ...part('Check-up', Stethoscope, 'topology'), run: () => askPage('topology', 'check-up') },
     part('Links over time', ChartLine, 'network'),
     part('History of corosync.conf', History, 'configuration', '', { history: 'yes' }),
+    file,
     { ...part('Former and deleted files', History, 'files'), run: () => askPage('files', 'file-history') },
     manual,
   ];

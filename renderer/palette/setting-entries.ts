@@ -1,7 +1,7 @@
 /** The settings of the cluster's corosync.conf with their present values, those that are not set too. */
 import { SlidersHorizontal } from '@lucide/vue';
 import type { ClusterView } from '../../electron/host/api.ts';
-import { dialectOf } from '../configuration/draft.ts';
+import { knownFactsOf } from '../apply/known-facts.ts';
 import { nameOfSetting, originOf, situationOf, unitOf } from '../configuration/form/setting-words.ts';
 import { settingsOf } from '../configuration/form/settings.ts';
 import { backend } from '../connection/backend.ts';
@@ -18,7 +18,7 @@ export async function settingEntries(cluster: ClusterView): Promise<readonly Ent
   if (last.of === of) return last.entries;
   try {
     const { text } = (await backend.openConf(clusterId)).file;
-    const dialect = dialectOf(cluster);
+    const { dialect } = knownFactsOf(cluster);
     const situation = situationOf(text, dialect);
     const settings = settingsOf(text, dialect).filter(({ path }) => path !== 'nodelist.node');
     const entries = settings.map((setting): Entry => {

@@ -26,6 +26,7 @@ const {
   turning,
   failing,
   resting = [],
+  still = false,
   lit = null,
   marks = new Map<number, ChangeMark>(),
   onPick = undefined,
@@ -47,6 +48,8 @@ const {
   turning: boolean;
   /** A link that the user lets fail in thought. */
   failing: number | null;
+  /** The ring is that of a file, so it neither turns nor forms. */
+  still?: boolean;
   /** The link that stands out from the others. */
   lit?: number | null;
   /** The links that a draft adds, changes or removes. */
@@ -166,7 +169,7 @@ onBeforeUnmount(stop);
 <template>
   <svg
     class="lines"
-    :class="[tone, { forming: !turning && tone === 'well' }]"
+    :class="[tone, { forming: !turning && !still && tone === 'well' }]"
     :viewBox="`0 0 ${size.width} ${size.height}`"
   >
     <path v-for="{ path, rests } in lost" :key="path" class="lost" :class="{ rests }" :d="path" />

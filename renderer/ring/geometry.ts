@@ -56,15 +56,20 @@ const MIDDLE: Size = { width: 92, height: 52 };
 
 const boxOf = (stage: Size): Box => ({ x: 0, y: 0, ...stage });
 
-/** Places `count` nodes evenly, the first at the top, with the largest cards that do not overlap. */
-export function layOut(count: number, stage: Size | Box, cards: readonly Density[] = ['full', 'compact']): RingLayout {
+/** Places `count` nodes evenly, the first at the top, with the largest cards that do not overlap. `middle`: half the size of the text in the centre. */
+export function layOut(
+  count: number,
+  stage: Size | Box,
+  cards: readonly Density[] = ['full', 'compact'],
+  middle = MIDDLE,
+): RingLayout {
   const box = 'x' in stage ? stage : boxOf(stage);
   for (const density of cards) {
     const layout = withDensity(count, box, density);
-    if (fits(layout)) return layout;
+    if (fits(layout, middle)) return layout;
   }
   const ring = withDensity(count, box, 'mark');
-  return hasRoomInRows(ring) ? inRows(ring) : inGrid(ring);
+  return hasRoomInRows(ring, middle) ? inRows(ring) : inGrid(ring);
 }
 
 function withDensity(count: number, box: Box, density: Density): RingLayout {
@@ -93,19 +98,20 @@ function withDensity(count: number, box: Box, density: Density): RingLayout {
 /** Distance between two rows of marks. */
 const ROW = 36;
 
-function rowsOf({ places, radius }: RingLayout): number {
-  const room = 2 * Math.PI * Math.sqrt((radius.x ** 2 + radius.y ** 2) / 2);
-  return Math.min(4, Math.ceil((places.length * (CARD.mark.width + 4)) / room));
+const ROW_COUNTS = [1, 2, 3, 4];
+
+/** The fewest rows in which the marks have room beside each other; null when four are too few. The innermost row is the shortest. */
+function rowsNeeded({ places, radius }: RingLayout): number | null {
+  const roomIn = (rows: number): number => 2 * Math.PI * (Math.min(radius.x, radius.y) - (rows - 1) * ROW) * rows;
+  return ROW_COUNTS.find((rows) => roomIn(rows) >= places.length * (CARD.mark.width + 2)) ?? null;
 }
 
-/** The innermost row is the shortest. */
-function hasRoomInRows(layout: RingLayout): boolean {
-  const rows = rowsOf(layout);
-  const inner = (rows - 1) * ROW;
+const rowsOf = (layout: RingLayout): number => rowsNeeded(layout) ?? 1;
+
+function hasRoomInRows(layout: RingLayout, middle: Size): boolean {
+  const rows = rowsNeeded(layout);
   const { x, y } = layout.radius;
-  const room = 2 * Math.PI * Math.max(0, Math.min(x, y) - inner);
-  const hasMiddle = Math.min(x, y) - inner - ROW > MIDDLE.width;
-  return layout.places.length <= rows || (hasMiddle && (room * rows) / layout.places.length >= CARD.mark.width + 2);
+  return layout.places.length <= 1 || (rows !== null && Math.min(x, y) - rows * ROW > middle.width);
 }
 
 /** Half the height of the text above the marks, and its distance to them. */
@@ -151,7 +157,7 @@ function pointAt({ centre, radius }: Pick<RingLayout, 'centre' | 'radius'>, angl
   };
 }
 
-function fits({ places, centre, density }: RingLayout): boolean {
+function fits({ places, centre, density }: RingLayout, middle: Size): boolean {
   const { width, height } = CARD[density];
   const apart = places.every((one, index) =>
     places
@@ -162,7 +168,7 @@ function fits({ places, centre, density }: RingLayout): boolean {
     places.length === 1 ||
     places.every(
       ({ x, y }) =>
-        Math.abs(x - centre.x) - width / 2 >= MIDDLE.width || Math.abs(y - centre.y) - height / 2 >= MIDDLE.height,
+        Math.abs(x - centre.x) - width / 2 >= middle.width || Math.abs(y - centre.y) - height / 2 >= middle.height,
     );
   return apart && roomy;
 }

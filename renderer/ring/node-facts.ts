@@ -2,7 +2,7 @@
 import type { ClusterMember, ClusterView, LinkStatus, MemberDown, ShownReport } from '../../electron/host/api.ts';
 import type { Tone } from '../words/host-words.ts';
 import { linkNames, linksToBlame, type BrokenPair } from '../words/member-links.ts';
-import { shortNames } from './short-names.ts';
+import { namesOnCards } from './short-names.ts';
 import { sentence } from '../words/health-words.ts';
 
 /** Only plain values, so that two can be compared: what has not changed is not drawn again. */
@@ -39,20 +39,13 @@ export interface NodeFacts {
   readonly here: boolean;
 }
 
-const MAX_LENGTH_ON_CARD = 18;
-const MAX_LENGTH_ON_SMALL_CARD = 11;
-const MAX_LENGTH_ON_MARK = 5;
-
 /** `reportOf`: what the node on this host says of itself now; null while it cannot be reached. */
 export function nodeFacts(
   cluster: ClusterView,
   broken: readonly BrokenPair[],
   reportOf: (hostId: string | null) => ShownReport | null,
 ): NodeFacts[] {
-  const names = cluster.members.map(({ name }) => name);
-  const [short, brief, marks] = [MAX_LENGTH_ON_CARD, MAX_LENGTH_ON_SMALL_CARD, MAX_LENGTH_ON_MARK].map((most) =>
-    shortNames(names, most),
-  );
+  const namesOf = namesOnCards(cluster.members.map(({ name }) => name));
   const latencies = fastest(cluster.links);
   const ring = cluster.members.filter(({ state }) => state === 'member').map(({ nodeId }) => nodeId);
   const blamed = linksToBlame(ring, broken);
@@ -62,13 +55,10 @@ export function nodeFacts(
     const links = blamed.get(nodeId) ?? [];
     return {
       nodeId,
-      name,
+      ...namesOf(name),
       votes,
       state,
       guests,
-      shortName: short?.get(name) ?? name,
-      briefName: brief?.get(name) ?? name,
-      mark: (marks?.get(name) ?? name).slice(-MAX_LENGTH_ON_MARK),
       address: addresses[0]?.address ?? '',
       ...stateOf(member, cluster, links),
       downSinceMs: down === null ? null : (member.maintenanceMs ?? down.sinceMs),

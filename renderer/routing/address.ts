@@ -7,9 +7,9 @@
 export const SCREENS = [
   'overview',
   'topology',
+  'configuration',
   'guests',
   'storage',
-  'configuration',
   'firewall',
   'network',
   'files',
@@ -24,7 +24,7 @@ export interface Address {
   readonly screen: Screen;
   /**
    * The item that is selected on the screen; '' when nothing is. On `topology` and `node` the name of a node, on `guests` the number of a guest, on `files` a
-   * path in /etc/pve, on `configuration` a line or a setting such as `totem.token`, on `firewall` the name of the node whose host.fw is
+   * path in /etc/pve, on `configuration` a line, a setting such as `totem.token`, or `file` for a file of this computer, on `firewall` the name of the node whose host.fw is
    * open or the number of a guest, on `hosts` the id of a host, on `timeline` one of its views.
    */
   readonly rest: string;

@@ -1,12 +1,18 @@
 <script setup lang="ts">
 import { FileUp } from '@lucide/vue';
 import { onScopeDispose, ref } from 'vue';
+import { LOCAL_FILE, looksLikeConf, readConf, useLocalConf } from '../configuration/local-file.ts';
 import { route } from '../routing/route.ts';
-import { isPasting, openText, takeDrop } from './dropped-logs.ts';
+import { useFleet } from '../stores/fleet.ts';
+import { useToasts } from '../stores/toasts.ts';
+import { isPasting, openFiles, openText, takeDrop } from './dropped-logs.ts';
 import PasteLogs from './PasteLogs.vue';
 import { isDialogOpen } from '../ui/shortcuts.ts';
 
-/** Takes log files that are dropped anywhere on the window, and text that is pasted on the Timeline. */
+/** Takes log files that are dropped anywhere on the window, and text that is pasted on the Timeline. A corosync.conf goes to its editor. */
+const fleet = useFleet();
+const toasts = useToasts();
+const localConf = useLocalConf();
 const over = ref(false);
 
 /** Two pages and some dialogs take files for themselves. */
@@ -24,13 +30,31 @@ function drop(event: DragEvent): void {
   over.value = false;
   if (!isMine(event) || event.dataTransfer === null) return;
   event.preventDefault();
-  takeDrop(event.dataTransfer);
+  const { files, items } = event.dataTransfer;
+  const [file] = files;
+  const isOneFile = file !== undefined && files.length === 1 && items[0]?.webkitGetAsEntry()?.isDirectory !== true;
+  if (isOneFile) void takeFile(file);
+  else takeDrop(event.dataTransfer);
+}
+
+async function takeFile(file: File): Promise<void> {
+  // A log may be too large for a corosync.conf, or packed.
+  const isConf = /corosync.*\.conf$/i.test(file.name) || looksLikeConf(await readConf(file).catch(() => ''));
+  if (isConf)
+    await toasts.attempt('Could not open the file', async () => localConf.open(await readConf(file), file.name));
+  else openFiles([file]);
 }
 
 function paste({ clipboardData, target }: ClipboardEvent): void {
   const text = clipboardData?.getData('text/plain') ?? '';
-  const isField = target instanceof Element && target.closest('input, textarea') !== null;
-  if (route.value.screen === 'timeline' && !isField && !isDialogOpen() && text.trim() !== '') openText(text);
+  const isField = target instanceof Element && target.closest('input, textarea, .monaco-editor') !== null;
+  if (isField || isDialogOpen() || text.trim() === '') return;
+  const { rest, screen } = route.value;
+  const isForFile = fleet.cluster === null || (screen === 'configuration' && rest === LOCAL_FILE);
+  // The empty editor takes any text, and says what is wrong with it.
+  const isAwaited = screen === 'configuration' && localConf.file === undefined;
+  if (screen === 'timeline') openText(text);
+  else if (isForFile && (isAwaited || looksLikeConf(text))) localConf.open(text);
 }
 
 const listening = new AbortController();
@@ -45,7 +69,8 @@ onScopeDispose(() => listening.abort());
 
 <template>
   <p v-if="over" class="hint title-l" data-testid="log-drop">
-    <FileUp class="icon" aria-hidden="true" />Drop log files, a folder or a report to have them explained
+    <FileUp class="icon" aria-hidden="true" />Drop log files, a folder, a report or a corosync.conf to have them
+    explained
   </p>
   <PasteLogs v-if="isPasting" @close="isPasting = false" />
 </template>

@@ -83,7 +83,7 @@ async function filesBelow(entries: readonly FileSystemEntry[]): Promise<DroppedF
   return files;
 }
 
-function openFiles(files: readonly File[]): void {
+export function openFiles(files: readonly File[]): void {
   const found = files.map((file) => ({ path: file.webkitRelativePath || file.name, file }));
   const names = new Set(found.map(({ path }) => path.replace(/\/.*/, '')));
   if (found.length > 0) void open([...names], Promise.resolve(found));

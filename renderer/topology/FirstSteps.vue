@@ -1,9 +1,10 @@
 <script setup lang="ts">
-import { Check, FlaskConical, LoaderCircle, Rotate3d, Server } from '@lucide/vue';
+import { Check, FileCode2, FlaskConical, LoaderCircle, Rotate3d, Server } from '@lucide/vue';
 import { computed } from 'vue';
 import type { HostView } from '../../electron/host/api.ts';
 import { startDemo } from '../demo/demo-menu.ts';
 import TryDemo from '../demo/TryDemo.vue';
+import { goTo } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
 import EmptyState from '../ui/EmptyState.vue';
@@ -81,7 +82,12 @@ function startingWords(host: HostView): string {
         {{ words }}
       </li>
     </ol>
-    <template #action><NextStep /><TryDemo /></template>
+    <template #action>
+      <NextStep /><TryDemo />
+      <Button :icon="FileCode2" data-testid="try-file" @click="goTo({ screen: 'configuration', rest: '' })"
+        >Open a corosync.conf</Button
+      >
+    </template>
   </EmptyState>
   <Loading v-else-if="looking" text="Checking your hosts" />
   <EmptyState v-else :icon="Rotate3d" title="No cluster yet">

@@ -51,7 +51,6 @@ describe('the editor of corosync.conf', () => {
     });
     await page.getByTestId('ring').waitFor(seconds(60));
     await page.getByRole('navigation').getByRole('link', { name: 'Configuration' }).click();
-    await page.getByTestId('edit-tab').click();
     await page.locator('.view-lines').first().waitFor(seconds(30));
   });
   after(async () => {
@@ -68,13 +67,11 @@ describe('the editor of corosync.conf', () => {
     if (await button.isEnabled()) await button.click();
   };
 
-  test('the outline lists the nodes, and a click goes there', async () => {
-    const outline = page.getByTestId('conf-outline');
-    assert.match(await outline.innerText(), /nodelist[\s\S]*3 nodes[\s\S]*demo1[\s\S]*demo3/);
-    await outline.getByRole('button', { name: /demo2/ }).click();
-    await page.keyboard.press('ArrowDown');
-    await page.keyboard.press('End');
-    await view.screenshot('e1-outline');
+  test('the ring stands beside the text, and a click on a node goes to its block', async () => {
+    assert.match(await page.getByTestId('draft-ring').innerText(), /demo1[\s\S]*demo2[\s\S]*demo3/);
+    await page.getByTestId('draft-node-demo2').click();
+    for (const key of ['Escape', 'F6', 'ArrowLeft', 'ArrowDown', 'End']) await page.keyboard.press(key);
+    await view.screenshot('e1-ring');
   });
 
   test('F2 on a node’s name renames it; a name that is taken is refused with the reason', async () => {
@@ -115,10 +112,9 @@ describe('the editor of corosync.conf', () => {
   });
 
   test('sections fold', async () => {
-    await page
-      .getByTestId('conf-outline')
-      .getByRole('button', { name: /nodelist/ })
-      .click();
+    await page.getByTestId('conf-editor').locator('.view-lines').click();
+    await page.keyboard.press('Control+Home');
+    await page.getByTestId('conf-editor').getByText('nodelist').click();
     await page.keyboard.press('Control+Shift+BracketLeft');
     await page
       .getByTestId('conf-editor')
@@ -267,7 +263,12 @@ describe('the editor of corosync.conf', () => {
     await goTo('Configuration');
     await header(`${version}\\s*→\\s*${version + 2}`);
     assert.equal(await page.getByTestId('form-token').inputValue(), '5000');
+    await page.getByTestId('edit-tab').click();
+    await page.getByTestId('draft-quorum').click();
+    await page.keyboard.press('Escape');
+    await shows(new RegExp(`${version}\\s→\\s${version + 2}\\s+Version\\s${version + 1}\\swas\\srolled\\sback`));
     await inBothThemes('e5b-rolled-back');
+    await page.getByTestId('form-tab').click();
     await applyWithEnter(version + 2);
     await page.getByTestId('trial-keep').click();
     await page.getByTestId('trial-bar').waitFor({ state: 'detached', ...seconds(20) });

@@ -295,7 +295,7 @@ test('a new version of corosync.conf does not change the view', async () => {
   served.show(snapshot);
 });
 
-test('operations leave the outline and the problems of corosync.conf in sight', async () => {
+test('operations leave the consequences and the problems of corosync.conf in sight', async () => {
   const { page } = view;
   served.show({ ...snapshot, operations: inventedOperations('prod') });
   for (const size of [
@@ -306,7 +306,7 @@ test('operations leave the outline and the problems of corosync.conf in sight', 
     await page.evaluate("location.hash = '#/configuration?operation=op2'");
     await page.getByTestId('edit-tab').click();
     await page.getByTestId('operations-drawer').getByText('pve1 has no route to 10.20.0.7').waitFor();
-    for (const name of ['Outline', 'Problems']) {
+    for (const name of ['Consequences', 'Problems']) {
       const box = await page.getByRole('heading', { name, exact: true }).boundingBox();
       assert.ok(box !== null && box.y + box.height < size.height, `${name} at ${size.width}`);
     }

@@ -65,7 +65,6 @@ describe('the main job', () => {
 
   test('a mistake in corosync.conf is underlined with the reason, and cannot be applied', async () => {
     await goTo('Configuration');
-    await page.getByTestId('edit-tab').click();
     const editor = page.getByTestId('conf-editor');
     await editor.locator('.view-lines').waitFor(seconds(30));
     await placeCursorAfter(page, 'config_version:');
@@ -115,13 +114,10 @@ describe('the main job', () => {
       assert.match(text, /debug: on/);
     }
     if (runsAsRoot) assert.equal(versionIn(onNode('pve3', 'cat', '/etc/pve/corosync.conf.bak')), before);
-    for (const name of ['pve1', 'pve2', 'pve3']) {
-      await page
-        .getByTestId(`node-version-${name}`)
-        .getByText(String(before + 1))
-        .first()
-        .waitFor(seconds(20));
-    }
+    await page
+      .getByTestId('node-versions')
+      .getByText(`All nodes run version ${before + 1}.`)
+      .waitFor(seconds(20));
   });
 
   test(

@@ -3,8 +3,6 @@ import { Plus, Redo2, Undo2 } from '@lucide/vue';
 import { computed, nextTick, ref, useTemplateRef } from 'vue';
 import {
   addNode,
-  applyEdits,
-  diagnose,
   protect,
   protectionOf,
   whyNotValue,
@@ -12,30 +10,29 @@ import {
   type Dialect,
   type Protection,
 } from '../../../agent/conf/index.ts';
-import { useDialogs } from '../../stores/dialogs.ts';
-import { useFleet } from '../../stores/fleet.ts';
+import { withSetting } from '../../../agent/conf/setting-edits.ts';
 import Banner from '../../ui/Banner.vue';
 import Button from '../../ui/Button.vue';
 import IconButton from '../../ui/IconButton.vue';
 import SelectInput from '../../ui/SelectInput.vue';
 import TextInput from '../../ui/TextInput.vue';
 import ProblemList from '../../editor/ProblemList.vue';
-import { machinesOf, type Machine } from '../../addresses/address-offers.ts';
-import AddLinkDialog from './AddLinkDialog.vue';
-import FormRow from './FormRow.vue';
+import type { Machine } from '../../addresses/address-offers.ts';
 import NodeTable from './NodeTable.vue';
-import { linksWords, nameOfSetting, situationOf, votesWords } from './setting-words.ts';
+import { nameOfSetting, situationOf } from './setting-words.ts';
 import SettingRow from './SettingRow.vue';
-import { placeProblems, searchSettings, settingsOf, withSetting, type Setting } from './settings.ts';
+import { placeProblems, searchSettings, settingsOf, type Setting } from './settings.ts';
 
 /** The file as a form. Every field changes only its own line of the text. */
 const text = defineModel<string>({ required: true });
-const { problems, dialect, undoable } = defineProps<{
+const { problems, dialect, machines, undoable } = defineProps<{
   problems: readonly Diagnostic[];
   dialect: Dialect;
+  /** In the order of the nodelist. */
+  machines: readonly Machine[];
   undoable: { readonly undo: boolean; readonly redo: boolean };
 }>();
-const emit = defineEmits<{ fix: [problem: Diagnostic]; reveal: [line: number]; undo: []; redo: [] }>();
+const emit = defineEmits<{ fix: [problem: Diagnostic]; reveal: [line: number]; addLink: []; undo: []; redo: [] }>();
 
 /** Most clusters need no other settings. */
 const COMMON = ['totem.token', 'totem.secauth', 'quorum.two_node', 'quorum.wait_for_all'];
@@ -47,14 +44,10 @@ const PROTECTIONS: readonly { readonly value: Protection; readonly text: string 
   { value: 'none', text: 'Off' },
 ];
 
-const fleet = useFleet();
-const dialogs = useDialogs();
 const form = useTemplateRef('form');
 /** Why the last change could not be made. */
 const refusal = ref<string | null>(null);
 const search = ref('');
-/** The number of the link that the dialog adds; null while it is closed. */
-const adding = ref<number | null>(null);
 
 const settings = computed(() => settingsOf(text.value, dialect));
 const situation = computed(() => situationOf(text.value, dialect));
@@ -77,11 +70,6 @@ const found = computed(() =>
   ),
 );
 const searching = computed(() => search.value.trim() !== '');
-/** Keeps its identity while nothing changes: rendering on every snapshot would reset a field that is being typed in. */
-const machines = computed<readonly Machine[]>((old) => {
-  const fresh = machinesOf(text.value, fleet.cluster, fleet.hosts);
-  return old !== undefined && JSON.stringify(old) === JSON.stringify(fresh) ? old : fresh;
-});
 
 function set(setting: Pick<Setting, 'id' | 'path' | 'name'>, value: string | null): void {
   refusal.value = value === null ? null : whyNotValue(value);
@@ -101,39 +89,8 @@ function newNode(): void {
   take(addNode(text.value, { nodeId, name: `node${nodeId}`, votes: 1, addresses: [] }));
 }
 
-function newLink(): void {
-  const { cluster } = fleet;
-  if (cluster?.capabilities.changeLive === true) {
-    // The agents add it while the cluster runs. An edit of the file stays, and is merged afterwards.
-    dialogs.open({ kind: 'addresses', clusterId: cluster.id, link: null });
-    return;
-  }
-  const link = [0, 1, 2, 3, 4, 5, 6, 7].find((one) => !situation.value.links.includes(one));
-  refusal.value = link === undefined ? 'all eight links are in use' : null;
-  adding.value = link ?? null;
-}
-
-function linkAdded(made: string): void {
-  adding.value = null;
-  // Proxmox VE also needs an interface section for the new link.
-  const sections = fleet.cluster?.capabilities.proxmoxConfRules ? diagnose(made, { proxmox: true }) : [];
-  const edits = sections.flatMap(({ rule, fix }) => (rule === 'proxmox-interface-missing' ? (fix?.edits ?? []) : []));
-  text.value = applyEdits(made, edits);
-}
-
-/** Undoes changes of the text, not the letters of one field. */
-function undoByKey(event: KeyboardEvent): void {
-  if (!(event.ctrlKey || event.metaKey) || event.altKey || event.target === searchField()) return;
-  const key = event.key.toLowerCase();
-  if (key !== 'z' && key !== 'y') return;
-  event.preventDefault();
-  if (key === 'y' || event.shiftKey) emit('redo');
-  else emit('undo');
-}
-const searchField = (): HTMLElement | null => form.value?.querySelector<HTMLElement>('[type=search]') ?? null;
-
-/** Shows the field of a setting and puts the cursor there. `id`: `totem.token`, or `node#0` for the first node. */
-async function show(id: string): Promise<void> {
+/** Shows the field of a setting and puts the cursor there if `withFocus`. `id`: `totem.token`, or `node#0` for the first node. */
+async function show(id: string, withFocus = true): Promise<void> {
   const find = (): HTMLElement | null =>
     form.value?.querySelector<HTMLElement>(`[data-setting="${CSS.escape(id)}"]`) ?? null;
   search.value = '';
@@ -145,7 +102,8 @@ async function show(id: string): Promise<void> {
   }
   const field = find();
   field?.scrollIntoView({ block: 'center' });
-  field?.querySelector<HTMLElement>('input, select, button[role=switch]')?.focus({ preventScroll: true });
+  if (withFocus)
+    field?.querySelector<HTMLElement>('input, select, button[role=switch]')?.focus({ preventScroll: true });
 }
 
 /** Shows the field that a problem is about. */
@@ -161,7 +119,7 @@ defineExpose({ show, showProblem });
 </script>
 
 <template>
-  <div ref="form" class="form" data-testid="conf-form" @keydown="undoByKey">
+  <div ref="form" class="form" data-testid="conf-form">
     <div class="row-1">
       <TextInput
         v-model="search"
@@ -221,12 +179,6 @@ defineExpose({ show, showProblem });
                 />
               </template>
             </SettingRow>
-            <template v-if="setting.id === 'totem.token'">
-              <FormRow name="Links" :effect="linksWords(situation)">
-                <Button size="s" :icon="Plus" data-testid="form-add-link" @click="newLink()">Add link</Button>
-              </FormRow>
-              <FormRow name="Votes" :effect="votesWords(situation)" data-testid="form-votes" />
-            </template>
           </template>
         </div>
       </section>
@@ -234,7 +186,10 @@ defineExpose({ show, showProblem });
       <section>
         <header class="head">
           <h2>Nodes</h2>
-          <Button size="s" :icon="Plus" data-testid="form-add-node" @click="newNode()">Add node</Button>
+          <span class="row-2">
+            <Button size="s" :icon="Plus" data-testid="form-add-link" @click="emit('addLink')">Add link</Button>
+            <Button size="s" :icon="Plus" data-testid="form-add-node" @click="newNode()">Add node</Button>
+          </span>
         </header>
         <NodeTable
           v-model="text"
@@ -244,14 +199,6 @@ defineExpose({ show, showProblem });
           @refuse="(reason) => (refusal = reason)"
           @fix="(problem) => emit('fix', problem)"
           @reveal="(line) => emit('reveal', line)"
-        />
-        <AddLinkDialog
-          v-if="adding !== null"
-          :text="text"
-          :link="adding"
-          :machines="machines"
-          @add="linkAdded"
-          @close="adding = null"
         />
       </section>
 

@@ -1,15 +1,16 @@
 <script setup lang="ts">
 import { Trash2 } from '@lucide/vue';
 import { computed } from 'vue';
-import { model, parse, removeLink, whyNotValue, type Diagnostic } from '../../../agent/conf/index.ts';
+import { model, parse, type Diagnostic } from '../../../agent/conf/index.ts';
 import { removeSection } from '../../../agent/conf/edits.ts';
+import { withoutLink } from '../../../agent/conf/link-edits.ts';
+import { nodeSetting, withTyped } from '../../../agent/conf/setting-edits.ts';
 import { sectionsAt } from '../../../agent/conf/syntax.ts';
 import IconButton from '../../ui/IconButton.vue';
 import TextInput from '../../ui/TextInput.vue';
 import ProblemList from '../../editor/ProblemList.vue';
 import { offersFor, type Machine } from '../../addresses/address-offers.ts';
 import AddressField from '../../addresses/AddressField.vue';
-import { withSetting } from './settings.ts';
 
 /** The nodelist as a table with a row per node and a column per link. */
 const text = defineModel<string>({ required: true });
@@ -47,13 +48,8 @@ const idsNeedWork = computed(() => {
   return ids.some((id, index) => id === null || id < 1 || ids.indexOf(id) !== index);
 });
 
-function set(index: number, name: string, value: string): void {
-  const reason = whyNotValue(value);
-  emit('refuse', reason);
-  if (reason !== null) return;
-  const setting = { id: `nodelist.node.${name}#${index}`, path: 'nodelist.node', name };
-  text.value = withSetting(text.value, setting, value === '' ? null : value);
-}
+const set = (index: number, name: string, value: string): void =>
+  take(withTyped(text.value, nodeSetting(index, name), value));
 
 function take(result: { ok: true; value: string } | { ok: false; error: string }): void {
   emit('refuse', result.ok ? null : result.error);
@@ -83,7 +79,7 @@ const typed = (event: Event): string => (event.target instanceof HTMLInputElemen
                 v-if="links.length > 1"
                 :label="`Remove link ${link} from every node`"
                 :icon="Trash2"
-                @click="take(removeLink(text, link))"
+                @click="take(withoutLink(text, link))"
               />
             </span>
           </th>

@@ -1,5 +1,4 @@
 /** The settings of corosync.conf in plain words: their names, their effects, and why they have their values. Pure. */
-import { BUNDLED } from '../../../agent/conf/engines.ts';
 import {
   bundledTimers,
   derivedValues,
@@ -16,8 +15,6 @@ import {
   type DerivedValue,
   type Dialect,
 } from '../../../agent/conf/index.ts';
-import { afterFailures, survivableFailures } from '../../../agent/quorum/failures.ts';
-import { count } from '../../words/time.ts';
 import type { Setting } from './settings.ts';
 
 const NAMES: Readonly<Record<string, string>> = {
@@ -142,57 +139,14 @@ export function situationOf(text: string, dialect: Dialect): Situation {
 const tokenWords = ({ timers: { token, consensus } }: Situation): string =>
   `A dead node is noticed after ${exactTime(token)}. The cluster goes on without it after ${exactTime(token + consensus)} at most.`;
 
-function encryptionWords({ conf }: Situation): string {
-  const { cipher, hash } = encryptionOf(conf.totem);
+function encryptionWords({ conf, dialect }: Situation): string {
+  const { cipher, hash } = encryptionOf(conf.totem, dialect);
   if (cipher !== 'none') return `Packets are encrypted and signed (${cipher}, ${hash}).`;
   if (hash !== 'none') return `Packets are signed (${hash}), but not encrypted: others on the network can read them.`;
   return 'Packets are neither encrypted nor signed: others on the network can read and forge them.';
 }
 
-export function linksWords({ conf: { nodelist, totem }, dialect, links }: Situation): string {
-  const everywhere = links.filter((link) =>
-    nodelist.every(({ addresses }) => addresses.some((address) => address.link === link)),
-  );
-  if (links.length === 0) return 'No node has an address.';
-  if (links.length > everywhere.length) return 'Not every node has an address on every link.';
-  if (links.length === 1) return 'One network connects the nodes. If it fails, they lose each other.';
-  const single = dialect !== 'bundled' && (totem.transport ?? 'knet') !== 'knet' && totem.rrpMode === null;
-  if (single) return `Only the first link is used with transport ${totem.transport ?? ''}.`;
-  return links.length === 2
-    ? 'Two networks connect the nodes. Either one may fail.'
-    : `${links.length} networks connect the nodes. All but one may fail.`;
-}
-
 const nameOfNode = ({ name, nodeId }: ConfNode): string => name ?? `node ${nodeId ?? '?'}`;
-
-/** The votes of the cluster, and how many nodes may fail. */
-export function votesWords({ conf: { nodelist, quorum }, dialect }: Situation): string {
-  const ring = nodelist.map(({ nodeId, votes }, index) => ({ nodeId: nodeId ?? -1 - index, votes }));
-  const ofNodes = ring.reduce((sum, { votes }) => sum + votes, 0);
-  const total = ofNodes + (quorum.device?.votes ?? 0);
-  const expected = quorum.expectedVotes ?? total;
-  const needed = quorum.twoNode ? 1 : Math.floor(expected / 2) + 1;
-  if (quorum.provider === null) return 'Votes are not counted: every part of a divided cluster goes on by itself.';
-  if (needed > total)
-    return `${needed} votes are needed, but there are only ${total}: the cluster is always read-only.`;
-  const sum = `${count(total, 'vote')}, ${needed} needed.`;
-  if (ring.length < 2) return `${sum} There is no other node that could take over.`;
-  const flags = [
-    ...(quorum.twoNode ? ['2Node'] : []),
-    ...(quorum.autoTieBreaker ? ['AutoTieBreaker'] : []),
-    ...(quorum.lastManStanding ? ['LastManStanding'] : []),
-  ];
-  const status = { quorate: true, expectedVotes: expected, totalVotes: total, quorum: needed, flags };
-  const engine = dialect === 'bundled' ? BUNDLED : 'corosync';
-  const survives = survivableFailures(ring, status, engine);
-  if (survives > 0) return `${sum} Any ${survives === 1 ? 'one node' : `${survives} nodes`} may fail.`;
-  const spare = nodelist.filter((_, index) => {
-    const id = ring[index]?.nodeId ?? 0;
-    return afterFailures([id], ring, status, engine).quorate;
-  });
-  if (spare.length === 0) return `${sum} No node may fail.`;
-  return `${sum} Only ${spare.map(nameOfNode).join(' or ')} may fail.`;
-}
 
 function twoNodeWords({ conf: { nodelist, quorum }, dialect }: Situation): string {
   if (nodelist.length !== 2) return `Only for clusters of exactly two nodes. This one has ${nodelist.length}.`;

@@ -1,25 +1,16 @@
 /** The settings of a corosync.conf as the form shows them: those in the file, and those that can be added. Pure. */
 import {
-  addInterface,
   isBundledKey,
   keysOf,
   linksOf,
   parse,
-  setValue,
-  type ConfDocument,
   type Diagnostic,
   type Dialect,
   type KeyFact,
 } from '../../../agent/conf/index.ts';
-import { removeKeyFrom, setInSection } from '../../../agent/conf/edits.ts';
-import { wholeNumber } from '../../../agent/conf/model.ts';
-import { allSections, type Section } from '../../../agent/conf/syntax.ts';
+import { idOf, placesOf, type SettingName } from '../../../agent/conf/setting-edits.ts';
 
-export interface Setting {
-  /** `totem.token`; the settings of a link, a node or another repeated section end in `#` and its number. */
-  readonly id: string;
-  readonly path: string;
-  readonly name: string;
+export interface Setting extends SettingName {
   /** The link of an interface section; null elsewhere. */
   readonly link: number | null;
   /** Null where the file leaves it out. */
@@ -30,41 +21,8 @@ export interface Setting {
   readonly fact: KeyFact | null;
 }
 
-/** Each of these sections counts by itself. Others with the same name merge. */
-const REPEATED = new Set(['nodelist.node', 'uidgid', 'nozzle', 'logging.logger_subsys', 'logging.logging_daemon']);
 /** The form adds missing settings to these sections, and to links. */
 const OPEN_TO_MORE = ['totem', 'quorum', 'logging', 'system'];
-
-/** One section, or several that merge. */
-interface Place {
-  readonly path: string;
-  /** The suffix of the ids of its settings. */
-  readonly suffix: string;
-  readonly link: number | null;
-  readonly sections: Section[];
-}
-
-function placesOf(document: ConfDocument): Place[] {
-  const places = new Map<string, Place>();
-  const seen = new Map<string, number>();
-  for (const section of [document.root, ...allSections(document.root)]) {
-    const { path, entries } = section;
-    const valueOf = (name: string): string | null => entries.findLast((entry) => entry.name === name)?.value ?? null;
-    const link =
-      path === 'totem.interface'
-        ? (wholeNumber(valueOf('linknumber')) ?? wholeNumber(valueOf('ringnumber')) ?? 0)
-        : null;
-    const index = seen.get(path) ?? 0;
-    seen.set(path, index + 1);
-    const suffix = link !== null ? `#${link}` : REPEATED.has(path) ? `#${index}` : '';
-    const place = places.get(path + suffix) ?? { path, suffix, link, sections: [] };
-    places.set(path + suffix, place);
-    place.sections.push(section);
-  }
-  return [...places.values()];
-}
-
-const idOf = (path: string, name: string, suffix: string): string => `${path}.${name}${suffix}`;
 
 /** The settings in the file in its order, then all others that would have an effect. */
 export function settingsOf(text: string, dialect: Dialect): Setting[] {
@@ -104,22 +62,6 @@ export function settingsOf(text: string, dialect: Dialect): Setting[] {
     ...OPEN_TO_MORE.flatMap((path) => missing(path, null)),
     ...linksOf(document).flatMap((link) => missing('totem.interface', link)),
   ];
-}
-
-/** Changes only the line of the setting, or adds one. Null removes it. Throws when whyNotValue refuses the value. */
-export function withSetting(
-  text: string,
-  setting: Pick<Setting, 'id' | 'path' | 'name'>,
-  value: string | null,
-): string {
-  const { id, path, name } = setting;
-  const place = placesOf(parse(text)).find((one) => idOf(one.path, name, one.suffix) === id);
-  const sections = place?.sections ?? [];
-  if (value === null) return removeKeyFrom(text, sections, name);
-  const section = sections.findLast(({ entries }) => entries.some((entry) => entry.name === name)) ?? sections[0];
-  if (section !== undefined) return setInSection(text, section, name, value);
-  const link = wholeNumber(id.split('#')[1] ?? null);
-  return link === null ? setValue(text, path, name, value) : addInterface(text, link, { [name]: value });
 }
 
 export interface PlacedProblems {

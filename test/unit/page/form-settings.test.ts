@@ -1,21 +1,15 @@
 /** The form of corosync.conf: plain words that follow from the file, and edits that leave everything else as it is. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { diagnose, newConf, protect, protectionOf, setValue } from '../../../agent/conf/index.ts';
+import { consequencesOf, diagnose, newConf, protect, protectionOf, setValue } from '../../../agent/conf/index.ts';
 import {
   effectWords,
-  linksWords,
   nameOfSetting,
   originOf,
   situationOf,
-  votesWords,
 } from '../../../renderer/configuration/form/setting-words.ts';
-import {
-  placeProblems,
-  searchSettings,
-  settingsOf,
-  withSetting,
-} from '../../../renderer/configuration/form/settings.ts';
+import { placeProblems, searchSettings, settingsOf } from '../../../renderer/configuration/form/settings.ts';
+import { withSetting } from '../../../agent/conf/setting-edits.ts';
 
 const conf = (count: number, ...votes: readonly number[]): string =>
   newConf({
@@ -36,7 +30,8 @@ const settingOf = (text: string, id: string) => {
 };
 const effect = (text: string, id: string) => effectWords(settingOf(text, id), situationOf(text, 'corosync3'));
 const origin = (text: string, id: string) => originOf(settingOf(text, id), situationOf(text, 'corosync3'));
-const votes = (text: string, dialect: 'corosync3' | 'bundled' = 'corosync3') => votesWords(situationOf(text, dialect));
+const survives = (text: string, dialect: 'corosync3' | 'bundled' = 'corosync3') =>
+  consequencesOf(text, { running: null, dialect, hasTree: dialect === 'bundled' }).rows.map(({ after }) => after);
 
 describe('the form of corosync.conf', () => {
   test('says how long a dead node stays unnoticed, which depends on the number of nodes', () => {
@@ -46,14 +41,13 @@ describe('the form of corosync.conf', () => {
   });
 
   test('says how many nodes may fail', () => {
-    assert.match(votes(conf(3)), /^3 votes, 2 needed\. Any one node may fail\.$/);
-    assert.match(votes(conf(5)), /Any 2 nodes may fail\.$/);
-    assert.match(votes(conf(2)), /No node may fail\.$/);
-    assert.match(votes(conf(3, 3)), /Only n2 or n3 may fail\.$/);
+    assert.deepEqual(survives(conf(3)).slice(0, 2), ['any one node', 'either link']);
+    assert.equal(survives(conf(5))[0], 'any 2 nodes');
+    assert.equal(survives(conf(2))[0], 'no node');
+    assert.equal(survives(conf(3, 3))[0], 'any node but n1');
     const two = setValue(conf(2), 'quorum', 'two_node', '1');
-    assert.match(votes(two), /Any one node may fail\.$/);
-    assert.match(votes(two, 'bundled'), /Only n2 may fail\.$/);
-    assert.equal(linksWords(situationOf(conf(3), 'corosync3')), 'Two networks connect the nodes. Either one may fail.');
+    assert.equal(survives(two)[0], 'any one node');
+    assert.equal(survives(two, 'bundled')[0], 'only n2');
   });
 
   test('says why a setting has its value', () => {

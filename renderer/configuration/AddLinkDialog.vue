@@ -1,11 +1,11 @@
 <script setup lang="ts">
 import { computed, reactive, ref } from 'vue';
-import { addLink } from '../../../agent/conf/index.ts';
-import Banner from '../../ui/Banner.vue';
-import Button from '../../ui/Button.vue';
-import Dialog from '../../ui/Dialog.vue';
-import AddressField from '../../addresses/AddressField.vue';
-import { offersFor, onlyCommonNetwork, type Machine } from '../../addresses/address-offers.ts';
+import { withLink } from '../../agent/conf/link-edits.ts';
+import Banner from '../ui/Banner.vue';
+import Button from '../ui/Button.vue';
+import Dialog from '../ui/Dialog.vue';
+import AddressField from '../addresses/AddressField.vue';
+import { likeAddress, offersFor, onlyCommonNetwork, type Machine } from '../addresses/address-offers.ts';
 
 /** Asks for the address of every node on the new link. */
 const { text, link, machines } = defineProps<{
@@ -19,22 +19,28 @@ const chosen = reactive(new Map(onlyCommonNetwork(machines)));
 const refusal = ref<string | null>(null);
 const rows = computed(() => machines.map((machine) => ({ ...machine, offers: offersFor(machine, null) })));
 const without = computed(() => rows.value.filter(({ addresses, offers }) => addresses !== null && offers.length === 0));
+const isUnknown = computed(() => machines.every(({ addresses }) => addresses === null));
 const missing = computed(() => machines.filter(({ node }) => (chosen.get(node.nodeId ?? 0) ?? '') === ''));
 
-/** Also selects the address of every other node that has exactly one on the same network and none selected yet. */
+/**
+ * Also fills the empty fields of the other nodes: with their only address on the same network, or with a guess where their interfaces
+ * are unknown.
+ */
 function choose(nodeId: number | null, address: string): void {
   if (nodeId === null) return;
   chosen.set(nodeId, address);
   const network = rows.value.flatMap(({ offers }) => offers).find((one) => one.address === address)?.network;
-  for (const { node, offers } of rows.value) {
+  const model = machines.find(({ node }) => node.nodeId === nodeId)?.node;
+  for (const { node, offers, addresses } of rows.value) {
+    if (node.nodeId === null || model === undefined || (chosen.get(node.nodeId) ?? '') !== '') continue;
     const [first, second] = offers.filter((one) => one.network === network);
-    if (node.nodeId === null || first === undefined || second !== undefined) continue;
-    if ((chosen.get(node.nodeId) ?? '') === '') chosen.set(node.nodeId, first.address);
+    const found = addresses === null ? likeAddress(node, model, address) : second === undefined ? first?.address : null;
+    if (typeof found === 'string') chosen.set(node.nodeId, found);
   }
 }
 
 function add(): void {
-  const made = addLink(text, link, chosen);
+  const made = withLink(text, link, chosen);
   refusal.value = made.ok ? null : made.error;
   if (made.ok) emit('add', made.value);
 }
@@ -53,6 +59,9 @@ function add(): void {
         {{ without.map(({ name }) => name).join(', ') }} {{ without.length === 1 ? 'has' : 'have' }} no free address:
         other links use all of them. A new link needs another network that connects every node.
       </Banner>
+      <p v-if="isUnknown" class="muted">
+        Enter the first address. If it ends like that node’s other address, the rest is filled in alike.
+      </p>
       <label v-for="{ node, name, offers, addresses, old } in rows" :key="node.nodeId ?? 0" class="row">
         <span class="name">{{ name }}</span>
         <span v-if="addresses !== null && offers.length === 0" class="none">no free address</span>
@@ -64,7 +73,7 @@ function add(): void {
             :placeholder="addresses === null ? 'address on that network' : 'choose an address'"
             @set="(address) => choose(node.nodeId, address)"
           />
-          <span v-if="addresses === null" class="hint">Not connected: its interfaces are unknown.</span>
+          <span v-if="addresses === null && !isUnknown" class="hint">Not connected: its interfaces are unknown.</span>
           <span v-else-if="old" class="hint">Unreachable: these are its last known addresses.</span>
         </span>
       </label>

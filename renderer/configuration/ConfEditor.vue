@@ -1,0 +1,357 @@
+<script setup lang="ts">
+import { computed, nextTick, ref, shallowRef, useTemplateRef, watch } from 'vue';
+import {
+  applyEdits,
+  consequencesOf,
+  plannedChanges,
+  setConfigVersion,
+  syntaxErrorOf,
+  type ConfFacts,
+  type Diagnostic,
+  type Machine,
+} from '../../agent/conf/index.ts';
+import { nextLink } from '../../agent/conf/link-edits.ts';
+import type { ClusterView } from '../../electron/host/api.ts';
+import { machinesOf } from '../addresses/address-offers.ts';
+import ChangeList from '../apply/ChangeList.vue';
+import ConsequenceList from '../apply/ConsequenceList.vue';
+import EditorPane from '../editor/EditorPane.vue';
+import ProblemList from '../editor/ProblemList.vue';
+import { useFleet } from '../stores/fleet.ts';
+import { useToasts } from '../stores/toasts.ts';
+import { steady } from '../ui/steady.ts';
+import Tabs from '../ui/Tabs.vue';
+import { sentence } from '../words/health-words.ts';
+import AddLinkDialog from './AddLinkDialog.vue';
+import FormPane from './form/FormPane.vue';
+import { draftRing, partsAt, type RingPart } from './picture/draft-ring.ts';
+import RingPicture from './picture/RingPicture.vue';
+import { versionNotes, type VersionStep } from './version-note.ts';
+
+/** A corosync.conf as text or form, beside its ring, above its problems and consequences. All of them edit the same text. */
+const {
+  origin,
+  facts,
+  problems,
+  cluster = null,
+  machines = [],
+  version = null,
+} = defineProps<{
+  /** The file that the text was made from. */
+  origin: string;
+  facts: ConfFacts;
+  problems: readonly Diagnostic[];
+  /** A new key resets the undo history. */
+  fileKey: string;
+  /** Null for a file that belongs to no cluster. */
+  cluster?: ClusterView | null;
+  machines?: readonly Machine[];
+  /** Null while the text keeps its config_version. */
+  version?: VersionStep | null;
+}>();
+const text = defineModel<string>({ required: true });
+defineSlots<{ compare(): unknown; status(): unknown; link(shown: { link: number; close(): void }): unknown }>();
+
+/** The form or the text, as this user left it. */
+const EDITS_AS = 'ringmaster.edits-corosync-conf-as';
+const editsAs = (): 'edit' | 'form' => (localStorage.getItem(EDITS_AS) === 'form' ? 'form' : 'edit');
+const tab = ref<'edit' | 'form' | 'review'>(editsAs());
+watch(tab, (shown) => {
+  if (shown !== 'review') localStorage.setItem(EDITS_AS, shown);
+});
+
+const fleet = useFleet();
+const toasts = useToasts();
+const editor = useTemplateRef('editor');
+const form = useTemplateRef('form');
+const picture = useTemplateRef('picture');
+
+const syntaxError = computed(() => syntaxErrorOf(problems));
+/** A file with too many nodes parses, and cannot be drawn either. */
+const undrawable = computed(() => syntaxError.value ?? problems.find(({ rule }) => rule === 'too-many-nodes') ?? null);
+/** The last text that could be drawn. The text of another file does not count. */
+const drawn = computed<{ readonly origin: string; readonly text: string }>((last) => {
+  if (undrawable.value === null) return { origin, text: text.value };
+  return last?.origin === origin ? last : { origin, text: facts.running ?? '' };
+});
+const ring = computed(() => draftRing(facts.running ?? drawn.value.text, drawn.value.text));
+const consequences = computed(() =>
+  drawn.value.text.trim() === '' ? [] : consequencesOf(drawn.value.text, facts).rows,
+);
+const isChanged = computed(() => text.value !== origin);
+/** Without a cluster nothing is applied, and an unchanged file restarts nothing. */
+const shownConsequences = computed(() =>
+  consequences.value.filter(({ topic }) => topic !== 'restart' || (cluster !== null && isChanged.value)),
+);
+// The version is shown on its line.
+const differences = computed(() =>
+  undrawable.value === null && isChanged.value && facts.running !== null
+    ? plannedChanges(setConfigVersion(facts.running, 1), setConfigVersion(text.value, 1), facts.dialect)
+    : null,
+);
+const hasErrors = computed(() => problems.some(({ severity }) => severity === 'error'));
+const absent = computed(() => cluster?.members.filter(({ state }) => state !== 'member').length ?? 0);
+const nodeMachines = steady(() => machinesOf(ring.value.text, cluster, cluster === null ? [] : fleet.hosts));
+const notes = computed(() => (version === null || undrawable.value !== null ? [] : versionNotes(text.value, version)));
+const tabs = computed(() => [
+  { value: 'edit' as const, text: 'Text', testId: 'edit-tab' },
+  { value: 'form' as const, text: 'Form', testId: 'form-tab' },
+  {
+    value: 'review' as const,
+    text: 'Compare',
+    testId: 'review-tab',
+    ...(differences.value === null ? {} : { note: String(differences.value.length || 1) }),
+  },
+]);
+
+const cursorLine = ref(0);
+const lit = steady(() =>
+  tab.value === 'edit' && undrawable.value === null ? partsAt(ring.value, cursorLine.value) : [],
+);
+/** The key of the part whose fields are open on the ring. */
+const picked = shallowRef<string | null>(null);
+/** A link has lines in every node. The selection shows only its first block. */
+const litBlocks = steady(() => ring.value.links.find(({ key }) => key === picked.value)?.blocks ?? []);
+
+function pick(part: RingPart | null): void {
+  picked.value = part?.key ?? null;
+  const [block] = part?.blocks ?? [];
+  if (block !== undefined) editor.value?.select(block.from, block.to);
+  const index = ring.value.nodes.find((node) => node === part)?.index ?? null;
+  if (tab.value === 'form' && index !== null) void form.value?.show(`node#${index}`, false);
+}
+
+/** The number of the link that the dialog adds; null while it is closed. */
+const adding = ref<number | null>(null);
+function addLink(): void {
+  const link = nextLink(text.value, facts.dialect);
+  if (undrawable.value !== null) void revealLine(undrawable.value.line);
+  else if (link.ok) adding.value = link.value;
+  else toasts.show('bad', 'No link was added', sentence(link.error));
+}
+
+function linkAdded(made: string): void {
+  adding.value = null;
+  text.value = made;
+}
+
+function fix({ fix: found }: Diagnostic): void {
+  if (found !== null) text.value = applyEdits(text.value, found.edits);
+}
+
+function reveal(problem: Diagnostic): void {
+  if (tab.value === 'form') form.value?.showProblem(problem);
+  else void revealLine(problem.line, problem.column);
+}
+
+async function revealLine(line: number, column = 1): Promise<void> {
+  tab.value = 'edit';
+  // A hidden editor takes no focus.
+  await nextTick();
+  editor.value?.reveal(line, column);
+}
+
+/** Shows `text`, `form`, `compare`, a line by its number, or a setting such as `totem.token`. */
+async function show(place: string): Promise<void> {
+  if (/^\d+$/.test(place)) return revealLine(Number(place));
+  tab.value = place === 'text' ? 'edit' : place === 'compare' ? 'review' : 'form';
+  await nextTick();
+  if (tab.value === 'form' && place !== 'form') await form.value?.show(place);
+}
+
+function leaveComparison(): void {
+  if (tab.value === 'review') tab.value = editsAs();
+}
+defineExpose({ show, leaveComparison });
+
+/** F6 changes between the text and the ring. Undo in the ring and the form undoes changes of the text, not the letters of one field. */
+function press(event: KeyboardEvent): void {
+  const { altKey, ctrlKey, metaKey, shiftKey, target } = event;
+  const key = event.key.toLowerCase();
+  const isIn = (selector: string): boolean => target instanceof Element && target.closest(selector) !== null;
+  if (key === 'f6' && tab.value === 'edit') {
+    if (isIn('.monaco-editor')) picture.value?.focus();
+    else editor.value?.focus();
+  } else if ((ctrlKey || metaKey) && !altKey && /^[yz]$/.test(key) && !isIn('.monaco-editor, [type=search]')) {
+    if (key === 'y' || shiftKey) editor.value?.redo();
+    else editor.value?.undo();
+  } else return;
+  event.preventDefault();
+}
+</script>
+
+<template>
+  <div class="work" :class="`shows-${tab}`" @keydown="press">
+    <div class="left stack-0">
+      <Tabs v-model="tab" :tabs="tabs" :keep="['edit']" label="View" class="views">
+        <template #edit>
+          <EditorPane
+            ref="editor"
+            v-model="text"
+            :problems="problems"
+            :machines="machines"
+            :file-key="fileKey"
+            :origin="origin"
+            :notes="notes"
+            :lit-blocks="litBlocks"
+            :address-of="cluster === null ? null : undefined"
+            @cursor="(line) => (cursorLine = line)"
+            @review="tab = 'review'"
+          />
+        </template>
+        <template #form>
+          <FormPane
+            ref="form"
+            v-model="text"
+            :problems="problems"
+            :dialect="facts.dialect"
+            :machines="nodeMachines"
+            :undoable="editor?.undoable ?? { undo: false, redo: false }"
+            @fix="fix"
+            @reveal="(line) => revealLine(line)"
+            @add-link="addLink()"
+            @undo="editor?.undo()"
+            @redo="editor?.redo()"
+          />
+        </template>
+        <template #review><slot name="compare" /></template>
+      </Tabs>
+      <!-- A panel may have nothing to focus, and the keyboard must be able to scroll it. -->
+      <section class="panel remarks stack-2" aria-label="Problems and changes" tabindex="0">
+        <h2>Problems</h2>
+        <ProblemList :problems="problems" :brief="tab === 'form'" @reveal="reveal" @fix="fix" />
+        <template v-if="cluster !== null && differences !== null && !hasErrors">
+          <h2 class="later">What changes</h2>
+          <ChangeList :differences="differences" />
+        </template>
+      </section>
+    </div>
+    <div v-show="tab !== 'review'" class="right stack-0">
+      <RingPicture
+        ref="picture"
+        class="ring"
+        :ring="ring"
+        :facts="facts"
+        :problems="problems"
+        :syntax-error="undrawable"
+        :machines="nodeMachines"
+        :lit="lit"
+        @edit="(made) => (text = made)"
+        @pick="pick"
+        @add-link="addLink()"
+        @reveal="(line) => revealLine(line)"
+        @key="press"
+      >
+        <template #status><slot name="status" /></template>
+        <template #link="shown"><slot name="link" v-bind="shown" /></template>
+      </RingPicture>
+      <section class="panel outlook stack-1" aria-label="Consequences" tabindex="0">
+        <h2>
+          Consequences
+          <span v-if="undrawable !== null && consequences.length > 0" class="faint">of the last text that parsed</span>
+          <span v-else-if="absent > 0" class="faint" data-testid="consequences-condition">
+            once all nodes run; {{ absent === 1 ? 'one is' : `${absent} are` }} not in the ring now
+          </span>
+        </h2>
+        <ConsequenceList :rows="shownConsequences" @reveal="(line) => revealLine(line)" />
+      </section>
+    </div>
+    <AddLinkDialog
+      v-if="adding !== null"
+      :text="text"
+      :link="adding"
+      :machines="nodeMachines"
+      @add="linkAdded"
+      @close="adding = null"
+    />
+  </div>
+</template>
+
+<style scoped>
+.work {
+  display: flex;
+  flex: 1;
+  min-height: 0;
+}
+
+.left {
+  flex: 45;
+  min-width: 0;
+}
+
+.right {
+  flex: 55;
+  min-width: 0;
+  border-left: 1px solid var(--line);
+}
+
+.shows-form .left {
+  flex: 70;
+}
+
+.views,
+.ring {
+  flex: 1 1 0;
+}
+
+.views :deep(> [role='tablist']) {
+  padding: 0 var(--gap-6);
+}
+
+.panel {
+  flex: none;
+  padding: var(--gap-3) var(--gap-5);
+  overflow-y: auto;
+  border-top: 1px solid var(--line);
+  background: var(--surface);
+  outline-offset: -2px;
+}
+
+.remarks {
+  max-height: 36%;
+  padding-left: var(--gap-6);
+}
+
+/* Its height is fixed, so that the ring does not move while one types. */
+.outlook {
+  height: clamp(150px, 34%, 240px);
+}
+
+h2 {
+  color: var(--text-muted);
+  font: var(--type-s);
+  font-weight: 600;
+}
+
+h2 span {
+  font-weight: 400;
+}
+
+.later {
+  margin-top: var(--gap-2);
+}
+
+/* A small window, or a large one at 200 %: one column that scrolls, with the problems below their text. */
+@media (max-width: 900px) {
+  .work {
+    display: block;
+    overflow-y: auto;
+  }
+
+  .right {
+    border-left: 0;
+  }
+
+  .views,
+  .ring {
+    flex: none;
+    height: 380px;
+  }
+
+  .panel {
+    height: auto;
+    max-height: none;
+    overflow: visible;
+  }
+}
+</style>

@@ -1,0 +1,27 @@
+/** Shows on the line of config_version which number the apply will give the file. Pure. */
+import { configVersionOf, parse } from '../../agent/conf/index.ts';
+import { entryAt, lineRange, sectionsAt, valueRange } from '../../agent/conf/syntax.ts';
+import type { LineNote } from '../editor/line-note.ts';
+
+export interface VersionStep {
+  /** Null when the running file has no number. */
+  readonly from: number | null;
+  readonly to: number;
+  /** Why a number is skipped; null when none is. */
+  readonly why: string | null;
+}
+
+export function versionNotes(text: string, { from, to, why }: VersionStep): LineNote[] {
+  const document = parse(text);
+  const entry = entryAt(document, 'totem', 'config_version');
+  const line = entry?.line ?? sectionsAt(document, 'totem')[0]?.line;
+  if (line === undefined) return [];
+  const end = { line, column: lineRange(document, line).endColumn };
+  const reason = why === null ? [] : [{ ...end, text: `  ${why}`, isMuted: true }];
+  if (entry === null) return [{ ...end, text: `  + config_version: ${to}` }, ...reason];
+  if (configVersionOf(text) !== to) return [{ ...end, text: ` → ${to}` }, ...reason];
+  // The text has the new number already, so the old one goes in front.
+  return from === null || from === to
+    ? []
+    : [{ line, column: valueRange(entry).column, text: `${from} → ` }, ...reason];
+}
