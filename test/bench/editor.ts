@@ -1,29 +1,35 @@
 /**
- * `npm run bench -- editor`: the time from a key to the diagnostics, for a corosync.conf of 32 nodes. First the language
- * alone in Node, compared with a run of `corosync -t`; then the app's page in Chromium, from the key's event to the markers.
+ * `npm run bench -- editor`: the time from a key to the problems and the ring, for a corosync.conf of 32 nodes with 8 links. First the
+ * language alone in Node, compared with a run of `corosync -t`; then the app's page in Chromium, on a cluster of that size.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { diagnose, newConf, plannedChanges, reloadFindings } from '../../agent/conf/index.ts';
-import { openPage, startApp } from '../e2e/app.ts';
+import { consequencesOf, editProblems, newConf, plannedChanges } from '../../agent/conf/index.ts';
+import { until } from '../../agent/os/wait.ts';
+import { openPage } from '../e2e/app.ts';
+import { inventedSnapshot } from '../e2e/invented-clusters.ts';
+import { serveInvented } from '../e2e/serve-invented.ts';
 
 const NODES = 32;
+const LINKS = 8;
 const KEYS = 200;
-/** One frame at 60 Hz. */
-const FRAME_MS = 16;
+const AIM_MS = 50;
 
-const file = (transport: string): string =>
+const file = (firstName: string): string =>
   newConf({
     clusterName: 'bench',
-    transport,
+    transport: 'knet',
     secauth: 'off',
     nodes: Array.from({ length: NODES }, (_, index) => ({
       nodeId: index + 1,
-      name: index === 0 ? hostname() : `node${index + 1}`,
+      name: index === 0 ? firstName : `pve${index + 1}`,
       votes: 1,
-      addresses: [{ link: 0, address: `10.44.0.${index + 1}` }],
+      addresses: Array.from({ length: LINKS }, (_, link) => ({
+        link,
+        address: `10.10.${10 + link * 10}.${index + 1}`,
+      })),
     })),
   });
 
@@ -42,23 +48,24 @@ const line = (what: string, { median, p99 }: Spread, more = ''): void =>
   );
 
 export async function benchEditor(): Promise<void> {
-  const text = file('knet');
-  console.log(`${NODES} nodes, ${text.split('\n').length} lines; ${KEYS} keys`);
+  const text = file(hostname());
+  console.log(`${NODES} nodes, ${LINKS} links, ${text.split('\n').length} lines; ${KEYS} keys`);
   const typed = (index: number): string => text.replace('version: 2', `version: 2\n  token: ${1000 + index}`);
+  const facts = { running: text, dialect: 'corosync3', hasTree: true } as const;
   const ours: number[] = [];
   for (let index = 0; index < KEYS + 20; index += 1) {
     const now = typed(index);
     const begun = performance.now();
-    diagnose(now);
+    editProblems(now, facts);
+    consequencesOf(now, facts);
     plannedChanges(text, now);
-    reloadFindings(text, now);
     // V8 compiles during the first runs.
     if (index >= 20) ours.push(performance.now() - begun);
   }
   const language = spread(ours);
-  line('diagnostics and changes (Node)', language);
+  line('problems, consequences, changes (Node)', language);
   peer(typed, language);
-  await inThePage(file('udpu'));
+  await inThePage(file('pve1'));
 }
 
 function peer(typed: (index: number) => string, language: Spread): void {
@@ -77,53 +84,51 @@ function peer(typed: (index: number) => string, language: Spread): void {
   line('corosync -t of the same file', theirs, `   ratio ${(theirs.median / language.median).toFixed(1)}`);
 }
 
-/** Types into the editor of the running app, and reads from the browser how long each key took. */
+/**
+ * Types votes into the editor, and reads from the browser how long each key took. Each key makes a text that the page has not seen
+ * lately, and changes a node, the centre, the consequences and the warnings.
+ */
 async function inThePage(text: string): Promise<void> {
-  const app = await startApp();
-  const view = await openPage(app.address);
+  const served = await serveInvented(inventedSnapshot([{ name: 'bench', nodes: NODES }]), { bench: text });
+  const view = await openPage(served.address());
   try {
     const { page } = view;
-    await page.getByTestId('ring').waitFor({ timeout: 60_000 });
     await page.getByRole('navigation').getByRole('link', { name: 'Configuration' }).click();
-    await page.getByTestId('edit-tab').click();
-    await page.locator('.view-lines').first().waitFor({ timeout: 30_000 });
-    await page
-      .getByTestId('file-chooser')
-      .setInputFiles({ name: 'c.conf', mimeType: 'text/plain', buffer: Buffer.from(text) });
-    await page.getByTestId('conf-editor').locator('.view-line').filter({ hasText: 'node5' }).first().waitFor();
-    await page.getByTestId('conf-editor').locator('.view-lines').click();
-    await page.keyboard.press('Control+Home');
+    await page.getByTestId('conf-editor').getByText('quorum_votes').first().click();
     await page.keyboard.press('End');
-    // Two times for each key: to the markers, and to the moment when the page is painted and idle.
+    // A task that is queued in a frame's callback runs after that frame was painted.
     await page.evaluate(`(() => {
-      window.__marks = [];
-      new PerformanceObserver((list) => {
-        for (const mark of list.getEntriesByName('corosync.conf: markers')) window.__marks.push(mark.startTime);
-      }).observe({ type: 'mark' });
-      window.__begun = []; window.__painted = [];
-      addEventListener('keydown', () => {
-        const begun = performance.now();
-        window.__begun.push(begun);
-        setTimeout(() => window.__painted.push(performance.now() - begun), 0);
-      }, { capture: true });
+      window.__ring = []; window.__painted = [];
+      let begun = 0;
+      addEventListener('keydown', (event) => (begun = event.timeStamp), { capture: true });
+      const mark = performance.mark.bind(performance);
+      performance.mark = (name) => {
+        if (name === 'corosync.conf: ring') {
+          const key = begun;
+          window.__ring.push(performance.now() - key);
+          requestAnimationFrame(() => setTimeout(() => window.__painted.push(performance.now() - key)));
+        }
+        return mark(name);
+      };
     })()`);
     for (let index = 0; index < KEYS; index += 1) {
-      await page.keyboard.press(index % 2 === 0 ? 'x' : 'Backspace');
-      await page.waitForTimeout(15);
+      await page.keyboard.press('Shift+ArrowLeft');
+      await page.waitForTimeout(50);
+      await page.keyboard.press(String(2 + (index % 8)));
+      const isPainted = async (): Promise<boolean> => (await page.evaluate<number>('window.__painted.length')) > index;
+      // A question to the page takes processor time from the key that is measured.
+      await page.waitForTimeout(100);
+      if (!(await until(isPainted, 10_000))) throw new Error('a key did not redraw the ring');
     }
-    const frames = (times: Spread): string =>
-      `   ratio to a frame of ${FRAME_MS} ms ${(times.median / FRAME_MS).toFixed(2)}`;
-    const markers = spread(
-      await page.evaluate<number[]>(`(() => {
-        const marks = window.__marks;
-        return window.__begun.map((begun) => marks.find((mark) => mark >= begun) - begun);
-      })()`),
-    );
-    line('key to diagnostics in the page (Chromium)', markers, frames(markers));
-    const painted = spread(await page.evaluate<number[]>('window.__painted'));
-    line('key to the page painted, without a GPU', painted, frames(painted));
+    for (const [what, list] of [
+      ['key to the ring and the problems in the DOM', '__ring'],
+      ['key to the painted ring, without a GPU', '__painted'],
+    ] as const) {
+      const times = spread(await page.evaluate<number[]>(list));
+      line(what, times, `   ratio to the aim of ${AIM_MS} ms ${(times.median / AIM_MS).toFixed(2)}`);
+    }
   } finally {
     await view.close();
-    await app.stop();
+    await served.close();
   }
 }
