@@ -110,6 +110,10 @@ function paired(before: readonly PlacedNode[], after: readonly PlacedNode[]): Ma
   pair(isSameMachine);
   pair((old, next) => old.nodeId !== null && old.nodeId === next.nodeId);
   pair((old, next) => old.name !== null && old.name === next.name);
+  // Corosync 2 needs neither a name nor an id.
+  pair(
+    (old, next) => old.nodeId === null && old.name === null && old.addresses[0]?.address === next.addresses[0]?.address,
+  );
   return pairs;
 }
 

@@ -284,7 +284,7 @@ export function interfacesOf(text: string, link: number): Section[] {
 export function addInterface(text: string, link: number, values: Readonly<Record<string, string>>): string {
   const document = parse(text);
   const [totem] = sectionsAt(document, 'totem');
-  if (totem === undefined) return text;
+  if (totem === undefined) return addInterface(`totem {\n  version: 2\n}\n${text}`, link, values);
   const keys = Object.entries({ linknumber: String(link), ...values });
   const lines = keys.map(([name, value]) => `${indentStep(document)}${name}: ${mustBeValue(value)}`);
   const last = totem.sections.findLast(({ name }) => name === 'interface')?.closeLine ?? null;

@@ -28,6 +28,8 @@ export function withRingMode(made: Result<string, string>): Result<string, strin
 
 /** The number that a new link would get, or why the file can have no more. */
 export function nextLink(text: string, dialect: Dialect): Result<number, string> {
+  const ids = model(parse(text)).nodelist.map(({ nodeId }) => nodeId);
+  if (ids.includes(null) || new Set(ids).size < ids.length) return err('every node needs a nodeid of its own first');
   const isKnet = transportOf({ document: parse(text), dialect }) === 'knet';
   if (!isKnet && dialect === 'corosync3') return err('Corosync 3 has several links only with the transport knet');
   const link = spareLink(text);

@@ -89,7 +89,11 @@ const differences = computed(() =>
     ? plannedChanges(setConfigVersion(facts.running, 1), setConfigVersion(text.value, 1), facts.dialect)
     : null,
 );
-const hasErrors = computed(() => problems.some(({ severity }) => severity === 'error'));
+/** The list of changes says how each one is applied, which is untrue of a draft that cannot be. */
+const canApply = computed(
+  () =>
+    cluster !== null && cluster.writability !== 'read-only' && problems.every(({ severity }) => severity !== 'error'),
+);
 const absent = computed(() => cluster?.members.filter(({ state }) => state !== 'member').length ?? 0);
 const nodeMachines = steady(() => machinesOf(ring.value.text, cluster, cluster === null ? [] : fleet.hosts));
 const notes = computed(() => (version === null || undrawable.value !== null ? [] : versionNotes(text.value, version)));
@@ -220,7 +224,7 @@ function press(event: KeyboardEvent): void {
       <section class="panel remarks stack-2" aria-label="Problems and changes" tabindex="0">
         <h2>Problems</h2>
         <ProblemList :problems="problems" :brief="tab === 'form'" @reveal="reveal" @fix="fix" />
-        <template v-if="cluster !== null && differences !== null && !hasErrors">
+        <template v-if="differences !== null && canApply">
           <h2 class="later">What changes</h2>
           <ChangeList :differences="differences" />
         </template>
@@ -272,6 +276,11 @@ function press(event: KeyboardEvent): void {
   display: flex;
   flex: 1;
   min-height: 0;
+}
+
+.work:not(:first-child) {
+  margin-top: var(--gap-2);
+  border-top: 1px solid var(--line);
 }
 
 .left {

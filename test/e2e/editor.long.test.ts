@@ -88,7 +88,8 @@ describe('the editor of corosync.conf', () => {
     await page.keyboard.type('storage2');
     await page.keyboard.press('Enter');
     await shows('name: storage2');
-    await page.getByText('Node demo2 is renamed to storage2.').waitFor(seconds(10));
+    // The apply would refuse this, because demo2 has a guest.
+    await page.getByTestId('problems').getByText('pvecm rename-node demo2 storage2').waitFor(seconds(10));
     await discard();
     await shows('name: demo2');
   });

@@ -207,7 +207,7 @@ watch(
         <TriangleAlert class="icon-14" aria-hidden="true" />
         <span class="truncate"
           >Line {{ syntaxError.line }} does not parse.{{
-            ring.nodes.length > 0 ? ' This is the last ring that did.' : ''
+            ring.nodes.length > 0 ? ' The ring keeps its last state.' : ''
           }}</span
         >
       </button>
@@ -253,7 +253,13 @@ watch(
           data-testid="draft-quorum"
           @click="pick('quorum')"
         >
-          <VoteSummary :words="centre" :bars="voteBars(votes)" :quorate="votes.quorate" aria-live="polite" />
+          <VoteSummary
+            v-if="ring.nodes.length + votes.totalVotes > 0"
+            :words="centre"
+            :bars="voteBars(votes)"
+            :quorate="votes.quorate"
+            aria-live="polite"
+          />
           <span v-if="ring.nodes.length === 0" class="muted small-text">The file lists no nodes.</span>
           <ChangeTag v-if="ring.quorum.mark !== null" class="tag" :mark="ring.quorum.mark" />
         </button>

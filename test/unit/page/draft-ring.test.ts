@@ -73,6 +73,12 @@ describe('the marks of the ring', () => {
     );
   });
 
+  test('nodes without names and ids, as Corosync 2 takes them, are known by their addresses', () => {
+    const bare = THREE.replace(/^ +(name|nodeid): .*\n/gm, '');
+    assert.deepEqual(marks(withSetting(bare, nodeSetting(1, 'quorum_votes'), '2'), bare), ['10.0.0.2 changed']);
+    assert.equal(nextLink(bare, 'corosync2').ok, false);
+  });
+
   test('a whole link is marked on the link alone', () => {
     assert.deepEqual(marks(value(withLink(THREE, 2, onLink(3, 2)))), ['link 2 added']);
     assert.deepEqual(marks(value(withoutLink(THREE, 0))), ['link 0 removed']);
