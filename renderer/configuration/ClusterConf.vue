@@ -8,6 +8,7 @@ import {
   syntaxErrorOf,
   withoutVersion,
   type ConfFacts,
+  type Diagnostic,
   type Machine,
 } from '../../agent/conf/index.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
@@ -75,7 +76,12 @@ const rollback = computed(() =>
     : null,
 );
 const problems = computed(() => [...(rollback.value?.diagnostics ?? []), ...ofDraft.value]);
-const errors = computed(() => problems.value.filter(({ severity }) => severity === 'error').length);
+const errorsIn = (found: readonly Diagnostic[]): number => found.filter(({ severity }) => severity === 'error').length;
+const errors = computed(() => errorsIn(problems.value));
+/** An apply refuses what would harm the running ring, its guests or its watchdog. Break glass is the way past those refusals. */
+const emergencyErrors = computed(() =>
+  errorsIn(editProblems(text.value, { ...facts.value, ring: undefined, watchdog: null, machines: machines.value })),
+);
 /** Undo must not bring back the settings of another file. */
 const fileKey = computed(() => `${opened.value?.clusterId ?? ''} ${withoutVersion(origin.value)}`);
 
@@ -295,7 +301,7 @@ watch(
       :cluster="cluster"
       :text="raised.text"
       :changed="changed"
-      :errors="errors"
+      :errors="emergencyErrors"
       @close="showEmergency = false"
     />
   </ScreenFrame>
