@@ -6,7 +6,7 @@ import { restWords } from '../agent/rolling/words.ts';
 import { visibleLine } from '../agent/visible-text.ts';
 import type { ClusterView, HostView, OperationView } from './host/api.ts';
 
-type Watched = Pick<ClusterView, 'id' | 'name' | 'apply' | 'rolling'> & {
+type Watched = Pick<ClusterView, 'id' | 'name' | 'rolling' | 'trial'> & {
   readonly health: Pick<ClusterView['health'], 'level' | 'headline'>;
 };
 type Level = ClusterView['health']['level'];
@@ -33,6 +33,8 @@ const SETTLED_MS = 3000;
 
 const isUnhealthy = (level: Level): boolean => level !== 'good' && level !== 'notice';
 
+const isTried = (trial: Watched['trial']): boolean => trial !== undefined && trial.phase !== 'stalled';
+
 /** Do these change clusters on purpose? Their own progress says enough. */
 export const areChanging = (operations: readonly OperationView[]): boolean =>
   operations.some(({ state, kind }) => state === 'running' && kind !== 'test-network');
@@ -49,10 +51,10 @@ export function look(
 ): { readonly seen: SeenClusters; readonly news: readonly News[]; readonly unhealthy: number } {
   const next = new Map<string, Seen>();
   const news: News[] = [];
-  for (const { id, name, health, apply, rolling } of clusters) {
+  for (const { id, name, health, rolling, trial } of clusters) {
     const before = seen.get(id) ?? { told: 'good', level: health.level, sinceMs: nowMs, isRolling: false };
     const isRolling = isUnderWay(rolling?.run ?? null);
-    const isExpected = changing || apply !== null || (isRolling && rolling?.isSettling === true);
+    const isExpected = changing || isTried(trial) || (isRolling && rolling?.isSettling === true);
     const sinceMs = before.level !== health.level || isExpected ? nowMs : before.sinceMs;
     const settled = nowMs - sinceMs >= SETTLED_MS;
     if (settled && before.told !== health.level && (isUnhealthy(before.told) || isUnhealthy(health.level))) {
@@ -82,16 +84,17 @@ const shortened = (text: string): string =>
 
 /** The tray shows the verdict on each cluster as the page has it, and the hosts that can give no alarm. */
 export function trayView(now: {
-  readonly clusters: readonly (Omit<Watched, 'apply'> & Pick<ClusterView, 'asOfMs'>)[];
+  readonly clusters: readonly (Watched & Pick<ClusterView, 'asOfMs'>)[];
   readonly hosts: readonly Pick<HostView, 'connection'>[];
 }): TrayView {
   const troubled = now.clusters.filter(({ health }) => isUnhealthy(health.level));
   const worstFirst = now.clusters.toSorted(
     ({ health: a }, { health: b }) => Number(isWorse(b.level, a.level)) - Number(isWorse(a.level, b.level)),
   );
-  const lines = worstFirst.map(({ id, name, health, asOfMs }) => {
+  const lines = worstFirst.map(({ id, name, health, asOfMs, trial }) => {
     const age = asOfMs === null ? '' : `, as of ${new Date(asOfMs).toTimeString().slice(0, 5)}`;
-    return { text: shortened(visibleLine(`${name}${age}: ${health.headline}`)), link: linkToCluster(id) };
+    const state = isTried(trial) && asOfMs === null ? `Version ${trial?.version} is on trial.` : health.headline;
+    return { text: shortened(visibleLine(`${name}${age}: ${state}`)), link: linkToCluster(id) };
   });
   const waiting = now.hosts.filter(
     ({ connection }) => !['connecting', 'connected', 'unreachable'].includes(connection.kind),

@@ -89,7 +89,7 @@ const isOld = computed(
         <MarkBar />
         <StateBanner />
         <template v-for="one in fleet.clusters" :key="one.id">
-          <TrialBar v-if="one.apply !== null" :cluster="one" :open="one.apply" />
+          <TrialBar v-if="one.trial !== undefined" :cluster="one" :trial="one.trial" />
           <FirewallTrial v-if="one.firewallChange" :cluster="one" :open="one.firewallChange" />
           <RollingBar v-if="one.rolling?.run.outcome === null" :cluster="one" :view="one.rolling" />
           <NewLoginBar v-if="one.firewallChange" :cluster="one" />

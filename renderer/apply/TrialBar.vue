@@ -1,37 +1,80 @@
 <script setup lang="ts">
-import type { ClusterView, OpenApply } from '../../electron/host/api.ts';
+import { computed } from 'vue';
+import type { ClusterView, ConfTrial } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
+import { useNow } from '../design/environment.ts';
+import { useFleet } from '../stores/fleet.ts';
+import { useToasts } from '../stores/toasts.ts';
+import Button from '../ui/Button.vue';
+import { count } from '../words/time.ts';
+import { trialStory } from '../words/trial-words.ts';
 import TrialQuestion from './TrialQuestion.vue';
 
 /** Shown on every page while a corosync.conf is on trial, whoever applied it: the pages show whether all still works. */
-const { cluster, open } = defineProps<{ cluster: ClusterView; open: NonNullable<ClusterView['apply']> }>();
+const { cluster, trial } = defineProps<{ cluster: ClusterView; trial: ConfTrial }>();
 
-const PHASES: Readonly<Record<Exclude<OpenApply['phase'], 'confirm'>, string>> = {
-  prepare: 'is being checked on every node',
-  install: 'is being installed on every node',
-  effect: 'is being loaded by the engines',
-  revert: 'is being rolled back on every node',
-};
+const fleet = useFleet();
+const toasts = useToasts();
+const now = useNow();
+const story = computed(() => trialStory(cluster, trial, now.value, fleet.clusters.length > 1 ? cluster.name : null));
+const changes = computed(() => {
+  const [first = '', ...more] = trial.changes;
+  return more.length === 0 ? first : `${first.replace(/\.$/, '')}, and ${count(more.length, 'more change')}.`;
+});
+const rollBack = (): Promise<unknown> => backend.revertConf(cluster.id);
 </script>
 
 <template>
   <TrialQuestion
-    :confirms="open.phase === 'confirm'"
+    :confirms="story.offers === 'keep-or-roll-back'"
     label="Trial of corosync.conf"
-    :remaining-ms="open.remainingMs"
-    :at-ms="open.atMs"
+    :tone="story.tone"
+    :rolls-back-at-ms="trial.rollsBackAtMs"
     :keep="() => backend.confirmConf(cluster.id)"
-    :roll-back="() => backend.revertConf(cluster.id)"
+    :roll-back="rollBack"
   >
     <template #question>
-      Every node of {{ cluster.name }} runs version {{ open.version }}. Can you still reach everything you need?
+      <template v-if="trial.lost.length === 0"
+        >Every node of {{ cluster.name }} runs version {{ trial.version }}.</template
+      >
+      <template v-else>{{ story.headline }}</template>
+      Can you still reach everything you need?
     </template>
     <template #otherwise>
-      Otherwise every node rolls back to version {{ open.fromVersion }} by itself, even if this computer is down.
+      Otherwise every node rolls back to version {{ trial.fromVersion }} by itself, even if this computer is down.
     </template>
-    <template v-if="open.phase !== 'confirm'" #progress>
-      Version {{ open.version }} of {{ cluster.name }} {{ PHASES[open.phase] }}.
-      <span class="muted">Started by {{ open.author }} on {{ open.leader }}.</span>
+    <template #warnings>
+      <p v-if="story.harm !== ''" class="harm" role="alert" data-testid="trial-harm">{{ story.harm }}</p>
+    </template>
+    <template #progress>
+      <p class="story" :class="story.tone" data-testid="trial-story">
+        <strong>{{ story.headline }}</strong> <span class="next" aria-live="off">{{ story.next }}</span>
+      </p>
+      <p v-if="story.harm !== ''" data-testid="trial-harm">{{ story.harm }}</p>
+      <p class="muted truncate" :title="trial.changes.join('\n')">
+        {{ changes }} Applied by {{ trial.author }} on {{ trial.leader }}.
+      </p>
+    </template>
+    <template v-if="story.offers === 'roll-back'" #action>
+      <Button variant="primary" data-testid="trial-back" @click="toasts.attempt('Could not roll back', rollBack)">
+        Roll back now
+      </Button>
     </template>
   </TrialQuestion>
 </template>
+
+<style scoped>
+.next {
+  font-variant-numeric: tabular-nums;
+}
+
+.story.bad {
+  font: var(--type-l);
+}
+
+.bad .next,
+.harm {
+  color: var(--bad);
+  font-weight: 600;
+}
+</style>

@@ -5,14 +5,22 @@ import { useToasts } from '../stores/toasts.ts';
 import Button from '../ui/Button.vue';
 
 /** Shows on every page how far a change on trial is, and at last asks whether it shall stay. The slots have the words. */
-const { atMs, confirms, label, remainingMs, keep, rollBack } = defineProps<{
+const {
+  confirms,
+  label,
+  rollsBackAtMs,
+  tone = 'quiet',
+  keep,
+  rollBack,
+} = defineProps<{
   /** It waits for the confirmation. */
   confirms: boolean;
   /** Read by screen readers. */
   label: string;
-  /** Milliseconds until every node rolls back, as they were at `atMs`. */
-  remainingMs: number | null;
-  atMs: number;
+  /** By this computer's clock: the nodes report a remaining time, because their clocks may differ. */
+  rollsBackAtMs: number | null;
+  /** The colour while it asks nothing. */
+  tone?: 'quiet' | 'warn' | 'bad';
   keep: () => Promise<unknown>;
   rollBack: () => Promise<unknown>;
 }>();
@@ -20,12 +28,8 @@ const { atMs, confirms, label, remainingMs, keep, rollBack } = defineProps<{
 const toasts = useToasts();
 const now = useNow();
 /** Whole seconds until every node rolls back. */
-const left = computed(() => {
-  // The nodes report a remaining time, not a moment: their clocks may differ from this computer's.
-  const elapsedMs = Math.max(0, now.value - atMs);
-  return Math.max(0, Math.ceil(((remainingMs ?? 0) - elapsedMs) / 1000));
-});
-const isOver = computed(() => remainingMs !== null && left.value === 0);
+const left = computed(() => Math.max(0, Math.ceil(((rollsBackAtMs ?? 0) - now.value) / 1000)));
+const isOver = computed(() => rollsBackAtMs !== null && left.value === 0);
 const ending = ref(false);
 
 const bar = useTemplateRef<HTMLElement>('bar');
@@ -51,7 +55,7 @@ async function end(title: string, work: () => Promise<unknown>): Promise<void> {
   <section
     ref="bar"
     class="trial"
-    :class="{ confirm: confirms && !isOver }"
+    :class="confirms && !isOver ? 'warn' : tone"
     tabindex="-1"
     :aria-label="label"
     data-testid="trial-bar"
@@ -82,7 +86,10 @@ async function end(title: string, work: () => Promise<unknown>): Promise<void> {
         </Button>
       </div>
     </template>
-    <p v-else class="words fills" role="status"><slot name="progress" /></p>
+    <template v-else>
+      <div class="words fills" role="status"><slot name="progress" /></div>
+      <slot name="action" />
+    </template>
   </section>
 </template>
 
@@ -99,7 +106,12 @@ async function end(title: string, work: () => Promise<unknown>): Promise<void> {
   background: var(--quiet-soft);
 }
 
-.confirm {
+.bad {
+  border-color: var(--bad-line);
+  background: var(--bad-soft);
+}
+
+.warn {
   border-color: var(--warn-line);
   background: var(--warn-soft);
 }

@@ -17,8 +17,7 @@ const PHASES = {
   <TrialQuestion
     :confirms="open.phase === 'confirm'"
     label="Trial of the firewall"
-    :remaining-ms="open.remainingMs"
-    :at-ms="open.atMs"
+    :rolls-back-at-ms="open.remainingMs === null ? null : open.atMs + open.remainingMs"
     :keep="() => backend.confirmFirewall(cluster.id)"
     :roll-back="() => backend.rollBackFirewall(cluster.id)"
   >

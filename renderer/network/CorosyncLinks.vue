@@ -7,6 +7,7 @@ import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import { amount, latency } from '../words/time.ts';
 import { linkRows } from './corosync-rows.ts';
+import { isOnTrial } from '../words/trial-words.ts';
 
 /** The network of a cluster without our agent, as its own Corosync measures it. */
 const { cluster } = defineProps<{ cluster: ClusterView }>();
@@ -47,7 +48,7 @@ const RING_HEADS = ['Node', 'Messages sent', 'Retransmits', 'Tokens lost', 'Ring
 
 <template>
   <div class="page stack" data-testid="corosync-links">
-    <FindingList v-if="findings.length > 0" :findings="findings" label="Problems" />
+    <FindingList v-if="findings.length > 0 && !isOnTrial(cluster)" :findings="findings" label="Problems" />
     <Banner v-else-if="isWhole" tone="good">All links are up.</Banner>
     <Banner v-else-if="rows.length === 0">No node reports a link to another one.</Banner>
     <table v-if="rows.length > 0" class="full-table">

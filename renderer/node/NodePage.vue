@@ -25,6 +25,7 @@ import { momentWords } from '../words/time.ts';
 import GuestsPart from './GuestsPart.vue';
 import { useSoftware } from './software.ts';
 import UpdatesPart from './UpdatesPart.vue';
+import { isOnTrial } from '../words/trial-words.ts';
 
 const { cluster, member } = defineProps<{ cluster: ClusterView; member: ClusterMember }>();
 
@@ -85,7 +86,7 @@ const versions = computed(() => {
       </Menu>
     </template>
     <div class="page" data-testid="node-page">
-      <FindingList v-if="member.findings?.length" class="top" :findings="member.findings" />
+      <FindingList v-if="member.findings?.length && !isOnTrial(cluster)" class="top" :findings="member.findings" />
       <Banner v-if="software?.rebootReason && gap === null" class="top" tone="accent" data-testid="needs-reboot">
         <strong>{{ member.name }} needs a reboot.</strong> {{ software.rebootReason }}
       </Banner>

@@ -10,6 +10,7 @@ import Name from '../ui/Name.vue';
 import { softwareWords, votesWords } from '../words/cluster-words.ts';
 import { verdictTone } from '../words/health-words.ts';
 import { count } from '../words/time.ts';
+import { isOnTrial } from '../words/trial-words.ts';
 
 const { cluster } = defineProps<{ cluster: ClusterView }>();
 const fleet = useFleet();
@@ -49,7 +50,8 @@ const about = computed(() =>
       >{{ cluster.reportedBy === null ? 'Last known: ' : '' }}{{ votesWords(cluster) }},
       {{ cluster.quorum.quorum }} needed</span
     >
-    <span v-if="!cluster.health.isSound" class="headline">{{ cluster.health.headline }}</span>
+    <span v-if="isOnTrial(cluster)" class="headline">Version {{ cluster.trial?.version }} is on trial.</span>
+    <span v-else-if="!cluster.health.isSound" class="headline">{{ cluster.health.headline }}</span>
   </a>
 </template>
 

@@ -30,6 +30,7 @@ import { askPage, goTo, type PageAction, type Screen } from '../routing/route.ts
 import { SCREEN_LABELS } from '../routing/screens.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
+import { isOnTrial } from '../words/trial-words.ts';
 
 interface Part {
   readonly text: string;
@@ -133,7 +134,10 @@ export function actionsOfPages(cluster: ClusterView, hasEdit: boolean): MenuEntr
       on('configuration', 'apply'),
       !hasEdit || writability !== 'writable',
     ),
-    item('Break glass…', Siren, on('configuration', 'break-glass'), writability !== 'read-only'),
+    ...when(
+      !isOnTrial(cluster),
+      item('Break glass…', Siren, on('configuration', 'break-glass'), writability !== 'read-only'),
+    ),
     ...when(
       members.some(({ hostId }) => hostId === null),
       item(

@@ -8,8 +8,16 @@ import { isAsPlanned } from '../rolling/run-state.ts';
 import { goTo, route } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
-import { countdownWords, culprit, healthProblemWords, rejectedConfWords, verdictTone } from '../words/health-words.ts';
+import {
+  countdownWords,
+  culprit,
+  culpritWords,
+  healthProblemWords,
+  rejectedConfWords,
+  verdictTone,
+} from '../words/health-words.ts';
 import { clockTime } from '../words/time.ts';
+import { isOnTrial } from '../words/trial-words.ts';
 
 /** Says on every screen when the data is old, or the cluster is not as it should be. */
 interface Strip {
@@ -31,7 +39,9 @@ const showsCheckup = ref(false);
 
 const strips = computed<readonly Strip[]>(() => {
   if (silentSince.value !== null) return [oldState(silentSince.value)];
-  return [countdown.value, trouble.value, rejected.value].filter((strip) => strip !== null);
+  // The bar of a trial tells the state of the ring. It cannot tell of a watchdog, or that its own facts are old.
+  const isTold = fleet.cluster !== null && isOnTrial(fleet.cluster) && fleet.cluster.asOfMs === null;
+  return [countdown.value, ...(isTold ? [] : [trouble.value, rejected.value])].filter((strip) => strip !== null);
 });
 
 function oldState(sinceMs: number): Strip {
@@ -75,7 +85,7 @@ const trouble = computed<Strip | null>(() => {
     id: 'cluster-trouble',
     isBad: verdictTone({ ...health, reset: null }) === 'bad',
     headline: health.isSound ? 'The nodes are slow to answer.' : health.headline.replace(health.reset ?? '', '').trim(),
-    why: asOfMs === null ? age : `Showing the state of ${clockTime(asOfMs)}.`,
+    why: asOfMs === null ? `${culpritWords(cluster)} ${age}`.trim() : `Showing the state of ${clockTime(asOfMs)}.`,
     more: healthProblemWords(cluster, hosts),
     actions: [
       ...(node === null || (screen === 'topology' && rest === node.name)

@@ -12,6 +12,7 @@ import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
 import { healthProblemWords, verdictTone } from '../words/health-words.ts';
 import { notify } from './notifications.ts';
+import { isOnTrial, trialEndWords } from '../words/trial-words.ts';
 
 /** The colours of the icon, on light and dark windows. */
 const ICON_COLOURS = { good: '#5b7bff', warn: '#e0951f', bad: '#e0463c' } as const;
@@ -28,7 +29,10 @@ export function useAlarm(): void {
   const worst = computed(() =>
     fleet.clusters.reduce<ClusterView | null>(
       (found, one) =>
-        !one.health.isSound && !isAsPlanned(one) && isWorse(one.health.level, found?.health.level ?? 'good')
+        !one.health.isSound &&
+        !isAsPlanned(one) &&
+        !isOnTrial(one) &&
+        isWorse(one.health.level, found?.health.level ?? 'good')
           ? one
           : found,
       null,
@@ -47,7 +51,9 @@ export function useAlarm(): void {
         ? null
         : `${worst.value.name}: ${worst.value.health.label.replace(/^[A-Z](?=[a-z]| )/, (letter) => letter.toLowerCase())}`;
     const page = `${screen.charAt(0).toUpperCase()}${screen.slice(1)}`;
-    document.title = `${silentSince.value !== null ? 'No answer' : (trouble ?? page)} – Ringmaster`;
+    const tried = fleet.clusters.find(isOnTrial);
+    const trial = tried?.trial === undefined ? null : `${tried.name}: version ${tried.trial.version} on trial`;
+    document.title = `${silentSince.value !== null ? 'No answer' : (trouble ?? trial ?? page)} – Ringmaster`;
   });
 
   watch(
@@ -68,8 +74,8 @@ export function useAlarm(): void {
       // While nodes join, leave or restart on purpose, the progress of that says enough.
       if (fleet.operations.some(({ state, kind }) => state === 'running' && kind !== 'test-network')) return;
       for (const cluster of clusters) {
-        const { id, name, health, apply } = cluster;
-        if (apply !== null || isAsPlanned(cluster)) continue;
+        const { id, name, health } = cluster;
+        if (isOnTrial(cluster) || isAsPlanned(cluster)) continue;
         const before = told.get(id) ?? health;
         told.set(id, health);
         if (alarmOf(before) === alarmOf(health)) continue;
@@ -88,6 +94,15 @@ export function useAlarm(): void {
   watch(
     () => fleet.clusters,
     (clusters, former) => {
+      for (const cluster of clusters) {
+        const { id, name, trial } = cluster;
+        const before = former.find((one) => one.id === id)?.trial;
+        if (before === undefined && trial !== undefined) toasts.withdraw(`trial ${id}`);
+        const words = before === undefined || trial !== undefined ? null : trialEndWords(cluster, before);
+        if (words === null) continue;
+        toasts.show('warn', name, words, `trial ${id}`);
+        notify(name, words, id);
+      }
       for (const { id, name, rolling } of clusters) {
         const wasUnderWay = isUnderWay(former.find((one) => one.id === id)?.rolling?.run ?? null);
         if (rolling === undefined || !wasUnderWay || (rolling.run.pause ?? rolling.run.outcome) === null) continue;

@@ -23,6 +23,7 @@ import AdoptedFacts from './AdoptedFacts.vue';
 import MemberFacts from './MemberFacts.vue';
 import { ringStateOf } from '../ring/node-facts.ts';
 import { nodeEntries } from './node-menu.ts';
+import { isOnTrial } from '../words/trial-words.ts';
 
 const { cluster, member } = defineProps<{ cluster: ClusterView; member: ClusterMember }>();
 const emit = defineEmits<{ close: [] }>();
@@ -54,7 +55,7 @@ const state = computed(() => ringStateOf(member));
       <IconButton label="Close details" :icon="X" @click="emit('close')" />
     </header>
 
-    <FindingList :findings="member.findings ?? []" data-testid="node-trouble" />
+    <FindingList v-if="!isOnTrial(cluster)" :findings="member.findings ?? []" data-testid="node-trouble" />
 
     <div class="actions">
       <Button size="s" :icon="Gauge" data-testid="open-node-page" @click="goTo({ screen: 'node', rest: member.name })">
@@ -100,7 +101,7 @@ const state = computed(() => ringStateOf(member));
     />
 
     <Banner
-      v-if="member.ifItFailed !== null"
+      v-if="member.ifItFailed !== null && !isOnTrial(cluster)"
       :tone="!cluster.quorum.quorate || member.ifItFailed.quorate ? 'quiet' : 'warn'"
     >
       <h3>If {{ member.name }} failed</h3>

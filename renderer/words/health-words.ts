@@ -57,6 +57,30 @@ export function healthProblemWords(cluster: ClusterView, hosts: readonly HostVie
   ].join(' ');
 }
 
+/** Names the nodes and links that are in trouble, without times and reasons: `pve3 is down.` '' when there are none. */
+export function culpritWords(cluster: ClusterView): string {
+  const { health, members } = cluster;
+  if (health.level === 'unreachable') return '';
+  const out = members.filter(
+    ({ changing, down, maintenanceMs }) => down !== null && changing === undefined && maintenanceMs === null,
+  );
+  const deadFiles = members.filter(({ trouble }) => trouble?.part === 'files');
+  const faulty = members.filter(({ machineFault }) => machineFault !== undefined);
+  const apart = out.filter(({ down, trouble }) => down?.ssh === true && trouble?.part !== 'engine');
+  const are = (some: readonly ClusterMember[], state: string): string[] =>
+    some.length === 0 ? [] : [`${nameList(some)} ${some.length === 1 ? 'is' : 'are'} ${state}.`];
+  const ofNodes = [
+    ...are(
+      out.filter((one) => !apart.includes(one)),
+      'down',
+    ),
+    ...are(apart, 'cut off'),
+    ...(deadFiles.length === 0 ? [] : [`/etc/pve does not work on ${nameList(deadFiles)}.`]),
+  ];
+  if (ofNodes.length > 0) return ofNodes.join(' ');
+  return [...brokenLinkWords(cluster), ...(faulty.length === 0 ? [] : [`Look at ${nameList(faulty)}.`])].join(' ');
+}
+
 /** Why guests have not started, in the words of their nodes. */
 function waitingWords({ id }: ClusterView, hosts: readonly HostView[]): string[] {
   const waiting = hosts.flatMap(({ clusterId, connection, report }) => {

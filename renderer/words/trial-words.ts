@@ -1,5 +1,7 @@
 /** Tells the course of a trial of corosync.conf in words. Pure. */
-import type { ClusterView } from '../../electron/host/api.ts';
+import type { ClusterView, ConfTrial } from '../../electron/host/api.ts';
+import { nameList, sentence } from './health-words.ts';
+import { linkNames } from './member-links.ts';
 
 /**
  * A corosync.conf is on trial or is being rolled back. That explains whatever is wrong with the ring, and the nodes mend it by
@@ -7,3 +9,101 @@ import type { ClusterView } from '../../electron/host/api.ts';
  */
 export const isOnTrial = ({ reportedBy, trial }: Pick<ClusterView, 'reportedBy' | 'trial'>): boolean =>
   trial !== undefined && trial.phase !== 'stalled' && reportedBy !== null;
+
+export interface TrialStory {
+  readonly tone: 'quiet' | 'warn' | 'bad';
+  /** What the version has done so far: `Version 5 broke the ring.` */
+  readonly headline: string;
+  /** What the nodes do next: `Rolling back in 18 s.` It changes every second. */
+  readonly next: string;
+  /** Sentences about nodes and links that were lost during the trial; '' when there are none. */
+  readonly harm: string;
+  /** The buttons that can work now. */
+  readonly offers: 'keep-or-roll-back' | 'roll-back' | 'nothing';
+}
+
+type Told = Pick<ClusterView, 'adopted' | 'members' | 'quorum' | 'reportedBy'>;
+
+const LOADING: Readonly<Record<ConfTrial['method'], string>> = {
+  reload: 'the nodes load it',
+  'rolling-restart': 'the nodes restart their engine one after the other',
+  'whole-restart': 'all nodes restart their engine',
+};
+
+/** `name`: of the cluster, where the page shows several. */
+export function trialStory(cluster: Told, trial: ConfTrial, nowMs: number, name: string | null = null): TrialStory {
+  const { brokenFromMs, fromVersion, method, phase, rollsBackAtMs } = trial;
+  const version = `Version ${trial.version}${name === null ? '' : ` of ${name}`}`;
+  const leftS = rollsBackAtMs === null ? null : Math.max(0, Math.ceil((rollsBackAtMs - nowMs) / 1000));
+  const isBack = phase === 'revert' || leftS === 0;
+  const rollback = isBack
+    ? `Rolling back to version ${fromVersion} now`
+    : leftS === null
+      ? null
+      : `Rolling back in ${leftS} s`;
+  const story = (tone: TrialStory['tone'], headline: string, next: string | null, harm = ''): TrialStory => ({
+    tone,
+    headline,
+    next: next === null ? '' : `${next}.`,
+    harm,
+    offers: 'nothing',
+  });
+
+  if (cluster.reportedBy === null) {
+    const next = `Each node rolls back by its own clock${isBack || leftS === null ? '' : `, in ${leftS} s`}`;
+    return story('warn', `${version} was on trial when the nodes last answered.`, next);
+  }
+  if (phase === 'stalled') return story('warn', `${version} was not kept.`, stalledWords(cluster));
+  if (phase === 'prepare') return story('quiet', `${version} is being checked on every node.`, null);
+
+  const harm = harmWords(cluster, trial);
+  // Our agents agree on the end of a trial through /etc/pve. A rollback timer is told over SSH.
+  const canEnd = phase === 'confirm' && !isBack && (cluster.quorum.quorate || cluster.adopted !== null);
+  if (brokenFromMs !== null && brokenFromMs <= nowMs) {
+    const did = trial.lost.length > 0 || isBack ? 'broke the ring' : 'cost the quorum';
+    return { ...story('bad', `${version} ${did}.`, rollback, harm), offers: canEnd ? 'roll-back' : 'nothing' };
+  }
+  if (isBack) return story('warn', `${version} is not kept.`, rollback, harm);
+  if (phase === 'confirm') {
+    const told = story('warn', `${version} is on trial.`, rollback, harm);
+    return { ...told, offers: !canEnd ? 'nothing' : cluster.quorum.quorate ? 'keep-or-roll-back' : 'roll-back' };
+  }
+  const doing = phase === 'install' ? 'every node installs it' : LOADING[method];
+  // Engines that restart leave the ring on purpose.
+  const silent = harmWords(cluster, { lost: trial.lost.filter((id) => !answers(cluster, id)), linksLost: [] });
+  const next = rollback === null ? null : `${rollback} if this step fails`;
+  return story(silent === '' ? 'quiet' : 'warn', `${version} is on trial: ${doing}.`, next, silent);
+}
+
+/** The end of a trial that no person has decided, for a message on every page; null where the operation says enough. */
+export function trialEndWords(
+  { configVersion, quorum, reportedBy }: Pick<ClusterView, 'configVersion' | 'quorum' | 'reportedBy'>,
+  { brokenFromMs, phase, version }: ConfTrial,
+): string | null {
+  if (reportedBy === null || configVersion === version || phase === 'prepare') return null;
+  if (!quorum.quorate) return `Version ${version} was not kept. The nodes that answer run version ${configVersion}.`;
+  return phase === 'revert' && brokenFromMs !== null ? `Version ${version} broke the ring and was rolled back.` : null;
+}
+
+const answers = ({ members }: Told, id: number): boolean =>
+  members.some(({ down, nodeId }) => nodeId === id && down?.ssh === true);
+
+function harmWords(cluster: Told, { linksLost, lost }: Pick<ConfTrial, 'linksLost' | 'lost'>): string {
+  const gone = cluster.members.filter(({ nodeId }) => lost.includes(nodeId));
+  const apart = gone.filter(({ nodeId }) => answers(cluster, nodeId));
+  const silent = gone.filter((one) => !apart.includes(one));
+  return [
+    ...(apart.length === 0
+      ? []
+      : [`${nameList(apart)} ${apart.length === 1 ? 'is' : 'are'} switched on, but outside the ring.`]),
+    ...(silent.length === 0 ? [] : [`${nameList(silent)} left the ring, and the app has no contact.`]),
+    ...(linksLost.length === 0 ? [] : [sentence(`${linkNames(linksLost)} went down during the trial`)]),
+    ...(gone.length > 0 && !cluster.quorum.quorate ? ['There is no quorum.'] : []),
+  ].join(' ');
+}
+
+function stalledWords({ members }: Told): string {
+  const running = [...new Set(members.flatMap(({ runningVersion }) => runningVersion ?? []))];
+  const runs = running.length === 1 ? `The nodes that answer run version ${running.join()}. ` : '';
+  return `${runs}The trial ends when the cluster has quorum again`;
+}

@@ -349,6 +349,7 @@ test('a split is told once, and neither operations nor the ring keep the page mo
     [await timesSaid('Degraded'), await timesSaid('Cut off'), await timesSaid('do not hear it')],
     [1, 1, 0],
   );
+  await page.getByTestId('cluster-trouble').getByText('pve3 is cut off.').waitFor();
   await page.getByRole('button', { name: 'Why?' }).click();
   await page.getByTestId('trouble-reasons').waitFor();
   // The ring takes its new size in the next frame.

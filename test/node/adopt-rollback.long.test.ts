@@ -5,9 +5,11 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setValue } from '../../agent/conf/index.ts';
+import { rollbackCause } from '../../renderer/apply/last-rollback.ts';
 import { AppOnCluster, dropDeafPort, toDeafPort } from './app-on-cluster.ts';
 import { CorosyncHosts } from './corosync-hosts.ts';
 import { until, whyNoCorosyncLab } from './lab-nodes.ts';
+import { trialAsTold } from './trial-as-told.ts';
 
 const MEMBERS = ['db1', 'db2', 'db3'];
 const ROLLBACK_WITHIN_MS = 40_000;
@@ -46,6 +48,7 @@ describe('a change that costs an adopted cluster its quorum', { skip: whyNoCoros
     await until('the ring', 40_000, () => hasAllVotes('db1'));
     const text = on.onDisk('db1');
     const operation = await apply(toDeafPort);
+    const story = trialAsTold(() => on.cluster);
     await lossOfQuorum(operation);
     const since = Date.now();
     await until('the old file, and quorum', ROLLBACK_WITHIN_MS, isBack(text));
@@ -53,6 +56,20 @@ describe('a change that costs an adopted cluster its quorum', { skip: whyNoCoros
     const { state, error } = await on.ended(operation);
     assert.equal(state, 'failed');
     assert.match(error ?? '', /db1, db2 and db3 have the old file again\.$/);
+    const told = await story;
+    t.diagnostic(told.replaceAll('\n', ' | '));
+    // The timers give a broken ring 14 s, and not the rest of the trial.
+    assert.match(
+      told,
+      /broke the ring\. Rolling back in [1-9] s\.\n(.*\n)*.*broke the ring\. Rolling back to version 1 now/,
+    );
+    assert.doesNotMatch(told, /ADVICE|broke the ring\. Rolling back in ([2-9]\d|\d{3}) s/);
+    assert.ok(on.ringOf(3));
+    const [last] = await until('the end in the history', 20_000, async () => {
+      const history = await on.app.api.confHistory(on.cluster.id);
+      return history.length > 0 ? history : null;
+    });
+    assert.match(rollbackCause(last ? [last] : [], toDeafPort(text))?.diagnostics[0]?.why ?? '', /UDP port 5999/);
     for (const name of MEMBERS) await until(`no trace on ${name}`, 25_000, () => hasNoTrace(name));
   });
 

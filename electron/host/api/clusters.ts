@@ -97,8 +97,12 @@ export interface ConfTrial extends Omit<OpenApply, 'phase' | 'remainingMs' | 'st
   readonly rollsBackAtMs: number | null;
   /** Until then the trial explains a broken ring, by this computer's clock. */
   readonly explainsUntilMs: number;
-  /** The nodes that take part, and the links that were down when this app first saw the trial. */
-  readonly before: { readonly nodeIds: readonly number[]; readonly linksDown: readonly number[] };
+  /** The nodes that take part, and the links that were down and the verdict when this app first saw the trial. */
+  readonly before: {
+    readonly nodeIds: readonly number[];
+    readonly linksDown: readonly number[];
+    readonly isSound: boolean;
+  };
   /** The nodes that take part and are outside the ring now. */
   readonly lost: readonly number[];
   /** The links that have gone down during the trial. */

@@ -49,4 +49,4 @@ export async function followTrial(
 }
 
 export const FIREWALL_ON_TRIAL = 'Every node has the new rules. They are on trial until you keep them.';
-export const CONF_ON_TRIAL = 'Every node has loaded the new file. It is on trial until you keep the changes.';
+export const CONF_ON_TRIAL = 'Every node has loaded the new file. It stays only if you keep it in time.';

@@ -49,7 +49,7 @@ interface ClusterReport extends HostReport {
 export interface Clusters {
   /** Updates the clusters from the present reports. Returns their views, sorted by name. */
   update(reports: readonly ClusterReport[], hosts: readonly KnownHost[], nowMs: number): ClusterState[];
-  /** A worse view of a cluster is held back, so an update is due although no report has changed. */
+  /** A worse view of a cluster is held back or a trial runs out, so an update is due although no report has changed. */
   readonly settling: boolean;
   /** The cluster of a host, as of the last update. */
   clusterOf(hostId: string): string | null;
@@ -101,7 +101,10 @@ export function emptyClusters(): Clusters {
         .sort((a, b) => a.name.localeCompare(b.name) || a.id.localeCompare(b.id));
     },
     get settling() {
-      return [...views.values()].some(({ heldSinceMs }) => heldSinceMs !== null);
+      return [...views.values()].some(
+        ({ heldSinceMs, view: { trial } }) =>
+          heldSinceMs !== null || (trial !== undefined && trial.phase !== 'stalled'),
+      );
     },
     clusterOf: (hostId) => clusterIds.get(hostId) ?? null,
   };

@@ -77,7 +77,11 @@ export function confTrial(
     explainsUntilMs,
     phase: isStalled ? 'stalled' : phase,
     rollsBackAtMs: isBack ? null : ends.length > 0 ? Math.min(...ends) : (known?.rollsBackAtMs ?? null),
-    before: { nodeIds: nodes.map(({ nodeId }) => nodeId), linksDown },
+    before: {
+      nodeIds: nodes.map(({ nodeId }) => nodeId),
+      linksDown,
+      isSound: known?.before.isSound ?? cluster.health.isSound,
+    },
     lost: lost.map(({ nodeId }) => nodeId),
     linksLost: linksDownIn(cluster).filter((link) => !linksDown.includes(link)),
     brokenFromMs: !isBack ? blamedMs : wasBroken !== null && wasBroken <= nowMs ? wasBroken : null,
@@ -86,7 +90,7 @@ export function confTrial(
 
 /** Null when the trial is over. */
 function phaseOf(
-  { apply, configVersion, quorum, writability }: ClusterState,
+  { apply, configVersion, health, quorum, writability }: ClusterState,
   reports: readonly TrialReport[],
   known: ConfTrial | null,
   { hasClock, lost }: { readonly hasClock: boolean; readonly lost: readonly ClusterMember[] },
@@ -100,9 +104,11 @@ function phaseOf(
     if (!hasClock && isWaitingInVain) return 'stalled';
     if (!isLoaded) return apply.phase;
     // A node starts its clock before it loads the file, and stops it when it has rolled back.
-    const isDue = (known?.rollsBackAtMs ?? Infinity) <= nowMs;
-    const isStopped = !hasClock || (isDue && reports.some(({ report }) => report.apply?.remainingMs === null));
-    return wasBack || isStopped ? 'revert' : apply.phase;
+    return wasBack ||
+      !hasClock ||
+      reports.some(({ report }) => report.apply?.id === apply.id && report.apply.remainingMs === 0)
+      ? 'revert'
+      : apply.phase;
   }
   if (known === null) return null;
   const timers = reports.flatMap(({ inspection }) => inspection?.trial ?? []);
@@ -116,7 +122,9 @@ function phaseOf(
     rollingBack.some(({ outcome }) => outcome === '') ||
     lost.some(answers) ||
     !quorum.quorate ||
-    writability === 'read-only';
+    writability === 'read-only' ||
+    // Links come up, and lost messages are sent again, some seconds after the ring has formed.
+    (known.before.isSound && lost.length === 0 && !health.isSound);
   return isRecovering ? 'revert' : null;
 }
 

@@ -51,8 +51,8 @@ export class DemoRuns {
   noteClusters(clusters: readonly ClusterState[]): void {
     const run = this.present;
     if (run === null) return;
-    for (const { id, members, quorum, writability } of clusters) {
-      if (!isOfDemo(id)) continue;
+    for (const { id, members, quorum, trial, writability } of clusters) {
+      if (!isOfDemo(id) || (trial !== undefined && trial.phase !== 'stalled')) continue;
       const isWhole = writability === 'writable' && members.every(({ state }) => state === 'member');
       const isHit = members.some(({ state }) => state !== 'member');
       if (isWhole) run.isStarting = false;

@@ -39,7 +39,7 @@ export const BRIEF: readonly Question[] = [
   { name: 'sbd', command: SBD_SHELL },
   {
     name: 'trial',
-    command: `cd ${TRIAL_DIRECTORY} 2>/dev/null && cat meta.json && echo && cat deadline phase && { cat decided 2>/dev/null || echo open; } && { sed 's/^/why /' why 2>/dev/null || :; } && { cat outcome 2>/dev/null || :; }`,
+    command: `cd ${TRIAL_DIRECTORY} 2>/dev/null && cat meta.json && echo && cat deadline phase && { cat decided 2>/dev/null || echo open; } && { sed 's/^/why /' why 2>/dev/null || :; } && { sed 's/^/due /' due 2>/dev/null || :; } && { cat outcome 2>/dev/null || :; }`,
   },
 ];
 

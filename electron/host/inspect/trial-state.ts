@@ -27,7 +27,7 @@ export type TrialMeta = z.infer<typeof meta>;
 
 export interface TrialState {
   readonly meta: TrialMeta;
-  /** Seconds of the host's uptime at which it rolls back. */
+  /** Seconds of the host's uptime at which it rolls back: sooner than planned while its ring lacks a node or the quorum. */
   readonly deadline: number;
   /** `effect`: it is being brought into effect, or a procedure will confirm it. `confirm`: a person is waited for. */
   readonly phase: 'effect' | 'confirm';
@@ -38,7 +38,7 @@ export interface TrialState {
   readonly outcome: string;
 }
 
-/** Lines: meta.json, the deadline, the phase, what was decided, why, the outcome. Null when it is no trial. */
+/** Lines: meta.json, the deadline, the phase, what was decided, why, when a broken ring is due, the outcome. Null when it is no trial. */
 export function readTrialState(output: string): TrialState | null {
   const [json = '', deadline = '', phase = '', decided = '', ...rest] = output
     .split('\n')
@@ -54,8 +54,9 @@ export function readTrialState(output: string): TrialState | null {
   if (decided !== 'open' && decided !== 'confirmed' && decided !== 'reverted') return null;
   const why = rest.find((line) => line.startsWith('why '))?.slice(4) ?? '';
   const outcome = rest
-    .filter((line) => !line.startsWith('why '))
+    .filter((line) => !line.startsWith('why ') && !line.startsWith('due '))
     .join(' ')
     .trim();
-  return { meta: parsed.data, deadline: Number(deadline), phase, decided, why, outcome };
+  const due = rest.flatMap((line) => /^due (\d+)$/.exec(line)?.[1] ?? []).map(Number);
+  return { meta: parsed.data, deadline: Math.min(Number(deadline), ...due), phase, decided, why, outcome };
 }

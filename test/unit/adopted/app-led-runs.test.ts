@@ -53,7 +53,7 @@ test('after more than an hour it asks first, and the tray tells that once', asyn
   let seen: SeenClusters = new Map();
   const news = (): string[] => {
     const health = { level: 'good', headline: '' } as const;
-    const found = look(seen, [{ ...CLUSTER, health, apply: null, rolling: view() ?? assert.fail() }], false, 0);
+    const found = look(seen, [{ ...CLUSTER, health, rolling: view() ?? assert.fail() }], false, 0);
     seen = found.seen;
     return found.news.map(({ body }) => body);
   };

@@ -46,7 +46,7 @@ describe('the place of the window', () => {
 
 describe('notifications', () => {
   const prod = (level: 'good' | 'notice' | 'degraded' | 'read-only') => [
-    { id: 'c1', name: 'prod', apply: null, health: { level, headline: `${level}.` } },
+    { id: 'c1', name: 'prod', health: { level, headline: `${level}.` } },
   ];
   const overTime = (...levels: Parameters<typeof prod>[0][]) => {
     let seen: SeenClusters = new Map();
@@ -59,7 +59,7 @@ describe('notifications', () => {
 
   test('show names as they are, on one line and without markup', () => {
     const named = (level: 'good' | 'degraded') => [
-      { id: 'c1', name: 'a\nb', apply: null, health: { level, headline: '<b>Zoë & Ann\u202e' } },
+      { id: 'c1', name: 'a\nb', health: { level, headline: '<b>Zoë & Ann\u202e' } },
     ];
     const { seen } = look(new Map(), named('good'), false, 0);
     const settling = look(seen, named('degraded'), false, 1000);

@@ -4,7 +4,8 @@
  * the network. It guards firewall files of Proxmox VE in the same way (firewall-shell.ts). Pure: texts only.
  *
  * Files in its directory: `settings` (shell words), `meta.json`, `back.conf`, `after.conf`, `ring` (as it was before),
- * `deadline` (seconds of uptime), `phase`, marks `installed` and `loaded`, `revert` (why it is to roll back), `why`, `outcome`,
+ * `deadline` (seconds of uptime), `due` (the same, while the ring lacks something), `phase`,
+ * marks `installed` and `loaded`, `revert` (why it is to roll back), `why`, `outcome`,
  * `read` (an app knows the outcome), and `decided`, which link(2) makes once and whole: a confirmation at the last moment and
  * the clock cannot both win.
  */
@@ -201,7 +202,8 @@ while [ ! -e "$dir/decided" ]; do
   deadline=$(cat "$dir/deadline" 2>/dev/null)
   case $deadline in '' | *[!0-9]*) deadline=$last ;; *) last=$deadline ;; esac
   lacks=$(ring_lacks "$before" "$(ring)" "$quorum_later")
-  if [ -z "$lacks" ]; then since=; else since=\${since:-$(now)}; fi
+  if [ -z "$lacks" ]; then since=; [ ! -e "$dir/due" ] || rm -f "$dir/due"
+  elif [ -z "$since" ]; then since=$(now); echo $(( since + patience )) > "$dir/due"; fi
   if [ -s "$dir/revert" ]; then why=$(cat "$dir/revert"); else why=$(verdict "$(now)" "$deadline" "$lacks" "\${since:-0}" "$patience"); fi
   if [ -n "$why" ]; then echo "$why" > "$dir/why"; decide "$dir" reverted; else sleep 1; fi
 done

@@ -1,0 +1,121 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { NodeReport, OpenApply } from '../../../agent/rpc/api.ts';
+import type { ClusterState } from '../../../electron/host/api.ts';
+import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
+import { readTrialState } from '../../../electron/host/inspect/trial-state.ts';
+import { isOnTrial, trialEndWords, trialStory } from '../../../renderer/words/trial-words.ts';
+import { inventedReport, type InventedCluster } from '../../e2e/invented-clusters.ts';
+
+const APPLY: OpenApply = {
+  id: 'a1',
+  author: 'root@desk',
+  leader: 'pve1',
+  startedMs: 0,
+  fromVersion: 13,
+  version: 14,
+  method: 'whole-restart',
+  phase: 'effect',
+  changes: [],
+  remainingMs: null,
+};
+const ALL = [1, 2, 3];
+
+interface Scene extends Pick<InventedCluster, 'apart' | 'behind' | 'brokenLink' | 'off'> {
+  /** The phase that the nodes report, and the second at which they roll back. */
+  readonly apply?: readonly [OpenApply['phase'], number | null];
+  readonly report?: Partial<NodeReport>;
+}
+
+/** The returned function shows the app three nodes at a second, and says what the page tells then. */
+function watching() {
+  let view: ClusterState | null = null;
+  const at = (second: number, { apply, report, ...scene }: Scene): string => {
+    const nowMs = second * 1000;
+    const [phase, dueS] = apply ?? [];
+    const remainingMs = typeof dueS === 'number' ? Math.max(0, dueS * 1000 - nowMs) : null;
+    const own = { ...report, apply: phase === undefined ? null : { ...APPLY, phase, remainingMs } };
+    const reports = ALL.map((node) => ({
+      hostId: `h${node}`,
+      reachable: scene.off?.includes(node) !== true,
+      report: inventedReport({ name: 'prod', nodes: 3, engine: 'totem', ...scene, report: own }, node),
+      reportedMs: nowMs,
+      heardMs: nowMs,
+    }));
+    view = clusterView('prod', 'prod', reports, [], view, nowMs) ?? assert.fail();
+    if (view.trial === undefined) return 'no trial';
+    const { harm, headline, next, offers } = trialStory(view, view.trial, nowMs);
+    return [headline, next, harm, `[${offers}]`, isOnTrial(view) ? '' : '[advice]'].filter(Boolean).join(' ');
+  };
+  return { at, view: (): ClusterState => view ?? assert.fail() };
+}
+
+test('a ring that is still forming is not called broken, and one that stays apart is', () => {
+  const { at, view } = watching();
+  assert.equal(at(0, { apply: ['prepare', null] }), 'Version 14 is being checked on every node. [nothing]');
+  assert.match(at(1, { apply: ['effect', 24], apart: [3] }), /^Version 14 is on trial: all nodes restart/);
+  assert.equal(
+    at(6, { apply: ['effect', 24], apart: [3] }),
+    'Version 14 broke the ring. Rolling back in 18 s. pve3 is switched on, but outside the ring. [nothing]',
+  );
+  assert.match(at(24, { apply: ['effect', 24], apart: [3] }), /broke the ring\. Rolling back to version 13 now\./);
+  // The record has ended, and the third node is not back yet.
+  assert.match(at(26, { apart: [3], behind: ALL }), /broke the ring\. Rolling back to version 13 now\./);
+  const last = view().trial ?? assert.fail();
+  assert.equal(at(28, { behind: ALL }), 'no trial');
+  assert.equal(trialEndWords(view(), last), 'Version 14 broke the ring and was rolled back.');
+});
+
+test('a ring that forms late takes the blame off the version', () => {
+  const { at } = watching();
+  at(0, { apply: ['effect', 20], apart: [3] });
+  assert.match(at(9, { apply: ['effect', 20], apart: [3] }), /broke the ring/);
+  assert.equal(at(10, { apply: ['confirm', 70] }), 'Version 14 is on trial. Rolling back in 60 s. [keep-or-roll-back]');
+  assert.equal(at(11, {}), 'no trial');
+});
+
+test('the trial goes on while no pmxcfs can tell of it', () => {
+  const { at } = watching();
+  at(0, { apply: ['effect', 20] });
+  assert.match(at(2, { report: { fileSystem: null } }), /is on trial.* Rolling back in 18 s/);
+});
+
+test('a node that dies is not blamed on the version, and a lost link is told before the question', () => {
+  const { at } = watching();
+  at(0, { apply: ['confirm', 60] });
+  assert.match(at(10, { apply: ['confirm', 60], brokenLink: [2] }), /Link 1 went down during the trial\. \[keep/);
+  at(11, { apply: ['confirm', 60], off: [3] });
+  assert.match(at(30, { apply: ['confirm', 60], off: [3] }), /^Version 14 is on trial\..* pve3 left the ring.* \[keep/);
+  assert.equal(at(31, { off: [3] }), 'no trial');
+});
+
+test('a node and a link that were down before do not count', () => {
+  const { at } = watching();
+  at(0, { apply: ['prepare', null], off: [3], brokenLink: [2] });
+  assert.equal(
+    at(20, { apply: ['confirm', 60], off: [3], brokenLink: [2] }),
+    'Version 14 is on trial. Rolling back in 40 s. [keep-or-roll-back]',
+  );
+});
+
+test('the advice returns when the rollback does not bring the quorum back', () => {
+  const dead = watching();
+  dead.at(0, { apply: ['effect', 20] });
+  assert.match(dead.at(5, { apply: ['effect', 20], off: [2, 3] }), /There is no quorum\. \[nothing\]$/);
+  assert.match(dead.at(21, { apply: ['effect', null], off: [2, 3], behind: ALL }), /run version 13\..*\[advice\]$/);
+
+  const cut = watching();
+  const apart = { apply: ['effect', null], off: [2], apart: [3], behind: ALL } as const;
+  cut.at(0, { apply: ['effect', 20] });
+  assert.doesNotMatch(cut.at(21, apart), /advice/);
+  assert.doesNotMatch(cut.at(60, apart), /advice/);
+  assert.match(cut.at(66, apart), /^Version 14 was not kept\..*\[advice\]$/);
+  assert.match(cut.at(600, apart), /\[advice\]$/);
+});
+
+test('the countdown of a rollback timer is that of its broken ring, where that ends sooner', () => {
+  const meta = JSON.stringify({ ...APPLY, id: 'abcdef12', confirmWithinMs: 1, nodes: ALL, disarmed: false });
+  const read = (due: string) => readTrialState(`${meta}\n\n900\neffect\nopen\n${due}`);
+  assert.deepEqual([read('')?.deadline, read('due 814\n')?.deadline, read('due 950\n')?.deadline], [900, 814, 900]);
+  assert.equal(read('due 814\n')?.outcome, '');
+});
