@@ -73,7 +73,7 @@ export function planRun(inquiry: Inquiry, request: RollingRequest): RollingPlan 
     stuck,
     obstacles,
     objections,
-    nodes: turns.map(({ node }) => node),
+    nodes: withOneFragileNote(turns.map(({ node }) => node)),
     known: [...faultsIn(seen), ...(checkup.ok ? faultsOfCheckup(checkup.value) : [])],
   };
 }
@@ -84,6 +84,14 @@ const absenceRemedy = ({ cluster }: Seen): string[] =>
         'A run takes a node down only while all others work, also the skipped ones. Start each absent node, or remove it from the cluster.',
       ]
     : [];
+
+const FRAGILE = 'While a node is away, no other node may fail.';
+
+/** This note holds for the whole run, so it stands at its first node only. */
+function withOneFragileNote(nodes: readonly PlannedNode[]): PlannedNode[] {
+  const first = nodes.find(({ notes }) => notes.includes(FRAGILE));
+  return nodes.map((node) => (node === first ? node : { ...node, notes: node.notes.filter((one) => one !== FRAGILE) }));
+}
 
 /** Without names, the node with the fewest running guests is first: an update that breaks it then costs least. */
 function orderOf(seen: Seen, request: RollingRequest): Record<'mistakes' | 'order' | 'skipped', string[]> {
@@ -131,7 +139,10 @@ function planNode(inquiry: Inquiry, request: RollingRequest, name: string, earli
   const own = nodeIn(seen, name);
   const gates = planGates(inquiry, name, request.kind === 'update');
   const stop = stopOf(seen, name);
-  const notes = [...stop.notes.map(({ message }) => message), ...gates.notes];
+  const notes = [
+    ...stop.notes.map(({ message }) => (message.startsWith(`Until ${name} is back,`) ? FRAGILE : message)),
+    ...gates.notes,
+  ];
   const obstacles = stop.against.map(({ id, message }) =>
     id === 'quorum' ? `${message} Add a witness or a node, or skip ${name}.` : message,
   );

@@ -7,21 +7,20 @@ import Banner from '../ui/Banner.vue';
 const { answers = [] } = defineProps<{ answers?: readonly DependentAnswer[] | undefined }>();
 const those = (wanted: DependentAnswer['verdict']) =>
   computed(() => answers.filter(({ verdict }) => verdict === wanted));
-const [warning, following, unconcerned] = [those('warns'), those('follows'), those('unconcerned')];
+const warning = those('warns');
+const following = those('follows');
 </script>
 
 <template>
-  <div v-if="answers.length > 0" class="stack-2" data-testid="dependent-answers">
+  <div v-if="warning.length + following.length > 0" class="stack-2" data-testid="dependent-answers">
     <Banner v-for="{ id, title, detail } in warning" :key="id" tone="warn">
       <strong>{{ title }}.</strong> {{ detail }}
     </Banner>
-    <dl>
+    <dl v-if="following.length > 0">
       <template v-for="{ id, title, detail } in following" :key="id">
         <dt>{{ title }}</dt>
         <dd>{{ detail }}</dd>
       </template>
-      <dt class="muted">Not concerned</dt>
-      <dd class="muted">{{ unconcerned.map(({ title }) => title).join(', ') }}</dd>
     </dl>
   </div>
 </template>

@@ -29,9 +29,7 @@ export const answersAndWarnings = (
 const STATES = { follows: 'pass', warns: 'warn', refuses: 'fail' } as const;
 
 /** For a plan that consists of checks. */
-export const answerChecks = (answers: readonly DependentAnswer[]): Check[] => [
-  ...answers.flatMap(({ detail, id, title, verdict }) =>
+export const answerChecks = (answers: readonly DependentAnswer[]): Check[] =>
+  answers.flatMap(({ detail, id, title, verdict }) =>
     verdict === 'unconcerned' ? [] : { id: `${id}-${verdict}`, title, state: STATES[verdict], detail },
-  ),
-  { id: 'unconcerned', title: 'Not concerned', state: 'pass', detail: unconcernedIn(answers) },
-];
+  );

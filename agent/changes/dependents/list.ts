@@ -264,7 +264,13 @@ const limitedTo = async (facts: Facts, name: string): Promise<Storage[]> =>
 async function storagesOfRemoved(name: string, facts: Facts): Promise<Said[]> {
   const addresses = facts.status.members.find((one) => one.name === name)?.addresses.map(({ address }) => address);
   const [served, limited] = [await servedBy(facts, [name, ...(addresses ?? [])]), await limitedTo(facts, name)];
+  const shared = (await sharedOf(facts)).filter(({ nodes }) => nodes.length === 0 || nodes.includes(name));
   return [
+    ...(shared.length === 0
+      ? []
+      : warns(
+          `${name} keeps its access to ${idsOf(shared)}. Two clusters on one storage damage each other's guests: take that access away first.`,
+        )),
     ...(served.length === 0 ? [] : warns(`${name} is the NFS server of ${idsOf(served)}. Keep it running.`)),
     // A server that is installed anew usually returns under its name.
     ...(limited.length === 0

@@ -106,7 +106,7 @@ export function planRemoval(known: RemovalKnown, wanted: readonly string[]): Res
       // The warning comes last, because the app asks its question right below it.
       warnings: [
         ...waitingWarning([...waiting.sentences], waiting.nodes),
-        ...warningsOf(nodes, after),
+        ...warningsOf(after),
         ...(isContested ? [contestedWords(status)] : []),
       ],
     },
@@ -213,10 +213,6 @@ function contestedWords({ members }: EngineStatus): string {
   );
 }
 
-function warningsOf(nodes: readonly LeavingNode[], { expected }: Votes): string[] {
-  const keep = nodes.length === 1 ? 'The node keeps its' : 'The nodes keep their';
-  return [
-    ...(expected === 2 ? ['Two nodes remain: when one of them stops, the other one becomes read-only.'] : []),
-    `${keep} access to shared storage. A storage that two clusters use leads to damaged guests: take that access away first.`,
-  ];
+function warningsOf({ expected }: Votes): string[] {
+  return expected === 2 ? ['Two nodes remain: when one of them stops, the other one becomes read-only.'] : [];
 }

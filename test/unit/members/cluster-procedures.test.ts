@@ -384,15 +384,7 @@ describe('the preflight', () => {
     assert.deepEqual(place, { nodeId: 2, addresses: [{ link: 0, address: '10.0.0.2' }] });
     assert.deepEqual(
       checks.map((check) => `${check.id} ${check.state}`),
-      [
-        'writable pass',
-        'nodelist pass',
-        'version pass',
-        'route pass',
-        'quorum warn',
-        'ssh-follows pass',
-        'unconcerned pass',
-      ],
+      ['writable pass', 'nodelist pass', 'version pass', 'route pass', 'quorum warn', 'ssh-follows pass'],
     );
   });
 
