@@ -24,12 +24,23 @@ onAsked(
   () => checkup.value !== null,
 );
 /** The live view shows the other findings below, and the strip above the page has the first error. */
-const worst = computed(() =>
-  (checkup.value?.news ?? [])
-    .filter(({ message, severity }) => severity !== 'info' && !cluster.health.headline.includes(message))
-    .slice(0, MAX_SHOWN)
-    .map((found) => ({ ...found, evidence: [], remedy: null })),
+const added = computed(() =>
+  (checkup.value?.news ?? []).filter(
+    ({ message, severity }) => severity !== 'info' && !cluster.health.headline.includes(message),
+  ),
 );
+const worst = computed(() =>
+  added.value.slice(0, MAX_SHOWN).map((found) => ({ ...found, evidence: [], remedy: null })),
+);
+/** It counts only the findings of its own list. */
+const summary = computed((): { verdict: keyof typeof ICONS; words: string } | null => {
+  if (checkup.value === null) return null;
+  const { verdict } = checkup.value;
+  if (verdict === 'healthy' || verdict === 'incomplete') return { verdict, words: verdictWords(checkup.value) };
+  if (added.value.length === 0) return { verdict: 'incomplete', words: 'Nothing else found' };
+  const hasError = added.value.some(({ severity }) => severity === 'error');
+  return { verdict: hasError ? 'error' : 'warning', words: verdictWords({ findings: added.value }) };
+});
 const pending = computed(() => {
   const { error, isRunning } = cluster.checkup;
   if (isRunning) return 'Examining the nodes…';
@@ -48,7 +59,7 @@ const again = (): void => void backend.checkUp(cluster.id).catch(() => undefined
       </Button>
       <IconButton label="Check again" :icon="RotateCw" :disabled="cluster.checkup.isRunning" @click="again()" />
     </div>
-    <p v-if="checkup === null" class="muted breaks">{{ pending }}</p>
+    <p v-if="checkup === null || summary === null" class="muted breaks">{{ pending }}</p>
     <template v-else>
       <template v-if="cluster.checkup.isOld">
         <p class="row-2 muted" data-testid="checkup-old">
@@ -59,8 +70,8 @@ const again = (): void => void backend.checkUp(cluster.id).catch(() => undefined
       </template>
       <template v-else>
         <p class="row-2" data-testid="checkup-verdict">
-          <component :is="ICONS[checkup.verdict]" class="icon-16 mark" :class="checkup.verdict" aria-hidden="true" />
-          <span class="fills">{{ verdictWords(checkup) }}</span>
+          <component :is="ICONS[summary.verdict]" class="icon-16 mark" :class="summary.verdict" aria-hidden="true" />
+          <span class="fills">{{ summary.words }}</span>
           <span class="faint small-text">{{ clockTime(checkup.atMs) }}</span>
         </p>
         <p v-if="checkup.silent.length > 0" class="muted small-text">
@@ -68,6 +79,9 @@ const again = (): void => void backend.checkUp(cluster.id).catch(() => undefined
         </p>
       </template>
       <FindingList :findings="worst" label="The worst findings of the check-up" :attributes="() => ({})" />
+      <Button v-if="added.length > worst.length" size="s" variant="ghost" @click="isOpen = true">
+        Show all {{ added.length }}
+      </Button>
     </template>
     <CheckupDialog v-if="isOpen" :cluster="cluster" @close="isOpen = false" />
   </section>

@@ -164,9 +164,10 @@ const incidentsWords = (amount: number): string => (amount === 1 ? '1 incident' 
 
 .swatch {
   display: inline-block;
-  width: 8px;
-  height: 8px;
+  width: 12px;
+  height: 4px;
   margin-right: 2px;
-  background: var(--warn-line);
+  background: var(--warn);
+  vertical-align: middle;
 }
 </style>

@@ -12,8 +12,10 @@ const AXIS_WIDTH = 46;
 const TICKS_MS = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720].map((minutes) => minutes * 60_000);
 /** The axis of the first few values reaches into the future. One bar would otherwise fill the whole graph. */
 const LEAST_POINTS = 10;
-/** A mark is so many pixels wider than its time. Otherwise the peak that belongs to it would cover it. */
-const MARK_MARGIN = 8;
+/** A mark is so many pixels wider than its time, so that a short one can be seen. */
+const MARK_MARGIN = 4;
+/** Marks have a lane above the scale. Inside of it they would read as values. In pixels. */
+const LANE = { height: 4, gap: 5 };
 
 export interface PlotOptions {
   readonly graph: Graph;
@@ -37,10 +39,12 @@ export function drawPlot(
       Math.min(bbox.left + bbox.width, Math.max(bbox.left, plot.valToPos(timeMs, 'x', true)));
     const margin = MARK_MARGIN * devicePixelRatio;
     ctx.save();
-    ctx.fillStyle = tokenColour('warn-line');
+    ctx.fillStyle = tokenColour('warn');
+    const top = bbox.top - (LANE.height + LANE.gap) * devicePixelRatio;
     for (const { beginMs, endMs } of marks) {
       const wide = xOf(endMs) - xOf(beginMs) + margin;
-      ctx.fillRect(Math.min(xOf(beginMs) - margin / 2, bbox.left + bbox.width - wide), bbox.top, wide, bbox.height);
+      const left = Math.min(xOf(beginMs) - margin / 2, bbox.left + bbox.width - wide);
+      ctx.fillRect(left, top, wide, LANE.height * devicePixelRatio);
     }
     ctx.restore();
   };
@@ -56,7 +60,7 @@ export function drawPlot(
     width,
     height,
     ms: 1,
-    padding: [8, 2, 0, 0],
+    padding: [LANE.height + LANE.gap + 2, 2, 0, 0],
     legend: { show: false },
     cursor: { y: false, points: { show: false }, drag: { x: false, y: false }, sync: { key: syncKey } },
     scales: {

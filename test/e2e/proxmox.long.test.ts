@@ -113,10 +113,11 @@ test('a stranded node has a button that brings it back', { timeout: 60_000 }, as
 
 test('the check-up has run by itself, and a second one shows its evidence, commands and gaps', async () => {
   const { page } = view;
-  await page.getByTestId('checkup-verdict').getByText('1 error, 1 warning').waitFor();
+  await page.getByTestId('checkup-verdict').getByText('Nothing else found').waitFor();
   hasMoreFaults = true;
   await page.getByRole('button', { name: 'Check again' }).click();
   await page.getByTestId('checkup').getByText(clock.message).waitFor();
+  await page.getByTestId('checkup-verdict').getByText('1 warning', { exact: true }).waitFor();
   await view.screenshot('checkup-panel');
   await page.getByTestId('checkup-open').click();
   const dialog = page.getByTestId('checkup-dialog');
