@@ -8,6 +8,7 @@ import { goTo } from '../routing/route.ts';
 import { useDrawer } from '../stores/drawer.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
+import { useJoining } from '../stores/joining.ts';
 import { useToasts } from '../stores/toasts.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { isAdopted, mayJoin } from '../words/cluster-words.ts';
@@ -34,7 +35,7 @@ export function hostEntries(host: HostView): MenuEntry[] {
             text: `Join ${cluster.name}…`,
             icon: LogIn,
             disabled: !isUsable || !mayJoin(host, cluster),
-            run: () => dialogs.open({ kind: 'join', clusterId: cluster.id, hostIds: [host.id] }),
+            run: () => void useJoining().propose(cluster.id, [host.id]),
           },
         ]
       : [];

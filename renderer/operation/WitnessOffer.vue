@@ -6,7 +6,7 @@ import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import { whyWitness } from '../words/witness-words.ts';
 
-/** Offered when the second node has joined. */
+/** Offered when a join has made the number of nodes even. */
 const { clusterId, operationId } = defineProps<{
   clusterId: string;
   operationId: string;
@@ -17,7 +17,7 @@ const fleet = useFleet();
 const dialogs = useDialogs();
 const why = computed(() => {
   const cluster = fleet.clusters.find(({ id }) => id === clusterId);
-  if (cluster?.members.length !== 2 || fleet.operation(operationId)?.state !== 'done') return null;
+  if (cluster === undefined || fleet.operation(operationId)?.state !== 'done') return null;
   return whyWitness(cluster);
 });
 </script>

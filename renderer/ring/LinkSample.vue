@@ -1,10 +1,10 @@
 <script setup lang="ts">
 /** A piece of a link's line, for a legend. `second`: every second link has the other colour. */
-defineProps<{ second: boolean; down: boolean }>();
+defineProps<{ second: boolean; down: boolean; quiet?: boolean }>();
 </script>
 
 <template>
-  <span class="sample" :class="{ second, broken: down }" aria-hidden="true"></span>
+  <span class="sample" :class="{ second, quiet, broken: down }" aria-hidden="true"></span>
 </template>
 
 <style scoped>
@@ -15,6 +15,10 @@ defineProps<{ second: boolean; down: boolean }>();
 
 .sample.second {
   border-color: var(--good);
+}
+
+.sample.quiet {
+  border-color: var(--quiet);
 }
 
 .sample.broken {

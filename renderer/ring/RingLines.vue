@@ -32,7 +32,7 @@ const {
   onPick = undefined,
 } = defineProps<{
   layout: RingLayout;
-  /** In ring order. While a host is dragged over the ring the layout has one place more. */
+  /** In ring order. The layout has one more place for each host that is not a node yet. */
   nodeIds: readonly number[];
   /** Those that take part in the ring. */
   live: ReadonlySet<number>;
@@ -243,7 +243,8 @@ onBeforeUnmount(stop);
   --ring: var(--accent);
 }
 
-.warn {
+/* A line keeps the colour of its link also without quorum: amber means a link that is down. */
+.bead.warn {
   --ring: var(--warn);
 }
 
@@ -258,7 +259,7 @@ onBeforeUnmount(stop);
   stroke-linecap: round;
 }
 
-.well .second {
+.lines:not(.quiet) .second:not(.broken) {
   stroke: color-mix(in oklab, var(--good) 60%, var(--ground));
 }
 

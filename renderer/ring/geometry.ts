@@ -44,7 +44,7 @@ const MAX_RADIUS: Point = { x: 360, y: 300 };
 const MARGIN = 20;
 /** Distances of a single card and of the text from the centre between them. */
 const ABOVE_TEXT = 56;
-const BELOW_CARD = 60;
+const BELOW_CARD: Readonly<Record<Density, number>> = { full: 60, compact: 28, mark: 16 };
 /** Room for the line itself at the edge of its box. */
 const LINE = 8;
 /** Distance between the lines of two links. */
@@ -90,7 +90,7 @@ function withDensity(count: number, box: Box, density: Density): RingLayout {
           x: Math.max(60, Math.min(MAX_RADIUS.x, x, y * 1.5)),
           y: Math.max(60, Math.min(MAX_RADIUS.y, y, x * 1.5)),
         };
-  const text = count === 1 ? { x: centre.x, y: centre.y + BELOW_CARD } : centre;
+  const text = count === 1 ? { x: centre.x, y: centre.y + BELOW_CARD[density] } : centre;
   const bare = { box, centre, radius, density, text, isGrid: false };
   return { ...bare, places: angles.map((angle) => place(bare, angle)) };
 }
@@ -157,19 +157,18 @@ function pointAt({ centre, radius }: Pick<RingLayout, 'centre' | 'radius'>, angl
   };
 }
 
-function fits({ places, centre, density }: RingLayout, middle: Size): boolean {
+function fits({ box, places, centre, density }: RingLayout, middle: Size): boolean {
   const { width, height } = CARD[density];
   const apart = places.every((one, index) =>
     places
       .slice(index + 1)
       .every((other) => Math.abs(one.x - other.x) >= width + BETWEEN || Math.abs(one.y - other.y) >= height + BETWEEN),
   );
-  const roomy =
-    places.length === 1 ||
-    places.every(
-      ({ x, y }) =>
-        Math.abs(x - centre.x) - width / 2 >= middle.width || Math.abs(y - centre.y) - height / 2 >= middle.height,
-    );
+  if (places.length === 1) return density !== 'full' || box.height >= 2 * ABOVE_TEXT + height + BETWEEN;
+  const roomy = places.every(
+    ({ x, y }) =>
+      Math.abs(x - centre.x) - width / 2 >= middle.width || Math.abs(y - centre.y) - height / 2 >= middle.height,
+  );
   return apart && roomy;
 }
 

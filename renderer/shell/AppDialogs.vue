@@ -10,7 +10,6 @@ import OtherNodesDialog from '../hosts/OtherNodesDialog.vue';
 import RemoveHostDialog from '../hosts/RemoveHostDialog.vue';
 import UninstallAgentDialog from '../hosts/UninstallAgentDialog.vue';
 import CreateDialog from '../join/CreateDialog.vue';
-import JoinDialog from '../join/JoinDialog.vue';
 import MarkDialog from '../marks/MarkDialog.vue';
 import MayStopDialog from '../may-stop/MayStopDialog.vue';
 import ReportDialog from '../support-report/ReportDialog.vue';
@@ -117,13 +116,6 @@ const dialogs = useDialogs();
       v-else-if="dialogs.current.kind === 'guests'"
       :cluster-id="dialogs.current.clusterId"
       :ask="dialogs.current.ask"
-      @close="dialogs.close()"
-    />
-    <JoinDialog
-      v-else-if="dialogs.current.kind === 'join'"
-      :key="`${dialogs.current.clusterId} ${dialogs.current.hostIds.join()}`"
-      :cluster-id="dialogs.current.clusterId"
-      :host-ids="dialogs.current.hostIds"
       @close="dialogs.close()"
     />
     <CreateDialog

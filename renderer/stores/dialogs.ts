@@ -78,7 +78,6 @@ type OpenDialog =
   | { readonly kind: 'rename'; readonly clusterId: string; readonly nodeId: number | null }
   | { readonly kind: 'guests'; readonly clusterId: string; readonly ask: GuestQuestion }
   | { readonly kind: 'ha'; readonly clusterId: string; readonly ask: HaQuestion }
-  | { readonly kind: 'join'; readonly clusterId: string; readonly hostIds: readonly string[] }
   | { readonly kind: 'create'; readonly hostId: string }
   | { readonly kind: 'change-host'; readonly hostId: string }
   | { readonly kind: 'import-hosts' }

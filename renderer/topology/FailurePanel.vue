@@ -1,5 +1,5 @@
 <script setup lang="ts">
-import { FlaskConical, X } from '@lucide/vue';
+import { Check, FlaskConical, X } from '@lucide/vue';
 import { computed } from 'vue';
 import { linksOf } from '../addresses/choices.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
@@ -98,7 +98,9 @@ const outcome = computed(() => {
           {{ text }}
           <span v-if="answer === 'quorum only'" class="note small-text">HA may not recover.</span>
         </dt>
-        <dd :class="{ partly: answer === 'quorum only' }">{{ answer }}</dd>
+        <dd class="row-1" :class="answer === 'yes' ? 'survives' : 'falls'">
+          {{ answer }}<component :is="answer === 'yes' ? Check : X" class="icon-14" aria-hidden="true" />
+        </dd>
       </div>
     </dl>
   </section>
@@ -134,18 +136,23 @@ const outcome = computed(() => {
   border-bottom: 0;
 }
 
-/* Nothing is wrong now, so neither answer has a colour. */
 dd {
   flex: none;
-  color: var(--text);
+  align-self: flex-start;
+}
+
+.survives svg {
+  color: var(--good);
 }
 
 .note {
   display: block;
 }
 
-.partly {
+/* Amber and not red: nothing has failed yet. */
+.falls {
   color: var(--warn);
+  font-weight: 600;
 }
 
 .chips {

@@ -8,6 +8,7 @@ import { useDrawer } from '../stores/drawer.ts';
 import { goTo } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
+import { useJoining } from '../stores/joining.ts';
 import { useToasts } from '../stores/toasts.ts';
 import Badge from '../ui/Badge.vue';
 import Button from '../ui/Button.vue';
@@ -19,11 +20,11 @@ import { isOutdated, mayJoin, removedWords } from '../words/cluster-words.ts';
 import { hostAddress, hostWords } from '../words/host-words.ts';
 import { witnessedCluster } from '../words/witness-words.ts';
 
-const { cluster, draggedIds } = defineProps<{
+const { cluster, placedIds } = defineProps<{
   /** The cluster that hosts can join; null while there is none. */
   cluster: ClusterView | null;
-  /** The hosts that are being dragged now. */
-  draggedIds: readonly string[];
+  /** The hosts that stand on the ring as ghosts. */
+  placedIds: readonly string[];
 }>();
 const emit = defineEmits<{ press: [event: PointerEvent, hosts: readonly HostView[]] }>();
 
@@ -38,6 +39,8 @@ const usable = (host: HostView): boolean =>
   !isOutdated(host) &&
   fleet.operationOn(host.id) === null;
 const joinable = (host: HostView): boolean => cluster !== null && usable(host) && mayJoin(host, cluster);
+/** A host that is joining stands on the ring. */
+const shown = computed(() => fleet.freeHosts.filter(({ id }) => fleet.operationOn(id)?.kind !== 'join'));
 const ready = computed(() => fleet.freeHosts.filter(joinable));
 const several = computed(() => cluster?.capabilities.joinSeveral === true && ready.value.length > 1);
 const ticked = ref<readonly string[]>([]);
@@ -64,7 +67,11 @@ function press(event: PointerEvent, host: HostView): void {
 }
 
 function join(hosts: readonly HostView[]): void {
-  if (cluster !== null) dialogs.open({ kind: 'join', clusterId: cluster.id, hostIds: hosts.map(({ id }) => id) });
+  if (cluster !== null)
+    void useJoining().propose(
+      cluster.id,
+      hosts.map(({ id }) => id),
+    );
 }
 
 function entries(host: HostView): MenuEntry[] {
@@ -104,11 +111,11 @@ async function standAlone(host: HostView): Promise<void> {
 </script>
 
 <template>
-  <section class="free" aria-labelledby="free-title">
+  <section v-if="shown.length > 0 || fleet.lab?.starting === true" class="free" aria-labelledby="free-title">
     <header class="head">
       <div class="words">
         <h2 id="free-title">Not in a cluster</h2>
-        <p v-if="fleet.freeHosts.length > 0" class="muted small-text">{{ hint }}</p>
+        <p v-if="shown.length > 0" class="muted small-text">{{ hint }}</p>
       </div>
       <IconButton label="Add a host" :icon="Plus" @click="dialogs.open({ kind: 'add-host' })" />
     </header>
@@ -126,11 +133,11 @@ async function standAlone(host: HostView): Promise<void> {
         Join {{ chosen.length }} hosts…
       </Button>
     </div>
-    <ul v-if="fleet.freeHosts.length > 0" class="list stack-2">
-      <Menu v-for="host in fleet.freeHosts" :key="host.id" opens="right-click" :entries="() => entries(host)">
+    <ul v-if="shown.length > 0" class="list stack-2">
+      <Menu v-for="host in shown" :key="host.id" opens="right-click" :entries="() => entries(host)">
         <li
           class="host"
-          :class="{ joinable: joinable(host), bare: cluster === null, dragged: draggedIds.includes(host.id) }"
+          :class="{ joinable: joinable(host), bare: cluster === null, placed: placedIds.includes(host.id) }"
           :data-testid="`host-${host.host.name}`"
           @pointerdown="press($event, host)"
         >
@@ -153,7 +160,7 @@ async function standAlone(host: HostView): Promise<void> {
             v-if="fleet.operationOn(host.id) !== null"
             size="s"
             :icon="LoaderCircle"
-            class="busy"
+            class="working"
             @click="drawer.show(fleet.operationOn(host.id)?.id ?? '')"
           >
             In progress
@@ -189,10 +196,7 @@ async function standAlone(host: HostView): Promise<void> {
         </li>
       </Menu>
     </ul>
-    <p v-else-if="fleet.lab?.starting === true" class="muted small-text">
-      The hosts of the lab appear once it has started.
-    </p>
-    <p v-else class="muted small-text">All your hosts are in a cluster. Add another host to extend it.</p>
+    <p v-else class="muted small-text">The hosts of the lab appear once it has started.</p>
   </section>
 </template>
 
@@ -235,9 +239,9 @@ async function standAlone(host: HostView): Promise<void> {
   border-color: var(--line-control);
 }
 
-.dragged {
-  border-style: dashed;
-  opacity: 0.55;
+.placed {
+  border-color: var(--accent-line);
+  background: none;
 }
 
 .choice {
@@ -286,7 +290,7 @@ async function standAlone(host: HostView): Promise<void> {
   visibility: visible;
 }
 
-.busy :deep(.icon) {
+.working :deep(.icon) {
   animation: turn 0.9s linear infinite;
 }
 

@@ -11,6 +11,8 @@ const { cluster, links, broken } = defineProps<{
   cluster: ClusterView;
   links: readonly number[];
   broken: readonly BrokenPair[];
+  /** The lines are grey, because the ring's state is not known. */
+  quiet: boolean;
 }>();
 const rows = computed(() =>
   links.map((link, index) => ({
@@ -37,7 +39,7 @@ const rows = computed(() =>
         :title="`From ${network ?? ''}. Click for actions.`"
         :data-testid="`legend-link-${link}`"
       >
-        <LinkSample :second="second" :down="down" />
+        <LinkSample :second="second" :down="down" :quiet="quiet" />
         Link {{ link }}<span v-if="down" class="down">partly down</span>
       </button>
     </Menu>

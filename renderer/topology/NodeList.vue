@@ -50,6 +50,7 @@ const shown = computed(() => sorted(matching(nodes, search.value), order.value.k
       :all="nodes.length"
       input-test-id="search-nodes"
     />
+    <slot />
     <div class="table" role="table" aria-label="Nodes" :aria-rowcount="shown.length + 1" data-testid="node-list">
       <SortableHead v-model="order" :columns="COLUMNS" />
       <NodeRow

@@ -2,6 +2,9 @@
 import { computed, onBeforeUnmount, onMounted, ref, shallowRef, useTemplateRef } from 'vue';
 import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
 import { EllipsisVertical, Unlink } from '@lucide/vue';
+import type { Gain } from '../join/gain.ts';
+import GhostCard from '../join/GhostCard.vue';
+import type { Ghost } from '../join/ghosts.ts';
 import WitnessMark from '../ring/WitnessMark.vue';
 import LinkLegend from './LinkLegend.vue';
 import NodeCard from '../ring/NodeCard.vue';
@@ -15,7 +18,7 @@ import { linksOf } from '../addresses/choices.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { witnessWords } from '../words/witness-words.ts';
 
-const { cluster, nodes, broken, selected, dropping, failing } = defineProps<{
+const { cluster, nodes, broken, selected, ghosts, gain, failing } = defineProps<{
   cluster: ClusterView;
   nodes: readonly NodeFacts[];
   /** Pairs of nodes with a link that is down. */
@@ -26,16 +29,16 @@ const { cluster, nodes, broken, selected, dropping, failing } = defineProps<{
   failing: readonly number[];
   /** A link that the user lets fail in thought. */
   failingLink: number | null;
-  /** Name of the host that is being dragged over the ring; null while there is none. */
-  dropping: string | null;
-  /** A host is being dragged, over the ring or not. */
-  welcome: boolean;
+  /** The hosts that are on their way into the ring, and what the cluster would gain by them. */
+  ghosts: readonly Ghost[];
+  gain: Gain | null;
 }>();
 const emit = defineEmits<{
   select: [nodeId: number, event: MouseEvent];
   press: [event: PointerEvent, member: ClusterMember];
   /** The button for the menu of a node was pressed. */
   more: [event: MouseEvent];
+  ghost: [ghost: Ghost];
 }>();
 
 defineSlots<{
@@ -57,11 +60,15 @@ onMounted(() => {
 });
 onBeforeUnmount(() => observer.disconnect());
 
+const isJoining = (id: number): boolean => ghosts.some(({ nodeId }) => nodeId === id);
+/** The ghosts that corosync.conf does not name yet. They take the last places of the first part. */
+const unlisted = computed(() => ghosts.filter(({ nodeId }) => nodeId === null));
+
 const parts = computed(() => {
   // The ring closes without the nodes that fail in thought.
   const found = partsOf(cluster).map((part) => ({
     ...part,
-    live: new Set([...part.live].filter((id) => !failing.includes(id))),
+    live: new Set([...part.live, ...part.nodeIds.filter(isJoining)].filter((id) => !failing.includes(id))),
   }));
   const boxes = divide(
     found.map(({ nodeIds }) => nodeIds.length),
@@ -69,16 +76,11 @@ const parts = computed(() => {
   );
   return found.map((part, index) => {
     const isFirst = index === 0;
-    const count = part.nodeIds.length + (isFirst && dropping !== null ? 1 : 0);
+    const count = part.nodeIds.length + (isFirst ? unlisted.value.length : 0);
     return { ...part, isFirst, layout: layOut(count, boxes[index] ?? { x: 0, y: 0, ...size.value }) };
   });
 });
 const isDivided = computed(() => parts.value.length > 1);
-const newPlace = computed(() => {
-  const layout = parts.value[0]?.layout;
-  const place = layout?.places.at(-1);
-  return dropping === null || layout === undefined || place === undefined ? null : { layout, place };
-});
 
 const cards = computed(() => {
   const found = new Map(
@@ -94,6 +96,21 @@ const cards = computed(() => {
     return [{ member, node, density, place: at.place, style: styleOf(at.place, CARD[density]) }];
   });
 });
+
+const ghostCards = computed(() => {
+  const [first] = parts.value;
+  return ghosts.flatMap((ghost) => {
+    const card = cards.value.find(({ node }) => node.nodeId === ghost.nodeId);
+    const density = card?.density ?? first?.layout.density;
+    const place = card?.place ?? first?.layout.places[first.nodeIds.length + unlisted.value.indexOf(ghost)];
+    if (density === undefined || place === undefined) return [];
+    const { width, height } = CARD[density];
+    return [
+      { ghost, density, style: styleOf(place, CARD[density]), size: { width: `${width}px`, height: `${height}px` } },
+    ];
+  });
+});
+const mayJoin = computed(() => ghosts.every(({ state }) => state !== 'refused' && state !== 'failed'));
 
 const boxes = computed(
   () => new Map(cards.value.map(({ density, node, place }) => [node.name, { ...place, ...CARD[density] }])),
@@ -120,7 +137,7 @@ const links = computed(() => linksOf(cluster));
   <div
     ref="stage"
     class="stage"
-    :class="{ welcome, over: dropping !== null, settled }"
+    :class="{ settled }"
     data-testid="ring"
     role="group"
     :aria-label="`The ring of ${cluster.name}: ${cluster.summary}`"
@@ -166,7 +183,12 @@ const links = computed(() => linksOf(cluster));
             transform: `translate(${part.layout.text.x}px, ${part.layout.text.y}px) translate(-50%, -50%)`,
           }"
         >
-          <RingCentre :cluster="cluster" :part="isDivided ? part : null" :dropping="part.isFirst ? dropping : null" />
+          <RingCentre
+            :cluster="cluster"
+            :part="isDivided ? part : null"
+            :gain="part.isFirst && mayJoin ? gain : null"
+            :ghosts="ghosts"
+          />
         </div>
       </template>
       <WitnessMark
@@ -178,7 +200,7 @@ const links = computed(() => linksOf(cluster));
       />
       <ul class="nodes">
         <li
-          v-for="{ member, node, density, style } in cards"
+          v-for="{ member, node, density, style } in cards.filter((one) => !isJoining(one.node.nodeId))"
           :key="node.nodeId"
           class="place"
           :style="style"
@@ -203,20 +225,12 @@ const links = computed(() => linksOf(cluster));
             <EllipsisVertical class="icon-16" aria-hidden="true" />
           </button>
         </li>
-        <li
-          v-if="newPlace !== null"
-          class="place new"
-          :style="{
-            ...styleOf(newPlace.place, CARD[newPlace.layout.density]),
-            width: `${CARD[newPlace.layout.density].width}px`,
-            height: `${CARD[newPlace.layout.density].height}px`,
-          }"
-        >
-          <span class="truncate">{{ dropping }}</span>
+        <li v-for="{ ghost, density, style, size: own } in ghostCards" :key="ghost.hostId" class="place" :style="style">
+          <GhostCard :ghost="ghost" :shape="density" :style="own" @click="emit('ghost', ghost)" />
         </li>
       </ul>
       <slot :cards="boxes" :size="size" />
-      <LinkLegend class="legend" :cluster="cluster" :links="links" :broken="broken" />
+      <LinkLegend class="legend" :quiet="toneOf(true) === 'quiet'" :cluster="cluster" :links="links" :broken="broken" />
     </template>
   </div>
 </template>
@@ -228,24 +242,6 @@ const links = computed(() => linksOf(cluster));
   height: 100%;
   min-height: 420px;
   overflow: hidden;
-}
-
-.stage::after {
-  content: '';
-  position: absolute;
-  inset: var(--gap-3);
-  border: 1.5px dashed transparent;
-  border-radius: var(--radius-4);
-  pointer-events: none;
-}
-
-.welcome::after {
-  border-color: var(--accent-line);
-}
-
-.over::after {
-  border-color: var(--accent);
-  background: color-mix(in oklab, var(--accent) 6%, transparent);
 }
 
 .island,
@@ -294,19 +290,19 @@ const links = computed(() => linksOf(cluster));
   transition: transform var(--calm) var(--ease);
 }
 
-/* Covers the address while the pointer is there. */
+/* It sits on the corner of the card, where it covers none of its words. */
 .more {
   position: absolute;
-  top: 8px;
-  right: 6px;
+  top: -12px;
+  right: -12px;
   display: grid;
   place-items: center;
   width: 24px;
   height: 24px;
   padding: 0;
-  border: 0;
-  border-radius: var(--radius-2);
-  background: var(--surface-active);
+  border: 1px solid var(--line-control);
+  border-radius: var(--radius-full);
+  background: var(--surface-raised);
   color: var(--text-muted);
   opacity: 0;
   cursor: pointer;
@@ -315,17 +311,6 @@ const links = computed(() => linksOf(cluster));
 .place:hover .more,
 .more:focus-visible {
   opacity: 1;
-}
-
-.new {
-  display: grid;
-  place-items: center;
-  border: 1.5px dashed var(--accent);
-  border-radius: var(--radius-3);
-  background: var(--accent-soft);
-  color: var(--accent);
-  font-weight: 600;
-  pointer-events: none;
 }
 
 @media (max-width: 760px) {

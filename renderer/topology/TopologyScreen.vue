@@ -8,6 +8,9 @@ import { useGuestDrag } from './drag-guest.ts';
 import { useGuests } from '../stores/guests.ts';
 import CheckupPanel from '../health/CheckupPanel.vue';
 import FindingsPanel from '../health/FindingsPanel.vue';
+import GhostCard from '../join/GhostCard.vue';
+import type { Ghost } from '../join/ghosts.ts';
+import JoinPanel from '../join/JoinPanel.vue';
 import PlanPanel from '../rolling/PlanPanel.vue';
 import { beginPlanning, planning } from '../rolling/planning.ts';
 import { shownRun } from '../rolling/run-state.ts';
@@ -15,6 +18,8 @@ import RunPanel from '../rolling/RunPanel.vue';
 import TurnMarks from '../rolling/TurnMarks.vue';
 import { goTo, route } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
+import { useDrawer } from '../stores/drawer.ts';
+import { useJoining } from '../stores/joining.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
@@ -37,6 +42,8 @@ import NodeDetails from './NodeDetails.vue';
 import NodeList from './NodeList.vue';
 import NodeMarks from './NodeMarks.vue';
 import RingStage from './RingStage.vue';
+import TrialPanel from './TrialPanel.vue';
+import { useArrivals } from './arrivals.ts';
 import { addNodeEntries, clusterEntries } from './cluster-menu.ts';
 import { useHostDrag } from './drag-host.ts';
 import { linkEntries } from './link-menu.ts';
@@ -45,9 +52,12 @@ import { keepSame, nodeFacts, type NodeFacts } from '../ring/node-facts.ts';
 import { nodeEntries } from './node-menu.ts';
 import { useTopologyView } from './view-choice.ts';
 import { toggleFailed, whatIf } from './what-if.ts';
+import { isOnTrial } from '../words/trial-words.ts';
 
 const fleet = useFleet();
 const dialogs = useDialogs();
+const drawer = useDrawer();
+const joining = useJoining();
 
 const cluster = computed(() => fleet.cluster);
 /** The address names the selected node: `#/topology/pve3`. */
@@ -59,6 +69,8 @@ watch(selected, (now, before) => {
   const renamed = cluster.value?.members.find(({ nodeId }) => nodeId === before.nodeId);
   if (renamed !== undefined) goTo({ ...route.value, rest: renamed.name }, true);
 });
+/** Its panel takes the place of all advice. */
+const trial = computed(() => (cluster.value !== null && isOnTrial(cluster.value) ? cluster.value.trial : undefined));
 const showsSettings = ref(false);
 const failing = computed(() => whatIf.value?.nodeIds ?? []);
 watch(
@@ -98,9 +110,17 @@ const left = useTemplateRef<HTMLElement>('left');
 const { drag, press } = useHostDrag(
   computed(() => ring.value?.stage ?? left.value),
   (hostIds) => {
-    if (cluster.value !== null) dialogs.open({ kind: 'join', clusterId: cluster.value.id, hostIds });
+    if (cluster.value !== null) void joining.propose(cluster.value.id, hostIds);
   },
 );
+const { ghosts, gain } = useArrivals(() => drag.value?.ids);
+const proposed = computed(() => (joining.proposed?.clusterId === cluster.value?.id ? joining.proposed : null));
+const joinPanel = useTemplateRef<{ show(): void }>('joinPanel');
+function showJoin({ hostId }: Ghost): void {
+  if (proposed.value?.hostIds.includes(hostId) === true) joinPanel.value?.show();
+  else drawer.show(fleet.operationOn(hostId)?.id ?? null);
+}
+const listed = computed(() => nodes.value.filter((one) => !ghosts.value.some(({ nodeId }) => nodeId === one.nodeId)));
 const side = useTemplateRef<HTMLElement>('side');
 const leaving = useHostDrag(side, ([nodeId]) => {
   if (cluster.value !== null)
@@ -198,13 +218,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
     >
       <FirstSteps v-if="cluster === null" class="left" />
       <Menu v-else opens="right-click" :entries="() => aim()">
-        <div
-          ref="left"
-          class="left"
-          :class="{ over: view === 'list' && drag?.over === true }"
-          @contextmenu.capture="takeAim"
-          @dblclick="openPage"
-        >
+        <div ref="left" class="left" @contextmenu.capture="takeAim" @dblclick="openPage">
           <RingStage
             v-if="view === 'ring'"
             ref="ring"
@@ -215,8 +229,9 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
             :selected="selectedId"
             :failing="failing"
             :failing-link="whatIf?.link ?? null"
-            :dropping="drag?.over === true ? drag.name : null"
-            :welcome="drag !== null"
+            :ghosts="ghosts"
+            :gain="gain"
+            @ghost="showJoin"
             @select="click"
             @press="pressNode"
             @more="openMenu"
@@ -225,7 +240,12 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
               <TurnMarks v-if="planned || run" :cards="cards" :size="size" :planned="planned" :run="run?.run ?? null" />
             </template>
           </RingStage>
-          <NodeList v-else :nodes="nodes" :selected="selectedId" :failing="failing" @select="click" @more="openMenu" />
+          <NodeList v-else :nodes="listed" :selected="selectedId" :failing="failing" @select="click" @more="openMenu">
+            <div v-if="ghosts.length > 0" class="arrivals stack-1">
+              <GhostCard v-for="one in ghosts" :key="one.hostId" :ghost="one" shape="row" @click="showJoin(one)" />
+              <p v-if="gain !== null && drag !== null" class="muted">{{ gain.votes }}: {{ gain.survives }}.</p>
+            </div>
+          </NodeList>
         </div>
       </Menu>
       <aside
@@ -239,12 +259,21 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
           Drop {{ leaving.drag.value.name }} here to remove it from {{ cluster?.name }}
         </p>
         <template v-if="cluster !== null">
+          <JoinPanel
+            v-if="proposed !== null"
+            ref="joinPanel"
+            :key="proposed.hostIds.join()"
+            :cluster="cluster"
+            :proposed="proposed"
+            :gain="drag === null ? gain : null"
+          />
           <PlanPanel v-if="planned !== null" :key="planned.opened" :cluster="cluster" :planned="planned" />
           <RunPanel v-else-if="run !== null" :key="run.run.id" :cluster="cluster" :view="run" />
-          <UpgradePanel v-if="cluster.capabilities.upgradeAgents" :cluster="cluster" />
+          <TrialPanel v-if="trial" :cluster="cluster" :trial="trial" />
+          <UpgradePanel v-else-if="cluster.capabilities.upgradeAgents" :cluster="cluster" />
           <FailurePanel v-if="whatIf !== null" :cluster="cluster" :broken="broken" />
           <NodeDetails v-if="selected !== null" :cluster="cluster" :member="selected" @close="select(null)" />
-          <CheckupPanel v-else :cluster="cluster" />
+          <CheckupPanel v-else-if="!trial" :cluster="cluster" />
           <Menu opens="right-click" :entries="() => aim()">
             <div @contextmenu.capture="takeAim">
               <section v-if="view === 'list'" class="stack-3 side-section" aria-label="All nodes">
@@ -258,17 +287,22 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
                 />
               </section>
               <AttentionPanel
-                v-if="selected === null && view === 'ring'"
+                v-if="selected === null && view === 'ring' && !trial"
                 :nodes="ring?.wordless ?? []"
                 @select="click"
               />
             </div>
           </Menu>
-          <FindingsPanel :cluster="cluster" />
-          <FailurePanel v-if="whatIf === null" :cluster="cluster" :broken="broken" />
+          <FindingsPanel v-if="!trial" :cluster="cluster" />
+          <FailurePanel v-if="whatIf === null && !trial" :cluster="cluster" :broken="broken" />
           <AdoptedPanel v-if="cluster.adopted !== null" :cluster="cluster" :adopted="cluster.adopted" />
         </template>
-        <FreeHosts :cluster="cluster" :dragged-ids="drag?.ids ?? []" @press="pressHosts" />
+        <FreeHosts
+          v-if="!trial"
+          :cluster="cluster"
+          :placed-ids="ghosts.map(({ hostId }) => hostId)"
+          @press="pressHosts"
+        />
         <details
           v-if="cluster?.capabilities.changeEngine"
           class="settings"
@@ -285,7 +319,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
         </details>
       </aside>
     </div>
-    <div v-if="dragged !== null" class="ghost" :style="{ transform: `translate(${dragged.x}px, ${dragged.y}px)` }">
+    <div v-if="dragged !== null" class="carried" :style="{ transform: `translate(${dragged.x}px, ${dragged.y}px)` }">
       {{ dragged.name }}
     </div>
   </ScreenFrame>
@@ -308,9 +342,8 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
   height: 100%;
 }
 
-.over {
-  outline: 2px dashed var(--accent);
-  outline-offset: -8px;
+.arrivals {
+  margin-top: var(--gap-3);
 }
 
 .settings {
@@ -362,7 +395,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
   color: var(--bad);
 }
 
-.ghost {
+.carried {
   position: fixed;
   top: 12px;
   left: 12px;

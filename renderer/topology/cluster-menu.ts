@@ -6,6 +6,7 @@ import { rollingEntries } from '../rolling/planning.ts';
 import { goTo } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
+import { useJoining } from '../stores/joining.ts';
 import { reportEntry } from '../support-report/report-entry.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { mayJoin, otherEngine, theEngine } from '../words/cluster-words.ts';
@@ -23,7 +24,7 @@ export function addNodeEntries(cluster: ClusterView): MenuEntry[] {
       text: `Join ${host.host.name}…`,
       icon: LogIn,
       note: host.host.address,
-      run: () => dialogs.open({ kind: 'join', clusterId: cluster.id, hostIds: [host.id] }),
+      run: () => void useJoining().propose(cluster.id, [host.id]),
     })),
     ...(free.length > 1 && cluster.capabilities.joinSeveral
       ? [
@@ -31,7 +32,11 @@ export function addNodeEntries(cluster: ClusterView): MenuEntry[] {
             kind: 'item' as const,
             text: `Join all ${free.length} hosts…`,
             icon: ListPlus,
-            run: () => dialogs.open({ kind: 'join', clusterId: cluster.id, hostIds: free.map(({ id }) => id) }),
+            run: () =>
+              void useJoining().propose(
+                cluster.id,
+                free.map(({ id }) => id),
+              ),
           },
         ]
       : []),

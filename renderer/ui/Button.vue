@@ -78,7 +78,8 @@ async function click(event: MouseEvent): Promise<void> {
   font-weight: 500;
 }
 
-.busy {
+/* The button itself takes the classes of its parent, so this rule names the icon. */
+.icon.busy {
   animation: turn 0.9s linear infinite;
 }
 

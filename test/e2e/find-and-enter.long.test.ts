@@ -41,7 +41,7 @@ const OPENED: Readonly<Record<string, readonly [query: string, title: RegExp]>> 
   'hosts/ImportHostsDialog': ['import', /^Import hosts/],
   'hosts/RemoveHostDialog': ['remove list spare1', /from the list/],
   'join/CreateDialog': ['new cluster', /^Create a cluster/],
-  'join/JoinDialog': ['addnode', /^Join spare1/],
+  'join/JoinPanel': ['addnode', /^Join spare1/],
   'marks/MarkDialog': ['color', /^Protect/],
   'may-stop/MayStopDialog': ['may-stop pve2', /^May pve2/],
   'palette/ShortcutsDialog': ['shortcuts', /^Keyboard/],
@@ -216,7 +216,8 @@ test('every dialog is found', async () => {
   const files = globSync('**/*.vue', { cwd: join(project, 'renderer') })
     .filter(
       (file) =>
-        !file.startsWith('ui/') && /<(Action)?Dialog\b/.test(readFileSync(join(project, 'renderer', file), 'utf8')),
+        !file.startsWith('ui/') &&
+        /<(Action)?Dialog\b|role="dialog"/.test(readFileSync(join(project, 'renderer', file), 'utf8')),
     )
     .map((file) => file.replace(/\.vue$/, ''));
   assert.deepEqual([...Object.keys(OPENED), ...Object.keys(LISTED)].sort(), files.sort());

@@ -1,0 +1,44 @@
+<script setup lang="ts">
+import { computed } from 'vue';
+import type { ClusterView, ConfTrial } from '../../electron/host/api.ts';
+import { nameList } from '../words/health-words.ts';
+
+/** The changes of the version on trial, and the nodes that run it. It takes the place of all advice. */
+const { cluster, trial } = defineProps<{ cluster: ClusterView; trial: ConfTrial }>();
+
+const MAX_CHANGES = 8;
+const versions = computed(() =>
+  [...Map.groupBy(cluster.members, ({ runningVersion }) => runningVersion)].toSorted(([a], [b]) => (b ?? 0) - (a ?? 0)),
+);
+</script>
+
+<template>
+  <section class="stack-2 side-section" aria-labelledby="trial-title" data-testid="trial-panel">
+    <h2 id="trial-title">Trial of version {{ trial.version }}</h2>
+    <ul class="stack-1 breaks">
+      <li v-for="change in trial.changes.slice(0, MAX_CHANGES)" :key="change">{{ change }}</li>
+      <li v-if="trial.changes.length > MAX_CHANGES" class="muted">
+        And {{ trial.changes.length - MAX_CHANGES }} more.
+      </li>
+    </ul>
+    <dl class="small-text">
+      <template v-for="[version, members] in versions" :key="version ?? 'none'">
+        <dt class="muted">{{ version === null ? 'No report' : `Version ${version}` }}</dt>
+        <dd class="breaks">{{ nameList(members) }}</dd>
+      </template>
+    </dl>
+  </section>
+</template>
+
+<style scoped>
+dl {
+  display: grid;
+  grid-template-columns: max-content 1fr;
+  gap: var(--gap-1) var(--gap-3);
+  margin: var(--gap-1) 0 0;
+}
+
+dd {
+  margin: 0;
+}
+</style>

@@ -1,0 +1,74 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { QuorumStatus } from '../../../electron/host/api.ts';
+import { nodeId } from '../../../agent/totem/ids.ts';
+import { gainOf } from '../../../renderer/join/gain.ts';
+import { inventedSnapshot } from '../../e2e/invented-clusters.ts';
+
+interface Given {
+  readonly off?: readonly number[];
+  readonly quorum?: Partial<QuorumStatus>;
+  readonly isOurs?: boolean;
+  readonly isWitness?: boolean;
+}
+
+function told(nodes: number, hosts: number, { off = [], quorum, isOurs = true, isWitness }: Given = {}): string {
+  const cluster = inventedSnapshot([{ name: 'prod', nodes, off }], 0).clusters[0] ?? assert.fail();
+  const facts = { ...cluster.facts, deciding: isOurs ? 'tree' : 'corosync' } as const;
+  const joined = {
+    ...cluster,
+    facts,
+    quorum: { ...cluster.quorum, ...quorum },
+    capabilities: { changeWitness: isOurs },
+  };
+  const { survives, votes, witness } = gainOf(joined, hosts, isWitness);
+  return `${votes}: ${survives}. ${witness ?? ''}`.trim();
+}
+
+const withWitness = (nodes: number, votes: number): Partial<QuorumStatus> => ({
+  expectedVotes: nodes + votes,
+  totalVotes: nodes + votes,
+  quorum: Math.floor((nodes + votes) / 2) + 1,
+  witness: { host: 'w', votes, members: votes === 0 ? [] : [{ nodeId: nodeId(1), client: 'answers', votes: true }] },
+});
+
+test('an even number of nodes gains nothing without a witness, and an odd one does', () => {
+  assert.equal(
+    told(1, 1),
+    '2 votes, 2 needed: still survives no failure. With a witness it would survive one failure.',
+  );
+  assert.equal(told(2, 1), '3 votes, 2 needed: survives one failure instead of none.');
+  assert.equal(
+    told(3, 1),
+    '4 votes, 3 needed: still survives one failure. With a witness it would survive two failures.',
+  );
+  assert.equal(told(3, 2), '5 votes, 3 needed: survives two failures instead of one.');
+});
+
+test('a node that is down is not counted on', () => {
+  assert.match(told(3, 1, { off: [3] }), /^4 votes, 3 needed: still survives no failure\./);
+});
+
+test('two_node ends with the third node', () => {
+  const quorum = { flags: ['2Node'], quorum: 1 } as const;
+  assert.equal(told(2, 1, { quorum, isOurs: false }), '3 votes, 2 needed: still survives one failure.');
+});
+
+test('our witness rests and wakes with the number of votes, and ends when it joins', () => {
+  assert.equal(
+    told(2, 1, { quorum: withWitness(2, 1) }),
+    '3 votes, 2 needed: still survives one failure. The witness rests afterwards, because the votes are odd.',
+  );
+  assert.equal(
+    told(3, 1, { quorum: withWitness(3, 0) }),
+    '5 votes, 3 needed: survives two failures instead of one. The witness votes again afterwards.',
+  );
+  assert.match(told(3, 1, { quorum: withWitness(3, 0), isWitness: true }), /^4 votes, 3 needed: still survives one/);
+});
+
+test('the witness of an adopted cluster keeps its vote', () => {
+  assert.equal(
+    told(2, 1, { quorum: withWitness(2, 1), isOurs: false }),
+    '4 votes, 3 needed: still survives one failure.',
+  );
+});
