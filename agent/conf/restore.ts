@@ -1,13 +1,14 @@
 /** Finds the change of a draft that causes a finding, and the fix that takes it back. */
 import { counted } from '../counted.ts';
 import type { Change, Edit } from './difference.ts';
-import { applyEdits, deletionOfLines, type TextEdit } from './edits.ts';
+import { applyEdits, removeKeyFrom, setInSection, whyNotValue, type TextEdit } from './edits.ts';
+import { editsBetween } from './line-changes.ts';
 import { model, type ConfNode } from './model.ts';
 import { type Fix, removingLines } from './rules/report.ts';
-import { parse, print, sectionsAt, valueRange, type ConfDocument, type Section } from './syntax.ts';
+import { parse, print, sectionsAt, type ConfDocument, type Section } from './syntax.ts';
 
 /** `node`: one of the nodelist of this document's model, or an equal one. */
-export function sectionOfNode(document: ConfDocument, node: ConfNode): Section | undefined {
+function sectionOfNode(document: ConfDocument, node: ConfNode): Section | undefined {
   const index = model(document).nodelist.findIndex(({ name, nodeId }) => nodeId === node.nodeId && name === node.name);
   return sectionsAt(document, 'nodelist.node')[index];
 }
@@ -15,21 +16,18 @@ export function sectionOfNode(document: ConfDocument, node: ConfNode): Section |
 const insertion = (line: number, text: string): TextEdit => ({ line, column: 1, endLine: line, endColumn: 1, text });
 
 /** Gives a key of a section this value, or removes it for null. */
-export function keyEdits(
+function keyEdits(
   document: ConfDocument,
   section: Section | undefined,
   name: string,
   value: string | null,
 ): TextEdit[] {
-  if (section === undefined || section.closeLine === null) return [];
-  const entry = section.entries.findLast((one) => one.name === name);
-  if (entry !== undefined)
-    return [value === null ? deletionOfLines(entry.line) : { ...valueRange(entry), text: value }];
-  if (value === null) return [];
-  const last = section.entries.at(-1);
-  const { text = '' } = document.lines[(last ?? section).line - 1] ?? {};
-  const indent = (/^[ \t]*/.exec(text)?.[0] ?? '') + (last === undefined ? '  ' : '');
-  return [insertion((last ?? section).line + 1, `${indent}${name}: ${value}${text.endsWith('\r') ? '\r' : ''}\n`)];
+  if (section === undefined || (value !== null && whyNotValue(value) !== null)) return [];
+  const text = print(document);
+  return editsBetween(
+    text,
+    value === null ? removeKeyFrom(text, [section], name) : setInSection(text, section, name, value),
+  );
 }
 
 const fixOf = (title: string, edits: readonly TextEdit[]): Fix | null => (edits.length === 0 ? null : { title, edits });
@@ -39,6 +37,13 @@ function copied(before: ConfDocument, section: Section | undefined, into: Sectio
   if (!section?.closeLine || !into?.closeLine) return [];
   const lines = before.lines.slice(section.line - 1, section.closeLine);
   return [insertion(into.closeLine, lines.map(({ text }) => `${text}\n`).join(''))];
+}
+
+/** Copies the line of the running file. Editing the text once for each of 32 nodes would be too slow for every key. */
+function copiedAddress({ node, link }: Extract<Change, { kind: 'address' }>, { before, after }: Edit): TextEdit[] {
+  const old = sectionOfNode(before, node)?.entries.findLast(({ name }) => name === `ring${link}_addr`);
+  const end = sectionOfNode(after, node)?.closeLine;
+  return old === undefined || !end ? [] : [insertion(end, `${before.lines[old.line - 1]?.text ?? ''}\n`)];
 }
 
 /** Null where no small edit takes the change back. A link returns on all its nodes, and all ids return together. */
@@ -75,9 +80,11 @@ function restoring(change: Change, edit: Edit): Fix | null {
       return fixOf(
         `Restore link ${change.link}`,
         all.flatMap((one) =>
-          one.kind === 'address' && one.link === change.link
-            ? ofNode(one.node, `ring${one.link}_addr`, one.before)
-            : [],
+          one.kind !== 'address' || one.link !== change.link
+            ? []
+            : one.after === null
+              ? copiedAddress(one, edit)
+              : ofNode(one.node, `ring${one.link}_addr`, one.before),
         ),
       );
     case 'value':

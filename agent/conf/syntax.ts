@@ -50,6 +50,7 @@ export interface Section {
 }
 
 export interface ConfDocument {
+  readonly text: string;
   readonly lines: readonly Line[];
   /** The file itself, with everything in it. */
   readonly root: Section;
@@ -142,10 +143,10 @@ function documentOf(text: string): ConfDocument {
     }
   }
   root.closeLine = lines.length;
-  return { lines, root, strayCloses };
+  return { text, lines, root, strayCloses };
 }
 
-export const print = (document: ConfDocument): string => document.lines.map((line) => line.text).join('\n');
+export const print = (document: ConfDocument): string => document.text;
 
 /** Every section inside this one, outer sections first. */
 export function* allSections(section: Section): Generator<Section> {

@@ -11,7 +11,8 @@ import {
   placeOfKey,
   type ConfDocument,
 } from '../syntax.ts';
-import { type Report, type Subject, removingLines, replacing } from './report.ts';
+import { setValue } from '../edits.ts';
+import { editing, type Report, type Subject, removingLines, replacing } from './report.ts';
 
 /** Sizes of an IP packet in bytes: what every IPv4 host accepts (RFC 791), and the largest possible one. */
 const MIN_NETMTU = 576;
@@ -94,8 +95,6 @@ function checkRings(conf: CorosyncConf, transport: string, document: ConfDocumen
     });
   }
   if (!redundant && used.includes(1)) {
-    const line = (sectionsAt(document, 'totem')[0]?.line ?? 0) + 1;
-    const inserted = { line, column: 1, endLine: line, endColumn: 1, text: '  rrp_mode: passive\n' };
     report.error({
       rule: 'ring1-needs-rrp',
       at: mode === null ? place(1) : valueRange(mode),
@@ -103,7 +102,7 @@ function checkRings(conf: CorosyncConf, transport: string, document: ConfDocumen
       why: 'The second ring would not be used: say "rrp_mode: passive", or use transport knet.',
       fix:
         mode === null
-          ? { title: 'Add "rrp_mode: passive"', edits: [inserted] }
+          ? editing('Add "rrp_mode: passive"', document, (text) => setValue(text, 'totem', 'rrp_mode', 'passive'))
           : replacing('Change to passive', valueRange(mode), 'passive'),
     });
   }

@@ -13,7 +13,8 @@ import {
   type Line,
   type Section,
 } from '../syntax.ts';
-import { removingLines, replacing, type Report, type Subject } from './report.ts';
+import { addInterface } from '../edits.ts';
+import { editing, removingLines, replacing, type Report, type Subject } from './report.ts';
 
 const STOPS = "Corosync takes it. Proxmox VE's own tools cannot read the file then: pvecm and the cluster pages fail.";
 
@@ -106,19 +107,12 @@ function checkInterfaces(document: ConfDocument, report: Report): void {
   for (const link of [...used].sort((a, b) => a - b)) {
     const key = keys.find(({ name }) => linkOfKey(name) === link);
     if (present.has(link) || key === undefined) continue;
-    const last = sections.at(-1);
-    const line = (last?.closeLine ?? last?.line ?? totem.line) + 1;
-    const indent = /^[ \t]*/.exec(document.lines[(last ?? totem).line - 1]?.text ?? '')?.[0] ?? '';
-    const text = `${indent}interface {\n${indent}  linknumber: ${link}\n${indent}}\n`;
     report.error({
       rule: 'proxmox-interface-missing',
       at: nameRange(key),
       message: `Nodes have an address on link ${link}, and there is no interface section with linknumber ${link}.`,
       why: REFUSES,
-      fix: {
-        title: `Add the section for link ${link}`,
-        edits: [{ line, column: 1, endLine: line, endColumn: 1, text }],
-      },
+      fix: editing(`Add the section for link ${link}`, document, (text) => addInterface(text, link, {})),
     });
   }
 }

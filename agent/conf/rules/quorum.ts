@@ -1,9 +1,9 @@
 /** Rules for votes (votequorum.c). Corosync checks most of them only when it starts, not with `corosync -t`. */
 import { counted } from '../../counted.ts';
 import { model, wholeNumber, type CorosyncConf, type QuorumDevice } from '../model.ts';
-import type { TextEdit } from '../edits.ts';
-import { entryAt, sectionsAt, valueRange, type ConfDocument, type Range, placeOfKey } from '../syntax.ts';
-import { removingLines, replacing, type Report, type Subject } from './report.ts';
+import { setValue } from '../edits.ts';
+import { entryAt, sectionsAt, valueRange, type Range, placeOfKey } from '../syntax.ts';
+import { editing, removingLines, replacing, type Report, type Subject } from './report.ts';
 
 export function checkQuorum(subject: Subject, report: Report): void {
   const { document, dialect } = subject;
@@ -19,7 +19,7 @@ export function checkQuorum(subject: Subject, report: Report): void {
       fix:
         nodelist.length === 0 && quorum.expectedVotes === null
           ? null
-          : { title: 'Count votes', edits: [providerEdit(document)] },
+          : editing('Count votes', document, (text) => setValue(text, 'quorum', 'provider', 'corosync_votequorum')),
     });
     return;
   }
@@ -161,15 +161,6 @@ function checkTreeVotes(
     message: 'When the two nodes lose each other, only the one with the lower nodeid can write to /etc/pve.',
     why: 'Corosync lets both go on. When the lower one is really off, "pvecm expected 1" lets the other write.',
   });
-}
-
-/** Names the provider at the beginning of the quorum section, or in a new one. */
-function providerEdit(document: ConfDocument): TextEdit {
-  const provider = 'provider: corosync_votequorum\n';
-  const [section] = sectionsAt(document, 'quorum');
-  const line = section === undefined ? 1 : section.line + 1;
-  const text = section === undefined ? `quorum {\n  ${provider}}\n` : `  ${provider}`;
-  return { line, column: 1, endLine: line, endColumn: 1, text };
 }
 
 /** The witness of the bundled engine (quorum/witness.ts) breaks ties, and nothing else. */

@@ -1,6 +1,7 @@
 /** The types of findings, and what the rules share. */
 import { deletionOfLines, type TextEdit } from '../edits.ts';
-import type { ConfDocument, PlaceOfKey, Range } from '../syntax.ts';
+import { editsBetween } from '../line-changes.ts';
+import { print, type ConfDocument, type PlaceOfKey, type Range } from '../syntax.ts';
 
 export interface PathFact {
   readonly kind: 'missing' | 'file' | 'folder' | 'unreadable';
@@ -77,6 +78,12 @@ export const replacing = (title: string, { line, column, endLine, endColumn }: R
   title,
   edits: [{ line, column, endLine, endColumn, text }],
 });
+
+/** A fix by one of the edits that the ring and the form use too (edits.ts). */
+export function editing(title: string, document: ConfDocument, edit: (text: string) => string): Fix {
+  const text = print(document);
+  return { title, edits: editsBetween(text, edit(text)) };
+}
 
 /** A fix that removes whole lines, `first` to `last`. */
 export const removingLines = (title: string, first: number, last: number): Fix => ({

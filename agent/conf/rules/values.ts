@@ -5,7 +5,8 @@ import { linkOfKey, wholeNumber } from '../model.ts';
 import { type StoredEntry, storedEntries } from '../cmap.ts';
 import { type Entry, type Section, allSections, entryAt, lineRange, nameRange, valueRange } from '../syntax.ts';
 import { isNewKey, isOldValue, OLD_SECTIONS } from './corosync2.ts';
-import { type Report, type Subject, nearest, removingLines, replacing } from './report.ts';
+import { setValue } from '../edits.ts';
+import { editing, type Report, type Subject, nearest, removingLines, replacing } from './report.ts';
 import { numberMeant, unitName } from './units.ts';
 
 export function checkValues(subject: Subject, report: Report): void {
@@ -268,13 +269,8 @@ export function checkRequired({ document, dialect, hasTree }: Subject, report: R
   const totem = document.root.sections.find((section) => section.name === 'totem');
   const at = totem === undefined ? lineRange(document, 1) : nameRange(totem);
   const version = entryAt(document, 'totem', 'version');
-  const insert = (text: string) =>
-    totem === undefined
-      ? null
-      : {
-          title: `Add "${text}"`,
-          edits: [{ line: totem.line + 1, column: 1, endLine: totem.line + 1, endColumn: 1, text: `  ${text}\n` }],
-        };
+  const insert = (name: string, value: string) =>
+    editing(`Add "${name}: ${value}"`, document, (text) => setValue(text, 'totem', name, value));
   if (totem === undefined) {
     report.error({
       rule: 'totem-missing',
@@ -290,7 +286,7 @@ export function checkRequired({ document, dialect, hasTree }: Subject, report: R
       at: version === null ? at : valueRange(version),
       message: version === null ? 'totem needs "version: 2".' : `totem.version must be 2, not "${version.value}".`,
       why: 'Corosync does not start without it, though a reload takes the file.',
-      fix: version === null ? insert('version: 2') : replacing('Change to 2', valueRange(version), '2'),
+      fix: version === null ? insert('version', '2') : replacing('Change to 2', valueRange(version), '2'),
     });
   }
   if (entryAt(document, 'totem', 'config_version') === null) {
@@ -299,7 +295,7 @@ export function checkRequired({ document, dialect, hasTree }: Subject, report: R
       at,
       message: 'config_version is missing.',
       why: `Nodes cannot tell an old file from a new one${hasTree ? ', and the configuration tree does not take the file over' : ''}.`,
-      fix: insert('config_version: 1'),
+      fix: insert('config_version', '1'),
     });
   }
   if (entryAt(document, 'totem', 'cluster_name') === null) {
