@@ -6,8 +6,9 @@ import Switch from '../ui/Switch.vue';
 import TextField from '../ui/TextField.vue';
 import { changedOptions, formOf } from './changed-options.ts';
 import { nameOf, runs } from '../words/guest-facts.ts';
+import { memoryOfNode } from './place-rooms.ts';
 import { sendRequest } from './request.ts';
-import { nameProblem, numberProblem } from './typed.ts';
+import { memoryProblem, nameProblem, numberProblem } from './typed.ts';
 
 /** `isResourcesAlone`: it asks only for processors and memory. */
 const { clusterId, guest } = defineProps<{ clusterId: string; guest: GuestView; isResourcesAlone: boolean }>();
@@ -18,7 +19,8 @@ const form = reactive({ ...before });
 const problems = computed(() => ({
   name: form.name === before.name ? null : nameProblem(form.name),
   cores: form.cores === before.cores ? null : numberProblem(form.cores, 1, 512),
-  memory: form.memory === before.memory ? null : numberProblem(form.memory, 16, 16_777_216),
+  memory:
+    form.memory === before.memory ? null : memoryProblem(form.memory, guest.node, memoryOfNode(clusterId, guest.node)),
   order: form.order === '' ? null : numberProblem(form.order, 0, 1_000_000),
 }));
 const changes = computed(() => changedOptions(guest, form));

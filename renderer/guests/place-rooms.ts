@@ -14,3 +14,10 @@ export function roomsOf(id: string): NodeRoom[] {
     { node: report?.hostname ?? host.host.name, free: load === undefined ? null : load.memoryTotal - load.memoryUsed },
   ];
 }
+
+/** All memory of a node of this place, in bytes; null when it is unknown. */
+export function memoryOfNode(id: string, node: string): number | null {
+  const fleet = useFleet();
+  const member = fleet.clusters.find((one) => one.id === id)?.members.find(({ name }) => name === node);
+  return fleet.reportOf(fleet.host(id) === null ? (member?.hostId ?? null) : id)?.load?.memoryTotal || null;
+}

@@ -6,6 +6,13 @@ export const numberProblem = (typed: string, least: number, most: number): strin
     ? null
     : `Enter a whole number from ${least} to ${most}.`;
 
+/** `total`: the memory of the guest's node in bytes; null when it is unknown. `typed` is in mebibytes. */
+export function memoryProblem(typed: string, node: string, total: number | null): string | null {
+  const most = total === null ? 16_777_216 : Math.floor(total / 2 ** 20);
+  const problem = numberProblem(typed, 16, most);
+  return problem !== null && total !== null && Number(typed) > most ? `${node} has only ${most} MiB.` : problem;
+}
+
 /** The name of a guest is a host name. Null when it can be one, else what to use. */
 export const nameProblem = (typed: string): string | null =>
   /^[A-Za-z0-9](?:[A-Za-z0-9.-]{0,61}[A-Za-z0-9])?$/.test(typed.trim())

@@ -20,8 +20,8 @@ import { nameOf } from '../../words/guest-facts.ts';
 import { useGuestsAt } from '../host-guests.ts';
 import { fileOf, storagesFor, volumesOf } from '../images.ts';
 import { useMaterial } from '../material.ts';
-import { roomsOf } from '../place-rooms.ts';
-import { nameProblem, numberProblem } from '../typed.ts';
+import { memoryOfNode, roomsOf } from '../place-rooms.ts';
+import { memoryProblem, nameProblem, numberProblem } from '../typed.ts';
 import FirstLoginDialog from './FirstLoginDialog.vue';
 import LoginFields from './LoginFields.vue';
 import MoreSettings, { type MoreForm } from './MoreSettings.vue';
@@ -143,7 +143,17 @@ const shownLogin = computed(() =>
     ? { ...login, ...(!hasBridge.value && { address: '' }), ...(isContainer.value && { user: 'root' }) }
     : null,
 );
-const badLogin = computed(() => (shownLogin.value === null ? null : loginProblems(shownLogin.value)));
+const takenAddresses = computed(
+  () =>
+    new Map(
+      guests.value.flatMap((guest) =>
+        guest.address && !guest.isTemplate ? [[guest.address.address, nameOf(guest)] as const] : [],
+      ),
+    ),
+);
+const badLogin = computed(() =>
+  shownLogin.value === null ? null : loginProblems(shownLogin.value, takenAddresses.value),
+);
 // On the node of its template a clone stays linked, and is made at once.
 watch(
   () => template.value?.node,
@@ -168,7 +178,7 @@ watchEffect(() => {
 });
 const problems = computed(() => ({
   cores: numberProblem(more.cores, 1, 512),
-  memory: numberProblem(more.memory, 16, 16_777_216),
+  memory: memoryProblem(more.memory, more.node, memoryOfNode(clusterId, more.node)),
   disk: numberProblem(more.disk, 1, 16_384),
 }));
 const badName = computed(() => (tried.value ? nameProblem(name.value) : null));
@@ -282,6 +292,7 @@ async function create(): Promise<void> {
             @resize="size = 'own'"
           />
         </Fold>
+        <Banner v-if="size !== 'own' && problems.memory !== null" tone="bad">{{ problems.memory }}</Banner>
         <Banner v-for="sentence in faults" :key="sentence" tone="warn">{{ sentence }}</Banner>
       </template>
       <Banner v-if="request.error.value !== null" tone="bad">{{ request.error.value }}</Banner>

@@ -1,4 +1,5 @@
 /** The login to a new guest: what a person types, what is wrong with it, and the options that it becomes. Pure. */
+import { plainAddress } from '../../../agent/conf/address.ts';
 
 export interface LoginForm {
   user: string;
@@ -37,12 +38,18 @@ function keyProblem(key: string): string | null {
 const nameServersOf = (form: LoginForm | null): string[] =>
   (form?.nameServers ?? '').split(/[\s,;]+/).filter((one) => one !== '');
 
-export function loginProblems(form: LoginForm): Readonly<Record<keyof LoginForm, string | null>> {
+/** `taken`: the name of the guest that has each address. */
+export function loginProblems(
+  form: LoginForm,
+  taken: ReadonlyMap<string, string> = new Map(),
+): Readonly<Record<keyof LoginForm, string | null>> {
   const [address, gateway] = [form.address.trim(), form.gateway.trim()];
   const [, ip = '', prefix = ''] = /^(.+)\/([0-9]{1,3})$/.exec(address) ?? [];
   const isV6 = address.includes(':');
   const isIp = (text: string): boolean => (isV6 ? isIpv6(text) : IPV4.test(text));
   const isAddress = isIp(ip) && Number(prefix) >= 1 && Number(prefix) <= (isV6 ? 128 : 32);
+  const [, owner] = [...taken].find(([other]) => isAddress && plainAddress(other) === plainAddress(ip)) ?? [];
+  const inUse = owner === undefined ? null : `${owner} has this address.`;
   return {
     user: /^[a-z_][a-z0-9_.-]{0,31}$/.test(form.user.trim())
       ? null
@@ -51,7 +58,7 @@ export function loginProblems(form: LoginForm): Readonly<Record<keyof LoginForm,
     // The node would take it for the hash of another password (agent/guests/cloud-init/password.ts).
     password: /^\s*\$\w{1,2}\$.*\$/.test(form.password) ? 'This looks like a hash. Enter the password itself.' : null,
     repeated: form.password === '' || form.password === form.repeated ? null : 'The two passwords differ.',
-    address: address === '' || isAddress ? null : 'Enter an address with its prefix, such as 192.168.15.40/24.',
+    address: address === '' || isAddress ? inUse : 'Enter an address with its prefix, such as 192.168.15.40/24.',
     gateway:
       address === '' || gateway === '' || isIp(gateway) ? null : 'Enter an address of the same kind, without a prefix.',
     nameServers: nameServersOf(form).every((one) => IPV4.test(one) || isIpv6(one))

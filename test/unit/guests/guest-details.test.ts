@@ -16,6 +16,7 @@ import { changeGuests } from '../../../electron/host/drivers/agent/change-guests
 import { publicKeys } from '../../../electron/host/guests/public-keys.ts';
 import { loginProblems } from '../../../renderer/guests/create/login.ts';
 import { creation, SIZES } from '../../../renderer/guests/create/new-guest.ts';
+import { memoryProblem } from '../../../renderer/guests/typed.ts';
 import { firewallWords, sshLine } from '../../../renderer/guests/page/detail-words.ts';
 import { inventedGuest } from '../../e2e/invented-guests.ts';
 
@@ -146,6 +147,18 @@ test('a login is checked, and the agent accepts the options that it becomes', ()
     'address',
     'gateway',
   ]);
+  const taken = new Map([
+    ['192.0.2.40', 'web (101)'],
+    ['2001:db8::1', 'db (102)'],
+  ]);
+  const inUse = (address: string) => loginProblems({ ...login, address }, taken).address;
+  assert.deepEqual(['192.0.2.40/24', '2001:DB8:0::1/64', '192.0.2.41/24'].map(inUse), [
+    'web (101) has this address.',
+    'db (102) has this address.',
+    null,
+  ]);
+  const memory = (typed: string) => memoryProblem(typed, 'pve1', 32 * 2 ** 30);
+  assert.deepEqual(['999999', '32768'].map(memory), ['pve1 has only 32768 MiB.', null]);
   assert.deepEqual(wrong({ nameServers: '192.0.2.53 dns' }), ['nameServers']);
   assert.deepEqual(wrong({ repeated: '-a secret' }), ['repeated']);
   assert.deepEqual(wrong({ password: '$6$salt$hash', repeated: '$6$salt$hash' }), ['password']);
