@@ -17,6 +17,8 @@ import type { FileSystemStatus } from '../pmxcfs/control.ts';
 import { startFault } from '../rollout/last-good/start-check.ts';
 import { messageOf } from '../result.ts';
 import type { Node } from '../node/node.ts';
+import { hasLostLogins } from '../node/ssh/own-ssh.ts';
+import { withinOr } from '../os/wait.ts';
 import { endpointFacts, whyAlone } from './alone.ts';
 import { machineFacts } from './machine.ts';
 import { notListed } from './ways-out.ts';
@@ -30,6 +32,9 @@ const RECENT_MS = 40_000;
 const MAX_EVENTS = 50;
 /** A node without any finding looks at its machine too, and should stay idle. */
 const MACHINE_CACHE_MS = 20_000;
+
+/** A pmxcfs that hangs must not hold up the findings that tell of it. */
+const TREE_MS = 1_000;
 
 interface Look {
   readonly status: EngineStatus | null;
@@ -74,7 +79,14 @@ export function nodeInspector(layout: NodeLayout, node: Node): InspectNode {
     const conf = node.files.readConf();
     // A change on trial renames the machine and its node one after the other, and has its own checks.
     if (conf === null || node.onTrial() !== null) return null;
-    return keepLong('machine', `${layout.hostname} ${startsWith(node)}`, () => machineFacts(layout, conf));
+    return keepLong('machine', `${layout.hostname} ${startsWith(node)}`, async () => ({
+      ...(await machineFacts(layout, conf)),
+      hasLostLogins: await withinOr(
+        hasLostLogins(layout, node.tree).catch(() => false),
+        TREE_MS,
+        false,
+      ),
+    }));
   };
   return async (look) => {
     if (look.status === null) return [];

@@ -25,6 +25,31 @@ void describe('a rolling reboot', { skip: whyNoGuests }, () => {
   });
   after(() => lab.remove());
 
+  void test('is planned with the memory that a machine has, and stops none that would not start again', () => {
+    const plan = (more = ''): string => lab.on('pve1', `pvecm rolling reboot pve1 --plan ${more}`).out;
+    const file = `/etc/pve/qemu-server/${WRITER}.conf`;
+    lab.run(
+      'pve1',
+      `cp ${file} /root/writer.conf; echo 'memory: 9000000' > /root/waits; grep -v ^memory ${file} >> /root/waits; cat /root/waits > ${file}`,
+    );
+    assert.match(plan(), /VM 7500 .* migrates live/);
+    assert.match(
+      plan(`--shut-down ${WRITER}`),
+      /would not start again on pve1: memory: 9000000 MiB.*\n +Choose: --skip pve1\n/,
+    );
+    lab.run('pve1', `cat /root/writer.conf > ${file}`);
+  });
+
+  void test('names the settings of SSH that keep a machine from migrating', () => {
+    const refusal = (): string => lab.on('pve1', `qm migrate ${WRITER} pve2 --online`).err;
+    lab.run('pve2', 'echo AllowTcpForwarding no >> /etc/ssh/sshd_config');
+    assert.match(refusal(), /needs the forwarding of SSH, and its sshd_config has "AllowTcpForwarding no"/);
+    lab.run('pve2', "sed -i '$d' /etc/ssh/sshd_config; : > /root/.ssh/authorized_keys");
+    assert.match(refusal(), /Permission denied.*Run "pvecm updatecerts" on pve2/);
+    assert.match(lab.on('pve2', 'pvecm status').out, /authorized_keys has lost the keys of the cluster/);
+    assert.doesNotMatch(lab.run('pve2', 'pvecm updatecerts; pvecm status'), /authorized_keys/);
+  });
+
   void test('goes on after its leader is killed in a migration, and holds other changes off', async () => {
     lab.breakReboot('pve3');
     const plan = lab.run('pve1', `pvecm rolling reboot pve1 pve2 pve3 --shut-down all ${PATIENCE} --detach`);
@@ -44,6 +69,7 @@ void describe('a rolling reboot', { skip: whyNoGuests }, () => {
       lab.run('pve2', 'pvecm rolling status'),
       /paused\. pve3 is not in the ring\.\n +pvecm rolling resume /,
     );
+    assert.match(lab.on('pve1', `qm migrate ${WRITER} pve3 --online`).err, /target node 'pve3' is in standby/);
     lab.good('start', 'pve3');
     assert.match(
       lab.run('pve1', 'pvecm rolling resume'),

@@ -10,6 +10,7 @@ import { runs, type GuestRunner, type LocalGuest } from '../../guests/guest-runn
 import { migrateHaAware } from '../../guests/ha/ha-aware.ts';
 import { checkHaMove } from '../../guests/ha/resource-actions.ts';
 import { migratingGuests } from '../../guests/migration/migration-journal.ts';
+import { whyNoForwarding } from '../../guests/migration/own-forwarding.ts';
 import { openGuests } from '../../guests/open-guests.ts';
 import { readBootStarts } from '../../guests/power/boot-starts.ts';
 import { whyNoRestart } from '../../guests/power/check-start.ts';
@@ -127,6 +128,7 @@ export function rollingPart(
   // A look comes every second, and each answer takes a call of virsh.
   const settings = new Map<string, ReturnType<typeof asStarted>>();
   function startOf(file: GuestFile, { pid, vmid }: LocalGuest): ReturnType<typeof asStarted> {
+    if (pid === null) return asStarted(ports, file);
     const known = settings.get(`${vmid} ${pid}`) ?? asStarted(ports, file);
     settings.set(`${vmid} ${pid}`, known);
     return known;
@@ -202,7 +204,12 @@ export function rollingPart(
     const guest = await findGuest(tree, action.vmid);
     if (guest?.node !== self.hostname) return undefined;
     if (action.kind === 'migrate')
-      return migrateHaAware(ports, guest, { target: action.target, online: true, storage: null, by }, UNWATCHED);
+      return migrateHaAware(
+        ports,
+        guest,
+        { target: action.target, online: true, storage: null, by, isOfRun: true },
+        UNWATCHED,
+      );
     if ((await runs(ports, guest)) === (action.kind === 'start')) return undefined;
     if (action.kind === 'start') return powerGuest(ports, guest, { operation: 'start', by }, UNWATCHED);
     // The guest gets the time that it gets when its node shuts down. Then the run pauses, and does not cut its power.
@@ -223,7 +230,9 @@ export function rollingPart(
       if (guest === null) return `guest ${vmid} does not exist any more`;
       const { busyWith, reason } = await checkHaMove(ports, guest, target, true);
       // The run waits for the other operation, and checks again before the node's turn.
-      return busyWith === null ? reason : null;
+      if (busyWith === null && reason !== null) return reason;
+      const closed = guest.kind === 'vm' ? await whyNoForwarding(self.hostname, target) : null;
+      return closed === null ? null : `It could not come home: ${closed}`;
     },
     checkStart: async (vmid) => {
       const guest = await findGuest(tree, vmid);

@@ -11,7 +11,7 @@ import { throughGate } from '../gate/gate.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
 import { whyRefused } from '../gate/rules.ts';
 import { type GuestFile, type NamedGuest, nameOf } from '../guest-files.ts';
-import { migrateGuest, migrationTask, type MigrationRequest } from '../migration/migrate-guest.ts';
+import { migrateGuest, migrationTask, refuseStandby, type MigrationRequest } from '../migration/migrate-guest.ts';
 import { endBootStart } from '../power/boot-starts.ts';
 import { startGuest, type StartOptions } from '../power/start-guest.ts';
 import type { GuestPorts } from '../guest-ports.ts';
@@ -106,7 +106,10 @@ async function migrate(
   watcher: Watcher,
 ): Promise<void> {
   const managed = haGuest(guest.vmid);
-  if (managed === null) return migrateGuest(ports, guest, request, watcher);
+  if (managed === null) {
+    if (request.isOfRun !== true) await refuseStandby(ports, request.target);
+    return migrateGuest(ports, guest, request, watcher);
+  }
   const { id } = managed.resource;
   const { configuration, isPaused, nodes, resources, rules } = await lookAtPacemaker();
   const target = nodes.find(({ name }) => name === request.target);

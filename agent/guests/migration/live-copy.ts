@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { escapeUTF8 } from 'entities/escape';
 import { boundProgram } from '../../os/bound-program.ts';
 import { Cancelled, throwIfCancelled, type Say } from '../../procedure.ts';
+import { messageOf } from '../../result.ts';
 import type { Clock } from '../../node/node.ts';
 import { hasInactiveImages } from '../snapshots/disk-snapshots.ts';
 import { domainName } from '../vm/domain-xml.ts';
@@ -86,7 +87,11 @@ export async function copyLive(copy: LiveCopy, say: Say, signal: AbortSignal): P
   try {
     await ended;
   } catch (error) {
-    throw signal.aborted ? new Cancelled() : error;
+    if (signal.aborted) throw new Cancelled();
+    if (!/Cannot (recv|write) data|End of file while reading data/.test(messageOf(error))) throw error;
+    throw new Error(`${messageOf(error)}. The connection to the target's libvirt, which SSH forwards, has broken`, {
+      cause: error,
+    });
   } finally {
     watching.abort();
     signal.removeEventListener('abort', abort);

@@ -5,7 +5,9 @@ import { randomUUID } from 'node:crypto';
 import { bootId } from '../../os/boot-id.ts';
 import { Procedure, throwIfCancelled, type PlannedStep, type Say, type Watcher } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
-import { toBase64 } from '../../node/tree/tree-files.ts';
+import { modelOf } from '../../node/conf-write.ts';
+import { readStandby } from '../../node/standby.ts';
+import { readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
 import { refuseUsedBases } from '../clone/base-images.ts';
 import { isCloudInitDrive } from '../conf/cloud-init.ts';
 import { whyUnreadable } from '../deletion/may-delete.ts';
@@ -54,6 +56,8 @@ export interface MigrationRequest {
   readonly network?: string | undefined;
   /** For `checkMigration`: the target installs and changes nothing. */
   readonly onlyLooks?: boolean;
+  /** A rolling run has checked the target, and brings guests home also to a node that it has found in standby. */
+  readonly isOfRun?: boolean;
   /** The person, where the caller knows more than this machine. */
   readonly by?: string | undefined;
 }
@@ -159,6 +163,18 @@ async function checked(ports: GuestPorts, guest: HeldGuest, request: MigrationRe
 export function refuseAbsentTarget({ peers, present }: GuestPorts, target: string): void {
   if (!peers.has(target)) throw new Error(`no such cluster node '${target}'`);
   if (!present().has(target)) throw new Error(`target node '${target}' is not online: it is not in the ring`);
+}
+
+/** A node in standby is being updated, or may reboot at any moment. */
+export async function refuseStandby({ tree }: Pick<GuestPorts, 'tree'>, target: string): Promise<void> {
+  const marked = await readStandby(tree);
+  if (marked.length === 0) return;
+  const { nodelist } = modelOf((await readOrNull(tree, 'corosync.conf')) ?? '');
+  const standby = marked.find(({ nodeId }) => nodelist.some((one) => one.nodeId === nodeId && one.name === target));
+  if (standby !== undefined)
+    throw new Error(
+      `target node '${target}' is in standby, which ${standby.by} has begun: it takes guests again when that has ended`,
+    );
 }
 
 async function check(

@@ -43,6 +43,7 @@ import {
   lockMigration,
 } from './migration-journal.ts';
 import { readRecord } from './migration-record.ts';
+import { whyNoForwarding } from './own-forwarding.ts';
 import { inUnits } from './progress.ts';
 
 const LOCK_MS = 10_000;
@@ -127,6 +128,8 @@ async function whyNot(ports: GuestPorts, arrival: Arrival, install: TargetNode['
   } catch (error) {
     return `${node}: ${messageOf(error)}`;
   }
+  const closed = isLive ? await whyNoForwarding(node, source) : null;
+  if (closed !== null) return `${closed}. The guest stays on ${source}`;
   const unfit = await whyNotRunning(ports, arrival);
   if (unfit !== null) return unfit;
   const present = await existing([...needed, ...disks].map(({ path }) => path));

@@ -8,6 +8,7 @@ import { GUEST_RULES } from './guest-rules.ts';
 import { MACHINE_RULES } from './machine-rules.ts';
 import { NAME_RULES } from './name-rules.ts';
 import { NETWORK_RULES } from './network-rules.ts';
+import { SSH_RULES } from './ssh-rules.ts';
 import { TOKEN_RULES } from './token-rules.ts';
 import { memberFindings, VOTE_RULES } from './vote-rules.ts';
 
@@ -31,6 +32,7 @@ const RULES = [
   ...NAME_RULES,
   ...VOTE_RULES,
   ...NETWORK_RULES,
+  ...SSH_RULES,
   ...GUEST_RULES,
 ];
 

@@ -136,6 +136,8 @@ export interface Examination extends Pick<LinkEnd, 'name' | 'nodeId' | 'runsForS
   readonly vmSupport: VmSupport | null;
   /** What datacenter.cfg says of migrations, or why that is wrong. */
   readonly migration: Result<MigrationSetting, string>;
+  /** The line of sshd_config that forbids the forwarding which a live migration needs. */
+  readonly noForwarding: string | null;
   readonly proxmox: ProxmoxFacts | null;
   /** Both are empty on other systems than Proxmox VE. */
   readonly backups: readonly BackupOutcome[];

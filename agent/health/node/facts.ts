@@ -87,6 +87,8 @@ export interface MachineFacts {
   /** The name of its node in corosync.conf; null when unknown. */
   readonly nodeName: string | null;
   readonly disks: readonly DiskFacts[];
+  /** Root's authorized_keys lacks keys of the cluster, which were copied there before. */
+  readonly hasLostLogins?: boolean;
   /** The result of checking its corosync.conf against the machine. */
   readonly confDiagnostics: readonly Pick<Diagnostic, 'message' | 'rule'>[];
 }

@@ -50,7 +50,14 @@ const unfitForConf: MachineRule = ({ confDiagnostics }) =>
     return step === undefined ? [] : fault('machine', rule, cause, step);
   });
 
-const RULES: readonly MachineRule[] = [otherName, unwritableDisks, unfitForConf];
+const lostLogins: MachineRule = ({ hasLostLogins, hostname }) => {
+  const cause = "root's authorized_keys has lost the keys of the cluster, so the other nodes cannot log in here";
+  return hasLostLogins === true
+    ? [fault('machine', 'ssh-refused', cause, `run "pvecm updatecerts" on ${hostname}`)]
+    : [];
+};
+
+const RULES: readonly MachineRule[] = [otherName, unwritableDisks, unfitForConf, lostLogins];
 
 /** All findings of a node. The faults of its machine may be the cause of its outage. `machine` is null when it is unknown. */
 export function nodeFindings(outage: NodeFinding | null, machine: MachineFacts | null): NodeFinding[] {

@@ -8,6 +8,7 @@ import { CLUSTER_FILES } from '../../guests/conf/unreadable-files.ts';
 import type { ListedNode } from '../../health/checkup/facts.ts';
 import { ADDRESSES, hangScript, KEY_DIGEST } from '../../health/readers/machine-questions.ts';
 import type { Question } from '../../health/readers/sections.ts';
+import { forwardingScript } from '../../health/readers/ssh-forwarding.ts';
 import { VM_SUPPORT_SCRIPT } from '../../health/readers/vm-support.ts';
 import { SBD_SHELL } from '../../pacemaker/fencing/sbd.ts';
 import { quoteAll } from '../../shell-word.ts';
@@ -161,6 +162,7 @@ export function questionsFor(subject: Subject): Question[] {
     // Only established connections, which are in state 01.
     connections: `cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | awk '$4 == "01" { print $1, $2, $3, $4 }' | head -n 20000`,
     pings: pinging(pingedAddresses(subject)),
+    forwarding: forwardingScript(pingedAddresses(subject)[0] ?? 'localhost'),
     disks: DISKS,
     'disk-times': diskTimes(hasAgent),
     'disk-after': DISK_COUNTERS,

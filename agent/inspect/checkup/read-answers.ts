@@ -12,6 +12,7 @@ import type { Examination, Unchecked } from '../../health/checkup/facts.ts';
 import { readKeyDigest } from '../../health/readers/machine-questions.ts';
 import { knetLinks, missedSchedules, readCmap } from '../../health/readers/read-cmap.ts';
 import { textOf, type Answer } from '../../health/readers/sections.ts';
+import { forbiddingSetting } from '../../health/readers/ssh-forwarding.ts';
 import { readVmSupport } from '../../health/readers/vm-support.ts';
 import { readSbd } from '../../pacemaker/fencing/sbd.ts';
 import { messageOf } from '../../result.ts';
@@ -133,6 +134,7 @@ export function readExamination(subject: Subject, told: NodeAnswers, status: Eng
     vms: readVms(files),
     vmSupport: readVmSupport(text('vm-support')),
     migration: readMigration(tree[2] ?? ''),
+    noForwarding: forbiddingSetting(text('forwarding')),
     proxmox,
     backups: readBackups(text('proxmox-backups')),
     failedReplication,

@@ -82,6 +82,9 @@ const SSH_OPTIONS = {
   ExitOnForwardFailure: 'yes',
 };
 
+/** A script has replaced authorized_keys, root's key or the host's key. */
+const KEYS_REFUSED = /Permission denied \(|Host key verification failed/;
+
 /** A login that succeeds may still hang, in PAM or in the start files of root's shell. */
 const LOGIN_MS = 60_000;
 /** A process that has just connected to its engine learns the state of the links a moment later. */
@@ -194,7 +197,9 @@ export class Peers {
       if (said instanceof Cancelled) throw said;
       reasons.push(said.message.includes(address) ? said.message : `${address}: ${said.message}`);
     }
-    throw new Unreachable(node, reasons.join('; ') || 'corosync.conf gives it no address');
+    const reason = reasons.join('; ') || 'corosync.conf gives it no address';
+    if (!KEYS_REFUSED.test(reason)) throw new Unreachable(node, reason);
+    throw new Unreachable(node, `${reason.replace(/\.$/, '')}. Run "pvecm updatecerts" on ${node} and on this node`);
   }
 }
 

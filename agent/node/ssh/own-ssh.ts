@@ -105,6 +105,19 @@ export async function copyKeys(place: Place, tree: Pick<TreeAccess, 'read'>): Pr
   return changed;
 }
 
+/** Finds whether somebody has replaced root's authorized_keys, so that a node of the cluster cannot log in here any more. */
+export async function hasLostLogins(place: Place, tree: Pick<TreeAccess, 'read'>): Promise<boolean> {
+  const [logins = null, hosts = null] = copiesOf(place).map(({ file, path }) => {
+    const real = behindLinks(file, place.mountPoint);
+    const text = real === null ? null : (readFileOrNull(real)?.toString('latin1') ?? '');
+    return text === null ? null : { text, hasCopy: text.includes(beginOf(sourceOf(place, path))) };
+  });
+  // The host keys are copied last, so their copy shows that the other one was there.
+  if (place.root !== '' || logins?.hasCopy !== false || hosts?.hasCopy !== true) return false;
+  const wanted = Buffer.from(await tree.read(LOGINS), 'base64').toString('latin1');
+  return [...wanted.matchAll(/^[^#\n]*?(AAAA\S+)/gm)].some(([, key = '']) => !logins.text.includes(key));
+}
+
 function copyLines(place: Place, { path, file, mode }: Copy, text: string | null): boolean {
   return change(place, file, mode, (own) => withCopy(own, sourceOf(place, path), (text ?? '').split('\n')));
 }
