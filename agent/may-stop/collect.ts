@@ -78,7 +78,7 @@ function guestsOf(
   return own.map((guest): StopGuest => {
     const { haState, memory, name, state, vmid } = guest;
     const ownStorages = guest.ownStorages ?? details?.ownStorages[vmid];
-    const { barred = [], canRestart = true, unmovable = null } = details?.limits?.[vmid] ?? {};
+    const { barred = [], canRestart = true, replicas, unchecked, unmovable = null } = details?.limits?.[vmid] ?? {};
     return {
       vmid,
       name,
@@ -87,6 +87,8 @@ function guestsOf(
       runs: state !== 'off' && state !== 'failed',
       ...(ownStorages !== undefined && { ownStorages }),
       ...(unmovable !== null && { unmovable }),
+      ...(replicas !== undefined && { replicas }),
+      ...(unchecked !== undefined && { unchecked }),
       ...(barred.length > 0 && { barred }),
       ...(haState === 'started' && canRestart && { keptBy: 'HA of Proxmox VE' }),
     };
@@ -109,6 +111,7 @@ function withHaGuests({ guests, pacemaker }: HaGuest): HaGuest {
   return {
     guests: guests.map((one): StopGuest => (moved.has(one.vmid) ? { ...one, keptBy: 'Pacemaker' } : one)),
     pacemaker: {
+      ...pacemaker,
       moves: pacemaker.moves.filter(({ resource }) => !isGuest(resource)),
       stops: pacemaker.stops.filter((resource) => !isGuest(resource)),
     },

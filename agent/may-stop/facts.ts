@@ -26,6 +26,10 @@ export interface StopGuest {
   readonly unmovable?: string;
   /** Nodes to which it must not migrate. */
   readonly barred?: readonly string[];
+  /** The nodes that have a replica of all its local disks. */
+  readonly replicas?: readonly string[];
+  /** The keys of the lines of its file that are not known to work on another node. */
+  readonly unchecked?: readonly string[];
 }
 
 /** Free memory of a node. */
@@ -38,11 +42,13 @@ export interface NodeRoom {
 /** The result of Pacemaker's own simulation: where the resources of the node would go. */
 export interface Forecast {
   readonly moves: readonly { readonly resource: string; readonly to: string }[];
-  /** Resources that would run nowhere. */
+  /** Resources that would run nowhere, also those that make room on another node. */
   readonly stops: readonly string[];
+  /** Resources whose copies run on, and of which none would be promoted. */
+  readonly demotes?: readonly string[];
 }
 
-export interface GuestLimits {
+export interface GuestLimits extends Pick<StopGuest, 'replicas' | 'unchecked'> {
   /** Why it can migrate to no node, as a sentence; null when it can. */
   readonly unmovable: string | null;
   /** The nodes to which HA would not migrate it for good. */

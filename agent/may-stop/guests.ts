@@ -48,9 +48,12 @@ function leavingGuests(guests: readonly StopGuest[], name: string, rooms: StopFa
 }
 
 const unmovableFindings = (guests: readonly StopGuest[]): Finding[] =>
-  guests.flatMap((one) =>
-    one.unmovable === undefined ? [] : [fact('guests', `${nameOf(one)} cannot be migrated. ${one.unmovable}`)],
-  );
+  guests.flatMap((one) => {
+    if (one.unmovable !== undefined) return fact('guests', `${nameOf(one)} cannot be migrated. ${one.unmovable}`);
+    return one.unchecked === undefined
+      ? []
+      : fact('guests', `${nameOf(one)} has ${listed(one.unchecked)} in its file, which may not work on another node.`);
+  });
 
 const lack = (left: readonly StopGuest[]): Finding =>
   fact('room', `The other nodes lack the memory for ${namesOf(left)}.`);
@@ -61,7 +64,8 @@ function stoppingGuests(
   name: string,
   hasQuorum: boolean,
 ): Finding[] {
-  const isBound = ({ ownStorages = [] }: StopGuest): boolean => ownStorages.length > 0;
+  const isBound = ({ ownStorages = [], replicas = [] }: StopGuest): boolean =>
+    ownStorages.length > 0 && replicas.length === 0;
   const isHaGuest = (guest: StopGuest): boolean => hasQuorum && guest.keptBy !== undefined && !isBound(guest);
   const running = guests.filter(({ runs }) => runs);
   const stopping = running.filter((guest) => !isHaGuest(guest));
@@ -81,6 +85,14 @@ function stoppingGuests(
           ...(hasQuorum ? roomFindings(stopping, rooms) : []),
         ]),
     ...[...managed].map(([by, some]) => fact('guests', `${by} starts ${namesOf(some)} again on another node.`)),
+    ...guests.flatMap((guest) =>
+      guest.replicas === undefined
+        ? []
+        : fact(
+            'disks',
+            `${nameOf(guest)} can start on ${guest.replicas.join(' or ')} only, with the data of its last replication.`,
+          ),
+    ),
     ...(bound.length === 0
       ? []
       : [
@@ -106,7 +118,7 @@ function roomFindings(stopping: readonly StopGuest[], rooms: StopFacts['rooms'])
 
 function serviceFindings(pacemaker: NonNullable<StopFacts['pacemaker']>): Finding[] {
   if (typeof pacemaker === 'string') return [fact('unknown', pacemaker)];
-  const { moves, stops } = pacemaker;
+  const { demotes = [], moves, stops } = pacemaker;
   const targets = Map.groupBy(moves, ({ to }) => to);
   const stop = stops.length === 1 ? 'stops' : 'stop';
   return [
@@ -119,6 +131,9 @@ function serviceFindings(pacemaker: NonNullable<StopFacts['pacemaker']>): Findin
             `Pacemaker finds no other node for ${listed(stops)}, which ${stop}.`,
           ),
         ]),
+    ...demotes.map((id) =>
+      costs('services', `${id} has no promoted copy`, `Pacemaker promotes no other copy of ${id}.`),
+    ),
     ...[...targets].map(([to, some]) =>
       fact('services', `Pacemaker moves ${listed(some.map(({ resource }) => resource))} to ${to}.`),
     ),

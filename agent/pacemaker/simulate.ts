@@ -5,6 +5,7 @@ import { quote } from '../shell-word.ts';
 import { HOLD, holdXml, type Hold } from './holds.ts';
 import { seenResources } from './monitor.ts';
 import { runToolWell } from './run-command.ts';
+import { resourcesIn } from './transition.ts';
 import { allIn, childOf, escaped, readXml, valueOf } from './xml.ts';
 
 export interface Imagined {
@@ -69,7 +70,8 @@ export function readForecast(printed: string): Forecast | string | null {
     const [first = '', second = ''] = printed.split('\f');
     const present = readAnswer(first);
     const [down] = allIn(present, 'modify_node');
-    const [now, then] = [placesIn(present, 'cluster_status'), placesIn(readAnswer(second), 'revised_cluster_status')];
+    const now = resourcesIn(present, 'cluster_status');
+    const then = resourcesIn(readAnswer(second), 'revised_cluster_status');
     if (down !== undefined) return forecastOf(valueOf(down, 'node'), now, then);
   } catch {
     // Every unreadable answer gets the same sentence.
@@ -77,17 +79,28 @@ export function readForecast(printed: string): Forecast | string | null {
   return `Pacemaker runs, and ${NO_ANSWER}.`;
 }
 
-function forecastOf(node: string, now: Places, then: Places): Forecast {
-  const own = [...now]
-    .filter(([, nodes]) => nodes.includes(node))
-    .map(([resource, nodes]) => ({ resource, nodes, after: then.get(resource) ?? [] }));
+type Resources = ReturnType<typeof resourcesIn>;
+
+/** Pacemaker may also stop resources of other nodes: those that need one of this node, and those that make room for it. */
+function forecastOf(node: string, now: Resources, then: Resources): Forecast {
+  const running = [...now]
+    .filter(([, { isWanted, nodes }]) => isWanted && nodes.length > 0)
+    .map(([resource, before]) => ({
+      resource,
+      before,
+      after: then.get(resource) ?? { ...before, nodes: [], promotedOn: [] },
+    }));
+  const demotes = running.flatMap(({ after, before, resource }) =>
+    before.promotedOn.length > 0 && after.promotedOn.length === 0 && after.nodes.length > 0 ? resource : [],
+  );
   return {
-    moves: own.flatMap(({ after, nodes, resource }) => {
+    moves: running.flatMap(({ after, before, resource }) => {
       // A clone does not move: its other copies run already.
-      const to = after.find((one) => !nodes.includes(one));
-      return to === undefined ? [] : { resource, to };
+      const to = after.nodes.find((one) => !before.nodes.includes(one));
+      return to === undefined || !before.nodes.includes(node) ? [] : { resource, to };
     }),
-    stops: own.flatMap(({ after, resource }) => (after.length === 0 ? resource : [])),
+    stops: running.flatMap(({ after, resource }) => (after.nodes.length === 0 ? resource : [])),
+    ...(demotes.length > 0 && { demotes }),
   };
 }
 

@@ -28,6 +28,8 @@ export interface HaEffect {
   readonly isMachine?: boolean;
   /** The end of the standby does not undo it. */
   readonly isLasting?: boolean;
+  /** Why the start that belongs to it would fail, as a sentence. */
+  readonly obstacle?: string;
 }
 
 /** HA moves these resources as one, to any of these nodes. Without nodes it moves them nowhere. */
@@ -51,7 +53,7 @@ export function choiceFor({ choices, effects }: StandbyForecast, id: string): Ha
 
 /** `inTurn`: the node in standby. */
 export function effectWords(effect: HaEffect, inTurn: string): string {
-  const { isLasting, isMachine, kind, node, operation, resource, to, when } = effect;
+  const { isLasting, isMachine, kind, node, obstacle, operation, resource, to, when } = effect;
   const clauses: Readonly<Record<HaEffect['kind'], string>> = {
     migrates: `migrates ${resource} live from ${node} to ${to}`,
     moves:
@@ -70,11 +72,11 @@ export function effectWords(effect: HaEffect, inTurn: string): string {
     acts: `carries out "${operation}" for ${resource} on ${node}`,
   };
   const lasts = isLasting === true && when === 'begin' ? ' The end of the standby does not undo that.' : '';
-  return `${when === 'end' ? 'When the standby ends, ' : ''}HA ${clauses[kind]}.${lasts}`;
+  return `${when === 'end' ? 'When the standby ends, ' : ''}HA ${clauses[kind]}.${lasts}${obstacle === undefined ? '' : ` That would fail: ${obstacle}`}`;
 }
 
 /** An effect is harmless only when this list says so. A service that fails over, and is back at once, counts as harmless. */
-export function isHarmless({ isMachine, kind, node, to }: HaEffect, inTurn: string): boolean {
+export function isHarmless({ isMachine, kind, node, obstacle, to }: HaEffect, inTurn: string): boolean {
   const isOfTurn = node === inTurn || to === inTurn;
   const harmless: Partial<Record<HaEffect['kind'], boolean>> = {
     migrates: true,
@@ -85,8 +87,9 @@ export function isHarmless({ isMachine, kind, node, to }: HaEffect, inTurn: stri
     switches: isOfTurn,
     moves: isOfTurn && isMachine !== true,
   };
-  return harmless[kind] === true;
+  return harmless[kind] === true && obstacle === undefined;
 }
 
 /** A run takes back all that it stops, and reboots only an empty node. So nobody can agree to these. */
-export const isBeyondChoice = ({ isLasting, kind }: HaEffect): boolean => kind === 'stays' || isLasting === true;
+export const isBeyondChoice = ({ isLasting, kind, obstacle }: HaEffect): boolean =>
+  kind === 'stays' || isLasting === true || obstacle !== undefined;

@@ -156,7 +156,7 @@ function fateOf(
 ): { readonly place?: Placement; readonly stuck?: Stuck } {
   const { ha, kind, node, ownStorages, vmid } = guest;
   const name = guestName(guest);
-  const question = questionOn(guest, choices);
+  const question = targets === undefined ? null : questionOn(guest, choices);
   const [target, ...others] = targets?.ok === true ? targets.value : [];
   const mayLeave = target !== undefined && question?.isAnswered !== false;
   // A container is stopped for each migration, and has to start at home in the end.

@@ -41,7 +41,14 @@ export const ROOMS: Readonly<Record<string, readonly string[]>> = {
     ...['node/health-', 'node/probe-', 'unit/health/', 'node/metrics', 'node/incidents', 'node/may-stop'],
     ...['node/checkup-', 'node/ceph', 'e2e/link-graphs'],
   ],
-  adopted: ['node/adopt-', 'node/proxmox-', 'node/checkup-adopted', 'hosts/pacemaker', 'e2e/proxmox'],
+  adopted: [
+    'node/adopt-',
+    'node/proxmox-',
+    'node/pacemaker-plan',
+    'node/checkup-adopted',
+    'hosts/pacemaker',
+    'e2e/proxmox',
+  ],
   app: ['e2e/', 'node/ssh-', 'node/sudo-', 'node/lab-', 'hosts/web-service'],
   installation: [
     'node/upgrade-',

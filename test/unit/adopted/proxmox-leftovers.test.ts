@@ -115,6 +115,23 @@ describe('the guests of a former node', () => {
     assert.equal(found('folder', { ...node, ...OFF })?.how, null);
   });
 
+  test('get a command of their own, after a warning, when their files name devices of the node', () => {
+    const tied = new Map([
+      ['qemu-server/100.conf', 'hostpci0: 0000:01:00.0\n'],
+      ['lxc/101.conf', 'rootfs: ceph:vm-101-disk-0\ndev0: /dev/ttyUSB0\n'],
+      ['qemu-server/102.conf', 'scsi0: ceph:vm-102-disk-0\n'],
+    ]);
+    const [plain, ...warned] = moves({ ...OFF, folder: { files: [...tied.keys()], guests: tied, hostKeys: '' } });
+    assert.doesNotMatch(plain?.command ?? '100', /10[01]/);
+    assert.deepEqual(
+      warned.map(
+        ({ text }) =>
+          /^\S+ has (\w+), written for pve4\. On pve1 the guest may not start.*switched off/.exec(text)?.[1],
+      ),
+      ['hostpci0', 'dev0'],
+    );
+  });
+
   test('get no command while the node is on, whatever its Corosync does', () => {
     for (const corosync of ['runs', 'starts-at-boot', 'quorate', 'masked', 'separated', 'unknown'] as const) {
       assert.deepEqual(moves({ corosync }), []);

@@ -1,6 +1,7 @@
 /** A rolling update or reboot under Pacemaker. The run knows no guests there: Pacemaker moves all that it manages. */
 import { counted } from '../../../../../agent/counted.ts';
 import { textOf } from '../../../../../agent/health/readers/sections.ts';
+import { withMachineObstacles } from '../../../../../agent/pacemaker/machine-files.ts';
 import { readStandbyForecast, standbyForecastScript } from '../../../../../agent/pacemaker/standby-forecast.ts';
 import { err, messageOf, ok } from '../../../../../agent/result.ts';
 import { sentence, type SeenNode } from '../../../../../agent/rolling/facts.ts';
@@ -83,11 +84,19 @@ export const pacemakerWorkloads = (fleet: Fleet, clusterId: string): Workloads =
     const { members } = fleet.cluster(clusterId);
     const earlier = question.after.flatMap((name) => members.find((one) => one.name === name)?.nodeId ?? []);
     const names = new Map(members.map((one) => [one.nodeId, one.name]));
-    return askMembers(membersOf(fleet, clusterId), standbyForecastScript(nodeId, earlier), (printed) => {
-      const forecast = readStandbyForecast(printed, nodeId, names);
-      if (!forecast.ok) throw new Error(forecast.error);
-      return forecast;
+    const connected = membersOf(fleet, clusterId);
+    const forecast = await askMembers(connected, standbyForecastScript(nodeId, earlier), (printed) => {
+      const read = readStandbyForecast(printed, nodeId, names);
+      if (!read.ok) throw new Error(read.error);
+      return read.value;
     });
+    const run = (node: string, script: string): Promise<string> =>
+      askMembers(
+        connected.filter(({ name }) => name === node),
+        script,
+        (printed) => printed,
+      );
+    return ok({ ...forecast, effects: await withMachineObstacles(forecast.effects, [...names.values()], run) });
   },
 
   // The attribute shows at once, and the run's own gates wait for the resources.

@@ -10,6 +10,7 @@ import { quote, quoteAll } from '../../../../../agent/shell-word.ts';
 import type { Leftover } from '../../../api.ts';
 import { BACKUPS, keepCopy } from './file-script.ts';
 import { cronNodes, entriesOf, hostKeysOf, keysIn, nameIn, withoutDomain } from './former-nodes.ts';
+import { atNextStart, judgeLines } from './guest-lines.ts';
 
 export const KEYS = 'priv/authorized_keys';
 export const KNOWN_HOSTS = 'priv/known_hosts';
@@ -310,10 +311,21 @@ function guestsOf(node: FormerNode, guests: ReadonlyMap<string, string>): FoundL
       ),
     ];
   const confs = [...guests].filter(([file]) => /^[^/]+\/\d+\.conf$/.test(file));
-  const byHome = Map.groupBy(confs, ([file, text]) => {
-    const kind = file.startsWith('qemu-server/') ? 'vm' : 'container';
-    return nodesWithDisks(text, kind, node.files.get('storage.cfg') ?? '', node.members)[0] ?? null;
-  });
+  const kindOf = (file: string) => (file.startsWith('qemu-server/') ? 'vm' : 'container');
+  const homeOf = ([file, text]: readonly [string, string]): string | null =>
+    nodesWithDisks(text, kindOf(file), node.files.get('storage.cfg') ?? '', node.members)[0] ?? null;
+  const tiesOf = ([file, text]: readonly [string, string]): string[] => {
+    const { devices, unchecked } = judgeLines(atNextStart(text), kindOf(file));
+    return [...devices.map(({ key }) => key), ...unchecked];
+  };
+  const tied = confs.filter((conf) => homeOf(conf) !== null && tiesOf(conf).length > 0);
+  const byHome = Map.groupBy(
+    confs.filter((conf) => !tied.includes(conf)),
+    homeOf,
+  );
+  const move = (file: string, home: string): string =>
+    quoteAll(['mv', `${path}/${file}`, `/etc/pve/nodes/${home}/${file}`]);
+  const twice = `Make sure first that ${name} is switched off and stays off, not only out of reach: a guest that runs twice destroys its disks.`;
   return [
     byHand('folder', stays),
     ...[...byHome].map(([home, found]) => {
@@ -323,11 +335,16 @@ function guestsOf(node: FormerNode, guests: ReadonlyMap<string, string>): FoundL
           'local guests',
           `No member shares all disks of ${listed(files)}. Restore such a guest from a backup, or from its replica as pvesr(1) describes.`,
         );
-      const moves = files.map((file) => quoteAll(['mv', `${path}/${file}`, `/etc/pve/nodes/${home}/${file}`]));
+      const moves = files.map((file) => move(file, home));
+      return byHand(`guests for ${home}`, `${twice} Then this gives ${listed(files)} to ${home}:`, moves.join(' && '));
+    }),
+    ...tied.map((conf) => {
+      const [file] = conf;
+      const home = homeOf(conf) ?? '';
       return byHand(
-        `guests for ${home}`,
-        `Make sure first that ${name} is switched off and stays off, not only out of reach: a guest that runs twice destroys its disks. Then this gives ${listed(files)} to ${home}:`,
-        moves.join(' && '),
+        `guest ${file}`,
+        `${file} has ${listed(tiesOf(conf))}, written for ${name}. On ${home} the guest may not start, or may take another device of the same address: correct its file first. ${twice} Then this gives it to ${home}:`,
+        move(file, home),
       );
     }),
   ];

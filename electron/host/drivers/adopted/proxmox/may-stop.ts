@@ -1,4 +1,6 @@
 /** Asks Proxmox VE for the facts about a node that is to stop which only its nodes know. Changes nothing. */
+import { readGuest } from '../../../../../agent/guests/conf/guest-conf.ts';
+import { isUnusedSlot } from '../../../../../agent/guests/conf/named-volumes.ts';
 import { ownStoragesIn } from '../../../../../agent/guests/storages/own-storages.ts';
 import { freeMemory } from '../../../../../agent/may-stop/measured.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
@@ -7,43 +9,47 @@ import type { Fleet } from '../../../fleet/fleet.ts';
 import { askMembers } from '../../../inspect/ask-members.ts';
 import { membersOf } from '../members.ts';
 import { whyRefused } from './guest-progress.ts';
-import { filesIn } from './guests.ts';
-import { whyBarred } from './ha-rules.ts';
+import { judgeLines } from './guest-lines.ts';
+import { isLocal, replicasOf, volumesOf, whyVolumesStay } from './guest-volumes.ts';
+import { confOf, filesIn } from './guests.ts';
+import { mayChoose } from './ha-rules.ts';
 import { serviceOfGuest } from './ha-status.ts';
 import { proxmoxState } from './ha.ts';
 import type { ProxmoxState } from './state.ts';
 
-interface Device {
-  readonly key: string;
-  /** A mapping names the same kind of device on other nodes. */
-  readonly isMapped: boolean;
-}
-
-/** check_local_resources in src/PVE/QemuMigrate/Helpers.pm of qemu-server. The sections of snapshots do not count. */
-const localDevices = (conf: string): Device[] =>
-  [...(conf.split(/^\[/m)[0] ?? '').matchAll(/^((?:usb|hostpci|serial|parallel|virtiofs)\d+|ivshmem):[ \t]*(.*)$/gm)]
-    .filter(([, , value = '']) => !/^socket\s*$|(?:^|,)(?:host=)?spice\s*(?:,|$)/i.test(value))
-    .map(([, key = '', value = '']) => ({
-      key,
-      isMapped: key.startsWith('virtiofs') || /(?:^|,)mapping=/.test(value),
-    }));
-
-/**
- * Finds what keeps a guest of Proxmox VE from leaving its node. `conf`: the text of the guest's file. `others`: the
- * names of the other nodes.
- */
-export function limitsOf(state: ProxmoxState, guest: GuestView, conf: string, others: readonly string[]): GuestLimits {
-  const devices = guest.kind === 'vm' ? localDevices(conf) : [];
-  const blocking = devices.filter(({ isMapped }) => !isMapped || guest.state !== 'off').map(({ key }) => key);
-  const refusals = others.map((target) => whyRefused(state, guest.vmid, { kind: 'move', target }));
-  const service = serviceOfGuest(state.ha, guest.vmid);
-  const hasNode = service === undefined || others.some((node) => whyBarred(state.ha, service, node) === null);
-  const ofHa = refusals.includes(null) ? null : [...new Set(refusals)].join(' ') || null;
+/** Finds what keeps a guest of Proxmox VE from leaving its node. `files`: of /etc/pve, by their paths. `others`: the other nodes. */
+export function limitsOf(
+  state: ProxmoxState,
+  guest: GuestView,
+  files: ReadonlyMap<string, string>,
+  others: readonly string[],
+): GuestLimits {
+  const { devices, unchecked } = judgeLines(readGuest(files.get(confOf(guest)) ?? ''), guest.kind);
+  const isOff = guest.state === 'off';
+  const blocking = devices.filter(({ isMapped }) => !isMapped || !isOff).map(({ key }) => key);
+  // Proxmox VE migrates more volumes of a guest that is off.
+  const refusals = others.map(
+    (target) =>
+      whyRefused(state, guest.vmid, { kind: 'move', target }) ?? (isOff ? null : whyVolumesStay(files, guest, target)),
+  );
+  const ofNodes = refusals.includes(null) ? null : [...new Set(refusals)].join(' ') || null;
   const ofGuest = guest.lock === null ? null : `It is locked: ${guest.lock}.`;
+  const disks = volumesOf(files, guest).filter(
+    (one) => isLocal(one) && !one.isCdrom && !one.isSharedPath && one.snapshot === null && !isUnusedSlot(one.slot),
+  );
+  const isReplicated = disks.length > 0 && disks.every((one) => one.isReplicated);
+  const replicas = isReplicated ? replicasOf(files, guest.vmid).filter((node) => others.includes(node)) : [];
+  const service = serviceOfGuest(state.ha, guest.vmid);
+  const nodes = state.ha.nodes.filter(({ name }) => others.includes(name));
+  const choices = service === undefined ? others : mayChoose({ ...state.ha, nodes }, service);
+  // HA does not know where the replicas are.
+  const hasNode = choices.length > 0 && (!isReplicated || choices.every((node) => replicas.includes(node)));
   return {
-    unmovable: blocking.length > 0 ? `It uses ${blocking.join(', ')} of its node.` : (ofGuest ?? ofHa),
+    unmovable: blocking.length > 0 ? `It uses ${blocking.join(', ')} of its node.` : (ofGuest ?? ofNodes),
     barred: others.filter((_, index) => refusals[index] !== null),
     canRestart: hasNode && !state.ha.isDisarmed && devices.every(({ isMapped }) => isMapped),
+    ...(replicas.length > 0 && { replicas }),
+    ...(unchecked.length > 0 && { unchecked }),
   };
 }
 
@@ -56,10 +62,7 @@ export async function askProxmox(fleet: Fleet, clusterId: string, node: string):
   const others = fleet.cluster(clusterId).members.flatMap(({ name }) => (name === node ? [] : [name]));
   const limits = state.guests
     .filter((guest) => guest.node === node)
-    .map((guest) => {
-      const conf = files.get(`nodes/${node}/qemu-server/${guest.vmid}.conf`) ?? '';
-      return [guest.vmid, limitsOf(state, guest, conf, others)] as const;
-    });
+    .map((guest) => [guest.vmid, limitsOf(state, guest, files, others)] as const);
   return { ...readProxmox(printed), limits: Object.fromEntries(limits) };
 }
 
@@ -69,7 +72,7 @@ export async function askProxmox(fleet: Fleet, clusterId: string, node: string):
  */
 const proxmoxScript = (node: string): string =>
   `cd /etc/pve && limited 5 ls nodes >/dev/null || exit 1
-for file in .rrd storage.cfg nodes/${quote(node)}/qemu-server/*.conf nodes/${quote(node)}/lxc/*.conf; do
+for file in .rrd storage.cfg replication.cfg nodes/${quote(node)}/qemu-server/*.conf nodes/${quote(node)}/lxc/*.conf; do
   [ -f "$file" ] && printf '\\f%s\\n' "$file" && timeout -k 1 5 cat "$file"
 done; exit 0`;
 

@@ -1,8 +1,14 @@
 /** Checks for a plan on Proxmox VE whether a guest can migrate to a node, and whether it would start again on its own. Changes nothing. */
 import { z } from 'zod';
+import { readMigration } from '../../../../../agent/conf/datacenter.ts';
 import { listed } from '../../../../../agent/conf/named-node.ts';
 import { readGuest, type GuestConf } from '../../../../../agent/guests/conf/guest-conf.ts';
 import { readStorages } from '../../../../../agent/guests/conf/storage-conf.ts';
+import {
+  forbiddingSetting,
+  forwardingScript,
+  noForwardingWords,
+} from '../../../../../agent/health/readers/ssh-forwarding.ts';
 import { quote, quoteAll } from '../../../../../agent/shell-word.ts';
 import type { GuestView } from '../../../api.ts';
 import { atNextStart, judgeLines, needsOf, pendingIn, type Needs } from './guest-lines.ts';
@@ -89,7 +95,27 @@ export async function whyNoMigration(
   const told = canAsk ? whyNotLive(await ask(guest.node, preconditionScript(guest)), target) : null;
   const { paths, volumes } = needsOf(conf, guest.kind);
   const copied = volumesOf(files, guest).flatMap((one) => (isLocal(one) ? one.volume : []));
-  return told ?? whyMissing(ask, target, { paths, volumes: volumes.filter(({ volume }) => !copied.includes(volume)) });
+  const closed = guest.kind === 'vm' ? await whyNoTunnel(ask, files, guest.node, target) : null;
+  return (
+    told ??
+    closed ??
+    whyMissing(ask, target, { paths, volumes: volumes.filter(({ volume }) => !copied.includes(volume)) })
+  );
+}
+
+/** A machine migrates there and back through sockets that SSH forwards (fork_tunnel in src/PVE/QemuMigrate.pm). */
+async function whyNoTunnel(
+  ask: AskNode,
+  files: ProxmoxNode['files'],
+  home: string,
+  target: string,
+): Promise<string | null> {
+  const migration = readMigration(files.get('datacenter.cfg') ?? '');
+  if (migration.ok && migration.value.isInsecure) return null;
+  const there = forbiddingSetting(await ask(target, forwardingScript(home)));
+  if (there !== null) return `It could not leave: ${noForwardingWords(target, there)}.`;
+  const here = forbiddingSetting(await ask(home, forwardingScript(target)));
+  return here === null ? null : `It could not come home: ${noForwardingWords(home, here)}.`;
 }
 
 /** Why the guest would not start on its own node; null when it would. */

@@ -1,0 +1,92 @@
+/** Tests that a run does only what its plan has checked. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { ok } from '../../../agent/result.ts';
+import { makePlan } from '../../../agent/rolling/lead.ts';
+import { readStoredRun, storedText } from '../../../agent/rolling/stored.ts';
+import { planText } from '../../../agent/rolling/words.ts';
+import { observerOf, planOf, REQUEST, SimulatedRun } from './runs.ts';
+import { World } from './world.ts';
+
+const FIRST = { nodes: ['pve1'] };
+const GONE = 'ide2: installer.iso does not exist';
+const inHa = (vmid: number, isRuled: boolean) => ({ ha: { id: `vm-${vmid}`, isRuled, prefers: null } });
+
+test('no choice stops a guest that would not start again', async () => {
+  const world = new World({ nodes: 2 });
+  world.add(100, 'pve1', { cannotStart: GONE, barred: { pve2: 'pve2 lacks it' } });
+  world.add(101, 'pve1', { cannotStart: GONE, kind: 'container' });
+  for (const shutDown of [[], ['100', '101'], ['all']]) {
+    const { isPossible, nodes, stuck } = await planOf(world, { ...FIRST, shutDown });
+    assert.deepEqual([isPossible, nodes[0]?.guests], [false, []]);
+    assert.deepEqual(
+      stuck.map(({ choices }) => choices),
+      [['skip-node'], ['skip-node']],
+    );
+    for (const { reason } of stuck) assert.match(reason, /It would not start again on pve1: ide2: installer\.iso/);
+  }
+});
+
+test('a machine that migrates live may go, with a word on its way home', async () => {
+  const world = new World({ nodes: 2 });
+  world.add(100, 'pve1', { cannotStart: GONE });
+  const plan = await planOf(world, FIRST);
+  assert.ok(plan.isPossible);
+  assert.match(planText(plan), /VM 100 may be unable to come home: ide2/);
+});
+
+test('a disc that is deleted while the node is emptied keeps its guest running', async () => {
+  const world = new World({ nodes: 2 });
+  world.add(100, 'pve1');
+  const guest = world.add(101, 'pve1');
+  const sim = await SimulatedRun.begin(world, { ...FIRST, shutDown: ['101'] });
+  sim.beforeStep = () => void (world.actions.length > 0 && (guest.cannotStart = GONE));
+  assert.match((await sim.lead()).pause?.reason ?? '', /^VM 101 was not shut down\. It would not start again/);
+  assert.deepEqual([guest.state, world.breaches], ['running', []]);
+});
+
+test('the record keeps the choice to migrate a guest with unchecked lines', async () => {
+  const world = new World({ nodes: 2 });
+  world.add(100, 'pve1', { unchecked: ['args'] });
+  const sim = await SimulatedRun.begin(world, { ...FIRST, migrate: ['all'] });
+  const stored = readStoredRun(storedText(sim.run));
+  assert.deepEqual(stored.ok && stored.value.migrate, ['100']);
+  sim.beforeStep = () => sim.killLeader();
+  assert.equal((await sim.lead()).outcome?.kind, 'done');
+});
+
+test('HA that rebalances gets the standby before the other guests leave, and after its own are shut down', async () => {
+  const world = new World({ nodes: 2, hasHa: true });
+  world.add(100, 'pve1');
+  world.add(101, 'pve1', inHa(101, true));
+  world.add(102, 'pve1', inHa(102, true));
+  const look = world.look.bind(world);
+  world.look = () => {
+    const seen = look();
+    return seen.ha?.ok === true ? { ...seen, ha: ok({ ...seen.ha.value, rebalances: true }) } : seen;
+  };
+  const sim = await SimulatedRun.begin(world, { ...FIRST, shutDown: ['102'] });
+  assert.deepEqual([(await sim.lead()).outcome?.kind, world.breaches], ['done', []]);
+  assert.deepEqual(
+    world.actions.slice(0, 4).map(({ kind }) => kind),
+    ['shut-down', 'standby', 'migrate', 'reboot'],
+  );
+});
+
+test('a machine of ours that Pacemaker would reboot is a question, and is not called live', async () => {
+  const world = new World({ nodes: 2, hasHa: true });
+  world.add(100, 'pve1', inHa(100, true));
+  const effect = { resource: 'vm-100', when: 'begin', kind: 'moves', node: 'pve1', to: 'pve2' } as const;
+  const plan = await makePlan(
+    {
+      ...observerOf(world),
+      ask: async (one) => (one.kind === 'forecast' ? ok({ choices: [], effects: [effect] }) : world.ask(one)),
+    },
+    { ...REQUEST, ...FIRST },
+  );
+  assert.match(
+    planText(plan),
+    /vm-100 in the turn of pve1: HA shuts vm-100 down on pve1[^]*HA moves VM 100 with a restart/,
+  );
+  assert.equal(plan.isPossible, false);
+});

@@ -1,0 +1,259 @@
+/** Plans rolling reboots on invented clusters of Proxmox VE. The answers follow the source of qemu-server 9.2.6 and pve-ha-manager 5.2.0. */
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { planText } from '../../../agent/rolling/words.ts';
+import { guestFindings } from '../../../agent/may-stop/guests.ts';
+import { stopFacts } from '../../../agent/may-stop/collect.ts';
+import { reasonIn } from '../../../electron/host/drivers/adopted/proxmox/guests.ts';
+import { limitsOf } from '../../../electron/host/drivers/adopted/proxmox/may-stop.ts';
+import { InventedProxmox, type Invention } from './invented-proxmox.ts';
+
+const SHARED = 'scsi0: nas:100/vm-100-disk-0.raw\n';
+const ROOT = 'rootfs: nas:100/vm-100-disk-0.raw\n';
+const ZFS = 'scsi0: zfs:vm-100-disk-0\n';
+const LVM = 'scsi0: lvm:vm-100-disk-0\n';
+const TO_PVE3 = 'local: 100-0\n\ttarget pve3\n';
+const prefers = (nodes: string, resources = 'vm:100') => ({ rule: 'home', type: 'node-affinity', resources, nodes });
+
+/** The question of the plan about guest 100, as its reason and its choices. Null when it simply migrates. */
+async function asked(invention: Invention, request = {}): Promise<string | null> {
+  const { obstacles, stuck } = await new InventedProxmox(invention).plan(request);
+  assert.deepEqual(obstacles, []);
+  const one = stuck.find(({ id }) => id === '100');
+  return one === undefined ? null : `${one.reason} [${one.choices.join(' ')}]`;
+}
+const ofMachine = (conf: string, more: Omit<Invention, 'guests'> = {}, request = {}) =>
+  asked({ guests: { 'vm:100': conf }, ...more }, request);
+const ofContainer = (conf: string, more: Omit<Invention, 'guests'> = {}, request = {}) =>
+  asked({ guests: { 'ct:100': ROOT + conf }, ...more }, request);
+
+describe('the lines of a file', () => {
+  test('those that the dialogs of Proxmox VE write are harmless', async () => {
+    const machine = `#a note\nagent: 1\nbios: ovmf\nboot: order=scsi0\ncores: 2\ncpu: x86-64-v2-AES\nide2: none,media=cdrom
+machine: q35\nmeta: creation-qemu=9.0.2\nnet0: virtio=BC:24:11:00:00:01,bridge=vmbr0,firewall=1\nnuma: 0\nostype: l26\nparent: one
+rng0: source=/dev/urandom\nscsihw: virtio-scsi-single\nserial0: socket\nsmbios1: uuid=1\nusb0: spice\nvga: qxl\nvmgenid: 1
+ide0: lvm:vm-100-cloudinit,media=cdrom\nipconfig0: ip=dhcp\n${SHARED}\n[one]\nhostpci0: 01:00\n${SHARED}\n[special:cloudinit]\nname: a\n`;
+    assert.equal(await ofMachine(machine), null);
+    assert.equal(
+      await ofContainer('arch: amd64\nfeatures: nesting=1\nhostname: a\nunprivileged: 1\nlxc.cap.drop:\n'),
+      null,
+    );
+  });
+
+  for (const line of [
+    'args: -smbios x',
+    'affinity: 0-3',
+    'hugepages: 2',
+    'rng0: /dev/hwrng',
+    'vga: virtio-gl',
+    'new-in-10: 1',
+  ])
+    test(`"${line}" is a question, to which the person may say "migrate"`, async () => {
+      const [key] = line.split(':');
+      assert.equal(
+        await ofMachine(`${line}\n`),
+        `Its file has ${key}, and the plan cannot tell whether that works on another node. [migrate shut-down skip-node]`,
+      );
+      const cluster = new InventedProxmox({ guests: { 'vm:100': `${line}\n` } });
+      assert.equal((await cluster.plan({ copyDisks: ['all'] })).isPossible, false);
+      const plan = await cluster.plan({ migrate: ['100'] });
+      assert.deepEqual([plan.isPossible, plan.nodes[0]?.guests[0]?.way], [true, 'live']);
+    });
+
+  test('a named processor is a question only between different processors', async () => {
+    assert.equal(await ofMachine('cpu: x86-64-v3\n'), null);
+    assert.match((await ofMachine('cpu: x86-64-v3\n', { processors: { pve2: 'Atom' } })) ?? '', /^Its file has cpu,/);
+  });
+
+  test("a container's device keeps it from a node that lacks it, and is a question elsewhere", async () => {
+    const device = 'dev0: /dev/ttyUSB0,gid=20\n';
+    assert.equal(
+      await ofContainer(device, { paths: { pve1: ['/dev/ttyUSB0'] } }, { migrate: ['100'] }),
+      'pve2 does not have /dev/ttyUSB0, which is its dev0. pve3 does not have /dev/ttyUSB0, which is its dev0. [shut-down skip-node]',
+    );
+    const paths = { pve1: ['/dev/ttyUSB0'], pve3: ['/dev/ttyUSB0'] };
+    assert.match((await ofContainer(device, { paths })) ?? '', /^Its file has dev0,.*\[migrate shut-down/);
+    const mount = 'lxc.mount.entry: /dev/dri dev/dri none bind,optional,create=dir\n';
+    assert.match((await ofContainer(mount)) ?? '', /^Its file has lxc\.mount\.entry,/);
+  });
+
+  test('a container gets its pending changes on the way, and a machine does not', async () => {
+    const pending = '\n[PENDING]\nnet0: name=eth0,bridge=vmbr9\n';
+    assert.match(
+      (await ofContainer(pending)) ?? '',
+      /pve2 has no bridge vmbr9.*would not start again on pve1.*\[skip-node\]$/,
+    );
+    assert.equal(await ofMachine(pending), null);
+  });
+});
+
+describe('the volumes', () => {
+  test('an unused disk and the memory of a snapshot are copied only by choice', async () => {
+    const question = 'Its disks are on lvm, which only pve1 has. [copy-disks shut-down skip-node]';
+    assert.equal(await ofMachine(`${SHARED}unused0: lvm:vm-100-disk-1\n`), question);
+    assert.equal(await ofMachine(`${SHARED}\n[one]\n${SHARED}vmstate: lvm:vm-100-state-one\n`), question);
+  });
+
+  test('a local disk with a snapshot migrates only where Proxmox VE allows it', async () => {
+    assert.equal(
+      await ofMachine(`${LVM}\n[one]\n${LVM}`, {}, { copyDisks: ['100'] }),
+      'It has the snapshot one on the local storage lvm, which Proxmox VE cannot migrate while the machine runs. [shut-down skip-node]',
+    );
+    assert.equal(await ofMachine(`${ZFS}\n[one]\n${ZFS}`, { replication: TO_PVE3 }), null);
+    const mounted = (storage: string) =>
+      `mp0: ${storage}:subvol-100-disk-1,mp=/a\n`.repeat(2).replace('\n', '\n\n[one]\n');
+    assert.match((await ofContainer(mounted('zfs'))) ?? '', /\[copy-disks/);
+    assert.match((await ofContainer(mounted('lvm'))) ?? '', /snapshot one.*\[shut-down/);
+  });
+
+  test('a disc in a snapshot, a linked clone and the disk of another guest are refused beforehand', async () => {
+    const disc = `${SHARED}\n[one]\nide2: local:iso/a.iso,media=cdrom\n`;
+    assert.match(
+      (await ofMachine(disc)) ?? '',
+      /^The ide2 of its snapshot one has the local image local:iso\/a\.iso\./,
+    );
+    assert.match((await ofMachine('scsi0: zfs:base-9-disk-0/vm-100-disk-0\n')) ?? '', /^Its scsi0 is a linked clone/);
+    assert.match((await ofMachine('scsi0: lvm:vm-7-disk-0\n')) ?? '', /does not belong to it/);
+  });
+
+  test('a replication covers only the disks that it takes, and only while it is enabled', async () => {
+    assert.match(
+      (await ofMachine(`${ZFS}scsi1: lvm:vm-100-disk-1\n`, { replication: TO_PVE3 })) ?? '',
+      /^Its disks are on lvm,/,
+    );
+    assert.match((await ofMachine(ZFS, { replication: `${TO_PVE3}\tdisable 1\n` })) ?? '', /^Its disks are on zfs,/);
+  });
+
+  test('a machine does not go to a node whose sshd forwards nothing, nor leave one', async () => {
+    const plan = await new InventedProxmox({ guests: { 'vm:100': '' }, hardened: ['pve2'] }).plan();
+    assert.equal(plan.nodes[0]?.guests[0]?.target, 'pve3');
+    assert.match(
+      (await ofMachine('', { hardened: ['pve1'] })) ?? '',
+      /^It could not come home.*"AllowTcpForwarding no"/,
+    );
+    assert.equal(await ofMachine('', { hardened: ['pve1'], datacenter: 'migration: insecure\n' }), null);
+  });
+});
+
+describe('a guest is stopped only when it would start again', () => {
+  const stop = { shutDown: ['100'] };
+  const CARD = { paths: { pve1: ['/sys/bus/pci/devices/0000:01:00.0'] } };
+
+  test('with its disc, its hook and its device', async () => {
+    const conf = 'ide2: nas:iso/a.iso,media=cdrom\nhookscript: nas:snippets/hook.sh\nhostpci0: 01:00,pcie=1\n';
+    assert.equal(await ofMachine(conf, CARD, stop), null);
+    assert.equal(
+      await ofMachine(conf, { ...CARD, deleted: ['nas:iso/a.iso'] }, stop),
+      'It would not start again on pve1: pve1 does not have nas:iso/a.iso, which is its ide2. [skip-node]',
+    );
+    assert.match(
+      (await ofMachine(conf, { ...CARD, deleted: ['nas:snippets/hook.sh'] }, stop)) ?? '',
+      /its hookscript\. \[skip/,
+    );
+    assert.match(
+      (await ofMachine(conf, {}, { shutDown: ['all'] })) ?? '',
+      /0000:01:00\.0, which is its hostpci0\. \[skip/,
+    );
+  });
+
+  test('with the changes that wait for that start', async () => {
+    assert.equal(await ofMachine('args: -a\n\n[PENDING]\ncores: 4\ndelete: args\n', {}, stop), null);
+    assert.match((await ofMachine('\n[PENDING]\nargs: -b\n', {}, stop)) ?? '', /A change of args waits/);
+    assert.match((await ofMachine('\n[PENDING]\nmemory: 999999\n', {}, stop)) ?? '', /999999 MiB of memory waits/);
+  });
+
+  test('on every node on which HA may start it', async () => {
+    const more = { ...CARD, ha: ['vm:100'], datacenter: 'crs: ha-rebalance-on-start=1\n' };
+    assert.match((await ofMachine('hostpci0: 01:00\n', more, stop)) ?? '', /HA may start it on pve2 or pve3/);
+    assert.equal(await ofMachine('hostpci0: 01:00\n', { ...more, rules: [prefers('pve1')] }, stop), null);
+  });
+});
+
+describe('where HA chooses', () => {
+  test('a replicated guest must have its replica on every node that HA may take', async () => {
+    const more = { ha: ['vm:100'], replication: TO_PVE3 };
+    assert.equal(
+      await ofMachine(ZFS, { ...more, rules: [prefers('pve1')] }),
+      'It is replicated to pve3 only. HA may choose any of pve2 and pve3. [shut-down skip-node]',
+    );
+    const ranked = new InventedProxmox({ guests: { 'vm:100': ZFS }, ...more, rules: [prefers('pve1:2,pve3:1')] });
+    assert.match(planText(await ranked.plan()), /HA moves VM 100.* live to pve3, and/);
+  });
+
+  test('partners count as one, on each of those nodes', async () => {
+    const invention = {
+      guests: { 'vm:100': 'memory: 6144\n', 'vm:101': 'memory: 6144\n' },
+      ha: ['vm:100', 'vm:101'],
+      rules: [{ rule: 'pair', type: 'resource-affinity', affinity: 'positive', resources: 'vm:100,vm:101' }],
+    };
+    assert.match(
+      (await asked({ ...invention, freeGib: { pve3: 8 } })) ?? '',
+      /^pve3 lacks the memory for it and VM 101.*, which HA keeps together\. HA may choose any of pve2 and pve3\./,
+    );
+    const text = planText(await new InventedProxmox(invention).plan());
+    assert.equal(text.match(/HA moves VM 10\d.* live to pve2 or pve3,/g)?.length, 2);
+  });
+
+  test('with ha-auto-rebalance it chooses for all its guests', async () => {
+    const more = { ha: ['vm:100'], replication: TO_PVE3 };
+    assert.equal(await ofMachine(ZFS, more), null);
+    const datacenter = 'crs: ha=dynamic,ha-auto-rebalance=1\n';
+    assert.match((await ofMachine(ZFS, { ...more, datacenter })) ?? '', /HA may choose any of pve2 and pve3/);
+  });
+
+  test('a container that needs longer for its shutdown than HA gives it does not migrate', async () => {
+    assert.equal(await ofContainer('startup: down=300\n'), null);
+    assert.match(
+      (await ofContainer('startup: down=300\n', { ha: ['ct:100'] })) ?? '',
+      /300 s to shut down, and HA gives it 60 s/,
+    );
+  });
+});
+
+test('may-stop knows replicas, devices of containers, and lines that it cannot check', () => {
+  const said = (invention: Invention): string => {
+    const cluster = new InventedProxmox(invention);
+    const { nodes, state } = cluster.look;
+    const [guest = assert.fail()] = state.guests;
+    const limits = { 100: limitsOf(state, guest, nodes.get('pve1')?.files ?? new Map(), ['pve2', 'pve3']) };
+    const ownStorages = { 100: invention.replication === undefined ? [] : ['zfs'] };
+    const details = { pacemaker: null, free: {}, ownStorages, limits };
+    const guests = [{ ...guest, name: null, haState: invention.ha === undefined ? null : 'started' }];
+    const facts = stopFacts({ cluster: cluster.seen.cluster, guests, details }, 1, 'off');
+    return guestFindings(facts, 'pve1', true)
+      .map(({ message }) => message)
+      .join(' ');
+  };
+  const replicated = { guests: { 'vm:100': ZFS }, replication: TO_PVE3, ha: ['vm:100'] };
+  const replica = '100 can start on pve3 only, with the data of its last replication.';
+  assert.equal(said(replicated), `100 stops with pve1. ${replica}`);
+  assert.equal(
+    said({ ...replicated, rules: [prefers('pve1:2,pve3:1')] }),
+    `HA of Proxmox VE starts 100 again on another node. ${replica}`,
+  );
+  assert.match(
+    said({ guests: { 'ct:100': `${ROOT}dev0: /dev/ttyUSB0\n` } }),
+    /100 cannot be migrated\. It uses dev0 of its node\./,
+  );
+  assert.match(said({ guests: { 'vm:100': 'args: -a\n' } }), /100 has args in its file, which may not work/);
+});
+
+test("a failure has the words of the program that failed, not ssh's exit code", () => {
+  const logged = (...lines: string[]): string => lines.map((line) => `2026-01-01 10:00:00 ${line}\n`).join('');
+  const ssh = "/usr/bin/ssh -e none -o 'BatchMode=yes' root@192.0.2.2 pct start 101";
+  const ended = `${logged('ERROR: migration finished with problems (duration 00:00:04)')}migration problems\n`;
+  const container = logged('start container on target node', `# ${ssh}`, 'Device /dev/ttyUSB0 does not exist');
+  assert.equal(
+    reasonIn(`${container}${logged(`ERROR: command '${ssh}' failed: exit code 255`)}${ended}`),
+    'migration problems: Device /dev/ttyUSB0 does not exist',
+  );
+  const machine = logged(
+    "[pve2] bridge 'vmbr1' does not exist",
+    'ERROR: online migrate failure - remote command failed with exit code 255',
+  );
+  assert.equal(reasonIn(machine + ended), "migration problems: [pve2] bridge 'vmbr1' does not exist");
+  assert.match(
+    reasonIn('kvm: cannot set up guest memory\nstart failed: QEMU exited with code 1\n'),
+    /^kvm: cannot set up/,
+  );
+});
