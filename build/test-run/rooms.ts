@@ -10,7 +10,7 @@ export const ROOMS: Readonly<Record<string, readonly string[]>> = {
   'file-system': ['sim/replica/', 'node/fs-', 'node/pmxcfs-', 'node/jepsen', 'node/large-folder', 'e2e/files'],
   configuration: [
     ...['sim/rollout/', 'sim/last-good/', 'node/apply-', 'node/bad-conf-', 'node/by-hand-', 'node/conf-'],
-    ...['node/addresses-', 'node/rekey', 'e2e/editor'],
+    ...['node/addresses-', 'node/rekey', 'e2e/editor', 'e2e/trial'],
   ],
   members: [
     ...['sim/witness/', 'unit/members/', 'node/node-list-', 'node/join-', 'node/broken-join', 'node/remove-node'],

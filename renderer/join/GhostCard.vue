@@ -32,7 +32,6 @@ watch(
     class="ghost-card"
     :class="[shape, ghost.state]"
     :title="title"
-    :aria-label="title"
     :data-testid="`ghost-${ghost.name}`"
     :data-state="ghost.state"
   >
@@ -41,7 +40,8 @@ watch(
       <Name v-if="shape !== 'mark'" class="name" :text="ghost.name" />
       <span v-if="shape === 'full' && ghost.name.length <= 10" class="address">{{ ghost.address }}</span>
     </span>
-    <span v-if="shape !== 'mark'" class="label small-text">{{ ghost.label }}</span>
+    <span v-if="shape === 'mark'" class="unseen">{{ title }}</span>
+    <span v-else class="label small-text">{{ ghost.label }}</span>
     <span v-if="shape === 'full' || shape === 'row'" class="words">{{ ghost.words }}</span>
     <i v-if="ghost.progress !== null" class="progress" :style="{ transform: `scaleX(${reached})` }"></i>
   </button>

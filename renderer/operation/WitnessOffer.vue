@@ -17,7 +17,12 @@ const fleet = useFleet();
 const dialogs = useDialogs();
 const why = computed(() => {
   const cluster = fleet.clusters.find(({ id }) => id === clusterId);
-  if (cluster === undefined || fleet.operation(operationId)?.state !== 'done') return null;
+  if (
+    cluster?.writability !== 'writable' ||
+    cluster.trial !== undefined ||
+    fleet.operation(operationId)?.state !== 'done'
+  )
+    return null;
   return whyWitness(cluster);
 });
 </script>

@@ -1,5 +1,6 @@
 <script setup lang="ts">
 import { computed, ref } from 'vue';
+import type { ClusterView } from '../../electron/host/api.ts';
 import { connectionState, retryNow } from '../connection/backend.ts';
 import { silentSince } from '../connection/freshness.ts';
 import { useNow } from '../design/environment.ts';
@@ -70,12 +71,19 @@ const countdown = computed<Strip | null>(() => {
   return { id: 'countdown', isBad: true, headline, why, actions: [] };
 });
 
+/** Only nodes that are joining are absent. The ring shows their progress. */
+function awaitsNewNodes({ health, members }: ClusterView): boolean {
+  const absent = members.filter(({ down }) => down !== null);
+  const areJoining = absent.every(({ hostId }) => fleet.operationOn(hostId ?? '')?.kind === 'join');
+  return absent.length > 0 && areJoining && health.risks.length === 0;
+}
+
 const trouble = computed<Strip | null>(() => {
   const { cluster, hosts } = fleet;
   // On the overview the card of the cluster says it.
   if (cluster === null || (route.value.screen === 'overview' && cluster.asOfMs === null)) return null;
   const { asOfMs, checkup, health } = cluster;
-  if ((health.isSound || isAsPlanned(cluster)) && asOfMs === null) return null;
+  if ((health.isSound || isAsPlanned(cluster) || awaitsNewNodes(cluster)) && asOfMs === null) return null;
   const node = culprit(cluster);
   const { screen, rest } = route.value;
   const examined = checkup.last?.news.some(({ severity }) => severity === 'error') === true ? checkup.last : null;

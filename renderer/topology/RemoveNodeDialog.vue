@@ -31,8 +31,11 @@ const warnings = computed(() => {
   const shown = [...dependents.map(({ detail }) => detail), ...(isInRing.value ? guestWarnings : [])];
   return all.filter((one) => !shown.includes(one));
 });
+/** The sentences of the plan tell of the SSH keys. */
 const answers = computed(() =>
-  plan.value?.dependents?.filter(({ id, verdict }) => !(isInRing.value && id === 'guests' && verdict === 'warns')),
+  plan.value?.dependents?.filter(({ id, verdict }) =>
+    verdict === 'warns' ? !isInRing.value || id !== 'guests' : id !== 'ssh',
+  ),
 );
 /** The user says that the node is switched off. */
 const isOff = ref(false);

@@ -127,7 +127,7 @@ test('a dragged host stays on the ring through its checks and its join, and beco
   served.show({ ...listed, clusters, operations: joinOf('running') });
   await page.getByTestId('quorum-summary').getByText('3 of 4 votes').waitFor();
   assert.equal(await page.getByTestId('ring').getByRole('listitem').count(), 4);
-  assert.equal(await page.getByTestId('node-spare1').count(), 0);
+  assert.equal(await page.getByTestId(/^(node-spare1|cluster-trouble)$/).count(), 0);
   served.show({ ...listed, clusters, operations: joinOf('done') });
   await page.getByTestId('node-spare1').waitFor();
   assert.equal(await page.getByTestId(/^(ghost-|join-dialog)/).count(), 0);

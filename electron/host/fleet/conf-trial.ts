@@ -24,6 +24,8 @@ const RECOVERY_MS = 45_000;
  */
 const formingMs = ({ engine, members }: ClusterState): number =>
   engine === 'corosync' ? 3_000 + 800 * members.length : 4_000;
+/** Links come up, and lost messages are sent again, this long after a ring has formed. */
+const SETTLING_MS = 8_000;
 /** An engine that is down may still be starting. */
 const STARTING_MS = 8_000;
 
@@ -56,16 +58,21 @@ export function confTrial(
   if (phase === null) return null;
   const ends = clocks.map(({ endsMs }) => endsMs);
   const isBack = phase === 'revert' || phase === 'stalled';
+  const isWhole =
+    apply === null && isBack && lost.length === 0 && cluster.quorum.quorate && !reports.some(isTimerAtWork);
   const explainsUntilMs =
     ends.length > 0
       ? Math.max(...ends) + RECOVERY_MS
-      : Math.min(known?.explainsUntilMs ?? Infinity, nowMs + RECOVERY_MS);
+      : Math.min(known?.explainsUntilMs ?? Infinity, nowMs + (isWhole ? SETTLING_MS : RECOVERY_MS));
   const isStalled = nowMs >= explainsUntilMs && !cluster.quorum.quorate;
   if (apply === null && nowMs >= explainsUntilMs) return null;
 
   const wasBroken = known?.brokenFromMs ?? null;
   const waitMs = phase === 'effect' || phase === 'confirm' ? untilBlamedMs(cluster, version, nodes, lost) : null;
-  const blamedMs = waitMs === null ? null : Math.min(wasBroken ?? Infinity, nowMs + waitMs);
+  // Nodes that restart in turn each get the whole time.
+  const isNextTurn = lost.length > 0 && !lost.some(({ nodeId }) => known?.lost.includes(nodeId));
+  const earlierMs = wasBroken === null || (isNextTurn && nowMs < wasBroken) ? Infinity : wasBroken;
+  const blamedMs = waitMs === null ? null : Math.min(earlierMs, nowMs + waitMs);
   return {
     id,
     author,
@@ -111,22 +118,23 @@ function phaseOf(
       : apply.phase;
   }
   if (known === null) return null;
-  const timers = reports.flatMap(({ inspection }) => inspection?.trial ?? []);
-  const rollingBack = timers.filter(({ decided }) => decided === 'reverted');
+  const isReverted = reports.some(({ inspection }) => inspection?.trial?.decided === 'reverted');
   // While pmxcfs restarts, an agent cannot read the record of the apply.
   const isSilent = reports.every(({ report }) => report.agentVersion !== '' && report.fileSystem === null);
   if (isSilent) return wasBack || (known.rollsBackAtMs ?? Infinity) <= nowMs ? 'revert' : known.phase;
-  const isKept = !wasBack && rollingBack.length === 0 && quorum.quorate && configVersion === known.version;
+  const isKept = !wasBack && !isReverted && quorum.quorate && configVersion === known.version;
   if (isKept || isWaitingInVain) return null;
   const isRecovering =
-    rollingBack.some(({ outcome }) => outcome === '') ||
+    reports.some(isTimerAtWork) ||
     lost.some(answers) ||
     !quorum.quorate ||
     writability === 'read-only' ||
-    // Links come up, and lost messages are sent again, some seconds after the ring has formed.
     (known.before.isSound && lost.length === 0 && !health.isSound);
   return isRecovering ? 'revert' : null;
 }
+
+const isTimerAtWork = ({ inspection }: TrialReport): boolean =>
+  inspection?.trial?.decided === 'reverted' && inspection.trial.outcome === '';
 
 const answers = ({ down }: ClusterMember): boolean => down?.ssh === true;
 

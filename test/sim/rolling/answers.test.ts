@@ -344,3 +344,7 @@ test('an open run of the first release with this record goes on', async () => {
     ['done', [], [], new Set(['running on pve1'])],
   );
 });
+
+test('the plan says once that no other node may fail', async () => {
+  assert.equal(planText(await planOf(cluster())).match(/no other node may fail/g)?.length, 1);
+});

@@ -362,3 +362,9 @@ void test('new addresses name all that keeps an old one', async () => {
   assert.match(said, /^storages warns: nas stays mounted from 10\.0\.0\.1/m);
   assert.match(said, /^metrics warns: pve1 .*10\.0\.0\.1/m);
 });
+
+void test('a removal warns of the shared storages that the node can use, and of no others', async () => {
+  const files = { 'storage.cfg': 'nfs: nas\n\tserver 10.0.0.9\n\texport /x\n\tnodes pve1,pve2\n' };
+  assert.match(await ask({ files }, removal(3, 'member', 'pve2')), /^storages warns: pve2 keeps its access to nas\./m);
+  assert.doesNotMatch(await ask({ files }, removal(3, 'member', 'pve3')), /^storages/m);
+});

@@ -119,3 +119,18 @@ test('the countdown of a rollback timer is that of its broken ring, where that e
   assert.deepEqual([read('')?.deadline, read('due 814\n')?.deadline, read('due 950\n')?.deadline], [900, 814, 900]);
   assert.equal(read('due 814\n')?.outcome, '');
 });
+
+test('nodes that restart one after the other do not add up to a broken ring', () => {
+  const { at } = watching();
+  at(0, { apply: ['effect', 20] });
+  at(1, { apply: ['effect', 20], apart: [2] });
+  at(4, { apply: ['effect', 24], apart: [3] });
+  assert.doesNotMatch(at(7, { apply: ['effect', 24], apart: [3] }), /broke/);
+});
+
+test('a link that is still down after the rollback is left to the advice within seconds', () => {
+  const { at } = watching();
+  at(0, { apply: ['confirm', 10] });
+  assert.match(at(11, { brokenLink: [2], behind: ALL }), /Rolling back to version 13 now/);
+  assert.equal(at(20, { brokenLink: [2], behind: ALL }), 'no trial');
+});
