@@ -1,7 +1,6 @@
 /** What a cluster gains when hosts join it: its votes, and the failures that it survives. Pure. */
 import { survivableFailures } from '../../agent/quorum/failures.ts';
-import { quorumSettingsOf, rulesOf } from '../../agent/quorum/settings.ts';
-import { nodeId } from '../../agent/totem/ids.ts';
+import { quorumSettingsOf, rulesOf, type QuorumSettings } from '../../agent/quorum/settings.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { count } from '../words/time.ts';
 
@@ -32,10 +31,10 @@ export function gainOf(cluster: Joined, hosts: number, hasWitnessJoining = false
   const newcomers = Array.from({ length: hosts }, (_, index) => ({ nodeId: highest + 1 + index, votes: 1 }));
   const present = members.filter(({ state }) => state === 'member');
   const ring = [...present, ...newcomers];
-  const all = new Map([...members, ...newcomers].map((one) => [nodeId(one.nodeId), one.votes]));
+  const all: ReadonlyMap<number, number> = new Map([...members, ...newcomers].map((one) => [one.nodeId, one.votes]));
   const has = (flag: string): boolean => quorum.flags.some((one) => one === flag);
   const keys = { autoTieBreaker: has('AutoTieBreaker'), waitForAll: has('WaitForAll'), device: {} };
-  const rules = rulesOf(quorumSettingsOf(all, keys));
+  const rules = rulesOf(quorumSettingsOf(all as QuorumSettings['votes'], keys));
 
   const after = (witness: number, doesVote = true) => {
     const expected = rules.allVotes + witness;

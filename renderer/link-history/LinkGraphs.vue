@@ -118,7 +118,7 @@ const incidentsWords = (amount: number): string => (amount === 1 ? '1 incident' 
         :graph="graph"
         :marks="shownMarks"
         :point-ms="history.pointMs"
-        :height="wide && !low && graphs.length < 5 ? 150 : 104"
+        :height="wide && !low && graphs.length < 5 ? 154 : 108"
         :sync-key="syncKey"
         :in-sight="inSight"
       />

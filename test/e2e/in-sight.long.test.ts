@@ -408,7 +408,7 @@ test('a guest that stops a join is shut down in the dialog of the join', async (
   await guest.getByRole('button', { name: 'Shut down…' }).click();
   await view.screenshot('look/guest-stops-a-join');
   await guest.getByRole('button', { name: 'Shut down', exact: true }).click();
-  await page.getByText('Ready to join').waitFor();
+  await page.getByTestId('join-dialog').getByText('Ready to join').waitFor();
   await guest.waitFor({ state: 'detached' });
   await page.keyboard.press('Escape');
   assert.deepEqual(view.complaints, []);
