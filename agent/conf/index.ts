@@ -14,7 +14,7 @@ export {
   type DerivedValue,
 } from './defaults.ts';
 export { deviceOf, fitExpectedVotes, fitVotes, hasHalves, restingHost, withDevice, withoutDevice } from './device.ts';
-export { consequencesOf, type Consequence, type Consequences } from './consequences/consequences.ts';
+export { consequencesOf, type Consequence } from './consequences/consequences.ts';
 export { diagnose, syntaxErrorOf } from './diagnose.ts';
 export type { ConfFacts } from './facts.ts';
 export { quorumWithout } from '../quorum/of-file.ts';
@@ -50,7 +50,7 @@ export {
   withoutVersion,
 } from './edits.ts';
 export { encryptionOf, protect, protectionOf, type Protection } from './encryption.ts';
-export { isSilent, plannedChanges, reloadFindings, type Effect, type PlannedChange } from './effects.ts';
+export { isSilent, plannedChanges, reloadFindings, type Effect } from './effects.ts';
 export { isFlag, type KeyFact } from './key-facts.ts';
 export { isBundledKey, keysOf } from './keys.ts';
 export { besideReload, editProblems } from './edit-problems.ts';
@@ -66,6 +66,6 @@ export { logFolderOf, namesToResolve, pathsToLookAt } from './rules/environment.
 export { LIMITS } from './rules/limits.ts';
 export type { Diagnostic, Dialect, Environment, PathFact } from './rules/report.ts';
 export { remembered } from './remembered.ts';
-export { parse, print, type ConfDocument } from './syntax.ts';
+export { parse, print } from './syntax.ts';
 export { dialectWarning, recogniseDialect } from './dialect.ts';
 export { confTextOf, MAX_CONF_BYTES } from './bytes.ts';

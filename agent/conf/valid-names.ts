@@ -1,6 +1,7 @@
 /** Checks names, addresses, votes and ids that a person gives for a node or a cluster. Pure. */
 import { isIpv6, specialOf } from './address.ts';
-import { model, parse } from './index.ts';
+import { model } from './model.ts';
+import { parse } from './syntax.ts';
 import { err, ok, type Result } from '../result.ts';
 
 /** `pvecm create` of Proxmox VE takes a DNS label of at most 15 characters. */

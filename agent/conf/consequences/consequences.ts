@@ -29,7 +29,7 @@ export interface Consequence {
   readonly line: number | null;
 }
 
-export interface Consequences {
+interface Consequences {
   /** Empty when the text does not parse. */
   readonly rows: readonly Consequence[];
   /** The rows that get worse, each on the line that does it. */
@@ -69,7 +69,7 @@ function consequencesIn(after: ConfDocument, facts: ConfFacts): Consequences {
   for (const { warning } of all) if (warning !== null) report.warn(warning);
   return {
     rows: [...all.map(({ row }) => row), ...(edit === null ? [] : [restartOf(edit, facts)])],
-    warnings: found,
+    warnings: found.sort((a, b) => a.line - b.line),
     criticalNodes: NODES.judge(after, facts).critical.flatMap(({ nodeId }) => (nodeId > 0 ? nodeId : [])),
   };
 }
