@@ -1,7 +1,8 @@
 /** Puts an episode into words, with what ran at the time, what followed, and what to do. Each clause brings its own evidence. */
 import type { Severity } from '../health/finding.ts';
-import type { EvidenceLine, EvidenceSilence, Incident, IncidentCause, RingState } from './incident.ts';
+import type { EvidenceLine, EvidenceSilence, Incident, IncidentCause, RingState, UnusualLine } from './incident.ts';
 import type { Entry } from './log-file.ts';
+import { recoveries } from './recoveries.ts';
 import { RingStates } from './ring-states.ts';
 import {
   causesOf,
@@ -13,10 +14,16 @@ import {
   type Episode,
   type Reason,
 } from './rules/episode.ts';
+import { isBlocked } from './rules/hangs.ts';
+import { NO_CAUSE } from './rules/reasons.ts';
+import { inSequence, partOf, sentencesOf, stepOf } from './sequence.ts';
 import type { Silence } from './timeline/coverage.ts';
 import type { Rings } from './timeline/splits.ts';
 import { byTime, distinct, within } from './timeline/by-time.ts';
 import type { Timeline } from './timeline/timeline.ts';
+import { gapFinder } from './unusual/gaps.ts';
+import { leadsIn, type Unusual, type UnusualLines } from './unusual/pick.ts';
+import type { KeptLine } from './unusual/samples.ts';
 
 /** Lines of evidence for each clause. */
 const LINES = { full: 8, brief: 1 };
@@ -48,13 +55,18 @@ function chosen(lines: readonly Entry[], most: number): Entry[] {
   return distinct([...firsts, ...lines.slice(-2)]).slice(0, most);
 }
 
-const evidenceLine = ({ node, timeMs, program, text, flood }: Entry): EvidenceLine => ({
+const evidenceLine = ({ node, timeMs, program, text }: KeptLine, count = 1): EvidenceLine => ({
   time: iso(timeMs),
   node,
   program,
   text,
-  ...(flood !== null && flood.count > 1 && { count: flood.count }),
+  ...(count > 1 && { count }),
 });
+
+export const unusualLines = (lines: readonly Unusual[]): UnusualLine[] =>
+  lines
+    .toSorted(byTime)
+    .map((line) => ({ ...evidenceLine(line, line.count), template: line.template.words.join(' ') }));
 
 const evidenceSilence = ({ node, source, span }: Silence): EvidenceSilence => ({
   node,
@@ -83,19 +95,27 @@ function fewCauses(reasons: readonly Reason[]): IncidentCause[] {
   return choices.find(({ length }) => length <= MOST_CAUSES) ?? causesOf({ reasons: firsts });
 }
 
+type Around = Pick<Incident, 'gaps'> & { unusual: Unusual[]; leads: string | null; quiet: Silence[] };
+const NOTHING_AROUND: Around = { unusual: [], gaps: [], leads: null, quiet: [] };
+
 /** Call `describe` in the order of the beginnings. */
 export class Describer {
   readonly #timeline: Timeline;
   readonly #rings: Rings;
   readonly #states: RingStates;
+  readonly #unusual: UnusualLines;
+  readonly #gapOf: ReturnType<typeof gapFinder>;
 
-  constructor(timeline: Timeline, rings: Rings) {
+  constructor(timeline: Timeline, rings: Rings, unusual: UnusualLines) {
+    this.#unusual = unusual;
+    this.#gapOf = gapFinder(timeline);
     this.#timeline = timeline;
     this.#rings = rings;
     this.#states = new RingStates(timeline, rings);
   }
 
-  describe(episode: Episode, isBrief: boolean): Incident {
+  /** `nextMs`: when the next episode of its nodes begins. */
+  describe(episode: Episode, isBrief: boolean, nextMs: number): Incident {
     const timeline = this.#timeline;
     const chain = chainOf(episode);
     const reasons = chain.flatMap((one) => one.reasons);
@@ -115,21 +135,36 @@ export class Describer {
           ? { ...one, text: one.text.replace(/ (?:for|in) (?:at \w+ )?(?:less than 1|\d+) s\b/, '') }
           : one,
       );
-    const told = chain.map((one, at) => {
-      const why = one.reasons.map(
-        ({ plural, text, isAside }, index) =>
-          `${index === 0 ? '' : isAside === true ? ', ' : '; then '}${one.nodes.length > 1 ? (plural ?? text) : text}`,
-      );
-      const headline = headlines[at]?.text ?? '';
-      const start =
-        at === 0
-          ? headline.replace(/^this node/, capital)
-          : `Then ${headline.replace(/^(?:The|Link|All) /, (word) => word.toLowerCase())}`;
-      return `${start}: ${why.join('')}${one === episode && jobs !== null ? `, ${jobs.text}` : ''}.`;
-    });
+    const parts = chain.map((one, at) =>
+      partOf(one, headlines[at]?.text ?? '', one === episode ? jobs?.text : undefined),
+    );
     const quorum = causes.includes('planned') ? null : this.#quorum(episode, during, untilMs);
     const hung = chain.some(({ isHang }) => isHang) ? null : this.#hung(episode, untilMs);
-    const effects = [quorum, hung, this.#guests(episode, untilMs)].filter((clause) => clause !== null);
+    const guests = this.#guests(episode, untilMs);
+    const effects = [quorum, hung, guests].filter((clause) => clause !== null);
+    const nodes = this.#inOrder(distinct(chain.flatMap((one) => one.nodes)));
+    const decide = sentences(reasons.map((reason) => reason.decide));
+    const cited = isBrief
+      ? []
+      : chain.flatMap((one) => [one, ...one.reasons].flatMap(({ evidence }) => evidence.slice(0, 50)));
+    const { unusual, gaps, leads, quiet } = isBrief
+      ? NOTHING_AROUND
+      : this.#around(
+          chain,
+          parts.map(({ timeMs }) => timeMs),
+          cited,
+          untilMs,
+        );
+    const loss = quorum?.silences === undefined ? (quorum?.evidence ?? []) : [];
+    const later =
+      isBrief || causes.includes('planned') ? [] : recoveries(timeline, episode, [...cited, ...loss], nextMs);
+    // A denial is about a whole span, and has no place in the order.
+    const events = [...effects.filter(({ silences }) => silences === undefined), ...later].map(stepOf);
+    const denial = (one: Clause | null): string => (one?.silences === undefined ? '' : one.text);
+    const followed = [denial(quorum), inSequence(events, '; '), denial(guests)].filter(Boolean).join('; ');
+    const blamed =
+      quiet.length === 0 ? [] : parts.flatMap(({ steps }) => steps).filter(({ text }) => text.endsWith(NO_CAUSE));
+    for (const step of blamed) step.text = step.text.replace(NO_CAUSE, 'the lines do not show why');
     const isReset = reasons.some((reason) => reason.isReset === true);
     const hasLostQuorum = during.quorate === false && before.quorate !== false;
     const isGrave =
@@ -146,11 +181,14 @@ export class Describer {
         : isHarmless
           ? 'info'
           : 'warning';
-    const clauses = [...reasons, ...headlines, ...(isBrief ? [] : [...effects, ...(jobs === null ? [] : [jobs])])];
+    const clauses = [
+      ...reasons,
+      ...headlines,
+      ...(isBrief ? [] : [...effects, ...later, ...(jobs === null ? [] : [jobs])]),
+    ];
     const lines = [...clauses.map(({ evidence }) => evidence), ...chain.map(({ evidence }) => evidence)];
     const silences = (isBrief ? [] : [...clauses, ...chain]).flatMap((one) => one.silences ?? []);
-    const nodes = this.#inOrder(distinct(chain.flatMap((one) => one.nodes)));
-    const decide = sentences(reasons.map((reason) => reason.decide));
+    if (blamed.length > 0) silences.push(...quiet);
     return {
       id: `${Math.round(beginMs)}-${nodes.join('+')}-${causes[0] ?? ''}`,
       begin: iso(beginMs),
@@ -160,25 +198,63 @@ export class Describer {
       nodes: episode.peer === undefined || nodes.includes(episode.peer) ? nodes : [...nodes, episode.peer],
       headline: headlines.at(-1)?.text ?? '',
       summary: [
-        ...told,
-        ...(effects.length === 0 ? [] : [`${capital(effects.map(({ text }) => text).join('; '))}.`]),
-      ].join(' '),
+        sentencesOf(parts),
+        followed && `${followed.replace(/^(?:the|any|no|quorum|writes) /, capital)}.`,
+        ...gaps.map(
+          ({ node, kind, first }) =>
+            kind === 'boot' && first === null && `The log of ${node} ends with the mark of a boot.`,
+        ),
+        leads,
+      ]
+        .filter(Boolean)
+        .join(' '),
       causes,
       remedy: this.#remedy(
         chain,
         jobs !== null && causes.some((cause) => ['stall', 'packet-loss', 'one-way'].includes(cause)),
         hasLostQuorum && !isHarmless,
+        leads !== null,
       ),
       decide: decide && sentences([decide, this.#command(chain, beginMs, untilMs)]),
       evidence: distinct(
         new Array<Entry>().concat(...lines.map((own) => chosen(own, isBrief ? LINES.brief : LINES.full))),
       )
         .sort(byTime)
-        .map(evidenceLine),
+        .map((line) => evidenceLine(line, line.flood?.count)),
       ...(silences.length > 0 && { silences: silences.slice(0, LINES.full).map(evidenceSilence) }),
+      steps: [...parts.flatMap(({ steps }) => steps), ...events]
+        .sort(byTime)
+        .map(({ timeMs, text }) => ({ time: iso(timeMs), text })),
+      unusual: unusualLines(unusual),
+      gaps,
       before,
       during,
     };
+  }
+
+  /** What the logs have around the incident. `quiet`: proof that its nodes have logged nothing but routine before it. */
+  #around(chain: readonly Episode[], onsets: readonly number[], cited: readonly Entry[], untilMs: number): Around {
+    const timeline = this.#timeline;
+    const nodes = chain.flatMap((one) => one.nodes);
+    const beginMs = Math.min(...onsets);
+    if (cited[0]?.sign.kind === 'unusual') return { ...NOTHING_AROUND, unusual: this.#unusual.since(-Infinity) };
+    const unusual = this.#unusual.before(nodes, onsets, cited);
+    const gaps = [...timeline.logs.keys()].flatMap((node) => {
+      const { kind, last, first } = this.#gapOf(node, nodes.includes(node), beginMs, Math.max(untilMs, beginMs)) ?? {};
+      const side = (line?: KeptLine | null): EvidenceLine | null => (line ? evidenceLine({ ...line, node }) : null);
+      return kind === undefined ? [] : { node, kind, last: side(last), first: side(first) };
+    });
+    const isOpen = chain.some(({ reasons }) =>
+      reasons.some((one) => one.decide !== undefined && one.causes.join() !== 'mtu'),
+    );
+    const seenMs = Math.min(beginMs + 2_000, ...cited.map(({ timeMs }) => Math.max(beginMs, timeMs)));
+    const logged = nodes.filter((node) => timeline.logs.has(node));
+    const leads = isOpen ? leadsIn(unusual, logged, beginMs, seenMs) : null;
+    const quiet = nodes.flatMap(
+      (node) => timeline.coverage.silence(node, 'system', beginMs - 60_000, beginMs, unusual) ?? [],
+    );
+    const isOfAll = quiet.length === nodes.length && timeline.hasProgram('CRON', 'CROND', 'sshd', 'sshd-session');
+    return { unusual, gaps, leads, quiet: isOfAll ? quiet : [] };
   }
 
   #inOrder(nodes: readonly string[]): string[] {
@@ -294,9 +370,7 @@ export class Describer {
   }
 
   #hung({ beginMs }: Episode, untilMs: number): Clause | null {
-    const lines = this.#timeline
-      .find('writes', null, beginMs, untilMs)
-      .filter(({ sign, flood }) => !sign.work && (flood?.count ?? 0) > 2);
+    const lines = this.#timeline.find('writes', null, beginMs, untilMs).filter(isBlocked);
     return hasLines(lines) ? { text: 'writes to /etc/pve hung', evidence: [lines[0]] } : null;
   }
 
@@ -318,7 +392,11 @@ export class Describer {
     if (reset !== undefined)
       return reset.causes[0] === 'restart'
         ? null
-        : { text: `any guests on ${listed(this.#inOrder(nodes))} stopped`, evidence: reset.evidence };
+        : {
+            text: `any guests on ${listed(this.#inOrder(reset.only ?? nodes))} stopped`,
+            evidence: reset.evidence,
+            atMs: stepOf(reset).timeMs,
+          };
     // Pacemaker stops the resources of a node without quorum, and systemd does not log that.
     const [first] = reasons;
     if (
@@ -349,7 +427,7 @@ export class Describer {
   }
 
   /** Advice on the cluster as a whole is given only where the cluster lacks the thing. */
-  #remedy(chain: readonly Episode[], isDuringJob: boolean, hasLostQuorum: boolean): string | null {
+  #remedy(chain: readonly Episode[], isDuringJob: boolean, hasLostQuorum: boolean, hasLeads: boolean): string | null {
     const timeline = this.#timeline;
     const { links, listed: members } = timeline.roster;
     const isCut = chain.some(
@@ -367,6 +445,7 @@ export class Describer {
       timeline.all('witness').length === 0 &&
       [...timeline.logs.values()].some(({ isRead }) => isRead);
     return sentences([
+      hasLeads ? 'Read the unusual lines first.' : null,
       isDuringJob
         ? timeline.hasMark('bwlimit')
           ? 'Lower the bandwidth limit of the backup, or move it off the ring’s network.'

@@ -1,12 +1,13 @@
 /** Explains what a person hands over: files, folders, archives and pasted text. Their content decides what they are, not their names. */
 import { model, parse, type ConfNode } from '../conf/index.ts';
 import { err, ok, type Result } from '../result.ts';
+import { visibleLine } from '../visible-text.ts';
 import { explain, REFUSALS } from './explain.ts';
 import type { Explanation } from './incident.ts';
 import { EVENT_LOG } from './lines/parse-lines.ts';
 import { unquoted } from './lines/pasted-text.ts';
 import { damaged, TooLarge, Unpacker, type SavedFile, type TextHandlers } from './lines/unpack.ts';
-import { LogFile } from './log-file.ts';
+import { LogFile, type Track } from './log-file.ts';
 import { KNOWN_PROGRAMS } from './signs/read-sign.ts';
 
 export type { SavedFile } from './lines/unpack.ts';
@@ -24,7 +25,7 @@ const NO_LOG = "has no line of a cluster's programs, the kernel or systemd.";
 const HOW_TO_SAVE = 'Save a log on each node with: journalctl --since yesterday -o short-iso-precise > $(hostname).log';
 /** Files and folders that are called after a program or a purpose, and not after a node. */
 const NO_NODE =
-  /^(?:var|logs?|cluster|sos_commands|corosync|pacemaker|syslog|messages|daemon|kern|dmesg|ha-log|cluster-log|journal(?:ctl.*)?|\.*)$/i;
+  /^(?:var|logs?|cluster|sos_commands|corosync|pacemaker|syslog|messages|daemon|kern|dmesg|auth|secure|dpkg|ha-log|cluster-log|journal(?:ctl.*)?|\.*)$/i;
 
 const baseOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 const stemOf = (path: string): string => baseOf(path).replace(/(?:\.[a-z]\w{1,3}|[.-]\d{8}|\.\d+)+$/i, '');
@@ -65,6 +66,8 @@ interface FoundConf {
 /** Sorts the texts into logs, configurations, and what is passed over. */
 class Findings implements TextHandlers {
   readonly logs = new Map<LogFile, string>();
+  /** Logs that have only lines of programs without rules. */
+  readonly foreign = new Map<LogFile, string>();
   readonly confs: FoundConf[] = [];
   /** The names of the files, by the reason. */
   readonly passed = new Map<string, string[]>();
@@ -77,10 +80,11 @@ class Findings implements TextHandlers {
   passOver(name: string, why: string): void {
     const names = this.passed.get(why) ?? [];
     this.passed.set(why, names);
-    names.push(name);
+    names.push(visibleLine(name));
   }
 
-  async text(path: string, writtenMs: number, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  async text(name: string, writtenMs: number, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const path = visibleLine(name);
     const file = new LogFile(baseOf(path), writtenMs, Math.max(this.#given, this.logs.size + 1));
     const { parser } = file;
     const conf = new ConfLines();
@@ -102,6 +106,7 @@ class Findings implements TextHandlers {
         this.confs.push({ path, cluster: totem.clusterName, version: Number(totem.configVersion ?? 0), nodelist });
       }
       if (isLog) this.logs.set(file, path);
+      else if (isWhole && parser.logLines > parser.otherLines) this.foreign.set(file, path);
       else if (isWhole && conf.isPveReport)
         this.passOver(path, 'is a pvereport, which names the nodes but has no log.');
       else if (isWhole && conf.text === '')
@@ -129,7 +134,7 @@ function isClusterLog(file: LogFile, path: string, isWhole: boolean): boolean {
     return isWhole && otherLines + monotonicLines === 0 && /(?<!var\/log\/.*)\.log$/i.test(path) && !NO_NODE.test(stem);
   return (
     [...KNOWN_PROGRAMS, EVENT_LOG].some((program) => programs.has(program)) ||
-    tracks.some(({ complaints, entries, host }) => entries.length + complaints.length > 0 || host === stem)
+    tracks.some(({ entries, host }) => entries.length > 0 || host === stem)
   );
 }
 
@@ -160,6 +165,22 @@ function nodelistOf(confs: readonly FoundConf[]): Result<readonly ConfNode[], Un
   if (clusters.size < 2) return ok([...own, ...best][0]?.nodelist ?? []);
   const list = some([...clusters].map(([cluster, path]) => `${cluster} (${path})`));
   return err({ code: 'no-logs', message: `The files are of several clusters. Choose one: ${list}.` });
+}
+
+/** The log of another program counts if its host is a node, if it is dpkg's, or if it has a severe line and is all there is. */
+function admitForeign(found: Findings): boolean {
+  const before = found.logs.size;
+  const hosts = new Set([...found.logs.keys()].flatMap((file) => file.tracks().map(({ host }) => host)));
+  const counts = ({ host, samples }: Track): boolean =>
+    hosts.has(host) && host !== ''
+      ? true
+      : (before === 0 || host === '') &&
+        samples.lines.some(({ template }) => template.nature === (before === 0 ? 'severe' : 'action'));
+  for (const [file, path] of found.foreign) {
+    if (file.tracks().some(counts)) found.logs.set(file, path);
+    else found.passOver(path, NO_LOG);
+  }
+  return found.logs.size > before;
 }
 
 /** Lines without dates cannot be placed among others. Returns the notes on those that are used. */
@@ -203,11 +224,15 @@ export async function explainFiles(
       hasWholeLog ||= found.logs.size > before;
     } catch (error) {
       if (error instanceof TooLarge)
-        return err({ code: 'unreadable', message: `${file.name} ${error.message}. Unpack the logs that matter.` });
+        return err({
+          code: 'unreadable',
+          message: `${visibleLine(file.name)} ${error.message}. Unpack the logs that matter.`,
+        });
       hasDamaged = true;
       found.passOver(file.name, damaged(error));
     }
   }
+  hasWholeLog = admitForeign(found) || hasWholeLog;
   const undated = settleUndated(found);
   const isEmpty = [...found.logs.keys()].every(({ parser }) => parser.logLines === 0);
   if (isEmpty) for (const path of found.logs.values()) found.passOver(path, 'is empty.');
@@ -220,8 +245,7 @@ export async function explainFiles(
   nameAfterNodes(found.logs);
   const explanation = explain([...found.logs.keys()], { nodelist: nodelist.value, sinceMs });
   return ok({
-    incidents: explanation.incidents,
-    nodes: explanation.nodes,
+    ...explanation,
     notes: [...undated, ...explanation.notes, ...found.notes()],
   });
 }

@@ -1,21 +1,24 @@
 /** From the logs of a cluster's nodes to its incidents. */
 import type { ConfNode } from '../conf/index.ts';
-import { Describer } from './describe.ts';
+import { Describer, unusualLines } from './describe.ts';
 import type { ExplainedNode, Explanation } from './incident.ts';
 import type { LogFile } from './log-file.ts';
 import { withChanges } from './rules/changes.ts';
 import { byBegin, coveredBy, duration, listed, type Episode } from './rules/episode.ts';
 import { withFencingCauses, withFencings } from './rules/fencing.ts';
 import { withHangs } from './rules/hangs.ts';
-import { decisiveLines, lesserLines } from './rules/lone-lines.ts';
+import { decisiveLines, lesserLines, withLeadUps } from './rules/lone-lines.ts';
 import { withNetworkFaults } from './rules/network.ts';
-import { outages, together } from './rules/outages.ts';
-import { withClues, withTriggers } from './rules/triggers.ts';
+import { outages } from './rules/outages.ts';
+import { together } from './rules/together.ts';
+import { withTriggers } from './rules/triggers.ts';
 import { otherTroubles, shortStalls, withDiskFaults } from './rules/troubles.ts';
+import { unrecognised } from './rules/unrecognised.ts';
 import { correctClocks } from './timeline/clocks.ts';
 import { rosterOf, type Roster } from './timeline/roster.ts';
 import { followRings, type Rings } from './timeline/splits.ts';
 import { Timeline } from './timeline/timeline.ts';
+import { UnusualLines } from './unusual/pick.ts';
 
 /** Older incidents keep only the lines that decide their cause. */
 const MOST_IN_FULL = 1_000;
@@ -40,9 +43,7 @@ function notesOn(files: readonly LogFile[], nodes: readonly ExplainedNode[], { s
   ];
   return [
     ...files.flatMap(({ name, refusal }) => (refusal === null ? [] : `${name} ${REFUSALS[refusal]}`)),
-    ...files
-      .filter(({ isCut }) => isCut)
-      .map(({ name }) => `${name} has too many events: some of its first ones are left out.`),
+    ...files.flatMap(({ name, losses }) => losses.map((loss) => `${name} ${loss}`)),
     ...(missing.length > 0 ? [`There is no log of ${listed(missing)}.`] : []),
     ...strangers.map(
       (name) => `The log of ${name} is passed over: corosync.conf has no such node, and it has no line of a cluster.`,
@@ -63,11 +64,11 @@ function episodesOf(timeline: Timeline, rings: Rings): Episode[] {
   const faults = withFencings(timeline, together([...ofRing, ...otherTroubles(timeline, rings, ofRing)]));
   const told = withChanges(
     timeline,
-    faults.map((episode) => withTriggers(timeline, episode)),
+    together(faults, true).map((episode) => withTriggers(timeline, episode)),
   );
   const known = withHangs(timeline, told);
-  const chains = withFencingCauses([...known, ...decisiveLines(timeline, known)]);
-  return [...chains, ...lesserLines(timeline, chains)].map((episode) => withClues(timeline, episode)).sort(byBegin);
+  const chains = withLeadUps(timeline, withFencingCauses([...known, ...decisiveLines(timeline, known)]));
+  return [...chains, ...lesserLines(timeline, chains)].sort(byBegin);
 }
 
 /** The files must have ended. Their entries get the corrected times, so they serve for one call. */
@@ -79,8 +80,14 @@ export function explain(files: readonly LogFile[], { nodelist, sinceMs = -Infini
     files.map(({ parser }) => parser.lacks).find((lacks) => lacks !== null) ?? null,
   );
   const rings = followRings(timeline);
-  const episodes = episodesOf(timeline, rings).filter(({ endMs }) => endMs >= sinceMs);
-  const describer = new Describer(timeline, rings);
+  const all = episodesOf(timeline, rings);
+  const unusual = new UnusualLines(timeline, all);
+  const isAsked = ({ endMs }: Episode): boolean => endMs >= sinceMs;
+  const loose = all.some(isAsked) ? [] : unusual.since(sinceMs);
+  const episodes = (all.length > 0 ? all : unrecognised(timeline, loose)).filter(isAsked);
+  const nextMs = ({ nodes: own }: Episode, at: number): number =>
+    episodes.slice(at + 1, at + 9).find((one) => one.nodes.some((node) => own.includes(node)))?.beginMs ?? Infinity;
+  const describer = new Describer(timeline, rings, unusual);
   const nodes = roster.names.map((name) => ({
     name,
     nodeId: roster.idOf(name),
@@ -88,7 +95,10 @@ export function explain(files: readonly LogFile[], { nodelist, sinceMs = -Infini
     clockAheadMs: Math.round(ahead.get(name) ?? 0),
   }));
   return {
-    incidents: episodes.map((episode, at) => describer.describe(episode, at < episodes.length - MOST_IN_FULL)),
+    incidents: episodes.map((episode, at) =>
+      describer.describe(episode, at < episodes.length - MOST_IN_FULL, nextMs(episode, at)),
+    ),
+    unusual: episodes.length > 0 ? [] : unusualLines(loose),
     nodes,
     notes: notesOn(files, nodes, roster),
   };

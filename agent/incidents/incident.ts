@@ -1,5 +1,5 @@
 /** An incident: what happened to a cluster, why, and what to do. `pvecm explain --json` prints a list of these. */
-import { finding, type Evidence, type Finding, type Severity } from '../health/finding.ts';
+import type { Evidence, Severity } from '../health/finding.ts';
 
 /** Programs may rely on these names. */
 export type IncidentCause =
@@ -41,6 +41,21 @@ export interface EvidenceLine extends Evidence {
   readonly program: string;
   /** The number of like lines that it stands for, where there are several. */
   readonly count?: number;
+}
+
+/** A line that is rare in its node's log or severe, and that no rule accounts for. */
+export interface UnusualLine extends EvidenceLine {
+  /** The message with `<*>` for the words that vary. `count` counts the lines of this template. */
+  readonly template: string;
+}
+
+/** A node's last line before a gap of its log, and its first after. A side is null where the log begins or ends. */
+export interface LogGap {
+  readonly node: string;
+  /** `omission`: the text says that lines were left out. */
+  readonly kind: 'boot' | 'omission' | 'silence';
+  readonly last: EvidenceLine | null;
+  readonly first: EvidenceLine | null;
 }
 
 /** A time for which a log has all lines of a source, and lacks one that would contradict the answer. */
@@ -98,6 +113,11 @@ export interface Incident {
   readonly evidence: readonly EvidenceLine[];
   /** Absent when the answer rests on lines alone. */
   readonly silences?: readonly EvidenceSilence[];
+  /** The clauses of the summary that tell an event, oldest first. `time`: ISO 8601 in UTC, on the corrected clock. */
+  readonly steps: readonly { readonly time: string; readonly text: string }[];
+  /** Up to eight, from the ten minutes before it, oldest first. */
+  readonly unusual: readonly UnusualLine[];
+  readonly gaps: readonly LogGap[];
   readonly before: RingState;
   readonly during: RingState;
 }
@@ -114,24 +134,17 @@ export interface ExplainedNode {
 export interface Explanation {
   /** Oldest first. */
   readonly incidents: readonly Incident[];
+  /** Up to eight, oldest first. Empty when there are incidents, which have their own. */
+  readonly unusual: readonly UnusualLine[];
   readonly nodes: readonly ExplainedNode[];
   /** Sentences on what limits the answer: a log that is missing, cut or unreadable, and clocks that were corrected. */
   readonly notes: readonly string[];
 }
 
-export const incidentFinding = ({
-  causes,
-  decide,
-  evidence,
-  headline,
-  nodes,
-  remedy,
-  severity,
-  summary,
-}: Incident): Finding =>
-  finding(`incident-${causes[0] ?? 'unknown'}`, severity, decide === null ? summary : `${summary} ${decide}`, {
-    summary: headline,
-    nodes,
-    evidence: evidence.map(({ node, program, text, time }) => ({ node, text: `${time} ${program}: ${text}` })),
-    remedy,
-  });
+export function gapTitle({ node, kind, last, first }: LogGap): string {
+  const gap = { boot: 'a boot', omission: 'lines that were left out', silence: 'a silence' }[kind];
+  if (first === null) return `The last line of ${node}${kind === 'boot' ? ', before the mark of a boot' : ''}`;
+  return last === null
+    ? `The first line of ${node}${kind === 'boot' ? ', at a boot' : ''}`
+    : `The last line of ${node} before ${gap}, and its first after`;
+}

@@ -1,8 +1,10 @@
 /** Reads one log as a stream. It keeps only the lines that mean something, and one line for each flood of like ones. */
+import { counted } from '../counted.ts';
 import { EVENT_LOG, LineParser, type LogLine } from './lines/parse-lines.ts';
 import { copyOf, LineSplitter } from './lines/split-lines.ts';
 import { signReader, type Meaning } from './signs/read-sign.ts';
 import { peersIn, type Mark, type Peer, type Sign, type SignKind, type SignOf } from './signs/sign.ts';
+import { Samples, type KeptLine } from './unusual/samples.ts';
 
 interface Flood {
   count: number;
@@ -14,12 +16,8 @@ interface Flood {
 }
 
 /** A line with a sign. */
-export interface Entry<Kind extends SignKind = SignKind> {
-  timeMs: number;
-  node: string;
+export interface Entry<Kind extends SignKind = SignKind> extends KeptLine {
   sign: SignOf<Kind>;
-  readonly program: string;
-  readonly text: string;
   flood: Flood | null;
 }
 
@@ -28,8 +26,7 @@ export interface Track {
   readonly file: string;
   readonly host: string;
   entries: Entry[];
-  /** The first errors that no rule knows. */
-  readonly complaints: Entry[];
+  readonly samples: Samples;
   /** Times at which any program has logged. */
   activity: number[];
   lines: number;
@@ -52,6 +49,8 @@ interface OpenTrack extends Track {
   pmxcfsPid: string;
   corosyncPid: string;
   lastProgram: string;
+  /** The program and process id of the last warning about the watchdog. */
+  starving: string;
   /** Where Corosync logs its rings, the members of pmxcfs are needed only until they have shown the node's own id. */
   hasRings: boolean;
   knowsSelf: boolean;
@@ -77,7 +76,6 @@ const FLOOD_MS = 5_000;
 const STUCK = { count: 15, ms: 1_500 };
 /** With the rules' own needs, so many entries take about 100 MB. */
 const MAX_ENTRIES = 330_000;
-const MAX_COMPLAINTS = 50;
 const MAX_HOSTS = 200;
 const MAX_PROGRAMS = 2_000;
 
@@ -112,8 +110,8 @@ export class LogFile {
   /** Its stem names the node where the lines name no host. */
   name: string;
   readonly parser: LineParser;
-  /** It had more entries than it may keep, so some of the first ones were dropped. */
-  isCut = false;
+  /** How many of its entries were dropped, because it had more than it may keep. */
+  #dropped = 0;
   /** The node has logged more than this file has. */
   isStale = false;
   /** It was read from the node just now, and has all lines of the cluster's programs and the system. */
@@ -125,6 +123,7 @@ export class LogFile {
   readonly #keys = new WeakMap<Sign, string>();
   #isNewBoot = false;
   #isAfterGap = false;
+  #lastTrack: Track | null = null;
   #part = '';
   #entries = 0;
 
@@ -149,6 +148,8 @@ export class LogFile {
   end(): this {
     this.#splitter.end();
     this.parser.end();
+    for (const track of this.#tracks.values())
+      track.samples.pass(null, track.lines + 1, this.#isNewBoot && track === this.#lastTrack ? 'boot' : 'silence');
     return this;
   }
 
@@ -158,12 +159,28 @@ export class LogFile {
     return this.parser.monotonicLines > 0 ? 'monotonic' : this.parser.otherLines > 0 ? 'no-log' : null;
   }
 
+  /** Says what was left out. Each text completes a sentence that begins with the file's name. */
+  get losses(): string[] {
+    const percent = Math.round((100 * this.#dropped) / (this.#dropped + this.#entries));
+    const { longLines } = this.#splitter;
+    return [
+      ...(this.#dropped > 0
+        ? [`has too many events: ${percent} % of them are left out, the first ones in the file. Save a shorter time.`]
+        : []),
+      ...(longLines > 0
+        ? [`has ${counted(longLines, 'line')} of more than 64 KiB. The rest of such a line is not read.`]
+        : []),
+    ];
+  }
+
   /** The rules change the entries, so a file is explained once. */
   tracks(): Track[] {
     for (const track of this.#tracks.values()) {
       if (track.direction >= 0) continue;
       // `journalctl -r` prints the newest line first.
       for (const [entry, timeMs] of track.between) entry.timeMs = timeMs;
+      for (const line of [...track.entries, ...track.samples.all()]) line.place *= -1;
+      for (const gap of track.samples.gaps) Object.assign(gap, { last: gap.first, first: gap.last });
       for (const entry of track.entries) {
         if (entry.flood !== null) [entry.timeMs, entry.flood.lastMs] = [entry.flood.lastMs, entry.timeMs];
       }
@@ -184,15 +201,19 @@ export class LogFile {
     const { timeMs, program, pid } = line;
     const meaning = this.#meaningOf(line);
     const isNewPmxcfs = program === 'pmxcfs' && pid !== track.pmxcfsPid && line.message[0] === '[';
-    if (this.#isAfterGap && track.lines > 0) this.#keep(track, (track.lastMs + timeMs) / 2, GAP);
+    track.lines += 1;
+    track.samples.pass(line, track.lines, this.#isNewBoot ? 'boot' : this.#isAfterGap ? 'omission' : 'silence');
+    track.samples.add(line, track.lines, meaning?.sign);
+    this.#lastTrack = track;
+    if (this.#isAfterGap && track.lines > 1) this.#keep(track, (track.lastMs + timeMs) / 2, GAP);
     this.#isAfterGap = false;
-    if (this.#isNewBoot && track.lines > 0) track.between.set(this.#keep(track, timeMs, BOOT), track.lastMs);
+    if (this.#isNewBoot && track.lines > 1) track.between.set(this.#keep(track, timeMs, BOOT), track.lastMs);
     else if (isNewPmxcfs && track.pmxcfsPid !== '' && !this.#hasJustStarted(track, timeMs, meaning?.sign))
       track.between.set(this.#keep(track, timeMs, NEW_PMXCFS), track.lastMs);
     if (isNewPmxcfs) track.pmxcfsPid = copyOf(pid);
+    if (this.#isNewBoot || meaning?.sign.kind === 'boot') track.starving = '';
     this.#isNewBoot = false;
-    if (track.lines > 0) track.direction += Math.sign(timeMs - track.lastMs);
-    track.lines += 1;
+    if (track.lines > 1) track.direction += Math.sign(timeMs - track.lastMs);
     track.lastMs = timeMs;
     if (!(Math.abs(timeMs - track.lastActivityMs) < 500)) track.activity.push((track.lastActivityMs = timeMs));
     const name = meaning?.program ?? program;
@@ -213,14 +234,17 @@ export class LogFile {
     return (sign !== undefined && isStart(sign)) || recent.some((entry) => isStart(entry.sign));
   }
 
-  #take(track: OpenTrack, { timeMs, pid, message }: LogLine, meaning: Meaning): void {
+  #take(track: OpenTrack, { timeMs, program, pid, message }: LogLine, meaning: Meaning): void {
     const { sign } = meaning;
     const { entries } = track;
     switch (sign.kind) {
-      case 'complaint':
-        if (track.complaints.length < MAX_COMPLAINTS)
-          track.complaints.push({ ...meaning, timeMs, node: '', flood: null });
-        return;
+      case 'watchdog':
+        track.starving = `${program} ${pid}`;
+        break;
+      case 'fed':
+        // A new process logs the same after a reset.
+        if (track.starving !== `${program} ${pid}` || pid === '') return;
+        break;
       case 'mark':
         return void track.marks.add(sign.mark);
       case 'ring': {
@@ -299,6 +323,7 @@ export class LogFile {
     if ((this.#entries += 1) > this.#most) this.#dropOldest();
     const entry: Entry = {
       timeMs,
+      place: track.lines,
       node: '',
       sign,
       program,
@@ -312,7 +337,7 @@ export class LogFile {
   }
 
   #dropOldest(): void {
-    this.isCut = true;
+    this.#dropped += this.#entries;
     this.#entries = 0;
     for (const track of this.#tracks.values()) {
       const quieter = withLessNoise(track.entries);
@@ -324,6 +349,7 @@ export class LogFile {
       }
       this.#entries += track.entries.length;
     }
+    this.#dropped -= this.#entries;
   }
 
   #trackOf({ host, program }: LogLine): OpenTrack | null {
@@ -336,7 +362,7 @@ export class LogFile {
       file: this.name,
       host: copyOf(host),
       entries: [],
-      complaints: [],
+      samples: new Samples(),
       activity: [],
       lines: 0,
       isExact,
@@ -345,6 +371,7 @@ export class LogFile {
       peers: new Set(),
       addresses: new Set(),
       lastProgram: '',
+      starving: '',
       programs: new Set(),
       lastMs: NaN,
       lastActivityMs: NaN,

@@ -5,6 +5,8 @@ import type { Explanation } from '../incidents/incident.ts';
 import { LineSplitter } from '../incidents/lines/split-lines.ts';
 import { explainNodes, logText, readingNotes, readNodeLogs } from '../incidents/nodes/read-nodes.ts';
 import type { LogSource, NodeLogs } from '../incidents/nodes/read-nodes.ts';
+import { KNOWN_PROGRAMS } from '../incidents/signs/read-sign.ts';
+import { OWN_PREFIX } from '../incidents/signs/ringmaster.ts';
 import { messageOf } from '../result.ts';
 import { visibleLine } from '../visible-text.ts';
 import { packed, type PackedFile } from './archive.ts';
@@ -66,20 +68,52 @@ function textFile(path: string, node: string | null, text: string): ReportFile {
 const jsonFile = (path: string, data: unknown): ReportFile =>
   textFile(path, null, `${JSON.stringify(data, null, 2)}\n`);
 
-/** tar needs the size first. The log is filtered twice, so that its text is never in the memory at once. */
-async function logFile(log: NodeLogs, filter: SecretFilter): Promise<ReportFile> {
-  async function* read(): AsyncGenerator<Uint8Array> {
-    const clean = filter.lines();
-    let text = '';
-    const splitter = new LineSplitter((line) => (text += `${clean(line)}\n`));
-    for await (const chunk of logText(log)) {
-      splitter.write(chunk);
-      if (text !== '') yield encoder.encode(text);
-      text = '';
-    }
-    splitter.end();
+/** The lines of a log without their secrets. `keeps` sees them in that form. */
+async function* cleanText(
+  log: NodeLogs,
+  filter: SecretFilter,
+  keeps: (line: string) => boolean = () => true,
+): AsyncGenerator<Uint8Array> {
+  const clean = filter.lines();
+  let text = '';
+  const splitter = new LineSplitter((whole) => {
+    const line = clean(whole);
+    if (keeps(line)) text += `${line}\n`;
+  });
+  for await (const chunk of logText(log)) {
+    splitter.write(chunk);
     if (text !== '') yield encoder.encode(text);
+    text = '';
   }
+  splitter.end();
+  if (text !== '') yield encoder.encode(text);
+}
+
+const OF_CLUSTER = new RegExp(
+  String.raw`^(?:-- |\S+(?: +\d+ \S+)? \S+ (?:(?:${KNOWN_PROGRAMS.join('|')}|ringmaster\S*?)(?:\[\d+\])?: |\S+ ${OWN_PREFIX.source.slice(1)}))`,
+);
+
+/**
+ * A server's applications may log anything, so their lines stay out unless an incident shows them.
+ * tar needs the size first. The log is filtered twice, so that its text is never in the memory at once.
+ */
+async function logFile(log: NodeLogs, filter: SecretFilter, { incidents, unusual }: Explanation): Promise<ReportFile> {
+  const lines = [
+    ...unusual,
+    ...incidents.flatMap((one) => [...one.unusual, ...one.gaps.flatMap(({ last, first }) => [last, first])]),
+  ];
+  const shown = [...new Set(lines.flatMap((line) => (line?.node === log.node && line.text !== '' ? line.text : [])))];
+  const read = (): AsyncGenerator<Uint8Array> => {
+    let isOfAll = true;
+    return cleanText(log, filter, (line) => {
+      if (line.startsWith('-- File ')) isOfAll = /\/(?:syslog|messages|auth\.log|secure) --$/.test(line);
+      return (
+        !isOfAll ||
+        OF_CLUSTER.test(line) ||
+        shown.some((text) => line.endsWith(text) || (text.length > 250 && line.includes(text)))
+      );
+    });
+  };
   let bytes = 0;
   for await (const chunk of read()) bytes += chunk.length;
   return { path: `${asFileName(log.node)}.log`, node: log.node, bytes, read };
@@ -100,7 +134,8 @@ export async function collectReport(request: ReportRequest): Promise<SupportRepo
   const filter = new SecretFilter([cluster, ...sources.map(({ node }) => node)]);
   const conf = nodes.map(({ files }) => files.get(CONF)).find((text) => text !== undefined) ?? request.conf;
   for (const text of [conf ?? '', ...nodes.flatMap(({ files }) => [...files.values()])]) filter.learn(text);
-  const explanation = filter.data(await explainNodes(logs, nowMs, { nodelist, sinceMs }));
+  // The answer quotes parts of lines, in which the filter might not recognise a secret.
+  const explanation = await explainNodes(logs, nowMs, { nodelist, sinceMs }, (log) => cleanText(log, filter));
   const found = filter.data(checkup);
 
   const files = [
@@ -110,7 +145,7 @@ export async function collectReport(request: ReportRequest): Promise<SupportRepo
   ];
   // In the order in which `explainFiles` reads them, so that the archive is unpacked once.
   for (const log of logs.toSorted((a, b) => a.node.localeCompare(b.node, 'en', { numeric: true })))
-    if (log.files !== null) files.push(await logFile(log, filter));
+    if (log.files !== null) files.push(await logFile(log, filter, explanation));
   for (const { files: own, node } of nodes)
     for (const [path, text] of own) files.push(textFile(`nodes/${asFileName(node)}/${path}`, node, filter.text(text)));
 

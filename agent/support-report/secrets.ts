@@ -12,7 +12,7 @@ const AFTER_NAME = String.raw`(?:\\?["'])?[ \t]*(?:\(\w+\) )?`;
 const WORD = String.raw`(?:"(?:[^"\\]|\\.)*"|'[^']*'|["'].*|\S)\S*`;
 
 const HINT = new RegExp(
-  String.raw`${SECRET}|${DOUBTFUL}|://|bearer|basic |authorization|fence_|ipmi|snmp|smbclient|iscsi:|macsec|update (?:VM|CT) |mysql|curl|\$\w{1,2}\$|PVE:|eyJ|[\w+/]{38}`,
+  String.raw`${SECRET}|${DOUBTFUL}|://|bearer|basic |authorization|fence_|ipmi|snmp|smbclient|iscsi:|macsec|update (?:VM|CT) |mysql|curl|command| CMD|ENV=|invalid user|\$\w{1,2}\$|PVE:|eyJ|[\w+/]{38}`,
   'i',
 );
 const SECRET_NAME = new RegExp(`(?:${SECRET}|${DOUBTFUL})$`, 'i');
@@ -37,7 +37,20 @@ const rule = (source: string, keeps?: Rule['keeps'], flags = 'gi'): Rule => ({
   ...(keeps && { keeps }),
 });
 
+/** These commands explain drop-outs, and take no secret in plain words. */
+const HARMLESS = String.raw`(?:[\w/]*/)?(?:ip6?tables|ip (?:link|addr|route) (?:set|add|del|flush)|if(?:up|down|reload)|ethtool|systemctl|apt|apt-get)(?: [\w.:/,-]+)*$`;
+
 const RULES: readonly Rule[] = [
+  // Any word of a command may be a password, and so may the environment in front of it. Only the program's name stays.
+  rule(String.raw`( ; ENV=)(.*?)(?= ; COMMAND=|$)`, undefined, 'g'),
+  rule(String.raw`(\(command continued\) )(.+)`, undefined, 'g'),
+  rule(
+    String.raw`((?:COMMAND=|\bCMD(?:END)? \(|ran command )(?!${HARMLESS})(?:[\w./-]+ |(?![\w./-]+\)?$)))(.+)`,
+    undefined,
+    'g',
+  ),
+  // People type their password in place of their name.
+  rule(String.raw`(\binvalid user )(.+)`),
   // A line of settings: storage.cfg and /etc/network/interfaces have no sign between name and value.
   rule(String.raw`^([\s#]*[\w.-]{0,40}?${SECRET}(?:[ \t]*[:=][ \t]*|[ \t]+))(\S.*)`),
   rule(

@@ -84,9 +84,7 @@ function showOlder(): void {
           </template>
         </div>
         <div v-else class="nothing">
-          <EmptyState :icon="SearchX" title="No lines">
-            Only the lines of the cluster’s programs, the kernel and systemd are read. Every word must occur in a line.
-          </EmptyState>
+          <EmptyState :icon="SearchX" title="No lines"> Every word must occur in a line. </EmptyState>
         </div>
       </template>
       <template v-if="answer?.more" #older>

@@ -1,6 +1,8 @@
 <script setup lang="ts">
 import { CircleAlert, History, Info, Logs, TriangleAlert } from '@lucide/vue';
 import { computed, ref } from 'vue';
+import { gapTitle } from '../../agent/incidents/incident.ts';
+import { visibleText } from '../../agent/visible-text.ts';
 import type { Incident } from '../../electron/host/api.ts';
 import { goTo } from '../routing/route.ts';
 import Badge from '../ui/Badge.vue';
@@ -8,17 +10,19 @@ import Button from '../ui/Button.vue';
 import FoldMark from '../ui/FoldMark.vue';
 import { SEVERITY_WORDS } from '../words/health-words.ts';
 import { clockTime, count, wholeTime } from '../words/time.ts';
-import LogLine from './LogLine.vue';
+import LineGroup from './LineGroup.vue';
 
-/** One incident: its sentence, its remedy, and on request its evidence. */
-const { incident, ofFiles } = defineProps<{ incident: Incident; chosen: boolean; ofFiles: boolean }>();
+/** One incident: its sentence, its remedy, and on request its evidence. `clusterId` is null for saved logs. */
+const { clusterId, incident } = defineProps<{ incident: Incident; chosen: boolean; clusterId: string | null }>();
 const emit = defineEmits<{ choose: [] }>();
 
 const ICONS = { error: CircleAlert, warning: TriangleAlert, info: Info };
 const AROUND_MS = 60_000;
 const open = ref(false);
 const beginMs = computed(() => Date.parse(incident.begin));
-const isNow = computed(() => incident.ongoing && !ofFiles);
+/** Where the cause is known, the unusual lines are folded with the evidence. */
+const isFolded = computed(() => incident.decide === null && incident.unusual.length > 0);
+const isNow = computed(() => incident.ongoing && clusterId !== null);
 
 function showLines(): void {
   const from = new Date(beginMs.value - AROUND_MS).toISOString();
@@ -40,28 +44,51 @@ function showLines(): void {
     <div class="stack-1 fills breaks">
       <p class="prose">
         <button type="button" class="sentence" :aria-pressed="chosen" @click="emit('choose')">
-          {{ incident.summary }}
+          {{ visibleText(incident.summary) }}
         </button>
       </p>
       <p v-if="incident.remedy !== null" class="prose muted"><b>Remedy:</b> {{ incident.remedy }}</p>
       <p v-if="incident.decide !== null" class="prose muted"><b>To decide:</b> {{ incident.decide }}</p>
+      <LineGroup
+        v-if="!isFolded"
+        title="Unusual, and not understood"
+        :lines="incident.unusual"
+        :cluster-id="clusterId"
+      />
       <div class="more row-1 wraps">
         <Button size="s" variant="ghost" :aria-expanded="open" @click="open = !open">
-          <FoldMark :open="open" />Evidence: {{ count(incident.evidence.length, 'line') }}
+          <FoldMark :open="open" />Evidence: {{ count(incident.evidence.length, 'line')
+          }}{{ isFolded ? `, and ${incident.unusual.length} unusual` : '' }}
         </Button>
         <Button v-if="!chosen" size="s" variant="ghost" :icon="History" @click="emit('choose')">
           The ring as it was
         </Button>
-        <Button v-if="open && !ofFiles" size="s" variant="ghost" :icon="Logs" @click="showLines()">
+        <Button v-if="open && clusterId !== null" size="s" variant="ghost" :icon="Logs" @click="showLines()">
           All lines of this time
         </Button>
         <Badge v-if="incident.ongoing" :tone="isNow ? 'bad' : 'quiet'" dot>{{
           isNow ? 'Not over' : 'Not over when the logs end'
         }}</Badge>
       </div>
-      <div v-if="open" class="evidence" role="table" aria-label="Evidence">
-        <LogLine v-for="(line, index) in incident.evidence" :key="index" :line="line" />
-      </div>
+      <template v-if="open">
+        <p v-for="({ text, time }, at) in incident.steps" :key="at" class="prose row-3">
+          <time class="mono muted" :datetime="time">{{ clockTime(Date.parse(time)) }}</time> {{ visibleText(text) }}
+        </p>
+        <LineGroup
+          v-if="isFolded"
+          title="Unusual, and not understood"
+          :lines="incident.unusual"
+          :cluster-id="clusterId"
+        />
+        <LineGroup
+          v-for="gap in incident.gaps"
+          :key="gap.node"
+          :title="gapTitle(gap)"
+          :lines="[gap.last, gap.first].filter((line) => line !== null)"
+          :cluster-id="clusterId"
+        />
+        <LineGroup title="Evidence" :lines="incident.evidence" :cluster-id="clusterId" />
+      </template>
     </div>
   </article>
 </template>
@@ -117,13 +144,5 @@ function showLines(): void {
 
 .more {
   margin-left: calc(-1 * var(--gap-2));
-}
-
-.evidence {
-  margin-bottom: var(--gap-1);
-  padding: var(--gap-1) 0;
-  border: 1px solid var(--line);
-  border-radius: var(--radius-2);
-  background: var(--ground-sunken);
 }
 </style>

@@ -8,6 +8,7 @@ import EmptyState from '../ui/EmptyState.vue';
 import FilteredList from '../ui/FilteredList.vue';
 import { count, dayOf, isSameDay } from '../words/time.ts';
 import IncidentItem from './IncidentItem.vue';
+import LineGroup from './LineGroup.vue';
 import LogFilters from './LogFilters.vue';
 import PastRing from './PastRing.vue';
 import ReadingNotes from './ReadingNotes.vue';
@@ -94,7 +95,7 @@ const choose = (incident: Incident): void =>
             <IncidentItem
               :incident="incident"
               :chosen="incident === chosen"
-              :of-files="cluster === null"
+              :cluster-id="cluster?.id ?? null"
               @choose="choose(incident)"
             />
           </template>
@@ -108,6 +109,18 @@ const choose = (incident: Incident): void =>
             <EmptyState v-else-if="read.length === 0" :icon="CircleQuestionMark" title="No log was read">
               Nothing is known of this time until a node answers.
             </EmptyState>
+            <template v-else-if="explanation.unusual.length > 0">
+              <EmptyState :icon="CircleQuestionMark" title="No incident that Ringmaster recognises">
+                The logs have lines that are rare or severe. They may be harmless.
+              </EmptyState>
+              <LineGroup
+                v-for="[day, lines] in Map.groupBy(explanation.unusual, ({ time }) => dayOf(Date.parse(time)))"
+                :key="day"
+                :title="`${day}: unusual, and not understood`"
+                :lines="lines"
+                :cluster-id="cluster?.id ?? null"
+              />
+            </template>
             <EmptyState
               v-else
               :icon="CircleCheck"

@@ -3,19 +3,32 @@ import { computed } from 'vue';
 import type { EvidenceLine } from '../../electron/host/api.ts';
 import { visibleText } from '../../agent/visible-text.ts';
 import Name from '../ui/Name.vue';
-import { clockTime } from '../words/time.ts';
+import { clockTime, wholeTime } from '../words/time.ts';
 
 /** A line of a node's log, as a row of a table. */
-const { line } = defineProps<{ line: EvidenceLine }>();
+const { line } = defineProps<{ line: EvidenceLine; opens?: boolean }>();
+const emit = defineEmits<{ open: [] }>();
+/** A drag that selects text ends with a click too. */
+const open = (): unknown => getSelection()?.isCollapsed !== false && emit('open');
 const time = computed(() => `${clockTime(Date.parse(line.time))}${line.time.slice(19, 23)}`);
 </script>
 
 <template>
-  <div class="line" role="row">
-    <span class="muted" role="cell"><time :datetime="line.time">{{ time }}</time></span>
+  <div class="line" :class="{ opens }" role="row" @click="opens && open()">
+    <span class="muted" role="cell">
+      <button
+        v-if="opens"
+        type="button"
+        :title="`Open the log at ${wholeTime(Date.parse(line.time))}`"
+        @click.stop="emit('open')"
+      >
+        {{ time }}
+      </button>
+      <time v-else :datetime="line.time">{{ time }}</time>
+    </span>
     <span class="node" role="cell"><Name :text="line.node" /></span>
     <span class="text breaks" role="cell">
-      <span class="muted">{{ line.program }}:</span> {{ visibleText(line.text) }}
+      <span class="muted">{{ visibleText(line.program) }}:</span> {{ visibleText(line.text) }}
       <span v-if="line.count !== undefined" class="muted">({{ line.count }} such lines)</span>
     </span>
   </div>
@@ -34,6 +47,20 @@ const time = computed(() => `${clockTime(Date.parse(line.time))}${line.time.slic
 
 .line:hover {
   background: var(--surface-hover);
+}
+
+.opens {
+  padding-block: 3px;
+  cursor: pointer;
+}
+
+button {
+  padding: 0;
+  border: 0;
+  background: none;
+  color: var(--accent);
+  font: inherit;
+  cursor: inherit;
 }
 
 .node {

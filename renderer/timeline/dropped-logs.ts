@@ -1,7 +1,9 @@
 /** The saved logs that the user has dropped or chosen. They stay open while other pages are shown. */
 import { shallowRef } from 'vue';
+import type { LinesAround, WantedLine } from '../../agent/incidents/lines/lines-around.ts';
 import { MAX_FILES } from '../../agent/incidents/lines/unpack.ts';
 import { messageOf } from '../../agent/result.ts';
+import { visibleLine } from '../../agent/visible-text.ts';
 import { goTo } from '../routing/route.ts';
 import { bytes } from '../words/time.ts';
 import type { DroppedFile, Progress } from './explain-worker.ts';
@@ -17,11 +19,22 @@ interface DroppedLogs {
 const MAX_BYTES = 4 * 1024 ** 3;
 
 export const dropped = shallowRef<DroppedLogs | null>(null);
+let given: readonly DroppedFile[] = [];
 let stop = (): void => undefined;
 
 export function closeLogs(): void {
   stop();
   dropped.value = null;
+}
+
+/** Reads the open files again, because their lines are not kept. */
+export function savedLinesAround(line: WantedLine): Promise<LinesAround> {
+  const worker = new ExplainWorker();
+  return new Promise<LinesAround>((resolve, reject) => {
+    worker.addEventListener('message', ({ data }: MessageEvent<LinesAround>) => resolve(data));
+    worker.addEventListener('error', () => reject(new Error('Load the page again.')));
+    worker.postMessage({ files: given, line });
+  }).finally(() => worker.terminate());
 }
 
 const tooManyFiles = (most: number): string =>
@@ -37,7 +50,7 @@ async function open(names: readonly string[], listing: Promise<readonly DroppedF
   };
   const show = (progress: Progress): void => {
     if (!isOpen) return;
-    dropped.value = { names, progress };
+    dropped.value = { names: names.map(visibleLine), progress };
     if (progress.kind !== 'reading') end();
   };
   stop = end;
@@ -53,7 +66,8 @@ async function open(names: readonly string[], listing: Promise<readonly DroppedF
     const size = files.reduce((sum, { file }) => sum + file.size, 0);
     if (size > MAX_BYTES)
       throw new Error(`The files have ${bytes(size)}, and at most ${bytes(MAX_BYTES)} are read. Save a shorter time.`);
-    worker.postMessage(files);
+    given = files;
+    worker.postMessage({ files });
   } catch (error) {
     show({ kind: 'failed', message: messageOf(error) });
   }

@@ -2,6 +2,8 @@
 import { explainFiles } from '../../agent/incidents/explain-files.ts';
 import type { Explanation } from '../../agent/incidents/incident.ts';
 import { chunksOf } from '../../agent/incidents/lines/gunzip.ts';
+import { LineFinder, type LinesAround, type WantedLine } from '../../agent/incidents/lines/lines-around.ts';
+import { Unpacker } from '../../agent/incidents/lines/unpack.ts';
 import { messageOf } from '../../agent/result.ts';
 
 export interface DroppedFile {
@@ -32,6 +34,21 @@ async function explain(files: readonly DroppedFile[]): Promise<Progress> {
   return found.ok ? { kind: 'explained', explanation: found.value } : { kind: 'failed', message: found.error.message };
 }
 
-self.addEventListener('message', ({ data }: MessageEvent<readonly DroppedFile[]>) => {
-  explain(data).then(tell, (error: unknown) => tell({ kind: 'failed', message: messageOf(error) }));
-});
+async function find(files: readonly DroppedFile[], line: WantedLine): Promise<LinesAround> {
+  const finder = new LineFinder(line);
+  const unpacker = new Unpacker({ text: (...text) => finder.text(...text), passOver: () => undefined });
+  // The explanation has named the damaged files.
+  for (const { file, path } of files)
+    await unpacker
+      .read({ name: path, writtenMs: file.lastModified, read: () => chunksOf(file.stream()) })
+      .catch(() => undefined);
+  return finder.found;
+}
+
+self.addEventListener(
+  'message',
+  ({ data: { files, line } }: MessageEvent<{ files: DroppedFile[]; line?: WantedLine }>) => {
+    if (line !== undefined) void find(files, line).then((found) => self.postMessage(found));
+    else explain(files).then(tell, (error: unknown) => tell({ kind: 'failed', message: messageOf(error) }));
+  },
+);

@@ -199,7 +199,10 @@ test('the timeline shows a new incident by itself, with its evidence and its rin
     .getByText(/^demo2 does not answer/)
     .waitFor();
   await newest.getByRole('button', { name: /^Evidence/ }).click();
-  await newest.getByRole('row').first().waitFor();
+  await newest.getByRole('row').first().click();
+  await page.getByRole('dialog').locator('[aria-current]').waitFor();
+  await page.keyboard.press('Escape');
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
   await newest.getByRole('button', { name: 'The ring as it was' }).click();
   await node('demo2', 'absent').waitFor();
   await view.screenshot('timeline-1-incident');
@@ -363,6 +366,10 @@ test('without a cluster, dropped files, a chosen folder and the report are expla
   await page.locator('[data-causes="stall"]').first().getByRole('button', { name: 'The ring as it was' }).click();
   await page.getByTestId('past-ring').waitFor();
   await view.screenshot('timeline-7-files');
+  await page.getByRole('table', { name: 'Unusual, and not understood' }).getByRole('button').first().click();
+  await page.getByRole('dialog').locator('[aria-current]').waitFor();
+  await page.keyboard.press('Escape');
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
   await drop(report);
   await incidents()
     .filter({ hasText: /demo2.* dropped out/ })

@@ -43,11 +43,14 @@ function explanationOf(names: readonly string[]): Explanation {
     remedy: 'Find what took its processors.',
     decide: null,
     evidence: [{ time, node, program: 'corosync', text: 'Corosync main process was not scheduled for 10400 ms' }],
+    steps: [],
+    unusual: [],
+    gaps: [],
     before: { members: names, absent: [], quorate: true, linksDown: [] },
     during: { members: names.slice(0, -1), absent: [node], quorate: true, linksDown: [] },
   };
   const nodes = names.map((name, at) => ({ name, nodeId: at + 1, lines: 1000, clockAheadMs: 0 }));
-  return { incidents: [incident], nodes, notes: [] };
+  return { incidents: [incident], nodes, unusual: [], notes: [] };
 }
 
 function tasksOf(hosts: readonly HostView[]): Task[] {

@@ -49,6 +49,7 @@ describe(
     after(() => on.remove());
 
     test('the app explains what happened before it was connected, and names a node that it cannot read', async () => {
+      await hosts.run('db3', 'echo rearranging the frobnicator | systemd-cat -t zorblat');
       await hosts.run('db3', 'kill -STOP $(cat /run/corosync.pid)');
       await ringOf(2);
       await hosts.run('db3', 'kill -CONT $(cat /run/corosync.pid)');
@@ -60,6 +61,11 @@ describe(
       assert.match(notes.join(' '), /db3 does not answer, so its log is missing: it is not in the list of hosts/);
       for (const name of ['db2', 'db3']) await on.app.api.addHost(hosts.host(name));
       await found(['db3: stall']);
+      const unusual = (await on.app.api.incidents(on.cluster.id, 0)).incidents.flatMap((one) => one.unusual);
+      const planted = unusual.find(({ program }) => program === 'zorblat');
+      assert.ok(planted !== undefined, JSON.stringify(unusual));
+      const { lines, at } = await on.app.api.linesAround(on.cluster.id, planted);
+      assert.deepEqual([lines[at]?.text, lines.length > 10], ['rearranging the frobnicator', true]);
     });
 
     test('a later read brings the new lines once, and the boot between them', async () => {

@@ -4,7 +4,7 @@ import { basename, join, resolve, sep } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { Command } from 'commander';
 import { explainFiles, type SavedFile } from '../../incidents/explain-files.ts';
-import type { EvidenceLine, Explanation, Incident } from '../../incidents/incident.ts';
+import { gapTitle, type EvidenceLine, type Explanation, type Incident } from '../../incidents/incident.ts';
 import { MAX_FILES } from '../../incidents/lines/unpack.ts';
 import { explainNodes } from '../../incidents/nodes/read-nodes.ts';
 import { visibleLine } from '../../visible-text.ts';
@@ -71,7 +71,7 @@ export function ofSavedLogs(args: string[]): { run(): Promise<number> } | null {
 }
 
 async function show(explanation: Explanation, { brief = false, json = false, since }: ExplainOptions): Promise<void> {
-  const { incidents, notes } = explanation;
+  const { incidents, notes, unusual } = explanation;
   if (json)
     await printAll(
       incidents.length > 0 ? '[' : '[]\n',
@@ -84,6 +84,7 @@ async function show(explanation: Explanation, { brief = false, json = false, sin
       incidents,
       (incident, at) => `${at > 0 && !brief ? '\n' : ''}${formatIncident(incident, brief)}`,
     );
+  if (json && unusual.length > 0) complain(noIncident(explanation, since));
   for (const note of notes) complain(`${visibleLine(note)}\n`);
 }
 
@@ -168,31 +169,57 @@ async function ofPaths(paths: readonly string[], sinceMs: number | undefined): P
       : [`Links, special files and closed folders are not read: ${passed.slice(0, 3).join(', ')}${more}.`];
   const explained = await explainFiles([...files.values()], sinceMs);
   if (!explained.ok) throw new Error(visibleLine([...notes, explained.error.message].join(' ')));
-  const { incidents, nodes } = explained.value;
-  return { incidents, nodes, notes: [...explained.value.notes, ...notes] };
+  return { ...explained.value, notes: [...explained.value.notes, ...notes] };
 }
 
-function noIncident({ nodes }: Explanation, sinceMs: number | undefined): string {
+function noIncident({ nodes, unusual }: Explanation, sinceMs: number | undefined): string {
   const read = nodes.filter(({ lines }) => lines !== null);
   const lines = read.reduce((sum, node) => sum + (node.lines ?? 0), 0);
   const since = sinceMs === undefined ? '' : ` since ${time(sinceMs)}`;
-  return `No incident${since} in ${lines} lines${read.length > 0 ? ` of ${read.map(({ name }) => name).join(', ')}` : ''}.\n`;
+  const where = `${since} in ${lines} lines${read.length > 0 ? ` of ${read.map(({ name }) => name).join(', ')}` : ''}`;
+  if (unusual.length === 0) return `No incident${where}.\n`;
+  const head = `I recognise no incident${where}, but these lines are unusual, and I do not understand them:`;
+  return `${[head, ...formatLines(unusual, null)].map(visibleLine).join('\n')}\n`;
 }
 
-function formatEvidence(evidence: readonly EvidenceLine[]): string[] {
-  const width = Math.max(...evidence.map(({ node }) => node.length));
-  return evidence.map(({ count, node, program, text, time: at }) => {
-    const clock = `${time(Date.parse(at)).slice(-8)}${at.slice(19, 23)}`;
-    return `      ${clock}  ${node.padEnd(width)}  ${program}: ${text}${count === undefined ? '' : ` (${count} such lines)`}`;
-  });
+/** The date is left out on the day of `begin`. */
+function clock(at: string, begin: string | null): string {
+  const whole = `${time(Date.parse(at))}${at.slice(19, 23)}`;
+  return begin !== null && whole.startsWith(time(Date.parse(begin)).slice(0, 10)) ? whole.slice(11) : whole;
 }
 
-function formatIncident({ begin, decide, evidence, remedy, summary }: Incident, isBrief: boolean): string {
+function formatLines(lines: readonly EvidenceLine[], begin: string | null): string[] {
+  const width = Math.max(...lines.map(({ node }) => node.length));
+  return lines.map(
+    ({ count, node, program, text, time: at }) =>
+      `      ${clock(at, begin)}  ${node.padEnd(width)}  ${program}: ${text}${count === undefined ? '' : ` (${count} such lines)`}`,
+  );
+}
+
+function formatIncident(
+  { begin, decide, evidence, gaps, remedy, steps, summary, unusual }: Incident,
+  isBrief: boolean,
+): string {
+  const part = (title: string, lines: readonly string[]): string[] =>
+    lines.length > 0 ? [`    ${title}:`, ...lines] : [];
   const details = [
     ...(decide === null ? [] : [`    To decide: ${decide}`]),
     ...(remedy === null ? [] : [`    Remedy: ${remedy}`]),
-    '    Evidence:',
-    ...formatEvidence(evidence),
+    ...part(
+      'In order',
+      steps.map(({ text, time: at }) => `      ${clock(at, begin)}  ${text}`),
+    ),
+    ...part('Unusual, and not understood', formatLines(unusual, begin)),
+    ...gaps.flatMap((gap) =>
+      part(
+        gapTitle(gap),
+        formatLines(
+          [gap.last, gap.first].filter((line) => line !== null),
+          begin,
+        ),
+      ),
+    ),
+    ...part('Evidence', formatLines(evidence, begin)),
   ];
   return `${[`${time(Date.parse(begin))}  ${summary}`, ...(isBrief ? [] : details)].map(visibleLine).join('\n')}\n`;
 }

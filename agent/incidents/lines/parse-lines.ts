@@ -1,5 +1,14 @@
 /** Reads lines as journalctl, syslog, Corosync, Pacemaker and the agent's event log write them. A file may mix the formats. */
-import { isOmission, isProgram, LineJoiner, looseLine, unescaped, unquoted, withoutMarks } from './pasted-text.ts';
+import {
+  fromCsv,
+  isOmission,
+  isProgram,
+  LineJoiner,
+  looseLine,
+  unescaped,
+  unquoted,
+  withoutMarks,
+} from './pasted-text.ts';
 import { copyOf } from './split-lines.ts';
 import { Stamps } from './stamps.ts';
 
@@ -40,7 +49,7 @@ const UNNAMED = [
   ['pmxcfs', /^(?=\[(?:dcdb|status|quorum|confdb|database|main)\] (?:notice|crit): )/],
   ['pve-ha-crm', /^(?=(?:node|service) '[^']+': state changed from |recover service '|fencing: acknowledged )/],
   ['pve-ha-lrm', /^(?=lost lock 'ha_|status change \w+ => |loop t\w+ too long|unable to (?:start|stop) service \w+:)/],
-  ['watchdog-mux', /^(?=client (?:\(PID \d+\) )?watchdog (?:expired|is about))/],
+  ['watchdog-mux', /^(?=(?:client (?:\(PID \d+\) )?)?watchdog (?:expired - |is about))/],
   ['sbd', /^(?=(?:\w+: +){0,2}(?:inquisitor_child|servant_md|set_servant_health|do_exit): )/],
   ['systemd', /^(?=(?:corosync|pacemaker|pve-cluster)\.service: )/],
   [
@@ -58,6 +67,9 @@ const UNNAMED = [
 ] as const;
 /** Corosync's options `fileline` and `function_name` put the place in its source between the tag and the message. */
 const SOURCE_PLACE = /^(\[[A-Z]+ *\] )(?:\w+\.c:(?:\w+:)?\d+ |[a-z]+(?:_[a-z0-9]+){2,} (?=[A-Z]))+/;
+/** dpkg.log has neither host nor program (dpkg(1), --log). */
+const DPKG =
+  /^(?:(?:install|upgrade|remove|purge|configure|trigproc|status [a-z-]+) \S+:\w+ \S|startup (?:archives|packages) )/;
 const DMESG = /^\[\w{3} (\w{3} +\d\d?) (\d\d:\d\d:\d\d) (\d{4})\] /;
 const TIME_OF_DAY = /^\[?(\d\d):(\d\d):(\d\d(?:\.\d+)?)\]? +/;
 const SINCE_BOOT = /^\[ *(\d+\.\d+)[ \]]/;
@@ -121,8 +133,6 @@ export class LineParser {
   /** Caches the parsed header of each host and program. The key is the header's text before the process id. */
   readonly #writers = new Map<string, Header>();
   readonly #names = new Map<string, string>();
-  #isEdited = false;
-  #hasJournalMarks = false;
   /** A record of several lines: the formats export, verbose and json-pretty. */
   #record: Fields | null = null;
   #bootId: unknown;
@@ -131,14 +141,6 @@ export class LineParser {
   constructor(latestMs: number, handlers: LineHandlers) {
     this.stamps = new Stamps(latestMs);
     this.#to = handlers;
-  }
-
-  /** `excerpt`: the text shows that somebody has picked or edited its lines. `journal`: it is journalctl's own output. */
-  get form(): 'journal' | 'excerpt' | 'unknown' {
-    // A whole log has a few lines of other text too: messages of several lines, and a line that a reset has cut.
-    const hasProse = this.otherLines > 0 && this.logLines < 200 && !this.#hasJournalMarks;
-    if (this.#isEdited || hasProse || this.#joiner.wrapping !== null) return 'excerpt';
-    return this.#hasJournalMarks ? 'journal' : 'unknown';
   }
 
   /** Some lines are passed on only by `end()`. */
@@ -215,27 +217,19 @@ export class LineParser {
     return header;
   }
 
-  #withoutStamp(line: string): void {
-    if (line.includes('\\[')) {
-      this.#isEdited = true;
-      return this.#read(unescaped(line).replaceAll('\\[', '['));
-    }
+  #withoutStamp(whole: string): void {
+    const line = fromCsv(whole) ?? whole;
+    const length = line === whole ? 0 : this.stamps.read(line);
+    if (length > 0) return this.#text(line.slice(length));
+    if (line.includes('\\[')) return this.#read(unescaped(line).replaceAll('\\[', '['));
     const unmarked = withoutMarks(line, (rest) => this.stamps.read(rest) > 0);
-    if (unmarked !== null) {
-      this.#isEdited = true;
-      return this.#read(unmarked.replace(/(?:`+|\[\/code\])$/i, ''));
-    }
+    if (unmarked !== null) return this.#read(unmarked.replace(/(?:`+|\[\/code\])$/i, ''));
     const plain = unquoted(line);
-    if (plain.startsWith('{"')) {
-      this.#isEdited = true;
-      return this.#json(plain);
-    }
+    if (plain.startsWith('{"')) return this.#json(plain);
     const dmesg = DMESG.exec(plain);
     if (plain === '') this.emptyLines += 1;
-    else if (isOmission(line)) {
-      this.#isEdited = true;
-      this.#to.gap?.();
-    } else if (/^-- (?:Boot|Reboot) /.test(plain)) this.#remark(plain);
+    else if (isOmission(line)) this.#to.gap?.();
+    else if (/^-- (?:Boot|Reboot) /.test(plain)) this.#remark(plain);
     else if (dmesg !== null && this.stamps.read(`${dmesg[1]} ${dmesg[3]} ${dmesg[2]} `) > 0)
       this.#emit('', 'kernel', '', plain.slice(dmesg[0].length));
     else this.#withoutFormat(line, plain);
@@ -255,10 +249,7 @@ export class LineParser {
       return;
     }
     const loose = looseLine(plain);
-    if (loose !== null && this.stamps.read(`${loose.time} `) > 0) {
-      this.#isEdited = true;
-      return this.#text(loose.rest);
-    }
+    if (loose !== null && this.stamps.read(`${loose.time} `) > 0) return this.#text(loose.rest);
     this.otherLines += 1;
     this.onOther(line);
     const [clock = '', hours, minutes, rest] = TIME_OF_DAY.exec(loose === null ? plain : `${loose.time} `) ?? [];
@@ -289,7 +280,6 @@ export class LineParser {
     if (this.logLines === 0) return;
     this.lacks = hasClock ? 'date' : 'time';
     this.undatedLines = this.#undated.length - lines.length;
-    this.#isEdited = true;
   }
 
   #endRecord(): void {
@@ -314,6 +304,7 @@ export class LineParser {
   #text(rest: string): void {
     const own = rest[0] === '[' ? COROSYNC_FILE.exec(rest) : null;
     if (own !== null) return this.#emit(own[2] ?? '', own[3] ?? 'corosync', own[1] ?? '', rest.slice(own[0].length));
+    if (DPKG.test(rest)) return this.#emit('', 'dpkg', '', rest);
     const syslog = SYSLOG.exec(rest);
     const usual = syslog ?? PACEMAKER_FILE.exec(rest);
     // A message of the kernel or of Pacemaker may begin like a program, with a word and a colon.
@@ -338,7 +329,6 @@ export class LineParser {
   }
 
   #remark(line: string): void {
-    this.#hasJournalMarks ||= /^-- (?:Reboot|Boot|Logs|Journal|End|cursor:) /.test(line);
     if (/^-- (?:Reboot|Boot [0-9a-f-]+) --/.test(line)) return this.#to.boot?.();
     const [, what, value = ''] = /^-- (File|Zone) (\S+) --/.exec(line) ?? [];
     if (what === 'Zone') this.stamps.zone = value;
@@ -378,7 +368,6 @@ export class LineParser {
     };
     const timeMs = Number(record['__REALTIME_TIMESTAMP']) / 1000;
     if (!isTime(timeMs)) return void (this.otherLines += 1);
-    this.#hasJournalMarks = true;
     const bootId = record['_BOOT_ID'] ?? this.#bootId;
     if (this.#bootId !== undefined && bootId !== this.#bootId) this.#to.boot?.();
     this.#bootId = bootId;

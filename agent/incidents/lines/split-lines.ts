@@ -17,9 +17,12 @@ function encodingOf([first, second, third, fourth]: Uint8Array): string {
 }
 
 export class LineSplitter {
+  /** The number of lines that were cut. */
+  longLines = 0;
   readonly #onLine: (line: string) => void;
   #decoder: InstanceType<typeof TextDecoder> | null = null;
   #rest = '';
+  #isCut = false;
 
   constructor(onLine: (line: string) => void) {
     this.#onLine = onLine;
@@ -34,7 +37,11 @@ export class LineSplitter {
     const text = decoded.includes('\u00a0') ? decoded.replaceAll('\u00a0', ' ') : decoded;
     const lines = text.split(text.includes('\r') ? /\r+\n?|\n/ : '\n');
     lines[0] = this.#rest + (lines[0] ?? '');
-    this.#rest = (lines.pop() ?? '').slice(0, MAX_LINE);
+    const rest = lines.pop() ?? '';
+    // A reset leaves a long run of NUL bytes, which is no loss.
+    if (rest.length > MAX_LINE && (lines.length > 0 || !this.#isCut) && !rest.endsWith('\0')) this.longLines += 1;
+    this.#isCut = rest.length > MAX_LINE;
+    this.#rest = rest.slice(0, MAX_LINE);
     const isNoisy = NOISE_BEGINS.some((first) => text.includes(first));
     lines.forEach((line, at) => this.#onLine(isNoisy || at === 0 ? line.replace(NOISE, '') : line));
   }

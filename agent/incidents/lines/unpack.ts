@@ -155,18 +155,24 @@ async function* unpacked(packing: Exclude<Packing, 'bzip2'>, chunks: Stream): As
     yield* chunksOf(new xz.XzReadableStream(streamOf(chunks)));
   } else {
     const out: Uint8Array[] = [];
-    const take = (chunk: Uint8Array): void => void out.push(chunk);
+    let size = 0;
+    let tail: number[] = [];
+    const take = (chunk: Uint8Array): void => void (out.push(chunk), (size += chunk.length));
     // DecompressionStream refuses what `cat syslog.*.gz` prints: several members.
     const decoder =
       packing === 'gzip'
-        ? new (await import('fflate/browser')).Gunzip(take)
+        ? Object.assign(new (await import('fflate/browser')).Gunzip(take), { onmember: () => (size = 0) })
         : new (await import('fzstd')).Decompress(take);
     for await (const piece of inPieces(chunks, packing === 'gzip' ? 8192 : 1024)) {
       decoder.push(piece);
+      tail = [...tail, ...piece.subarray(-4)].slice(-4);
       yield* out.splice(0);
     }
     decoder.push(new Uint8Array(), true);
     yield* out;
+    // fflate misses a cut at some places. A member ends with its size (RFC 1952), and zeros may pad the file.
+    const told = tail.reduceRight((sum, byte) => sum * 256 + byte, 0);
+    if (packing === 'gzip' && told !== 0 && told !== size % 2 ** 32) throw new Error('unexpected EOF');
   }
 }
 

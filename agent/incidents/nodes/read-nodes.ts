@@ -30,6 +30,8 @@ export interface NodeLogs {
   readonly cursor: string | null;
   /** The node had more lines than the limits allow. */
   readonly isCut: boolean;
+  /** The journal had too many lines, so it was read only for the programs that have rules. */
+  readonly isBusy: boolean;
   /** Why the node could not be read now. What was read before is kept. */
   readonly failure: string | null;
 }
@@ -48,7 +50,11 @@ async function readNode({ node, run, before }: LogSource, sinceMs: number): Prom
       ? before
       : null;
   try {
-    const piece = await run(journalScript(sinceMs - LEAD_MS, kept?.cursor ?? null));
+    const journal = (isOfAll: boolean): Promise<Uint8Array> =>
+      run(journalScript(sinceMs - LEAD_MS, kept?.cursor ?? null, isOfAll));
+    const ofAll = await journal(true);
+    const isBusy = !(await endOf(ofAll)).endsWith(`${END_MARK}\n`);
+    const piece = isBusy ? await journal(false) : ofAll;
     const files = await run(filesScript((kept?.sinceMs ?? sinceMs) - LEAD_MS));
     const ends = [await endOf(piece), await endOf(files)];
     const cursor = /^-- cursor: (\S+)$/m.exec(ends[0] ?? '')?.[1] ?? null;
@@ -61,11 +67,15 @@ async function readNode({ node, run, before }: LogSource, sinceMs: number): Prom
       files,
       cursor: isCut ? null : (cursor ?? kept?.cursor ?? null),
       isCut,
+      isBusy: isBusy || kept?.isBusy === true,
       failure: null,
     };
   } catch (error) {
     const failure = messageOf(error).replace(/\.$/, '') || 'its answer is broken';
-    return { ...(before ?? { node, sinceMs, journal: [], files: null, cursor: null, isCut: false }), failure };
+    return {
+      ...(before ?? { node, sinceMs, journal: [], files: null, cursor: null, isCut: false, isBusy: false }),
+      failure,
+    };
   }
 }
 
@@ -79,7 +89,12 @@ export async function* logText({ journal, files }: NodeLogs): AsyncGenerator<Uin
 }
 
 export function readingNotes(logs: readonly NodeLogs[]): string[] {
-  return logs.flatMap(({ node, failure, isCut, files }) => [
+  return logs.flatMap(({ node, failure, isBusy, isCut, files }) => [
+    ...(isBusy && !isCut
+      ? [
+          `The journal of ${node} is long, so only the lines of the cluster's programs, the kernel and systemd were read. For those of all programs, ask for a shorter time.`,
+        ]
+      : []),
     ...(failure === null
       ? []
       : [`${node} does not answer, so its ${files === null ? 'log is' : 'newest lines are'} missing: ${failure}.`]),
@@ -95,13 +110,14 @@ export async function explainNodes(
   logs: readonly NodeLogs[],
   nowMs: number,
   options: ExplainOptions,
+  textOf: (log: NodeLogs) => AsyncIterable<Uint8Array> = logText,
 ): Promise<Explanation> {
   const files: LogFile[] = [];
   for (const one of logs.filter(({ files: read }) => read !== null)) {
     const file = new LogFile(`${one.node}.log`, nowMs, logs.length);
     file.isStale = one.failure !== null || one.isCut;
     file.isRead = !file.isStale;
-    for await (const chunk of logText(one)) file.write(chunk);
+    for await (const chunk of textOf(one)) file.write(chunk);
     files.push(file.end());
   }
   const explanation = explain(files, options);

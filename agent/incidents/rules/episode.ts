@@ -14,6 +14,8 @@ export const hasLines = <Line>(lines: readonly Line[]): lines is readonly [Line,
 export interface Clause {
   readonly text: string;
   readonly evidence: Lines;
+  /** When it happened, where that is not the time of its first line. */
+  readonly atMs?: number;
   readonly silences?: readonly Silence[];
 }
 
@@ -22,6 +24,8 @@ export interface Reason extends Clause {
   readonly causes: readonly IncidentCause[];
   /** The clause for several nodes. Without it, each node has an incident of its own. */
   readonly plural?: string;
+  /** The nodes that it is about, where the episode has others too. */
+  readonly only?: readonly string[];
   readonly remedy: string | null;
   readonly pluralRemedy?: string;
   /** The remedy goes on with what the cluster's links lack. */

@@ -6,6 +6,7 @@ import { byTime, within } from '../timeline/by-time.ts';
 import type { Timeline } from '../timeline/timeline.ts';
 import { hasLines, type Lines, type Reason } from './episode.ts';
 import { byWatchdog, fencedIn, ordersOn } from './fencing.ts';
+import { stillDown } from './paths.ts';
 import * as reasons from './reasons.ts';
 
 /** A node's absence from the ring. */
@@ -94,12 +95,13 @@ function withoutEnd({ coverage }: Timeline, node: string, fromMs: number, toMs: 
 }
 
 /** The lines that show a boot without a shutdown after HA had stopped feeding the watchdog. */
-function resetByWatchdog(timeline: Timeline, node: string, fromMs: number, toMs: number): Entry[] {
+export function resetByWatchdog(timeline: Timeline, node: string, fromMs: number, toMs: number): Entry[] {
   const [boot] = timeline.find('boot', node, fromMs, toMs);
   if (boot === undefined || shutdownsIn(timeline, node, fromMs - LONGEST_SPLIT_MS, boot.timeMs).length > 0) return [];
   // The kernel logs "watchdog did not stop!" in an orderly reboot too.
   const armed = timeline.find('watchdog', node, fromMs, boot.timeMs).filter(({ program }) => program !== 'kernel');
-  return armed.length > 0 ? [...armed, boot] : [];
+  const isFed = timeline.find('fed', node, armed.at(-1)?.timeMs ?? fromMs, boot.timeMs).length > 0;
+  return armed.length > 0 && !isFed ? [...armed, boot] : [];
 }
 
 /** Says why a daemon has died, from the lines on its death and on memory. */
@@ -152,9 +154,9 @@ function ended(
       reason:
         silence === null
           ? reasons.unknown(
-              `its ${engine} ended, and the lines do not show why`,
+              `its ${engine} ended, and ${reasons.NO_CAUSE}`,
               [first],
-              'their engines ended, and the lines do not show why',
+              `their engines ended, and ${reasons.NO_CAUSE}`,
             )
           : reasons.endedWithoutStop(engine, [first], silence),
     };
@@ -224,11 +226,14 @@ function vanished(
     const failures = timeline
       .find('left', null, onsetMs, splitMs + SAME_MOMENT_MS)
       .filter(({ sign }) => sign.how === 'failed' && sign.peers.some((peer) => timeline.nameOf(peer) === node));
+    // A start after a fencing is its effect, and says nothing on why the node had dropped out.
+    if (orders.some(({ sign }) => sign.state === 'done' || sign.state === 'ordered'))
+      return reasons.noLog(node, 'present', [seen, ...failures]);
     if (boot.length > 0 && failures.length > 0) return reasons.mayHaveLostPower(what, [start, ...failures]);
     return reasons.unknown(
-      `it ${what} again, and its lines do not show what had happened before`,
+      `it ${what} again, and ${reasons.NO_CAUSE}`,
       [start],
-      `they ${what} again, and their lines do not show what had happened before`,
+      `they ${what} again, and ${reasons.NO_CAUSE}`,
     );
   }
   const watcher = withoutEnd(timeline, node, onsetMs, start.timeMs);
@@ -262,9 +267,7 @@ function seenFromOutside(timeline: Timeline, { node, onsetMs, splitMs, seen }: A
   const failures = [
     ...told,
     ...timeline.find('token', null, splitMs - 60_000, toMs),
-    ...timeline
-      .find('link', null, splitMs - 60_000, splitMs - 1)
-      .filter(({ sign }) => !sign.isUp && isOfNode(sign.peer)),
+    ...stillDown(timeline, splitMs - 60_000, splitMs - 1).filter(({ sign }) => isOfNode(sign.peer)),
   ].filter(({ timeMs }) => timeMs >= Math.min(fromMs, splitMs - 15_000));
   const isRing = seen.sign.kind === 'ring' && seen.program === 'corosync' && members !== undefined;
   const silence = isRing

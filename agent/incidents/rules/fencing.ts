@@ -1,7 +1,7 @@
 /** Tells each fencing: who ordered it, why, and how it ended. It becomes part of the incident that led to it, or one of its own. */
 import type { IncidentCause } from '../incident.ts';
 import type { Entry } from '../log-file.ts';
-import { byTime, within } from '../timeline/by-time.ts';
+import { byTime, distinct, within } from '../timeline/by-time.ts';
 import type { Timeline } from '../timeline/timeline.ts';
 import { byBegin, causesOf, hasLines, listed, type Episode, type Lines, type Reason } from './episode.ts';
 
@@ -20,6 +20,8 @@ const BLOCKING: readonly IncidentCause[] = [
 ];
 /** A fault may end this long before the reset: the watchdog resets a node 10 s after it has expired (watchdog-mux.c). */
 const AFTER_MS = 20_000;
+/** HA's watchdog expires 60 s after it was last fed, and an excerpt may have only the first line of a fault. */
+export const EXPIRY_MS = 75_000;
 /** The watchdog expires about a minute after writes begin to fail. A node that has outlived a fault for this long was not reset by it. */
 const LONGEST_MS = 300_000;
 /** The cause is searched among this many earlier episodes. Searching all would be slow in a log with thousands of them. */
@@ -29,11 +31,15 @@ const SLACK_MS = 5_000;
 
 const KEEP_FENCING = 'Fencing protects the data of HA resources. Remove what led to it, and leave fencing on.';
 
+export const NO_LEAD_UP = 'The lines before these would show what led to it.';
+
 const targetOf = (timeline: Timeline, { node, sign }: Line): string =>
   sign.kind === 'fence' && sign.peer !== null ? timeline.nameOf(sign.peer) : node;
 
 export const ordersOn = (timeline: Timeline, node: string, fromMs: number, toMs: number): Entry<'fence'>[] =>
   timeline.find('fence', null, fromMs, toMs).filter((line) => targetOf(timeline, line) === node);
+
+const isOutcome = ({ sign }: Entry): boolean => 'state' in sign && ['done', 'expired', 'failed'].includes(sign.state);
 
 export const byWatchdog = (evidence: Lines): Reason => ({
   causes: ['fenced'],
@@ -42,6 +48,7 @@ export const byWatchdog = (evidence: Lines): Reason => ({
   remedy: KEEP_FENCING,
   isReset: true,
   evidence,
+  atMs: (evidence.find(isOutcome) ?? evidence.findLast(({ sign }) => 'state' in sign) ?? evidence[0]).timeMs,
 });
 
 /** The reason that the scheduler has logged, with the action that had failed where another line names it. */
@@ -285,7 +292,7 @@ export function withFencings(timeline: Timeline, episodes: readonly Episode[]): 
         reason.decide === undefined &&
         !reason.causes.includes('resource-failure') &&
         !lines.some(({ sign }) => sign.kind === 'fence' && (sign.why ?? sign.client) !== undefined);
-      if (isOpen) reason = { ...reason, decide: 'The lines before these would show what led to it.' };
+      if (isOpen) reason = { ...reason, decide: NO_LEAD_UP };
       result.push({ nodes, beginMs: fromMs, endMs: toMs, effect, reasons: [reason], evidence: [] });
       return;
     }
@@ -302,11 +309,15 @@ export function withFencings(timeline: Timeline, episodes: readonly Episode[]): 
     const endMs = echoes.reduce((most, { at }) => Math.max(most, result[at]?.endMs ?? 0), episode.endMs);
     for (const { at } of echoes) result[at] = undefined;
     if (old !== undefined && rival === undefined && !lines.some(({ sign }) => sign.state === 'told')) {
-      result[host.at] = { ...episode, endMs };
+      const only = old.only && distinct([...old.only, node]);
+      result[host.at] = {
+        ...episode,
+        endMs,
+        reasons: episode.reasons.map((one) => (one === old && only ? { ...one, only } : one)),
+      };
       return;
     }
-    if (rival === undefined && episode.nodes.length > 1)
-      reason = { ...reason, plural: reason.text.replace(/\bits\b/g, `${node}’s`).replace(/\bit\b/, node) };
+    if (rival === undefined && episode.nodes.length > 1) reason = { ...reason, only: [node] };
     const nodes = [...new Set([...episode.nodes, ...(rival === undefined ? [] : [node, rival.node])])];
     result[host.at] = {
       ...episode,
@@ -330,7 +341,8 @@ const isSelfFenced = (episode: Episode): boolean =>
 const hasLedTo = (fault: Episode, fencing: Episode): boolean =>
   fault.effect !== null &&
   BLOCKING.includes(causesOf(fault)[0] ?? 'unknown') &&
-  fencing.beginMs <= Math.min(fault.endMs + AFTER_MS, fault.beginMs + LONGEST_MS) &&
+  fencing.beginMs <=
+    Math.min(fault.endMs + (causesOf(fault)[0] === 'unknown' ? EXPIRY_MS : AFTER_MS), fault.beginMs + LONGEST_MS) &&
   fault.nodes.some((node) => fencing.nodes.includes(node));
 
 /**
@@ -349,8 +361,11 @@ export function withFencingCauses(episodes: readonly Episode[]): Episode[] {
     }
     // The fault answers what a fencing by itself leaves open.
     const own = episode.reasons.map(({ decide: _open, ...reason }) => reason);
-    const isOfOthers = fault.prelude !== undefined || fault.nodes.some((node) => !episode.nodes.includes(node));
-    result[result.lastIndexOf(fault)] = isOfOthers
+    const isApart =
+      fault.prelude !== undefined ||
+      causesOf(fault).join() === 'unknown' ||
+      fault.nodes.some((node) => !episode.nodes.includes(node));
+    result[result.lastIndexOf(fault)] = isApart
       ? { ...episode, reasons: own, prelude: fault }
       : {
           ...episode,

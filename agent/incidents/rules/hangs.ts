@@ -14,6 +14,10 @@ interface Wait {
   readonly lines: readonly [Entry, ...Entry[]];
 }
 
+/** pmxcfs tries again for a moment at each change of the ring. */
+export const isBlocked = ({ sign, flood }: Entry<'writes'>): boolean =>
+  !sign.work && (sign.isLong === true || (flood?.count ?? 0) > 2);
+
 function waitsOf(timeline: Timeline, node: string): Wait[] {
   const waits: Wait[] = [];
   let first: Entry | undefined;
@@ -110,7 +114,7 @@ export function withHangs(timeline: Timeline, episodes: readonly Episode[]): Epi
   const inHang = coveredAt(hangs);
   const retries = timeline
     .all('writes')
-    .filter(({ sign, flood, timeMs }) => !sign.work && (flood?.count ?? 0) > 2 && !any(timeMs) && !inHang(timeMs))
+    .filter((line) => isBlocked(line) && !any(line.timeMs) && !inHang(line.timeMs))
     .map((line) => ({ line, beginMs: line.timeMs, endMs: lastMsOf(line) }));
   const blocked = inRuns(retries, 30_000).flatMap(([first, ...rest]): Episode | [] => {
     if (first === undefined) return [];

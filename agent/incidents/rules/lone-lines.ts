@@ -6,6 +6,7 @@ import type { Entry } from '../log-file.ts';
 import type { SignKind, Trigger } from '../signs/sign.ts';
 import { lastMsOf } from '../timeline/by-time.ts';
 import type { Timeline } from '../timeline/timeline.ts';
+import type { KeptLine } from '../unusual/samples.ts';
 import {
   chainOf,
   coveredAt,
@@ -17,9 +18,10 @@ import {
   type Lines,
   type Reason,
 } from './episode.ts';
-import { BOOT_LINES_MS, deathOf, shutdownsIn, withoutStop } from './fate.ts';
-import { whyArmed } from './fencing.ts';
+import { BOOT_LINES_MS, deathOf, resetByWatchdog, shutdownsIn, withoutStop } from './fate.ts';
+import { byWatchdog, EXPIRY_MS, NO_LEAD_UP, whyArmed } from './fencing.ts';
 import * as reasons from './reasons.ts';
+import { NO_CAUSE } from './reasons.ts';
 import { resourceFailures } from './resources.ts';
 import { triggerReason } from './triggers.ts';
 
@@ -63,7 +65,7 @@ function rule<Kind extends SignKind>(
 
 const always = (): boolean => true;
 const countOf = (lines: readonly Entry[]): number => lines.reduce((sum, { flood }) => sum + (flood?.count ?? 1), 0);
-const isAtStartOrStop = ({ node, timeMs }: Entry, timeline: Timeline): boolean =>
+export const isAtStartOrStop = ({ node, timeMs }: KeptLine, timeline: Timeline): boolean =>
   timeline.findAny(['start', 'boot', 'stop', 'shutdown'], node, timeMs - 60_000, timeMs + 2_000).length > 0;
 const open = (reason: Reason): Reason => ({
   ...reason,
@@ -126,8 +128,8 @@ function departures(timeline: Timeline, isFree: (line: Entry) => boolean): Episo
     const nodes = [...new Set(own.flatMap(({ sign }) => sign.peers.map((peer) => timeline.nameOf(peer))))];
     const goodbye = own.find(({ sign }) => sign.how === 'stopped');
     const [one = '', several] = own.some(({ sign }) => sign.how === 'failed')
-      ? ['it', 'they'].map((who) => `${who} stopped answering, and the lines do not show why`)
-      : ['the lines do not show why'];
+      ? ['it', 'they'].map((who) => `${who} stopped answering, and ${NO_CAUSE}`)
+      : [NO_CAUSE];
     const reason = goodbye === undefined ? reasons.unknown(one, own, several) : reasons.saidGoodbye(own, goodbye);
     return {
       nodes,
@@ -152,15 +154,16 @@ function unseenBoot(node: string, lines: Lines<'boot'>, timeline: Timeline): [st
   const wasMember = timeline.find('ring', node, lastMs - 600_000, lastMs).some(({ sign }) => sign.left.length > 0);
   if (shutdown.length > 0)
     return wasMember ? [`${node} went down`, reasons.shutDown(true, [lines[0], ...shutdown])] : null;
+  const reset = resetByWatchdog(timeline, node, lastMs - EXPIRY_MS, timeMs);
+  if (hasLines(reset)) return [`${node} was reset and booted`, byWatchdog(reset)];
   // A few old lines at the top of a log do not show how the last boot ended.
   const silence = timeline.coverage.silence(node, 'system', lastMs - 1_000, timeMs);
   if (silence === null && timeMs - lastMs > 3_600_000) return null;
-  return [
-    `${node} booted`,
+  const reason =
     silence === null
-      ? reasons.unknown('its lines do not show whether it was shut down before', lines)
-      : reasons.lostPower(lines, silence),
-  ];
+      ? reasons.unknown(`this excerpt has no shutdown before that, and ${NO_CAUSE}`, lines)
+      : reasons.lostPower(lines, silence);
+  return [`${node} booted`, { ...reason, atMs: lastMs }];
 }
 
 const DECISIVE_TRIGGERS: readonly Trigger[] = [
@@ -253,7 +256,7 @@ const DECISIVE: readonly Rule[] = [
     'anyNode',
     ['quorum'],
     (line, timeline) => !line.sign.has && !isAtStartOrStop(line, timeline),
-    (node, lines) => [`${node} lost quorum`, reasons.unknown('the lines do not show why', lines)],
+    (node, lines) => [`${node} lost quorum`, reasons.unknown(NO_CAUSE, lines)],
   ),
   { scope: 'anyNode', episodes: departures },
   rule(
@@ -335,10 +338,7 @@ const LESSER: readonly Rule[] = [
     (line, timeline) => !isAtStartOrStop(line, timeline),
     (node, lines) => {
       const why = lines.find(({ sign }) => sign.why !== undefined)?.sign.why;
-      const text =
-        why === undefined
-          ? 'the lines do not show why, or whether it reset the node'
-          : `${why}, and the lines do not show whether the watchdog reset the node`;
+      const text = why ?? NO_CAUSE;
       return [`${node} logged a warning about its watchdog`, reasons.unknown(text, lines)];
     },
   ),
@@ -346,7 +346,7 @@ const LESSER: readonly Rule[] = [
     'anyNode',
     ['orphan'],
     (line, timeline) => !isAtStartOrStop(line, timeline),
-    (node, lines) => [`Corosync ended on ${node}`, reasons.unknown('the lines do not show why', lines)],
+    (node, lines) => [`Corosync ended on ${node}`, reasons.unknown(NO_CAUSE, lines)],
   ),
   rule(
     'anyNode',
@@ -369,7 +369,7 @@ const LESSER: readonly Rule[] = [
     ({ sign }) => !sign.isMember,
     (node, lines) => [
       `${node} lost sight of ${lines[0].sign.name}`,
-      { ...reasons.unknown('the lines do not show why', lines), needs: [lines[0].sign.name] },
+      { ...reasons.unknown(NO_CAUSE, lines), needs: [lines[0].sign.name] },
     ],
   ),
 ];
@@ -422,45 +422,39 @@ function applied(
 export const decisiveLines = (timeline: Timeline, known: readonly Episode[]): Episode[] =>
   applied(DECISIVE, timeline, known, 10_000, always);
 
-/** An excerpt may have only the ring that ends a split. A whole log has Corosync's last line on each ring. */
-function loneJoin(timeline: Timeline): Episode[] {
-  const ring = timeline.all('ring').find((line) => {
-    const { node, program, sign, timeMs } = line;
-    const isExcerpt = timeline.logs.get(node)?.isRead !== true && withoutStop(timeline, node, timeMs, timeMs) === null;
-    return program === 'corosync' && sign.joined.length > 0 && isExcerpt && !isAtStartOrStop(line, timeline);
+/** A fencing has no cause of its own, so what its node has logged in the two minutes before is told first. */
+export function withLeadUps(timeline: Timeline, episodes: readonly Episode[]): Episode[] {
+  const isBare = ({ prelude, reasons: [first] }: Episode): boolean =>
+    prelude === undefined &&
+    first?.causes.join() === 'fenced' &&
+    first.evidence.some(({ sign }) => sign.kind === 'watchdog' || first.decide === NO_LEAD_UP);
+  const bare = episodes.filter(isBare);
+  if (bare.length === 0) return [...episodes];
+  const isBefore = coveredBy(
+    bare.map(({ nodes, beginMs }) => ({ nodes, beginMs: beginMs - 120_000, endMs: beginMs })),
+    0,
+  );
+  const cited = citedIn(episodes.flatMap(chainOf));
+  const counts = (line: Entry): boolean => isBefore(line.node, line.timeMs) && !cited.has(line);
+  const found = applied(
+    [...DECISIVE, ...LESSER],
+    timeline,
+    episodes.filter((one) => !isBare(one)),
+    10_000,
+    counts,
+  );
+  return episodes.map((episode) => {
+    const { nodes, beginMs } = episode;
+    const prelude = found.findLast(
+      (one) => nodes.includes(one.nodes[0] ?? '') && one.beginMs <= beginMs && one.beginMs > beginMs - 122_000,
+    );
+    return prelude !== undefined && isBare(episode) ? { ...episode, prelude } : episode;
   });
-  if (ring === undefined || timeline.all('change').length > 0) return [];
-  const { node, sign, timeMs } = ring;
-  if (sign.joined.every((peer) => timeline.nameOf(peer) === node)) return [];
-  const reason = reasons.unknown('the lines do not show why they had been apart, or how the ring went on', [ring]);
-  const effect = `${node} formed a ring with ${sign.joined.length > 1 ? 'other nodes' : 'another node'}`;
-  return [{ nodes: [node], beginMs: timeMs, endMs: timeMs, effect, reasons: [reason], evidence: [] }];
 }
 
 export function lesserLines(timeline: Timeline, known: readonly Episode[]): Episode[] {
   const isUncovered = (line: Entry): boolean =>
     timeline.logs.get(line.node)?.isRead !== true &&
     withoutStop(timeline, line.node, line.timeMs, lastMsOf(line) + 10_000) === null;
-  const found = applied(LESSER, timeline, known, GAP_MS, isUncovered);
-  if (known.length + found.length > 0) return found;
-  // "No incident" under a line with an error would mislead, so the first error is quoted.
-  const isUsual = (line: Entry): boolean =>
-    (line.program === 'pmxcfs' || line.text.includes('no active links')) && isAtStartOrStop(line, timeline);
-  const lines = timeline.complaints.filter((line) => isUncovered(line) && !isUsual(line));
-  if (!hasLines(lines)) return loneJoin(timeline);
-  const [{ node, program, text, timeMs }] = lines;
-  const reason = reasons.unknown(
-    `${program} wrote "${text.replace(/\s+/g, ' ').slice(0, 160)}", and the lines do not show why`,
-    lines,
-  );
-  return [
-    {
-      nodes: [node],
-      beginMs: timeMs,
-      endMs: timeMs,
-      effect: `${node} logged an error`,
-      reasons: [reason],
-      evidence: [],
-    },
-  ];
+  return applied(LESSER, timeline, known, GAP_MS, isUncovered);
 }

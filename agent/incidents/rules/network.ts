@@ -112,10 +112,13 @@ function lackingNodes(timeline: Timeline, rings: Rings, retransmits: readonly Sy
   return lacking.length === ring.length - 1 ? ring.filter((name) => !lacking.includes(name)) : lacking;
 }
 
-function faultyPath(nodes: readonly string[], ms: number): string {
+/** The link is named where the cluster has several, and all lines are of one. */
+function faultyPath({ links }: Timeline, nodes: readonly string[], ms: number, lines: readonly Entry[]): string {
+  const [link, ...others] = new Set(lines.flatMap(({ sign }) => ('link' in sign ? sign.link : [])));
+  const on = link !== undefined && others.length === 0 && (link > 0 || links > 1) ? ` on link ${link}` : '';
   const where =
     nodes.length > 2 ? 'The ring’s network' : `The path ${nodes.length === 2 ? 'between' : 'to'} ${listed(nodes)}`;
-  return `${where} was faulty${ms === Infinity ? '' : ` for ${duration(ms)}`}`;
+  return `${where} was faulty${on}${ms === Infinity ? '' : ` for ${duration(ms)}`}`;
 }
 
 interface Weighed extends Readonly<
@@ -225,7 +228,7 @@ function lossIn(timeline: Timeline, rings: Rings, run: readonly Symptom[]): Epis
     (timeline.roster.names.length > 2 && timeline.roster.names.every((name) => timeline.logs.has(name)));
   const effect =
     isLocated || retransmits.length === 0
-      ? faultyPath(nodes, endMs - beginMs)
+      ? faultyPath(timeline, nodes, endMs - beginMs, shown)
       : `The ring had to repeat messages for ${duration(Math.min(endMs, timeline.endMs) - beginMs)}`;
   return { nodes, beginMs, endMs, effect, reasons: [reason], evidence: [] };
 }
@@ -250,7 +253,7 @@ function bySuspect(timeline: Timeline, rings: Rings, run: readonly Symptom[]): S
 }
 
 /** Light loss takes a path down only now and then. Such flaps belong to the loss next to them. */
-function withStrayFlaps(faults: readonly Episode[], links: readonly Episode[]): Episode[] {
+function withStrayFlaps(timeline: Timeline, faults: readonly Episode[], links: readonly Episode[]): Episode[] {
   const isLoss = (episode: Episode): boolean => causesOf(episode)[0] === 'packet-loss';
   const strays = new Set(links.filter(isLoss));
   const merged: Episode[] = [];
@@ -269,7 +272,8 @@ function withStrayFlaps(faults: readonly Episode[], links: readonly Episode[]): 
     const [main, stray] = strays.has(episode) ? [last, episode] : [episode, last];
     const [beginMs, endMs] = [last.beginMs, lastEnd([last, episode])];
     const kept = main.effect === null ? main.nodes : nodes;
-    const effect = main.effect === null ? null : faultyPath(kept, endMs - beginMs);
+    const lines = [main, stray].flatMap(({ reasons: [first] }) => first?.evidence.slice(0, 100) ?? []);
+    const effect = main.effect === null ? null : faultyPath(timeline, kept, endMs - beginMs, lines);
     const both = {
       ...main,
       nodes: kept,
@@ -422,7 +426,7 @@ export function withNetworkFaults(timeline: Timeline, rings: Rings, episodes: re
   });
   return [
     ...kept,
-    ...withStrayFlaps(told, inOne(links)),
+    ...withStrayFlaps(timeline, told, inOne(links)),
     ...reformed,
     ...faultyRings(timeline).filter(
       ({ beginMs }) => !timeline.roster.names.some((node) => isOut(node, beginMs + 5_000)),

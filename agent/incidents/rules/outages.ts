@@ -5,7 +5,7 @@ import { lastBefore, within } from '../timeline/by-time.ts';
 import type { Timeline } from '../timeline/timeline.ts';
 import { byBegin, causesOf, type Episode, type Reason } from './episode.ts';
 import { BOOT_LINES_MS, fateOf, LONGEST_SPLIT_MS, resetDuring, type Absence, type Fate } from './fate.ts';
-import { cardsDown, cutReason, keyReason, linksDown, lossReason, versionReason, type Cut } from './paths.ts';
+import { cardsDown, cutReason, keyReason, linksDown, lossReason, stillDown, versionReason, type Cut } from './paths.ts';
 import * as reasons from './reasons.ts';
 
 /** A running engine finds the others within seconds. After this time something else keeps it out. */
@@ -34,9 +34,9 @@ function onsetOf(timeline: Timeline, { timeMs, partings }: Split): number {
   const lost = losses.find((entry) => entry.timeMs >= (losses.at(-1)?.timeMs ?? 0) - (entry.sign.ms ?? USUAL_TOKEN_MS));
   if (lost !== undefined) return Math.max(fromMs, lost.timeMs - (lost.sign.ms ?? USUAL_TOKEN_MS));
   const gone = partings.map(({ nodes }) => nodes[1]);
-  const down = timeline
-    .find('link', null, Math.max(fromMs, timeMs - 15_000), timeMs)
-    .find((entry) => !entry.sign.isUp && gone.includes(timeline.nameOf(entry.sign.peer)));
+  const down = stillDown(timeline, Math.max(fromMs, timeMs - 15_000), timeMs).find((entry) =>
+    gone.includes(timeline.nameOf(entry.sign.peer)),
+  );
   if (down !== undefined && sign.kind !== 'boot' && sign.kind !== 'start' && down.program === 'corosync')
     return down.timeMs;
   // Nobody saw the nodes go, so the last line of any of them is the best that is known.
@@ -263,11 +263,15 @@ class SplitJudge {
         ? reason
         : {
             ...reason,
-            text: `${other} lost it${isAlone ? ' and was alone' : ''}, and the lines do not show which of the two was at fault`,
-            plural: `${other} lost them all at once, so it may have been cut off itself, and the lines do not show which side was at fault`,
+            text: `${other} lost it${isAlone ? ' and was alone' : ''}, and ${reasons.NO_CAUSE} on either side`,
+            plural: `${other} lost them all at once, so it may have been cut off itself, and ${reasons.NO_CAUSE} on either side`,
             needs: [other],
           };
-    const found = [...(isReplaced ? [] : [own]), ...mismatch, ...cut, ...(reset === null ? [] : [reset])];
+    // The lines that show a power loss are those of the next boot. It came after the node's last line.
+    const lastMs =
+      cause === 'power-loss' ? timeline.lastLineMs(node, Math.min(absence.splitMs, runsMs) - BOOT_LINES_MS) : null;
+    const atMs = Math.min(own.atMs ?? Math.max(beginMs, lastMs ?? 0), Math.max(beginMs, absence.splitMs));
+    const found = [...(isReplaced ? [] : [{ ...own, atMs }]), ...mismatch, ...cut, ...(reset === null ? [] : [reset])];
     const evidence = [...ringLines(partings), ...(isReplaced ? reason.evidence : [])];
     const isUnseen = beginMs === this.#onsetMs && this.#split.partings[0]?.entry.sign.kind === 'boot';
     return { nodes: [node], beginMs, endMs: backMs, isUnseen, effect: null, reasons: found, evidence };
@@ -359,43 +363,6 @@ function withoutRelapses(episodes: readonly Episode[]): Episode[] {
     else if (before !== undefined && isMismatch(episode) && gapMs < 5_000)
       result[at] = joined(before, episode, [...(isRestart(before) ? [] : before.reasons), ...episode.reasons]);
     else lastOf.set(node, result.push(episode) - 1);
-  }
-  return result;
-}
-
-/** Nodes that suffer the same at the same time have one incident. */
-export function together(episodes: readonly Episode[]): Episode[] {
-  const result: Episode[] = [];
-  for (const episode of episodes.toSorted(byBegin)) {
-    const plural = (one: Episode): string => one.reasons.map((reason) => reason.plural ?? one.nodes.join()).join();
-    const from = Math.max(0, result.length - 32);
-    const at = result
-      .slice(from)
-      .findIndex(
-        (one) =>
-          one.effect === null &&
-          episode.effect === null &&
-          episode.beginMs < one.endMs &&
-          episode.beginMs - one.beginMs < (episode.reasons[0]?.isReset === true ? 30_000 : 5_000) &&
-          plural(one) === plural(episode) &&
-          !one.nodes.some((node) => episode.nodes.includes(node)),
-      );
-    const like = at < 0 ? undefined : result[from + at];
-    if (like === undefined) result.push(episode);
-    else {
-      const both = like.reasons.map((reason, index): Reason => ({
-        ...reason,
-        silences: [...(reason.silences ?? []), ...(episode.reasons[index]?.silences ?? [])],
-        evidence: [...reason.evidence, ...(episode.reasons[index]?.evidence ?? [])],
-      }));
-      result[from + at] = {
-        ...like,
-        nodes: [...like.nodes, ...episode.nodes],
-        endMs: Math.max(like.endMs, episode.endMs),
-        reasons: both,
-        evidence: [...like.evidence, ...episode.evidence],
-      };
-    }
   }
   return result;
 }

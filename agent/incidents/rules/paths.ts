@@ -55,6 +55,15 @@ export const linksDown = (timeline: Timeline, { nodes, others, onsetMs, seenMs, 
     );
   });
 
+/** The links that went down in that time, less those that were up again well before its end. */
+export function stillDown(timeline: Timeline, fromMs: number, toMs: number): Entry<'link'>[] {
+  const isHealed = ({ node, sign, timeMs }: Entry<'link'>): boolean =>
+    timeline
+      .find('link', node, timeMs, toMs - 1_000)
+      .some((one) => one.sign.isUp && one.sign.peer === sign.peer && one.sign.link === sign.link);
+  return timeline.find('link', null, fromMs, toMs).filter((line) => !line.sign.isUp && !isHealed(line));
+}
+
 /** The reason where the lines show how the path has failed. */
 export function cutReason(timeline: Timeline, cut: Cut): Reason | null {
   const { nodes, others, onsetMs, seenMs, endMs } = cut;

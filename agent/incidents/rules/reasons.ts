@@ -15,6 +15,7 @@ export const stalled = (daemon: string, ms: number, tokenMs: number | undefined,
   causes: ['stall'],
   text: `its ${daemon} was not scheduled for ${seconds(ms)}`,
   plural: 'they all stood still',
+  atMs: evidence[0].timeMs - ms,
   remedy:
     tokenMs === undefined || ms < tokenMs
       ? PAUSE_REMEDY
@@ -173,11 +174,15 @@ export const wentSilent = (evidence: Lines, silence: Silence): Reason => ({
 export const engineSilent = (daemon: string, evidence: Lines, silence: Silence, watcher: Silence | null): Reason => ({
   causes: watcher === null ? ['stall', 'crash'] : ['stall'],
   text: `its ${daemon} ${watcher === null ? 'stood still or crashed' : 'stood still'} while other programs went on`,
+  plural: `their engines ${watcher === null ? 'stood still or crashed' : 'stood still'} while other programs went on`,
   remedy: 'Look at the state of the process with ps, and restart it.',
   ...(watcher === null && { decide: 'Whether the process still existed would decide.' }),
   evidence,
   silences: watcher === null ? [silence] : [silence, watcher],
 });
+
+/** A rule knows only its own limit. describe.ts blames the lines instead where a whole log has nothing unusual. */
+export const NO_CAUSE = 'I recognise no cause';
 
 /** `text` says what the lines show, and no more. */
 export const unknown = (text: string, evidence: Lines, plural = text): Reason => ({
@@ -191,9 +196,9 @@ export const unknown = (text: string, evidence: Lines, plural = text): Reason =>
 
 /** The clauses for one node and for several. `unsure`: some log belongs to a node whose id is not known. */
 const LOG_OF_NODE = {
-  present: ['its own lines do not show why', 'their own lines do not show why'],
+  present: [NO_CAUSE, NO_CAUSE],
   missing: ['there is no log of it that would show why', 'there is no log of them that would show why'],
-  unsure: ['the lines do not show why', 'the lines do not show why'],
+  unsure: [NO_CAUSE, NO_CAUSE],
 } as const;
 
 function withoutCause(log: keyof typeof LOG_OF_NODE, evidence: Lines): Reason {
@@ -294,18 +299,15 @@ export const lostTheOthers = (others: readonly string[], evidence: Lines): Reaso
 
 export const cutOrPaused = (evidence: Lines): Reason => ({
   ...unknown(
-    'it lost the other nodes, and its lines do not show whether the network failed or it stood still',
+    `it lost the other nodes, and ${NO_CAUSE} (the network may have failed, or it stood still)`,
     evidence,
-    'they lost the other nodes, and their lines do not show whether the network failed or they stood still',
+    `they lost the other nodes, and ${NO_CAUSE} (the network may have failed, or they stood still)`,
   ),
   causes: ['link-down', 'stall', 'unknown'],
 });
 
 export const linkSilent = (peers: readonly string[], isBrief: boolean, evidence: Lines): Reason => ({
-  ...unknown(
-    `${listed(peers)} did not answer, and the lines do not show whether the network or a node was at fault`,
-    evidence,
-  ),
+  ...unknown(`${listed(peers)} did not answer, and ${NO_CAUSE} in the network or on a node`, evidence),
   causes: isBrief ? ['packet-loss', 'link-down', 'unknown'] : ['link-down', 'unknown'],
   needs: peers.slice(0, 1),
 });

@@ -1,9 +1,9 @@
 /** The known triggers of drop-outs and resets, each with its remedy. They name the cause of an episode, or stand beside it. */
 import type { IncidentCause } from '../incident.ts';
 import type { Entry } from '../log-file.ts';
-import type { SignKind, Trigger } from '../signs/sign.ts';
+import type { Trigger } from '../signs/sign.ts';
 import type { Timeline } from '../timeline/timeline.ts';
-import { chainOf, hasLines, listed, type Episode, type Lines, type Reason } from './episode.ts';
+import { hasLines, type Episode, type Lines, type Reason } from './episode.ts';
 
 interface Known {
   /** The kind of episode that it can explain. */
@@ -374,33 +374,4 @@ export function withTriggers(timeline: Timeline, episode: Episode): Episode {
   const proofs = found.filter(({ isAside }) => !isAside);
   const isReplaced = proofs.length > 0 && first.causes[0] === 'unknown';
   return { ...episode, reasons: [...proofs, ...(isReplaced ? [] : [main]), ...leads, ...rest] };
-}
-
-/** The lesser lines that are worth naming beside an unknown cause. Each completes "logged ...". */
-const CLUES = new Map<SignKind, string>([
-  ['no-memory', 'a lack of memory'],
-  ['hung', 'a stuck processor or task'],
-  ['disk', 'errors of a disk'],
-  ['card', 'a network card without a link'],
-  ['retransmit', 'retransmits'],
-  ['witness', 'the loss of the witness'],
-]);
-const CLUE_MS = 120_000;
-
-/** Adds what a node has logged just before an episode whose cause is unknown. That proves no cause, so none is added. */
-export function withClues(timeline: Timeline, episode: Episode): Episode {
-  const [first, ...rest] = episode.reasons;
-  if (first?.causes.includes('unknown') !== true) return episode;
-  const cited = chainOf(episode).flatMap(({ reasons }) => reasons.flatMap(({ evidence }) => evidence));
-  const kinds = [...CLUES.keys()].filter((kind) => !cited.some(({ sign }) => sign.kind === kind));
-  const all = timeline
-    .findAny(kinds, null, episode.beginMs - CLUE_MS, episode.beginMs + 5_000)
-    .filter(({ sign }) => !('isUp' in sign && sign.isUp));
-  const node = (all.find((line) => episode.nodes.includes(line.node)) ?? all[0])?.node;
-  const lines = all.filter((line) => line.node === node);
-  if (!hasLines(lines)) return episode;
-  const names = listed([...new Set(lines.flatMap(({ sign }) => CLUES.get(sign.kind) ?? []))]);
-  const text = `but ${node} logged ${names} around that time`;
-  const clue: Reason = { causes: [], text, plural: text, remedy: null, isAside: true, evidence: lines };
-  return { ...episode, reasons: [first, clue, ...rest] };
 }

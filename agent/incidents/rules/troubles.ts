@@ -199,7 +199,7 @@ function pmxcfsEnds(timeline: Timeline, rings: Rings, covered: Covered): Episode
       )
         reason =
           silence === null
-            ? reasons.unknown('pmxcfs started again, and the lines do not show why', [start])
+            ? reasons.unknown(`pmxcfs started again, and ${reasons.NO_CAUSE}`, [start])
             : reasons.endedWithoutStop('pmxcfs', [start], silence);
       if (reason !== null)
         found.push(

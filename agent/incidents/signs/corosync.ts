@@ -2,7 +2,7 @@
  * The messages of Corosync (exec/totemsrp.c, main.c, cmap.c, cfg.c, votequorum.c, vsf_quorum.c), of knet (libknet/threads_*.c,
  * host.c), and of corosync-qdevice (qdevices/qdevice-net-*.c, qnetd-*.c).
  */
-import { COMPLAINT, idsIn, mark, trigger, type Pattern, type Sign } from './sign.ts';
+import { idsIn, mark, trigger, type Pattern, type Sign } from './sign.ts';
 
 /** knet assumes this size until it has measured one (libknet/threads_pmtud.c), less the headers of encryption. */
 const UNMEASURED_MTU = 576;
@@ -20,7 +20,6 @@ export const COROSYNC: readonly Pattern[] = [
     /host: (\d+) link: (\d+) is (up|down)/,
     (peer, link, state) => ({ kind: 'link', peer: Number(peer), link: Number(link), isUp: state === 'up' }),
   ],
-  [/host: \d+ has no active links/, COMPLAINT],
   [/^\[(?:QB|SERV|WD) *\] (?!Unloading)|^\[KNET *\] (?:host: host|link: Resetting)/, () => null],
   [/Completed service synchronization/, mark('ring-routine')],
   [
@@ -123,7 +122,6 @@ export const COROSYNC: readonly Pattern[] = [
   [/The network interface is down/, { kind: 'card', name: 'of Corosync', isUp: false }],
   [/(?:local addr: |The network interface \[)([\da-fA-F.:]+)[,\]]/, (address) => ({ kind: 'identity', address })],
   [/lost contact with quorum device/, { kind: 'witness', isUp: false }],
-  [/\] (?:Can't|Cannot|Couldn't|Unable to|Corosync Executive couldn't|Received too big message) /, COMPLAINT],
 ];
 
 export const QNETD: readonly Pattern[] = [

@@ -2,7 +2,7 @@
  * The messages of Pacemaker 1.1 to 3 (daemons/controld, fenced, execd and pacemakerd, lib/pengine/unpack.c) and of sbd
  * (src/sbd-inquisitor.c, sbd-md.c, sbd-cluster.c, sbd-pacemaker.c).
  */
-import { COMPLAINT, guestName, trigger, type Pattern, type Sign } from './sign.ts';
+import { guestName, trigger, type Pattern, type Sign } from './sign.ts';
 
 /** The patterns below are tried only on lines with one of these words: Pacemaker's own log has many others. */
 export const PACEMAKER_WORDS =
@@ -165,7 +165,6 @@ export const PACEMAKER: readonly Pattern[] = [
   [/Connection to the CPG API failed|Lost connection to cluster layer/, { kind: 'orphan' }],
   [/Could not connect to (?:the )?(?:Corosync|CPG|Cluster Configuration)/, { kind: 'no-engine' }],
   [/: Shutdown complete$/, { kind: 'shutdown', isHint: true }],
-  [/(?:^|\s)(?:error|crit|emerg): |fatal (?:failure|error)|is unclean|^segfault at/, COMPLAINT],
 ];
 
 const armed = (why: string): Sign => ({ kind: 'watchdog', state: 'armed', why });
@@ -195,7 +194,7 @@ export const SBD: readonly Pattern[] = [
     { kind: 'watchdog', state: 'armed' },
   ],
   [/Cannot open watchdog device:? '?([^\s':]+)/, trigger('no-watchdog')],
-  [/[Aa]borting start-up|No devices were available|(?:^|\s)(?:crit|emerg): /, COMPLAINT],
+  [/Servant (?:pcmk|cluster) is healthy|(?:pcmk|cluster) health check: OK/, { kind: 'fed' }],
 ];
 
 /** The lock manager of GFS2 and shared LVM fences by itself, or through Pacemaker (dlm_controld/fence.c and daemon_cpg.c). */
@@ -211,11 +210,7 @@ export const DLM: readonly Pattern[] = [
       why: `the agent of dlm_controld returned ${result}`,
     }),
   ],
-  [/wait for (?:fencing|quorum)|due to stateful merge|cluster is down/, COMPLAINT],
 ];
-
-/** A resource agent logs under its own name and that of its resource, such as Filesystem(data). */
-export const RESOURCE_AGENT: readonly Pattern[] = [[/^(?:ERROR|CRIT): /, COMPLAINT]];
 
 /** The fence agents log under their own names (lib/fencing.py.py of fence-agents). */
 export const FENCE_AGENT: readonly Pattern[] = [

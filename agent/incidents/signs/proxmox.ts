@@ -1,5 +1,5 @@
 /** The messages of Proxmox VE: pmxcfs (pve-cluster: src/pmxcfs), HA (pve-ha-manager: src/PVE/HA, src/watchdog-mux.c), and tasks. */
-import { COMPLAINT, guestName, mark, trigger, type Pattern, type Sign } from './sign.ts';
+import { guestName, mark, trigger, type Pattern, type Sign } from './sign.ts';
 
 export const PMXCFS: readonly Pattern[] = [
   [
@@ -22,6 +22,11 @@ export const PMXCFS: readonly Pattern[] = [
     /^\[database\] crit: (found entry with duplicate name '[^']*'|missing directory inode|parent is not a directory|DB load failed)/,
     (why) => ({ kind: 'bad-config', daemon: 'pmxcfs', why: `config.db is damaged: ${why}` }),
   ],
+  // pmxcfs tries ten times a second, and gives up after a hundred tries (dfsm.c).
+  [
+    /cpg_send_message (?:retry (?:[3-9]|10)0|retried 100 times|failed: (?:6|CS_ERR_TRY_AGAIN))\b/,
+    { kind: 'writes', work: false, isLong: true },
+  ],
   [/cpg_(?:send_message|join) retry \d+/, { kind: 'writes', work: false }],
   [/notice: resolved node name/, { kind: 'start', daemon: 'pmxcfs' }],
   [/unable to acquire pmxcfs lock/, { kind: 'second-copy', daemon: 'pmxcfs' }],
@@ -31,19 +36,16 @@ export const PMXCFS: readonly Pattern[] = [
     /crit: .*(?:disk I\/O error|disk image is malformed|readonly database|Read-only file system|Input\/output error)/,
     { kind: 'disk', fault: 'failing', hits: true },
   ],
-  [/\] crit: /, COMPLAINT],
 ];
 
 export const HA: readonly Pattern[] = [
-  [
-    /^client (?:watchdog expired|(?:\(PID \d+\) )?did not stop watchdog)|^client \(PID \d+\) watchdog expired/i,
-    { kind: 'watchdog', state: 'expired' },
-  ],
+  [/^(?:client (?:\(PID \d+\) )?)?(?:watchdog expired|did not stop watchdog)/i, { kind: 'watchdog', state: 'expired' }],
   [/watchdog is about to expire/, { kind: 'watchdog', state: 'armed', why: 'an HA service had stopped feeding it' }],
   [
     /lost lock 'ha_(?:agent_\S+|manager)_lock|=> lost_(?:agent|manager)_lock/,
     { kind: 'watchdog', state: 'armed', why: 'HA had lost its lock in /etc/pve' },
   ],
+  [/watchdog was updated before expiring|lost_(?:agent|manager)_lock => (?:active|master)/, { kind: 'fed' }],
   [/(?:unable to open watchdog socket -|^watchdog open:) (.*)/, trigger('no-watchdog')],
   [/^(?:shutdown|reboot) LRM, /, { kind: 'shutdown' }],
   [/node '([^']+)': state changed from '\w+' => 'fence'/, (peer) => ({ kind: 'fence', peer, state: 'assumed' })],
@@ -68,23 +70,14 @@ export const HA: readonly Pattern[] = [
     /recover service '([^']+)' from fenced node '([^']+)' to node '([^']+)'/,
     (id, from, to) => ({ kind: 'guest', name: guestName(id), from, to }),
   ],
-  [
-    /^(?:ERROR: |got unexpected error|unable to |watchdog update failed|exit watchdog-mux with active)|is in an error state|no recovery node found/,
-    COMPLAINT,
-  ],
 ];
 
 const job = (name: string, isOver: boolean): Sign => ({ kind: 'job', name, isOver });
 
-/** The daemons of Proxmox VE log these when /etc/pve is read-only, away or slow (pve-cluster: PVE/Cluster.pm). */
-export const CLIENTS: readonly Pattern[] = [
-  [/no quorum!|^ipcc_send_rec\S* failed|got lock request timeout/, COMPLAINT],
-];
-
 export const FIREWALL: readonly Pattern[] = [[/^starting server/, () => trigger('firewall-loaded')('pve-firewall')]];
 
 /** The patterns below are tried only on lines with one of these words: pvedaemon logs each login and each console. */
-export const TASK_WORDS = /networking:|ackup |[Ss]top|shutdown:|cleanup |igrate:|quorum!|ipcc_|lock request/;
+export const TASK_WORDS = /networking:|ackup |[Ss]top|shutdown:|cleanup |igrate:/;
 
 export const TASKS: readonly Pattern[] = [
   [/starting task UPID:(?:[^:]*:){4}srvreload:networking:/, trigger('network-restart')],
@@ -99,5 +92,4 @@ export const TASKS: readonly Pattern[] = [
     /(starting|end) task UPID:(?:[^:]*:){4}(qm|vz)m?igrate:(\d+):/,
     (state, type, id) => job(`the migration of ${type === 'qm' ? 'VM' : 'CT'} ${id}`, state === 'end'),
   ],
-  ...CLIENTS,
 ];

@@ -2,8 +2,8 @@
 import type { LogLine } from '../lines/parse-lines.ts';
 import { copyOf } from '../lines/split-lines.ts';
 import { COROSYNC, QDEVICE, QNETD, RETRANSMIT } from './corosync.ts';
-import { DLM, FENCE_AGENT, PACEMAKER, PACEMAKER_WORDS, RESOURCE_AGENT, SBD } from './pacemaker.ts';
-import { CLIENTS, FIREWALL, HA, PMXCFS, TASK_WORDS, TASKS } from './proxmox.ts';
+import { DLM, FENCE_AGENT, PACEMAKER, PACEMAKER_WORDS, SBD } from './pacemaker.ts';
+import { FIREWALL, HA, PMXCFS, TASK_WORDS, TASKS } from './proxmox.ts';
 import { mayBeOwn, OWN_PREFIX, RINGMASTER } from './ringmaster.ts';
 import { firstSign, type Pattern, type Sign } from './sign.ts';
 import { KERNEL, mayBeKernelSign, MULTIPATH, SYSTEMD } from './system.ts';
@@ -35,7 +35,6 @@ const FILTERS = new Map<readonly Pattern[], (message: string) => boolean>([
   [KERNEL, mayBeKernelSign],
   [PACEMAKER, (message) => PACEMAKER_WORDS.test(message)],
   [TASKS, (message) => TASK_WORDS.test(message)],
-  [CLIENTS, (message) => TASK_WORDS.test(message)],
 ]);
 
 /** The programs whose lines can have a sign, besides the agent's own. */
@@ -47,16 +46,11 @@ export interface Meaning {
   readonly text: string;
 }
 
-const MAX_TEXT = 300;
+export const MAX_TEXT = 300;
+/** syslog keeps the kernel's own time in front of the message. */
+export const UPTIME = /^\[ *\d+\.\d+\] /;
 const MAX_REMEMBERED = 1_000;
 const MAX_READERS = 200;
-
-/** These programs are not read from a node, but people paste their lines. */
-function patternsOfOther(program: string): readonly Pattern[] | undefined {
-  if (program.startsWith('fence_')) return FENCE_AGENT;
-  if (program.endsWith(')')) return RESOURCE_AGENT;
-  return /^pve(?:statd|proxy|sr)$/.test(program) ? CLIENTS : undefined;
-}
 
 type Reader = (message: string) => Meaning | null;
 
@@ -74,8 +68,7 @@ function readerOf(program: string, patterns: readonly Pattern[]): Reader {
     const found = known.get(message);
     if (found !== undefined) return found;
     const key = copyOf(message.slice(0, 2 * MAX_TEXT));
-    // syslog keeps the kernel's own time in front of the message.
-    const text = key.replace(patterns === RINGMASTER ? OWN_PREFIX : /^\[ *\d+\.\d+\] /, '').trimEnd();
+    const text = key.replace(patterns === RINGMASTER ? OWN_PREFIX : UPTIME, '').trimEnd();
     const sign = firstSign(patterns, text);
     const name = patterns === RINGMASTER ? key.slice(0, key.indexOf(':')) : program;
     const meaning = sign && { sign, program: name, text: text.slice(0, MAX_TEXT) };
@@ -93,7 +86,7 @@ export function signReader(): (line: LogLine) => Meaning | null {
     if (program !== 'corosync' && mayBeOwn(message) && OWN_PREFIX.test(message)) return readOwn(message);
     let read = readers.get(program);
     if (read === undefined) {
-      const patterns = PATTERNS.get(program) ?? patternsOfOther(program);
+      const patterns = PATTERNS.get(program) ?? (program.startsWith('fence_') ? FENCE_AGENT : undefined);
       if (readers.size >= MAX_READERS) readers.clear();
       readers.set(program, (read = patterns === undefined ? null : readerOf(program, patterns)));
     }

@@ -127,8 +127,10 @@ export type Sign =
   | { kind: 'disk'; fault: 'full' | 'failing'; hits: boolean }
   /** sbd's disk is slow or away, or (`device` is null) sbd has no sign of life from its servants. */
   | { kind: 'sbd-late'; device: string | null; seconds: number | null }
-  /** pmxcfs cannot send, or can write again. */
-  | { kind: 'writes'; work: boolean }
+  /** pmxcfs cannot send, or can write again. `isLong`: it has tried for seconds. */
+  | { kind: 'writes'; work: boolean; isLong?: boolean }
+  /** The process that had stopped feeding the watchdog feeds it again. */
+  | { kind: 'fed' }
   /** The node's watchdog is no longer fed (`armed`), resets it now, or has caused the last boot. `why` is a clause. */
   | { kind: 'watchdog'; state: 'armed' | 'expired' | 'caused-boot'; why?: string }
   /**
@@ -155,8 +157,8 @@ export type Sign =
   | { kind: 'resource'; name: string; on: string | null; action: string; result: string; isRecalled: boolean }
   /** The agent of a resource says why it fails. */
   | { kind: 'agent-error'; name: string; why: string }
-  /** An error that no rule knows. It is quoted when the lines show nothing else. */
-  | { kind: 'complaint' }
+  /** No rule knows the line. */
+  | { kind: 'unusual' }
   /** HA has decided to start a guest or resource on another node. */
   | { kind: 'guest'; name: string; from: string; to: string }
   | { kind: 'guest-stop' }
@@ -216,8 +218,6 @@ export function firstSign(patterns: readonly Pattern[], message: string): Sign |
     ? sign(...(pattern.exec(message) ?? []).slice(1).map((group) => group ?? ''))
     : sign;
 }
-
-export const COMPLAINT: Sign = { kind: 'complaint' };
 
 export const mark = (name: Mark): Sign => ({ kind: 'mark', mark: name });
 

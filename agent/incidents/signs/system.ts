@@ -1,7 +1,7 @@
 /** The messages of the kernel, of systemd, and of the programs that set the clock or watch network cards. */
 import { refusalOf } from './corosync.ts';
 import { PACEMAKER_DAEMON } from './pacemaker.ts';
-import { COMPLAINT, firstSign, mark, trigger, type Daemon, type Pattern, type Sign, type Trigger } from './sign.ts';
+import { firstSign, mark, trigger, type Daemon, type Pattern, type Sign, type Trigger } from './sign.ts';
 
 /** The cards of guests and containers come and go with them. */
 const GUEST_CARD = /^(?:tap|veth|fwbr|fwpr|fwln|vnet|virbr|docker|br-|cali|lxc|tun|wl|usb|idrac|lo$)/;
@@ -34,7 +34,7 @@ const ofDaemon =
 const killed = (process: string): Sign => ({ kind: 'out-of-memory', daemon: daemonOf(process), process });
 
 const KERNEL_WORDS =
-  /[Ll]ink|LINK|Linux version|Kill|oom-kill|segfault|traps:|panic|Oops|BUG|lockup|LOCKUP|stall|blocked|Call Trace|\[#\d|reset reason|timed out|shut down|[Ee]rror|read-only|Aborting|suspended|[Ww]atchdog|WATCHDOG|softdog|Hang|active interface|entered disabled|[Cc]arrier|Shutting down|exception Emask|bond|own address|table full|uplicate address|hrtimer|PM: |Hypervisor|emperature|HARDWARE PROT|not responding|[Rr]eset adapter|[Tt][Xx].?(?:timeout|hang)/;
+  /[Ll]ink|LINK|Linux version|Kill|oom-kill|segfault|traps:|panic|Oops|BUG|lockup|LOCKUP|stall|blocked|\[#\d|reset reason|timed out|shut down|[Ee]rror|read-only|Aborting|suspended|[Ww]atchdog|WATCHDOG|softdog|Hang|active interface|entered disabled|[Cc]arrier|Shutting down|exception Emask|bond|own address|table full|uplicate address|hrtimer|PM: |Hypervisor|emperature|HARDWARE PROT|not responding|[Rr]eset adapter|[Tt][Xx].?(?:timeout|hang)/;
 
 /** The patterns below are tried only on the lines that pass this test: a firewall or the audit may log a million others. */
 export const mayBeKernelSign = (message: string): boolean =>
@@ -128,7 +128,6 @@ export const KERNEL: readonly Pattern[] = [
     /([A-Za-z][\w.@-]*):? (?:NIC )?(?:Copper |SerDes |PCIe |[Ff]iber )?(?:[Ll]ink|LINK|[Cc]arrier) (?:is |status is |status: )?(Up|Down|up|down|UP|DOWN|lost|off)\b/,
     card,
   ],
-  [/^Call Trace:/, COMPLAINT],
 ];
 
 /** libmultipath/structs_vec.c */
@@ -216,10 +215,6 @@ export const SYSTEMD: readonly Pattern[] = [
   [
     /device \((\S+)\): (?:carrier: link disconnected|state change: activated -> unavailable \(reason 'carrier-changed')/,
     (name) => card(name, 'down'),
-  ],
-  [
-    /^(?:corosync|pacemaker|sbd|pve-cluster|pve-ha-\w+|watchdog-mux)[\w-]*\.service: Failed with|^(?:Failed to start|Dependency failed for) .*(?:[Cc]orosync|[Pp]acemaker|cluster filesystem)/,
-    COMPLAINT,
   ],
   ...ROUTINE,
 ];

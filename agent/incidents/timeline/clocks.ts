@@ -99,7 +99,8 @@ function placeOfStep(track: Track, from: number, to: number, stepMs: number): nu
 function shift(track: Track, anchors: readonly Anchor[]): void {
   if (anchors.every(({ aheadMs }) => aheadMs === 0)) return;
   const { entries, activity } = track;
-  for (const entry of track.complaints) entry.timeMs -= anchors[0]?.aheadMs ?? 0;
+  for (const line of track.samples.all())
+    line.timeMs -= (anchors.findLast(({ at }) => (entries[at]?.place ?? 0) <= line.place) ?? anchors[0])?.aheadMs ?? 0;
   let run = 0;
   let next = 0;
   const aheadMs = (): number => anchors[run]?.aheadMs ?? 0;

@@ -32,11 +32,11 @@ export interface Roster {
   senderOf(from: string): string | 'stranger';
 }
 
-const CLUSTER_PROGRAM =
+export const CLUSTER_PROGRAM =
   /^(?:corosync|engine|pmxcfs|pacemaker|crmd|pengine|stonith|sbd|dlm_controld|pve-ha|watchdog-mux)/;
 /** Files with these names tell what they have, and not whose they are. */
 const GENERAL_NAME =
-  /^(?:corosync|pacemaker|cluster|syslog|messages|daemon|kern|journal|ha-log|events|paste|standard input|log)/i;
+  /^(?:corosync|pacemaker|cluster|syslog|messages|daemon|kern|journal|auth\b|secure\b|dpkg|ha-log|events|paste|standard input|log)/i;
 const NO_NAME = 'this node';
 
 const isAddress = (text: string): boolean => /^[\d.]+$|:/.test(text);
@@ -85,14 +85,16 @@ function ownersIn(
   // A node that was renamed has two host names in its log.
   const isOfStem = listedAs(stem) !== undefined && new Set(hosts.flatMap(({ host }) => listedAs(host) ?? [])).size < 2;
   if (file.isRead || file.isStale || isOfStem) return () => stem;
-  const byFile = GENERAL_NAME.test(stem) ? (/([^/]+)\/[^/]*$/.exec(file.name)?.[1] ?? NO_NAME) : stem;
+  // A number would be taken for the id of a node.
+  const named = /^\d+$/.test(stem.replace(/\.[a-z]+$/, '')) ? `the node of ${file.name}` : stem;
+  const byFile = GENERAL_NAME.test(stem) ? (/([^/]+)\/[^/]*$/.exec(file.name)?.[1] ?? NO_NAME) : named;
   if (main === undefined) return () => byFile;
   const isBorrowed =
     !stem.toLowerCase().includes(short(main)) &&
     !GENERAL_NAME.test(stem) &&
     hosts.length === 1 &&
     all.some((one) => one.host === main && isOtherNode(one, own));
-  return isBorrowed ? () => stem : (track) => (hasHost(track) ? track.host : main);
+  return isBorrowed ? () => named : (track) => (hasHost(track) ? track.host : main);
 }
 
 export function rosterOf(files: readonly LogFile[], nodelist: readonly ConfNode[]): Roster {

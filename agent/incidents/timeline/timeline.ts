@@ -124,8 +124,6 @@ export class Timeline {
   /** The time of the last line of all logs. */
   readonly endMs: number;
   readonly coverage: Coverage;
-  /** The errors that no rule knows. They are no entries, so that they change no other answer. */
-  readonly complaints: readonly Entry[];
   /** The lines of some file lack this. */
   readonly lacks: 'date' | 'time' | null;
   readonly #programs: ReadonlySet<string>;
@@ -147,11 +145,6 @@ export class Timeline {
         lines: log.tracks.reduce((sum, { lines }) => sum + lines, 0),
       });
     }
-    this.complaints = roster.logs
-      .flatMap(({ name, tracks }) =>
-        tracks.flatMap(({ complaints }) => complaints.map((line) => ({ ...line, node: name }))),
-      )
-      .sort(byTime);
     for (const [name, { entries }] of this.logs) this.#lists.set(name, byKind(entries));
     this.#lists.set(null, ofAllNodes([...this.#lists.values()]));
     this.endMs = Math.max(

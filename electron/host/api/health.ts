@@ -3,6 +3,7 @@ import type { Checkup } from '../../../agent/health/checkup/checkup.ts';
 import type { Finding } from '../../../agent/health/finding.ts';
 import type { LinkSeries, LoadSeries } from '../../../agent/health/link-history/series.ts';
 import type { Explanation } from '../../../agent/incidents/incident.ts';
+import type { LinesAround, WantedLine } from '../../../agent/incidents/lines/lines-around.ts';
 import type { FoundLines, LineQuery } from '../../../agent/incidents/nodes/raw-lines.ts';
 import type { ReportContents } from '../../../agent/support-report/collect.ts';
 
@@ -21,6 +22,8 @@ export interface IncidentCalls {
   /** Reads the logs of all nodes, also of an adopted cluster. A later call reads only what is new. */
   incidents(clusterId: string, sinceMs: number): Promise<Explanation>;
   logLines(clusterId: string, query: LineQuery): Promise<FoundLines & Pick<Explanation, 'notes'>>;
+  /** The log of a node at a line of an incident. */
+  linesAround(clusterId: string, line: WantedLine): Promise<LinesAround>;
   /** Collects a report to send. Its archive is kept for ten minutes, or until its last piece is read. */
   supportReport(clusterId: string, sinceMs: number): Promise<CollectedReport>;
   /** In base64. The first piece is 0. */

@@ -1,6 +1,6 @@
 /** The calls that examine a cluster: incidents, the check-up and a report. They only read. */
 import { z } from 'zod';
-import { clusterIncidents, clusterLines } from '../incidents/cluster-incidents.ts';
+import { clusterIncidents, clusterLines, linesAround } from '../incidents/cluster-incidents.ts';
 import { reportPiece, supportReport } from '../incidents/support-report.ts';
 import type { Calls } from './call.ts';
 import { id } from './schemas.ts';
@@ -26,6 +26,11 @@ export const incidentCalls = {
     ]),
     permission: 'always',
     run: ({ fleet }, clusterId, query) => clusterLines(fleet, clusterId, query),
+  },
+  linesAround: {
+    input: z.tuple([id, z.object({ time: z.iso.datetime(), node: z.string().max(255), text: z.string().max(1000) })]),
+    permission: 'always',
+    run: ({ fleet }, clusterId, line) => linesAround(fleet, clusterId, line),
   },
   supportReport: {
     input: z.tuple([id, time]),

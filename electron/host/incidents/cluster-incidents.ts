@@ -1,7 +1,8 @@
 /** Reads the logs of a cluster's hosts over SSH, with or without an agent there, and keeps them packed for the next call. */
 import type { Explanation } from '../../../agent/incidents/incident.ts';
+import { LineFinder, type LinesAround, type WantedLine } from '../../../agent/incidents/lines/lines-around.ts';
 import { findLines, type FoundLines, type LineQuery } from '../../../agent/incidents/nodes/raw-lines.ts';
-import { explainNodes, readNodeLogs, SCRIPT_MS } from '../../../agent/incidents/nodes/read-nodes.ts';
+import { explainNodes, logText, readNodeLogs, SCRIPT_MS } from '../../../agent/incidents/nodes/read-nodes.ts';
 import type { LogSource, NodeLogs } from '../../../agent/incidents/nodes/read-nodes.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
 import type { Fleet } from '../fleet/fleet.ts';
@@ -78,6 +79,13 @@ export async function clusterIncidents(fleet: Fleet, clusterId: string, sinceMs:
     ...explanation,
     incidents: explanation.incidents.filter(({ end, ongoing }) => ongoing || Date.parse(end) >= sinceMs),
   };
+}
+
+export async function linesAround(fleet: Fleet, clusterId: string, line: WantedLine): Promise<LinesAround> {
+  const { logs } = await read(fleet, clusterId, Date.parse(line.time));
+  const finder = new LineFinder(line);
+  for (const log of logs) if (log.node === line.node) await finder.text(log.node, Date.now(), logText(log));
+  return finder.found;
 }
 
 export async function clusterLines(

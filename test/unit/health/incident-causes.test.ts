@@ -1,7 +1,6 @@
 /** The causes that a lab cannot provoke. Each message is worded as in the source of its program. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { incidentFinding } from '../../../agent/incidents/incident.ts';
 import { cut, dead, explained, found, Logs, PAUSE, STOP, summary, verdicts, without } from './incident-logs.ts';
 
 test('a pause during a backup is one sentence, with the ring as it was', async () => {
@@ -21,7 +20,6 @@ test('a pause during a backup is one sentence, with the ring as it was', async (
     [incident.during.members, incident.during.absent, incident.during.linksDown.length],
     [['pve1', 'pve2'], ['pve3'], 2],
   );
-  assert.deepEqual([incidentFinding(incident).id, incidentFinding(incident).nodes], ['incident-stall', ['pve3']]);
 });
 
 test('the kernel decides between a dead link and a cut in one direction, in the words of each driver', async () => {

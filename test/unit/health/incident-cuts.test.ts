@@ -142,6 +142,17 @@ function faultsOf(incident: Incident, whole: readonly Incident[]): string[] {
   ];
 }
 
+/** Each clause after a "then" is a step, and no step in front of it in the summary is later. */
+function assertInOrder({ steps, summary }: Incident): void {
+  const times = steps.map(({ time }) => time);
+  assert.deepEqual(times, times.toSorted());
+  for (const { index } of summary.matchAll(/; then /g)) {
+    const before = steps.find(({ text }) => summary.slice(0, index).endsWith(text));
+    const after = steps.findLast(({ text }) => summary.startsWith(text, index + '; then '.length));
+    assert.ok(before !== undefined && after !== undefined && before.time <= after.time, summary);
+  }
+}
+
 /** The whole answer has the same fact in other words. */
 const isImplied = (claim: string, { causes, during }: Incident): boolean =>
   (claim === 'kept quorum' && during.quorate === true) ||
@@ -174,6 +185,7 @@ for (const [name, textsOf] of Object.entries(KNOWN)) {
       if (Object.entries(cut).every(([file, text]) => !file.endsWith('.log') || !/\d:\d\d/.test(text))) continue;
       for (const incident of (await explained(cut)).incidents) {
         assert.ok(incident.evidence.length > 0, incident.summary);
+        assertInOrder(incident);
         for (const fault of faultsOf(incident, whole))
           if (!wrong.has(fault))
             wrong.set(

@@ -20,7 +20,7 @@ test('the HA of Proxmox VE: a watchdog resets a node that is cut off, and not on
   const expired = recovered(alone().say(3, 160, 'watchdog-mux', 'client watchdog expired - disable watchdog updates'));
   assert.equal(
     await summary(expired),
-    'pve3 dropped out for 3 min: its network card eno1 lost its link; then its watchdog fenced it. The cluster kept quorum; HA assigned VM 104 to pve1.',
+    'pve3 dropped out for 3 min: its network card eno1 lost its link; then its watchdog fenced it. The cluster kept quorum; HA assigned VM 104 to pve1; pve3 booted.',
   );
   assert.deepEqual(await found(expired), ['pve3: link-down, fenced']);
   // The reset often takes the last lines with it.
@@ -40,7 +40,7 @@ test('a fencing belongs to the fault that blocked /etc/pve before it', async () 
   const FULL = '[database] crit: commit transaction failed: database or disk is full#010';
   assert.equal(
     await summary(fenced(dead().say(3, 25, 'pmxcfs', FULL))),
-    'pve3 dropped out once in 4 min: its disk was full; then its watchdog fenced it. The cluster kept quorum; any guests on pve3 stopped.',
+    'pve3 dropped out once in 4 min: its disk was full; then its watchdog fenced it. The cluster kept quorum; any guests on pve3 stopped; pve3 booted.',
   );
   assert.deepEqual(await found(fenced(dead().say(2, 25, 'pmxcfs', FULL))), ['pve2: disk', 'pve3: fenced']);
   const died = dead().say(3, 25, 'systemd', 'pve-cluster.service: Main process exited, code=killed, status=6/ABRT');

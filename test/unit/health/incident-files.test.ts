@@ -69,6 +69,12 @@ test('a cut archive is refused when it is all there is, and named beside other l
   assert.deepEqual([verdicts(inner), inner.notes], [RIGHT, ['all/old.gz cannot be read: it is cut off or damaged.']]);
 });
 
+test('a gzip file is called damaged wherever it is cut', async () => {
+  const packed = gzipSync(texts['pve1.log'] ?? '');
+  for (let length = 11; length < packed.length - 8; length += 1)
+    assert.match(await refusal({ 'a.gz': packed.subarray(0, length) }), /cannot be read/, `${length} bytes`);
+});
+
 test('every file that is passed over is named with its reason', async () => {
   const { notes } = await explained({
     ...texts,
@@ -82,7 +88,7 @@ test('every file that is passed over is named with its reason', async () => {
     notes.map((note) => note.slice(0, 42)),
     [
       'a.png is no text.',
-      'Each of dpkg.log, notes.txt has no line of',
+      'Each of notes.txt, dpkg.log has no line of',
       'secret.zip has a password. Unpack it first',
       'system.journal is a binary journal. Print ',
     ],

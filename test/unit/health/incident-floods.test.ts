@@ -13,7 +13,10 @@ test('an early incident outlasts more events than a file may keep', async () => 
   const others = Object.fromEntries(['a', 'b', 'c', 'd', 'e'].map((name) => [`${name}.txt`, 'a note']));
   const explanation = await explained({ ...texts, ...others });
   assert.deepEqual(verdicts(explanation), ['pve3: stall']);
-  assert.equal(explanation.notes[0], 'pve3.log has too many events: some of its first ones are left out.');
+  assert.equal(
+    explanation.notes[0],
+    'pve3.log has too many events: 49 % of them are left out, the first ones in the file. Save a shorter time.',
+  );
 });
 
 test('a node that gives up asking for a large message is part of that incident', async () => {

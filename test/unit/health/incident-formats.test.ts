@@ -151,18 +151,18 @@ test('so do lines as people paste them, word for word', async () => {
   }
 });
 
-test('the parser says when a text shows that it is an excerpt', () => {
+test('the parser tells each mark of an omission', () => {
   const log = clean['pve1.log'] ?? '';
-  const formOf = (text: string): string => {
+  const gapsIn = (text: string): number => {
     let gaps = 0;
     const parser = new LineParser(BEGIN_MS, { line: () => undefined, gap: () => (gaps += 1) });
     for (const line of text.split('\n')) parser.read(line);
     parser.end();
-    return `${parser.form} ${gaps}`;
+    return gaps;
   };
   assert.deepEqual(
-    [log, `-- Boot 0123 --\n${log}`, `# journalctl | grep TOTEM\n${log}`, `${log}[...]\n${log}--\n${log}`].map(formOf),
-    ['unknown 0', 'journal 0', 'excerpt 0', 'excerpt 2'],
+    [log, `-- Boot 0123 --\n${log}`, `# journalctl | grep TOTEM\n${log}`, `${log}[...]\n${log}--\n${log}`].map(gapsIn),
+    [0, 0, 0, 2],
   );
 });
 

@@ -87,16 +87,16 @@ test('a node is called alone only by a list of members, and lesser lines stand b
   assert.match(await said(ring), /db1 lost it, and/);
   assert.match(await said(ring, at(9, 'db1 corosync[7]: [QUORUM] Members[1]: 1')), /db1 lost it and was alone/);
   const lockup = at(1, 'db1 kernel: watchdog: BUG: soft lockup - CPU#1 stuck for 22s! [kvm:8]');
-  assert.match(await said(lockup, ring), /, but db1 logged a stuck processor or task around that time\.$/);
+  assert.match(await said(lockup, ring), /just before: kernel on db1 wrote .watchdog: BUG: soft lockup/);
 });
 
-test('an error that no rule knows is quoted, unless the log shows that nothing followed', async () => {
+test('an error that no rule knows is quoted, also in a whole log', async () => {
   const logs = new Logs().say(1, 100, 'pacemaker-based', 'error: Could not write the CIB');
   assert.match(
     (await explained(logs.texts())).incidents[0]?.summary ?? '',
     /^pve1 logged an error: pacemaker-based wrote "error: Could not write the CIB"/,
   );
-  assert.deepEqual((await explained(logs.whole(0, 200).texts())).incidents, []);
+  assert.match((await explained(logs.whole(0, 200).texts())).incidents[0]?.summary ?? '', /^pve1 logged an error/);
 });
 
 test('a node that loses all the nodes that its log names may be the one that was cut off', async () => {
@@ -112,7 +112,7 @@ test('a lesser incident does not hide the line that says more', async () => {
       at(1, 'db1 corosync[7]: [TOTEM ] A processor failed, forming new configuration.'),
       at(5, 'db1 corosync[7]: [TOTEM ] Failed to receive the leave message. failed: 2 3'),
     ),
-    'node 2 and node 3 left the ring of db1: they stopped answering, and the lines do not show why.',
+    'node 2 and node 3 left the ring of db1: they stopped answering, and I recognise no cause.',
   );
   const error = at(1, 'db1 /fence_ipmilan: Failed: Timed out waiting to power ON');
   assert.match(await said(error), /a fence device failed \(Timed out waiting to power ON\)/);
@@ -155,7 +155,7 @@ test('the programs around the cluster are read too', async () => {
 
 test('an excerpt with only a join says so, and a whole log does not', async () => {
   const join = at(1, 'db1 corosync[7]: [TOTEM ] A new membership (1.8) was formed. Members joined: 3');
-  assert.match(await said(join), /^db1 formed a ring with another node: the lines do not show why they had been apart/);
+  assert.match(await said(join), /^db1 formed a ring with another node: they had been apart/);
   assert.deepEqual((await explained(new Logs().ring(100, [1, 2, 3], 'joined: 3').texts())).incidents, []);
 });
 
@@ -163,7 +163,7 @@ test('a line keeps its program when another daemon has logged the same words', a
   const lines = ['db1 attrd', 'db2 crmd'].map((writer, second) => at(second, `${writer}[7]: error: No room`));
   const [incident] = (await explained({ paste: lines.join('\n') })).incidents;
   assert.deepEqual(
-    incident?.evidence.map(({ program }) => program),
+    incident?.unusual.map(({ program }) => program),
     ['attrd', 'crmd'],
   );
 });

@@ -11,6 +11,7 @@ import { explainFiles, type SavedFile } from '../../../agent/incidents/explain-f
 import { collectReport } from '../../../agent/support-report/collect.ts';
 import { withoutNotes } from '../../../agent/support-report/node-files.ts';
 import { SecretFilter } from '../../../agent/support-report/secrets.ts';
+import { cut } from './incident-logs.ts';
 import { PLANTED_FILES, PLANTED_MESSAGES, SECRET_MARK } from './planted-secrets.ts';
 
 const FIXTURES = join(import.meta.dirname, '../../fixtures/incidents');
@@ -134,10 +135,45 @@ test('a report has the allowed files without their secrets, names a silent node,
   );
   assert.ok(Array.isArray(expected) && expected.length > 0);
   assert.deepEqual(await summaries([saved(fileName, bytes)]), expected);
-  for (let cut = 100; cut < bytes.length; cut += 250) {
-    const said = String(await summaries([saved(fileName, bytes.subarray(0, -cut))]));
-    assert.ok(said.includes(`${fileName} cannot be read: `), `without its last ${cut} bytes: ${said}`);
+  for (let lost = 100; lost < bytes.length - 10; lost += 250) {
+    const said = String(await summaries([saved(fileName, bytes.subarray(0, -lost))]));
+    assert.ok(said.includes(`${fileName} cannot be read: `), `without its last ${lost} bytes: ${said}`);
   }
+});
+
+test('a report has the commands before an incident without their secrets, and no other line of an application', async () => {
+  const sudo = 'ann : TTY=pts/0 ; PWD=/home/ann ; USER=root ;';
+  const logs = cut()
+    .say(3, 30, 'sudo', `${sudo} COMMAND=/usr/local/bin/unlock vault Zq9a`)
+    .say(3, 40, 'sudo', `${sudo} ENV=DB=Zq9b ; COMMAND=/usr/bin/sh -c 'echo Zq9c | chpasswd'`)
+    .say(3, 50, 'sudo', 'ann : (command continued) Zq9d')
+    .say(3, 60, 'sudo', `${sudo} COMMAND=/usr/bin/systemctl set-environment DB=Zq9e`)
+    .say(3, 70, 'sudo', `${sudo} COMMAND=/usr/sbin/ip xfrm state add enc aes Zq9f`)
+    .say(3, 80, 'sshd', 'Failed none for invalid user Zq9g from 192.0.2.9')
+    .say(3, 98, 'sudo', `${sudo} COMMAND=/usr/sbin/iptables -P INPUT DROP`)
+    .say(3, 99, 'sudo', `${sudo} COMMAND=/usr/bin/pcs host auth pve1 -u hacluster -p Zq9h`)
+    .say(3, 5_000, 'shop', 'order of Zq9i');
+  const { archive, fileName } = await collectReport({
+    cluster: 'a',
+    nodelist: [],
+    sources: ['pve1', 'pve2', 'pve3'].map((node) => ({
+      node,
+      run: async (script) =>
+        gzipSync(`${script.includes('--show-cursor') ? logs.texts()[`${node}.log`] : ''}-- End --\n`),
+    })),
+    sinceMs: 0,
+    nowMs: Date.now(),
+    mark: 'm4rk',
+    conf: null,
+    knownFindings: [],
+    checkUp: async () => ({ findings: [] }),
+  });
+  const bytes = await buffer(archive());
+  assert.deepEqual(leaks(gunzipSync(bytes).toString()), []);
+  assert.match(
+    String(await summaries([saved(fileName, bytes)])),
+    /"COMMAND=\/usr\/sbin\/iptables -P INPUT DROP", and .* "COMMAND=\/usr\/bin\/pcs \[removed\]"/,
+  );
 });
 
 test('the notes of the datacenter, of HA, of jobs and of the firewall are left out', () => {

@@ -1,0 +1,47 @@
+/** Makes one episode for saved logs in which no rule has found any. */
+import type { Entry } from '../log-file.ts';
+import { CLUSTER_PROGRAM } from '../timeline/roster.ts';
+import type { Timeline } from '../timeline/timeline.ts';
+import { quoted, type Unusual } from '../unusual/pick.ts';
+import type { Episode } from './episode.ts';
+import { withoutStop } from './fate.ts';
+import { isAtStartOrStop } from './lone-lines.ts';
+import { NO_CAUSE, unknown } from './reasons.ts';
+
+const isExcerpt = (timeline: Timeline, { node, timeMs }: Pick<Entry, 'node' | 'timeMs'>): boolean =>
+  timeline.logs.get(node)?.isRead !== true && withoutStop(timeline, node, timeMs, timeMs) === null;
+
+/** An excerpt may have only the ring that ends a split. A whole log has Corosync's last line on each ring. */
+function loneJoin(timeline: Timeline): Episode[] {
+  const ring = timeline.all('ring').find((line) => {
+    const { program, sign } = line;
+    return (
+      program === 'corosync' && sign.joined.length > 0 && isExcerpt(timeline, line) && !isAtStartOrStop(line, timeline)
+    );
+  });
+  if (ring === undefined || timeline.all('change').length > 0) return [];
+  const { node, sign, timeMs } = ring;
+  if (sign.joined.every((peer) => timeline.nameOf(peer) === node)) return [];
+  const reason = unknown(`they had been apart, and ${NO_CAUSE}`, [ring]);
+  const effect = `${node} formed a ring with ${sign.joined.length > 1 ? 'other nodes' : 'another node'}`;
+  return [{ nodes: [node], beginMs: timeMs, endMs: timeMs, effect, reasons: [reason], evidence: [] }];
+}
+
+/**
+ * People save a log because something went wrong, so "No incident" under an error would mislead.
+ * A log that was read from a node gets no episode, because programs take each for a fault. `lines`: the most notable first.
+ */
+export function unrecognised(timeline: Timeline, lines: readonly Unusual[]): Episode[] {
+  const saved = lines.filter(({ node, isRare }) => isRare && timeline.logs.get(node)?.isRead !== true);
+  const severe = lines.find(
+    (line) => line.template.nature === 'severe' && (saved.includes(line) || isExcerpt(timeline, line)),
+  );
+  const join = severe === undefined ? loneJoin(timeline) : [];
+  const line = severe ?? saved.find((one) => !CLUSTER_PROGRAM.test(one.program) && isExcerpt(timeline, one));
+  if (line === undefined || join.length > 0) return join;
+  const { node, program, timeMs } = line;
+  const entry: Entry = { ...line, sign: { kind: 'unusual' }, flood: null };
+  const reason = unknown(`${program} wrote ${quoted(line)}, and ${NO_CAUSE}`, [entry]);
+  const effect = `${node} logged ${severe === undefined ? 'something unusual' : 'an error'}`;
+  return [{ nodes: [node], beginMs: timeMs, endMs: timeMs, effect, reasons: [reason], evidence: [] }];
+}

@@ -1,0 +1,42 @@
+/** Finds the gap of a node's log during an incident. */
+import { placeOf } from '../timeline/by-time.ts';
+import type { Timeline } from '../timeline/timeline.ts';
+import { BEFORE_MS } from './pick.ts';
+import type { Gap } from './samples.ts';
+
+/** A watchdog resets its node within this time after a warning. */
+const RESET_MS = 120_000;
+const endOf = ({ first }: Gap): number => first?.timeMs ?? Number.MAX_VALUE;
+
+/** A boot goes first. A mere silence counts only on a node that the incident has struck. */
+export function gapFinder(
+  timeline: Timeline,
+): (node: string, isStruck: boolean, beginMs: number, untilMs: number) => Gap | undefined {
+  const ofNodes = new Map(
+    timeline.roster.logs.map(({ name, tracks }) => [name, tracks.flatMap(({ samples }) => samples.gaps)]),
+  );
+  for (const gaps of ofNodes.values()) gaps.sort((a, b) => endOf(a) - endOf(b));
+  return (node, isStruck, beginMs, untilMs) => {
+    const all = ofNodes.get(node) ?? [];
+    const near = all.slice(placeOf(all, beginMs, endOf), placeOf(all, untilMs + RESET_MS, endOf) + 4);
+    const gaps = near.flatMap((gap): Gap | [] => {
+      const lastMs = gap.last?.timeMs ?? -Infinity;
+      const firstMs = endOf(gap);
+      // Another file of the node may fill it.
+      if ((timeline.lastLineMs(node, firstMs - 1_000) ?? -Infinity) > lastMs + 1_000) return [];
+      if (!isStruck && (lastMs < beginMs - BEFORE_MS || firstMs > untilMs + BEFORE_MS)) return [];
+      if (gap.kind === 'boot' || timeline.find('boot', node, firstMs, firstMs + 4_000).length > 0)
+        return lastMs <= untilMs + (gap.first === null || untilMs < beginMs + 30_000 ? RESET_MS : 0)
+          ? { ...gap, kind: 'boot' }
+          : [];
+      const isLong =
+        Math.min(firstMs, untilMs) - Math.max(lastMs, beginMs) >= (lastMs <= beginMs + 1_000 ? 5_000 : 30_000);
+      return (
+        gap.kind === 'omission' ? lastMs <= untilMs : isStruck && isLong && (gap.last !== null || firstMs <= untilMs)
+      )
+        ? gap
+        : [];
+    });
+    return gaps.find(({ kind }) => kind === 'boot') ?? gaps[0];
+  };
+}

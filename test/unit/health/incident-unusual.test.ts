@@ -1,0 +1,202 @@
+/** The lines that no rule knows: which of them an incident shows, and how they get there from a node. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { gzipSync } from 'node:zlib';
+import type { Incident } from '../../../agent/incidents/incident.ts';
+import { LineFinder } from '../../../agent/incidents/lines/lines-around.ts';
+import { explainNodes, logText, readNodeLogs } from '../../../agent/incidents/nodes/read-nodes.ts';
+import { BEGIN_MS, cut, dead, explained, Logs, without } from './incident-logs.ts';
+import { STORIES } from './incident-stories.ts';
+
+const SUDO = 'ann : TTY=pts/0 ; PWD=/home/ann ; USER=root ; COMMAND=';
+const WORDS = 'gasket flange rotor spindle tunes rewinds polishes stacks quietly twice upper lower'.split(' ');
+
+function dice(seed: number): (sides: number) => number {
+  let state = seed * 2_654_435_761;
+  return (sides) => Math.floor(((state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0) / 2 ** 32) * sides);
+}
+
+/** Six hours of a server's day. The units of the timers run only once. */
+function withRoutine(logs: Logs, roll: (sides: number) => number): Logs {
+  for (const id of logs.ids) {
+    for (let at = -21_600; at < 90; at += 30 + roll(60)) {
+      const unit = `${WORDS[roll(12)]}-${WORDS[roll(12)]}.service`;
+      const [program, ...messages] = [
+        [
+          'CRON',
+          'pam_unix(cron:session): session opened for user root(uid=0)',
+          `(root) CMD (/opt/${unit} 2>error.log)`,
+        ],
+        ['systemd', `Starting ${unit}...`, `${unit}: Deactivated successfully.`, `Finished ${unit}.`],
+        ['sshd', `Accepted publickey for backup from 10.0.0.${roll(200)} port ${roll(60_000)} ssh2`],
+        ['sudo', `nagios : PWD=/ ; USER=root ; COMMAND=/usr/lib/nagios/check_disk -w ${roll(90)}`],
+        ['pveproxy', `worker ${roll(60_000)} started`],
+        ['postfix/qmgr', `${roll(60_000)}A: from=<root@pve${id}>, size=${roll(9_000)}, nrcpt=1 (queue active)`],
+      ][roll(6)] as [string, ...string[]];
+      logs.say(id, at, program, ...messages).say(id, at + 1, 'pvestatd', `status update time (5.${roll(999)} seconds)`);
+    }
+  }
+  return logs;
+}
+
+const shown = (incident?: Incident): string[] =>
+  incident?.unusual.map(({ program, text }) => `${program}: ${text}`) ?? [];
+const first = async (logs: Logs): Promise<Incident | undefined> => (await explained(logs.texts())).incidents[0];
+
+test('a line of a made-up program before an incident is shown, and the routine around it is not', async () => {
+  for (const [seed, [name, story]] of Object.entries(STORIES).entries()) {
+    if (seed % 4 > 0) continue;
+    const roll = dice(seed + 1);
+    const program = `${WORDS[roll(4)]}d`;
+    const text = Array.from({ length: 3 + roll(4) }, () => WORDS[roll(12)]).join(' ');
+    const logs = withRoutine(story.logs(), roll).say(1 + roll(2), 90 - roll(400), program, text);
+    const texts = logs.texts();
+    assert.ok(Object.values(texts).join('').split('\n').length > 1_500);
+    const [incident] = (await explained(texts)).incidents;
+    assert.equal(`${incident?.nodes.join('+')}: ${incident?.causes.join(', ')}`, story.verdicts[0], name);
+    assert.ok(shown(incident).includes(`${program}: ${text}`), `${name}: ${shown(incident).join('\n')}`);
+    assert.deepEqual(
+      shown(incident).filter((line) =>
+        /^(?:CRON|systemd: (?:Start|Fini)|sshd|sudo|pveproxy|postfix|pvestatd)/.test(line),
+      ),
+      [],
+      name,
+    );
+  }
+});
+
+test('a command, an installation, a login and errors are shown, and quoted beside an open cause', async () => {
+  const logs = withRoutine(cut(), dice(1))
+    .say(3, -200, 'sshd', 'Accepted publickey for ann from 10.0.0.9 port 4711 ssh2')
+    .say(3, 95, 'sudo', `${SUDO}/usr/sbin/iptables -P INPUT DROP`)
+    .say(3, 97, 'kernel', 'bnx2x 0000:01:00.0 eno1: Fatal error in block 7')
+    .say(3, 98, 'kernel', 'bnx2x 0000:01:00.1 eno2: Fatal error in block 9');
+  const stamp = new Date(BEGIN_MS + 20_000).toLocaleString('sv');
+  const incident = (
+    await explained({
+      ...without(logs.texts(), 'pve3.log'),
+      'pve3/syslog': logs.texts()['pve3.log'] ?? '',
+      'pve3/dpkg.log': `${stamp} upgrade ifupdown2:all 3.2 3.3\n${stamp} status installed ifupdown2:all 3.3\n`,
+    })
+  ).incidents[0];
+  assert.deepEqual(
+    incident?.unusual.map(({ node, program, count = 1 }) => `${node} ${program} ${count}`),
+    ['pve3 sshd 1', 'pve3 dpkg 1', 'pve3 sudo 1', 'pve3 kernel 2'],
+  );
+  assert.equal(incident.unusual[3]?.template, '<*> <*> <*> Fatal error in block <*>');
+  assert.match(
+    incident.summary,
+    /I do not understand .* "COMMAND=\/usr\/sbin\/iptables -P INPUT DROP", and kernel .*Fatal/,
+  );
+  assert.match(incident.remedy ?? '', /^Read the unusual lines first/);
+});
+
+test('a flood of errors hides no other program, and eight lines are the most', async () => {
+  const logs = cut().say(3, 20, 'gasketd', 'tunes the rotor');
+  for (const one of WORDS) for (const other of WORDS) logs.say(3, 99, 'shop', `${one} ${other} failed`);
+  const lines = shown(await first(logs));
+  assert.deepEqual([lines.length, lines[0]], [8, 'gasketd: tunes the rotor']);
+});
+
+test('a line that comes before each of many incidents is shown at each', async () => {
+  const logs = new Logs();
+  for (let at = 100; at < 20_000; at += 1_000)
+    logs
+      .say(3, at - 30, 'gasketd', 'tunes the rotor')
+      .lose(at, [3], true)
+      .rejoin(at + 30, [3]);
+  const { incidents } = await explained(logs.texts());
+  assert.deepEqual(
+    incidents.map(shown),
+    Array.from({ length: 20 }, () => ['gasketd: tunes the rotor']),
+  );
+});
+
+test('the lines around a gap are shown on the corrected clock, also from a log in reverse order', async () => {
+  const logs = dead()
+    .ring(5, [1, 2, 3], 'joined: 3')
+    .say(3, 99, 'gasketd', 'tunes the rotor')
+    .boot(3, 4_000)
+    .rejoin(4_013, [3]);
+  const texts = logs.texts((id) => (id === 3 ? 500 : 0));
+  const reversed = { ...texts, 'pve3.log': texts['pve3.log']?.split('\n').toReversed().join('\n') ?? '' };
+  for (const own of [texts, reversed]) {
+    const [incident] = (await explained(own)).incidents;
+    assert.deepEqual(
+      incident?.gaps.map(({ node, kind, last, first: next }) => [node, kind, last?.time, last?.program, next?.program]),
+      [['pve3', 'boot', '2026-06-10T13:01:39.000Z', 'gasketd', 'kernel']],
+    );
+    assert.deepEqual(shown(incident), ['gasketd: tunes the rotor']);
+  }
+});
+
+test('a log without a known incident says what is unusual in it', async () => {
+  const quiet = (): Logs => withRoutine(new Logs(), dice(2));
+  assert.deepEqual((({ incidents, unusual }) => [incidents, unusual])(await explained(quiet().texts())), [[], []]);
+  const { incidents, unusual } = await explained(quiet().say(2, 0, 'sudo', `${SUDO}/usr/bin/vi /etc/hosts`).texts());
+  assert.deepEqual([incidents, unusual.map(({ program }) => program)], [[], ['sudo']]);
+  const lost = await first(quiet().say(2, 0, 'kernel', 'drbd data/0 drbd7: quorum( yes -> no )'));
+  assert.match(lost?.summary ?? '', /^pve2 logged an error: kernel wrote "drbd .*, and I recognise no cause\.$/);
+  const alone = await explained({ paste: 'Jun 10 13:00:01 db1 drbd-reactor[5]: ERROR: the promoter failed\n' });
+  assert.match(alone.incidents[0]?.summary ?? '', /^db1 logged an error: drbd-reactor wrote/);
+});
+
+test('only a whole log with nothing unusual is said not to show the cause', async () => {
+  const lost = (logs: Logs): Logs => logs.say(1, 50, 'pmxcfs', '[status] notice: node lost quorum');
+  const whole = await first(lost(withRoutine(new Logs(), dice(3))));
+  assert.match(
+    `${whole?.summary} ${whole?.silences?.[0]?.source}`,
+    /^pve1 lost quorum: the lines do not show why\. system$/,
+  );
+  for (const logs of [new Logs(), withRoutine(new Logs(), dice(3)).say(1, -100, 'gasketd', 'tunes the rotor')])
+    assert.match((await first(lost(logs)))?.summary ?? '', /^pve1 lost quorum: I recognise no cause\./);
+});
+
+test('the scripts bring the lines of any program from a node, and a line is found again among its neighbours', async (context) => {
+  const root = mkdtempSync(join(tmpdir(), 'ringmaster-unusual-'));
+  context.after(() => rmSync(root, { recursive: true }));
+  mkdirSync(join(root, 'var/log'), { recursive: true });
+  const logs = withRoutine(cut(), dice(4))
+    .say(3, 40, 'gasketd', 'tunes the rotor')
+    .say(3, 99, 'gasketd', 'tunes the rotor');
+  writeFileSync(join(root, 'var/log/syslog'), logs.texts()['pve3.log'] ?? '');
+  writeFileSync(join(root, 'var/log/dpkg.log'), '2026-06-10 13:00:20 upgrade ifupdown2:all 3.2 3.3\n');
+  writeFileSync(
+    join(root, 'var/log/dnf.rpm.log'),
+    '2026-06-10T13:00:30+0000 SUBDEBUG Upgrade: corosync-3.1.9-2.el9.x86_64\n',
+  );
+  const run = async (script: string): Promise<Buffer> =>
+    execFileSync('sh', ['-c', script], { env: { ...process.env, RINGMASTER_ROOT: root, TZ: 'UTC' } });
+  const read = await readNodeLogs([{ node: 'pve3', run }], 0);
+  const unusual = (await explainNodes(read, Date.now(), { nodelist: [] })).incidents[0]?.unusual ?? [];
+  assert.deepEqual(
+    unusual.map(({ program }) => program),
+    ['dpkg', 'dnf', 'gasketd'],
+  );
+  assert.ok(unusual[2] !== undefined && read[0] !== undefined);
+  const finder = new LineFinder(unusual[2]);
+  await finder.text('pve3', Date.now(), logText(read[0]));
+  const { lines, at } = finder.found;
+  assert.deepEqual([at, lines[at]?.time, lines[at + 1]?.program], [99, '2026-06-10T13:01:39.000Z', 'corosync']);
+});
+
+test('a journal that is too long for all programs is read for those with rules, and a note says so', async () => {
+  const log = cut().texts()['pve3.log'] ?? '';
+  const run = async (script: string): Promise<Buffer> =>
+    gzipSync(
+      script.includes('SYSLOG_IDENTIFIER')
+        ? `${log}-- End --\n`
+        : script.includes('--show-cursor')
+          ? ''
+          : '-- End --\n',
+    );
+  const { incidents, notes } = await explainNodes(await readNodeLogs([{ node: 'pve3', run }], 0), Date.now(), {
+    nodelist: [],
+  });
+  assert.equal(incidents.length, 1);
+  assert.match(notes[0] ?? '', /^The journal of pve3 is long, so only the lines of the cluster's programs/);
+});
