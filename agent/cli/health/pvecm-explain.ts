@@ -20,6 +20,8 @@ interface ExplainOptions extends JsonOption {
 }
 
 const USUAL_SPAN = '7d';
+/** Each read wakes a thread. A string of more than 128 KiB costs V8 a page of its own. */
+const READ_BYTES = 120 * 1024;
 const PIECE_LENGTH = 16_384;
 
 function explainCommand(program: Command): Command {
@@ -133,7 +135,7 @@ async function ofPaths(paths: readonly string[], sinceMs: number | undefined): P
   const passed: string[] = [];
   const addFile = (place: string, name: string, writtenMs: number): void => {
     if (files.size >= MAX_FILES) throw new Error(`there are more than ${MAX_FILES} files: name the logs that matter`);
-    files.set(resolve(place), { name, writtenMs, read: () => createReadStream(place) });
+    files.set(resolve(place), { name, writtenMs, read: () => createReadStream(place, { highWaterMark: READ_BYTES }) });
   };
   const addFolder = (top: string, below: string, shown: string): void => {
     for (const entry of readdirSync(join(top, below), { withFileTypes: true })) {

@@ -69,7 +69,7 @@ function ofNode(timeline: Timeline, node: string, samples: readonly Sample[], be
     return own.flatMap((line) => {
       const isNew = line.isFirst && line.timeMs - firstMs > 6 * BEFORE_MS && isJustBefore(line);
       const isRare = isNew || others <= few * (nature === 'action' ? 5 : 1);
-      return isRare || nature === 'severe' ? { ...line, node, isRare } : [];
+      return isRare || nature === 'severe' ? Object.assign(line, { node, isRare }) : [];
     });
   });
 }

@@ -21,7 +21,7 @@ export type Gap = { last: KeptLine | null; first: KeptLine | null; kind: LogGap[
 
 /** The rules know these lines, but use them only in certain places. */
 const FAULTS = new Set(['no-memory', 'out-of-memory', 'hung', 'disk', 'card', 'trigger', 'retransmit', 'clock']);
-/** A template is frequent after so many half minutes, and its further lines are kept only if they are severe. */
+/** A template is frequent after so many half minutes. */
 export const MOST_MOMENTS = 200;
 const MOST_KEPT = 20_000;
 
@@ -33,6 +33,10 @@ export class Samples {
   lines: Sample[] = [];
   gaps: Gap[] = [];
   readonly #templates = new Templates();
+  /** These lines come by the million, and have any length. */
+  readonly #retransmit = this.#templates.of('corosync', '[TOTEM ] Retransmit List: 0');
+  /** The last line of each frequent error. It is kept when a line with a sign follows. */
+  readonly #frequent = new Map<Template, [LogLine, number]>();
   #last: LogLine | null = null;
   #leastGapMs = 5_000;
 
@@ -51,16 +55,25 @@ export class Samples {
 
   add(line: LogLine, place: number, sign: Sign | undefined): void {
     const hasSign = sign !== undefined && sign.kind !== 'mark';
-    if (hasSign && (!FAULTS.has(sign.kind) || ('isUp' in sign && sign.isUp))) return;
+    if (hasSign && (!FAULTS.has(sign.kind) || ('isUp' in sign && sign.isUp))) {
+      if (this.#frequent.size === 0) return;
+      for (const [template, [last, at]] of this.#frequent) this.#keep(last, at, template, false);
+      return this.#frequent.clear();
+    }
     const { program, message, timeMs } = line;
     const text = program === 'kernel' && message[0] === '[' ? message.replace(UPTIME, '') : message;
-    const template = this.#templates.of(program, sign?.kind === 'retransmit' ? 'Retransmit List: 0' : text);
+    const template = sign?.kind === 'retransmit' ? this.#retransmit : this.#templates.of(program, text);
     if (template.nature === 'routine') return;
     if (Math.abs(timeMs - template.momentMs) < 30_000) return void (template.sample && (template.sample.count += 1));
     template.momentMs = timeMs;
     template.sample = null;
-    if ((template.moments += 1) > MOST_MOMENTS && template.nature !== 'severe') return;
-    const sample = Object.assign(kept(line, place), { template, count: 1, isFirst: template.moments === 1, hasSign });
+    if ((template.moments += 1) <= MOST_MOMENTS || hasSign) this.#keep(line, place, template, hasSign);
+    else if (template.nature === 'severe') this.#frequent.set(template, [line, place]);
+  }
+
+  #keep(line: LogLine, place: number, template: Template, hasSign: boolean): void {
+    const { timeMs, node, program, text } = kept(line, place);
+    const sample = { timeMs, place, node, program, text, template, count: 1, isFirst: template.moments === 1, hasSign };
     if (this.lines.push((template.sample = sample)) < MOST_KEPT) return;
     // The older lines of frequent templates go first.
     const rare = this.lines.filter((one, at) => one.template.moments <= MOST_MOMENTS || at > MOST_KEPT * 0.9);

@@ -18,7 +18,8 @@ export interface Template {
 const VARIABLE = '<*>';
 const SIMILARITY = 0.7;
 /** The rest of a message does not count for its template. */
-const LENGTH = 160;
+const WORDS = 14;
+const LENGTH = 300;
 /** Beyond these limits, the new messages of a program share one template for each nature. */
 const MOST = { ofProgram: 3_000, inGroup: 50, programs: 2_000, shapes: 50_000 };
 
@@ -33,12 +34,13 @@ function shapeOf(message: string, seed: number): number {
   let hash = seed;
   let word = 0;
   let digits = 0;
-  for (let at = 0; at <= end; at += 1) {
+  for (let at = 0, words = 0; at <= end && words < WORDS; at += 1) {
     const code = bytes[at] ?? 32;
     if (code !== 32) {
       word = (Math.imul(word, 31) + code) | 0;
       digits |= (47 - code) & (code - 58);
-    } else {
+    } else if (word !== 0) {
+      words += 1;
       hash = Math.imul(hash ^ (hash >>> 15), 16_777_619) ^ (digits < 0 ? 1 : word);
       word = digits = 0;
     }
@@ -64,7 +66,11 @@ export class Templates {
     if (template !== undefined) return template;
     const text = copyOf(message.slice(from, from + LENGTH));
     const nature = natureOf(program, text);
-    const words = text.match(/\S+/g)?.map((word) => (/\d/.test(word) ? VARIABLE : word)) ?? [];
+    const words =
+      text
+        .match(/[^ ]+/g)
+        ?.slice(0, WORDS)
+        .map((word) => (/\d/.test(word) ? VARIABLE : word)) ?? [];
     // One word tells a harmless command from a fatal one, and one user from another.
     const front = words.slice(0, nature === 'action' ? Infinity : 2).join(' ');
     const isFull = own.templates >= MOST.ofProgram;
