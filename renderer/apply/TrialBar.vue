@@ -21,12 +21,19 @@ const changes = computed(() => {
   const [first = '', ...more] = trial.changes;
   return more.length === 0 ? first : `${first.replace(/\.$/, '')}, and ${count(more.length, 'more change')}.`;
 });
+/** A join or a removal on an adopted cluster confirms its own file. */
+const endsByItself = computed(() =>
+  fleet.operations.some(
+    ({ clusterId, kind, state }) =>
+      clusterId === cluster.id && state === 'running' && (kind === 'join' || kind === 'remove-node'),
+  ),
+);
 const rollBack = (): Promise<unknown> => backend.revertConf(cluster.id);
 </script>
 
 <template>
   <TrialQuestion
-    :confirms="story.offers === 'keep-or-roll-back'"
+    :confirms="story.offers === 'keep-or-roll-back' && !endsByItself"
     label="Trial of corosync.conf"
     :tone="story.tone"
     :rolls-back-at-ms="trial.rollsBackAtMs"

@@ -55,12 +55,12 @@ const doing = ({ vmid }: GuestView) =>
   <div v-if="(found?.guests.length ?? 0) > 0" class="stack-2" data-testid="host-guests">
     <div v-for="guest in found?.guests" :key="guest.vmid" class="row-2 wraps" :data-testid="`guest-${guest.vmid}`">
       <span class="muted">{{ guest.vmid }}</span>
-      <Name class="fills" :text="nameOf(guest)" />
-      <template v-if="asked === guest.vmid">
+      <Name class="name fills" :text="nameOf(guest)" />
+      <span v-if="asked === guest.vmid" class="row-2">
         <Button size="s" @click="asked = null">Cancel</Button>
         <Button size="s" variant="danger" @click="change('stop', guest)">Stop</Button>
         <Button size="s" variant="primary" @click="change('shut-down', guest)">Shut down</Button>
-      </template>
+      </span>
       <template v-else>
         <Badge :tone="stateOf(guest, doing(guest), false).tone" dot>{{
           stateOf(guest, doing(guest), false).label
@@ -71,3 +71,10 @@ const doing = ({ vmid }: GuestView) =>
     <Banner v-for="sentence in problems" :key="sentence" tone="bad">{{ sentence }}</Banner>
   </div>
 </template>
+
+<style scoped>
+/* In a narrow column the buttons go below the name. */
+.name {
+  min-width: 6em;
+}
+</style>

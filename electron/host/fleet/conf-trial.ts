@@ -83,7 +83,7 @@ export function confTrial(
     changes,
     explainsUntilMs,
     phase: isStalled ? 'stalled' : phase,
-    rollsBackAtMs: isBack ? null : ends.length > 0 ? Math.min(...ends) : (known?.rollsBackAtMs ?? null),
+    rollsBackAtMs: isBack ? null : steadyEnd(ends, known?.rollsBackAtMs ?? null),
     before: {
       nodeIds: nodes.map(({ nodeId }) => nodeId),
       linksDown,
@@ -93,6 +93,15 @@ export function confTrial(
     linksLost: linksDownIn(cluster).filter((link) => !linksDown.includes(link)),
     brokenFromMs: !isBack ? blamedMs : wasBroken !== null && wasBroken <= nowMs ? wasBroken : null,
   };
+}
+
+/** A rollback timer counts whole seconds, and a report takes time. The countdown must not step back for that. */
+const JITTER_MS = 2_000;
+
+function steadyEnd(ends: readonly number[], knownMs: number | null): number | null {
+  if (ends.length === 0) return knownMs;
+  const firstMs = Math.min(...ends);
+  return knownMs !== null && firstMs - knownMs < JITTER_MS ? Math.min(firstMs, knownMs) : firstMs;
 }
 
 /** Null when the trial is over. */
