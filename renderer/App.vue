@@ -91,7 +91,7 @@ const isOld = computed(
         <template v-for="one in fleet.clusters" :key="one.id">
           <TrialBar v-if="one.trial !== undefined" :cluster="one" :trial="one.trial" />
           <FirewallTrial v-if="one.firewallChange" :cluster="one" :open="one.firewallChange" />
-          <RollingBar v-if="one.rolling?.run.outcome === null" :cluster="one" :view="one.rolling" />
+          <RollingBar :cluster="one" />
           <NewLoginBar v-if="one.firewallChange" :cluster="one" />
         </template>
         <UnaskedNodes />

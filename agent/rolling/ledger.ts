@@ -1,6 +1,5 @@
-/** Notes what runs when a run begins, and follows it while the run lasts. comparison.ts finds what is missing. Pure. */
+/** The list of all that a run answers for. observe.ts keeps it, and comparison.ts finds what is missing. Pure. */
 import { guestName, type Seen } from './facts.ts';
-import type { Run, Turn } from './run.ts';
 
 export interface Running {
   readonly kind: 'guest' | 'resource' | 'promoted' | 'ceph';
@@ -47,7 +46,7 @@ export interface Ledger {
 
 const EMPTY: Ledger = { ran: [], boots: {}, trips: [], turns: [], strays: [] };
 
-export const ledgerOf = ({ ledger }: Pick<Run, 'ledger'>): Ledger => ledger ?? EMPTY;
+export const ledgerOf = ({ ledger }: { readonly ledger?: Ledger }): Ledger => ledger ?? EMPTY;
 
 /** A person accepts the loss of an item by this key in `known`. */
 export const keyOfItem = ({ id, kind }: Pick<Running, 'id' | 'kind'>): string => `${kind}:${id}`;
@@ -65,85 +64,3 @@ export function runningIn({ guests, ha }: Seen): Running[] {
   ].filter(({ nodes }) => nodes.length > 0);
 }
 
-/** Adds items to those that the run answers for. An accepted loss ends when its item runs again. */
-export function withRunning(run: Run, items: readonly Running[]): Run {
-  const ledger = ledgerOf(run);
-  const noted = new Map(ledger.ran.map((one) => [keyOfItem(one), one]));
-  const whole = items.filter((one) => one.nodes.length >= (noted.get(keyOfItem(one))?.nodes.length ?? 0));
-  const keys = new Set(whole.map(keyOfItem));
-  return {
-    ...run,
-    known: run.known.filter((key) => !keys.has(key)),
-    ledger: { ...ledger, ran: [...ledger.ran, ...items.filter((one) => !noted.has(keyOfItem(one)))] },
-  };
-}
-
-/** The reboot of the node in turn was ordered, or left to the person. A record of an older agent does not tell, and is trusted. */
-export const isRebootDue = (turn: Turn | null): boolean => turn?.phase === 'reboot' && turn.isOrdered !== false;
-
-function bootsIn({ ledger, turn }: Run, { cluster, nodes }: Seen): Ledger['boots'] {
-  const up = cluster.nodes.flatMap(({ name, state }) => {
-    const own = nodes.get(name);
-    return state !== 'away' && own?.ok === true && !own.value.isRebooting ? [[name, own.value.boot] as const] : [];
-  });
-  const all = Object.entries({ ...Object.fromEntries(up), ...ledger?.boots });
-  return Object.fromEntries(all.filter(([name]) => name !== turn?.node || !isRebootDue(turn)).sort());
-}
-
-const tripOf = (item: Running): Trip => ({
-  key: keyOfItem(item),
-  name: item.name,
-  node: item.nodes[0] ?? '',
-  moves: 0,
-  offMs: 0,
-  offSinceMs: null,
-});
-
-function tripsIn({ ran, trips }: Ledger, seen: Seen, nowMs: number): Trip[] {
-  const places = new Map(runningIn(seen).map((one) => [keyOfItem(one), one.nodes[0]]));
-  const unknown = new Set(seen.guests.flatMap(({ state, vmid }) => (state === 'unknown' ? `${vmid}` : [])));
-  const former = new Map(trips.map((one) => [one.key, one]));
-  const isActing = [...seen.nodes.values()].some((own) => own.ok && own.value.isActing);
-  return ran.flatMap((item) => {
-    const key = keyOfItem(item);
-    const isUnknown = item.kind === 'guest' ? unknown.has(item.id) : seen.ha?.ok !== true;
-    if (item.nodes.length !== 1 || isUnknown || isActing) return former.get(key) ?? [];
-    const trip = former.get(key) ?? tripOf(item);
-    const node = places.get(key);
-    if (node === undefined) return { ...trip, offSinceMs: trip.offSinceMs ?? nowMs };
-    // The next leader's clock may be behind.
-    const offMs = trip.offMs + Math.max(0, nowMs - (trip.offSinceMs ?? nowMs));
-    const moves = trip.moves + Number(node !== trip.node);
-    return moves + offMs === 0 ? [] : { ...trip, node, moves, offMs, offSinceMs: null };
-  });
-}
-
-/** A container stops and starts within one action, where no look sees it. */
-export function withStopOf(run: Run, vmid: number, nowMs: number): Run {
-  const ledger = ledgerOf(run);
-  const item = ledger.ran.find(({ id, kind }) => kind === 'guest' && id === `${vmid}`);
-  if (item === undefined) return run;
-  const trip = ledger.trips.find(({ key }) => key === keyOfItem(item)) ?? tripOf(item);
-  const others = ledger.trips.filter((one) => one !== trip);
-  return { ...run, ledger: { ...ledger, trips: [...others, { ...trip, offSinceMs: trip.offSinceMs ?? nowMs }] } };
-}
-
-/** Brings the ledger up to date. Returns the same object when nothing is new. */
-export function observed(run: Run, seen: Seen, nowMs: number): Run {
-  const { turn } = run;
-  const isAtRest = run.ledger === undefined || turn === null || turn.phase === 'check';
-  const inTurn = new Set(turn?.guests.map(({ vmid }) => `${vmid}`));
-  // A backup starts a stopped machine for a while.
-  const busy = new Set(seen.guests.flatMap(({ busyWith, vmid }) => (busyWith === null ? [] : `${vmid}`)));
-  const items = runningIn(seen).filter(({ id, kind }) =>
-    kind === 'guest' ? !busy.has(id) && (isAtRest || inTurn.has(id)) : isAtRest,
-  );
-  // The ledger may begin in the middle of a turn, whose guests are away already.
-  const atHome = (item: Running): Running =>
-    item.kind === 'guest' && turn !== null && inTurn.has(item.id) ? { ...item, nodes: [turn.node] } : item;
-  const noted = withRunning(run, items.map(atHome));
-  const before = ledgerOf(noted);
-  const ledger = { ...before, boots: bootsIn(run, seen), trips: tripsIn(before, seen, nowMs) };
-  const isSame = noted.known.length === run.known.length && JSON.stringify(ledger) === JSON.stringify(run.ledger);
-  return isSame ? run : { ...noted, ledger };
-}

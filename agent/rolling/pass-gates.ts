@@ -1,57 +1,14 @@
-/** Turns the findings of may-stop's gates into the steps of a run, and into the lines of a plan. Pure. */
-import { findingText, worstFirst } from '../health/finding.ts';
+/** Turns the findings of may-stop's gates into the steps of a run. Pure. */
+import { findingText } from '../health/finding.ts';
 import type { GateFinding } from '../may-stop/gates/gate.ts';
-import { gateFindings, type NodeWork } from '../may-stop/gates/list.ts';
 import { compareCeph } from './comparison.ts';
-import { guestName, type Inquiry, type Seen, type SeenGuest } from './facts.ts';
-import { isAgainst, type Fault } from './gates.ts';
+import { guestName, type SeenGuest } from './facts.ts';
+import { findingsOf } from './gate-findings.ts';
+import { isAgainst } from './gates.ts';
 import { act, pause, triesOf, waitForGate, waitForWork, type Moment, type Step } from './steps.ts';
 
 /** A task may end between the reads of its lock and of its process. */
 const STALE_LOCK_S = 30;
-
-function findingsOf(
-  seen: Seen,
-  name: string,
-  work: NodeWork,
-  only?: Parameters<typeof gateFindings>[2],
-): GateFinding[] {
-  const guestOf = (vmid: number): string => {
-    const guest = seen.guests.find((one) => one.vmid === vmid);
-    return guest === undefined ? `guest ${vmid}` : guestName(guest);
-  };
-  return worstFirst(gateFindings(work, { name, guestOf }, only));
-}
-
-export interface PlannedGates {
-  readonly notes: readonly string[];
-  readonly obstacles: readonly string[];
-  /** The run begins when the person has accepted each. */
-  readonly objections: readonly Fault[];
-}
-
-export function planGates(inquiry: Inquiry, node: string, isUpdate: boolean): PlannedGates {
-  const answers = [
-    inquiry.ask({ kind: 'work', node }),
-    ...(isUpdate ? [inquiry.ask({ kind: 'work', node, before: 'update' })] : []),
-  ];
-  const found = answers.flatMap((work) => (work.ok ? findingsOf(inquiry.seen, node, work.value) : []));
-  const passes = (one: GateFinding): boolean =>
-    !isAgainst(one) || one.ends === 'itself' || (isUpdate && one.isMendedByUpdate === true);
-  const against = found.filter((one) => !passes(one));
-  const noteOf = ({ ends, isMendedByUpdate, message }: GateFinding): string => {
-    if (isMendedByUpdate === true) return `${message} The update finishes that first.`;
-    return ends === 'itself' ? `The run waits: ${message}` : message;
-  };
-  return {
-    notes: found.filter(passes).map(noteOf),
-    obstacles: [
-      ...answers.flatMap((work) => (work.ok ? [] : work.error)),
-      ...against.flatMap((one) => (one.key === undefined ? findingText(one) : [])),
-    ],
-    objections: against.flatMap((one) => (one.key === undefined ? [] : { key: one.key, text: findingText(one) })),
-  };
-}
 
 const unaccepted = ({ run }: Moment, found: readonly GateFinding[]): GateFinding[] =>
   found.filter((one) => isAgainst(one) && (one.key === undefined || !run.known.includes(one.key)));

@@ -5,8 +5,8 @@
 import { nodeNamed } from '../conf/named-node.ts';
 import { counted } from '../counted.ts';
 import { guestName, nodeIn, sentence, type Inquiry, type Seen } from './facts.ts';
+import { planGates } from './gate-findings.ts';
 import { clusterObstacles, faultsIn, faultsOfCheckup, stopOf, type Fault } from './gates.ts';
-import { planGates } from './pass-gates.ts';
 import { ALL, placesOn, runningOn, type Choices, type NodePlaces, type Stuck } from './placement.ts';
 
 /** A server with much memory takes ten minutes to boot. */

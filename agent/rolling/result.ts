@@ -19,10 +19,10 @@ export function packageWords({ count, names }: Packages): string {
 export function tripWords({ moves, offMs, offSinceMs }: Trip): string {
   const off =
     offSinceMs !== null
-      ? 'did not run at the end'
+      ? 'not seen to run at the end'
       : offMs === 0
         ? 'no downtime seen'
-        : `down for about ${durationWords(offMs)}`;
+        : `down for up to ${durationWords(offMs)}`;
   return moves === 0 ? off : `${counted(moves, 'move')}, ${off}`;
 }
 

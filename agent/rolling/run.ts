@@ -1,7 +1,7 @@
 /** The record of a run, and the changes that a person makes to it. stored.ts has its schema. Pure. */
 import { listed } from '../conf/named-node.ts';
 import { err, ok, type Result } from '../result.ts';
-import { isRebootDue, keyOfItem, type Ledger, type Packages } from './ledger.ts';
+import { keyOfItem, type Ledger, type Packages } from './ledger.ts';
 import { ALL, type Choices, type Placement, type Stuck } from './placement.ts';
 import type { RollingPlan, RollingRequest } from './plan.ts';
 
@@ -204,6 +204,9 @@ export function aborted(run: Run | null, by: string): Result<Run, string> {
     pause: null,
   });
 }
+
+/** The reboot of the node in turn was ordered, or left to the person. A record of an older agent does not tell, and is trusted. */
+export const isRebootDue = (turn: Turn | null): boolean => turn?.phase === 'reboot' && turn.isOrdered !== false;
 
 /** The node that may be away now, because its reboot was ordered. */
 export const expectedAway = (run: Run | null): string | null =>

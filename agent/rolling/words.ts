@@ -86,9 +86,9 @@ function choiceLines({ abort, pause, turn }: Run): string[] {
   const choices: Readonly<Record<PauseChoice, readonly [string, string]>> = {
     resume: ['resume', pause.kind === 'planned' ? 'go on' : 'try again'],
     'copy-disks': [`resume --copy-disks ${ids}`, 'migrate with the disks'],
-    'shut-down': [`resume --shut-down ${ids}`, 'shut down, and start again afterwards'],
+    'shut-down': [`resume --shut-down ${ids}`, `keep ${ids} off until ${turn?.node} is back, and start it then`],
     leave: [`resume --leave ${ids}`, 'leave the guest as it is'],
-    accept: ['resume --accept', 'go on with this fault'],
+    accept: ['resume --accept', 'accept this, and go on'],
     'skip-node': ['resume --skip', `bring the guests of ${turn?.node} home, and take the next node`],
     abort: ['abort', abort === null ? 'bring the guests home, and end' : 'end without what cannot be done'],
   };
@@ -102,7 +102,7 @@ export const lacksGuests = (run: Run, node: string): boolean => ledgerOf(run).st
 /** These words are shown after the node's name. */
 export function nodeWords(run: Run, { name, state }: Run['nodes'][number]): string {
   const { abort, outcome, pause, turn } = run;
-  if (turn?.node === name) return pause === null ? PHASES[turn.phase] : 'is paused';
+  if (turn?.node === name) return pause === null ? PHASES[abort === null ? turn.phase : 'home'] : 'is paused';
   if (state !== 'waiting') return lacksGuests(run, name) ? `${state}, and lacks a guest` : state;
   return outcome === null && abort === null ? 'waits' : 'not begun';
 }

@@ -107,6 +107,7 @@ export class HostApp {
         this.#operations.stepOfAgent(operation, { where: host.entry.name, hostId: host.id }, step),
       capabilities: (cluster) => driverOf(cluster).capabilities,
       changing: (hostId) => this.#operations.changing(hostId) ?? this.#rolling.changing(hostId),
+      mustStay: (hostId) => this.#rolling.mustStay(hostId),
       treeChanged: (clusterId, path) => {
         this.#renderers.treeChanged(clusterId, path);
         this.#rolling.treeChanged(clusterId, path);

@@ -35,6 +35,7 @@ const headlineOf = ({ isInterrupted, name, node }: Stuck): string =>
 const kind = ref(planned.kind);
 const holds = ref(false);
 const skip = ref(planned.skip);
+const accepts = ref<string[]>([]);
 /** A guest that is to be shut down is not stuck in the next plan, and its question must stay. */
 const decided = reactive(new Map<string, Stuck>());
 const idsWith = (choice: Stuck['chosen']): string[] =>
@@ -47,6 +48,7 @@ const request = computed<RollingRequest>(() => ({
   copyDisks: idsWith('copy-disks'),
   migrate: idsWith('migrate'),
   shutDown: idsWith('shut-down'),
+  accepts: [...accepts.value],
   patienceS: USUAL_PATIENCE_S,
 }));
 const stuck = computed(() => {
@@ -96,6 +98,11 @@ const rows = computed(() => {
     ...others.map(({ name }) => ({ name, number: '', lines: null })),
   ];
 });
+/** Several nodes may have the same objection, and one answer serves them all. */
+const objections = computed(() => [...Map.groupBy(planned.plan?.objections ?? [], ({ key }) => key)]);
+const obstacles = computed(
+  () => planned.plan?.obstacles.filter((one) => !planned.plan?.objections?.some(({ text }) => text === one)) ?? [],
+);
 const faults = computed(() => [...new Set(planned.plan?.known.map(({ text }) => text))]);
 const isPossible = computed(() => planned.plan?.isPossible === true && asking.error.value === null);
 </script>
@@ -126,7 +133,22 @@ const isPossible = computed(() => planned.plan?.isPossible === true && asking.er
     </p>
 
     <Banner v-if="asking.error.value !== null" tone="bad">{{ asking.error.value }}</Banner>
-    <Banner v-for="obstacle in planned.plan?.obstacles" :key="obstacle" tone="warn">{{ obstacle }}</Banner>
+    <Banner v-if="obstacles.length > 0" tone="warn" data-testid="plan-obstacles">
+      <div class="stack-1"><p v-for="obstacle in obstacles" :key="obstacle">{{ obstacle }}</p></div>
+    </Banner>
+    <div
+      v-for="[key, same] in objections"
+      :key="key"
+      class="stuck stack-1"
+      :class="{ open: !accepts.includes(key) }"
+      :data-testid="`objection-${key}`"
+    >
+      <p class="breaks">{{ same[0]?.text }}</p>
+      <p v-if="same.length > 1" class="muted small-text">
+        The same holds on {{ count(same.length - 1, 'other node') }}.
+      </p>
+      <label class="row-2"><input v-model="accepts" type="checkbox" :value="key" />Accept this</label>
+    </div>
     <fieldset
       v-for="one in stuck"
       :key="`${one.id} ${one.node}`"
@@ -174,7 +196,7 @@ const isPossible = computed(() => planned.plan?.isPossible === true && asking.er
     <label class="row-2"><input v-model="holds" type="checkbox" />Pause at each empty node, for firmware</label>
 
     <Banner v-if="beginning.error.value !== null" tone="bad">{{ beginning.error.value }}</Banner>
-    <div class="row-2">
+    <div class="begin row-2">
       <Button variant="primary" :disabled="!isPossible || asking.busy.value" data-testid="begin-rolling" @click="begin">
         {{ kind === 'update' ? 'Update' : 'Reboot' }} {{ count(cluster.members.length - skip.length, 'node') }}
       </Button>
@@ -207,6 +229,16 @@ input {
 .open {
   border-color: var(--warn-line);
   background: var(--warn-soft);
+}
+
+/* A long plan must not push its button out of sight. */
+.begin {
+  position: sticky;
+  bottom: 0;
+  margin: calc(-1 * var(--gap-2)) calc(-1 * var(--gap-4)) calc(-1 * var(--gap-4));
+  padding: var(--gap-3) var(--gap-4);
+  border-top: 1px solid var(--line);
+  background: var(--surface);
 }
 
 .turns {

@@ -1,22 +1,28 @@
 <script setup lang="ts">
 import { computed } from 'vue';
 import { stateWords } from '../../agent/rolling/words.ts';
-import type { ClusterView, RollingView } from '../../electron/host/api.ts';
+import type { ClusterView } from '../../electron/host/api.ts';
 import { goTo, route } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
 
 /** Tells of an open rolling update or reboot on every screen but the one that has its panel. */
-const { cluster, view } = defineProps<{ cluster: ClusterView; view: RollingView }>();
+const { cluster } = defineProps<{ cluster: ClusterView }>();
 
 const fleet = useFleet();
+const view = computed(() => (cluster.rolling?.run.outcome === null ? cluster.rolling : null));
 const hasPanel = computed(() => route.value.screen === 'topology' && fleet.cluster?.id === cluster.id);
-const done = computed(() => view.run.nodes.filter(({ state }) => state !== 'waiting').length);
+const done = computed(() => view.value?.run.nodes.filter(({ state }) => state !== 'waiting').length);
 </script>
 
 <template>
+  <div v-if="cluster.rollingFault !== undefined" class="bar waits row-2" role="alert" data-testid="rolling-fault">
+    <p class="fills breaks">
+      <strong>The state of a rolling update of {{ cluster.name }} is unknown.</strong> {{ cluster.rollingFault }}
+    </p>
+  </div>
   <div
-    v-if="!hasPanel"
+    v-else-if="view !== null && !hasPanel"
     class="bar row-2"
     :class="{ waits: view.run.pause !== null || view.trouble !== null }"
     data-testid="rolling-bar"

@@ -1,32 +1,48 @@
 <script setup lang="ts">
-import { Check, Circle, CirclePause, LoaderCircle, Minus, X } from '@lucide/vue';
+import { Check, Circle, CirclePause, LoaderCircle, Minus, TriangleAlert, X } from '@lucide/vue';
 import { computed, ref } from 'vue';
+import { guestName } from '../../agent/rolling/facts.ts';
 import { updateId } from '../../agent/rolling/next-step.ts';
 import { ALL } from '../../agent/rolling/placement.ts';
 import type { PauseChoice } from '../../agent/rolling/run.ts';
-import { nodeWords, stateWords } from '../../agent/rolling/words.ts';
+import { lacksGuests, nodeWords, stateWords } from '../../agent/rolling/words.ts';
+import { listed } from '../../agent/conf/named-node.ts';
 import type { ClusterView, RollingView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';
+import { useGuests } from '../stores/guests.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
 import { momentWords } from '../words/time.ts';
 import { closeRun } from './run-state.ts';
+import MendGuest from './MendGuest.vue';
+import RunResult from './RunResult.vue';
 import UpdateOutput from './UpdateOutput.vue';
 
 /** Shows a rolling update or reboot while it runs, offers the choices of a pause, and tells its end. */
 const { cluster, view } = defineProps<{ cluster: ClusterView; view: RollingView }>();
 
+const store = useGuests();
+store.follow();
+
 const run = computed(() => view.run);
-const ICONS = { waiting: Circle, now: LoaderCircle, paused: CirclePause, done: Check, skipped: Minus } as const;
+const ICONS = {
+  waiting: Circle,
+  now: LoaderCircle,
+  paused: CirclePause,
+  done: Check,
+  skipped: Minus,
+  lacking: TriangleAlert,
+} as const;
 const rows = computed(() =>
   run.value.nodes.map((node) => {
     const inTurn = run.value.pause === null ? ('now' as const) : ('paused' as const);
+    const ended = node.state !== 'waiting' && lacksGuests(run.value, node.name) ? ('lacking' as const) : node.state;
     return {
       ...node,
-      state: node.name === run.value.turn?.node ? inTurn : node.state,
+      state: node.name === run.value.turn?.node ? inTurn : ended,
       words: nodeWords(run.value, node),
     };
   }),
@@ -37,34 +53,53 @@ const updated = computed(() => {
   return turn?.phase === 'update' && hostId !== null ? { hostId, id: updateId(run.value, turn) } : null;
 });
 
+/** The guests and services that the choices of the pause are about. */
+const about = computed(() =>
+  (run.value.pause?.ids ?? []).map((id) => {
+    const guest = store.guests?.find(({ vmid }) => `${vmid}` === id);
+    return guest === undefined ? id : guestName(guest);
+  }),
+);
+const aboutWords = computed(() => (about.value.length > 2 ? `${about.value.length} guests` : listed(about.value)));
+/** These ran, and are off now. */
+const lost = computed(
+  () =>
+    run.value.pause?.faults.flatMap((key) => (/^guest:\d+$/.test(key) ? Number(key.slice('guest:'.length)) : [])) ?? [],
+);
+
 const choices = computed(() => {
   const { pause, turn } = run.value;
   const texts: Readonly<Record<Exclude<PauseChoice, 'abort'>, string>> = {
     resume: pause?.kind === 'planned' ? 'Resume' : 'Try again',
     'copy-disks': 'Migrate with the disks',
-    'shut-down': 'Stop, and start again afterwards',
-    leave: 'Leave the guest as it is',
-    accept: 'Go on with this fault',
+    'shut-down':
+      lost.value.length > 0 ? `Start ${aboutWords.value} after the reboot` : `Shut down ${aboutWords.value}…`,
+    leave: `Go on without ${aboutWords.value}`,
+    accept: 'Accept this, and go on',
     'skip-node': `Skip ${turn?.node}`,
   };
   return (pause?.choices ?? []).flatMap((choice) => (choice === 'abort' ? [] : [{ choice, text: texts[choice] }]));
 });
 
-const resuming = useCall();
-function resume(choice: PauseChoice): Promise<boolean> {
+function resume(choice: PauseChoice): Promise<void> {
   const all = (one: PauseChoice): string[] => (choice === one ? [ALL] : []);
-  return resuming.run(() =>
-    backend.resumeRolling(cluster.id, {
-      copyDisks: all('copy-disks'),
-      shutDown: all('shut-down'),
-      leave: all('leave'),
-      accepts: choice === 'accept',
-      skipsNode: choice === 'skip-node',
-    }),
-  );
+  return backend.resumeRolling(cluster.id, {
+    copyDisks: all('copy-disks'),
+    shutDown: all('shut-down'),
+    leave: all('leave'),
+    accepts: choice === 'accept',
+    skipsNode: choice === 'skip-node',
+  });
 }
 
+const resuming = useCall();
 const asksToAbort = ref(false);
+const asksToShutDown = ref(false);
+
+function choose(choice: PauseChoice): void {
+  if (choice === 'shut-down' && lost.value.length === 0) asksToShutDown.value = true;
+  else void resuming.run(() => resume(choice));
+}
 </script>
 
 <template>
@@ -90,18 +125,15 @@ const asksToAbort = ref(false);
     </ol>
 
     <Banner v-if="run.pause !== null" :tone="run.pause.kind === 'planned' ? 'accent' : 'warn'" data-testid="run-pause">
-      {{ run.pause.reason }}
+      <p><template v-if="run.abort !== null">The abort is paused. </template>{{ run.pause.reason }}</p>
+      <MendGuest v-for="vmid in lost" :key="vmid" :cluster="cluster" :vmid="vmid" />
     </Banner>
     <Banner v-else-if="view.trouble !== null" tone="warn">The run waits. {{ view.trouble }}</Banner>
-    <Banner
-      v-else-if="run.outcome !== null"
-      :tone="run.outcome.kind === 'done' ? 'good' : 'quiet'"
-      data-testid="run-end"
-    >
-      {{ stateWords(run) }}
-    </Banner>
+    <RunResult v-else-if="run.outcome !== null" :cluster="cluster" :run="run" />
     <p v-else class="state breaks" role="status">{{ stateWords(run) }}</p>
-    <p v-for="note in run.notes" :key="note" class="muted small-text breaks">{{ note }}</p>
+    <template v-if="run.outcome === null">
+      <p v-for="note in run.notes" :key="note" class="muted small-text breaks">{{ note }}</p>
+    </template>
     <UpdateOutput v-if="updated !== null" :key="updated.id" :host-id="updated.hostId" :update="updated.id" />
 
     <Banner v-if="resuming.error.value !== null" tone="bad">{{ resuming.error.value }}</Banner>
@@ -110,9 +142,10 @@ const asksToAbort = ref(false);
         v-for="{ choice, text } in choices"
         :key="choice"
         size="s"
+        class="choice"
         :variant="choice === 'resume' ? 'primary' : 'secondary'"
         :data-testid="`run-${choice}`"
-        @click="resume(choice)"
+        @click="choose(choice)"
       >
         {{ text }}
       </Button>
@@ -120,6 +153,20 @@ const asksToAbort = ref(false);
         {{ run.abort === null ? 'Abort…' : 'End without waiting…' }}
       </Button>
     </div>
+    <ActionDialog
+      v-if="asksToShutDown"
+      :title="`Shut down ${aboutWords}?`"
+      :action="`Shut down ${aboutWords}`"
+      variant="danger"
+      action-test-id="shut-down-confirm"
+      :act="() => resume('shut-down')"
+      @close="asksToShutDown = false"
+    >
+      <p>
+        The run shuts down {{ listed(about) }} instead of a migration, and goes on. That lasts until
+        {{ run.turn?.node }} is back from its reboot.
+      </p>
+    </ActionDialog>
     <ActionDialog
       v-if="asksToAbort"
       :title="`Abort the rolling ${run.kind} of ${cluster.name}?`"
@@ -129,8 +176,9 @@ const asksToAbort = ref(false);
       @close="asksToAbort = false"
     >
       <p v-if="run.abort === null">
-        A migration or an update that has begun is finished. Then the guests come home, and the standby and Ceph's flag
-        are taken back. No further node has its turn.
+        A migration or an update that has begun is finished. Then the guests come home, and the standby
+        {{ (run.turn?.noout ?? 'none') === 'none' ? 'is' : "and Ceph's flag are" }} taken back. No further node has its
+        turn.
       </p>
       <p v-else>
         The run is being aborted already. It then waits for nothing, and names all that it could not take back.
@@ -155,12 +203,20 @@ const asksToAbort = ref(false);
   animation: turn 0.9s linear infinite;
 }
 
-.paused .icon {
+.paused .icon,
+.lacking .icon {
   color: var(--warn);
 }
 
 .done .icon {
   color: var(--good);
+}
+
+.choice {
+  height: auto;
+  min-height: 28px;
+  max-width: 100%;
+  white-space: normal;
 }
 
 /* The button below it must not move under the pointer with each step. */

@@ -1,8 +1,8 @@
 <script setup lang="ts">
-import { Check, Minus } from '@lucide/vue';
+import { Check, Minus, TriangleAlert } from '@lucide/vue';
 import { computed } from 'vue';
 import type { Run } from '../../agent/rolling/run.ts';
-import { nodeWords } from '../../agent/rolling/words.ts';
+import { lacksGuests, nodeWords } from '../../agent/rolling/words.ts';
 import type { Size } from '../ring/geometry.ts';
 import { arrowBetween, type Card } from './arrows.ts';
 import type { Planning } from './planning.ts';
@@ -32,7 +32,7 @@ const turns = computed(() => {
           state: run.pause === null ? 'now' : 'paused',
           words: nodeWords(run, node),
         }
-      : { ...node, words: '' },
+      : { ...node, words: '', ...(node.state !== 'waiting' && lacksGuests(run, node.name) && { state: 'lacking' }) },
   );
 });
 const marks = computed(() =>
@@ -96,6 +96,7 @@ const arrows = computed(() => {
       :style="{ transform }"
     >
       <Check v-if="state === 'done'" class="icon-14" />
+      <TriangleAlert v-else-if="state === 'lacking'" class="icon-14" />
       <Minus v-else-if="state === 'skipped'" class="icon-14" />
       <template v-else>{{ words === '' ? number : `${number} · ${words}` }}</template>
     </span>
@@ -157,7 +158,8 @@ const arrows = computed(() => {
   color: var(--on-fill);
 }
 
-.paused {
+.paused,
+.lacking {
   border-color: var(--warn);
   color: var(--warn);
 }

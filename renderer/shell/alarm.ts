@@ -107,7 +107,8 @@ export function useAlarm(): void {
         const wasUnderWay = isUnderWay(former.find((one) => one.id === id)?.rolling?.run ?? null);
         if (rolling === undefined || !wasUnderWay || (rolling.run.pause ?? rolling.run.outcome) === null) continue;
         // A pause has a bar on every screen.
-        if (rolling.run.outcome !== null) toasts.show('good', name, restWords(rolling.run), id);
+        if (rolling.run.outcome !== null)
+          toasts.show(rolling.run.notes.length === 0 ? 'good' : 'warn', name, restWords(rolling.run), id);
         notify(name, restWords(rolling.run), id);
       }
     },

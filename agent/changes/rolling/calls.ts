@@ -4,6 +4,7 @@ import type { Node } from '../../node/node.ts';
 import { readRun, taskOfRun, writeRun, type RunRead } from '../../node/rolling-run.ts';
 import { makeFoldersAbove, namesIn, toBase64 } from '../../node/tree/tree-files.ts';
 import { whyNotWritable } from '../../node/wait-for.ts';
+import { until } from '../../os/wait.ts';
 import { UNWATCHED } from '../../procedure.ts';
 import type { Result } from '../../result.ts';
 import { makePlan } from '../../rolling/lead.ts';
@@ -34,8 +35,12 @@ async function lastRun({ tree }: Pick<Node, 'tree'>): Promise<RunRead> {
   return read;
 }
 
+/** The tree takes no writes for a moment after a node has joined, and that is just when a person resumes or aborts. */
+const SYNC_MS = 10_000;
+
 async function writableRun(self: Node): Promise<RunRead> {
-  const readOnly = await whyNotWritable(self);
+  const isWritable = await until(async () => (await whyNotWritable(self)) === null, SYNC_MS, 200);
+  const readOnly = isWritable ? null : await whyNotWritable(self);
   if (readOnly !== null) throw new Error(readOnly);
   return lastRun(self);
 }
@@ -88,7 +93,12 @@ async function changeRun(self: Node, did: string, change: (run: Run | null) => R
     const read = await writableRun(self);
     const next = change(read.run);
     if (!next.ok) throw new Error(next.error);
-    if (!(await writeRun(self.tree, read, next.value))) continue;
+    const isWritten = await writeRun(self.tree, read, next.value).catch(async (error: unknown) => {
+      // The ring has changed since the check.
+      if ((await whyNotWritable(self)) === null) throw error;
+      return false;
+    });
+    if (!isWritten) continue;
     self.log('notice', `${did} the rolling ${next.value.kind}`);
     return next.value;
   }

@@ -117,7 +117,7 @@ export function addRollingCommands(program: Command, context: PvecmContext): voi
   });
   const abort = group
     .command('abort')
-    .description("end the run: bring the guests home, and take back standby and Ceph's flag");
+    .description('end the run: bring the guests home, and take back all that it has set');
   following(abort).action(async (options: FollowOptions) => {
     await context.clusterStatus();
     await follow(context, await calls.abortRolling(authorOf(node)), options, 'aborted');

@@ -153,6 +153,8 @@ export interface ClusterState {
   readonly watchdog?: ArmedWatchdog;
   /** Its last rolling update or reboot; missing when none is known. */
   readonly rolling?: RollingView;
+  /** A sentence on why the record of a run cannot be read. */
+  readonly rollingFault?: string;
   /** Facts about a cluster without our agent; null when one of its hosts has our agent. */
   readonly adopted: AdoptedCluster | null;
 }

@@ -3,7 +3,7 @@ import type { RollingPlan, RollingRequest } from '../../../agent/rolling/plan.ts
 import type { Resumption, Run } from '../../../agent/rolling/run.ts';
 
 export interface RollingView {
-  /** The run lists only the guests of the current node. That keeps it small, because the page receives it every second. */
+  /** The run lists only the guests of the current node, and its trips only at its end. That keeps it small, because the page receives it every second. */
   readonly run: Run;
   /** Why the app cannot lead it now; null when it can, and when the nodes lead it. */
   readonly trouble: string | null;

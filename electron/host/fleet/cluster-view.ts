@@ -69,6 +69,8 @@ export interface KnownHost {
   readonly maintenanceMs?: number | null;
   /** The title of the operation by which this app changes it now. */
   readonly changing?: string | null;
+  /** A rolling run has put it into standby, and does not expect it to be away now. */
+  readonly mustStay?: boolean;
 }
 
 /** Hosts without our agent are read every few seconds; their data counts as old after this time, in milliseconds. */
@@ -171,8 +173,13 @@ export function clusterView(
             })
           : null,
       hostId,
+      // A standby silences the alarm for a node that is away, and that of a run must not hide a crash.
       maintenanceMs:
-        marked === undefined ? (host?.maintenanceMs ?? null) : (marked.sinceMs ?? before?.maintenanceMs ?? nowMs),
+        state === 'absent' && host?.mustStay === true
+          ? null
+          : marked === undefined
+            ? (host?.maintenanceMs ?? null)
+            : (marked.sinceMs ?? before?.maintenanceMs ?? nowMs),
       ...(marked !== undefined && { standby: marked }),
       ...(host?.changing && { changing: host.changing }),
       ...resetOf(before, answering, nowMs),

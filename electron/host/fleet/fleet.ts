@@ -56,6 +56,8 @@ interface FleetEvents {
   capabilities(cluster: ClusterState): Capabilities;
   /** The title of the operation that changes this host now; null without one. */
   changing(hostId: string): string | null;
+  /** A rolling run has put this host into standby, and does not expect it to be away now. */
+  mustStay?(hostId: string): boolean;
   /** A host without an agent was inspected. */
   inspected(host: RemoteHost, facts: AdoptedFacts): void;
 }
@@ -144,6 +146,7 @@ export class Fleet {
         agentFailed: host.agent.kind === 'failed' || host.agent.kind === 'absent',
         maintenanceMs: this.#settings.maintenance[host.id] ?? null,
         changing: this.#events.changing(host.id),
+        mustStay: this.#events.mustStay?.(host.id) === true,
       }));
       this.#views = this.#clusters
         .update(reports, hosts, Date.now())

@@ -2,6 +2,7 @@
 import { RUN_FILE } from '../../../agent/node/rolling-run.ts';
 import type { RollingPlan, RollingRequest } from '../../../agent/rolling/plan.ts';
 import type { Resumption, Run } from '../../../agent/rolling/run.ts';
+import { readStoredRun } from '../../../agent/rolling/stored.ts';
 import type { AgentClient } from '../agent/client.ts';
 import type { ClusterView, RollingView } from '../api.ts';
 import { author } from '../author.ts';
@@ -10,6 +11,8 @@ import type { Fleet } from '../fleet/fleet.ts';
 
 interface Entry {
   run: Run | null;
+  /** Why the record cannot be read. */
+  fault: string | null;
   /** The state of the cluster at the last read. Changes of the tree may be missed while that state changes. */
   readIn: string;
   reading: Promise<void>;
@@ -30,6 +33,10 @@ export class NodeLedRuns {
     if (entry.readIn !== state) void this.#read(id);
     entry.readIn = state;
     return entry.run && { run: entry.run, trouble: null };
+  }
+
+  faultOf(clusterId: string): string | null {
+    return this.#entries.get(clusterId)?.fault ?? null;
   }
 
   treeChanged(clusterId: string, path: string): void {
@@ -66,21 +73,32 @@ export class NodeLedRuns {
   }
 
   #entryOf(clusterId: string): Entry {
-    const entry = this.#entries.get(clusterId) ?? { run: null, readIn: '', reading: Promise.resolve() };
+    const entry = this.#entries.get(clusterId) ?? { run: null, fault: null, readIn: '', reading: Promise.resolve() };
     this.#entries.set(clusterId, entry);
     return entry;
   }
 
-  /** Never rejects: the last record stays, and a plan tells why a record cannot be read. */
+  /** Never rejects: the last record stays while no node answers. */
   #read(clusterId: string): Promise<void> {
     const entry = this.#entryOf(clusterId);
     const read = async (): Promise<void> => {
       const [known, run] = [entry.run, await this.#agent(clusterId).rollingRun()];
+      const hadFault = entry.fault !== null;
+      entry.fault = null;
       // A node that has just rebooted may have an older tree.
-      if (run?.id === known?.id && (run?.revision ?? 0) <= (known?.revision ?? 0)) return;
+      if (!hadFault && run?.id === known?.id && (run?.revision ?? 0) <= (known?.revision ?? 0)) return;
       entry.run = run;
       this.#changed();
     };
-    return (entry.reading = entry.reading.then(read).catch(() => undefined));
+    // The call also fails while the ring changes, so the file decides.
+    const examine = async (): Promise<void> => {
+      const stored = readStoredRun(Buffer.from(await this.#agent(clusterId).read(RUN_FILE), 'base64').toString());
+      entry.fault = stored.ok ? null : `/etc/pve/${RUN_FILE} ${stored.error}.`;
+      this.#changed();
+    };
+    return (entry.reading = entry.reading
+      .then(read)
+      .catch(examine)
+      .catch(() => undefined));
   }
 }

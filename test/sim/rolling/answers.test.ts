@@ -142,7 +142,7 @@ describe('the comparison', () => {
     assert.ok((startedS.get(102) ?? 0) - (startedS.get(103) ?? 0) >= 90);
     assert.match(
       text,
-      /It took 3 min\.\n +pve1: 3 min, 3 packages\n +VM 100: 2 moves, no downtime seen\n +VM 101: down for about 3 min\n/,
+      /It took 3 min\.\n +pve1: 3 min, 3 packages\n +VM 100: 2 moves, no downtime seen\n +VM 101: down for up to 3 min\n/,
     );
   });
 });

@@ -1,0 +1,50 @@
+/** Words the findings of may-stop's gates with the names of a run, and sorts them for its plan. Pure. */
+import { findingText, worstFirst } from '../health/finding.ts';
+import type { GateFinding } from '../may-stop/gates/gate.ts';
+import { gateFindings, type NodeWork } from '../may-stop/gates/list.ts';
+import { guestName, type Inquiry, type Seen } from './facts.ts';
+import { isAgainst, type Fault } from './gates.ts';
+
+export function findingsOf(
+  seen: Seen,
+  name: string,
+  work: NodeWork,
+  only?: Parameters<typeof gateFindings>[2],
+): GateFinding[] {
+  const guestOf = (vmid: number): string => {
+    const guest = seen.guests.find((one) => one.vmid === vmid);
+    return guest === undefined ? `guest ${vmid}` : guestName(guest);
+  };
+  return worstFirst(gateFindings(work, { name, guestOf }, only));
+}
+
+export interface PlannedGates {
+  readonly notes: readonly string[];
+  readonly obstacles: readonly string[];
+  /** The run begins when the person has accepted each. */
+  readonly objections: readonly Fault[];
+}
+
+export function planGates(inquiry: Inquiry, node: string, isUpdate: boolean): PlannedGates {
+  const answers = [
+    inquiry.ask({ kind: 'work', node }),
+    ...(isUpdate ? [inquiry.ask({ kind: 'work', node, before: 'update' })] : []),
+  ];
+  const found = answers.flatMap((work) => (work.ok ? findingsOf(inquiry.seen, node, work.value) : []));
+  const passes = (one: GateFinding): boolean =>
+    !isAgainst(one) || one.ends === 'itself' || (isUpdate && one.isMendedByUpdate === true);
+  const against = found.filter((one) => !passes(one));
+  const noteOf = ({ ends, isMendedByUpdate, message }: GateFinding): string => {
+    if (isMendedByUpdate === true) return `${message} The update finishes that first.`;
+    return ends === 'itself' ? `The run waits: ${message}` : message;
+  };
+  return {
+    notes: found.filter(passes).map(noteOf),
+    obstacles: [
+      ...answers.flatMap((work) => (work.ok ? [] : work.error)),
+      ...against.flatMap((one) => (one.key === undefined ? findingText(one) : [])),
+    ],
+    objections: against.flatMap((one) => (one.key === undefined ? [] : { key: one.key, text: findingText(one) })),
+  };
+}
+

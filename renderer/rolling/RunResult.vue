@@ -1,0 +1,59 @@
+<script setup lang="ts">
+import { computed } from 'vue';
+import { ledgerOf } from '../../agent/rolling/ledger.ts';
+import { durationWords, packageWords, tripWords } from '../../agent/rolling/result.ts';
+import type { Run } from '../../agent/rolling/run.ts';
+import { stateWords } from '../../agent/rolling/words.ts';
+import type { ClusterView } from '../../electron/host/api.ts';
+import Banner from '../ui/Banner.vue';
+import { count } from '../words/time.ts';
+import MendGuest from './MendGuest.vue';
+
+/** Tells how a run has ended, what it has done, and what is not as it was. */
+const { cluster, run } = defineProps<{ cluster: ClusterView; run: Run }>();
+
+/** More than these are folded, so that the check-up below stays in sight. */
+const OPEN_TRIPS = 6;
+
+const ledger = computed(() => ledgerOf(run));
+const updated = computed(() =>
+  ledger.value.turns.flatMap(({ node, packages }) => (packages ? { node, packages } : [])),
+);
+const tone = computed(() => (run.notes.length > 0 ? 'warn' : run.outcome?.kind === 'done' ? 'good' : 'quiet'));
+</script>
+
+<template>
+  <Banner :tone="tone" data-testid="run-end">
+    <p>{{ stateWords(run) }} It took {{ durationWords((run.outcome?.atMs ?? 0) - run.startedMs) }}.</p>
+    <template v-if="run.notes.length > 0">
+      <p class="heading"><strong>This was not as before:</strong></p>
+      <p v-for="note in run.notes" :key="note" class="line">{{ note }}</p>
+    </template>
+    <MendGuest v-for="{ home, vmid } in ledger.strays" :key="vmid" :cluster="cluster" :vmid="vmid" :home="home" />
+  </Banner>
+  <details v-for="{ node, packages } in updated" :key="node" class="small-text">
+    <summary>{{ node }} got {{ count(packages.count, 'package') }}</summary>
+    <p class="muted breaks">{{ packageWords(packages) }}</p>
+  </details>
+  <details
+    v-if="ledger.trips.length > 0"
+    class="small-text"
+    :open="ledger.trips.length <= OPEN_TRIPS"
+    data-testid="run-trips"
+  >
+    <summary>Moves and downtime</summary>
+    <p v-for="trip in ledger.trips" :key="trip.key" class="line breaks">
+      {{ trip.name }}: <span class="muted">{{ tripWords(trip) }}</span>
+    </p>
+  </details>
+</template>
+
+<style scoped>
+.heading {
+  margin-top: var(--gap-2);
+}
+
+.line {
+  margin-top: var(--gap-1);
+}
+</style>
