@@ -47,4 +47,3 @@ export function planGates(inquiry: Inquiry, node: string, isUpdate: boolean): Pl
     objections: against.flatMap((one) => (one.key === undefined ? [] : { key: one.key, text: findingText(one) })),
   };
 }
-

@@ -63,4 +63,3 @@ export function runningIn({ guests, ha }: Seen): Running[] {
     ]),
   ].filter(({ nodes }) => nodes.length > 0);
 }
-

@@ -39,7 +39,7 @@ async function pictures(name: string): Promise<void> {
 
 /** Begins the turn of demo1, whose guest is web, and returns the target of that guest. */
 async function begin(): Promise<string> {
-  const request = { ...REQUEST, nodes: ['demo1'], patienceS: 300 };
+  const request = { ...REQUEST, nodes: ['demo1'], patienceS: 40 };
   const { id } = demo.cluster();
   await demo.waitFor(
     'a possible plan',

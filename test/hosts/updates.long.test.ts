@@ -94,6 +94,17 @@ describe('an update of a host', { skip: whyNoHosts() }, () => {
     assert.equal(await installed(), 'ii 3.1.7-1 ii 2 ');
   });
 
+  test('it removes another package only when that was agreed to', async () => {
+    const obsolete = { name: 'obsolete', version: '1' };
+    await host.run(`${publishScript('/srv/old', [obsolete])}\ndpkg -i /srv/old/*.deb`);
+    await offer(COROSYNC, tool('2'), { ...obsolete, name: 'heir', fields: ['Essential: yes', 'Conflicts: obsolete'] });
+    await start('unasked');
+    assert.match((await ended('unasked')).reason ?? '', /would remove obsolete/);
+    await host.run(startScript('agreed', ['obsolete']));
+    assert.equal((await ended('agreed')).state, 'done');
+    assert.notEqual((await host.attempt('dpkg -s obsolete')).code, 0);
+  });
+
   test('it waits for the lock, and is refused when it has become harmful meanwhile', async () => {
     await offer(COROSYNC, tool('3'));
     // dpkg holds the lock while it configures this package.

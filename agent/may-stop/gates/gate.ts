@@ -9,7 +9,7 @@ export interface AskedNode {
   readonly shell: RootShell;
 }
 
-export interface AskedNodes {
+interface AskedNodes {
   readonly node: AskedNode;
   /** The other nodes in the ring. */
   readonly others: readonly AskedNode[];

@@ -51,7 +51,7 @@ export const locks: Gate<readonly StaleLock[]> = {
         'stale-lock',
         'a guest has a stale lock',
         `No task holds the lock "${lock}" of ${guestOf(vmid)}, so it can neither migrate nor start.`,
-        `Check the guest, and run "${tool} unlock ${vmid}" on ${name}.`,
+        `If its disks and snapshots are in order, run "${tool} unlock ${vmid}" on ${name}.`,
       ),
       key: `lock:${vmid}`,
     })),
