@@ -103,9 +103,11 @@ export function effectsIn(answer: Element, when: HaEffect['when'], inTurn: strin
       const on: NodesOf = (wanted) => own.flatMap(({ node, operation }) => (operation === wanted ? node : []));
       const then = after.get(resource);
       const stays = when === 'begin' && then?.nodes.includes(inTurn) === true;
+      const roles = roleEffects(on, then, inTurn);
       const effects: Effect[] = [
-        ...roleEffects(on, then, inTurn),
+        ...roles.filter(({ kind }) => kind !== 'promotes'),
         ...copyEffects(on, now, then),
+        ...roles.filter(({ kind }) => kind === 'promotes'),
         ...(stays ? [{ node: inTurn, kind: 'stays' } as const] : []),
         ...own
           .filter(({ operation }) => !SILENT.test(operation) && !KNOWN.test(operation))

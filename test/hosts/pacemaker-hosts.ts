@@ -34,8 +34,8 @@ cibadmin --create --scope resources --xml-text '<primitive id="dummy" class="ocf
 chown hacluster:haclient cib.xml
 systemctl start corosync pacemaker`;
 
-export async function pacemakerHosts(): Promise<HostLab> {
-  const lab = await HostLab.up(2, PACKAGES);
+export async function pacemakerHosts(morePackages: readonly string[] = []): Promise<HostLab> {
+  const lab = await HostLab.up(2, [...PACKAGES, ...morePackages]);
   try {
     await Promise.all(lab.hosts.map((host) => host.run(form(lab.hosts))));
     const monitor = async (): Promise<string> =>
