@@ -62,6 +62,8 @@ export interface SeenGuest {
     readonly id: string;
     /** HA chooses its node, because a rule names it. */
     readonly isRuled: boolean;
+    /** HA stops it when one of these resources stops. */
+    readonly needs?: readonly string[];
     /** The node to which HA moves it back by itself. */
     readonly prefers: string | null;
   } | null;

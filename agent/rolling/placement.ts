@@ -1,7 +1,7 @@
 /** Finds a place for everything that runs on one node, for the time of its reboot. Pure. */
 import { listed } from '../conf/named-node.ts';
 import type { NodeRoom } from '../may-stop/facts.ts';
-import type { Result } from '../result.ts';
+import { err, type Result } from '../result.ts';
 import { guestName, nodeIn, sentence, type Inquiry, type Seen, type SeenGuest } from './facts.ts';
 import { effectWords, isBeyondChoice, isHarmless, type HaEffect } from './ha-forecast.ts';
 import { findTargets } from './targets.ts';
@@ -100,7 +100,7 @@ export function placesOn(
   };
   // A guest that may not migrate yet must not take the memory of another.
   const targets = findTargets(search, [leaving.filter((guest) => !isOpen(guest)), leaving.filter(isOpen)]);
-  const fates = running.map((guest) => fateOf(inquiry, guest, choices, targets.get(guest.vmid)));
+  const fates = fatesOf(inquiry, running, choices, targets);
   const places = fates.flatMap(({ place }) => place ?? []);
   const effects = forecast.effects.flatMap((effect) => besideGuests(effect, running, places));
   const isRebooted = ({ vmid }: Placement): boolean =>
@@ -145,6 +145,24 @@ function questionOn(guest: SeenGuest, { copyDisks, migrate }: Choices): GuestQue
 export function whyNoStart(inquiry: Inquiry, { node, vmid }: Pick<SeenGuest, 'node' | 'vmid'>): string | null {
   const checked = inquiry.ask({ kind: 'start', node, vmid });
   return checked.ok ? null : `It would not start again on ${node}: ${sentence(checked.error)}`;
+}
+
+/** A guest that needs another one cannot migrate while that one is shut down. */
+function fatesOf(
+  inquiry: Inquiry,
+  running: readonly SeenGuest[],
+  choices: Choices,
+  targets: ReturnType<typeof findTargets>,
+): ReturnType<typeof fateOf>[] {
+  const fates = running.map((guest) => fateOf(inquiry, guest, choices, targets.get(guest.vmid)));
+  const off = running.filter((_, index) => fates[index]?.place?.way === 'shut-down');
+  for (const { ha, vmid } of running.filter((guest) => targets.get(guest.vmid)?.ok === true)) {
+    const needed = off.find((one) => one.ha !== null && ha?.needs?.includes(one.ha.id) === true);
+    if (needed === undefined) continue;
+    const why = err(`HA stops it together with ${guestName(needed)}, which is shut down.`);
+    return fatesOf(inquiry, running, choices, new Map(targets).set(vmid, why));
+  }
+  return fates;
 }
 
 /** `targets` is undefined for a guest that the person wants shut down. */

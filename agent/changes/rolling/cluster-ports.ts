@@ -41,7 +41,19 @@ function haOf(vmid: number, { resources, rules }: HaLook): SeenGuest['ha'] {
   const { group, id } = resource;
   const own = rules.filter((rule) => rule.kind !== 'only' && rule.resources.some((one) => one === id || one === group));
   const prefers = own.find(({ kind }) => kind === 'prefer')?.nodes[0] ?? null;
-  return { id, isRuled: own.length > 0 || group !== null, prefers };
+  // The first resource of a colocation follows the second, and a member of a group needs those before it.
+  const leaders = own.flatMap(({ kind, resources: [first, second] }) =>
+    kind === 'together' && (first === id || first === group) ? (second ?? []) : [],
+  );
+  const needs = resources
+    .filter(
+      (one, index) =>
+        leaders.includes(one.id) ||
+        leaders.includes(one.group ?? '') ||
+        (group !== null && one.group === group && index < resources.indexOf(resource)),
+    )
+    .map((one) => one.id);
+  return { id, isRuled: own.length > 0 || group !== null, needs, prefers };
 }
 
 /** A link that was not tested yet counts as down. */

@@ -90,3 +90,20 @@ test('a machine of ours that Pacemaker would reboot is a question, and is not ca
   );
   assert.equal(plan.isPossible, false);
 });
+
+test('a guest that HA would stop together with another one is a question of its own', async () => {
+  const world = new World({ nodes: 2, hasHa: true });
+  world.add(100, 'pve1', inHa(100, true));
+  for (const vmid of [101, 102]) world.add(vmid, 'pve1', { ha: { ...inHa(vmid, true).ha, needs: [`vm-${vmid - 1}`] } });
+  const open = async (...shutDown: string[]) =>
+    (await planOf(world, { ...FIRST, shutDown })).stuck.flatMap(({ chosen, reason }) =>
+      chosen === null ? reason : [],
+    );
+  assert.deepEqual(await open('102'), []);
+  assert.deepEqual(await open('100'), ['HA stops it together with VM 100, which is shut down.']);
+  const { nodes } = await planOf(world, { ...FIRST, shutDown: ['100', 'all'] });
+  assert.deepEqual(
+    nodes[0]?.guests.map(({ way }) => way),
+    ['shut-down', 'shut-down', 'shut-down'],
+  );
+});

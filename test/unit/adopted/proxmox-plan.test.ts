@@ -5,6 +5,7 @@ import { planText } from '../../../agent/rolling/words.ts';
 import { guestFindings } from '../../../agent/may-stop/guests.ts';
 import { stopFacts } from '../../../agent/may-stop/collect.ts';
 import { reasonIn } from '../../../electron/host/drivers/adopted/proxmox/guests.ts';
+import { mayChoose } from '../../../electron/host/drivers/adopted/proxmox/ha-rules.ts';
 import { limitsOf } from '../../../electron/host/drivers/adopted/proxmox/may-stop.ts';
 import { InventedProxmox, type Invention } from './invented-proxmox.ts';
 
@@ -192,6 +193,21 @@ describe('where HA chooses', () => {
     );
     const text = planText(await new InventedProxmox(invention).plan());
     assert.equal(text.match(/HA moves VM 10\d.* live to pve2 or pve3,/g)?.length, 2);
+  });
+
+  test('a rival keeps it from its node only while it runs', () => {
+    const rules = [{ rule: 'apart', type: 'resource-affinity', affinity: 'negative', resources: 'vm:100,vm:101' }];
+    const { ha } = new InventedProxmox({ guests: { 'vm:100': '', 'vm:101': '' }, ha: ['vm:100', 'vm:101'], rules }).look
+      .state;
+    const [own = assert.fail(), rival = assert.fail()] = ha.services;
+    const choices = (state: string) => mayChoose({ ...ha, services: [own, { ...rival, node: 'pve2', state }] }, own);
+    assert.deepEqual(
+      [choices('started'), choices('stopped')],
+      [
+        ['pve1', 'pve3'],
+        ['pve1', 'pve2', 'pve3'],
+      ],
+    );
   });
 
   test('with ha-auto-rebalance it chooses for all its guests', async () => {

@@ -135,7 +135,10 @@ export function mayChoose(ha: RuledHa, service: Service): string[] {
   const ranked = rulesOf(ha, service.sid).flatMap(({ nodes }) => nodes.filter(({ name }) => online.includes(name)));
   const highest = Math.max(...ranked.map(({ priority }) => priority));
   const best = ranked.flatMap(({ name, priority }) => (priority === highest ? name : []));
-  return online.filter((node) => (ranked.length === 0 || best.includes(node)) && whyBarred(ha, service, node) === null);
+  // A rival that is stopped holds no node: get_used_service_nodes in src/PVE/HA/Usage.pm.
+  const services = ha.services.filter(({ state }) => state !== 'stopped' && state !== 'request_start');
+  const isFree = (node: string): boolean => whyBarred({ ...ha, services }, service, node) === null;
+  return online.filter((node) => (ranked.length === 0 || best.includes(node)) && isFree(node));
 }
 
 /**

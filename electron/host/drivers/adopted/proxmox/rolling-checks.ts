@@ -37,7 +37,10 @@ export function whyNoTarget(look: ProxmoxLook, guest: GuestView, target: string)
   const devices = guest.kind === 'vm' ? judgeLines(conf, 'vm').devices.filter(({ isMapped }) => !isMapped) : [];
   if (devices.length > 0) return `It uses ${devices.map(({ key }) => key).join(', ')} of its node.`;
   const storages = volumesOf(files, guest).flatMap(({ storageId }) => storageId ?? []);
-  const why = whyNotThere(target, there, storages, needsOf(conf, guest.kind)) ?? whyVolumesStay(files, guest, target);
+  const why =
+    whyNotThere(target, there, storages, needsOf(conf, guest.kind)) ??
+    whyWrongContent(there, guest, conf) ??
+    whyVolumesStay(files, guest, target);
   const service = serviceOfGuest(ha, guest.vmid);
   if (why !== null || service === undefined) return why;
   const seconds = shutdownSeconds(conf) ?? 0;
@@ -135,12 +138,12 @@ export async function whyNoStart(look: ProxmoxLook, ask: AskNode, guest: GuestVi
   const needs = needsOf(conf, kind);
   const why =
     whyNotThere(node, own, [], needs) ??
-    whyWrongContent(own, guest, conf) ??
+    (kind === 'vm' ? whyWrongContent(own, guest, conf) : null) ??
     whyHaStartsElsewhere(look, own, guest, conf);
   return why ?? whyMissing(ask, node, needs);
 }
 
-/** A start checks the content type of each disk's storage, which may have been changed since the last one. */
+/** A migration and a machine's start check the content type of each disk's storage, which may have changed since the last start. */
 function whyWrongContent({ files }: ProxmoxNode, { kind }: GuestView, conf: GuestConf): string | null {
   const wanted = kind === 'vm' ? 'images' : 'rootdir';
   const disks = needsOf(conf, kind).volumes.filter(({ volume }) => !/:(iso|snippets)\//.test(volume));
