@@ -45,7 +45,7 @@ const DEVICES: Readonly<Record<GuestKind, ReadonlySet<string>>> = {
   container: words('devN'),
 };
 
-export interface Device {
+interface Device {
   readonly key: string;
   /** A mapping names the same kind of device on other nodes. */
   readonly isMapped: boolean;
