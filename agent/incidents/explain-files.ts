@@ -9,6 +9,7 @@ import { unquoted } from './lines/pasted-text.ts';
 import { damaged, TooLarge, Unpacker, type SavedFile, type TextHandlers } from './lines/unpack.ts';
 import { LogFile, type Track } from './log-file.ts';
 import { KNOWN_PROGRAMS } from './signs/read-sign.ts';
+import type { Sample } from './unusual/samples.ts';
 
 export type { SavedFile } from './lines/unpack.ts';
 
@@ -167,15 +168,14 @@ function nodelistOf(confs: readonly FoundConf[]): Result<readonly ConfNode[], Un
   return err({ code: 'no-logs', message: `The files are of several clusters. Choose one: ${list}.` });
 }
 
-/** The log of another program counts if its host is a node, if it is dpkg's, or if it has a severe line and is all there is. */
+/** The log of another program counts if its host is a node, if it is dpkg's, or if it has an error or a command and is all there is. */
 function admitForeign(found: Findings): boolean {
   const before = found.logs.size;
   const hosts = new Set([...found.logs.keys()].flatMap((file) => file.tracks().map(({ host }) => host)));
+  const isNotable = ({ template: { nature } }: Sample): boolean =>
+    nature === 'action' || (before === 0 && nature === 'severe');
   const counts = ({ host, samples }: Track): boolean =>
-    hosts.has(host) && host !== ''
-      ? true
-      : (before === 0 || host === '') &&
-        samples.lines.some(({ template }) => template.nature === (before === 0 ? 'severe' : 'action'));
+    before > 0 && host !== '' ? hosts.has(host) : samples.lines.some(isNotable);
   for (const [file, path] of found.foreign) {
     if (file.tracks().some(counts)) found.logs.set(file, path);
     else found.passOver(path, NO_LOG);

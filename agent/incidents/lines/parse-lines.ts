@@ -11,6 +11,7 @@ import {
 } from './pasted-text.ts';
 import { copyOf } from './split-lines.ts';
 import { Stamps } from './stamps.ts';
+import { natureOf } from '../unusual/natures.ts';
 
 export interface LogLine {
   /** Milliseconds since 1970, by the clock of the node. */
@@ -244,7 +245,8 @@ export class LineParser {
       this.monotonicLines += 1;
       const message = plain.slice(uptime.length).trim();
       // journalctl's short-monotonic has a host and a program here, and dmesg has only the message.
-      if (unnamed(message)?.program === 'kernel' && looseLine(message) === null)
+      const isError = !/^\S+ \S+\[\d+\]: /.test(message) && natureOf('kernel', message) === 'severe';
+      if ((isError || unnamed(message)?.program === 'kernel') && looseLine(message) === null)
         keep(`kernel: ${message}`, 'boot', Number(seconds) * 1000);
       return;
     }

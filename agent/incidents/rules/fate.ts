@@ -214,9 +214,9 @@ function vanished(
   const oldUntilMs = Math.max(firstMs - 30_000, Math.min(splitMs + SAME_MOMENT_MS, firstMs - 5_000));
   const wentOn = (timeline.lastLineMs(node, oldUntilMs) ?? 0) > onsetMs + 3_000 && firstMs > splitMs + 1_000;
   const orders = ordersOn(timeline, node, onsetMs, start.timeMs + SAME_MOMENT_MS);
-  const isFenced = fencedIn(timeline, node, onsetMs, start.timeMs + SAME_MOMENT_MS, false) !== null;
-  const isByDevice =
-    orders.some(({ sign }) => sign.state === 'done') && !orders.some(({ sign }) => sign.state === 'assumed');
+  const has = (...states: string[]): boolean => orders.some(({ sign }) => states.includes(sign.state));
+  const isByDevice = has('done', 'ordered') && !has('assumed') && (has('done') || !has('failed'));
+  const isFenced = isByDevice || fencedIn(timeline, node, onsetMs, start.timeMs + SAME_MOMENT_MS, false) !== null;
   if (boot.length > 0 && !wentOn && !isByDevice && timeline.hasProgram('sbd')) return reasons.cutOrDead([start, seen]);
   // Where nobody saw the engine go, it may have gone at any time since its last ring.
   const goneMs = isSeenInRing ? onsetMs - 500 : seen.sign.kind === 'start' && sinceMs > -Infinity ? sinceMs : onsetMs;
@@ -227,8 +227,7 @@ function vanished(
       .find('left', null, onsetMs, splitMs + SAME_MOMENT_MS)
       .filter(({ sign }) => sign.how === 'failed' && sign.peers.some((peer) => timeline.nameOf(peer) === node));
     // A start after a fencing is its effect, and says nothing on why the node had dropped out.
-    if (orders.some(({ sign }) => sign.state === 'done' || sign.state === 'ordered'))
-      return reasons.noLog(node, 'present', [seen, ...failures]);
+    if (orders.length > 0) return reasons.noLog(node, 'present', [seen, ...failures]);
     if (boot.length > 0 && failures.length > 0) return reasons.mayHaveLostPower(what, [start, ...failures]);
     return reasons.unknown(
       `it ${what} again, and ${reasons.NO_CAUSE}`,

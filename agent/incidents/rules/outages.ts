@@ -143,7 +143,7 @@ class SplitJudge {
   }
 
   #cut(nodes: readonly string[], others: readonly string[], endMs: number): Cut {
-    return { nodes, others, onsetMs: this.#onsetMs, seenMs: this.#split.timeMs, endMs };
+    return { nodes, others, onsetMs: this.#onsetMs, seenMs: this.#split.timeMs, endMs, cardMs: this.#onsetMs + 5_000 };
   }
 
   /** Picks the node of each parting that was in the smaller ring. Its card, links, quorum and fencing break a tie; otherwise both count. */
@@ -243,7 +243,7 @@ class SplitJudge {
       silence === null || alone === undefined
         ? []
         : [
-            cutReason(timeline, { ...this.#cut([node], others, backMs), seenMs: runsMs }) ?? {
+            cutReason(timeline, { ...this.#cut([node], others, backMs), seenMs: runsMs, cardMs: Infinity }) ?? {
               ...reasons.cutSomehow([alone.entry]),
               text: 'it ran again, but did not reach the others',
               silences: [silence],

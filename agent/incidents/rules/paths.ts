@@ -16,6 +16,8 @@ export interface Cut {
   /** When the cut was logged. */
   readonly seenMs: number;
   readonly endMs: number;
+  /** A card that loses its link after this time has not caused the cut. */
+  readonly cardMs?: number;
 }
 
 /** One link from a node to a peer. */
@@ -39,11 +41,11 @@ export function pathFinder(timeline: Timeline): (line: Entry<'link' | 'loss' | '
 /** The network cards of these nodes that went down when the cut began. */
 export const cardsDown = (
   timeline: Timeline,
-  { nodes, onsetMs, seenMs }: Cut,
+  { nodes, onsetMs, seenMs, cardMs = Infinity }: Cut,
 ): readonly Entry<'card' | 'link' | 'trigger'>[] =>
   nodes.flatMap((node) => [
     ...timeline.find('trigger', node, onsetMs - 5_000, seenMs + 3_000).filter(isProofOfCut),
-    ...timeline.find('card', node, onsetMs - 5_000, seenMs + 500).filter(({ sign }) => !sign.isUp),
+    ...timeline.find('card', node, onsetMs - 5_000, Math.min(seenMs + 500, cardMs)).filter(({ sign }) => !sign.isUp),
     ...timeline.find('link', node, onsetMs, seenMs + 5_000).filter(({ sign }) => sign.card !== undefined),
   ]);
 

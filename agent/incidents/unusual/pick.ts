@@ -21,7 +21,7 @@ export function quoted({ text }: Sample): string {
   return `"${visibleLine(short.length > 160 ? `${short.slice(0, 160)}…` : short)}"`;
 }
 
-/** Quotes two lines beside an open cause. A later line may be an effect. `nodes`: those that were struck and have a log. */
+/** Quotes up to three lines beside an open cause. A later line may be an effect. `nodes`: those that were struck and have a log. */
 export function leadsIn(
   lines: readonly Unusual[],
   nodes: readonly string[],
@@ -33,7 +33,7 @@ export function leadsIn(
     timeMs <= (nature === 'plain' ? beginMs : seenMs) &&
     timeMs > beginMs - (nature === 'plain' ? 60_000 : 180_000) &&
     (nodes.includes(node) || nature === 'action' || (nodes.length === 0 && nature === 'severe'));
-  const leads = lines.filter(isLead).slice(0, 2).sort(byTime);
+  const leads = lines.filter(isLead).slice(0, 3).sort(byTime);
   const quotes = leads.map((line) => `${line.program} on ${line.node} wrote ${quoted(line)}`);
   return quotes.length === 0 ? null : `I do not understand what was logged just before: ${quotes.join(', and ')}.`;
 }

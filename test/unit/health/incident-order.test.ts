@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { explainFiles, type SavedFile } from '../../../agent/incidents/explain-files.ts';
 import type { Episode, Reason } from '../../../agent/incidents/rules/episode.ts';
 import { partOf, sentencesOf } from '../../../agent/incidents/sequence.ts';
-import { dead, explained, Logs, PAUSE, summary } from './incident-logs.ts';
+import { cut, dead, explained, Logs, PAUSE, summary } from './incident-logs.ts';
 
 const at = (second: number, rest: string): string =>
   `${new Date(Date.UTC(2026, 5, 10, 13, 0, second)).toISOString()} db1 ${rest}`;
@@ -54,6 +54,19 @@ test('a boot after a fencing is its effect', async () => {
     ],
   );
   assert.doesNotMatch(`${incident.decide} ${incident.remedy}`, /BMC/);
+});
+
+test('no boot is told before the fencing that it follows, and a late card is no cause', async () => {
+  for (const [program, message] of [
+    ['pve-ha-crm', "node 'pve3': state changed from 'unknown' => 'fence'"],
+    ['pacemaker-controld', 'notice: Requesting fencing (reboot) of node pve3'],
+  ] as const) {
+    const logs = dead().say(1, 170, program, message).say(3, 250, 'kernel', 'Linux version 6.8.12');
+    assert.match((await summary(logs)) ?? '', /I recognise no cause; then the cluster .* pve3 booted\.$/);
+  }
+  const [incident] = (await explained(cut().say(3, 107, 'kernel', 'igb 0000:01:00.0 eno1: NIC Link is Down').texts()))
+    .incidents;
+  assert.deepEqual([incident?.causes, incident?.unusual.length], [['link-down', 'one-way'], 1]);
 });
 
 test('what follows a warning about the watchdog is told', async () => {

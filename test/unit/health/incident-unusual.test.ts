@@ -141,6 +141,8 @@ test('a log without a known incident says what is unusual in it', async () => {
   assert.deepEqual([incidents, unusual.map(({ program }) => program)], [[], ['sudo']]);
   const lost = await first(quiet().say(2, 0, 'kernel', 'drbd data/0 drbd7: quorum( yes -> no )'));
   assert.match(lost?.summary ?? '', /^pve2 logged an error: kernel wrote "drbd .*, and I recognise no cause\.$/);
+  for (const paste of ['[ 12.5] drbd r0/0 drbd1: quorum( yes -> no )', `Jun 10 13:00:01 db1 sudo[5]: ${SUDO}/bin/ls`])
+    assert.equal((await explained({ paste })).incidents[0]?.unusual.length, 1, paste);
   const alone = await explained({ paste: 'Jun 10 13:00:01 db1 drbd-reactor[5]: ERROR: the promoter failed\n' });
   assert.match(alone.incidents[0]?.summary ?? '', /^db1 logged an error: drbd-reactor wrote/);
 });
