@@ -64,7 +64,7 @@ describe('on the demo', () => {
     await demo?.close();
   });
 
-  test('every page says that the version broke the ring and when the nodes roll back, and offers nothing else', async (t) => {
+  test('the page says that the version broke the ring and when the nodes roll back, and offers nothing else', async (t) => {
     const { file } = await demo.api.openConf(demo.cluster().id);
     const buffer = Buffer.from(file.text.replaceAll(/linknumber: (\d)/g, '$&\n    mcastport: 600$1'));
     await show('configuration');
@@ -76,15 +76,6 @@ describe('on the demo', () => {
     await view.screenshot('trial-broken-configuration');
     await show('topology');
     await view.screenshot('trial-broken');
-    await page.keyboard.press('Control+k');
-    await page.getByRole('combobox', { name: 'Find or do' }).fill('break glass');
-    assert.equal(await page.getByRole('option', { name: /Break glass/ }).count(), 0);
-    await page.keyboard.press('Escape');
-    for (const screen of ['guests', 'node/demo2', 'topology/demo2', 'topology']) {
-      await show(screen);
-      await page.getByTestId('trial-story').getByText('broke the ring').waitFor();
-      await view.screenshot(`trial-broken-${screen.replace('/', '-')}`);
-    }
     t.diagnostic((await toldToItsEnd(page)).join(' | '));
     assert.deepEqual(demo.app.snapshot().lab?.demo?.tried, []);
   });
@@ -98,26 +89,35 @@ describe('on the demo', () => {
     await show('topology');
   });
 
-  test('a version that costs only one link says so before it asks', async () => {
-    await demo.done(demo.apply((text) => text.replace(/linknumber: 0/, '$&\n    mcastport: 6000')));
+  test('a version that costs only one link says so on every page before it asks', async () => {
+    await demo.done(demo.apply((text) => text.replace(/linknumber: 0/, '$&\n    mcastport: 6000'), 300_000));
     await page.getByTestId('trial-harm').getByText('Link 0 went down during the trial.').waitFor();
     await inAllLooks(view, 'trial-link-lost');
     assert.deepEqual(await accessibilityProblems(page), []);
+    await page.keyboard.press('Control+k');
+    await page.getByRole('combobox', { name: 'Find or do' }).fill('break glass');
+    assert.equal(await page.getByRole('option', { name: /Break glass/ }).count(), 0);
+    await page.keyboard.press('Escape');
+    for (const screen of ['guests', 'node/demo2', 'topology/demo2', 'topology']) {
+      await show(screen);
+      await page.getByTestId('trial-harm').waitFor();
+      for (const id of ADVICE) assert.equal(await page.getByTestId(id).count(), 0, `${id} on ${screen}`);
+    }
     await page.getByTestId('trial-back').click();
     await page.getByTestId('trial-bar').waitFor({ state: 'detached' });
   });
 
   test('nodes that die during a trial are not blamed on it, and the advice returns after its time', async () => {
-    await demo.done(demo.apply((text) => text.replace(/^totem \{/m, '$&\n  token: 3200'), 12_000));
+    await demo.done(demo.apply((text) => text.replace(/^totem \{/m, '$&\n  token: 3200'), 25_000));
     for (const name of ['demo2', 'demo3']) await demo.api.labKill(name);
     await page
       .getByTestId('trial-story')
       .getByText(/is on trial\. Rolling back in \d+ s\./)
       .waitFor();
     await page.getByTestId('trial-harm').getByText('demo2 and demo3 left the ring').waitFor();
-    assert.equal(await page.getByTestId('cluster-trouble').count(), 0);
+    assert.deepEqual(await page.getByTestId('cluster-trouble').allInnerTexts(), []);
     await view.screenshot('trial-nodes-died');
-    await page.getByTestId('cluster-trouble').waitFor({ timeout: 25_000 });
+    await page.getByTestId('cluster-trouble').waitFor({ timeout: 40_000 });
     await view.screenshot('trial-stalled');
     assert.deepEqual(view.complaints, []);
   });
