@@ -7,7 +7,7 @@ import { placesOf } from '../../../agent/conf/setting-edits.ts';
 import { sectionsAt, type Section } from '../../../agent/conf/syntax.ts';
 
 /** Both lines are included. */
-export interface Block {
+interface Block {
   readonly from: number;
   readonly to: number;
 }
@@ -37,7 +37,7 @@ export interface DraftLink extends RingPart {
   readonly priority: string;
 }
 
-export interface DraftWitness extends RingPart {
+interface DraftWitness extends RingPart {
   readonly host: string;
   readonly votes: number;
 }
@@ -53,7 +53,7 @@ export interface DraftRing {
 }
 
 const blockOf = ({ line, closeLine }: Section): Block => ({ from: line, to: closeLine ?? line });
-export const holdsLine = ({ blocks }: Pick<RingPart, 'blocks'>, line: number): boolean =>
+const holdsLine = ({ blocks }: Pick<RingPart, 'blocks'>, line: number): boolean =>
   blocks.some(({ from, to }) => from <= line && line <= to);
 const written = (sections: readonly Section[], name: string): string =>
   sections.flatMap(({ entries }) => entries).findLast((entry) => entry.name === name)?.value ?? '';
