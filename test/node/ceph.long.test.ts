@@ -75,10 +75,13 @@ chmod +x /root/hook`,
     assert.equal((await backup.ended).code, 0);
   });
 
-  test('yes while Ceph is clean, though it has warnings', async () => {
+  test('yes while Ceph is clean, though it has warnings, once its error is muted', async () => {
     await ceph.create();
     await opens('pve1');
     assert.doesNotMatch(lab.run('pve1', 'ceph health'), /HEALTH_OK/);
+    // The unpacked Ceph lacks the Python libraries of its manager's modules.
+    assert.equal(await says('pve1', 'pve2', /^No: Ceph reports an error\.\n.*HEALTH_ERR.*mute MGR_MODULE_ERROR/), 1);
+    lab.run('pve1', 'ceph health mute MGR_MODULE_ERROR --sticky');
     assert.equal(await says('pve1', 'pve2', /^Yes\.\n[^]*Ceph goes on without osd\.1, mon\.pve2 and mds\.pve2\./), 0);
   });
 
