@@ -40,8 +40,8 @@ export function resourcesIn(
 const SILENT = /^(monitor|notify|cancel|delete|clear_failcount|meta-data|reload|reload-agent|migrate_from)$/;
 const KNOWN = /^(start|stop|promote|demote|migrate_to)$/;
 
-/** The agents of Debian's resource-agents that run a whole machine. */
-const MACHINES = /:(VirtualDomain|Xen|vmware|ManageVE)$/;
+/** The agents of Debian's resource-agents that run a whole machine, and ours. */
+const MACHINES = /:(VirtualDomain|Xen|vmware|ManageVE|ringmaster:guest)$/;
 
 type Effect = Omit<HaEffect, 'resource' | 'when'>;
 type NodesOf = (operation: string) => string[];

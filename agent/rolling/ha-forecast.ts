@@ -85,7 +85,7 @@ export function isHarmless({ isMachine, kind, node, obstacle, to }: HaEffect, in
     'replica-restarts': true,
     'copy-stops': isOfTurn,
     switches: isOfTurn,
-    moves: isOfTurn && isMachine !== true,
+    moves: isMachine !== true,
   };
   return harmless[kind] === true && obstacle === undefined;
 }
