@@ -22,6 +22,7 @@ import { useToasts } from '../stores/toasts.ts';
 import { steady } from '../ui/steady.ts';
 import Tabs from '../ui/Tabs.vue';
 import { sentence } from '../words/health-words.ts';
+import { isOnTrial } from '../words/trial-words.ts';
 import AddLinkDialog from './AddLinkDialog.vue';
 import FormPane from './form/FormPane.vue';
 import { draftRing, partsAt, type RingPart } from './picture/draft-ring.ts';
@@ -94,6 +95,8 @@ const canApply = computed(
   () =>
     cluster !== null && cluster.writability !== 'read-only' && problems.every(({ severity }) => severity !== 'error'),
 );
+/** The bar of the trial tells what is wrong. "No problems found" below it would contradict that. */
+const isBreaking = computed(() => cluster !== null && isOnTrial(cluster) && absent.value > 0);
 const absent = computed(() => cluster?.members.filter(({ state }) => state !== 'member').length ?? 0);
 const nodeMachines = steady(() => machinesOf(ring.value.text, cluster, cluster === null ? [] : fleet.hosts));
 const notes = computed(() => (version === null || undrawable.value !== null ? [] : versionNotes(text.value, version)));
@@ -221,7 +224,12 @@ function press(event: KeyboardEvent): void {
         <template #review><slot name="compare" /></template>
       </Tabs>
       <!-- A panel may have nothing to focus, and the keyboard must be able to scroll it. -->
-      <section class="panel remarks stack-2" aria-label="Problems and changes" tabindex="0">
+      <section
+        v-if="problems.length > 0 || !isBreaking"
+        class="panel remarks stack-2"
+        aria-label="Problems and changes"
+        tabindex="0"
+      >
         <h2>Problems</h2>
         <ProblemList :problems="problems" :brief="tab === 'form'" @reveal="reveal" @fix="fix" />
         <template v-if="differences !== null && canApply">

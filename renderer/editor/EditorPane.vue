@@ -116,10 +116,12 @@ onMounted(() => {
   // Monaco keeps actions in a list of the whole page, and with them the editor and its screen.
   editor.onDidDispose(() => [review, copy].forEach((action) => action?.dispose()));
   editor.onDidChangeCursorPosition(({ position }) => emit('cursor', position.lineNumber));
-  // The list of problems may grow over the line in which one types.
+  // The list of problems may grow over the line in which one types, or over the selected block.
   editor.onDidLayoutChange(() => {
-    const position = editor?.hasTextFocus() === true ? editor.getPosition() : null;
-    if (position !== null) editor?.revealPosition(position);
+    const selection = editor?.getSelection() ?? null;
+    if (selection === null) return;
+    if (editor?.hasTextFocus() === true) editor.revealPosition(selection.getPosition());
+    else if (!selection.isEmpty()) editor?.revealRange(selection);
   });
   marks = editor.createDecorationsCollection();
   mark();

@@ -171,9 +171,10 @@ function focusFirst(event: Event): void {
   if (first instanceof HTMLInputElement) first.select();
 }
 
-function setVotes({ index }: DraftNode, wanted: number): void {
-  if (index !== null && syntaxError === null && failed.value === null)
-    emit('edit', withSetting(ring.text, nodeSetting(index, 'quorum_votes'), String(wanted)));
+function setVotes(node: DraftNode, wanted: number): void {
+  if (node.index === null || syntaxError !== null || failed.value !== null) return;
+  emit('pick', node);
+  emit('edit', withSetting(ring.text, nodeSetting(node.index, 'quorum_votes'), String(wanted)));
 }
 
 /** Puts the focus on the part that is lit, or else on the first node. */
