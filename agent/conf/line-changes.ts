@@ -6,7 +6,7 @@ export type ChangeMark = 'added' | 'changed' | 'removed';
 
 export interface LineChange {
   readonly mark: ChangeMark;
-  /** The first line in the old text, and in the new one; 1-based. Where a text has none of the lines, it is the line after the gap. */
+  /** The first line in the old text, and in the new one; 1-based. For a text that has none of the lines, it is the line after the gap. */
   readonly oldLine: number;
   readonly line: number;
   readonly before: readonly string[];

@@ -232,7 +232,7 @@ export class Describer {
     };
   }
 
-  /** What the logs have around the incident. `quiet`: proof that its nodes have logged nothing but routine before it. */
+  /** The lines around the incident. `quiet`: proof that its nodes have logged nothing but routine before it. */
   #around(chain: readonly Episode[], onsets: readonly number[], cited: readonly Entry[], untilMs: number): Around {
     const timeline = this.#timeline;
     const nodes = chain.flatMap((one) => one.nodes);

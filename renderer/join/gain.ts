@@ -1,4 +1,4 @@
-/** What a cluster gains when hosts join it: its votes, and the failures that it survives. Pure. */
+/** Says how many votes a cluster has after a join, and which failures it then survives. Pure. */
 import { survivableFailures } from '../../agent/quorum/failures.ts';
 import { quorumSettingsOf, rulesOf, type QuorumSettings } from '../../agent/quorum/settings.ts';
 import type { ClusterView } from '../../electron/host/api.ts';

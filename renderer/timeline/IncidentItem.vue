@@ -20,7 +20,7 @@ const ICONS = { error: CircleAlert, warning: TriangleAlert, info: Info };
 const AROUND_MS = 60_000;
 const open = ref(false);
 const beginMs = computed(() => Date.parse(incident.begin));
-/** Where the cause is known, the unusual lines are folded with the evidence. */
+/** The unusual lines are folded with the evidence when the cause is known. */
 const isFolded = computed(() => incident.decide === null && incident.unusual.length > 0);
 const isNow = computed(() => incident.ongoing && clusterId !== null);
 

@@ -12,9 +12,9 @@ export const isOnTrial = ({ reportedBy, trial }: Pick<ClusterView, 'reportedBy' 
 
 export interface TrialStory {
   readonly tone: 'quiet' | 'warn' | 'bad';
-  /** What the version has done so far: `Version 5 broke the ring.` */
+  /** The effect of the version so far: `Version 5 broke the ring.` */
   readonly headline: string;
-  /** What the nodes do next: `Rolling back in 18 s.` It changes every second. */
+  /** The next step of the nodes: `Rolling back in 18 s.` It changes every second. */
   readonly next: string;
   /** Sentences about nodes and links that were lost during the trial; '' when there are none. */
   readonly harm: string;

@@ -4,7 +4,7 @@ import { partAfter } from '../../../agent/quorum/part-after.ts';
 import type { DraftRing } from './draft-ring.ts';
 
 export interface DraftVotes {
-  /** Of the part that goes on, or else of the largest one. */
+  /** The votes of the part that goes on, or else of the largest one. */
   readonly totalVotes: number;
   readonly expectedVotes: number;
   readonly quorum: number;
