@@ -445,6 +445,8 @@ export class RemoteHost {
       const dropped = limiter.describeDropped();
       if (dropped !== null) events.logged('warning', dropped);
     };
+    // Nothing may wait between the first report and the client: a join would take the agent for missing, and install it.
+    const bundled = (await readManifest(this.#options.bundleDirectory).catch(() => null))?.version ?? null;
     const client = await openAgent(
       ssh,
       {
@@ -461,7 +463,6 @@ export class RemoteHost {
     this.#pulse = new AgentPulse(client, this.#options, () => Date.now() - this.heardMs);
     try {
       const report = await client.watch();
-      const bundled = (await readManifest(this.#options.bundleDirectory).catch(() => null))?.version ?? null;
       this.#client = client;
       this.#news = '';
       this.adopted = null;
