@@ -94,6 +94,20 @@ export function diagnose(
   return inOrder(found);
 }
 
+/** The findings that need only a line and its section, also those that `diagnose` holds back behind a syntax error. For Corosync 3. */
+export function findingsOfLines(text: string): Diagnostic[] {
+  const { found, report } = collector();
+  const subject = {
+    document: parse(text),
+    dialect: 'corosync3',
+    environment: null,
+    proxmox: false,
+    hasTree: false,
+  } as const;
+  for (const check of LINE_RULES) check(subject, report);
+  return found;
+}
+
 /** With these errors the sections of a file are not known. */
 const SYNTAX_RULES = new Set([
   ...['missing-closing-brace', 'section-open-at-end', 'stray-closing-brace', 'section-without-name'],

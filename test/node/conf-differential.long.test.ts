@@ -8,7 +8,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, networkInterfaces, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, describe, test } from 'node:test';
-import { diagnose } from '../../agent/conf/index.ts';
+import { diagnose, findingsOfLines, syntaxErrorOf } from '../../agent/conf/diagnose.ts';
 import { accidentalFile } from './conf-accidents.ts';
 
 const COROSYNC = '/usr/sbin/corosync';
@@ -78,7 +78,10 @@ describe('comparison with corosync -t', { skip }, () => {
       else if (!taken && ours.length > 0) table.bothRefuse += 1;
       else if (taken) onlyUs?.push(`seed ${seed}: ${said}`);
       else onlyIt?.push(`seed ${seed}: ${words}`);
-      if (!taken && line !== null && !ours.some((one) => one.line === line)) {
+      // A syntax error is shown alone. Corosync stops at its first error, which may be one that we hold back until then.
+      const heldBack =
+        syntaxErrorOf(all) === null ? [] : findingsOfLines(text).filter(({ severity }) => severity === 'error');
+      if (!taken && line !== null && ![...ours, ...heldBack].some((one) => one.line === line)) {
         elsewhere?.push(`seed ${seed}: ${words}; we: ${said}`);
       }
     }
