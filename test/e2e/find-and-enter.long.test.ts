@@ -77,6 +77,7 @@ const LISTED: Readonly<Record<string, readonly [query: string, option: string]>>
   'hosts/UninstallAgentDialog': ['remove agent', 'Remove the agent…'],
   'rolling/RunPanel': ['abort', 'Topology'],
   'storage/StorageList': ['remove storage', 'Storage'],
+  'timeline/LogAtLine': ['journal', 'Timeline'],
   'topology/Leftovers': ['leftovers', 'Topology'],
   'upgrade/UpgradePanel': ['upgrade', 'Topology'],
   // One entry adds the witness or removes it.

@@ -103,6 +103,7 @@ describe('one address gives the whole cluster', { skip: whyNoLab }, () => {
     const { page } = view;
     const words = `ring0_addr ${network}.33 is on no interface of pve3.`;
     await goTo('Configuration');
+    await page.getByTestId('form-tab').click();
     await page
       .getByTestId('form-node-3')
       .getByLabel(/on link 0/)
@@ -120,8 +121,10 @@ describe('one address gives the whole cluster', { skip: whyNoLab }, () => {
       error.message.includes(words),
     );
     const moved = `sed 's/[.]3$/.33/; s/config_version: .*/config_version: 90/' /etc/pve/corosync.conf > /root/new.conf`;
-    assert.ok(lab.on('pve2', `${moved}; pvecm conf apply /root/new.conf --yes`).err.includes(words));
-    lab.run('pve2', 'cp /root/new.conf /etc/pve/new && mv /etc/pve/new /etc/pve/corosync.conf');
+    // The app runs in this process. If a command blocked it for three seconds, it would take every agent for silent.
+    const applied = await lab.begin('pve2', `${moved}; pvecm conf apply /root/new.conf --yes`).ended;
+    assert.ok(applied.err.includes(words));
+    await lab.atOnce({ pve2: 'cp /root/new.conf /etc/pve/new && mv /etc/pve/new /etc/pve/corosync.conf' });
     await until(
       'the refusal',
       60_000,
