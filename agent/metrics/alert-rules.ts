@@ -1,4 +1,4 @@
-/** The alert rules for Prometheus. test/node/alert-cases.ts makes each of them fire. Pure. */
+/** The alert rules for Prometheus. test/node/metrics/alert-cases.ts makes each of them fire. Pure. */
 
 interface Alert {
   readonly name: string;

@@ -11,7 +11,7 @@
  * votes, a view therefore replaces its predecessors only when enough of its members have the tree (succession.ts).
  *
  * Safety comes before likeness. Unless the administrator forces it (`expected`, `cancelWait`), no two parts of a cluster
- * ever have quorum. Differences from Corosync 3.1.7 (all measured, test/node/quorum-corosync.long.test.ts):
+ * ever have quorum. Differences from Corosync 3.1.7 (all measured, test/node/quorum/quorum-corosync.long.test.ts):
  *
  * - two_node: Corosync lets both nodes continue and relies on fencing. Here, when the two lose each other, the node with
  *   the lower id continues; the other one continues only if the first had left in order.

@@ -21,12 +21,12 @@ const LONGEST_HANGS_AFTER_MS = 120 * 60_000;
 const needsPreparation = (file: string): boolean => /^test\/(node|hosts|e2e)\//.test(file);
 /** It packs logs with xz, zstd and others, which the preparation installs. */
 const needsPackers = (file: string): boolean => file.endsWith('/incident-files.test.ts');
-const needsRealGuests = (file: string): boolean => file.startsWith('test/node/real-');
+const needsRealGuests = (file: string): boolean => /^test\/node\/guests\/.*\/real-/.test(file);
 const needsDebian = (file: string): boolean => file.startsWith('test/hosts/') || needsRealGuests(file);
 const lastNeedOf = (file: string): string =>
   needsRealGuests(file) ? REAL_GUESTS : needsDebian(file) ? DEBIAN : PREPARATION;
 /** These fetch packages from npm or Debian. */
-const needsRegistry = (file: string): boolean => /^test\/(hosts\/|node\/npm-|e2e\/window\.)/.test(file);
+const needsRegistry = (file: string): boolean => /^test\/(hosts|node\/build|e2e\/electron)\//.test(file);
 
 const whySkipped = (file: string): string | null => (process.platform === 'linux' ? null : whyNeedsLinux(file));
 
@@ -39,7 +39,7 @@ export const checkJobs = (): Job[] =>
 export function preparingJobs(all: readonly string[]): Job[] {
   const files = all.filter((file) => whySkipped(file) === null);
   const debian = commandJob(DEBIAN, [process.execPath, 'test/hosts/lab/prepare.ts'], false);
-  const guests = commandJob(REAL_GUESTS, [process.execPath, 'test/node/prepare-real-guests.ts'], false);
+  const guests = commandJob(REAL_GUESTS, [process.execPath, 'test/node/guests/prepare-real-guests.ts'], false);
   return [
     ...(files.some((file) => needsPreparation(file) || needsPackers(file))
       ? [preparation(files.some((file) => file.endsWith('.long.test.ts')))]
@@ -59,7 +59,7 @@ export function fileJob(file: string, env: NodeJS.ProcessEnv): Job {
   return {
     name: file,
     inBackground,
-    isAlone: ['test/node/sixteen-nodes.long.test.ts', 'test/e2e/rolling.long.test.ts'].includes(file),
+    isAlone: ['test/node/engine/sixteen-nodes.long.test.ts', 'test/e2e/rolling/rolling.long.test.ts'].includes(file),
     ...((needsPreparation(file) || needsPackers(file)) && { after: lastNeedOf(file) }),
     run: () =>
       runFile(file, {

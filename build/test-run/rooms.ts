@@ -69,7 +69,7 @@ export const CORE: readonly string[] = [
 ].map((name) => `test/${name}.long.test.ts`);
 
 /** Its cases on real nodes are generated. All of them take most of an hour, and a landing runs a few. */
-export const GENERATED = 'test/node/guest-meetings.long.test.ts';
+export const GENERATED = 'test/node/guests/gate/guest-meetings.long.test.ts';
 
 /** Null when there is no such room. */
 export function testsOfRoom(room: string, files: readonly string[]): string[] | null {

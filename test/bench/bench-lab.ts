@@ -9,7 +9,7 @@ import { buildAgentBundle } from '../../build/agent-bundle.ts';
 import { bringUp, enterNode, takeDown, type Progress } from '../../electron/lab/open.ts';
 import type { Lab } from '../../electron/lab/lab.ts';
 import { labPaths } from '../../electron/lab/state.ts';
-import { otherAgent } from '../node/broken-agent.ts';
+import { otherAgent } from '../node/installation/broken-agent.ts';
 import { installAgent } from '../node/install-agent.ts';
 import { releasedAgent } from '../node/released-agent.ts';
 import type { Work } from './fs-work.ts';

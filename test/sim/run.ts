@@ -4,7 +4,7 @@
  * breach of an invariant ends a seed. With `--seed` the trace before it is printed.
  */
 import { parseArgs } from 'node:util';
-import { brokenPathsPlanOf, weatherOfPaths } from './paths/broken-paths.ts';
+import { brokenPathsPlanOf, weatherOfPaths } from './totem/links/broken-paths.ts';
 import { planOf } from './plan.ts';
 import { replicaPlanOf, replicaWeather } from './replica/replica-storm.ts';
 import { rulesPlanOf } from './replica/rules.ts';

@@ -10,7 +10,7 @@ import { agentDirectory } from '../../build/agent-bundle.ts';
 import { setValue } from '../../agent/conf/index.ts';
 import { readManifest } from '../../electron/host/agent/bootstrap.ts';
 import type { Chance } from '../../electron/simulator/chance.ts';
-import { otherAgent } from '../node/broken-agent.ts';
+import { otherAgent } from '../node/installation/broken-agent.ts';
 import { FENCE } from '../node/fenced-nodes.ts';
 import { installAgent } from '../node/install-agent.ts';
 import { until } from '../node/lab-nodes.ts';

@@ -19,7 +19,7 @@ import { rootAt, sshTarget, type SshAccess } from './ssh-root.ts';
 
 /**
  * Runs pvecm on the member as root. Resolves to its standard output. `within` puts the command into a longer script.
- * @public A script in test/node/sudo-account.long.test.ts imports it.
+ * @public A script in test/node/ssh/sudo-account.long.test.ts imports it.
  */
 export function pvecmOn(
   access: SshAccess,

@@ -23,7 +23,7 @@ import {
   TEMPLATES,
 } from '../../../agent/conf/index.ts';
 import { checkNodeAddress } from '../../../agent/conf/valid-names.ts';
-import { accidentalFile } from '../../node/conf-accidents.ts';
+import { accidentalFile } from '../../node/conf/conf-accidents.ts';
 
 const CONF = `# our cluster
 totem {

@@ -8,7 +8,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { diagnose, type Diagnostic, type Environment } from '../../../agent/conf/index.ts';
-import { NODES, ringFiles } from '../../node/conf-ring-files.ts';
+import { NODES, ringFiles } from '../../node/conf/conf-ring-files.ts';
 
 interface Outcome {
   readonly rule: string;

@@ -1,4 +1,4 @@
-/** Tests the rules for deleting volumes. test/node/guest-data.long.test.ts tests the commands that use them. */
+/** Tests the rules for deleting volumes. test/node/guests/guest-data.long.test.ts tests the commands that use them. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';

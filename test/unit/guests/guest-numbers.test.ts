@@ -1,4 +1,4 @@
-/** Tests which number a new guest gets, and whose a backup is. test/node/guest-data.long.test.ts tests the commands. */
+/** Tests which number a new guest gets, and whose a backup is. test/node/guests/guest-data.long.test.ts tests the commands. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { nextNumber } from '../../../agent/conf/guest-numbers.ts';

@@ -1,4 +1,4 @@
-/** Tests the calls that stand in for node:fs on storages. test/node/guest-commands.long.test.ts has a dead mount. */
+/** Tests the calls that stand in for node:fs on storages. test/node/guests/guest-commands.long.test.ts has a dead mount. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';

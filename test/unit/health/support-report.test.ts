@@ -11,7 +11,7 @@ import { explainFiles, type SavedFile } from '../../../agent/incidents/explain-f
 import { collectReport } from '../../../agent/support-report/collect.ts';
 import { withoutNotes } from '../../../agent/support-report/node-files.ts';
 import { SecretFilter } from '../../../agent/support-report/secrets.ts';
-import { cut } from './incident-logs.ts';
+import { cut } from '../incidents/incident-logs.ts';
 import { PLANTED_FILES, PLANTED_MESSAGES, SECRET_MARK } from './planted-secrets.ts';
 
 const FIXTURES = join(import.meta.dirname, '../../fixtures/incidents');

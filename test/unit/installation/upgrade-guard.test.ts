@@ -10,7 +10,7 @@ import { endGuard, tellGuard } from '../../../agent/cli/installation/upgrade-gua
 import type { LoggedEvent } from '../../../agent/os/event-log.ts';
 import { nodeLayout } from '../../../agent/os/layout.ts';
 import { processMark } from '../../../agent/os/process-state.ts';
-import { withTimes } from '../../node/broken-agent.ts';
+import { withTimes } from '../../node/installation/broken-agent.ts';
 
 const guard = readFileSync(join(import.meta.dirname, '../../../build/units/upgrade-guard.sh'), 'utf8');
 

@@ -71,7 +71,7 @@ test('a commit makes the same choice each time, in whatever order the disk lists
 
 test('a changed test is due, and so are the files of a changed suite', () => {
   assert.deepEqual(dueAfter(long('node/rekey')), [long('node/rekey')]);
-  assert.deepEqual(dueAfter('test/node/health-suite.ts'), [long('node/health-corosync'), long('node/health-totem')]);
+  assert.deepEqual(dueAfter('test/node/health/health-suite.ts'), [long('node/health-corosync'), long('node/health-totem')]);
   assert.deepEqual(dueAfter('test/node/lab-nodes.ts'), []);
   assert.deepEqual(dueAfter('README.md'), []);
 });

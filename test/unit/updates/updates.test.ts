@@ -1,5 +1,5 @@
 /**
- * Runs the scripts of agent/updates with this machine's apt, on a root and repositories of the test's own. test/hosts/updates.long.test.ts
+ * Runs the scripts of agent/updates with this machine's apt, on a root and repositories of the test's own. test/hosts/updates/updates.long.test.ts
  * runs the update itself.
  */
 import assert from 'node:assert/strict';

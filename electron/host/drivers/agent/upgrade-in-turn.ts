@@ -31,7 +31,7 @@ export interface UpgradeOptions {
   readonly withinMs?: number;
 }
 
-/** A node returned after 3 to 8 s on two busy cores (test/node/upgrade-suite.ts). One that lacks much of the tree needs longer. */
+/** A node returned after 3 to 8 s on two busy cores (test/node/installation/upgrade-suite.ts). One that lacks much of the tree needs longer. */
 const WITHIN_MS = 90_000;
 const POLL_MS = 500;
 

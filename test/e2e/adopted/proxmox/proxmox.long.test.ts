@@ -1,0 +1,220 @@
+/** Tests the pages on an invented cluster of Proxmox VE: a trial of the firewall, and the button for a stranded node. */
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { finding } from '../../../../agent/health/finding.ts';
+import type { AdoptedCluster, Snapshot } from '../../../../electron/host/api.ts';
+import { leftoversOf } from '../../../../electron/host/drivers/adopted/proxmox/leftovers.ts';
+import { FORMER_NODE, keyOf } from '../../../unit/adopted/former-node.ts';
+import { openPage, type OpenPage } from '../../app.ts';
+import { inventedSnapshot, withCapabilities } from '../../invented-clusters.ts';
+import { examined } from '../../invented-checkup.ts';
+import { serveInvented } from '../../serve-invented.ts';
+
+const FILE = 'firewall/cluster.fw';
+
+const STATISTICS = { tokenLost: 1, messagesSent: 120_450, messagesReceived: 240_112, retransmits: 0, ringsFormed: 3 };
+const MEASURED = { link: 0, latencyUs: 438, latencyMaxUs: 1146, mtu: 1397, sendErrors: 0 };
+const linksOf = (self: number) =>
+  [1, 2, 3].flatMap((peer) =>
+    peer === self ? [] : { ...MEASURED, peer, connected: peer < 3, downs: peer < 3 ? 0 : 1 },
+  );
+
+function withStrandedNode(): Snapshot {
+  const snapshot = inventedSnapshot([{ name: 'virt', nodes: 3, off: [3] }], 0);
+  const node = { manager: 'proxmox', corosync: '3.1.9', programs: [], running: true } as const;
+  const stranded = finding('stranded', 'error', 'pve3 cannot return to the ring: it has version 3 of corosync.conf.', {
+    evidence: [{ node: 'pve3', text: '/etc/corosync/corosync.conf has config_version 3.' }],
+    remedy: { text: 'It needs the file of the cluster.', action: { kind: 'bring-back', nodeId: 3, name: 'pve3' } },
+  });
+  const adopted: AdoptedCluster = {
+    manager: 'proxmox',
+    versions: 'Corosync 3.1.9',
+    dialect: 'corosync3',
+    can: [],
+    cannot: [],
+    offers: [],
+  };
+  return {
+    ...snapshot,
+    clusters: snapshot.clusters.map((cluster) => withCapabilities({ ...cluster, adopted, findings: [stranded] })),
+    hosts: snapshot.hosts.map((host, index) => ({
+      ...host,
+      agent: { kind: 'absent' },
+      adopted: { ...node, links: linksOf(index + 1), statistics: STATISTICS, gaps: [] },
+      filesOverSsh: true,
+    })),
+  };
+}
+
+const clock = finding('clock', 'warning', 'The clock of pve2 is 1.2 s ahead of the others.', {
+  evidence: [{ node: 'pve2', text: '"date" is at least 1204 ms later than on pve1.' }],
+  remedy: { text: 'Synchronise the clocks.', command: 'timedatectl status' },
+});
+let hasMoreFaults = false;
+let served: Awaited<ReturnType<typeof serveInvented>>;
+let view: OpenPage;
+/** The node that the page has asked to bring back. */
+const asked = Promise.withResolvers<number>();
+const cleaned = Promise.withResolvers<string[]>();
+let hasFormerNode = false;
+before(async () => {
+  served = await serveInvented(withStrandedNode());
+  served.api.bringBack = async (_, nodeId) => {
+    asked.resolve(nodeId);
+    return { operation: 'bring-back' };
+  };
+  served.api.leftovers = async () => (hasFormerNode ? [{ name: 'pve4', leftovers: leftoversOf(FORMER_NODE) }] : []);
+  served.api.fileHistory = async () => ({ rule: 'proxmox', versions: [] });
+  served.api.cleanUp = async (_, node, ids) => {
+    cleaned.resolve([node, ...ids]);
+    return { operation: 'clean-up' };
+  };
+  const { firewall } = served.api;
+  const [one, two] = [
+    { node: 'pve1', address: '10.10.10.1' },
+    { node: 'pve2', address: '10.10.10.2' },
+  ];
+  const ssh = { purpose: 'SSH', protocol: 'tcp', port: 22 } as const;
+  const flows = [
+    { ...ssh, from: one, to: two },
+    { ...ssh, from: two, to: one },
+  ];
+  served.api.firewall = async (id) => ({ ...(await firewall(id)), flows });
+  const first = served.api.checkUp;
+  served.api.checkUp = async (id) => {
+    const checkup = await first(id);
+    if (!hasMoreFaults) return checkup;
+    const silent = [{ name: 'pve3', reason: 'it is not in the list of hosts' }];
+    const last = {
+      ...checkup,
+      findings: [...checkup.findings, clock],
+      news: [clock],
+      examined: ['pve1', 'pve2'],
+      silent,
+    };
+    const shown = withStrandedNode();
+    served.show({ ...shown, clusters: shown.clusters.map((one) => examined(one, last)) });
+    return last;
+  };
+  view = await openPage(served.address());
+});
+after(async () => {
+  await view?.close();
+  await served?.close();
+});
+
+test('a stranded node has a button that brings it back', { timeout: 60_000 }, async () => {
+  const button = view.page.getByRole('button', { name: 'Bring pve3 back' });
+  await button.waitFor();
+  await view.screenshot('proxmox-stranded');
+  await button.click();
+  assert.equal(await asked.promise, 3);
+});
+
+test('the check-up has run by itself, and a second one shows its evidence, commands and gaps', async () => {
+  const { page } = view;
+  await page.getByTestId('checkup-verdict').getByText('Nothing else found').waitFor();
+  hasMoreFaults = true;
+  await page.getByRole('button', { name: 'Check again' }).click();
+  await page.getByTestId('checkup').getByText(clock.message).waitFor();
+  await page.getByTestId('checkup-verdict').getByText('1 warning', { exact: true }).waitFor();
+  await view.screenshot('checkup-panel');
+  await page.getByTestId('checkup-open').click();
+  const dialog = page.getByTestId('checkup-dialog');
+  await dialog.getByTestId('finding-clock').getByText('Evidence').click();
+  await dialog.getByRole('button', { name: 'Not checked: 1' }).click();
+  for (const text of ['1204 ms later', 'timedatectl status', 'Everything on pve3'])
+    await dialog.getByText(text).waitFor();
+  await page.emulateMedia({ colorScheme: 'light' });
+  await view.screenshot('checkup-dialog');
+  await page.keyboard.press('Escape');
+  await page.emulateMedia({ colorScheme: 'dark' });
+});
+
+test('the page Network shows what Corosync measures, and blames no link for an absent node', async () => {
+  await view.page.evaluate("location.hash = '#/network'");
+  const links = view.page.getByTestId('corosync-links');
+  await links.getByRole('row', { name: /^pve1 pve2 0 up 438 µs/ }).waitFor();
+  await links.getByRole('row', { name: /^pve1 pve3 0 node absent/ }).waitFor();
+  await view.screenshot('proxmox-network');
+});
+
+test('the page Firewall writes no file itself, but starts a trial', async () => {
+  const { page, complaints } = view;
+  await page.evaluate("location.hash = '#/firewall'");
+  await page.getByTestId('first-firewall').click();
+  const last = page.getByTestId('given-last');
+  await last.getByText('Allow incoming tcp port 8006 from 10.10.10.0/24').waitFor();
+  await last.getByText('reach the SPICE proxy.').waitFor();
+  await view.screenshot('proxmox-firewall');
+  await page.emulateMedia({ colorScheme: 'light' });
+  await page.getByTestId('given-first').getByRole('button').click();
+  await page.getByTestId('given-first').getByText('Proxmox VE lets IGMP through').first().waitFor();
+  await view.screenshot('proxmox-firewall-light');
+  await page.emulateMedia({ colorScheme: 'dark' });
+  await page.getByTestId('firewall-apply').click();
+  await page.getByTestId('firewall-dialog').getByText('logs in to every node anew').waitFor();
+  await view.screenshot('proxmox-firewall-dialog');
+  await page.getByTestId('firewall-go').click();
+  await page.getByTestId('trial-keep').waitFor();
+  await assert.rejects(served.files.readFile('', FILE), /ENOENT/);
+  await page.getByTestId('trial-keep').click();
+  await page.getByTestId('unsaved-edit').waitFor({ state: 'detached' });
+  assert.deepEqual(complaints, []);
+});
+
+test('a rule that cuts the nodes off has a warning', async () => {
+  const { page } = view;
+  served.files.write(FILE, '[OPTIONS]\nenable: 1\n[RULES]\nIN SSH(ACCEPT) -source 192.0.2.7\nIN DROP\n');
+  await page.getByText('This rule cuts the nodes off.').first().waitFor();
+  await view.screenshot('proxmox-firewall-warning');
+});
+
+test('what a former node has left is listed, and only the ticked things are cleaned up', async () => {
+  const { page } = view;
+  hasFormerNode = true;
+  await page.evaluate("location.hash = '#/topology'");
+  await page.getByTestId('leftovers').waitFor();
+  await view.screenshot('proxmox-leftovers');
+  await page.getByTestId('leftovers').getByRole('button').click();
+  const dialog = page.getByTestId('leftovers-dialog');
+  await dialog.getByText('The backup job "nightly" runs only on pve4').waitFor();
+  await view.screenshot('proxmox-leftovers-dialog');
+  await page.emulateMedia({ colorScheme: 'light' });
+  await dialog.getByText(`${keyOf('pve4')} root@pve4`).waitFor();
+  assert.equal(await dialog.getByRole('checkbox', { name: /host key/ }).isChecked(), false);
+  for (const name of [/HA /, /storage/, /replication/])
+    for (const box of await dialog.getByRole('checkbox', { name }).all()) await box.uncheck();
+  await view.screenshot('proxmox-leftovers-light');
+  await page.getByTestId('clean-up').click();
+  assert.deepEqual(
+    (await cleaned.promise).map((id) => id.split(' ')[0]),
+    ['pve4', 'corosync', 'priv/authorized_keys', 'folder'],
+  );
+});
+
+test('the question before a deletion says where the copy stays', async () => {
+  const { page } = view;
+  await served.files.writeFile('', 'note', Buffer.from('text').toString('base64'), null);
+  await page.evaluate("location.hash = '#/files'");
+  await page.getByTestId('file-note').click();
+  await page.getByRole('button', { name: 'More actions' }).click();
+  await page.getByRole('menuitem', { name: 'Delete…' }).click();
+  await page.getByText('A copy of each file stays in /var/lib/pve-cluster/backup').waitFor();
+  await view.screenshot('proxmox-delete-file');
+  await page.keyboard.press('Escape');
+});
+
+test('fewer votes are not offered while an engine runs outside the ring', async () => {
+  const { page } = view;
+  served.show(inventedSnapshot([{ name: 'virt', nodes: 2, apart: [2] }], 0));
+  await page.evaluate("location.hash = '#/configuration'");
+  await page.getByTestId('break-glass').click();
+  await page.getByTestId('emergency-name').fill('virt');
+  await page.getByText('both parts could get quorum').waitFor();
+  await view.screenshot('break-glass-apart');
+  assert.ok(await page.getByTestId('emergency-go').isDisabled());
+  served.show(inventedSnapshot([{ name: 'virt', nodes: 2, off: [2] }], 0));
+  await page.getByText('Runs "pvecm expected 1" on pve1.').waitFor();
+  assert.ok(await page.getByTestId('emergency-go').isEnabled());
+});

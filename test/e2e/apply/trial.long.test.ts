@@ -1,0 +1,166 @@
+/** A corosync.conf that breaks the ring, as the page tells it: on the demo, and on real nodes with either engine. */
+import assert from 'node:assert/strict';
+import { after, before, describe, test } from 'node:test';
+import type { Page } from 'playwright-core';
+import { whyNoCorosyncLab } from '../../node/lab-nodes.ts';
+import { accessibilityProblems } from '../accessibility.ts';
+import { openPage, runOnNode, startApp, type OpenPage, type RunningApp } from '../app.ts';
+import { inAllLooks } from '../looks.ts';
+import { DemoApp } from '../serve-demo.ts';
+
+const ADVICE = ['cluster-trouble', 'conf-in-the-way', 'findings', 'attention', 'break-glass', 'node-trouble'];
+
+/** From now on the page notes each new headline of the trial, and each piece of advice, also one that only flashes. */
+const NOTE_ALL = `(() => {
+  window.noting?.disconnect();
+  window.noted = [];
+  const note = (words) => window.noted.at(-1) !== words && window.noted.push(words);
+  window.noting = new MutationObserver(() => {
+    const story = document.querySelector('[data-testid="trial-story"]')?.textContent.replace(/in \\d+ s/, 'in N s');
+    const advice = ${JSON.stringify(ADVICE)}.filter((id) => document.querySelector('[data-testid="' + id + '"]'));
+    const bar = story ?? (document.querySelector('[data-testid="trial-bar"]') ? 'question' : 'no bar');
+    note([bar, ...advice.map((id) => 'ADVICE ' + id + ': ' + document.querySelector('[data-testid="' + id + '"]').textContent)].join(' ').trim());
+  });
+  window.noting.observe(document.body, { subtree: true, childList: true, characterData: true });
+})()`;
+
+const broke = (page: Page) => page.getByTestId('trial-story').getByText(/broke the ring\. Rolling back in \d+ s\./);
+
+/** Waits for the end of the trial. Its bar was there without a gap, and no advice was offered beside it. */
+async function toldToItsEnd(page: Page): Promise<string[]> {
+  await page.getByTestId('trial-bar').waitFor({ state: 'detached' });
+  await page
+    .getByText(/^Version \d+ broke the ring and was rolled back\.$/)
+    .first()
+    .waitFor();
+  await page.getByTestId('quorum-summary').getByText('3 of 3 votes').waitFor();
+  const noted = await page.evaluate<string[]>('window.noted');
+  const told = noted.slice(
+    noted.findIndex((words) => !words.startsWith('no bar')),
+    noted.findLastIndex((words) => !words.startsWith('no bar')) + 1,
+  );
+  const all = noted.join('\n');
+  assert.doesNotMatch(told.join('\n'), /no bar|ADVICE|question/, all);
+  assert.doesNotMatch(all, /ADVICE (cluster-trouble|break-glass)/, all);
+  assert.match(told.at(-1) ?? '', /broke the ring\. Rolling back to version \d+ now\./, all);
+  return told;
+}
+
+describe('on the demo', () => {
+  let demo: DemoApp;
+  let view: OpenPage;
+  let page: Page;
+  const show = (screen: string): Promise<unknown> => page.evaluate(`location.hash = '#/${screen}'`);
+
+  before(async () => {
+    demo = await DemoApp.start();
+    view = await openPage(await demo.address());
+    page = view.page;
+    page.setDefaultTimeout(60_000);
+    await page.getByTestId('ring').waitFor();
+  });
+  after(async () => {
+    await view?.close();
+    await demo?.close();
+  });
+
+  test('the page says that the version broke the ring and when the nodes roll back, and offers nothing else', async (t) => {
+    const { file } = await demo.api.openConf(demo.cluster().id);
+    const buffer = Buffer.from(file.text.replaceAll(/linknumber: (\d)/g, '$&\n    mcastport: 600$1'));
+    await show('configuration');
+    await page.getByTestId('file-chooser').setInputFiles({ name: 'corosync.conf', mimeType: 'text/plain', buffer });
+    await page.getByTestId('apply').click();
+    await page.evaluate(NOTE_ALL);
+    await page.getByTestId('apply-go').click();
+    await broke(page).waitFor();
+    await view.screenshot('trial-broken-configuration');
+    await show('topology');
+    await view.screenshot('trial-broken');
+    t.diagnostic((await toldToItsEnd(page)).join(' | '));
+    assert.deepEqual(demo.app.snapshot().lab?.demo?.tried, []);
+  });
+
+  test('afterwards the draft is there, with the suspects on their lines', async () => {
+    await show('configuration');
+    await page.getByTestId('conf-rolled-back').getByText('Version 2 broke the ring and was rolled back.').waitFor();
+    const suspects = page.getByTestId('problems').getByText('This change may have broken the ring in version 2.');
+    assert.equal(await suspects.count(), 2);
+    await inAllLooks(view, 'trial-afterwards');
+    await show('topology');
+  });
+
+  test('a version that costs only one link says so on every page before it asks', async () => {
+    await demo.done(demo.apply((text) => text.replace(/linknumber: 0/, '$&\n    mcastport: 6000'), 300_000));
+    await page.getByTestId('trial-harm').getByText('Link 0 went down during the trial.').waitFor();
+    await inAllLooks(view, 'trial-link-lost');
+    assert.deepEqual(await accessibilityProblems(page), []);
+    await page.keyboard.press('Control+k');
+    await page.getByRole('combobox', { name: 'Find or do' }).fill('break glass');
+    assert.equal(await page.getByRole('option', { name: /Break glass/ }).count(), 0);
+    await page.keyboard.press('Escape');
+    for (const screen of ['guests', 'node/demo2', 'topology/demo2', 'topology']) {
+      await show(screen);
+      await page.getByTestId('trial-harm').waitFor();
+      for (const id of ADVICE) assert.equal(await page.getByTestId(id).count(), 0, `${id} on ${screen}`);
+    }
+    await page.getByTestId('trial-back').click();
+    await page.getByTestId('trial-bar').waitFor({ state: 'detached' });
+  });
+
+  test('nodes that die during a trial are not blamed on it, and the advice returns after its time', async () => {
+    await demo.done(demo.apply((text) => text.replace(/^totem \{/m, '$&\n  token: 3200'), 25_000));
+    for (const name of ['demo2', 'demo3']) await demo.api.labKill(name);
+    await page
+      .getByTestId('trial-story')
+      .getByText(/is on trial\. Rolling back in \d+ s\./)
+      .waitFor();
+    await page.getByTestId('trial-harm').getByText('demo2 and demo3 left the ring').waitFor();
+    assert.deepEqual(await page.getByTestId('cluster-trouble').allInnerTexts(), []);
+    await view.screenshot('trial-nodes-died');
+    await page.getByTestId('cluster-trouble').waitFor({ timeout: 40_000 });
+    await view.screenshot('trial-stalled');
+    assert.deepEqual(view.complaints, []);
+  });
+});
+
+describe('on real nodes whose firewall drops the new port', { skip: whyNoCorosyncLab }, () => {
+  let app: RunningApp;
+  let view: OpenPage;
+  const run = (node: string, script: string): string => runOnNode(app.directory, node, 'sh', '-c', script);
+
+  before(async () => {
+    app = await startApp();
+    view = await openPage(app.address);
+    view.page.setDefaultTimeout(120_000);
+    const chain = 'nft add chain inet deaf in "{ type filter hook input priority 0; }"';
+    for (const node of ['pve1', 'pve2', 'pve3'])
+      run(node, `nft add table inet deaf; ${chain}; nft add rule inet deaf in udp dport 6000 drop`);
+  });
+  after(async () => {
+    await view?.close();
+    await app?.stop();
+  });
+
+  for (const engine of ['bundled engine', 'Corosync']) {
+    test(`the page tells an apply from a console to its end: ${engine}`, async (t) => {
+      const { page } = view;
+      if (engine === 'Corosync') run('pve1', 'pvecm move-engine corosync');
+      await page
+        .getByRole('main')
+        .getByText(new RegExp(`^3 nodes.* ${engine}`))
+        .waitFor();
+      await page.getByTestId('trial-bar').waitFor({ state: 'detached' });
+      await page.getByTestId('quorum-summary').getByText('writable').waitFor();
+      await page.evaluate(NOTE_ALL);
+      run('pve1', "sed 's/linknumber: 0/&\\n    mcastport: 6000/' /etc/pve/corosync.conf > /root/new.conf");
+      run(
+        'pve1',
+        'setsid pvecm conf apply /root/new.conf --yes --confirm-within 30 >/root/apply.log 2>&1 </dev/null &',
+      );
+      await broke(page).waitFor();
+      await view.screenshot(`trial-real-${engine.replace(' ', '-')}`);
+      t.diagnostic((await toldToItsEnd(page)).join(' | '));
+      assert.doesNotMatch(run('pve2', 'cat /etc/corosync/corosync.conf'), /6000/);
+    });
+  }
+});

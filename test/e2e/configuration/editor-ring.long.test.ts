@@ -1,0 +1,238 @@
+/** The editor's ring on files without a cluster, in an app that has no host: both edit one text, by mouse and by keyboard. */
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { after, before, test } from 'node:test';
+import type { Locator, Page } from 'playwright-core';
+import { newConf, withoutVersion } from '../../../agent/conf/index.ts';
+import { accessibilityProblems } from '../accessibility.ts';
+import { openPage, type OpenPage } from '../app.ts';
+import { inventedSnapshot } from '../invented-clusters.ts';
+import { serveInvented } from '../serve-invented.ts';
+
+const upTo = (length: number): number[] => Array.from({ length }, (_, index) => index);
+const conf = (nodes: number, links: number): string =>
+  newConf({
+    clusterName: 'prod',
+    transport: 'knet',
+    secauth: 'on',
+    nodes: upTo(nodes).map((index) => ({
+      nodeId: index + 1,
+      name: `pve${index + 1}`,
+      votes: 1,
+      addresses: upTo(links).map((link) => ({ link, address: `10.0.${link}.${index + 1}` })),
+    })),
+  }).replaceAll('  node {\n', '  # rack 4\n  node {\n');
+const THREE = conf(3, 2);
+
+let served: Awaited<ReturnType<typeof serveInvented>>;
+let view: OpenPage;
+let page: Page;
+/** Everything that the page has sent to the back end since it was loaded again. */
+const sent: string[] = [];
+
+before(async () => {
+  served = await serveInvented(inventedSnapshot([], 0));
+  view = await openPage(served.address());
+  page = view.page;
+  page.on('websocket', (socket) => socket.on('framesent', ({ payload }) => sent.push(String(payload))));
+  await page.reload();
+  await at('try-file').waitFor();
+});
+after(async () => {
+  await view?.close();
+  await served?.close();
+});
+
+const at = (id: string): Locator => page.getByTestId(id);
+const says = (id: string, words: string | RegExp): Promise<void> => at(id).filter({ hasText: words }).waitFor();
+const line = (words: string | RegExp): Locator =>
+  at('conf-editor').locator('.view-line').filter({ hasText: words }).first();
+const card = (name: string): Locator => at(`draft-node-${name}`).getByRole('button');
+const isLit = (part: Locator): Promise<void> => part.and(page.locator('[aria-pressed=true]')).waitFor();
+const discard = (): Promise<void> => page.getByRole('button', { name: 'Discard changes' }).click();
+const open = (text: string): Promise<void> =>
+  at('file-chooser').setInputFiles({ name: 'corosync.conf', mimeType: 'text/plain', buffer: Buffer.from(text) });
+
+async function saved(): Promise<string> {
+  const [download] = await Promise.all([page.waitForEvent('download'), at('save-as').click()]);
+  return readFile(await download.path(), 'utf8');
+}
+const isSaved = async (text: string): Promise<void> =>
+  assert.equal(withoutVersion(await saved()), withoutVersion(text));
+
+/** In the page's own words: the test program has no DataTransfer. */
+const dispatch = (fill: string, event: string): Promise<unknown> =>
+  page.evaluate(`(() => { const data = new DataTransfer(); ${fill}; document.body.dispatchEvent(${event}); })()`);
+
+async function look(name: string): Promise<void> {
+  for (const [width, height, colorScheme] of [
+    [1100, 700, 'light'],
+    [1440, 900, 'dark'],
+  ] as const) {
+    await page.setViewportSize({ width, height });
+    await page.emulateMedia({ colorScheme });
+    await view.screenshot(`ring-editor/${name}-${colorScheme}`);
+    assert.deepEqual(await accessibilityProblems(page), [], `${name} at ${width}`);
+  }
+}
+
+test('the empty app takes a file by drop, as Windows saves it, and by paste', async () => {
+  const windows = JSON.stringify(`\ufeff${conf(5, 1).replaceAll('\n', '\r\n')}`);
+  await dispatch(
+    `data.items.add(new File([${windows}], 'old.txt'))`,
+    `new DragEvent('drop', { dataTransfer: data, bubbles: true })`,
+  );
+  await says('draft-quorum', /5 votes\s*3 needed/);
+  await says('problems', 'No problems found');
+  await page.getByText('Corosync would refuse old.txt as it is saved').first().waitFor();
+  assert.equal(await saved(), conf(5, 1));
+  await at('close-file').click();
+  await page.getByText('See any corosync.conf as a ring').waitFor();
+  await look('empty');
+  await page.getByRole('navigation').getByRole('link', { name: 'Topology' }).click();
+  await dispatch(
+    `data.setData('text/plain', ${JSON.stringify(THREE)})`,
+    `new ClipboardEvent('paste', { clipboardData: data, bubbles: true })`,
+  );
+  await says('draft-quorum', /3 votes\s*2 needed/);
+  await says('consequence-nodes', 'any one node');
+});
+
+test('the cursor lights its node and its link, and a click on a node selects its block', async () => {
+  await line('10.0.1.2').click();
+  await isLit(card('pve2'));
+  await isLit(at('draft-link-1'));
+  assert.equal(await card('pve1').getAttribute('aria-pressed'), 'false');
+  await card('pve3').click();
+  await page.keyboard.press('Escape');
+  await page.keyboard.press('F6');
+  // The selection is the whole block, so one key removes the node.
+  await page.keyboard.press('Delete');
+  await at('draft-node-pve3').getByText('removed').waitFor();
+  await says('consequence-nodes', /any one node.*no node/s);
+  await isSaved(THREE.replace(/ {2}node \{\n {4}name: pve3[^}]*\}/, ''));
+  await look('removed');
+  await discard();
+});
+
+test('votes and an address are changed on the ring, and undone one by one', async () => {
+  await card('pve2').click();
+  await page.keyboard.type('5');
+  await says('draft-node-pve2', '1 → 5 votes');
+  await says('problems', 'lose quorum when pve2 fails');
+  await page.getByLabel('Address of pve2 on link 1').fill('10.0.1.99');
+  await at('draft-link-1').getByText('changed').waitFor();
+  assert.equal(await page.locator('.gutter-changed').count(), 2);
+  await look('votes');
+  await page.keyboard.press('Escape');
+  const heavy = THREE.replace('nodeid: 2\n    quorum_votes: 1', 'nodeid: 2\n    quorum_votes: 5');
+  assert.equal(await saved(), heavy.replace('10.0.1.2', '10.0.1.99').replace('config_version: 1', 'config_version: 2'));
+  await card('pve2').press('Control+z');
+  await isSaved(heavy);
+  await card('pve2').press('Control+z');
+  assert.equal(await saved(), THREE);
+});
+
+test('the rule of quorum and a priority are changed on the ring, and the version shows on its line', async () => {
+  await at('draft-quorum').click();
+  await page.getByRole('switch', { name: 'Wait for all nodes' }).click();
+  await at('draft-quorum').getByText('changed').waitFor();
+  await look('quorum');
+  await page.keyboard.press('Escape');
+  await at('draft-link-1').click();
+  await page.keyboard.press('ArrowUp');
+  await says('draft-link-1', 'priority 2');
+  await line(/config_version:\s1\s→\s2/).waitFor();
+  await page.keyboard.press('Escape');
+  await isSaved(
+    THREE.replace('votequorum\n', '$&  wait_for_all: 1\n').replace('linknumber: 1\n', '$&    knet_link_priority: 2\n'),
+  );
+  await discard();
+});
+
+test('while the text does not parse, the ring keeps its last state and says so', async () => {
+  await card('pve1').click();
+  await page.keyboard.press('Escape');
+  await card('pve1').press('+');
+  await line('10.0.1.1').click();
+  await page.keyboard.press('ArrowDown');
+  await page.keyboard.press('End');
+  await page.keyboard.press('Backspace');
+  await at('ring-stale').waitFor();
+  await says('draft-quorum', /4 votes\s*3 needed/);
+  assert.equal(await at('problems').getByRole('listitem').count(), 1);
+  await look('stale');
+  await card('pve2').press('+');
+  await at('problems').locator('.fix').click();
+  await at('ring-stale').waitFor({ state: 'detached' });
+  await says('draft-quorum', /4 votes\s*3 needed/);
+});
+
+test('an edit outlives a reload, and closing it asks first', async () => {
+  await page.reload();
+  await says('draft-node-pve1', '1 → 2 votes');
+  await at('close-file').click();
+  await page.getByRole('dialog', { name: 'Close without saving?' }).getByRole('button', { name: 'Cancel' }).click();
+  await discard();
+});
+
+test('What if counts the witness, and changes nothing', async () => {
+  const pair = conf(2, 1).replace(
+    'votequorum\n',
+    '$&  device {\n    model: net\n    votes: 1\n    net {\n      host: qnetd.example\n    }\n  }\n',
+  );
+  await open(pair);
+  await at('draft-what-if').click();
+  await card('pve1').click();
+  await says('draft-quorum', /Stays quorate\s*2 of 3/);
+  await page.getByRole('button', { name: 'Witness qnetd.example' }).click();
+  await says('draft-quorum', /No quorum\s*1 of 3/);
+  await look('what-if');
+  await at('draft-what-if').click();
+  assert.equal(await saved(), pair);
+});
+
+test('at 32 nodes the keyboard alone changes votes, adds the eighth link and removes another', async () => {
+  await open(conf(32, 7));
+  await line('name: pve1').click();
+  await page.keyboard.press('F6');
+  for (const key of ['ArrowLeft', 'ArrowLeft', '+']) await page.keyboard.press(key);
+  await at('draft-node-pve31').locator('[data-mark=changed]').waitFor();
+  await says('draft-quorum', /33 votes\s*17 needed/);
+  await page.keyboard.press('-');
+  // Tab passes the ring at once, and then the seven links.
+  for (const _ of upTo(8)) await page.keyboard.press('Tab');
+  await page.keyboard.press('Enter');
+  await page.getByLabel('Address of pve1 on link 7').fill('10.0.7.1');
+  await page.keyboard.press('Tab');
+  await page.keyboard.press('Enter');
+  await at('draft-link-7').locator('[data-mark=added]').waitFor();
+  await isSaved(conf(32, 8));
+  await at('draft-link-3').press('Enter');
+  await page.keyboard.press('Tab');
+  await page.keyboard.press('Enter');
+  await at('draft-link-3').locator('[data-mark=removed]').waitFor();
+  await card('pve20').press('+');
+  await look('large');
+  assert.doesNotMatch(await saved(), /ring3_addr|linknumber: 3/);
+});
+
+test('the form stands beside the ring, and the choice is remembered', async () => {
+  await open(THREE);
+  await at('form-tab').click();
+  await page.getByLabel('Votes of pve1').fill('2');
+  await page.keyboard.press('Tab');
+  await says('draft-node-pve1', '1 → 2 votes');
+  await page.reload();
+  await at('conf-form').waitFor();
+  await look('form');
+});
+
+test('nothing of the files was sent to the back end, and the page has nothing to complain about', () => {
+  assert.ok(sent.length > 0);
+  assert.deepEqual(
+    sent.filter((frame) => /pve\d|10\.0\./.test(frame)),
+    [],
+  );
+  assert.deepEqual(view.complaints, []);
+});

@@ -1,0 +1,46 @@
+/**
+ * Tests the page with an invented cluster whose agents are older: it says so, and names the features that wait for the upgrade.
+ */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { HostView } from '../../../electron/host/api.ts';
+import { openPage } from '../app.ts';
+import { inventedSnapshot } from '../invented-clusters.ts';
+import { serveInvented } from '../serve-invented.ts';
+
+test('the page offers the upgrade of older agents, and nothing once all have the new one', async () => {
+  const present = inventedSnapshot([{ name: 'prod', nodes: 3 }]);
+  const hosts = present.hosts.map((host): HostView => {
+    const isOlder = host.id === 'prod-1' || host.id === 'prod-3';
+    return isOlder ? { ...host, agent: { kind: 'running', version: '0.1.0-a', upgrade: '0.1.0-b' } } : host;
+  });
+  const server = await serveInvented({ ...present, hosts });
+  const asked: string[] = [];
+  server.api.upgradeAgents = async (clusterId) => {
+    asked.push(clusterId);
+    return { operation: 'none' };
+  };
+  server.api.dependents = (_clusterId, change) =>
+    Promise.resolve([{ id: 'ha', title: 'HA', verdict: 'warns', detail: `It was asked about the ${change}.` }]);
+  const view = await openPage(server.address());
+  try {
+    await view.page.getByRole('navigation').waitFor();
+    await view.page.evaluate("location.hash = '#/topology'");
+    const panel = view.page.getByTestId('upgrade');
+    await panel.getByText('This app has a newer agent for pve1, pve3.').waitFor();
+    await panel.getByText('Until then the log of tasks lacks these nodes').waitFor();
+    await panel.getByRole('button', { name: 'Upgrade all nodes' }).click();
+    await view.page.getByRole('dialog', { name: 'Upgrade the nodes of prod?' }).waitFor();
+    await view.page.getByTestId('dependent-answers').getByText('It was asked about the upgrade.').waitFor();
+    assert.deepEqual(asked, []);
+    await view.page.getByTestId('upgrade-confirm').click();
+    for (const end = Date.now() + 5_000; asked.length === 0 && Date.now() < end;) await view.page.waitForTimeout(20);
+    assert.deepEqual(asked, ['prod']);
+    server.show(present);
+    await panel.waitFor({ state: 'detached' });
+    assert.deepEqual(view.complaints, []);
+  } finally {
+    await view.close();
+    await server.close();
+  }
+});

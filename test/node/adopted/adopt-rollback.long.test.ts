@@ -1,0 +1,112 @@
+/**
+ * A change that costs an adopted cluster its quorum. The nodes roll back before a fencing watchdog would reset them (60 s on
+ * Proxmox VE): while the app watches, when it has ended, and after a power cut. Real Corosync, none of our agents.
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, test } from 'node:test';
+import { setValue } from '../../../agent/conf/index.ts';
+import { rollbackCause } from '../../../renderer/apply/last-rollback.ts';
+import { AppOnCluster, dropDeafPort, toDeafPort } from '../app-on-cluster.ts';
+import { CorosyncHosts } from '../corosync-hosts.ts';
+import { until, whyNoCorosyncLab } from '../lab-nodes.ts';
+import { trialAsTold } from './trial-as-told.ts';
+
+const MEMBERS = ['db1', 'db2', 'db3'];
+const ROLLBACK_WITHIN_MS = 40_000;
+
+describe('a change that costs an adopted cluster its quorum', { skip: whyNoCorosyncLab, timeout: 500_000 }, () => {
+  let hosts: CorosyncHosts;
+  let on: AppOnCluster;
+
+  const hasAllVotes = async (name: string): Promise<boolean> =>
+    /^Total votes: +3$/m.test((await hosts.on(name, 'corosync-quorumtool -s')).stdout);
+  const apply = async (change: (text: string) => string): Promise<string> => {
+    await until('the files of all three', 40_000, () => on.quorate(3) && on.knowsAllFiles());
+    return (await on.apply(await on.plan(change), 300_000)).operation;
+  };
+  const isBack = (text: string) => async (): Promise<boolean> =>
+    MEMBERS.every((name) => on.onDisk(name) === text) && (await Promise.all(MEMBERS.map(hasAllVotes))).every(Boolean);
+  const lossOfQuorum = (operation: string): Promise<boolean> =>
+    until('the loss of quorum', 60_000, async () => {
+      assert.equal(on.endedOperation(operation)?.error ?? null, null);
+      return !(await hasAllVotes('db1'));
+    });
+
+  const hasNoTrace = async (name: string): Promise<boolean> =>
+    (await hosts.on(name, '! ls -d /var/lib/ringmaster* /run/ringmaster* /etc/*/*ringmaster*')).code === 0;
+
+  before(async () => {
+    hosts = await CorosyncHosts.make(MEMBERS);
+    await hosts.startCorosync(MEMBERS, hosts.conf('ledger', MEMBERS, 2000));
+    await dropDeafPort(hosts, MEMBERS);
+    on = new AppOnCluster(hosts, 'ledger');
+    for (const name of MEMBERS) await on.app.api.addHost(hosts.host(name));
+  });
+  after(() => on.remove());
+
+  test('is rolled back within 40 s while the app watches, which then says what the nodes have', async (t) => {
+    await until('the ring', 40_000, () => hasAllVotes('db1'));
+    const text = on.onDisk('db1');
+    const operation = await apply(toDeafPort);
+    const story = trialAsTold(() => on.cluster);
+    await lossOfQuorum(operation);
+    const since = Date.now();
+    await until('the old file, and quorum', ROLLBACK_WITHIN_MS, isBack(text));
+    t.diagnostic(`back after ${Date.now() - since} ms`);
+    const { state, error } = await on.ended(operation);
+    assert.equal(state, 'failed');
+    assert.match(error ?? '', /db1, db2 and db3 have the old file again\.$/);
+    const told = await story;
+    t.diagnostic(told.replaceAll('\n', ' | '));
+    // The timers give a broken ring 14 s, and not the rest of the trial.
+    assert.match(
+      told,
+      /broke the ring\. Rolling back in [1-9] s\.\n(.*\n)*.*broke the ring\. Rolling back to version 1 now/,
+    );
+    assert.doesNotMatch(told, /ADVICE|broke the ring\. Rolling back in ([2-9]\d|\d{3}) s/);
+    assert.ok(on.ringOf(3));
+    const [last] = await until('the end in the history', 20_000, async () => {
+      const history = await on.app.api.confHistory(on.cluster.id);
+      return history.length > 0 ? history : null;
+    });
+    assert.match(rollbackCause(last ? [last] : [], toDeafPort(text))?.diagnostics[0]?.why ?? '', /UDP port 5999/);
+    for (const name of MEMBERS) await until(`no trace on ${name}`, 25_000, () => hasNoTrace(name));
+  });
+
+  test('is rolled back within 40 s when the app has ended, and is in its history when it starts again', async (t) => {
+    const text = on.onDisk('db1');
+    await lossOfQuorum(await apply(toDeafPort));
+    on.app.close();
+    const since = Date.now();
+    await until('the old file, and quorum', ROLLBACK_WITHIN_MS, isBack(text));
+    t.diagnostic(`back after ${Date.now() - since} ms`);
+    on.reopen();
+    const last = await until('the second apply in the history', 40_000, async () => {
+      const view = on.found();
+      const [newest, ...older] = view === null ? [] : await on.app.api.confHistory(view.id);
+      return older.length > 0 && newest !== undefined ? newest : null;
+    });
+    assert.equal(last.outcome, 'reverted');
+    assert.match(last.reason, /^The quorum is lost\. The old file is back/);
+    for (const name of MEMBERS) await until(`no trace on ${name}`, 25_000, () => hasNoTrace(name));
+  });
+
+  test('is rolled back when all nodes lose power before it is confirmed', async () => {
+    const text = on.onDisk('db1');
+    await apply(toDeafPort);
+    await until('the new file on every disk', 40_000, () => MEMBERS.every((name) => on.onDisk(name) !== text));
+    await hosts.cutPower(MEMBERS);
+    assert.notEqual(on.onDisk('db1'), text);
+    await hosts.boot(MEMBERS);
+    assert.equal(on.onDisk('db1'), text);
+    await until('the old file, and quorum', ROLLBACK_WITHIN_MS, isBack(text));
+  });
+
+  test('is rolled back on all nodes when one of them is reset before it is confirmed', async () => {
+    const text = on.onDisk('db1');
+    await on.succeeded({ operation: await apply((file) => setValue(file, 'totem', 'token', '2500')) });
+    await hosts.cutPower(['db3']);
+    await hosts.boot(['db3']);
+    await until('the old file, and the ring of three', 60_000, isBack(text));
+  });
+});

@@ -1,0 +1,417 @@
+/**
+ * A cluster of Proxmox VE nodes without our agent, on real Corosync. Proxmox VE is played: /etc/pve is a directory,
+ * `pveversion`, `pvecm`, `pvesh`, `qm` and `ha-manager` are scripts, and this test does what pmxcfs does (measured on the
+ * real one): it installs a file with a higher config_version on every node and has Corosync reload it.
+ */
+import assert from 'node:assert/strict';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { model, parse, setValue } from '../../../../agent/conf/index.ts';
+import type { ConfPlan } from '../../../../electron/host/api.ts';
+import { answersAt, type Play } from '../../../unit/adopted/recorded-proxmox.ts';
+import { AppOnCluster, dropDeafPort, LOCAL_CONF, toDeafPort } from '../../app-on-cluster.ts';
+import { CorosyncHosts } from '../../corosync-hosts.ts';
+import { until, whyNoCorosyncLab } from '../../lab-nodes.ts';
+import { foundIn } from '../../provoked-faults.ts';
+import { assertNoSecrets, PLANTING, UNPLANTING } from '../../saved-report.ts';
+
+const NAMES = ['pve1', 'pve2'];
+const TREE = 'etc/pve/corosync.conf';
+
+const PVEVERSION = '#!/bin/sh\necho "pve-manager/8.2.4/faa83925c9641325 (running kernel: 6.8.8-2-pve)"\n';
+/** Notes its arguments. `delnode` removes the node's section and raises config_version, as the real one does. */
+const PVECM = `#!/bin/sh
+echo "$*" >> /root/pvecm.log
+# The real one ends with 0 when it refuses.
+[ "$1" = add ] && { echo '* this host already contains virtual guests'; echo 'Check if node may join a cluster failed!'; }
+[ "$1" = delnode ] || exit 0
+awk -v name="$2" '
+  /^  node \\{/ { held = $0; inside = 1; drop = 0; next }
+  inside { held = held "\\n" $0; if ($1 == "name:" && $2 == name) drop = 1
+    if ($1 == "}") { if (!drop) print held; inside = 0 } next }
+  $1 == "config_version:" { $0 = "  config_version: " $2 + 1 }
+  { print }' /etc/pve/corosync.conf > /etc/pve/corosync.conf.new && mv /etc/pve/corosync.conf.new /etc/pve/corosync.conf
+`;
+
+/** Prints the lines about quorum and fencing of fixtures/adopt/proxmox-ha.json, as src/PVE/CLI/ha_manager.pm joins them. */
+const HA_MANAGER = `#!/bin/sh
+state=/root/ha
+[ "$2" = node-maintenance ] && { echo "$3 $4" >> /root/maintenance.log; exit 0; }
+[ "$1" = crm-command ] && { echo "$2" >> /root/ha.log; [ "$2" = disarm-ha ] && echo disarmed > $state || echo armed > $state; }
+[ "$1" = status ] && { echo 'quorum OK'; grep -q disarmed $state &&
+  echo 'fencing disarmed, resource mode: freeze (CRM watchdog released)' || echo 'fencing armed (CRM watchdog active)'; }
+exit 0
+`;
+
+/** Gives the recorded answers. Without them it fails as PVE::Cluster does while pve-cluster is stopped. */
+const PVESH = `#!/bin/sh
+cat "/root/pvesh/\${2##*/}" 2>/dev/null && exit 0
+echo 'ipcc_send_rec[1] failed: Connection refused' >&2
+exit 111
+`;
+/** For a guest of HA the real one only queues a request: migrate_vm in src/PVE/API2/Qemu.pm of qemu-server. */
+const QM = `#!/bin/sh
+echo "$*" >> /root/qm.log
+echo "Requesting HA migration for VM $2 to node $3"
+`;
+
+describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }, () => {
+  let hosts: CorosyncHosts;
+  let on: AppOnCluster;
+  let pmxcfs: NodeJS.Timeout;
+  /** The corosync.conf in /etc/pve. */
+  let tree = '';
+  /** The id of the host pve4. */
+  let newcomer = '';
+
+  const versionOf = (text: string): number => model(parse(text)).totem.configVersion ?? 0;
+  const read = (name: string, file: string): string => readFileSync(hosts.path(name, file), 'utf8');
+  const playPmxcfs = (): void => {
+    const changed = NAMES.map((name) => read(name, TREE)).find((text) => text !== tree && text !== '');
+    if (changed === undefined) return;
+    tree = changed;
+    for (const name of NAMES) {
+      writeFileSync(hosts.path(name, TREE), tree);
+      if (versionOf(tree) > versionOf(read(name, LOCAL_CONF))) writeFileSync(hosts.path(name, LOCAL_CONF), tree);
+    }
+    void hosts.on('pve1', 'corosync-cfgtool -R');
+  };
+  const withToken = (token: number): Promise<ConfPlan> =>
+    on.plan((text) => setValue(text, 'totem', 'token', String(token)));
+  const applyToken = async (token: number, confirmWithinMs: number): Promise<void> => {
+    const plan = await withToken(token);
+    assert.match(plan.warnings.join(' '), /goes through \/etc\/pve/);
+    await on.succeeded(await on.apply(plan, confirmWithinMs));
+  };
+  const token = (name: string): string | null => /token: (\d+)/.exec(read(name, LOCAL_CONF))?.[1] ?? null;
+
+  const show = (play: Play, index: number): void => {
+    const { manager, ...answers } = answersAt(play, index);
+    for (const name of NAMES) {
+      for (const folder of ['root/pvesh', 'etc/pve/ha']) mkdirSync(hosts.path(name, folder), { recursive: true });
+      for (const [file, text] of Object.entries(answers)) writeFileSync(hosts.path(name, `root/pvesh/${file}`), text);
+      writeFileSync(hosts.path(name, 'etc/pve/ha/manager_status'), manager);
+      writeFileSync(hosts.path(name, 'etc/pve/ha/rules.cfg'), answers.rules === '[]' ? '' : 'read by pvesh\n');
+    }
+  };
+  const headline = (): string => on.cluster.health.headline;
+  const headlineBegins = (words: string): Promise<unknown> =>
+    until(`the headline "${words}"`, 20_000, () => headline().startsWith(words), headline);
+  const lastOperation = () => on.app.snapshot().operations.at(-1);
+  const says = (text: RegExp): Promise<boolean> =>
+    until(`a step that says ${text}`, 20_000, () => {
+      const { state, steps = [] } = lastOperation() ?? {};
+      return state === 'running' && text.test(steps.at(-1)?.output.at(-1) ?? '');
+    });
+
+  before(async () => {
+    hosts = await CorosyncHosts.make([...NAMES, 'pve4']);
+    tree = hosts.conf('virt', NAMES, 2000, { pve3: hosts.address('pve1').replace(/\d+$/, '33') });
+    for (const name of NAMES) {
+      mkdirSync(hosts.path(name, 'etc/pve'), { recursive: true });
+      writeFileSync(hosts.path(name, TREE), tree);
+      writeFileSync(hosts.path(name, 'usr/local/bin/pveversion'), PVEVERSION, { mode: 0o755 });
+      writeFileSync(hosts.path(name, 'usr/local/bin/pvecm'), PVECM, { mode: 0o755 });
+      writeFileSync(hosts.path(name, 'usr/local/bin/ha-manager'), HA_MANAGER, { mode: 0o755 });
+      writeFileSync(hosts.path(name, 'usr/local/bin/pvesh'), PVESH, { mode: 0o755 });
+      writeFileSync(hosts.path(name, 'usr/local/bin/qm'), QM, { mode: 0o755 });
+      writeFileSync(hosts.path(name, 'usr/local/bin/dpkg-query'), '#!/bin/sh\necho 5.1.3\n', { mode: 0o755 });
+      writeFileSync(hosts.path(name, 'root/ha'), 'disarmed\n');
+    }
+    for (const [file, text] of [
+      ['pveversion', PVEVERSION],
+      ['pvecm', PVECM],
+    ] as const)
+      writeFileSync(hosts.path('pve4', `usr/local/bin/${file}`), text, { mode: 0o755 });
+    await hosts.startCorosync(NAMES, tree);
+    pmxcfs = setInterval(playPmxcfs, 200);
+    on = new AppOnCluster(hosts, 'virt');
+    for (const name of NAMES) await on.app.api.addHost(hosts.host(name));
+    await until('the ring of two', 60_000, () => on.quorate(2) && on.cluster.adopted !== null);
+    const known = (): number => on.cluster.members.filter(({ diskVersion }) => diskVersion !== null).length;
+    await until('the files of both', 30_000, () => known() === 2);
+  });
+  after(async () => {
+    clearInterval(pmxcfs);
+    await on.remove();
+  });
+
+  test('is recognized, with its version', () => {
+    assert.equal(on.cluster.adopted?.manager, 'proxmox');
+    assert.deepEqual(on.app.snapshot().hosts[0]?.adopted?.programs[0], { name: 'Proxmox VE', version: '8.2.4' });
+  });
+
+  test('its files are shown and changed through the app, and it has no history of them', async () => {
+    writeFileSync(hosts.path('pve1', 'etc/pve/.members'), '{}');
+    const host = on.app.snapshot().hosts.find(({ host: { name } }) => name === 'pve1')?.id ?? '';
+    assert.deepEqual(await on.app.api.writeFile(host, 'datacenter.cfg', 'a2V5Ym9hcmQ6IGRlCg==', null), {
+      kind: 'done',
+    });
+    assert.equal(read('pve1', 'etc/pve/datacenter.cfg'), 'keyboard: de\n');
+    assert.ok(
+      (await on.app.api.listPage(host, '', { from: 0, most: 200 })).entries.some(
+        ({ name }) => name === 'datacenter.cfg',
+      ),
+    );
+    assert.deepEqual(await on.app.api.fileHistory(host, 'datacenter.cfg'), { rule: 'proxmox', versions: [] });
+  });
+
+  test('guests of a node that is off are unknown, and another node answers when pve-cluster is stopped on one', async () => {
+    for (const name of NAMES) {
+      show('power-off', 0);
+      rmSync(hosts.path(name, 'root/pvesh'), { recursive: true });
+      const [guest] = (await on.app.api.guests(on.cluster.id)).guests;
+      assert.deepEqual([guest?.state, guest?.detail], ['unknown', 'pve3 does not answer. Last known: running.']);
+      assert.equal((await on.app.api.haState(on.cluster.id)).resources[0]?.doubt, 'unknown');
+    }
+    rmSync(hosts.path('pve1', 'root/pvesh'), { recursive: true });
+    await assert.rejects(on.app.api.guests(on.cluster.id), /pve\d: ipcc_send_rec.* pve\d: ipcc_send_rec/);
+  });
+
+  test('a migration through HA is queued, and ends when the guest runs on the other node, or with why not', async () => {
+    const migrate = (vmid: number) =>
+      on.app.api.changeGuests(on.cluster.id, { kind: 'move', vmids: [vmid], target: 'pve2' });
+    show('against-strict', 0);
+    await assert.rejects(migrate(100), /The HA rule "licence" allows it on pve1, pve3 only/);
+    assert.ok(!existsSync(hosts.path('pve1', 'root/qm.log')));
+    for (const name of NAMES) {
+      mkdirSync(hosts.path(name, 'etc/pve/nodes/pve1/qemu-server'), { recursive: true });
+      writeFileSync(hosts.path(name, 'etc/pve/nodes/pve1/qemu-server/105.conf'), 'usb0: host=046d:c52b\n');
+    }
+    const { limits } = await on.app.api.askBeforeStop(on.cluster.id, 1);
+    assert.equal(limits?.[105]?.unmovable, 'It uses usb0 of its node.');
+
+    show('migrate', 0);
+    const migrated = await migrate(100);
+    await says(/^Queued/);
+    assert.equal(lastOperation()?.steps.at(-1)?.queuedGuest, 100);
+    show('migrate', -1);
+    await on.succeeded(migrated);
+
+    show('migrate-fails', 0);
+    const { operation } = await migrate(104);
+    await says(/^Queued/);
+    show('migrate-fails', 1);
+    await says(/migrates it from pve1/);
+    show('migrate-fails', -1);
+    assert.match((await on.ended(operation)).error ?? '', /It is on pve1: the migration failed/);
+  });
+
+  test('an apply waits for a node that is off: its Corosync would refuse the newer version', async () => {
+    await assert.rejects(withToken(3000), /pve3 is not in the ring, and could not return/);
+  });
+
+  test('a join waits for a node that is off, too', async () => {
+    newcomer = (await on.app.api.addHost(hosts.host('pve4'))).id;
+    await until('pve4 is looked at', 20_000, () => {
+      return on.app.snapshot().hosts.some((one) => one.id === newcomer && (one.adopted?.corosync ?? null) !== null);
+    });
+    const join = await on.ended((await on.app.api.join(on.cluster.id, [newcomer])).operation, 60_000);
+    assert.match(join.error ?? '', /pve3 is not in the ring, and could not return/);
+    assert.equal(existsSync(hosts.path('pve4', 'root/pvecm.log')), false);
+  });
+
+  test('"pvecm delnode" removes a node that is off; one that is on is not removed', async () => {
+    const refused = await on.ended((await on.app.api.removeNodes(on.cluster.id, [2], false)).operation, 30_000);
+    assert.match(refused.error ?? '', /power it off/);
+    mkdirSync(hosts.path('pve1', 'etc/pve/nodes/pve3/qemu-server'), { recursive: true });
+    mkdirSync(hosts.path('pve2', 'etc/pve/nodes/pve3/qemu-server'), { recursive: true });
+    for (const name of NAMES) writeFileSync(hosts.path(name, 'etc/pve/nodes/pve3/qemu-server/100.conf'), '');
+    const plan = await on.app.api.planRemoval(on.cluster.id, [3]);
+    assert.match(plan?.warnings[0] ?? '', /guest 100 stays in \/etc\/pve\/nodes\/pve3/);
+    const removal = await on.ended((await on.app.api.removeNodes(on.cluster.id, [3], false)).operation);
+    assert.equal(removal.state, 'done', JSON.stringify(removal, null, 1));
+    assert.match(
+      JSON.stringify(removal),
+      /Make sure first that pve3 is switched off.*mv \/etc\/pve\/nodes\/pve3\/qemu-server\/100\.conf/,
+    );
+    const logs = await Promise.all(NAMES.map((name) => hosts.on(name, 'cat /root/pvecm.log')));
+    assert.match(logs.map(({ stdout }) => stdout).join(''), /delnode pve3/);
+    await until('a tree without pve3', 10_000, () => !tree.includes('pve3'));
+  });
+
+  test('checking a join changes nothing on the new host; the join names the refusal of pvecm', async () => {
+    const key = hosts.path('pve4', 'root/.ssh/id_ed25519');
+    mkdirSync(dirname(key), { recursive: true, mode: 0o700 });
+    writeFileSync(key, readFileSync(hosts.paths.clientKey), { mode: 0o600 });
+    // The hosts of this lab know each other's keys; a new host would not.
+    rmSync(hosts.path('pve4', 'root/.ssh/known_hosts'));
+    const files = (): Promise<string> =>
+      hosts.run('pve4', "find /root /etc /var /tmp -path /var/log -prune -o -printf '%p %s %T@\\n' | sort");
+    const before = await files();
+    const { checks } = await on.app.api.preflightJoin(on.cluster.id, [newcomer]);
+    assert.deepEqual(
+      checks.filter(({ state }) => state !== 'pass'),
+      [],
+    );
+    assert.equal(await files(), before);
+    const join = await on.ended((await on.app.api.join(on.cluster.id, [newcomer])).operation, 30_000);
+    assert.match(join.error ?? '', /pvecm refuses: this host already contains virtual guests/);
+    assert.match(read('pve4', 'root/.ssh/known_hosts'), /^(\|1\||10\.)/);
+  });
+
+  test('an apply writes corosync.conf in /etc/pve only, and keeps the old file there as corosync.conf.bak', async () => {
+    const before = tree;
+    await applyToken(3000, 60_000);
+    await on.app.api.confirmConf(on.cluster.id);
+    for (const name of NAMES) assert.equal(token(name), '3000');
+    assert.equal(read('pve1', `${TREE}.bak`) === before || read('pve2', `${TREE}.bak`) === before, true);
+    for (const name of NAMES)
+      assert.equal(existsSync(hosts.path(name, `${LOCAL_CONF}.bak`)), false, 'only pmxcfs writes to /etc/corosync');
+  });
+
+  test('without a confirmation the old settings return through /etc/pve, with a config_version that pmxcfs installs', async () => {
+    const version = versionOf(tree);
+    await applyToken(4000, 5_000);
+    const isBack = (): boolean => NAMES.every((name) => token(name) === '3000') && on.cluster.apply === null;
+    await until('the old settings are back, and the trial is over', 60_000, isBack);
+    assert.equal(versionOf(tree), version + 2);
+  });
+
+  test('HA migrates the guests of a node away while the node is in standby', async () => {
+    const member = () => on.cluster.members.find(({ name }) => name === 'pve2');
+    show('pause', 4);
+    await assert.rejects(on.app.api.setStandby(on.cluster.id, 2, true), /HA is in maintenance mode/);
+    assert.equal(member()?.maintenanceMs, null);
+    show('maintenance', 0);
+    const begun = on.app.api.setStandby(on.cluster.id, 2, true);
+    await says(/^Queued/);
+    show('maintenance', 8);
+    await begun;
+    assert.ok(member()?.maintenanceMs);
+    const ended = on.app.api.setStandby(on.cluster.id, 2, false);
+    await says(/^Queued/);
+    show('maintenance', -1);
+    await ended;
+    assert.equal(member()?.maintenanceMs, null);
+    assert.equal(read('pve1', 'root/maintenance.log'), 'enable pve2\ndisable pve2\n');
+  });
+
+  test('a report has the files and tools of all nodes, and none of their secrets', async () => {
+    await hosts.run('pve2', PLANTING);
+    const { contents, id, pieces } = await on.app.api.supportReport(on.cluster.id, Date.now() - 3_600_000);
+    await hosts.run('pve2', UNPLANTING);
+    assert.equal(pieces, 1);
+    assertNoSecrets(Buffer.from(await on.app.api.reportPiece(id, 0), 'base64'));
+    const paths = contents.files.map(({ path }) => path);
+    for (const path of ['pve2.log', 'nodes/pve1/etc/pve/corosync.conf', 'nodes/pve1/tools/corosync-cmapctl.out'])
+      assert.ok(paths.includes(path), path);
+    assert.deepEqual(contents.missing, []);
+  });
+
+  const checkUp = () => on.app.api.checkUp(on.cluster.id);
+  /**
+   * Runs `work` while /etc/pve is a FUSE mount on both hosts, and expects a healthy cluster before and after it. Otherwise /etc/pve
+   * is a plain folder here, and the app's check-up would report that pve-cluster does not run.
+   */
+  const whileMounted = async (work: () => Promise<void>): Promise<void> => {
+    for (const name of NAMES) await hosts.run(name, 'bindfs --multithreaded /etc/pve /etc/pve');
+    try {
+      await checkUp();
+      await headlineBegins('All nodes work');
+      await work();
+      await checkUp();
+      await headlineBegins('All nodes work');
+    } finally {
+      for (const name of NAMES) await hosts.run(name, 'umount -l /etc/pve');
+    }
+  };
+
+  test('a write that hangs in /etc/pve is no "All nodes work", although reads go on', async () => {
+    // Two real FUSE mounts: /etc/pve answers, except for one folder whose own daemon is stopped.
+    const mount = `mkdir /root/slow /etc/pve/slow
+      bindfs -f /root/slow /etc/pve/slow >/dev/null 2>&1 & echo $! > /root/slow.pid
+      for _ in $(seq 50); do mountpoint -q /etc/pve/slow || sleep 0.1; done`;
+    await hosts.run('pve2', mount);
+    await whileMounted(async () => {
+      try {
+        await hosts.run('pve2', 'kill -STOP "$(cat /root/slow.pid)"; touch /etc/pve/slow/file >/dev/null 2>&1 &');
+        await headlineBegins('/etc/pve does not work on 1 node');
+        assert.match(on.cluster.members[1]?.trouble?.reason ?? '', /to \/etc\/pve get no answer/);
+        assert.match(foundIn(await checkUp(), 'tree-hangs', 'error'), /on pve2/);
+      } finally {
+        await hosts.run('pve2', 'kill -CONT "$(cat /root/slow.pid)"');
+      }
+    }).finally(() => hosts.run('pve2', 'umount -l /etc/pve/slow'));
+  });
+
+  test('a QDevice whose service runs on no node is no "All nodes work"', async () => {
+    const restartWith = async (text: string, expected: number): Promise<void> => {
+      await Promise.all(NAMES.map((name) => hosts.run(name, 'service corosync stop')));
+      tree = text;
+      for (const name of NAMES) writeFileSync(hosts.path(name, TREE), text);
+      await hosts.startCorosync(NAMES, text);
+      await until('the ring', 30_000, () => on.ringOf(2) && on.cluster.quorum.expectedVotes === expected);
+    };
+    const before = tree;
+    // "pvecm qdevice setup" writes it like this. Nothing connects to this address.
+    const net = `    net {\n      algorithm: ffsplit\n      host: ${hosts.address('pve4')}\n      tls: on\n    }\n`;
+    const withDevice = before.replace('quorum {\n', `quorum {\n  device {\n    model: net\n${net}    votes: 1\n  }\n`);
+    await whileMounted(async () => {
+      await restartWith(withDevice, 3);
+      try {
+        await headlineBegins('The witness does not vote');
+      } finally {
+        await restartWith(before, 2);
+      }
+    });
+  });
+
+  test('HA is disarmed while a change waits for its confirmation; then the nodes arm it again', async () => {
+    for (const name of NAMES) writeFileSync(hosts.path(name, 'root/ha'), 'armed\n');
+    const plan = await withToken(3500);
+    assert.deepEqual([plan.ha?.canDisarm, plan.ha?.advice], [true, null]);
+    await on.succeeded(await on.apply(plan, 5_000, true));
+    const states = (): string => NAMES.map((name) => read(name, 'root/ha').trim()).join(' ');
+    assert.match(states(), /disarmed/);
+    await until('armed HA, and the old settings', 60_000, () => states() === 'armed armed' && token('pve1') === '3000');
+  });
+
+  test('a confirmation ends when HA is armed again; a trial that HA would outrun is refused', async () => {
+    await on.succeeded(await on.apply(await withToken(3200), 60_000, true));
+    assert.match(await on.app.api.confirmConf(on.cluster.id), /HA is armed again/);
+    assert.equal(NAMES.map((name) => read(name, 'root/ha').trim()).join(), 'armed,armed');
+    const slow = await on.plan((text) => toDeafPort(setValue(text, 'totem', 'token', '15000')));
+    const { error } = await on.ended((await on.apply(slow, 30_000)).operation, 30_000);
+    assert.match(error ?? '', /HA may fence a node.*Put HA into maintenance mode first/);
+    assert.equal(token('pve1'), '3200');
+  });
+
+  test('after a change that costs the quorum each node restarts with the old settings, and then writes them to /etc/pve', async () => {
+    const version = versionOf(tree);
+    // Without quorum /etc/pve is read-only, as on a real node.
+    for (const name of NAMES) await hosts.run(name, 'mount --bind /etc/pve /etc/pve');
+    await dropDeafPort(hosts, NAMES);
+    const quorumOf = async (name: string): Promise<boolean> =>
+      /^Quorate: +Yes/m.test((await hosts.on(name, 'corosync-quorumtool -s')).stdout);
+    let playing = true;
+    const playQuorum = async (name: string): Promise<void> => {
+      for (let now = 'rw'; playing; await sleep(200)) {
+        const wanted = (await quorumOf(name)) ? 'rw' : 'ro';
+        if (wanted !== now) await hosts.on(name, `mount -o remount,bind,${wanted} /etc/pve`);
+        now = wanted;
+      }
+    };
+    const player = Promise.all(NAMES.map(playQuorum));
+    try {
+      const plan = await on.plan(toDeafPort);
+      assert.equal(plan.method, 'whole-restart');
+      const { operation } = await on.apply(plan, 30_000);
+      await until('the loss of quorum', 60_000, async () => !(await quorumOf('pve1')));
+      // The watchdog of Proxmox VE resets a node 60 s after it lost quorum.
+      await until('quorum again', 40_000, () => quorumOf('pve1'));
+      const view = await on.ended(operation, 150_000);
+      assert.notEqual(view.state, 'done', JSON.stringify(view, null, 1));
+      await until('quorum, and the old settings in /etc/pve', 60_000, async () => {
+        return versionOf(tree) === version + 2 && !tree.includes('5999') && (await quorumOf('pve1'));
+      });
+      for (const name of NAMES) assert.equal(read(name, LOCAL_CONF), tree);
+    } finally {
+      playing = false;
+      await player;
+      for (const name of NAMES) await hosts.on(name, 'umount /etc/pve; nft delete table inet deaf');
+    }
+  });
+});

@@ -1,0 +1,460 @@
+/**
+ * Trials of the firewall on Proxmox VE, and a node that has missed a change. sshd, Corosync, iptables and the rollback timer are real.
+ * pve-firewall is played, and so is pmxcfs: this test copies changed files between the nodes that have quorum.
+ */
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { after, before, describe, test } from 'node:test';
+import { model, parse, removeNode, setConfigVersion, setValue } from '../../../../agent/conf/index.ts';
+import type { OperationView } from '../../../../electron/host/api.ts';
+import { AppOnCluster, LOCAL_CONF } from '../../app-on-cluster.ts';
+import { CorosyncHosts } from '../../corosync-hosts.ts';
+import { until, whyNoCorosyncLab } from '../../lab-nodes.ts';
+import { PVE_FIREWALL } from './played-pve-firewall.ts';
+
+const NAMES = ['pve1', 'pve2', 'pve3'];
+const FILE = 'firewall/cluster.fw';
+const HOST_FILE = 'nodes/pve2/host.fw';
+const rules = (...lines: readonly string[]): string => `[OPTIONS]\nenable: 1\n[RULES]\n${lines.join('\n')}\n`;
+const CONFIRMED = rules('IN DROP -p tcp -dport 3128');
+
+/** Writes what pmxcfs tells of the quorum in .members (cfs_create_memberlist_msg in src/pmxcfs/status.c). */
+const MEMBERS = `for _ in $(seq 600); do
+  corosync-quorumtool -s 2>/dev/null | grep -q '^Quorate: *Yes' && quorate=1 || quorate=0
+  { echo "\\"cluster\\": { \\"quorate\\": $quorate },"; cat /etc/pve/.nodelist; } > /etc/pve/.new && mv /etc/pve/.new /etc/pve/.members
+  sleep 1
+done`;
+
+describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 600_000 }, () => {
+  let hosts: CorosyncHosts;
+  let on: AppOnCluster;
+  let pmxcfs: NodeJS.Timeout;
+  const tree = new Map<string, string | null>();
+  /** The files that each node had at the last look, by node and path. */
+  const had = new Map<string, string | null>();
+
+  const read = (name: string, file: string): string | null => {
+    try {
+      return readFileSync(hosts.path(name, `etc/pve/${file}`), 'utf8');
+    } catch {
+      return null;
+    }
+  };
+  const write = (name: string, file: string, text: string | null): void => {
+    const path = hosts.path(name, `etc/pve/${file}`);
+    if (text === null) return rmSync(path, { force: true });
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(`${path}.copy`, text);
+    renameSync(`${path}.copy`, path);
+  };
+  const hasQuorum = (name: string): boolean => read(name, '.members')?.includes('"quorate": 1') === true;
+  const playPmxcfs = (): void => {
+    const quorate = NAMES.filter(hasQuorum);
+    for (const file of [FILE, HOST_FILE, 'corosync.conf']) {
+      const now = quorate.map((name) => ({ name, text: read(name, file) }));
+      for (const { name, text } of now) if (text !== (had.get(name + file) ?? null)) tree.set(file, text);
+      const wanted = tree.get(file) ?? null;
+      for (const { name, text } of now) {
+        if (text !== wanted) write(name, file, wanted);
+        had.set(name + file, wanted);
+      }
+    }
+  };
+
+  const seen = (path: string): string | null => {
+    const text = read('pve1', path);
+    return text === null ? null : createHash('sha256').update(text).digest('hex');
+  };
+  const apply = async (text: string, confirmWithinMs = 60_000, path = FILE): Promise<OperationView> => {
+    const files = [{ path, text, seen: seen(path) }];
+    return on.ended((await on.app.api.applyFirewall(on.cluster.id, { files, confirmWithinMs })).operation);
+  };
+  const onTrial = async (text: string, confirmWithinMs?: number): Promise<string> => {
+    const view = await apply(text, confirmWithinMs);
+    assert.equal(view.state, 'done', JSON.stringify(view, null, 1));
+    return view.id;
+  };
+  const kernel = async (): Promise<string[]> => Promise.all(NAMES.map((name) => hosts.run(name, 'iptables -S')));
+  const everywhere = (text: string | null): boolean => NAMES.every((name) => read(name, FILE) === text);
+  const startServices = (name: string): Promise<string> =>
+    hosts.run(
+      name,
+      'for one in members "pve-firewall serve"; do setsid sh /usr/local/bin/$one </dev/null >/dev/null 2>&1 & done',
+    );
+  const isOver = (): Promise<unknown> =>
+    until('the end of the trial', 60_000, () => on.ringOf(3) && !on.cluster.firewallChange);
+
+  before(async () => {
+    hosts = await CorosyncHosts.make(NAMES);
+    const logging = setValue(hosts.conf('virt', NAMES, 2000), 'logging', 'to_logfile', 'yes');
+    const conf = setValue(logging, 'logging', 'logfile', '/var/log/corosync/corosync.log');
+    await hosts.startCorosync(NAMES, conf);
+    for (const name of NAMES) {
+      write(name, 'corosync.conf', conf);
+      write(
+        name,
+        '.nodelist',
+        NAMES.map((one, at) => `  "${one}": { "id": ${at + 1}, "online": 1, "ip": "${hosts.address(one)}"},\n`).join(
+          '',
+        ),
+      );
+      const programs = {
+        pveversion: '#!/bin/sh\necho pve-manager/8.2.4/faa83925c9641325\n',
+        'pve-firewall': PVE_FIREWALL,
+      };
+      for (const [program, text] of Object.entries({ ...programs, members: MEMBERS }))
+        writeFileSync(hosts.path(name, `usr/local/bin/${program}`), text, { mode: 0o755 });
+      await startServices(name);
+    }
+    pmxcfs = setInterval(playPmxcfs, 100);
+    on = new AppOnCluster(hosts, 'virt');
+    for (const name of NAMES) await on.app.api.addHost(hosts.host(name));
+    await until('the ring', 60_000, () => on.ringOf(3) && on.knowsAllFiles() && NAMES.every(hasQuorum));
+  });
+  after(async () => {
+    clearInterval(pmxcfs);
+    await on.remove();
+  });
+
+  test('rules that lock this computer out are rolled back at once, and a file that was not there is removed', async () => {
+    const { state, error } = await apply(
+      rules(`IN ACCEPT -source ${NAMES.map((name) => hosts.address(name)).join()}`, 'IN DROP -p tcp'),
+    );
+    assert.equal(state, 'failed');
+    assert.match(
+      error ?? '',
+      /^With the new rules this computer cannot log in to pve1, pve2 and pve3\. .* port 22\. pve1, pve2, pve3: The old rules are in force again\.$/,
+    );
+    assert.ok(everywhere(null));
+    assert.doesNotMatch((await kernel()).join(''), /DROP|RINGMASTER/);
+  });
+
+  test('files that block the nodes are refused before they are written', async () => {
+    const { error } = await apply(rules('IN SSH(ACCEPT)', 'IN DROP', 'OUT DROP'));
+    assert.match(
+      error ?? '',
+      /^These files block link 0 of the ring \(udp port 5405\), SSH with migration .* between pve1, pve2 and pve3, by line 6 of cluster\.fw/,
+    );
+    assert.ok(everywhere(null));
+  });
+
+  test('files are held against Ceph, replication, a storage and a fence device, and against open connections', async () => {
+    const [pve1, pve2] = [hosts.address('pve1'), hosts.address('pve2')];
+    const files = {
+      'ceph.conf': `[global]\n\t public_network = ${pve1}/24\n\t cluster network = 10.231.2.0/24 # back\n\t mon_host = ${pve1}\n`,
+      'storage.cfg': 'pbs: backups\n\tserver 10.231.2.9\n',
+      'datacenter.cfg': '  replication: secure,network=10.231.2.0/24\nfencing: both\n',
+      'ha/fence.cfg': 'device bmc fence_ipmilan ip=10.231.2.8\nconnect bmc node=pve2 lanplus\n',
+    };
+    const addresses = (verb: string): Promise<unknown> =>
+      Promise.all(NAMES.map((name, at) => hosts.run(name, `ip address ${verb} 10.231.2.${at + 1}/24 dev eth0`)));
+    const perl = (script: string): string => `perl -MIO::Socket::INET -e '${script}'`;
+    const connect = `$s = IO::Socket::INET->new(PeerAddr => "${pve2}:9100", Timeout => 3)`;
+    const apart = (script: string): string => `setsid ${perl(`${script}; sleep 240`)} </dev/null >/dev/null 2>&1 &`;
+    await addresses('add');
+    for (const name of NAMES) for (const [file, text] of Object.entries(files)) write(name, file, text);
+    try {
+      await hosts.run('pve2', apart('$s = IO::Socket::INET->new(LocalPort => 9100, Listen => 5); $c = $s->accept'));
+      await hosts.run('pve3', apart(`sleep 1 until ${connect} or $tries++ > 9`));
+      await until('the new addresses', 60_000, () =>
+        on.app
+          .snapshot()
+          .hosts.every(({ report }) => report?.addresses.some(({ address }) => address.startsWith('10.231.2.'))),
+      );
+      const { error } = await apply(
+        rules(`IN Ceph(ACCEPT) -source ${pve1}/24`, 'OUT DROP -i eth0 -dest 10.231.2.8-10.231.2.9'),
+      );
+      for (const flow of [
+        /^These files block replication \(tcp port 22\)/,
+        /Ceph on its cluster network \(tcp port 6800 to 7568\) between pve1, pve2 and pve3/,
+        /the storage backups \(tcp port 8007\) from pve1, pve2 and pve3 to 10\.231\.2\.9/,
+        /the fence device bmc \(udp port 623\) from pve1 and pve3 to 10\.231\.2\.8/,
+      ])
+        assert.match(error ?? '', flow);
+      assert.doesNotMatch(error ?? '', /public network|monitors/);
+      assert.ok(everywhere(null));
+
+      const allowed = ['22', '3300', '6789', '6800:7568'].map((port) => `IN ACCEPT -p tcp -dport ${port}`);
+      const operation = await onTrial(rules(...allowed, 'IN DROP -p tcp -dport 9100'));
+      assert.match(
+        JSON.stringify(on.endedOperation(operation)),
+        /New flows begin for [^"]*Ceph on its cluster network/,
+      );
+      assert.deepEqual(on.cluster.firewallChange?.warnings, [
+        'Open now, but could not be opened again: perl (tcp port 9100) from pve3 to pve2, by line 8 of cluster.fw.',
+      ]);
+      const reopened = (): Promise<string> => hosts.run('pve3', perl(`print((${connect}) ? "open" : "closed")`));
+      assert.equal(await reopened(), 'closed');
+      await on.app.api.rollBackFirewall(on.cluster.id);
+      await isOver();
+      assert.equal(await reopened(), 'open');
+    } finally {
+      for (const name of NAMES) for (const file of Object.keys(files)) write(name, file, null);
+      await addresses('delete');
+    }
+  });
+
+  test('rules under which only the running flows go on are rolled back, and Corosync notices nothing', async () => {
+    const logs = (): Promise<string[]> =>
+      Promise.all(NAMES.map((name) => hosts.run(name, 'grep -c . /var/log/corosync/corosync.log')));
+    const before = await logs();
+    // The files alone do not tell what a rule for an interface does.
+    const { error } = await apply(
+      rules('OUT DROP -p udp -i eth0', `IN DROP -source ${hosts.address('pve3')} -p tcp -i eth0`),
+    );
+    assert.match(
+      error ?? '',
+      /no new flow begins for link 0 of the ring \(udp port 5405\) between pve1, pve2 and pve3; SSH with migration \(tcp port 22\) .*from pve3 to pve1 and pve2\. .*old rules are in force again/,
+    );
+    assert.deepEqual(await logs(), before);
+    assert.ok(everywhere(null));
+  });
+
+  test('rules are in force when the question comes, and are kept only over a new login', async () => {
+    const operation = await onTrial(CONFIRMED);
+    assert.match(JSON.stringify(on.endedOperation(operation)), /New flows begin for link 0 of the ring .*SSH/);
+    for (const loaded of await kernel()) assert.match(loaded, /3128 -j DROP/);
+    assert.deepEqual([on.cluster.firewallChange?.phase, on.cluster.apply], ['confirm', null]);
+    await assert.rejects(on.app.api.confirmConf(on.cluster.id), /No file is on trial/);
+    await assert.rejects(
+      on.plan((text) => text),
+      /Another change is on trial/,
+    );
+    const shut = 'INPUT -p tcp --syn --dport 22 -j REJECT --reject-with tcp-reset';
+    await hosts.run('pve3', `iptables -I ${shut}`);
+    await assert.rejects(on.app.api.confirmFirewall(on.cluster.id), /cannot log in to pve3/);
+    await hosts.run('pve3', `iptables -D ${shut}`);
+    assert.match(await on.app.api.confirmFirewall(on.cluster.id), /The new rules stay/);
+    await until('the result', 20_000, () => on.endedOperation(operation)?.result === 'The new rules are kept.');
+    const traces = (): boolean => NAMES.some((name) => existsSync(hosts.path(name, 'var/lib/ringmaster-trial')));
+    await until('no trace of the trial', 20_000, () => !traces());
+    assert.ok(everywhere(CONFIRMED));
+  });
+
+  test('a corosync.conf whose ring the firewall would block is refused', async () => {
+    write('pve1', FILE, rules('OUT DROP -p udp -dport 5407'));
+    await until('the file', 5_000, () => everywhere(read('pve1', FILE)));
+    await assert.rejects(
+      on.plan((text) => setValue(text, 'totem.interface', 'mcastport', '5407')),
+      /The firewall would block link 0 of the ring \(udp port 5407\) between pve1, pve2 and pve3, by line 4/,
+    );
+    write('pve1', FILE, CONFIRMED);
+    await until('the old file', 5_000, () => everywhere(CONFIRMED));
+  });
+
+  test('"enable: 0" in host.fw shows that node as off', async () => {
+    write('pve1', HOST_FILE, '[OPTIONS]\nenable: 0\n');
+    await until('the file on pve2', 5_000, () => read('pve2', HOST_FILE) !== null);
+    const { nodes } = await on.app.api.firewall(on.cluster.id);
+    assert.deepEqual(
+      nodes.map(({ state }) => state),
+      ['on', 'off', 'on'],
+    );
+  });
+
+  test('what cannot be tried is refused before anything is written', async () => {
+    assert.match((await apply('[OPTIONS]\nnftables: 1\n', 60_000, HOST_FILE)).error ?? '', /"nftables" of pve2/);
+    await hosts.run('pve3', 'rm /run/serves');
+    assert.match((await apply(rules())).error ?? '', /pve-firewall does not run on pve3/);
+    await hosts.run('pve3', 'touch /run/serves /run/slow');
+    assert.match((await apply(rules())).error ?? '', /not known whether pve-firewall runs on pve3: it did not answer/);
+    await hosts.run('pve3', 'rm /run/slow');
+    assert.ok(everywhere(CONFIRMED));
+  });
+
+  test('a line that pve-firewall skips ends the trial', async () => {
+    assert.match((await apply(rules('IN Pong(ACCEPT)'))).error ?? '', /skips line 4 of firewall\/cluster\.fw/);
+    assert.ok(everywhere(CONFIRMED));
+  });
+
+  test('without the app the nodes roll back by their own clocks', async () => {
+    await onTrial(rules('IN DROP -p tcp -dport 8007'), 5_000);
+    on.app.close();
+    await until('the old file', 30_000, () => everywhere(CONFIRMED));
+    on.reopen();
+    await until('the cluster', 30_000, () => on.ringOf(3) && on.knowsAllFiles());
+    await isOver();
+    assert.doesNotMatch((await kernel()).join(''), /8007/);
+  });
+
+  test('a rollback leaves a file alone that somebody else has written since', async () => {
+    await onTrial(rules('IN DROP -p tcp -dport 8007'));
+    const theirs = `${CONFIRMED}# theirs\n`;
+    write('pve2', FILE, theirs);
+    await until('their file', 5_000, () => everywhere(theirs));
+    await assert.rejects(on.app.api.confirmFirewall(on.cluster.id), /is not the file on trial/);
+    assert.match(await on.app.api.rollBackFirewall(on.cluster.id), /Somebody has changed firewall\/cluster\.fw since/);
+    assert.ok(everywhere(theirs));
+  });
+
+  test('rules that cost the quorum roll back although /etc/pve is read-only, before HA would reset a node', async () => {
+    const old = read('pve1', FILE);
+    for (const name of NAMES) await hosts.run(name, 'touch /run/forgets');
+    const applied = apply(rules('IN DROP -p udp -i eth0'), 300_000);
+    await until('the loss of quorum', 40_000, () => !NAMES.some(hasQuorum));
+    await until('quorum again', 40_000, () => NAMES.every(hasQuorum)).catch(async (error: unknown) => {
+      const state = 'hostname; cat /var/lib/ringmaster-trial/outcome; iptables -S; corosync-cfgtool -n; :';
+      const states = await Promise.all(NAMES.map((name) => hosts.run(name, `(${state}) 2>&1`)));
+      throw new Error(states.join('\n'), { cause: error });
+    });
+    const { id } = await applied;
+    await until('the old file', 30_000, () => everywhere(old));
+    await until('the report', 30_000, () => /old rules are in force/.test(on.endedOperation(id)?.error ?? ''));
+    await until('the old rules only', 30_000, async () => !/udp|RINGMASTER/.test((await kernel()).join('')));
+    await isOver();
+  });
+
+  test('a node that was reset during a trial does not roll back the same rules that were kept later', async () => {
+    const old = read('pve1', FILE);
+    const text = rules('IN DROP -p tcp -dport 111');
+    await onTrial(text);
+    await hosts.cutPower(['pve3']);
+    write('pve3', '.members', '"quorate": 0');
+    await until('the ring of two', 30_000, () => on.ringOf(2));
+    const isGone = (): boolean => on.app.snapshot().hosts.some(({ connection }) => connection.kind !== 'connected');
+    await until('the lost connection', 60_000, isGone);
+    await until('the rollback', 60_000, () => read('pve1', FILE) === old && !on.cluster.firewallChange);
+    await onTrial(text);
+    await on.app.api.confirmFirewall(on.cluster.id);
+    // pmxcfs brings the time of the last write along.
+    write('pve3', FILE, text);
+    await hosts.boot(['pve3']);
+    await startServices('pve3');
+    const outcome = (): Promise<string> => hosts.run('pve3', 'cat /var/lib/ringmaster-trial/outcome 2>/dev/null || :');
+    await until('the report of pve3', 60_000, async () => /restarted during the trial/.test(await outcome()));
+    assert.ok(everywhere(text), await outcome());
+    await until('pve3 in the app', 60_000, () => on.ringOf(3) && !isGone() && on.knowsAllFiles());
+  });
+
+  test('a node that has missed a change is brought back, unless its /etc/pve would win', async () => {
+    await hosts.run('pve3', 'service corosync stop');
+    await until('pve3 without quorum', 20_000, () => !hasQuorum('pve3') && on.ringOf(2));
+    const old = on.onDisk('pve3');
+    const version = model(parse(old)).totem.configVersion ?? 0;
+    const next = setConfigVersion(old, version + 1);
+    for (const name of ['pve1', 'pve2']) writeFileSync(hosts.path(name, LOCAL_CONF), next);
+    write('pve1', 'corosync.conf', next);
+    await hosts.run('pve1', 'corosync-cfgtool -R');
+    await hosts.on('pve3', 'service corosync start');
+    await until('Corosync ends on pve3', 30_000, async () => (await hosts.on('pve3', 'pidof corosync')).stdout === '');
+    const findings = () => on.cluster.findings;
+    await until('one finding, and no advice that cannot work', 20_000, () => {
+      return (
+        findings()
+          .map(({ id, nodes }) => `${id}-${nodes.join('-')}`)
+          .filter((id) => /^(stranded|drift|stopped)-/.test(id))
+          .join() === 'stranded-pve3'
+      );
+    });
+
+    const changes = (name: string, count: number): Promise<string> =>
+      hosts.run(
+        name,
+        `mkdir -p /var/lib/pve-cluster && sqlite3 /var/lib/pve-cluster/config.db 'PRAGMA journal_mode=WAL;
+CREATE TABLE IF NOT EXISTS tree (inode INTEGER PRIMARY KEY NOT NULL, version INTEGER NOT NULL); REPLACE INTO tree VALUES (0, ${count})'`,
+      );
+    const bringBack = async (nodeId: number): Promise<OperationView> =>
+      on.ended((await on.app.api.bringBack(on.cluster.id, nodeId)).operation);
+    assert.match((await bringBack(2)).error ?? '', /not stranded/);
+    assert.match((await bringBack(3)).error ?? '', /cannot be read/);
+    await Promise.all(NAMES.map((name) => changes(name, name === 'pve3' ? 900 : 500)));
+    assert.match((await bringBack(3)).error ?? '', /its copy would replace that of the cluster/);
+    assert.equal(on.onDisk('pve3'), old);
+
+    await changes('pve3', 400);
+    const view = await bringBack(3);
+    assert.equal(view.state, 'done', JSON.stringify(view, null, 1));
+    assert.equal(on.onDisk('pve3'), next);
+    assert.equal(readFileSync(hosts.path('pve3', `${LOCAL_CONF}.version-${version}`), 'utf8'), old);
+    await until('a whole ring', 20_000, () => on.ringOf(3) && !findings().some(({ id }) => id === 'stranded'));
+  });
+
+  test('what a removed node has left is named, and cleaned up as far as it was chosen', async () => {
+    const script = (name: string, program: string, text: string): void =>
+      writeFileSync(hosts.path(name, `usr/local/bin/${program}`), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+    await hosts.run('pve3', 'service corosync stop');
+    await until('pve3 without quorum', 20_000, () => !hasQuorum('pve3') && on.ringOf(2));
+    const smaller = removeNode(on.onDisk('pve1'), 3);
+    assert.ok(smaller.ok);
+    // Proxmox VE takes the address for the name of this member, and its folder has the name of its host.
+    const next = setConfigVersion(smaller.value, 99).replace(/ *name: pve2\n/, '');
+    await hosts.run('pve3', `ssh-keygen -q -t ed25519 -N '' -C root@pve3 -f /root/.ssh/id_own`);
+    const theirs = `${(await hosts.run('pve3', 'cat /root/.ssh/id_own.pub')).trim()}\n`;
+    const hostKey = await hosts.run('pve3', 'cat /etc/ssh/ssh_host_ed25519_key.pub');
+    const ours = `ssh-rsa AAAA${'admin'.repeat(9)} root@pve3.other.example\n`;
+    const stay = ['pve1', 'pve2'];
+    for (const name of stay) {
+      writeFileSync(hosts.path(name, LOCAL_CONF), next);
+      write(name, 'priv/authorized_keys', `${theirs}${ours}`);
+      write(name, 'storage.cfg', 'dir: fast\n\tnodes pve1,pve3\n');
+      write(name, 'jobs.cfg', 'vzdump: nightly\n\tnode pve3\n');
+      write(name, 'nodes/pve2/pve-ssl.pem', 'certificate');
+      write(name, 'nodes/pve3/pve-ssl.pem', 'certificate');
+      write(name, 'nodes/pve3/ssh_known_hosts', `pve3 ${hostKey}`);
+      write(name, 'nodes/pve3/lxc/100.conf', 'hostname: mail\n');
+      script(
+        name,
+        'pvesm',
+        '[ "$1 $2 $3" = "set fast --nodes" ] && sed -i "s/nodes .*/nodes $4/" /etc/pve/storage.cfg',
+      );
+    }
+    write('pve1', 'corosync.conf', next);
+    await hosts.run('pve1', 'corosync-cfgtool -R');
+    script(
+      'pve3',
+      'systemctl',
+      `case $1 in mask) service corosync stop; echo masked > /root/unit ;; is-enabled) cat /root/unit ;; esac`,
+    );
+    await hosts.run('pve3', 'echo enabled > /root/unit; service corosync start');
+    await until('a removed host', 30_000, () => on.app.snapshot().hosts.some(({ leftCluster }) => leftCluster));
+
+    const left = async () =>
+      (await on.app.api.leftovers(on.cluster.id)).flatMap(({ leftovers, name }) =>
+        leftovers.map((one) => ({ ...one, name })),
+      );
+    const offered = async (): Promise<string[]> =>
+      (await left()).map(
+        ({ cleaning, id, isCertain, name }) =>
+          `${name} ${id}${cleaning === null ? ' by hand' : isCertain ? '' : ' unticked'}`,
+      );
+    const said = async (): Promise<string> =>
+      (await left()).map(({ command, text }) => `${text} ${command}`).join('\n');
+    const cleanUp = async (name: string, ...ids: string[]): Promise<string | null> =>
+      (await on.ended((await on.app.api.cleanUp(on.cluster.id, name, ids)).operation)).error;
+    const [, fingerprint] = (await hosts.run('pve3', 'ssh-keygen -lf /root/.ssh/id_own.pub')).split(' ');
+    const all = ['corosync', `priv/authorized_keys ${fingerprint}`, 'storage.cfg fast'];
+    assert.deepEqual(
+      await offered(),
+      [...all, 'jobs.cfg nightly by hand', 'folder by hand'].map((id) => `pve3 ${id}`),
+    );
+    assert.match(await said(), /^(?![^]*mv )[^]*A host named pve3 is switched on/);
+    assert.match((await cleanUp('pve2', 'folder')) ?? '', /pve2 is no former node/);
+    assert.match((await cleanUp('pve3', 'priv/authorized_keys SHA256:other')) ?? '', /has changed since it was shown/);
+    assert.match((await cleanUp('pve3', ...all, 'folder')) ?? '', /^Nothing was changed\..*lxc\/100\.conf/);
+    assert.equal(await cleanUp('pve3', ...all), null);
+    assert.equal((await hosts.on('pve3', 'pidof corosync')).stdout, '');
+    // This test does not copy these files between the nodes.
+    const asked = stay.find((name) => read(name, 'priv/authorized_keys') === ours) ?? assert.fail('the key is there');
+    assert.equal(read(asked, 'storage.cfg'), 'dir: fast\n\tnodes pve1\n');
+    assert.equal(read(asked, 'nodes/pve3/lxc/100.conf'), 'hostname: mail\n');
+    const copy = async (name: string): Promise<string> =>
+      (await hosts.run(asked, `cat /var/lib/pve-cluster/backup/${name}-*`)).trim();
+    assert.equal(await copy('priv-authorized_keys'), `${theirs}${ours}`.trim());
+    assert.match(await copy('storage.cfg'), /pve1,pve3/);
+
+    // pvecm(1), "Separate a Node Without Reinstalling".
+    await hosts.run('pve3', 'rm /etc/pve/corosync.conf && rm -r /etc/corosync/*');
+    await until('a host of its own', 30_000, () => !on.app.snapshot().hosts.some(({ leftCluster }) => leftCluster));
+    assert.match(await said(), /^pve3 was separated(?![^]*(mv |mask|einstall))[^]*has its own copies/);
+
+    write(asked, 'nodes/pve3/lxc/100.conf', null);
+    assert.deepEqual((await left()).at(-1)?.goes, ['pve-ssl.pem', 'ssh_known_hosts']);
+    assert.equal(await cleanUp('pve3', 'folder'), null);
+    assert.match(await hosts.run(asked, 'tar -tzf /var/lib/pve-cluster/backup/node-pve3-*'), /pve-ssl\.pem/);
+    assert.deepEqual(await offered(), ['pve3 corosync by hand', 'pve3 jobs.cfg nightly by hand']);
+    write(asked, 'jobs.cfg', null);
+    assert.deepEqual(await offered(), []);
+  });
+});
