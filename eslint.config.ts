@@ -4,7 +4,7 @@ import vue from 'eslint-plugin-vue';
 import globals from 'globals';
 import ts from 'typescript-eslint';
 import type { Linter } from 'eslint';
-import { forbidden, noLiteralSpread } from './build/lint-rules.ts';
+import { forbidden, noLiteralSpread, noParallelDeclaration } from './build/lint-rules.ts';
 
 /** Rooms that are plain functions and state machines: the simulator and the browser run them too. */
 const pureRooms = [
@@ -84,6 +84,7 @@ const LOCAL_RULES = {
     'A command or a call changes a guest through an operation of agent/guests/, which passes the gate.',
   ),
   'no-literal-spread': noLiteralSpread,
+  'no-parallel-declaration': noParallelDeclaration,
   'no-own-message': forbidden(
     "ConditionalExpression[test.operator='instanceof'][test.right.name='Error'][consequent.property.name='message'], " +
       "MemberExpression[property.name='message'][object.typeAnnotation.typeName.name='Error']",
@@ -120,6 +121,7 @@ const config: Linter.Config[] = [
     rules: {
       'local/no-literal-spread': 'error',
       'local/no-own-message': 'error',
+      'local/no-parallel-declaration': 'error',
       '@typescript-eslint/consistent-type-imports': 'error',
       '@typescript-eslint/no-unused-vars': ['error', { argsIgnorePattern: '^_', varsIgnorePattern: '^_' }],
       '@typescript-eslint/no-dynamic-delete': 'off',

@@ -30,6 +30,40 @@ export const noLiteralSpread: Rule.RuleModule = {
   },
 };
 
+/** `const [a, b] = [x, y]` makes the reader count to match names and values. The fix gives each name its own statement. */
+export const noParallelDeclaration: Rule.RuleModule = {
+  meta: { type: 'suggestion', fixable: 'code', schema: [], messages: { parallel: 'Declare each name by itself.' } },
+  create(context) {
+    const { sourceCode } = context;
+    return {
+      VariableDeclaration(node) {
+        for (const declarator of node.declarations) {
+          const { id, init } = declarator;
+          if (id.type !== 'ArrayPattern' || init?.type !== 'ArrayExpression') continue;
+          if (init.elements.some((value) => value?.type === 'SpreadElement')) continue;
+          const parts = id.elements.flatMap((name, index) => {
+            const value = init.elements[index];
+            if (!name || !value || name.type === 'RestElement' || name.type === 'AssignmentPattern') return [];
+            return `${sourceCode.getText(name)} = ${sourceCode.getText(value)}`;
+          });
+          const isPlain =
+            parts.length === id.elements.length &&
+            parts.length === init.elements.length &&
+            !sourceCode.getText(id).match(/\]\s*:[^]*$/) &&
+            sourceCode.getCommentsInside(declarator).length === 0;
+          const start = `${node.parent.type === 'ExportNamedDeclaration' ? 'export ' : ''}${node.kind}`;
+          const between = node.parent.type === 'ForStatement' ? ', ' : `;\n${start} `;
+          context.report({
+            node: declarator,
+            messageId: 'parallel',
+            fix: (fixer) => (isPlain ? fixer.replaceText(declarator, parts.join(between)) : null),
+          });
+        }
+      },
+    };
+  },
+};
+
 /** A rule that reports what a selector finds. The lists of no-restricted-syntax replace each other where their folders overlap. */
 export const forbidden = (selector: string, message: string): Rule.RuleModule => ({
   meta: { type: 'suggestion', schema: [] },

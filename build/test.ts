@@ -1,14 +1,15 @@
 /** `npm test` and `npm run test:long`: chooses the jobs, runs them, and ends with a summary. test/README.md has the manual. */
 import { globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
-import { basename, join, normalize } from 'node:path';
+import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../agent/result.ts';
 import { project } from './project.ts';
+import { testsOfArea, testsOfRoom } from './test-run/areas.ts';
+import { baseOfLanding, presentCommit } from './test-run/changes.ts';
 import { BY_TURNS, COMMIT, PICTURES, RUN_FOLDER } from './test-run/environment.ts';
 import { checkJobs, fileJob, preparingJobs } from './test-run/jobs.ts';
-import { landingAt, presentCommit } from './test-run/landing.ts';
-import { ROOMS, testsOfRoom } from './test-run/rooms.ts';
+import { landingAt } from './test-run/landing.ts';
 import { hasFailed } from './test-run/run-file.ts';
 import { leftOut, runJobs } from './test-run/schedule.ts';
 import { dearestFirst, notedSeconds, noteSeconds } from './test-run/seconds.ts';
@@ -20,9 +21,10 @@ const USAGE = `usage: npm test -- [OPTION...] [SUITE | FILE ...]
        npm run test:long -- [OPTION...] [SUITE | FILE ...]
 
   SUITE           ${SUITES.join(', ')}
-  FILE            the path of a test file, or its name without .test.ts or .long.test.ts
-  --room ROOM     run the long tests of a room: ${Object.keys(ROOMS).join(', ')}
+  FILE            the path of a test file, or its name without .test.ts or .long.test.ts, or SUITE/NAME
+  --area FOLDER   run the tests of a source folder, such as rolling or pmxcfs; it may be repeated
   --landing       run the long tests that .ci/run chooses for this commit
+  --since COMMIT  compare the landing with this commit, and not with the one that git suggests
   --list          print the files, and run none
   --pictures      save screenshots of the app in artefacts/
   --minutes N     begin no file that would end after N minutes, and name those; a file that has begun runs to its end
@@ -30,7 +32,7 @@ const USAGE = `usage: npm test -- [OPTION...] [SUITE | FILE ...]
 
 /** When more files fail than this, the cause is not a busy machine, and none is tried again. */
 const MAX_SECOND_TRIES = 4;
-/** The core and the changed files of a landing may begin so much later than the others. */
+/** On a slow machine, the core and the due files of a landing may begin so much later than the others. */
 const OVERTIME_MINUTES = 35;
 
 function refuse(why: string): never {
@@ -44,6 +46,9 @@ function commandLine() {
       options: {
         long: { type: 'boolean', default: false },
         minutes: { type: 'string' },
+        area: { type: 'string', multiple: true, default: [] },
+        since: { type: 'string' },
+        // The former name of --area.
         room: { type: 'string', multiple: true, default: [] },
         landing: { type: 'boolean', default: false },
         list: { type: 'boolean', default: false },
@@ -67,18 +72,28 @@ process.setMaxListeners(0);
 const begun = Date.now();
 const { values: options, positionals: named } = commandLine();
 const allFiles = globSync('test/*/**/*.test.ts').map((file) => file.replaceAll('\\', '/'));
-const filesNamed = (word: string): string[] =>
-  allFiles.filter(
-    (file) => normalize(file) === normalize(word) || basename(file).replace(/(\.long)?\.test\.ts$/, '') === word,
-  );
-const filesOf = (suite: string): string[] =>
-  allFiles.filter((file) => file.startsWith(`test/${suite}/`) && file.endsWith('.long.test.ts') === options.long);
+const ownFiles = allFiles.filter((file) => file.endsWith('.long.test.ts') === options.long);
+const filesOf = (suite: string): string[] => ownFiles.filter((file) => file.startsWith(`test/${suite}/`));
+
+/** A path may leave out the area, so that it survives a move of the file. */
+function filesNamed(word: string): string[] {
+  const path = word.replaceAll('\\', '/').replace(/^(\.\/)?test\//, '');
+  if (allFiles.includes(`test/${path}`)) return [`test/${path}`];
+  const nameOf = (file: string): string => basename(file).replace(/(\.long)?\.test\.ts$/, '');
+  const suite = path.includes('/') ? `test/${path.split('/')[0]}/` : '';
+  return allFiles.filter((file) => nameOf(file) === nameOf(path) && file.startsWith(suite));
+}
 
 if (!options.long && (options.landing || options.room.length > 0))
   refuse('--landing and --room choose long tests: use "npm run test:long".');
-const roomFiles = options.room.flatMap((room) => testsOfRoom(room, allFiles) ?? refuse(`There is no room ${room}.`));
-const words = named.length + roomFiles.length > 0 ? named : SUITES;
-const asked = [...new Set([...words.flatMap((word) => [...filesOf(word), ...filesNamed(word)]), ...roomFiles])];
+const some = (tests: string[], area: string): string[] =>
+  tests.length > 0 ? tests : refuse(`No folder of these tests is named ${area}.`);
+const areaFiles = [
+  ...options.area.flatMap((area) => some(testsOfArea(area, ownFiles), area)),
+  ...options.room.flatMap((room) => some(testsOfRoom(room, ownFiles), room)),
+];
+const words = named.length + areaFiles.length > 0 ? named : SUITES;
+const asked = [...new Set([...words.flatMap((word) => [...filesOf(word), ...filesNamed(word)]), ...areaFiles])];
 const hasChecks = words.includes('check') && !options.long;
 const unknown = named.filter(
   (word) => !(word === 'check' && hasChecks) && filesOf(word).length + filesNamed(word).length === 0,
@@ -92,7 +107,8 @@ const minutes = Number(options.minutes ?? Infinity);
 if (Number.isNaN(minutes)) refuse('--minutes takes a number.');
 
 const commit = presentCommit();
-const landing = options.landing ? landingAt(commit, asked) : null;
+const since = options.since === undefined ? null : { commit: options.since, why: 'as --since says' };
+const landing = options.landing ? landingAt(commit, since ?? baseOfLanding(), asked) : null;
 const files = asked.filter((file) => landing?.chosen.has(file) ?? true);
 if (landing !== null) console.log(`${landing.text}\n`);
 if (options.list) {
@@ -114,7 +130,7 @@ const env = {
 };
 const secondsOf = landing?.secondsOf ?? notedSeconds();
 function beginsBy(file: string): number {
-  const overtime = landing?.chosen.get(file)?.isDue === true ? OVERTIME_MINUTES : 0;
+  const overtime = landing?.due.has(file) === true ? OVERTIME_MINUTES : 0;
   return begun + (minutes + overtime) * 60_000 - secondsOf(file) * 1000;
 }
 
@@ -144,7 +160,12 @@ const others = asked.filter((file) => !files.includes(file)).toSorted();
 const results = [
   ...first.filter((result) => !again.includes(result)),
   ...second,
-  ...others.map((file) => leftOut(file, 'other commits have their turn')),
+  ...others.map((file) =>
+    leftOut(
+      file,
+      landing?.due.has(file) ? 'they are due, but other changes took the time' : 'other commits have their turn',
+    ),
+  ),
 ];
 const summary = summaryOf({
   results,

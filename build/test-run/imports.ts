@@ -1,5 +1,5 @@
 /** The files of the project that a test file imports, directly or through others. Paths have forward slashes. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 
 const IMPORT = /^(?:import|export) (type )?[^;]*?from '([^']+)'|^import '([^']+)'|(typeof )?import\('([^']+)'\)/gm;
@@ -23,6 +23,19 @@ export function* reachedFrom(file: string, follows: 'when it runs' | 'with types
       if (name.startsWith('.') && name.endsWith('.ts') && (!isType || follows === 'with types'))
         reached.add(posix.join(posix.dirname(one), name));
   }
+}
+
+/** Maps each file to the files of the product that import it directly. */
+export function importersInProduct(): Map<string, string[]> {
+  const importers = new Map<string, string[]>();
+  for (const path of globSync('{agent,electron,renderer,build}/**/*.{ts,vue}')) {
+    const file = path.replaceAll('\\', '/');
+    for (const { name } of (sources.get(file) ?? read(file)).imports) {
+      const imported = posix.join(posix.dirname(file), name);
+      if (name.startsWith('.')) importers.set(imported, [...(importers.get(imported) ?? []), file]);
+    }
+  }
+  return importers;
 }
 
 function read(file: string): Source {

@@ -2,10 +2,10 @@
 import { spawnSync } from 'node:child_process';
 import { messageOf } from '../../agent/result.ts';
 import { npmCommand } from '../npm-command.ts';
+import { GENERATED } from './areas.ts';
 import { whyNeedsLinux } from './needs-linux.ts';
 import { prepare } from './prepare.ts';
 import { runInGroup } from './process-group.ts';
-import { GENERATED } from './rooms.ts';
 import { IN_OWN_NETWORK, runFile } from './run-file.ts';
 import type { Job } from './schedule.ts';
 

@@ -45,9 +45,15 @@ export async function runFile(file: string, options: FileOptions): Promise<{ tes
   if (tests.length === 0) tests.push(failed(`ended with ${status ?? 'a signal'} before any test`));
   if (status !== 0 && !hasFailed(tests)) tests.push(failed(`ended with ${status ?? 'a signal'}`));
 
-  mkdirSync(OUTPUTS, { recursive: true });
-  writeFileSync(join(OUTPUTS, `${basename(file, '.test.ts')}.txt`), output);
+  saveOutput(file, output);
   return { tests, output };
+}
+
+/** Two suites may have files of the same name. */
+function saveOutput(file: string, output: string): void {
+  const suite = /^test\/(\w+)\//.exec(file)?.[1] ?? '';
+  mkdirSync(join(OUTPUTS, suite), { recursive: true });
+  writeFileSync(join(OUTPUTS, suite, `${basename(file, '.test.ts')}.txt`), output);
 }
 
 /** The file itself failed, not one of its tests. */

@@ -5,60 +5,50 @@ import { globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { reachedFrom } from '../../../build/test-run/imports.ts';
-import {
-  changedSince,
-  chooseForLanding,
-  LANDING_SECONDS,
-  landingSeconds,
-  type Choice,
-} from '../../../build/test-run/landing.ts';
-import { CORE, ROOMS, testsOfRoom } from '../../../build/test-run/rooms.ts';
+import { CORE, testsOfRoom } from '../../../build/test-run/areas.ts';
+import { baseOfLanding, changedSince } from '../../../build/test-run/changes.ts';
+import { chooseForLanding, factsOfProject, LANDING_SECONDS, type Choice } from '../../../build/test-run/landing.ts';
 import { SHARES, shareOf } from '../../../build/test-run/turns.ts';
 
-const DAY_S = 24 * 3600;
-const files = globSync('test/*/**/*.long.test.ts').map((file) => file.replaceAll('\\', '/'));
-const imports = new Map(files.map((file) => [file, [...reachedFrom(file, 'with types')].map((one) => one.file)]));
-const secondsOf = landingSeconds();
+const found = (pattern: string): string[] => globSync(pattern).map((file) => file.replaceAll('\\', '/'));
+const files = found('test/*/**/*.long.test.ts');
+const sources = found('{agent,electron,renderer,build}/**/*.{ts,vue}');
+const facts = factsOfProject(files);
 const long = (name: string): string => `test/${name}.long.test.ts`;
 
-const choose = (commit: string, changed: Record<string, number> = {}, among = files): Map<string, Choice> =>
-  chooseForLanding({
-    commit,
-    files: among,
-    changed: new Map(Object.entries(changed)),
-    importsOf: (file) => imports.get(file) ?? [],
-    secondsOf,
-  });
-const dueAfter = (path: string): string[] =>
-  [...choose('a', { [path]: 0 })].flatMap(([file, { isDue }]) => (isDue && !CORE.includes(file) ? file : [])).sort();
-const secondsIn = (chosen: Map<string, Choice>): number =>
-  [...chosen.keys()].reduce((sum, file) => sum + secondsOf(file), 0);
+const choose = (commit: string, changed: readonly string[] = [], among = files): Choice =>
+  chooseForLanding({ ...facts, commit, files: among, changed });
+/** In the order of their choice. */
+function chosenFor(...paths: string[]): string[] {
+  const { chosen, due } = choose('a', paths);
+  return [...chosen.keys()].filter((file) => due.has(file) && !CORE.includes(file));
+}
+const secondsIn = ({ chosen }: Choice): number =>
+  [...chosen.keys()].reduce((sum, file) => sum + facts.secondsOf(file), 0);
 
-test('every long test belongs to a room, and the core has a file of every room', () => {
-  const rooms = Object.keys(ROOMS).map((room) => ({ room, tests: testsOfRoom(room, files) ?? [] }));
-  const homeless = files.filter((file) => !rooms.some(({ tests }) => tests.includes(file)));
-  assert.deepEqual(homeless, [], 'add these to build/test-run/rooms.ts');
-  for (const { room, tests } of rooms)
-    assert.ok(
-      tests.some((file) => CORE.includes(file)),
-      `the core has no file of ${room}`,
-    );
+test('every long test stands in a folder that is named like a folder of the source', () => {
+  const names = new Set(sources.flatMap((source) => source.split('/').slice(0, -1)));
+  assert.deepEqual(
+    files.filter((file) => !names.has(file.split('/')[2] ?? '')),
+    [],
+  );
   for (const file of CORE) assert.ok(files.includes(file), `${file} does not exist`);
-  for (const beginning of Object.values(ROOMS).flat())
-    assert.ok(
-      files.some((file) => file.startsWith(`test/${beginning}`)),
-      `no file begins with ${beginning}`,
-    );
+});
+
+test('the former names of --room still choose tests, and together all of them', () => {
+  const rooms = 'engine file-system configuration members guests ha firewall health adopted app installation';
+  const tests = rooms.split(' ').map((room) => testsOfRoom(room, files));
+  assert.ok(tests.every((some) => some.length > 0));
+  assert.deepEqual(new Set(tests.flat()), new Set(files));
 });
 
 test('each commit runs the core and fills its time, and over many commits every file has its turn', () => {
   const seen = new Set<string>();
-  for (let commit = 0; commit < 200; commit += 1) {
-    const chosen = choose(String(commit));
-    assert.ok(CORE.every((file) => chosen.get(file)?.isDue));
-    assert.ok(secondsIn(chosen) <= LANDING_SECONDS && secondsIn(chosen) > LANDING_SECONDS - 100);
-    for (const file of chosen.keys()) seen.add(file);
+  for (let commit = 0; commit < 100; commit += 1) {
+    const choice = choose(String(commit));
+    assert.ok(CORE.every((file) => choice.chosen.has(file)));
+    assert.ok(secondsIn(choice) <= LANDING_SECONDS && secondsIn(choice) > LANDING_SECONDS - 100);
+    for (const file of choice.chosen.keys()) seen.add(file);
   }
   assert.deepEqual(
     files.filter((file) => !seen.has(file)),
@@ -66,30 +56,50 @@ test('each commit runs the core and fills its time, and over many commits every 
   );
 });
 
-test('a commit makes the same choice each time, in whatever order the disk lists the files', () =>
-  assert.deepEqual([...choose('a', {}, files.toReversed())], [...choose('a')]));
+test('a commit makes the same choice each time, in whatever order the disk lists the files', () => {
+  const changed = ['agent/os/reboot.ts', 'agent/probe/plan.ts'];
+  assert.deepEqual([...choose('a', changed.toReversed(), files.toReversed()).chosen], [...choose('a', changed).chosen]);
+});
 
 test('a changed test is due, and so are the files of a changed suite', () => {
-  assert.deepEqual(dueAfter(long('node/rekey')), [long('node/rekey')]);
-  assert.deepEqual(dueAfter('test/node/health/health-suite.ts'), [long('node/health-corosync'), long('node/health-totem')]);
-  assert.deepEqual(dueAfter('test/node/lab-nodes.ts'), []);
-  assert.deepEqual(dueAfter('README.md'), []);
+  assert.deepEqual(chosenFor(long('node/replace-key/rekey')), [long('node/replace-key/rekey')]);
+  assert.deepEqual(chosenFor('test/node/health/health-suite.ts').sort(), [
+    long('node/health/health-corosync'),
+    long('node/health/health-totem'),
+  ]);
+  assert.deepEqual(chosenFor('test/node/lab-nodes.ts', 'README.md', 'agent/rolling/README.md'), []);
+});
+
+test('a changed source folder gets the tests of its name, the most direct and the cheapest first', () => {
+  const rolling = chosenFor('agent/changes/rolling/node-part.ts').filter((file) => file.includes('/rolling/'));
+  assert.deepEqual(chosenFor('agent/changes/rolling/node-part.ts').slice(0, rolling.length), rolling);
+  assert.ok(rolling.includes(long('node/rolling/rolling')));
+  assert.deepEqual(
+    rolling.map(facts.secondsOf),
+    rolling.map(facts.secondsOf).sort((a, b) => a - b),
+  );
+  assert.equal(chosenFor('agent/guests/vm/vm-runner.ts')[0], long('node/guests/vm/real-machine'));
+});
+
+test('a folder without tests of its name gets those of the folders that use it', () => {
+  assert.ok(chosenFor('agent/os/reboot.ts').includes(long('node/rolling/rolling')));
+  const oneOfEachFolder = new Map(sources.map((source) => [source.replace(/[^/]*$/, ''), source]));
+  const uncovered = [...oneOfEachFolder.values()].filter((source) => chosenFor(source).length === 0);
+  assert.deepEqual(uncovered, []);
 });
 
 test('a simulation is due when something that it imports has changed, also one that runs a copy with a defect', () => {
-  const due = dueAfter('agent/replica/view-replication.ts');
-  for (const name of ['sim/replica/replicas', 'sim/replica/defects/defects']) assert.ok(due.includes(long(name)), name);
-  assert.deepEqual(
-    due.filter((file) => !file.startsWith('test/sim/') || file === long('sim/ring')),
-    [],
-  );
+  const { due } = choose('a', ['agent/totem/ids.ts']);
+  for (const name of ['sim/replica/replicas', 'sim/replica/defects/defects']) assert.ok(due.has(long(name)), name);
+  assert.ok(!choose('a', ['agent/replica/view-replication.ts']).due.has(long('sim/totem/ring')));
 });
 
-test('all new changes run, however long they take; those of past landings only as far as they fit', () => {
-  const changedAgo = (age: number) => Object.fromEntries(files.map((file) => [file, age]));
-  assert.equal(choose('a', changedAgo(3600)).size, files.length);
-  assert.ok(secondsIn(choose('a', changedAgo(3 * DAY_S))) <= LANDING_SECONDS);
-  assert.equal(choose('a', { [long('hosts/ha')]: 3 * DAY_S }).get(long('hosts/ha'))?.why, 'changed');
+test('a folder with many cheap tests leaves time for another, and no change makes a landing longer', () => {
+  const chosen = chosenFor('agent/pmxcfs/control.ts', 'agent/changes/remove/plan.ts');
+  assert.ok(chosen.slice(0, 2).includes(long('node/remove/leave-cluster')));
+  const choice = choose('a', files);
+  assert.equal(choice.due.size, files.length);
+  assert.ok(secondsIn(choice) <= LANDING_SECONDS);
 });
 
 test('each turn has the first seeds, and all turns together have every seed', () => {
@@ -102,38 +112,45 @@ test('each turn has the first seeds, and all turns together have every seed', ()
   }
 });
 
-test('git tells which files have changed and when, committed or not', (context) => {
-  const [project, folder] = [process.cwd(), mkdtempSync(join(tmpdir(), 'ringmaster-landing-'))];
+test('git tells the base of a landing, and which files have changed, committed or not', (context) => {
+  const project = process.cwd();
+  const folder = mkdtempSync(join(tmpdir(), 'ringmaster-landing-'));
   process.chdir(folder);
   context.after(() => {
     process.chdir(project);
     rmSync(folder, { recursive: true, force: true });
   });
-  const commit = (day: number, ...paths: string[]): string => {
-    for (const path of paths) writeFileSync(path, String(day));
-    const env = { ...process.env, GIT_COMMITTER_DATE: `2026-01-0${day}T00:00:00Z` };
+  const git = (...args: string[]): string => execFileSync('git', args, { encoding: 'utf8' }).trim();
+  const commit = (time: string, ...paths: string[]): string => {
+    for (const path of paths) writeFileSync(path, time);
+    const env = { ...process.env, GIT_COMMITTER_DATE: `2026-01-01T${time}:00Z` };
     const identity = ['-c', 'user.name=test', '-c', 'user.email=test@example.org', '-c', 'commit.gpgsign=false'];
-    execFileSync('git', ['add', '.']);
+    git('add', '.');
     execFileSync('git', [...identity, 'commit', '-q', '-m', 'test'], { env });
-    return execFileSync('git', ['rev-parse', 'HEAD'], { encoding: 'utf8' }).trim();
+    return git('rev-parse', 'HEAD');
   };
-  execFileSync('git', ['init', '-q']);
-  const base = commit(1, 'same', 'old', 'edited');
-  commit(2, 'old', 'twice');
-  commit(5, 'twice', 'with space');
+  git('init', '-q');
+  const base = commit('01:00', 'same', 'old', 'edited');
+  assert.equal(baseOfLanding(), null);
+  const pushed = commit('02:00', 'old', 'twice');
+  git('branch', 'pushed');
+  commit('02:40', 'twice', 'with space');
+  assert.equal(baseOfLanding()?.commit, base);
+  git('branch', '-q', '--set-upstream-to', 'pushed');
+  assert.equal(baseOfLanding()?.commit, pushed);
+
   for (const path of ['edited', 'untracked']) writeFileSync(path, 'new');
-  const ages = { edited: 0, old: 3 * DAY_S, twice: 0, untracked: 0, 'with space': 0 };
-  assert.deepEqual(changedSince(base), new Map(Object.entries(ages)));
+  assert.deepEqual(changedSince(base), ['edited', 'old', 'twice', 'with space', 'untracked']);
   assert.equal(changedSince('0'.repeat(40)), null);
 
   const source = (from: string, last = ''): string => `import { a } from '${from}';\n${'a();\n'.repeat(40)}${last}`;
   mkdirSync('test');
   for (const name of ['test/imports.ts', 'test/body.ts', 'product.ts']) writeFileSync(name, source('./old.ts', name));
-  const beforeMove = commit(6);
+  const beforeMove = commit('06:00');
   writeFileSync('test/moved.ts', source('./new.ts', 'test/imports.ts'));
   rmSync('test/imports.ts');
   writeFileSync('test/body.ts', source('./new.ts', 'b();'));
   writeFileSync('product.ts', source('./new.ts', 'product.ts'));
-  commit(7);
-  assert.deepEqual([...(changedSince(beforeMove)?.keys() ?? [])], ['product.ts', 'test/body.ts', 'test/imports.ts']);
+  commit('07:00');
+  assert.deepEqual(changedSince(beforeMove), ['product.ts', 'test/body.ts', 'test/imports.ts']);
 });

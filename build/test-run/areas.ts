@@ -1,0 +1,61 @@
+/** The area of a test is its folder below the suite. It has the name of the source folders that the test covers. Pure. */
+
+/** Every landing runs these. The first six cross several areas each; the others are cheap. */
+export const CORE: readonly string[] = [
+  'node/ha/ha',
+  'node/guests/migration/guest-migration',
+  'node/edit-conf/apply-faults',
+  'node/installation/upgrade-pvecm',
+  'node/replica/jepsen',
+  'hosts/changes/cluster-corosync',
+  'node/firewall/guest-firewall-packets',
+  'node/firewall/firewall-nft',
+  'node/may-stop/may-stop',
+  'node/adopted/proxmox/proxmox-files',
+  'e2e/guests/guests',
+].map((name) => `test/${name}.long.test.ts`);
+
+/** Its cases on real nodes are generated. All of them take most of an hour, and a landing runs a few. */
+export const GENERATED = 'test/node/guests/gate/guest-meetings.long.test.ts';
+
+/** Scripts may still pass these names to `--room`. Each stands for several areas. */
+const FORMER_ROOMS: Readonly<Record<string, string>> = {
+  engine: 'totem quorum move-engine lab changes',
+  'file-system': 'pmxcfs replica files',
+  configuration: 'conf edit-conf rollout last-good addresses-and-names replace-key apply',
+  members: 'join remove witness changes',
+  guests: 'rolling bridge storage',
+  ha: 'pacemaker gate container changes',
+  health: 'probe metrics incidents may-stop ceph link-history',
+  adopted: 'pacemaker',
+  app: 'e2e ssh lab web',
+  installation: 'build updates',
+};
+
+const areasOf = (test: string): string[] => test.split('/').slice(2, -1);
+
+export const testsOfArea = (area: string, tests: readonly string[]): string[] =>
+  tests.filter((test) => test.split('/').slice(1, -1).includes(area));
+
+export const testsOfRoom = (room: string, tests: readonly string[]): string[] =>
+  [room, ...(Object.hasOwn(FORMER_ROOMS, room) ? (FORMER_ROOMS[room]?.split(' ') ?? []) : [])].flatMap((area) =>
+    testsOfArea(area, tests),
+  );
+
+/**
+ * Counts the folders that lie between a source file and a test, over the nearest name that both paths have. Infinity when they
+ * have none. A word in the name of one of the two files counts as a folder above its own.
+ */
+export function distanceBetween(source: string, test: string): number {
+  const folders = source.split('/').slice(0, -1);
+  // `agent`, `electron` and `renderer` hold everything, so they name only the files that stand in them.
+  const ofSource = (folders.length > 1 ? folders.slice(1) : folders).toReversed();
+  const ofTest = areasOf(test).toReversed();
+  const stepsTo = (name: string, path: string, above: readonly string[]): number =>
+    above.includes(name) ? above.indexOf(name) : wordsOf(path).includes(name) ? 1 : Infinity;
+  return Math.min(
+    ...[...ofSource, ...ofTest].map((name) => stepsTo(name, source, ofSource) + stepsTo(name, test, ofTest)),
+  );
+}
+
+const wordsOf = (path: string): string[] => (path.split('/').at(-1)?.split('.')[0] ?? '').split('-');
