@@ -6,11 +6,11 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EngineKind } from '../../../agent/conf/engines.ts';
-import { until } from '../../../agent/os/wait.ts';
-import { installAgentOn } from '../app-on-host.ts';
-import { HostLab, whyNoHosts } from '../lab/host-lab.ts';
-import type { Host } from '../lab/host.ts';
+import type { EngineKind } from '../../../../agent/conf/engines.ts';
+import { until } from '../../../../agent/os/wait.ts';
+import { installAgentOn } from '../../app-on-host.ts';
+import { HostLab, whyNoHosts } from '../../lab/host-lab.ts';
+import type { Host } from '../../lab/host.ts';
 
 const FORMED_MS = 60_000;
 
