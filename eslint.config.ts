@@ -10,6 +10,7 @@ import { forbidden, noLiteralSpread, noParallelDeclaration } from './build/lint-
 const pureRooms = [
   'agent/ceph',
   'agent/conf',
+  'agent/firewall',
   'agent/health',
   'agent/incidents',
   'agent/may-stop',
@@ -19,6 +20,7 @@ const pureRooms = [
   'agent/totem',
   'agent/tree',
   'agent/replica',
+  'agent/updates',
 ];
 
 /** `Date.now()`, `clock.now()` and `node.clock.now()`. */

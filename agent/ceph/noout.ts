@@ -82,7 +82,8 @@ export const setNoout = (
     const maps = await runCeph(shell, [...ASK_MAPS, ASK_TREE, ASK_OWNERS, ASK_TIME]);
     const own = tracesIn(maps).size === 0 ? [] : ownDaemons(maps);
     if (own.length === 0) return { kind: 'none' };
-    const [present, owners] = [flagged(readOsdMap(maps)), readOwners(maps)];
+    const present = flagged(readOsdMap(maps));
+    const owners = readOwners(maps);
     const targets = targetsOf(maps.json('osd tree', crushTree).nodes, idsOf(own, 'osd').map(Number)).filter(
       (target) => !present.includes(target) || owners.get(target)?.run === run,
     );
@@ -138,7 +139,8 @@ export function readLeftFlags(printed: string): LeftFlag[] {
   if (tracesIn(output).size === 0) return [];
   const map = readOsdMap(output);
   if (!output.has('osd tree')) return [];
-  const [{ nodes: tree }, owners] = [output.json('osd tree', crushTree), readOwners(output)];
+  const { nodes: tree } = output.json('osd tree', crushTree);
+  const owners = readOwners(output);
   const nowS = Number(output.text('time'));
   const classes = Object.entries(map.device_class_flags).flatMap(([name, flags]) =>
     flags.includes('noout') ? name : [],

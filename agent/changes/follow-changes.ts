@@ -194,7 +194,8 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
   });
   const status = (): EngineStatus => engine.status();
   const own = (): OwnFiles | null => {
-    const [text, base64] = [files.readConf(), files.readAuthkey()];
+    const text = files.readConf();
+    const base64 = files.readAuthkey();
     const clusterKey = base64 === null ? null : Buffer.from(base64, 'base64');
     const addresses = new Set(localAddresses());
     const { after, between = [] } = trialOn(layout)?.change ?? {};

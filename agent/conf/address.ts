@@ -96,6 +96,7 @@ export function networkOf(address: string, prefix: number): string {
 
 /** False for a name, and for an address of the other family. `network` may be any address in it. */
 export function isInSubnet(address: string, network: string, prefix: number): boolean {
-  const [one, other] = [parse(address), parse(network)];
+  const one = parse(address);
+  const other = parse(network);
   return one !== null && one.kind() === other?.kind() && one.match(other, prefix);
 }

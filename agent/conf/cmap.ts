@@ -130,7 +130,8 @@ function storedEntry(section: Section, entry: Entry, kind: Kind, reading: Readin
       return made('logging.logger_subsys', subsystem === null ? null : `logging.logger_subsys.${subsystem}.${name}`);
     }
     case 'daemon': {
-      const [daemon, subsystem] = [first('name'), first('subsys')];
+      const daemon = first('name');
+      const subsystem = first('subsys');
       const middle = subsystem === null ? daemon : `${daemon}.${subsystem}`;
       return made('logging.logging_daemon', daemon === null ? null : `logging.logging_daemon.${middle}.${name}`);
     }

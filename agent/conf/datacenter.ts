@@ -41,7 +41,8 @@ function readTransfer(text: string, name: string, isInsecure: boolean): Result<M
     if (parts.has(key)) return refused(`it has ${key} twice`);
     parts.set(key, word);
   }
-  const [type, network = null] = [parts.get('type'), parts.get('network')];
+  const type = parts.get('type');
+  const network = parts.get('network') ?? null;
   if (type !== undefined && type !== 'secure' && type !== 'insecure')
     return refused(`the type is secure or insecure, not "${type}"`);
   if (network !== null && !isCidr(network)) return refused('write the network as a CIDR, such as 10.1.2.0/24');

@@ -118,7 +118,8 @@ function paired(before: readonly PlacedNode[], after: readonly PlacedNode[]): Ma
 }
 
 function nodeChanges(before: ConfDocument, after: ConfDocument): Change[] {
-  const [olds, news] = [nodesOf(before), nodesOf(after)];
+  const olds = nodesOf(before);
+  const news = nodesOf(after);
   const pairs = paired(olds, news);
   const found: Change[] = [];
   for (const placed of news) {
@@ -136,7 +137,8 @@ function nodeChanges(before: ConfDocument, after: ConfDocument): Change[] {
       one.addresses.find((address) => address.link === link)?.address ?? null;
     const links = new Set([...node.addresses, ...old.addresses].map(({ link }) => link));
     for (const link of links) {
-      const [was, is] = [addressOf(old, link), addressOf(node, link)];
+      const was = addressOf(old, link);
+      const is = addressOf(node, link);
       if (was === is) continue;
       found.push({ kind: 'address', node, link, before: was, after: is, at: keyIn(section, `ring${link}_addr`) });
     }
@@ -181,10 +183,12 @@ const linkOf = (section: Section): number =>
   wholeNumber(section.entries.findLast(({ name }) => name === 'linknumber')?.value ?? null) ?? 0;
 
 function valueChanges(before: ConfDocument, after: ConfDocument): Change[] {
-  const [olds, news] = [valuesOf(before), valuesOf(after)];
+  const olds = valuesOf(before);
+  const news = valuesOf(after);
   const found: Change[] = [];
   for (const key of new Set([...olds.keys(), ...news.keys()])) {
-    const [old, next] = [olds.get(key), news.get(key)];
+    const old = olds.get(key);
+    const next = news.get(key);
     const one = next ?? old;
     if (one === undefined || old?.value === next?.value) continue;
     const { section, name, where, link } = one;

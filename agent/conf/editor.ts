@@ -175,7 +175,8 @@ export function outline(text: string): OutlineItem[] {
     if (section.path === 'totem.interface') {
       const of = (key: string): string | undefined => section.entries.findLast(({ name }) => name === key)?.value;
       // Files of Corosync 2 say `ringnumber`. Corosync 3 takes such a section for link 0 (measured).
-      const [link, ring] = [of('linknumber'), of('ringnumber')];
+      const link = of('linknumber');
+      const ring = of('ringnumber');
       const name = link === undefined && ring !== undefined ? `ring ${ring}` : `link ${link ?? '0'}`;
       return { ...common, name, detail: '', kind: 'link' };
     }

@@ -187,8 +187,10 @@ function generalOutcome({ section, name }: ValueChange): Outcome {
 
 /** Compares the values; a missing one counts as the default. */
 function differs({ before, after }: ValueChange, standard: string | null): boolean {
-  const [one, other] = [before ?? standard, after ?? standard];
-  const [a, b] = [wholeNumber(one), wholeNumber(other)];
+  const one = before ?? standard;
+  const other = after ?? standard;
+  const a = wholeNumber(one);
+  const b = wholeNumber(other);
   return a !== null && b !== null ? a !== b : one !== other;
 }
 

@@ -102,7 +102,8 @@ function conflictOf(ours: Key | undefined, theirs: Key | undefined): Conflict {
   const shown = (key: Key | undefined): string[] =>
     key?.entries.slice(-1).map(({ name, value }) => `${name}: ${value}`) ?? [];
   const key = ours ?? theirs;
-  const [line, section] = [key?.entries.at(-1)?.line ?? 1, key?.section ?? null];
+  const line = key?.entries.at(-1)?.line ?? 1;
+  const section = key?.section ?? null;
   return { line, section, ours: shown(ours), theirs: shown(theirs) };
 }
 
@@ -113,10 +114,13 @@ function mergeKeys(
   theirs: Keys,
   winner: Side | null,
 ): { wanted: Keys; ofBoth: Keys; conflicts: Conflict[] } {
-  const [wanted, ofBoth] = [new Map<string, Key>(), new Map<string, Key>()];
+  const wanted = new Map<string, Key>();
+  const ofBoth = new Map<string, Key>();
   const conflicts: Conflict[] = [];
   for (const id of new Set([...ours.keys(), ...theirs.keys()])) {
-    const [was, our, their] = [valueOf(base.get(id)), ours.get(id), theirs.get(id)];
+    const was = valueOf(base.get(id));
+    const our = ours.get(id);
+    const their = theirs.get(id);
     const isOfBoth = valueOf(our) !== was && valueOf(their) !== was;
     if (isOfBoth && valueOf(our) !== valueOf(their)) conflicts.push(conflictOf(our, their));
     const key = valueOf(our) === was || (isOfBoth && winner === 'theirs') ? their : our;
@@ -139,7 +143,9 @@ function joinNeighbours(
   winner: Side,
 ): string[] | null {
   const read = (lines: readonly string[]): readonly Line[] => (lines.length === 0 ? [] : parse(lines.join('\n')).lines);
-  const [was, first, second] = [read(base), read(sides[winner]), read(sides[winner === 'ours' ? 'theirs' : 'ours'])];
+  const was = read(base);
+  const first = read(sides[winner]);
+  const second = read(sides[winner === 'ours' ? 'theirs' : 'ours']);
   if ([...was, ...first, ...second].some(({ kind }) => kind === 'open' || kind === 'close' || kind === 'bad'))
     return null;
   const nameOf = (line: Line): string => (line.kind === 'key' ? line.name : line.text);

@@ -70,7 +70,8 @@ const BLANK = /^[ \t]*$/;
 
 /** The text without these characters at its ends. A regular expression would take time by the square of their number. */
 function trimmed(text: string, atStart = ' \t', atEnd = ' \t'): string {
-  let [start, end] = [0, text.length];
+  let start = 0;
+  let end = text.length;
   while (start < end && atStart.includes(text.charAt(start))) start += 1;
   while (end > start && atEnd.includes(text.charAt(end - 1))) end -= 1;
   return text.slice(start, end);

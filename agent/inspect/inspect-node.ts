@@ -47,7 +47,8 @@ export type InspectNode = (look: Look) => Promise<NodeFinding[]>;
 
 /** The returned function never rejects. It may be called every second. */
 export function nodeInspector(layout: NodeLayout, node: Node): InspectNode {
-  const [keep, keepLong] = [keeper(CACHE_MS), keeper(MACHINE_CACHE_MS)];
+  const keep = keeper(CACHE_MS);
+  const keepLong = keeper(MACHINE_CACHE_MS);
   const find = async ({ status, services, fileSystem }: Look): Promise<NodeFinding | null> => {
     if (status === null) return null;
     const unlisted = status.state.kind === 'down' ? notListed(node) : null;

@@ -63,7 +63,8 @@ function partWithout({ apart, deciding, nodes, quorum }: StopFacts, gone: readon
 export function leavingVotes({ nodes, quorum }: StopFacts, { name, nodeId }: NodeFacts): Finding[] {
   const others = nodes.filter((one) => one.nodeId !== nodeId);
   const sum = (some: readonly NodeFacts[]): number => some.reduce((total, { votes }) => total + votes, 0);
-  const [present, expected] = [sum(others.filter(isWorking)), sum(others)];
+  const present = sum(others.filter(isWorking));
+  const expected = sum(others);
   const needed = Math.floor(expected / 2) + 1;
   const sentence = `Without ${name} the cluster has ${votesWords(present, expected, needed)}.`;
   // Without quorum this prevents nothing here, because the removal itself then asks the person.

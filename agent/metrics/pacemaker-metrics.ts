@@ -14,7 +14,8 @@ const is = (element: Element | null, name: string): boolean => element !== null 
 export function pacemakerMetrics(monitor: string, cib: string): Metric[] {
   const root = readXml(monitor, 'the answer of crm_mon');
   const summary = childOf(root, 'summary');
-  const [options, lastChange] = [childOf(summary, 'cluster_options'), childOf(summary, 'last_change')];
+  const options = childOf(summary, 'cluster_options');
+  const lastChange = childOf(summary, 'last_change');
   const changedS = lastChange === null ? Number.NaN : Date.parse(`${valueOf(lastChange, 'time')} UTC`) / 1000;
   const ofNodes = (section: string, name: string, sample: (element: Element, node: string) => Sample): Sample[] =>
     childrenOf(childOf(root, section), 'node').flatMap((node) =>

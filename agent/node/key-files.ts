@@ -53,7 +53,8 @@ export function keyDisk(layout: Pick<NodeLayout, 'authkey'>): KeyDisk {
     }),
     accept: (key) => replaceFile(files.accepted, Buffer.from(key, 'base64'), KEY_MODE),
     seal: () => {
-      const [next, present] = [readFileOrNull(files.accepted), readFileOrNull(files.sealing)];
+      const next = readFileOrNull(files.accepted);
+      const present = readFileOrNull(files.sealing);
       if (next === null) return;
       // When it was cut short after this, the new key seals already and the previous one is kept.
       if (present === null || !present.equals(next)) {

@@ -24,7 +24,8 @@ export function thisNode(
   tree: TreeClient,
   { isQuiet = false, onTrial }: Pick<Node, 'onTrial'> & { readonly isQuiet?: boolean },
 ): Node {
-  const [log, login] = [eventLog(layout, 'cluster', isQuiet), loginOf(process.pid)];
+  const log = eventLog(layout, 'cluster', isQuiet);
+  const login = loginOf(process.pid);
   let name = layout.hostname;
   return {
     // A host name that the cluster does not know, for instance one from DHCP, would hide this node's guests from its services.

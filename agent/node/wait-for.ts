@@ -24,7 +24,9 @@ const waiting =
   async ({ clock }, signal, deadlineMs, what, look) => {
     const begun = clock.monotonic();
     const known = new Set<string>();
-    let [before, pauseMs, allowedMs] = [begun, 0, deadlineMs];
+    let before = begun;
+    let pauseMs = 0;
+    let allowedMs = deadlineMs;
     for (; ; await clock.sleep(POLL_MS, signal)) {
       const seen = await look();
       if ('found' in seen) return seen.found;

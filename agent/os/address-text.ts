@@ -6,9 +6,14 @@ import { closeSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { loadKoffi, loadLibc } from './native-calls.ts';
 
-const [AF_NETLINK, NETLINK_ROUTE] = [16, 0];
-const [SOCK_RAW, SOCK_NONBLOCK, SOCK_CLOEXEC] = [3, 0o4000, 0o2000000];
-const [RTMGRP_LINK, RTMGRP_IPV4_IFADDR, RTMGRP_IPV6_IFADDR] = [0x1, 0x10, 0x100];
+const AF_NETLINK = 16;
+const NETLINK_ROUTE = 0;
+const SOCK_RAW = 3;
+const SOCK_NONBLOCK = 0o4000;
+const SOCK_CLOEXEC = 0o2000000;
+const RTMGRP_LINK = 0x1;
+const RTMGRP_IPV4_IFADDR = 0x10;
+const RTMGRP_IPV6_IFADDR = 0x100;
 const EAGAIN = 11;
 /** The socket is read at most this often in one call; the next call reads the rest. */
 const MAX_REPORTS = 1_000;
@@ -40,7 +45,8 @@ export function openAddressText(): AddressText {
  */
 function openReports(): { readonly fd: number; takeAll(): boolean } | null {
   try {
-    const [koffi, libc] = [loadKoffi(), loadLibc()];
+    const koffi = loadKoffi();
+    const libc = loadLibc();
     const type = SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC;
     const fd = libc.func('int socket(int, int, int)')(AF_NETLINK, type, NETLINK_ROUTE) as number;
     if (fd < 0) return null;

@@ -12,7 +12,8 @@ const SCRIPT_TIMEOUT_MS = 20_000;
 /** Why nothing may be installed on this host, or null. Throws when that cannot be found out. */
 export function whyForeign({ root }: Pick<NodeLayout, 'root'>): string | null {
   if (root !== '') return null;
-  let [printed, why] = ['', 'the answer is incomplete'];
+  let printed = '';
+  let why = 'the answer is incomplete';
   try {
     printed = runProgramSync('sh', ['-c', SIGNS_SCRIPT], { timeoutMs: SCRIPT_TIMEOUT_MS, inheritsEnv: true });
   } catch (error) {

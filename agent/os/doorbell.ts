@@ -6,7 +6,8 @@ import { closeSync, writeSync } from 'node:fs';
 import { loadLibc } from './native-calls.ts';
 import { watchDescriptor } from './poll-loop.ts';
 
-const [EFD_NONBLOCK, EFD_CLOEXEC] = [0o4000, 0o2000000];
+const EFD_NONBLOCK = 0o4000;
+const EFD_CLOEXEC = 0o2000000;
 const ONE = new Uint8Array(BigUint64Array.of(1n).buffer);
 
 export interface Doorbell {

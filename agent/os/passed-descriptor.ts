@@ -15,10 +15,14 @@ interface Message {
 }
 const CONTROL_BYTES = 24;
 const CONTROL = { length: 0, level: 8, type: 12, fd: 16, end: 20 } as const;
-const [SOL_SOCKET, SCM_RIGHTS] = [1, 1];
+const SOL_SOCKET = 1;
+const SCM_RIGHTS = 1;
 
-const [AF_UNIX, SOCK_DGRAM, SOCK_CLOEXEC] = [1, 2, 0o2000000];
-const [MSG_DONTWAIT, MSG_CMSG_CLOEXEC] = [0x40, 0x40000000];
+const AF_UNIX = 1;
+const SOCK_DGRAM = 2;
+const SOCK_CLOEXEC = 0o2000000;
+const MSG_DONTWAIT = 0x40;
+const MSG_CMSG_CLOEXEC = 0x40000000;
 
 interface SocketCalls {
   /** Each returns a negative number when it fails. */

@@ -10,9 +10,11 @@ import { performance } from 'node:perf_hooks';
 import { isMainThread } from 'node:worker_threads';
 import { loadKoffi, loadLibc } from './native-calls.ts';
 
-const [POLLIN, POLLOUT] = [1, 4];
+const POLLIN = 1;
+const POLLOUT = 4;
 /** A struct pollfd has four words of 16 bits: two for the descriptor, the wanted events, and the present ones. */
-const [POLLFD_WORDS, REVENTS] = [4, 3];
+const POLLFD_WORDS = 4;
+const REVENTS = 3;
 /** The largest timeout that setInterval and poll(2) accept. Milliseconds. */
 const MAX_MS = 2 ** 31 - 1;
 

@@ -71,7 +71,8 @@ const pairsIn = (parent: Element | null, set: string): Map<string, string> =>
   );
 
 function ruleOf(element: Element): HaRule {
-  const [id, score] = [valueOf(element, 'id'), valueOf(element, 'score')];
+  const id = valueOf(element, 'id');
+  const score = valueOf(element, 'score');
   const first = valueOf(element, 'rsc');
   const other: HaRule = { id, kind: 'other', resources: resourcesIn(element), nodes: [] };
   if (element.tagName === 'rsc_colocation' && first !== '') {

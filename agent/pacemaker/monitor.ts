@@ -9,7 +9,8 @@ export type SeenState = Pick<HaState, 'isPaused' | 'isQuorate' | 'nodes' | 'reso
 export function readMonitor(text: string, configuration: Configuration): SeenState {
   const root = readXml(text, 'the answer of crm_mon');
   const summary = childOf(root, 'summary');
-  const [options, controller] = [childOf(summary, 'cluster_options'), childOf(summary, 'current_dc')];
+  const options = childOf(summary, 'cluster_options');
+  const controller = childOf(summary, 'current_dc');
   const seen = seenResources(childOf(root, 'resources'));
   const failures = failuresIn(childOf(root, 'failures'));
   const devices = fenceDevices(configuration).map((device) => ({

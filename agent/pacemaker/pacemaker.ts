@@ -59,7 +59,8 @@ export interface Written {
 }
 
 export async function putIntoConfiguration({ constraints = [], resources = [] }: Written): Promise<void> {
-  const [first, second] = [resources.join(''), constraints.join('')];
+  const first = resources.join('');
+  const second = constraints.join('');
   const xml = `<configuration><resources>${first}</resources><constraints>${second}</constraints></configuration>`;
   const scope = ['--scope', 'configuration', '--xml-pipe', '--sync-call'];
   await runToolWell('cibadmin', ['--modify', '--allow-create', ...scope], xml);

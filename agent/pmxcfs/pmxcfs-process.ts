@@ -350,7 +350,8 @@ export class PmxcfsProcess {
 
   #submitNow(operation: AnyOperation, done: (errno: CheckedErrno | null) => void, caller: number | null): Withdraw {
     if (!this.#debug) return this.#checkedTree.submit(operation, done, caller);
-    const [begun, text] = [performance.now(), describe(operation, this.#service.tree)];
+    const begun = performance.now();
+    const text = describe(operation, this.#service.tree);
     const say = (errno: CheckedErrno | null): void => {
       const took = (performance.now() - begun).toFixed(1);
       this.#options.log('info', `${text}: ${errno ?? 'done'} after ${took} ms`);

@@ -15,7 +15,8 @@ const CHECKS = 5;
 
 /** Memory that both threads use. The first number is the one that grows. The second is 1 once the mount was ended. */
 export type SharedCount = Int32Array<SharedArrayBuffer>;
-const [COUNT, IS_ENDED] = [0, 1];
+const COUNT = 0;
+const IS_ENDED = 1;
 
 /** To be called in the main thread. `end` stops the counting. */
 export function countUp(): { readonly count: SharedCount; readonly end: () => void } {

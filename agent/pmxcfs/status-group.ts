@@ -71,7 +71,8 @@ export class StatusGroup {
 
   /** Adds an entry to the cluster's log. */
   note(severity: keyof typeof PRIORITY, msg: string, tag = 'pmxcfs'): void {
-    const [pri, time] = [PRIORITY[severity], Math.floor(Date.now() / 1000)];
+    const pri = PRIORITY[severity];
+    const time = Math.floor(Date.now() / 1000);
     this.#send(this.#shared.note({ time, pri, tag, pid: process.pid, user: 'root', msg }));
     this.#report();
   }

@@ -330,7 +330,8 @@ export class TreeService {
   #flush(): void {
     clearTimeout(this.#gathering ?? undefined);
     this.#gathering = null;
-    const [jobs, ticket] = [this.#jobs, this.#ticket];
+    const jobs = this.#jobs;
+    const ticket = this.#ticket;
     this.#jobs = [];
     this.#unstored = 0;
     this.#isAwaited = false;

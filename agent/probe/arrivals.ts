@@ -43,7 +43,8 @@ export class Arrivals {
     this.#first = first;
     if (sent <= packetsOf(this.#course)) this.#sent = Math.max(this.#sent, sent);
     if (!counts) return;
-    const [byte, bit] = [number >> 3, 1 << (number & 7)];
+    const byte = number >> 3;
+    const bit = 1 << (number & 7);
     if (((this.#seen[byte] ?? 0) & bit) !== 0) return;
     this.#seen[byte] = (this.#seen[byte] ?? 0) | bit;
     this.#packets += 1;

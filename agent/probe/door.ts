@@ -95,7 +95,9 @@ export function openDoor({ self, answerCall, files, log, regularly }: DoorOption
   };
 
   const look = async (): Promise<void> => {
-    const [conf, key, local] = [files.readConf(), files.readAuthkey(), localAddresses()];
+    const conf = files.readConf();
+    const key = files.readAuthkey();
+    const local = localAddresses();
     const read = [key, conf, ...local].join(' ');
     if (read === readFrom) return;
     readFrom = read;

@@ -81,7 +81,10 @@ export function decodePacket(key: KeyObject, bytes: Uint8Array): Packet | null {
   if (head.readUInt8(4) !== VERSION) return null;
   if (!timingSafeEqual(macOf(key, head), bytes.subarray(0, MAC_BYTES))) return null;
   const time = (index: number): number => head.readDoubleBE(32 + 8 * index);
-  const [ageMs, echoAt, flags, number] = [time(0), time(3), head.readUInt8(6), head.readUInt32BE(12)];
+  const ageMs = time(0);
+  const echoAt = time(3);
+  const flags = head.readUInt8(6);
+  const number = head.readUInt32BE(12);
   return {
     test: head.toString('hex', 24, 32),
     from: head.readUInt32BE(8),

@@ -16,7 +16,8 @@ export function resultOf(plan: ProbePlan, reports: readonly HostReport[]): Probe
     of.get(by)?.heard.find((one) => one.from === from && one.link === link);
   const cells = plan.hosts.flatMap(({ id: from }) =>
     pathsFrom(plan, from).map(({ to: { id: to }, link }): Cell => {
-      const [there, back] = [heard(to, from, link), heard(from, to, link)];
+      const there = heard(to, from, link);
+      const back = heard(from, to, link);
       const both = [of.get(from), of.get(to)];
       const lostHere = both.reduce((sum, report) => sum + (report?.lostHere ?? 0), 0);
       // Two hosts that have not heard of each other by any way only have their clocks as proof of having been there together.

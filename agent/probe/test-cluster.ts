@@ -120,7 +120,8 @@ export const idsInRing = (status: EngineStatus | null): number[] =>
 
 /** Throws a sentence when this node is in no cluster that it could test. */
 function clusterOf(node: TestingNode): TestedCluster {
-  const [conf, authkey] = [node.files.readConf(), node.files.readAuthkey()];
+  const conf = node.files.readConf();
+  const authkey = node.files.readAuthkey();
   if (conf === null)
     throw new Error(
       'this node belongs to no cluster. Before there is one, run "pvecm probe" with the addresses of all hosts on each of them, ' +

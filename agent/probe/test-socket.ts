@@ -21,7 +21,12 @@ import { cannotListen } from '../engine/bundled/udp/udp-socket.ts';
 import { int32 } from '../engine/bundled/udp/native-socket.ts';
 
 /** Numbers of Linux's system calls, the same on x64 and arm64. */
-const [AF_INET, AF_INET6, SOCK_RAW, IPPROTO_UDP, MSG_DONTWAIT, CLOCK_REALTIME] = [2, 10, 3, 17, 0x40, 0];
+const AF_INET = 2;
+const AF_INET6 = 10;
+const SOCK_RAW = 3;
+const IPPROTO_UDP = 17;
+const MSG_DONTWAIT = 0x40;
+const CLOCK_REALTIME = 0;
 const NONBLOCK_CLOEXEC = 0o2004000;
 const SO_TIMESTAMPNS = 35;
 /** With each packet, the kernel says how many the socket had no room for (socket(7)). */
@@ -167,7 +172,8 @@ export async function openTestSocket(plan: TestSocketPlan): Promise<TestSocket> 
     set(options.level, options.MULTICAST_IF, on(ip));
     set(options.level, options.MULTICAST_LOOP, int32(0));
   }
-  let [notReceived, notSent] = [0, 0];
+  let notReceived = 0;
+  let notSent = 0;
   return {
     send: (bytes, to, whole = false) => {
       if (whole) set(options.level, options.MTU_DISCOVER, int32(PMTUDISC.DO));

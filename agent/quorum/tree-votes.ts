@@ -41,7 +41,8 @@ export interface TreeVotes {
 export function treeVotes(engine: EngineKind, quorum: Counted, voters: readonly Voter[]): TreeVotes {
   const sum = (some: readonly Voter[]): number => some.reduce((total, { votes }) => total + votes, 0);
   const members = voters.filter(({ state }) => state === 'member');
-  const [here, all] = [sum(members), sum(voters)];
+  const here = sum(members);
+  const all = sum(voters);
   const { expectedVotes, flags, quorate } = quorum;
   const has = (...some: readonly string[]): boolean => some.some((flag) => flags.includes(flag));
   const byHand = quorum.byHand === true;

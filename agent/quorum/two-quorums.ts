@@ -8,11 +8,15 @@ import { votingOf } from './of-file.ts';
 
 /** `returning`: the version that a restarting node uses. `running`: the version that other nodes may be running. */
 export function couldBothHaveQuorum(returning: CorosyncConf, running: CorosyncConf): boolean {
-  const [old, present] = [votesOf(returning), votesOf(running)];
-  const [needed, other] = [quorumAtStart(returning, old), leastQuorum(running, present)];
-  const [ofOld, ofPresent] = [returning.quorum.device, running.quorum.device];
+  const old = votesOf(returning);
+  const present = votesOf(running);
+  const needed = quorumAtStart(returning, old);
+  const other = leastQuorum(running, present);
+  const ofOld = returning.quorum.device;
+  const ofPresent = running.quorum.device;
   if (ofOld === null && ofPresent === null) return areApart(old, present, needed, other);
-  const [less, otherLess] = [Math.max(1, needed - (ofOld?.votes ?? 0)), Math.max(1, other - (ofPresent?.votes ?? 0))];
+  const less = Math.max(1, needed - (ofOld?.votes ?? 0));
+  const otherLess = Math.max(1, other - (ofPresent?.votes ?? 0));
   // One witness votes for one group only.
   return ofOld?.host === ofPresent?.host
     ? areApart(old, present, less, other) || areApart(old, present, needed, otherLess)
@@ -102,7 +106,8 @@ function areApart(old: Votes, present: Votes, needed: number, other: number): bo
   // best[v]: a group has v votes by `old`; the most votes that the remaining nodes can have by `present`.
   const best: number[] = [0, ...Array<number>(needed).fill(-Infinity)];
   for (const id of new Set([...old.keys(), ...present.keys()])) {
-    const [mine, theirs] = [old.get(id) ?? 0, present.get(id) ?? 0];
+    const mine = old.get(id) ?? 0;
+    const theirs = present.get(id) ?? 0;
     const before = [...best];
     best.fill(-Infinity);
     before.forEach((votes, taken) => {

@@ -194,7 +194,8 @@ export class OwedAcks {
   }
 
   add(sender: NodeId, counter: number, now: number, delayMs: number): void {
-    const [owed, due] = [this.owed.get(sender), now + delayMs];
+    const owed = this.owed.get(sender);
+    const due = now + delayMs;
     if (owed === undefined) return void this.owed.set(sender, { first: counter, newest: counter, delayMs, due });
     owed.newest = counter;
     owed.delayMs = delayMs;

@@ -266,7 +266,8 @@ export class Replica {
 
 /** Every operation changes the version's index, so only the epoch is compared. */
 function isSameStatus(left: ReplicaStatus, right: ReplicaStatus): boolean {
-  const [now, before] = [left.writability, right.writability];
+  const now = left.writability;
+  const before = right.writability;
   return (
     left.accepting === right.accepting &&
     left.synced === right.synced &&

@@ -460,7 +460,8 @@ export class ViewReplication {
     const { tag, round } = this.view;
     if (!this.synced || tag === null) return;
     const now = this.port.now();
-    const [late, ordered] = [this.lateAcks.take(now), this.orderedAcks.take(now)];
+    const late = this.lateAcks.take(now);
+    const ordered = this.orderedAcks.take(now);
     if (late.length + ordered.length === 0) return;
     const { index } = this.port.nodeState.replicated.version;
     for (const sender of late) this.waitingSenders.add(sender, index);
@@ -536,7 +537,8 @@ export class ViewReplication {
 }
 
 /** More than the sequences of all rings of eight years, and more views than there will be in one part. */
-const [LATER_RINGS, LATER_VIEWS] = [2 ** 44, 2 ** 24];
+const LATER_RINGS = 2 ** 44;
+const LATER_VIEWS = 2 ** 24;
 
 /**
  * An epoch that is higher than all that other parts can reach meanwhile. The administrator has let this part go on alone, so

@@ -15,7 +15,8 @@ export function standbyOf({ seen, turn: { node } }: Moment): Record<'isNoted' | 
 /** Waits until nothing works on the node or on its guests, also on those that are off. */
 export function waitForRest(moment: Moment): Step | null {
   const { seen, turn } = moment;
-  const [own, guests] = [nodeIn(seen, turn.node), seen.guests.filter(({ node }) => node === turn.node)];
+  const own = nodeIn(seen, turn.node);
+  const guests = seen.guests.filter(({ node }) => node === turn.node);
   const unknown = guests.find(({ state }) => state === 'unknown');
   if (unknown !== undefined) return waitForGate(moment, `It is unknown whether ${guestName(unknown)} runs.`);
   // A gate of may-stop tells of a stale lock.

@@ -29,7 +29,8 @@ export interface LeaderPorts extends Observer {
 const QUESTIONS_AT_ONCE = 4;
 
 async function withAnswers(observer: Observer, seen: Seen, questions: readonly Question[]): Promise<Seen> {
-  const [answers, left] = [new Map(seen.answers), [...questions]];
+  const answers = new Map(seen.answers);
+  const left = [...questions];
   const askOn = async (): Promise<void> => {
     for (let question = left.shift(); question !== undefined; question = left.shift())
       answers.set(

@@ -170,7 +170,8 @@ const PHASES: Readonly<Record<Turn['phase'], (moment: Moment) => Step>> = {
 
   update: (moment) => {
     const { inquiry, run, turn } = moment;
-    const [{ node }, id] = [turn, updateId(run, turn)];
+    const { node } = turn;
+    const id = updateId(run, turn);
     const update = inquiry.ask({ kind: 'update', node, id });
     if (!update.ok) return waitForGate(moment, update.error);
     const { lines, reason, state } = update.value;

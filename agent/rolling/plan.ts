@@ -108,7 +108,8 @@ function orderOf(seen: Seen, request: RollingRequest): Record<'mistakes' | 'orde
   ];
   const load = (name: string): number => runningOn(seen, name).length;
   const all = members.toSorted((a, b) => load(a.name) - load(b.name) || a.nodeId - b.nodeId).map(({ name }) => name);
-  const [named, skipped] = [request.nodes.length === 0 ? all : namesOf(request.nodes), namesOf(request.skip)];
+  const named = request.nodes.length === 0 ? all : namesOf(request.nodes);
+  const skipped = namesOf(request.skip);
   return { mistakes, skipped, order: named.filter((name) => !skipped.includes(name)) };
 }
 

@@ -30,7 +30,8 @@ type Filing = Pick<Node, 'tree' | 'hostname' | 'login'> & {
 /** Rejects when the tree cannot be written to; the change itself is done by then. */
 export async function fileChange(node: Filing, change: FiledChange): Promise<void> {
   const { after, asked, author, before, id = randomUUID(), outcome, startedMs } = change;
-  const [fromVersion, version] = [versionOf(before) ?? 0, versionOf(after) ?? 0];
+  const fromVersion = versionOf(before) ?? 0;
+  const version = versionOf(after) ?? 0;
   const dialect = dialectOfEngine(node.engine.choice());
   const sentences = plannedChanges(before, setConfigVersion(after, fromVersion), dialect).map((one) => one.sentence);
   const ended: Rollout = {

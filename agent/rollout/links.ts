@@ -62,7 +62,8 @@ export function whyLeftBehind(before: string, after: string, status: EngineStatu
 
 /** The nodes have an address in common between both files, so that the ring goes on while they change one after the other. */
 export function keepsAddresses(before: string, after: string): boolean {
-  const [old, next] = [model(parse(before)), model(parse(after))];
+  const old = model(parse(before));
+  const next = model(parse(after));
   const links = new Set(next.nodelist.flatMap(({ addresses }) => addresses.map(({ link }) => link)));
   const isKept = (link: number): boolean =>
     next.nodelist.every((node) => {

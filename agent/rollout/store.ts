@@ -210,7 +210,8 @@ export async function formerNames(tree: TreeAccess, nodeId: number): Promise<str
 }
 
 export async function writeFacts(tree: TreeAccess, facts: NodeFacts): Promise<void> {
-  const [path, contents] = [`${FACTS}/${facts.nodeId}.json`, toBase64(textOf(facts))];
+  const path = `${FACTS}/${facts.nodeId}.json`;
+  const contents = toBase64(textOf(facts));
   try {
     await tree.write(path, contents);
   } catch (error) {

@@ -46,7 +46,8 @@ export function openTrial(layout: Pick<NodeLayout, 'home' | 'run'>): (Trial & { 
 
 /** Every corosync.conf that this node runs, has run with success, or may have to roll back to. */
 export function knownConfs(layout: NodeLayout): string[] {
-  const [present, trial] = [localConf(layout).read(), trialOn(layout)];
+  const present = localConf(layout).read();
+  const trial = trialOn(layout);
   return [
     ...(present === null ? [] : [present]),
     ...(trial === null ? [] : [trial.change.before, trial.change.after]),

@@ -70,16 +70,19 @@ const waitsForPerson = (open: Rollout): boolean =>
 async function untilFree(node: Ports, lock: ClusterLock, { say, signal, withinMs }: Waiting): Promise<Rollout | null> {
   const { clock, tree } = node;
   let awaited = { id: '', endMs: 0 };
-  let [writableMs, workingMs] = [clock.monotonic(), clock.monotonic()];
+  let writableMs = clock.monotonic();
+  let workingMs = clock.monotonic();
   for (; ; await clock.sleep(POLL_MS, signal)) {
     throwIfCancelled(signal);
     // The tree does not answer on a host without pmxcfs, and for a moment during an upgrade.
-    const [last, holder] = [await lastRollout(tree).catch(() => null), await lock.holder().catch(() => null)];
+    const last = await lastRollout(tree).catch(() => null);
+    const holder = await lock.holder().catch(() => null);
     const other = isOpen(last)
       ? { id: last.id, words: wordsOf(last).underWay }
       : ((await knownHoldingRun(tree)) ?? (holder && { id: holder.id, words: holderWords(holder) }));
     if (other === null && awaited.id === '') return last;
-    const [canWrite, now] = [await isWritable(node), clock.monotonic()];
+    const canWrite = await isWritable(node);
+    const now = clock.monotonic();
     if (canWrite) writableMs = now;
     if (!isOpen(last) || !waitsForPerson(last)) workingMs = now;
     if ((other === null && canWrite) || now - writableMs >= READ_ONLY_MS || now - workingMs >= CONFIRM_MS) return last;

@@ -108,7 +108,8 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
   const guestReporter = new GuestReporter(guestPorts);
 
   const report = (): Promise<NodeReport> => {
-    const [load, counts] = [meter.load(monotonicMs()), guests.counts(monotonicMs())];
+    const load = meter.load(monotonicMs());
+    const counts = guests.counts(monotonicMs());
     return composeReport(node, fileSystem, inspect, {
       ...(load !== null && { load }),
       ...(counts !== null && { guests: counts }),
@@ -209,7 +210,8 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
     readConf: async (withHighestVersion) => {
       const file = (text: string | null | undefined): ConfFile | null =>
         typeof text === 'string' ? confFile(Buffer.from(text, 'utf8')) : null;
-      const [local, rejected] = [file(node.files.readConf()), file(node.rejectedConf()?.text)];
+      const local = file(node.files.readConf());
+      const rejected = file(node.rejectedConf()?.text);
       const files = { tree: await treeConf(), local, rejected };
       return withHighestVersion === true ? { ...files, highestVersion: await highestVersionOn(node) } : files;
     },

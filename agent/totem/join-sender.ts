@@ -97,7 +97,8 @@ export class JoinSender {
 
   packet(leaving: boolean): JoinPacket {
     const { self, sequence, config } = this.context;
-    const [proc, fail] = [this.gathering.procs(), this.gathering.fails()];
+    const proc = this.gathering.procs();
+    const fail = this.gathering.fails();
     return { kind: 'join', sender: self, leaving, sequence, version: config.version, proc, fail };
   }
 

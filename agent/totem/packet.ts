@@ -252,15 +252,24 @@ function read(input: ByteReader, tag: number): Packet | null {
       return { kind, sender, ring, seq, encapsulated: (flags & ENCAPSULATED) !== 0, safe: (flags & SAFE) !== 0, body };
     }
     case 'token': {
-      const [ring, hop, seq, aru] = [readRing(input), input.u48(), input.u48(), input.u48()];
-      const [aruSetter, flow, backlog, quiet] = [input.u32(), input.u16(), input.u32(), input.u16()];
+      const ring = readRing(input);
+      const hop = input.u48();
+      const seq = input.u48();
+      const aru = input.u48();
+      const aruSetter = input.u32();
+      const flow = input.u16();
+      const backlog = input.u32();
+      const quiet = input.u16();
       const missing = Array.from({ length: input.items16(MISSING_BYTES) }, () => input.u48());
       input.end();
       return { kind, sender, ring, hop, seq, aru, aruSetter, flow, backlog, quiet, missing };
     }
     case 'join': {
-      const [leaving, sequence, version] = [input.flag(), input.u48(), input.u48()];
-      const [proc, fail] = [readNodes(input), readNodes(input)];
+      const leaving = input.flag();
+      const sequence = input.u48();
+      const version = input.u48();
+      const proc = readNodes(input);
+      const fail = readNodes(input);
       input.end();
       return { kind, sender, leaving, sequence, version, proc, fail };
     }
@@ -271,14 +280,18 @@ function read(input: ByteReader, tag: number): Packet | null {
       const entries = Array.from({ length: count }, (): CommitEntry => {
         const node = readNode(input);
         if (!input.flag()) return { node, old: null };
-        const [ring, aru, high, stable] = [readRing(input), input.u48(), input.u48(), input.u48()];
+        const ring = readRing(input);
+        const aru = input.u48();
+        const high = input.u48();
+        const stable = input.u48();
         return { node, old: { ring, aru, high, stable, left: readNodes(input) } };
       });
       input.end();
       return { kind, sender, ring, entries };
     }
     case 'merge': {
-      const [ring, version] = [readRing(input), input.u48()];
+      const ring = readRing(input);
+      const version = input.u48();
       input.end();
       return { kind, sender, ring, version };
     }

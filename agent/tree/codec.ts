@@ -45,7 +45,8 @@ const sizeOrNull: Codec<number | null> = {
     out.integer(value ?? 0);
   },
   read: (input) => {
-    const [isSet, size] = [input.flag(), input.count()];
+    const isSet = input.flag();
+    const size = input.count();
     return isSet ? size : null;
   },
 };

@@ -48,7 +48,8 @@ export function pageOf<Entry extends Listed>(entries: readonly Entry[], query: P
 
 /** The place of an entry in a list in order, or where it belongs. */
 export function placeOf(entries: readonly Listed[], entry: Listed): number {
-  let [low, high] = [0, entries.length];
+  let low = 0;
+  let high = entries.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     const found = entries[middle];

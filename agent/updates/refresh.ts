@@ -39,7 +39,8 @@ export function readRefresh(stdout: string): Result<Refreshed, string> {
   const said = saidTo(answersOf(stdout), 'refresh');
   if (!said.ok) return failed(said.error);
   const [manager, ...lines] = said.value.text.split('\n');
-  const [code, text] = [said.value.code, lines.join('\n')];
+  const code = said.value.code;
+  const text = lines.join('\n');
   if (manager === '') return failed('this node has no packages of apt, dnf or zypper');
   if (manager !== 'apt') {
     // dnf ends with 0 when it skips a repository that has skip_if_unavailable.

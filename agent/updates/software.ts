@@ -115,7 +115,8 @@ const MANAGERS = ['apt', 'dnf', 'zypper'] as const;
 export function readSoftware(stdout: string): Result<NodeSoftware, string> {
   const answers = answersOf(stdout);
   const text = (name: string): string => textOf(answers, name) ?? '';
-  const [bootId, kernels] = [text('boot').trim(), readKernels(text('kernels'))];
+  const bootId = text('boot').trim();
+  const kernels = readKernels(text('kernels'));
   if (bootId === '' || kernels === null || textOf(answers, 'manager') === null)
     return err('The node did not tell which software it has.');
   const [named, byHand = ''] = text('manager').split('\n');

@@ -79,7 +79,8 @@ function byAge(one: string, other: string): number {
   for (const [at, part] of ours.entries()) {
     const against = theirs[at];
     if (against === undefined) return 1;
-    const [isNumber, isOtherNumber] = [/^\d/.test(part), /^\d/.test(against)];
+    const isNumber = /^\d/.test(part);
+    const isOtherNumber = /^\d/.test(against);
     const order = isNumber === isOtherNumber ? part.localeCompare(against, 'en', { numeric: true }) : isNumber ? 1 : -1;
     if (order !== 0) return order;
   }
@@ -102,7 +103,8 @@ export function readKernels(printed: string): { kernel: Kernel; rebootReason: st
 function whyReboot({ isPinned, next, running }: Kernel, printed: string): string | null {
   if (next !== null && (isPinned ? next !== running : byAge(next, running) > 0))
     return `Kernel ${next} is ${isPinned ? 'pinned' : 'installed'}, and ${running} runs.`;
-  const [[built], [packaged]] = [valuesOf(printed, 'built'), valuesOf(printed, 'packaged')];
+  const [built] = valuesOf(printed, 'built');
+  const [packaged] = valuesOf(printed, 'packaged');
   if (built !== undefined && packaged !== undefined && built !== packaged)
     return `Kernel ${running} is installed in version ${packaged}, and ${built} runs.`;
   if (valuesOf(printed, 'flag').length === 0) return null;

@@ -11,7 +11,9 @@ import type { Clock } from '../simulator/clock.ts';
 import { pathOf, type Machine } from '../simulator/machine/machine.ts';
 import { FILE_SERVER, GUEST_NETWORK } from './plan.ts';
 
-const [SECOND, MINUTE, HOUR] = [1_000, 60_000, 3_600_000];
+const SECOND = 1_000;
+const MINUTE = 60_000;
+const HOUR = 3_600_000;
 /** A step that takes longer by the machines' clock has failed. */
 const STEP_MS = 2 * MINUTE;
 

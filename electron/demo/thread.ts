@@ -121,7 +121,8 @@ async function run({ command, isNew, name, port }: Extract<Order, { kind: 'run' 
   let isOpen = true;
   port.once('close', () => (isOpen = false));
   await until(() => machine?.isOn !== true || machine.servers.has(pathOf('fileSystemSocket')), BOOT_MS);
-  const [from, address = ''] = [{ address: APP_ADDRESS, port: cabling.clientPort() }, machine?.addresses[0]];
+  const from = { address: APP_ADDRESS, port: cabling.clientPort() };
+  const address = machine?.addresses[0] ?? '';
   const flow = { protocol: 'tcp', from, to: { address, port: SSH_PORT } } as const;
   const isLetIn = machine !== undefined && (!isNew || verdictOf(machine, 'input', flow, address) === 'accept');
   const session = isOpen && isLetIn ? machine.logIn(from, address, command) : null;

@@ -93,7 +93,8 @@ export class Cabling {
 
   /** Begins a flow through both firewalls. `drop` also stands for a station that is off, or cut off. */
   begin(from: Station, protocol: Flow['protocol'], target: Endpoint): Station | Exclude<Verdict, 'accept'> {
-    const [to, address] = [this.reached(from, target.address), this.sourceFor(from, target.address)];
+    const to = this.reached(from, target.address);
+    const address = this.sourceFor(from, target.address);
     if (to === null || address === null) return 'drop';
     const flow = { protocol, from: { address, port: this.clientPort() }, to: target };
     const verdict = to === from ? 'accept' : verdictOf(from, 'output', flow, address);
@@ -106,7 +107,8 @@ export class Cabling {
     const isForGroup = isMulticast(target.address);
     const receivers = isForGroup ? this.stations.filter((one) => one !== from) : [this.#owner(from, target.address)];
     const flow = { protocol: 'udp', from: source, to: target } as const;
-    const [key, now] = [keyOf(target), clock.now()];
+    const key = keyOf(target);
+    const now = clock.now();
     for (const to of receivers) {
       if (to === undefined) continue;
       const deliver = (bytes: Uint8Array, cameAt: number): void => {

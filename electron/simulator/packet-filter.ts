@@ -38,7 +38,9 @@ export class PacketFilter {
   /** Returns the tables that the text would give. Throws for a line outside of a table that it does not know. */
   read(text: string): Map<string, Table> {
     const tables = structuredClone(this.tables);
-    let [table, lines, depth]: [Table | undefined, string[], number] = [undefined, [], 0];
+    let table: Table | undefined = undefined;
+    let lines: string[] = [];
+    let depth: number = 0;
     for (const line of text.split('\n').map((one) => one.trim())) {
       const [, verb, name = '', part = '', rest = ''] =
         /^(add table|delete table|table|add element|insert rule) (\w+ \S+) ?(\S*) ?(.*)$/.exec(line) ?? [];

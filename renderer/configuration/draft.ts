@@ -42,7 +42,8 @@ export function openDraft(clusterId: string, { backend, drafts, now, pause }: Su
   }
 
   function store(before: Edits, after: Edits): void {
-    const [had, has] = [byPath(before), byPath(after)];
+    const had = byPath(before);
+    const has = byPath(after);
     for (const path of new Set([...has.keys(), ...had.keys()])) {
       const edit = has.get(path) ?? null;
       if (edit === (had.get(path) ?? null)) continue;
@@ -52,7 +53,8 @@ export function openDraft(clusterId: string, { backend, drafts, now, pause }: Su
   }
 
   const state = shallowRef(startState(stored()));
-  let [isClosed, isReading] = [false, false];
+  let isClosed = false;
+  let isReading = false;
 
   function send(event: EditEvent): void {
     if (isClosed) return;

@@ -53,7 +53,8 @@ export function tokenColour(token: string): string {
 
 /** Tells whether an element can be seen: it is in the visible part of a window that is not hidden. */
 export function useInSight(element: Readonly<Ref<HTMLElement | null>>): ComputedRef<boolean> {
-  const [isInView, isShown] = [ref(false), ref(!document.hidden)];
+  const isInView = ref(false);
+  const isShown = ref(!document.hidden);
   const observer = new IntersectionObserver((entries) => (isInView.value = entries.at(-1)?.isIntersecting === true));
   const look = (): void => void (isShown.value = !document.hidden);
   document.addEventListener('visibilitychange', look);

@@ -91,7 +91,8 @@ async function save(): Promise<void> {
     comparing.value = true;
     return;
   }
-  const [saved, path] = [name.value, place.path];
+  const saved = name.value;
+  const path = place.path;
   await saving.run(async () => {
     const refusal = await file.save();
     if (refusal !== null) throw new Error(refusal);

@@ -114,7 +114,8 @@ const options = computed(() => [
 const isPresent = computed(() => compared.value !== null && compared.value.now === compared.value.version);
 
 async function restore(): Promise<void> {
-  const [version, read] = [chosen.value, compared.value];
+  const version = chosen.value;
+  const read = compared.value;
   if (version === null || read === null) return;
   const to = isFolder.value ? version.path : path;
   await restoring.run(async () => {

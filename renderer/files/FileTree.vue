@@ -22,10 +22,13 @@ const emit = defineEmits<{ open: [path: string]; show: [rows: readonly Row[]] }>
 const expanded = defineModel<string[]>('expanded', { required: true });
 
 /** Pixels. The first two are also in the styles below. */
-const [ROW, EDGE, BEYOND] = [28, 8, 10 * 28];
+const ROW = 28;
+const EDGE = 8;
+const BEYOND = 10 * 28;
 
 const scroller = useTemplateRef<HTMLElement>('scroller');
-const [top, height] = [ref(0), ref(0)];
+const top = ref(0);
+const height = ref(0);
 const measure = (): void => {
   top.value = scroller.value?.scrollTop ?? 0;
   height.value = scroller.value?.clientHeight ?? 0;
@@ -87,7 +90,8 @@ watch(
 async function moveTo(line: number): Promise<void> {
   const to = Math.max(0, Math.min(rows.length - 1, line));
   active.value = { line: to, path: rows.at(to)?.path ?? null };
-  const [from, element] = [EDGE + to * ROW, scroller.value];
+  const from = EDGE + to * ROW;
+  const element = scroller.value;
   if (element !== null) {
     if (from < element.scrollTop) element.scrollTop = from - EDGE;
     else if (from + ROW > element.scrollTop + element.clientHeight)

@@ -218,7 +218,8 @@ function moveDrafts(from: string, to: string): void {
 }
 
 function named(path: string): void {
-  const [kind, from] = [dialog.value?.kind, dialog.value?.path ?? ''];
+  const kind = dialog.value?.kind;
+  const from = dialog.value?.path ?? '';
   dialog.value = null;
   if (kind === 'rename') moveDrafts(from, path);
   refresh(from);

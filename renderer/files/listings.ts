@@ -81,7 +81,8 @@ export function useListings(hostId: Readonly<Ref<string | null>>): Listings {
 
   /** Reads these pages. With `keeps`, the others that were read stay. */
   async function read(path: string, numbers: readonly number[], keeps: boolean): Promise<void> {
-    const [from, text] = [hostId.value, filter.value];
+    const from = hostId.value;
+    const text = filter.value;
     if (from === null) return;
     const isCurrent = (): boolean => hostId.value === from && filter.value === text;
     try {
@@ -105,7 +106,8 @@ export function useListings(hostId: Readonly<Ref<string | null>>): Listings {
   }
 
   async function readRevealed(): Promise<void> {
-    const [from, path] = [hostId.value, revealedPath];
+    const from = hostId.value;
+    const path = revealedPath;
     if (from === null || path.endsWith('/')) return;
     const entry = await entryAt(from, path).catch(() => null);
     if (hostId.value === from && revealedPath === path) revealed.value = entry && { path, entry };

@@ -114,7 +114,8 @@ export class Rows {
   }
 
   #runAt(line: number): Run | undefined {
-    let [low, high] = [0, this.#runs.length];
+    let low = 0;
+    let high = this.#runs.length;
     while (low < high) {
       const middle = (low + high) >> 1;
       if ((this.#runs[middle]?.start ?? 0) <= line) low = middle + 1;

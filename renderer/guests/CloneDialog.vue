@@ -15,7 +15,9 @@ const { clusterId, guest } = defineProps<{ clusterId: string; guest: GuestView }
 const emit = defineEmits<{ close: [] }>();
 const canLink = guest.kind === 'vm' && guest.isTemplate;
 const nodes = [...new Set([guest.node, ...roomsOf(clusterId).map(({ node }) => node)])];
-const [name, target, full] = [ref(''), ref(guest.node), ref(!canLink)];
+const name = ref('');
+const target = ref(guest.node);
+const full = ref(!canLink);
 const problem = computed(() => nameProblem(name.value));
 const clone = (): Promise<void> =>
   sendRequest(clusterId, {

@@ -50,10 +50,8 @@ const toggleAll = (): void => {
 /** The guest that was selected last: a click with Shift selects all between it and the new one. */
 let last: number | null = null;
 function select({ vmid }: GuestView, isRange: boolean): void {
-  const [from, to] = [
-    rows.value.findIndex((one) => one.vmid === last),
-    rows.value.findIndex((one) => one.vmid === vmid),
-  ];
+  const from = rows.value.findIndex((one) => one.vmid === last);
+  const to = rows.value.findIndex((one) => one.vmid === vmid);
   const next = new Set(chosen.value);
   if (isRange && from >= 0) {
     for (const one of rows.value.slice(Math.min(from, to), Math.max(from, to) + 1)) next.add(one.vmid);

@@ -10,7 +10,9 @@ import { snapshotNameProblem } from './typed.ts';
 
 const { clusterId, guest } = defineProps<{ clusterId: string; guest: GuestView }>();
 const emit = defineEmits<{ close: [] }>();
-const [name, description, withMemory] = [ref(''), ref(''), ref(false)];
+const name = ref('');
+const description = ref('');
+const withMemory = ref(false);
 const problem = computed(() =>
   snapshotNameProblem(
     name.value,

@@ -51,7 +51,9 @@ export const useHostGuests = defineStore('host-guests', () => {
 
 /** The known guests of one place. `id`: of the shown cluster, or of a host that is in none. */
 export function useGuestsAt(id: string): ComputedRef<readonly GuestView[]> {
-  const [fleet, ofCluster, ofHosts] = [useFleet(), useGuests(), useHostGuests()];
+  const fleet = useFleet();
+  const ofCluster = useGuests();
+  const ofHosts = useHostGuests();
   return computed(
     () => (fleet.cluster?.id === id ? ofCluster.guests : ofHosts.on(id)?.map(({ guest }) => guest)) ?? [],
   );

@@ -24,7 +24,8 @@ export function useSetUp(clusterId: string, names: Ref<readonly string[] | null>
   const planned = shallowRef<{ readonly request: HaRequest; readonly plan: HaPlan } | null>(null);
   /** The person has pressed Next with these entries, so their faults may be shown. */
   const isSubmitted = ref(false);
-  const [planning, describing] = [useCall(), useCall()];
+  const planning = useCall();
+  const describing = useCall();
 
   const fields = computed(() => fieldsOf(parameters.value, form.value.isSeparate));
   const faults = computed(() => (isSubmitted.value ? faultsOf(form.value, fields.value, nodes.value) : {}));

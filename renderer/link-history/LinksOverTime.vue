@@ -11,7 +11,9 @@ import LinkGraphs from './LinkGraphs.vue';
 const { cluster } = defineProps<{ cluster: ClusterView }>();
 
 const ALL = 'all';
-const [from, to, link] = [ref(ALL), ref(ALL), ref(ALL)];
+const from = ref(ALL);
+const to = ref(ALL);
+const link = ref(ALL);
 const span = ref<Span>('day');
 
 interface Choice {

@@ -34,7 +34,8 @@ export function useSoftware(
 
   async function look(): Promise<void> {
     clearTimeout(timer);
-    const [own, asked] = [(newest += 1), hostId()];
+    const own = (newest += 1);
+    const asked = hostId();
     if (asked === null || isHidden.value || isOver) return;
     const answer = await backend.nodeSoftware(asked).catch(asError);
     if (own !== newest) return;

@@ -183,7 +183,8 @@ function nodeEntry(cluster: ClusterView, member: ClusterMember, several: boolean
 
 function guestsOf(cluster: ClusterView): Entry[] {
   return (useGuests().guests ?? []).flatMap((guest) => {
-    const [id, name] = [`guest:${cluster.id}/${guest.vmid}`, nameOf(guest)];
+    const id = `guest:${cluster.id}/${guest.vmid}`;
+    const name = nameOf(guest);
     return [
       {
         id,

@@ -11,14 +11,17 @@ const { layout, size } = defineProps<{ words: WitnessWords | null; votes: number
 
 const CARD = { width: 148, height: 52 };
 /** Distance of the card from the ring, and from the edge of the stage. */
-const [AWAY, MARGIN] = [32, 24];
+const AWAY = 32;
+const MARGIN = 24;
 
 /** Between the first two nodes, in the corner that the ring leaves free. */
 const place = computed(() => {
   const turn = Math.PI / Math.max(4, layout.places.length);
-  const [x, y] = [Math.sin(turn), -Math.cos(turn)];
+  const x = Math.sin(turn);
+  const y = -Math.cos(turn);
   const reach = AWAY + (Math.abs(x) * CARD.width + Math.abs(y) * CARD.height) / 2;
-  const [right, bottom] = [size.width - MARGIN - CARD.width / 2, size.height - MARGIN - CARD.height / 2];
+  const right = size.width - MARGIN - CARD.width / 2;
+  const bottom = size.height - MARGIN - CARD.height / 2;
   return {
     x: Math.min(layout.centre.x + (layout.radius.x + reach) * x, right),
     y: Math.min(Math.max(layout.centre.y + (layout.radius.y + reach) * y, MARGIN + CARD.height / 2), bottom),

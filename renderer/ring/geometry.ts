@@ -227,7 +227,8 @@ export function hops(layout: RingLayout, live: readonly boolean[]): Hop[] {
     const position = (((angle % 360) + 360) % 360) / STEP;
     const before = Math.floor(position);
     const part = position - before;
-    const [a = 0, b = 0] = [depths[before % depths.length], depths[(before + 1) % depths.length]];
+    const a = depths[before % depths.length] ?? 0;
+    const b = depths[(before + 1) % depths.length] ?? 0;
     return a + (b - a) * part;
   };
   return living.map((from, index) => {

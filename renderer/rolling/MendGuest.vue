@@ -32,7 +32,8 @@ const step = computed((): { readonly text: string; readonly request: GuestsReque
 const isBusy = computed(() => doingNow(fleet.operations, cluster.id).has(vmid));
 
 function mend(): void {
-  const [request, found] = [step.value?.request, guest.value];
+  const request = step.value?.request;
+  const found = guest.value;
   if (request === undefined || found === undefined) return;
   // The migration of a container stops it, and the dialog says so.
   if (request.kind === 'move' && found.kind === 'container' && found.state === 'running')

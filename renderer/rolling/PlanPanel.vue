@@ -76,7 +76,8 @@ function show(plan: RollingPlan): void {
   if (isOpen) changePlanning({ plan, shown: shown?.name ?? null });
 }
 
-const [asking, beginning] = [useCall(), useCall()];
+const asking = useCall();
+const beginning = useCall();
 const ask = (): Promise<void> =>
   asking.runLatest(async () => show(await backend.planRolling(cluster.id, request.value)));
 watch(request, ask, { immediate: true });

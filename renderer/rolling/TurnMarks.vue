@@ -58,7 +58,8 @@ const moves = computed(() => {
 });
 const arrows = computed(() => {
   const { all, isBack, node } = moves.value;
-  const [home, centre] = [cards.get(node), { x: size.width / 2, y: size.height / 2 }];
+  const home = cards.get(node);
+  const centre = { x: size.width / 2, y: size.height / 2 };
   return [...new Set(all.map(({ to }) => to))].flatMap((target) => {
     const away = cards.get(target ?? '');
     if (home === undefined || away === undefined) return [];

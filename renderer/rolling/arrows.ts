@@ -10,7 +10,8 @@ const FROM_CARD = 8;
 
 /** The point at which the line from the card's middle to `aim` leaves the card. */
 function edgeOf({ height, width, x, y }: Card, aim: Point): Point {
-  const [dx, dy] = [aim.x - x, aim.y - y];
+  const dx = aim.x - x;
+  const dy = aim.y - y;
   const part = Math.min(1, (width / 2 + FROM_CARD) / Math.abs(dx), (height / 2 + FROM_CARD) / Math.abs(dy));
   return { x: x + dx * part, y: y + dy * part };
 }
@@ -24,7 +25,8 @@ export function arrowBetween(from: Card, to: Card, centre: Point): { path: strin
   // The curve reaches half of the way to its control point.
   const bend = 2 * (distance < 0 ? -1 : 1) * Math.max(0, FROM_MIDDLE - Math.abs(distance));
   const control = { x: half.x + normal.x * bend, y: half.y + normal.y * bend };
-  const [start, end] = [edgeOf(from, control), edgeOf(to, control)];
+  const start = edgeOf(from, control);
+  const end = edgeOf(to, control);
   return {
     path: `M ${start.x} ${start.y} Q ${control.x} ${control.y} ${end.x} ${end.y}`,
     label: { x: (start.x + 2 * control.x + end.x) / 4, y: (start.y + 2 * control.y + end.y) / 4 },

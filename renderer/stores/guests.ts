@@ -30,7 +30,8 @@ export const useGuests = defineStore('guests', () => {
   const current = computed(() => (known.value?.clusterId === fleet.cluster?.id ? known.value : null));
   /** Null until the nodes have answered for the first time. */
   const guests = computed<readonly GuestView[] | null>((before) => {
-    const [listed, { cluster, reportOf }] = [current.value?.guests, fleet];
+    const listed = current.value?.guests;
+    const { cluster, reportOf } = fleet;
     if (listed === undefined || cluster === null) return null;
     const shown = withoutSilentNodes(listed, cluster, (hostId) => reportOf(hostId) !== null);
     // Snapshots are frequent, and the list is long.

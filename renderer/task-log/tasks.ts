@@ -30,7 +30,8 @@ export function useTasks(text: () => string, clusterId: () => string | null): Sh
 
   const read = (beforeMs?: number): Promise<void> =>
     runLatest(async () => {
-      const [wanted, cluster] = [text(), clusterId()];
+      const wanted = text();
+      const cluster = clusterId();
       const query = { text: wanted, most: PAGE, ...(beforeMs !== undefined && { beforeMs }) };
       const found = await (cluster === null ? backend.tasks(query) : backend.tasks(query, cluster));
       // Somebody has typed on meanwhile, or chosen another cluster.

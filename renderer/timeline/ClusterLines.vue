@@ -25,7 +25,8 @@ function timeIn(name: string): number | null {
   const timeMs = Date.parse(route.value.query[name] ?? '');
   return timeMs >= 0 && timeMs < 1e14 ? timeMs : null;
 }
-const [fromMs, untilMs] = [computed(() => timeIn('from')), computed(() => timeIn('until'))];
+const fromMs = computed(() => timeIn('from'));
+const untilMs = computed(() => timeIn('until'));
 const filters = computed(() => JSON.stringify(route.value.query));
 const most = ref(PAGE);
 watch(filters, () => (most.value = PAGE));

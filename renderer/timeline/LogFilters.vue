@@ -9,7 +9,8 @@ import { setFilters, spanOf, SPANS, useFilter, USUAL_SPAN, type Span } from '../
 /** The filters that incidents and lines share. */
 const { names } = defineProps<{ names: readonly string[]; withSpan: boolean }>();
 
-const [text, node] = [useFilter('text'), useFilter('node')];
+const text = useFilter('text');
+const node = useFilter('node');
 const span = computed({
   get: () => spanOf(route.value.query['since']),
   set: (value) => setFilters({ since: value === USUAL_SPAN ? '' : value, incident: '' }),

@@ -19,7 +19,8 @@ import { chooseLogs, dropped, isPasting } from './dropped-logs.ts';
 import FileIncidents from './FileIncidents.vue';
 import { spanOf, SPANS, view, VIEWS, type View } from '../routing/timeline-views.ts';
 
-const [fleet, log] = [useFleet(), useEventLog()];
+const fleet = useFleet();
+const log = useEventLog();
 
 /** The count of new warnings moves from the sidebar to the view that has them. */
 const unread = ref(0);

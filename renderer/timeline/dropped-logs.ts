@@ -77,7 +77,8 @@ const isFolder = (entry: FileSystemEntry): entry is FileSystemDirectoryEntry => 
 const isFile = (entry: FileSystemEntry): entry is FileSystemFileEntry => entry.isFile;
 
 async function filesBelow(entries: readonly FileSystemEntry[]): Promise<DroppedFile[]> {
-  const [all, files] = [[...entries], [] as DroppedFile[]];
+  const all = [...entries];
+  const files = [] as DroppedFile[];
   for (const entry of all) {
     if (isFile(entry)) {
       // A link that leads nowhere is passed over, unless it has the name of a log.

@@ -20,7 +20,8 @@ const tell = (progress: Progress): void => self.postMessage(progress);
 
 async function explain(files: readonly DroppedFile[]): Promise<Progress> {
   const all = files.reduce((sum, { file }) => sum + file.size, 0);
-  let [done, told] = [0, 0];
+  let done = 0;
+  let told = 0;
   async function* read(file: File): AsyncGenerator<Uint8Array> {
     for await (const chunk of chunksOf(file.stream())) {
       yield chunk;

@@ -35,14 +35,19 @@ interface Question<Answer> {
 }
 
 export function useLogAnswer<Answer>({ ask, clusterId, element, isLive, key }: Question<Answer>): LogAnswer<Answer> {
-  const [fleet, events] = [useFleet(), useEventLog()];
+  const fleet = useFleet();
+  const events = useEventLog();
   const answer = shallowRef<Answer | null>(null);
   const error = shallowRef<string | null>(null);
   const busy = ref(true);
   const inSight = useInSight(element);
   const question = computed(() => `${clusterId()}\n${key()}`);
   let timer: ReturnType<typeof setTimeout> | undefined;
-  let [isReading, isOver, dueAt, restMs, quickReads] = [false, false, Infinity, 0, 0];
+  let isReading = false;
+  let isOver = false;
+  let dueAt = Infinity;
+  let restMs = 0;
+  let quickReads = 0;
 
   /** An earlier plan stays, so that steady news cannot put the read off. */
   function plan(inMs: number): void {
@@ -55,7 +60,8 @@ export function useLogAnswer<Answer>({ ask, clusterId, element, isLive, key }: Q
   async function read(): Promise<void> {
     dueAt = Infinity;
     if (!inSight.value) return;
-    const [asked, begunAt] = [question.value, performance.now()];
+    const asked = question.value;
+    const begunAt = performance.now();
     isReading = true;
     const told = await ask().then((value) => ({ value }), asError);
     isReading = false;

@@ -25,7 +25,8 @@ export function pastRing(state: RingState, order: readonly string[], knownLinks:
     same.slice(0, 1).map(({ nodes }) => ({ nodes, links: [...new Set(same.map(({ link }) => link))].sort() })),
   );
   const blamed = linksToBlame([...live], broken);
-  const [brief, marks] = [shortNames(names, 11), shortNames(names, 5)];
+  const brief = shortNames(names, 11);
+  const marks = shortNames(names, 5);
   const nodes = names.map((name, nodeId): NodeFacts => {
     const lost = blamed.get(nodeId) ?? [];
     const isIn = live.has(nodeId);

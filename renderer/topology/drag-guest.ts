@@ -43,7 +43,9 @@ export function useGuestDrag(
   }
 
   async function drop(): Promise<void> {
-    const [migrated, shown, node] = [guest.value, cluster(), target.value];
+    const migrated = guest.value;
+    const shown = cluster();
+    const node = target.value;
     if (migrated === null || shown === null || node === null) return;
     // It would stop for a while, which the dialog says.
     if (migrated.kind === 'container' && runs(migrated)) {

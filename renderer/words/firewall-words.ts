@@ -29,7 +29,10 @@ const DIRECTIONS: Readonly<Record<string, string>> = {
 
 export function ruleWords({ action, direction, group, macro, options }: Rule): RuleWords {
   const said = (name: Parameters<typeof options.get>[0]): string | null => options.get(name)?.text ?? null;
-  const [iface, source, target, log] = [said('iface'), said('source'), said('dest'), said('log')];
+  const iface = said('iface');
+  const source = said('source');
+  const target = said('dest');
+  const log = said('log');
   const where = [
     source === null ? '' : ` from ${placeWords(source)}`,
     target === null ? '' : ` to ${placeWords(target)}`,
@@ -70,7 +73,10 @@ const placeWords = (places: string): string =>
     .join(', ');
 
 function trafficWords(macro: string | null, said: (name: 'proto' | 'dport' | 'sport' | 'icmp-type') => string | null) {
-  const [proto, toPorts, fromPorts, icmp] = [said('proto'), said('dport'), said('sport'), said('icmp-type')];
+  const proto = said('proto');
+  const toPorts = said('dport');
+  const fromPorts = said('sport');
+  const icmp = said('icmp-type');
   const protocol = proto === null ? null : readProtocol(proto);
   const name = protocol === null ? proto : protocolName(protocol).toUpperCase();
   const ports = toPorts === null ? '' : ` port ${portWords(toPorts)}`;

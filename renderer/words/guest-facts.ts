@@ -132,7 +132,8 @@ export function sorted(guests: readonly ShownGuest[], key: SortKey, descending: 
     if (key === 'node') return turn * collator.compare(a.guest.node, b.guest.node) || byName(a, b);
     if (key === 'ha') return turn * (Number(isInHa(b.guest)) - Number(isInHa(a.guest))) || byName(a, b);
     if (key === 'address') {
-      const [own, others] = [a.guest.address?.address, b.guest.address?.address];
+      const own = a.guest.address?.address;
+      const others = b.guest.address?.address;
       if (own === undefined || others === undefined)
         return Number(own === undefined) - Number(others === undefined) || byName(a, b);
       return turn * collator.compare(own, others) || byName(a, b);

@@ -79,7 +79,8 @@ export class BenchLab {
     const { program, args, env, cwd } = enterNode(this.directory, node, ['sh', '-c', script]);
     return new Promise((resolve, reject) => {
       const child = spawn(program, args, { env, cwd, stdio: ['ignore', 'pipe', 'pipe'] });
-      let [out, err] = ['', ''];
+      let out = '';
+      let err = '';
       child.stdout.setEncoding('utf8').on('data', (text: string) => (out += text));
       child.stderr.setEncoding('utf8').on('data', (text: string) => (err += text));
       child.once('error', reject);

@@ -25,7 +25,8 @@ export async function benchEngines(args: readonly string[]): Promise<void> {
 }
 
 async function benchFiles(rounds: number): Promise<void> {
-  const [bundled, corosync] = [new BenchLab(), new BenchLab()];
+  const bundled = new BenchLab();
+  const corosync = new BenchLab();
   try {
     await bundled.up('totem', NODES);
     await corosync.up('corosync', NODES);

@@ -34,7 +34,8 @@ export function findEtcd(): { readonly program: string } | { readonly missing: s
     : { missing: `etcd could not be installed: ${made.stderr.trim().split('\n').at(-1) ?? ''}` };
 }
 
-const [CLIENTS, MEMBERS] = [2379, 2380];
+const CLIENTS = 2379;
+const MEMBERS = 2380;
 
 export class EtcdPeer {
   readonly #lab: BenchLab;

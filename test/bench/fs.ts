@@ -62,9 +62,11 @@ function plan(args: readonly string[]): Plan {
   };
 }
 
-const [SETTLE_MS, IDLE_MS] = [30_000, 15_000];
+const SETTLE_MS = 30_000;
+const IDLE_MS = 15_000;
 /** The speed of a machine changes within seconds. So we and etcd take turns, and the medians of the rounds count. */
-const [ROUNDS, ROUND_MS] = [5, 1_500];
+const ROUNDS = 5;
+const ROUND_MS = 1_500;
 /** Warm-up of the program that measures. Milliseconds. */
 const CLIENT_WARM_MS = 700;
 const IN_TREE = '/etc/pve/bench';
@@ -202,15 +204,18 @@ class FileBench {
     const begun = await this.#lab.work<number[]>(from, folder, { kind: 'tell', times });
     const seen = await watching;
     const took = begun.map((at, number) => (seen[number] ?? Infinity) - at).sort((left, right) => left - right);
-    const [p50, p99] = [took[times >> 1] ?? 0, took[Math.floor(times * 0.99)] ?? 0];
+    const p50 = took[times >> 1] ?? 0;
+    const p99 = took[Math.floor(times * 0.99)] ?? 0;
     this.#row(`visible on ${to}`, '', p50.toFixed(2), p99.toFixed(2));
   }
 
   /** A node without a database joins: first on a quiet cluster, then while another node writes. */
   async #join(): Promise<void> {
-    const [one, last] = [this.#lab.names[0], this.#lab.names.at(-1)];
+    const one = this.#lab.names[0];
+    const last = this.#lab.names.at(-1);
     if (one === undefined || last === undefined || one === last) return;
-    const [files, folder] = [5_000, '/etc/pve/many'];
+    const files = 5_000;
+    const folder = '/etc/pve/many';
     const filled = await this.#lab.work<number>(one, folder, { kind: 'fill', files, size: 1024 });
     this.#row(`filling ${files} x 1 KiB`, ((files * 1000) / filled).toFixed(0));
     const say = (what: string, took: number): void => this.#row(what, `${(took / 1000).toFixed(2)} s`);
@@ -252,7 +257,8 @@ class FileBench {
     const used = (): number => pids.reduce((sum, pid) => sum + processorUs(pid) / 1000, 0);
     // V8 compiles and collects garbage for a while after the last work.
     await sleep(SETTLE_MS);
-    const [before, begun] = [used(), now()];
+    const before = used();
+    const begun = now();
     await sleep(IDLE_MS);
     const share = (used() - before) / (now() - begun) / this.#lab.names.length;
     this.#row('idle, per node', `${(share * 100).toFixed(2)} %`);

@@ -73,9 +73,11 @@ export async function benchIdle([only, seconds = '60']: readonly string[]): Prom
 async function watch(name: string, address: string, backEnd: number, cluster: Watched, seconds: number): Promise<void> {
   const browser = await openBareBrowser(address);
   const measure = async (state: string): Promise<void> => {
-    const [pageBefore, hostBefore] = [browser.seconds(), secondsOfGroup(backEnd)];
+    const pageBefore = browser.seconds();
+    const hostBefore = secondsOfGroup(backEnd);
     await sleep(seconds * 1000);
-    const [page, host] = [browser.seconds() - pageBefore, secondsOfGroup(backEnd) - hostBefore];
+    const page = browser.seconds() - pageBefore;
+    const host = secondsOfGroup(backEnd) - hostBefore;
     const share = (((host + page) / seconds) * 100).toFixed(2);
     console.log(
       `  ${name}, ${state}: browser ${page.toFixed(2)} s, back end ${host.toFixed(2)} s in ${seconds} s: ${share} % of a core`,

@@ -19,7 +19,8 @@ const PARTS = ['write', 'idle', 'death', 'power', 'changes', 'upgrade'] as const
 type Part = (typeof PARTS)[number];
 
 /** V8 compiles and collects garbage for a while after the last work, and pmxcfs warms up 30 s after its start. */
-const [SETTLE_MS, IDLE_MS] = [35_000, 20_000];
+const SETTLE_MS = 35_000;
+const IDLE_MS = 20_000;
 /** Corosync takes 50 s to notice that one of 32 nodes is dead. */
 const MAX_MS = 240_000;
 const WRITE = `${IN_THE_MOUNT} && echo x | dd of=bench-$(uname -n) conv=fsync status=none`;
@@ -55,11 +56,14 @@ class NodesBench {
 
   /** The last node joins alone. Its time counts from the first check until every node is ready. */
   async grow(count: number): Promise<Lab> {
-    const [since, had] = [Date.now(), this.lab.names.length];
+    const since = Date.now();
+    const had = this.lab.names.length;
     this.#upMs += await timed(() => this.lab.up(this.lab.engine, count - 1));
     const { directory, names: members } = this.lab;
     const counted = this.lab.engine === 'totem' ? members : [];
-    let [packets, used, joinedAt] = [packetsOf(directory, []), 0, 0];
+    let packets = packetsOf(directory, []);
+    let used = 0;
+    let joinedAt = 0;
     const lab = await this.lab.up(this.lab.engine, count, (line) => {
       if (line.endsWith('joining the cluster'))
         [packets, used, joinedAt] = [packetsOf(directory, counted), this.#usedMs(members), Date.now()];

@@ -232,7 +232,8 @@ class RingBench {
     heading(`${count} nodes`, encrypted);
     const say = (ms: number | undefined): string => (ms === undefined ? '-' : `${(ms / 1000).toFixed(2)} s`);
     const line = (what: string, times: readonly number[]): void => {
-      const [left, right] = [times[engines.indexOf('ours')], times[engines.indexOf('corosync')]];
+      const left = times[engines.indexOf('ours')];
+      const right = times[engines.indexOf('corosync')];
       row(what, say(left), say(right), ratio(right, left));
     };
     if (only.includes('start')) line('cold start to one ring', starts);

@@ -61,7 +61,8 @@ function fastest(work: (run: number) => unknown): number {
 const edited = (text: string, run: number): string => text.replace('version: 2', `version: 2\n  token: ${2000 + run}`);
 
 function line(what: string, size: number, measure: (size: number) => number): void {
-  const [usual, large] = [measure(size), measure(10 * size)];
+  const usual = measure(size);
+  const large = measure(10 * size);
   const ratio = (large / usual).toFixed(1);
   const times = `${usual.toFixed(1).padStart(8)} ms ${large.toFixed(1).padStart(8)} ms   ratio ${ratio.padStart(5)}`;
   console.log(`  ${`${what} (${size}, ${10 * size})`.padEnd(50)} ${times}`);

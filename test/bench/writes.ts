@@ -6,7 +6,9 @@ import { datagramsOf, growth, packetsOf, processorUs, wakeUpsOf, type Counts } f
 import type { Rates } from './rates.ts';
 import { median } from './ring-measures.ts';
 
-const [FIRST_WARM_MS, WARM_MS, ROUND_MS] = [8_000, 300, 2_500];
+const FIRST_WARM_MS = 8_000;
+const WARM_MS = 300;
+const ROUND_MS = 2_500;
 
 const WORKS = [
   ['overwrites a second, one writer', 'overwrite', 1],
@@ -65,7 +67,8 @@ async function bareMessages(lab: BenchLab): Promise<number> {
 /** Includes what the nodes do anyway in that time, such as probing their links. */
 async function costOfWrite(lab: BenchLab): Promise<Counts> {
   const pidsOf = (command: RegExp): number[] => lab.names.flatMap((name) => processesIn(lab.directory, name, command));
-  const [pmxcfs, corosync] = [pidsOf(COMMANDS.pmxcfs), pidsOf(COMMANDS.corosync)];
+  const pmxcfs = pidsOf(COMMANDS.pmxcfs);
+  const corosync = pidsOf(COMMANDS.corosync);
   const sum = (pids: readonly number[], of: (pid: number) => number): number =>
     pids.reduce((all, pid) => all + of(pid), 0);
   const ofKernel = (): Counts => ({

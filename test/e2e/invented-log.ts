@@ -29,7 +29,8 @@ function eventsOf({ id: hostId, host: { name: hostName } }: HostView, at: number
 }
 
 function explanationOf(names: readonly string[]): Explanation {
-  const [node = '', time] = [names.at(-1), new Date(LEFT_MS - 2 * 86_400_000).toISOString()];
+  const node = names.at(-1) ?? '';
+  const time = new Date(LEFT_MS - 2 * 86_400_000).toISOString();
   const incident: Incident = {
     id: `${Date.parse(time)}-${node}-stall`,
     begin: time,

@@ -11,12 +11,15 @@ export interface InventedScreen {
   readonly keys: readonly number[];
 }
 
-const [WIDTH, HEIGHT] = [320, 200];
+const WIDTH = 320;
+const HEIGHT = 200;
 /** Red, green, blue. */
 export const COLOUR = [52, 81, 209] as const;
 
 export function inventedScreen(): InventedScreen {
-  const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
+  const stdin = new PassThrough();
+  const stdout = new PassThrough();
+  const stderr = new PassThrough();
   const keys: number[] = [];
   let end: (code: number) => void = () => undefined;
   const closed = new Promise<number | null>((resolve) => (end = resolve));

@@ -42,7 +42,8 @@ export interface Answers {
 }
 
 function firewallStatement({ nodes, text }: NonNullable<Answers['firewall']>): Statements['firewall'] {
-  const [cluster, states] = [parseFirewall(text), nodes.map(({ state }) => state)];
+  const cluster = parseFirewall(text);
+  const states = nodes.map(({ state }) => state);
   const { words } = firewallSwitch({
     isOn: isSwitchedOn(cluster, false),
     owner: null,
@@ -62,7 +63,8 @@ export function statementsOf(
   const answers = (hostId: string | null): boolean =>
     hosts.some(({ connection, id, report }) => id === hostId && connection.kind === 'connected' && report !== null);
   const { checkup, health, members } = cluster;
-  const [parts, broken] = [partsOf(cluster), brokenIn(cluster)];
+  const parts = partsOf(cluster);
+  const broken = brokenIn(cluster);
   const known = { cluster, details: null, guests: [], operations: [] };
   return {
     sidebar: { tone: verdictTone(health), words: health.label },

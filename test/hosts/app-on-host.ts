@@ -48,7 +48,8 @@ export const appWith = ({ knownHostsFile }: HostLab, settings: string, bundleDir
 
 /** The app's back end with all hosts of the lab. `settings` is an empty folder. */
 export async function appOn(lab: HostLab, settings: string, bundleDirectory = settings): Promise<HostApp> {
-  const [{ identityFile }, app] = [lab, appWith(lab, settings, bundleDirectory)];
+  const { identityFile } = lab;
+  const app = appWith(lab, settings, bundleDirectory);
   for (const { name, address } of lab.hosts)
     await app.api.addHost({ name, address, port: 22, user: 'root', identityFile });
   return app;

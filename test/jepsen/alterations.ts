@@ -73,7 +73,8 @@ export const ALTERATIONS: readonly Alteration[] = [
           const value = valueRead(read);
           return value !== null && (ended.get(value) ?? Infinity) <= read.ended;
         });
-        const [one, next] = [clean[0], clean.find((read) => valueRead(read) !== valueRead(clean[0] ?? read))];
+        const one = clean[0];
+        const next = clean.find((read) => valueRead(read) !== valueRead(clean[0] ?? read));
         const last =
           next === undefined ? undefined : reads.find(({ begun, type }) => begun > next.ended && type === 'ok');
         if (one !== undefined && last !== undefined) return change(history, last, { outcome: one.outcome });

@@ -181,7 +181,8 @@ function eventOf(line: string): Event | null {
 /** The only event of a client that ends by itself. */
 async function ask(nodes: Nodes, name: string, mode: string, settings: ClientSettings): Promise<unknown> {
   const child = nodes.client(name, mode, settings);
-  let [out, err] = ['', ''];
+  let out = '';
+  let err = '';
   child.stdout?.setEncoding('utf8').on('data', (text: string) => (out += text));
   child.stderr?.setEncoding('utf8').on('data', (text: string) => (err += text));
   const code = await new Promise<number | null>((resolve) => child.once('close', resolve));

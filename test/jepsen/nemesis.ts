@@ -70,7 +70,8 @@ export class Nemesis {
   async begin(): Promise<void> {
     await this.#network([this.#nodes.names], false, []);
     const lane = (work: Promise<void>): Promise<void> => work.catch((error: unknown) => this.#fail(asError(error)));
-    const [one, other] = [seeded(this.#chance.below(2 ** 31)), seeded(this.#chance.below(2 ** 31))];
+    const one = seeded(this.#chance.below(2 ** 31));
+    const other = seeded(this.#chance.below(2 ** 31));
     this.#lanes = [lane(this.#nodeLane(one)), lane(this.#networkLane(other))];
   }
 
@@ -150,7 +151,7 @@ export class Nemesis {
    */
   async #endAll(name: string): Promise<void> {
     const all = new Set<number>();
-    for (let [quiet, end] = [0, now() + GONE_MS]; quiet < 3; await sleep(100)) {
+    for (let quiet = 0, end = now() + GONE_MS; quiet < 3; await sleep(100)) {
       for (const pid of this.#nodes.pids(name, 'pmxcfs')) all.add(pid);
       this.#nodes.signal(name, 'pmxcfs', 'SIGKILL');
       const left = [...all].flatMap(threadsOf);

@@ -135,7 +135,8 @@ export function networkFault(
     }
     case 'one-way': {
       const cut = 1 + chance.below(few);
-      const [these, those] = [nodes.slice(0, cut), nodes.slice(cut)];
+      const these = nodes.slice(0, cut);
+      const those = nodes.slice(cut);
       return chance.happens(0.5)
         ? { kind: 'one-way', from: these, to: those, forMs }
         : { kind: 'one-way', from: those, to: these, forMs };

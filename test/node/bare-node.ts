@@ -36,7 +36,8 @@ export const differences = (
   before: readonly string[],
   now: readonly string[],
 ): { readonly added: string[]; readonly gone: string[] } => {
-  const [had, has] = [new Set(before), new Set(now)];
+  const had = new Set(before);
+  const has = new Set(now);
   return { added: now.filter((line) => !had.has(line)), gone: before.filter((line) => !has.has(line)) };
 };
 export const NO_DIFFERENCES = { added: [], gone: [] };

@@ -42,7 +42,8 @@ export class GuestNodes extends LabNodes {
     // The node's /var is a folder of this machine.
     const disk = join(this.directory, 'nodes', node, diskOf(vmid));
     if (!existsSync(disk)) return null;
-    const [file, sector] = [openSync(disk, 'r'), Buffer.alloc(512)];
+    const file = openSync(disk, 'r');
+    const sector = Buffer.alloc(512);
     readSync(file, sector, 0, 512, 512);
     closeSync(file);
     const pulse = readPulse(sector.toString('latin1'));

@@ -9,7 +9,8 @@ import { FENCE, FencedNodes } from './fenced-nodes.ts';
 import { until, type Outcome } from './lab-nodes.ts';
 
 export const NODES = ['pve1', 'pve2', 'pve3'] as const;
-export const [GUEST, CLONE] = [7400, 7401];
+export const GUEST = 7400;
+export const CLONE = 7401;
 /** The guest's data. */
 export const MARK = 'the-data-of-the-guest';
 const MARK_AT = 512 * 1024;
@@ -72,7 +73,8 @@ export class HeldNodes extends FencedNodes {
     if (orders.includes('prefer')) this.run('pve1', `pvecm ha prefer ${GUEST} pve1 --remove`);
     await this.untilAtRest('the last case', false);
     if (this.fileOf(GUEST) === null) this.#makeGuest('pve1');
-    const [clone, guest] = [this.fileOf(CLONE), this.fileOf(GUEST) ?? assert.fail('the guest has no file')];
+    const clone = this.fileOf(CLONE);
+    const guest = this.fileOf(GUEST) ?? assert.fail('the guest has no file');
     if (clone !== null) this.run(clone.node, `qm stop ${CLONE} && qm destroy ${CLONE}`);
     if (guest.text.includes('[met]')) this.run(guest.node, `qm delsnapshot ${GUEST} met`);
     this.run(guest.node, `rm -rf ${OUTPUTS}/* && chmod -R a+rwX ${SHARED}`);
@@ -188,7 +190,8 @@ export class HeldNodes extends FencedNodes {
   }
 
   diskOf(vmid: number): { readonly boots: number; readonly hasMark: boolean } | null {
-    const [path, copy] = [this.#volumeOf(vmid), join(this.directory, 'copy.raw')];
+    const path = this.#volumeOf(vmid);
+    const copy = join(this.directory, 'copy.raw');
     if (path === null || spawnSync('qemu-img', ['convert', '-U', '-O', 'raw', path, copy]).status !== 0) return null;
     const disk = readFileSync(copy, 'latin1');
     return { boots: readPulse(disk.slice(512, 1024))?.boots ?? 0, hasMark: disk.startsWith(MARK, MARK_AT) };

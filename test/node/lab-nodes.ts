@@ -116,7 +116,8 @@ export class LabNodes {
     const entered = this.#enter(node, script);
     if ('refused' in entered) throw new Error(entered.refused);
     const child = spawn(entered.program, entered.args, { env: entered.env, cwd: entered.cwd });
-    let [out, err] = ['', ''];
+    let out = '';
+    let err = '';
     child.stdout.setEncoding('utf8').on('data', (text: string) => (out += text));
     child.stderr.setEncoding('utf8').on('data', (text: string) => (err += text));
     const ended = new Promise<Outcome>((resolve) => child.once('close', (code) => resolve({ code, out, err })));

@@ -11,7 +11,8 @@ import { m1, m2, m3, servers, TEMPLATE, type Server } from './servers.ts';
 
 const NODES = [m1, m2];
 const GUEST = ['10.98.20.101', '10.98.30.101'];
-const [OPEN, CLOSED] = [8000, 8001];
+const OPEN = 8000;
+const CLOSED = 8001;
 
 const interfaces = ({ address, number }: Server): string => `auto lo
 iface lo inet loopback

@@ -63,7 +63,8 @@ async function step(title: string, work: () => Promise<unknown>): Promise<void> 
 }
 
 async function makeKernel(): Promise<void> {
-  const [kernel, packed] = [join(HOME, 'kernel'), process.env['RINGMASTER_TEST_KERNEL']];
+  const kernel = join(HOME, 'kernel');
+  const packed = process.env['RINGMASTER_TEST_KERNEL'];
   if (existsSync(kernel)) return;
   if (packed === undefined) {
     await install(NEEDS_OF_KERNEL);
@@ -80,7 +81,8 @@ async function makeKernel(): Promise<void> {
 }
 
 async function makeTemplate(): Promise<void> {
-  const [made, template] = [join(IMAGE, 'new.tar.zst'), join(IMAGE, 'template.tar.zst')];
+  const made = join(IMAGE, 'new.tar.zst');
+  const template = join(IMAGE, 'template.tar.zst');
   if (existsSync(template)) return;
   await must('mmdebstrap', [
     ...['--quiet', '--mode=root', '--variant=minbase', '--keyring=/usr/share/keyrings'],

@@ -97,4 +97,7 @@ export class Server {
   }
 }
 
-export const [m1, m2, m3, m4] = [new Server(1), new Server(2), new Server(3), new Server(4)];
+export const m1 = new Server(1);
+export const m2 = new Server(2);
+export const m3 = new Server(3);
+export const m4 = new Server(4);

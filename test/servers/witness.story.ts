@@ -8,7 +8,8 @@ const NODES = [m1, m2];
 /** The nodes miss the witness within 30 s, and their watchdogs would fire 35 s later. */
 const WITNESS_AWAY_MS = 90_000;
 
-let [home, other] = [m1, m2];
+let home = m1;
+let other = m2;
 const startOfService = (): Promise<string> => home.run('systemctl is-active work; systemctl show -P InvocationID work');
 
 scene('two nodes and a witness put a service under HA', async () => {

@@ -38,7 +38,9 @@ export function writeMessage(draft: Draft, bytes: number): { readonly message: M
 export function readMessage(payload: Uint8Array): Message | null {
   if (payload.length < HEAD_BYTES) return null;
   const view = new DataView(payload.buffer, payload.byteOffset, payload.byteLength);
-  const [sender, life, number] = [view.getUint16(0), view.getUint16(2), view.getUint32(4)];
+  const sender = view.getUint16(0);
+  const life = view.getUint16(2);
+  const number = view.getUint32(4);
   if (sender === 0) return null;
   const word = view.getUint32(12);
   return {

@@ -43,7 +43,8 @@ export interface Plan {
 export function defaultTimeouts(nodes: number): RingTimeouts {
   const token = 800 + 20 * Math.max(0, nodes - 2);
   const retransmit = Math.round(token / 12);
-  const [hold, consensus] = [Math.round(token / 5), Math.round(token * 0.4)];
+  const hold = Math.round(token / 5);
+  const consensus = Math.round(token * 0.4);
   return { token, retransmit, hold, join: 50, consensus, merge: 200 };
 }
 

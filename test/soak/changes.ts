@@ -263,12 +263,14 @@ export async function makeChange(
   const turn = { cluster, chance, subject, at: pick(cluster.members(), chance) };
   const warnings = cluster.warnings().map(({ id }) => id);
   await change.begin?.(turn);
-  const [before, resets] = [{ ...cluster.guests(), warnings }, cluster.resets()];
+  const before = { ...cluster.guests(), warnings };
+  const resets = cluster.resets();
   await change.make(turn);
   const isMember = cluster.members().includes(subject);
   await cluster.expectUnharmed(before, change.mayMigrate === true);
   assert.deepEqual(cluster.resets(), resets, 'the change has fenced no node');
-  const [changedMs, victim] = [Date.now(), isMember ? subject : pick(cluster.members(), chance)];
+  const changedMs = Date.now();
+  const victim = isMember ? subject : pick(cluster.members(), chance);
   await cluster.expectFailover(victim);
   await cluster.boot(victim);
   await cluster.expectData();
@@ -277,7 +279,9 @@ export async function makeChange(
 
 /** Shuts a member down in order, and boots it. HA has migrated its guest before, and nobody is fenced. */
 export async function restartNode(cluster: FullCluster, chance: Chance): Promise<void> {
-  const [host, resets, { pulses }] = [pick(cluster.members(), chance), cluster.resets(), cluster.guests()];
+  const host = pick(cluster.members(), chance);
+  const resets = cluster.resets();
+  const { pulses } = cluster.guests();
   await cluster.must(host, 'kill -TERM $(cat /run/ringmaster/supervisor.pid)');
   await until(
     'the end of its agent',

@@ -18,7 +18,10 @@ import { until, type Outcome } from '../node/lab-nodes.ts';
 
 /** HA manages the first. The others are on `HOME`, and start with it. */
 export const HA_VM = 7400;
-const [LOCAL_VM, CONTAINER, TEMPLATE, CLONE] = [7401, 7402, 7403, 7404];
+const LOCAL_VM = 7401;
+const CONTAINER = 7402;
+const TEMPLATE = 7403;
+const CLONE = 7404;
 /** The host that never leaves the cluster. */
 export const HOME = 'pve1';
 export const HOSTS = [HOME, 'pve2', 'pve3', 'spare1'] as const;
@@ -319,7 +322,8 @@ export class FullCluster extends FencedNodes {
   /** Kills a host while it runs the guest of HA, and waits until it is fenced and the guest has booted elsewhere. */
   async expectFailover(host: string): Promise<void> {
     await this.moveHaGuestTo(host);
-    const [{ boots }, resets] = [this.sharedPulse(HA_VM) ?? assert.fail('it has no pulse'), this.resets()];
+    const { boots } = this.sharedPulse(HA_VM) ?? assert.fail('it has no pulse');
+    const resets = this.resets();
     this.#say(`  ${host} is killed`);
     this.good('kill', host);
     const [other = ''] = this.members().filter((one) => one !== host);

@@ -42,7 +42,8 @@ function pairOf(word: string): Pair {
 const { positionals, values } = commandLine();
 const named = positionals.map(pairOf);
 const isDrawn = named.length === 0 && values.all !== true;
-const [seed, minutes] = [Number(values.seed ?? 1), Number(values.minutes ?? (isDrawn ? 60 : 600))];
+const seed = Number(values.seed ?? 1);
+const minutes = Number(values.minutes ?? (isDrawn ? 60 : 600));
 if (!Number.isInteger(seed) || !(minutes > 0)) refuse('--seed takes a whole number, and --minutes a positive one.');
 const chance = seeded(seed);
 

@@ -101,7 +101,8 @@ export function planAddresses(known: Known, request: AddressRequest): Result<Add
     nodes.find(({ nodeId }) => nodeId === id)?.addresses.find(({ link }) => link === request.link)?.address ?? null;
   const nodes = nodelist.flatMap(({ nodeId, name }) => {
     if (nodeId === null) return [];
-    const [was, is] = [addressIn(nodelist, nodeId), addressIn(next, nodeId)];
+    const was = addressIn(nodelist, nodeId);
+    const is = addressIn(next, nodeId);
     return [{ nodeId, name: name ?? `node ${nodeId}`, before: was, after: is }];
   });
   return ok({
@@ -283,7 +284,8 @@ function asKnet(text: string, hasPriority: boolean): Result<string, string> {
   let made = setValue(converted.value.text, 'totem', 'link_mode', mode);
   for (const link of linksOf(text)) {
     if (portOf(made, link) === portOf(text, link)) continue;
-    const [mcastport, [section]] = [String(portOf(text, link)), interfacesOf(made, link)];
+    const mcastport = String(portOf(text, link));
+    const [section] = interfacesOf(made, link);
     made =
       section === undefined
         ? addInterface(made, link, { mcastport })

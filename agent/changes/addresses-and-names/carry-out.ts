@@ -70,7 +70,8 @@ const HA_STEP = { id: 'ha', title: 'Restart Pacemaker on all nodes, with the new
 async function planNewName({ tree }: Node, known: Known, request: NameRequest): Promise<ReturnType<typeof planNames>> {
   if (request.kind === 'rename-cluster') return planNames({ ...known, filesOf: () => [], mentions: () => [] }, request);
   const { from, to } = request;
-  const [own, others] = [await filesBelow(tree, `nodes/${from}`), await filesBelow(tree, `nodes/${to}`)];
+  const own = await filesBelow(tree, `nodes/${from}`);
+  const others = await filesBelow(tree, `nodes/${to}`);
   if (/[^A-Za-z0-9.-]/.test(from)) return err(`no node of the cluster is named ${from}`);
   const mentions = await filesWith(tree, from);
   return planNames({ ...known, filesOf: (node) => (node === to ? others : own), mentions: () => mentions }, request);

@@ -61,7 +61,8 @@ export class Renaming {
   async moveFiles(present: Rollout | null, { change, outcome, stage, stages }: ConfRollout): Promise<void> {
     if (change.rename === undefined || present === null) return;
     const { tree } = this.#ports;
-    const [from, to] = [`nodes/${change.rename.from}`, `nodes/${change.rename.to}`];
+    const from = `nodes/${change.rename.from}`;
+    const to = `nodes/${change.rename.to}`;
     if (outcome !== null && outcome.kind !== 'confirmed') {
       if (present.stage > 0) await moveNodeFolder(tree, to, from);
       if (present.stage > 0) await renamePublished(tree, change.rename.to, change.rename.from);

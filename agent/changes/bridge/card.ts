@@ -32,7 +32,8 @@ export interface Card {
   readonly routes: readonly CardRoute[];
 }
 
-const [text, flag] = [z.optional(z.string()), z.optional(z.boolean())];
+const text = z.optional(z.string());
+const flag = z.optional(z.boolean());
 const ipAddress = z.object({
   local: z.string(),
   prefixlen: z.number(),

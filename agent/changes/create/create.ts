@@ -107,7 +107,8 @@ async function create(node: Node, request: CreateRequest, watcher: Watcher): Pro
       const before = await readTreeConf(node);
       await replaceTreeConf(node, before, text, say);
       rollback.local.push(async () => {
-        const [ours, old] = [{ path: TREE_CONF, contents: toBase64(text) }, before === null ? null : toBase64(before)];
+        const ours = { path: TREE_CONF, contents: toBase64(text) };
+        const old = before === null ? null : toBase64(before);
         await node.tree.changeIf([ours], { path: TREE_CONF, contents: old });
       });
     });

@@ -89,10 +89,12 @@ function addressChanges({ after, before }: Pick<ConfStep, 'after' | 'before'>): 
 
 /** All that an edit of corosync.conf changes, so that the editor gets the same answers as the commands. */
 export function changesOfEdit(step: ConfStep): ShapeChange[] {
-  const [old, next] = [nodesOf(step.before), nodesOf(step.after)];
+  const old = nodesOf(step.before);
+  const next = nodesOf(step.after);
   const missingIn = (nodes: readonly ConfNode[], others: readonly ConfNode[]): string[] =>
     nodes.filter(({ nodeId }) => !others.some((one) => one.nodeId === nodeId)).map(nameOf);
-  const [added, removed] = [missingIn(next, old), missingIn(old, next)];
+  const added = missingIn(next, old);
+  const removed = missingIn(old, next);
   const renamed = old.flatMap((one) => {
     const now = next.find(({ nodeId }) => nodeId === one.nodeId);
     return now === undefined || one.name === null || now.name === one.name ? [] : { from: one.name, to: nameOf(now) };

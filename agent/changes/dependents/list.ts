@@ -263,7 +263,8 @@ const limitedTo = async (facts: Facts, name: string): Promise<Storage[]> =>
 
 async function storagesOfRemoved(name: string, facts: Facts): Promise<Said[]> {
   const addresses = facts.status.members.find((one) => one.name === name)?.addresses.map(({ address }) => address);
-  const [served, limited] = [await servedBy(facts, [name, ...(addresses ?? [])]), await limitedTo(facts, name)];
+  const served = await servedBy(facts, [name, ...(addresses ?? [])]);
+  const limited = await limitedTo(facts, name);
   const shared = (await sharedOf(facts)).filter(({ nodes }) => nodes.length === 0 || nodes.includes(name));
   return [
     ...(shared.length === 0
@@ -304,7 +305,8 @@ const STORAGES: Dependent = {
       return shared.length === 0 ? [] : warns(`This host disables ${idsOf(shared)}, and starts no guest from there.`);
     },
     'rename-node': async ({ from, to }, facts) => {
-      const [served, limited] = [await servedBy(facts, [from]), await limitedTo(facts, from)];
+      const served = await servedBy(facts, [from]);
+      const limited = await limitedTo(facts, from);
       return [
         ...(limited.length === 0 ? [] : follows(`The list of nodes of ${idsOf(limited)} names ${to} afterwards.`)),
         ...(served.length === 0

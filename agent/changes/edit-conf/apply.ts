@@ -160,7 +160,8 @@ export async function planConf(node: Node, wanted: PlanRequest): Promise<ApplyPl
 export async function planText(node: Node, wanted: PlanRequest): Promise<ApplyPlan> {
   const { status, present } = await changeableConf(node);
   const running = (node.rejectedConf()?.text === present ? node.files.readConf() : null) ?? present;
-  const [facts, history] = [await allFacts(node.tree), await endedApplies(node)];
+  const facts = await allFacts(node.tree);
+  const history = await endedApplies(node);
   const watchdog = status.engine === 'corosync' ? await armedWatchdog() : null;
   const plan = planApply({ status, present, running, facts, history, watchdog, digest: node.digest }, wanted);
   if (!plan.ok) throw new Error(plan.error);
@@ -172,7 +173,8 @@ export async function planText(node: Node, wanted: PlanRequest): Promise<ApplyPl
 
 /** The config_version above which the next apply gets its own. Null outside a cluster. */
 export async function highestVersionOn(node: Node): Promise<number | null> {
-  const [present, status] = [await readTreeConf(node), await engineStatus(node)];
+  const present = await readTreeConf(node);
+  const status = await engineStatus(node);
   if (present === null || status === null) return null;
   return highestVersion({ present, status, facts: await allFacts(node.tree), history: await endedApplies(node) });
 }
@@ -191,7 +193,8 @@ export async function changeableConf(node: Node): Promise<{ status: EngineStatus
     open = await lastRollout(node.tree);
   }
   if (isOpen(open)) throw new Error(openRolloutText(open));
-  const [present, status] = [await readTreeConf(node), await engineStatus(node)];
+  const present = await readTreeConf(node);
+  const status = await engineStatus(node);
   if (present === null) throw new Error('there is no corosync.conf in the configuration tree');
   if (status === null) throw new Error('this node belongs to no cluster');
   return { status, present };

@@ -38,7 +38,8 @@ export async function changeTreeConf(
   const [oldName = null, name] = [change.before, change.after].map((text) => modelOf(text).totem.clusterName);
   if (oldName !== null && oldName !== name) await keepFirstClusterName(tree, oldName);
   if (outcome !== null) {
-    const [old, present] = [listedNodes(change.before).nodes, listedNodes(change.after).nodes];
+    const old = listedNodes(change.before).nodes;
+    const present = listedNodes(change.after).nodes;
     await (outcome.kind === 'confirmed' ? renameNodeKeys(tree, old, present) : renameNodeKeys(tree, present, old));
   }
   if (outcome !== null && outcome.kind !== 'confirmed') {

@@ -26,7 +26,8 @@ export function whyNotInTree(
 
 /** Why `text` is not newer than `present`, or null. */
 export function whyNotNewer(text: string, present: string): string | null {
-  const [version, before] = [versionOf(text) ?? 0, versionOf(present) ?? 0];
+  const version = versionOf(text) ?? 0;
+  const before = versionOf(present) ?? 0;
   if (version > before) return null;
   return version === before
     ? `it has the config_version of the present one (${version}) and other contents: raise config_version to ${before + 1}`

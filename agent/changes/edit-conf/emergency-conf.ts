@@ -136,10 +136,12 @@ const PUBLISHED = 'Put the corosync.conf that was made without quorum into /etc/
 
 /** Other nodes may write the file at the same moment: then it compares again. */
 async function publish(node: Node, say: Say, attempts = 10): Promise<void> {
-  const [local, tree] = [node.files.readConf(), await readTreeConf(node)];
+  const local = node.files.readConf();
+  const tree = await readTreeConf(node);
   if (local === null) throw new Error(`there is no ${node.paths.conf}`);
   if (local === tree) return say('it is there already');
-  const [own, theirs] = [versionOf(local) ?? 0, versionOf(tree) ?? 0];
+  const own = versionOf(local) ?? 0;
+  const theirs = versionOf(tree) ?? 0;
   if (theirs > own) {
     throw new Error(`the tree has version ${theirs} by now, and this node version ${own}: nothing was written`);
   }

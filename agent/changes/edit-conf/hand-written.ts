@@ -32,7 +32,8 @@ export function rolloutByHand(
   { before, after }: { readonly before: string; readonly after: string },
   { asked, author, from }: Writer,
 ): Rollout {
-  const [present, next] = [modelOf(before), modelOf(after)];
+  const present = modelOf(before);
+  const next = modelOf(after);
   const added = addedBy({ before, after }).map(({ nodeId }) => nodeId);
   const dialect = dialectOfEngine(status.engine);
   const facts = { dialect, hasTree: true, ring: status };
@@ -40,7 +41,8 @@ export function rolloutByHand(
     whyRefused(proposalOf(before, after, { facts, joining, restarts: false }), [cutsMemberOff, costsQuorum]);
   const refusal = harm(added) ?? changesAbsentNode(present, next, status.members);
   const awaits = harm([]) !== null;
-  const [fromVersion, version] = [versionOf(before) ?? 0, versionOf(after) ?? 0];
+  const fromVersion = versionOf(before) ?? 0;
+  const version = versionOf(after) ?? 0;
   const sentences = plannedChanges(before, setConfigVersion(after, fromVersion), dialect).map((one) => one.sentence);
   const rollout = newRollout({
     node,

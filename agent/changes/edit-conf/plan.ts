@@ -225,7 +225,8 @@ function baseOf({ present, history, digest }: Known, { text, baseDigest, editedM
     const known = [present, ...history.flatMap(({ before, after }) => [before, after])];
     return known.find((one) => digest(one) === baseDigest) ?? null;
   }
-  const [own, now] = [versionOf(text) ?? 0, versionOf(present) ?? 0];
+  const own = versionOf(text) ?? 0;
+  const now = versionOf(present) ?? 0;
   if (own >= now) {
     // Two editors may pick the same config_version: a file that was edited before the present version existed was not
     // made from it.

@@ -24,7 +24,8 @@ interface WritableConf {
 /** Waits until the tree is writable and no rollout is open. Rejects with the reason when that takes too long. */
 export async function writableConf(node: Node, signal: AbortSignal, say: Say): Promise<WritableConf> {
   const allowance = allowanceOf(node.engine.status());
-  let [end, joining] = [node.clock.monotonic() + TURN_MS + allowance, ''];
+  let end = node.clock.monotonic() + TURN_MS + allowance;
+  let joining = '';
   for (let told = ''; ; await node.clock.sleep(POLL_MS, signal)) {
     const found = await confIfWritable(node);
     if (typeof found !== 'string') return found;

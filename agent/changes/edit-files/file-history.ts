@@ -71,7 +71,8 @@ export async function restoreVersion(
   { skipLock = false } = {},
 ): Promise<string[]> {
   const present = await unless('ENOENT', null, () => tree.read(path));
-  const [now, then] = [lockIn(path, present), lockIn(path, contents)];
+  const now = lockIn(path, present);
+  const then = lockIn(path, contents);
   if (now !== null && !skipLock) throw new Error(lockRefusal(now));
   const restored =
     now?.word === then?.word

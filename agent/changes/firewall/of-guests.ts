@@ -22,7 +22,9 @@ const presentNodes = ({ engine }: Cluster): string[] =>
 /** All guests, sorted by number. */
 export async function guestFirewalls(cluster: Cluster): Promise<GuestFirewall[]> {
   const { tree } = cluster;
-  const [files, published, present] = [await firewallFiles(tree), await allPublished(tree), presentNodes(cluster)];
+  const files = await firewallFiles(tree);
+  const published = await allPublished(tree);
+  const present = presentNodes(cluster);
   const withFile = new Set(await files.guests());
   const found: GuestFirewall[] = [];
   for (const guest of await guestFiles(tree, null)) {
@@ -89,7 +91,8 @@ type NewTexts = readonly Pick<FirewallText, 'path' | 'text'>[];
 
 /** Refuses a guest's file with an error, and a cluster.fw that takes away a name which a guest's file uses. */
 export async function checkGuestFiles({ tree }: Cluster, changed: NewTexts): Promise<void> {
-  const [before, after] = [await firewallFiles(tree), await firewallFiles(tree, changed)];
+  const before = await firewallFiles(tree);
+  const after = await firewallFiles(tree, changed);
   const errorIn = async (files: typeof before, path: string): Promise<string | null> => {
     const subject = { file: 'guest.fw', cluster: await files.textOf(CLUSTER_FILE) } as const;
     const wrong = diagnoseFirewall(await files.textOf(path), subject).find(({ severity }) => severity === 'error');

@@ -23,7 +23,8 @@ export async function firewallState(
   const around = await surroundings?.find();
   const here = around?.ok === true ? around.value : null;
   const status = await engineStatus(node);
-  const [facts, rollout] = [await allFacts(node.tree), await lastRollout(node.tree)];
+  const facts = await allFacts(node.tree);
+  const rollout = await lastRollout(node.tree);
   const ended = isOfFirewall(rollout) ? rollout.outcome : null;
   // If the needed flows cannot be read, the editor only lacks some warnings. The trial reads them again.
   const flows =

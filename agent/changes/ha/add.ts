@@ -96,7 +96,8 @@ export function addToHa(
             return work();
           });
         };
-        const [{ fencing }, { watchdogs }] = [request, planned];
+        const { fencing } = request;
+        const { watchdogs } = planned;
         let running: readonly string[] = [];
         let devices: Awaited<ReturnType<typeof tryDevices>> = [];
         try {
@@ -212,7 +213,8 @@ async function unprovenStorage(
   const found = new Map<number, string>();
   for (const guest of await guestFiles(self.tree, null)) {
     if (!vmids.includes(guest.vmid)) continue;
-    const [ports, { nodes }] = [proofPorts(self), possibleNodes(guest, storages, reached)];
+    const ports = proofPorts(self);
+    const { nodes } = possibleNodes(guest, storages, reached);
     const why =
       (await whyNoFailover(ports, guest, storages, nodes)) ?? (await whyNotShared(ports, guest, storages, nodes));
     if (why !== null) found.set(guest.vmid, why);

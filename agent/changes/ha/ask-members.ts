@@ -108,7 +108,8 @@ export function checkStorages(
   guests: readonly PlacedGuest[],
   answers: Answers,
 ): { readonly checks: Check[]; readonly away: ReadonlyMap<string, readonly string[]> } {
-  const [checks, away] = [[] as Check[], new Map<string, string[]>()];
+  const checks = [] as Check[];
+  const away = new Map<string, string[]>();
   for (const [node, answer] of answers)
     for (const [index, storage] of storagesOn(guests, node).entries()) {
       const { id, nfs } = storage;

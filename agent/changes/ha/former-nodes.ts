@@ -16,7 +16,8 @@ const AGAIN_MS = 10_000;
 /** The names of the cluster nodes in Pacemaker's file whose ids are not among these. Remote nodes have names as their ids. Pure. */
 export const formerNodesIn = (cib: string, ids: readonly number[]): string[] =>
   [...cib.matchAll(/<node\s[^>]*>/g)].flatMap(([element]) => {
-    const [id, name] = [/\sid="(\d+)"/.exec(element)?.[1], /\suname="([\w.-]+)"/.exec(element)?.[1]];
+    const id = /\sid="(\d+)"/.exec(element)?.[1];
+    const name = /\suname="([\w.-]+)"/.exec(element)?.[1];
     return id === undefined || name === undefined || ids.includes(Number(id)) || /\stype="remote"/.test(element)
       ? []
       : name;

@@ -270,7 +270,8 @@ function judge(known: HaKnown, name: HaName): Judged {
 }
 
 function judgeService({ configuration, nodes }: HaKnown, unit: string): Judged {
-  const [id, title] = [serviceId(unit), `The service ${unit}`];
+  const id = serviceId(unit);
+  const title = `The service ${unit}`;
   if (configuration?.primitives.some((one) => one.id === id) === true)
     return { check: pass(id, title, 'Pacemaker manages it already.'), item: null };
   const without = nodes.filter(({ missingServices }) => missingServices.includes(unit));
@@ -288,7 +289,8 @@ function judgeGuest(
 ): Judged {
   const guest = guests.find((one) => one.vmid === vmid);
   const own = guest?.kind === 'container' ? 'ct' : 'vm';
-  const [id, title] = [guestId({ kind: own, vmid }), `${own === 'vm' ? 'VM' : 'CT'} ${vmid}`];
+  const id = guestId({ kind: own, vmid });
+  const title = `${own === 'vm' ? 'VM' : 'CT'} ${vmid}`;
   if (guest === undefined)
     return { check: fail(id, `Guest ${vmid}`, 'No node has a guest with this number.'), item: null };
   if (type !== null && type !== own)

@@ -39,7 +39,8 @@ export async function setHaRule(
   const former = rulesLike(configuration, rule, found);
   const sentences = [sentenceOf(rule, found.map(nameOfResource), isWanted, former.length > 0)];
   if (isWanted ? !isInForce(configuration, rule, former) : former.length > 0) {
-    const [added, before] = [isWanted ? [written(rule, first, second)] : [], constraintsIn(await presentCib(), former)];
+    const added = isWanted ? [written(rule, first, second)] : [];
+    const before = constraintsIn(await presentCib(), former);
     const order = {
       imagined: { added, removed: former },
       concerns: () => false,

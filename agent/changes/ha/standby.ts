@@ -61,7 +61,9 @@ export async function standbyHa(self: Node, standby: Standby, say: Say = () => u
   self.log('notice', `${author} set ${node} to standby`);
   const names = (isStopped: boolean): string =>
     moves.flatMap(({ name, to }) => ((to === null) === isStopped ? name : [])).join(', ');
-  const [gone, stopped, left] = [names(false), names(true), on((await lookAtPacemaker()).resources).join(', ')];
+  const gone = names(false);
+  const stopped = names(true);
+  const left = on((await lookAtPacemaker()).resources).join(', ');
   const sentences = [
     gone && `${node} has handed over ${gone}.`,
     stopped && `Pacemaker has stopped ${stopped}, which no other node may run.`,

@@ -45,7 +45,8 @@ const REUSE_MS = 15_000;
 export function polledHaState(node: Node): () => Promise<HaState> {
   let last: { readonly question: string; readonly atMs: number; readonly answers: Promise<Answers> } | undefined;
   const ask: Ask = (nodes, guests) => {
-    const [question, atMs] = [JSON.stringify([nodes, guests]), node.clock.monotonic()];
+    const question = JSON.stringify([nodes, guests]);
+    const atMs = node.clock.monotonic();
     if (last?.question !== question || atMs - last.atMs >= REUSE_MS)
       last = { question, atMs, answers: asking(node)(nodes, guests) };
     return last.answers;
@@ -65,7 +66,8 @@ export async function haState(node: Node, ask = asking(node)): Promise<HaState> 
       : { ...rest, pacemaker: 'stopped', reason: seen, isSetUp: hasConfiguration() };
   }
   const { fencing, isPaused, isQuorate, resources, rules } = seen;
-  const [members, outside] = [membersOf(status), status === null ? [] : outsideHa(status, seen.nodes)];
+  const members = membersOf(status);
+  const outside = status === null ? [] : outsideHa(status, seen.nodes);
   const guests = await placedGuests(node, resources);
   const asked = members.filter(
     (name) => fencing.kind === 'watchdog' || outside.includes(name) || guests.some((guest) => guest.node === name),

@@ -177,7 +177,8 @@ export async function bringBelongings(self: Node, files: readonly OwnFile[]): Pr
   const { moves, sentences } = await arrivalIn(self, paths, guests);
   let said = [...sentences];
   for (const { from, to } of moves) {
-    const [former, vmid] = [guestOfPath(from), guestOfPath(to)];
+    const former = guestOfPath(from);
+    const vmid = guestOfPath(to);
     try {
       if (!(await putNew(self.tree, to, files.find(({ path }) => path === from)?.contents ?? '')))
         throw new Error('EEXIST');

@@ -23,7 +23,8 @@ export async function leaveAlone(
   const usesCorosync = engine.choice() === 'corosync';
   if (usesCorosync && isInstalled()) await leavePacemaker(services);
   const { clusterName } = listedNodes(files.readConf() ?? '');
-  const [by, atMs] = [authorOf(self), clock.now()];
+  const by = authorOf(self);
+  const atMs = clock.now();
   writeLeftCluster(layout, { state: 'separating', clusterName, by, atMs, isDissolution: false, isAlone: true });
   if (usesCorosync) await services.stop('engine');
   await standAlone(self, watcher);

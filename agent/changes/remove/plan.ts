@@ -167,7 +167,8 @@ const votesOf = ({ quorum }: EngineStatus): Votes => ({
 
 function votesAfter(status: EngineStatus, leaving: readonly MemberStatus[]): Votes {
   const rest = status.members.filter((one) => !leaving.includes(one));
-  const [present, all] = [sum(rest.filter(inRing)), sum(rest)];
+  const present = sum(rest.filter(inRing));
+  const all = sum(rest);
   const lowered = loweredVotes(status);
   const expected = present * 2 > all || lowered === null ? all : Math.max(lowered, present);
   return { present, expected, quorum: Math.floor(expected / 2) + 1 };

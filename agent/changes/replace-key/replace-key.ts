@@ -73,7 +73,8 @@ export async function replaceKey(self: Node, request: RekeyRequest, watcher: Wat
     // Forget the facts of the nodes that are left out: they name the old key, and the others would keep it for them.
     for (const { nodeId } of left) await forgetFacts(self, nodeId);
     await untilOneKey(self, watcher.signal);
-    const [key, present] = [self.newAuthkey(), self.files.readAuthkey()];
+    const key = self.newAuthkey();
+    const present = self.files.readAuthkey();
     const begun = await newKeyRollout({ node: self, tree: self.tree, status, author: request.author, key, present });
     const digest = digestOfKey(key);
     say(`the new key is ${fingerprint(digest)}`);

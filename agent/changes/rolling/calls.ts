@@ -69,7 +69,8 @@ export function beginRolling(
   const run = newRun(begun, asked, plan);
   const begin = async (): Promise<Run> => {
     for (;;) {
-      const [read, { file, rollout }] = [await endedRun(self), await readRecord(tree)];
+      const read = await endedRun(self);
+      const { file, rollout } = await readRecord(tree);
       if (isOpen(rollout)) throw new Error(openRolloutText(rollout));
       if (read.run !== null) await fileTask(self, read.run);
       if (await writeRun(tree, read, run, [file])) break;

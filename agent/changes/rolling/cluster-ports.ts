@@ -174,7 +174,8 @@ export class ClusterPorts implements LeaderPorts {
   }
 
   async #otherChanges(): Promise<string[]> {
-    const [rollout, holder] = [await lastRollout(this.#self.tree), (await this.#lock?.holder()) ?? null];
+    const rollout = await lastRollout(this.#self.tree);
+    const holder = (await this.#lock?.holder()) ?? null;
     if (isOpen(rollout)) return [openRolloutText(rollout)];
     return holder === null ? [] : [`${holderWords(holder)}.`];
   }

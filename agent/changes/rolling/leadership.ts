@@ -64,7 +64,9 @@ async function runLeader(signal: AbortSignal): Promise<void> {
 export function watchRun(ports: WatchPorts, lead = runLeader): { treeChanged(path: string): void; close(): void } {
   const { log, monotonic, name, status, tree } = ports;
   const closed = new AbortController();
-  let [mayBeUnderWay, isBusy, said] = [true, false, ''];
+  let mayBeUnderWay = true;
+  let isBusy = false;
+  let said = '';
   let seen = { text: null as string | null, sinceMs: monotonic() };
 
   async function look(): Promise<void> {

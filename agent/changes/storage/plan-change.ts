@@ -143,7 +143,8 @@ function changed(former: Storage, options: Options, around: Surroundings): Resul
   const [before, after] = [former, planned.value.storage].map((one) => [{ ...one, isDisabled: false }]);
   for (const guest of around.guests)
     for (const volume of volumesOf(guest, former)) {
-      const [was, is] = [findVolume(before ?? [], volume, guest.node), findVolume(after ?? [], volume, guest.node)];
+      const was = findVolume(before ?? [], volume, guest.node);
+      const is = findVolume(after ?? [], volume, guest.node);
       if (was.ok && !(is.ok && is.value.path === was.value.path))
         return err(`guest ${guest.vmid} on ${guest.node} would lose ${volume}${is.ok ? '' : `: ${is.error}`}`);
     }

@@ -53,7 +53,8 @@ export function withoutWitness(present: string): string | null {
 export function witnessSentences(text: string, nodes: number): readonly string[] {
   const device = deviceOf(text);
   if (device === null) return [];
-  const [half, most] = [nodes / 2, nodes - 1];
+  const half = nodes / 2;
+  const most = nodes - 1;
   return device.algorithm === 'ffsplit'
     ? [
         nodes === 2

@@ -81,7 +81,8 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
     .addOption(jsonOption)
     .action(async (options: JsonOption) => {
       await context.clusterStatus();
-      const [open, ended] = [await openApply(node), await endedApplies(node)];
+      const open = await openApply(node);
+      const ended = await endedApplies(node);
       answer(options, { open, ended }, `${open === null ? '' : formatOpen(open)}${formatHistory(ended)}`);
       for (const path of await unreadRecords(node.tree))
         complain(`${node.paths.mount}/${path} is missing here: it is damaged, or of a newer agent.\n`);

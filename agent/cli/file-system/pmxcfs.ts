@@ -278,7 +278,8 @@ async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<
 
 /** Puts the host back as it was before a join that was interrupted too early, or that is being rolled back. */
 async function endBrokenJoin(layout: NodeLayout, log: ReturnType<typeof eventLog>): Promise<void> {
-  const [join, files] = [joinDisk(layout).read(), nodeFiles(layout)];
+  const join = joinDisk(layout).read();
+  const files = nodeFiles(layout);
   if (join === null || isLiving(join.process) || !(join.isGoingBack || hasOwnConf(join, files))) return;
   files.rollBackJoin();
   await openServices(layout, () => preferredEngine(layout)).engineAtBoot();

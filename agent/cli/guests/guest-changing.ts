@@ -33,10 +33,12 @@ export function addGuestOptions(command: Command, kind: GuestKind): Command {
 
 /** The options of the guest that a person has typed. */
 export async function typedIn(command: Command, kind: GuestKind): Promise<Readonly<Record<string, string>>> {
-  const [typed, known] = [command.opts<Readonly<Record<string, string | true>>>(), typedEntries(kind)];
+  const typed = command.opts<Readonly<Record<string, string | true>>>();
+  const known = typedEntries(kind);
   const options: Record<string, string> = {};
   for (const option of command.options) {
-    const [name, value] = [option.name(), typed[option.attributeName()]];
+    const name = option.name();
+    const value = typed[option.attributeName()];
     if (value === undefined || !known.has(name)) continue;
     if (value === true) options[name] = name === 'cipassword' ? await askedPassword() : '1';
     else options[name] = name === 'sshkeys' ? keysInFile(value) : value;

@@ -50,7 +50,8 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
     return 1;
   }
   if (option === '--with-machine' && !(await isMachineStopping(layout))) return 0;
-  const [tree, engine] = [new TreeClient(layout), new NodeEngine(layout)];
+  const tree = new TreeClient(layout);
+  const engine = new NodeEngine(layout);
   const node = thisNode(layout, engine, tree, { onTrial: () => openTrial(layout) });
   const ports = openGuests(layout, node);
   try {

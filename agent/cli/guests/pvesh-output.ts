@@ -51,7 +51,8 @@ const RULES = {
 
 function table(rows: readonly Row[], columns: Readonly<Record<string, Column>>, style: Style): string {
   const { hasBorder, hasHeader, isHumanReadable, isUtf8 } = style;
-  const [names, kinds] = [Object.keys(columns), Object.values(columns)];
+  const names = Object.keys(columns);
+  const kinds = Object.values(columns);
   const keyOf = (row: Row): string => String(row[names[0] ?? ''] ?? '');
   const cells = rows
     .toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1))

@@ -33,7 +33,8 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
     process.stderr.write('usage: ringmaster-agent kept-guest start|stop|migrate_to|migrate_from vm:NUMBER|ct:NUMBER\n');
     return 2;
   }
-  const [tree, engine] = [new TreeClient(layout), new NodeEngine(layout)];
+  const tree = new TreeClient(layout);
+  const engine = new NodeEngine(layout);
   const node = thisNode(layout, engine, tree, { onTrial: () => openTrial(layout) });
   const timeoutMs = Number(process.env['OCF_RESKEY_CRM_meta_timeout'] ?? USUAL_TIMEOUT_MS);
   const ports: HaPorts = {

@@ -15,7 +15,8 @@ import { nodeFiles } from '../../node/node-files.ts';
 export async function run(_args: string[], layout: NodeLayout): Promise<number> {
   const plan = readPlan(JSON.parse(await text(process.stdin)));
   const files = nodeFiles(layout);
-  const [conf, key] = [files.readConf(), files.readAuthkey()];
+  const conf = files.readConf();
+  const key = files.readAuthkey();
   if (plan === null || conf === null || key === null) return 2;
   const self = localNode(listedNodes(conf).nodes, layout.hostname, new Set(localAddresses()));
   if (self === null) return 2;

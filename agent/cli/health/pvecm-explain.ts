@@ -139,7 +139,8 @@ async function ofPaths(paths: readonly string[], sinceMs: number | undefined): P
   };
   const addFolder = (top: string, below: string, shown: string): void => {
     for (const entry of readdirSync(join(top, below), { withFileTypes: true })) {
-      const [path, name] = [below + entry.name, shown + below + entry.name];
+      const path = below + entry.name;
+      const name = shown + below + entry.name;
       try {
         const place = entry.isSymbolicLink() ? realpathSync(join(top, path)) : join(top, path);
         const found = statSync(place);

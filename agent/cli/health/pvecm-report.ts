@@ -34,7 +34,9 @@ export function addReportCommand(program: Command, context: PvecmContext): void 
     .option('--output <file>', 'the archive, or a folder for it; the present folder unless given')
     .addOption(jsonOption)
     .action(async (options: ReportOptions) => {
-      const [layout, nowMs, { signal }] = [nodeLayout(), Date.now(), context.watcher({})];
+      const layout = nodeLayout();
+      const nowMs = Date.now();
+      const { signal } = context.watcher({});
       const { cluster, conf, nodelist, sources } = clusterSources(context.node, signal);
       const path = await placeOf(options.output, `${reportName(cluster, nowMs)}.tar.gz`, layout.mountPoint);
       // A wrong place is refused before the nodes are asked.

@@ -248,7 +248,8 @@ function alive(pid: number): boolean {
  */
 function prune(layout: NodeLayout, kept: readonly (string | null)[]): void {
   const versions = kept.filter((version) => version !== null);
-  const [agents, runtimes] = [join(layout.home, 'agents'), join(layout.home, 'runtimes')];
+  const agents = join(layout.home, 'agents');
+  const runtimes = join(layout.home, 'runtimes');
   const inUse = versions.flatMap((version) => runtimeOf(join(agents, version)) ?? []);
   for (const [parent, names] of [
     [agents, versions],

@@ -14,7 +14,8 @@ export interface AgentParts {
 
 /** Throws when the agent of this node cannot be copied, or cannot run on a host with this processor (`uname -m`). */
 export function agentParts(machine: string | undefined): AgentParts {
-  const [agents, runtime] = [dirname(programFolder()), dirname(process.execPath)];
+  const agents = dirname(programFolder());
+  const runtime = dirname(process.execPath);
   const home = dirname(agents);
   if (basename(agents) !== 'agents' || dirname(dirname(runtime)) !== home)
     throw new Error('this agent was not installed, so it cannot be copied: install the agent on the host first');

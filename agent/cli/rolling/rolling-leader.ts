@@ -23,7 +23,8 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
   try {
     await context.clusterStatus();
     const begun = (await readRun(context.node.tree)).run;
-    const [{ node }, health] = [context, { isStuck: false }];
+    const { node } = context;
+    const health = { isStuck: false };
     if (begun !== null) await Promise.race([keepLease(node, begun.id, health), lead(node, new Leader(ports), health)]);
     return 0;
   } finally {

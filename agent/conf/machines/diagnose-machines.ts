@@ -22,7 +22,8 @@ export interface KnownCluster {
 /** The findings in the order of their lines. Never throws. */
 export function diagnoseMachines(text: string, { running, dialect, machines }: KnownCluster): Diagnostic[] {
   if (machines.length === 0) return [];
-  const [document, before] = [parse(text), parse(running)];
+  const document = parse(text);
+  const before = parse(running);
   if (exceeded(document) !== null) return [];
   const { found, report } = collector();
   const nodes = placedNodes(document, machines);

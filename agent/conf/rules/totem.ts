@@ -277,7 +277,8 @@ function checkPings(document: ConfDocument, report: Report): void {
   const { token } = effectiveTimers(document);
   for (const { entries } of sectionsAt(document, 'totem.interface')) {
     const find = (name: string): Entry | undefined => entries.findLast((entry) => entry.name === name);
-    const [interval, timeout] = [find('knet_ping_interval'), find('knet_ping_timeout')];
+    const interval = find('knet_ping_interval');
+    const timeout = find('knet_ping_timeout');
     const given = (entry: Entry | undefined): number => wholeNumber(entry?.value ?? null) ?? 0;
     const pongs = given(find('knet_pong_count')) || 2;
     const every = given(interval) || Math.floor(token / (pongs * 2));

@@ -24,9 +24,12 @@ const SAFE_TOKEN_MS = 3000;
 /** Returns the reason as a clause, or null when quorum holds. */
 export function quorumRisk(ring: Ring, { after, before, restarts }: ConfStep): string | null {
   if (restarts) return 'Corosync restarts';
-  const [old, next] = [parse(before), parse(after)];
-  const [oldConf, nextConf] = [model(old), model(next)];
-  const [oldKeys, nextKeys] = [cmapOf(old), cmapOf(next)];
+  const old = parse(before);
+  const next = parse(after);
+  const oldConf = model(old);
+  const nextConf = model(next);
+  const oldKeys = cmapOf(old);
+  const nextKeys = cmapOf(next);
   const changed = [...new Set([...oldKeys.keys(), ...nextKeys.keys()])].filter(
     (key) => oldKeys.get(key) !== nextKeys.get(key),
   );
@@ -37,7 +40,8 @@ export function quorumRisk(ring: Ring, { after, before, restarts }: ConfStep): s
   };
   const risky = changed.find((key) => !JUDGED.test(key) && !isOfNewLink(key));
   if (risky !== undefined) return `${risky} changes`;
-  const [oldTimers, nextTimers] = [effectiveTimers(old), effectiveTimers(next)];
+  const oldTimers = effectiveTimers(old);
+  const nextTimers = effectiveTimers(next);
   for (const timer of ['token', 'consensus'] as const)
     if (nextTimers[timer] < Math.min(oldTimers[timer], SAFE_TOKEN_MS))
       return `the ${timer} timeout falls below ${SAFE_TOKEN_MS} ms`;

@@ -96,7 +96,8 @@ export function judgeSelfFencing(ring: Ring, step: ConfStep, { keeper, nodes }: 
 
 /** Each node lengthens the token timeout a little (token_coefficient). That is worth a warning, and no reason to keep it out. */
 const isJoin = ({ after, before }: Pick<ConfStep, 'after' | 'before'>): boolean => {
-  const [old, next] = [model(parse(before)), model(parse(after))];
+  const old = model(parse(before));
+  const next = model(parse(after));
   const timers = ({ totem }: typeof old): string => [totem.token, totem.consensus, totem.tokenCoefficient].join();
   return next.nodelist.length > old.nodelist.length && timers(old) === timers(next);
 };
@@ -116,7 +117,8 @@ export function judgeProxmoxFencing(ring: Ring, step: ConfStep): Verdict {
     const refusal = `This change may cost the quorum: ${risk}. HA fences a node 60 s after it lost quorum. ${USE_MAINTENANCE_MODE}`;
     return { refusal, warnings: [] };
   }
-  const [old, next] = [fencingTimes({ conf: step.before }), fencingTimes({ conf: step.after })];
+  const old = fencingTimes({ conf: step.before });
+  const next = fencingTimes({ conf: step.after });
   if (next.ringS <= Math.max(old.ringS, PROXMOX_RING_S)) return SAFE;
   const slow = `After a failure the ring would stand still for ${next.ringS} s (token and consensus), and HA fences healthy nodes after 60 s. Keep it within ${PROXMOX_RING_S} s: lower token or token_coefficient.`;
   return isJoin(step) ? { refusal: null, warnings: [slow] } : { refusal: slow, warnings: [] };
@@ -128,7 +130,8 @@ export function judgeProxmoxFencing(ring: Ring, step: ConfStep): Verdict {
  */
 export function whyRollbackTooLate(confs: readonly string[], patienceS: number): string | null {
   const ringsS = confs.map((conf) => fencingTimes({ conf }).ringS + effectiveTimers(parse(conf)).token / 1000);
-  const [lostS, mostS] = [Math.ceil(Math.max(...ringsS)) + patienceS, 60 - PROXMOX_ROUND_S];
+  const lostS = Math.ceil(Math.max(...ringsS)) + patienceS;
+  const mostS = 60 - PROXMOX_ROUND_S;
   return lostS <= mostS
     ? null
     : `If this change cut the ring, its rollback would take ${lostS} s, and HA may fence a node after ${mostS} s without quorum. ${USE_MAINTENANCE_MODE}`;

@@ -17,7 +17,7 @@ import type { RingEffect, RingInput, RingPhase, RingView } from '../../totem/rin
 import type { EngineStatus, ReloadReport, Unsubscribe } from '../engine.ts';
 import { Listeners } from '../listeners.ts';
 import { localNode, type EngineNode, type EngineSettings } from '../settings.ts';
-import { linkStatuses, statusFrom } from './status.ts';
+import { linkStatuses, looksLike, statusFrom } from './status.ts';
 import { compareSettings } from './compare-settings.ts';
 import { ConfVersions, type EngineOptions } from './conf-versions.ts';
 import { DetourNews } from './detour-news.ts';
@@ -43,13 +43,12 @@ import { EngineWitness } from './witness.ts';
 const FIRST_DATAGRAM = 1100;
 /** Bytes that all nodes send in one rotation of the token, and the bounds of that number in packets. */
 const ROTATION_BYTES = 384 * 1024;
-const [MIN_WINDOW, MAX_WINDOW] = [32, 320];
+const MIN_WINDOW = 32;
+const MAX_WINDOW = 320;
 /** Most bytes that wait in the ring for the token. The rest waits in the groups, where a new ring can reorder it. */
 const RING_BACKLOG = 2 * ROTATION_BYTES;
 /** Milliseconds between two looks at the latency of the links, which clients are told. */
 const SHOW_INTERVAL = 1000;
-/** A change of latency that nobody needs to see. Microseconds. */
-const SMALL_US = 200;
 
 /** The first byte of a group message to one node. Other kinds are in conf-versions.ts and wire.ts. */
 const DIRECT = 66;
@@ -508,13 +507,6 @@ function directPacket(message: Uint8Array): Uint8Array {
   packet[0] = DIRECT;
   packet.set(message, 1);
   return packet;
-}
-
-/** Each new status costs every client some milliseconds, so that a latency counts as new when it has doubled or halved. */
-function looksLike(path: PathStatus, shown: PathStatus | undefined): boolean {
-  const [now, before] = [path.latencyUs ?? 0, shown?.latencyUs ?? 0];
-  const isSame = path.link === shown?.link && path.peer === shown.peer && path.state === shown.state;
-  return isSame && path.mtu === shown.mtu && now <= before * 2 + SMALL_US && before <= now * 2 + SMALL_US;
 }
 
 /** `asked`: window_size of corosync.conf, or null. */

@@ -31,7 +31,8 @@ export class FrameReader {
   *read(chunk: Buffer): Generator<unknown> {
     this.#bytes = Buffer.concat([this.#bytes, chunk]);
     while (this.#bytes.length >= HEAD) {
-      const [size, type] = [this.#bytes.readUInt32BE(0), this.#bytes[4]];
+      const size = this.#bytes.readUInt32BE(0);
+      const type = this.#bytes[4];
       if (size > MAX_FRAME_SIZE || type !== JSON_FRAME)
         throw new NotFrames(`a frame of type ${type} and ${size} bytes is not of this protocol`);
       if (this.#bytes.length < HEAD + size) return;

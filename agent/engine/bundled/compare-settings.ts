@@ -75,7 +75,8 @@ export function compareSettings(before: EngineSettings, after: EngineSettings, s
   const live: string[] = [];
   const needsRestart: string[] = [];
   const waits = (what: string, name: keyof typeof SETTINGS): void => {
-    const [old, next] = [before[name] ?? 'its default', after[name] ?? 'its default'];
+    const old = before[name] ?? 'its default';
+    const next = after[name] ?? 'its default';
     if (old !== next) needsRestart.push(`${what} changes from ${old} to ${next} ${when(SETTINGS[name])}`);
   };
   const tell = (what: string, old: string | number | null, next: string | number | null, unit = ''): void => {
@@ -93,7 +94,8 @@ export function compareSettings(before: EngineSettings, after: EngineSettings, s
   waits('ip_version', 'ipVersion');
   const encrypted = before.crypto !== 'none' || after.crypto !== 'none';
   if (before.crypto !== after.crypto && encrypted) {
-    const [off, on] = [after.crypto === 'none', before.crypto === 'none'];
+    const off = after.crypto === 'none';
+    const on = before.crypto === 'none';
     const what = on ? 'encryption starts' : off ? 'encryption ends' : `the cipher changes to ${after.crypto}`;
     needsRestart.push(
       `${what} when the engine restarts on every node at once; nodes with it and nodes without do not hear each other`,

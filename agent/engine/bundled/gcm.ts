@@ -29,9 +29,12 @@ interface OpenSsl {
 }
 
 /** EVP_CTRL_AEAD_GET_TAG and EVP_CTRL_AEAD_SET_TAG of openssl/evp.h. */
-const [GET_TAG, SET_TAG] = [0x10, 0x11];
+const GET_TAG = 0x10;
+const SET_TAG = 0x11;
 /** The last argument of EVP_CipherInit_ex. */
-const [OPENS, SEALS, AS_BEFORE] = [0, 1, -1];
+const OPENS = 0;
+const SEALS = 1;
+const AS_BEFORE = -1;
 const unused = new Uint8Array(16);
 const length = new Uint8Array(4);
 
@@ -68,7 +71,10 @@ function load(): OpenSsl | null {
 
 /** Compares with node:crypto: the program may have another library of that name. */
 function isRight(ssl: OpenSsl): boolean {
-  const [key, nonce, plain, head] = [new Uint8Array(32).fill(7), new Uint8Array(12).fill(5), new Uint8Array(33), 9];
+  const key = new Uint8Array(32).fill(7);
+  const nonce = new Uint8Array(12).fill(5);
+  const plain = new Uint8Array(33);
+  const head = 9;
   const datagram = new Uint8Array(head + plain.length + TAG_BYTES).fill(3);
   const cipher = createCipheriv('aes-256-gcm', key, nonce, { authTagLength: TAG_BYTES });
   cipher.setAAD(datagram.subarray(0, head));
@@ -102,7 +108,8 @@ class NativeKey implements GcmKey {
   }
 
   seal(nonce: Uint8Array, datagram: Uint8Array, head: number, plain: Uint8Array): void {
-    const [ssl, context] = [this.#ssl, this.#sealing];
+    const ssl = this.#ssl;
+    const context = this.#sealing;
     well(ssl.begin(context, null, null, null, nonce, AS_BEFORE));
     well(ssl.update(context, null, length, datagram, head));
     if (plain.length > 0) well(ssl.update(context, datagram.subarray(head), length, plain, plain.length));
@@ -111,7 +118,8 @@ class NativeKey implements GcmKey {
   }
 
   open(nonce: Uint8Array, datagram: Uint8Array, head: number): Uint8Array | null {
-    const [ssl, context] = [this.#ssl, this.#opening];
+    const ssl = this.#ssl;
+    const context = this.#opening;
     const end = datagram.length - TAG_BYTES;
     const plain = briefBytes(end - head);
     well(ssl.begin(context, null, null, null, nonce, AS_BEFORE));

@@ -27,7 +27,8 @@ import { DATA, groupMessage } from './group-messages.ts';
 import type { EngineCore, BundledEngine } from './bundled-engine.ts';
 import type { GroupUser } from './group-users.ts';
 
-const [FIRST_DELAY_MS, MAX_DELAY_MS] = [250, 15_000];
+const FIRST_DELAY_MS = 250;
+const MAX_DELAY_MS = 15_000;
 /** Bytes that wait for the ring, above which senders are told to wait. */
 const MAX_WAITING = 4 * 1024 * 1024;
 const POLL_MS = 5;

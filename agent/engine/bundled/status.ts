@@ -61,3 +61,14 @@ export function linkStatuses(paths: readonly PathStatus[], clock: number): LinkS
     latencyUs: latencyUs === null ? null : Math.round(latencyUs),
   }));
 }
+
+/** A change of latency that nobody needs to see. Microseconds. */
+const SMALL_US = 200;
+
+/** Each new status costs every client some milliseconds, so that a latency counts as new when it has doubled or halved. */
+export function looksLike(path: PathStatus, shown: PathStatus | undefined): boolean {
+  const now = path.latencyUs ?? 0;
+  const before = shown?.latencyUs ?? 0;
+  const isSame = path.link === shown?.link && path.peer === shown.peer && path.state === shown.state;
+  return isSame && path.mtu === shown.mtu && now <= before * 2 + SMALL_US && before <= now * 2 + SMALL_US;
+}

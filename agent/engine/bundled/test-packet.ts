@@ -13,7 +13,8 @@ const ALL_FLAGS = 15;
 /** Offset of the time at which it was sent, in the head. Milliseconds since 1970. */
 const SENT_AT = 48;
 /** Packets with a time outside of these years are no packets of the network test. Even a wrong clock is hardly outside of them. */
-const [EARLIEST, LATEST] = [0, Date.UTC(2200, 0)];
+const EARLIEST = 0;
+const LATEST = Date.UTC(2200, 0);
 
 /** Recognizes several packets too that the kernel has joined into one, and the empty ones that try the engine's port. */
 export function isTestPacket(bytes: Uint8Array): boolean {

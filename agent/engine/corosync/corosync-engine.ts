@@ -145,7 +145,8 @@ class CorosyncEngine implements GroupEngine {
     const { corosync } = this.#need();
     const text = this.#text();
     const wanted = listedNodes(text).configVersion;
-    const [started, loaded] = [this.#started, this.#loaded];
+    const started = this.#started;
+    const loaded = this.#loaded;
     let code = await corosync.reload();
     // "Overload, tell library to retry": exec/ipc_glue.c of Corosync. It also answers this while its ring is changing.
     for (const end = monotonicMs() + RELOAD_MS; code === CS.tryAgain && monotonicMs() < end;) {

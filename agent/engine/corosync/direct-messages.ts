@@ -21,7 +21,8 @@ import type { View } from '../engine.ts';
 import { ipVersionOf, listedNodes } from '../settings.ts';
 
 /** The first byte of a payload. A message of a group begins with DATA. */
-const [PING, PONG] = [Uint8Array.of(200), Uint8Array.of(201)];
+const PING = Uint8Array.of(200);
+const PONG = Uint8Array.of(201);
 /** Keeps these packets apart from those of the bundled engine, which has the same key. */
 const TAG = clusterTag('acks beside Corosync');
 

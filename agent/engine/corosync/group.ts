@@ -233,7 +233,8 @@ export class CpgGroup implements Group {
     // There is no view before the first ring is known, or while this node is not in the group.
     if (this.#ring === null || this.#members.length === 0) return;
     const ascending = (nodes: ReadonlySet<NodeId>): NodeId[] => [...nodes].sort((a, b) => a - b);
-    const [joined, left] = [ascending(this.#came), ascending(this.#went)];
+    const joined = ascending(this.#came);
+    const left = ascending(this.#went);
     this.#came.clear();
     this.#went.clear();
     this.#assembly.view();

@@ -6,7 +6,10 @@ import type { WitnessQuestion } from '../../quorum/witness.ts';
 import { readAnswer, TLS, type RingAnswer } from './wire.ts';
 
 /** Milliseconds. The question is repeated, so that a lost witness is noticed. */
-const [POLL_MS, REPEAT_MS, SILENT_MS, RETRY_MS] = [1_000, 2_000, 6_000, 1_000];
+const POLL_MS = 1_000;
+const REPEAT_MS = 2_000;
+const SILENT_MS = 6_000;
+const RETRY_MS = 1_000;
 
 export interface WitnessTarget {
   readonly host: string;

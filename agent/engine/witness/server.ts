@@ -69,7 +69,8 @@ export async function serveWitness(layout: NodeLayout, log: Log): Promise<Server
     const text = JSON.stringify(state.memory);
     if (text !== JSON.stringify(memory)) replaceFile(fileOf(layout, clusterName, 'json'), text, 0o600);
     known.state = state;
-    const [before, half] = [memory?.halves.length ?? 0, state.memory?.halves.at(-1)];
+    const before = memory?.halves.length ?? 0;
+    const half = state.memory?.halves.at(-1);
     if (half !== undefined && (state.memory?.halves.length ?? 0) > before)
       log('notice', `cluster ${clusterName}: the half with node ${half.members.join(', ')} goes on with this vote`);
     return { ...answer, ring: question.ring };

@@ -12,7 +12,8 @@ export function readRange(text: string): AddressRange | null {
   const [from = '', to, more] = text.split('-');
   if (more !== undefined) return null;
   if (to !== undefined) {
-    const [first, last] = [plainBits(from), plainBits(to)];
+    const first = plainBits(from);
+    const last = plainBits(to);
     if (first === null || last?.family !== first.family || last.bits < first.bits) return null;
     return { family: first.family, first: first.bits, last: last.bits };
   }

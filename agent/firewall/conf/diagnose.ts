@@ -230,7 +230,8 @@ function familiesOf(side: AddressMatch): ReadonlySet<4 | 6> {
 
 function isMixed({ source, target }: Match): boolean {
   if (source === null || target === null) return false;
-  const [from, to] = [familiesOf(source), familiesOf(target)];
+  const from = familiesOf(source);
+  const to = familiesOf(target);
   return from.size > 0 && to.size > 0 && ![...from].some((family) => to.has(family));
 }
 

@@ -199,7 +199,8 @@ function ruleOf(words: readonly Word[], all: Word): Rule | Unreadable {
   const [, macroName = '', macroAction = ''] = macro ?? [];
   const found = new Map<RuleOption, Word>();
   for (let index = 0; index < options.length; index += 2) {
-    const [name, value] = [options[index], options[index + 1]];
+    const name = options[index];
+    const value = options[index + 1];
     if (name === undefined) break;
     const plain = name.text.replace(/^--?/, '').toLowerCase();
     const option = SHORT.get(plain) ?? RULE_OPTIONS.find((one) => one === plain);

@@ -1,7 +1,10 @@
 /** Names and numbers of protocols and ports, from protocols(5) and services(5). */
 import { PROTOCOLS, SERVICES } from './netbase.ts';
 
-export const [ICMP, TCP, UDP, ICMPV6] = [1, 6, 17, 58];
+export const ICMP = 1;
+export const TCP = 6;
+export const UDP = 17;
+export const ICMPV6 = 58;
 /** The protocols that have ports: tcp, dccp, udp, sctp, udplite. */
 export const WITH_PORTS: readonly number[] = [6, 17, 33, 132, 136];
 
@@ -23,7 +26,8 @@ export interface PortRange {
 export function readPorts(text: string): PortRange[] | null {
   const ranges = text.split(',').map((part) => {
     const [from = '', to = from, more] = part.split(':');
-    const [first, last] = [readPort(from), readPort(to)];
+    const first = readPort(from);
+    const last = readPort(to);
     return more !== undefined || first === null || last === null || last < first ? null : { first, last };
   });
   return ranges.includes(null) ? null : ranges.filter((range) => range !== null);

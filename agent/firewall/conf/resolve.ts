@@ -224,7 +224,8 @@ export function resolveRule(
     return unknown(level, 'unknown-log-level', `"${level.text}" is no level: ${LOG_LEVELS.join(', ')}.`);
   const traffic = trafficOf(rule);
   if (!traffic.ok) return traffic;
-  const [source, target] = [sideOf(names, rule, 'source'), sideOf(names, rule, 'dest')];
+  const source = sideOf(names, rule, 'source');
+  const target = sideOf(names, rule, 'dest');
   if (!source.ok) return source;
   if (!target.ok) return target;
   const common = { file, line: rule.line, direction, action, iface, log: log ?? null };
@@ -239,7 +240,9 @@ function sideOf(names: Names, rule: Rule, side: 'source' | 'dest'): Result<Addre
 /** Returns null as the only traffic when the rule matches everything. */
 function trafficOf(rule: Rule): Result<readonly (Traffic | null)[], Unknown> {
   const { macro, options } = rule;
-  const [proto, toPort, fromPort] = [options.get('proto'), options.get('dport'), options.get('sport')];
+  const proto = options.get('proto');
+  const toPort = options.get('dport');
+  const fromPort = options.get('sport');
   const icmp = options.get('icmp-type');
   if (macro !== null) {
     const found = macroTraffic(macro.text);

@@ -45,7 +45,8 @@ function excluded(entries: readonly SetEntry[]): AddressRange[] {
     const [begin = 0, end = 0] = [range.first, range.last + 1n].map((cut) => pieceAt.get(cut.toString(16)));
     for (let piece = freeFrom(begin); piece < end; piece = freeFrom(piece)) {
       next[piece] = piece + 1;
-      const [first = 0n, after = 0n] = [cuts[piece], cuts[piece + 1]];
+      const first = cuts[piece] ?? 0n;
+      const after = cuts[piece + 1] ?? 0n;
       if (isExcluded) found.push({ family: range.family, first, last: after - 1n });
     }
   }

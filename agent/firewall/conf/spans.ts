@@ -20,7 +20,8 @@ export function spansOf(match: AddressMatch, family: 4 | 6): readonly Span[] {
 
 /** Tells whether one of the sorted spans holds all of `inner`. */
 export function holds(spans: readonly Span[], inner: Span): boolean {
-  let [low, high] = [0, spans.length];
+  let low = 0;
+  let high = spans.length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if ((spans[middle]?.last ?? 0n) < inner.last) low = middle + 1;

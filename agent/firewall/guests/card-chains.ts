@@ -68,13 +68,15 @@ function frameFilter({ card: { mac, senders }, plan: { etherTypes, filtersMac },
 function senderFilter({ card: { senders }, sets }: Card): string[] {
   if (senders === null) return [];
   return ([4, 6] as const).map((family) => {
-    const [allowed, ip] = [sets.addresses(senders, family), family === 4 ? 'ip' : 'ip6'];
+    const allowed = sets.addresses(senders, family);
+    const ip = family === 4 ? 'ip' : 'ip6';
     return `${allowed === null ? `meta protocol ${ip}` : `${ip} saddr != ${allowed}`} drop ${commentText('ipfilter')}`;
   });
 }
 
 function rulesAndPolicy(one: Card, way: Way): string[] {
-  const [policy, level] = [one.plan.policy[way], one.plan.log[way]];
+  const policy = one.plan.policy[way];
+  const level = one.plan.log[way];
   return [
     ...one.card.matches.filter(({ direction }) => direction === way).flatMap((match) => ruleLines(one, way, match)),
     ...(policy === 'ACCEPT' || level === null ? [] : [logOf(one, way, policy, level)]),

@@ -105,7 +105,9 @@ export function planGuest({
   vmid,
 }: GuestPlanRequest): Result<GuestPlan | 'off', GuestMistake> {
   if (cards.length === 0 || texts.guest === '') return ok('off');
-  const [cluster, host, guest] = [parseFirewall(texts.cluster), parseFirewall(texts.host), parseFirewall(texts.guest)];
+  const cluster = parseFirewall(texts.cluster);
+  const host = parseFirewall(texts.host);
+  const guest = parseFirewall(texts.guest);
   // A file with an error may have lost its "enable: 1" by that error, so only a correct file switches the firewall off.
   const inCluster = firstError(CLUSTER_FILE, texts.cluster, 'cluster.fw', texts.cluster);
   if (inCluster === null && !isSet(cluster, 'enable', false)) return ok('off');
@@ -126,7 +128,8 @@ export function planGuest({
   for (const card of cards) {
     const { slot } = card;
     const refuse = (reason: string): Result<never, GuestMistake> => err({ path: null, line: null, reason });
-    const [device, mac] = [readInterfaceName(card.device ?? ''), readMac(card.mac ?? '')];
+    const device = readInterfaceName(card.device ?? '');
+    const mac = readMac(card.mac ?? '');
     if (device === null) return refuse(`${slot} has firewall=1 and is on no bridge, where the rules would hold`);
     if (mac === null && filtersMac) return refuse(`${slot} has no hwaddr, which the MAC filter needs`);
     planned.push({
@@ -159,7 +162,10 @@ function firstError(path: string, text: string, file: Match['file'], cluster: st
 
 type GuestNames = Names & { readonly guest: FirewallFile };
 
-const [SOLICIT_ROUTER, ADVERTISE_ROUTER, SOLICIT_NEIGHBOUR, ADVERTISE_NEIGHBOUR] = [133, 134, 135, 136];
+const SOLICIT_ROUTER = 133;
+const ADVERTISE_ROUTER = 134;
+const SOLICIT_NEIGHBOUR = 135;
+const ADVERTISE_NEIGHBOUR = 136;
 
 const NO_ROUTER = given(
   'out',

@@ -54,7 +54,8 @@ export const addressOf = ({ resolved }: Pick<FlowFacts, 'resolved'>, word: strin
 
 function linksOf(facts: FlowFacts): { link: number; ends: NodeEnd[]; flows: Flow[] }[] {
   const document = parse(facts.conf);
-  const [conf, keys] = [model(document), cmapOf(document)];
+  const conf = model(document);
+  const keys = cmapOf(document);
   const isKnet = (conf.totem.transport ?? 'knet') === 'knet';
   return bundledLinks(conf, isKnet ? 'knet' : 'udpu').map(({ link, port }) => {
     const ends = conf.nodelist.flatMap(({ addresses, name, nodeId }) =>
@@ -191,7 +192,8 @@ export function flowWords(flows: readonly Flow[]): string {
   );
   const ways = [...kinds].map(([kind, all]) => {
     const at = (end: 'from' | 'to'): string => names(all.map((one) => one[end].node ?? one[end].address));
-    const [from, to] = [at('from'), at('to')];
+    const from = at('from');
+    const to = at('to');
     return { kind, way: from === to ? `between ${from}` : `from ${from} to ${to}` };
   });
   return [...Map.groupBy(ways, ({ way }) => way)]

@@ -77,24 +77,22 @@ const MULTICAST = addresses(['224.0.0.0/4', 'ff00::/8']);
 
 /** These rules come before every rule of a file. */
 export function alwaysLetThrough(around: Surroundings, ndp: boolean): Match[] {
-  const [nodes, near] = [addresses(around.nodes), addresses(around.localNetwork)];
-  const [fromNodes, toNodes] = [{ source: nodes }, { target: nodes }];
+  const nodes = addresses(around.nodes);
+  const near = addresses(around.localNetwork);
+  const fromNodes = { source: nodes };
+  const toNodes = { target: nodes };
   // Let the neighbouring networks in too. A new node tests the network before any file names it, and its ring packets arrive
   // before the news of its join.
   const fromNear = { source: { within: [...nodes.within, ...near.within], except: [] } };
   const toNear = { target: { within: [...nodes.within, ...near.within, ...MULTICAST.within], except: [] } };
   const ssh = around.sshPorts.map(port);
-  const [ring, others] = [
-    { traffic: traffic(UDP, { toPorts: around.clusterPorts }) },
-    { traffic: traffic(TCP, { toPorts: [...around.clusterPorts, ...ssh] }) },
-  ];
+  const ring = { traffic: traffic(UDP, { toPorts: around.clusterPorts }) };
+  const others = { traffic: traffic(TCP, { toPorts: [...around.clusterPorts, ...ssh] }) };
   const sctp = { traffic: traffic(SCTP, { toPorts: around.clusterPorts }) };
   const migration = around.migration === undefined ? null : addresses(around.migration);
   const everyWay = (['in', 'out'] as const).flatMap((direction) => [
-    ...[ICMP, ICMPV6].flatMap((protocol) =>
-      (ICMP_TYPES[protocol] ?? []).map((icmpType) =>
-        given(direction, ICMP_WHY, { traffic: traffic(protocol, { icmpType }) }),
-      ),
+    ...([ICMP, ICMPV6] as const).flatMap((protocol) =>
+      ICMP_TYPES[protocol].map((icmpType) => given(direction, ICMP_WHY, { traffic: traffic(protocol, { icmpType }) })),
     ),
     given(direction, ICMP_WHY, { traffic: traffic(IGMP) }),
     ...(ndp

@@ -92,7 +92,8 @@ export function judgeFiles(
   nodes: readonly string[],
   files: Record<'before' | 'after', FilesOf>,
 ): Verdict {
-  const [before, after] = [plansOf(files.before), plansOf(files.after)];
+  const before = plansOf(files.before);
+  const after = plansOf(files.after);
   const sure = seen.needed.filter(({ isUnsure }) => isUnsure !== true);
   const { added, old } = byAge(blockedByPlans(sure, after), blockedByPlans(sure, before));
   const blocked = new Set([...added, ...old].map(({ flow }) => flow));

@@ -63,7 +63,8 @@ export function planFirewall(texts: FirewallTexts, around: Surroundings): Result
     const wrong = diagnoseFirewall(text, { file, cluster: texts.cluster }).find(({ severity }) => severity === 'error');
     if (wrong !== undefined) return err({ file, line: wrong.line, message: wrong.message });
   }
-  const [cluster, host] = [parseFirewall(texts.cluster), parseFirewall(texts.host)];
+  const cluster = parseFirewall(texts.cluster);
+  const host = parseFirewall(texts.host);
   if (!isOnIn(cluster, host)) return ok('off');
   const names = namesOf(cluster, around);
   const matches: Match[] = [];
@@ -82,7 +83,8 @@ export function planFirewall(texts: FirewallTexts, around: Surroundings): Result
 
 /** The plan of files that are being edited: it leaves out the lines with errors, and takes the firewall for switched on. */
 export function draftPlan(texts: FirewallTexts, around: Surroundings): FirewallPlan {
-  const [names, host] = [namesOf(parseFirewall(texts.cluster), around), parseFirewall(texts.host)];
+  const names = namesOf(parseFirewall(texts.cluster), around);
+  const host = parseFirewall(texts.host);
   const lines = [...linesOf(names, 'host.fw', host.rules), ...linesOf(names, 'cluster.fw', names.cluster.rules)];
   return planWith(
     names,

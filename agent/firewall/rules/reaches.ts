@@ -51,7 +51,8 @@ export function readDestination(text: string, family: 4 | 6): Destination | null
   if (text.toLowerCase() === 'ping')
     return { protocol: family === 4 ? ICMP : ICMPV6, port: null, icmpType: family === 4 ? 8 : 128 };
   const [name = '', given = 'tcp', more] = text.split('/');
-  const [protocol, ports] = [readProtocol(given), readPorts(name)];
+  const protocol = readProtocol(given);
+  const ports = readPorts(name);
   const [range] = ports ?? [];
   if (more !== undefined || protocol === null || range === undefined || ports?.length !== 1) return null;
   return range.first === range.last ? { protocol, port: range.first, icmpType: null } : null;

@@ -161,7 +161,8 @@ function withinCeph(facts: Facts, text: string): Flow[] {
   const known = monitors.flatMap(({ host, port }) =>
     addressOf(facts, host).map((one) => [endAt(facts, one), port] as const),
   );
-  const [own, outside] = [known.filter(([{ node }]) => node !== null), known.filter(([{ node }]) => node === null)];
+  const own = known.filter(([{ node }]) => node !== null);
+  const outside = known.filter(([{ node }]) => node === null);
   // Where all monitors are elsewhere, the nodes are only clients. Without a network, a daemon takes the address of its way to a monitor.
   const isClient = outside.length > 0 && own.length === 0;
   const first = own[0]?.[0].address;

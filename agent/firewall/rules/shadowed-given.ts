@@ -43,7 +43,8 @@ export interface BlockedFlow {
 function planOf(node: ReturnType<FilesOf>): FirewallPlan | 'off' | null {
   if (node === null) return null;
   const { around, isOurs = false, texts } = node;
-  const [cluster, host] = [parseFirewall(texts.cluster), parseFirewall(texts.host)];
+  const cluster = parseFirewall(texts.cluster);
+  const host = parseFirewall(texts.host);
   if (!isOnIn(cluster, host)) return 'off';
   if (isOurs) return draftPlan(texts, around);
   const rules = [...host.rules, ...cluster.rules, ...cluster.groups.flatMap((group) => group.rules)];
@@ -126,7 +127,8 @@ interface Blocked {
 }
 
 export function shadowedGiven(edited: EditedFile): Diagnostic[] {
-  const [cluster, host] = [parseFirewall(edited.texts.cluster), parseFirewall(edited.texts.host)];
+  const cluster = parseFirewall(edited.texts.cluster);
+  const host = parseFirewall(edited.texts.host);
   if (!isOnIn(cluster, host)) return [];
   const own = edited.file === 'host.fw' ? host : cluster;
   const lines = linesOf(namesOf(cluster, edited.around), edited.file, own.rules);

@@ -90,7 +90,8 @@ async function backUp(
   await noteOfNumber(ports, vmid, { kind: 'backed-up' });
   const stem = join(folder, backupStem(kind, vmid, clock.now()));
   const path = `${stem}${archiveEnding(kind, request.compress)}`;
-  const [partial, own] = [`${stem}.dat`, `${stem}.tmp`];
+  const partial = `${stem}.dat`;
+  const own = `${stem}.tmp`;
   const reach = (phase: BackupPhase): Promise<void> => hook(phase, path);
   const archive = async (locked: HeldGuest, say: Say): Promise<void> => {
     if (await exists(path)) throw new Error(`${path} exists already`);

@@ -80,10 +80,14 @@ async function readJob(
   output: JobOutput,
 ): Promise<Job> {
   const reading = new Reading(VZDUMP_TABLE, options);
-  const [storage, dumpdir, pool] = [reading.text('storage'), reading.text('dumpdir'), reading.text('pool')];
+  const storage = reading.text('storage');
+  const dumpdir = reading.text('dumpdir');
+  const pool = reading.text('pool');
   const excluded = wordsOf(reading.text('exclude') ?? '').map(Number);
   const isAll = reading.isOn('all') || (excluded.length > 0 && pool === null);
-  const [count, mode, compress] = [reading.number('maxfiles'), reading.text('mode'), reading.text('compress')];
+  const count = reading.number('maxfiles');
+  const mode = reading.text('mode');
+  const compress = reading.text('compress');
   const rules = reading.text('prune-backups') ?? (count === null ? null : `keep-last=${count}`);
   const request: Job['request'] = {
     to: dumpdir === null ? (storage ?? 'local') : resolve(dumpdir),
@@ -93,7 +97,9 @@ async function readJob(
     isProtected: reading.isOn('protected'),
     excludedPaths: reading.text('exclude-path')?.split('\n') ?? [],
   };
-  const [notes, script, only] = [reading.text('notes-template'), reading.text('script'), reading.text('node')];
+  const notes = reading.text('notes-template');
+  const script = reading.text('script');
+  const only = reading.text('node');
   const waitMs = (reading.number('lockwait') ?? 180) * 60_000;
   reading.isOn('quiet');
   if (storage !== null && dumpdir !== null)

@@ -69,7 +69,8 @@ export async function openVma(source: AsyncIterable<Buffer>): Promise<OpenVma> {
   const disks = new Map<number, StoredDisk>();
   for (let id = 1; id <= MAX_DISKS; id++) {
     const at = AT.disks + 32 * id;
-    const [name, size] = [nameAt(header.readUInt32BE(at)), Number(header.readBigUInt64BE(at + 8))];
+    const name = nameAt(header.readUInt32BE(at));
+    const size = Number(header.readBigUInt64BE(at + 8));
     if (name !== null && size > 0) disks.set(id, { name, size });
   }
   return {

@@ -106,7 +106,8 @@ const macsOf = ({ options }: GuestConf): string[] =>
 /** Compares by the best mark that both files have. */
 function compared(own: GuestConf, other: GuestConf): { by: 'id' | 'MAC address' | 'name'; isSame: boolean } {
   if (idOf(own) !== undefined && idOf(other) !== undefined) return { by: 'id', isSame: idOf(own) === idOf(other) };
-  const [ours, theirs] = [macsOf(own), macsOf(other)];
+  const ours = macsOf(own);
+  const theirs = macsOf(other);
   if (ours.length > 0 && theirs.length > 0)
     return { by: 'MAC address', isSame: ours.some((mac) => theirs.includes(mac)) };
   const nameIn = ({ options }: GuestConf): string | undefined => options.get('name') ?? options.get('hostname');

@@ -24,7 +24,8 @@ export function makeTemplate(
   { by }: { readonly by?: string | undefined },
   watcher: Watcher,
 ): Promise<void> {
-  const [title, command] = [`Convert ${nameOf(named)} to a template`, `${toolOf(named)} template ${named.vmid}`];
+  const title = `Convert ${nameOf(named)} to a template`;
+  const command = `${toolOf(named)} template ${named.vmid}`;
   return stepThroughGate(ports, named, { operation: 'template', title, command, by }, watcher, async (guest) => {
     await ensureGuestService(self);
     if ((await asTemplate(ports, guest)) === guest) throw new Error("you can't convert a template to a template");

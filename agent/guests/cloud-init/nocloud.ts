@@ -78,7 +78,8 @@ function networkConfig(settings: VmSettings, guest: Identity, resolver: Resolver
     '      subnets:',
     ...subnetsOf(address).map((line) => `      ${line}`),
   ]);
-  const [servers, domains] = [cloudInit.nameservers ?? resolver.servers, cloudInit.searchDomains ?? resolver.domains];
+  const servers = cloudInit.nameservers ?? resolver.servers;
+  const domains = cloudInit.searchDomains ?? resolver.domains;
   const list = (key: string, values: readonly string[]): string[] =>
     values.length === 0 ? [`      ${key}: []`] : [`      ${key}:`, ...values.map((one) => `      - ${inQuotes(one)}`)];
   const names =

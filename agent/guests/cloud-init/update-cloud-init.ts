@@ -27,7 +27,8 @@ export function updateCloudInit(
   watcher: Watcher,
 ): Promise<readonly string[]> {
   const { vmid } = named;
-  const [title, command] = [`Generate the cloud-init drive of ${nameOf(named)}`, `qm cloudinit update ${vmid}`];
+  const title = `Generate the cloud-init drive of ${nameOf(named)}`;
+  const command = `qm cloudinit update ${vmid}`;
   return stepThroughGate(ports, named, { operation: 'cloudinit', title, command, by }, watcher, async (guest, say) => {
     const { conf, path: file } = guest;
     const settings = vmSettings(conf);

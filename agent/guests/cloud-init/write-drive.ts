@@ -72,7 +72,9 @@ export async function writeDrive(settings: VmSettings, drive: VmDisk, place: See
   if (Buffer.byteLength(Object.values(seed).join('')) > MAX_SEED_BYTES)
     throw new Error('cicustom: the snippets have more than 3 MiB together');
   const folder = join(place.run, `cloud-init-${place.vmid}`);
-  const [files, image, draft] = [join(folder, 'files'), join(folder, 'iso'), join(dirname(path), `.${basename(path)}`)];
+  const files = join(folder, 'files');
+  const image = join(folder, 'iso');
+  const draft = join(dirname(path), `.${basename(path)}`);
   await withProcessLock(`cloud-init-${place.vmid}`, `the cloud-init drive of VM ${place.vmid}`, async () => {
     try {
       mkdirSync(files, { recursive: true, mode: 0o700 });

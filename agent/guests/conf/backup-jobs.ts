@@ -99,7 +99,9 @@ export function dueJobs({ isFirst, jobs, memory, node, nowMs }: DueView): {
   readonly memory: Readonly<Record<string, JobMemory>>;
   readonly faults: readonly string[];
 } {
-  const [due, faults, next]: [BackupJob[], string[], Record<string, JobMemory>] = [[], [], {}];
+  const due: BackupJob[] = [];
+  const faults: string[] = [];
+  const next: Record<string, JobMemory> = {};
   const unread = jobs[0]?.unread ?? null;
   if (unread !== null) faults.push(unreadJobs(unread));
   for (const job of jobs) {

@@ -64,7 +64,10 @@ export function cloudInitIn(reading: Reading): CloudInit {
 }
 
 function ipConfigOf(index: number, part: Reading): IpConfig {
-  const [ip, ip6, gateway, gateway6] = [part.text('ip'), part.text('ip6'), part.text('gw'), part.text('gw6')];
+  const ip = part.text('ip');
+  const ip6 = part.text('ip6');
+  const gateway = part.text('gw');
+  const gateway6 = part.text('gw6');
   if (part.faults.length === 0 && gateway !== null && ip?.includes('/') !== true)
     part.fault('a gateway needs a fixed address, as in ip=192.0.2.10/24,gw=192.0.2.1');
   if (part.faults.length === 0 && gateway6 !== null && ip6?.includes('/') !== true)

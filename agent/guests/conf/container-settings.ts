@@ -136,7 +136,9 @@ function pointOf(slot: string, part: Reading): MountPoint {
 }
 
 function networkOf(slot: string, index: number, part: Reading): ContainerNetwork {
-  const [ip, ip6, bridge] = [part.text('ip'), part.text('ip6'), part.text('bridge')];
+  const ip = part.text('ip');
+  const ip6 = part.text('ip6');
+  const bridge = part.text('bridge');
   return {
     slot,
     index,

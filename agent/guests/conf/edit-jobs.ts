@@ -60,7 +60,8 @@ export function editJob(file: Buffer, { id, options, seen }: JobChange, storageC
 
 function storageFault({ node, options }: BackupJob, storageCfg: string): string | null {
   if (options.has('dumpdir')) return options.has('storage') ? 'it has both a storage and a dumpdir' : null;
-  const [storages, id] = [readStorages(storageCfg), options.get('storage') ?? 'local'];
+  const storages = readStorages(storageCfg);
+  const id = options.get('storage') ?? 'local';
   const found = usableStorage(storages, id, node ?? storages.find((one) => one.id === id)?.nodes[0] ?? '');
   if (!found.ok) return found.error;
   return contentOf(found.value).includes('backup') ? null : `the storage ${id} takes no backups`;

@@ -34,8 +34,10 @@ export function readGuest(text: string): GuestConf {
   const end = endOfOptions(lines);
   const options = new Map<string, string>();
   const lineOfOption = new Map<string, string>();
-  const [raw, inSections]: [Option[], Option[]] = [[], []];
-  const [notes, unread]: [string[], string[]] = [[], []];
+  const raw: Option[] = [];
+  const inSections: Option[] = [];
+  const notes: string[] = [];
+  const unread: string[] = [];
   for (const [index, whole] of lines.entries()) {
     const line = whole.trim();
     const [, key, value = ''] = OPTION.exec(line) ?? [];
@@ -74,7 +76,8 @@ export function withoutSections(text: string): string {
 export function sectionsOf(text: string): { name: string; isSnapshot: boolean; body: string }[] {
   const sections: ReturnType<typeof sectionsOf> = [];
   for (const line of linesOf(text)) {
-    const [name, last] = [sectionOf(line), sections.at(-1)];
+    const name = sectionOf(line);
+    const last = sections.at(-1);
     if (name !== null) sections.push({ name, isSnapshot: !SPECIAL.test(name), body: '' });
     else if (last !== undefined) last.body += `${line}\n`;
   }

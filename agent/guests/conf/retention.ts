@@ -42,7 +42,8 @@ const PERIODS: Readonly<Record<Key, (at: Date) => string>> = {
 export function superfluous<T extends { readonly atMs: number }>(backups: readonly T[], retention: Retention): T[] {
   if (retention === null) return [];
   const newestFirst = [...backups].sort((a, b) => b.atMs - a.atMs);
-  const [kept, passed] = [new Set<T>(), new Set<T>()];
+  const kept = new Set<T>();
+  const passed = new Set<T>();
   for (const key of KEYS) {
     const count = retention.get(key) ?? 0;
     if (count === 0) continue;

@@ -97,7 +97,8 @@ export const contentOf = ({ content, path }: Storage): readonly string[] =>
   content.length === 0 && path !== null ? ALL_CONTENT : content.filter((one) => one !== 'none');
 
 function nfsIn(reading: Reading): Storage['nfs'] {
-  const [server, folder] = [reading.text('server'), reading.text('export')];
+  const server = reading.text('server');
+  const folder = reading.text('export');
   if (server !== null && folder !== null) return { server, export: folder, options: reading.text('options') };
   reading.fault('it needs a server and an export');
   return null;

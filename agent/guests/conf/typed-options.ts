@@ -53,7 +53,8 @@ export function typedOptions(
 
 function withAddress(kind: GuestKind, value: string, former: string, dice: Dice): string {
   const key = kind === 'vm' ? 'model' : 'name';
-  const [parts, before] = [new Map(readProperties(value, key)), readProperties(former, key)];
+  const parts = new Map(readProperties(value, key));
+  const before = readProperties(former, key);
   const isAddress = (text: string | undefined): text is string => /^[0-9a-f]{2}(?::[0-9a-f]{2}){5}$/i.test(text ?? '');
   const kept = [...before.values()].find(isAddress);
   if ([...parts.values()].some(isAddress)) return value;

@@ -37,7 +37,8 @@ export function faultsOfFile(path: string, text: string, behind: string): string
 function jobFaults(text: string, userCfg: string): string[] {
   const { unread } = readSections(text);
   const ofJobs = readJobs(text).flatMap(({ fault, id, isEnabled, options, schedule }) => {
-    const [event, pool] = [readCalendarEvent(schedule), options.get('pool')];
+    const event = readCalendarEvent(schedule);
+    const pool = options.get('pool');
     const noPool = pool !== undefined && guestsOfPool(userCfg, pool) === null ? `user.cfg has no pool ${pool}` : null;
     const why = fault ?? (event.ok ? noPool : event.error);
     return why === null || !isEnabled ? [] : [`the job ${id} makes no backup: ${why}`];

@@ -69,7 +69,8 @@ export function withMeantDisks(
 ): { readonly options: ReadonlyMap<string, string>; readonly notes: readonly string[] } {
   const stemOf = (volume: string): string => volume.replace(/:[0-9]+\//, ':').replace(/\.(?:raw|qcow2|vmdk)$/, '');
   const present = namedVolumes(conf, 'vm');
-  const [meant, notes]: [Map<string, string>, string[]] = [new Map(options), []];
+  const meant: Map<string, string> = new Map(options);
+  const notes: string[] = [];
   for (const { slot, volume } of volumesAmong(options, 'vm')) {
     const own = present.find(
       (one) => (isUnusedSlot(one.slot) || one.slot === slot) && stemOf(one.volume) === stemOf(volume),
@@ -91,7 +92,8 @@ export function withKeptDisks(
   exists: (volume: string) => boolean,
 ): { readonly options: ReadonlyMap<string, string>; readonly notes: readonly string[] } {
   const first = firstPart(kind);
-  const [kept, notes]: [Map<string, string>, string[]] = [new Map(options), []];
+  const kept: Map<string, string> = new Map(options);
+  const notes: string[] = [];
   for (const { slot, volume } of namedVolumes(conf, kind).filter(isDiskOfStorage)) {
     const read = newDisk(slot, options.get(slot) ?? '', first);
     const wanted = read.ok ? read.value : null;
@@ -132,7 +134,8 @@ export function overFormer(
   { sources, text }: Restored,
 ): { readonly text: string; readonly replaced: readonly string[]; readonly kept: readonly string[] } {
   const conf = readGuest(former);
-  const [present, inSnapshots] = [namedVolumes(conf, kind), snapshotVolumes(conf, kind)];
+  const present = namedVolumes(conf, kind);
+  const inSnapshots = snapshotVolumes(conf, kind);
   const stays = new Set([...inSnapshots, ...namedVolumes(readGuest(text), kind)].map(({ volume }) => volume));
   const isReplaced = ({ isBackedUp, slot, volume }: NamedVolume): boolean =>
     isBackedUp && sources.get(slot) === volume && !stays.has(volume);

@@ -102,7 +102,8 @@ const MAX_PROCESSORS = 255;
 /** Fails with a sentence that names the option. */
 export function vmSettings(conf: GuestConf): Result<VmSettings, string> {
   const reading = new Reading(VM_TABLE, conf.options);
-  const [cores, sockets] = [reading.number('cores') ?? 1, reading.number('sockets') ?? 1];
+  const cores = reading.number('cores') ?? 1;
+  const sockets = reading.number('sockets') ?? 1;
   if (cores * sockets > MAX_PROCESSORS)
     reading.fault(`cores: a machine has at most ${MAX_PROCESSORS} in all its sockets`);
   const disks = disksIn(reading);

@@ -109,7 +109,8 @@ export function containerRunner(host: GuestHost): GuestRunner {
     const paths = await pathsOf(await storages(), host.node, [settings.root, ...settings.mounts]);
     const bridges = await bridgesFor(networks);
     const folderOf = async ({ options, slot, volume }: MountPoint): Promise<string> => {
-      const [source, at] = [paths.get(volume) ?? volume, join(folder(vmid), slot === 'rootfs' ? 'root' : slot)];
+      const source = paths.get(volume) ?? volume;
+      const at = join(folder(vmid), slot === 'rootfs' ? 'root' : slot);
       if ((await factsOf(source)).kind === 'folder') return source;
       mkdirSync(at, { recursive: true });
       await mountVolume(source, at, options);
@@ -141,7 +142,8 @@ export function containerRunner(host: GuestHost): GuestRunner {
       processors: cgroups.controllers.includes('cpuset') ? await processorsFor(settings.cores) : [],
       setsAddresses,
     };
-    const [file, log] = [join(folder(vmid), 'config'), join(folder(vmid), 'log')];
+    const file = join(folder(vmid), 'config');
+    const log = join(folder(vmid), 'log');
     writeFileSync(file, containerConf(settings, place));
     writeFileSync(join(folder(vmid), 'started.conf'), text, { mode: 0o600 });
     rmSync(log, { force: true });

@@ -18,7 +18,8 @@ export function transferFile(
 ): Promise<void> {
   const { by, inside, outside } = request;
   const [from, to, word] = way === 'push' ? [outside, inside, 'to'] : [inside, outside, 'from'];
-  const [title, command] = [`Copy ${from} ${word} ${nameOf(named)}`, `pct ${way} ${named.vmid} ${from} ${to}`];
+  const title = `Copy ${from} ${word} ${nameOf(named)}`;
+  const command = `pct ${way} ${named.vmid} ${from} ${to}`;
   return stepThroughGate(ports, named, { operation: way, title, command, by }, watcher, async (guest) => {
     // The copy is a process in the container like any other, so no operation waits for it.
     await guest.endTurn();

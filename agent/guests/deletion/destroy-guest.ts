@@ -65,7 +65,8 @@ async function destroy(
     watcher,
   );
   const { left, paths } = await procedure.step('check', async () => {
-    const [isInHa, storages] = [haGuest(vmid) !== null, await storagesOf(tree)];
+    const isInHa = haGuest(vmid) !== null;
+    const storages = await storagesOf(tree);
     // The state counts last, because `force` stops the guest only when nothing else speaks against it.
     refuse(destroyObstacle({ ...guest, isInHa, isOff: true }, storages));
     const refusal = withSnapshots ? null : whyKeepSnapshots(guest);
@@ -105,7 +106,8 @@ async function disksToDelete(
   storages: readonly Storage[],
   unreferenced: boolean,
 ): Promise<{ readonly paths: readonly string[]; readonly left: readonly string[] }> {
-  const [paths, left]: [string[], string[]] = [[], []];
+  const paths: string[] = [];
+  const left: string[] = [];
   for (const { isCdrom, volume } of [...namedVolumes(conf, kind), ...snapshotVolumes(conf, kind)]) {
     if ((isCdrom && !isCloudInitDrive(volume)) || volume.startsWith('/')) continue;
     const found = findVolume(storages, volume, node);

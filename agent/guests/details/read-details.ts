@@ -46,7 +46,8 @@ export async function readDetails(ports: GuestPorts, vmid: number, triesSsh: boo
 }
 
 /** A guest is asked for its addresses again after this time, and sooner while it has told none. Milliseconds. */
-const [ASK_AGAIN_MS, ASK_SILENT_MS] = [60_000, 15_000];
+const ASK_AGAIN_MS = 60_000;
+const ASK_SILENT_MS = 15_000;
 
 interface Told {
   readonly pid: number | null;

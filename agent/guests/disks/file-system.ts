@@ -16,7 +16,8 @@ export interface NewFileSystem {
 }
 
 export async function makeFileSystem({ bytes, idMap, isShared, path }: NewFileSystem): Promise<void> {
-  const [owner, group] = [rootIn(idMap, 'u'), rootIn(idMap, 'g')];
+  const owner = rootIn(idMap, 'u');
+  const group = rootIn(idMap, 'g');
   if (path.endsWith('.subvol')) return setOwner(path, owner, group);
   await setSize(path, bytes);
   const guard = isShared ? ['-O', 'mmp'] : [];

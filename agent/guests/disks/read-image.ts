@@ -78,7 +78,8 @@ export async function* piecesOf(
         const extent = used[index];
         if (extent === undefined || extent.start >= end) break;
         whole ??= Buffer.alloc(end - at);
-        const [from, to] = [Math.max(at, extent.start), Math.min(end, endOf(extent))];
+        const from = Math.max(at, extent.start);
+        const to = Math.min(end, endOf(extent));
         await fill(whole.subarray(from - at, to - at));
       }
       for (let from = at; from < end; from += length)

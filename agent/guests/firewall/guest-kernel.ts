@@ -40,7 +40,8 @@ const isSwitchedOn = (path: string): boolean => existsSync(path) && readFileSync
 
 /** `run`: a folder that is gone after a restart of the machine. */
 export function guestKernel(run: string): GuestKernel {
-  const [note, script] = [join(run, 'guest-firewalls.json'), join(run, 'guest-firewalls.nft')];
+  const note = join(run, 'guest-firewalls.json');
+  const script = join(run, 'guest-firewalls.nft');
   return {
     loaded: () => {
       const noted = loadedGuests.parse(JSON.parse(readFileOrNull(note)?.toString('utf8') ?? '{}'));

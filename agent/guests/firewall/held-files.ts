@@ -53,7 +53,8 @@ export async function holdEarlierFiles(
   if (status?.synced !== true || status.writability.kind !== 'writable') return false;
   const published = [...(await allPublished(tree)).values()];
   for (const vmid of (await namesIn(tree, 'firewall')).flatMap((name) => guestOfFile(`firewall/${name}`) ?? [])) {
-    const [path, version] = [noteOf(vmid), await versionOf(tree, vmid)];
+    const path = noteOf(vmid);
+    const version = await versionOf(tree, vmid);
     // A node that was upgraded before this one follows the file already.
     if (version === null || published.some(({ firewalls }) => firewalls?.[vmid] !== undefined)) continue;
     await makeFoldersAbove(tree, path);

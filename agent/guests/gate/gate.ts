@@ -129,7 +129,8 @@ export async function operationOn(named: NamedGuest): Promise<string | null> {
 /** Another guest has the number. The words are those of Proxmox VE. */
 export class NumberTaken extends Error {
   constructor({ operation }: Intent, wanted: NamedGuest, owner: GuestFile | null) {
-    const [verb, place] = [operation === 'restore' ? 'restore' : 'create', owner && ` on node '${owner.node}'`];
+    const verb = operation === 'restore' ? 'restore' : 'create';
+    const place = owner && ` on node '${owner.node}'`;
     super(`unable to ${verb} ${nameOf(wanted)} - ${nameOf(owner ?? wanted)} already exists${place ?? ''}`);
   }
 }
@@ -194,7 +195,8 @@ async function awaitTurn(
   passage: Passage,
   { onStep, signal }: Watcher,
 ): Promise<{ readonly unlock: Unlock } | { readonly seen: GuestFile | null }> {
-  const [name, begunMs] = [turnOf(named), clock.monotonic()];
+  const name = turnOf(named);
+  const begunMs = clock.monotonic();
   let step: Step | null = null;
   let state: Step['state'] = 'done';
   try {
@@ -205,7 +207,8 @@ async function awaitTurn(
       const holder = await holderOf(name);
       const seen = await findGuest(tree, named.vmid);
       if (!waits(passage, holder, seen?.conf.options.get('lock'))) return { seen };
-      const [waitedMs, other] = [clock.monotonic() - begunMs, holder === null ? '' : ` (${holder})`];
+      const waitedMs = clock.monotonic() - begunMs;
+      const other = holder === null ? '' : ` (${holder})`;
       if (waitedMs >= (passage.waitMs ?? Infinity))
         throw new Error(`${nameOf(named)} is busy with another operation${other} - got timeout`);
       if (step !== null || waitedMs < SILENT_MS) continue;

@@ -73,7 +73,8 @@ export function movesOf(
 ): Move[] {
   return now.flatMap((resource): Move[] => {
     const { id, name, nodes, vmid } = resource;
-    const [from, to = null] = [nodes[0], after.get(id)?.[0]];
+    const from = nodes[0];
+    const to = after.get(id)?.[0] ?? null;
     // The copies of a clone do not move, and a guest that a person stops at this moment is meant to stop.
     if (from === undefined || nodes.length > 1 || to === from || !resource.isWanted) return [];
     return concerns(resource) || to !== (without.get(id)?.[0] ?? null) ? [{ id, name, vmid, from, to }] : [];
@@ -85,7 +86,8 @@ export async function checkMove({ node, peers }: MovePorts, { from, name, to, vm
   const said = (reason: string | null): Verdict => ({ reason, busyWith: null });
   if (vmid === null) return said(null);
   if (to === null) return said('no other node may run it. Shut it down first, or migrate it with its disks');
-  const [command, options] = [['check-move', name, to] as const, { timeoutMs: CHECK_MS }];
+  const command = ['check-move', name, to] as const;
+  const options = { timeoutMs: CHECK_MS };
   try {
     const ran = await (from === node
       ? tryProgram(AGENT_PROGRAM, command, options)

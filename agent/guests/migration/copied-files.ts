@@ -30,7 +30,8 @@ export async function sendFile(
   const unpack = ['tar', '--extract', '--preserve-permissions', '--same-owner', ...ATTRIBUTES];
   const script = `exec ${quoteAll([...unpack, '-C', arrivalFolder(to, id)])}`;
   const started = await peers.start(node, script, { through: [address], timeoutMs: DISK_JOB_MS, signal });
-  const [sender, receiver] = [boundProgram('tar', pack), mustSucceed('ssh', started)];
+  const sender = boundProgram('tar', pack);
+  const receiver = mustSucceed('ssh', started);
   receiver.child.stdout.resume();
   const stop = (): void => {
     sender.child.kill();

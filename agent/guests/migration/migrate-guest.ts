@@ -325,7 +325,8 @@ async function copy({ arrival, guest, plan, ports, target }: Migration, say: Say
 async function end({ arrival, guest, request, ports, target }: Migration, failure: Error | null): Promise<void> {
   const { clock, node, tree } = ports;
   const { vmid } = guest;
-  const [name, last] = [nameOf(guest), clock.monotonic() + END_MS];
+  const name = nameOf(guest);
+  const last = clock.monotonic() + END_MS;
   let isLost = false;
   void target.lost.then(() => (isLost = true));
   let trouble = '';

@@ -54,11 +54,9 @@ export function planVolumes(
   storages: readonly Storage[],
   route: MigrationRoute,
 ): Result<MigrationPlan, string> {
-  const [copied, needed, shared]: [
-    MigratingVolume[],
-    MigrationPlan['needed'][number][],
-    MigrationPlan['shared'][number][],
-  ] = [[], [], []];
+  const copied: MigratingVolume[] = [];
+  const needed: MigrationPlan['needed'][number][] = [];
+  const shared: MigrationPlan['shared'][number][] = [];
   // A disk that only a snapshot has must come along too, and one that two drives name is copied once.
   const named = [...namedVolumes(conf, kind), ...snapshotVolumes(conf, kind).filter(({ isCdrom }) => !isCdrom)];
   const once = named.filter(({ volume }, index) => named.findIndex((one) => one.volume === volume) === index);

@@ -47,6 +47,7 @@ export function jobProgress(text: string): { readonly done: number; readonly tot
     const [, digits, unit = ''] = new RegExp(`^${name}:\\s+([0-9.]+)\\s+(\\w+)`, 'm').exec(text) ?? [];
     return digits === undefined ? null : Number(digits) * 1024 ** Math.max(0, UNITS.indexOf(unit));
   };
-  const [done, total] = [value('Data processed'), value('Data total')];
+  const done = value('Data processed');
+  const total = value('Data total');
   return done === null || total === null ? null : { done, total };
 }

@@ -233,7 +233,8 @@ async function reachUnused(guest: GuestFile, remove: readonly string[], storages
 
 /** Removes the `lock:` of a guest of this node (qm unlock, pct unlock). */
 export async function unlockGuest(ports: GuestPorts, named: NamedGuest, watcher: Watcher): Promise<void> {
-  const [title, command] = [`Unlock ${nameOf(named)}`, `${toolOf(named)} unlock ${named.vmid}`];
+  const title = `Unlock ${nameOf(named)}`;
+  const command = `${toolOf(named)} unlock ${named.vmid}`;
   // With skipLock the gate attempts no repair: the person may want to unlock because that fails.
   const task = { operation: 'unlock', skipLock: true, title, command, by: undefined } as const;
   await stepThroughGate(ports, named, task, watcher, (guest) => setLock(ports.tree, guest, null));

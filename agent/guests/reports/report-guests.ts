@@ -87,7 +87,9 @@ export class GuestReporter {
     const files = lists.flat().sort((a, b) => a.vmid - b.vmid);
     const own = files.filter((file) => file.node === node);
     if (own.length > 0) await this.#look(new Set(own.map(({ kind }) => kind)));
-    const [published, storages, members] = [await allPublished(tree), await storagesOf(tree), present()];
+    const published = await allPublished(tree);
+    const storages = await storagesOf(tree);
+    const members = present();
     const inHa = new Set(haGuests().map(({ vmid }) => vmid));
     const running = [...this.#last.local].filter(([, { state }]) => state !== 'off');
     const addresses = this.#addresses.of(files, new Map(running));
@@ -180,7 +182,8 @@ const MS = 1_000_000;
 
 /** The processor use between two looks. Null before the second look, and when the guest was restarted in between. */
 function cpuBetween(before: Look, now: Look, vmid: number, cores: number): number | null {
-  const [first, second] = [before.usage.get(vmid)?.cpuTime, now.usage.get(vmid)?.cpuTime];
+  const first = before.usage.get(vmid)?.cpuTime;
+  const second = now.usage.get(vmid)?.cpuTime;
   const passedMs = now.atMs - before.atMs;
   if (first === undefined || !second || second < first || passedMs <= 0) return null;
   return Math.min(1, (second - first) / MS / passedMs / cores);

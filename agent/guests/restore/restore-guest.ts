@@ -102,7 +102,8 @@ async function putInPlace(unpacking: Unpacking, number: HeldNumber): Promise<{ m
   const { place, ports, say, self } = unpacking;
   const { kind, node, storages, vmid } = place;
   const notes: string[] = [];
-  let [firewall, replaced]: [string, readonly string[]] = ['', []];
+  let firewall: string = '';
+  let replaced: readonly string[] = [];
   const made = await makingDisks(ports, place, () =>
     putNewGuest(ports, number, async () => {
       const unpacked = await (kind === 'vm' ? unpackVm : unpackContainer)(unpacking);

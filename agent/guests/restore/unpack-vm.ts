@@ -123,7 +123,8 @@ function ownIdentity(
   others: string,
   isUnique: boolean,
 ): { readonly changes: ReadonlyMap<string, string>; readonly notes: readonly string[] } {
-  const [changes, notes]: [Map<string, string>, string[]] = [new Map(), []];
+  const changes: Map<string, string> = new Map();
+  const notes: string[] = [];
   const smbios = new Map(readProperties(options.get('smbios1') ?? '', 'uuid'));
   const uuid = smbios.get('uuid');
   if (uuid === undefined || isUnique || others.includes(uuid))

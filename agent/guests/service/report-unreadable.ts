@@ -43,9 +43,11 @@ export class UnreadableFiles {
     const paths = [...CLUSTER_FILES, hostFile(node), ...ofGuests];
     for (const path of this.#seen.keys()) if (!paths.includes(path)) this.#seen.delete(path);
     for (const path of paths) {
-      const [text, other] = [(await readOrNull(tree, path)) ?? '', fileBehind(path)];
+      const text = (await readOrNull(tree, path)) ?? '';
+      const other = fileBehind(path);
       const behind = text === '' || other === null ? '' : ((await readOrNull(tree, other)) ?? '');
-      const [before, texts] = [this.#seen.get(path), `${text}\0${behind}`];
+      const before = this.#seen.get(path);
+      const texts = `${text}\0${behind}`;
       if (before?.texts === texts) continue;
       const faults = faultsOfFile(path, text, behind).join('; ');
       if (faults !== '' && faults !== (before?.faults ?? this.#lastRecorded(path))) await this.#record(path, faults);

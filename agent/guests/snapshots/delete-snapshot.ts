@@ -31,7 +31,8 @@ export function deleteSnapshot(
   watcher: Watcher,
 ): Promise<void> {
   const { vmid } = named;
-  const [title, command] = [`Delete the snapshot ${name} of ${nameOf(named)}`, `qm delsnapshot ${vmid} ${name}`];
+  const title = `Delete the snapshot ${name} of ${nameOf(named)}`;
+  const command = `qm delsnapshot ${vmid} ${name}`;
   return stepThroughGate(
     ports,
     named,

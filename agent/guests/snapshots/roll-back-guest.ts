@@ -37,7 +37,8 @@ export function rollBackGuest(
   { by, name, start = false }: RollbackRequest,
   watcher: Watcher,
 ): Promise<readonly string[]> {
-  const [title, command] = [`Roll ${nameOf(named)} back to ${name}`, `qm rollback ${named.vmid} ${name}`];
+  const title = `Roll ${nameOf(named)} back to ${name}`;
+  const command = `qm rollback ${named.vmid} ${name}`;
   return stepThroughGate(ports, named, { operation: 'rollback', title, command, by }, watcher, async (guest) => {
     await ensureGuestService(self);
     const snapshot = await wholeSnapshot(ports, guest, name);

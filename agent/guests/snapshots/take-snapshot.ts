@@ -38,7 +38,8 @@ export function takeSnapshot(
   watcher: Watcher,
 ): Promise<readonly string[]> {
   const { by, name } = request;
-  const [title, command] = [`Take the snapshot ${name} of ${nameOf(named)}`, `qm snapshot ${named.vmid} ${name}`];
+  const title = `Take the snapshot ${name} of ${nameOf(named)}`;
+  const command = `qm snapshot ${named.vmid} ${name}`;
   return stepThroughGate(ports, named, { operation: 'snapshot', title, command, by }, watcher, async (guest, say) => {
     await ensureGuestService(self);
     return take(ports, guest, request, say);

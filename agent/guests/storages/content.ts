@@ -34,7 +34,8 @@ export async function filesOn(storage: FolderStorage, contents: readonly Content
   const records = (await onStorage(storage.id, LIST, folders, LIST_MS)).split('\0');
   const files = records.flatMap((record) => {
     const [virtual = '', word, type, size, seconds, ...parts] = record.split('|');
-    const [content, name] = [contents.find((one) => one === word), parts.join('|')];
+    const content = contents.find((one) => one === word);
+    const name = parts.join('|');
     const isSubvolume = type === 'd' && content === 'images' && name.endsWith('.subvol');
     if (content === undefined || name.startsWith('.') || (type !== 'f' && !isSubvolume)) return [];
     const bytes = isSubvolume ? 0 : Number(virtual.trim() || size);

@@ -20,7 +20,8 @@ export async function changeDiscs(
   const discs = new Map([...options].filter(([, value]) => /(?:^|,)media=cdrom/.test(value)));
   const started = discs.size === 0 ? null : await startedFile(vmid);
   if (started === null) return [];
-  const [before, after] = [vmSettings(readGuest(started)), vmSettings(readGuest(changeGuest(started, discs)))];
+  const before = vmSettings(readGuest(started));
+  const after = vmSettings(readGuest(changeGuest(started, discs)));
   if (!before.ok || !after.ok) return [];
   const hasDrive = (slot: string): boolean =>
     before.value.disks.some((disk) => disk.slot === slot && disk.isCdrom && !disk.isCloudInit);

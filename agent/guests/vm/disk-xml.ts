@@ -53,7 +53,8 @@ export function scsiControllers(settings: VmSettings): VmSettings['scsiControlle
 }
 
 function addressOf(disk: VmDisk, settings: VmSettings): readonly [string, string] {
-  const [{ bus, index }, { isQ35, scsiController }] = [disk, settings];
+  const { bus, index } = disk;
+  const { isQ35, scsiController } = settings;
   const drive = (controller: number, busIndex: number, target: number, unit: number): string =>
     `<address type='drive' controller='${controller}' bus='${busIndex}' target='${target}' unit='${unit}'/>`;
   if (isMovedToVirtio(disk, settings))

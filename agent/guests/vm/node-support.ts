@@ -121,7 +121,8 @@ export function fitNewMachine(
   cluster: ClusterSupport,
   typed: ReadonlyMap<string, string>,
 ): { options: ReadonlyMap<string, string>; notes: string[] } {
-  const [options, notes] = [new Map(typed), checkSupport(cluster, typed)];
+  const options = new Map(typed);
+  const notes = checkSupport(cluster, typed);
   const { cpu, isQ35, isWindows, pinnedMachine } = settingsOf(typed);
   const machine = isWindows && pinnedMachine === null ? machineForAll(cluster, isQ35) : null;
   if (machine !== null) options.set('machine', pinnedOption(typed.get('machine'), machine));

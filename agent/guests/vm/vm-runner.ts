@@ -112,7 +112,8 @@ export function vmRunner(host: GuestHost): GuestRunner {
     start: async (guest, { isUnattended = false, memory } = {}) => {
       const read = vmSettings(guest.conf);
       if (!read.ok) throw new Error(`${guest.path}: ${read.error}`);
-      const [cluster, node] = [await host.cluster(), host.node];
+      const cluster = await host.cluster();
+      const node = host.node;
       const here = { vmid: guest.vmid, cluster, node, run, storages: await storages() };
       const paths = new Map(await pathsOf(here.storages, node, volumesOf(read.value)));
       const ofCloudInit = await addCloudInit(read.value, here, paths, isUnattended);

@@ -21,7 +21,8 @@ const filesDiffer: CheckupRule = (facts) => {
   const found = differingFiles(nodes.map(({ conf, name }) => ({ name, text: conf })));
   const [first] = nodes.filter(({ conf, treeConf }) => conf !== null && treeConf !== null && conf !== treeConf);
   if (found.length > 0 || first === undefined) return found;
-  const [local, tree] = [first.conf ?? '', first.treeConf ?? ''];
+  const local = first.conf ?? '';
+  const tree = first.treeConf ?? '';
   return [
     finding('tree-drift', 'warning', '/etc/corosync/corosync.conf of the nodes differs from /etc/pve/corosync.conf.', {
       evidence: [

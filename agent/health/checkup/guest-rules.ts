@@ -18,7 +18,8 @@ import {
 import { verbFor, type CheckupRule, type ExaminedVm, type Examination } from './facts.ts';
 
 const MAX_EVIDENCE = 6;
-const [FORMER, NEXT] = ['debian 12', 'debian 13'];
+const FORMER = 'debian 12';
+const NEXT = 'debian 13';
 
 interface Found extends Lack {
   readonly vmid: number;

@@ -17,7 +17,8 @@ function notStranded(facts: Facts): InspectedHost[] {
 const localCopyDiffers: Rule<Facts> = (facts) =>
   notStranded(facts).flatMap(({ name, facts: { conf, manager, treeConf } }) => {
     if (manager !== 'proxmox' || treeConf === null || conf === null || treeConf === conf) return [];
-    const [tree, local] = [versionOf(treeConf) ?? 0, versionOf(conf) ?? 0];
+    const tree = versionOf(treeConf) ?? 0;
+    const local = versionOf(conf) ?? 0;
     const how =
       tree === local
         ? `differs from /etc/pve/corosync.conf (both version ${local})`
@@ -41,7 +42,8 @@ export function differingFiles(files: readonly { readonly name: string; readonly
     .sort((a, b) => b[1].length - a[1].length);
   if (most === undefined) return [];
   return others.map(([text, nodes]) => {
-    const [own, usual] = [versionOf(text) ?? 'none', versionOf(most[0]) ?? 'none'];
+    const own = versionOf(text) ?? 'none';
+    const usual = versionOf(most[0]) ?? 'none';
     const versions = own === usual ? `both say version ${own}` : `version ${own} and ${usual}`;
     const message = `${listed(nodes)} ${nodes.length === 1 ? 'has' : 'have'} another corosync.conf than ${listed(most[1])}: ${versions}.`;
     return finding('drift', 'error', message, {
@@ -63,7 +65,8 @@ const keysDiffer: Rule<Facts> = (facts) =>
   differingKeys(answering(facts).map(({ name, facts: { conf, keyDigest = null } }) => ({ name, conf, keyDigest })));
 
 export function firstLineNotIn(text: string, other: string): string {
-  const [lines, others] = [text.split('\n'), other.split('\n')];
+  const lines = text.split('\n');
+  const others = other.split('\n');
   const index = lines.findIndex((line, at) => line !== others[at]);
   return index < 0
     ? `The file ends after line ${lines.length}.`

@@ -54,7 +54,8 @@ export function flappingLinks(
   const byId = new Map(ends.map((end) => [end.nodeId, end]));
   const flaps = ends.flatMap((own) =>
     own.links.flatMap(({ downs, link, peer }): Flap[] => {
-      const [other, pair] = [byId.get(peer), [own.nodeId, peer] as const];
+      const other = byId.get(peer);
+      const pair = [own.nodeId, peer] as const;
       if (downs < MANY_DOWNS || (other !== undefined && peer < own.nodeId) || isNamed(link, pair)) return [];
       const times = unexplained(own, other, peer, link);
       return times < MANY_DOWNS ? [] : [{ link, ends: [own, other], pair, times }];

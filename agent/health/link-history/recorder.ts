@@ -141,7 +141,8 @@ const cellOf = ({ link, lost, peakUs, peer, probes, readings, sumUs }: Sum): Pat
     : [peer, link, Math.round(sumUs / readings), Math.round(peakUs), probes, lost];
 
 function loadCellOf(loads: OpenRow['loads']): LoadCell {
-  const [cpus, memories] = [loads.map(({ cpu }) => cpu), loads.map(({ memory }) => memory)];
+  const cpus = loads.map(({ cpu }) => cpu);
+  const memories = loads.map(({ memory }) => memory);
   const thousandths = (share: number): number => Math.round(share * 1000);
   const mean = cpus.reduce((sum, one) => sum + one) / cpus.length;
   return [thousandths(mean), thousandths(Math.max(...cpus)), thousandths(Math.max(...memories))];

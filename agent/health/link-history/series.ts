@@ -51,7 +51,10 @@ export function seriesOf(rows: readonly Row[], query: SeriesQuery, nowMs: number
   const { endsInMs, pointMs } = query;
   const points = Math.min(query.points, MAX_POINTS);
   const empty = (): (number | null)[] => Array<number | null>(points).fill(null);
-  const [meanUs, peakUs, loss, retransmits] = [empty(), empty(), empty(), empty()];
+  const meanUs = empty();
+  const peakUs = empty();
+  const loss = empty();
+  const retransmits = empty();
   const load = { meanCpu: empty(), peakCpu: empty(), memory: empty() };
   const beginMs = nowMs + endsInMs - points * pointMs;
   const seen = new Set<number>();
@@ -60,7 +63,8 @@ export function seriesOf(rows: readonly Row[], query: SeriesQuery, nowMs: number
     // A write that failed half way is repeated, and the newest rows may be both in memory and on disk.
     if (seen.has(row.atMs)) continue;
     seen.add(row.atMs);
-    const [atMs, edgeMs] = [row.atMs + shiftMs, Math.min(EDGE_MS, row.ms / 2)];
+    const atMs = row.atMs + shiftMs;
+    const edgeMs = Math.min(EDGE_MS, row.ms / 2);
     shiftMs += row.stepMs ?? 0;
     const first = Math.max(0, Math.floor((atMs + edgeMs - beginMs) / pointMs));
     const last = Math.min(points - 1, Math.floor((atMs + row.ms - edgeMs - beginMs) / pointMs));

@@ -37,7 +37,8 @@ export function placesOf(faulty: readonly Cell[], all: readonly Cell[], nameOf: 
   }
   for (const cell of rest) {
     if (!rest.includes(cell)) continue;
-    const [from, to] = [nameOf(cell.from), nameOf(cell.to)];
+    const from = nameOf(cell.from);
+    const to = nameOf(cell.to);
     const back = rest.find((one) => one.from === cell.to && one.to === cell.from);
     if (back === undefined) take([cell], `from ${from} to ${to}`, [cell.from, cell.to], true);
     else take([cell, back], `between ${from} and ${to}`, [cell.from, cell.to], false);

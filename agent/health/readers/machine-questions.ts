@@ -57,9 +57,11 @@ export interface LoadCounters {
 export function readLoadCounters(output: string): LoadCounters | null {
   const ticks = /^cpu +(\d+(?: \d+){7})/.exec(output)?.[1]?.split(' ').map(Number) ?? [];
   const bytes = (name: string): number => Number(new RegExp(`^${name}: +(\\d+) kB$`, 'm').exec(output)?.[1]) * 1024;
-  const [memoryTotal, available] = [bytes('MemTotal'), bytes('MemAvailable')];
+  const memoryTotal = bytes('MemTotal');
+  const available = bytes('MemAvailable');
   if (ticks.length === 0 || !(memoryTotal > 0 && available <= memoryTotal)) return null;
-  const [whole, idle] = [ticks.reduce((sum, one) => sum + one), (ticks[3] ?? 0) + (ticks[4] ?? 0)];
+  const whole = ticks.reduce((sum, one) => sum + one);
+  const idle = (ticks[3] ?? 0) + (ticks[4] ?? 0);
   return { busyMs: (whole - idle) * 10, wholeMs: whole * 10, memoryTotal, memoryUsed: memoryTotal - available };
 }
 

@@ -150,7 +150,8 @@ export function missedSchedules(stats: ReadonlyMap<string, string>): Pause[] {
   return [...stats]
     .flatMap(([key, delay]) => {
       const path = /^(stats\.schedmiss\.\d+)\.delay$/.exec(key)?.[1];
-      const [atMs, ms] = [Number(stats.get(`${path}.timestamp`)), Math.round(Number(delay))];
+      const atMs = Number(stats.get(`${path}.timestamp`));
+      const ms = Math.round(Number(delay));
       return path !== undefined && ms > 0 && Number.isFinite(atMs) ? [{ atMs, ms }] : [];
     })
     .sort((a, b) => b.atMs - a.atMs);

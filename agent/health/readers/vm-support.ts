@@ -83,7 +83,8 @@ const byVersion = (one: string, other: string): number => one.localeCompare(othe
 function hasMachine({ machines, system }: VmSupport, machine: string): boolean {
   // The QEMU of RHEL names its types in another way.
   if (machines !== null) return machines.includes(machine) || !/^pc-\w+-[\d.]+$/.test(machine);
-  const [range, version] = [PACKAGES[system], machine.replace(/.*-/, '')];
+  const range = PACKAGES[system];
+  const version = machine.replace(/.*-/, '');
   return range === undefined || (byVersion(range.oldest, version) <= 0 && byVersion(version, range.newest) <= 0);
 }
 

@@ -113,8 +113,11 @@ async function* bunzipped(chunks: Stream, count: Count): AsyncGenerator<Uint8Arr
   const { default: bzip2 } = await import('@openpgp/unbzip2-stream/lib/bzip2.js');
   const { default: bitIterator } = await import('@openpgp/unbzip2-stream/lib/bit_iterator.js');
   const source = chunks[Symbol.asyncIterator]();
-  const [waiting, out]: [Uint8Array[], Uint8Array[]] = [[], []];
-  let [given, piece, filled] = [0, new Uint8Array(PIECE_BYTES), 0];
+  const waiting: Uint8Array[] = [];
+  const out: Uint8Array[] = [];
+  let given = 0;
+  let piece = new Uint8Array(PIECE_BYTES);
+  let filled = 0;
   const flush = (): void => {
     const full = piece.subarray(0, filled);
     count(full);

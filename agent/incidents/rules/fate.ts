@@ -252,7 +252,8 @@ function vanished(
 
 /** Judges a node by the lines of the others, because its own log is missing or shows nothing. */
 function seenFromOutside(timeline: Timeline, { node, onsetMs, splitMs, seen }: Absence): Reason {
-  const [fromMs, toMs] = [onsetMs - 500, splitMs + SAME_MOMENT_MS];
+  const fromMs = onsetMs - 500;
+  const toMs = splitMs + SAME_MOMENT_MS;
   const isOfNode = (peer: number | string): boolean => timeline.nameOf(peer) === node;
   const told = timeline
     .find('left', null, fromMs - SAME_MOMENT_MS, toMs)

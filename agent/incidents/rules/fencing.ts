@@ -250,7 +250,8 @@ export function withFencings(timeline: Timeline, episodes: readonly Episode[]): 
   fencings.forEach((fencing, index) => {
     if (raced.has(fencing)) return;
     const { node, lines } = fencing;
-    const [fromMs, toMs] = [lines[0].timeMs, lines.at(-1)?.timeMs ?? 0];
+    const fromMs = lines[0].timeMs;
+    const toMs = lines.at(-1)?.timeMs ?? 0;
     const isBy = ({ lines: own }: Fencing, writer: string): boolean =>
       own.some((line) => line.node === writer && line.sign.state === 'ordered');
     const rival = fencings

@@ -44,7 +44,8 @@ function waitsOf(timeline: Timeline, node: string): Wait[] {
 /** A node that begins to compare its data only when the others have waited for long is the one that they waited for. */
 function hangOf(timeline: Timeline, waits: readonly [Wait, ...Wait[]]): Episode {
   const [first] = waits;
-  const [beginMs, endMs] = [first.beginMs, lastEnd(waits)];
+  const beginMs = first.beginMs;
+  const endMs = lastEnd(waits);
   const waiting = timeline.roster.names.filter((name) => waits.some(({ lines }) => lines[0].node === name));
   const lines = waits.flatMap((wait) => wait.lines);
   const late = timeline

@@ -270,7 +270,8 @@ function withStrayFlaps(timeline: Timeline, faults: readonly Episode[], links: r
       continue;
     }
     const [main, stray] = strays.has(episode) ? [last, episode] : [episode, last];
-    const [beginMs, endMs] = [last.beginMs, lastEnd([last, episode])];
+    const beginMs = last.beginMs;
+    const endMs = lastEnd([last, episode]);
     const kept = main.effect === null ? main.nodes : nodes;
     const lines = [main, stray].flatMap(({ reasons: [first] }) => first?.evidence.slice(0, 100) ?? []);
     const effect = main.effect === null ? null : faultyPath(timeline, kept, endMs - beginMs, lines);
@@ -406,10 +407,8 @@ export function withNetworkFaults(timeline: Timeline, rings: Rings, episodes: re
     const [ring] = timeline.find('ring', node, timeMs, lastEnd(run) + 60_000);
     if (ring === undefined || ring.sign.left.length + ring.sign.joined.length > 0) return [];
     // An old Corosync does not log who has left with the ring, but with a list of members.
-    const [before, after] = [
-      lastBefore(rings.views.get(node) ?? [], timeMs),
-      lastBefore(rings.views.get(node) ?? [], ring.timeMs + 1),
-    ];
+    const before = lastBefore(rings.views.get(node) ?? [], timeMs);
+    const after = lastBefore(rings.views.get(node) ?? [], ring.timeMs + 1);
     const isSame =
       /Members$/.test(ring.text) ||
       ring.program === 'engine' ||

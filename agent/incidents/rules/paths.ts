@@ -116,7 +116,8 @@ export function lossReason(timeline: Timeline, cut: Cut, seen: Lines, peer?: str
       .filter(({ sign }) => !(sign.kind === 'link' && sign.isUp));
   const own = losses(node);
   const theirs = others.flatMap((other) => losses(other).slice(0, 1));
-  const [first, last] = [own[0], own.at(-1)];
+  const first = own[0];
+  const last = own.at(-1);
   const isSpread = first !== undefined && last !== undefined && last.timeMs - first.timeMs >= 900;
   const isMutual = first !== undefined && theirs.some(({ timeMs }) => Math.abs(timeMs - first.timeMs) <= 1_500);
   const silence = timeline.coverage.silence(node, 'engine', onsetMs, seenMs);
@@ -139,7 +140,8 @@ function isOfJoin(timeline: Timeline, { node, timeMs }: Entry<'key'>): boolean {
     .find('ring', node, timeMs - 5_000, timeMs + JOIN_MS)
     .find(({ sign }) => sign.joined.some((peer) => timeline.nameOf(peer) !== node));
   if (ring === undefined) return false;
-  const [fromMs, toMs] = [timeMs - JOIN_MS / 2, ring.timeMs];
+  const fromMs = timeMs - JOIN_MS / 2;
+  const toMs = ring.timeMs;
   return (
     !timeline.find('ring', node, fromMs, toMs).some(({ sign }) => sign.left.length > 0) &&
     !timeline.find('stop', null, timeMs, toMs).some(({ sign }) => sign.daemon === 'engine')

@@ -107,7 +107,8 @@ function shift(track: Track, anchors: readonly Anchor[]): void {
   // The activity is in the order of the file too, so each part of it ends where the next run's first entry is.
   for (; run < anchors.length; run += 1) {
     const end = anchors[run + 1]?.at ?? entries.length;
-    const [lastMs, nextMs] = [timeAt(track, end - 1), entries[end]?.timeMs];
+    const lastMs = timeAt(track, end - 1);
+    const nextMs = entries[end]?.timeMs;
     const isBefore = (at: number): boolean =>
       nextMs === undefined ||
       (nextMs >= lastMs

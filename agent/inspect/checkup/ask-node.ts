@@ -63,9 +63,14 @@ echo "${mark} done"`;
 
 /** The node reads its clock after it was asked and before its answer arrives. Each round narrows that down. */
 function listen({ stdin, stdout }: OpenScript, mark: string, begunMs: number) {
-  const [begun, done] = [Promise.withResolvers<null>(), Promise.withResolvers<null>()];
-  let [text, rounds, askedMs, nodeMs] = ['', 0, begunMs, Number.NaN];
-  let [leastMs, mostMs] = [-Infinity, Infinity];
+  const begun = Promise.withResolvers<null>();
+  const done = Promise.withResolvers<null>();
+  let text = '';
+  let rounds = 0;
+  let askedMs = begunMs;
+  let nodeMs = Number.NaN;
+  let leastMs = -Infinity;
+  let mostMs = Infinity;
   stdin.on('error', () => undefined);
   stdout.setEncoding('utf8').on('data', (part: string) => {
     const arrivedMs = nowMs();

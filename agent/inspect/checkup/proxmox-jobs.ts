@@ -73,7 +73,8 @@ export function readReplication(answer: string): FailedReplication[] {
   if (text.trim() === '') return [];
   const states = replicationState.parse(JSON.parse(text));
   return readSections(conf).sections.flatMap(({ id, options }) => {
-    const [vmid, target] = [Number.parseInt(id, 10), options.get('target') ?? ''];
+    const vmid = Number.parseInt(id, 10);
+    const target = options.get('target') ?? '';
     const { error = '', fail_count: failures = 0, last_sync: syncS = 0 } = states[vmid]?.[`local/${target}`] ?? {};
     if (failures === 0 || isOn(options.get('disable'))) return [];
     return { id, vmid, target, failures, error, lastSyncMs: syncS === 0 ? null : syncS * 1000 };

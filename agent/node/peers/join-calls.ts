@@ -88,11 +88,15 @@ export function answerPacket(
 
 /** Calls only the members in the ring: the last record of another one may be an earlier join of this node. */
 export function callMembers({ authkey, conf, inRing = [], nodeId }: Caller): JoinCalls {
-  const [attempt, begunAt] = [randomUUID(), monotonicMs()];
+  const attempt = randomUUID();
+  const begunAt = monotonicMs();
   const answers = new Map<number, JoinAnswer>();
   const sockets = new Map<string, Socket>();
   const addresses: string[] = [];
-  let [isStarting, isEnded, lastAt, longestPauseMs] = [true, false, begunAt, 0];
+  let isStarting = true;
+  let isEnded = false;
+  let lastAt = begunAt;
+  let longestPauseMs = 0;
 
   const socketFor = (address: string, key: string): Socket => {
     const type = isIPv6(address) ? 'udp6' : 'udp4';

@@ -55,7 +55,8 @@ export async function forgetNodeKeys(tree: TreeAccess, node: NodePlace): Promise
 export async function renameNodeKeys(tree: TreeAccess, before: readonly EngineNode[], after: readonly EngineNode[]) {
   for (const old of before) {
     const now = after.find(({ nodeId }) => nodeId === old.nodeId);
-    const [from, to] = [placeOf(old), now === undefined ? null : placeOf(now)];
+    const from = placeOf(old);
+    const to = now === undefined ? null : placeOf(now);
     if (from === null || to === null || JSON.stringify(from) === JSON.stringify(to)) continue;
     const places = new Set([from.name, ...from.addresses]);
     const renamed = (line: string): string => line.trimEnd().slice(0, -ownerOf(from).length) + ownerOf(to);

@@ -60,7 +60,8 @@ async function makeKey(place: Place): Promise<string> {
   try {
     const type = name.replace('id_', '');
     await runProgram('ssh-keygen', ['-q', '-t', type, '-N', '', '-C', `root@${hostname}`, '-f', partial], KEYGEN);
-    const [secret, open] = [readFileOrNull(partial), readFileOrNull(`${partial}.pub`)];
+    const secret = readFileOrNull(partial);
+    const open = readFileOrNull(`${partial}.pub`);
     if (secret === null || open === null) throw new Error('ssh-keygen has made no key');
     replaceFile(madeKeyFile(place), `${name} ${open.toString('latin1')}`);
     mkdirSync(rootSsh, { recursive: true, mode: 0o700 });
@@ -208,7 +209,8 @@ export function withoutCopy(file: string | null, source: string): string | null 
   const end = lines.indexOf(endOf(source), begin);
   const before = BEFORE.indexOf((lines[begin] ?? '').slice(beginOf(source).length) as (typeof BEFORE)[number]);
   // Somebody has cut the end off: nobody knows which of the lines are copies.
-  const [head, tail] = [lines.slice(0, begin), lines.slice(end < 0 ? begin + 1 : end + 1)];
+  const head = lines.slice(0, begin);
+  const tail = lines.slice(end < 0 ? begin + 1 : end + 1);
   const rest = tail.join('\n');
   if (before === 2 && head.length === 0 && rest === '') return null;
   if (before === 1 && rest === '') return head.join('\n');

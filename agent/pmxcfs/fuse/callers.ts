@@ -26,7 +26,8 @@ const CRASH_SIGNALS: ReadonlySet<number> = new Set(
   (['SIGKILL', 'SIGABRT', 'SIGBUS', 'SIGFPE', 'SIGILL', 'SIGSEGV', 'SIGSYS'] as const).map((name) => signals[name]),
 );
 /** Fields of /proc/PID/stat (proc_pid_stat(5)) after the name, which may contain anything: the first is field 3. */
-const [FLAGS, EXIT_CODE] = [9 - 3, 52 - 3];
+const FLAGS = 9 - 3;
+const EXIT_CODE = 52 - 3;
 const PF_EXITING = 4;
 
 /** Is the thread's process ending right now because it crashed or was killed? */

@@ -64,7 +64,11 @@ export class DeviceWriter {
 
 // --- requests ---
 
-const [EINTR, EAGAIN, ENOENT, ENODEV, ECONNABORTED] = [4, 11, 2, 19, 103];
+const EINTR = 4;
+const EAGAIN = 11;
+const ENOENT = 2;
+const ENODEV = 19;
+const ECONNABORTED = 103;
 
 /** `fd`: of /dev/fuse, non-blocking. Reads a request if there is one, so that nobody can serve the mount afterwards. */
 export const wasUnmounted = (fd: number): boolean =>

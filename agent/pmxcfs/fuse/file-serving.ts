@@ -333,7 +333,8 @@ export class FileServing {
   fallocate(request: Request): void {
     const { body, node } = request;
     const handle = this.#handles.get(fuse.u64(body, 0));
-    const [offset, length] = [body.readBigUInt64LE(8), body.readBigUInt64LE(16)];
+    const offset = body.readBigUInt64LE(8);
+    const length = body.readBigUInt64LE(16);
     const mode = body.readUInt32LE(24);
     if (handle === undefined) return this.#replies.fail(request, 'EBADF');
     if ((mode & ~FALLOCATE_KNOWN) !== 0) return this.#replies.fail(request, 'ENOTSUP');
@@ -342,7 +343,8 @@ export class FileServing {
     const before = handle.buffer ?? this.#inodes.data(node);
     if (before === null) return this.#replies.fail(request, 'ENOENT');
     if (offset + length > BigInt(LIMITS.file)) return this.#replies.fail(request, 'EFBIG');
-    const [from, end] = [Number(offset), Number(offset + length)];
+    const from = Number(offset);
+    const end = Number(offset + length);
     const newSize = (mode & FALLOCATE.keepSize) === 0 ? Math.max(before.length, end) : before.length;
     const clears = (mode & (FALLOCATE.punchHole | FALLOCATE.zeroRange)) !== 0;
     const zeros = clears ? new Uint8Array(Math.max(0, Math.min(end, newSize) - from)) : EMPTY;

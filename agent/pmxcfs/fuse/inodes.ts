@@ -110,7 +110,8 @@ export class Inodes {
     return {
       length: items.length + names.length,
       at: (index) => {
-        const [name, ino] = [names[index - items.length], inodes[index - items.length]];
+        const name = names[index - items.length];
+        const ino = inodes[index - items.length];
         if (name === undefined || ino === undefined) return items[index];
         return { ino, name, type: this.tree.get(ino)?.kind ?? 'gone' };
       },
@@ -154,7 +155,8 @@ export class Inodes {
     const shared = { ino: inode, mtimeS: 0, links: 1, gid: GROUP };
     if (target !== null)
       return { ...shared, size: encodeName(target).length, mode: S_LINK | virtualMode(null), uncached: false };
-    const [data, name] = [this.data(inode), this.virtualName(inode)];
+    const data = this.data(inode);
+    const name = this.virtualName(inode);
     if (data === null || name === null) return null;
     return { ...shared, size: data.length, mode: S_FILE | virtualMode(name), uncached: true };
   }

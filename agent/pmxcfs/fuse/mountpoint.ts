@@ -196,8 +196,10 @@ function foreignMount(mounts: readonly Mount[]): string | null {
 
 // --- mount(2) and umount2(2) ---
 
-const [MS_NOSUID, MS_NODEV] = [2, 4];
-const [MNT_FORCE, MNT_DETACH] = [1, 2];
+const MS_NOSUID = 2;
+const MS_NODEV = 4;
+const MNT_FORCE = 1;
+const MNT_DETACH = 2;
 
 interface MountCalls {
   mount(source: string, at: string, type: string, flags: number, options: string): number;

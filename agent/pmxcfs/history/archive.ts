@@ -9,7 +9,8 @@ import { basename, join } from 'node:path';
 import { isMissing, nextFileStamp } from '../../os/durable-file.ts';
 import type { FormerVersion, StoredVersion } from './version.ts';
 
-const [pack, unpack] = [promisify(gzip), promisify(gunzip)];
+const pack = promisify(gzip);
+const unpack = promisify(gunzip);
 
 /**
  * About 50,000 versions of common size: years of changes by people, on a disk that has room for the tree (128 MiB) and its

@@ -66,7 +66,8 @@ function latestOf(run: readonly OperationRecord[]): {
     for (const { node } of change.put) entries.set(node.inode, node);
     sessions.set(session.node, session);
   }
-  const [put, removed]: [TreeNode[], number[]] = [[], []];
+  const put: TreeNode[] = [];
+  const removed: number[] = [];
   for (const [inode, node] of entries) {
     if (node === null) removed.push(inode);
     else put.push(node);

@@ -8,9 +8,13 @@ import { encodeName } from '../../tree/names.ts';
 import type { ChangedRows, Value } from './changed-rows.ts';
 
 /** The states of the store's thread. */
-const [IS_ELSEWHERE, WAITS, HAS_ROWS, HAS_MESSAGE] = [0, 1, 2, 3];
+const IS_ELSEWHERE = 0;
+const WAITS = 1;
+const HAS_ROWS = 2;
+const HAS_MESSAGE = 3;
 /** The numbers at the beginning of the memory: one of the above, and how many messages the main thread has sent. */
-const [STATE, SENT] = [0, 1];
+const STATE = 0;
+const SENT = 1;
 const HEAD_BYTES = 8;
 const ROWS_BYTES = 256 * 1024;
 /**

@@ -40,7 +40,8 @@ export async function noteRefusedEdit(ports: HandEditPorts, attempt: ConfAttempt
   const { before, refusal: reason, text } = attempt;
   if (reason === null) return;
   const { asked, author, from } = writerOf(attempt, hostname);
-  const [id, startedMs] = [randomUUID(), clock.now()];
+  const id = randomUUID();
+  const startedMs = clock.now();
   const node = { hostname, tree, clock, login: { user: author, from }, engine: { choice: engine } };
   const outcome = { kind: 'refused', reason } as const;
   try {

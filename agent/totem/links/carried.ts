@@ -87,14 +87,18 @@ export function decodeHelp(bytes: Uint8Array): Carried | Distances | null {
 function read(input: ByteReader): Carried | Distances | null {
   const kind = input.u8();
   if (kind === CARRIED) {
-    const [hops, origin] = [input.u8(), nodeId(input.u32())];
+    const hops = input.u8();
+    const origin = nodeId(input.u32());
     const targets = Array.from({ length: input.u8() }, () => nodeId(input.u32()));
     return { kind: 'carried', hops, origin, targets, payload: input.rest() };
   }
   if (kind !== DISTANCES) return null;
-  const [asks, payload] = [input.flag(), input.u16()];
+  const asks = input.flag();
+  const payload = input.u16();
   const list = Array.from({ length: input.items16(9) }, (): Distance => {
-    const [node, hops, through] = [nodeId(input.u32()), input.u8(), input.u32()];
+    const node = nodeId(input.u32());
+    const hops = input.u8();
+    const through = input.u32();
     return { node, hops, through: through === 0 ? null : nodeId(through) };
   });
   input.end();

@@ -12,7 +12,8 @@ export const MAX_HOPS = 8;
 /** Changes within this time are told together. Milliseconds. */
 const TOGETHER = 30;
 /** While the way to some node is missing, the neighbours are asked again: at first after this time, then less and less often. Milliseconds. */
-const [FIRST_PAUSE, MAX_PAUSE] = [250, 8_000];
+const FIRST_PAUSE = 250;
+const MAX_PAUSE = 8_000;
 /** Most neighbours that are asked at a time. If all asked all for the way to a dead node, each round would take 2 N² packets. */
 const MAX_ASKED = 4;
 
@@ -167,7 +168,8 @@ export class Detours {
 
   /** The neighbours that are nearest to this node. */
   #ways(node: NodeId): NodeId[] {
-    let [nearest, ways]: [number, NodeId[]] = [MAX_HOPS, []];
+    let nearest: number = MAX_HOPS;
+    let ways: NodeId[] = [];
     for (const neighbour of this.#neighbours) {
       const hops = this.#hops(neighbour, node);
       if (hops < nearest) [nearest, ways] = [hops, []];

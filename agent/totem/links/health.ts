@@ -205,7 +205,8 @@ export class LinkHealth {
   read(now: number): Omit<PathReading, 'peer' | 'link'> {
     let probes = this.#probes;
     for (const [id, sentAt] of this.#open) if (now - sentAt < ON_ITS_WAY && !this.#padded.has(id)) probes -= 1;
-    const [peakUs, latencyUs] = [this.#peakUs, this.state === 'up' ? this.latencyUs : null];
+    const peakUs = this.#peakUs;
+    const latencyUs = this.state === 'up' ? this.latencyUs : null;
     this.#peakUs = 0;
     return { latencyUs, peakUs, counts: { probes, answers: this.#answers, failures: this.failures } };
   }

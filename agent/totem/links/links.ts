@@ -306,7 +306,8 @@ export class Links {
 
   #answered(path: Path, id: number, sentAt: number, bytes: number, now: number): LinkEffect[] {
     const { health, mtu, peer, link } = path;
-    const [answeredBefore, wasSilent] = [health.answers, health.isSilent];
+    const answeredBefore = health.answers;
+    const wasSilent = health.isSilent;
     const { ours, up } = health.answered(id, sentAt, now);
     if (!ours) return [];
     this.#lag.note(now - sentAt, now);

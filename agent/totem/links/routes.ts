@@ -142,7 +142,8 @@ function sameNodes(a: readonly NodeId[], b: readonly NodeId[]): boolean {
 }
 
 function leastCommonMultiple(a: number, b: number): number {
-  let [x, y] = [a, b];
+  let x = a;
+  let y = b;
   while (y !== 0) [x, y] = [y, x % y];
   return (a / x) * b;
 }

@@ -131,7 +131,8 @@ export class Checkups {
   #look(): void {
     this.#dueMs = Infinity;
     if (!this.#ports.isShown()) return;
-    const [clusters, nowMs] = [this.#ports.clusters(), performance.now()];
+    const clusters = this.#ports.clusters();
+    const nowMs = performance.now();
     for (const id of this.#entries.keys()) if (!clusters.some((one) => one.id === id)) this.#entries.delete(id);
     for (const cluster of clusters) {
       const entry = this.#entryOf(cluster.id);
@@ -148,7 +149,8 @@ export class Checkups {
   }
 
   #start(cluster: ClusterState, entry: Entry, isAsked: boolean): Promise<ClusterCheckup> {
-    const [state, begunMs] = [this.#fingerprint(cluster, entry), performance.now()];
+    const state = this.#fingerprint(cluster, entry);
+    const begunMs = performance.now();
     const end = (hasFault: boolean): void => {
       const nowMs = performance.now();
       entry.faults = hasFault ? (state === entry.examined ? entry.faults : 0) + 1 : 0;

@@ -70,7 +70,8 @@ export class DemoRuns {
   noteOperations(operations: readonly OperationView[]): void {
     for (const operation of operations) {
       const { clusterId, hostIds, state } = operation;
-      const [id = '', step] = [clusterId ?? hostIds[0], stepOf(operation)];
+      const id = clusterId ?? hostIds[0] ?? '';
+      const step = stepOf(operation);
       if (step !== null && state === 'done' && isOfDemo(id) && !this.hasEnded(id)) this.present?.tried.add(step);
     }
   }

@@ -11,7 +11,8 @@ export function shownName({ name, address }: HostAddress, nodeName: string | nul
 
 /** Compares two names without their domains. */
 function isSame(one: string, other: string): boolean {
-  const [a, b] = [one.toLowerCase(), other.toLowerCase()];
+  const a = one.toLowerCase();
+  const b = other.toLowerCase();
   return a === b || a.startsWith(`${b}.`) || b.startsWith(`${a}.`);
 }
 

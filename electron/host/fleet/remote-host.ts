@@ -487,7 +487,8 @@ export class RemoteHost {
   }
 
   #takeReport(report: NodeReport): void {
-    const [before, wasAnswering] = [this.#news, this.answers];
+    const before = this.#news;
+    const wasAnswering = this.answers;
     this.#news = newsIn(report);
     this.report = report;
     this.reportedMs = Date.now();

@@ -71,7 +71,8 @@ export function managerOf(nodes: readonly AskedNode[]): AdoptedManager {
 }
 
 function versionWords(versions: readonly string[]): string {
-  const [lowest, highest] = [versions[0], versions.at(-1)];
+  const lowest = versions[0];
+  const highest = versions.at(-1);
   if (lowest === undefined || highest === undefined) return 'Corosync';
   return lowest === highest ? `Corosync ${lowest}` : `Corosync ${lowest} to ${highest}`;
 }

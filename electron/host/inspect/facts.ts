@@ -160,7 +160,8 @@ export function withRetransmits(facts: AdoptedFacts, before: AdoptedFacts | null
 }
 
 export function withLoad(facts: AdoptedFacts, before: AdoptedFacts | null): AdoptedFacts {
-  const [former, now] = [before?.loadCounters ?? null, facts.loadCounters ?? null];
+  const former = before?.loadCounters ?? null;
+  const now = facts.loadCounters ?? null;
   // The counters begin anew at a boot.
   if (former === null || now === null || now.wholeMs <= former.wholeMs) return facts;
   return { ...facts, load: loadBetween(former, now) };

@@ -40,12 +40,10 @@ export function readQuorumTool(output: string): QuorumTool | null {
     const found = /^-?\d+/.exec(field(name) ?? '');
     return found === null ? null : Number(found[0]);
   };
-  const [expected, highest, total, quorum] = [
-    number('Expected votes'),
-    number('Highest expected'),
-    number('Total votes'),
-    number('Quorum'),
-  ];
+  const expected = number('Expected votes');
+  const highest = number('Highest expected');
+  const total = number('Total votes');
+  const quorum = number('Quorum');
   const flags = new Set((field('Flags') ?? '').split(/\s+/));
   return {
     provider: field('Quorum provider') ?? field('Quorum type'),

@@ -111,7 +111,8 @@ export class AppLedRuns {
     const cluster = this.#ports.fleet.cluster(clusterId);
     this.#files.reload();
     this.#leadAll();
-    const [last, locked] = [this.#lastOf(cluster), this.#ports.whyLocked(clusterId)];
+    const last = this.#lastOf(cluster);
+    const locked = this.#ports.whyLocked(clusterId);
     if (last?.outcome === null) throw new Error(`The rolling ${last.kind} of ${last.author} has not ended.`);
     if (locked !== null) throw new Error(locked);
     return cluster;
@@ -151,7 +152,8 @@ export class AppLedRuns {
     this.#leading.set(id, null);
     let last = this.#files.read(id);
     for (; !this.#isClosed && last !== null && isUnderWay(last.run); last = this.#files.read(id)) {
-      let [state, trouble]: [string, string | null] = ['waits', null];
+      let state: string = 'waits';
+      let trouble: string | null = null;
       try {
         state = await step(last);
       } catch (error) {
@@ -166,7 +168,8 @@ export class AppLedRuns {
   }
 
   #leaderPorts(begun: Run, clusterId: string, edge: RollingEdge): LeaderPorts {
-    const [files, { id }] = [this.#files, begun];
+    const files = this.#files;
+    const { id } = begun;
     const attend = (change: (led: LedRun) => Run | null): void =>
       void files.change(id, (led) => {
         const run = led === null || Date.now() - led.ledMs < SAVE_EVERY_MS ? null : change(led);

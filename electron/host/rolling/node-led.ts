@@ -29,7 +29,8 @@ export class NodeLedRuns {
   }
 
   viewOf({ id, reportedBy, ringId, writability }: ClusterView): RollingView | null {
-    const [entry, state] = [this.#entryOf(id), `${reportedBy} ${ringId} ${writability}`];
+    const entry = this.#entryOf(id);
+    const state = `${reportedBy} ${ringId} ${writability}`;
     if (entry.readIn !== state) void this.#read(id);
     entry.readIn = state;
     return entry.run && { run: entry.run, trouble: null };
@@ -82,7 +83,8 @@ export class NodeLedRuns {
   #read(clusterId: string): Promise<void> {
     const entry = this.#entryOf(clusterId);
     const read = async (): Promise<void> => {
-      const [known, run] = [entry.run, await this.#agent(clusterId).rollingRun()];
+      const known = entry.run;
+      const run = await this.#agent(clusterId).rollingRun();
       const hadFault = entry.fault !== null;
       entry.fault = null;
       // A node that has just rebooted may have an older tree.

@@ -35,7 +35,8 @@ export function parseCertificate(blob: Buffer): Certificate | null {
     const isForUsers = reader.number(4) === 1;
     // The id and the principals.
     times(2, reader.string);
-    const [from, until] = [reader.number(8), reader.number(8)];
+    const from = reader.number(8);
+    const until = reader.number(8);
     return isForUsers ? { blob, key, validFromMs: from * 1000, validUntilMs: until * 1000 } : null;
   } catch {
     return null;

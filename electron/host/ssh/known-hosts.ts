@@ -48,7 +48,8 @@ type KeyVerdict =
 /** Parses one file. Invalid lines are ignored, as ssh(1) does. */
 export function parseKnownHosts(text: string, file: string): KnownHostsFile {
   const plain = new Map<string, KnownHostLine[]>();
-  const [patterns, hashed]: [KnownHostLine[], KnownHostLine[]] = [[], []];
+  const patterns: KnownHostLine[] = [];
+  const hashed: KnownHostLine[] = [];
   text.split('\n').forEach((raw, index) => {
     const fields = raw.trim().split(/\s+/);
     let revoked = false;

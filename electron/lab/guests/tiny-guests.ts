@@ -99,7 +99,8 @@ export const diskOf = (vmid: number, { path } = LOCAL_STORAGE): string =>
 
 /** `options`: more lines for the guest's file, such as "onboot: 1". */
 export function vmScript(node: string, vmid: number, options: readonly string[], storage = LOCAL_STORAGE): string {
-  const [disk, file] = [tinyDisk(), diskOf(vmid, storage)];
+  const disk = tinyDisk();
+  const file = diskOf(vmid, storage);
   return `set -eu
 mkdir -p "$(dirname ${file})"
 echo ${disk.subarray(0, USED).toString('base64')} | base64 -d > ${file}

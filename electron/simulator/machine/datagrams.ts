@@ -6,7 +6,8 @@ import type { Place } from './place.ts';
 import { systemError } from './process.ts';
 
 /** The numbers of Linux (errno(3)), by which the engine words its errors. */
-const [EADDRINUSE, EADDRNOTAVAIL] = [98, 99];
+const EADDRINUSE = 98;
+const EADDRNOTAVAIL = 99;
 
 export const dgramModule = (place: Place): object => ({ createSocket: () => new DatagramSocket(place) });
 

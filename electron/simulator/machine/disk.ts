@@ -92,7 +92,8 @@ export interface Image {
 }
 
 /** The agent reads the size of a qcow2 image from its header, at this place (QEMU, qcow2.txt). */
-const [SIZE_AT, HEADER] = [24, 32];
+const SIZE_AT = 24;
+const HEADER = 32;
 const MARK = 'simulated image';
 
 export function imageBytes(image: Image): Buffer {

@@ -131,7 +131,9 @@ export class Machine implements Computer {
   fork(argv: readonly string[], { env = {}, parent }: StartOptions = {}): SimulatedProcess {
     this.#lastPid += 1;
     const process = new SimulatedProcess(this.cabling.clock, this.#lastPid, argv, env);
-    const [folder, name, ppid] = [`/proc/${process.pid}`, posix.basename(argv[0] ?? ''), parent?.pid ?? 1];
+    const folder = `/proc/${process.pid}`;
+    const name = posix.basename(argv[0] ?? '');
+    const ppid = parent?.pid ?? 1;
     this.disk.put({
       // Field 22 of proc_pid_stat(5) is the time of the start, in hundredths of a second.
       [`${folder}/stat`]: `${process.pid} (${name}) S ${ppid} ${'0 '.repeat(17)}${Math.floor(this.uptime() * 100)}\n`,

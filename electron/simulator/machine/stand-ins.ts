@@ -21,7 +21,8 @@ export class WarmUp implements Pick<RealWarmUp, keyof RealWarmUp> {
 export const watchTurns: typeof realWatch = (log) => {
   let lastMs = performance.now();
   return regularly(1_000, () => {
-    const [before, now] = [lastMs, (lastMs = performance.now())];
+    const before = lastMs;
+    const now = (lastMs = performance.now());
     for (const message of betweenTurns({ monotonicMs: before, wallMs: before }, { monotonicMs: now, wallMs: now }))
       log('warning', message);
   });
@@ -47,7 +48,8 @@ export class FuseMount implements Pick<RealMount, keyof RealMount> {
   }
 
   readonly changed = (): void => {
-    const [tree, present] = [this.#port.tree(), new Map<string, TreeNode>()];
+    const tree = this.#port.tree();
+    const present = new Map<string, TreeNode>();
     const walk = (folder: string, inode: number): void => {
       for (const node of tree.list(inode)) {
         present.set(`${folder}/${node.name}`, node);

@@ -38,7 +38,8 @@ async function packed(call: Call, folder: string, excluded: readonly string[] = 
   );
   const below = (parent: string): TarEntry[] =>
     namesIn(call, posix.join(folder, parent)).flatMap((own) => {
-      const [name, path] = [`${parent}/${own}`, posix.join(folder, parent, own)];
+      const name = `${parent}/${own}`;
+      const path = posix.join(folder, parent, own);
       const stats = files.lstatSync(path);
       const mode = stats.mode & 0o777;
       if (patterns.some((pattern) => pattern.test(name))) return [];
@@ -127,7 +128,8 @@ const containerOf = ({ processes }: Computer, name: string): Container | undefin
 const start: Program = (call) => {
   const { computer } = call;
   const { value } = optionsOf(call, 'P: n: f: d o: l:');
-  const [name = '', conf] = [value('n'), readFile(call, value('f') ?? '').toString()];
+  const name = value('n') ?? '';
+  const conf = readFile(call, value('f') ?? '').toString();
   const valuesOf = (key: string): string[] =>
     conf.split('\n').flatMap((line) => (line.startsWith(`lxc.${key} = `) ? line.replace(/^\S+ = /, '') : []));
   const root = valuesOf('rootfs.path').join().replace('dir:', '');

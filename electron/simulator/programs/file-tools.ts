@@ -18,9 +18,12 @@ import {
 } from './call.ts';
 import { printLines } from './text-tools.ts';
 
-const [BLOCK, GIB] = [4096, 1024 ** 3];
+const BLOCK = 4096;
+const GIB = 1024 ** 3;
 /** The sizes of a machine's own disk, of the system on it, and of an export. */
-const [DISK_BYTES, SYSTEM_BYTES, EXPORT_BYTES] = [120 * GIB, 4 * GIB, 250 * GIB];
+const DISK_BYTES = 120 * GIB;
+const SYSTEM_BYTES = 4 * GIB;
+const EXPORT_BYTES = 250 * GIB;
 /** The description of an image is shorter. */
 const MAX_IMAGE_BYTES = 65_536;
 
@@ -55,7 +58,10 @@ function fileFields(call: Call, path: string, followsLink: boolean): Record<stri
   return onFile(call, path, (files, own) => {
     const stats = followsLink ? files.statSync(own) : files.lstatSync(own);
     const { allocated, size } = stats.isFile() ? sizesOf(files, own) : { allocated: 0, size: 0 };
-    const [f, s, b, seconds] = [stats.mode.toString(16), size, Math.ceil(allocated / 512), stats.mtimeMs / 1000];
+    const f = stats.mode.toString(16);
+    const s = size;
+    const b = Math.ceil(allocated / 512);
+    const seconds = stats.mtimeMs / 1000;
     const y = stats.isDirectory() ? 'd' : stats.isFile() ? 'f' : 'l';
     return {
       f,
@@ -214,7 +220,8 @@ export const FILE_TOOLS: Readonly<Record<string, Program>> = {
   // It prints a number of eight bytes.
   od: (call) => {
     const { value, words } = optionsOf(call, 'A: j: N: t: endian:');
-    const [bytes, at] = [readFile(call, words[0] ?? ''), Number(value('j'))];
+    const bytes = readFile(call, words[0] ?? '');
+    const at = Number(value('j'));
     if (bytes.length >= at + 8) printLines(call, [` ${bytes.readBigUInt64BE(at)}`]);
   },
   df: (call) => {

@@ -32,7 +32,8 @@ const qemuImg: Program = (call) => {
   });
   switch (verb) {
     case 'create': {
-      const [format = 'raw', backing] = [value('f'), value('b')];
+      const format = value('f') ?? 'raw';
+      const backing = value('b');
       const size = backing === undefined ? Number(second) : baseOf(backing).size;
       return writeFile(
         call,
@@ -79,7 +80,8 @@ const NBD = { options: 20, request: 28, reply: 0x67446698, write: 1, end: 2 };
 const qemuNbd: Program = async (call) => {
   const { computer, process } = call;
   const { value, words } = optionsOf(call, 'socket: format: cache: discard:');
-  const [path = '', { size }] = [value('socket'), readImage(call, words[0] ?? '')];
+  const path = value('socket') ?? '';
+  const { size } = readImage(call, words[0] ?? '');
   const socket = new Connection(process);
   computer.disk.put({ [path]: '' });
   computer.servers.set(path, () => {
@@ -87,7 +89,8 @@ const qemuNbd: Program = async (call) => {
     return socket;
   });
   process.hold(() => computer.servers.delete(path));
-  let [had, isGreeted] = [Buffer.alloc(0), false];
+  let had = Buffer.alloc(0);
+  let isGreeted = false;
   for await (const chunk of socket as AsyncIterable<Buffer>) {
     had = Buffer.concat([had, chunk]);
     if (had.length < (isGreeted ? NBD.request : NBD.options)) continue;

@@ -16,7 +16,9 @@ const SOCKET = '/run/libvirt/libvirt-sock';
 const SAVE_MAGIC = 'LibvirtQemudSave';
 const MIB = 1024 ** 2;
 /** A guest needs this long to shut down, and a migration copies so many bytes in each step. */
-const [SHUTDOWN_MS, STEP_MS, STEP_BYTES] = [1_500, 250, 128 * MIB];
+const SHUTDOWN_MS = 1_500;
+const STEP_MS = 250;
+const STEP_BYTES = 128 * MIB;
 
 interface Domain {
   xml: string;
@@ -65,7 +67,8 @@ function statistics(call: Call): string[] {
   return [...names].flatMap((name) => {
     const domain = domainsOf(computer).get(name);
     if (domain === undefined) return [`Domain: '${name}'`, '  state.state=5', ''];
-    const [{ busy, isPaused, process }, untilS] = [domain, computer.uptime()];
+    const { busy, isPaused, process } = domain;
+    const untilS = computer.uptime();
     domain.busy = { ms: busy.ms + (isPaused ? 0 : (untilS - busy.untilS) * 1000 * process.load.cores), untilS };
     const values = {
       'state.state': isPaused ? 3 : 1,
@@ -83,7 +86,8 @@ async function migrate(call: Call, domain: Domain, { value, words }: Options): P
   const { computer, process } = call;
   const [, name = '', uri = ''] = words;
   const reached = (): Computer | null => machineAt(computer, computer.forwards.get(uri.replace(/.*socket=/, '')) ?? '');
-  const [target, file] = [reached(), value('xml')];
+  const target = reached();
+  const file = value('xml');
   if (target === null) throw new Error('error: operation failed: Failed to connect to remote libvirt URI');
   const xml = file === undefined ? domain.xml : readFile(call, file).toString();
   const there = { ...call, computer: target };
@@ -93,7 +97,8 @@ async function migrate(call: Call, domain: Domain, { value, words }: Options): P
       : [],
   );
   const total = copied.reduce((sum, { allocated }) => sum + allocated, domain.process.load.memory);
-  const [job, arriving] = [{ done: 0, total, isAborted: false }, launch(target, xml, true)];
+  const job = { done: 0, total, isAborted: false };
+  const arriving = launch(target, xml, true);
   domain.job = job;
   const giveUp = (): void => {
     domain.job = null;
@@ -187,7 +192,8 @@ async function answer(call: Call, options: Options): Promise<unknown> {
     const xml = readFile(call, name).toString();
     return computer.disk.put({ [fileOf(tagIn(xml, 'name'))]: xml });
   }
-  const [domain, isDefined] = [domainsOf(computer).get(name), statOrNull(call, fileOf(name)) !== null];
+  const domain = domainsOf(computer).get(name);
+  const isDefined = statOrNull(call, fileOf(name)) !== null;
   if (domain === undefined && !isDefined) throw new Error(`error: failed to get domain '${name}'`);
   const xml = domain?.xml ?? readFile(call, fileOf(name)).toString();
   if (verb === 'dumpxml') return [xml];

@@ -12,7 +12,9 @@ import { NETWORK_TOOLS } from './network-tools.ts';
 import { sh } from './shell.ts';
 import { printLines, TEXT_TOOLS } from './text-tools.ts';
 
-const [LATE, NOT_FOUND, SIGNALLED] = [124, 127, 128];
+const LATE = 124;
+const NOT_FOUND = 127;
+const SIGNALLED = 128;
 
 /** The agent runs in a process of its own, which ends with its caller. */
 const agent: Program = async ({ args, computer, env, process, stderr, stdin, stdout }) => {
@@ -72,13 +74,15 @@ export const PROGRAMS: ReadonlyMap<string, Program> = new Map(
       return call.run({ ...call, args, cwd: option.slice('--chdir='.length) });
     },
     uname: (call) => {
-      const [option, name] = [call.args[0], readFile(call, KERNEL_HOSTNAME).toString()];
+      const option = call.args[0];
+      const name = readFile(call, KERNEL_HOSTNAME).toString();
       printLines(call, [option === '-m' ? 'x86_64' : option === '-a' ? `Linux ${name} simulated x86_64` : name]);
     },
     reboot: ({ computer }) => computer.reboot(),
     uptime: (call) => printLines(call, [`up ${Math.floor(call.computer.uptime() / 60)} min`]),
     free: (call) => {
-      const [total, used] = [MEMORY / 1024 ** 2, Math.round(call.computer.usage().memory / 1024 ** 2)];
+      const total = MEMORY / 1024 ** 2;
+      const used = Math.round(call.computer.usage().memory / 1024 ** 2);
       printLines(call, ['\ttotal\tused\tfree', `Mem:\t${total}\t${used}\t${total - used}`]);
     },
     pidof: (call) => {

@@ -8,9 +8,11 @@ import { absolute, optionsOf, readFile, writeFile, type Call, type Program } fro
 import { mountImage, unmountImage } from './containers.ts';
 import { printLines } from './text-tools.ts';
 
-export const [SSH_PORT, NFS_PORT] = [22, 2049];
+export const SSH_PORT = 22;
+export const NFS_PORT = 2049;
 /** The agent gives ssh these times: to connect, and to notice a lost connection (agent/node/peers/peers.ts). Milliseconds. */
-const [CONNECT_MS, LOST_MS] = [5_000, 6_000];
+const CONNECT_MS = 5_000;
+const LOST_MS = 6_000;
 const RETRY_MS = 250;
 const SSH_FAILED = 255;
 
@@ -27,7 +29,8 @@ const ssh: Program = async (call) => {
   const [target = '', command = ''] = call.args.slice(call.args.indexOf('--') + 1);
   const address = cabling.resolve(target.replace('root@', '')) ?? '';
   const way = cabling.begin(computer, 'tcp', { address, port: SSH_PORT });
-  const [other, client] = [machineAt(computer, address), cabling.sourceFor(computer, address) ?? ''];
+  const other = machineAt(computer, address);
+  const client = cabling.sourceFor(computer, address) ?? '';
   const here = { address: client, port: cabling.clientPort() };
   const session = typeof way === 'string' ? null : (other?.logIn(here, address, command) ?? null);
   if (session === null) {
@@ -76,7 +79,8 @@ export const newSshKey = (): string =>
 
 const sshKeygen: Program = (call) => {
   const { has, value } = optionsOf(call, 'q t: N: C: f: y P:');
-  const [file = '', key] = [value('f'), newSshKey()];
+  const file = value('f') ?? '';
+  const key = newSshKey();
   if (has('y')) return call.stdout(readFile(call, file));
   for (const path of [file, `${file}.pub`]) writeFile(call, path, key);
 };
@@ -162,7 +166,8 @@ const mountNfs: Program = (call) => {
 
 const mount: Program = (call) => {
   const { value, words } = optionsOf(call, 't: o:');
-  const [[source = '', folder = ''], [kind] = []] = [words, value('o')?.split(',')];
+  const [source = '', folder = ''] = words;
+  const kind = value('o')?.split(',')[0];
   if (kind === 'bind') throw new Error('a simulated machine mounts only images and NFS');
   return kind === 'loop' ? mountImage(call, source, absolute(call, folder)) : mountNfs(call);
 };
@@ -210,7 +215,8 @@ export const NETWORK_TOOLS: Readonly<Record<string, Program>> = {
   'ssh-keygen': sshKeygen,
   sshd: (call) => printLines(call, [`port ${SSH_PORT}`]),
   umount: (call) => {
-    const [{ disk }, folder] = [call.computer, absolute(call, call.args.at(-1) ?? '')];
+    const { disk } = call.computer;
+    const folder = absolute(call, call.args.at(-1) ?? '');
     return disk.loops.has(folder) ? unmountImage(call, folder) : disk.setMount(folder, null);
   },
   mountpoint: (call) => {

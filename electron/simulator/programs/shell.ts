@@ -169,7 +169,8 @@ class Shell implements Scope {
     if (commands.length === 1 && commands[0] !== undefined) return this.#do(commands[0]);
     const pipes = commands.slice(1).map(() => new Pipe());
     const codes = commands.map((command, index) => {
-      const [stdin = this.#streams.stdin, next] = [pipes[index - 1], pipes[index]];
+      const stdin = pipes[index - 1] ?? this.#streams.stdin;
+      const next = pipes[index];
       const stdout = next?.write ?? this.#streams.stdout;
       return this.#subshell({ stdin, stdout }, (shell) => shell.#do(command)).finally(next?.end);
     });
@@ -258,7 +259,8 @@ class Shell implements Scope {
         }
         return 0;
       case 'read': {
-        const [names, line] = [args.filter((one) => one !== '-r'), await this.#streams.stdin.line()];
+        const names = args.filter((one) => one !== '-r');
+        const line = await this.#streams.stdin.line();
         let rest = (line ?? '').trim();
         for (const [index, key] of names.entries()) {
           const word = index === names.length - 1 ? rest : (rest.split(/\s/, 1)[0] ?? '');

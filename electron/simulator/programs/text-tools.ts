@@ -38,7 +38,8 @@ const part =
   (isHead: boolean): Program =>
   async (call) => {
     const { has, value, words } = optionsOf(call, 'c: n:');
-    const [bytes, count] = [await inputOf(call, words), Number(value('c') ?? value('n'))];
+    const bytes = await inputOf(call, words);
+    const count = Number(value('c') ?? value('n'));
     const range = (length: number): [number, number] => (isHead ? [0, count] : [Math.max(0, length - count), length]);
     if (has('c')) return call.stdout(bytes.subarray(...range(bytes.length)));
     const lines = linesOf(bytes);
@@ -80,7 +81,8 @@ const grep: Program = async (call) => {
     has('R') && statOrNull(call, path)?.isDirectory() === true
       ? namesIn(call, path).flatMap((name) => below(`${path}/${name}`))
       : [path];
-  let [count, hasFailed] = [0, false];
+  let count = 0;
+  let hasFailed = false;
   for (const path of named.length === 0 ? [null] : named.flatMap(below)) {
     try {
       const found = linesOf(path === null ? await call.stdin.all() : readFile(call, path))

@@ -109,10 +109,12 @@ async function expanded(scope: Scope, { operation, parameter, prefix, text }: Pa
     return result;
   }
   if (operation.type !== 'Remove') throw new Error(`the simulated shell cannot expand ${text}`);
-  const [{ operator }, pattern] = [operation, await patternOf(scope, operation.operand)];
+  const { operator } = operation;
+  const pattern = await patternOf(scope, operation.operand);
   for (let step = 0; step <= value.length; step += 1) {
     const at = operator === '#' || operator === '%%' ? step : value.length - step;
-    const [head, tail] = [value.slice(0, at), value.slice(at)];
+    const head = value.slice(0, at);
+    const tail = value.slice(at);
     if (pattern.test(operator.startsWith('#') ? head : tail)) return operator.startsWith('#') ? tail : head;
   }
   return value;

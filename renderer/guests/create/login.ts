@@ -43,7 +43,8 @@ export function loginProblems(
   form: LoginForm,
   taken: ReadonlyMap<string, string> = new Map(),
 ): Readonly<Record<keyof LoginForm, string | null>> {
-  const [address, gateway] = [form.address.trim(), form.gateway.trim()];
+  const address = form.address.trim();
+  const gateway = form.gateway.trim();
   const [, ip = '', prefix = ''] = /^(.+)\/([0-9]{1,3})$/.exec(address) ?? [];
   const isV6 = address.includes(':');
   const isIp = (text: string): boolean => (isV6 ? isIpv6(text) : IPV4.test(text));
@@ -69,7 +70,8 @@ export function loginProblems(
 
 /** The parts of `ipconfig0` for a machine, and of `net0` for a container. */
 export function addressParts(form: LoginForm | null): string {
-  const [address, gateway] = [form?.address.trim() ?? '', form?.gateway.trim() ?? ''];
+  const address = form?.address.trim() ?? '';
+  const gateway = form?.gateway.trim() ?? '';
   if (address === '') return 'ip=dhcp';
   const family = address.includes(':') ? '6' : '';
   return `ip${family}=${address}${gateway === '' ? '' : `,gw${family}=${gateway}`}`;

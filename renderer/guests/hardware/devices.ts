@@ -206,7 +206,8 @@ export function cardProblems(
   device: Device,
   form: CardForm,
 ): Readonly<Record<'address' | 'gateway' | 'vlan', string | null>> {
-  const [address, gateway] = [form.address.trim(), form.gateway.trim()];
+  const address = form.address.trim();
+  const gateway = form.gateway.trim();
   const words = device.guest.kind === 'vm' ? ['dhcp'] : ['dhcp', 'manual'];
   const isAddress = !takesAddress(device) || address === '' || ipv4WithPrefix(...words)(address) === null;
   const isGateway = !hasFixedAddress(form) || gateway === '' || ipv4(gateway) === null;
@@ -253,7 +254,8 @@ export function cardChange(device: Device, form: CardForm): Change {
       : value.replace(`${former}=`, `${form.model}=`);
   const card = { [target]: withParts(before !== null && differs('model') ? renamed : value, 'model', own) };
   if (addresses === null) return changeOf(device, card);
-  const [key, first] = [ipconfigOf(target), cardOnDhcp(hardware)];
+  const key = ipconfigOf(target);
+  const first = cardOnDhcp(hardware);
   const ipconfig = withParts(hardware[key] ?? '', '', addresses);
   if (ipconfig === '') return changeOf(device, card, key in hardware ? [key] : []);
   return changeOf(device, { ...card, ...(first !== undefined && { [ipconfigOf(first)]: 'ip=dhcp' }), [key]: ipconfig });

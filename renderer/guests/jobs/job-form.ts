@@ -119,7 +119,8 @@ function pruneRules({ keep }: JobForm, options: Options): string | null {
 
 /** `job`: null for a new one. */
 export function jobChange(job: BackupJobView | null, form: JobForm): BackupJobChange {
-  const [before, present] = [job === null ? null : jobForm(job), job?.options ?? {}];
+  const before = job === null ? null : jobForm(job);
+  const present = job?.options ?? {};
   const differs = (...keys: readonly (keyof JobForm)[]): boolean =>
     keys.some((key) => JSON.stringify(form[key]) !== JSON.stringify(before?.[key]));
   const { guests, vmids } = form;

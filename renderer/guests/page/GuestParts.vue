@@ -61,7 +61,8 @@ const formerly = (key: string) => details.value?.pending.find((one) => one.key =
 const load = computed(() => (guest.cpu === null ? '' : `${Math.round(guest.cpu * 100)} % busy`));
 /** The list has the processors and the memory of the guest's file, which a running guest gets only at its next start. */
 const processors = computed(() => {
-  const [cores, sockets] = [formerly('cores'), formerly('sockets')];
+  const cores = formerly('cores');
+  const sockets = formerly('sockets');
   if (guest.sockets === undefined) return Number(cores?.now) || guest.cores;
   const perSocket = cores === undefined ? guest.cores / guest.sockets : Number(cores.now ?? 1);
   return perSocket * (sockets === undefined ? guest.sockets : Number(sockets.now ?? 1));

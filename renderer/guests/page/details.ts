@@ -29,7 +29,8 @@ export function useDetails({ everyMs, guest, news, placeId, triesSsh }: Asking):
 
   async function ask(): Promise<void> {
     clearTimeout(timer);
-    const [own, asked] = [(newest += 1), guest()];
+    const own = (newest += 1);
+    const asked = guest();
     if (asked === null || isHidden.value) return;
     const { kind, node, vmid } = asked;
     const answer = await backend.guestDetails(placeId, { kind, node, vmid }, triesSsh?.() ?? false).catch(asError);

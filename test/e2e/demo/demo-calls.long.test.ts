@@ -317,7 +317,8 @@ test('two nodes get a witness, with which one of them goes on alone, and notices
 });
 
 test('what needs a real machine is refused with a sentence', async () => {
-  const [{ id }, host] = [demo.cluster(), demo.hostId('demo1')];
+  const { id } = demo.cluster();
+  const host = demo.hostId('demo1');
   for (const call of [
     () => demo.api.openConsole(host, { columns: 80, rows: 24 }, false),
     () => demo.api.installAgent(host),

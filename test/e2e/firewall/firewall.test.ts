@@ -103,10 +103,8 @@ test('a rule that blocks a storage gets a fix, and the trial names the connectio
   const { page, complaints } = view;
   const at = (id: string) => page.getByTestId(id);
   const { firewall } = served.api;
-  const [from, to] = [
-    { node: 'pve1', address: '10.0.1.1' },
-    { node: null, address: '10.0.1.9' },
-  ];
+  const from = { node: 'pve1', address: '10.0.1.1' };
+  const to = { node: null, address: '10.0.1.9' };
   const flows = [{ purpose: 'the storage nas', from, to, protocol: 'tcp', port: 2049, service: 'storage' } as const];
   served.api.firewall = async (id) => ({ ...(await firewall(id)), flows });
   served.files.write(FILE, '[OPTIONS]\nenable: 1\n[RULES]\nIN DROP -p tcp -dport 9100\n');

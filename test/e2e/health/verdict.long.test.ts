@@ -65,7 +65,8 @@ const isOn = (text: string | null): boolean => text?.includes('enable: 1') === t
 
 /** Notes which guests start in the present state of the machines. */
 function noteStarts(demo: DemoApp, { guests }: Ordered): void {
-  const [part, { members }] = [largestPart(demo), demo.cluster()];
+  const part = largestPart(demo);
+  const { members } = demo.cluster();
   for (const guest of guests) {
     if (guest.runs !== 'waits' || part.length * 2 <= members.length || !part.includes(guest.node)) continue;
     // A node that is cut off cannot reach the file server, and one in standby is to stay empty.
@@ -122,7 +123,8 @@ function guestSteps(demo: DemoApp, chance: Chance, { guests }: Ordered): Steps {
 }
 
 function firewallSteps(demo: DemoApp, keeps: boolean, ordered: Ordered): Steps {
-  const [{ id }, before] = [demo.cluster(), ordered.firewall];
+  const { id } = demo.cluster();
+  const before = ordered.firewall;
   const text = `[OPTIONS]\nenable: ${isOn(before) ? 0 : 1}\n\n[RULES]\nIN SSH(ACCEPT)\n`;
   const files = [{ path: FIREWALL, text, seen: before === null ? null : hash('sha256', before) }];
   return {
@@ -143,7 +145,9 @@ async function act(demo: DemoApp, chance: Chance, ordered: Ordered, index: numbe
   const machines = demo.app.snapshot().lab?.nodes ?? [];
   const { maintenanceMs, name, nodeId } = members[chance.below(members.length)] ?? assert.fail();
   const stopped = machines.filter(({ state }) => state === 'stopped').map((one) => one.name);
-  const [link, keeps, token] = [chance.below(LINKS.length), chance.happens(0.5), 3000 + 100 * chance.below(10)];
+  const link = chance.below(LINKS.length);
+  const keeps = chance.happens(0.5);
+  const token = 3000 + 100 * chance.below(10);
   const isWhole = stopped.length === 0 && machines.every(({ cut, cutLinks = [] }) => !cut && cutLinks.length === 0);
   const ofServices = [firewallSteps(demo, keeps || index === 0, ordered), guestSteps(demo, chance, ordered)];
   const steps: Steps = ofServices[index] ?? {

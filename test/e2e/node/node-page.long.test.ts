@@ -14,7 +14,8 @@ import { serveInvented } from '../serve-invented.ts';
 
 const DENIED =
   'https://example.com/debian answers 401 Unauthorized, so its updates are missing. It needs a valid login.';
-const [RUNNING, NEXT] = ['6.1.0-28-amd64', '6.1.0-30-amd64'];
+const RUNNING = '6.1.0-28-amd64';
+const NEXT = '6.1.0-30-amd64';
 const UPDATES = [
   { name: 'corosync', from: '3.1.7-1', to: '3.1.7-1+deb12u2' },
   { name: 'libknet1', from: null, to: '1.25-1' },

@@ -84,7 +84,8 @@ test('the help explains every screen from the manual, and its links lead to thei
   const isLoaded = "performance.getEntriesByType('resource').some(({ name }) => name.includes('HelpPanel'))";
   assert.equal(await page.evaluate(isLoaded), false, 'the start does not load the manual');
   await page.keyboard.press('F1');
-  const [help, manual] = [page.getByTestId('help'), page.getByTestId('manual')];
+  const help = page.getByTestId('help');
+  const manual = page.getByTestId('manual');
   for (const screen of SCREENS) {
     await page.evaluate(`location.hash = '#/${screen}'`);
     await help.getByRole('heading', { name: screen }).waitFor();
@@ -326,10 +327,8 @@ test('operations leave the consequences and the problems of corosync.conf in sig
     served.show({ ...snapshot, operations: ends(state) });
     const line = page.getByTestId('ended-line');
     await line.getByText(words).waitFor();
-    const [side, message] = [
-      await page.getByRole('heading', { name: 'Problems' }).boundingBox(),
-      await line.boundingBox(),
-    ];
+    const side = await page.getByRole('heading', { name: 'Problems' }).boundingBox();
+    const message = await line.boundingBox();
     assert.ok(side !== null && message !== null && side.y + side.height <= message.y);
     await view.screenshot(`look/ended-${state}`);
   }

@@ -41,7 +41,8 @@ describe('the files that "pvecm bridge" prints', { skip: whyNoHosts() }, () => {
 
   /** The card lanN has the address 10.N.0.2, and a route to 10.N.9.0/24. `load` has its program read its files. */
   async function moves(n: number, files: readonly NetworkFile[], load: string, reload = load): Promise<string> {
-    const [card, bridge] = [`lan${n}`, `br${n}`];
+    const card = `lan${n}`;
+    const bridge = `br${n}`;
     const settings = (device: string): Promise<void> =>
       shows(
         `ip -br address show ${device}; ip route show dev ${device}`,

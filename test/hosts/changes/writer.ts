@@ -20,7 +20,10 @@ export async function beginWriter(host: Host, name: string): Promise<Writer> {
   );
   const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
   const closed = once(child, 'close');
-  let [last, rest, failed, said] = [0, '', false, ''];
+  let last = 0;
+  let rest = '';
+  let failed = false;
+  let said = '';
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
     const lines = (rest + text).split('\n');
     rest = lines.pop() ?? '';

@@ -44,7 +44,8 @@ describe('the firewall of a Debian host', { skip: whyNoHosts() }, () => {
     assert.ok(await until(() => works('systemctl is-active ringmaster-pmxcfs'), 60_000, 300));
     const since = async (unit: string): Promise<number> =>
       Number(await host.run(`systemctl show --property=ActiveEnterTimestampMonotonic --value ${unit}`));
-    const [rules, pmxcfs] = [await since(UNIT), await since('ringmaster-pmxcfs.service')];
+    const rules = await since(UNIT);
+    const pmxcfs = await since('ringmaster-pmxcfs.service');
     assert.ok(rules > 0 && rules < pmxcfs, `the rules after ${rules} µs, pmxcfs after ${pmxcfs} µs`);
   });
 

@@ -60,7 +60,8 @@ describe('guests on a host with systemd', { skip: whyNoHosts() }, () => {
     assert.ok(await until(async () => (await boots(101)) === 2, START_MS, 300), 'guest 101 did not start again');
     assert.equal(await boots(100), 2);
     const log = await host.run('cat /var/log/ringmaster/events.jsonl');
-    const [last, first] = [log.indexOf('VM 101 was stopped'), log.indexOf('VM 100 was stopped')];
+    const last = log.indexOf('VM 101 was stopped');
+    const first = log.indexOf('VM 100 was stopped');
     assert.ok(last > 0 && first > last, `${last} ${first}`);
   });
 });

@@ -59,12 +59,14 @@ function moves({ operations, finals, placed }: History): string[] {
   const reads = only(operations, 'locate').filter(({ action, type }) => action.mode === 'settled' && type === 'ok');
   return [...byGuest].flatMap(([key, list]) => {
     const done = list.filter(({ type }) => type !== 'fail');
-    const [from, to] = [done[0]?.begun ?? 0, (done.at(-1)?.begun ?? 0) + AFTER_MS];
+    const from = done[0]?.begun ?? 0;
+    const to = (done.at(-1)?.begun ?? 0) + AFTER_MS;
     const steps = [
       ...done.map(stepOfMove),
       ...reads.filter(({ begun, ended }) => from <= ended && begun <= to).flatMap((read) => stepOfRead(read, key)),
     ].sort((left, right) => left.begun - right.begun);
-    const [start, end] = [placed[key], finals[0]?.guests[key]?.[0] ?? null];
+    const start = placed[key];
+    const end = finals[0]?.guests[key]?.[0] ?? null;
     if (start !== undefined && linearizable(steps, start, end)) return [];
     return [
       `guest ${key}, first at ${start} and at last at ${end}, cannot have moved so: ${done.map(told).join('; ')}`,

@@ -8,7 +8,8 @@ import { until, whyNoCorosyncLab } from '../lab-nodes.ts';
 describe('an adopted cluster of one node', { skip: whyNoCorosyncLab, timeout: 240_000 }, () => {
   let hosts: CorosyncHosts;
   let on: AppOnCluster;
-  let [first, second] = ['', ''];
+  let first = '';
+  let second = '';
 
   before(async () => {
     hosts = await CorosyncHosts.make(['one', 'two']);

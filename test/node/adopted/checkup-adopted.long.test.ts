@@ -51,7 +51,8 @@ describe('the check-up of an adopted cluster', { skip: whyNoCorosyncLab, timeout
     await linkIs('db2', 3, 1, 1);
     const files = (): Promise<string> =>
       hosts.run('db1', 'find /var/lib/corosync /etc/corosync /root /tmp /run -maxdepth 2 | sort');
-    const [former, checkup] = [await files(), await checkUp()];
+    const former = await files();
+    const checkup = await checkUp();
     assert.deepEqual([faultsOf(checkup), checkup.unchecked, checkup.silent], [[], [], []]);
     assert.match(foundIn(checkup, 'one-link', 'info'), /All links of db1, db2 and db3 use one network card/);
     assert.equal(await files(), former);

@@ -62,7 +62,9 @@ describe('comparison with corosync -t', { skip }, () => {
 
   test(`on ${FILES} files our checks refuse what it refuses, at the same line, and accept the rest`, () => {
     const table = { bothTake: 0, bothRefuse: 0 };
-    const [onlyUs, onlyIt, elsewhere]: string[][] = [[], [], []];
+    const onlyUs: string[] = [];
+    const onlyIt: string[] = [];
+    const elsewhere: string[] = [];
     for (let seed = 1; seed <= FILES; seed += 1) {
       const text = accidentalFile(seed, NAME);
       writeFileSync(file, text);

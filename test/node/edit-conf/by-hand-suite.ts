@@ -47,7 +47,8 @@ export function byHandSuite(engine: EngineKind): void {
     after(() => lab.remove());
 
     test('is taken by every node, with one record that names the person and the program', async () => {
-      const [text, before] = [edited(1_800), ended().length];
+      const text = edited(1_800);
+      const before = ended().length;
       const began = performance.now();
       lab.run('pve2', move(text));
       assert.ok(performance.now() - began < 2_000, 'mv does not wait for the nodes');

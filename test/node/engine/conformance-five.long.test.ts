@@ -63,7 +63,8 @@ function five(name: string, variant: Variant, skip: string | false): void {
     });
 
     test('in a partition of three and two, the three have quorum; healed, all form one ring', async () => {
-      const [larger, smaller] = [cluster.some(1, 3, 5), cluster.some(2, 4)];
+      const larger = cluster.some(1, 3, 5);
+      const smaller = cluster.some(2, 4);
       const streams = all().map((node) => stream(node, 80));
       await cluster.network.partition([1, 3, 5], [2, 4]);
       await cluster.together(larger);

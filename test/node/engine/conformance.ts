@@ -85,7 +85,8 @@ export function conformance(name: string, variant: Variant, skip: string | false
 
     if (variant.engine === 'corosync') {
       test('a firewall blocks direct messages: the sender is told, the ring stays, and they return by themselves', async () => {
-        const [one, two] = [cluster.node(1), cluster.node(2)];
+        const one = cluster.node(1);
+        const two = cluster.node(2);
         const ring = one.status.ringId;
         await two.host.dropMatching(`udp dport ${ACK_PORT}`);
         await until('node 1 does not reach node 2', () => {

@@ -91,7 +91,8 @@ describe('the firewall of a cluster', { skip: whyNoLab }, () => {
 
   describe('beside Ceph, a storage and a fence device', () => {
     // Ceph has two networks of its own. spare1 is the storage's server, the fence device, and a monitoring host.
-    const [front, back] = ['10.231.1', '10.231.2'];
+    const front = '10.231.1';
+    const back = '10.231.2';
     const NAS = `${front}.9`;
     const stops: (() => void)[] = [];
     const BEFORE = '[OPTIONS]\nenable: 1\npolicy_in: ACCEPT';
@@ -241,7 +242,8 @@ IN ACCEPT -p tcp -dport 9104`);
         protocol: SentPacket['protocol'],
         to: readonly number[],
       ): SentPacket[] => to.map((port) => ({ source, target, protocol, port }));
-      const [pve2, tcp] = [addressOf('pve2'), [...ports, state.port]];
+      const pve2 = addressOf('pve2');
+      const tcp = [...ports, state.port];
       const packets = [
         ...from(addressOf('spare1'), pve2, 'tcp', tcp),
         ...[201, 202, 204].flatMap((last) => from(near(last), pve2, 'tcp', tcp)),
@@ -391,7 +393,8 @@ IN ACCEPT -p tcp -dport 9104`);
       await done(await app.api.applyFirewall(id, { files: [{ path, text, seen }], confirmWithinMs: 60_000 }));
       await until('the trial in the app', 10_000, () => cluster()?.firewallChange?.phase === 'confirm');
       const { guests } = await app.api.guests(id);
-      let [inApp, onNode] = ['', ''];
+      let inApp = '';
+      let onNode = '';
       const isSame = async (): Promise<boolean> => {
         const details = await app.api.askBeforeStop(id, 2);
         const known = { cluster: cluster() ?? assert.fail('no cluster'), guests, operations: [], details };

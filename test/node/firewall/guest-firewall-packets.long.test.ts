@@ -101,10 +101,8 @@ describe('the packets of guests', { skip: whyNoLab }, () => {
     const found = await Promise.all(
       (['near', 'web', 'node', 'far'] as const).map((from) => outcomes(from, 'db', 80, 81, 82)),
     );
-    const [bridged, routed] = [
-      ['ACCEPT', 'REJECT', 'DROP'],
-      ['ACCEPT', 'DROP', 'DROP'],
-    ];
+    const bridged = ['ACCEPT', 'REJECT', 'DROP'];
+    const routed = ['ACCEPT', 'DROP', 'DROP'];
     assert.deepEqual(found, [bridged, bridged, routed, routed]);
   });
 

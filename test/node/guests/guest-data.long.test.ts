@@ -128,7 +128,8 @@ describe('the data of guests', { skip: whyNoGuests }, () => {
 
   function markOf(disk: Pick<Disk, 'node' | 'volume'>): string {
     assert.ok(existsSync(pathOf(disk)), `a guest names ${disk.volume}, which ${disk.node} does not have`);
-    const [file, start] = [openSync(pathOf(disk), 'r'), Buffer.alloc(16)];
+    const file = openSync(pathOf(disk), 'r');
+    const start = Buffer.alloc(16);
     readSync(file, start);
     closeSync(file);
     return start.toString('latin1');
@@ -168,7 +169,9 @@ describe('the data of guests', { skip: whyNoGuests }, () => {
     test(`nothing is lost that nobody asked to delete, seed ${seed}`, () => {
       const dice = fc.sample(fc.noBias(fc.nat()), { seed, numRuns: STEPS * 10 });
       const pick = <T>(among: readonly T[]): T | undefined => among[(dice.pop() ?? 0) % among.length];
-      const [backups, history, worked]: [Backup[], string[], Set<Kind>] = [[], [], new Set()];
+      const backups: Backup[] = [];
+      const history: string[] = [];
+      const worked: Set<Kind> = new Set();
       let disks: Disk[] = written(disksOn('pve1'));
       for (let step = 0; step < STEPS || (worked.size < KINDS.length && step < 3 * STEPS); step++) {
         const missing = KINDS.filter((one) => !worked.has(one));
@@ -225,7 +228,8 @@ describe('the data of guests', { skip: whyNoGuests }, () => {
   test('a restore that is killed leaves the former guest whole, and unlocked', async () => {
     lab.run('pve1', `qm create 902 --memory 16 --scsi0 ${NEW} && vzdump 902 && mkfifo /var/tmp/slow.vma`);
     const config = (): string => lab.run('pve1', 'qm config 902');
-    const [was, disk] = [config(), { node: 'pve1', volume: 'local:902/vm-902-disk-0.raw' }];
+    const was = config();
+    const disk = { node: 'pve1', volume: 'local:902/vm-902-disk-0.raw' };
     writeFileSync(pathOf(disk), 'precious'.padEnd(16), { flag: 'r+' });
     const restore = lab.begin('pve1', 'exec qmrestore /var/tmp/slow.vma 902 --force');
     await until('the lock of the restore', 20_000, () => config().includes('lock: create'));
@@ -245,7 +249,8 @@ describe('the data of guests', { skip: whyNoGuests }, () => {
 
   test('the app takes that number too, and leaves the file of a locked guest alone', async () => {
     const { identityFile, knownHostsFile, nodes, user } = formed;
-    const [settingsDirectory, bundleDirectory] = [join(lab.directory, 'settings'), join(lab.directory, 'no-bundle')];
+    const settingsDirectory = join(lab.directory, 'settings');
+    const bundleDirectory = join(lab.directory, 'no-bundle');
     const app = new HostApp({ settingsDirectory, knownHostsFile, lab: null, bundleDirectory, shell: 'browser' });
     try {
       for (const { address, name, port } of nodes) await app.api.addHost({ name, address, port, user, identityFile });

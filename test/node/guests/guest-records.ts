@@ -58,7 +58,8 @@ export async function recordsIn(image: string, path: string, scratch: string): P
   const bytes = readFileSync(copy);
   assert.equal(bytes.length % RECORD_BYTES, 0, `${path} in ${image} ends within a record`);
   return Array.from({ length: bytes.length / RECORD_BYTES }, (_, number) => {
-    const [begin, end] = [number * RECORD_BYTES, (number + 1) * RECORD_BYTES - 4];
+    const begin = number * RECORD_BYTES;
+    const end = (number + 1) * RECORD_BYTES - 4;
     let sum = 0;
     for (let at = begin; at < end; at += 4) sum = (sum + bytes.readUInt32BE(at)) >>> 0;
     const isWhole = bytes.readUInt32BE(begin) === number && bytes.readUInt32BE(end) === sum;

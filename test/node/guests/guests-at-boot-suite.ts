@@ -58,7 +58,9 @@ export function testGuestsAtBoot(engine: EngineKind): void {
     void test('with quorum they start in their order across nodes, once', async () => {
       nodes.good('start', 'pve2');
       await until('the last guest', WITHIN_MS, () => (nodes.pulse('pve1', 100)?.beats ?? 0) > 1);
-      const [first, second, last] = [since(200), since(101), since(100)];
+      const first = since(200);
+      const second = since(101);
+      const last = since(100);
       assert.ok(first !== null && second !== null && last !== null, `${first} ${second} ${last}`);
       assert.ok(last >= first + 3_000 && last >= second, `${first} ${second} ${last}`);
       assert.equal(nodes.pulse('pve1', 102)?.boots, 1, 'it does not start with its node');
@@ -89,7 +91,8 @@ export function testGuestsAtBoot(engine: EngineKind): void {
         () => nodes.on('pve1', 'test -e /run/ringmaster/supervisor.sock').code !== 0,
       );
       const log = nodes.run('pve1', 'cat /var/log/ringmaster/events.jsonl');
-      const [vm, container] = [log.lastIndexOf('VM 100 was stopped'), log.lastIndexOf('CT 101 was stopped')];
+      const vm = log.lastIndexOf('VM 100 was stopped');
+      const container = log.lastIndexOf('CT 101 was stopped');
       assert.ok(vm > 0 && container > vm, `${vm} ${container}`);
       assert.equal(nodes.on('pve1', 'pgrep qemu-system').code, 1);
     });

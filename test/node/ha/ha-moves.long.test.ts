@@ -14,7 +14,8 @@ import { whyNoFencedLab } from '../fenced-nodes.ts';
 import { GUEST, HeldNodes, NODES, OUTPUTS } from '../held-nodes.ts';
 import { until } from '../lab-nodes.ts';
 
-const [LOCAL, CONTAINER] = [7402, 7403];
+const LOCAL = 7402;
+const CONTAINER = 7403;
 
 const sharedContainer = `pvesm set common --content images,rootdir
 ${containerScript('pve1', CONTAINER, ['startup: down=1']).replace('/var/lib/vz/', '/var/lib/shared/').replace('local:', 'common:')}`;
@@ -26,7 +27,8 @@ void describe('moves of guests under HA', { skip: whyNoFencedLab }, () => {
     const source = await lab.reset(true);
     const [second = '', third = ''] = NODES.filter((node) => node !== source);
     const process = (): string => lab.on(source, `cat /run/libvirt/qemu/vm-${GUEST}.pid`).out;
-    const [pid, boots] = [process(), lab.diskOf(GUEST)?.boots];
+    const pid = process();
+    const boots = lab.diskOf(GUEST)?.boots;
     const isUntouched = (): void => {
       assert.deepEqual([process(), lab.runsOn()], [pid, [source]]);
       const found = state(second).resources.find(({ vmid }) => vmid === GUEST);

@@ -16,7 +16,8 @@ import { emptyTreeDisk, fillTreeDisk, putTreeOnSmallDisk } from '../small-tree-d
 
 const NODES = ['pve1', 'pve2', 'pve3'] as const;
 /** The first guest is on shared storage, the second on a disk of its node. */
-const [SHARED, LOCAL] = [7310, 7311];
+const SHARED = 7310;
+const LOCAL = 7311;
 
 void describe('guests that HA manages', { skip: whyNoFencedLab }, () => {
   const lab = new FencedNodes();
@@ -82,7 +83,8 @@ void describe('guests that HA manages', { skip: whyNoFencedLab }, () => {
     ]);
     assert.match(lab.run('pve1', `pvecm ha add ${SHARED}`), /already/);
     const stored = (): string => lab.run('pve1', 'cibadmin --query | grep -o \' epoch="[0-9]*"\'');
-    const [again, prefer] = [`pvecm ha add ${SHARED} ${FENCE}`, `pvecm ha prefer ${LOCAL} pve2`];
+    const again = `pvecm ha add ${SHARED} ${FENCE}`;
+    const prefer = `pvecm ha prefer ${LOCAL} pve2`;
     lab.run('pve1', prefer);
     const before = stored();
     lab.run('pve1', `${again} && ${prefer}`);

@@ -30,7 +30,8 @@ export async function recordFencing(folder: string): Promise<void> {
     causes: readonly IncidentCause[],
     provoke: () => unknown,
   ): Promise<void> => {
-    const [beginMs, resets] = [Date.now(), lab.resets().length];
+    const beginMs = Date.now();
+    const resets = lab.resets().length;
     provoke();
     await until(`the reset of ${node}`, 180_000, () => lab.resets().length > resets);
     lab.good('heal');

@@ -82,7 +82,8 @@ export class FaultyNodes extends LabNodes {
 
   /** Both directions between two nodes, as a set of nft. */
   pathOf(node: string, other: string): string {
-    const [a, b] = [this.#addressOf(node), this.#addressOf(other)];
+    const a = this.#addressOf(node);
+    const b = this.#addressOf(other);
     return `{ ${a} . ${b}, ${b} . ${a} }`;
   }
 
@@ -314,7 +315,8 @@ export type FaultName = keyof typeof FAULTS;
 
 /** `turn` chooses the nodes, so that each of them suffers each fault in three turns. */
 export async function provoke(lab: FaultyNodes, fault: FaultName, turn: number): Promise<Provoked> {
-  const [node = '', other = ''] = [NODES[turn % 3], NODES[(turn + 1) % 3]];
+  const node = NODES[turn % 3] ?? '';
+  const other = NODES[(turn + 1) % 3] ?? '';
   const { causes, provoke: begin }: Fault = FAULTS[fault];
   const beginMs = Date.now();
   await begin(lab, node, other);

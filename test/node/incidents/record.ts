@@ -42,7 +42,8 @@ export async function recordSeries(
         continue;
       }
       if (fault === 'disk') {
-        const [node = '', beginMs] = [NODES[(turn + at) % 3], Date.now()];
+        const node = NODES[(turn + at) % 3] ?? '';
+        const beginMs = Date.now();
         await prepareDisk(lab, node);
         done.push({ fault: 'killed-pmxcfs', beginMs, endMs: Date.now(), suffered: [{ node, cause: 'crash' }] });
         await sleep(6_000);

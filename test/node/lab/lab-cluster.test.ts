@@ -130,7 +130,8 @@ describe('"lab down"', { skip: whyNoLab }, () => {
     (JSON.parse(readFileSync(join(lab.directory, 'lab.json'), 'utf8')) as { id: string }).id;
 
   test('leaves nothing of its lab, and another lab as it is', () => {
-    const [first, second] = [new LabNodes(), new LabNodes()];
+    const first = new LabNodes();
+    const second = new LabNodes();
     try {
       for (const lab of [first, second]) lab.good('up', '--bare', '--nodes', '1', '--free', '0');
       const id = idOf(first);

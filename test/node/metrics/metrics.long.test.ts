@@ -68,7 +68,8 @@ describe('promtool', { skip: whyNoPrometheus }, () => {
   after(() => rmSync(folder, { recursive: true, force: true }));
 
   test('takes the rules, and each alert fires when it should and no other does', () => {
-    const [rules, tests] = [join(folder, 'alerts.yml'), join(folder, 'tests.yml')];
+    const rules = join(folder, 'alerts.yml');
+    const tests = join(folder, 'tests.yml');
     writeFileSync(rules, alertRules());
     writeFileSync(tests, ruleTests(rules));
     promtool(['check', 'rules', '--lint-fatal', rules]);

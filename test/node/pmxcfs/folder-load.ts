@@ -70,7 +70,8 @@ const untilOver = async (forMs: number, pauseMs: number, work: () => Promise<unk
 };
 
 async function list(folder: string, forMs: number): Promise<void> {
-  const [older, newer] = [new Connection(), new Connection()];
+  const older = new Connection();
+  const newer = new Connection();
   let parts = 0;
   await Promise.all([
     untilOver(forMs, 500, () => older.call('list', folder)),

@@ -51,7 +51,8 @@ describe(`a folder of ${FILES} entries`, { skip: whyNoLab }, () => {
   async function browse(): Promise<{ pages: number; changes: number }> {
     const { child, ended } = lab.begin('pve1', `exec ${AGENT_HOME}/current/ringmaster-agent rpc`);
     assert.ok(child.stdout !== null && child.stdin !== null);
-    let [pages, changes] = [0, 0];
+    let pages = 0;
+    let changes = 0;
     const ignore = (): void => undefined;
     const events: AgentEvents = { report: ignore, event: ignore, step: ignore, treeChanged: () => void (changes += 1) };
     const channel = jsonLines(child.stdout, child.stdin, () => undefined);
@@ -70,7 +71,8 @@ describe(`a folder of ${FILES} entries`, { skip: whyNoLab }, () => {
   }
 
   test('is opened, searched and watched under writes, and no token is late', async (context) => {
-    const [ring, known] = [rings(), interruptions(MEMBERS)];
+    const ring = rings();
+    const known = interruptions(MEMBERS);
     const writers = ['pve2', 'pve3'].map((name) =>
       lab.begin(name, `cd /etc/pve/${FOLDER}; ${untilOver(`echo $n > ${name}-$n`)}`),
     );

@@ -18,7 +18,8 @@ describe('a network test beside a running cluster', { skip: whyNoLab }, () => {
     const before = NODES.map((node) => lab.status(node));
     assert.match(lab.run('pve2', 'pvecm probe --packets 3000'), /^No problems found\./);
     for (const [index, node] of NODES.entries()) {
-      const [was, is] = [before[index], lab.status(node)];
+      const was = before[index];
+      const is = lab.status(node);
       assert.deepEqual(is?.ringId, was?.ringId);
       assert.deepEqual(
         is?.links.map(({ failures }) => failures),

@@ -204,7 +204,8 @@ describe('a new key on a running cluster', () => {
 
   test('is neither in the tree nor in the events afterwards', async () => {
     assert.deepEqual(await one.tree.list(KEY_FOLDER), []);
-    const [text, hex] = [one.key.toString('base64'), one.key.toString('hex')];
+    const text = one.key.toString('base64');
+    const hex = one.key.toString('hex');
     for (const node of nodes) {
       const events = readEvents(node.layout, 1000).map(({ message }) => message);
       assert.ok(events.some((message) => message.includes('encrypts with the new cluster key')));

@@ -7,7 +7,8 @@ import { until } from '../lab-nodes.ts';
 import { NODES, PATIENCE, RollingNodes } from './rolling-nodes.ts';
 
 /** The first guest only sticks to its node, and the second prefers it. */
-const [WRITER, RULED] = [7510, 7511];
+const WRITER = 7510;
+const RULED = 7511;
 const SERVICE = '<primitive id="plain" class="ocf" provider="pacemaker" type="Dummy"/>';
 
 void describe('a rolling reboot with HA', { skip: whyNoFencedLab }, () => {

@@ -6,7 +6,9 @@ import { whyNoGuests } from '../guest-nodes.ts';
 import { until } from '../lab-nodes.ts';
 import { NODES, PATIENCE, RollingNodes } from './rolling-nodes.ts';
 
-const [WRITER, CONTAINER, OFF] = [7500, 7502, 7503];
+const WRITER = 7500;
+const CONTAINER = 7502;
+const OFF = 7503;
 
 void describe('a rolling reboot', { skip: whyNoGuests }, () => {
   const lab = new RollingNodes();

@@ -43,7 +43,11 @@ export function hardwareKey(kind: 'ed25519' | 'ecdsa'): HardwareKey {
   };
 }
 
-const [FAILURE, REQUEST_IDENTITIES, IDENTITIES_ANSWER, SIGN_REQUEST, SIGN_RESPONSE] = [5, 11, 12, 13, 14];
+const FAILURE = 5;
+const REQUEST_IDENTITIES = 11;
+const IDENTITIES_ANSWER = 12;
+const SIGN_REQUEST = 13;
+const SIGN_RESPONSE = 14;
 
 export class HardwareAgent {
   /** The `blob` of a key may be replaced by that of its certificate. */
@@ -79,7 +83,8 @@ export class HardwareAgent {
     }
     if (request[0] !== SIGN_REQUEST) return Buffer.from([FAILURE]);
     const reader = fieldsOf(request.subarray(1));
-    const [blob, data] = [reader.string(), reader.string()];
+    const blob = reader.string();
+    const data = reader.string();
     const key = this.keys.find((one) => one.blob.equals(blob));
     this.requests += 1;
     if (key === undefined || !(await this.touch())) return Buffer.from([FAILURE]);

@@ -31,7 +31,9 @@ describe('a login with a second factor', { skip }, () => {
   const setUp: string[] = [];
   const host = new SudoHost(setUp);
   const { HOME, SSH_AUTH_SOCK } = process.env;
-  const [edwards, ecdsa, certifiedKey] = [hardwareKey('ed25519'), hardwareKey('ecdsa'), hardwareKey('ed25519')];
+  const edwards = hardwareKey('ed25519');
+  const ecdsa = hardwareKey('ecdsa');
+  const certifiedKey = hardwareKey('ed25519');
   let agent: HardwareAgent;
   let fleet: Fleet;
 

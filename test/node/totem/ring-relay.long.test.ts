@@ -81,7 +81,8 @@ describe('an encrypted ring under replay', { skip: whyNoKey }, () => {
 
   /** Replays the recorded packets with changes: no node leaves, and nothing is delivered. */
   async function harmless(change: Change): Promise<void> {
-    const [views, heard] = [viewsOf(ring), ring.nodes.map((node) => node.history.length)];
+    const views = viewsOf(ring);
+    const heard = ring.nodes.map((node) => node.history.length);
     await ring.network.order({ kind: 'replay', change, times: 3 });
     await stays('nobody leaves', 300, () => ring.nodes.every((node) => membersOf(node.status).length === 3));
     assert.deepEqual(viewsOf(ring), views);

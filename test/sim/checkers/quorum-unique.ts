@@ -14,7 +14,8 @@ export class QuorumUnique implements Checker {
     for (const other of all) {
       if (!other.quorate || other.members === changed.members) continue;
       if (other.members.some((node) => changed.members.includes(node))) continue;
-      const [ours, theirs] = [changed.members.join(' '), other.members.join(' ')];
+      const ours = changed.members.join(' ');
+      const theirs = other.members.join(' ');
       this.report(
         this.invariant,
         `nodes ${changed.node} in {${ours}} and ${other.node} in {${theirs}} are both quorate`,

@@ -17,7 +17,8 @@ function run(seed: number, hands: boolean): GuestWorld {
   const hold = (breach: string | null): void =>
     assert.equal(breach, null, `seed ${seed}: ${breach ?? ''}\n${world.trace.slice(-30).join('\n')}`);
   for (let step = 0; step < STEPS; step += 1) {
-    const [from, to] = [world.host(world.owner), hosts[chance.below(hosts.length)]];
+    const from = world.host(world.owner);
+    const to = hosts[chance.below(hosts.length)];
     if (to !== undefined && to !== from && chance.happens(0.05)) world.begin(from, to);
     world.step(true);
     hold(world.breach());

@@ -71,7 +71,8 @@ export async function run({ engine, trouble, nodes: count, chance }: Start, seco
       addresses: [{ link: 0, address: `10.0.0.${index + 1}` }],
     })),
   });
-  const [older, newer] = [setConfigVersion(conf, 4), setConfigVersion(conf, 5)];
+  const older = setConfigVersion(conf, 4);
+  const newer = setConfigVersion(conf, 5);
   const quorum = Math.floor(count / 2) + 1;
   let now = 0;
 

@@ -18,14 +18,16 @@ export function writeThroughFirewall(): BlockedRun {
   const plan = { ...replicaPlanOf(3, 5), faults: CALM, timeouts: defaultTimeouts(5), window: 64, patient: false };
   const made: ReplicaNodes[] = [];
   const simulation = new Simulation(plan, null, (of) => (made[0] = new ReplicaNodes(of)));
-  const [[replicas], [writer]] = [made, simulation.nodes];
+  const [replicas] = made;
+  const [writer] = simulation.nodes;
   if (replicas?.isBesideCorosync !== true || writer === undefined)
     throw new Error('this seed has no way beside the ring');
   for (const node of simulation.nodes) simulation.start(node);
   simulation.advance(5_000);
   let asked = 0;
   const writeFor = (ms: number): number => {
-    const [before, end] = [replicas.acknowledged, simulation.now + ms];
+    const before = replicas.acknowledged;
+    const end = simulation.now + ms;
     for (; simulation.now < end; simulation.advance(simulation.now + 1)) {
       if (replicas.answers < asked) continue;
       const name = `f${(asked += 1)}`;

@@ -4,7 +4,8 @@ import { test } from 'node:test';
 import { joinUnderLoad } from './joining.ts';
 
 /** Bytes per millisecond. */
-const [MBIT_100, GBIT] = [12_500, 125_000];
+const MBIT_100 = 12_500;
+const GBIT = 125_000;
 
 for (const [name, missing, bandwidth, most] of [
   ['a fresh node, 5 000 files, 100 Mbit/s', 5_000, MBIT_100, 3_000],

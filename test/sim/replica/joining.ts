@@ -79,7 +79,8 @@ export function joinUnderLoad({ seed, files, missing, bandwidth }: Joining): Joi
     workload: { pause: 100, burst: 1, small: 20, large: 0 },
     storm: 0,
   };
-  const [full, part] = [imageOf(files), imageOf(files - missing)];
+  const full = imageOf(files);
+  const part = imageOf(files - missing);
   const images = new Map<NodeId, ReplicaImage>(ids.map((id) => [id, id === 3 ? part : full]));
   let simulation: Simulation | null = null;
   const waits = new Waits(() => simulation?.now ?? 0);
@@ -91,7 +92,8 @@ export function joinUnderLoad({ seed, files, missing, bandwidth }: Joining): Joi
   // The constructor of Simulation has called the function above.
   const nodes = replicas as ReplicaNodes | null;
   if (nodes === null) throw new Error('the simulation made no replicas');
-  const [writers, joiner] = [ids.slice(0, 2).map((id) => simulation.node(id)), simulation.node(nodeId(3))];
+  const writers = ids.slice(0, 2).map((id) => simulation.node(id));
+  const joiner = simulation.node(nodeId(3));
   let names = 0;
   const ask = (node: NodeId, name: string): void => {
     const operation = { kind: 'write', target: name, data: new Uint8Array(200), create: true } as const;

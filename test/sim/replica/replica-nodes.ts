@@ -24,10 +24,12 @@ export interface ReplicaBreach {
 /** Most operations that wait for an answer on one node. */
 const MAX_WAITING = 64;
 /** Milliseconds: longer than a change of view, shorter than a storm. */
-const [OUTCOME_TIMEOUT_MS, AGREEMENT_TIMEOUT_MS] = [1_500, 4_000];
+const OUTCOME_TIMEOUT_MS = 1_500;
+const AGREEMENT_TIMEOUT_MS = 4_000;
 const POLL_MS = 40;
 /** Small, so that a state transfer takes many pieces and operations have to queue. */
-const [PIECE_BYTES, IN_FLIGHT_BYTES] = [400, 1_000];
+const PIECE_BYTES = 400;
+const IN_FLIGHT_BYTES = 1_000;
 
 const PING = new Uint8Array(40);
 

@@ -186,7 +186,8 @@ class ReplicaStorm {
 
   /** Reads the file that all nodes change, and replaces the contents that it read. */
   private replace(node: SimulatedNode): void {
-    const [path, contents] = ['shared', this.replicas.read(node, 'shared')];
+    const path = 'shared';
+    const contents = this.replicas.read(node, 'shared');
     const data = Buffer.from(`contents ${this.names}`);
     this.replicas.ask(
       node,

@@ -113,13 +113,16 @@ export class SimulatedRun {
 function seededCluster(seed: number): { world: World; request: Partial<RollingRequest> } {
   const chance = seeded(seed);
   const nodes = 2 + (seed % 4);
-  const [hasHa, hasCeph] = [chance.happens(0.6), nodes > 2 && chance.happens(0.6)];
+  const hasHa = chance.happens(0.6);
+  const hasCeph = nodes > 2 && chance.happens(0.6);
   const world = new World({ nodes, hasHa, hasCeph, hasWitness: seed % 8 === 0, keepsGuestsOff: chance.happens(0.5) });
   const anyNode = (): string => `pve${1 + chance.below(nodes)}`;
   world.node(anyNode()).processor = 'EPYC';
   if (hasHa) world.services.push({ id: 'address', node: anyNode(), onlyOn: null });
   for (let vmid = 100; vmid < 100 + 2 * nodes; vmid++) {
-    const [node, memory, other] = [anyNode(), (1 + chance.below(6)) * GIB, anyNode()];
+    const node = anyNode();
+    const memory = (1 + chance.below(6)) * GIB;
+    const other = anyNode();
     const isRuled = chance.happens(0.5);
     const ha = { id: `vm-${vmid}`, isRuled, prefers: isRuled && chance.happens(0.5) ? node : null };
     const kinds = [

@@ -273,7 +273,8 @@ export class World {
   }
 
   #arrive(guest: SimGuest, target: string): void {
-    const [from, to] = [this.node(guest.node), this.node(target)];
+    const from = this.node(guest.node);
+    const to = this.node(target);
     this.#breach(guest.barred[target] !== undefined, `guest ${guest.vmid} went to ${target}, which cannot run it`);
     this.#breach(guest.needsSameProcessor && from.processor !== to.processor, 'a guest met another processor');
     guest.node = target;

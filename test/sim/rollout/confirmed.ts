@@ -41,7 +41,8 @@ export const CONFIRMED: Readonly<Record<string, Scenario>> = {
 };
 
 /** Milliseconds. */
-const [POLL_MS, BOOT_MS] = [100, 4_000];
+const POLL_MS = 100;
+const BOOT_MS = 4_000;
 
 function strike({ nodes, schedule }: RolloutCluster, { kind, nodes: hit, lastsMs }: Disaster): void {
   const victims = nodes.filter(({ id, left }) => hit.includes(id) && left === null);

@@ -43,7 +43,8 @@ export async function heardBy(machine: Leaver, canAsk: (other: Leaver) => boolea
     if (!isHeard || other.trial !== null || !cluster.isQuorate(other)) continue;
     const tree = other.access();
     const state = { engine: other.engine.kind, conf: other.conf, from: `n${other.id}`, key: null };
-    const [rollout, removal] = [await lastRollout(tree), await readRemoved(tree, id)];
+    const rollout = await lastRollout(tree);
+    const removal = await readRemoved(tree, id);
     answers.push(newsFor({ nodeId: id, name: `n${id}` }, { ...state, rollout, removal, formerNames: [] }));
   }
   return { answers, removal: removalIn(answers, conf) };

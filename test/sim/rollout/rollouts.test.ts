@@ -52,7 +52,8 @@ describe('a rollout', () => {
       };
       for (const member of new Set([1, nodes])) assert.equal((await end(90_000, [member])).kind, 'confirmed');
       assert.equal((await end(90_000, [])).kind, 'reverted');
-      const [dead, endless] = [await end(60_000, [1], [away]), await end(300_000, [1])];
+      const dead = await end(60_000, [1], [away]);
+      const endless = await end(300_000, [1]);
       assert.deepEqual([dead.kind, endless.kind], ['reverted', 'reverted']);
       assert.ok(dead.tookMs > 60_000 && dead.tookMs < 90_000, `it ended after ${dead.tookMs} ms`);
       assert.ok(endless.tookMs < 210_000, `it ended after ${endless.tookMs} ms`);

@@ -41,7 +41,8 @@ class Crowd {
   /** Lets something happen, and checks the invariant. Returns the number of packets that it caused. */
   survives(what: string, members: readonly SimulatedNode[], happen: () => void, events = 1): number {
     const { log, processors } = this.simulation;
-    const [logged, packets] = [log.length, processors?.packets ?? 0];
+    const logged = log.length;
+    const packets = processors?.packets ?? 0;
     happen();
     this.simulation.advance(this.simulation.now + WATCH_MS);
     assert.equal(this.simulation.breach, null);

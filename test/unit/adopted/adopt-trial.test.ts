@@ -87,7 +87,8 @@ describe('a node on trial', () => {
     assert.equal(sh('ring_lacks', 'no 1', 'no 1'), '');
   });
   test('gives a ring the time that Corosync needs, and is back within 40 s with nine nodes', () => {
-    const [three, nine] = [patienceS(conf(3), conf(3)), patienceS(conf(9), conf(9))];
+    const three = patienceS(conf(3), conf(3));
+    const nine = patienceS(conf(9), conf(9));
     assert.ok(three > 4 && nine > 8, `${three} ${nine}`);
     // The wait, a restart, and the ring that forms then (7.5 s, measured).
     assert.ok(nine + 8 + 7.5 < 40, String(nine));

@@ -20,7 +20,8 @@ function appWith(context: TestContext, edit = (text: string) => text, refusal: s
   const file = join(settingsDirectory, 'rolling/run.json');
   cpSync(STORED, settingsDirectory, { recursive: true });
   writeFileSync(file, edit(readFileSync(file, 'utf8')));
-  const [world, warnings] = [new World({ nodes: 3 }), [] as string[]];
+  const world = new World({ nodes: 3 });
+  const warnings = [] as string[];
   world.add(100, 'pve1');
   const runs = new AppLedRuns({
     settingsDirectory,

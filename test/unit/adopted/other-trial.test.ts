@@ -11,7 +11,8 @@ import { TRIAL_DIRECTORY, TRIAL_PID } from '../../../electron/host/inspect/node-
 test('an undecided trial is refused while its rollback timer runs, and reported without it', (context) => {
   const root = mkdtempSync(join(tmpdir(), 'ringmaster-other-trial-'));
   context.after(() => rmSync(root, { recursive: true }));
-  const [trial, pid] = [join(root, 'trial'), join(root, 'pid')];
+  const trial = join(root, 'trial');
+  const pid = join(root, 'pid');
   const script = OTHER_TRIAL_CHECK.replaceAll(TRIAL_DIRECTORY, trial).replaceAll(TRIAL_PID, pid);
   const answer = (): string => {
     const { status, stdout } = spawnSync('sh', ['-c', script], { encoding: 'utf8' });

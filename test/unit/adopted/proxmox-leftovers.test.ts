@@ -148,7 +148,8 @@ const confOf = (cluster: string, ...entries: readonly string[]): string =>
   `totem {\ncluster_name: ${cluster}\n}\nnodelist {\n${entries
     .map((entry, index) => `node {\nnodeid: ${index + 1}\n${entry}\n}\n`)
     .join('')}}\n`;
-const [PVE1, PVE4] = ['name: pve1\nring0_addr: 10.0.0.1', 'name: pve4\nring0_addr: 10.0.0.4'];
+const PVE1 = 'name: pve1\nring0_addr: 10.0.0.1';
+const PVE4 = 'name: pve4\nring0_addr: 10.0.0.4';
 
 test('a separated node is told from one with the old file, and is neither masked nor reinstalled', () => {
   const has = (conf: string | null, ...gaps: string[]) => hasConfOf(confOf('c', PVE1), { conf, treeConf: null, gaps });

@@ -59,7 +59,8 @@ test('a start that fails, and a migration that fails or is undone, end with the 
 test('a guest without HA is done when the list shows it, and not by the old word of a silent node', () => {
   const listed = (node: string, status: string, silent: string[] = []): ProxmoxState =>
     readState(`0\f${JSON.stringify([listedGuest('vm:100', node, status)])}`, new Set(silent));
-  const [off, on] = [listed('pve1', 'stopped'), listed('pve1', 'running')];
+  const off = listed('pve1', 'stopped');
+  const on = listed('pve1', 'running');
   const started = [off, listed('pve1', 'running', ['pve1']), listed('pve1', 'io-error'), on];
   assert.equal(course(started, progressOf(guestIn(off), { kind: 'start' })), 'working working working seen');
   const migrated = [on, listed('pve2', 'stopped'), listed('pve2', 'running')];
@@ -215,7 +216,8 @@ test('the next member is asked when one fails, has nothing to tell, or talks non
     ssh: { exec: async () => ({ code, stdout, stderr: '' }) },
   });
   const read = (printed: string): unknown => (printed === '' ? null : JSON.parse(printed));
-  const [fails, empty] = [member('a', 1, 'refused'), member('b', 0, '')];
+  const fails = member('a', 1, 'refused');
+  const empty = member('b', 0, '');
   assert.equal(await askMembers([fails, empty, member('c', 0, '{'), member('d', 0, '7')], '', read), 7);
   assert.equal(await askMembers([empty], '', read), null);
   await assert.rejects(askMembers([fails, empty], '', read), /a: refused\./);

@@ -66,7 +66,8 @@ test('a target needs the storages and the bridges of the guest', () => {
 });
 
 test('a replicated guest needs no choice, and goes to its replica only', () => {
-  const [disk, job] = ['scsi0: zfs:vm-100-disk-0', 'local: ID-0\n\ttarget pve2\n'];
+  const disk = 'scsi0: zfs:vm-100-disk-0';
+  const job = 'local: ID-0\n\ttarget pve2\n';
   assert.deepEqual(lookAt('migrate', `${disk}\n`).seen.ownStorages, ['zfs']);
   assert.deepEqual(lookAt('migrate', `${disk},replicate=0\n`, job).seen.ownStorages, ['zfs']);
   const { seen, whyNot } = lookAt('migrate', `${disk}\n`, job);

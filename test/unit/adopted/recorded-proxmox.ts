@@ -36,7 +36,8 @@ const PLAYS = JSON.parse(
  * PVE/API2/Cluster.pm (pve-manager 9.2.11); the amounts are examples.
  */
 export function listedGuest(sid: string, node: string, status: string, more: object = {}): object {
-  const [type, vmid] = [sid.startsWith('vm') ? 'qemu' : 'lxc', Number(sid.slice(3))];
+  const type = sid.startsWith('vm') ? 'qemu' : 'lxc';
+  const vmid = Number(sid.slice(3));
   const always = { id: `${type}/${vmid}`, vmid, node, type, status };
   if (status === 'unknown') return { ...always, ...more };
   const used = status === 'stopped' ? { uptime: 0, cpu: 0, mem: 0 } : { uptime: 86_400, cpu: 0.07, mem: 2 ** 31 };

@@ -58,7 +58,8 @@ for (const manager of [null, 'demo', 'proxmox', 'pacemaker', 'plain'] satisfies 
 
 test('an agent answers the calls in its greeting, or else those of its release', () => {
   assert.deepEqual(callsOf({ calls: ['hello', 'tasks'] }, { guestsWaiting: null }), ['hello', 'tasks']);
-  const [first, second] = [callsOf({}, {}), callsOf({}, { guestsWaiting: null })];
+  const first = callsOf({}, {});
+  const second = callsOf({}, { guestsWaiting: null });
   assert.ok(first.includes('list') && second.includes('list'));
   for (const later of ['listPage', 'guests', 'firewall', 'haState', 'tasks'])
     assert.deepEqual([first.includes(later), second.includes(later)], [false, true], later);

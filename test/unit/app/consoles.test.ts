@@ -21,7 +21,8 @@ describe('a console', () => {
   let stopServer = (): void => undefined;
 
   before(async () => {
-    const [host, user] = [newKeyPair('host'), newKeyPair('user')];
+    const host = newKeyPair('host');
+    const user = newKeyPair('user');
     const port = await freePort();
     writeFileSync(join(home, 'id'), user.private, { mode: 0o600 });
     writeFileSync(join(home, 'known_hosts'), `[${ADDRESS}]:${port} ${host.public}\n`);

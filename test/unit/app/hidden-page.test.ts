@@ -8,7 +8,8 @@ import { Renderers } from '../../../electron/host/renderers.ts';
 test('measurements reach only a visible page, and late; news reach every page at once', async ({ mock }) => {
   mock.timers.enable({ apis: ['setTimeout', 'setInterval'] });
   const snapshot = { hosts: [] } as Partial<Snapshot> as Snapshot;
-  let [snapshots, shown] = [0, 0];
+  let snapshots = 0;
+  let shown = 0;
   let receive = (_line: string): void => undefined;
   const renderers = new Renderers(
     () => snapshot,

@@ -67,7 +67,8 @@ test('an account that is typed before the address leaves the port that was enter
 function lockedKeyPair(passphrase: string): { readonly public: string; readonly private: string } {
   for (const data = Buffer.from('proof'); ;) {
     const pair = ssh2.utils.generateKeyPairSync('ed25519', { passphrase, cipher: 'aes256-ctr', rounds: 1 });
-    const [own, open] = [ssh2.utils.parseKey(pair.private, passphrase), ssh2.utils.parseKey(pair.public)];
+    const own = ssh2.utils.parseKey(pair.private, passphrase);
+    const open = ssh2.utils.parseKey(pair.public);
     if (!(own instanceof Error) && !(open instanceof Error) && open.verify(data, own.sign(data)) === true) return pair;
   }
 }
@@ -78,7 +79,8 @@ test('the passphrase of a key is asked for once, although several hosts need it'
   writeFileSync(identityFile, locked.private, { mode: 0o600 });
   const server = newKeyPair('host');
   const env = { ...process.env, RINGMASTER_ROOT: home };
-  const [address, port] = ['127.0.79.20', 24_570];
+  const address = '127.0.79.20';
+  const port = 24_570;
   writeFileSync(join(home, 'known_hosts'), `[${address}]:${port} ${server.public}\n`);
   const stop = await serveNode({
     address,

@@ -41,7 +41,8 @@ test('the load of a host without an agent comes from two inspections, but not ac
       ...RUNNING,
       load: `cpu  ${ticks} 0 0 0 0 0\nMemTotal:  1000 kB\nMemFree:  100 kB\nMemAvailable:  750 kB\n`,
     }).adopted;
-  const [first, second] = [inspected('100 0 50 800 50'), inspected('130 0 70 930 70')];
+  const first = inspected('100 0 50 800 50');
+  const second = inspected('130 0 70 930 70');
   assert.deepEqual(withLoad(second, first).load, { cpu: 0.25, memoryUsed: 256_000, memoryTotal: 1_024_000 });
   assert.deepEqual([withLoad(first, null).load, withLoad(first, second).load], [undefined, undefined]);
 });

@@ -10,7 +10,8 @@ import { resolveTarget } from '../../../electron/host/ssh/user-config.ts';
 const newKey = (): string => ssh2.utils.generateKeyPairSync('ecdsa', { bits: 256 }).public.trim();
 
 test('the file of a node decides before the common one, and a revoked key is never confirmed', async () => {
-  const [own, old] = [newKey(), newKey()];
+  const own = newKey();
+  const old = newKey();
   const verdict = async (key: string, name: string, more = ''): Promise<string> => {
     const keys = readClusterKeys(
       `\f/etc/pve/.members\n\f/etc/pve/nodes/pve2/ssh_known_hosts\npve2 ${own}\r\n\f/etc/pve/priv/known_hosts\npve2,pve3 ${old}${more}`,

@@ -11,7 +11,8 @@ import { type Keychain, RememberedSecrets } from '../../../electron/host/ssh/rem
 const directory = mkdtempSync(join(tmpdir(), 'ringmaster-secrets-'));
 after(() => rmSync(directory, { recursive: true, force: true }));
 
-const [key, start] = [randomBytes(32), randomBytes(16)];
+const key = randomBytes(32);
+const start = randomBytes(16);
 const keychain: Keychain = {
   available: async () => true,
   encrypt: async (text) => createCipheriv('aes-256-ctr', key, start).update(text, 'utf8'),
@@ -41,7 +42,8 @@ test('a remembered secret is there after a restart, and only the keychain can re
 });
 
 test('two apps with the same settings keep the secrets of each other', async () => {
-  const [one, other] = [await opened(keychain), await opened(keychain)];
+  const one = await opened(keychain);
+  const other = await opened(keychain);
   one.keep('c', sudo, await one.seal('first'));
   other.keep('d', sudo, await other.seal('second'));
   const later = await opened(keychain);

@@ -108,10 +108,8 @@ IN Ping(ACCEPT) -source 192.0.2.9\n`;
     for (const port of ['22', '25', '8080', '8101', '53/udp', '5405/udp', 'ping']) {
       const answer = reached(plan.value, { ...node, source, port });
       const protocol = port === 'ping' ? 'icmp' : port.endsWith('udp') ? 'udp' : 'tcp';
-      const [from, to] = [
-        { address: source, port: 40_000 },
-        { address: '192.0.2.1', port: Number.parseInt(port, 10) },
-      ];
+      const from = { address: source, port: 40_000 };
+      const to = { address: '192.0.2.1', port: Number.parseInt(port, 10) };
       const verdict = filter.decide('input', { protocol, from, to }, 'eth0');
       assert.equal(verdict.toUpperCase(), answer.ok && answer.value.action, `${source} to ${port}`);
       seen.add(verdict);

@@ -38,7 +38,8 @@ const skip = hasOpenssl ? false : 'no openssl';
 
 test('one is let in by the login form of this server only, and for twelve hours', { skip }, async (t) => {
   const home = mkdtempSync(join(tmpdir(), 'ringmaster-login-'));
-  const [key, certificate] = [join(home, 'key'), join(home, 'certificate')];
+  const key = join(home, 'key');
+  const certificate = join(home, 'certificate');
   const made = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-subj', '/CN=localhost'];
   execFileSync('openssl', ['req', '-x509', ...made, '-keyout', key, '-out', certificate], { stdio: 'pipe' });
   writeFileSync(join(home, 'index.html'), 'the app');
@@ -83,7 +84,8 @@ test('one is let in by the login form of this server only, and for twelve hours'
     assert.match((await ask('/', {})).body, /<form method="post" action="\/login">/);
     assert.equal((await ask('/login', { origin: 'https://evil.example' }, 'account=ann&password=right')).status, 403);
     assert.equal((await ask('/login', { origin: own }, 'account=ann&password=wrong')).status, 401);
-    let [cookie, secret] = ['', ''];
+    let cookie = '';
+    let secret = '';
     const enter = async (): Promise<void> => {
       const entered = await ask('/login', { origin: own }, 'account=ann&password=right');
       cookie = entered.headers['set-cookie']?.[0]?.split(';')[0] ?? '';

@@ -54,7 +54,8 @@ for (const [where, jumpMs] of [
     });
 
     test('a corosync.conf stays on trial for its time, also for a new process', (t) => {
-      const [jump, layout] = [wallClock(t), freshNode()];
+      const jump = wallClock(t);
+      const layout = freshNode();
       const begin = (spanMs: number): void => {
         jump(0);
         localConf(layout).replace('new');
@@ -86,7 +87,8 @@ for (const [where, jumpMs] of [
     });
 
     test('a host has its time to join', (t) => {
-      const [jump, layout] = [wallClock(t), freshNode()];
+      const jump = wallClock(t);
+      const layout = freshNode();
       nodeFiles(layout).noteJoin(2);
       jump(jumpMs);
       const note = joinDisk(layout).read() ?? assert.fail('no note');
@@ -97,7 +99,8 @@ for (const [where, jumpMs] of [
     });
 
     test('a confirmed file that was given up is tried again after its minute', () => {
-      const [layout, text] = [freshNode(), 'totem {\n  config_version: 5\n}\n'];
+      const layout = freshNode();
+      const text = 'totem {\n  config_version: 5\n}\n';
       const confirmed = prove(readConfRecord(layout), { text, engine: 'totem', started: true });
       writeConfRecord(layout, giveUp(confirmed, text, { kind: 'no-quorum', reason: '', line: null }, instantAt(0)));
       assert.notEqual(whyNotAgain(readConfRecord(layout), text, false, instantAt(59_000, jumpMs)), null);
@@ -139,7 +142,8 @@ describe('after the clock was set back', () => {
   });
 
   test('a database that was just set aside is kept', (t) => {
-    const [jump, directory] = [wallClock(t), folder()];
+    const jump = wallClock(t);
+    const directory = folder();
     const files = [0, 1, 2, 3, 4, -YEAR_MS].map((jumpMs) => {
       jump(jumpMs);
       writeFileSync(join(directory, DATABASE), '');

@@ -73,10 +73,8 @@ describe('the corpus of Corosync’s verdicts', () => {
     console.log('    Corosync 3.1.7            files   we: good   we: error   of the machine');
     for (const verdict of verdicts) {
       const of = judged.filter(({ one }) => one.verdict === verdict);
-      const [machine, rest] = [
-        of.filter((one) => one.machine && !one.refused),
-        of.filter((one) => !one.machine || one.refused),
-      ];
+      const machine = of.filter((one) => one.machine && !one.refused);
+      const rest = of.filter((one) => !one.machine || one.refused);
       const columns = [
         of.length,
         rest.filter(({ refused }) => !refused).length,

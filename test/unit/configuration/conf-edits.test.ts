@@ -61,7 +61,8 @@ const value = <T>(result: { ok: true; value: T } | { ok: false; error: unknown }
 };
 /** Lines of one text that are not in the other, in order. */
 function differing(before: string, after: string): { gone: string[]; come: string[] } {
-  const [old, fresh] = [before.split('\n'), after.split('\n')];
+  const old = before.split('\n');
+  const fresh = after.split('\n');
   const rest = [...fresh];
   const gone = old.filter((line) => {
     const at = rest.indexOf(line);

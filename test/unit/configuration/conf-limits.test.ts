@@ -65,7 +65,8 @@ describe('a corosync.conf', () => {
     };
     for (const [name, shape] of Object.entries(shapes)) {
       timeOf(shape(20_000));
-      const [small, large] = [timeOf(shape(40_000)), timeOf(shape(320_000))];
+      const small = timeOf(shape(40_000));
+      const large = timeOf(shape(320_000));
       // The larger text is 8 times the size. Time that grew by the square would be 64 times as long.
       assert.ok(large < 24 * Math.max(small, 20), `${name}: ${small} ms, then ${large} ms`);
     }

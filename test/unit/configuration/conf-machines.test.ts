@@ -154,7 +154,8 @@ test('a nodeid that is there twice gets one verdict', () => {
 test('a new address that the next boot may lack gets a warning', () => {
   const told = (output: string) => machines((id) => (id === 3 ? readMachine(output) : {}));
   const moved = confOn((id) => `192.168.5.${id}`);
-  const [filed, unfiled] = ['origin 10.0.0.3 file\n', 'origin 192.168.5.3 none\n'];
+  const filed = 'origin 10.0.0.3 file\n';
+  const unfiled = 'origin 192.168.5.3 none\n';
   assert.match(said(moved, told(filed + unfiled)).join(), /^warning: .*192\.168\.5\.3 is in no network file of n3/);
   assert.match(said(moved, told('origin 192.168.5.3 lease\n')).join(), /^warning: .*a DHCP lease of n3/);
   assert.deepEqual(said(moved, told(unfiled)), [], 'something else configures that machine');

@@ -22,7 +22,8 @@ import { memoryNode } from '../members/memory-node.ts';
 /** A node whose clock goes on only when the test lets time pass. */
 function slowNode() {
   const memory = memoryNode('pve1');
-  const [lines, said]: [Task[], string[]] = [[], []];
+  const lines: Task[] = [];
+  const said: string[] = [];
   let now = 0;
   const sleep: Node['clock']['sleep'] = async (ms, signal) => {
     for (const end = now + ms; now < end && signal?.aborted !== true;) await tick();

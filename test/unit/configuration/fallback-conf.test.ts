@@ -22,7 +22,8 @@ const conf = (version: number): string =>
     }),
     version,
   );
-const [OLDER, PRESENT] = [conf(1), conf(2)];
+const OLDER = conf(1);
+const PRESENT = conf(2);
 const first: ConfRecord = { proven: [{ text: OLDER, engine: 'totem', started: true }], refused: null, starts: null };
 const record = prove(first, { text: PRESENT, engine: 'totem', started: true });
 const both = { conf: PRESENT, older: OLDER };

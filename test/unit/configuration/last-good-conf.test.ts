@@ -39,7 +39,8 @@ const conf = (version: number, names = ['pve1', 'pve2', 'pve3'], votes = 1): str
     }),
     version,
   );
-const [V4, V5] = [conf(4), conf(5)];
+const V4 = conf(4);
+const V5 = conf(5);
 /** A running engine loads this file, but uses its old window until it is restarted. */
 const waiting = (version: number): string => setValue(conf(version), 'totem', 'window_size', '90');
 const NOTHING: ConfRecord = { proven: [], refused: null, starts: null };
@@ -55,7 +56,8 @@ describe('a corosync.conf that cannot work on this node', () => {
     assert.equal(chooseConf(V5, [{ text: V4, fault }]), null);
   });
   test('stays where nodes that run it could have quorum beside those that roll back', () => {
-    const [three, six] = [conf(4), conf(5, ['pve1', 'pve2', 'pve3', 'pve4', 'pve5', 'pve6'])];
+    const three = conf(4);
+    const six = conf(5, ['pve1', 'pve2', 'pve3', 'pve4', 'pve5', 'pve6']);
     assert.equal(chooseConf(six, [{ text: three, fault: null }]), null);
   });
   test('is one with which the engine ended three times in a row', () => {

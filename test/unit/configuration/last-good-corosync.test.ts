@@ -70,7 +70,8 @@ const STATUS: EngineStatus = {
 
 /** Returns the file of a node after a minute in a ring with a node that runs this version. */
 async function confAfterAMinute(otherRuns: number): Promise<string> {
-  let [now, conf] = [0, withoutVersion(PROVEN)];
+  let now = 0;
+  let conf = withoutVersion(PROVEN);
   const version = new RegainVersion({
     conf: () => conf,
     status: () => STATUS,

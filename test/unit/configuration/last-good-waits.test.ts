@@ -40,7 +40,8 @@ async function restarts(isAwaited: boolean): Promise<number> {
     refused: null,
     starts: { text: MOVED, count: 1 },
   };
-  let [now, count] = [0, 0];
+  let now = 0;
+  let count = 0;
   const lastGood = new LastGood({
     status: () => ALONE,
     engine: () => 'corosync',

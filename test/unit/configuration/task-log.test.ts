@@ -113,7 +113,8 @@ describe('the log of tasks in a cluster', () => {
 
   it('is the same on every node, with the past of a host that joins', async () => {
     const cluster = memoryNode('pve1');
-    const [one, two] = [host('pve1', cluster), host('pve2', cluster)];
+    const one = host('pve1', cluster);
+    const two = host('pve2', cluster);
     await two.log.record({ kind: 'install-agent', title: 'Install agent 1 on pve2' }, UNWATCHED, async () => undefined);
     await one.log.record(restart, UNWATCHED, async () => undefined);
     await look(one, two, one);
@@ -125,7 +126,8 @@ describe('the log of tasks in a cluster', () => {
 
   it('ends a task whose program was killed', async () => {
     const cluster = memoryNode('pve1');
-    const [one, two] = [host('pve1', cluster), host('pve2', cluster)];
+    const one = host('pve1', cluster);
+    const two = host('pve2', cluster);
     void one.log.record(restart, UNWATCHED, () => new Promise<void>(() => undefined));
     await look(one, two);
     assert.deepEqual(summary(two.disk), [`running: ${restart.title}`]);
@@ -139,7 +141,8 @@ describe('the log of tasks in a cluster', () => {
 
   it('has the new task of a node whose clock was set back, although the tree is full of later ones', async () => {
     const cluster = memoryNode('pve1');
-    const [one, two] = [host('pve1', cluster), host('pve2', cluster)];
+    const one = host('pve1', cluster);
+    const two = host('pve2', cluster);
     for (let round = 0; round < 6; round += 1) {
       for (let index = 0; index < 90; index += 1) await one.log.record(restart, UNWATCHED, async () => undefined);
       await look(one);

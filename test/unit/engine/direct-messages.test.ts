@@ -14,10 +14,8 @@ import { until } from '../../../agent/os/wait.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 
 const WAIT_MS = 20_000;
-const [IDS, LINKS] = [
-  [1, 2],
-  [0, 1],
-];
+const IDS = [1, 2];
+const LINKS = [0, 1];
 /** The port is fixed, so each run takes addresses of its own. */
 const NETWORK = `127.${randomInt(100, 250)}.${randomInt(250)}`;
 const address = (id: number, link: number): string => `${NETWORK}.${10 * link + id}`;
@@ -58,7 +56,8 @@ class Peer {
   }
 }
 
-const [first, second] = [new Peer(1), new Peer(2)];
+const first = new Peer(1);
+const second = new Peer(2);
 const send = (text: string): void => first.messages.send(nodeId(2), Buffer.from(text));
 
 /** A datagram may be lost, so the text is repeated. */
@@ -76,7 +75,8 @@ before(async () => {
     relay.set(relayed(id, link), socket);
     await once(socket.bind(ACK_PORT, relayed(id, link)), 'listening');
   }
-  const [key, members] = [randomBytes(256), IDS.map(nodeId)];
+  const key = randomBytes(256);
+  const members = IDS.map(nodeId);
   for (const peer of [first, second]) {
     peer.takeKey(key);
     peer.messages.view({ ringId: { representative: nodeId(1), sequence: 1 }, members, joined: members, left: [] });
@@ -91,7 +91,8 @@ after(() => {
 test('an ack is not readable on the wire, and counts once however often and on whichever link it is replayed', async () => {
   await arrives('the first ack');
   await arrives('a mark');
-  const [recorded, had] = [[...wire.toSecond], second.received.filter((text) => text === 'the first ack')];
+  const recorded = [...wire.toSecond];
+  const had = second.received.filter((text) => text === 'the first ack');
   assert.ok(!recorded.some((bytes) => bytes.includes('the first ack')));
   for (const bytes of recorded) for (const link of LINKS) pass(2, link, bytes);
   await arrives('after the replay');

@@ -9,7 +9,8 @@ import { linkKeys, linkStatuses } from '../../../agent/engine/corosync/links.ts'
 import { reloadReport } from '../../../agent/engine/corosync/reload-report.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 
-const [ONE, TWO] = [nodeId(1), nodeId(2)];
+const ONE = nodeId(1);
+const TWO = nodeId(2);
 const joined = ([kind, bytes]: readonly [Uint8Array, Uint8Array]): Uint8Array => Buffer.concat([kind, bytes]);
 
 test('a message of any size is the same after it was split and joined', () => {

@@ -6,7 +6,9 @@ import { DATA, groupMessage } from '../../../agent/engine/bundled/group-messages
 import { Groups, type GroupEvent } from '../../../agent/engine/bundled/groups.ts';
 import { nodeId, type NodeId, type RingId } from '../../../agent/totem/ids.ts';
 
-const [A, B, C] = [nodeId(1), nodeId(2), nodeId(3)];
+const A = nodeId(1);
+const B = nodeId(2);
+const C = nodeId(3);
 const said = (group: string, words: string): Uint8Array => groupMessage(DATA, group, new TextEncoder().encode(words));
 
 /** A total order: delivers every message to all nodes at once, in the order of sending. */

@@ -4,7 +4,9 @@ import { RingHistory } from '../../../agent/engine/bundled/ring-history.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 import type { PathStatus } from '../../../agent/totem/links/link-types.ts';
 
-const [one, two, three] = [nodeId(1), nodeId(2), nodeId(3)];
+const one = nodeId(1);
+const two = nodeId(2);
+const three = nodeId(3);
 const path = (link: number, heardAt: number | null): PathStatus => ({
   link,
   peer: three,

@@ -104,7 +104,8 @@ describe('in every history of every cluster', () => {
       fc.property(settings, fc.array(event, { minLength: 4, maxLength: 40 }), (given, events) => {
         // allow_downscale is left out: when nodes leave in the orderly way, their writes need more of the other nodes.
         const chosen = { ...given, allowDownscale: false };
-        const [withTree, without] = [formed(chosen, true), formed(chosen)];
+        const withTree = formed(chosen, true);
+        const without = formed(chosen);
         const keepAll = (): void => {
           for (const id of withTree.running.keys()) withTree.keep(id);
         };

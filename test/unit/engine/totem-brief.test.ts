@@ -23,7 +23,8 @@ test('a brief copy does not follow its source', () => {
 });
 
 test('a brief map does what a Map does, also after it was empty', () => {
-  const [brief, plain] = [new BriefMap<number, number>(), new Map<number, number>()];
+  const brief = new BriefMap<number, number>();
+  const plain = new Map<number, number>();
   for (let step = 0; step < 2_000; step += 1) {
     const hash = Math.imul(step, 0x9e3779b1) >>> 16;
     const key = hash % 3;

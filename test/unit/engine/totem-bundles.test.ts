@@ -93,7 +93,8 @@ for (const [writer, awaited, other] of [
 }
 
 test('among 16 nodes the token stays through writes of 20 ms, and the last bundle waits for 30 ms', () => {
-  const [writer, writes] = [2, 200];
+  const writer = 2;
+  const writes = 200;
   const cluster = new Cluster({ size: 16 });
   cluster.step(writer, { kind: 'awaits', members: nodesOf(10).slice(writer) });
   cluster.write(writer, writes, 20);

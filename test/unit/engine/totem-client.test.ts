@@ -15,7 +15,8 @@ const layout = nodeLayout({ RINGMASTER_ROOT: root });
 
 test('reads the status and calls the engine again after each restart, and says meanwhile that it is down', async () => {
   const client = new BundledEngineClient(layout);
-  const [complaints, expected]: [string[], number[]] = [[], []];
+  const complaints: string[] = [];
+  const expected: number[] = [];
   const engine: ServedEngine = {
     status: () => ({ ...client.status(), state: { kind: 'operational' } }),
     packets: () => ({}),

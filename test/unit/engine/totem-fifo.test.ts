@@ -6,7 +6,8 @@ import { Fifo } from '../../../agent/totem/fifo.ts';
 test('a queue returns the same items as an array, over thousands of operations', () => {
   fc.assert(
     fc.property(fc.array(fc.integer({ min: -900, max: 1000 }), { maxLength: 30 }), (steps) => {
-      const [queue, model] = [new Fifo<number>(), [] as number[]];
+      const queue = new Fifo<number>();
+      const model = [] as number[];
       let next = 0;
       for (const step of steps) {
         for (let count = 0; count < step; count += 1) {

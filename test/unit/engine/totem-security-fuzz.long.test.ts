@@ -38,7 +38,8 @@ describe('a million bad datagrams', () => {
     const earlier = [TWO, THREE].map((node) => life(node));
     for (const speaker of earlier) introduce(speaker, hearer, 0);
     const oldLives = earlier.flatMap((speaker) => Array.from({ length: 50 }, (_, at) => speaker.seal(payload(at, at))));
-    const [two, three] = [life(TWO), life(THREE)];
+    const two = life(TWO);
+    const three = life(THREE);
     introduce(two, hearer, 1000);
     introduce(three, hearer, 1000);
 
@@ -167,7 +168,8 @@ describe('a million bad datagrams', () => {
 
 /** Microseconds to open a full genuine datagram. */
 function costOfGenuine(): number {
-  const [speaker, hearer] = [life(TWO), life(ONE)];
+  const speaker = life(TWO);
+  const hearer = life(ONE);
   introduce(speaker, hearer, 0);
   const run = (count: number): number => {
     const datagrams = Array.from({ length: count }, (_, at) => speaker.seal(payload(FULL, at)));

@@ -7,7 +7,9 @@ import type { ClusterKey } from '../../../agent/totem/security/cluster-key.ts';
 import { Security, type Opened } from '../../../agent/totem/security/security.ts';
 
 export const TAG = clusterTag('prod');
-export const [ONE, TWO, THREE] = [nodeId(1), nodeId(2), nodeId(3)];
+export const ONE = nodeId(1);
+export const TWO = nodeId(2);
+export const THREE = nodeId(3);
 export const STRANGER = nodeId(9);
 
 export const keyOf = (letter: string): ClusterKey =>

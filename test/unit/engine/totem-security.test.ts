@@ -14,7 +14,8 @@ import { introduce, KEY, keyOf, life, ONE, said, sent, STRANGER, text, THREE, TW
 
 describe('a sealed payload', () => {
   test('is decrypted as it was, whatever its bytes', () => {
-    const [speaker, hearer] = [life(TWO), life(ONE)];
+    const speaker = life(TWO);
+    const hearer = life(ONE);
     introduce(speaker, hearer, 0);
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 9000 }), (payload) => {
@@ -28,7 +29,8 @@ describe('a sealed payload', () => {
   });
 
   test('is accepted once', () => {
-    const [speaker, hearer] = [life(TWO), life(ONE)];
+    const speaker = life(TWO);
+    const hearer = life(ONE);
     introduce(speaker, hearer, 0);
     const datagram = speaker.seal(text('once'));
     assert.equal(said(hearer.open(datagram, 0)), 'payload once');
@@ -37,7 +39,9 @@ describe('a sealed payload', () => {
   });
 
   test('is accepted by every node', () => {
-    const [speaker, one, three] = [life(TWO), life(ONE), life(THREE)];
+    const speaker = life(TWO);
+    const one = life(ONE);
+    const three = life(THREE);
     introduce(speaker, one, 0);
     introduce(speaker, three, 0);
     const datagram = speaker.seal(text('all'));
@@ -50,7 +54,8 @@ describe('a sealed payload', () => {
   });
 
   test('with any one bit changed, in head, payload or tag, is refused', () => {
-    const [speaker, hearer] = [life(TWO), life(ONE)];
+    const speaker = life(TWO);
+    const hearer = life(ONE);
     introduce(speaker, hearer, 0);
     const datagram = speaker.seal(text('hello'));
     for (let bit = 0; bit < datagram.length * 8; bit += 1) {
@@ -71,7 +76,8 @@ describe('packets that overtake one another', () => {
   test('are each accepted once, in any order', () => {
     fc.assert(
       fc.property(fc.shuffledSubarray(Array.from({ length: 200 }, (_, at) => at)), (order) => {
-        const [speaker, hearer] = [life(TWO), life(ONE)];
+        const speaker = life(TWO);
+        const hearer = life(ONE);
         introduce(speaker, hearer, 0);
         const datagrams = Array.from({ length: 200 }, (_, at) => speaker.seal(text(String(at))));
         for (const at of [...order, ...order]) hearer.open(datagrams[at] ?? text(''), 0);
@@ -82,7 +88,8 @@ describe('packets that overtake one another', () => {
   });
 
   test('by thousands are accepted, and by more than the window refused', () => {
-    const [speaker, hearer] = [life(TWO), life(ONE)];
+    const speaker = life(TWO);
+    const hearer = life(ONE);
     introduce(speaker, hearer, 0);
     const late = [speaker.seal(text('too late')), speaker.seal(text('late'))];
     for (let count = 0; count < WINDOW - 1; count += 1) hearer.open(speaker.seal(text('')), 0);
@@ -115,7 +122,8 @@ describe('packets that overtake one another', () => {
 
 describe('a restart', () => {
   test('of the sender: its new session is accepted after a proof, and the old one no more', () => {
-    const [before, hearer] = [life(TWO), life(ONE)];
+    const before = life(TWO);
+    const hearer = life(ONE);
     introduce(before, hearer, 0);
     const underWay = before.seal(text('old'));
     const after = life(TWO);
@@ -127,7 +135,8 @@ describe('a restart', () => {
   });
 
   test('two sessions of one node at once: only the one with a proof is accepted', () => {
-    const [before, hearer] = [life(TWO), life(ONE)];
+    const before = life(TWO);
+    const hearer = life(ONE);
     introduce(before, hearer, 0);
     const old = Array.from({ length: 50 }, (_, at) => before.seal(text(`old ${at}`)));
     const after = life(TWO);
@@ -151,7 +160,8 @@ describe('a restart', () => {
 
   test('of the receiver: a replay of everything that a peer ever sent is refused', () => {
     const recorded: Uint8Array[] = [];
-    const [speaker, hearer] = [life(TWO), life(ONE)];
+    const speaker = life(TWO);
+    const hearer = life(ONE);
     const record = (datagram: Uint8Array): Uint8Array => {
       recorded.push(datagram);
       return datagram;
@@ -182,7 +192,8 @@ describe('a restart', () => {
   });
 
   test('of the receiver: packets from before the proof stay refused after it', () => {
-    const [speaker, hearer] = [life(TWO), life(ONE)];
+    const speaker = life(TWO);
+    const hearer = life(ONE);
     const earlier = speaker.seal(text('recorded before the proof'));
     introduce(speaker, hearer, 0);
     assert.equal(said(hearer.open(earlier, 0)), 'refused replayed');
@@ -191,7 +202,9 @@ describe('a restart', () => {
 
 describe('a proof', () => {
   test('is valid once, and only for the node that asked', () => {
-    const [speaker, one, three] = [life(TWO), life(ONE), life(THREE)];
+    const speaker = life(TWO);
+    const one = life(ONE);
+    const three = life(THREE);
     const challenge = sent(one.open(speaker.seal(text('')), 0));
     three.open(speaker.seal(text('')), 0);
     const proof = sent(speaker.open(challenge, 0));
@@ -201,13 +214,15 @@ describe('a proof', () => {
   });
 
   test('that is late is refused', () => {
-    const [speaker, hearer] = [life(TWO), life(ONE)];
+    const speaker = life(TWO);
+    const hearer = life(ONE);
     const proof = sent(speaker.open(sent(hearer.open(speaker.seal(text('')), 0)), 0));
     assert.equal(said(hearer.open(proof, 60_000)), 'refused not-asked');
   });
 
   test('of an earlier session does not replace the present one', () => {
-    const [before, hearer] = [life(TWO), life(ONE)];
+    const before = life(TWO);
+    const hearer = life(ONE);
     const kept = sent(before.open(sent(hearer.open(before.seal(text('')), 0)), 0));
     const after = life(TWO);
     const proof = sent(after.open(sent(hearer.open(after.seal(text('')), 60)), 60));
@@ -217,7 +232,8 @@ describe('a proof', () => {
   });
 
   test('of an earlier session with a new nonce is refused', () => {
-    const [before, hearer] = [life(TWO), life(ONE)];
+    const before = life(TWO);
+    const hearer = life(ONE);
     const recorded = sent(before.open(sent(hearer.open(before.seal(text('')), 0)), 0));
     const restarted = life(ONE);
     const alive = life(TWO);
@@ -228,7 +244,8 @@ describe('a proof', () => {
   });
 
   test('cannot be forged by somebody who has read the nonce', () => {
-    const [speaker, hearer] = [life(TWO), life(ONE)];
+    const speaker = life(TWO);
+    const hearer = life(ONE);
     const proof = sent(speaker.open(sent(hearer.open(speaker.seal(text('')), 0)), 0));
     for (let at = 0; at < 8; at += 1) {
       const forged = Uint8Array.from(proof);
@@ -241,7 +258,8 @@ describe('a proof', () => {
 
 describe('a challenge', () => {
   test('that is replayed is answered rarely, and not at all once its sender is known', () => {
-    const [speaker, hearer] = [life(TWO), life(ONE)];
+    const speaker = life(TWO);
+    const hearer = life(ONE);
     const challenge = sent(hearer.open(speaker.seal(text('')), 0));
     const answers = (now: number): number =>
       Array.from({ length: 1000 }, () => speaker.open(challenge, now)).filter(({ kind }) => kind === 'send').length;
@@ -251,14 +269,16 @@ describe('a challenge', () => {
   });
 
   test('to an earlier session, or to another node, is not answered', () => {
-    const [before, hearer] = [life(TWO), life(ONE)];
+    const before = life(TWO);
+    const hearer = life(ONE);
     const challenge = sent(hearer.open(before.seal(text('')), 0));
     assert.equal(said(life(TWO).open(challenge, 0)), 'refused not-asked');
     assert.equal(said(life(THREE).open(challenge, 0)), 'refused not-asked');
   });
 
   test('of a node that is not in the nodelist any more is not answered', () => {
-    const [speaker, hearer] = [life(TWO), life(ONE)];
+    const speaker = life(TWO);
+    const hearer = life(ONE);
     const challenge = sent(hearer.open(speaker.seal(text('')), 0));
     speaker.setPeers([TWO, THREE]);
     assert.equal(said(speaker.open(challenge, 0)), 'refused stranger');
@@ -267,7 +287,8 @@ describe('a challenge', () => {
   test('reaches a running peer within a second, during a flood of its old packets', () => {
     const recorded = Array.from({ length: 8 }, () => life(TWO).seal(text('an earlier life')));
     for (let run = 0; run < 50; run += 1) {
-      const [alive, hearer] = [life(TWO), life(ONE)];
+      const alive = life(TWO);
+      const hearer = life(ONE);
       let proven = false;
       for (let now = 0; now < 1000 && !proven; now += 10) {
         for (const datagram of recorded) hearer.open(datagram, now);
@@ -281,15 +302,18 @@ describe('a challenge', () => {
 
 describe('the key', () => {
   test('is replaced on running nodes without a lost packet and without a new proof', () => {
-    const [old, fresh] = [keyOf('o'), keyOf('f')];
-    const [speaker, hearer] = [life(TWO, [old]), life(ONE, [old])];
+    const old = keyOf('o');
+    const fresh = keyOf('f');
+    const speaker = life(TWO, [old]);
+    const hearer = life(ONE, [old]);
     introduce(speaker, hearer, 0);
     const through = (): string => said(hearer.open(speaker.seal(text('ok')), 0));
     hearer.setKeys([old, fresh]);
     assert.equal(through(), 'payload ok');
     speaker.setKeys([old, fresh]);
     assert.equal(through(), 'payload ok');
-    const [underWay, late] = [speaker.seal(text('under way')), speaker.seal(text('late'))];
+    const underWay = speaker.seal(text('under way'));
+    const late = speaker.seal(text('late'));
     speaker.setKeys([fresh, old]);
     assert.equal(through(), 'payload ok');
     assert.equal(said(hearer.open(underWay, 0)), 'payload under way');
@@ -311,7 +335,8 @@ describe('the key', () => {
 
   test('of two cluster keys with one id, the right one is found', () => {
     const twin = { ...keyOf('t'), id: KEY.id };
-    const [speaker, hearer] = [life(TWO, [KEY, twin]), life(ONE, [twin, KEY])];
+    const speaker = life(TWO, [KEY, twin]);
+    const hearer = life(ONE, [twin, KEY]);
     introduce(speaker, hearer, 0);
     assert.equal(said(hearer.open(speaker.seal(text('fits')), 0)), 'payload fits');
   });
@@ -345,7 +370,8 @@ describe('the key', () => {
         };
       },
     };
-    const [speaker, hearer] = [life(TWO, [counted]), life(ONE, [counted])];
+    const speaker = life(TWO, [counted]);
+    const hearer = life(ONE, [counted]);
     introduce(speaker, hearer, 0);
     subkeys.length = 0;
     const payload = new Uint8Array(0);
@@ -361,14 +387,16 @@ describe('the key', () => {
 
 describe('without a key', () => {
   test('packets go in clear, in the same envelope', () => {
-    const [speaker, hearer] = [life(TWO, []), life(ONE, [])];
+    const speaker = life(TWO, []);
+    const hearer = life(ONE, []);
     const datagram = speaker.seal(text('clear'));
     assert.equal(datagram.length, 5 + speaker.overhead);
     assert.equal(said(hearer.open(datagram, 0)), 'payload clear');
   });
 
   test('nodes with and without a key refuse each other and give the reason', () => {
-    const [clear, sealing] = [life(ONE, []), life(TWO)];
+    const clear = life(ONE, []);
+    const sealing = life(TWO);
     assert.equal(said(clear.open(sealing.seal(text('')), 0)), 'refused sealed');
     assert.equal(said(sealing.open(clear.seal(text('')), 0)), 'refused plain');
     const reports = new RefusalReports();
@@ -393,7 +421,8 @@ describe('strangers', () => {
   });
 
   test('a removed node is refused at once, and needs a new proof when it is added again', () => {
-    const [speaker, hearer] = [life(TWO), life(ONE)];
+    const speaker = life(TWO);
+    const hearer = life(ONE);
     introduce(speaker, hearer, 0);
     hearer.setPeers([ONE, THREE]);
     assert.equal(said(hearer.open(speaker.seal(text('')), 0)), 'refused stranger');
@@ -402,7 +431,8 @@ describe('strangers', () => {
   });
 
   test('the session of a peer that stays in the nodelist stays accepted', () => {
-    const [speaker, hearer] = [life(TWO), life(ONE)];
+    const speaker = life(TWO);
+    const hearer = life(ONE);
     introduce(speaker, hearer, 0);
     hearer.setPeers([ONE, TWO]);
     assert.equal(said(hearer.open(speaker.seal(text('known')), 0)), 'payload known');

@@ -9,7 +9,8 @@ const packet = fc
 
 describe('small packets for one node', () => {
   test('are joined: a message and the token after it are one datagram', () => {
-    const [message, token] = [Uint8Array.of(1, 2), Uint8Array.of(3)];
+    const message = Uint8Array.of(1, 2);
+    const token = Uint8Array.of(3);
     assert.deepEqual(
       joinSmall([message, token]).map((each) => [...each]),
       [[1, 2, 3]],

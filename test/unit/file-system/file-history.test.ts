@@ -126,7 +126,8 @@ describe('the history of a file', () => {
   });
 
   test('many changes that come while a replaced tree is compared are followed after it', async () => {
-    const [node, others] = [new Keeper(), new Keeper()];
+    const node = new Keeper();
+    const others = new Keeper();
     node.write('a', 'ours');
     others.write('a', 'theirs');
     // The comparison of so many files takes several turns.

@@ -83,7 +83,8 @@ describe('a mount that the next process takes over', () => {
   test('goes on with the version of a file that a program has begun to read, or knows the size of', () => {
     const former = new ServedMount();
     const file = former.put('a', 'first version');
-    const [begun, opened] = [former.open(file, 0), former.open(file, 0)];
+    const begun = former.open(file, 0);
+    const opened = former.open(file, 0);
     assert.equal(former.read(file, begun, 0, 6), 'first ');
     const mount = next(former, (changed) => changed.put('a', 'another and longer one'));
     assert.equal(mount.read(file, begun, 6), 'version');

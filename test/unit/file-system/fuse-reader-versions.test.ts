@@ -147,7 +147,8 @@ describe('a file that is rewritten or replaced while it is read', () => {
 
   test('is shown as it was to a reader that asks for that size, and as it is to one that asks for more', () => {
     const mount = new Mount();
-    const [knows, asks] = [opened(mount, NOBODY), opened(mount, NOBODY + 1)];
+    const knows = opened(mount, NOBODY);
+    const asks = opened(mount, NOBODY + 1);
     mount.write(140);
     assert.equal(mount.read(knows, 100).length, 100);
     assert.equal(mount.read(asks, 4096).length, 140);
@@ -168,7 +169,8 @@ describe('a file that is rewritten or replaced while it is read', () => {
 
   test('is shown as it is to a reader that waits long, or that has called fsync', () => {
     const mount = new Mount();
-    const [late, before] = [opened(mount, NOBODY), opened(mount, NOBODY)];
+    const late = opened(mount, NOBODY);
+    const before = opened(mount, NOBODY);
     mount.write(140);
     mount.readers.barrier(NOBODY);
     assert.equal(mount.read(before, 120).length, 140);

@@ -38,7 +38,8 @@ class Mount {
   #reply = Buffer.alloc(0);
 
   constructor(kind: 'file' | 'directory' = 'file') {
-    const [handles, drafts] = [new Handles(), new Drafts(() => this.now)];
+    const handles = new Handles();
+    const drafts = new Drafts(() => this.now);
     const view = new Inodes(this.tree, {
       hostname: 'pve1',
       virtual: () => null,

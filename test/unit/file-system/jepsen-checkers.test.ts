@@ -147,7 +147,9 @@ describe('local reads', () => {
 
 describe('a guest', () => {
   const checker = 'a guest is at one place';
-  const [a, b, c] = ['nodes/a/lxc/100.conf', 'nodes/b/lxc/100.conf', 'nodes/c/lxc/100.conf'];
+  const a = 'nodes/a/lxc/100.conf';
+  const b = 'nodes/b/lxc/100.conf';
+  const c = 'nodes/c/lxc/100.conf';
   const ends = (place: string): Partial<History> => ({
     placed: { 100: a },
     finals: [{ node: 'pve1', registers: {}, logs: {}, created: {}, guests: { 100: [place] }, digest: '' }],
@@ -231,7 +233,8 @@ describe('values', () => {
     for (const each of damaged) assert.equal(parseFile(each).kind, 'torn', each.slice(0, 40));
   });
   test('of records: all of them, up to the first that is not whole', () => {
-    const [one, two] = [composeRecord('a', 50), composeRecord('b', 500)];
+    const one = composeRecord('a', 50);
+    const two = composeRecord('b', 500);
     assert.deepEqual(parseRecords(one + two), { ids: ['a', 'b'], torn: null });
     assert.deepEqual(parseRecords(one + two.slice(0, -1)).ids, ['a']);
     assert.notEqual(parseRecords(one + two.slice(0, -1)).torn, null);

@@ -20,7 +20,9 @@ const fresh = (): string => join(base, String((directories += 1)));
 
 const COMMITS = 12;
 /** From SQLite's file format: the sizes of the log's header and of each frame's header. */
-const [LOG_HEAD, FRAME_HEAD, PAGE] = [32, 24, 4096];
+const LOG_HEAD = 32;
+const FRAME_HEAD = 24;
+const PAGE = 4096;
 
 const write = (name: string, bytes: number, fill: number): Operation => ({
   kind: 'write',

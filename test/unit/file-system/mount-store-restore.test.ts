@@ -110,7 +110,8 @@ describe('a backup of a full tree', () => {
     const file = await making;
     store.close();
     // Measured: 0.45 s for 127 MiB, the longest commit 60 to 90 ms; a copy in one go holds all up for 0.3 s.
-    const [longest, took] = [Math.max(...waits), performance.now() - asked];
+    const longest = Math.max(...waits);
+    const took = performance.now() - asked;
     assert.ok(waits.length > 5, `only ${waits.length} commits went on while it was made`);
     assert.ok(longest < took / 2, `a commit waited ${longest.toFixed(0)} ms of ${took.toFixed(0)} ms`);
     assert.ok(typeof file === 'string');
@@ -197,7 +198,8 @@ describe('what a node may have forgotten', () => {
       { kind: 'epoch', version: { epoch: 9, index: 0 }, branch: 'ab', lineage: [] },
       { kind: 'adopt', put: [], removed: [], rest: { ...FRESH_IMAGE, version: { epoch: 9, index: 4 } } },
     ] as const) {
-      const [kept, directory] = [fresh(), fresh()];
+      const kept = fresh();
+      const directory = fresh();
       filled(kept, 2);
       filled(directory, 5);
       restoreFrom(join(kept, 'config.db'), directory);
@@ -215,7 +217,8 @@ describe('what a node may have forgotten', () => {
   });
 
   test('a missing database is not confused with that of a new node', () => {
-    const [home, directory] = [fresh(), fresh()];
+    const home = fresh();
+    const directory = fresh();
     assert.equal(replaceMissing(home, directory), false);
     assert.ok(!existsSync(directory), 'a new node');
     noteTookPart(home);

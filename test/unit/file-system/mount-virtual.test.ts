@@ -99,7 +99,8 @@ describe('the shared status', () => {
   });
 
   test('reaches the other nodes once, and is dropped when its node leaves', () => {
-    const [one, two] = [new SharedStatus('pve1', 1), new SharedStatus('pve2', 2)];
+    const one = new SharedStatus('pve1', 1);
+    const two = new SharedStatus('pve2', 2);
     const said = one.note(entry('hello'));
     assert.equal(two.take(1, said), true);
     two.take(1, said);
@@ -113,7 +114,9 @@ describe('the shared status', () => {
   });
 
   test('is sent to a new node by one that was there before', () => {
-    const [one, two, three] = [new SharedStatus('pve1', 1), new SharedStatus('pve2', 2), new SharedStatus('pve3', 3)];
+    const one = new SharedStatus('pve1', 1);
+    const two = new SharedStatus('pve2', 2);
+    const three = new SharedStatus('pve3', 3);
     two.take(1, one.note(entry('before')));
     const told = two.view([2, 3], [3]);
     assert.ok(told !== null && three.take(2, told));

@@ -41,7 +41,8 @@ describe('history marks', () => {
 
   test('below the confirmed index no mark is compared', () => {
     const operations = [1, 2, 3].map((counter) => ({ node: 1, session: 9, counter }));
-    const [ours, theirs] = [historyOf(operations), historyOf(operations)];
+    const ours = historyOf(operations);
+    const theirs = historyOf(operations);
     assert.equal(ours.confirmed, 0);
     assert.ok(ours.confirms(2, theirs.markAt(2)));
     assert.equal(ours.confirmed, 2);
@@ -60,7 +61,8 @@ describe('history marks', () => {
 
   test('marks are kept until a later one is stored', () => {
     const history = historyOf([1, 2].map((counter) => ({ node: 1, session: 9, counter })));
-    const [first, second] = [history.markAt(1), history.markAt(2)];
+    const first = history.markAt(1);
+    const second = history.markAt(2);
     assert.ok(history.confirms(2, second));
     assert.deepEqual([history.markAt(1), history.markAt(2)], [first, second]);
     history.applied(3, nodeId(1), 9, 3);
@@ -119,7 +121,8 @@ describe('acknowledgements', () => {
     assert.equal(own.next(), 5);
   });
   test('an owed ack is put off while its sender gets answers, and ends with the last answer', () => {
-    const [owed, sender] = [new OwedAcks(), nodeId(1)];
+    const owed = new OwedAcks();
+    const sender = nodeId(1);
     for (const counter of [13, 14, 15]) owed.add(sender, counter, 100, 40);
     owed.answered(sender, 13, 120);
     assert.equal(owed.due, 140);

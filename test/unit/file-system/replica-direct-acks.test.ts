@@ -53,7 +53,9 @@ describe('where the engine has messages to one member', () => {
 
   test('when the disk of that member is slow, the ack of another one answers the writer within 25 ms', () => {
     const group = formed(3, true);
-    const [one, two, three] = [group.node(1), group.node(2), group.node(3)];
+    const one = group.node(1);
+    const two = group.node(2);
+    const three = group.node(3);
     group.submit(one);
     group.sequence(one);
     for (const node of [one, two, three]) group.deliver(node);
@@ -67,7 +69,8 @@ describe('where the engine has messages to one member', () => {
 
   test('a member that no writer has waited for asks its disk to hurry when its ack is due', () => {
     const group = formed(3, true);
-    const [one, three] = [group.node(1), group.node(3)];
+    const one = group.node(1);
+    const three = group.node(3);
     group.submit(one);
     group.sequence(one);
     for (const node of [one, three]) group.deliver(node);
@@ -82,7 +85,9 @@ describe('where the engine has messages to one member', () => {
   test('a write that was answered so survives its writer, also beside a member with a longer history past a gap', () => {
     const { group, path } = storedByTwo();
     group.carry(0, true);
-    const [one, two, three] = [group.node(1), group.node(2), group.node(3)];
+    const one = group.node(1);
+    const two = group.node(2);
+    const three = group.node(3);
     for (let count = 0; count < 3; count += 1) group.submit(three);
     for (let count = 0; count < 3; count += 1) group.sequence(three);
     group.partition([[one, two], [three]], 0);
@@ -95,7 +100,8 @@ describe('where the engine has messages to one member', () => {
 
   test('an ack that overtakes its operation answers the writer when the operation comes', () => {
     const group = formed(3, true);
-    const [one, two] = [group.node(1), group.node(2)];
+    const one = group.node(1);
+    const two = group.node(2);
     group.submit(one);
     group.sequence(one);
     group.deliver(two);
@@ -132,7 +138,8 @@ describe('where the engine has messages to one member', () => {
         return [log.length, group.sentDirects].map((count, at) => count - (before[at] ?? 0));
       };
       // The writer ends with its own ack and with "answered". Each member acknowledges the last write once more.
-      const [awaited, others] = [Math.floor(size / 2), size - 1];
+      const awaited = Math.floor(size / 2);
+      const others = size - 1;
       assert.deepEqual(costOf(1), [1 + 2, awaited + others]);
       assert.deepEqual(costOf(50), [50 + 2, 50 * awaited + others]);
       assert.equal(group.answers.length, 51);

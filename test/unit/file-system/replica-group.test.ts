@@ -17,7 +17,9 @@ function pump(group: Group): void {
 
 /** Nodes 2 and 3 continue from their disks. What they answer must survive the return of node 1. */
 function othersContinue(group: Group): void {
-  const [first, second, third] = [group.node(1), group.node(2), group.node(3)];
+  const first = group.node(1);
+  const second = group.node(2);
+  const third = group.node(3);
   group.kill(second);
   group.kill(first);
   group.start(second);
@@ -246,7 +248,8 @@ describe('a group of replicas', () => {
   for (const early of [false, true])
     test(`messages delivered after a gap do not outweigh answered writes${early ? ', even if they are on disk before the next view' : ''}`, () => {
       const group = formed(5);
-      const [cut, writer] = [group.node(1), group.node(3)];
+      const cut = group.node(1);
+      const writer = group.node(3);
       const majority = [writer, group.node(4), group.node(5)];
       const path = group.submit(writer);
       group.sequence(writer);
@@ -277,7 +280,8 @@ describe('a group of replicas', () => {
 
   test('an ack for another history answers nothing', () => {
     const group = formed(3);
-    const [writer, other] = [group.node(1), group.node(2)];
+    const writer = group.node(1);
+    const other = group.node(2);
     group.submit(writer);
     pump(group);
     for (const node of [writer, other]) group.store(node, 9);
@@ -292,7 +296,9 @@ describe('a group of replicas', () => {
   test('an epoch never begins twice, even if only one node has its writes', () => {
     const group = formed(3);
     group.sequencesGrow = false;
-    const [first, second, third] = [group.node(1), group.node(2), group.node(3)];
+    const first = group.node(1);
+    const second = group.node(2);
+    const third = group.node(3);
     group.kill(third);
     pump(group);
     for (const node of [first, second]) group.store(node, 1);
@@ -323,7 +329,9 @@ describe('a group of replicas', () => {
 
   test('writes continue during a state transfer, and the receiver has them too', () => {
     const group = formed(3);
-    const [writer, other, away] = [group.node(1), group.node(2), group.node(3)];
+    const writer = group.node(1);
+    const other = group.node(2);
+    const away = group.node(3);
     group.partition([[writer, other], [away]], 0);
     group.settle();
     group.submit(writer, new Uint8Array(900_000));

@@ -4,7 +4,9 @@ import { formed } from './replica-group.ts';
 
 test('a write to a file that was lost with its ring does not reach the file that has its inode now', () => {
   const group = formed(3);
-  const [one, two, three] = [group.node(1), group.node(2), group.node(3)];
+  const one = group.node(1);
+  const two = group.node(2);
+  const three = group.node(3);
   const onlyOneHears = (): void => {
     while (one.outgoing.length > 0) group.sequence(one);
     while (one.at < (one.ring?.log.length ?? 0)) group.deliver(one);
@@ -39,7 +41,8 @@ test('a write to a file that was lost with its ring does not reach the file that
 
 test('a write to an inode without a file is refused: the next new file may get that inode', () => {
   const group = formed(3);
-  const [one, two] = [group.node(1), group.node(2)];
+  const one = group.node(1);
+  const two = group.node(2);
   const next = one.replica?.tree.nextInode ?? 0;
   group.submitOperation(one, { kind: 'write', target: next, data: Buffer.from('lost'), create: false }, 'write');
   const created = group.submit(two, Buffer.from('new'));

@@ -6,7 +6,8 @@ import { formed, has } from './replica-group.ts';
 describe('parts of a group of replicas', () => {
   test('the part that the administrator lets go on prevails, and what the others wrote meanwhile is set aside', () => {
     const group = formed(5);
-    const [alone, others] = [group.nodes.slice(0, 2), group.nodes.slice(2)];
+    const alone = group.nodes.slice(0, 2);
+    const others = group.nodes.slice(2);
     group.partition([alone, others], 0);
     for (const node of alone) group.special.set(node, { quorate: true, needed: 2, expected: 2, byHand: true });
     for (const node of group.nodes) group.hearQuorum(node);

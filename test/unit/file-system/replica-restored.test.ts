@@ -22,7 +22,9 @@ const reason = (node: SimNode): string => {
 /** Nodes 1 and 2 acknowledge a write while node 3 is away. Then the database of node 1 is replaced by `image`. */
 function withLostWrite(image: (node: SimNode) => ReplicaImage): { group: Group; path: string } {
   const group = formed(3);
-  const [one, two, three] = [group.node(1), group.node(2), group.node(3)];
+  const one = group.node(1);
+  const two = group.node(2);
+  const three = group.node(3);
   const old = image(one);
   group.partition([[one, two], [three]], 0);
   group.settle();
@@ -41,7 +43,9 @@ describe('a replica that may have lost writes', () => {
   ] as const) {
     test(`with ${what} and a node that was away nothing is written; with the third node the acknowledged write is back`, () => {
       const { group, path } = withLostWrite(image);
-      const [one, two, three] = [group.node(1), group.node(2), group.node(3)];
+      const one = group.node(1);
+      const two = group.node(2);
+      const three = group.node(3);
       group.start(one);
       group.partition([[one, three], [two]], 0);
       group.settle();
@@ -59,7 +63,9 @@ describe('a replica that may have lost writes', () => {
 
   test('it adopts the state of the other members, and its vote counts again', () => {
     const { group, path } = withLostWrite(() => NEW_DATABASE);
-    const [one, two, three] = [group.node(1), group.node(2), group.node(3)];
+    const one = group.node(1);
+    const two = group.node(2);
+    const three = group.node(3);
     group.start(one);
     group.heal();
     assert.ok(has(one, path));
@@ -108,7 +114,9 @@ describe('a replica that may have lost writes', () => {
 
   test('the administrator can lower the expected votes to continue with the present nodes', () => {
     const { group } = withLostWrite(() => NEW_DATABASE);
-    const [one, two, three] = [group.node(1), group.node(2), group.node(3)];
+    const one = group.node(1);
+    const two = group.node(2);
+    const three = group.node(3);
     group.strict = false;
     group.start(one);
     group.partition([[one, three], [two]], 0);

@@ -56,7 +56,9 @@ function transfer(
   const ids = behind.map((_, at) => nodeId(at + 2));
   const sending = new StateSender(leader, new Set(ids), config);
   const nodes = behind.map(({ tree }) => new StateReceiver(tree, leader.digest(sha), config));
-  let [bytes, messages, longest] = [0, 0, 0];
+  let bytes = 0;
+  let messages = 0;
+  let longest = 0;
   const count = (pieces: readonly Piece[]): readonly Piece[] => {
     for (const piece of pieces) {
       bytes += piece.bytes.length;
@@ -94,7 +96,8 @@ describe('a state transfer', () => {
 
   test('a node that lacks one change in 5 000 files gets only that one, and keeps its other entries', () => {
     const files = Array.from({ length: 5_000 }, (_, at) => file(`f${at}`, 1_000));
-    const [leader, away] = [stateAfter(files), stateAfter(files)];
+    const leader = stateAfter(files);
+    const away = stateAfter(files);
     extend(leader, [{ kind: 'write', target: 'f7', data: new Uint8Array(900), create: false }]);
     extend(leader, [{ kind: 'unlink', path: 'f8' }]);
     const [behind] = transfer(leader, [away]);
@@ -123,7 +126,8 @@ describe('a state transfer', () => {
     const history = fc.array(operation, { maxLength: 12 });
     fc.assert(
       fc.property(history, history, history, fc.boolean(), (common, ours, theirs, isCompressed) => {
-        const [leader, other] = [stateAfter(common), stateAfter(common)];
+        const leader = stateAfter(common);
+        const other = stateAfter(common);
         extend(leader, ours);
         extend(other, theirs);
         const [behind] = transfer(leader, [other], isCompressed ? { hash: sha, compression: DEFLATE } : { hash: sha });
@@ -140,7 +144,8 @@ describe('a state transfer', () => {
       path,
     }));
     const common = [...folders, file('nodes/a/lxc/100.conf', 3), file('nodes/a/lxc/101.conf', 3)];
-    const [leader, node] = [stateAfter(common), stateAfter(common)];
+    const leader = stateAfter(common);
+    const node = stateAfter(common);
     const move: Operation = {
       kind: 'rename',
       from: 'nodes/a/lxc/100.conf',
@@ -209,7 +214,9 @@ describe('pieces', () => {
     fc.assert(
       fc.property(fc.array(fc.nat(3 * PIECE_BYTES), { maxLength: 5 }), (sizes) => {
         const chunks = sizes.map((size, at) => new Uint8Array(size).fill(at + 1));
-        const [sender, receiver, late] = [new PieceSender(chunks), new PieceReceiver(), new PieceReceiver()];
+        const sender = new PieceSender(chunks);
+        const receiver = new PieceReceiver();
+        const late = new PieceReceiver();
         const queue = sender.due();
         let whole: Uint8Array | null = null;
         for (let piece = queue.shift(); piece !== undefined; piece = queue.shift()) {

@@ -151,7 +151,8 @@ describe('the whole tree', () => {
   test('the same operations give the same digest and the same bytes', () => {
     fc.assert(
       fc.property(history, (operations) => {
-        const [one, other] = [grown(operations), grown(operations)];
+        const one = grown(operations);
+        const other = grown(operations);
         assert.deepEqual(digestTree(one, sha), digestTree(other, sha));
         assert.deepEqual(entryBytes(one), entryBytes(other));
       }),
@@ -166,7 +167,8 @@ describe('the whole tree', () => {
         assert.deepEqual(digestTree(copy.value, sha), digestTree(tree, sha));
         after.forEach((each, index) => {
           const stamp = { inode: tree.nextInode, mtimeS: index, writer: 2, version: { epoch: 8, index } };
-          const [one, other] = [applyOperation(tree, each, stamp), applyOperation(copy.value, each, stamp)];
+          const one = applyOperation(tree, each, stamp);
+          const other = applyOperation(copy.value, each, stamp);
           assert.deepEqual(one, other);
         });
         assert.deepEqual(digestTree(copy.value, sha), digestTree(tree, sha));

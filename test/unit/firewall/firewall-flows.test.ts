@@ -45,12 +45,10 @@ const warnings = (cluster: string) =>
     proxmox: { node: null, blocked: blocked(cluster) },
   });
 
-const [LINK_0, LINK_1, SSH, API] = [
-  'link 0 of the ring',
-  'link 1 of the ring',
-  'SSH with migration',
-  'the API of Proxmox VE',
-];
+const LINK_0 = 'link 0 of the ring';
+const LINK_1 = 'link 1 of the ring';
+const SSH = 'SSH with migration';
+const API = 'the API of Proxmox VE';
 
 describe('the flows between nodes of Proxmox VE', () => {
   test('are blocked by rules that come before the given ones', () => {
@@ -101,10 +99,8 @@ describe('the flows between nodes of Proxmox VE', () => {
     assert.deepEqual(toPve2(rules('IN DROP'), nftables), []);
     assert.deepEqual(toPve2(NO_WAY_OUT, nftables), [LINK_0, LINK_1, SSH, API]);
     const passes = (port: number): boolean => {
-      const [from, to] = [
-        { node: null, address: '10.0.7.1' },
-        { node: 'pve2', address: '10.0.7.2' },
-      ];
+      const from = { node: null, address: '10.0.7.1' };
+      const to = { node: 'pve2', address: '10.0.7.2' };
       const files = { texts: { cluster: rules(), host: nftables }, around };
       return blockedByFiles([{ purpose: 'a link', from, to, protocol: 'udp', port }], () => files).length === 0;
     };

@@ -204,7 +204,8 @@ describe('the network of a container', () => {
   });
 
   test('RHEL 10 gets a connection of NetworkManager that only root can read', () => {
-    const [root, path] = [rootWith(rocky(10)), 'etc/NetworkManager/system-connections/eth0.nmconnection'];
+    const root = rootWith(rocky(10));
+    const path = 'etc/NetworkManager/system-connections/eth0.nmconnection';
     assert.deepEqual(setUpRoot(root, settingsOf(FAR), true), []);
     assert.match(read(root, path), /^address1=192\.0\.2\.8\/29\ngateway=198\.51\.100\.1\nroute1=198\.51\.100\.1\/32$/m);
     assert.equal(modeOf(root, path), 0o600);
@@ -286,7 +287,8 @@ describe('the network of a container', () => {
     });
     assert.deepEqual(setUpRoot(root, settingsOf(NEAR), true), []);
     assert.deepEqual([read(root, INTERFACES), existsSync(join(root, 'etc/hosts'))], ['mine', false]);
-    const [unmanaged, settings] = [rootWith(DEBIAN), settingsOf(NEAR, 'ostype: unmanaged')];
+    const unmanaged = rootWith(DEBIAN);
+    const settings = settingsOf(NEAR, 'ostype: unmanaged');
     assert.deepEqual(setUpRoot(unmanaged, settings, true), []);
     assert.deepEqual(
       [readdirSync(join(unmanaged, 'etc')), setsUpNetwork(unmanaged, settings)],

@@ -40,7 +40,8 @@ test('a node tells how its own guests run, and what the others have told of thei
     },
     read: async (path) => toBase64(files.get(path) ?? ''),
   };
-  let [nowMs, cpuTime] = [10_000, 0];
+  let nowMs = 10_000;
+  let cpuTime = 0;
   const vm: Pick<GuestRunner, 'list' | 'startedFile' | 'usage' | 'whyNot'> = {
     startedFile: () => Promise.resolve(null),
     whyNot: () => null,
@@ -71,7 +72,8 @@ test('a node tells how its own guests run, and what the others have told of thei
 });
 
 test('a guest that migrates is told by two nodes, and counts where it runs', () => {
-  const [here, there] = [inventedGuest(101, { state: 'off' }), inventedGuest(101, { node: 'pve2' })];
+  const here = inventedGuest(101, { state: 'off' });
+  const there = inventedGuest(101, { node: 'pve2' });
   for (const guests of [
     [here, there],
     [there, here],

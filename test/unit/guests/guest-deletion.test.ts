@@ -105,7 +105,9 @@ test('no sequence of changes and restores forgets a disk that nobody asked to de
     [...text.matchAll(/^(\w+): ([^,\n]+)/gm)].map(([, key = '', name = '']) => [key, name]);
   fc.assert(
     fc.property(fc.array(step, { maxLength: 30, size: 'max' }), (steps) => {
-      let [text, made, backup] = ['', 0, new Map<string, string>()];
+      let text = '';
+      let made = 0;
+      let backup = new Map<string, string>();
       for (const { index, slot: at, what } of steps) {
         const before = slotsOf(text);
         const isInBackups = (key: string): boolean =>

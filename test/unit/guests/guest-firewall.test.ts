@@ -143,7 +143,8 @@ function sharedTree() {
 
 test('a file from before an upgrade is in force on no node until somebody changes or applies it', async () => {
   const { nodeOf, tree, write } = sharedTree();
-  const [first, second] = [nodeOf('pve1', 'upgraded'), nodeOf('pve2', 'fresh')];
+  const first = nodeOf('pve1', 'upgraded');
+  const second = nodeOf('pve2', 'fresh');
   assert.deepEqual([(await first()).rules, (await second()).rules], ['', '']);
   const applied = await firewallFiles(tree, [{ path: 'firewall/100.fw', text: allowing(443) }]);
   assert.equal((await applied.ofGuest(100, 'pve1')).guest, allowing(443));

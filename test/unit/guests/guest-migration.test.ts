@@ -112,10 +112,8 @@ test('only one of the two nodes gets the guest', async () => {
   const path = 'nodes/pve1/qemu-server/100.conf';
   node.tree = new Map([[path, 'memory: 16\n']]);
   const { tree } = node.ports;
-  const [ends, guest] = [
-    { vmid: 100, source: 'pve1', target: 'pve2' },
-    { path, text: 'memory: 16\n' },
-  ];
+  const ends = { vmid: 100, source: 'pve1', target: 'pve2' };
+  const guest = { path, text: 'memory: 16\n' };
   assert.equal(await openRecord(tree, 'm1', ends, { ...guest, text: 'memory: 8\n' }), false);
   assert.equal(await openRecord(tree, 'm1', ends, guest), true);
   assert.equal(await decide(tree, 'm1', 'taken', ends, { ...guest, path: 'nodes/pve2/qemu-server/100.conf' }), false);

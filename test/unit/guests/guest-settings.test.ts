@@ -117,7 +117,8 @@ describe('the file of a guest', () => {
   });
 
   test('qm pending tells what is in force from what waits', () => {
-    const [started, file] = ['memory: 64\ncores: 2\nonboot: 0\n', 'memory: 128\nonboot: 1\nname: web\n'];
+    const started = 'memory: 64\ncores: 2\nonboot: 0\n';
+    const file = 'memory: 128\nonboot: 1\nname: web\n';
     assert.equal(
       pendingText(pendingOptions(readGuest(file), readGuest(started))),
       'del cores: 2\ncur memory: 64\nnew memory: 128\nnew name: web\ncur onboot: 1\n',
@@ -172,7 +173,8 @@ describe('jobs.cfg', () => {
   });
 
   test('a clock that was wrong neither stops a job nor prunes the newest backups', () => {
-    const [day, jobs] = [86_400_000, readJobs(FIRST)];
+    const day = 86_400_000;
+    const jobs = readJobs(FIRST);
     const after = dueJobs({
       jobs,
       node: 'pve1',
@@ -182,12 +184,10 @@ describe('jobs.cfg', () => {
     });
     assert.equal(dueJobs({ jobs, node: 'pve1', nowMs: 11 * day, memory: after.memory, isFirst: false }).due.length, 1);
     const rules = readRetention('keep-last=2');
-    const [future, made, recent, old] = [
-      { atMs: 4000 * day },
-      { atMs: 10 * day },
-      { atMs: 9 * day },
-      { atMs: 8 * day },
-    ];
+    const future = { atMs: 4000 * day };
+    const made = { atMs: 10 * day };
+    const recent = { atMs: 9 * day };
+    const old = { atMs: 8 * day };
     assert.deepEqual(superseded([future, recent, old], made, made.atMs, rules.ok ? rules.value : null), [old]);
   });
 });

@@ -16,7 +16,9 @@ const folder = realpathSync(mkdtempSync(join(tmpdir(), 'storage-files-')));
 after(() => rmSync(folder, { recursive: true }));
 
 test('a missing file is a "no", and any other failure is an error', async () => {
-  const [odd, loop, link] = [join(folder, '-a "b"\n$c'), join(folder, 'loop'), join(folder, 'link')];
+  const odd = join(folder, '-a "b"\n$c');
+  const loop = join(folder, 'loop');
+  const link = join(folder, 'link');
   assert.equal(await files.findFile(odd), null);
   assert.deepEqual(await files.namesInFolder(odd), []);
   assert.deepEqual(
@@ -52,7 +54,8 @@ test('a file that NFS has cached as missing is found after a listing of the fold
 });
 
 test('a stream arrives whole, or fails', async () => {
-  const [path, data] = [join(folder, 'archive'), randomBytes(300_000)];
+  const path = join(folder, 'archive');
+  const data = randomBytes(300_000);
   await files.writeStream(path, Readable.from([data]), UNWATCHED.signal);
   await assert.rejects(files.writeStream(path, Readable.from(['other']), UNWATCHED.signal), /exist/);
   assert.deepEqual([readFileSync(path), await buffer(files.readStream(path))], [data, data]);
@@ -62,7 +65,8 @@ test('a stream arrives whole, or fails', async () => {
 });
 
 test('a disk is read from the places of its extents, with zeros behind the end of its file', async () => {
-  const [path, data] = [join(folder, 'disk'), randomBytes(3_000_000)];
+  const path = join(folder, 'disk');
+  const data = randomBytes(3_000_000);
   writeFileSync(path, data);
   const extents = [
     { start: 0, length: 2_000_000, offset: 1_000_000, zero: false },

@@ -63,7 +63,8 @@ test('Windows gets a version of its type, and keeps it when a script names the t
 });
 
 test('an option is refused when this node lacks what it asks for, and named when another one does', () => {
-  const [cpu, efidisk0] = ['EPYC-Rome-v2', 'local:1,efitype=2m'];
+  const cpu = 'EPYC-Rome-v2';
+  const efidisk0 = 'local:1,efitype=2m';
   assert.throws(() => checkSupport(cluster(debian(12)), options({ cpu })), /no processor EPYC-Rome-v2.*EPYC-Rome,/);
   assert.match(checkSupport(cluster(debian(13), debian(12)), options({ cpu })).join(), /on pve2 have no processor/);
   assert.throws(() => checkSupport(cluster(debian(13)), options({ efidisk0 })), /no firmware for efitype=2m/);

@@ -56,7 +56,8 @@ test('an order has the moves that it causes or is about, and not those that Pace
   const now = [100, 101, 102, 103].map((vmid) => resource(vmid));
   const places = (...nodes: readonly string[]) =>
     new Map(now.map(({ id }, index) => [id, nodes[index] === '' ? [] : [nodes[index] ?? '']]));
-  const [without, after] = [places('pve1', 'pve3', 'pve1', 'pve1'), places('pve2', 'pve3', '', 'pve1')];
+  const without = places('pve1', 'pve3', 'pve1', 'pve1');
+  const after = places('pve2', 'pve3', '', 'pve1');
   const moves = (concerns: boolean) =>
     movesOf(now, without, after, () => concerns).map(({ to, vmid }) => `${vmid} ${to}`);
   assert.deepEqual(moves(false), ['100 pve2', '102 null']);

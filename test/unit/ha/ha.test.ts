@@ -279,7 +279,8 @@ void test('a guest is taken over only from a node that was fenced', () => {
 
 void test('a guest that somebody ends at the same moment has stopped; one that runs on has not', async () => {
   const stopped = (endsBySomebody: boolean): Promise<void> => {
-    let [runs, nowMs] = [true, 0];
+    let runs = true;
+    let nowMs = 0;
     const runner = {
       list: () => Promise.resolve(runs ? [{ vmid: 100, state: 'running', pid: 1 }] : []),
       shutdown: () => {

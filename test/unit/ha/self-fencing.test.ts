@@ -31,7 +31,9 @@ import { whyNotWhileArmed } from '../../../electron/host/drivers/adopted/self-fe
 import { patienceS } from '../../../electron/host/drivers/adopted/trial/trial-host.ts';
 import { confOf, sbd } from './sbd-cluster.ts';
 
-const [ONE, TWO, THREE] = [confOf(1), confOf(2), confOf(3)];
+const ONE = confOf(1);
+const TWO = confOf(2);
+const THREE = confOf(3);
 const WITNESSED = withDevice(TWO, '10.0.0.9');
 const LONG = sbd({ timeoutS: 35 });
 

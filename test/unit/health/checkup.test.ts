@@ -235,7 +235,8 @@ test('HA of Proxmox VE without a watchdog, disarmed, or with a token timeout tha
 });
 
 test('Pacemaker without fencing, with a device that does not run, and with a node that no device names', () => {
-  const [cib, monitor] = [recorded('pacemaker/mixed-cib.xml'), recorded('pacemaker/mixed-monitor.xml')];
+  const cib = recorded('pacemaker/mixed-cib.xml');
+  const monitor = recorded('pacemaker/mixed-monitor.xml');
   const withCib = (text: string): Checkup => checked(() => ({ pacemaker: `${text}\f${monitor}` }));
   assert.match(foundIn(withCib(cib), 'no-fencing', 'error'), /stonith-enabled is false/);
   const enabled = cib.replace('name="stonith-enabled" value="false"', 'name="stonith-enabled" value="true"');

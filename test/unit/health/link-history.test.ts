@@ -148,7 +148,8 @@ test('32 nodes with 8 links keep a day in two small files, past damage and resta
 });
 
 test('rows wait while the disk is full, which is said once, and a quiet node writes every five minutes', async () => {
-  const [written, said]: [number[], string[]] = [[], []];
+  const written: number[] = [];
+  const said: string[] = [];
   let tick = 0;
   const keeper = new LinkKeeper({
     read: () => reading(tick, tick),

@@ -164,7 +164,8 @@ test('the words on a broken link cover neither the votes nor a card', () => {
 function randomScene(chance: Chance, nodes: number): InventedCluster {
   const some = (probability: number): number[] =>
     Array.from({ length: nodes }, (_, index) => index + 1).filter(() => chance.happens(probability));
-  const [off, apart] = [some(0.15), some(chance.happens(0.4) ? 0.4 : 0)];
+  const off = some(0.15);
+  const apart = some(chance.happens(0.4) ? 0.4 : 0);
   return { name: 'prod', nodes, off, apart, brokenLink: some(0.1), withoutFiles: some(0.05) };
 }
 
@@ -172,7 +173,8 @@ test('no two statements contradict each other, whichever nodes have noticed a ch
   for (let seed = 1; seed <= 1500; seed++) {
     const chance = seeded(seed);
     const nodes = 2 + chance.below(5);
-    const [before, after] = [randomScene(chance, nodes), randomScene(chance, nodes)];
+    const before = randomScene(chance, nodes);
+    const after = randomScene(chance, nodes);
     const lagging = chance.happens(0.5) ? 0.4 : 0;
     const reports = Array.from({ length: nodes }, (_, index) => {
       const scene = chance.happens(lagging) ? before : after;

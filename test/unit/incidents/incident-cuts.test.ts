@@ -118,7 +118,8 @@ function cutOnce(texts: Texts, pick: Pick): [string, Texts] {
 }
 
 function faultsOf(incident: Incident, whole: readonly Incident[]): string[] {
-  const [fromMs, toMs] = [Date.parse(incident.begin), Date.parse(incident.end)];
+  const fromMs = Date.parse(incident.begin);
+  const toMs = Date.parse(incident.end);
   const near = whole.filter(
     ({ begin, end }) => Date.parse(begin) - NEAR_MS <= toMs && fromMs <= Date.parse(end) + NEAR_MS,
   );

@@ -15,7 +15,8 @@ for (const [engine, open] of Object.entries({
   pacemaker: ['cut-and-fenced'],
 })) {
   test(`each fault that was provoked on ${engine} is one incident with its cause`, async () => {
-    const [texts, done] = [recorded(engine), doneIn(join(FIXTURES, engine))];
+    const texts = recorded(engine);
+    const done = doneIn(join(FIXTURES, engine));
     for (const given of [texts, without(texts, 'corosync.conf')]) {
       const judged = judge(done, (await explained(given)).incidents);
       // In that run only one path of the node has logged its smaller MTU, so both of its ends are named.

@@ -125,7 +125,8 @@ test('a program that an interrupted installer has left is unpacked again', async
 });
 
 test('the page does not wait for the download, which goes on for the next start', async (t) => {
-  const [opened, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()];
+  const opened = Promise.withResolvers<void>();
+  const ended = Promise.withResolvers<string>();
   const { search } = await setUp(t, (response) => opened.promise.then(() => whole(response)));
   const say = (line: string): void => void (line.startsWith('Downloading') || ended.resolve(line));
   assert.equal(reasonIn(await prepareElectron({ ...search, say })()), "Electron's binary is still being downloaded");

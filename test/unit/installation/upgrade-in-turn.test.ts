@@ -66,11 +66,9 @@ class Cluster {
 }
 
 test('the dependents are asked first, on a node that knows the question, and one that refuses keeps all agents', async () => {
-  const [old, willing, refusing] = [
-    new Cluster(['a', 'b', 'c']),
-    new Cluster(['a', 'b', 'c']),
-    new Cluster(['a', 'b', 'c']),
-  ];
+  const old = new Cluster(['a', 'b', 'c']);
+  const willing = new Cluster(['a', 'b', 'c']);
+  const refusing = new Cluster(['a', 'b', 'c']);
   willing.dependents.set('b', async () => [{ id: 'ha', title: 'HA', verdict: 'warns', detail: 'It restarts.' }]);
   refusing.dependents.set('c', () => Promise.reject(new Error('HA cannot follow.')));
   await Promise.all([old.run(), willing.run(), assert.rejects(refusing.run(), /HA cannot follow/)]);

@@ -283,7 +283,9 @@ describe('places for the guests of a node', () => {
     const placed = moves.map(({ target, vmid }) => `${vmid} ${target}`);
     return [...placed, ...left.map(({ vmid }) => `${vmid} nowhere`)].join(', ');
   };
-  const [large, small, off] = [guest(101, { memory: 6 * GIB }), guest(102), guest(103, { runs: false })];
+  const large = guest(101, { memory: 6 * GIB });
+  const small = guest(102);
+  const off = guest(103, { runs: false });
 
   test('the largest guest goes where the most memory is free', () => {
     assert.equal(where([small, large], 5, 7), '101 pve3, 102 pve2');

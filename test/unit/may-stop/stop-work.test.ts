@@ -55,7 +55,8 @@ const startTime = Number(readFileSync('/proc/self/stat', 'utf8').split(') ')[1]?
 const hex = (value: number): string => value.toString(16).toUpperCase().padStart(8, '0');
 const task = (type: string, id: string, since = startTime): string =>
   `UPID:pve1:${hex(process.pid)}:${hex(since)}:6950A1B2:${type}:${id}:root@pam:`;
-const [ACTIVE, STATE] = ['var/log/pve/tasks/active', 'var/lib/pve-manager/pve-replication-state.json'];
+const ACTIVE = 'var/log/pve/tasks/active';
+const STATE = 'var/lib/pve-manager/pve-replication-state.json';
 const PROXMOX = { isProxmox: true };
 
 test('Ceph says yes or no for a node that is switched off, and nothing for one whose engine pauses', async (context) => {
@@ -74,7 +75,8 @@ test('Ceph says yes or no for a node that is switched off, and nothing for one w
 });
 
 test('a node that cannot be asked has Ceph only if daemons are up that no other node has', async (context) => {
-  const [second, third] = [new CephNode(context), new CephNode(context)];
+  const second = new CephNode(context);
+  const third = new CephNode(context);
   assert.equal(await said([null, second, third]), 'Yes.\n  The jobs of pve1 are unknown: it is not connected.\n');
   const nodes = [null, second.withDaemons(1), third.withDaemons(2)];
   assert.match(
@@ -120,7 +122,8 @@ test('a job of ours also counts while it prunes, when its guest has no lock any 
 });
 
 test('a replication counts from the node and to it, while its process lives', async (context) => {
-  const [node, source] = [new CephNode(context), new CephNode(context)];
+  const node = new CephNode(context);
+  const source = new CephNode(context);
   const state = (vmid: number, target: string, ptime: number): string =>
     JSON.stringify({ [vmid]: { [`local/${target}`]: { pid: process.pid, ptime: `${ptime}`, fail_count: 0 } } });
   const answer = (): Promise<string> => said([node, source, source], PROXMOX);
@@ -136,7 +139,8 @@ test('a replication counts from the node and to it, while its process lives', as
 });
 
 test('a failed replication names its job, its reason and the command that repeats it', async (context) => {
-  const [node, source] = [new CephNode(context), new CephNode(context)];
+  const node = new CephNode(context);
+  const source = new CephNode(context);
   const state = JSON.stringify({ 200: { 'local/pve1': { fail_count: 1, error: 'ssh failed: exit code 255' } } });
   const jobs = (more: string): Promise<string> => {
     for (const one of [node, source]) one.write('etc/pve/replication.cfg', `local: 200-3\n\ttarget pve1\n${more}`);

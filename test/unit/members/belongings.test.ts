@@ -12,7 +12,8 @@ const targets = (paths: readonly string[], has = taken([])): Record<string, stri
   Object.fromEntries(planArrival(paths, has).moves.map(({ from, to }) => [from, to]));
 
 describe('a new node brings its guests and files along', () => {
-  const [first, second] = ['nodes/hp4/qemu-server/101.conf', 'nodes/hp4/lxc/102.conf'];
+  const first = 'nodes/hp4/qemu-server/101.conf';
+  const second = 'nodes/hp4/lxc/102.conf';
 
   test('a guest keeps its number when the cluster has none like it', () => {
     assert.deepEqual(targets([first, second], taken([100])), { [first]: first, [second]: second });

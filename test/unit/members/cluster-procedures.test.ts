@@ -274,7 +274,9 @@ describe('joining, on the new node', () => {
   });
 
   test('warns when the witness does not vote for the new pair, and stays a member', async () => {
-    const [node, watcher, ticket] = [memoryNode('pve2'), stepWatcher(), await ticketFor('pve2')];
+    const node = memoryNode('pve2');
+    const watcher = stepWatcher();
+    const ticket = await ticketFor('pve2');
     node.others = [1];
     await joinCluster(node.ports, { ...ticket, conf: withDevice(ticket.conf, '10.0.0.9') }, watcher);
     assert.equal(watcher.states().at(-1), 'witness done');
@@ -315,7 +317,8 @@ describe('joining, on the new node', () => {
 
   test('ends as soon as all members say that they have rolled back, with their reason', async () => {
     const { node, ports } = slowNode(0);
-    const [waits, gone] = [{ rolledBack: null }, { rolledBack: 'pve3: its disk is full' }];
+    const waits = { rolledBack: null };
+    const gone = { rolledBack: 'pve3: its disk is full' };
     const begun = ports.clock.monotonic();
     node.answers = () => [gone, ports.clock.monotonic() - begun < 3_000 ? waits : gone];
     const failure = await joinCluster(ports, await ticketFor('pve2'), stepWatcher()).catch(String);

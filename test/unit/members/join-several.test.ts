@@ -21,7 +21,9 @@ const request = (number: number): AddNodeRequest => ({
   nodeId: null,
   votes: 1,
 });
-const [pve2, pve3, pve4] = [request(2), request(3), request(4)];
+const pve2 = request(2);
+const pve3 = request(3);
+const pve4 = request(4);
 
 async function member(agent = agentVersion()): Promise<MemoryNode> {
   const node = memoryNode('pve1');

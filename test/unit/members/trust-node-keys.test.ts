@@ -55,7 +55,8 @@ describe('the keys of the nodes', () => {
 
   test('name the node as it is called and reached after a change, and as before when that is rolled back', async () => {
     const { ports, tree } = await twoNodes();
-    const [logins, hosts] = [tree?.get(LOGINS), tree?.get(HOSTS)];
+    const logins = tree?.get(LOGINS);
+    const hosts = tree?.get(HOSTS);
     const listed = (nodes: string): Parameters<typeof renameNodeKeys>[1] =>
       listedNodes(`nodelist {\n${nodes}}\n`).nodes;
     const before = listed('node {\nname: hp4\nnodeid: 4\nring0_addr: 10.0.0.4\nring1_addr: 10.10.10.4\n}\n');

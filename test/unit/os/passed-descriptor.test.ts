@@ -12,7 +12,8 @@ test(
   () => {
     const folder = mkdtempSync(join(tmpdir(), 'ringmaster-passed-'));
     try {
-      const [path, file] = [join(folder, 'inbox'), join(folder, 'file')];
+      const path = join(folder, 'inbox');
+      const file = join(folder, 'file');
       writeFileSync(file, 'contents');
       const sent = openSync(file, 'r');
       assert.equal(passDescriptor(sent, path), false, 'there is no inbox yet');

@@ -7,7 +7,9 @@ import { test } from 'node:test';
 import koffi from 'koffi';
 import { tellReady } from '../../../agent/os/service-ready.ts';
 
-const [AF_UNIX, SOCK_DGRAM, MSG_DONTWAIT] = [1, 2, 0x40];
+const AF_UNIX = 1;
+const SOCK_DGRAM = 2;
+const MSG_DONTWAIT = 0x40;
 
 test(
   'a service that serves says so to the socket it was given, by a path or abstract',

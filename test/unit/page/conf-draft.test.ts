@@ -86,7 +86,8 @@ class World {
   end(outcome: EndedApply['outcome']): void {
     const { after, before, isInstalled } = this.trial ?? assert.fail('no trial');
     const who = { id: '', author: '', leader: '', by: '', reason: '', startedMs: 0, endedMs: 0, changes: [] };
-    const [fromVersion, version] = [versionOf(before), versionOf(after)];
+    const fromVersion = versionOf(before);
+    const version = versionOf(after);
     this.history.unshift({ ...who, method: 'reload', fromVersion, version, outcome, before, after });
     if (outcome === 'confirmed') this.file = after;
     else this.file = this.raisesOnRollback && isInstalled ? setConfigVersion(before, version + 1) : before;
@@ -283,7 +284,8 @@ test('a key that the cluster has changed too is a conflict until the user choose
 
 test('a second window shows the edit of the first, and that it was discarded', async () => {
   const world = new World();
-  const [first, second] = [world.open(), world.open()];
+  const first = world.open();
+  const second = world.open();
   await world.rest();
   first.type(set('token', 2000));
   second.hearStorage();

@@ -49,7 +49,8 @@ describe('the network test before a change', () => {
   });
 
   test('waits once for a node that is off, and twice for a member of the ring', async () => {
-    const [off, member] = [await checked([ABSENT], [3]), await checked([ABSENT, ABSENT], [2, 3])];
+    const off = await checked([ABSENT], [3]);
+    const member = await checked([ABSENT, ABSENT], [2, 3]);
     assert.deepEqual([off.tests, off.states], [1, ['network-absent warn']]);
     assert.deepEqual([member.tests, member.states], [2, ['network-absent warn']]);
   });

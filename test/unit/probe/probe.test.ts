@@ -256,7 +256,8 @@ describe('beside a running engine a network test', () => {
 });
 
 test('round trips do not count the time in which a busy host held a packet back', () => {
-  const [here, there] = [new RoundTrips(), new RoundTrips()];
+  const here = new RoundTrips();
+  const there = new RoundTrips();
   const packet = (from: RoundTrips, sentAt: number): Packet => ({
     test: '',
     from: 1,
@@ -353,7 +354,8 @@ test('storage traffic is found by port, on the interface of the link only', () =
 });
 
 test('port 7000 counts as Ceph only on a host that talks to a monitor', () => {
-  const [osd, monitor] = ['0: 0100000A:A000 0500000A:1B58 01\n', '1: 0101A8C0:A001 0501A8C0:0CE4 01\n'];
+  const osd = '0: 0100000A:A000 0500000A:1B58 01\n';
+  const monitor = '1: 0101A8C0:A001 0501A8C0:0CE4 01\n';
   assert.deepEqual(storageTraffic(osd, new Set(['10.0.0.1'])), []);
   assert.deepEqual(storageTraffic(osd + monitor, new Set(['10.0.0.1'])), ['Ceph with 10.0.0.5']);
 });

@@ -92,7 +92,8 @@ test('a run holds other changes off, unless it is paused', async () => {
     signal: UNWATCHED.signal,
     withinMs: 1000,
   };
-  const [held, free] = [nodeWith(UNDER_WAY), nodeWith(PAUSED).ports];
+  const held = nodeWith(UNDER_WAY);
+  const free = nodeWith(PAUSED).ports;
   const words = /ann@pve1 runs a rolling update/;
   assert.match((await changeUnderWay(held.ports.tree)) ?? '', words);
   await assert.rejects(beginRollout(held.ports.tree, rollout), words);

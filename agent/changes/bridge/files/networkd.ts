@@ -106,7 +106,9 @@ export function networkdByHand(
   bridge: string,
   iaid: number | null,
 ): NetworkFile[] {
-  const [settings, portKeys, portSections]: [string[], string[], string[]] = [[], [], []];
+  const settings: string[] = [];
+  const portKeys: string[] = [];
+  const portSections: string[] = [];
   for (const file of files) {
     let section = 'Match';
     for (const line of linesOf({ ...file, text: file.text.replaceAll(/^([^#;\n].*)\\\r?\n/gm, '$1 ') })) {

@@ -88,7 +88,8 @@ export function openNative(calls: SystemCalls, plan: SocketPlan, interfaceIndex:
   return new NativeSocket(calls, fd, plan.receive, (value) => void set(ip.level, ip.MTU_DISCOVER, value));
 }
 
-const [WANT, DO] = [int32(PMTUDISC.WANT), int32(PMTUDISC.DO)];
+const WANT = int32(PMTUDISC.WANT);
+const DO = int32(PMTUDISC.DO);
 
 class NativeSocket implements UdpSocket {
   readonly #calls: SystemCalls;

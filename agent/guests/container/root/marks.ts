@@ -7,7 +7,8 @@ export const MARK = '# Written by the node at each start of this container. Remo
 export const FIRM_MARK = '# Set by the node at each start. An empty file .pve-ignore.NAME beside this file stops that.';
 
 /** These are the marks of Proxmox VE (pct(1)), so a container can come from there and go back. */
-const [BEGIN, END] = ['# --- BEGIN PVE ---', '# --- END PVE ---'];
+const BEGIN = '# --- BEGIN PVE ---';
+const END = '# --- END PVE ---';
 
 export const linesOf = (text: string | null): string[] =>
   text === null || text === '' ? [] : text.replace(/\n$/, '').split('\n');

@@ -48,7 +48,8 @@ const TEMPLATE_LINES = /^network: version: 2 ethernets: eth0: dhcp4: true(?: dhc
  * it, it keeps eth0 from a fixed address, and systemd-networkd starts without it.
  */
 function replacesTemplate({ cards, files, isNew }: Omit<NetworkRequest, 'dns'>): boolean {
-  const [card, text] = [cards.find(({ name }) => name === 'eth0'), files.read(TEMPLATE_NETPLAN)];
+  const card = cards.find(({ name }) => name === 'eth0');
+  const text = files.read(TEMPLATE_NETPLAN);
   if (card === undefined || text === null || files.obstacle(TEMPLATE_NETPLAN) !== null) return false;
   if (isNew) return [card.v4, card.v6].some((one) => one !== null && one.method !== 'manual');
   const isUnedited = TEMPLATE_LINES.test(text.trim().replace(/\s+/g, ' '));

@@ -143,7 +143,8 @@ export class RootFiles {
 
   /** The path on the node, with no link in it. Its last parts may be missing. Null for a loop of links. */
   #resolve(path: string): string | null {
-    const [done, left]: [string[], string[]] = [[], path.split('/')];
+    const done: string[] = [];
+    const left: string[] = path.split('/');
     let links = 0;
     for (let part = left.shift(); part !== undefined; part = left.shift()) {
       if (part === '' || part === '.') continue;

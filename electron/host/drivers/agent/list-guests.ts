@@ -30,7 +30,8 @@ export async function listGuests(context: DriverContext, clusterId: string): Pro
 }
 
 /** Pacemaker is asked at most this often, and the list waits at most this long for it. Milliseconds. */
-const [HA_EVERY_MS, HA_WITHIN_MS] = [4_000, 3_000];
+const HA_EVERY_MS = 4_000;
+const HA_WITHIN_MS = 3_000;
 
 interface HaQuestion {
   readonly resources: Promise<readonly HaResource[]>;

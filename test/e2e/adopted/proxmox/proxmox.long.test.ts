@@ -70,10 +70,8 @@ before(async () => {
     return { operation: 'clean-up' };
   };
   const { firewall } = served.api;
-  const [one, two] = [
-    { node: 'pve1', address: '10.10.10.1' },
-    { node: 'pve2', address: '10.10.10.2' },
-  ];
+  const one = { node: 'pve1', address: '10.10.10.1' };
+  const two = { node: 'pve2', address: '10.10.10.2' };
   const ssh = { purpose: 'SSH', protocol: 'tcp', port: 22 } as const;
   const flows = [
     { ...ssh, from: one, to: two },

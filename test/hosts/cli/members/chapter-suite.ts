@@ -40,7 +40,7 @@ const plain = (output: string): string =>
 export function chapter(engine: EngineKind): void {
   describe(`the chapter on ${engine}`, { skip: whyNoHosts() }, () => {
     let lab: HostLab;
-    let [hp1, hp2, hp3]: readonly Host[] = [];
+    let hp1: Host | undefined, hp2: Host | undefined, hp3: Host | undefined;
     const onEngine = engine === 'corosync' ? ' --engine corosync' : '';
 
     /** Types lines on a host. Each must succeed. Resolves to what they print. */

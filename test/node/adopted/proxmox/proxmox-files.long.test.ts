@@ -175,7 +175,8 @@ describe('files of a Proxmox VE cluster', { skip: whyNoLab, timeout: 240_000 }, 
   });
 
   test('a guest has its number once, and moves to another node', async () => {
-    const [here, there] = ['nodes/pve1/qemu-server/100.conf', 'nodes/pve2/qemu-server/100.conf'];
+    const here = 'nodes/pve1/qemu-server/100.conf';
+    const there = 'nodes/pve2/qemu-server/100.conf';
     assert.deepEqual(await files.writeFile(node, here, base64('cores: 2\n'), null), DONE);
     assert.deepEqual(await files.writeFile(node, there, base64('cores: 4\n'), null), refused('EEXIST'));
     assert.deepEqual(await files.renameFile(node, here, there), DONE);

@@ -141,7 +141,8 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 600_000 }, () => {
   });
 
   test('files are held against Ceph, replication, a storage and a fence device, and against open connections', async () => {
-    const [pve1, pve2] = [hosts.address('pve1'), hosts.address('pve2')];
+    const pve1 = hosts.address('pve1');
+    const pve2 = hosts.address('pve2');
     const files = {
       'ceph.conf': `[global]\n\t public_network = ${pve1}/24\n\t cluster network = 10.231.2.0/24 # back\n\t mon_host = ${pve1}\n`,
       'storage.cfg': 'pbs: backups\n\tserver 10.231.2.9\n',

@@ -54,7 +54,9 @@ describe('guests that migrate', { skip: whyNoGuests }, () => {
   after(() => lab.remove());
 
   test('a virtual machine runs on, a stopped one stays sparse, a container keeps its owners', async () => {
-    const [live, stopped, container] = [LIVE, STOPPED, CONTAINER];
+    const live = LIVE;
+    const stopped = STOPPED;
+    const container = CONTAINER;
     const was = lab.pulse('pve1', live.vmid) ?? assert.fail('it has no disk');
     await Promise.all([live, stopped, container].map((guest) => good(migrate(guest, 'pve1', 'pve2'))));
     for (const guest of [live, stopped, container]) assert.equal(await cuts.ended(guest, 5_000), 'pve2');

@@ -13,7 +13,8 @@ import { LabNodes, until } from '../../lab-nodes.ts';
 import { rootOfNode } from '../node-root.ts';
 import { realGuests, ROOT_RECORDS, whyNoRealGuests } from '../real-guests.ts';
 
-const [VMID, RESTORED] = [7330, 7331];
+const VMID = 7330;
+const RESTORED = 7331;
 /** For an emulated machine on a busy host. */
 const BOOT_MS = 240_000;
 

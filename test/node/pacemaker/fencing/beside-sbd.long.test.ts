@@ -8,7 +8,8 @@ const WANTS = '/etc/systemd/system/multi-user.target.wants';
 
 void describe('a cluster with sbd on pve2', { skip: whyNoCorosyncLab }, () => {
   const lab = new LabNodes();
-  let [address, firstKey] = ['', ''];
+  let address = '';
+  let firstKey = '';
   const key = (node: string): string => lab.run(node, 'sha256sum < /etc/corosync/authkey');
 
   before(async () => {

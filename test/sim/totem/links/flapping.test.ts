@@ -5,7 +5,8 @@ import { CALM, defaultTimeouts, planOf } from '../../plan.ts';
 import { Simulation } from '../../simulation.ts';
 
 const FORMED = 3_000;
-const [FLAPS_UNTIL, END] = [15_000, 18_000];
+const FLAPS_UNTIL = 15_000;
+const END = 18_000;
 
 for (const [nodes, links] of [
   [3, 1],

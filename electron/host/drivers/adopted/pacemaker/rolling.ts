@@ -35,7 +35,8 @@ const linesOf = ({ answers }: NodeLook, question: string): string[] =>
 
 /** `managed`: the number of machines that Pacemaker runs on the node. */
 function nodeOf(look: NodeLook, managed: number): SeenNode {
-  const [others, marks] = [linesOf(look, 'machines').length - managed, linesOf(look, 'services')];
+  const others = linesOf(look, 'machines').length - managed;
+  const marks = linesOf(look, 'services');
   const autostart = (['not-started', 'disabled'] as const).find((mark) => marks.includes(mark));
   return {
     ...look.node,

@@ -304,7 +304,8 @@ async function arm(
 }
 
 function rollbackScript({ path, before, after }: Edit, unique: string): string {
-  const [digest, seen] = [digestOf(before), digestOf(after)];
+  const digest = digestOf(before);
+  const seen = digestOf(after);
   return fileScript(
     digest === null ? { kind: 'remove', path, seen: seen ?? '' } : { kind: 'write', path, seen, digest },
     unique,

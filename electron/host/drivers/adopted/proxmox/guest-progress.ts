@@ -43,7 +43,8 @@ export function progressOf(before: GuestView, request: ProxmoxRequest, beforeS =
     const ofHa = service === undefined ? null : haProgress(service, request, hasMigrated);
     if (ofHa !== null) return ofHa.kind === 'queued' && ha.isDisarmed ? failed(HA_IN_MAINTENANCE_MODE) : ofHa;
     const mustRun = service === undefined ? isAtWork(before) : service.wanted === 'started';
-    const [upMs, formerMs] = [guest.upMs ?? Infinity, before.upMs ?? 0];
+    const upMs = guest.upMs ?? Infinity;
+    const formerMs = before.upMs ?? 0;
     const hasBooted = upMs < formerMs || upMs < formerMs + (time - beforeS) * 1000 - STALE_MS;
     if (request.kind === 'reboot' && !hasBooted)
       return working('Proxmox VE does not show a new boot yet.', REPORTED_MS);

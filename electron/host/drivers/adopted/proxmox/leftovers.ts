@@ -168,7 +168,8 @@ function keysOfNode(
     .filter((line) => !/^\s*[#@]/.test(line) && keyOf(line) !== '')
     .filter((line) => isOfNode(line, keyOf(line)) && !used.includes(keyOf(line)));
   return [...Map.groupBy(lines, keyOf)].map(([key, goes]) => {
-    const [id, { isCertain, text }] = [`${path} ${fingerprintOf(key)}`, about(key)];
+    const id = `${path} ${fingerprintOf(key)}`;
+    const { isCertain, text } = about(key);
     if (silent.length > 0)
       return byHand(
         id,
@@ -237,7 +238,8 @@ const inLists = (node: FormerNode): FoundLeftover[] =>
       const stays = (entry: string): boolean =>
         path === 'ha/rules.cfg' ? node.members.includes(nameIn(entry)) : nameIn(entry) !== node.name;
       const rest = entries.filter(stays);
-      const [id, subject] = [`${path} ${section.id}`, `The ${what} "${section.id}"`];
+      const id = `${path} ${section.id}`;
+      const subject = `The ${what} "${section.id}"`;
       // An empty list would mean all nodes, or be refused.
       if (rest.length === 0)
         return byHand(

@@ -139,7 +139,8 @@ function uncheckedOf({ nodes }: ProxmoxLook, guest: GuestView): string[] {
 
 function guestOf(look: ProxmoxLook, guest: GuestView): SeenGuest {
   const { kind, memoryUsed, name, node, vmid } = guest;
-  const [own, known] = [look.nodes.get(node), confIn(look, guest)];
+  const own = look.nodes.get(node);
+  const known = confIn(look, guest);
   const conf = known ?? readGuest('');
   const { options } = conf;
   const memory = memoryOf(conf);

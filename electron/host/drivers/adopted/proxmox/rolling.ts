@@ -107,7 +107,8 @@ export function proxmoxWorkloads(fleet: Fleet, clusterId: string): Workloads {
       if (action.kind === 'start-services') throw new Error('Proxmox VE starts its services itself.');
       const { node, vmid } = action;
       const before = await proxmoxState(fleet, clusterId, true);
-      const [listed, service] = [before.guests.find((one) => one.vmid === vmid), serviceOfGuest(before.ha, vmid)];
+      const listed = before.guests.find((one) => one.vmid === vmid);
+      const service = serviceOfGuest(before.ha, vmid);
       // HA brings its guests home by itself when a standby ends.
       if (listed?.node !== node || (service !== undefined && isMigrating(service))) return true;
       const request: ProxmoxRequest =

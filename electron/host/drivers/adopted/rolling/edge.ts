@@ -121,7 +121,8 @@ export class AdoptedEdge implements RollingEdge {
         await this.#workloads.standby(this.#node(node), action.isOn);
         return [];
       case 'reboot': {
-        const [nodeIds, { listsGuests }] = [this.#members.map(({ nodeId }) => nodeId), this.#workloads];
+        const nodeIds = this.#members.map(({ nodeId }) => nodeId);
+        const { listsGuests } = this.#workloads;
         const ran = await this.#runLocked(node, rebootScript({ ...action, nodeIds, listsGuests }, run));
         if (ran?.hasFailed === true) throw new Error(ran.output.trim().split('\n').at(-1));
         return ran && [];
