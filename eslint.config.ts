@@ -6,8 +6,8 @@ import ts from 'typescript-eslint';
 import type { Linter } from 'eslint';
 import { forbidden, noLiteralSpread, noParallelDeclaration } from './build/lint-rules.ts';
 
-/** Rooms that are plain functions and state machines: the simulator and the browser run them too. */
-const pureRooms = [
+/** Folders that are plain functions and state machines: the simulator and the browser run them too. */
+const pureFolders = [
   'agent/ceph',
   'agent/conf',
   'agent/firewall',
@@ -133,7 +133,7 @@ const config: Linter.Config[] = [
     },
   },
   {
-    files: pureRooms.map((room) => `${room}/**/*.ts`),
+    files: pureFolders.map((folder) => `${folder}/**/*.ts`),
     rules: {
       'no-restricted-globals': [
         'error',
@@ -146,12 +146,12 @@ const config: Linter.Config[] = [
           'queueMicrotask',
           'performance',
           'fetch',
-        ].map((name) => ({ name, message: 'A pure room gets time, randomness and I/O as arguments.' })),
+        ].map((name) => ({ name, message: 'A pure folder gets time, randomness and I/O as arguments.' })),
       ],
       'no-restricted-properties': [
         'error',
-        { object: 'Math', property: 'random', message: 'A pure room gets randomness as an argument.' },
-        { object: 'Date', property: 'now', message: 'A pure room gets time as an argument.' },
+        { object: 'Math', property: 'random', message: 'A pure folder gets randomness as an argument.' },
+        { object: 'Date', property: 'now', message: 'A pure folder gets time as an argument.' },
       ],
     },
   },

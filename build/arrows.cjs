@@ -60,7 +60,7 @@ module.exports = {
     forbid('no-circles', 'No file imports itself through others.', {}, { circular: true }),
     forbid('resolvable', 'Every import must resolve.', {}, { couldNotResolve: true }),
     forbid(
-      'pure-rooms-have-no-edges',
+      'pure-folders-have-no-edges',
       'Pure folders import each other only: no node: module, and no package but those that are pure too.',
       { path: pure },
       {
@@ -72,34 +72,34 @@ module.exports = {
     ),
     ...floors
       .slice(1)
-      .map((room, above) =>
+      .map((folder, above) =>
         forbid(
-          `${room.replaceAll('|', '-')}-knows-no-room-above-it`,
+          `${folder.replaceAll('|', '-')}-knows-no-folder-above-it`,
           'Each folder of the agent imports only folders below it.',
-          { path: `^agent/(${room})/` },
+          { path: `^agent/(${folder})/` },
           { path: `^agent/(${floors.slice(0, above + 1).join('|')})/` },
         ),
       ),
     ...hostFloors
       .slice(1)
-      .map((room, above) =>
+      .map((folder, above) =>
         forbid(
-          `host-${room.replaceAll('|', '-')}-knows-no-room-above-it`,
+          `host-${folder.replaceAll('|', '-')}-knows-no-folder-above-it`,
           'Each folder of the back end imports only folders below it.',
-          { path: `^electron/host/(${room})/` },
+          { path: `^electron/host/(${folder})/` },
           { path: `^electron/host/(${hostFloors.slice(0, above + 1).join('|')})/` },
         ),
       ),
-    ...pageFloors.map((room, floor) =>
+    ...pageFloors.map((folder, floor) =>
       forbid(
-        `page-${room.replaceAll('|', '-')}-knows-only-rooms-below-it`,
+        `page-${folder.replaceAll('|', '-')}-knows-only-folders-below-it`,
         'Each folder of the page imports only folders below it.',
-        { path: `^renderer/(${room})/` },
+        { path: `^renderer/(${folder})/` },
         { path: '^renderer/', pathNot: `^renderer/(${['$1', ...pageFloors.slice(floor + 1)].join('|')})/` },
       ),
     ),
     forbid(
-      'page-room-has-a-floor',
+      'page-folder-has-a-floor',
       'A new folder of the page needs a place in pageFloors.',
       { path: '^renderer/' },
       { path: '^renderer/[^/]+/', pathNot: `^renderer/(${pageFloors.join('|')})/` },

@@ -11,7 +11,7 @@ type Watched = Pick<ClusterView, 'id' | 'name' | 'rolling' | 'trial'> & {
 };
 type Level = ClusterView['health']['level'];
 
-interface Seen {
+interface LastState {
   /** The level that the user was last told. */
   readonly told: Level;
   readonly level: Level;
@@ -20,7 +20,7 @@ interface Seen {
 }
 
 /** By the cluster's id. */
-export type SeenClusters = ReadonlyMap<string, Seen>;
+export type SeenClusters = ReadonlyMap<string, LastState>;
 
 interface News {
   readonly clusterId: string;
@@ -49,7 +49,7 @@ export function look(
   changing: boolean,
   nowMs: number,
 ): { readonly seen: SeenClusters; readonly news: readonly News[]; readonly unhealthy: number } {
-  const next = new Map<string, Seen>();
+  const next = new Map<string, LastState>();
   const news: News[] = [];
   for (const { id, name, health, rolling, trial } of clusters) {
     const before = seen.get(id) ?? { told: 'good', level: health.level, sinceMs: nowMs, isRolling: false };

@@ -1,7 +1,7 @@
 /** Records the history of this node's links and load. It runs in pmxcfs, which has the engine and is always there. */
 import { uptime } from 'node:os';
 import type { LinkReading } from '../health/link-history/reading.ts';
-import { LinkRecorder, type Moment } from '../health/link-history/recorder.ts';
+import { LinkRecorder, type ReadingTime } from '../health/link-history/recorder.ts';
 import { HISTORY_MS, type Row } from '../health/link-history/row.ts';
 import { withinOr } from '../os/wait.ts';
 import type { LinkControl } from '../pmxcfs/control.ts';
@@ -18,10 +18,10 @@ export interface LinkKeeperPorts {
   load?(): LinkReading['load'] | null;
   write(rows: readonly Row[]): Promise<void>;
   log(severity: 'notice' | 'warning', message: string): void;
-  now?(): Moment;
+  now?(): ReadingTime;
 }
 
-const presentMoment = (): Moment => ({ wallMs: Date.now(), steadyMs: uptime() * 1000 });
+const presentMoment = (): ReadingTime => ({ wallMs: Date.now(), steadyMs: uptime() * 1000 });
 const hasLoss = ({ paths, retransmits }: Row): boolean => (retransmits ?? 0) > 0 || paths.some((cell) => cell[5] > 0);
 
 export class LinkKeeper {

@@ -60,15 +60,15 @@ function nodeOf(element: Element): HaNode {
   return { name: valueOf(element, 'name'), state: state() };
 }
 
-type Seen = Pick<HaResource, 'state' | 'nodes' | 'promotedOn' | 'isManaged' | 'isWanted'>;
-const UNSEEN: Seen = { state: 'stopped', nodes: [], isManaged: true, isWanted: true };
+type ResourceStatus = Pick<HaResource, 'state' | 'nodes' | 'promotedOn' | 'isManaged' | 'isWanted'>;
+const UNSEEN: ResourceStatus = { state: 'stopped', nodes: [], isManaged: true, isWanted: true };
 
 /**
  * The state of each resource, by its id. A clone has an entry for each copy, with the same id, or with the number of the copy
  * behind a colon.
  */
-export function seenResources(list: Element | null): ReadonlyMap<string, Seen> {
-  const found = new Map<string, Seen>();
+export function seenResources(list: Element | null): ReadonlyMap<string, ResourceStatus> {
+  const found = new Map<string, ResourceStatus>();
   for (const element of list === null ? [] : allIn(list, 'resource')) {
     const id = valueOf(element, 'id').replace(/:\d+$/, '');
     const one = seenIn(element);
@@ -100,7 +100,7 @@ const PENDING: Readonly<Record<string, HaResource['state']>> = {
   Demoting: 'stopping',
 };
 
-function seenIn(element: Element): Seen {
+function seenIn(element: Element): ResourceStatus {
   const is = (name: string): boolean => valueOf(element, name) === 'true';
   const state = (): HaResource['state'] => {
     if (is('blocked')) return 'blocked';

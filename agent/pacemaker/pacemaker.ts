@@ -26,12 +26,12 @@ export function storedConfiguration(): Configuration | null {
   }
 }
 
-export interface Seen extends SeenState {
+export interface SeenPacemaker extends SeenState {
   readonly configuration: Configuration;
 }
 
 /** Rejects with a sentence while Pacemaker does not answer. */
-export async function lookAtPacemaker(): Promise<Seen> {
+export async function lookAtPacemaker(): Promise<SeenPacemaker> {
   const configuration = await presentConfiguration();
   const { code, stderr, stdout } = await runTool('crm_mon', ['--one-shot', '--output-as=xml']);
   if (code !== 0) throw new Error(`Pacemaker does not answer: ${stderr.trim() || `crm_mon ended with ${code}`}`);

@@ -49,7 +49,7 @@ const REPORT_MS = 500;
  */
 const MAX_AT_ONCE = 100;
 
-export interface Moment {
+export interface ProbeTime {
   /** Milliseconds of a clock that never jumps. */
   readonly ms: number;
   /** Milliseconds since 1970, with a fraction. */
@@ -140,7 +140,7 @@ export class Measurement {
   #lateMs = 0;
   #sizes = 0;
 
-  constructor(options: MeasurementOptions, now: Moment) {
+  constructor(options: MeasurementOptions, now: ProbeTime) {
     this.#options = options;
     this.#invitation = invitationTo(options.plan);
     this.#startedAt = now.ms;
@@ -170,7 +170,7 @@ export class Measurement {
   }
 
   /** True when this host has nothing more to do. Take all packets that have come until `now` first. */
-  hasEnded(now: Moment): boolean {
+  hasEnded(now: ProbeTime): boolean {
     if (this.#isOver) return this.#hasToldEnd;
     if (this.#isAlone(now)) {
       this.#leftAloneAt ??= now.ms;
@@ -192,38 +192,38 @@ export class Measurement {
   }
 
   /** The leading host is gone. One that was never heard of may still hear this host. */
-  #isAlone({ ms }: Moment): boolean {
+  #isAlone({ ms }: ProbeTime): boolean {
     const patience = this.#pulse === 0 ? LEASE_MS + this.#options.plan.gatherMs : LEASE_MS;
     return this.#isLed && !this.#leads && ms - this.#pulseAt > patience;
   }
 
   /** Everything was sent, and all that the others have sent has arrived or is lost. */
-  #isComplete(now: Moment): boolean {
+  #isComplete(now: ProbeTime): boolean {
     const { plan } = this.#options;
     if ((this.#age(now) ?? 0) < lastsMs(plan) + UNDER_WAY_MS || this.#next < packetsOf(plan)) return false;
     return [...this.#others.keys()].every((host) => this.#hasAllOf(host, now) || !this.#isAwaited(host, now));
   }
 
-  #hasAllOf(host: number, { ms }: Moment): boolean {
+  #hasAllOf(host: number, { ms }: ProbeTime): boolean {
     const doneAt = this.#others.get(host)?.doneAt ?? null;
     return doneAt !== null && ms - doneAt >= UNDER_WAY_MS;
   }
 
   /** Returns true while the host may still send packets or reports. */
-  #isAwaited(host: number, now: Moment): boolean {
+  #isAwaited(host: number, now: ProbeTime): boolean {
     const { plan } = this.#options;
     const other = this.#others.get(host);
     const late = (this.#age(now) ?? 0) - lastsMs(plan) - plan.gatherMs;
     return other !== undefined && now.ms - other.aliveAt < LEASE_MS && late < PATIENCE_MS;
   }
 
-  #hearOf(host: number, isDone: boolean, { ms }: Moment): void {
+  #hearOf(host: number, isDone: boolean, { ms }: ProbeTime): void {
     const { doneAt = null, knownAt = ms } = this.#others.get(host) ?? {};
     this.#others.set(host, { aliveAt: ms, knownAt, doneAt: doneAt ?? (isDone ? ms : null) });
   }
 
   /** Milliseconds until there may be something to send. */
-  restMs(now: Moment): number {
+  restMs(now: ProbeTime): number {
     const { packets, intervalMs } = this.#options.plan;
     const age = this.#age(now);
     return age !== null && age < packets * intervalMs ? 1 : 10;
@@ -235,7 +235,7 @@ export class Measurement {
   }
 
   /** The packets that are due. Send each at once: it carries the time at which it was made. */
-  *due(clock: () => Moment): Generator<Outgoing> {
+  *due(clock: () => ProbeTime): Generator<Outgoing> {
     const { plan } = this.#options;
     const now = clock();
     this.#noteTurn(now);
@@ -287,7 +287,7 @@ export class Measurement {
     return this.#others.has(to.id) ? 'engineLooks' : 'blindLooks';
   }
 
-  #noteTurn(now: Moment): void {
+  #noteTurn(now: ProbeTime): void {
     const age = this.#age(now);
     const late = now.ms - this.#turnAt;
     this.#turnAt = now.ms;
@@ -317,7 +317,7 @@ export class Measurement {
    * `now.wallMs` is when the packet came. `now.ms` must not be earlier, or the hosts would drive each other's clock of the test
    * on.
    */
-  take(link: number, bytes: Uint8Array, now: Moment): void {
+  take(link: number, bytes: Uint8Array, now: ProbeTime): void {
     const [packet, path] = this.#read(link, bytes);
     if (packet === null || path === undefined) return;
     if (isComing(packet)) return void this.#coming.set(packet.from, now.ms);
@@ -379,11 +379,11 @@ export class Measurement {
     return this.#options.plan.leader === this.#options.self;
   }
 
-  #age(now: Moment): number | null {
+  #age(now: ProbeTime): number | null {
     return this.#begunAt === null ? null : now.ms - this.#begunAt;
   }
 
-  #mayBegin(now: Moment): boolean {
+  #mayBegin(now: ProbeTime): boolean {
     const { centre, gatherMs, comingMs = gatherMs } = this.#options.plan;
     // Before a join, the members exchange packets only with the joining host (`centre`). So only that host can know that every
     // member is ready, and a member must not begin the test as soon as it hears that host.
@@ -396,12 +396,12 @@ export class Measurement {
     return !waits || waited >= Math.max(gatherMs, comingMs);
   }
 
-  #expectsMore({ ms }: Moment): boolean {
+  #expectsMore({ ms }: ProbeTime): boolean {
     return [...this.#coming].some(([host, saidAt]) => !this.#others.has(host) && ms - saidAt < COMING_MS);
   }
 
   /** Another host began earlier, or has heard of the beginning first. */
-  #follow(ageMs: number, now: Moment): void {
+  #follow(ageMs: number, now: ProbeTime): void {
     const begunAt = now.ms - ageMs;
     if (this.#begunAt !== null && begunAt >= this.#begunAt) return;
     this.#lagMs += (this.#begunAt ?? now.ms) - begunAt;
@@ -412,14 +412,14 @@ export class Measurement {
     this.#first = this.#next = Math.min(packetsBy(this.#options.plan, ageMs), packetsOf(this.#options.plan) - 1);
   }
 
-  #hearPulse(pulse: number, now: Moment): void {
+  #hearPulse(pulse: number, now: ProbeTime): void {
     if (pulse <= this.#pulse) return;
     this.#pulse = pulse;
     this.#pulseAt = now.ms;
   }
 
   /** Finds hosts, and tells reports. Nodes that do not know of the test get its plan. */
-  *#hellos(clock: () => Moment): Generator<Outgoing> {
+  *#hellos(clock: () => ProbeTime): Generator<Outgoing> {
     const invites = this.#isLed && this.#begunAt === null;
     for (const path of this.#paths) {
       path.turn += 1;
@@ -429,7 +429,7 @@ export class Measurement {
     }
   }
 
-  *#counted(clock: () => Moment): Generator<Outgoing> {
+  *#counted(clock: () => ProbeTime): Generator<Outgoing> {
     const number = this.#next;
     for (const path of this.#paths) yield* this.#packet(path, clock, { number });
     if (!this.#options.plan.multicast) return;
@@ -439,7 +439,7 @@ export class Measurement {
 
   *#packet(
     path: Path,
-    clock: () => Moment,
+    clock: () => ProbeTime,
     what: Partial<Pick<Packet, 'number' | 'kind' | 'text'> & Pick<Outgoing, 'port' | 'size'>> = {},
   ): Generator<Outgoing> {
     const { plan, self, key } = this.#options;
@@ -469,7 +469,7 @@ export class Measurement {
     if (kind === 'unicast' && port === 'test') roundTrips.hasLeft(now.wallMs, clock().wallMs);
   }
 
-  #report(now: Moment, isFinal: boolean): void {
+  #report(now: ProbeTime, isFinal: boolean): void {
     const { plan, self, facts } = this.#options;
     const { areAcksBlocked, links, engineHears, lostHere } = facts();
     const age = this.#age(now) ?? 0;
@@ -495,7 +495,7 @@ export class Measurement {
   }
 
   /** Returns true when every host that can still report has sent its last report. */
-  #hasEveryReport(now: Moment): boolean {
+  #hasEveryReport(now: ProbeTime): boolean {
     return [...this.#others.keys()].every((id) => this.#told.of(id)?.isFinal === true || !this.#isAwaited(id, now));
   }
 }

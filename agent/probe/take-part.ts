@@ -8,7 +8,7 @@ import type { LinkStatus } from '../engine/engine.ts';
 import { sockaddr } from '../engine/bundled/udp/socket-calls.ts';
 import { messageOf } from '../result.ts';
 import { localNetwork } from '../node/network.ts';
-import { Measurement, type MeasurementOptions, type Moment, type Outgoing } from './measurement.ts';
+import { Measurement, type MeasurementOptions, type ProbeTime, type Outgoing } from './measurement.ts';
 import { DOOR_PORT } from '../node/peers/join-calls.ts';
 import { pathsFrom, TEST_PORT, type ProbeAddress, type ProbeHost } from './plan.ts';
 import type { HostReport } from './report.ts';
@@ -56,7 +56,7 @@ export async function takePart(request: TakingPart): Promise<readonly HostReport
     };
   };
   const clock = await openClock();
-  const moment = (): Moment => ({ ms: performance.now(), wallMs: clock() });
+  const moment = (): ProbeTime => ({ ms: performance.now(), wallMs: clock() });
   const priority = getPriority();
   try {
     for (const address of own) await sockets.open(address, plan.multicast);

@@ -1,10 +1,10 @@
 /** Compares what runs now with the ledger. Pure. */
 import { listed } from '../conf/named-node.ts';
-import { sentence, type Seen } from './facts.ts';
+import { sentence, type SeenCluster } from './facts.ts';
 import { whyHaIsBusy } from './gates.ts';
 import { keyOfItem, ledgerOf, runningIn, type Running, type Stray } from './ledger.ts';
 import type { Run } from './run.ts';
-import { waitForGate, type Moment, type Step } from './steps.ts';
+import { waitForGate, type TurnFacts, type Step } from './steps.ts';
 
 /** A guest that reboots is off for a moment. */
 const GRACE_S = 5;
@@ -18,12 +18,12 @@ interface Loss {
   readonly isPending: boolean;
 }
 
-function haEntry({ ha }: Seen, { id, kind }: Running) {
+function haEntry({ ha }: SeenCluster, { id, kind }: Running) {
   const resources = ha?.ok === true ? ha.value.resources : [];
   return resources.find((one) => (kind === 'guest' ? `${one.vmid}` : one.id) === id);
 }
 
-function stateWords(item: Running, nodes: readonly string[], seen: Seen): string {
+function stateWords(item: Running, nodes: readonly string[], seen: SeenCluster): string {
   const { id, kind, name } = item;
   const guest = seen.guests.find(({ vmid }) => `${vmid}` === id);
   if ((kind === 'guest' ? guest : haEntry(seen, item)) === undefined) return `${name} does not exist any more.`;
@@ -36,7 +36,7 @@ function stateWords(item: Running, nodes: readonly string[], seen: Seen): string
 }
 
 /** `away`: the node whose copies of a clone may be missing. */
-function lossesIn(run: Run, seen: Seen, away: string | null): Loss[] {
+function lossesIn(run: Run, seen: SeenCluster, away: string | null): Loss[] {
   const now = new Map(runningIn(seen).map((one) => [keyOfItem(one), one.nodes]));
   return ledgerOf(run).ran.flatMap((item): Loss[] => {
     const nodes = now.get(keyOfItem(item)) ?? [];
@@ -56,7 +56,7 @@ function lossesIn(run: Run, seen: Seen, away: string | null): Loss[] {
   });
 }
 
-function pauseFor(moment: Moment, losses: readonly Loss[]): Step | null {
+function pauseFor(moment: TurnFacts, losses: readonly Loss[]): Step | null {
   const { run, turn } = moment;
   const open = losses.filter(({ item }) => !run.known.includes(keyOfItem(item)));
   if (open.length === 0) return null;
@@ -74,7 +74,7 @@ function pauseFor(moment: Moment, losses: readonly Loss[]): Step | null {
 }
 
 /** Pauses for all that ran, does not run now, and was not agreed to. */
-export function compare(moment: Moment): Step | null {
+export function compare(moment: TurnFacts): Step | null {
   const { run, seen, turn } = moment;
   const isAway = turn.phase !== 'check' && turn.phase !== 'settle';
   const isAgreed = (item: Running): boolean =>
@@ -92,7 +92,7 @@ export function compare(moment: Moment): Step | null {
 }
 
 /** `up`: the OSDs and monitors that are up. */
-export const compareCeph = (moment: Moment, up: readonly string[]): Step | null =>
+export const compareCeph = (moment: TurnFacts, up: readonly string[]): Step | null =>
   pauseFor(
     moment,
     ledgerOf(moment.run).ran.flatMap((item) =>
@@ -101,7 +101,7 @@ export const compareCeph = (moment: Moment, up: readonly string[]): Step | null 
   );
 
 /** Returns the notes and the ledger of a run that ends now. */
-export function differences(run: Run, seen: Seen): Pick<Run, 'ledger' | 'notes'> {
+export function differences(run: Run, seen: SeenCluster): Pick<Run, 'ledger' | 'notes'> {
   const ledger = ledgerOf(run);
   const guests = new Map(seen.guests.map((one) => [`${one.vmid}`, one]));
   const strays = ledger.ran.flatMap(({ id, kind, name, nodes: [home = ''] }): Stray[] => {

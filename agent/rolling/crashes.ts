@@ -1,14 +1,14 @@
 /** Pauses a run when a node dies or reboots without its order. Pure. */
 import { nodeIn } from './facts.ts';
 import { ledgerOf } from './ledger.ts';
-import { pause, waitForGate, type Moment, type Step } from './steps.ts';
+import { pause, waitForGate, type TurnFacts, type Step } from './steps.ts';
 
 /** The ring forms anew when the node in turn leaves or joins, and another node may miss one round of that. */
 const AWAY_S = 10;
 /** An update restarts Corosync or our agent, and with them the node's part in the ring. */
 const UPDATE_AWAY_S = 120;
 
-export function watchNodes(moment: Moment): Step | null {
+export function watchNodes(moment: TurnFacts): Step | null {
   const { run, seen, turn } = moment;
   if (run.abort?.givenUp) return null;
   const { boots } = ledgerOf(run);

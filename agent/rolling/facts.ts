@@ -86,7 +86,7 @@ interface SeenHa {
   }[];
 }
 
-export interface Seen {
+export interface SeenCluster {
   /** `underWay` must leave the run itself out. A link that is not known to work counts as down. */
   readonly cluster: ClusterFacts;
   /** By name. An error is a whole sentence on why the node gave no answer. */
@@ -95,7 +95,7 @@ export interface Seen {
   /** Null in a cluster without HA. */
   readonly ha: Result<SeenHa, string> | null;
   /** The answers since this look, by `keyOf` their question. */
-  readonly answers?: ReadonlyMap<string, Answer>;
+  readonly answers?: ReadonlyMap<string, InquiryReply>;
 }
 
 /** Each question is about one node. None changes anything. */
@@ -141,11 +141,11 @@ export interface Replies {
   readonly checkup: Pick<Checkup, 'findings' | 'silent'>;
 }
 
-export type Answer<Kind extends keyof Replies = keyof Replies> = Result<Replies[Kind], string>;
+export type InquiryReply<Kind extends keyof Replies = keyof Replies> = Result<Replies[Kind], string>;
 
 export const keyOf = (question: Question): string => JSON.stringify(question, Object.keys(question).sort());
 
-export const nodeIn = ({ nodes }: Pick<Seen, 'nodes'>, name: string): Result<SeenNode, string> =>
+export const nodeIn = ({ nodes }: Pick<SeenCluster, 'nodes'>, name: string): Result<SeenNode, string> =>
   nodes.get(name) ?? err(`${name} is not in the ring.`);
 
 export const guestName = ({ kind, name, vmid }: Pick<SeenGuest, 'kind' | 'name' | 'vmid'>): string =>
@@ -156,10 +156,10 @@ export const sentence = (text: string): string => `${text.trim().replace(/\.$/, 
 
 /** Looks answers up, and collects the questions that have none. A decision is valid only when no question is open. */
 export class Inquiry {
-  readonly seen: Seen;
+  readonly seen: SeenCluster;
   readonly #open = new Map<string, Question>();
 
-  constructor(seen: Seen) {
+  constructor(seen: SeenCluster) {
     this.seen = seen;
   }
 
@@ -168,11 +168,11 @@ export class Inquiry {
   }
 
   /** Returns the answer if there is one, and asks for nothing. */
-  known<Asked extends Question>(question: Asked): Answer<Asked['kind']> | undefined {
-    return this.seen.answers?.get(keyOf(question)) as Answer<Asked['kind']> | undefined;
+  known<Asked extends Question>(question: Asked): InquiryReply<Asked['kind']> | undefined {
+    return this.seen.answers?.get(keyOf(question)) as InquiryReply<Asked['kind']> | undefined;
   }
 
-  ask<Asked extends Question>(question: Asked): Answer<Asked['kind']> {
+  ask<Asked extends Question>(question: Asked): InquiryReply<Asked['kind']> {
     const answer = this.known(question);
     if (answer === undefined) this.#open.set(keyOf(question), question);
     return answer ?? err('Nobody has asked yet.');

@@ -2,11 +2,11 @@
 import { findingText, worstFirst } from '../health/finding.ts';
 import type { GateFinding } from '../may-stop/gates/gate.ts';
 import { gateFindings, type NodeWork } from '../may-stop/gates/list.ts';
-import { guestName, type Inquiry, type Seen } from './facts.ts';
+import { guestName, type Inquiry, type SeenCluster } from './facts.ts';
 import { isAgainst, type Fault } from './gates.ts';
 
 export function findingsOf(
-  seen: Seen,
+  seen: SeenCluster,
   name: string,
   work: NodeWork,
   only?: Parameters<typeof gateFindings>[2],

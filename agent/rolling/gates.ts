@@ -1,7 +1,7 @@
 /** The conditions that one look at the cluster shows; may-stop/gates/ has those that need a question. Each returns whole sentences on what is missing, or null when it is open. Pure. */
 import type { Finding } from '../health/finding.ts';
 import { mayStop } from '../may-stop/may-stop.ts';
-import { nodeIn, type Replies, type Seen } from './facts.ts';
+import { nodeIn, type Replies, type SeenCluster } from './facts.ts';
 import { haStateOf } from './placement.ts';
 
 /** A fault stops a run only when it is new. `key` stays the same while the fault lasts, whatever its text measures. */
@@ -11,7 +11,7 @@ export interface Fault {
 }
 
 /** The links, storages, witness and resources of HA that do not work. */
-export function faultsIn({ cluster, ha, nodes }: Seen): Fault[] {
+export function faultsIn({ cluster, ha, nodes }: SeenCluster): Fault[] {
   const nameOf = (id: number): string => cluster.nodes.find(({ nodeId }) => nodeId === id)?.name ?? `node ${id}`;
   const links = cluster.linksDown.map(({ link, nodes: [one, other] }) => ({
     key: `link ${link} ${one} ${other}`,
@@ -41,7 +41,7 @@ export const faultsOfCheckup = ({ findings }: Replies['checkup']): Fault[] =>
     );
 
 /** The node is in the ring, answers, has ended its boot, and HA counts on it. */
-export function whyAbsent(seen: Seen, name: string): string | null {
+export function whyAbsent(seen: SeenCluster, name: string): string | null {
   const state = seen.cluster.nodes.find((one) => one.name === name)?.state ?? 'away';
   if (state === 'away') return `${name} is not in the ring.`;
   const own = nodeIn(seen, name);
@@ -55,7 +55,7 @@ export function whyAbsent(seen: Seen, name: string): string | null {
 }
 
 /** Sentences on all that keeps any node from stopping. */
-export function clusterObstacles(seen: Seen): string[] {
+export function clusterObstacles(seen: SeenCluster): string[] {
   const { cluster, ha } = seen;
   const isPaused = ha?.ok === true && ha.value.isPaused;
   return [
@@ -69,7 +69,7 @@ export function clusterObstacles(seen: Seen): string[] {
 export const isAgainst = ({ id, severity }: Finding): boolean => severity !== 'info' || id === 'unknown';
 
 /** The answer of may-stop for the empty node: votes, links and the witness. */
-export function stopOf({ cluster }: Seen, name: string): Record<'against' | 'notes', Finding[]> {
+export function stopFindings({ cluster }: SeenCluster, name: string): Record<'against' | 'notes', Finding[]> {
   const nodeId = cluster.nodes.find((one) => one.name === name)?.nodeId ?? 0;
   const empty = { guests: [], rooms: [], pacemaker: null };
   const { findings } = mayStop({ ...cluster, ...empty, underWay: [], nodeId, kind: 'off' });
@@ -79,7 +79,7 @@ export function stopOf({ cluster }: Seen, name: string): Record<'against' | 'not
   };
 }
 
-export function whyHaIsBusy({ ha }: Seen): string | null {
+export function whyHaIsBusy({ ha }: SeenCluster): string | null {
   const resources = ha?.ok === true ? ha.value.resources : [];
   const changing = resources.find(({ state }) => /^(starting|stopping|moving)$/.test(state));
   return changing === undefined ? null : `HA is ${changing.state} ${changing.id}.`;

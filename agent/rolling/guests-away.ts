@@ -1,19 +1,19 @@
 /** Empties the node in turn. Each function returns null when its part is done. Pure. */
 import { listed } from '../conf/named-node.ts';
-import { guestName, nodeIn, type Seen } from './facts.ts';
+import { guestName, nodeIn, type SeenCluster } from './facts.ts';
 import { whyHaIsBusy } from './gates.ts';
 import { waitForGates, waitForGuest, whyLockIsStale } from './pass-gates.ts';
 import { haStateOf, placesOn, roomsBeside, runningOn, whyNoStart, type Placement } from './placement.ts';
-import { act, goOn, pause, waitForGate, waitForWork, type Moment, type Step } from './steps.ts';
+import { act, goOn, pause, waitForGate, waitForWork, type TurnFacts, type Step } from './steps.ts';
 
 /** The standby that the cluster has noted, and that of HA. Without HA both are the same. */
-export function standbyOf({ seen, turn: { node } }: Moment): Record<'isNoted' | 'isInForce', boolean> {
+export function standbyOf({ seen, turn: { node } }: TurnFacts): Record<'isNoted' | 'isInForce', boolean> {
   const isNoted = seen.cluster.nodes.some(({ inStandby, name }) => name === node && inStandby === true);
   return { isNoted, isInForce: seen.ha === null ? isNoted : haStateOf(seen, node) === 'standby' };
 }
 
 /** Waits until nothing works on the node or on its guests, also on those that are off. */
-export function waitForRest(moment: Moment): Step | null {
+export function waitForRest(moment: TurnFacts): Step | null {
   const { seen, turn } = moment;
   const own = nodeIn(seen, turn.node);
   const guests = seen.guests.filter(({ node }) => node === turn.node);
@@ -28,7 +28,7 @@ export function waitForRest(moment: Moment): Step | null {
 }
 
 /** Places all that runs on the node now. Returns a step when something has no place. */
-export function placeAnew(moment: Moment): Step | Placement[] {
+export function placeAnew(moment: TurnFacts): Step | Placement[] {
   const { inquiry, run, turn } = moment;
   const planned = run.nodes.find(({ name }) => name === turn.node)?.guests ?? [];
   const { guests, stuck, unknown } = placesOn(inquiry, turn.node, run, planned);
@@ -47,7 +47,7 @@ export function placeAnew(moment: Moment): Step | Placement[] {
   });
 }
 
-export function emptyNode(moment: Moment): Step | null {
+export function emptyNode(moment: TurnFacts): Step | null {
   const { seen, turn } = moment;
   const { node } = turn;
   const rest = waitForRest(moment);
@@ -92,7 +92,7 @@ export function emptyNode(moment: Moment): Step | null {
   return waitForEmpty(moment);
 }
 
-function waitForEmpty(moment: Moment): Step | null {
+function waitForEmpty(moment: TurnFacts): Step | null {
   const { seen, turn } = moment;
   const resources = seen.ha?.ok === true ? seen.ha.value.resources : [];
   const left = [
@@ -107,7 +107,7 @@ function waitForEmpty(moment: Moment): Step | null {
 }
 
 /** A guest without an order starts last, as at a boot. */
-export function inStartOrder(seen: Seen, places: readonly Placement[]): Placement[] {
+export function inStartOrder(seen: SeenCluster, places: readonly Placement[]): Placement[] {
   const orders = new Map(seen.guests.map(({ startup, vmid }) => [vmid, startup?.order]));
   const rank = ({ vmid }: Placement): number => orders.get(vmid) ?? Number.MAX_SAFE_INTEGER;
   return places.toSorted((a, b) => rank(a) - rank(b) || a.vmid - b.vmid);

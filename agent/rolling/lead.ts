@@ -3,7 +3,7 @@
  * and the app can both run it.
  */
 import { err, messageOf } from '../result.ts';
-import { Inquiry, keyOf, sentence, type Answer, type Question, type Seen } from './facts.ts';
+import { Inquiry, keyOf, sentence, type InquiryReply, type Question, type SeenCluster } from './facts.ts';
 import type { Fault } from './gates.ts';
 import { nextStep } from './next-step.ts';
 import { planRun, type RollingPlan, type RollingRequest } from './plan.ts';
@@ -11,9 +11,9 @@ import { isUnderWay, type Run } from './run.ts';
 import { afterFailure, afterFaults, type Action, type Step, type Wait } from './steps.ts';
 
 export interface Observer {
-  look(): Promise<Seen>;
+  look(): Promise<SeenCluster>;
   /** A rejection counts as "unknown". */
-  ask(question: Question): Promise<Answer>;
+  ask(question: Question): Promise<InquiryReply>;
 }
 
 export interface LeaderPorts extends Observer {
@@ -28,7 +28,11 @@ export interface LeaderPorts extends Observer {
 /** A check of a migration logs in at its target, and sshd refuses more than ten logins at once (MaxStartups in sshd_config(5)). */
 const QUESTIONS_AT_ONCE = 4;
 
-async function withAnswers(observer: Observer, seen: Seen, questions: readonly Question[]): Promise<Seen> {
+async function withAnswers(
+  observer: Observer,
+  seen: SeenCluster,
+  questions: readonly Question[],
+): Promise<SeenCluster> {
   const answers = new Map(seen.answers);
   const left = [...questions];
   const askOn = async (): Promise<void> => {

@@ -1,5 +1,5 @@
 /** The list of all that a run answers for. observe.ts keeps it, and comparison.ts finds what is missing. Pure. */
-import { guestName, type Seen } from './facts.ts';
+import { guestName, type SeenCluster } from './facts.ts';
 
 export interface Running {
   readonly kind: 'guest' | 'resource' | 'promoted' | 'ceph';
@@ -51,7 +51,7 @@ export const ledgerOf = ({ ledger }: { readonly ledger?: Ledger }): Ledger => le
 /** A person accepts the loss of an item by this key in `known`. */
 export const keyOfItem = ({ id, kind }: Pick<Running, 'id' | 'kind'>): string => `${kind}:${id}`;
 
-export function runningIn({ guests, ha }: Seen): Running[] {
+export function runningIn({ guests, ha }: SeenCluster): Running[] {
   const services = (ha?.ok === true ? ha.value.resources : []).filter(({ vmid }) => vmid === null);
   return [
     ...guests

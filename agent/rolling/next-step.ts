@@ -5,8 +5,8 @@
 import { uncleanIn } from '../ceph/maps.ts';
 import { compare, differences } from './comparison.ts';
 import { watchNodes } from './crashes.ts';
-import { Inquiry, nodeIn, type Seen } from './facts.ts';
-import { clusterObstacles, faultsIn, faultsOfCheckup, stopOf, whyAbsent } from './gates.ts';
+import { Inquiry, nodeIn, type SeenCluster } from './facts.ts';
+import { clusterObstacles, faultsIn, faultsOfCheckup, stopFindings, whyAbsent } from './gates.ts';
 import { emptyNode, placeAnew, standbyOf, waitForRest } from './guests-away.ts';
 import { ledgerOf, type Running } from './ledger.ts';
 import { observed, withRunning, withStopOf } from './observe.ts';
@@ -22,7 +22,7 @@ import {
   waitForGate,
   waitForWork,
   write,
-  type Moment,
+  type TurnFacts,
   type Step,
   type Times,
 } from './steps.ts';
@@ -34,7 +34,7 @@ const NAMED_PACKAGES = 30;
 const CHECKUP_PATIENCE_S = 180;
 
 /** `run` is under way. */
-export function nextStep(run: Run, seen: Seen, times: Times): Step {
+export function nextStep(run: Run, seen: SeenCluster, times: Times): Step {
   const inquiry = new Inquiry(seen);
   const step = decide(observed(run, seen, times.nowMs), inquiry, times);
   if (inquiry.open.length > 0) return { kind: 'ask', questions: inquiry.open };
@@ -84,7 +84,7 @@ const newTurn = (node: string): Turn => ({
 
 export const updateId = ({ id }: Pick<Run, 'id'>, { attempt }: Pick<Turn, 'attempt'>): string => `${id}-${attempt}`;
 
-function endTurn({ nowMs, run, turn }: Moment): Step {
+function endTurn({ nowMs, run, turn }: TurnFacts): Step {
   const { node, packages = null, startedMs = nowMs } = turn;
   const state = turn.isSkipped || turn.phase === 'check' ? 'skipped' : 'done';
   const ledger = ledgerOf(run);
@@ -97,22 +97,22 @@ function endTurn({ nowMs, run, turn }: Moment): Step {
 }
 
 /** All nodes work, all runs that ran, and the others keep quorum without this node. */
-function waitForCluster(moment: Moment): Step | null {
+function waitForCluster(moment: TurnFacts): Step | null {
   const { seen, turn } = moment;
   if (!seen.cluster.nodes.some(({ name }) => name === turn.node))
     return pause(moment, `${turn.node} is no node of the cluster any more.`);
   const start = turn.phase === 'check' ? null : startServices(moment);
   if (start !== null) return start;
-  const obstacle = clusterObstacles(seen)[0] ?? stopOf(seen, turn.node).against[0]?.message;
+  const obstacle = clusterObstacles(seen)[0] ?? stopFindings(seen, turn.node).against[0]?.message;
   if (obstacle !== undefined) return waitForGate(moment, obstacle);
   return compare(moment) ?? waitForFaults(moment, faultsIn(seen));
 }
 
 /** These gates hold again before each step that may take the node away, because hours may lie between two of them. */
-const prepare = (moment: Moment): Step | null => waitForCluster(moment) ?? emptyNode(moment) ?? waitForGates(moment);
+const prepare = (moment: TurnFacts): Step | null => waitForCluster(moment) ?? emptyNode(moment) ?? waitForGates(moment);
 
 /** Only a question shows Ceph's daemons, so they come into the ledger when a node has passed its gates. */
-function withCeph({ inquiry, run, turn }: Moment): Run {
+function withCeph({ inquiry, run, turn }: TurnFacts): Run {
   const work = inquiry.ask({ kind: 'work', node: turn.node });
   const up = work.ok && work.value.ceph?.kind === 'yes' ? work.value.ceph.up : [];
   return withRunning(
@@ -122,15 +122,15 @@ function withCeph({ inquiry, run, turn }: Moment): Run {
 }
 
 /** An update is alive while it prints lines. */
-const waitForUpdate = (moment: Moment, lines = 0): Step =>
+const waitForUpdate = (moment: TurnFacts, lines = 0): Step =>
   waitForGate(moment, `${moment.turn.node} installs its updates.`, { progress: lines });
 
-const refresh = (moment: Moment): Step =>
+const refresh = (moment: TurnFacts): Step =>
   act(moment, { kind: 'refresh', node: moment.turn.node }, `Refresh the package lists of ${moment.turn.node}`, {
     isRefreshed: true,
   });
 
-const PHASES: Readonly<Record<Turn['phase'], (moment: Moment) => Step>> = {
+const PHASES: Readonly<Record<Turn['phase'], (moment: TurnFacts) => Step>> = {
   check: (moment) => {
     const { inquiry, run, turn } = moment;
     const { node } = turn;
@@ -228,13 +228,13 @@ const PHASES: Readonly<Record<Turn['phase'], (moment: Moment) => Step>> = {
   },
 };
 
-const staysOffOn = ({ seen, turn }: Moment): number[] =>
+const staysOffOn = ({ seen, turn }: TurnFacts): number[] =>
   wouldStartOn(seen, turn.node)
     .map(({ vmid }) => vmid)
     .filter((vmid) => !turn.guests.some((one) => one.vmid === vmid));
 
 /** Notes the boot of the empty node. A reboot that the person makes during the pause then counts. */
-function toReboot(moment: Moment): Step {
+function toReboot(moment: TurnFacts): Step {
   const { run, seen, turn } = moment;
   const isPersons = run.holds || turn.updateByHand !== null;
   const gate = isPersons ? prepare(moment) : null;
@@ -254,7 +254,7 @@ function toReboot(moment: Moment): Step {
 }
 
 /** The run is aborted, or skips the node. An update that runs is never interrupted. */
-function leave(moment: Moment): Step {
+function leave(moment: TurnFacts): Step {
   const { inquiry, run, seen, turn } = moment;
   const { boot, node, phase } = turn;
   if (phase === 'check') return run.abort === null ? (compare(moment) ?? endTurn(moment)) : endTurn(moment);

@@ -1,5 +1,5 @@
 /** Notes what runs when a run begins, and follows it while the run lasts. Pure. */
-import type { Seen } from './facts.ts';
+import type { SeenCluster } from './facts.ts';
 import { keyOfItem, ledgerOf, runningIn, type Ledger, type Running, type Trip } from './ledger.ts';
 import { isRebootDue, type Run } from './run.ts';
 
@@ -16,7 +16,7 @@ export function withRunning(run: Run, items: readonly Running[]): Run {
   };
 }
 
-function bootsIn({ ledger, turn }: Run, { cluster, nodes }: Seen): Ledger['boots'] {
+function bootsIn({ ledger, turn }: Run, { cluster, nodes }: SeenCluster): Ledger['boots'] {
   const up = cluster.nodes.flatMap(({ name, state }) => {
     const own = nodes.get(name);
     return state !== 'away' && own?.ok === true && !own.value.isRebooting ? [[name, own.value.boot] as const] : [];
@@ -34,7 +34,7 @@ const tripOf = (item: Running): Trip => ({
   offSinceMs: null,
 });
 
-function tripsIn({ ran, trips }: Ledger, seen: Seen, nowMs: number): Trip[] {
+function tripsIn({ ran, trips }: Ledger, seen: SeenCluster, nowMs: number): Trip[] {
   const places = new Map(runningIn(seen).map((one) => [keyOfItem(one), one.nodes[0]]));
   // A guest on a node that has left the ring counts as down.
   const inRing = seen.cluster.nodes.flatMap(({ name, state }) => (state === 'away' ? [] : name));
@@ -68,7 +68,7 @@ export function withStopOf(run: Run, vmid: number, nowMs: number): Run {
 }
 
 /** Brings the ledger up to date. Returns the same object when nothing is new. */
-export function observed(run: Run, seen: Seen, nowMs: number): Run {
+export function observed(run: Run, seen: SeenCluster, nowMs: number): Run {
   const { turn } = run;
   const isAtRest = run.ledger === undefined || turn === null || turn.phase === 'check';
   const inTurn = new Set(turn?.guests.map(({ vmid }) => `${vmid}`));

@@ -5,15 +5,15 @@ import { compareCeph } from './comparison.ts';
 import { guestName, type SeenGuest } from './facts.ts';
 import { findingsOf } from './gate-findings.ts';
 import { isAgainst } from './gates.ts';
-import { act, pause, triesOf, waitForGate, waitForWork, type Moment, type Step } from './steps.ts';
+import { act, pause, triesOf, waitForGate, waitForWork, type TurnFacts, type Step } from './steps.ts';
 
 /** A task may end between the reads of its lock and of its process. */
 const STALE_LOCK_S = 30;
 
-const unaccepted = ({ run }: Moment, found: readonly GateFinding[]): GateFinding[] =>
+const unaccepted = ({ run }: TurnFacts, found: readonly GateFinding[]): GateFinding[] =>
   found.filter((one) => isAgainst(one) && (one.key === undefined || !run.known.includes(one.key)));
 
-function waitFor(moment: Moment, found: readonly GateFinding[]): Step | null {
+function waitFor(moment: TurnFacts, found: readonly GateFinding[]): Step | null {
   const [first] = found;
   if (first === undefined) return null;
   const { ends, id, isQuiet, key, message, progress } = first;
@@ -34,7 +34,7 @@ function waitFor(moment: Moment, found: readonly GateFinding[]): Step | null {
 }
 
 /** The node in turn may stop, or be updated. */
-export function waitForGates(moment: Moment, before?: 'update'): Step | null {
+export function waitForGates(moment: TurnFacts, before?: 'update'): Step | null {
   const { inquiry, run, seen, turn } = moment;
   const work = inquiry.ask({ kind: 'work', node: turn.node, ...(before && { before }) });
   if (!work.ok) return waitForGate(moment, work.error);
@@ -45,7 +45,7 @@ export function waitForGates(moment: Moment, before?: 'update'): Step | null {
 }
 
 /** The node is back. Mends what its absence has broken, and waits until its copies are whole. An abort only mends. */
-export function waitForCopies(moment: Moment): Step | null {
+export function waitForCopies(moment: TurnFacts): Step | null {
   const { inquiry, run, seen, turn } = moment;
   const work = inquiry.ask({ kind: 'work', node: turn.node });
   if (!work.ok) return run.abort === null ? waitForGate(moment, work.error) : null;
@@ -63,7 +63,7 @@ export function waitForCopies(moment: Moment): Step | null {
 }
 
 /** Null unless the guest has a lock that no task holds. */
-export function whyLockIsStale({ inquiry, seen }: Moment, { busyWith, node, vmid }: SeenGuest): string | null {
+export function whyLockIsStale({ inquiry, seen }: TurnFacts, { busyWith, node, vmid }: SeenGuest): string | null {
   const work = busyWith === null ? null : inquiry.ask({ kind: 'work', node });
   const found = work?.ok === true ? findingsOf(seen, node, work.value) : [];
   const stale = found.find(({ key }) => key === `lock:${vmid}`);
@@ -71,7 +71,7 @@ export function whyLockIsStale({ inquiry, seen }: Moment, { busyWith, node, vmid
 }
 
 /** Waits for the living task that works on the guest. */
-export function waitForGuest(moment: Moment, guest: SeenGuest): Step {
+export function waitForGuest(moment: TurnFacts, guest: SeenGuest): Step {
   const work = moment.inquiry.ask({ kind: 'work', node: guest.node });
   const backup = (work.ok ? findingsOf(moment.seen, guest.node, work.value) : []).find(({ id }) => id === 'backup');
   const progress = guest.busyWith === 'backup' ? backup?.progress : undefined;

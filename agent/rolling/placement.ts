@@ -2,7 +2,7 @@
 import { listed } from '../conf/named-node.ts';
 import type { NodeRoom } from '../may-stop/facts.ts';
 import { err, type Result } from '../result.ts';
-import { guestName, nodeIn, sentence, type Inquiry, type Seen, type SeenGuest } from './facts.ts';
+import { guestName, nodeIn, sentence, type Inquiry, type SeenCluster, type SeenGuest } from './facts.ts';
 import { effectWords, isBeyondChoice, isHarmless, type HaEffect } from './ha-forecast.ts';
 import { findTargets } from './targets.ts';
 
@@ -57,14 +57,14 @@ export interface NodePlaces {
   readonly unknown: string | null;
 }
 
-export const runningOn = ({ guests }: Seen, node: string): SeenGuest[] =>
+export const runningOn = ({ guests }: SeenCluster, node: string): SeenGuest[] =>
   guests.filter((guest) => guest.node === node && guest.state === 'running');
 
-export const haStateOf = ({ ha }: Seen, node: string): string | null =>
+export const haStateOf = ({ ha }: SeenCluster, node: string): string | null =>
   ha?.ok === true ? (ha.value.nodes.find(({ name }) => name === node)?.state ?? 'offline') : null;
 
 /** The other nodes that take guests now. */
-export function roomsBeside(seen: Seen, node: string): NodeRoom[] {
+export function roomsBeside(seen: SeenCluster, node: string): NodeRoom[] {
   return seen.cluster.nodes.flatMap(({ inStandby, name, state }) => {
     const own = nodeIn(seen, name);
     const takes = state === 'works' && inStandby !== true && (haStateOf(seen, name) ?? 'online') === 'online';

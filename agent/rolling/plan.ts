@@ -4,9 +4,9 @@
  */
 import { nodeNamed } from '../conf/named-node.ts';
 import { counted } from '../counted.ts';
-import { guestName, nodeIn, sentence, type Inquiry, type Seen } from './facts.ts';
+import { guestName, nodeIn, sentence, type Inquiry, type SeenCluster } from './facts.ts';
 import { planGates } from './gate-findings.ts';
-import { clusterObstacles, faultsIn, faultsOfCheckup, stopOf, type Fault } from './gates.ts';
+import { clusterObstacles, faultsIn, faultsOfCheckup, stopFindings, type Fault } from './gates.ts';
 import { ALL, placesOn, runningOn, type Choices, type NodePlaces, type Stuck } from './placement.ts';
 
 /** A server with much memory takes ten minutes to boot. */
@@ -78,7 +78,7 @@ export function planRun(inquiry: Inquiry, request: RollingRequest): RollingPlan 
   };
 }
 
-const absenceRemedy = ({ cluster }: Seen): string[] =>
+const absenceRemedy = ({ cluster }: SeenCluster): string[] =>
   cluster.nodes.some(({ state }) => state === 'away')
     ? [
         'A run takes a node down only while all others work, also the skipped ones. Start each absent node, or remove it from the cluster.',
@@ -94,7 +94,7 @@ function withOneFragileNote(nodes: readonly PlannedNode[]): PlannedNode[] {
 }
 
 /** Without names, the node with the fewest running guests is first: an update that breaks it then costs least. */
-function orderOf(seen: Seen, request: RollingRequest): Record<'mistakes' | 'order' | 'skipped', string[]> {
+function orderOf(seen: SeenCluster, request: RollingRequest): Record<'mistakes' | 'order' | 'skipped', string[]> {
   const members = seen.cluster.nodes.map(({ name, nodeId }) => ({ name, nodeId, addresses: [] }));
   const mistakes: string[] = [];
   const namesOf = (words: readonly string[]): string[] => [
@@ -114,7 +114,7 @@ function orderOf(seen: Seen, request: RollingRequest): Record<'mistakes' | 'orde
 }
 
 /** A choice with a typing mistake would be dropped without a word. */
-function unknownChoices({ guests, ha }: Seen, { copyDisks, migrate = [], shutDown }: Choices): string[] {
+function unknownChoices({ guests, ha }: SeenCluster, { copyDisks, migrate = [], shutDown }: Choices): string[] {
   const numbers = [ALL, ...guests.map(({ vmid }) => String(vmid))];
   const services = (ha?.ok === true ? ha.value.resources : []).map(({ id }) => id);
   return [
@@ -132,14 +132,14 @@ function unknownChoices({ guests, ha }: Seen, { copyDisks, migrate = [], shutDow
 }
 
 /** The guests that are off, and that a boot of their node would start. */
-export const wouldStartOn = ({ guests }: Seen, node: string): Seen['guests'] =>
+export const wouldStartOn = ({ guests }: SeenCluster, node: string): SeenCluster['guests'] =>
   guests.filter((guest) => guest.node === node && guest.state === 'off' && guest.onBoot && guest.ha === null);
 
 function planNode(inquiry: Inquiry, request: RollingRequest, name: string, earlier: readonly string[]) {
   const { seen } = inquiry;
   const own = nodeIn(seen, name);
   const gates = planGates(inquiry, name, request.kind === 'update');
-  const stop = stopOf(seen, name);
+  const stop = stopFindings(seen, name);
   const notes = [
     ...stop.notes.map(({ message }) => (message.startsWith(`Until ${name} is back,`) ? FRAGILE : message)),
     ...gates.notes,

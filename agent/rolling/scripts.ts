@@ -9,7 +9,7 @@ import { quoteAll } from '../shell-word.ts';
 import { readRefresh, REFRESH_SCRIPT } from '../updates/refresh.ts';
 import { LOOK_SCRIPT, readSoftware } from '../updates/software.ts';
 import { lastLinesScript, readUpgrade, startScript } from '../updates/upgrade.ts';
-import type { Answer, Question } from './facts.ts';
+import type { InquiryReply, Question } from './facts.ts';
 import type { Fault } from './gates.ts';
 import type { Run } from './run.ts';
 import type { Action } from './steps.ts';
@@ -37,12 +37,12 @@ const REFRESH_MS = 600_000;
 const NOOUT_S = 4 * 3600;
 
 const cephShell = (shells: Shells, node: string) => (script: string) => shells.run(node, script, CEPH_SCRIPT_MS);
-const whyNot = (answer: CephAnswer): string | null => ('reason' in answer ? answer.reason : null);
+const cephReason = (answer: CephAnswer): string | null => ('reason' in answer ? answer.reason : null);
 
 export async function askByShell(
   shells: Shells,
   question: Extract<Question, { kind: 'work' | 'ceph-is-back' | 'software' | 'update' }>,
-): Promise<Answer> {
+): Promise<InquiryReply> {
   const { node } = question;
   switch (question.kind) {
     case 'work': {
@@ -57,7 +57,7 @@ export async function askByShell(
       return ok(await askWork(asked, node, { isProxmox: shells.isProxmox, before }));
     }
     case 'ceph-is-back': {
-      const why = whyNot(await cephIsBack(cephShell(shells, node), question.daemons));
+      const why = cephReason(await cephIsBack(cephShell(shells, node), question.daemons));
       return why === null ? ok(null) : err(why);
     }
     case 'software': {
@@ -94,7 +94,7 @@ export async function actByShell(
       return [];
     case 'noout': {
       const why = action.isOn
-        ? whyNot(await setNoout(cephShell(shells, node), { run, node, forS: NOOUT_S }))
+        ? cephReason(await setNoout(cephShell(shells, node), { run, node, forS: NOOUT_S }))
         : await unsetNoout(shells, node, run);
       if (why !== null) throw new Error(why);
       return [];
@@ -126,7 +126,7 @@ async function unsetNoout(shells: Shells, node: string, run: string): Promise<st
   for (const name of shells.nodes) {
     const answer = await takeBackNoout(cephShell(shells, name), { run, node });
     if (answer.kind === 'yes') return null;
-    why = whyNot(answer) ?? why;
+    why = cephReason(answer) ?? why;
   }
   return why;
 }

@@ -1,5 +1,5 @@
 /** The steps that a run can decide on, and how each changes its record. Pure. */
-import { sentence, type Inquiry, type Question, type Seen } from './facts.ts';
+import { sentence, type Inquiry, type Question, type SeenCluster } from './facts.ts';
 import type { Fault } from './gates.ts';
 import type { Pause, PauseChoice, Run, Turn } from './run.ts';
 
@@ -43,17 +43,18 @@ export interface Times {
 }
 
 /** All that a decision within a turn reads. */
-export interface Moment extends Times {
+export interface TurnFacts extends Times {
   readonly run: Run;
   readonly turn: Turn;
-  readonly seen: Seen;
+  readonly seen: SeenCluster;
   readonly inquiry: Inquiry;
 }
 
 /** An action that succeeds so often and changes nothing has something that works against it. */
 const MAX_TRIES = 3;
 
-export const isLeaving = ({ run, turn }: Pick<Moment, 'run' | 'turn'>): boolean => run.abort !== null || turn.isSkipped;
+export const isLeaving = ({ run, turn }: Pick<TurnFacts, 'run' | 'turn'>): boolean =>
+  run.abort !== null || turn.isSkipped;
 
 const changed = (run: Run, change: Partial<Run>): Run => ({ ...run, ...change, revision: run.revision + 1 });
 
@@ -62,19 +63,19 @@ export const write = (run: Run, change: Partial<Run>): Step => ({
   run: changed(run, { waitsFor: null, doing: null, ...change }),
 });
 
-export const goOn = ({ run, turn }: Moment, change: Partial<Turn>, notes: readonly string[] = []): Step =>
+export const goOn = ({ run, turn }: TurnFacts, change: Partial<Turn>, notes: readonly string[] = []): Step =>
   write(run, { turn: { ...turn, ...change }, notes: [...run.notes, ...notes] });
 
 type PauseDetails = Partial<Omit<Pause, 'reason'>>;
 
-function pauseOf(moment: Pick<Moment, 'run' | 'turn'>, reason: string, details: PauseDetails): Pause {
+function pauseOf(moment: Pick<TurnFacts, 'run' | 'turn'>, reason: string, details: PauseDetails): Pause {
   const { choices = [], faults = [], ids = [], kind = 'failed' } = details;
   const maySkip = !isLeaving(moment) && /^(check|empty|update|reboot)$/.test(moment.turn.phase);
   const all: PauseChoice[] = ['resume', ...choices, ...(maySkip ? (['skip-node'] as const) : []), 'abort'];
   return { kind, reason, choices: all, ids, faults };
 }
 
-export const pause = (moment: Moment, reason: string, details: PauseDetails = {}): Step =>
+export const pause = (moment: TurnFacts, reason: string, details: PauseDetails = {}): Step =>
   write(moment.run, { turn: moment.turn, pause: pauseOf(moment, reason, details) });
 
 const waiting = (run: Run, reason: string, wait: Wait): Step => ({
@@ -91,7 +92,7 @@ const NO_PROGRESS = 'The run sees no progress.';
 type WaitDetails = PauseDetails & Partial<Wait> & { readonly patienceS?: number };
 
 /** Waits for a gate. Time never opens one: a wait without progress pauses the run. */
-export function waitForGate(moment: Moment, reason: string, details: WaitDetails = {}): Step {
+export function waitForGate(moment: TurnFacts, reason: string, details: WaitDetails = {}): Step {
   const { run, waitedMs } = moment;
   const { patienceS = run.patienceS, progress = -Infinity, topic = topicOf(reason) } = details;
   const isOverdue = waitedMs({ topic, progress }) >= Math.min(patienceS, run.patienceS) * 1000;
@@ -103,20 +104,20 @@ export function waitForGate(moment: Moment, reason: string, details: WaitDetails
 const WORK_PATIENCE = 8;
 
 /** Waits for a living task. */
-export function waitForWork(moment: Moment, reason: string, progress = -Infinity): Step {
+export function waitForWork(moment: TurnFacts, reason: string, progress = -Infinity): Step {
   const wait = { topic: topicOf(reason), progress };
   const isOverdue = moment.waitedMs(wait) >= WORK_PATIENCE * moment.run.patienceS * 1000;
   return isOverdue ? pause(moment, `${reason} ${NO_PROGRESS}`, { kind: 'overdue' }) : waiting(moment.run, reason, wait);
 }
 
 /** Null when the time is over. */
-export function waitForTime({ run, waitedMs }: Moment, reason: string, topic: string, seconds: number): Step | null {
+export function waitForTime({ run, waitedMs }: TurnFacts, reason: string, topic: string, seconds: number): Step | null {
   const wait = { topic, progress: -Infinity };
   return waitedMs(wait) >= seconds * 1000 ? null : waiting(run, reason, wait);
 }
 
 /** Null when the run knows all these faults. */
-export function waitForFaults(moment: Moment, faults: readonly Fault[], details: WaitDetails = {}): Step | null {
+export function waitForFaults(moment: TurnFacts, faults: readonly Fault[], details: WaitDetails = {}): Step | null {
   const found = faults.filter(({ key }) => !moment.run.known.includes(key));
   if (found.length === 0) return null;
   const keys = found.map(({ key }) => key);
@@ -134,7 +135,7 @@ export const actionKey = (action: Action): string =>
 export const triesOf = ({ tries }: Turn, action: Action): number => tries[actionKey(action)] ?? 0;
 
 /** `title` is an imperative. `done`: the changes of the turn when the action has succeeded. */
-export function act(moment: Moment, action: Action, title: string, done: Partial<Turn> = {}): Step {
+export function act(moment: TurnFacts, action: Action, title: string, done: Partial<Turn> = {}): Step {
   const tries = triesOf(moment.turn, action) + 1;
   const turn = { ...moment.turn, tries: { ...moment.turn.tries, [actionKey(action)]: tries } };
   if (tries > MAX_TRIES)

@@ -43,7 +43,7 @@ const isRuled = ({ ha }: SeenGuest): boolean => ha?.isRuled === true;
 const isFree = (guest: SeenGuest): boolean => !isRuled(guest);
 
 /** A migration that nobody has checked yet counts as possible: `findTargets` asks about those that it chooses. */
-function whyNot({ inquiry, node }: Search, guest: SeenGuest, target: string): string | null {
+function whyNoTarget({ inquiry, node }: Search, guest: SeenGuest, target: string): string | null {
   const here = nodeIn(inquiry.seen, node);
   const there = nodeIn(inquiry.seen, target);
   if (guest.needsSameProcessor && here.ok && there.ok && here.value.processor !== there.value.processor)
@@ -61,7 +61,7 @@ function leftToHa(search: Search, guests: readonly SeenGuest[], free: FreeMemory
     const habit = nodes.length === 1 ? `HA would move it to ${nodes[0]}.` : `HA may choose any of ${listed(nodes)}.`;
     const able = partners.filter((guest) => {
       const reasons = nodes.flatMap((node) =>
-        free.has(node) ? (whyNot(search, guest, node) ?? []) : `${node} takes no guests now.`,
+        free.has(node) ? (whyNoTarget(search, guest, node) ?? []) : `${node} takes no guests now.`,
       );
       const why = whyNotByHa(guest, nodes) ?? (reasons.length > 0 ? [...new Set(reasons), habit].join(' ') : null);
       if (why !== null) targets.set(guest.vmid, err(why));
@@ -91,7 +91,11 @@ function chosen(search: Search, guests: readonly SeenGuest[], free: FreeMemory):
   const put = (some: readonly SeenGuest[], among: readonly string[]): void => {
     const open = some
       .filter(({ vmid }) => !targets.has(vmid))
-      .map((guest) => ({ ...guest, runs: true, barred: nodes.filter((node) => whyNot(search, guest, node) !== null) }));
+      .map((guest) => ({
+        ...guest,
+        runs: true,
+        barred: nodes.filter((node) => whyNoTarget(search, guest, node) !== null),
+      }));
     const rooms = among.map((node) => ({ node, free: free.get(node) ?? 0 }));
     for (const { target, vmid } of spread(open, rooms).moves) {
       targets.set(vmid, ok([target]));
@@ -105,7 +109,7 @@ function chosen(search: Search, guests: readonly SeenGuest[], free: FreeMemory):
     );
   put(guests, nodes);
   for (const guest of guests.filter(({ vmid }) => !targets.has(vmid))) {
-    const reasons = nodes.map((node) => whyNot(search, guest, node) ?? `${node} lacks the memory for it.`);
+    const reasons = nodes.map((node) => whyNoTarget(search, guest, node) ?? `${node} lacks the memory for it.`);
     targets.set(guest.vmid, err([...new Set(reasons)].join(' ') || 'No other node takes guests now.'));
   }
   return targets;

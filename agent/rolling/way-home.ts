@@ -5,16 +5,16 @@ import { inStartOrder, standbyOf } from './guests-away.ts';
 import { keyOfItem } from './ledger.ts';
 import { waitForGuest, whyLockIsStale } from './pass-gates.ts';
 import { runningOn, type Placement } from './placement.ts';
-import { act, actionKey, goOn, waitForGate, waitForTime, type Moment, type Step } from './steps.ts';
+import { act, actionKey, goOn, waitForGate, waitForTime, type TurnFacts, type Step } from './steps.ts';
 
 /** An abort does not wait for a node whose absence has paused the run, unless that is back and only has to finish its boot. */
-export function awaitsNode({ run: { abort }, seen, turn }: Moment): boolean {
+export function awaitsNode({ run: { abort }, seen, turn }: TurnFacts): boolean {
   const state = seen.cluster.nodes.find(({ name }) => name === turn.node)?.state;
   return state !== undefined && (abort?.waitsForNode !== false || (abort.givenUp === null && state !== 'away'));
 }
 
 /** The services of the cluster ran when the turn began. A boot or an update starts only those that are enabled. */
-export function startServices(moment: Moment): Step | null {
+export function startServices(moment: TurnFacts): Step | null {
   const { node } = moment.turn;
   const own = nodeIn(moment.seen, node);
   return own.ok && own.value.autostart === 'not-started' && !own.value.isRebooting
@@ -22,11 +22,11 @@ export function startServices(moment: Moment): Step | null {
     : null;
 }
 
-export const waitForNode = (moment: Moment, absence: string): Step =>
+export const waitForNode = (moment: TurnFacts, absence: string): Step =>
   startServices(moment) ?? waitForGate(moment, absence);
 
 /** Shuts down a guest that the node has started by itself: it was off on purpose, and takes the room of those that come home. */
-function stopSelfStarted(moment: Moment): Step | null {
+function stopSelfStarted(moment: TurnFacts): Step | null {
   const { seen, turn } = moment;
   const own = nodeIn(seen, turn.node);
   if (turn.staysOff.length === 0) return null;
@@ -38,12 +38,12 @@ function stopSelfStarted(moment: Moment): Step | null {
 }
 
 /** The run has stopped it, also if it only moved a container, and nobody has accepted that it stays off. */
-const isToStart = ({ run }: Moment, { vmid, way }: Placement): boolean =>
+const isToStart = ({ run }: TurnFacts, { vmid, way }: Placement): boolean =>
   (way !== 'live' || run.shutDown.includes(`${vmid}`)) &&
   !run.known.includes(keyOfItem({ kind: 'guest', id: `${vmid}` }));
 
 /** The option `startup` gives a guest `up` seconds before the next one starts. */
-function waitForUp(moment: Moment, place: Placement, { startup, vmid }: SeenGuest): Step | null {
+function waitForUp(moment: TurnFacts, place: Placement, { startup, vmid }: SeenGuest): Step | null {
   const { seen, turn } = moment;
   const isOff = (other: Placement): boolean =>
     isToStart(moment, other) && seen.guests.some((one) => one.vmid === other.vmid && one.state === 'off');
@@ -57,7 +57,7 @@ function waitForUp(moment: Moment, place: Placement, { startup, vmid }: SeenGues
 }
 
 /** Brings one guest home, and then takes it off the list. The comparison tells of one that does not run. */
-function bringHome(moment: Moment, place: Placement): Step {
+function bringHome(moment: TurnFacts, place: Placement): Step {
   const { run, seen, turn } = moment;
   const { name, vmid } = place;
   const home = turn.node;
@@ -99,7 +99,7 @@ function bringHome(moment: Moment, place: Placement): Step {
  * The guests that are off come first, in the order of `startup`. Those that HA brings back follow, because it refuses other moves
  * meanwhile. A guest with a stale lock is last, so that it holds up no other.
  */
-function homeOrder(moment: Moment): Placement[] {
+function homeOrder(moment: TurnFacts): Placement[] {
   const { seen, turn } = moment;
   const rank = (place: Placement): number => {
     const guest = seen.guests.find(({ vmid }) => vmid === place.vmid);
@@ -111,7 +111,7 @@ function homeOrder(moment: Moment): Placement[] {
   return inStartOrder(seen, turn.guests).sort((a, b) => (ranks.get(a) ?? 0) - (ranks.get(b) ?? 0));
 }
 
-export function restore(moment: Moment): Step {
+export function restore(moment: TurnFacts): Step {
   const { run, seen, turn } = moment;
   const { node } = turn;
   const absence = whyAbsent(seen, node);

@@ -11,7 +11,7 @@ import {
   joiningOf,
   leavingOf,
   stageOf,
-  type Answer,
+  type NodeAnswer,
   type Outcome,
   type Rollout,
   type Stage,
@@ -27,7 +27,7 @@ export interface Progress {
   /** Ids of the nodes in the ring. */
   readonly ring: ReadonlySet<number>;
   /** Answers to this rollout, by node id. */
-  readonly answers: ReadonlyMap<number, Answer>;
+  readonly answers: ReadonlyMap<number, NodeAnswer>;
   /** Ids of the joining nodes that are in the ring and in sync. */
   readonly arrived: ReadonlySet<number>;
   /** A joining node last called at this time, to say that it is still starting. */
@@ -164,7 +164,7 @@ const WANTED: Readonly<Record<Stage['name'], string>> = {
 const isInTurn = ({ stage, stages }: Rollout): boolean =>
   stages.some(({ inTurn }, index) => inTurn === true && index <= stage);
 
-export interface Seen extends Progress {
+export interface SeenRollout extends Progress {
   readonly self: number;
   /** The last one; null when there is none, or the tree cannot be read. */
   readonly rollout: Rollout | null;
@@ -190,7 +190,7 @@ export type NextStep =
 
 const WAIT: NextStep = { kind: 'wait' };
 
-export function nextStep(seen: Seen): NextStep {
+export function nextStep(seen: SeenRollout): NextStep {
   const { answers, rollout, self, steers, trial } = seen;
   const own = trial === null ? null : byOwnClock(seen, trial);
   if (own !== null) return own;
@@ -214,7 +214,7 @@ export function nextStep(seen: Seen): NextStep {
 }
 
 /** The step that the trial on this node needs, whatever the record's stage; null when the record decides. */
-function byOwnClock(seen: Seen, trial: Trial): NextStep | null {
+function byOwnClock(seen: SeenRollout, trial: Trial): NextStep | null {
   const { arrived, calledAt = -Infinity, deadline, now, ring, rollout, treeConf } = seen;
   const mine = rollout?.id === trial.id ? rollout : null;
   if (trial.undone) return isOpen(mine) || rollout === null ? null : { kind: 'end-trial', kept: false };

@@ -11,13 +11,13 @@ import type { Clock, TreeAccess } from '../node/node.ts';
 import type { JoinAnswer, JoinCall } from '../node/peers/join-calls.ts';
 import { TREE_CONF } from '../node/conf-write.ts';
 import { errnoOf, readOrNull } from '../node/tree/tree-files.ts';
-import { nextStep, REPLACED, steer, steered, type Course, type Seen } from './decide.ts';
+import { nextStep, REPLACED, steer, steered, type Course, type SeenRollout } from './decide.ts';
 import { arrivedIn, LONGEST_START_MS } from './joining.ts';
 import {
   isOpen,
   joiningOf,
   titleOf,
-  type Answer,
+  type NodeAnswer,
   type NodeFacts,
   type Rollout,
   type Stage,
@@ -37,10 +37,10 @@ const REST_MS = 2_000;
 const SOON_MS = { steering: 1, following: 25 };
 const FEW_NODES = 5;
 
-export type Said = Pick<Answer, 'state' | 'detail' | 'warnings'>;
+export type Said = Pick<NodeAnswer, 'state' | 'detail' | 'warnings'>;
 
 /** The present state, as this node sees it. */
-export interface Look extends Seen {
+export interface Look extends SeenRollout {
   /** The facts that each node has written about itself, by node id. */
   readonly facts: ReadonlyMap<number, NodeFacts>;
   /** Ids of all nodes of corosync.conf. */
@@ -109,7 +109,7 @@ export class Follower {
   #stage = { key: '', since: 0 };
   /** Since when the record could go on and does not. */
   #dueSince: number | null = null;
-  #answer: Answer | undefined;
+  #answer: NodeAnswer | undefined;
   /** The record at the last look. */
   #rollout: Rollout | null = null;
   /** The nodes of this join called first and last at these times. */
@@ -241,7 +241,7 @@ export class Follower {
     const facts = treeStatus === null ? new Map<number, NodeFacts>() : await allFacts(tree);
     // An answer that an earlier process has written stays valid.
     this.#answer ??= facts.get(self.nodeId)?.answer;
-    const answers = new Map<number, Answer>();
+    const answers = new Map<number, NodeAnswer>();
     for (const { nodeId, answer } of facts.values())
       if (answer?.id === rollout?.id && answer) answers.set(nodeId, answer);
     if (this.#answer !== undefined && this.#answer.id === rollout?.id) answers.set(self.nodeId, this.#answer);

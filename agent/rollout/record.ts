@@ -144,7 +144,7 @@ const answer = z.object({
   warnings: z.optional(z.array(z.string())),
 });
 
-export type Answer = z.infer<typeof answer>;
+export type NodeAnswer = z.infer<typeof answer>;
 
 /** A node's facts about itself in the tree. It writes them whenever they change. */
 const facts = z.object({

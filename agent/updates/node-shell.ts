@@ -1,4 +1,4 @@
-/** The POSIX shell that all scripts of this room share, and the way in which they answer. */
+/** The POSIX shell that all scripts of this folder share, and the way in which they answer. */
 import { askScript, readSections, type Answer, type Question } from '../health/readers/sections.ts';
 import { err, ok, type Result } from '../result.ts';
 

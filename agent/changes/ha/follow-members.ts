@@ -15,7 +15,7 @@ import { layered } from '../../pacemaker/fencing/device-options.ts';
 import { devicesOf, fencingOfNewNode, ownDeviceOf } from '../../pacemaker/fencing/node-devices.ts';
 import type { HaNode } from '../../pacemaker/ha-state.ts';
 import { forgetNode, lookAtPacemaker, removeDeviceOf, renameInRules, setProperty } from '../../pacemaker/pacemaker.ts';
-import { setStandby, type Seen } from '../../pacemaker/pacemaker.ts';
+import { setStandby, type SeenPacemaker } from '../../pacemaker/pacemaker.ts';
 import { fullSentence, type Say } from '../../procedure.ts';
 import { findRollout, formerNames } from '../../rollout/store.ts';
 import { haFacts } from '../dependents/ask.ts';
@@ -31,16 +31,17 @@ const KEYS_MS = 20_000;
 const POLL_MS = 500;
 
 const runs = (node: HaNode | undefined): boolean => /^(online|standby|maintenance)$/.test(node?.state ?? '');
-const runsOn = ({ nodes }: Pick<Seen, 'nodes'>, name: string): boolean => runs(nodes.find((one) => one.name === name));
+const runsOn = ({ nodes }: Pick<SeenPacemaker, 'nodes'>, name: string): boolean =>
+  runs(nodes.find((one) => one.name === name));
 
 /** Null without HA. Rejects where HA is set up and Pacemaker does not answer. */
-async function lookOn(engine: EngineKind): Promise<Seen | null> {
+async function lookOn(engine: EngineKind): Promise<SeenPacemaker | null> {
   const ha = await haFacts({ engine });
   if (ha === null) return null;
   return ha.seen === null ? lookAtPacemaker() : { ...ha.seen, configuration: ha.configuration };
 }
 
-const look = ({ engine }: Pick<Node, 'engine'>): Promise<Seen | null> => lookOn(engine.choice());
+const look = ({ engine }: Pick<Node, 'engine'>): Promise<SeenPacemaker | null> => lookOn(engine.choice());
 
 function nodeIn(reached: readonly ReachedNode[], name: string): ReachedNode {
   const found = reached.find((one) => one.name === name);

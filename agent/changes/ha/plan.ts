@@ -11,7 +11,7 @@ import { fencingKind, guestOf, type Configuration } from '../../pacemaker/config
 import { whyNotOptions } from '../../pacemaker/fencing/device-options.ts';
 import { devicesOf } from '../../pacemaker/fencing/node-devices.ts';
 import { SOFTDOG_LIMIT, whyNoSoftdog } from '../../pacemaker/fencing/softdog.ts';
-import type { Seen } from '../../pacemaker/pacemaker.ts';
+import type { SeenPacemaker } from '../../pacemaker/pacemaker.ts';
 import { guestId, serviceId } from '../../pacemaker/written.ts';
 import type { Check, PlannedStep } from '../../procedure.ts';
 import { whyNotInHa, type Answers } from './ask-members.ts';
@@ -122,7 +122,7 @@ const withoutDevice = (configuration: Configuration, nodes: readonly HaNodeFacts
   nodes.filter(({ node }) => devicesOf(configuration, node).length === 0);
 
 /** The nodes of the ring on which Pacemaker does not take part. */
-export const outsideHa = ({ members }: Pick<EngineStatus, 'members'>, nodes: Seen['nodes']): string[] =>
+export const outsideHa = ({ members }: Pick<EngineStatus, 'members'>, nodes: SeenPacemaker['nodes']): string[] =>
   members.flatMap(({ name, state }) => {
     const known = nodes.find((one) => one.name.toLowerCase() === name?.toLowerCase())?.state ?? 'pending';
     return state === 'member' && (known === 'pending' || known === 'offline') ? (name ?? []) : [];
@@ -131,7 +131,7 @@ export const outsideHa = ({ members }: Pick<EngineStatus, 'members'>, nodes: See
 /** Holds a running Pacemaker against the members of the cluster, of which it may not know all. */
 export function checkMembers(
   { members }: Pick<EngineStatus, 'members'>,
-  { configuration, nodes }: Pick<Seen, 'configuration' | 'nodes'>,
+  { configuration, nodes }: Pick<SeenPacemaker, 'configuration' | 'nodes'>,
   answers: Answers = new Map(),
 ): Check[] {
   const names = members.flatMap(({ name }) => name ?? []);

@@ -4,7 +4,13 @@ import { guestFiles, storagesOf } from '../../guests/guest-files.ts';
 import { diskStorages } from '../../guests/storages/nfs.ts';
 import type { HaState } from '../../pacemaker/ha-state.ts';
 import { holdsIn, isOfMove } from '../../pacemaker/holds.ts';
-import { hasConfiguration, isInstalled, lookAtPacemaker, setProperty, type Seen } from '../../pacemaker/pacemaker.ts';
+import {
+  hasConfiguration,
+  isInstalled,
+  lookAtPacemaker,
+  setProperty,
+  type SeenPacemaker,
+} from '../../pacemaker/pacemaker.ts';
 import type { Check } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import type { Node } from '../../node/node.ts';
@@ -130,7 +136,7 @@ async function placedGuests({ tree }: Node, resources: HaState['resources']): Pr
   });
 }
 
-const checkMoves = ({ configuration }: Seen): HaState['checks'] =>
+const checkMoves = ({ configuration }: SeenPacemaker): HaState['checks'] =>
   holdsIn(configuration)
     .filter(isOfMove)
     .map(({ kind, node, reason, resource, target, vmid }) => ({

@@ -17,7 +17,7 @@ import { failureOf } from '../../os/run-program.ts';
 import { within, withinOr } from '../../os/wait.ts';
 import { readStandbyForecast, standbyForecastScript } from '../../pacemaker/standby-forecast.ts';
 import { err, messageOf, ok, type Result } from '../../result.ts';
-import { sentence, type Answer, type Question, type Seen, type SeenGuest } from '../../rolling/facts.ts';
+import { sentence, type InquiryReply, type Question, type SeenCluster, type SeenGuest } from '../../rolling/facts.ts';
 import type { Fault } from '../../rolling/gates.ts';
 import type { LeaderPorts } from '../../rolling/lead.ts';
 import type { Run } from '../../rolling/run.ts';
@@ -96,7 +96,7 @@ export class ClusterPorts implements LeaderPorts {
     return true;
   }
 
-  async look(): Promise<Seen> {
+  async look(): Promise<SeenCluster> {
     const { hostname, tree } = this.#self;
     const members = (await engineStatus(this.#self))?.members ?? [];
     const present = members
@@ -180,7 +180,7 @@ export class ClusterPorts implements LeaderPorts {
     return holder === null ? [] : [`${holderWords(holder)}.`];
   }
 
-  async ask(question: Question): Promise<Answer> {
+  async ask(question: Question): Promise<InquiryReply> {
     const { node } = question;
     const inTime = <T>(answer: Promise<T>): Promise<T> => within(answer, QUESTION_MS, `${node} gives no answer`);
     switch (question.kind) {

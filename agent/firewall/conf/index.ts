@@ -25,4 +25,4 @@ export { linesOf, MAX_RULES } from './rule-lines.ts';
 export { byLongestPrefix, type AddressMatch } from './set-members.ts';
 export { shadowsOf } from './shadows.ts';
 export { joined, spansOf } from './spans.ts';
-export { wouldPass, type Answer } from './would-pass.ts';
+export { wouldPass, type PacketVerdict } from './would-pass.ts';

@@ -23,7 +23,7 @@ export interface Packet {
   readonly iface?: string | undefined;
 }
 
-export interface Answer {
+export interface PacketVerdict {
   readonly action: Action;
   /** The rule that decides; null for the policy. */
   readonly by: Match | null;
@@ -34,7 +34,7 @@ export interface Answer {
   readonly unless: Match | null;
 }
 
-export function wouldPass(matches: readonly Match[], policy: Action, packet: Packet): Answer {
+export function wouldPass(matches: readonly Match[], policy: Action, packet: Packet): PacketVerdict {
   let unless: Match | null = null;
   for (const match of matches) {
     if (!isAbout(match, packet)) continue;

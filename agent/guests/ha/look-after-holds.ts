@@ -9,7 +9,7 @@ import {
   putIntoConfiguration,
   removeFromConfiguration,
   storedConfiguration,
-  type Seen,
+  type SeenPacemaker,
 } from '../../pacemaker/pacemaker.ts';
 import { onlyId, onlyOnXml } from '../../pacemaker/written.ts';
 import { findGuest } from '../guest-files.ts';
@@ -27,7 +27,11 @@ const LAST_TRY_MS = 600_000;
  * Whether the hold of a node that has left the ring may end. Pacemaker calls a node "offline" also when it was stopped there in order,
  * and an unmanaged guest then runs on: a start elsewhere would be its second copy. Pure.
  */
-export function mayEndForeign(hold: Hold, seen: Pick<Seen, 'fencing' | 'nodes'>, isReportedRunning: boolean): boolean {
+export function mayEndForeign(
+  hold: Hold,
+  seen: Pick<SeenPacemaker, 'fencing' | 'nodes'>,
+  isReportedRunning: boolean,
+): boolean {
   if (!unmanages(hold)) return true;
   if ((seen.nodes.find(({ name }) => name === hold.node)?.state ?? 'offline') !== 'offline') return false;
   return !isReportedRunning || lastFencedMs(seen, hold.node) > hold.fencedMs;

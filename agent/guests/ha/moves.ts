@@ -11,7 +11,7 @@ import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
 import { tryProgram } from '../../os/run-program.ts';
 import type { HaResource } from '../../pacemaker/ha-state.ts';
 import { holdsIn, isOfMove, type Hold } from '../../pacemaker/holds.ts';
-import { lookAtPacemaker, refreshResource, setStandby, type Seen } from '../../pacemaker/pacemaker.ts';
+import { lookAtPacemaker, refreshResource, setStandby, type SeenPacemaker } from '../../pacemaker/pacemaker.ts';
 import { placesAfter, presentCib, type Imagined, type Places } from '../../pacemaker/simulate.ts';
 import type { Say } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
@@ -111,7 +111,7 @@ interface Obstacle extends Verdict {
 }
 
 interface Plan {
-  readonly seen: Seen;
+  readonly seen: SeenPacemaker;
   readonly moves: readonly Move[];
   readonly obstacles: readonly Obstacle[];
 }
@@ -119,7 +119,8 @@ interface Plan {
 const wordsOf = ({ move: { from, name, to }, reason }: Obstacle): string =>
   `${name} cannot ${to === null ? `leave ${from}` : `move to ${to}`}: ${reason}`;
 
-const operationsIn = ({ configuration }: Seen): Hold[] => holdsIn(configuration).filter((hold) => !isOfMove(hold));
+const operationsIn = ({ configuration }: SeenPacemaker): Hold[] =>
+  holdsIn(configuration).filter((hold) => !isOfMove(hold));
 
 async function planOnce(ports: MovePorts, order: Omit<Order, 'takeBack'>): Promise<Plan> {
   const seen = await lookAtPacemaker();
@@ -141,7 +142,7 @@ async function planOnce(ports: MovePorts, order: Omit<Order, 'takeBack'>): Promi
 }
 
 /** Names a start, stop or migration in progress, which would make a simulation wrong. Returns null when there is none. */
-function underWay(seen: Seen, { imagined: { standby } }: Order): string | null {
+function underWay(seen: SeenPacemaker, { imagined: { standby } }: Order): string | null {
   const changing = seen.resources.find(isChanging);
   if (changing !== undefined) return `Pacemaker is ${changing.state} ${changing.name}`;
   const arriving = operationsIn(seen).find(({ target }) => standby?.isOn === true && target === standby.node);
@@ -169,7 +170,7 @@ async function planMoves(ports: MovePorts, order: Order, say: Say, isShutdown = 
   }
 }
 
-const holdsOfMoves = ({ configuration }: Seen, moves: readonly Move[]): Hold[] =>
+const holdsOfMoves = ({ configuration }: SeenPacemaker, moves: readonly Move[]): Hold[] =>
   holdsIn(configuration).filter((hold) => isOfMove(hold) && moves.some(({ id }) => id === hold.resource));
 
 /**
@@ -195,13 +196,13 @@ export async function moveByOrder(ports: MovePorts, order: Order, say: Say): Pro
   }
 }
 
-const newFailures = (before: Seen, { failures, id }: HaResource): HaResource['failures'] => {
+const newFailures = (before: SeenPacemaker, { failures, id }: HaResource): HaResource['failures'] => {
   const known = (before.resources.find((one) => one.id === id)?.failures ?? []).map((one) => JSON.stringify(one));
   return failures.filter((one) => !known.includes(JSON.stringify(one)));
 };
 
 /** Why the move has failed; null while it may still succeed. Pure. */
-export function whyNotMoved(before: Seen, now: Seen, move: Move, idleMs: number): string | null {
+export function whyNotMoved(before: SeenPacemaker, now: SeenPacemaker, move: Move, idleMs: number): string | null {
   const { from, id, name, to } = move;
   const resource = now.resources.find((one) => one.id === id);
   if (resource === undefined) return `${name} was taken out of HA meanwhile`;
@@ -220,7 +221,7 @@ const hasMoved = ({ nodes, state }: HaResource, { from, to }: Move): boolean =>
   !nodes.includes(from) && (to === null || (state === 'running' && nodes.length === 1));
 
 /** Pacemaker's own time limits end each of its actions, so time runs here only while it does nothing. */
-async function untilMoved({ clock }: MovePorts, before: Seen, moves: readonly Move[]): Promise<Move[]> {
+async function untilMoved({ clock }: MovePorts, before: SeenPacemaker, moves: readonly Move[]): Promise<Move[]> {
   for (let busyMs = clock.monotonic(); moves.length > 0; await clock.sleep(POLL_MS)) {
     const now = await lookAtPacemaker();
     if (now.resources.some(isChanging)) busyMs = clock.monotonic();
@@ -240,7 +241,7 @@ async function placesNow(
   { clock }: MovePorts,
   moves: readonly Move[],
   held: readonly Hold[],
-  before: Seen,
+  before: SeenPacemaker,
 ): Promise<string> {
   for (const lastMs = clock.monotonic() + WAIT_MS; ; await clock.sleep(POLL_MS)) {
     const { resources } = await lookAtPacemaker();
@@ -316,7 +317,7 @@ function standbyOrder({ clock }: MovePorts, node: string, how: 'for good' | 'unt
 }
 
 /** The names of the resources that Pacemaker would move or stop, and that are still on the node. */
-const managedOn = ({ isPaused, resources }: Seen, node: string): string[] =>
+const managedOn = ({ isPaused, resources }: SeenPacemaker, node: string): string[] =>
   resources.flatMap(({ isManaged, name, nodes, state }) =>
     !isPaused && isManaged && state !== 'blocked' && nodes.includes(node) ? name : [],
   );

@@ -40,14 +40,14 @@ export async function allRecords(tree: TreeAccess): Promise<ReadonlyMap<string, 
   return found;
 }
 
-type Seen = Pick<GuestFile, 'path' | 'text'>;
+type FileAsRead = Pick<GuestFile, 'path' | 'text'>;
 
 /** Resolves to false when the guest's file is gone, or is not the one that was seen. */
 export async function openRecord(
   tree: TreeAccess,
   id: string,
   ends: Pick<MigrationRecord, 'vmid' | 'source' | 'target'>,
-  guest: Seen,
+  guest: FileAsRead,
 ): Promise<boolean> {
   for (const folder of [FOLDER, MIGRATIONS]) await makeFolder(tree, folder);
   return change(tree, id, null, { format: FORMAT, ...ends, state: 'open' }, guest);
@@ -61,7 +61,7 @@ export async function decide(
   id: string,
   state: 'kept' | 'taken',
   ends: Pick<MigrationRecord, 'vmid' | 'source' | 'target'>,
-  guest: Seen,
+  guest: FileAsRead,
 ): Promise<boolean> {
   const present = await readRecord(tree, id);
   if (present !== null && present.state !== 'open') return present.state === state;
@@ -73,7 +73,7 @@ function change(
   id: string,
   before: MigrationRecord | null,
   after: MigrationRecord,
-  { path, text }: Seen,
+  { path, text }: FileAsRead,
 ): Promise<boolean> {
   // Always the same text for one record, because it is compared byte by byte.
   const written = ({ source, state, target, vmid }: MigrationRecord): string =>

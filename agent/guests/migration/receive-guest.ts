@@ -65,7 +65,7 @@ export interface TargetNode {
 }
 
 export const receiver = (ports: GuestPorts, { firewalls, install, startService }: TargetNode): Receiver => ({
-  check: (value) => whyNot(ports, parseArrival(value), install),
+  check: (value) => whyNoArrival(ports, parseArrival(value), install),
   prepare: async (value) => {
     const arrival = parseArrival(value);
     await startService();
@@ -105,7 +105,11 @@ function journalOf(ports: GuestPorts, vmid: number, id: string): StoredMigration
   return journal;
 }
 
-async function whyNot(ports: GuestPorts, arrival: Arrival, install: TargetNode['install']): Promise<string | null> {
+async function whyNoArrival(
+  ports: GuestPorts,
+  arrival: Arrival,
+  install: TargetNode['install'],
+): Promise<string | null> {
   const { node, tree } = ports;
   const { disks, isLive, kind, needed, onlyLooks = false, source, vmid } = arrival;
   const status = await tree.status();

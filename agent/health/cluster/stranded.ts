@@ -7,11 +7,11 @@ import { proxmoxName } from '../../conf/named-node.ts';
 import type { Inspection } from './facts.ts';
 import { versionOf } from './inspected.ts';
 
-interface Seen {
+interface Sighting {
   readonly facts: Inspection;
 }
 
-export interface Stranded<T extends Seen> {
+export interface Stranded<T extends Sighting> {
   readonly node: T;
   /** Its id in the cluster's file. */
   readonly nodeId: number;
@@ -23,7 +23,7 @@ export interface Stranded<T extends Seen> {
 }
 
 /** `nodes` are those that answer now. */
-export function strandedOf<T extends Seen>(nodes: readonly T[]): Stranded<T>[] {
+export function strandedOf<T extends Sighting>(nodes: readonly T[]): Stranded<T>[] {
   const versionIn = ({ facts }: T): number => versionOf(facts.treeConf) ?? 0;
   const [source] = nodes
     .filter(({ facts }) => facts.manager === 'proxmox' && facts.quorum?.quorate === true)
@@ -51,5 +51,5 @@ export function strandedOf<T extends Seen>(nodes: readonly T[]): Stranded<T>[] {
   });
 }
 
-const isInConfTrial = ({ facts: { trial } }: Seen): boolean =>
+const isInConfTrial = ({ facts: { trial } }: Sighting): boolean =>
   trial?.decided === 'open' && trial.meta.firewall === undefined;

@@ -2,7 +2,7 @@
 import type { LinkReading, PathReading } from './reading.ts';
 import { ROW_FORMAT, rowMsFor, type LoadCell, type PathCell, type Row } from './row.ts';
 
-export interface Moment {
+export interface ReadingTime {
   /** Milliseconds since 1970. */
   readonly wallMs: number;
   /** Milliseconds on a clock that nobody sets, and that goes on while the machine sleeps. */
@@ -41,7 +41,7 @@ interface OpenRow {
 }
 
 export class LinkRecorder {
-  #last: Moment | null = null;
+  #last: ReadingTime | null = null;
   #known: ReadonlyMap<string, Known> | null = null;
   #retransmits: number | null = null;
   #open: OpenRow | null = null;
@@ -49,7 +49,7 @@ export class LinkRecorder {
   #stepMs = 0;
 
   /** `reading`: null while the engine does not answer. Returns the row that has ended, if one has. */
-  add(reading: LinkReading | null, now: Moment): Row | null {
+  add(reading: LinkReading | null, now: ReadingTime): Row | null {
     const last = this.#last ?? now;
     this.#last = now;
     const apartMs = now.steadyMs - last.steadyMs;
@@ -103,7 +103,7 @@ export class LinkRecorder {
     return row;
   }
 
-  #extend({ load, paths, retransmits }: LinkReading, { wallMs }: Moment, apartMs: number): OpenRow {
+  #extend({ load, paths, retransmits }: LinkReading, { wallMs }: ReadingTime, apartMs: number): OpenRow {
     const rowMs = rowMsFor(paths.length);
     const open: OpenRow = (this.#open ??= {
       atMs: Math.round(wallMs - apartMs),

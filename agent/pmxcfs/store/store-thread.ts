@@ -69,12 +69,12 @@ export interface StoreThreadData {
   readonly doorbell: number | null;
 }
 
-type Answer = (reply: Result<Reply, Error>) => void;
+type OnReply = (reply: Result<Reply, Error>) => void;
 
 export class StoreThread {
   readonly #worker: Worker;
   readonly #sharedRows = new SharedRows();
-  readonly #waiting = new BriefMap<number, Answer>();
+  readonly #waiting = new BriefMap<number, OnReply>();
   /** The id of the shared rows until they are answered. Further jobs go in messages meanwhile, because the doorbell tells no id. */
   #sharedId: number | null = null;
   #last = 0;
@@ -123,13 +123,13 @@ export class StoreThread {
    * more.
    */
   run(jobs: readonly StoreJob[], done: (stored: Result<StoreDone, Error>) => void): void {
-    const answer: Answer = (reply) => done(reply.ok ? ok(reply.value.kind === 'done' ? reply.value : DONE) : reply);
+    const answer: OnReply = (reply) => done(reply.ok ? ok(reply.value.kind === 'done' ? reply.value : DONE) : reply);
     // The whole tree was replaced. Copying 100 000 entries for the thread takes 0.2 s, before which the ring has its turn.
     if (jobs.some((job) => job.kind === 'record' && job.record.kind === 'adopt'))
       setImmediate(() => this.#runThere(forThread(jobs), answer));
     else this.#runThere(forThread(jobs), answer);
   }
-  #runThere(jobs: readonly ThreadJob[], answer: Answer): void {
+  #runThere(jobs: readonly ThreadJob[], answer: OnReply): void {
     const [rows] = jobs;
     const id = this.#last + 1;
     const mayShare = jobs.length === 1 && rows?.kind === 'rows' && this.#sharedId === null && !this.#ended;
@@ -172,7 +172,7 @@ export class StoreThread {
   #ask(ask: Request['ask']): Promise<Reply> {
     return promised((answer) => this.#send(ask, answer));
   }
-  #send(ask: Request['ask'], answer: Answer): void {
+  #send(ask: Request['ask'], answer: OnReply): void {
     if (this.#ended) return void setImmediate(() => answer(err(new Error(ENDED))));
     this.#last += 1;
     const request: Request = { id: this.#last, ask };
@@ -195,7 +195,7 @@ const ENDED = 'the thread of the store ended';
 const DONE = { kind: 'done', aside: [] } as const;
 const STORED = ok(DONE);
 
-const promised = (ask: (answer: Answer) => void): Promise<Reply> =>
+const promised = (ask: (answer: OnReply) => void): Promise<Reply> =>
   new Promise((resolve, reject) => ask((reply) => (reply.ok ? resolve(reply.value) : reject(reply.error))));
 
 function failureOf(error: unknown): Failure {

@@ -14,7 +14,7 @@ interface Ask {
   readonly bytes: number;
 }
 
-interface Answer {
+interface ProbeReply {
   readonly kind: 'answer' | 'cast-answer';
   readonly id: number;
   readonly sentAt: number;
@@ -22,7 +22,7 @@ interface Answer {
   readonly bytes: number;
 }
 
-export type Probe = Ask | Answer;
+export type Probe = Ask | ProbeReply;
 
 /** The first byte of a probe. Bytes 1 to 15 are reserved for the links. */
 const KINDS = ['ask', 'answer', 'cast', 'cast-answer'] as const;

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { taskOfRun } from '../../../agent/node/rolling-run.ts';
 import { messageOf, type Result } from '../../../agent/result.ts';
-import type { Seen } from '../../../agent/rolling/facts.ts';
+import type { SeenCluster } from '../../../agent/rolling/facts.ts';
 import { Leader, makePlan, type LeaderPorts } from '../../../agent/rolling/lead.ts';
 import type { RollingPlan, RollingRequest } from '../../../agent/rolling/plan.ts';
 import { aborted, isUnderWay, newRun, resumed, unattended } from '../../../agent/rolling/run.ts';
@@ -15,7 +15,7 @@ import { RunFiles, type LedRun } from './run-files.ts';
 
 export interface RollingEdge extends Pick<LeaderPorts, 'act' | 'ask'> {
   /** With `led`, the nodes note for some minutes that this run has a leader, so that the app of a colleague begins no second one. */
-  look(led?: Run): Promise<Seen>;
+  look(led?: Run): Promise<SeenCluster>;
   /** Takes that note back. Never rejects. */
   release(run: Run): Promise<void>;
 }

@@ -10,7 +10,7 @@ import { ownAccount, resolvedTarget, type ResolvedTarget, type Settings, type Ss
 import { readUserConfig, resolveTarget, settingsFor, userConfigFile } from './user-config.ts';
 
 /** The settings, or why there are none. */
-type Answer = Settings | string;
+type SettingsOrReason = Settings | string;
 
 /**
  * Limits the question, because a `Match exec` runs a command of the user, and names may be looked up in the network.
@@ -28,7 +28,7 @@ interface Known {
   readonly config: ConfigFile;
   /** ssh may answer differently the next time although no file has changed, so the answer is not kept. */
   readonly dependsOnSurroundings: boolean;
-  readonly answers: Map<string, Promise<Answer>>;
+  readonly answers: Map<string, Promise<SettingsOrReason>>;
 }
 let known: Known | null = null;
 
@@ -74,7 +74,7 @@ function knownNow(): Known {
 const waiting: (() => void)[] = [];
 let running = 0;
 
-async function ask(target: SshTarget): Promise<Answer> {
+async function ask(target: SshTarget): Promise<SettingsOrReason> {
   if (running === MAX_AT_ONCE) await new Promise<void>((resolve) => waiting.push(resolve));
   else running += 1;
   try {
@@ -86,7 +86,7 @@ async function ask(target: SshTarget): Promise<Answer> {
   }
 }
 
-async function run({ address, port, user }: SshTarget): Promise<Answer> {
+async function run({ address, port, user }: SshTarget): Promise<SettingsOrReason> {
   const entered = [...(user === '' ? [] : ['-l', user]), ...(port === 22 ? [] : ['-p', String(port)])];
   const args = ['-G', ...ownHome(), ...entered, '--', address];
   try {

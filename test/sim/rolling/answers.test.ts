@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { ok } from '../../../agent/result.ts';
-import type { Seen } from '../../../agent/rolling/facts.ts';
+import type { SeenCluster } from '../../../agent/rolling/facts.ts';
 import { expectedAway, type Run } from '../../../agent/rolling/run.ts';
 import { readStoredRun } from '../../../agent/rolling/stored.ts';
 import { planText, runText } from '../../../agent/rolling/words.ts';
@@ -29,7 +29,7 @@ function once(sim: SimulatedRun, isDue: () => boolean, happen: () => unknown): v
   };
 }
 
-type Resource = NonNullable<Seen['ha'] & { ok: true }>['value']['resources'][number];
+type Resource = NonNullable<SeenCluster['ha'] & { ok: true }>['value']['resources'][number];
 
 /** HA lists this resource too. */
 function withResource(sim: SimulatedRun, now: () => Partial<Resource>): void {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ok } from '../../../agent/result.ts';
-import type { Question, Replies, Seen, SeenNode } from '../../../agent/rolling/facts.ts';
+import type { Question, Replies, SeenCluster, SeenNode } from '../../../agent/rolling/facts.ts';
 import { FAULTS, trial, type Trial } from './runs.ts';
 
 const SEEDS = Number(process.env['SEEDS'] ?? 3);
@@ -34,7 +34,7 @@ test('30 more clusters end as they began', async () => {
 type Defect = NonNullable<Trial['defect']>;
 
 const sees =
-  (change: (seen: Seen) => Partial<Seen>): Defect =>
+  (change: (seen: SeenCluster) => Partial<SeenCluster>): Defect =>
   ({ look }) => ({ look: () => look().then((seen) => ({ ...seen, ...change(seen) })) });
 const nodesSay = (change: Partial<SeenNode>): Defect =>
   sees(({ nodes }) => ({

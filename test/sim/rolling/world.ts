@@ -4,7 +4,14 @@
  */
 import { finding, type Finding } from '../../../agent/health/finding.ts';
 import { err, ok } from '../../../agent/result.ts';
-import type { Answer, Question, Replies, Seen, SeenGuest, SeenNode } from '../../../agent/rolling/facts.ts';
+import type {
+  InquiryReply,
+  Question,
+  Replies,
+  SeenCluster,
+  SeenGuest,
+  SeenNode,
+} from '../../../agent/rolling/facts.ts';
 import type { HaEffect } from '../../../agent/rolling/ha-forecast.ts';
 import type { Action } from '../../../agent/rolling/steps.ts';
 
@@ -58,7 +65,7 @@ export interface Shape {
   readonly hasHa?: boolean;
   readonly hasCeph?: boolean;
   readonly hasWitness?: boolean;
-  readonly deciding?: Seen['cluster']['deciding'];
+  readonly deciding?: SeenCluster['cluster']['deciding'];
   /** False for a cluster without our agent, whose nodes start all guests with `onboot`. */
   readonly keepsGuestsOff?: boolean;
 }
@@ -155,7 +162,7 @@ export class World {
     return this.runningOn(name).reduce((left, { memory }) => left - memory, this.node(name).memory);
   }
 
-  #votes(): Seen['cluster']['quorum'] {
+  #votes(): SeenCluster['cluster']['quorum'] {
     const { hasWitness = false, nodes } = this.shape;
     const expectedVotes = nodes + Number(hasWitness);
     const totalVotes = this.nodes.filter(({ isUp }) => isUp).length + Number(hasWitness && !this.isWitnessAway);
@@ -163,7 +170,7 @@ export class World {
     return { expectedVotes, totalVotes, quorum, quorate: totalVotes >= quorum, flags: quorum === 1 ? ['2Node'] : [] };
   }
 
-  look(): Seen {
+  look(): SeenCluster {
     const { deciding = 'totem', hasHa, keepsGuestsOff = true } = this.shape;
     const up = this.nodes.filter(({ isUp }) => isUp);
     const own = (node: SimNode): SeenNode => ({
@@ -225,7 +232,7 @@ export class World {
     return { kind: 'yes', running: [`osd.${nodeId}`], degraded, up, flags: [], errors: [] };
   }
 
-  ask(question: Question): Answer {
+  ask(question: Question): InquiryReply {
     const node = this.node(question.node);
     const { name } = node;
     if (!node.isUp) return err(`${name} cannot be reached.`);

@@ -1,7 +1,7 @@
 /** Three nodes of Proxmox VE that answer the questions of a plan from a short description. All guests run on pve1. */
 import { makePlan } from '../../../agent/rolling/lead.ts';
 import { err, ok } from '../../../agent/result.ts';
-import type { Answer, Question, Seen } from '../../../agent/rolling/facts.ts';
+import type { InquiryReply, Question, SeenCluster } from '../../../agent/rolling/facts.ts';
 import type { RollingPlan, RollingRequest } from '../../../agent/rolling/plan.ts';
 import { confOf } from '../../../electron/host/drivers/adopted/proxmox/guests.ts';
 import {
@@ -41,7 +41,7 @@ const STORAGES = ['local dir', 'nas nfs', 'zfs zfspool', 'lvm lvmthin'].map((one
 
 export class InventedProxmox {
   readonly look: facts.ProxmoxLook;
-  readonly seen: Seen;
+  readonly seen: SeenCluster;
   readonly #invention: Invention;
   readonly #world = new World({ nodes: 3 });
 
@@ -89,7 +89,7 @@ export class InventedProxmox {
     return makePlan(observer, { ...REQUEST, nodes: ['pve1'], ...request });
   }
 
-  async #ask(question: Question): Promise<Answer> {
+  async #ask(question: Question): Promise<InquiryReply> {
     const { look } = this;
     if (question.kind === 'forecast') return ok(facts.forecastOf(look.state, question.node));
     const guest = look.state.guests.find(({ vmid }) => 'vmid' in question && vmid === question.vmid);

@@ -1,4 +1,4 @@
-/** The check that holds the arrows between rooms must itself be able to fail. */
+/** The check that holds the arrows between folders must itself be able to fail. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, cpSync, writeFileSync, symlinkSync } from 'node:fs';
@@ -26,10 +26,10 @@ function arrows(files: Record<string, string>): { code: number | null; report: s
       writeFileSync(join(house, name), text);
     }
     const depcruise = join(project, 'node_modules', '.bin', 'depcruise');
-    const rooms = [...new Set(Object.keys(files).map((name) => name.split('/')[0] ?? name))];
+    const folders = [...new Set(Object.keys(files).map((name) => name.split('/')[0] ?? name))];
     const { status, stdout, stderr } = spawnSync(
       process.execPath,
-      [depcruise, '--config', 'build/arrows.cjs', ...rooms],
+      [depcruise, '--config', 'build/arrows.cjs', ...folders],
       { cwd: house, encoding: 'utf8' },
     );
     return { code: status, report: stdout + stderr };
@@ -57,14 +57,14 @@ test('imports along the arrows pass', () => {
   assert.equal(code, 0, report);
 });
 
-fails('a pure room may not import a node: module', 'pure-rooms-have-no-edges', {
+fails('a pure folder may not import a node: module', 'pure-folders-have-no-edges', {
   'agent/totem/ring.ts': "import 'node:fs';\n",
 });
-fails('a rollout may not know the changes that it carries out', 'rollout-knows-no-room-above-it', {
+fails('a rollout may not know the changes that it carries out', 'rollout-knows-no-folder-above-it', {
   'agent/changes/join/join.ts': 'export const join = 1;\n',
   'agent/rollout/follower.ts': "import { join } from '../changes/join/join.ts';\nexport const follower = join;\n",
 });
-fails('the engine may not know the changes above it', 'engine-knows-no-room-above-it', {
+fails('the engine may not know the changes above it', 'engine-knows-no-folder-above-it', {
   'agent/changes/join/join.ts': 'export const join = 1;\n',
   'agent/engine/daemon.ts': "import { join } from '../changes/join/join.ts';\nexport const daemon = join;\n",
 });
@@ -80,7 +80,7 @@ fails('the host may not import an engine', 'host-speaks-to-agents-by-rpc', {
   'agent/engine/daemon.ts': 'export const daemon = 1;\n',
   'electron/host/app.ts': "import { daemon } from '../../agent/engine/daemon.ts';\nexport const app = daemon;\n",
 });
-fails('a package imported by a pure room is an edge too', 'pure-rooms-have-no-edges', {
+fails('a package imported by a pure folder is an edge too', 'pure-folders-have-no-edges', {
   'agent/tree/tree.ts': "import { z } from 'zod';\nexport const tree = z;\n",
 });
 fails('two files may not import each other, not even types', 'no-circles', {
@@ -95,7 +95,7 @@ fails('Pacemaker may not import Proxmox VE', 'proxmox-and-pacemaker-stay-apart',
   'electron/host/drivers/adopted/proxmox/ha.ts': 'export const ha = 1;\n',
   'electron/host/drivers/adopted/pacemaker/ha.ts': "import '../proxmox/ha.ts';\n",
 });
-fails('what reads a host may not know a driver', 'host-inspect-knows-no-room-above-it', {
+fails('what reads a host may not know a driver', 'host-inspect-knows-no-folder-above-it', {
   'electron/host/drivers/adopted/plan.ts': 'export const plan = 1;\n',
   'electron/host/inspect/ask.ts': "import '../drivers/adopted/plan.ts';\n",
 });
@@ -103,15 +103,15 @@ fails('a call may not choose a driver by itself', 'one-switch-picks-the-driver',
   'electron/host/drivers/agent/driver.ts': 'export const driver = 1;\n',
   'electron/host/calls/conf.ts': "import '../drivers/agent/driver.ts';\n",
 });
-fails('a store of the page may not know a screen', 'page-stores-knows-only-rooms-below-it', {
+fails('a store of the page may not know a screen', 'page-stores-knows-only-folders-below-it', {
   'renderer/guests/place.ts': 'export const place = 1;\n',
   'renderer/stores/fleet.ts': "import '../guests/place.ts';\n",
 });
-fails('folders of the page on one floor may not know each other', 'page-apply-drafts-knows-only-rooms-below-it', {
+fails('folders of the page on one floor may not know each other', 'page-apply-drafts-knows-only-folders-below-it', {
   'renderer/drafts/store.ts': 'export const store = 1;\n',
   'renderer/apply/plan.ts': "import '../drafts/store.ts';\n",
 });
-fails('a new folder of the page needs a floor', 'page-room-has-a-floor', {
+fails('a new folder of the page needs a floor', 'page-folder-has-a-floor', {
   'renderer/backups/list.ts': 'export const list = 1;\n',
   'renderer/main.ts': "import './backups/list.ts';\n",
 });

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { nextStep, steer, type Seen } from '../../../agent/rollout/decide.ts';
+import { nextStep, steer, type SeenRollout } from '../../../agent/rollout/decide.ts';
 import { newConf } from '../../../agent/conf/index.ts';
 import { joinStages } from '../../../agent/rollout/joining.ts';
-import { joiningOf, readRollout, type Answer, type Rollout, type Trial } from '../../../agent/rollout/record.ts';
+import { joiningOf, readRollout, type NodeAnswer, type Rollout, type Trial } from '../../../agent/rollout/record.ts';
 import type { ConfChange } from '../../../agent/rollout/kinds/conf-change.ts';
 
 const CHANGE: ConfChange = {
@@ -43,9 +43,9 @@ const TRIAL: Trial = {
   loaded: true,
   undone: false,
 };
-const answered = (stage: number, state: Answer['state'] = 'done', nodes = [1, 2, 3]): Map<number, Answer> =>
+const answered = (stage: number, state: NodeAnswer['state'] = 'done', nodes = [1, 2, 3]): Map<number, NodeAnswer> =>
   new Map(nodes.map((node) => [node, { id: 'r', stage, state, detail: 'as it says' }]));
-const SEEN: Seen = {
+const SEEN: SeenRollout = {
   self: 2,
   rollout: ROLLOUT,
   trial: TRIAL,
@@ -91,7 +91,7 @@ describe('a node with a file on trial', () => {
   test('waits for its turn where the nodes restart one after the other', () => {
     const stages = ROLLOUT.stages.map((stage) => (stage.name === 'load' ? { ...stage, inTurn: true } : stage));
     const seen = { ...SEEN, answers: answered(1) };
-    const at = (turn: number): Seen => ({ ...seen, rollout: { ...ROLLOUT, stages, stage: 2, turn } });
+    const at = (turn: number): SeenRollout => ({ ...seen, rollout: { ...ROLLOUT, stages, stage: 2, turn } });
     assert.equal(nextStep(at(1)).kind, 'wait');
     assert.equal(nextStep(at(2)).kind, 'carry-out');
   });
@@ -129,7 +129,7 @@ describe('a join', () => {
       })),
     });
   const change: ConfChange = { ...CHANGE, before: conf(1, 2, 3), after: conf(1, 2, 3, 4) };
-  const HERE: Seen = { ...SEEN, treeConf: change.after };
+  const HERE: SeenRollout = { ...SEEN, treeConf: change.after };
   const joining: Rollout = { ...ROLLOUT, change, stages: joinStages() };
   const late = joinStages()[3]?.withinMs ?? 0;
   const arrived = { ring: new Set([1, 2, 3, 4]), arrived: new Set([4]) };

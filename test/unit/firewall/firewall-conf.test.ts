@@ -7,7 +7,7 @@ import {
   parseFirewall,
   resolveRule,
   wouldPass,
-  type Answer,
+  type PacketVerdict,
   type Match,
 } from '../../../agent/firewall/conf/index.ts';
 
@@ -46,7 +46,7 @@ const matchesOf = (text: string): Match[] => {
 const problems = (text: string, file: Match['file'] = 'cluster.fw', cluster = text): string[] =>
   diagnoseFirewall(text, { file, cluster }).map(({ line, message, severity }) => `${severity} ${line}: ${message}`);
 
-const asked = (source: string, protocol: number, port: number | null, icmpType: number | null = null): Answer =>
+const asked = (source: string, protocol: number, port: number | null, icmpType: number | null = null): PacketVerdict =>
   wouldPass(matchesOf(CLUSTER), 'DROP', {
     direction: 'in',
     target: '10.0.0.1',

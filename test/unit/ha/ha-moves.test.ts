@@ -6,7 +6,7 @@ import { movesOf, whyNotMoved } from '../../../agent/guests/ha/moves.ts';
 import { readConfiguration } from '../../../agent/pacemaker/configuration.ts';
 import type { FencingEvent, HaNode, HaResource } from '../../../agent/pacemaker/ha-state.ts';
 import { holdsIn, holdXml, type Hold } from '../../../agent/pacemaker/holds.ts';
-import type { Seen } from '../../../agent/pacemaker/pacemaker.ts';
+import type { SeenPacemaker } from '../../../agent/pacemaker/pacemaker.ts';
 
 const resource = (vmid: number, more: Partial<HaResource> = {}): HaResource => ({
   id: `vm-${vmid}`,
@@ -39,7 +39,7 @@ const configurationWith = (...holds: readonly Hold[]) =>
     `<cib><configuration><resources><primitive id="vm-100">${holds.map(holdXml).join('')}</primitive></resources></configuration></cib>`,
   );
 
-const seen = (one: HaResource, source: HaNode['state'] = 'online', ...holds: readonly Hold[]): Seen => ({
+const seen = (one: HaResource, source: HaNode['state'] = 'online', ...holds: readonly Hold[]): SeenPacemaker => ({
   isPaused: false,
   isQuorate: true,
   rules: [],
@@ -68,7 +68,7 @@ test('a move has failed by a hold, a new failure, a stop or the death of its nod
   const move = { id: 'vm-100', name: 'vm:100', vmid: 100, from: 'pve1', to: 'pve2' };
   const old = { node: 'pve1', operation: 'migrate_to', reason: 'old', atMs: 1 };
   const before = seen(resource(100, { failures: [old] }));
-  const why = (now: Seen, idleMs = 0): string => whyNotMoved(before, now, move, idleMs) ?? 'goes on';
+  const why = (now: SeenPacemaker, idleMs = 0): string => whyNotMoved(before, now, move, idleMs) ?? 'goes on';
   assert.equal(why(before), 'goes on');
   assert.equal(why(seen(resource(100, { nodes: ['pve2'] })), 3_600_000), 'goes on');
   assert.match(why(before, 3_600_000), /has not moved to pve2: see pvecm ha status/);

@@ -1,4 +1,4 @@
-/** The maps and the rooms' READMEs name files and functions, and link to each other. Each of those must exist. */
+/** The maps and the folders' READMEs name files and functions, and link to each other. Each of those must exist. */
 import assert from 'node:assert/strict';
 import { existsSync, globSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -87,14 +87,14 @@ export async function listHostGuests({ fleet }: DriverContext, hostId: string): 
   return mergeGuests([await ask(host, [nodeOf(host)])]);
 }
 
-type Answer =
+type GuestListing =
   | { readonly ok: true; readonly guests: readonly GuestView[] }
   | { readonly ok: false; readonly why: string };
 
 /**
  * Merges the answers of the nodes. Two nodes may report a guest that migrates at this moment: then the one that runs it is right.
  */
-export function mergeGuests(answers: readonly Answer[]): ClusterGuests {
+export function mergeGuests(answers: readonly GuestListing[]): ClusterGuests {
   const found = new Map<number, GuestView>();
   for (const guest of answers.flatMap((answer) => (answer.ok ? answer.guests : []))) {
     const before = found.get(guest.vmid);
@@ -118,7 +118,7 @@ function withClones(template: GuestView, all: readonly GuestView[]): GuestView {
 
 export const nodeOf = ({ entry, report }: RemoteHost): string => report?.hostname ?? entry.name;
 
-async function ask(host: RemoteHost, nodes: readonly string[]): Promise<Answer> {
+async function ask(host: RemoteHost, nodes: readonly string[]): Promise<GuestListing> {
   const node = nodeOf(host);
   if (host.client === null) return { ok: false, why: agentUnreachable(node) };
   if (!host.client.can('guests'))

@@ -3,7 +3,7 @@ import { readGuest, usesHostProcessor, type GuestConf } from '../../../../../age
 import { isOn, readProperties } from '../../../../../agent/guests/conf/properties.ts';
 import { textOf, type Question } from '../../../../../agent/health/readers/sections.ts';
 import { ok } from '../../../../../agent/result.ts';
-import type { Seen, SeenGuest, SeenNode } from '../../../../../agent/rolling/facts.ts';
+import type { SeenCluster, SeenGuest, SeenNode } from '../../../../../agent/rolling/facts.ts';
 import type { StandbyForecast } from '../../../../../agent/rolling/ha-forecast.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
 import type { GuestView } from '../../../api.ts';
@@ -169,7 +169,7 @@ function guestOf(look: ProxmoxLook, guest: GuestView): SeenGuest {
   };
 }
 
-export function workloadsIn(look: ProxmoxLook): Pick<Seen, 'guests' | 'ha'> {
+export function workloadsIn(look: ProxmoxLook): Pick<SeenCluster, 'guests' | 'ha'> {
   const { isPaused, nodes, resources } = proxmoxHaView(look.state);
   // A request that HA has yet to take up counts as work.
   const busy = resources.map((one) =>

@@ -6,7 +6,13 @@ import {
   type Question as ShellQuestion,
 } from '../../../../../agent/health/readers/sections.ts';
 import { err, messageOf, ok, type Result } from '../../../../../agent/result.ts';
-import { sentence, type Answer, type Question, type Seen, type SeenNode } from '../../../../../agent/rolling/facts.ts';
+import {
+  sentence,
+  type InquiryReply,
+  type Question,
+  type SeenCluster,
+  type SeenNode,
+} from '../../../../../agent/rolling/facts.ts';
 import type { Fault } from '../../../../../agent/rolling/gates.ts';
 import type { Run } from '../../../../../agent/rolling/run.ts';
 import {
@@ -42,8 +48,13 @@ export interface Workloads {
   readonly listsGuests: string;
   questions(node: string): readonly ShellQuestion[];
   /** `looks` has the nodes that have answered, by name. */
-  see(looks: ReadonlyMap<string, NodeLook>): Promise<Pick<Seen, 'guests' | 'ha'> & { nodes: Map<string, SeenNode> }>;
-  ask(question: Extract<Question, { kind: 'forecast' | 'migration' | 'start' }>, node: StandbyNode): Promise<Answer>;
+  see(
+    looks: ReadonlyMap<string, NodeLook>,
+  ): Promise<Pick<SeenCluster, 'guests' | 'ha'> & { nodes: Map<string, SeenNode> }>;
+  ask(
+    question: Extract<Question, { kind: 'forecast' | 'migration' | 'start' }>,
+    node: StandbyNode,
+  ): Promise<InquiryReply>;
   standby(node: StandbyNode, isOn: boolean): Promise<void>;
   /** Resolves to false when the outcome is unknown, or nothing was done. */
   act(action: OwnAction, run: RunLocked): Promise<boolean>;
@@ -65,7 +76,7 @@ export class AdoptedEdge implements RollingEdge {
     [this.#fleet, this.#clusterId, this.#workloads] = [fleet, clusterId, workloads];
   }
 
-  async look(led?: Run): Promise<Seen> {
+  async look(led?: Run): Promise<SeenCluster> {
     const asked = this.#members.map(async ({ name }) => [name, await this.#lookAt(name, led)] as const);
     const looks = await Promise.all(asked);
     const good = new Map(looks.flatMap(([name, look]) => (look.ok ? [[name, look.value] as const] : [])));
@@ -100,7 +111,7 @@ export class AdoptedEdge implements RollingEdge {
     }
   }
 
-  async ask(question: Question): Promise<Answer> {
+  async ask(question: Question): Promise<InquiryReply> {
     switch (question.kind) {
       case 'checkup':
         return ok(await checkCluster(this.#fleet, this.#clusterId));
