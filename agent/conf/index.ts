@@ -17,7 +17,7 @@ export { deviceOf, fitExpectedVotes, fitVotes, hasHalves, restingHost, withDevic
 export { consequencesOf, type Consequence } from './consequences/consequences.ts';
 export { diagnose, syntaxErrorOf } from './diagnose.ts';
 export type { ConfFacts } from './facts.ts';
-export { quorumWithout } from '../quorum/of-file.ts';
+export { quorumWithout } from './voting.ts';
 export {
   completions,
   foldings,

@@ -8,7 +8,7 @@ import { fitExpectedVotes, raiseConfigVersion, setNodeKey } from '../../conf/ind
 import { listed } from '../../conf/named-node.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { listedNodes } from '../../engine/settings.ts';
-import { couldBothHaveQuorum } from '../../quorum/two-quorums.ts';
+import { couldBothHaveQuorum } from '../../conf/two-quorums.ts';
 import { ConfChanged, modelOf } from '../../node/conf-write.ts';
 import type { Clock, TreeAccess } from '../../node/node.ts';
 import type { Look } from '../../rollout/follower.ts';

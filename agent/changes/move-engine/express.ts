@@ -10,7 +10,7 @@ import {
   rrpToKnet,
   setValue,
 } from '../../conf/index.ts';
-import { twoQuorumsOf } from '../../quorum/two-quorums.ts';
+import { twoQuorumsOf } from '../../conf/two-quorums.ts';
 import { err, ok, type Result } from '../../result.ts';
 import { isEncrypted } from '../../node/conf-write.ts';
 

@@ -1,5 +1,5 @@
 /** Says what a corosync.conf means for its cluster, and what an edit changes about that. The editor, the apply and the commands show it. */
-import { votingOf } from '../../quorum/of-file.ts';
+import { votingOf } from '../voting.ts';
 import { visibleText } from '../../visible-text.ts';
 import { collector, parses } from '../diagnose.ts';
 import { editOf, placeOfChange, type Edit } from '../difference.ts';

@@ -1,7 +1,7 @@
 /** The topics of quorum: the nodes that may fail, and the votes that are needed. */
 import { counted } from '../../counted.ts';
 import { afterFailures, survivableAtOnce, survivableFailures } from '../../quorum/failures.ts';
-import { votingOf, type Voting } from '../../quorum/of-file.ts';
+import { votingOf, type Voting } from '../voting.ts';
 import { changesVotes } from '../difference.ts';
 import { model } from '../model.ts';
 import { listed } from '../named-node.ts';

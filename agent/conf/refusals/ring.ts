@@ -1,6 +1,6 @@
 /** Refuses a file that would cut a running node off, or cost the quorum. */
 import { loweredVotes, mayGoOnElsewhere } from '../../quorum/absent-votes.ts';
-import { twoQuorumsOf } from '../../quorum/two-quorums.ts';
+import { twoQuorumsOf } from '../two-quorums.ts';
 import { quote, quoteAll } from '../../shell-word.ts';
 import { changesVotes } from '../difference.ts';
 import type { KnownRing } from '../facts.ts';

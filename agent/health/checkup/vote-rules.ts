@@ -2,7 +2,7 @@
 import { BUNDLED } from '../../conf/engines.ts';
 import { model, parse } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
-import { twoQuorumsOf } from '../../quorum/two-quorums.ts';
+import { twoQuorumsOf } from '../../conf/two-quorums.ts';
 import { finding, type Finding } from '../finding.ts';
 import { nameIn, verbFor, type CheckupFacts, type CheckupRule } from './facts.ts';
 

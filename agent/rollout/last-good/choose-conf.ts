@@ -13,7 +13,7 @@
  */
 import { dialectOfEngine } from '../../conf/engines.ts';
 import { model, parse, plannedChanges } from '../../conf/index.ts';
-import { couldBothHaveQuorum } from '../../quorum/two-quorums.ts';
+import { couldBothHaveQuorum } from '../../conf/two-quorums.ts';
 import type { ConfRecord, ProvenConf, RefusedConf } from '../../node/conf-record.ts';
 import { deadlineIn, timeLeft, type Instant } from '../../os/stored-deadline.ts';
 

@@ -5,7 +5,7 @@
  * for quorum. Pure.
  */
 import { model, parse } from '../../conf/index.ts';
-import { couldHaveQuorum } from '../../quorum/two-quorums.ts';
+import { couldHaveQuorum } from '../../conf/two-quorums.ts';
 import type { News } from '../news/news.ts';
 import { isConfirmed, mayReturnTo, olderThan, type Fault } from './choose-conf.ts';
 import type { ConfRecord } from '../../node/conf-record.ts';

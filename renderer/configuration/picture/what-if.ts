@@ -1,5 +1,5 @@
 /** Says what would happen to the cluster of a file if some of its nodes and a link failed together. Pure. */
-import { votingOf, type Reader } from '../../../agent/quorum/of-file.ts';
+import { votingOf, type Reader } from '../../../agent/conf/voting.ts';
 import { partAfter } from '../../../agent/quorum/part-after.ts';
 import type { DraftRing } from './draft-ring.ts';
 

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { consequencesOf, model, parse, quorumWithout } from '../../../agent/conf/index.ts';
 import { afterFailures } from '../../../agent/quorum/failures.ts';
-import { twoQuorumsOf } from '../../../agent/quorum/two-quorums.ts';
+import { twoQuorumsOf } from '../../../agent/conf/two-quorums.ts';
 import { CorosyncLab, missing, type Shown } from './quorum-corosync-lab.ts';
 
 const skip =

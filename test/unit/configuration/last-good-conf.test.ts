@@ -20,7 +20,7 @@ import { trialDisk } from '../../../agent/rollout/trial-disk.ts';
 import { model, newConf, parse, setConfigVersion, setValue } from '../../../agent/conf/index.ts';
 import { nodeLayout } from '../../../agent/os/layout.ts';
 import { localConf } from '../../../agent/os/local-conf.ts';
-import { couldBothHaveQuorum } from '../../../agent/quorum/two-quorums.ts';
+import { couldBothHaveQuorum } from '../../../agent/conf/two-quorums.ts';
 import { instantAt } from './instants.ts';
 import { preferEngine } from '../../../agent/os/engine-preference.ts';
 

@@ -13,7 +13,7 @@ import {
   setValue,
   withDevice,
 } from '../../../agent/conf/index.ts';
-import { twoQuorumsOf } from '../../../agent/quorum/two-quorums.ts';
+import { twoQuorumsOf } from '../../../agent/conf/two-quorums.ts';
 import type { Result } from '../../../agent/result.ts';
 import { checkVotes } from '../../../electron/host/drivers/adopted/proxmox/join-rules.ts';
 

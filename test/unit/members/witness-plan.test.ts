@@ -4,7 +4,7 @@ import type { ClusterView } from '../../../electron/host/api.ts';
 import { model, newConf, parse, withDevice } from '../../../agent/conf/index.ts';
 import type { EngineStatus } from '../../../agent/engine/engine.ts';
 import { withWitness } from '../../../agent/changes/witness/plan.ts';
-import { couldBothHaveQuorum } from '../../../agent/quorum/two-quorums.ts';
+import { couldBothHaveQuorum } from '../../../agent/conf/two-quorums.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 import { whyWitness, witnessWords } from '../../../renderer/words/witness-words.ts';
 

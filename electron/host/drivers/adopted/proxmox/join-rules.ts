@@ -2,7 +2,7 @@
  * Checks the rules that Proxmox VE applies before its cluster gets a node: `assert_joinable` in PVE/Cluster/Setup.pm, `addnode`
  * in PVE/API2/ClusterConfig.pm, `verify_conf` in PVE/Corosync.pm, `qdevice` in PVE/CLI/pvecm.pm, and pvecm(1).
  */
-import { twoQuorumsOf } from '../../../../../agent/quorum/two-quorums.ts';
+import { twoQuorumsOf } from '../../../../../agent/conf/two-quorums.ts';
 import { model, parse } from '../../../../../agent/conf/index.ts';
 import { proxmoxName } from '../../../../../agent/conf/named-node.ts';
 import { quote } from '../../../../../agent/shell-word.ts';

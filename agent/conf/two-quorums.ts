@@ -2,9 +2,9 @@
  * Whether one corosync.conf, or two versions of it, could give quorum to two groups of nodes that share no node. A node may return to
  * an older version only if that is impossible; otherwise both groups could write to their trees.
  */
-import type { CorosyncConf } from '../conf/model.ts';
-import type { Dialect } from '../conf/rules/report.ts';
-import { votingOf } from './of-file.ts';
+import type { CorosyncConf } from './model.ts';
+import type { Dialect } from './rules/report.ts';
+import { votingOf } from './voting.ts';
 
 /** `returning`: the version that a restarting node uses. `running`: the version that other nodes may be running. */
 export function couldBothHaveQuorum(returning: CorosyncConf, running: CorosyncConf): boolean {

@@ -1,12 +1,12 @@
 /** The votes of the cluster that a corosync.conf makes, when all its nodes have met. */
-import { BUNDLED } from '../conf/engines.ts';
-import { model, type CorosyncConf } from '../conf/model.ts';
-import { MAX_NODES } from '../conf/rules/limits.ts';
-import type { Dialect } from '../conf/rules/report.ts';
-import { parse } from '../conf/syntax.ts';
+import { BUNDLED } from './engines.ts';
+import { model, type CorosyncConf } from './model.ts';
+import { MAX_NODES } from './rules/limits.ts';
+import type { Dialect } from './rules/report.ts';
+import { parse } from './syntax.ts';
 import type { NodeId } from '../totem/ids.ts';
-import { afterFailures, decidingOn, type Deciding, type Voter, type Votes } from './failures.ts';
-import { quorumSettingsOf, rulesOf, type TieBreaker } from './settings.ts';
+import { afterFailures, decidingOn, type Deciding, type Voter, type Votes } from '../quorum/failures.ts';
+import { quorumSettingsOf, rulesOf, type TieBreaker } from '../quorum/settings.ts';
 
 export interface Reader {
   readonly dialect: Dialect;
