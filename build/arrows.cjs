@@ -2,10 +2,19 @@
  * The rules of `npm run check:arrows` (dependency-cruiser). Imports point one way: from renderer to the types of electron/host,
  * from there to the types of agent/rpc, and inside the agent from cli and rpc over the `floors` below to the pure folders.
  */
-const pure =
-  '^agent/(ceph|conf|firewall|health|incidents|may-stop|quorum|rolling|support-report|totem|tree|replica|updates)/';
-const pureAndShared =
-  '^agent/((ceph|conf|firewall|health|incidents|may-stop|quorum|rolling|support-report|totem|tree|replica|updates)/|(counted|result|secret-path|shell-word|visible-text)\\.ts$)';
+
+/** The pure folders of the agent. Each may import those after it, and none beside it. */
+const pureFloors = [
+  'rolling|support-report',
+  'may-stop|incidents',
+  'ceph|updates',
+  'health|firewall',
+  'conf|replica',
+  'quorum|tree',
+  'totem',
+];
+const pure = `^agent/(${pureFloors.join('|')})/`;
+const pureAndShared = `${pure}|^agent/(counted|result|secret-path|shell-word|visible-text)\\.ts$`;
 
 /** The folders of the agent that do I/O. Each may import those after it. */
 const floors = [
@@ -69,6 +78,26 @@ module.exports = {
           '^node_modules/(zod|ipaddr\\.js|node-diff3|modern-tar|fflate|fzstd|xz-decompress|@openpgp/unbzip2-stream)/',
         ],
       },
+    ),
+    ...pureFloors.map((folder, floor) =>
+      forbid(
+        `pure-${folder.replaceAll('|', '-')}-knows-only-folders-below-it`,
+        'Each pure folder imports only pure folders below it.',
+        { path: `^agent/(${folder})/` },
+        { path: pure, pathNot: `^agent/(${['$1', ...pureFloors.slice(floor + 1)].join('|')})/` },
+      ),
+    ),
+    forbid(
+      'os-knows-no-procedure',
+      'The lowest folder may use the pure readers and languages, but nothing that is built on the findings.',
+      { path: '^agent/os/' },
+      { path: `^agent/(${pureFloors.slice(0, pureFloors.indexOf('health|firewall')).join('|')})/` },
+    ),
+    forbid(
+      'agent-folder-has-a-floor',
+      'A new folder of the agent needs a place in floors or in pureFloors.',
+      { path: '^(agent|electron|renderer)/' },
+      { path: '^agent/[^/]+/.*\\.ts$', pathNot: `^agent/(${[...floors, ...pureFloors].join('|')})/` },
     ),
     ...floors
       .slice(1)
@@ -198,6 +227,8 @@ module.exports = {
           '^agent/tree/folder-order\\.ts$',
           // The desktop inspects a host before it uploads the agent.
           '^agent/os/(engine-preference|foreign-software|json-lines|process-state|sudo|witness-host)\\.ts$',
+          // The app reboots a node without systemd by the same program as the agent.
+          '^agent/os/reboot-program\\.ts$',
           '^agent/(counted|inferred|procedure|result|shell-word|visible-text)\\.ts$',
         ],
       },

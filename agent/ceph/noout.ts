@@ -4,6 +4,7 @@
  * the flag back after a crash, and an administrator's flag is never taken for ours.
  */
 import * as z from 'zod/mini';
+import type { LeftFlag } from '../health/checkup/facts.ts';
 import { ASK_MAPS, ASK_OSDS, idsOf, ownDaemons, readOsdMap, tracesIn, type OsdMap } from './maps.ts';
 import { call, cephScript, NoAnswer, orUnknown, Output, runCeph, type CephAnswer, type RootShell } from './script.ts';
 
@@ -125,13 +126,6 @@ export const takeBackNoout = (
 /** The question of a check-up. It makes a single call while no flag is set. */
 export const leftFlagsScript = (seconds: number): string =>
   cephScript([ASK_OSDS, 'case $said in *noout*) ;; *) exit 0 ;; esac', ASK_TREE, ASK_OWNERS, ASK_TIME], seconds);
-
-export interface LeftFlag {
-  /** A bucket, a device class or an OSD; null for the whole cluster. */
-  readonly target: string | null;
-  /** The node for whose maintenance a run of ours has set it; null when somebody else has. */
-  readonly setFor: string | null;
-}
 
 /** The flags whose OSDs are all up, apart from those that are out anyway. Throws an Error with a sentence when Ceph has not answered. */
 export function readLeftFlags(printed: string): LeftFlag[] {

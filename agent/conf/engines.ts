@@ -1,12 +1,8 @@
-/** The two membership engines, and the dialect of corosync.conf that each one reads. */
+/** The names of the two membership engines, and the dialect of corosync.conf that each one reads. */
+import { BUNDLED, ENGINES, type EngineKind } from '../quorum/engine-kind.ts';
 import type { Dialect } from './rules/report.ts';
 
-/** Files, packets and `--json` of all releases call the bundled engine after its protocol, so this value stays. */
-export const BUNDLED = 'totem';
-
-export const ENGINES = [BUNDLED, 'corosync'] as const;
-
-export type EngineKind = (typeof ENGINES)[number];
+export { BUNDLED, ENGINES, type EngineKind };
 
 export const ENGINE_NAMES: Readonly<Record<EngineKind, string>> = {
   [BUNDLED]: 'the bundled engine',

@@ -10,7 +10,7 @@ import { quorumSettingsOf, rulesOf, type TieBreaker } from '../quorum/settings.t
 
 export interface Reader {
   readonly dialect: Dialect;
-  /** The nodes have our agent, whose /etc/pve needs more than Corosync's quorum (tree-votes.ts). */
+  /** The nodes have our agent, whose /etc/pve needs more than Corosync's quorum (quorum/tree-votes.ts). */
   readonly hasTree: boolean;
 }
 

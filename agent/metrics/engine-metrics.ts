@@ -3,8 +3,9 @@
  * ha_cluster_exporter (its doc/metrics.md). Pure.
  */
 import type { EngineStatus } from '../engine/engine.ts';
-import type { LinkReading, PathReading } from '../health/link-history/reading.ts';
+import type { LinkReading } from '../health/link-history/reading.ts';
 import { formatRingId } from '../totem/ids.ts';
+import type { PathReading } from '../totem/links/path-reading.ts';
 import { counter, gauge, type Labels, type Metric, type Sample } from './text-format.ts';
 
 export function engineMetrics(status: EngineStatus, reading: LinkReading | null): Metric[] {

@@ -5,8 +5,8 @@
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeNewFile } from './durable-file.ts';
-import { CANNOT_REBOOT, REBOOT_PROGRAM } from '../rolling/scripts.ts';
 import type { NodeLayout } from './layout.ts';
+import { CANNOT_REBOOT, REBOOT_PROGRAM } from './reboot-program.ts';
 import { failureOf, ProgramError, tryProgram } from './run-program.ts';
 import { underSystemd } from './services.ts';
 

@@ -1,5 +1,5 @@
 /** Computes what failures of nodes would do to the quorum of the cluster as it is now. */
-import { BUNDLED, type EngineKind } from '../conf/engines.ts';
+import { BUNDLED, type EngineKind } from './engine-kind.ts';
 
 export interface Voter {
   readonly nodeId: number;

@@ -1,5 +1,5 @@
 /** Decides which part of a ring goes on when some of its members are gone, also where the others do not all reach each other. */
-import { BUNDLED } from '../conf/engines.ts';
+import { BUNDLED } from './engine-kind.ts';
 import { afterFailures, type Deciding } from './failures.ts';
 
 type Ring = Parameters<typeof afterFailures>[1];

@@ -6,7 +6,7 @@
  * each other: to both nodes with two_node, and to the rest that last_man_standing or allow_downscale leaves. There the tree
  * needs more: a majority of all votes of the nodelist, or exactly half of them with the node that breaks ties.
  */
-import { BUNDLED, type EngineKind } from '../conf/engines.ts';
+import { BUNDLED, type EngineKind } from './engine-kind.ts';
 import { counted } from '../counted.ts';
 interface Counted {
   readonly quorate: boolean;

@@ -22,10 +22,6 @@ export interface Shells {
   run(node: string, script: string, timeoutMs: number): Promise<string>;
 }
 
-/** The administrator of a node without systemd may put a program here, which begins a reboot and ends. */
-export const REBOOT_PROGRAM = '/etc/ringmaster/reboot';
-export const CANNOT_REBOOT = `it has neither systemd nor the program ${REBOOT_PROGRAM}`;
-
 /** incidents/signs/ringmaster.ts tells the reboot as maintenance by this line of the node's log. */
 export const rebootLine = (node: string, { author, kind }: Pick<Run, 'author' | 'kind'>): string =>
   `${node} reboots for the rolling ${kind} of ${author}`;

@@ -1,4 +1,5 @@
 /** A look at the software of a node: versions, kernels, and the updates that its package lists offer. It changes nothing. */
+import type { Versions } from '../health/checkup/facts.ts';
 import { textOf } from '../health/readers/sections.ts';
 import { err, ok, type Result } from '../result.ts';
 import {
@@ -21,7 +22,6 @@ import {
   readVersions,
   VERSIONS_SCRIPT,
   type Kernel,
-  type Versions,
 } from './versions.ts';
 
 interface Waiting {

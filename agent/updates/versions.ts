@@ -1,4 +1,5 @@
 /** The kernels of a node and the versions of its programs. The questions are cheap, so the check-up asks them too. */
+import type { Versions } from '../health/checkup/facts.ts';
 import { MANAGER_SHELL } from './node-shell.ts';
 
 /** Prints a line for each program that is installed, with its name first. */
@@ -14,11 +15,6 @@ export const MANAGER_VERSIONS_SCRIPT = `exec 2>/dev/null
 pacemakerd --version | sed -n 's/^Pacemaker \\([0-9][^ ]*\\).*/pacemaker \\1/p'
 pveversion | sed -n 's|^pve-manager/\\([^/ ]*\\).*|proxmox \\1|p'
 exit 0`;
-
-/** Null stands for a program that is not installed, or did not answer. */
-export type Versions = Readonly<
-  Record<'kernel' | 'system' | 'corosync' | 'qemu' | 'pacemaker' | 'proxmox', string | null>
->;
 
 const valuesOf = (printed: string, name: string): string[] =>
   printed.split('\n').flatMap((line) => (line.startsWith(`${name} `) ? line.slice(name.length).trim() || [] : []));

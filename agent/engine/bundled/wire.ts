@@ -2,7 +2,6 @@
  * Connects the ring to the network: Mesh chooses the links for a packet, Security seals it, and it leaves through the
  * sockets. Packets of one turn are sent together.
  */
-import type { PathReading } from '../../health/link-history/reading.ts';
 import { performance } from 'node:perf_hooks';
 import { isIP } from 'node:net';
 import { networkAddresses, type NetworkAddress } from '../../os/network-addresses.ts';
@@ -10,6 +9,7 @@ import type { NodeId } from '../../totem/ids.ts';
 import type { Detour } from '../../totem/links/detours.ts';
 import type { LinkEffect, LinksConfig, PathStatus } from '../../totem/links/link-types.ts';
 import { Mesh, type Copy, type MeshEffect } from '../../totem/links/mesh.ts';
+import type { PathReading } from '../../totem/links/path-reading.ts';
 import { isRingPacket } from '../../totem/packet.ts';
 import type { ClusterKey } from '../../totem/security/cluster-key.ts';
 import { envelopeBytes, splitDatagrams } from '../../totem/security/envelope.ts';

@@ -1,8 +1,6 @@
 /** The facts that a check-up adds to those of the live view. agent/inspect/checkup collects them with a shell on each node. */
-import type { LeftFlag } from '../../ceph/noout.ts';
 import type { MigrationSetting } from '../../conf/datacenter.ts';
 import type { Result } from '../../result.ts';
-import type { Versions } from '../../updates/versions.ts';
 import type { ClusterFacts } from '../cluster/facts.ts';
 import type { LinkEnd } from '../cluster/flaps.ts';
 import type { RetransmitCount } from '../cluster/retransmits.ts';
@@ -11,6 +9,19 @@ import type { DiskFacts } from '../node/facts.ts';
 import type { InterfaceAddress } from '../readers/machine-questions.ts';
 import type { Pause } from '../readers/read-cmap.ts';
 import type { VmNeeds, VmSupport } from '../readers/vm-support.ts';
+
+/** Null stands for a program that is not installed, or did not answer. */
+export type Versions = Readonly<
+  Record<'kernel' | 'system' | 'corosync' | 'qemu' | 'pacemaker' | 'proxmox', string | null>
+>;
+
+/** A flag `noout` of Ceph that is set although its OSDs are up. */
+export interface LeftFlag {
+  /** A bucket, a device class or an OSD; null for the whole cluster. */
+  readonly target: string | null;
+  /** The node for whose maintenance a run of ours has set it; null when somebody else has. */
+  readonly setFor: string | null;
+}
 
 export interface NetworkInterface {
   readonly name: string;

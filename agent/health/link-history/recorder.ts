@@ -1,5 +1,6 @@
 /** Turns the readings of an engine into rows. The agent runs it on each node, and the app for nodes that keep no history. */
-import type { LinkReading, PathReading } from './reading.ts';
+import type { PathReading } from '../../totem/links/path-reading.ts';
+import type { LinkReading } from './reading.ts';
 import { ROW_FORMAT, rowMsFor, type LoadCell, type PathCell, type Row } from './row.ts';
 
 export interface ReadingTime {

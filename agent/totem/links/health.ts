@@ -4,8 +4,8 @@
  *
  * Names and defaults are knet's (corosync.conf(5): knet_ping_interval, knet_ping_timeout, knet_pong_count).
  */
-import type { PathReading } from '../../health/link-history/reading.ts';
 import type { HealthTimes, LinkState } from './link-types.ts';
+import type { PathReading } from './path-reading.ts';
 
 /** Weight of a new measurement in the smoothed round trip, as in TCP (RFC 6298, section 2). */
 const SMOOTHING = 1 / 8;

@@ -5,7 +5,6 @@
  * The ring above sends to nodes; the sockets below send over links. Totem's redundant rings (Koch, Moser, Melliar-Smith 2002)
  * and knet's links differ only in the rule which links carry a copy.
  */
-import type { PathReading } from '../../health/link-history/reading.ts';
 import { slowdownFor } from '../crowd.ts';
 import type { NodeId } from '../ids.ts';
 import { LinkHealth } from './health.ts';
@@ -13,6 +12,7 @@ import { Lag } from './lag.ts';
 import type { LinkConfig, LinkEffect, LinksConfig, LinkTimes, PathStatus, Way } from './link-types.ts';
 import { MulticastCheck } from './multicast-check.ts';
 import { PathMtu } from './path-mtu.ts';
+import type { PathReading } from './path-reading.ts';
 import { decodeProbe, encodeProbe, MIN_ASK_SIZE } from './probe.ts';
 import { Routes, type Candidate } from './routes.ts';
 

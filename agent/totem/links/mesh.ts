@@ -2,7 +2,6 @@
  * The paths from this node to all others, as a state machine without clock or socket: the links of each node, and detours
  * through other nodes where no link works. The ring above sees neither, and keeps its members while any path is left.
  */
-import type { PathReading } from '../../health/link-history/reading.ts';
 import type { NodeId } from '../ids.ts';
 import {
   CARRIED_OVERHEAD,
@@ -15,6 +14,7 @@ import {
 import { Detours, MAX_HOPS, type Detour } from './detours.ts';
 import type { LinkEffect, LinksConfig, PathStatus, Way } from './link-types.ts';
 import { Links } from './links.ts';
+import type { PathReading } from './path-reading.ts';
 
 /** A payload for the receivers of one datagram. */
 export interface Copy {

@@ -6,7 +6,7 @@ import { memfs } from 'memfs';
 import { LEVELS } from '../../../agent/health/readers/vm-support.ts';
 import { AGENT_PROGRAM } from '../../../agent/os/engine-preference.ts';
 import { nodeLayout } from '../../../agent/os/layout.ts';
-import { REBOOT_PROGRAM } from '../../../agent/rolling/scripts.ts';
+import { REBOOT_PROGRAM } from '../../../agent/os/reboot-program.ts';
 import type { NodeId } from '../../../agent/totem/ids.ts';
 import { keyOf, MTU, PREFIX, type Accept, type Cabling, type Receive, type Station } from '../cabling.ts';
 import type { Clock } from '../clock.ts';

@@ -49,6 +49,8 @@ const fails = (name: string, rule: string, files: Record<string, string>): void 
 test('imports along the arrows pass', () => {
   const { code, report } = arrows({
     'agent/totem/ring.ts': 'export const ring = 1;\n',
+    'agent/quorum/votes.ts': "import '../totem/ring.ts';\n",
+    'agent/conf/voting.ts': "import '../quorum/votes.ts';\n",
     'agent/engine/daemon.ts':
       "import { ring } from '../totem/ring.ts';\nimport 'node:dgram';\nexport const daemon = ring;\n",
     'agent/changes/join/join.ts': "import { daemon } from '../../engine/daemon.ts';\nexport const join = daemon;\n",
@@ -59,6 +61,22 @@ test('imports along the arrows pass', () => {
 
 fails('a pure folder may not import a node: module', 'pure-folders-have-no-edges', {
   'agent/totem/ring.ts': "import 'node:fs';\n",
+});
+fails('a pure folder may not take a type from one above it', 'pure-totem-knows-only-folders-below-it', {
+  'agent/health/reading.ts': 'export type Reading = number;\n',
+  'agent/totem/links.ts': "import type { Reading } from '../health/reading.ts';\nexport type Links = Reading[];\n",
+});
+fails('pure folders on one floor may not know each other', 'pure-ceph-updates-knows-only-folders-below-it', {
+  'agent/ceph/maps.ts': 'export const maps = 1;\n',
+  'agent/updates/upgrade.ts': "import '../ceph/maps.ts';\n",
+});
+fails('os may not know the rolling update', 'os-knows-no-procedure', {
+  'agent/rolling/scripts.ts': 'export const scripts = 1;\n',
+  'agent/os/reboot.ts': "import '../rolling/scripts.ts';\n",
+});
+fails('a new folder of the agent needs a floor', 'agent-folder-has-a-floor', {
+  'agent/backups/list.ts': 'export const list = 1;\n',
+  'agent/cli/main.ts': "import '../backups/list.ts';\n",
 });
 fails('a rollout may not know the changes that it carries out', 'rollout-knows-no-folder-above-it', {
   'agent/changes/join/join.ts': 'export const join = 1;\n',

@@ -1,9 +1,10 @@
 /** The scripts of a rolling update or reboot that are the same on every node without our agent. They write to /run only. Pure. */
 import { textOf, type Answer, type Question } from '../../../../../agent/health/readers/sections.ts';
+import { CANNOT_REBOOT, REBOOT_PROGRAM } from '../../../../../agent/os/reboot-program.ts';
 import { err, ok, type Result } from '../../../../../agent/result.ts';
 import type { SeenNode } from '../../../../../agent/rolling/facts.ts';
 import type { Run } from '../../../../../agent/rolling/run.ts';
-import { CANNOT_REBOOT, REBOOT_PROGRAM, rebootLine } from '../../../../../agent/rolling/scripts.ts';
+import { rebootLine } from '../../../../../agent/rolling/scripts.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
 import { visibleLine } from '../../../../../agent/visible-text.ts';
 import { BOOT_ID_SCRIPT, INSTALLERS_SHELL } from '../../../../../agent/updates/node-shell.ts';
