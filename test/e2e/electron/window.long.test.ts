@@ -24,15 +24,12 @@ import { versionOf } from '../../../build/project.ts';
 import { DESKTOP } from '../../../build/test-run/prepare.ts';
 import type { LabStatus } from '../../../electron/lab/lab.ts';
 import { lab, project, runOnNode } from '../app.ts';
-import { buildPackagedApp } from '../packaged-app.ts';
+import { buildPackagedApp, whyNoPackagedApp } from '../packaged-app.ts';
 import { isRoot, openDesktop } from '../real-window.ts';
 import type { AppWindow, AskPanel, Desktop } from '../real-window.ts';
 
 const missing = await ensurePackages('the window', DESKTOP);
-const skip =
-  process.arch !== 'x64'
-    ? 'the Electron for tests runs on x64 only'
-    : missing.length > 0 && `not installed: ${missing.join(', ')}`;
+const skip = missing.length > 0 ? `not installed: ${missing.join(', ')}` : await whyNoPackagedApp();
 
 const folder = mkdtempSync(join(tmpdir(), 'ringmaster-packaged-'));
 process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
