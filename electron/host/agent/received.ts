@@ -25,6 +25,14 @@ export class LimitExceeded extends Error {
   override readonly name = 'LimitExceeded';
 }
 
+/** Falls back to the last value after an error, unless the host exceeded a limit. */
+export const unlessLimitExceeded =
+  <T>(before: T) =>
+  (error: unknown): T => {
+    if (error instanceof LimitExceeded) throw error;
+    return before;
+  };
+
 const MAX_TEXT_LENGTH = 100_000;
 const MAX_LIST_LENGTH = 10_000;
 /** The sum of all fields, list entries and characters. */

@@ -135,8 +135,10 @@ export class Fleet {
       this.#stale = false;
       const hostsNow = [...this.#hosts.values()];
       const demo = this.demos.present?.name;
-      const reports = hostsNow.flatMap(({ id, adopted: inspection, answers, lab, report, reportedMs, heardMs }) =>
-        report === null ? [] : [{ hostId: id, reachable: answers, lab, demo, report, reportedMs, heardMs, inspection }],
+      const reports = hostsNow.flatMap(({ id, adopted: inspection, answers, lab, report, reportedMs, vouchedMs }) =>
+        report === null
+          ? []
+          : [{ hostId: id, reachable: answers, lab, demo, report, reportedMs, heardMs: vouchedMs, inspection }],
       );
       const hosts = hostsNow.map((host) => ({
         id: host.id,

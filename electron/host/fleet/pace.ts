@@ -37,30 +37,44 @@ export const paceOf = (window: Window): Pace => (window.isUnwatched() ? UNWATCHE
 export class AgentPulse {
   readonly #client: Pick<AgentClient, 'can' | 'hello' | 'reportEvery'>;
   readonly #window: Window;
-  readonly #quietMs: () => number;
   #pace = WATCHED;
   #paceBefore = WATCHED;
   #timer: NodeJS.Timeout;
+  /** The date of the next beat. After it the app is not running: it is paused, starved or asleep. */
+  #dueMs = Date.now() + WATCHED.askEveryMs;
+  /** The agent's quiet at its last word or at the last beat, and the date of that. */
+  #counted = { quietMs: 0, atMs: Date.now() };
 
-  /** `quietMs` gives the time since the agent's last word. */
-  constructor(client: Pick<AgentClient, 'can' | 'hello' | 'reportEvery'>, window: Window, quietMs: () => number) {
-    [this.#client, this.#window, this.#quietMs] = [client, window, quietMs];
+  constructor(client: Pick<AgentClient, 'can' | 'hello' | 'reportEvery'>, window: Window) {
+    this.#client = client;
+    this.#window = window;
     this.#timer = setTimeout(() => this.beat(), WATCHED.askEveryMs);
+  }
+
+  /** The time since the agent's last word, without the times in which the app could neither ask nor hear. */
+  get quietMs(): number {
+    return this.#counted.quietMs + Math.max(0, Math.min(Date.now(), this.#dueMs) - this.#counted.atMs);
   }
 
   /** The longer limit of a hidden window holds for one more beat, in which the agent can answer. */
   get isSilent(): boolean {
-    return this.#quietMs() > Math.max(this.#pace.silentMs, this.#paceBefore.silentMs);
+    return this.quietMs > Math.max(this.#pace.silentMs, this.#paceBefore.silentMs);
+  }
+
+  heard(): void {
+    this.#counted = { quietMs: 0, atMs: Date.now() };
   }
 
   beat(): void {
     clearTimeout(this.#timer);
     [this.#paceBefore, this.#pace] = [this.#pace, paceOf(this.#window)];
     const { askAfterMs, askEveryMs, reportMs } = this.#pace;
+    this.#counted = { quietMs: this.quietMs, atMs: Date.now() };
+    this.#dueMs = Date.now() + askEveryMs;
     const ignore = (): void => undefined;
     if (this.#pace !== this.#paceBefore && this.#client.can('reportEvery'))
       this.#client.reportEvery(reportMs).catch(ignore);
-    else if (this.#quietMs() >= askAfterMs) this.#client.hello().catch(ignore);
+    else if (this.quietMs >= askAfterMs) this.#client.hello().catch(ignore);
     this.#timer = setTimeout(() => this.beat(), askEveryMs);
   }
 

@@ -26,7 +26,7 @@ import {
   whyNotRemove,
 } from '../agent/bootstrap.ts';
 import { openAgent, type AgentClient } from '../agent/client.ts';
-import { LimitExceeded, sanitized, parseReport } from '../agent/received.ts';
+import { LimitExceeded, sanitized, parseReport, unlessLimitExceeded } from '../agent/received.ts';
 import { openConnection, type ConnectFailure, type ConnectOptions, type SshConnection } from '../ssh/connection.ts';
 import type { RememberedSecrets } from '../ssh/remembered-secrets.ts';
 import { type Secrets, sameQuestion } from '../ssh/credentials.ts';
@@ -157,9 +157,14 @@ export class RemoteHost {
     return this.#client !== null && this.connection.kind === 'connected' && !this.silent;
   }
 
-  /** The connection is open, but the agent does not answer: the host or the network hangs. */
+  /** The connection is open, but the agent does not answer: the host or the network hangs. A simulated one never does. */
   get silent(): boolean {
-    return this.#client !== null && this.#pulse?.isSilent === true;
+    return this.#client !== null && !this.simulated && this.#pulse?.isSilent === true;
+  }
+
+  /** The date by which its report ages. A pause of the app or of the demo does not make the report of a reachable agent old. */
+  get vouchedMs(): number {
+    return this.reachable ? Date.now() - (this.simulated ? 0 : (this.#pulse?.quietMs ?? 0)) : this.heardMs;
   }
 
   /** There is no agent, but Corosync answers. */
@@ -458,9 +463,12 @@ export class RemoteHost {
         step: (operation, step) => events.step(operation, step),
         treeChanged: (path) => events.treeChanged(path),
       },
-      () => (this.heardMs = Date.now()),
+      () => {
+        this.heardMs = Date.now();
+        this.#pulse?.heard();
+      },
     );
-    this.#pulse = new AgentPulse(client, this.#options, () => Date.now() - this.heardMs);
+    this.#pulse = new AgentPulse(client, this.#options);
     try {
       const report = await client.watch();
       this.#client = client;
@@ -541,11 +549,3 @@ export class RemoteHost {
 
 const reasonIn = (failure: ConnectFailure): string =>
   'reason' in failure ? failure.reason : 'its host key is another one than before';
-
-/** Falls back to the last facts after an error, unless the host exceeded a limit. */
-const unlessLimitExceeded =
-  (before: AdoptedFacts | null) =>
-  (error: unknown): AdoptedFacts | null => {
-    if (error instanceof LimitExceeded) throw error;
-    return before;
-  };

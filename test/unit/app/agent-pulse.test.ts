@@ -4,8 +4,8 @@ import { test, type TestContext } from 'node:test';
 import { AgentPulse } from '../../../electron/host/fleet/pace.ts';
 
 function watched(context: TestContext, isCurrent: boolean) {
-  context.mock.timers.enable({ apis: ['setTimeout'] });
-  const state = { isHidden: false, quietMs: 0, calls: [] as string[] };
+  context.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
+  const state = { isHidden: false, isAlive: true, calls: [] as string[] };
   const greeting = { protocol: 2, version: '', hostname: '', pid: 0 };
   const pulse = new AgentPulse(
     {
@@ -14,10 +14,12 @@ function watched(context: TestContext, isCurrent: boolean) {
       reportEvery: async (ms) => void state.calls.push(`report every ${ms}`),
     },
     { isUnwatched: () => state.isHidden },
-    () => state.quietMs,
   );
   const pass = (seconds: number): void => {
-    for (let second = 0; second < seconds; second += 1) context.mock.timers.tick(1000);
+    for (let second = 0; second < seconds; second += 1) {
+      context.mock.timers.tick(1000);
+      if (state.isAlive) pulse.heard();
+    }
   };
   return { pass, pulse, state };
 }
@@ -28,11 +30,11 @@ test('a hidden window slows the reports, and asks only an agent that misses one'
   state.isHidden = true;
   pass(60);
   assert.deepEqual(state.calls, ['hello', 'hello', 'report every 6000']);
-  state.quietMs = 7000;
-  pass(3);
+  state.isAlive = false;
+  pass(9);
   assert.equal(state.calls.at(-1), 'hello');
   assert.equal(pulse.isSilent, false);
-  state.quietMs = 13_000;
+  pass(4);
   assert.equal(pulse.isSilent, true);
 });
 
@@ -40,9 +42,24 @@ test('an agent has a second to answer when the window is shown again', (context)
   const { pass, pulse, state } = watched(context, true);
   state.isHidden = true;
   pass(10);
-  [state.isHidden, state.quietMs] = [false, 5000];
+  state.isAlive = false;
+  pass(5);
+  state.isHidden = false;
   pulse.beat();
   assert.equal(state.calls.at(-1), 'report every 2000');
+  assert.equal(pulse.isSilent, false);
+  pass(1);
+  assert.equal(pulse.isSilent, true);
+});
+
+test('a pause of the app is no silence of the agent, and a dead agent is noticed after it', (context) => {
+  const { pass, pulse, state } = watched(context, true);
+  pass(2);
+  state.isAlive = false;
+  context.mock.timers.setTime(Date.now() + 3_600_000);
+  assert.equal(pulse.isSilent, false);
+  pulse.beat();
+  pass(2);
   assert.equal(pulse.isSilent, false);
   pass(1);
   assert.equal(pulse.isSilent, true);
