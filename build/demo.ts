@@ -14,7 +14,7 @@ import { isCheckout, project } from './project.ts';
 export const demoDirectory = join(project, 'dist', 'demo');
 
 const SOURCES = ['{agent,electron/simulator,electron/demo}/**/*.ts', 'build/demo.ts', 'package-lock.json'];
-const TIMERS = 'performance, setTimeout, clearTimeout, setInterval, clearInterval, setImmediate';
+const TIMERS = 'performance, setTimeout, clearTimeout, setInterval, clearInterval, setImmediate, AbortSignal';
 const GLOBALS = `nodeModule, process, console, ${TIMERS}, fetch, WebSocket`;
 
 /** Builds it when it is missing or older than its sources. Resolves to the folder. */

@@ -3,7 +3,6 @@ import { posix } from 'node:path';
 import { parentPort } from 'node:worker_threads';
 import { model, newConf, parse } from '../../agent/conf/index.ts';
 import { newAuthkey } from '../../agent/node/key-files.ts';
-import { until } from '../../agent/os/wait.ts';
 import { messageOf } from '../../agent/result.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
 import packageFile from '../../package.json' with { type: 'json' };
@@ -38,7 +37,6 @@ const conf = newConf({
   clusterName: CLUSTER_NAME,
   transport: 'knet',
   secauth: 'on',
-  // All nodes share this thread. With a shorter token timeout a busy laptop would look like a failure of the network.
   extraTotem: { token: '3000' },
   nodes: MACHINES.filter(({ isMember }) => isMember).map(({ addresses, id, name }) => ({
     name,
@@ -120,7 +118,9 @@ async function run({ command, isNew, name, port }: Extract<Order, { kind: 'run' 
   const machine = machines.get(name);
   let isOpen = true;
   port.once('close', () => (isOpen = false));
-  await until(() => machine?.isOn !== true || machine.servers.has(pathOf('fileSystemSocket')), BOOT_MS);
+  const { clock } = cabling;
+  const isBooting = (): boolean => machine?.isOn === true && !machine.servers.has(pathOf('fileSystemSocket'));
+  for (const endMs = clock.now() + BOOT_MS; isBooting() && clock.now() < endMs;) await clock.sleep(25);
   const from = { address: APP_ADDRESS, port: cabling.clientPort() };
   const address = machine?.addresses[0] ?? '';
   const flow = { protocol: 'tcp', from, to: { address, port: SSH_PORT } } as const;

@@ -16,7 +16,7 @@ export const MTU = 1500;
 const FIRST_CLIENT_PORT = 32_768;
 const CLIENT_PORTS = 28_000;
 
-/** `cameAt`: the time of the arrival by the clock's `now`, also when the thread was busy then. */
+/** `cameAt`: the time of the arrival by the clock's `now`. */
 export type Receive = (bytes: Uint8Array, from: Endpoint & { readonly cameAt: number }) => void;
 
 /** The key of a TLS client (RFC 5489). */
@@ -126,7 +126,7 @@ export class Cabling {
       if (verdictOf(from, 'output', flow, source.address) !== 'accept') continue;
       for (const { after, bytes } of this.network.carry(from.id, to.id, copy, now, link)) {
         if (verdictOf(to, 'input', flow, address) !== 'accept') continue;
-        // A timer takes at least a millisecond, and 15 on Windows.
+        // A timer takes at least a millisecond.
         if (after < 1) clock.soon(() => deliver(bytes, now + after));
         else clock.after(after, () => deliver(bytes, now + after));
       }

@@ -1,68 +1,82 @@
 /**
- * The clocks and timers of all simulated machines. They follow the clock of this computer, except while a past is played: then no
- * timer is waited for, and quiet hours can be left out.
+ * The clock and the timers of all simulated machines. Time moves only from one timer to the next, and never while a machine computes, so
+ * no machine sees that this computer is busy or asleep. In the present the clock waits for this computer's. In a past it waits for
+ * nothing, and quiet hours can be left out.
  */
-import { setImmediate as nextTurn } from 'node:timers/promises';
 
-/** In the past a turn of the event loop takes this long, however busy this computer is. Milliseconds. */
+/** A turn of the event loop takes this long, however busy this computer is. Milliseconds. */
 const TURN_MS = 0.1;
+/** The clock makes up for a delay of this length by running faster. It stands still for the rest of a longer one. Milliseconds. */
+const CATCHES_UP_MS = 500;
 /** Timers of this length are due after time was left out. Shorter ones, such as those of the ring, do not notice it. Milliseconds. */
 const LONG_MS = 15_000;
 
 export interface Timer {
   at: number;
   readonly ms: number;
-  readonly work: () => void;
-  native?: NodeJS.Timeout;
+  /** Null once the timer is cancelled. */
+  work: (() => void) | null;
 }
 
 export class Clock {
-  /** The time that was left out. The uptime of a machine includes it. Milliseconds. */
+  /** The time in which the machines stood still. Their uptime includes it, as Linux counts a suspend. Milliseconds. */
   skippedMs = 0;
-  #offsetMs = 0;
-  #past: { nowMs: number; originMs: number; readonly timers: Set<Timer> } | null = null;
-  #immediates = 0;
+  #nowMs = 0;
+  /** This computer's `performance.now()` at which `now` would have been zero. */
+  #zeroMs = performance.now();
+  #past: { originMs: number } | null = null;
+  /** The next one is the last. */
+  readonly #timers: Timer[] = [];
+  #hasWork = false;
+  /** The next turn is planned. Otherwise the machines rest until the alarm, or until somebody from outside uses the clock. */
+  #isAwake = false;
+  #alarm: NodeJS.Timeout | undefined;
 
   /** Milliseconds by a clock that nobody sets. */
-  readonly now = (): number => this.#past?.nowMs ?? performance.now() + this.#offsetMs;
+  readonly now = (): number => {
+    this.#wake();
+    return this.#nowMs;
+  };
 
-  /** The milliseconds since 1970 at which `now` was zero. */
+  /** The milliseconds since 1970 at which `now` was zero. The date of the present is this computer's, so this moves after a standstill. */
   get timeOrigin(): number {
-    return this.#past?.originMs ?? performance.timeOrigin - this.#offsetMs;
+    return this.#past?.originMs ?? Date.now() - this.now();
   }
 
   after(ms: number, work: () => void): Timer {
     // Node also makes a shorter timer wait for a millisecond.
-    const timer: Timer = { at: this.now() + Math.max(1, ms), ms, work };
-    if (this.#past === null) timer.native = setTimeout(work, ms);
-    else this.#past.timers.add(timer);
+    const timer: Timer = { at: this.now() + (ms >= 1 ? ms : 1), ms, work };
+    this.#timers.splice(this.#timers.findLastIndex(({ at }) => at > timer.at) + 1, 0, timer);
     return timer;
   }
 
   cancel(timer: Timer): void {
-    clearTimeout(timer.native);
-    this.#past?.timers.delete(timer);
+    timer.work = null;
+    const index = this.#timers.lastIndexOf(timer);
+    if (index >= 0) this.#timers.splice(index, 1);
   }
 
   soon(work: () => void): NodeJS.Immediate {
-    this.#immediates += 1;
+    this.#wake();
+    this.#hasWork = true;
     return setImmediate(work);
   }
 
   readonly sleep = (ms: number): Promise<void> => new Promise((resolve) => this.after(ms, resolve));
 
   /**
-   * Sets the date of this thread back to `sinceMs`, plays the story as fast as the processor allows, and goes on in the present. No
-   * timer may be set before. The story's `skipTo` moves the date forward, while the machines stand still.
+   * Sets the date of this thread back to `sinceMs`, plays the story as fast as the processor allows, and goes on in the present. The
+   * story's `skipTo` moves the date forward, while the machines stand still.
    */
   async play(sinceMs: number, story: (skipTo: (wallMs: number) => void) => Promise<void>): Promise<void> {
-    const past = { nowMs: this.now(), originMs: sinceMs - this.now(), timers: new Set<Timer>() };
-    const wallMs = (): number => Math.floor(past.originMs + past.nowMs);
+    const past = { originMs: sinceMs - this.now() };
+    const wallMs = (): number => Math.floor(past.originMs + this.#nowMs);
     const skipTo = (toMs: number): void => {
       const ms = Math.max(0, toMs - wallMs());
       past.originMs += ms;
       this.skippedMs += ms;
-      for (const timer of past.timers) if (timer.ms >= LONG_MS) timer.at = Math.max(past.nowMs, timer.at - ms);
+      for (const timer of this.#timers) if (timer.ms >= LONG_MS) timer.at = Math.max(this.#nowMs, timer.at - ms);
+      this.#timers.sort((one, other) => other.at - one.at);
     };
     const present = Date;
     // memfs dates its files by the global, so that an argument for the agent would not be enough.
@@ -71,30 +85,58 @@ export class Clock {
       get: (date, name) => (name === 'now' ? wallMs : (Reflect.get(date, name) as unknown)),
     });
     this.#past = past;
-    const over = new AbortController();
     try {
-      await Promise.race([story(skipTo), this.#hurry(past, over.signal)]);
+      await story(skipTo);
     } finally {
-      over.abort();
+      this.#wake();
       skipTo(present.now());
       globalThis.Date = present;
-      [this.#past, this.#offsetMs] = [null, past.nowMs - performance.now()];
-      for (const timer of past.timers) timer.native = setTimeout(timer.work, timer.at - past.nowMs);
+      this.#past = null;
+      this.#zeroMs = performance.now() - this.#nowMs;
     }
   }
 
-  async #hurry(past: { nowMs: number; readonly timers: Set<Timer> }, over: AbortSignal): Promise<void> {
-    for (let seen = -1; ;) {
-      await nextTurn();
-      if (over.aborted) return;
-      let next: Timer | undefined;
-      for (const timer of past.timers) if (next === undefined || timer.at < next.at) next = timer;
-      const isIdle = seen === this.#immediates;
-      seen = this.#immediates;
-      past.nowMs = Math.max(past.nowMs + TURN_MS, isIdle ? (next?.at ?? 0) : 0);
-      if (next === undefined || next.at > past.nowMs) continue;
-      past.timers.delete(next);
-      this.soon(next.work);
+  readonly #wake = (): void => {
+    if (this.#isAwake) return;
+    this.#isAwake = true;
+    clearTimeout(this.#alarm);
+    if (this.#past === null) this.#advanceTo(this.#timers.at(-1)?.at ?? Infinity);
+    this.#startDue();
+    setImmediate(this.#turn);
+  };
+
+  readonly #turn = (): void => {
+    const nextMs = this.#timers.at(-1)?.at;
+    const restMs = (nextMs ?? Infinity) - this.#latestMs();
+    if (!this.#hasWork && (nextMs === undefined || restMs > 0)) {
+      this.#isAwake = false;
+      if (nextMs !== undefined) this.#alarm = setTimeout(this.#wake, Math.ceil(restMs));
+      return;
+    }
+    this.#advanceTo(this.#hasWork ? this.#nowMs + TURN_MS : (nextMs ?? 0));
+    this.#hasWork = false;
+    this.#startDue();
+    setImmediate(this.#turn);
+  };
+
+  /** The clock is never ahead of this computer's. */
+  #latestMs(): number {
+    return this.#past === null ? performance.now() - this.#zeroMs : Infinity;
+  }
+
+  #advanceTo(toMs: number): void {
+    const latestMs = this.#latestMs();
+    this.#nowMs = Math.max(this.#nowMs, Math.min(toMs, latestMs));
+    const lostMs = latestMs - this.#nowMs - CATCHES_UP_MS;
+    if (this.#past !== null || lostMs <= 0) return;
+    this.#zeroMs += lostMs;
+    this.skippedMs += lostMs;
+  }
+
+  #startDue(): void {
+    while ((this.#timers.at(-1)?.at ?? Infinity) <= this.#nowMs) {
+      const timer = this.#timers.pop();
+      this.soon(() => timer?.work?.());
     }
   }
 }

@@ -26,6 +26,7 @@ export type AgentProgram = (
     readonly nodeModule: (name: string) => object;
     readonly process: SimulatedProcess;
     readonly console: Console;
+    readonly AbortSignal: SimulatedProcess['abortSignals'];
     readonly performance: Pick<Clock, 'now' | 'timeOrigin'>;
   },
 ) => Promise<void>;
@@ -85,8 +86,8 @@ export class Machine implements Computer {
   }
 
   uptime(): number {
-    const { now, skippedMs } = this.cabling.clock;
-    return (now() + skippedMs - (this.#bootMs ?? 0)) / 1000;
+    const { clock } = this.cabling;
+    return (clock.now() + clock.skippedMs - (this.#bootMs ?? 0)) / 1000;
   }
 
   usage(): { readonly memory: number; readonly busyMs: number } {
@@ -100,8 +101,9 @@ export class Machine implements Computer {
   /** Starts sshd and the agent's supervisor, which starts the rest. */
   boot(): void {
     if (this.isOn) return;
-    const { now, skippedMs } = this.cabling.clock;
-    [this.#bootMs, this.#busy] = [now() + skippedMs, { ms: 0, untilS: 0 }];
+    const { clock } = this.cabling;
+    this.#bootMs = clock.now() + clock.skippedMs;
+    this.#busy = { ms: 0, untilS: 0 };
     this.disk.boot();
     this.disk.put({
       '/proc/cpuinfo': `flags : ${LEVELS.get('x86-64-v3')?.join(' ')}\n`,
@@ -163,6 +165,7 @@ export class Machine implements Computer {
       nodeModule: (module: string): object => moduleOf({ process, computer: this }, module),
       console: new Console(process.stdout, process.stderr),
       performance: this.cabling.clock,
+      AbortSignal: process.abortSignals,
     };
     process.timers.setImmediate(() => this.#agent(globals).catch((error: unknown) => process.crash(error)));
     return process;

@@ -54,6 +54,7 @@ export class SimulatedProcess extends EventEmitter {
   readonly #clock: Clock;
   readonly #end: (how: Awaited<SimulatedProcess['ended']>) => void;
   readonly #held = new Set<() => void>();
+  readonly #timers = new Set<Timer>();
 
   constructor(clock: Clock, pid: number, argv: readonly string[], env: Readonly<Record<string, string>>) {
     super();
@@ -108,6 +109,16 @@ export class SimulatedProcess extends EventEmitter {
     clearInterval: (timeout?: Timeout | null) => timeout?.close(),
   };
 
+  /** Stands for the class AbortSignal, whose `timeout` would follow the clock of this computer. */
+  readonly abortSignals = {
+    any: (signals: AbortSignal[]): AbortSignal => AbortSignal.any(signals),
+    timeout: (ms: number): AbortSignal => {
+      const control = new AbortController();
+      this.timers.setTimeout(() => control.abort(new DOMException('The operation timed out', 'TimeoutError')), ms);
+      return control.signal;
+    },
+  };
+
   /** Like setTimeout of node:timers/promises. It never settles once the process has ended. */
   readonly sleep = <T>(ms?: number, value?: T, { signal }: { readonly signal?: AbortSignal } = {}) =>
     new Promise<T | undefined>((resolve, reject) => {
@@ -125,16 +136,24 @@ export class SimulatedProcess extends EventEmitter {
 
   #timeout(work: () => void, ms: number, repeats: boolean): Timeout {
     const clock = this.#clock;
-    const begin = (): Timer =>
-      clock.after(withSlack(ms, clock.now()), () => {
-        if (repeats && this.isAlive) timer = begin();
+    const begin = (): Timer => {
+      const next = clock.after(withSlack(ms, clock.now()), () => {
+        this.#timers.delete(next);
+        if (repeats) timer = begin();
         work();
       });
+      if (this.isAlive) this.#timers.add(next);
+      else clock.cancel(next);
+      return next;
+    };
     let timer = begin();
     const timeout: Timeout = {
       ref: () => timeout,
       unref: () => timeout,
-      close: () => clock.cancel(timer),
+      close: () => {
+        this.#timers.delete(timer);
+        clock.cancel(timer);
+      },
       refresh: () => {
         timeout.close();
         timer = begin();
@@ -152,6 +171,8 @@ export class SimulatedProcess extends EventEmitter {
     if (!this.isAlive) return;
     this.isAlive = false;
     for (const release of [...this.#held]) release();
+    // A timer would keep all variables of the process in memory until it is due.
+    for (const timer of this.#timers) this.#clock.cancel(timer);
     this.stdin.resume();
     this.stdout.end();
     this.stderr.end();

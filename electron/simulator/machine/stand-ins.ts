@@ -1,8 +1,7 @@
 /** build/demo.ts puts these in place of the few parts of the agent that call the kernel directly, or that would only cost time. */
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { regularly } from '../../../agent/os/regularly.ts';
 import type { FuseMount as RealMount, MountPort } from '../../../agent/pmxcfs/fuse/fuse-mount.ts';
-import { betweenTurns, type watchTurns as realWatch } from '../../../agent/pmxcfs/missed-turns.ts';
+import type { watchTurns as realWatch } from '../../../agent/pmxcfs/missed-turns.ts';
 import type { WarmUp as RealWarmUp } from '../../../agent/pmxcfs/warm-up.ts';
 import type { TreeNode } from '../../../agent/tree/types.ts';
 
@@ -17,16 +16,8 @@ export class WarmUp implements Pick<RealWarmUp, keyof RealWarmUp> {
   readonly begin = (): void => undefined;
 }
 
-/** Logs pauses, but no step of the clock: the machines stand still in the hours that the past leaves out, and while a laptop sleeps. */
-export const watchTurns: typeof realWatch = (log) => {
-  let lastMs = performance.now();
-  return regularly(1_000, () => {
-    const before = lastMs;
-    const now = (lastMs = performance.now());
-    for (const message of betweenTurns({ monotonicMs: before, wallMs: before }, { monotonicMs: now, wallMs: now }))
-      log('warning', message);
-  });
-};
+/** A simulated process is never paused, and its date moves on while all machines stand still (../clock.ts). Neither is news. */
+export const watchTurns: typeof realWatch = () => () => undefined;
 
 /** Without FUSE, programs read a copy of the tree that follows each change. The agent itself reads and writes through a socket. */
 export class FuseMount implements Pick<RealMount, keyof RealMount> {

@@ -7,7 +7,8 @@ import type { DatagramSocket } from './datagrams.ts';
 /** The headers of IPv4 and UDP. */
 const HEADERS = 28;
 
-export const openClock: typeof real.openClock = async () => () => performance.timeOrigin + performance.now();
+/** The test uses only differences of these times, and the date would add to them when the machines stand still. */
+export const openClock: typeof real.openClock = async () => () => performance.now();
 
 /** In the agent's bundle node:dgram is the simulated module, whose class lives in another bundle. */
 const isSimulated = (socket: object): socket is DatagramSocket => 'watch' in socket;
@@ -22,7 +23,7 @@ function queued(sender?: string): { socket: DatagramSocket; test: Omit<real.Test
   };
   socket.on('message', keep);
   const receive: real.TestSocket['receive'] = (take) => {
-    for (const [bytes, { cameAt }] of waiting.splice(0)) take(bytes, performance.timeOrigin + cameAt);
+    for (const [bytes, { cameAt }] of waiting.splice(0)) take(bytes, cameAt);
   };
   return { socket, test: { receive, lost: () => 0, close: () => socket.close() } };
 }

@@ -194,13 +194,7 @@ test('the network test finds nothing on whole cables, and names the link that is
     const { findings = [] } = demo.app.snapshot().networkTests.find(({ clusterId }) => clusterId === id) ?? {};
     return findings.flatMap(({ message, severity }) => (severity === 'info' ? [] : message));
   };
-  // On a busy machine the network test may report that it could not measure. We repeat it until it gives any other result.
-  let found: string[] = [];
-  await demo.waitFor('a test that no busy node disturbs', async () => {
-    found = await problems();
-    return found.length === 0 || found.some((message) => !/could not be measured: .* busy/.test(message));
-  });
-  assert.deepEqual(found, []);
+  assert.deepEqual(await problems(), []);
   await demo.api.labCutLink('demo2', 1);
   assert.match((await problems()).join(), /(?=.*demo2)(?=.*link 1)/i);
   await demo.api.labHeal();
@@ -271,9 +265,11 @@ test('the spare joins and gets the files, leaves again, and the log of tasks has
   await demo.waitFor('four', () => isWhole('demo1 demo2 demo3 spare1'));
   await demo.done(demo.api.removeNodes(id, [4], false));
   await demo.waitFor('three', () => isWhole() && demo.cluster().members.length === 3);
-  const titles = (await demo.api.tasks({ most: 50 })).tasks.map(({ title }) => title).join('\n');
-  assert.match(titles, /Join the cluster demo with spare1/);
-  assert.match(titles, /Remove spare1/);
+  // The nodes look for the end of a rollout every two seconds (agent/rollout/task-log/keep-tasks.ts).
+  for (const words of [/Join the cluster demo with spare1/, /Remove spare1/])
+    await demo.waitFor(words.source, async () =>
+      (await demo.api.tasks({ most: 50 })).tasks.some(({ title }) => words.test(title)),
+    );
   // The only change of corosync.conf was rolled back.
   assert.match(tried(), /^migrate,firewall,network,(break,heal,)?grow$/);
 });

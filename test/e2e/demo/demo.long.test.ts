@@ -174,8 +174,7 @@ test('the things to try are ticked off by what has happened, and lead to the nex
   assert.deepEqual(await accessibilityProblems(page), []);
   await page.getByTestId('try-network').click();
   await page.getByTestId('network-start').click();
-  // The demo simulates all four nodes in one process, so their network test can take more than a minute on a busy machine.
-  await page.getByText(/packets each way, tested at/).waitFor({ timeout: 180_000 });
+  await page.getByText(/packets each way, tested at/).waitFor();
   await page.getByTestId('things-to-try').getByText('5 of 8').waitFor();
   await inBothThemes('demo-7-network');
 });

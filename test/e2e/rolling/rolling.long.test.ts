@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Page } from 'playwright-core';
-import { headlinesOfRun, untilRunIn } from '../../node/rolling/run-in-app.ts';
+import { untilRunIn } from '../../node/rolling/run-in-app.ts';
 import { accessibilityProblems } from '../accessibility.ts';
 import { openPage, type OpenPage } from '../app.ts';
 import { DemoApp } from '../serve-demo.ts';
@@ -26,7 +26,7 @@ before(async () => {
   demo = await DemoApp.start();
   view = await openPage(await demo.address());
   page = view.page;
-  page.setDefaultTimeout(120_000);
+  page.setDefaultTimeout(60_000);
   guestsBefore = await guests();
 });
 after(async () => {
@@ -66,7 +66,7 @@ test('the run reboots each node without an alarm, and brings every guest home', 
   assert.ok(demo.app.snapshot().lab?.demo?.tried.includes('rolling'));
   const { incidents } = await demo.api.incidents(demo.cluster().id, demo.cluster().rolling?.run.startedMs ?? 0);
   assert.deepEqual(
-    headlinesOfRun(incidents),
+    incidents.map(({ headline }) => headline),
     ['demo1', 'demo2', 'demo3'].map((name) => `Ringmaster rebooted ${name} for maintenance`),
   );
   await page.getByRole('button', { name: 'Close the result' }).click();
