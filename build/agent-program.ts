@@ -137,6 +137,6 @@ if [ "$1" = pmxcfs ]; then
   # during optimization"). The option does not slow writes or reads (measured).
   options='--max-semi-space-size=2 --no-track-field-types'
 fi
-# shellcheck disable=SC2086
+# shellcheck disable=SC2086 # The options are several words.
 exec "$here/../../runtimes/$runtime/node" $options "$here/agent.mjs" "$@"
 `;

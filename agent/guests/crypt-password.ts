@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { runProgramSync } from '../os/run-program.ts';
 
 /** `setting` names the hash method and the salt. crypt(3) also reads both from an existing hash. */
+// shellcheck skip: This is Perl.
 const crypt = (password: string, setting: string): string =>
   runProgramSync('perl', ['-e', 'chomp(my ($s, $p) = <STDIN>); print crypt($p, $s)'], {
     input: `${setting}\n${password}\n`,

@@ -43,11 +43,12 @@ const END = 'end of signs';
  * Only reads, and not below /etc/pve, where a dead file system would hang. Ignores a pmxcfs in a container, which belongs
  * to the container.
  */
+// shellcheck allow SC2012: One ls reads the links of all processes, whose names are numbers.
 export const SIGNS_SCRIPT = `if [ -z "\${RINGMASTER_ROOT:-}" ]; then
   dpkg-query -W -f='package \${Package} \${Version} \${Status}\\n' pve-cluster proxmox-ve 2>/dev/null | grep ' installed$'
   for one in ${FILES.join(' ')}; do [ -f $one ] && echo "file $one"; done
   for one in $(ls -l /proc/[0-9]*/exe 2>/dev/null | sed -nE 's|.* /proc/([0-9]+)/exe -> .*/pmxcfs( \\(deleted\\))?$|\\1|p'); do
-    [ "$(readlink /proc/$one/ns/pid)" = "$(readlink /proc/self/ns/pid)" ] && echo "process $one"
+    [ "$(readlink "/proc/$one/ns/pid")" = "$(readlink /proc/self/ns/pid)" ] && echo "process $one"
   done
   grep ' ${MOUNT_POINT} fuse' /proc/self/mounts | sed 's/^/mount /'
   [ -f ${FOLDER}/config.db ] && echo "database $(head -c ${FIRST_PAGE_BYTES} ${FOLDER}/config.db | od -An -v -tx1 | tr -d ' \\n')"

@@ -22,7 +22,7 @@ const PREPARE = `set -e
 data=/var/lib/pacemaker
 mkdir -p /run/crm /run/resource-agents $data/blackbox $data/cib $data/cores $data/pengine
 chown hacluster:haclient /run/crm $data/blackbox $data/cib $data/cores $data/pengine
-mkdir -p /var/log/pacemaker && chown hacluster:haclient /var/log/pacemaker || :
+{ mkdir -p /var/log/pacemaker && chown hacluster:haclient /var/log/pacemaker; } || :
 exec pacemakerd`;
 
 export const PACEMAKER_COMMAND: readonly string[] = ['/bin/sh', '-c', PREPARE];

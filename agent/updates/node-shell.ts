@@ -17,6 +17,7 @@ fi`;
  * machine's packages. With namespaces it has a /var without a database of packages. Without root it counts only with an apt root of
  * its own.
  */
+// shellcheck allow SC2034 lists manager: Not every script needs all three variables.
 export const MANAGER_SHELL = `manager='' status='' lists=''
 [ -z "$RINGMASTER_ROOT" ] || export APT_CONFIG="$RINGMASTER_ROOT/etc/apt/root.conf"
 if [ -z "$RINGMASTER_ROOT" ] || [ -f "$APT_CONFIG" ]; then
@@ -31,6 +32,8 @@ fi`;
  * Prints the name of each program that holds a lock of dpkg or rpm. It takes no lock itself, which would make a package manager fail.
  * The fifth field of proc_locks(5) is the process.
  */
+// shellcheck allow SC2013: Each line is one number.
+// shellcheck allow SC2010: It looks for fixed targets of links, which no glob can match.
 export const INSTALLERS_SHELL = String.raw`for pid in $(awk '$2 == "POSIX" && $4 == "WRITE" { print $5 }' /proc/locks | sort -u); do
   ! ls -l "/proc/$pid/fd" 2>/dev/null |
     grep -qE " $RINGMASTER_ROOT/(var/lib/dpkg/lock(-frontend)?|(var/lib|usr/lib/sysimage)/rpm/[.]rpm[.]lock)$" ||
@@ -46,6 +49,7 @@ const VITAL = 'proxmox-ve pve-manager pve-cluster corosync pacemaker ringmaster-
  * A release shows in base-files (12.4 to 13.8 on Debian, 12ubuntu4
  * to 13ubuntu10 on Ubuntu), in libc6 if base-files is held, and in the first number of Proxmox VE and of Ceph.
  */
+// shellcheck allow SC2046: repair_option prints one word or none.
 export const APT_SHELL = `unfinished() {
   dpkg-query --admindir="\${status%/*}" -W -f='\${db:Status-Abbrev} \${Package}\\n' | awk '/^.[HUFWt]/ || /^..R/ { print $NF }'
 }

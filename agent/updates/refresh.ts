@@ -15,10 +15,10 @@ case $manager in
       case $said in *'Could not get lock'*) sleep 5 ;; *) break ;; esac
     done
     printf '%s\\n' "$said"
-    if [ $code = 0 ] && ! printf '%s\\n' "$said" | grep -q '^Err:'; then
+    if [ "$code" = 0 ] && ! printf '%s\\n' "$said" | grep -q '^Err:'; then
       mkdir -p "$lists../periodic" && touch "$lists../periodic/update-success-stamp"
     fi
-    exit $code ;;
+    exit "$code" ;;
   dnf) dnf --assumeno --refresh makecache ;;
   zypper) zypper --non-interactive refresh ;;
 esac`;

@@ -50,6 +50,7 @@ export function readByHand(word: string): string | null {
  * apt calls this hook with its lock held, just before dpkg, so no other program can change the steps after the check. Version 2 of the
  * protocol has the settings, an empty line, and then `NAME OLD < NEW ACTION` for each step (apt.conf(5), Pre-Install-Pkgs).
  */
+// shellcheck allow SC2154 status: The hook calls only `judge`, which does not read it.
 const CHECK = `${APT_SHELL}
 awk 'steps && $5 == "**REMOVE**" { print "Remv", $1 }
   steps && $5 !~ /^[*][*]/ { print "Inst", $1, ($2 == "-" ? "" : "[" $2 "]"), "(" $4 }
@@ -60,6 +61,7 @@ awk 'steps && $5 == "**REMOVE**" { print "Remv", $1 }
  * NEEDRESTART_MODE: Ubuntu's needrestart would restart services, this unit among them. A shell runs a trap after its command has ended,
  * so a shutdown waits for dpkg, and no further step begins.
  */
+// shellcheck allow SC2046: repair_option prints one word or none.
 const RUN = `dir=$1
 export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LC_ALL=C RINGMASTER_UPDATE="$dir"
 export DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none UCF_FORCE_CONFFOLD=1 NEEDRESTART_MODE=l
@@ -80,7 +82,7 @@ when_unlocked() {
     tail -n +$((before + 1)) "$dir/output" | grep -qE '^E: Could not get lock|^dpkg: error: .* locked by another process' || break
     sleep 5
   done
-  return $code
+  return "$code"
 }
 upgrade() {
   if [ -n "$(unfinished)$(ls "\${status%/*}/updates")" ]; then
@@ -124,8 +126,8 @@ tell() {
 tell_last() {
   lines=$(cat "$dir/output" 2>/dev/null | wc -l)
   from=$((lines > $1 ? lines - $1 : 0))
-  echo from $from
-  tell $from
+  echo from "$from"
+  tell "$from"
 }`;
 
 function folderOf(id: string): string {
@@ -137,6 +139,7 @@ function folderOf(id: string): string {
  * Starts the update unless this id has begun, and answers as `stateScript()` does. KillMode and TimeoutStopSec are those of Debian's
  * apt-daily-upgrade.service. systemd refuses a second unit of the same name.
  */
+// shellcheck allow SC2012: It sorts by time, and folderOf() allows only plain names.
 export function startScript(id: string, mayRemove: readonly string[] = []): string {
   const command = `${folderOf(id)}
 ${MANAGER_SHELL}
@@ -237,6 +240,7 @@ export interface LastUpgrade extends Upgrade {
   readonly begunMs: number;
 }
 
+// shellcheck allow SC2012: It sorts by time, and folderOf() allows only plain names.
 export const LAST_UPGRADE: Question = {
   name: 'last-upgrade',
   command: `begun=$(ls -t ${FOLDER}/*/begun 2>/dev/null | head -n 1)

@@ -13,6 +13,10 @@ const FILES = 'FILES';
 
 const GUEST_FOLDERS: Readonly<Record<string, string>> = { qm: 'qemu-server', qmrestore: 'qemu-server', pct: 'lxc' };
 
+// shellcheck allow SC2195: The patterns are the names of commands, for which the check has only one stand-in.
+// shellcheck allow SC2221: The same reason.
+// shellcheck allow SC2222: The same reason.
+// shellcheck allow SC2207: The bash of macOS has no mapfile.
 export function completionScript(program: Command, shell: Shell): string {
   const name = program.name();
   const commands = commandsOf(program, name);
@@ -34,7 +38,7 @@ export function completionScript(program: Command, shell: Shell): string {
   });
   const common = `# Prints what may stand in place of the word $1, after the other words.
 _${name}_candidates() {
-  local current=$1 place=${name} word= values= options=
+  local current=$1 place=${name} word='' values='' options=''
   shift
   for word; do
     case "$place $word" in
@@ -68,9 +72,11 @@ _${name}_guests() {
 `;
   return shell === 'bash'
     ? `# ${MARK}
+# shellcheck shell=bash
 ${common}
 _${name}() {
-  local offered=$(_${name}_candidates "$2" "\${COMP_WORDS[@]:1:COMP_CWORD-1}")
+  local offered
+  offered=$(_${name}_candidates "$2" "\${COMP_WORDS[@]:1:COMP_CWORD-1}")
   if [ "$offered" = ${FILES} ]; then
     local IFS=$'\\n'
     compopt -o filenames
@@ -81,7 +87,8 @@ _${name}() {
 }
 complete -F _${name} ${name}
 `
-    : `#compdef ${name}
+    : // shellcheck skip: ShellCheck does not know zsh.
+      `#compdef ${name}
 # ${MARK}
 ${common}
 _${name}() {
@@ -109,6 +116,7 @@ function argumentsOf(program: string, command: Command): string {
   return [...below, ...values].filter((word) => word !== '').join(' ');
 }
 
+// shellcheck allow SC2091: Each stands between double quotes in the script.
 function valuesOf(program: string, name: string, choices: readonly string[] | undefined): string {
   if (choices !== undefined) return choices.join(' ');
   if (name === 'file') return FILES;

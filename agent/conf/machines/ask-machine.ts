@@ -19,7 +19,7 @@ filed=$(grep -Rhsv '^[[:space:]]*#' $main /etc/network/interfaces.d /etc/network
 ip -o -4 address show scope global 2>/dev/null | while read -r _ _ _ cidr rest; do
   case $rest in
     *' dynamic '*) origin=lease ;;
-    *) printf '%s\\n' "$filed" | grep -qwF "\${cidr%/*}" && origin=file || origin=none ;;
+    *) printf '%s\\n' "$filed" | grep -qwF "\${cidr%/*}" && origin='file' || origin=none ;;
   esac
   echo "origin \${cidr%/*} $origin"
 done`;
@@ -30,6 +30,7 @@ const RESOLVE_S = 4;
 export const isHostName = (name: string): boolean => /^\w[\w.-]{0,252}$/.test(name);
 
 /** POSIX shell that changes nothing. getent(1) ends with 2 for a name that does not exist; any other failure tells nothing. */
+// shellcheck allow SC2046: The splitting puts all addresses on one line.
 export const machineScript = (names: readonly string[]): string => `PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
 resolve() {
   found=$(timeout ${RESOLVE_S} getent ahosts "$1" 2>/dev/null)

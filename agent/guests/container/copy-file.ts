@@ -22,6 +22,7 @@ export interface FileCopy {
 }
 
 /** Loads its module before chroot: afterwards, perl would load the container's. */
+// shellcheck skip: This is Perl.
 const PRELUDE = String.raw`
 use strict; use Fcntl;
 my ($pid, $path, $user, $group, $perms, $draft) = @ARGV;
@@ -47,6 +48,7 @@ sub pass {
 const PULL = String.raw`${PRELUDE}pass(regular($path), \*STDOUT);`;
 
 /** Writes a draft and renames it, so that a full disk leaves the former file whole. */
+// shellcheck skip: This is Perl.
 const PUSH = String.raw`${PRELUDE}
 sub id {
   my ($name, $list, $former) = @_;

@@ -28,6 +28,7 @@ export async function mapOf(path: string, format: ImageFormat): Promise<readonly
 const AT_ONCE = 16;
 
 /** Prints the ranges of a file whose offsets and lengths come on standard input, with zeros behind the end of the file. */
+// shellcheck skip: This is Perl.
 const RANGES = String.raw`
 open(my $file, '<:raw', $ARGV[0]) or die "$ARGV[0]: $!\n";
 binmode STDOUT;

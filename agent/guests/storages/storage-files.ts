@@ -105,7 +105,8 @@ export const freeBytes = async (path: string): Promise<number> => (await spaceAt
 
 const octal = (mode: number): string => mode.toString(8).padStart(5, '0');
 
-/** Makes the folders above it too. `mode`: of a folder that is made. */
+/** Makes the folders above it too. `mode`: of the last one, if it is made. */
+// shellcheck allow SC2174: The mode is meant for the last folder only.
 export const ensureFolder = async (path: string, mode = 0o755): Promise<void> =>
   void (await on(path, 'mkdir -p -m "$2" -- "$1"', [mode.toString(8)]));
 

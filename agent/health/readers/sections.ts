@@ -28,6 +28,8 @@ const NOT_FOUND = 127;
  * The script that asks all questions. `mark` is a word that no answer contains.
  * @param seconds how long each question may take
  */
+// shellcheck allow SC2030: A subshell keeps the limit of one question from the others.
+// shellcheck allow SC2031: The same reason.
 export function askScript(questions: readonly Question[], mark: string, seconds: number): string {
   const lines = [
     // An account's PATH may leave out the sbin directories; the tools' words are read in English.

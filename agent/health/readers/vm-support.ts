@@ -22,6 +22,7 @@ export const LEVELS: ReadonlyMap<string, readonly string[]> = new Map([
 export const USUAL_LEVELS = ['x86-64-v2-AES', 'x86-64-v2'];
 
 /** Prints a line for each fact that it finds, with the name of the fact first. It starts no daemon, and does not open /dev/kvm. */
+// shellcheck allow SC2046: The splitting puts each list on one line.
 export const VM_SUPPORT_SCRIPT = `exec 2>/dev/null
 (. /etc/os-release && echo system "$ID" "$VERSION_ID")
 [ ! -w /dev/kvm ] || [ "$(uname -m)" != x86_64 ] || echo features $(grep -m 1 ^flags /proc/cpuinfo | tr ' ' '\\n' | grep -xE '${V4.join('|')}')

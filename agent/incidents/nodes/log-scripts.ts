@@ -51,6 +51,7 @@ export function journalScript(sinceMs: number, cursor: string | null, isOfAll: b
   // The line at the cursor is read once more and dropped: only so does journalctl mark a boot that follows it.
   const again = cursor === null ? '' : " | awk '!seen && /^[0-9]/ { seen = 1; next } 1'";
   // 124 is the exit code of timeout(1). After any failure at a cursor, the next read begins anew.
+  // shellcheck allow SC2181: Both forms stand at the same place, after the command.
   const isWhole = cursor === null ? '[ $? != 124 ]' : '[ $? = 0 ]';
   const body = `if has_journal; then
   { $limit journalctl --no-pager --utc --show-cursor -o short-iso-precise ${from} ${isOfAll ? '' : matches.join(' ')}; ${isWhole} && echo '${END_MARK}'; }${again} | grep -avE ${quote(NOISE)}
@@ -65,7 +66,8 @@ show() {
   pattern=$1; shift
   echo "-- File $1 --"
   for file in "$root$1.1" "$root$1"; do
-    [ -f "$file" ] && [ "$(stat -c %Y "$file")" -ge ${Math.max(0, Math.floor(sinceMs / 1000))} ] || continue
+    [ -f "$file" ] || continue
+    [ "$(stat -c %Y "$file")" -ge ${Math.max(0, Math.floor(sinceMs / 1000))} ] || continue
     $limit tail -c ${FILE_BYTES} "$file" | grep -aE "$pattern" | grep -avE ${quote(NOISE)}
   done
 }

@@ -69,6 +69,7 @@ for _ in 1 2 3; do
   [ "$took" -ge 500 ] || break
 done`;
 
+// shellcheck allow SC2046: The splitting puts all addresses on one line.
 const resolving = (names: readonly string[]): string => `command -v getent >/dev/null || exit 127
 for name in ${quoteAll(names)}; do
   echo "$name" $(timeout 3 getent ahosts -- "$name" | awk '$2 == "STREAM" { print $1 }') &
@@ -79,14 +80,15 @@ wait`;
 const pinging = (addresses: readonly string[]): string => `command -v ping >/dev/null || exit 127
 try() {
   ip=$(getent ahosts -- "$1" | awk '{ print $1; exit }')
-  route=$(ip -o route get "\${ip:=$1}") || return
+  ip=\${ip:-$1}
+  route=$(ip -o route get "$ip") || return
   card=\${route#* dev }
   mtu=$(cat "/sys/class/net/\${card%% *}/mtu") || return
   case $ip in *:*) header=48 ;; *) header=28 ;; esac
   [ "$mtu" -le 9216 ] || mtu=9216
   small() { ping -n -c 2 -i 0.2 -W 1 "$ip" >/dev/null; }
   if ! small; then passes=none
-  elif said=$(ping -n -c 4 -i 0.2 -W 1 -M do -s $((mtu - header)) "$ip" 2>&1); then passes=all
+  elif said=$(ping -n -c 4 -i 0.2 -W 1 -M 'do' -s $((mtu - header)) "$ip" 2>&1); then passes=all
   elif printf %s "$said" | grep -qiE 'frag needed|too long|too big|usage|invalid'; then passes=none
   elif small; then passes=small
   else passes=none; fi
@@ -102,6 +104,7 @@ before=$(written)
 exit 0`;
 
 /** The kernel caches files, but passes statfs(2) on to pmxcfs. The parts are separated by form feeds. A line may be indented. */
+// shellcheck allow SC2010: It only counts names that are numbers.
 const TREE = `cd "$RINGMASTER_ROOT/etc/pve" 2>/dev/null && stat -f . >/dev/null 2>&1 || exit 0
 exec 2>/dev/null
 lines() { tr '\\r' '\\n' < "$1" | LC_ALL=C grep -aE "^[^#;a-z]*($2)"; }

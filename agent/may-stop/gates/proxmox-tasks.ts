@@ -12,7 +12,7 @@ state=$(cat "$RINGMASTER_ROOT/var/lib/pve-manager/pve-replication-state.json" 2>
 printf '%s\f%s\f' "$tasks" "$state"
 for pid in $(printf '%s\n' "$tasks" | sed -n 's/^UPID:[^:]*:\([0-9A-Fa-f]*\):.*/0x\1/p') \
   $(printf '%s\n' "$state" | grep -oE '"pid":"?[0-9]+' | tr -cd '0-9\n'); do
-  cat "/proc/$(($pid))/stat" 2>/dev/null
+  cat "/proc/$((pid))/stat" 2>/dev/null
 done
 printf '\f'
 timeout -k 1 5 grep -sE '^local:|^[[:space:]]+(target|disable)' "$RINGMASTER_ROOT/etc/pve/replication.cfg"

@@ -15,6 +15,7 @@ const WATCHDOGS: readonly Watchdog[] = ['card', 'softdog', 'softdog until reboot
 const DROP_IN = '/etc/systemd/system/sbd.service.d/ringmaster-softdog.conf';
 
 /** modules-load.d(5) would obey Ubuntu's blacklist of watchdogs, and would load softdog beside a card that is added later. */
+// shellcheck skip: This is a unit of systemd.
 const DROP_IN_TEXT = `# Written by Ringmaster: this node has no watchdog card, so sbd feeds the kernel's softdog.
 [Service]
 ExecStartPre=/bin/sh -c '[ -e /dev/watchdog ] || modprobe softdog'

@@ -12,7 +12,7 @@ export const REQUESTS = 'power';
 export const FENCE_AGENT = `#!/bin/sh
 action=reboot plug=
 if [ "\${1:-}" = -o ]; then action=\${2:-}; plug=\${4:-}; else
-  while IFS== read -r name value || [ -n "$name" ]; do
+  while IFS='=' read -r name value || [ -n "$name" ]; do
     case $name in action) action=$value ;; plug | port) plug=$value ;; esac
   done
 fi

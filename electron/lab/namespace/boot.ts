@@ -117,7 +117,7 @@ async function abortFuse(connection: string): Promise<void> {
   const control = '/sys/fs/fuse/connections';
   await run('unshare', [
     '--mount',
-    ...['sh', '-c', `mount -t fusectl none ${control} 2>/dev/null; echo 1 > ${control}/$1/abort`, 'sh', connection],
+    ...['sh', '-c', `mount -t fusectl none ${control} 2>/dev/null; echo 1 > "${control}/$1/abort"`, 'sh', connection],
   ]);
 }
 
@@ -142,6 +142,7 @@ const DEVICES = [
  * keeps mount(8) from making them absolute, because the lab may itself be below /var or /tmp, which get covered on the
  * way.
  */
+// shellcheck allow SC2046: The names of these devices have no spaces.
 export const initScript = (): string => `#!/bin/sh
 # First process of a Ringmaster lab node. Runs in the node's directory; $1 is its name.
 set -eu

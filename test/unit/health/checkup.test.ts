@@ -442,3 +442,19 @@ test('nodes that differ in kernel, Corosync or QEMU are notes, and a node withou
   );
   assert.equal(mixed.verdict, 'healthy');
 });
+
+test('an address that the resolver does not answer for is pinged as it is written', () => {
+  const member = (nodeId: number) => ({
+    nodeId,
+    name: `n${nodeId}`,
+    addresses: [{ link: 0, address: `fd00::${nodeId}` }],
+  });
+  const subject = { node: member(1), members: [member(1), member(2)], hasAgent: false, usesCorosync: true };
+  const { command } = questionsFor(subject).find(({ name }) => name === 'pings') ?? assert.fail();
+  // These functions stand in for the programs, so nothing is sent.
+  const standIns = `getent() { return 2; }
+ip() { echo "$4 dev card0 src fd00::1"; }
+cat() { echo 1500; }
+ping() { case "$*" in *'-W 1 fd00::2' | *'-M do -s 1452 fd00::2') ;; *) return 2 ;; esac; }`;
+  assert.equal(execFileSync('sh', ['-c', `${standIns}\n${command}`], { encoding: 'utf8' }), 'fd00::2 1500 all\n');
+});

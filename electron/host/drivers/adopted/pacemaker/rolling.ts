@@ -19,14 +19,15 @@ import { requestPacemakerStandby } from './standby.ts';
 const LISTS_MACHINES = "grep -sxE 'qemu-system-.*|qemu-kvm|kvm' /proc/[0-9]*/comm";
 
 /** These are the units that "pcs cluster start" starts. */
+// shellcheck allow SC2046: It prints one word or none.
 const UNITS = `corosync $(! grep -qsE '^[[:space:]]*model:[[:space:]]*net' /etc/corosync/corosync.conf || echo corosync-qdevice) pacemaker`;
 
 /** A unit whose start is queued is still inactive. */
 const AUTOSTART = `[ -d /run/systemd/system ] || exit 0
 for unit in ${UNITS}; do
-  systemctl --quiet is-enabled $unit && continue
+  systemctl --quiet is-enabled "$unit" && continue
   echo disabled
-  systemctl --quiet is-active $unit || [ -n "$(systemctl list-jobs --no-legend $unit.service)" ] || echo not-started
+  systemctl --quiet is-active "$unit" || [ -n "$(systemctl list-jobs --no-legend "$unit.service")" ] || echo not-started
 done
 exit 0`;
 

@@ -22,7 +22,7 @@ export const BACKUPS = '/var/lib/pve-cluster/backup';
 
 /** A script that copies a file of /etc/pve, readable only by root, and says where to. The name has the end of the path. */
 export const keepCopy = (path: string): string => `mkdir -p ${BACKUPS} || exit 1
-copy=$(mktemp ${BACKUPS}/${path.replaceAll(/[^\w.]/g, '-').slice(-200)}-$(date +%s).XXXXXX) || exit 1
+copy=$(mktemp ${BACKUPS}/${path.replaceAll(/[^\w.]/g, '-').slice(-200)}-"$(date +%s)".XXXXXX) || exit 1
 limited 10 cat ${quote(`/etc/pve/${path}`)} > "$copy" && durable "$copy" || exit 1
 echo "The file as it was is $copy on $(uname -n)."`;
 
@@ -50,7 +50,8 @@ refuse() {
   esac
 }
 try() { said=$("$@" 2>&1) || refuse "$said"; }
-cd /etc/pve 2>/dev/null && [ -e .members ] || end unmounted
+cd /etc/pve 2>/dev/null || end unmounted
+[ -e .members ] || end unmounted
 ! grep -q '"quorate": 0' .members || end refused EROFS
 
 # The lock that the tools of Proxmox VE take before they change the file (file-locks.ts).
@@ -79,7 +80,7 @@ trap '[ -z "$new" ] || rm -f "$new"; [ -z "$locked" ] || rmdir "$lock"' EXIT
 trap 'exit 1' HUP INT TERM PIPE
 
 # A rollback may ask in its environment that the file has not been written again since (firewall-shell.ts).
-is_seen() { [ "$(digest "$path")" = "$seen" ] && { [ -z "$only_mtime" ] || [ "$(stat -c %Y "$path")" = "$only_mtime" ]; }; }
+is_seen() { [ "$(digest "$path")" = "$seen" ] && { [ -z "\${only_mtime:-}" ] || [ "$(stat -c %Y "$path")" = "$only_mtime" ]; }; }
 is_there() { [ -e "$1" ] || [ -L "$1" ]; }
 # mv -n may say nothing when it moves nothing. pmxcfs refuses a second file for the same guest anywhere: then $2 is not there.
 put() {
@@ -126,6 +127,7 @@ move "$path" "$to"`,
 };
 
 /** The script. For `write` it reads the contents from its standard input. `unique` is part of the name of a temporary file. */
+// shellcheck allow SC2034 to wanted copying unique: Each kind of change reads only some of the settings.
 export function fileScript(change: FileChange, unique: string): string {
   const lock = lockOf(change.path);
   const given = {
@@ -140,5 +142,5 @@ export function fileScript(change: FileChange, unique: string): string {
     unique,
   };
   const settings = Object.entries(given).map(([name, value]) => `${name}=${quote(value)}`);
-  return `${settings.join('\n')}\n${COMMON}${STEPS[change.kind]}\nend done`;
+  return `${settings.join('\n')}\n${COMMON}${STEPS[change.kind]}\nend 'done'`;
 }

@@ -8,6 +8,7 @@ import { quote } from '../../../../../agent/shell-word.ts';
  * a word (udp_transport_rx_is_data in libknet/transport_udp.c). Each comes from a new port, so it belongs to no known flow, and
  * sendto(2) fails with EPERM when the firewall does not let it out.
  */
+// shellcheck skip: This is Perl.
 const PROBE = `use strict; use Socket qw(:all); use Fcntl; use Errno;
 my $rounds = shift;
 my @flows = map { [split] } <STDIN>;

@@ -101,6 +101,7 @@ export function readResources(text: string, silent: ReadonlySet<string>): GuestV
 export const LIST_GUESTS = 'limited 20 pvesh get /cluster/resources --type vm --output-format json';
 
 /** Prints a form feed and a path before the cards and drives of each guest, without its snapshots, and then the ARP table. */
+// shellcheck allow SC2046: The names of nodes and the numbers of guests have no spaces.
 export const LIST_CARDS = `cd /etc/pve && limited 5 awk 'FNR == 1 { printf "\\f%s\\n", FILENAME; own = 1 } /^\\[/ { own = 0 }
   own && /^(net|ipconfig|ide|sata|scsi)[0-9]+:/' $(limited 5 find nodes -maxdepth 3 -name '[0-9]*.conf') /dev/null 2>/dev/null
 printf '\\farp\\n'; cat /proc/net/arp; exit 0`;

@@ -12,6 +12,7 @@ import { BOOT_ID_SCRIPT, INSTALLERS_SHELL } from '../../../../../agent/updates/n
 export type Answers = ReadonlyMap<string, Answer>;
 
 const FOLDER = '/run/ringmaster-rolling';
+// shellcheck allow SC2174: /run exists, and -p only allows that the folder does too.
 const MAKE_FOLDER = `mkdir -p -m 700 ${FOLDER}`;
 /** The leading app renews its marker on the nodes whenever it reads them. */
 const LED_MINUTES = 3;

@@ -49,7 +49,7 @@ start_rollback_timer() {
       systemctl --quiet enable ${NAME}.service && systemctl restart --no-block ${NAME}.service
   else
     cp ${TRIAL_DIRECTORY}/init ${INIT_SCRIPT} && chmod 755 ${INIT_SCRIPT} || return 1
-    for level in 2 3 4 5; do [ ! -d /etc/rc$level.d ] || ln -sf ../init.d/${NAME} /etc/rc$level.d/S01${NAME}; done
+    for level in 2 3 4 5; do [ ! -d "/etc/rc$level.d" ] || ln -sf ../init.d/${NAME} "/etc/rc$level.d/S01${NAME}"; done
     setsid ${RUN} </dev/null >/dev/null 2>&1 &
   fi
 }

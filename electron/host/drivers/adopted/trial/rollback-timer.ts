@@ -86,6 +86,8 @@ traces_may_go() {
 }
 `;
 
+// shellcheck allow SC2154 id subject manager conf local method after back_version: settingsFile() sets them.
+// shellcheck allow SC2154 stagger patience quorum_later linger ha: settingsFile() sets them.
 export const ROLLBACK_TIMER = `#!/bin/sh
 # Puts the old corosync.conf, or firewall, back unless the new one is confirmed in time. Started by Ringmaster for one trial; it ends,
 # and takes its files away, when the trial is over.

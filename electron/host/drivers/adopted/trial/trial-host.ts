@@ -52,6 +52,7 @@ if rollback_timer_runs; then ${ON_TRIAL}; fi
 [ ! -s ${dir}/meta.json ] || echo left`;
 
 /** Shell that calls `give_up` when Corosync refuses the file, and else sets `checked`. Its reason stands before its last line. */
+// shellcheck allow SC2034 checked: The script around it prints this, if it wants to.
 export const corosyncCheck = (
   file: string,
 ): string => `# Corosync 3 judges a file itself; older ones do not know the option.
@@ -123,11 +124,12 @@ ${corosyncCheck(`${dir}/after.conf`)}`;
       .join('');
     const script = `${NODE_SHELL}${SERVICE_SHELL}
 umask 077
+checked=''
 give_up() { leave_no_trace; echo "$2"; exit "$1"; }
 decided() { [ -e ${dir}/decided ]; }
 over() { decided && [ -s ${dir}/outcome ] && ! grep -q '^waits ' ${dir}/outcome; }
 # A trial that is decided is over within seconds: its own rollback timer takes it away, or says how it rolled back.
-for _ in 1 2 3 4 5 6 7 8; do decided && ! over || break; sleep 1; done
+for _ in 1 2 3 4 5 6 7 8; do if ! decided || over; then break; fi; sleep 1; done
 if over; then leave_no_trace; fi
 # Broken off before anything was changed.
 if [ ! -s ${dir}/meta.json ] && ! rollback_timer_runs; then leave_no_trace; fi
@@ -177,6 +179,8 @@ durable ${LOCAL_CONF}.new && mv -f ${LOCAL_CONF}.new ${LOCAL_CONF}`;
 
   /** Rejects unless /etc/pve has the firewall files of the trial here. Notes when they were written. */
   async seeFirewallFiles(id: string): Promise<void> {
+    // shellcheck allow SC2154 dir linger: Of these functions it calls only state_of, which reads neither.
+    // shellcheck allow SC2034 keep: The same reason.
     const script = `${FIREWALL_SHELL}${NOT_ROLLED_BACK}
 while read -r _ _ new path; do
   found=$(state_of "$path") || { echo '/etc/pve does not answer'; exit 74; }
@@ -185,7 +189,7 @@ done < ${dir}/files
 [ ! -e ${dir}/mtime.0 ] || exit 0
 # FUSE may answer with the attributes of the old file for a second (attr_timeout in mount.fuse(8)).
 sleep 2
-while read -r number _ _ path; do stat -c %Y "/etc/pve/$path" > ${dir}/mtime.$number 2>/dev/null; done < ${dir}/files
+while read -r number _ _ path; do stat -c %Y "/etc/pve/$path" > "${dir}/mtime.$number" 2>/dev/null; done < ${dir}/files
 durable ${dir}/mtime.*`;
     await this.#step(id, script, STEP_MS);
   }
@@ -196,6 +200,7 @@ durable ${dir}/mtime.*`;
   }
 
   /** No node is reset or stopped by its high availability from now on; the rollback timer of every node arms it again. */
+  // shellcheck allow SC2154 ha: The file `settings` sets it.
   async disarm(id: string): Promise<void> {
     await this.#step(id, `. ${dir}/settings\n${FENCING_SHELL}\ndisarm_ha`, DISARM_MS);
   }
