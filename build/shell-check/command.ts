@@ -1,0 +1,23 @@
+/** `npm run check:shell`: every script of the product passes ShellCheck. `--print FILE` shows the scripts that a file builds. */
+import { parseArgs } from 'node:util';
+import { counted } from '../../agent/counted.ts';
+import { ensurePackages } from '../fresh-machine.ts';
+import { checkScripts, SHELLCHECK } from './check-scripts.ts';
+import { productFiles } from './sources.ts';
+
+const { values } = parseArgs({ options: { print: { type: 'string' } } });
+
+if ((await ensurePackages('the check of shell scripts', [SHELLCHECK])).length > 0) {
+  console.error(
+    'No script was checked. Put ShellCheck 0.9 or newer on the PATH: Homebrew, winget and conda-forge have it too.',
+  );
+  process.exit(1);
+}
+
+const { findings, scripts } = await checkScripts(productFiles());
+for (const { built, text } of scripts.filter((one) => one.built.file === values.print))
+  console.log(`# ${built.file}:${built.line}\n${text}\n`);
+for (const finding of findings) console.log(finding);
+const lines = scripts.reduce((sum, { text }) => sum + text.split('\n').length, 0);
+console.log(`ShellCheck: ${counted(findings.length, 'finding')} in ${scripts.length} scripts of ${lines} lines.`);
+process.exitCode = findings.length === 0 ? 0 : 1;
