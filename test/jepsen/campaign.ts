@@ -95,10 +95,12 @@ async function onNodes(nodes: Nodes, options: CampaignOptions, guests: number): 
   await nemesis.end();
   const healing = now();
   await clients.finish();
-  const finals = await Promise.all(
-    nodes.names.map((name) => attempts(() => ask(nodes, name, 'final', settings(name, 0)), HEAL_MS)),
-  );
+  const askAll = (mode: string): Promise<unknown[]> =>
+    Promise.all(nodes.names.map((name) => attempts(() => ask(nodes, name, mode, settings(name, 0)), HEAL_MS)));
+  // A node that returns sends its operations of unknown outcome again. The tree is at rest only when all are back.
+  await askAll('barrier');
   const healedMs = now() - healing;
+  const finals = await askAll('final');
   await new Promise<void>((resolve) => log.end(resolve));
   const history: History = {
     ...(options.rules && { rules: options.rules }),

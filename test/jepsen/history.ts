@@ -113,8 +113,8 @@ export interface Final {
   /** The contents of exclusively created files, by name. */
   readonly created: Readonly<Record<string, string>>;
   readonly guests: Readonly<Record<string, readonly Place[]>>;
-  /** A digest of all names and contents of the tree. */
-  readonly digest: string;
+  /** A digest of each file of the tree, and a mark for each folder, by path. */
+  readonly tree: Readonly<Record<string, string>>;
 }
 
 /** Pairs invocations with their completions; one without a completion counts as `info`. */

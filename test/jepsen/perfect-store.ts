@@ -186,5 +186,5 @@ const final = (node: string, store: Store): Final => ({
   logs: { a0: { ids: store.log, torn: null } },
   created: Object.fromEntries(store.created),
   guests: store.places(),
-  digest: 'same',
+  tree: { 'corosync.conf': 'same' },
 });

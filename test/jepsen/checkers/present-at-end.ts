@@ -10,11 +10,8 @@ export const presentAtEnd: Checker = (history) => {
   const { finals } = history;
   const [some] = finals;
   if (some === undefined) return ['nobody read what there is at the end'];
-  const unlike = finals.filter(({ digest }) => digest !== some.digest);
   return [
-    ...unlike.map(
-      ({ node, digest }) => `at the end ${node} has another tree (${digest}) than ${some.node} (${some.digest})`,
-    ),
+    ...finals.flatMap((final) => differences(final, some)),
     ...finals.flatMap((final) => [
       ...lastValues(history, final),
       ...records(history, final),
@@ -22,6 +19,13 @@ export const presentAtEnd: Checker = (history) => {
     ]),
   ];
 };
+
+function differences(one: Final, other: Final): string[] {
+  const state = ({ node, tree }: Final, path: string): string => `${tree[path] ?? 'missing'} on ${node}`;
+  return Object.keys({ ...one.tree, ...other.tree })
+    .filter((path) => one.tree[path] !== other.tree[path])
+    .map((path) => `at the end ${path} is ${state(one, path)}, and ${state(other, path)}`);
+}
 
 function lastValues({ operations }: History, { node, registers }: Final): string[] {
   return [...grouped(only(operations, 'write'), ({ action }) => action.key)].flatMap(([key, writes]) => {

@@ -173,17 +173,26 @@ class Actions {
       else if (name.startsWith('a')) logs[name] = parseRecords(text);
       else created[name] = text;
     }
-    const hash = createHash('sha256');
+    const tree: Record<string, string> = {};
     const guests: Record<string, Place[]> = {};
     for (const path of (await readdir(this.#at(''), { recursive: true })).sort()) {
       const skip = /^(local|qemu-server|lxc|openvz)(\/|$)/.test(path) || /^\.[a-z_]+$/.test(path);
       if (skip) continue;
-      hash.update(`${path}\0`);
-      hash.update(await readFile(this.#at(path)).catch((error: unknown) => codeOf(error)));
+      tree[path] = await digestOf(this.#at(path));
       const guest = /^nodes\/[^/]+\/(qemu-server|lxc)\/(\d+)\.conf$/.exec(path)?.[2];
       if (guest !== undefined) (guests[guest] ??= []).push(path);
     }
-    return { node, registers, logs, created, guests, digest: hash.digest('hex').slice(0, 16) };
+    return { node, registers, logs, created, guests, tree };
+  }
+}
+
+/** Rejects when the file cannot be read, so that the node is read again. An error is no contents. */
+async function digestOf(path: string): Promise<string> {
+  try {
+    return createHash('sha256').update(await readFile(path)).digest('hex').slice(0, 16);
+  } catch (error) {
+    if (codeOf(error) === 'EISDIR') return 'a folder';
+    throw error;
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * Runs in a node: `node main.ts work SETTINGS`, `setup SETTINGS` or `final SETTINGS`. Prints an event before each
+ * Runs in a node: `node main.ts work|setup|barrier|final SETTINGS`. Prints an event before each
  * action and one after it, one JSON line each. `stop` on standard input ends it.
  */
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
@@ -167,6 +167,7 @@ const [mode, text = '{}'] = process.argv.slice(2);
 const settings = JSON.parse(text) as ClientSettings; // written by clients.ts, nobody else
 const mount = new Mount();
 if (mode === 'setup') await setUp(settings);
+else if (mode === 'barrier') await mount.sync().then(() => say({}));
 else if (mode === 'final') say({ final: await mount.final(settings.node) });
 else {
   let stop = false;

@@ -152,7 +152,7 @@ describe('a guest', () => {
   const c = 'nodes/c/lxc/100.conf';
   const ends = (place: string): Partial<History> => ({
     placed: { 100: a },
-    finals: [{ node: 'pve1', registers: {}, logs: {}, created: {}, guests: { 100: [place] }, digest: '' }],
+    finals: [{ node: 'pve1', registers: {}, logs: {}, created: {}, guests: { 100: [place] }, tree: {} }],
   });
   test('moves from where it is', () => {
     const moves = [did('pve1.0', move(a, b), 0, 10), did('pve2.0', move(b, c), 5, 20)];
