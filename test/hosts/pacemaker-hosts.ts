@@ -61,3 +61,13 @@ export async function findsPacemaker(app: HostApp): Promise<string> {
   assert.ok(await until(() => found() !== undefined, 60_000, 200), JSON.stringify(app.snapshot().hosts));
   return found()?.id ?? '';
 }
+
+/**
+ * A command that ends when Pacemaker has nothing left to do. `crm_resource --wait` of Pacemaker 2.1.5 returns while the last
+ * action still runs (seen with a start of five seconds). The status section has such an action with op-status -1.
+ */
+export const PACEMAKER_AT_REST = `(for look in $(seq 60); do
+  crm_resource --wait --timeout 120s || exit
+  cibadmin --query | grep -q 'op-status="-1"' || exit 0
+  sleep 0.5
+done; echo 'an action of Pacemaker does not end' >&2; exit 1)`;

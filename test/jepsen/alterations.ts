@@ -44,7 +44,9 @@ export const ALTERATIONS: readonly Alteration[] = [
     caughtBy: 'acknowledged writes are present at the end',
     alter: (history) => ({
       ...history,
-      finals: history.finals.map((final, at) => (at === 1 ? { ...final, tree: { ...final.tree, 'corosync.conf': 'another' } } : final)),
+      finals: history.finals.map((final, at) =>
+        at === 1 ? { ...final, tree: { ...final.tree, 'corosync.conf': 'another' } } : final,
+      ),
     }),
   },
   {

@@ -11,7 +11,7 @@ import { REQUEST } from '../../sim/rolling/runs.ts';
 import { appOn } from '../app-on-host.ts';
 import { whyNoHosts, type HostLab } from '../lab/host-lab.ts';
 import type { Host } from '../lab/host.ts';
-import { findsPacemaker, pacemakerHosts } from '../pacemaker-hosts.ts';
+import { findsPacemaker, PACEMAKER_AT_REST, pacemakerHosts } from '../pacemaker-hosts.ts';
 
 const LIBVIRT = ['resource-agents', 'libvirt-daemon-system', 'libvirt-clients', 'qemu-system-x86', 'libxml2-utils'];
 
@@ -19,6 +19,8 @@ const LIBVIRT = ['resource-agents', 'libvirt-daemon-system', 'libvirt-clients', 
 const MACHINES = `set -e
 printf '%s\\n' 'cgroup_controllers = []' 'namespaces = []' 'security_driver = "none"' 'remember_owner = 0' >> /etc/libvirt/qemu.conf
 systemctl restart libvirtd
+# Real machines take a while to start.
+sed -i '2i [ "$1" != start ] || sleep 3' /usr/lib/ocf/resource.d/heartbeat/VirtualDomain
 head -c 65536 /dev/zero > /srv/disc.iso
 for name in vm1 vm2; do
   echo "<domain type='qemu'>
@@ -50,7 +52,7 @@ describe('the plan under Pacemaker, and what Pacemaker then does', { skip: whyNo
   let hp1: Host, hp2: Host;
   let id = '';
 
-  const SETTLE = 'sleep 1; crm_resource --wait --timeout 120s';
+  const SETTLE = `sleep 1; ${PACEMAKER_AT_REST}`;
   async function configure(resources: string, constraints: string): Promise<void> {
     const stopAll = (value: boolean): string =>
       `crm_attribute --type crm_config --name stop-all-resources --update ${value}; ${SETTLE}`;

@@ -15,7 +15,7 @@ import { publishScript, type OwnPackage } from '../../unit/updates/own-repositor
 import { appOn, appWith } from '../app-on-host.ts';
 import { whyNoHosts, type HostLab } from '../lab/host-lab.ts';
 import type { Host } from '../lab/host.ts';
-import { findsPacemaker, pacemakerHosts } from '../pacemaker-hosts.ts';
+import { findsPacemaker, PACEMAKER_AT_REST, pacemakerHosts } from '../pacemaker-hosts.ts';
 
 const UPDATE: RollingRequest = { ...REQUEST, kind: 'update', patienceS: 180 };
 
@@ -29,7 +29,7 @@ const tool = (version: string): OwnPackage => ({
 const TIED = `cibadmin --create --scope resources --xml-text '<primitive id="dongle" class="ocf" provider="pacemaker" type="Dummy"/>'
 cibadmin --create --scope constraints --xml-text '<rsc_location id="tied" rsc="dongle" node="hp2" score="-INFINITY"/>'
 cibadmin --create --scope constraints --xml-text '<rsc_location id="home" rsc="dummy" node="hp1" score="100"/>'
-crm_resource --wait --timeout 60s`;
+${PACEMAKER_AT_REST}`;
 
 describe('a rolling update under Pacemaker', { skip: whyNoHosts() }, () => {
   const settings = mkdtempSync(join(tmpdir(), 'ringmaster-app-'));

@@ -189,7 +189,10 @@ class Actions {
 /** Rejects when the file cannot be read, so that the node is read again. An error is no contents. */
 async function digestOf(path: string): Promise<string> {
   try {
-    return createHash('sha256').update(await readFile(path)).digest('hex').slice(0, 16);
+    return createHash('sha256')
+      .update(await readFile(path))
+      .digest('hex')
+      .slice(0, 16);
   } catch (error) {
     if (codeOf(error) === 'EISDIR') return 'a folder';
     throw error;
