@@ -1,18 +1,53 @@
 /** The area of a test is its folder below the suite. It has the name of the source folders that the test covers. Pure. */
 
-/** Every landing runs these. The first six cross several areas each; the others are cheap. */
+/** Every landing runs these. */
 export const CORE: readonly string[] = [
+  // Each of these crosses several areas.
   'node/ha/ha',
   'node/guests/migration/guest-migration',
   'node/edit-conf/apply-faults',
   'node/installation/upgrade-pvecm',
   'node/replica/jepsen',
   'hosts/changes/cluster-corosync',
+  // These take seconds, or up to two minutes.
   'node/firewall/guest-firewall-packets',
   'node/firewall/firewall-nft',
   'node/may-stop/may-stop',
   'node/adopted/proxmox/proxmox-files',
   'e2e/guests/guests',
+  'e2e/firewall/firewall',
+  'e2e/join/join',
+  'e2e/upgrade/upgrade',
+  'e2e/web/entrance',
+  'node/adopted/proxmox/proxmox-host',
+  'node/engine/engine-daemon',
+  'node/installation/agent-lifecycle',
+  'node/installation/stored-node',
+  'node/lab/lab-cluster',
+  'node/ssh/login-shells',
+  'node/ssh/ssh-connection',
+  'sim/replica/blocked-acks',
+  'sim/rolling/faults',
+  'sim/rollout/by-hand',
+  'sim/rollout/confirmed-sample',
+  'sim/rollout/rollouts',
+  'unit/cli/cli-manual',
+  'unit/cli/promised-commands',
+  'unit/configuration/cli-pvecm-conf',
+  'unit/engine/quorum-safety',
+  'unit/engine/quorum-tree',
+  'unit/file-system/cli-pmxcfs-restore',
+  'unit/file-system/jepsen-checkers',
+  'unit/file-system/mount-store-power',
+  'unit/firewall/firewall-large-files',
+  'unit/health/printed-remedies',
+  'unit/host/host-app',
+  'unit/incidents/incident-cuts',
+  'unit/incidents/incident-files',
+  'unit/installation/bundle-tar',
+  'unit/probe/probe',
+  'unit/test-run/landing',
+  'unit/updates/updates',
 ].map((name) => `test/${name}.long.test.ts`);
 
 /** Its cases on real nodes are generated. All of them take most of an hour, and a landing runs a few. */
@@ -28,8 +63,8 @@ const FORMER_ROOMS: Readonly<Record<string, string>> = {
   ha: 'pacemaker gate container changes',
   health: 'probe metrics incidents may-stop ceph link-history',
   adopted: 'pacemaker',
-  app: 'e2e ssh lab web',
-  installation: 'build updates',
+  app: 'e2e ssh lab web host',
+  installation: 'build updates cli test-run os',
 };
 
 const areasOf = (test: string): string[] => test.split('/').slice(2, -1);

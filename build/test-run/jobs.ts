@@ -20,7 +20,7 @@ const LONGEST_HANGS_AFTER_MS = 120 * 60_000;
 
 const needsPreparation = (file: string): boolean => /^test\/(node|hosts|e2e)\//.test(file);
 /** It packs logs with xz, zstd and others, which the preparation installs. */
-const needsPackers = (file: string): boolean => file.endsWith('/incident-files.test.ts');
+const needsPackers = (file: string): boolean => file.endsWith('/incident-files.long.test.ts');
 const needsRealGuests = (file: string): boolean => /^test\/node\/guests\/.*\/real-/.test(file);
 const needsDebian = (file: string): boolean => file.startsWith('test/hosts/') || needsRealGuests(file);
 const lastNeedOf = (file: string): string =>

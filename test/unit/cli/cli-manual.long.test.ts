@@ -16,7 +16,7 @@ import { allPrograms } from '../../../agent/cli/manual/programs.ts';
 import { sharedFiles } from '../../../agent/cli/manual/shared-files.ts';
 import { isManualPage } from '../../../agent/conf/index.ts';
 import { SCREENS } from '../../../renderer/routing/address.ts';
-import { spansIn, wrongCommands } from './named-commands.ts';
+import { spansIn, wrongCommands } from '../project/named-commands.ts';
 
 const files = sharedFiles();
 const root = mkdtempSync(join(tmpdir(), 'ringmaster-manual-'));
