@@ -6,7 +6,7 @@ import { isCheckout } from './project.ts';
 
 const SOURCES = [
   'renderer/**/*',
-  'agent/{conf,firewall,health,incidents,manual,may-stop,quorum,support-report}/**/*',
+  'agent/{ceph,conf,firewall,health,incidents,manual,may-stop,quorum,rolling,support-report,updates}/**/*',
   'electron/host/api.ts',
   'package-lock.json',
 ];

@@ -1,4 +1,4 @@
-/** `npm test` and `npm run test:long`: chooses the jobs, runs them, and ends with a summary. test/README.md has the manual. */
+/** `npm test`, `npm run test:long` and `npm run check`: chooses the jobs, runs them, and ends with a summary. test/README.md has the manual. */
 import { globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -8,19 +8,19 @@ import { project } from './project.ts';
 import { testsOfArea, testsOfRoom } from './test-run/areas.ts';
 import { baseOfLanding, presentCommit } from './test-run/changes.ts';
 import { BY_TURNS, COMMIT, PICTURES, RUN_FOLDER } from './test-run/environment.ts';
-import { checkJobs, fileJob, preparingJobs } from './test-run/jobs.ts';
+import { checkJobs, fileJob, fileJobs, preparingJobs } from './test-run/jobs.ts';
 import { landingAt } from './test-run/landing.ts';
 import { hasFailed } from './test-run/run-file.ts';
 import { leftOut, runJobs } from './test-run/schedule.ts';
 import { dearestFirst, notedSeconds, noteSeconds } from './test-run/seconds.ts';
 import { isLeftOut, summaryOf } from './test-run/summary.ts';
 
-const SUITES = ['check', 'unit', 'sim', 'node', 'hosts', 'e2e'];
+const SUITES = ['unit', 'sim', 'node', 'hosts', 'e2e'];
 
 const USAGE = `usage: npm test -- [OPTION...] [SUITE | FILE ...]
        npm run test:long -- [OPTION...] [SUITE | FILE ...]
 
-  SUITE           ${SUITES.join(', ')}
+  SUITE           ${SUITES.join(', ')}; or check, which is "npm run check"
   FILE            the path of a test file, or its name without .test.ts or .long.test.ts, or SUITE/NAME
   --area FOLDER   run the tests of a source folder, such as rolling or pmxcfs; it may be repeated
   --landing       run the long tests that .ci/run chooses for this commit
@@ -28,6 +28,7 @@ const USAGE = `usage: npm test -- [OPTION...] [SUITE | FILE ...]
   --list          print the files, and run none
   --pictures      save screenshots of the app in artefacts/
   --minutes N     begin no file that would end after N minutes, and name those; a file that has begun runs to its end
+  --both-engines  has no effect, because every run has both engines
   --note-seconds  write the seconds of this run to test/seconds.json, which orders later runs`;
 
 /** When more files fail than this, the cause is not a busy machine, and none is tried again. */
@@ -52,7 +53,6 @@ function commandLine() {
         room: { type: 'string', multiple: true, default: [] },
         landing: { type: 'boolean', default: false },
         list: { type: 'boolean', default: false },
-        // Every run has both engines. Scripts may still pass the option.
         'both-engines': { type: 'boolean', default: false },
         pictures: { type: 'boolean', default: false },
         'note-seconds': { type: 'boolean', default: false },
@@ -140,7 +140,7 @@ const first = await runJobs(
     ...preparingJobs(files),
     ...dearestFirst([
       ...(hasChecks ? checkJobs() : []),
-      ...files.map((file) => ({ ...fileJob(file, env), beginsBy: beginsBy(file) })),
+      ...fileJobs(files, env).map((job) => ({ ...job, beginsBy: beginsBy(job.name) })),
     ]),
   ],
   { least: cores, most: 3 * cores },
@@ -156,6 +156,7 @@ const second = await runJobs(
   { least: 1, most: 1 },
 );
 
+const isOnlyChecks = hasChecks && asked.length === 0;
 const others = asked.filter((file) => !files.includes(file)).toSorted();
 const results = [
   ...first.filter((result) => !again.includes(result)),
@@ -172,10 +173,10 @@ const summary = summaryOf({
   // Named all the same: it may be a defect of ours that shows rarely.
   unsteady: again.filter(({ name }) => second.some((result) => result.name === name && !hasFailed(result.tests))),
   seconds: (Date.now() - begun) / 1000,
-  otherFiles: allFiles.length - asked.length,
+  otherFiles: isOnlyChecks ? 0 : allFiles.length - asked.length,
 });
 console.log(summary);
-writeFileSync(`artefacts/summary${options.long ? '-long' : ''}.txt`, `${summary}\n`);
+writeFileSync(`artefacts/summary${options.long ? '-long' : isOnlyChecks ? '-check' : ''}.txt`, `${summary}\n`);
 // The seconds of a file that ran only some of its cases say little about a whole run.
 if (options['note-seconds']) noteSeconds(results.filter(({ tests }) => !tests.some(isLeftOut)));
 process.exit(results.some(({ tests }) => hasFailed(tests)) ? 1 : 0);

@@ -1,5 +1,6 @@
 /** The jobs of a test run: the checks, the test files, and what those need first. */
 import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { messageOf } from '../../agent/result.ts';
 import { npmCommand } from '../npm-command.ts';
 import { GENERATED } from './areas.ts';
@@ -30,10 +31,13 @@ const needsRegistry = (file: string): boolean => /^test\/(hosts|node\/build|e2e\
 
 const whySkipped = (file: string): string | null => (process.platform === 'linux' ? null : whyNeedsLinux(file));
 
-export const checkJobs = (): Job[] =>
-  ['types', 'lint', 'arrows', 'unused', 'format'].map((part) =>
-    commandJob(`check:${part}`, npmCommand('run', '--silent', `check:${part}`), true),
-  );
+/** A job for each script `check:*` of package.json. */
+export function checkJobs(): Job[] {
+  const { scripts } = JSON.parse(readFileSync('package.json', 'utf8')) as { scripts: Record<string, string> };
+  return Object.keys(scripts)
+    .filter((name) => name.startsWith('check:'))
+    .map((name) => commandJob(name, npmCommand('run', '--silent', name), true));
+}
 
 /** The jobs that must come before those of these files. */
 export function preparingJobs(all: readonly string[]): Job[] {
@@ -49,6 +53,19 @@ export function preparingJobs(all: readonly string[]): Job[] {
   ];
 }
 
+/** The quick files of a folder of `unit/` share a process, and so do those of `sim/`: loading the product costs more than most of them. */
+export function fileJobs(files: readonly string[], env: NodeJS.ProcessEnv): Job[] {
+  const nameOf = (file: string): string =>
+    file.endsWith('.long.test.ts') || whySkipped(file) !== null
+      ? file
+      : (/^test\/(unit\/[^/]+|sim)(?=\/)/.exec(file)?.[0] ?? file);
+  return [...Map.groupBy(files.toSorted(), nameOf)].map(([name, sharing]) => {
+    if (sharing.length === 1) return fileJob(sharing[0] ?? name, env);
+    const inBackground = name === 'test/sim';
+    return { name, inBackground, run: () => runFile(name, { env, inBackground, deadlineMs: HANGS_AFTER_MS, sharing }) };
+  });
+}
+
 export function fileJob(file: string, env: NodeJS.ProcessEnv): Job {
   const reason = whySkipped(file);
   if (reason !== null) {
@@ -59,7 +76,7 @@ export function fileJob(file: string, env: NodeJS.ProcessEnv): Job {
   return {
     name: file,
     inBackground,
-    isAlone: ['test/node/engine/sixteen-nodes.long.test.ts', 'test/e2e/rolling/rolling.long.test.ts'].includes(file),
+    isAlone: file === 'test/node/engine/sixteen-nodes.long.test.ts',
     ...((needsPreparation(file) || needsPackers(file)) && { after: lastNeedOf(file) }),
     run: () =>
       runFile(file, {

@@ -9,7 +9,7 @@ import { lotOf, SHARES } from './turns.ts';
 /** The noted seconds that fit into a landing on two cores, where about three files run side by side. */
 export const LANDING_SECONDS = 4_500;
 /** A module that more files import is part of the test rig. The core tests it, and its change makes no file due. */
-const SUITE_IMPORTERS = 3;
+const MAX_IMPORTERS = 3;
 /** An import counts as so many folders of distance. */
 const IMPORT_DISTANCE = 3;
 
@@ -46,7 +46,7 @@ function claimsOf(path: string, { files, importsOf, importersOf }: LandingFacts)
   // A test of real nodes starts the bundled agent, so its imports of the product say both too much and too little.
   const simulations = importing.filter(isSimulation).map((file) => ({ file, path, distance: IMPORT_DISTANCE }));
   if (path.startsWith('test/'))
-    return importing.length > SUITE_IMPORTERS ? simulations : importing.map((file) => ({ file, path, distance: 0 }));
+    return importing.length > MAX_IMPORTERS ? simulations : importing.map((file) => ({ file, path, distance: 0 }));
   if (path.endsWith('.md')) return [];
 
   // Some folders, such as agent/os, have no long test of their own. The tests of their users cover them.
@@ -97,11 +97,13 @@ export function factsOfProject(files: readonly string[]): Omit<LandingFacts, 'co
     files.map((file) => [file, new Set([...reachedFrom(file, 'with types')].map((source) => source.file))]),
   );
   const importers = importersInProduct();
+  const runsShare = (file: string): boolean =>
+    file === GENERATED || (isSimulation(file) && imports.get(file)?.has('test/turns.ts') === true);
   return {
     files,
     importsOf: (file) => imports.get(file) ?? new Set(),
     importersOf: (source) => importers.get(source) ?? [],
-    secondsOf: (file) => Math.ceil(noted(file) / (isSimulation(file) || file === GENERATED ? SHARES : 1)),
+    secondsOf: (file) => Math.ceil(noted(file) / (runsShare(file) ? SHARES : 1)),
   };
 }
 

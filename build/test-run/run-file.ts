@@ -1,4 +1,4 @@
-/** Runs one test file, and reads the results of its tests. A file that hangs is killed and counts as failed. */
+/** Runs one test file or a folder's, and reads the results of the tests. A file that hangs is killed and counts as failed. */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -9,6 +9,8 @@ import type { TestResult } from './reporter.ts';
 export interface FileOptions extends GroupOptions {
   /** The file runs in a network namespace that has only loopback and what the file makes. Needs root on Linux. */
   readonly hasOwnNetwork?: boolean;
+  /** These files run in one process, and `file` is only their name. */
+  readonly sharing?: readonly string[];
 }
 
 /** The folder for each file's whole output, below the project. */
@@ -30,7 +32,7 @@ export async function runFile(file: string, options: FileOptions): Promise<{ tes
     // A URL, because Node takes the drive of a Windows path for a scheme.
     `--test-reporter=${new URL('reporter.ts', import.meta.url).href}`,
     `--test-reporter-destination=${resultsFile}`,
-    file,
+    ...(options.sharing === undefined ? [file] : [join(import.meta.dirname, 'shared-process.ts'), ...options.sharing]),
   ];
   const { status, output, isLate } = await (options.hasOwnNetwork === true
     ? runInGroup([...IN_OWN_NETWORK, ...command], { ...options, env: { ...options.env, [OWN_NETWORK]: '1' } })
@@ -43,7 +45,7 @@ export async function runFile(file: string, options: FileOptions): Promise<{ tes
     tests.push(failed(`hung ${where}; killed after ${Math.round(options.deadlineMs / 1000)} s`));
   }
   if (tests.length === 0) tests.push(failed(`ended with ${status ?? 'a signal'} before any test`));
-  if (status !== 0 && !hasFailed(tests)) tests.push(failed(`ended with ${status ?? 'a signal'}`));
+  if (status !== 0 && !hasFailed(tests)) tests.push(failed(`ended with ${status ?? 'a signal'} after "${last}"`));
 
   saveOutput(file, output);
   return { tests, output };

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LEFT_OUT } from '../../../build/test-run/environment.ts';
@@ -22,6 +22,9 @@ const FILES = {
   'crash.test.ts': `process.exit(3);`,
   'late.test.ts': `after(() => new Promise((done) => setTimeout(done, 100)));
     test('ends', () => void setTimeout(() => void Promise.reject(new Error('too late')), 20));`,
+  'each.test.ts': `test.beforeEach(() => assert.fail('the hook')); test('hooked', () => {});`,
+  'exit.test.ts': `test('ends', () => {}); test('exits', () => process.exit(0));`,
+  'plain.test.ts': `test('plain', () => {});`,
   'skip.test.ts': `test('needs root', { skip: 'no root' }, () => {});`,
 };
 
@@ -40,7 +43,9 @@ describe('the result of a test file', () => {
     mkdirSync(folder);
     const imports = `import assert from 'node:assert/strict'; import { after, before, describe, test } from 'node:test';\n`;
     for (const [name, text] of Object.entries(FILES)) writeFileSync(join(folder, name), imports + text);
-    const files = Object.keys(FILES).map((name) => join(folder, name));
+    const files = Object.keys(FILES)
+      .filter((name) => !/^(each|exit|plain)/.test(name))
+      .map((name) => join(folder, name));
     results = await Promise.all(files.map(async (file) => ({ file, ...(await runFile(file, { deadlineMs: 5000 })) })));
   });
   after(() => rmSync(directory, { recursive: true, force: true }));
@@ -72,6 +77,21 @@ describe('the result of a test file', () => {
     const { name, reason } = only('late.test.ts');
     assert.equal(name, 'an error after the end of a test');
     assert.match(reason, /^Error: too late$/m);
+  });
+
+  test('in a shared process, hooks stay with their file, and no file hides the failure or the tests of another', async () => {
+    const shared = async (...names: (keyof typeof FILES | 'missing.test.ts')[]): Promise<string[]> => {
+      const sharing = names.map((name) => join(directory, 'test', name));
+      const { tests } = await runFile('shared', { deadlineMs: 20_000, sharing });
+      return tests.map(({ name, outcome }) => `${basename(name)} ${outcome}`);
+    };
+    assert.deepEqual(await shared('each.test.ts', 'missing.test.ts', 'hook.test.ts', 'plain.test.ts'), [
+      'hooked failed',
+      'missing.test.ts loads failed',
+      'a lab failed',
+      'plain passed',
+    ]);
+    assert.equal((await shared('exit.test.ts', 'plain.test.ts')).at(-1), 'the file failed');
   });
 
   test('names why a test was skipped', () =>

@@ -83,8 +83,9 @@ test('a changed source folder gets the tests of its name, the most direct and th
 
 test('a folder without tests of its name gets those of the folders that use it', () => {
   assert.ok(chosenFor('agent/os/reboot.ts').includes(long('node/rolling/rolling')));
+  const others = files.filter((file) => !CORE.includes(file));
   const oneOfEachFolder = new Map(sources.map((source) => [source.replace(/[^/]*$/, ''), source]));
-  const uncovered = [...oneOfEachFolder.values()].filter((source) => chosenFor(source).length === 0);
+  const uncovered = [...oneOfEachFolder.values()].filter((source) => choose('a', [source], others).due.size === 0);
   assert.deepEqual(uncovered, []);
 });
 
