@@ -1,6 +1,6 @@
 /** Puts an episode into words, with what ran at the time, what followed, and what to do. Each clause brings its own evidence. */
-import type { Severity } from '../health/finding.ts';
-import type { EvidenceLine, EvidenceSilence, Incident, IncidentCause, RingState, UnusualLine } from './incident.ts';
+import type { EvidenceLine, EvidenceSilence, Incident, IncidentCause, RingState } from './incident.ts';
+import { withoutSecrets } from './lines/secrets.ts';
 import type { Entry } from './log-file.ts';
 import { recoveries } from './recoveries.ts';
 import { RingStates } from './ring-states.ts';
@@ -21,7 +21,7 @@ import type { Silence } from './timeline/coverage.ts';
 import type { Rings } from './timeline/splits.ts';
 import { byTime, distinct, within } from './timeline/by-time.ts';
 import type { Timeline } from './timeline/timeline.ts';
-import { gapFinder } from './unusual/gaps.ts';
+import { gapFinder, type GapFinder } from './unusual/gaps.ts';
 import { leadsIn, type Unusual, type UnusualLines } from './unusual/pick.ts';
 import type { KeptLine } from './unusual/samples.ts';
 
@@ -37,6 +37,8 @@ const AROUND_MS = 600_000;
 const MOST_CAUSES = 3;
 /** With these causes a node is certainly without quorum, although it does not log that. */
 const DOWN: readonly IncidentCause[] = ['power-loss', 'restart', 'crash', 'out-of-memory'];
+/** These causes do not say what brought them about, so a command or a kernel error of the last half minute is quoted too. */
+const SHALLOW: readonly IncidentCause[] = ['link-down', 'stall', 'power-loss'];
 
 const iso = (ms: number): string => new Date(Math.round(ms)).toISOString();
 const capital = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
@@ -63,10 +65,8 @@ const evidenceLine = ({ node, timeMs, program, text }: KeptLine, count = 1): Evi
   ...(count > 1 && { count }),
 });
 
-export const unusualLines = (lines: readonly Unusual[]): UnusualLine[] =>
-  lines
-    .toSorted(byTime)
-    .map((line) => ({ ...evidenceLine(line, line.count), template: line.template.words.join(' ') }));
+export const unusualLines = (lines: readonly Unusual[]): EvidenceLine[] =>
+  lines.toSorted(byTime).map((line) => evidenceLine(line, line.count));
 
 const evidenceSilence = ({ node, source, span }: Silence): EvidenceSilence => ({
   node,
@@ -80,17 +80,10 @@ function fewCauses(reasons: readonly Reason[]): IncidentCause[] {
   const all = causesOf({ reasons });
   if (all.length <= MOST_CAUSES) return all;
   const steps = reasons.filter(({ isAside }) => isAside !== true);
-  const narrowed = steps.map((reason) =>
-    reason.decide === undefined || reason.causes.length < 2
-      ? reason
-      : {
-          ...reason,
-          causes: [reason.causes[0] ?? 'unknown', reason.causes.includes('unknown') ? 'unknown' : null].filter(
-            (one) => one !== null,
-          ) as IncidentCause[],
-        },
-  );
-  const firsts = steps.map((reason) => ({ ...reason, causes: reason.causes.slice(0, 1) }));
+  const narrowed = steps.map(({ causes, decide }) => ({
+    causes: causes.filter((cause, at) => decide === undefined || at === 0 || cause === 'unknown'),
+  }));
+  const firsts = steps.map(({ causes }) => ({ causes: causes.slice(0, 1) }));
   const choices = [steps, narrowed, firsts].map((own) => causesOf({ reasons: own }));
   return choices.find(({ length }) => length <= MOST_CAUSES) ?? causesOf({ reasons: firsts });
 }
@@ -104,7 +97,7 @@ export class Describer {
   readonly #rings: Rings;
   readonly #states: RingStates;
   readonly #unusual: UnusualLines;
-  readonly #gapOf: ReturnType<typeof gapFinder>;
+  readonly #gapOf: GapFinder;
 
   constructor(timeline: Timeline, rings: Rings, unusual: UnusualLines) {
     this.#unusual = unusual;
@@ -147,14 +140,8 @@ export class Describer {
     const cited = isBrief
       ? []
       : chain.flatMap((one) => [one, ...one.reasons].flatMap(({ evidence }) => evidence.slice(0, 50)));
-    const { unusual, gaps, leads, quiet } = isBrief
-      ? NOTHING_AROUND
-      : this.#around(
-          chain,
-          parts.map(({ timeMs }) => timeMs),
-          cited,
-          untilMs,
-        );
+    const onsets = parts.map(({ timeMs }) => timeMs);
+    const { unusual, gaps, leads, quiet } = isBrief ? NOTHING_AROUND : this.#around(chain, onsets, cited, untilMs);
     const loss = quorum?.silences === undefined ? (quorum?.evidence ?? []) : [];
     const later =
       isBrief || causes.includes('planned') ? [] : recoveries(timeline, episode, [...cited, ...loss], nextMs);
@@ -174,13 +161,7 @@ export class Describer {
       (isReset && !isHarmless) ||
       causes.includes('disk') ||
       causes.includes('fence-failed');
-    const severity: Severity = causes.includes('planned')
-      ? 'info'
-      : isGrave
-        ? 'error'
-        : isHarmless
-          ? 'info'
-          : 'warning';
+    const ifUnplanned = isGrave ? 'error' : isHarmless ? 'info' : 'warning';
     const clauses = [
       ...reasons,
       ...headlines,
@@ -194,7 +175,7 @@ export class Describer {
       begin: iso(beginMs),
       end: iso(Math.max(beginMs, endMs === Infinity ? timeline.endMs : endMs)),
       ongoing: endMs === Infinity,
-      severity,
+      severity: causes.includes('planned') ? 'info' : ifUnplanned,
       nodes: episode.peer === undefined || nodes.includes(episode.peer) ? nodes : [...nodes, episode.peer],
       headline: headlines.at(-1)?.text ?? '',
       summary: [
@@ -241,15 +222,19 @@ export class Describer {
     const unusual = this.#unusual.before(nodes, onsets, cited);
     const gaps = [...timeline.logs.keys()].flatMap((node) => {
       const { kind, last, first } = this.#gapOf(node, nodes.includes(node), beginMs, Math.max(untilMs, beginMs)) ?? {};
-      const side = (line?: KeptLine | null): EvidenceLine | null => (line ? evidenceLine({ ...line, node }) : null);
+      const side = (line?: KeptLine | null): EvidenceLine | null =>
+        line ? evidenceLine({ ...line, node, text: withoutSecrets(line.text) }) : null;
       return kind === undefined ? [] : { node, kind, last: side(last), first: side(first) };
     });
-    const isOpen = chain.some(({ reasons }) =>
-      reasons.some((one) => one.decide !== undefined && one.causes.join() !== 'mtu'),
-    );
+    const reasons = chain.flatMap((one) => one.reasons);
+    const isOpen = reasons.some(({ causes, decide }) => decide !== undefined && causes.join() !== 'mtu');
+    const isShallow = reasons.some(({ causes }) => causes.some((cause) => SHALLOW.includes(cause)));
+    const isClose = ({ program, template, text, timeMs }: Unusual): boolean =>
+      timeMs > beginMs - 30_000 && (program === 'kernel' ? template.nature === 'severe' : text.includes('COMMAND='));
     const seenMs = Math.min(beginMs + 2_000, ...cited.map(({ timeMs }) => Math.max(beginMs, timeMs)));
     const logged = nodes.filter((node) => timeline.logs.has(node));
-    const leads = isOpen ? leadsIn(unusual, logged, beginMs, seenMs) : null;
+    const leads =
+      isOpen || isShallow ? leadsIn(isOpen ? unusual : unusual.filter(isClose), logged, beginMs, seenMs) : null;
     const quiet = nodes.flatMap(
       (node) => timeline.coverage.silence(node, 'system', beginMs - 60_000, beginMs, unusual) ?? [],
     );

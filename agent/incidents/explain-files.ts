@@ -1,5 +1,6 @@
 /** Explains what a person hands over: files, folders, archives and pasted text. Their content decides what they are, not their names. */
-import { model, parse, type ConfNode } from '../conf/index.ts';
+import { model, type ConfNode } from '../conf/model.ts';
+import { parse } from '../conf/syntax.ts';
 import { err, ok, type Result } from '../result.ts';
 import { visibleLine } from '../visible-text.ts';
 import { explain, REFUSALS } from './explain.ts';

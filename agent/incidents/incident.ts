@@ -43,12 +43,6 @@ export interface EvidenceLine extends Evidence {
   readonly count?: number;
 }
 
-/** A line that is rare in its node's log or severe, and that no rule accounts for. */
-export interface UnusualLine extends EvidenceLine {
-  /** The message with `<*>` for the words that vary. `count` counts the lines of this template. */
-  readonly template: string;
-}
-
 /** A node's last line before a gap of its log, and its first after. A side is null where the log begins or ends. */
 export interface LogGap {
   readonly node: string;
@@ -115,8 +109,8 @@ export interface Incident {
   readonly silences?: readonly EvidenceSilence[];
   /** The clauses of the summary that tell an event, oldest first. `time`: ISO 8601 in UTC, on the corrected clock. */
   readonly steps: readonly { readonly time: string; readonly text: string }[];
-  /** Up to eight, from the ten minutes before it, oldest first. */
-  readonly unusual: readonly UnusualLine[];
+  /** Up to eight rare or severe lines of the ten minutes before it that no rule accounts for, oldest first. */
+  readonly unusual: readonly EvidenceLine[];
   readonly gaps: readonly LogGap[];
   readonly before: RingState;
   readonly during: RingState;
@@ -135,7 +129,7 @@ export interface Explanation {
   /** Oldest first. */
   readonly incidents: readonly Incident[];
   /** Up to eight, oldest first. Empty when there are incidents, which have their own. */
-  readonly unusual: readonly UnusualLine[];
+  readonly unusual: readonly EvidenceLine[];
   readonly nodes: readonly ExplainedNode[];
   /** Sentences on what limits the answer: a log that is missing, cut or unreadable, and clocks that were corrected. */
   readonly notes: readonly string[];

@@ -2,7 +2,8 @@
 import { counted } from '../counted.ts';
 import { EVENT_LOG, LineParser, type LogLine } from './lines/parse-lines.ts';
 import { copyOf, LineSplitter } from './lines/split-lines.ts';
-import { signReader, type Meaning } from './signs/read-sign.ts';
+import type { Stamps } from './lines/stamps.ts';
+import { MAX_TEXT, signReader, type Meaning } from './signs/read-sign.ts';
 import { peersIn, type Mark, type Peer, type Sign, type SignKind, type SignOf } from './signs/sign.ts';
 import { Samples, type KeptLine } from './unusual/samples.ts';
 
@@ -22,42 +23,50 @@ export interface Entry<Kind extends SignKind = SignKind> extends KeptLine {
 }
 
 /** The lines of one host in one file, in the order in which they were written. */
-export interface Track {
+export class Track {
   readonly file: string;
   readonly host: string;
-  entries: Entry[];
-  readonly samples: Samples;
-  /** Times at which any program has logged. */
-  activity: number[];
-  lines: number;
+  /** Its times have a year and a zone. */
   isExact: boolean;
-  isPrecise: boolean;
-  readonly marks: Set<Mark>;
+  readonly isPrecise: boolean;
+  entries: Entry[] = [];
+  readonly samples = new Samples();
+  /** Times at which any program has logged. */
+  activity: number[] = [];
+  lines = 0;
+  readonly marks = new Set<Mark>();
   /** The nodes that its entries name. */
-  readonly peers: Set<Peer>;
+  readonly peers = new Set<Peer>();
   /** The addresses that it has logged as its own. */
-  readonly addresses: Set<string>;
+  readonly addresses = new Set<string>();
   /** The names of the programs that have lines. */
-  readonly programs: Set<string>;
+  readonly programs = new Set<string>();
+
+  constructor(file: string, host: string, { isExact, isPrecise }: Stamps) {
+    this.file = file;
+    this.host = host;
+    this.isExact = isExact;
+    this.isPrecise = isPrecise;
+  }
 }
 
-interface OpenTrack extends Track {
-  lastMs: number;
-  lastActivityMs: number;
+class OpenTrack extends Track {
+  lastMs = NaN;
+  lastActivityMs = NaN;
   /** Steps of the time forward, less those back. */
-  direction: number;
-  pmxcfsPid: string;
-  corosyncPid: string;
-  lastProgram: string;
+  direction = 0;
+  pmxcfsPid = '';
+  corosyncPid = '';
+  lastProgram = '';
   /** The program and process id of the last warning about the watchdog. */
-  starving: string;
+  starving = '';
   /** Where Corosync logs its rings, the members of pmxcfs are needed only until they have shown the node's own id. */
-  hasRings: boolean;
-  knowsSelf: boolean;
-  readonly floods: Map<string, Entry>;
+  hasRings = false;
+  knowsSelf = false;
+  readonly floods = new Map<string, Entry>();
   /** Boots and starts that lie between two lines, with the time of the line before. */
-  readonly between: Map<Entry, number>;
-  head: { id: string; sinceMs: number; count: number };
+  readonly between = new Map<Entry, number>();
+  head = { id: '', sinceMs: 0, count: 0 };
 }
 
 const FLOODING: ReadonlySet<SignKind> = new Set([
@@ -133,7 +142,7 @@ export class LogFile {
     this.#most = MAX_ENTRIES / Math.min(Math.max(among, 3), 8);
     this.parser = new LineParser(writtenMs, {
       line: (line) => this.add(line),
-      boot: () => this.boot(),
+      boot: () => (this.#isNewBoot = true),
       gap: () => (this.#isAfterGap = true),
       part: (part) => (this.#part = part),
     });
@@ -149,7 +158,7 @@ export class LogFile {
     this.#splitter.end();
     this.parser.end();
     for (const track of this.#tracks.values())
-      track.samples.pass(null, track.lines + 1, this.#isNewBoot && track === this.#lastTrack ? 'boot' : 'silence');
+      track.samples.noteGap(null, track.lines + 1, this.#isNewBoot && track === this.#lastTrack ? 'boot' : 'silence');
     return this;
   }
 
@@ -191,10 +200,6 @@ export class LogFile {
     return [...this.#tracks.values()];
   }
 
-  boot(): void {
-    this.#isNewBoot = true;
-  }
-
   add(line: LogLine): void {
     const track = this.#trackOf(line);
     if (track === null) return;
@@ -202,7 +207,7 @@ export class LogFile {
     const meaning = this.#meaningOf(line);
     const isNewPmxcfs = program === 'pmxcfs' && pid !== track.pmxcfsPid && line.message[0] === '[';
     track.lines += 1;
-    track.samples.pass(line, track.lines, this.#isNewBoot ? 'boot' : this.#isAfterGap ? 'omission' : 'silence');
+    track.samples.noteGap(line, track.lines, this.#isNewBoot ? 'boot' : this.#isAfterGap ? 'omission' : 'silence');
     track.samples.add(line, track.lines, meaning?.sign);
     this.#lastTrack = track;
     if (this.#isAfterGap && track.lines > 1) this.#keep(track, (track.lastMs + timeMs) / 2, GAP);
@@ -327,7 +332,7 @@ export class LogFile {
       node: '',
       sign,
       program,
-      text: sign.kind === 'retransmit' ? copyOf(text) : text,
+      text: sign.kind === 'retransmit' ? copyOf(text.slice(0, MAX_TEXT).trimEnd()) : text,
       flood: null,
     };
     track.entries.push(entry);
@@ -357,33 +362,7 @@ export class LogFile {
     let track = this.#tracks.get(key);
     if (track !== undefined) return track;
     if (this.#tracks.size >= MAX_HOSTS) return null;
-    const { isExact, isPrecise } = this.parser.stamps;
-    track = {
-      file: this.name,
-      host: copyOf(host),
-      entries: [],
-      samples: new Samples(),
-      activity: [],
-      lines: 0,
-      isExact,
-      isPrecise,
-      marks: new Set(),
-      peers: new Set(),
-      addresses: new Set(),
-      lastProgram: '',
-      starving: '',
-      programs: new Set(),
-      lastMs: NaN,
-      lastActivityMs: NaN,
-      direction: 0,
-      pmxcfsPid: '',
-      corosyncPid: '',
-      hasRings: false,
-      knowsSelf: false,
-      floods: new Map(),
-      between: new Map(),
-      head: { id: '', sinceMs: 0, count: 0 },
-    };
+    track = new OpenTrack(this.name, copyOf(host), this.parser.stamps);
     this.#tracks.set(copyOf(key), track);
     return track;
   }

@@ -2,6 +2,7 @@
 import type { ConfNode } from '../conf/index.ts';
 import { findingText, type Finding } from '../health/finding.ts';
 import type { Explanation } from '../incidents/incident.ts';
+import { REMOVED } from '../incidents/lines/secrets.ts';
 import { LineSplitter } from '../incidents/lines/split-lines.ts';
 import { explainNodes, logText, readingNotes, readNodeLogs } from '../incidents/nodes/read-nodes.ts';
 import type { LogSource, NodeLogs } from '../incidents/nodes/read-nodes.ts';
@@ -11,7 +12,7 @@ import { messageOf } from '../result.ts';
 import { visibleLine } from '../visible-text.ts';
 import { packed, type PackedFile } from './archive.ts';
 import { readNodeFiles } from './node-files.ts';
-import { REMOVED, SecretFilter } from './secrets.ts';
+import { SecretFilter } from './secrets.ts';
 
 export interface ReportRequest {
   readonly cluster: string;

@@ -4,7 +4,7 @@ import { gunzipped } from '../incidents/lines/gunzip.ts';
 import type { LogSource } from '../incidents/nodes/read-nodes.ts';
 import { messageOf } from '../result.ts';
 import { quote } from '../shell-word.ts';
-import { REMOVED } from './secrets.ts';
+import { REMOVED } from '../incidents/lines/secrets.ts';
 
 /** Patterns of the shell, by the words that name them when they are missing. */
 const FILES: Readonly<Record<string, string>> = {

@@ -49,12 +49,6 @@ function showLines(): void {
       </p>
       <p v-if="incident.remedy !== null" class="prose muted"><b>Remedy:</b> {{ incident.remedy }}</p>
       <p v-if="incident.decide !== null" class="prose muted"><b>To decide:</b> {{ incident.decide }}</p>
-      <LineGroup
-        v-if="!isFolded"
-        title="Unusual, and not understood"
-        :lines="incident.unusual"
-        :cluster-id="clusterId"
-      />
       <div class="more row-1 wraps">
         <Button size="s" variant="ghost" :aria-expanded="open" @click="open = !open">
           <FoldMark :open="open" />Evidence: {{ count(incident.evidence.length, 'line')
@@ -70,16 +64,16 @@ function showLines(): void {
           isNow ? 'Not over' : 'Not over when the logs end'
         }}</Badge>
       </div>
+      <LineGroup
+        v-if="open || !isFolded"
+        title="Unusual, and not understood"
+        :lines="incident.unusual"
+        :cluster-id="clusterId"
+      />
       <template v-if="open">
         <p v-for="({ text, time }, at) in incident.steps" :key="at" class="prose row-3">
           <time class="mono muted" :datetime="time">{{ clockTime(Date.parse(time)) }}</time> {{ visibleText(text) }}
         </p>
-        <LineGroup
-          v-if="isFolded"
-          title="Unusual, and not understood"
-          :lines="incident.unusual"
-          :cluster-id="clusterId"
-        />
         <LineGroup
           v-for="gap in incident.gaps"
           :key="gap.node"

@@ -1,5 +1,5 @@
 /** `pvecm explain`: says what has happened to the cluster and why, from the logs of all nodes or from saved ones. */
-import { createReadStream, fstatSync, readdirSync, realpathSync, statSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readdirSync, readSync, realpathSync, statSync } from 'node:fs';
 import { basename, join, resolve, sep } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { Command } from 'commander';
@@ -20,7 +20,7 @@ interface ExplainOptions extends JsonOption {
 }
 
 const USUAL_SPAN = '7d';
-/** Each read wakes a thread. A string of more than 128 KiB costs V8 a page of its own. */
+/** A string of more than 128 KiB costs V8 a page of its own. */
 const READ_BYTES = 120 * 1024;
 const PIECE_LENGTH = 16_384;
 
@@ -130,12 +130,25 @@ function isPiped(): boolean {
   return input.isFIFO() || input.isFile();
 }
 
+/** A stream would wait for another thread at each chunk, and nothing else has to run meanwhile. */
+function* chunksOfFile(path: string): Generator<Uint8Array> {
+  const file = openSync(path, 'r');
+  try {
+    for (let length = 1; length > 0;) {
+      const chunk = Buffer.allocUnsafe(READ_BYTES);
+      yield chunk.subarray(0, (length = readSync(file, chunk)));
+    }
+  } finally {
+    closeSync(file);
+  }
+}
+
 async function ofPaths(paths: readonly string[], sinceMs: number | undefined): Promise<Explanation> {
   const files = new Map<string, SavedFile>();
   const passed: string[] = [];
   const addFile = (place: string, name: string, writtenMs: number): void => {
     if (files.size >= MAX_FILES) throw new Error(`there are more than ${MAX_FILES} files: name the logs that matter`);
-    files.set(resolve(place), { name, writtenMs, read: () => createReadStream(place, { highWaterMark: READ_BYTES }) });
+    files.set(resolve(place), { name, writtenMs, read: () => chunksOfFile(place) });
   };
   const addFolder = (top: string, below: string, shown: string): void => {
     for (const entry of readdirSync(join(top, below), { withFileTypes: true })) {

@@ -23,10 +23,5 @@ export async function* gunzipped(chunks: Chunks): AsyncGenerator<Uint8Array> {
     await writer.close();
   };
   feed().catch((error: unknown) => writer.abort(error).catch(() => undefined));
-  const reader = readable.getReader();
-  try {
-    for (let next = await reader.read(); !next.done; next = await reader.read()) yield next.value as Uint8Array;
-  } finally {
-    await reader.cancel().catch(() => undefined);
-  }
+  yield* chunksOf<Uint8Array>(readable);
 }

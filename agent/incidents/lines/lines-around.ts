@@ -1,6 +1,7 @@
 /** Finds a line of an incident in the logs again, with the lines before and after it. */
 import type { EvidenceLine } from '../incident.ts';
 import { LineParser, type LogLine } from './parse-lines.ts';
+import { REMOVED } from './secrets.ts';
 import { LineSplitter } from './split-lines.ts';
 
 export interface LinesAround {
@@ -14,6 +15,18 @@ export type WantedLine = Pick<EvidenceLine, 'time' | 'node' | 'text'>;
 
 const AROUND = 100;
 
+export async function eachLine(
+  chunks: AsyncIterable<Uint8Array>,
+  writtenMs: number,
+  line: (line: LogLine) => void,
+): Promise<void> {
+  const parser = new LineParser(writtenMs, { line });
+  const splitter = new LineSplitter((text) => parser.read(text));
+  for await (const chunk of chunks) splitter.write(chunk);
+  splitter.end();
+  parser.end();
+}
+
 /** The clock and the zone of the incident may have been corrected, so it takes the nearest line with that text. */
 export class LineFinder {
   readonly #wanted: WantedLine;
@@ -25,27 +38,21 @@ export class LineFinder {
 
   async text(path: string, writtenMs: number, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const { node, text, time } = this.#wanted;
+    const parts = text.split(REMOVED).map((part) => part.replace(/^"|"$/g, ''));
+    const host = node.replace(/\..*|^the node of /g, '').toLowerCase();
     const recent: LogLine[] = [];
     let open: LogLine[] = [];
-    const parser = new LineParser(writtenMs, {
-      line: (line) => {
-        if (recent.push(line) > 10 * AROUND) recent.splice(0, 9 * AROUND);
-        if (open === this.#best.lines && open.length <= this.#best.at + AROUND) open.push(line);
-        if (!line.message.includes(text)) return;
-        // Other nodes may have logged the same at the same time.
-        const isOwn = (line.host === '' ? path : line.host)
-          .toLowerCase()
-          .includes(node.replace(/\..*|^the node of /g, '').toLowerCase());
-        const distance = Math.abs(line.timeMs - Date.parse(time)) + (isOwn ? 0 : 1e13);
-        if (distance >= this.#best.distance) return;
-        open = recent.slice(-AROUND);
-        this.#best = { lines: open, at: open.length - 1, distance };
-      },
+    await eachLine(chunks, writtenMs, (line) => {
+      if (recent.push(line) > 10 * AROUND) recent.splice(0, 9 * AROUND);
+      if (open === this.#best.lines && open.length <= this.#best.at + AROUND) open.push(line);
+      if (!parts.every((part) => line.message.includes(part))) return;
+      // Other nodes may have logged the same at the same time.
+      const isOwn = (line.host || path).toLowerCase().includes(host);
+      const distance = Math.abs(line.timeMs - Date.parse(time)) + (isOwn ? 0 : 1e13);
+      if (distance >= this.#best.distance) return;
+      open = recent.slice(-AROUND);
+      this.#best = { lines: open, at: open.length - 1, distance };
     });
-    const splitter = new LineSplitter((line) => parser.read(line));
-    for await (const chunk of chunks) splitter.write(chunk);
-    splitter.end();
-    parser.end();
   }
 
   get found(): LinesAround {

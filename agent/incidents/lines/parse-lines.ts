@@ -105,8 +105,6 @@ interface Undated {
   readonly ms: number;
 }
 
-/** Few programs write at a time, so most lines have the header of one of the lines just before them. */
-const RECENT_HEADERS = 4;
 const COLON = 58;
 
 export class LineParser {
@@ -129,8 +127,8 @@ export class LineParser {
   readonly #joiner = new LineJoiner((line) => this.#read(line));
   /** They count only in a text that has no line with a date. */
   #undated: Undated[] = [];
-  readonly #headers: Header[] = [];
-  #nextHeader = 0;
+  /** Most lines have the header of the line before them. */
+  #lastHeader: Header | null = null;
   /** Caches the parsed header of each host and program. The key is the header's text before the process id. */
   readonly #writers = new Map<string, Header>();
   readonly #names = new Map<string, string>();
@@ -182,21 +180,20 @@ export class LineParser {
   }
 
   #withKnownHeader(line: string, at: number): boolean {
-    const header = this.#recentHeader(line, at) ?? this.#headerOfKnownWriter(line, at);
+    const header = this.#sameHeader(line, at) ?? this.#headerOfKnownWriter(line, at);
     if (header === null) return false;
+    this.#lastHeader = header;
     let from = at + header.text.length;
     while (from < line.length && line.charCodeAt(from) === 32) from += 1;
     this.#pass(header, line.slice(from));
     return true;
   }
 
-  #recentHeader(line: string, at: number): Header | null {
-    for (const header of this.#headers) {
-      const last = at + header.text.length - 1;
-      // In V8, `indexOf` compares a part of a long string faster than `startsWith` does.
-      if (last < line.length && line.charCodeAt(last) === COLON && line.indexOf(header.text, at) === at) return header;
-    }
-    return null;
+  #sameHeader(line: string, at: number): Header | null {
+    const header = this.#lastHeader;
+    if (header === null || line.charCodeAt(at + header.text.length - 1) !== COLON) return null;
+    // In V8, `indexOf` compares a part of a long string faster than `startsWith` does.
+    return line.indexOf(header.text, at) === at ? header : null;
   }
 
   /** Programs such as sshd and cron have a new process id every few lines. */
@@ -209,13 +206,7 @@ export class LineParser {
     if (writer === undefined || hasPid !== (writer.pid !== '')) return null;
     const pid = hasPid ? line.slice(end + 1, colon - 1) : '';
     if (hasPid && !/^\d+$/.test(pid)) return null;
-    return this.#remember({ text: line.slice(at, colon + 1), host: writer.host, program: writer.program, pid });
-  }
-
-  #remember(header: Header): Header {
-    this.#headers[this.#nextHeader] = header;
-    this.#nextHeader = (this.#nextHeader + 1) % RECENT_HEADERS;
-    return header;
+    return { text: line.slice(at, colon + 1), host: writer.host, program: writer.program, pid };
   }
 
   #withoutStamp(whole: string): void {
@@ -322,11 +313,8 @@ export class LineParser {
     }
     const host = usual === null ? match[1]?.replaceAll(' ', '') : match[1];
     const header = this.#headerOf(copyOf(match[0].trimEnd()), host ?? '', match[2] ?? '', match[3] ?? '');
-    if (syslog !== null && (header.pid !== '' || isProgram(header.program))) {
-      this.#remember(header);
-      if (this.#writers.size < MOST_PROGRAMS)
-        this.#writers.set(copyOf(header.text.replace(/(?:\[\d+\])?:$/, '')), header);
-    }
+    if (syslog !== null && (header.pid !== '' || isProgram(header.program)) && this.#writers.size < MOST_PROGRAMS)
+      this.#writers.set(copyOf(header.text.replace(/(?:\[\d+\])?:$/, '')), header);
     this.#pass(header, rest.slice(match[0].length));
   }
 

@@ -1,7 +1,7 @@
 /** Searches the lines of all nodes, on the corrected clock. */
 import type { EvidenceLine, ExplainedNode } from '../incident.ts';
-import { LineParser } from '../lines/parse-lines.ts';
-import { copyOf, LineSplitter } from '../lines/split-lines.ts';
+import { eachLine } from '../lines/lines-around.ts';
+import { copyOf } from '../lines/split-lines.ts';
 import { OWN_PREFIX } from '../signs/ringmaster.ts';
 import { byTime } from '../timeline/by-time.ts';
 import { logText, type NodeLogs } from './read-nodes.ts';
@@ -35,38 +35,24 @@ export async function findLines(
   let more = false;
   const trim = (): void => {
     // The agent's daemons write each line to the journal and to their event log.
-    const single = found
-      .sort(byTime)
-      .filter(
-        (line, at) =>
-          !found
-            .slice(Math.max(0, at - 8), at)
-            .some(
-              (other) =>
-                other.node === line.node &&
-                other.text === line.text &&
-                OWN_PREFIX.test(line.text) &&
-                line.timeMs - other.timeMs < 500,
-            ),
-      );
+    const isCopy = ({ node, text, timeMs }: (typeof found)[number], at: number): boolean =>
+      OWN_PREFIX.test(text) &&
+      found
+        .slice(Math.max(0, at - 8), at)
+        .some((one) => one.node === node && one.text === text && timeMs - one.timeMs < 500);
+    const single = found.sort(byTime).filter((line, at) => !isCopy(line, at));
     more ||= single.length > query.most;
     found = single.slice(-query.most);
   };
   for (const log of logs.filter(({ node }) => query.nodes.length === 0 || query.nodes.includes(node))) {
     const aheadMs = nodes.find(({ name }) => name === log.node)?.clockAheadMs ?? 0;
-    const parser = new LineParser(nowMs, {
-      line: ({ timeMs: loggedMs, program, message }) => {
-        const timeMs = loggedMs - aheadMs;
-        if (timeMs < query.sinceMs || timeMs > (query.untilMs ?? Infinity)) return;
-        const whole = words.length === 0 ? '' : `${program}: ${message}`.toLowerCase();
-        if (!words.every((word) => whole.includes(word))) return;
-        if (found.push({ timeMs, node: log.node, program, text: message }) > query.most + 20_000) trim();
-      },
+    await eachLine(logText(log), nowMs, ({ timeMs: loggedMs, program, message }) => {
+      const timeMs = loggedMs - aheadMs;
+      if (timeMs < query.sinceMs || timeMs > (query.untilMs ?? Infinity)) return;
+      const whole = words.length === 0 ? '' : `${program}: ${message}`.toLowerCase();
+      if (!words.every((word) => whole.includes(word))) return;
+      if (found.push({ timeMs, node: log.node, program, text: message }) > query.most + 20_000) trim();
     });
-    const splitter = new LineSplitter((line) => parser.read(line));
-    for await (const chunk of logText(log)) splitter.write(chunk);
-    splitter.end();
-    parser.end();
   }
   trim();
   return {

@@ -3,7 +3,7 @@ import type { IncidentCause } from '../incident.ts';
 import type { Entry } from '../log-file.ts';
 import type { SignKind } from '../signs/sign.ts';
 import type { Silence } from '../timeline/coverage.ts';
-import { lastMsOf, placeOf } from '../timeline/by-time.ts';
+import { distinct, lastMsOf, placeOf } from '../timeline/by-time.ts';
 
 /** At least one line. */
 export type Lines<Kind extends SignKind = SignKind> = readonly [Entry<Kind>, ...Entry<Kind>[]];
@@ -67,24 +67,29 @@ export interface Episode {
   readonly isRemoved?: boolean;
 }
 
-export function causesOf({ reasons }: Pick<Episode, 'reasons'>): IncidentCause[] {
+type Span = Pick<Episode, 'beginMs' | 'endMs'>;
+
+/** An episode with one reason. */
+export function episodeOf(nodes: readonly string[], { beginMs, endMs }: Span, effect: string, reason: Reason): Episode {
+  return { nodes, beginMs, endMs, effect, reasons: [reason], evidence: [] };
+}
+
+export function causesOf({ reasons }: { readonly reasons: readonly Pick<Reason, 'causes'>[] }): IncidentCause[] {
   const all: IncidentCause[] = [];
   for (const { causes } of reasons) for (const cause of causes) if (!all.includes(cause)) all.push(cause);
   return all;
 }
 
+export const writersOf = (lines: readonly Entry[]): string[] => distinct(lines.map(({ node }) => node));
+
 /** The episode after its preludes. */
 export const chainOf = (episode: Episode): Episode[] =>
   episode.prelude === undefined ? [episode] : [...chainOf(episode.prelude), episode];
 
-export const byBegin = (a: { readonly beginMs: number }, b: { readonly beginMs: number }): number =>
-  a.beginMs - b.beginMs;
+export const byBegin = (a: Span, b: Span): number => a.beginMs - b.beginMs;
 
 /** Groups what follows each other with at most `gapMs` in between. */
-export function inRuns<Item extends { readonly beginMs: number; readonly endMs: number }>(
-  items: readonly Item[],
-  gapMs: number,
-): Item[][] {
+export function inRuns<Item extends Span>(items: readonly Item[], gapMs: number): Item[][] {
   const runs: Item[][] = [];
   let endMs = -Infinity;
   let run: Item[] = [];
@@ -97,10 +102,8 @@ export function inRuns<Item extends { readonly beginMs: number; readonly endMs: 
   return runs;
 }
 
-interface Run<Line extends Entry> {
+interface Run<Line extends Entry> extends Span {
   readonly node: string;
-  readonly beginMs: number;
-  readonly endMs: number;
   readonly lines: readonly [Line, ...Line[]];
 }
 
@@ -109,14 +112,15 @@ export function runsOf<Line extends Entry>(
   lines: readonly Line[],
   gapMs: number,
   nodeOf = (line: Line): string => line.node,
+  beginOf = (line: Line): number => line.timeMs,
 ): Run<Line>[] {
   return [...Map.groupBy(lines, nodeOf)].flatMap(([node, own]) =>
     inRuns(
-      own.map((line) => ({ line, beginMs: line.timeMs, endMs: lastMsOf(line) })),
+      own.map((line) => ({ line, beginMs: beginOf(line), endMs: lastMsOf(line) })),
       gapMs,
     ).flatMap((run) => {
       const ofRun = run.map(({ line }) => line);
-      return hasLines(ofRun) ? { node, beginMs: ofRun[0].timeMs, endMs: lastEnd(run), lines: ofRun } : [];
+      return hasLines(ofRun) ? { node, beginMs: beginOf(ofRun[0]), endMs: lastEnd(run), lines: ofRun } : [];
     }),
   );
 }
@@ -128,35 +132,27 @@ export const lastEnd = (items: readonly { readonly endMs: number }[]): number =>
 /** Whether an episode of the node explains what was logged at that time. */
 export type Covered = (node: string, timeMs: number) => boolean;
 
-type Span = Pick<Episode, 'beginMs' | 'endMs'>;
-
-function spansOf(episodes: readonly Pick<Episode, 'nodes' | keyof Span>[], node: string): Span[] {
-  const own: Span[] = [];
-  for (const { nodes, beginMs, endMs } of episodes) if (nodes.includes(node)) own.push({ beginMs, endMs });
-  return inRuns(own, 0).map((run) => ({ beginMs: run[0]?.beginMs ?? 0, endMs: lastEnd(run) }));
-}
-
 const endOf = ({ endMs }: Span): number => endMs;
 
-/** The spans of a node are worked out at the first question on it, because most rules have no line to ask about. */
-export function coveredBy(episodes: readonly Pick<Episode, 'nodes' | keyof Span>[], marginMs = 3_000): Covered {
-  const spans = new Map<string, Span[]>();
-  return (node, timeMs) => {
-    let list = spans.get(node);
-    if (list === undefined) spans.set(node, (list = spansOf(episodes, node)));
-    const span = list[placeOf(list, timeMs - marginMs, endOf)];
-    return span !== undefined && span.beginMs - 2_000 <= timeMs;
+/** Whether one of the spans has that time, or has ended at most `marginMs` before it. */
+export function coveredAt(spans: readonly Span[], marginMs = 3_000): (timeMs: number) => boolean {
+  // Most rules have no line to ask about.
+  let joined: Span[] | undefined;
+  return (timeMs) => {
+    joined ??= inRuns(spans, 0).map((run) => ({ beginMs: run[0]?.beginMs ?? 0, endMs: lastEnd(run) }));
+    return (joined[placeOf(joined, timeMs - marginMs, endOf)]?.beginMs ?? NaN) - 2_000 <= timeMs;
   };
 }
 
-/** Like `coveredBy`, for spans that count on all nodes. */
-export function coveredAt(spans: readonly Span[], marginMs?: number): (timeMs: number) => boolean {
-  const nodes = [''];
-  const covered = coveredBy(
-    spans.map(({ beginMs, endMs }) => ({ nodes, beginMs, endMs })),
-    marginMs,
-  );
-  return (timeMs) => covered('', timeMs);
+/** Like `coveredAt`, for the episodes of one node. */
+export function coveredBy(episodes: readonly Pick<Episode, 'nodes' | keyof Span>[], marginMs?: number): Covered {
+  const ofNodes = new Map<string, (timeMs: number) => boolean>();
+  const episodesOn = (node: string): Span[] => episodes.filter(({ nodes }) => nodes.includes(node));
+  return (node, timeMs) => {
+    let covered = ofNodes.get(node);
+    if (covered === undefined) ofNodes.set(node, (covered = coveredAt(episodesOn(node), marginMs)));
+    return covered(timeMs);
+  };
 }
 
 /** The node that is in most pairs, or all that are in equally many. */

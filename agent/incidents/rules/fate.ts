@@ -1,7 +1,7 @@
 /** Finds what befell a node itself when it was parted from the others: it was stopped, died, stood still, or was reset. */
 import type { Entry } from '../log-file.ts';
 import type { Silence } from '../timeline/coverage.ts';
-import { SAME_MOMENT_MS, type View } from '../timeline/splits.ts';
+import { isStart, SAME_MOMENT_MS, type View } from '../timeline/splits.ts';
 import { byTime, within } from '../timeline/by-time.ts';
 import type { Timeline } from '../timeline/timeline.ts';
 import { hasLines, type Lines, type Reason } from './episode.ts';
@@ -52,11 +52,7 @@ export const BOOT_LINES_MS = 2_000;
 
 /** The first line of the node's next life. */
 function nextStart(timeline: Timeline, node: string, fromMs: number, toMs: number): Entry | undefined {
-  const starts: Entry[] = [
-    timeline.find('boot', node, fromMs, toMs)[0],
-    timeline.find('start', node, fromMs, toMs).find(({ sign }) => sign.daemon === 'engine'),
-  ].flatMap((entry) => entry ?? []);
-  return starts.sort(byTime)[0];
+  return timeline.findAny(['boot', 'start'], node, fromMs, toMs).find(isStart);
 }
 
 /** The lines that show that the machine has started anew before this start of its engine, and not only the engine. */
@@ -67,11 +63,8 @@ function signsOfBoot(timeline: Timeline, fromMs: number, start: Entry): Entry[] 
   return timeline
     .find('start', node, fromMs, timeMs + 5_000)
     .filter(({ sign: { daemon } }) => daemon === 'supervisor' || (daemon === 'pmxcfs' && !isOwnProcess))
-    .filter(
-      (one) =>
-        ![...timeline.find('stop', node, fromMs, one.timeMs), ...timeline.find('died', node, fromMs, one.timeMs)].some(
-          (end) => end.sign.daemon === one.sign.daemon,
-        ),
+    .filter((one) =>
+      timeline.findAny(['stop', 'died'], node, fromMs, one.timeMs).every((end) => end.sign.daemon !== one.sign.daemon),
     );
 }
 
@@ -149,17 +142,8 @@ function ended(
     const silence = withoutStop(timeline, node, beginMs - 1_000, beginMs);
     const shutdown = shutdownsIn(timeline, node, Math.max(absence.sinceMs, beginMs - SHUTDOWN_MS), beginMs + 10_000);
     if (hasLines(shutdown)) return { beginMs, reason: reasons.shutDown(start !== undefined, shutdown) };
-    return {
-      beginMs,
-      reason:
-        silence === null
-          ? reasons.unknown(
-              `its ${engine} ended, and ${reasons.NO_CAUSE}`,
-              [first],
-              `their engines ended, and ${reasons.NO_CAUSE}`,
-            )
-          : reasons.endedWithoutStop(engine, [first], silence),
-    };
+    if (silence !== null) return { beginMs, reason: reasons.endedWithoutStop(engine, [first], silence) };
+    return { beginMs, reason: reasons.unexplained(`its ${engine} ended`, [first], 'their engines ended') };
   }
   const untilMs = start?.timeMs ?? Math.min(backMs, beginMs + SHUTDOWN_MS);
   const shutdown = [
@@ -227,19 +211,15 @@ function vanished(
       .find('left', null, onsetMs, splitMs + SAME_MOMENT_MS)
       .filter(({ sign }) => sign.how === 'failed' && sign.peers.some((peer) => timeline.nameOf(peer) === node));
     // A start after a fencing is its effect, and says nothing on why the node had dropped out.
-    if (orders.length > 0) return reasons.noLog(node, 'present', [seen, ...failures]);
+    if (orders.length > 0) return reasons.noLog(node, [seen, ...failures]);
     if (boot.length > 0 && failures.length > 0) return reasons.mayHaveLostPower(what, [start, ...failures]);
-    return reasons.unknown(
-      `it ${what} again, and ${reasons.NO_CAUSE}`,
-      [start],
-      `they ${what} again, and ${reasons.NO_CAUSE}`,
-    );
+    return reasons.unexplained(`it ${what} again`, [start], `they ${what} again`);
   }
   const watcher = withoutEnd(timeline, node, onsetMs, start.timeMs);
   if (wentOn && (start.sign.kind === 'boot' || isFenced)) {
     return silence.source === 'engine'
       ? reasons.engineSilent(engine, [start], silence, watcher)
-      : reasons.noLog(node, 'present', [start]);
+      : reasons.noLog(node, [start]);
   }
   if (isFenced) return reasons.wentSilent([start], silence);
   if (boot.length > 0 && !wentOn) return reasons.lostPower([start, ...boot], silence);
@@ -278,8 +258,7 @@ function seenFromOutside(timeline: Timeline, { node, onsetMs, splitMs, seen }: A
   const mayHaveLog =
     node.startsWith('node ') &&
     [...logs.keys()].some((name) => roster.idOf(name) === null && timeline.all('ring', name).length === 0);
-  const log = logs.get(node)?.isStale === false ? 'present' : mayHaveLog ? 'unsure' : 'missing';
-  return reasons.noLog(node, log, [seen, ...told]);
+  return reasons.noLog(node, [seen, ...told], logs.get(node)?.isStale !== false && !mayHaveLog);
 }
 
 /** Null when the node ran all the time: then the network has parted it from the others, or their own fates. */

@@ -3,7 +3,7 @@ import type { IncidentCause } from '../incident.ts';
 import type { Entry } from '../log-file.ts';
 import { byTime, distinct, within } from '../timeline/by-time.ts';
 import type { Timeline } from '../timeline/timeline.ts';
-import { byBegin, causesOf, hasLines, listed, type Episode, type Lines, type Reason } from './episode.ts';
+import { byBegin, causesOf, episodeOf, hasLines, listed, type Episode, type Lines, type Reason } from './episode.ts';
 
 type Line = Entry<'fence' | 'watchdog'>;
 
@@ -294,7 +294,7 @@ export function withFencings(timeline: Timeline, episodes: readonly Episode[]): 
         !reason.causes.includes('resource-failure') &&
         !lines.some(({ sign }) => sign.kind === 'fence' && (sign.why ?? sign.client) !== undefined);
       if (isOpen) reason = { ...reason, decide: NO_LEAD_UP };
-      result.push({ nodes, beginMs: fromMs, endMs: toMs, effect, reasons: [reason], evidence: [] });
+      result.push(episodeOf(nodes, { beginMs: fromMs, endMs: toMs }, effect, reason));
       return;
     }
     const echoes = later.filter(({ at }) => {

@@ -1,8 +1,9 @@
 /** Finds the times in which /etc/pve hung: after a change of its members, pmxcfs takes no write until each of them has answered. */
 import type { Entry } from '../log-file.ts';
-import { lastBefore, lastMsOf } from '../timeline/by-time.ts';
+import { lastBefore } from '../timeline/by-time.ts';
 import type { Timeline } from '../timeline/timeline.ts';
-import { causesOf, coveredAt, duration, inRuns, lastEnd, listed, type Episode, type Reason } from './episode.ts';
+import { causesOf, coveredAt, duration, episodeOf, inRuns, lastEnd, listed, runsOf, writersOf } from './episode.ts';
+import type { Episode, Reason } from './episode.ts';
 import * as reasons from './reasons.ts';
 
 /** The members answer within a second, and within the token's timeout when the ring changes once more. */
@@ -80,15 +81,8 @@ function hangOf(timeline: Timeline, waits: readonly [Wait, ...Wait[]]): Episode 
       evidence: [late, ...lines],
       silences: [silence],
     };
-  return {
-    nodes: reason.causes[0] === 'stall' && late !== undefined ? [late.node] : waiting,
-    beginMs,
-    endMs,
-    effect,
-    isHang: true,
-    reasons: [reason],
-    evidence: [],
-  };
+  const nodes = reason.causes[0] === 'stall' && late !== undefined ? [late.node] : waiting;
+  return { ...episodeOf(nodes, { beginMs, endMs }, effect, reason), isHang: true };
 }
 
 /** Returns all episodes. One that has set off a hang becomes its prelude. */
@@ -113,27 +107,12 @@ export function withHangs(timeline: Timeline, episodes: readonly Episode[]): Epi
     first === undefined ? [] : hangOf(timeline, [first, ...rest]),
   );
   const inHang = coveredAt(hangs);
-  const retries = timeline
-    .all('writes')
-    .filter((line) => isBlocked(line) && !any(line.timeMs) && !inHang(line.timeMs))
-    .map((line) => ({ line, beginMs: line.timeMs, endMs: lastMsOf(line) }));
-  const blocked = inRuns(retries, 30_000).flatMap(([first, ...rest]): Episode | [] => {
-    if (first === undefined) return [];
-    const lines = [first.line, ...rest.map(({ line }) => line)] as const;
-    const nodes = [...new Set(lines.map(({ node }) => node))];
-    const reason = reasons.unknown(
-      'Corosync did not take the messages of pmxcfs, as happens while a ring forms or loses packets',
-      lines,
-    );
-    return {
-      nodes,
-      beginMs: first.beginMs,
-      endMs: lastEnd([first, ...rest]),
-      effect: `/etc/pve hung on ${listed(nodes)}`,
-      isHang: true,
-      reasons: [reason],
-      evidence: [],
-    };
+  const retries = timeline.all('writes').filter((line) => isBlocked(line) && !any(line.timeMs) && !inHang(line.timeMs));
+  const blocked = runsOf(retries, 30_000, () => '').map((run): Episode => {
+    const nodes = writersOf(run.lines);
+    const why = 'Corosync did not take the messages of pmxcfs, as happens while a ring forms or loses packets';
+    const reason = reasons.unknown(why, run.lines);
+    return { ...episodeOf(nodes, run, `/etc/pve hung on ${listed(nodes)}`, reason), isHang: true };
   });
   if (hangs.length === 0) return [...episodes, ...blocked];
   const rest = new Set(episodes);

@@ -11,6 +11,7 @@ import {
   lastEnd,
   listed,
   runsOf,
+  writersOf,
   type Episode,
   type Lines,
   type Reason,
@@ -140,7 +141,7 @@ export function faultyRings(timeline: Timeline): Episode[] {
     ({ sign }) => String(sign.link),
   ).map(({ node: link, beginMs, endMs, lines }) => {
     const over = timeline.next('faulty-ring', null, endMs, ({ sign }) => sign.isOver && String(sign.link) === link);
-    const nodes = [...new Set(lines.map(({ node }) => node))];
+    const nodes = writersOf(lines);
     const shown = nodes
       .map((node) =>
         cutReason(timeline, { nodes: [node], others: [], onsetMs: beginMs - 10_000, seenMs: beginMs, endMs }),

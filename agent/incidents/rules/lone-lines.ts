@@ -3,7 +3,8 @@
  * passed over only where the log covers what followed, and shows that nothing did.
  */
 import type { Entry } from '../log-file.ts';
-import type { SignKind, Trigger } from '../signs/sign.ts';
+import { DECISIVE_TRIGGERS, LESSER_TRIGGERS } from '../signs/known-triggers.ts';
+import type { SignKind } from '../signs/sign.ts';
 import { lastMsOf } from '../timeline/by-time.ts';
 import type { Timeline } from '../timeline/timeline.ts';
 import type { KeptLine } from '../unusual/samples.ts';
@@ -11,6 +12,7 @@ import {
   chainOf,
   coveredAt,
   coveredBy,
+  episodeOf,
   hasLines,
   listed,
   runsOf,
@@ -53,11 +55,9 @@ function rule<Kind extends SignKind>(
       const lines = kinds.flatMap((kind) =>
         timeline.all(kind).filter((line) => counts(line, timeline) && isFree(line)),
       );
-      return runsOf(lines, GAP_MS).flatMap(({ node, beginMs, endMs, lines: own }) => {
-        const told = tell(node, own, timeline);
-        return told === null
-          ? []
-          : { nodes: [node], beginMs, endMs, effect: told[0], reasons: [told[1]], evidence: [] };
+      return runsOf(lines, GAP_MS).flatMap((run) => {
+        const told = tell(run.node, run.lines, timeline);
+        return told === null ? [] : episodeOf([run.node], run, ...told);
       });
     },
   };
@@ -65,8 +65,9 @@ function rule<Kind extends SignKind>(
 
 const always = (): boolean => true;
 const countOf = (lines: readonly Entry[]): number => lines.reduce((sum, { flood }) => sum + (flood?.count ?? 1), 0);
-export const isAtStartOrStop = ({ node, timeMs }: KeptLine, timeline: Timeline): boolean =>
-  timeline.findAny(['start', 'boot', 'stop', 'shutdown'], node, timeMs - 60_000, timeMs + 2_000).length > 0;
+/** The line's node was neither starting nor stopping. Many faults are normal at those times. */
+export const isInService = ({ node, timeMs }: KeptLine, timeline: Timeline): boolean =>
+  timeline.findAny(['start', 'boot', 'stop', 'shutdown'], node, timeMs - 60_000, timeMs + 2_000).length === 0;
 const open = (reason: Reason): Reason => ({
   ...reason,
   causes: [...reason.causes, 'unknown'],
@@ -77,38 +78,26 @@ function sbdLate(node: string, lines: Lines<'sbd-late'>, timeline: Timeline): [s
   const device = lines.find(({ sign }) => sign.device !== null)?.sign.device ?? null;
   const seconds = lines.reduce((most, { sign }) => Math.max(most, sign.seconds ?? 0), 0);
   const time = seconds > 0 ? ` for ${seconds} s` : '';
-  const reason: Reason =
-    device === null
-      ? {
-          ...reasons.unknown(`none of sbd’s servants had reported good health${time}`, lines),
-          causes: ['disk', 'stall', 'unknown'],
-          remedy:
-            'sbd resets the node when that lasts for its watchdog timeout. Its lines "Servant … is outdated" name the one that failed: a disk, pcmk for Pacemaker and its quorum, or cluster for Corosync and, in a pair, the other node.',
-        }
-      : {
-          causes: ['disk'],
-          text: `sbd’s disk ${device === '' ? '' : `${device} `}did not answer${time}`,
-          remedy:
-            'Check the storage and the paths to it. sbd’s watchdog timeout must be longer than multipath needs to change paths, and three disks outlast the failure of one.',
-          evidence: lines,
-        };
+  const effect = `sbd warned on ${node}`;
+  if (device !== null) {
+    const text = `sbd’s disk ${device === '' ? '' : `${device} `}did not answer${time}`;
+    const remedy =
+      'Check the storage and the paths to it. sbd’s watchdog timeout must be longer than multipath needs to change paths, and three disks outlast the failure of one.';
+    return [effect, { causes: ['disk'], text, remedy, evidence: lines }];
+  }
+  const remedy =
+    'sbd resets the node when that lasts for its watchdog timeout. Its lines "Servant … is outdated" name the one that failed: a disk, pcmk for Pacemaker and its quorum, or cluster for Corosync and, in a pair, the other node.';
   const [outdated] = timeline
     .find('watchdog', node, lines[0].timeMs - 60_000, lines[0].timeMs)
     .filter(({ text }) => text.includes('is outdated'));
-  if (device !== null || outdated === undefined) return [`sbd warned on ${node}`, reason];
+  if (outdated === undefined) {
+    const reason = reasons.unknown(`none of sbd’s servants had reported good health${time}`, lines);
+    return [effect, { ...reason, causes: ['disk', 'stall', 'unknown'], remedy }];
+  }
   const watched = outdated.text.includes('pcmk') ? 'Pacemaker' : 'Corosync’s membership';
   const why = whyArmed(timeline, node, lines[0].timeMs);
   const text = `its servant that watches ${watched} did not report good health${time}${why === undefined ? '' : `, because ${why.sign.why}`}`;
-  return [
-    `sbd warned on ${node}`,
-    {
-      ...reason,
-      causes: ['unknown'],
-      text,
-      plural: text,
-      evidence: [outdated, ...lines, ...(why === undefined ? [] : [why])],
-    },
-  ];
+  return [effect, { ...reasons.unknown(text, [outdated, ...lines, ...(why === undefined ? [] : [why])]), remedy }];
 }
 
 /** An excerpt may have the line on who has left, and not the ring. */
@@ -124,21 +113,11 @@ function departures(timeline: Timeline, isFree: (line: Entry) => boolean): Episo
         !hasRing(line) &&
         isFree(line),
     );
-  return runsOf(lines, 10_000).map(({ node, beginMs, endMs, lines: own }) => {
-    const nodes = [...new Set(own.flatMap(({ sign }) => sign.peers.map((peer) => timeline.nameOf(peer))))];
-    const goodbye = own.find(({ sign }) => sign.how === 'stopped');
-    const [one = '', several] = own.some(({ sign }) => sign.how === 'failed')
-      ? ['it', 'they'].map((who) => `${who} stopped answering, and ${NO_CAUSE}`)
-      : [NO_CAUSE];
-    const reason = goodbye === undefined ? reasons.unknown(one, own, several) : reasons.saidGoodbye(own, goodbye);
-    return {
-      nodes,
-      beginMs,
-      endMs,
-      effect: `${listed(nodes)} left the ring of ${node}`,
-      reasons: [reason],
-      evidence: [],
-    };
+  return runsOf(lines, 10_000).map((run) => {
+    const nodes = [...new Set(run.lines.flatMap(({ sign }) => sign.peers.map((peer) => timeline.nameOf(peer))))];
+    const goodbye = run.lines.find(({ sign }) => sign.how === 'stopped');
+    const reason = goodbye === undefined ? reasons.seenToLeave(run.lines) : reasons.saidGoodbye(run.lines, goodbye);
+    return episodeOf(nodes, run, `${listed(nodes)} left the ring of ${run.node}`, reason);
   });
 }
 
@@ -161,52 +140,19 @@ function unseenBoot(node: string, lines: Lines<'boot'>, timeline: Timeline): [st
   if (silence === null && timeMs - lastMs > 3_600_000) return null;
   const reason =
     silence === null
-      ? reasons.unknown(`this excerpt has no shutdown before that, and ${NO_CAUSE}`, lines)
+      ? reasons.unexplained('this excerpt has no shutdown before that', lines)
       : reasons.lostPower(lines, silence);
   return [`${node} booted`, { ...reason, atMs: lastMs }];
 }
 
-const DECISIVE_TRIGGERS: readonly Trigger[] = [
-  'card-hang',
-  'bond-empty',
-  'overheated',
-  'machine-check',
-  'pacemaker-died',
-  'no-watchdog',
-  'fence-device',
-  'witness-certificate',
-];
-const LESSER_TRIGGERS: readonly Trigger[] = [
-  'loop',
-  'conntrack-full',
-  'firewall-drop',
-  'cannot-send',
-  'unknown-sender',
-  'bond-no-partner',
-  'address-lost',
-  'slow-ha-loop',
-  'waits-for-all',
-  'high-load',
-  'storage-away',
-  'paths-lost',
-  'loopback',
-  'no-quorum',
-  'started-twice',
-  'witness-dropped',
-];
+const fault = (node: string, reason: Reason): [string, Reason] => [`${node} logged a fault`, reason];
 
-function ofTrigger(node: string, lines: Lines<'trigger'>): [string, Reason] {
+/** The words of a trigger are made to follow another clause, and a card that hangs has not always lost its link. */
+function byItself(lines: Lines<'trigger'>): Reason {
   const reason = triggerReason(lines);
   const causes = reason.causes.filter((cause) => cause !== 'link-down' || lines[0].sign.trigger !== 'card-hang');
-  return [
-    `${node} logged a fault`,
-    {
-      ...reason,
-      causes,
-      isAside: false,
-      text: reason.text.replace(/^(?:while|and|after) /, '').replace(/^under /, 'it ran under '),
-    },
-  ];
+  const text = reason.text.replace(/^(?:while|and|after) /, '').replace(/^under /, 'it ran under ');
+  return { ...reason, causes, text, isAside: false };
 }
 
 const DECISIVE: readonly Rule[] = [
@@ -229,9 +175,8 @@ const DECISIVE: readonly Rule[] = [
     'ownNode',
     ['trigger'],
     (line, timeline) =>
-      DECISIVE_TRIGGERS.includes(line.sign.trigger) &&
-      !(line.sign.trigger === 'bond-empty' && isAtStartOrStop(line, timeline)),
-    ofTrigger,
+      line.sign.trigger in DECISIVE_TRIGGERS && (line.sign.trigger !== 'bond-empty' || isInService(line, timeline)),
+    (node, lines) => fault(node, byItself(lines)),
   ),
   rule('ownNode', ['no-mtu'], always, (node, lines) => [
     `knet could not measure the MTU on ${node}`,
@@ -255,7 +200,7 @@ const DECISIVE: readonly Rule[] = [
   rule(
     'anyNode',
     ['quorum'],
-    (line, timeline) => !line.sign.has && !isAtStartOrStop(line, timeline),
+    (line, timeline) => !line.sign.has && isInService(line, timeline),
     (node, lines) => [`${node} lost quorum`, reasons.unknown(NO_CAUSE, lines)],
   ),
   { scope: 'anyNode', episodes: departures },
@@ -275,18 +220,13 @@ const DECISIVE: readonly Rule[] = [
 ];
 
 const LESSER: readonly Rule[] = [
-  rule(
-    'anyNode',
-    ['no-engine'],
-    (line, timeline) => !isAtStartOrStop(line, timeline),
-    (node, lines) => [
-      `${lines[0].program === 'pmxcfs' ? 'pmxcfs' : 'Pacemaker'} did not reach Corosync on ${node}`,
-      {
-        ...reasons.unknown('Corosync did not run, which is normal for some seconds after a boot', lines),
-        decide: 'The lines of Corosync would show why.',
-      },
-    ],
-  ),
+  rule('anyNode', ['no-engine'], isInService, (node, lines) => [
+    `${lines[0].program === 'pmxcfs' ? 'pmxcfs' : 'Pacemaker'} did not reach Corosync on ${node}`,
+    {
+      ...reasons.unknown('Corosync did not run, which is normal for some seconds after a boot', lines),
+      decide: 'The lines of Corosync would show why.',
+    },
+  ]),
   rule('anyNode', ['token'], always, (node, lines) => [
     `The token was late on ${node}`,
     { ...reasons.unknown('a node or the network held it up', lines), causes: ['packet-loss', 'stall', 'unknown'] },
@@ -302,17 +242,14 @@ const LESSER: readonly Rule[] = [
   rule(
     'anyNode',
     ['trigger'],
-    ({ sign }) => LESSER_TRIGGERS.includes(sign.trigger),
-    (node, lines) => {
-      const [effect, reason] = ofTrigger(node, lines);
-      return [effect, open(reason)];
-    },
+    ({ sign }) => sign.trigger in LESSER_TRIGGERS,
+    (node, lines) => fault(node, open(byItself(lines))),
   ),
   rule(
     'anyNode',
     ['card'],
-    (line, timeline) => !line.sign.isUp && !isAtStartOrStop(line, timeline),
-    (node, lines) => [`${node} logged a fault`, open(reasons.cardDown(lines[0].sign.name, lines))],
+    (line, timeline) => !line.sign.isUp && isInService(line, timeline),
+    (node, lines) => fault(node, open(reasons.cardDown(lines[0].sign.name, lines))),
   ),
   rule('ownNode', ['agent-error'], always, (node, lines) => [
     `${lines[0].sign.name} failed on ${node}`,
@@ -323,31 +260,22 @@ const LESSER: readonly Rule[] = [
       evidence: lines,
     },
   ]),
-  rule('anyNode', ['no-memory'], always, (node, lines) => [`${node} logged a fault`, open(reasons.outOfMemory(lines))]),
-  rule('anyNode', ['disk'], always, (node, lines) => [
-    `${node} logged a fault`,
-    open(reasons.diskFault(lines[0].sign.fault, lines)),
-  ]),
-  rule('anyNode', ['hung'], always, (node, lines) => [
-    `${node} logged a fault`,
-    open({ ...reasons.stalled('', 0, undefined, lines), text: 'its kernel found a processor or a task stuck' }),
-  ]),
-  rule(
-    'anyNode',
-    ['watchdog'],
-    (line, timeline) => !isAtStartOrStop(line, timeline),
-    (node, lines) => {
-      const why = lines.find(({ sign }) => sign.why !== undefined)?.sign.why;
-      const text = why ?? NO_CAUSE;
-      return [`${node} logged a warning about its watchdog`, reasons.unknown(text, lines)];
-    },
+  rule('anyNode', ['no-memory'], always, (node, lines) => fault(node, open(reasons.outOfMemory(lines)))),
+  rule('anyNode', ['disk'], always, (node, lines) => fault(node, open(reasons.diskFault(lines[0].sign.fault, lines)))),
+  rule('anyNode', ['hung'], always, (node, lines) =>
+    fault(
+      node,
+      open({ ...reasons.stalled('', 0, undefined, lines), text: 'its kernel found a processor or a task stuck' }),
+    ),
   ),
-  rule(
-    'anyNode',
-    ['orphan'],
-    (line, timeline) => !isAtStartOrStop(line, timeline),
-    (node, lines) => [`Corosync ended on ${node}`, reasons.unknown(NO_CAUSE, lines)],
-  ),
+  rule('anyNode', ['watchdog'], isInService, (node, lines) => [
+    `${node} logged a warning about its watchdog`,
+    reasons.unknown(lines.find(({ sign }) => sign.why !== undefined)?.sign.why ?? NO_CAUSE, lines),
+  ]),
+  rule('anyNode', ['orphan'], isInService, (node, lines) => [
+    `Corosync ended on ${node}`,
+    reasons.unknown(NO_CAUSE, lines),
+  ]),
   rule(
     'anyNode',
     ['stop'],

@@ -9,10 +9,13 @@ import {
   commonNodes,
   coveredBy,
   duration,
+  episodeOf,
   hasLines,
   inRuns,
   lastEnd,
   listed,
+  runsOf,
+  writersOf,
   type Covered,
   type Episode,
   type Reason,
@@ -230,7 +233,7 @@ function lossIn(timeline: Timeline, rings: Rings, run: readonly Symptom[]): Epis
     isLocated || retransmits.length === 0
       ? faultyPath(timeline, nodes, endMs - beginMs, shown)
       : `The ring had to repeat messages for ${duration(Math.min(endMs, timeline.endMs) - beginMs)}`;
-  return { nodes, beginMs, endMs, effect, reasons: [reason], evidence: [] };
+  return episodeOf(nodes, { beginMs, endMs }, effect, reason);
 }
 
 /** Cuts a run of symptoms at each pause after which they point to another node, or to another kind of fault. */
@@ -399,12 +402,11 @@ export function withNetworkFaults(timeline: Timeline, rings: Rings, episodes: re
   );
   const lost = tokens
     .filter(({ entry: { sign } }) => sign.kind === 'ring' || (sign.kind === 'token' && sign.isLost))
-    .filter(isAlone);
-  const reformed = inRuns(lost, GAP_MS).flatMap((run): Episode | [] => {
-    const lines = run.map(({ entry }) => entry);
-    if (!hasLines(lines)) return [];
-    const [{ node, timeMs }] = lines;
-    const [ring] = timeline.find('ring', node, timeMs, lastEnd(run) + 60_000);
+    .filter(isAlone)
+    .map(({ entry }) => entry);
+  const reformed = runsOf(lost, GAP_MS, () => '').flatMap((run): Episode | [] => {
+    const [{ node, timeMs }] = run.lines;
+    const [ring] = timeline.find('ring', node, timeMs, run.endMs + 60_000);
     if (ring === undefined || ring.sign.left.length + ring.sign.joined.length > 0) return [];
     // An old Corosync does not log who has left with the ring, but with a list of members.
     const before = lastBefore(rings.views.get(node) ?? [], timeMs);
@@ -414,14 +416,8 @@ export function withNetworkFaults(timeline: Timeline, rings: Rings, episodes: re
       ring.program === 'engine' ||
       (before !== undefined && before.members.join() === after?.members.join());
     if (!isSame) return [];
-    return {
-      nodes: [...new Set(lines.map((line) => line.node))],
-      beginMs: timeMs,
-      endMs: lastEnd(run),
-      effect: 'The ring formed anew with the same nodes',
-      reasons: [reasons.tokenLost(lines)],
-      evidence: [ring],
-    };
+    const effect = 'The ring formed anew with the same nodes';
+    return { ...episodeOf(writersOf(run.lines), run, effect, reasons.tokenLost(run.lines)), evidence: [ring] };
   });
   return [
     ...kept,

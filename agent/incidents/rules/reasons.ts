@@ -194,22 +194,20 @@ export const unknown = (text: string, evidence: Lines, plural = text): Reason =>
   evidence,
 });
 
-/** The clauses for one node and for several. `unsure`: some log belongs to a node whose id is not known. */
-const LOG_OF_NODE = {
-  present: [NO_CAUSE, NO_CAUSE],
-  missing: ['there is no log of it that would show why', 'there is no log of them that would show why'],
-  unsure: [NO_CAUSE, NO_CAUSE],
-} as const;
+/** The lines show this much, and no rule knows why. */
+export const unexplained = (text: string, evidence: Lines, plural = text): Reason =>
+  unknown(`${text}, and ${NO_CAUSE}`, evidence, `${plural}, and ${NO_CAUSE}`);
 
-function withoutCause(log: keyof typeof LOG_OF_NODE, evidence: Lines): Reason {
-  const [one, several] = LOG_OF_NODE[log];
+/** Only the other nodes have logged that the node left. `isMissing`: none of the logs is its own. */
+export function seenToLeave(evidence: Lines, isMissing = false): Reason {
+  const why = (them: string): string => (isMissing ? `there is no log of ${them} that would show why` : NO_CAUSE);
   return evidence.some(({ sign }) => sign.kind === 'left' && sign.how === 'failed')
-    ? unknown(`it stopped answering, and ${one}`, evidence, `they stopped answering, and ${several}`)
-    : unknown(one, evidence, several);
+    ? unknown(`it stopped answering, and ${why('it')}`, evidence, `they stopped answering, and ${why('them')}`)
+    : unknown(why('it'), evidence, why('them'));
 }
 
-export const noLog = (node: string, log: keyof typeof LOG_OF_NODE, evidence: Lines): Reason => ({
-  ...withoutCause(log, evidence),
+export const noLog = (node: string, evidence: Lines, isMissing = false): Reason => ({
+  ...seenToLeave(evidence, isMissing),
   decide: `The log of ${node} would decide: to the others a cut link, a pause, a crash and a power loss look the same.`,
 });
 

@@ -1,7 +1,7 @@
 /** Makes an episode of the resources that have failed on a node, under Pacemaker or the HA of Proxmox VE. */
 import type { Entry } from '../log-file.ts';
 import type { Timeline } from '../timeline/timeline.ts';
-import { hasLines, listed, runsOf, type Episode, type Reason } from './episode.ts';
+import { episodeOf, hasLines, listed, runsOf, type Episode, type Reason } from './episode.ts';
 import { withTriggers } from './triggers.ts';
 
 /** Failures with less time between them are one episode. */
@@ -48,14 +48,8 @@ export function resourceFailures(timeline: Timeline, isFree: (line: Entry) => bo
           : `${isTimeout ? `Find out what held the ${action} up on ${node}, such as load or storage, and give it a timeout that fits.` : `The lines of the resource agent on ${node} show why.`}${action === 'stop' ? ' Pacemaker answers a failed stop with fencing, or blocks the resource.' : ''} Clear the failure afterwards with crm_resource --cleanup.`,
         evidence: said === undefined ? own : [...own, said],
       };
-      const episode: Episode = {
-        nodes: [node],
-        beginMs,
-        endMs,
-        effect: `${listed(names.length > 3 ? [`${names.length} resources`] : names)} failed on ${node}`,
-        reasons: [reason],
-        evidence: [],
-      };
+      const effect = `${listed(names.length > 3 ? [`${names.length} resources`] : names)} failed on ${node}`;
+      const episode = episodeOf([node], { beginMs, endMs }, effect, reason);
       return isTimeout ? withTriggers(timeline, episode) : episode;
     },
   );

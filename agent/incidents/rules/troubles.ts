@@ -8,33 +8,21 @@ import {
   commonNodes,
   coveredBy,
   duration,
+  episodeOf,
   hasLines,
   inRuns,
   lastEnd,
   listed,
   runsOf,
+  writersOf,
   type Covered,
   type Episode,
-  type Lines,
   type Reason,
 } from './episode.ts';
 import { TEST_BURST_MS } from './changes.ts';
 import { deathOf, withoutStop } from './fate.ts';
 import { badPackets, oddNodeOf } from './paths.ts';
 import * as reasons from './reasons.ts';
-
-const episode = (
-  { node, beginMs, endMs }: { node: string; beginMs: number; endMs: number },
-  effect: string,
-  reason: Reason,
-): Episode => ({
-  nodes: [node],
-  beginMs,
-  endMs,
-  effect,
-  reasons: [reason],
-  evidence: [],
-});
 
 /** Tasks that wait for the disk of the system: the journals of ext4, XFS and ZFS, and the cluster's own daemons. */
 const DISK_TASK = /^(?:jbd2|xfsaild|txg_sync|pmxcfs|cfs_loop|corosync)/;
@@ -52,11 +40,8 @@ export function withDiskFaults(timeline: Timeline, outages: readonly Episode[]):
     ];
     const endMs = Math.min(...again.map((entry) => entry?.timeMs ?? Infinity));
     const kernel = timeline.find('disk', node, beginMs - 60_000, beginMs).filter(({ sign }) => !sign.hits);
-    return episode(
-      { node, beginMs, endMs },
-      `${node} could not store the cluster’s files`,
-      reasons.diskFault(lines[0].sign.fault, [...lines, ...kernel]),
-    );
+    const reason = reasons.diskFault(lines[0].sign.fault, [...lines, ...kernel]);
+    return episodeOf([node], { beginMs, endMs }, `${node} could not store the cluster’s files`, reason);
   });
   // A disk stays faulty until pmxcfs writes again, however seldom that is logged.
   const disks = runs.filter(
@@ -70,16 +55,10 @@ export function withDiskFaults(timeline: Timeline, outages: readonly Episode[]):
       (disk) => disk.nodes[0] === node && outage.beginMs > disk.beginMs - 1_000 && outage.beginMs <= disk.endMs,
     );
     const disk = disks[at];
-    if (disk !== undefined) {
-      disks[at] = {
-        ...disk,
-        endMs: outage.endMs,
-        dropOuts: 1,
-        evidence: [...outage.evidence, ...outage.reasons.flatMap(({ evidence }) => evidence)],
-      };
-      return [];
-    }
-    return [withKernelCause(timeline, outage)];
+    if (disk === undefined) return [withKernelCause(timeline, outage)];
+    const evidence = [...outage.evidence, ...outage.reasons.flatMap((reason) => reason.evidence)];
+    disks[at] = { ...disk, endMs: outage.endMs, dropOuts: 1, evidence };
+    return [];
   });
   return [...kept, ...disks];
 }
@@ -97,31 +76,16 @@ function withKernelCause(timeline: Timeline, outage: Episode): Episode {
   if (hasLines(memory)) return { ...outage, reasons: [reasons.outOfMemory(memory), ...outage.reasons] };
   const lines = [...errors, ...hung];
   if (!hasLines(lines)) return outage;
-  return {
-    ...outage,
-    reasons: [reasons.diskFault(errors[0]?.sign.fault ?? 'failing', lines), ...outage.reasons],
-  };
+  return { ...outage, reasons: [reasons.diskFault(errors[0]?.sign.fault ?? 'failing', lines), ...outage.reasons] };
 }
 
-/** A pause is logged at its end. Pauses of a node that follow each other at once are one stall. */
-function stallRuns(
-  all: readonly Entry<'stall'>[],
-): { node: string; beginMs: number; endMs: number; lines: Lines<'stall'> }[] {
-  return [...Map.groupBy(all, ({ node }) => node)].flatMap(([node, own]) =>
-    inRuns(
-      own.map((line) => ({ line, beginMs: line.timeMs - line.sign.ms, endMs: line.timeMs })),
-      2_000,
-    ).flatMap((run) => {
-      const lines = run.map(({ line }) => line).sort(byTime);
-      return hasLines(lines) ? { node, beginMs: run[0]?.beginMs ?? 0, endMs: lastEnd(run), lines } : [];
-    }),
-  );
-}
+/** A pause is logged at its end. */
+const pausedAt = ({ sign, timeMs }: Entry<'stall'>): number => timeMs - sign.ms;
 
 /** Pauses that were too short to lose the ring. They come before the faults of the network, because they also delay the token. */
 export function shortStalls(timeline: Timeline, covered: Covered): Episode[] {
   const lines = timeline.all('stall').filter(({ node, timeMs }) => !covered(node, timeMs));
-  return stallRuns(lines).map((run) => {
+  return runsOf(lines, 2_000, undefined, pausedAt).map((run) => {
     const { sign, timeMs } = run.lines.reduce((a, b) => (b.sign.ms > a.sign.ms ? b : a));
     const daemon = sign.daemon === 'pmxcfs' ? 'pmxcfs' : timeline.engineOf(run.node, timeMs);
     const { beginMs, endMs } = run;
@@ -138,7 +102,7 @@ export function shortStalls(timeline: Timeline, covered: Covered): Episode[] {
     const pauses = runsOf(run.lines, 2_000).length;
     const times = pauses > 1 ? ` ${pauses} times in ${duration(endMs - beginMs)}` : '';
     const effect = `${run.node} stood still${times}${silence === null || sign.ms >= (tokenMs ?? Infinity) ? '' : ' and stayed in the ring'}`;
-    const stall = episode(run, effect, reasons.stalled(daemon, sign.ms, tokenMs, run.lines));
+    const stall = episodeOf([run.node], run, effect, reasons.stalled(daemon, sign.ms, tokenMs, run.lines));
     return withKernelCause(timeline, { ...stall, silences: silence === null ? [] : [silence] });
   });
 }
@@ -148,19 +112,16 @@ const OWN_STOP = 'pmxcfs ends in order';
 
 /** pmxcfs has ended while Corosync went on, so /etc/pve was away on that node. */
 function pmxcfsEnds(timeline: Timeline, rings: Rings, covered: Covered): Episode[] {
-  const ends = [
-    ...timeline.all('died'),
-    ...timeline.all('out-of-memory'),
-    ...timeline.all('bad-config'),
-    ...timeline.all('stop'),
-    ...timeline.all('start'),
-  ].filter(
-    ({ node, sign, timeMs, text }) =>
-      sign.daemon === 'pmxcfs' &&
-      timeline.engineOf(node, timeMs) === 'Corosync' &&
-      (lastBefore(rings.views.get(node) ?? [], timeMs)?.members.length ?? (text === OWN_STOP ? 1 : 2)) > 1 &&
-      !covered(node, timeMs),
-  );
+  const kinds = ['died', 'out-of-memory', 'bad-config', 'stop', 'start'] as const;
+  const ends = timeline
+    .findAny(kinds, null, -Infinity, Infinity)
+    .filter(
+      ({ node, sign, timeMs, text }) =>
+        sign.daemon === 'pmxcfs' &&
+        timeline.engineOf(node, timeMs) === 'Corosync' &&
+        (lastBefore(rings.views.get(node) ?? [], timeMs)?.members.length ?? (text === OWN_STOP ? 1 : 2)) > 1 &&
+        !covered(node, timeMs),
+    );
   const firstMs = Math.min(
     ...(['members', 'identity', 'sync', 'start'] as const).map((kind) => timeline.all(kind)[0]?.timeMs ?? Infinity),
   );
@@ -175,10 +136,9 @@ function pmxcfsEnds(timeline: Timeline, rings: Rings, covered: Covered): Episode
         (line): line is Entry<'died' | 'out-of-memory' | 'bad-config'> => line.sign.kind !== 'stop',
       );
       // At a boot or a shutdown Corosync starts or stops too.
-      const isWithEngine = [
-        ...timeline.find('start', node, beginMs - 30_000, beginMs + 30_000),
-        ...timeline.find('stop', node, beginMs - 30_000, beginMs + 30_000),
-      ].some(({ sign }) => sign.daemon !== 'pmxcfs');
+      const isWithEngine = (['start', 'stop'] as const).some((kind) =>
+        timeline.find(kind, node, beginMs - 30_000, beginMs + 30_000).some(({ sign }) => sign.daemon !== 'pmxcfs'),
+      );
       const hasRunBefore =
         timeline.find('boot', node, beginMs - 300_000, beginMs).length === 0 && firstMs <= beginMs - 5_000;
       // systemd would have logged a boot, and Corosync its own start after one.
@@ -199,12 +159,10 @@ function pmxcfsEnds(timeline: Timeline, rings: Rings, covered: Covered): Episode
       )
         reason =
           silence === null
-            ? reasons.unknown(`pmxcfs started again, and ${reasons.NO_CAUSE}`, [start])
+            ? reasons.unexplained('pmxcfs started again', [start])
             : reasons.endedWithoutStop('pmxcfs', [start], silence);
-      if (reason !== null)
-        found.push(
-          episode({ node, beginMs, endMs: start?.timeMs ?? Infinity }, `/etc/pve was away on ${node}`, reason),
-        );
+      const span = { beginMs, endMs: start?.timeMs ?? Infinity };
+      if (reason !== null) found.push(episodeOf([node], span, `/etc/pve was away on ${node}`, reason));
       lines = [];
     };
     const boots = timeline.all('boot', node);
@@ -272,30 +230,20 @@ function keptOut(timeline: Timeline, rings: Rings, covered: Covered): Episode[] 
         plural: 'their sender has another key or cipher',
         remedy: `Find the sender, which may belong to another cluster. If it is a node: ${reasons.wrongKey(lines).remedy?.replace('Copy', 'copy')}`,
       };
-      return [
-        {
-          nodes,
-          beginMs,
-          endMs: lastEnd(run),
-          effect: `${listed(nodes)} could not decrypt packets`,
-          reasons: [reason],
-          evidence: [],
-        },
-      ];
+      return [episodeOf(nodes, { beginMs, endMs: lastEnd(run) }, `${listed(nodes)} could not decrypt packets`, reason)];
     }
     const effect =
       alone.length > 0 || nodes.length === 1
         ? `${listed(nodes)} could not join the ring`
         : `${listed(nodes)} could not talk to each other`;
-    return [{ nodes, beginMs, endMs, effect, reasons: [reasons.wrongKey(lines)], evidence: [] }];
+    return [episodeOf(nodes, { beginMs, endMs }, effect, reasons.wrongKey(lines))];
   });
   const odd = timeline.all('version').filter((entry) => !covered(oddNodeOf(timeline, entry), entry.timeMs));
-  const versions = runsOf(odd, 120_000, (entry) => oddNodeOf(timeline, entry)).map((run) =>
-    episode(
-      { ...run, endMs: joinedMs(rings, run.node, run.endMs) },
-      `${run.node} could not join the ring`,
-      reasons.oldConfig(run.lines),
-    ),
+  const versions = runsOf(odd, 120_000, (entry) => oddNodeOf(timeline, entry)).map(
+    ({ node, beginMs, endMs, lines }) => {
+      const span = { beginMs, endMs: joinedMs(rings, node, endMs) };
+      return episodeOf([node], span, `${node} could not join the ring`, reasons.oldConfig(lines));
+    },
   );
   return [...keys, ...versions];
 }
@@ -308,7 +256,7 @@ function hungDaemons(timeline: Timeline, covered: Covered): Episode[] {
       ({ node, sign, timeMs }) => /^(?:pmxcfs|cfs_loop|corosync)$/.test(sign.task ?? '') && !covered(node, timeMs),
     );
   return runsOf(lines, 300_000).map((run) =>
-    episode(run, `The cluster’s daemons hung on ${run.node}`, reasons.diskFault('failing', run.lines)),
+    episodeOf([run.node], run, `The cluster’s daemons hung on ${run.node}`, reasons.diskFault('failing', run.lines)),
   );
 }
 
@@ -320,25 +268,17 @@ function witnessLosses(timeline: Timeline, covered: Covered): Episode[] {
         !sign.isUp && !covered(node, timeMs) && timeline.find('start', node, timeMs - 30_000, timeMs).length === 0,
     );
   return runsOf(lines, 60_000, () => '').map(({ beginMs, endMs, lines: own }): Episode => {
-    const nodes = [...new Set(own.map(({ node }) => node))];
+    const nodes = writersOf(own);
     const back = timeline.next('witness', null, endMs);
-    return {
-      nodes,
-      beginMs,
-      endMs: back?.sign.isUp === true ? back.timeMs : endMs,
-      effect: `${listed(nodes)} did not reach the witness`,
-      reasons: [
-        {
-          causes: ['unknown', 'witness'],
-          text: 'the witness was off, or the network to it was down',
-          remedy:
-            'Check corosync-qnetd on the witness, and the way to its TCP port 5403. Without its vote, the next failure may cost the quorum.',
-          decide: 'The log of the witness would decide.',
-          evidence: own,
-        },
-      ],
-      evidence: [],
-    };
+    const span = { beginMs, endMs: back?.sign.isUp === true ? back.timeMs : endMs };
+    return episodeOf(nodes, span, `${listed(nodes)} did not reach the witness`, {
+      causes: ['unknown', 'witness'],
+      text: 'the witness was off, or the network to it was down',
+      remedy:
+        'Check corosync-qnetd on the witness, and the way to its TCP port 5403. Without its vote, the next failure may cost the quorum.',
+      decide: 'The log of the witness would decide.',
+      evidence: own,
+    });
   });
 }
 

@@ -3,10 +3,10 @@ import type { Entry } from '../log-file.ts';
 import { CLUSTER_PROGRAM } from '../timeline/roster.ts';
 import type { Timeline } from '../timeline/timeline.ts';
 import { quoted, type Unusual } from '../unusual/pick.ts';
-import type { Episode } from './episode.ts';
+import { episodeOf, type Episode } from './episode.ts';
 import { withoutStop } from './fate.ts';
-import { isAtStartOrStop } from './lone-lines.ts';
-import { NO_CAUSE, unknown } from './reasons.ts';
+import { isInService } from './lone-lines.ts';
+import { unexplained } from './reasons.ts';
 
 const isExcerpt = (timeline: Timeline, { node, timeMs }: Pick<Entry, 'node' | 'timeMs'>): boolean =>
   timeline.logs.get(node)?.isRead !== true && withoutStop(timeline, node, timeMs, timeMs) === null;
@@ -15,16 +15,14 @@ const isExcerpt = (timeline: Timeline, { node, timeMs }: Pick<Entry, 'node' | 't
 function loneJoin(timeline: Timeline): Episode[] {
   const ring = timeline.all('ring').find((line) => {
     const { program, sign } = line;
-    return (
-      program === 'corosync' && sign.joined.length > 0 && isExcerpt(timeline, line) && !isAtStartOrStop(line, timeline)
-    );
+    return program === 'corosync' && sign.joined.length > 0 && isExcerpt(timeline, line) && isInService(line, timeline);
   });
   if (ring === undefined || timeline.all('change').length > 0) return [];
   const { node, sign, timeMs } = ring;
   if (sign.joined.every((peer) => timeline.nameOf(peer) === node)) return [];
-  const reason = unknown(`they had been apart, and ${NO_CAUSE}`, [ring]);
+  const reason = unexplained('they had been apart', [ring]);
   const effect = `${node} formed a ring with ${sign.joined.length > 1 ? 'other nodes' : 'another node'}`;
-  return [{ nodes: [node], beginMs: timeMs, endMs: timeMs, effect, reasons: [reason], evidence: [] }];
+  return [episodeOf([node], { beginMs: timeMs, endMs: timeMs }, effect, reason)];
 }
 
 /**
@@ -41,7 +39,7 @@ export function unrecognised(timeline: Timeline, lines: readonly Unusual[]): Epi
   if (line === undefined || join.length > 0) return join;
   const { node, program, timeMs } = line;
   const entry: Entry = { ...line, sign: { kind: 'unusual' }, flood: null };
-  const reason = unknown(`${program} wrote ${quoted(line)}, and ${NO_CAUSE}`, [entry]);
+  const reason = unexplained(`${program} wrote ${quoted(line)}`, [entry]);
   const effect = `${node} logged ${severe === undefined ? 'something unusual' : 'an error'}`;
-  return [{ nodes: [node], beginMs: timeMs, endMs: timeMs, effect, reasons: [reason], evidence: [] }];
+  return [episodeOf([node], { beginMs: timeMs, endMs: timeMs }, effect, reason)];
 }

@@ -20,7 +20,7 @@ export const COROSYNC: readonly Pattern[] = [
     /host: (\d+) link: (\d+) is (up|down)/,
     (peer, link, state) => ({ kind: 'link', peer: Number(peer), link: Number(link), isUp: state === 'up' }),
   ],
-  [/^\[(?:QB|SERV|WD) *\] (?!Unloading)|^\[KNET *\] (?:host: host|link: Resetting)/, () => null],
+  [/^\[(?:QB|SERV|WD) *\] (?!Unloading)|best link|Resetting MTU/, mark('routine')],
   [/Completed service synchronization/, mark('ring-routine')],
   [
     /[Aa] new membership \((\S+)\) was formed\.(?: Members)?(?: joined:([\d ]+))?(?: ?left:([\d ]+))?/,
@@ -31,7 +31,7 @@ export const COROSYNC: readonly Pattern[] = [
     (sync, count, ids) =>
       idsIn(ids).length === Number(count)
         ? { kind: 'members', members: idsIn(ids), of: sync === 'M' ? 'quorum' : 'sync' }
-        : null,
+        : mark('routine'),
   ],
   [
     /Failed to receive the leave message\. failed:([\d ]+)/,
@@ -122,6 +122,7 @@ export const COROSYNC: readonly Pattern[] = [
   [/The network interface is down/, { kind: 'card', name: 'of Corosync', isUp: false }],
   [/(?:local addr: |The network interface \[)([\da-fA-F.:]+)[,\]]/, (address) => ({ kind: 'identity', address })],
   [/lost contact with quorum device/, { kind: 'witness', isUp: false }],
+  [/^\[(?:CPG|SYNC|QUORUM) *\]|MTU changed/, mark('routine')],
 ];
 
 export const QNETD: readonly Pattern[] = [

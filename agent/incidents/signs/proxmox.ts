@@ -36,6 +36,7 @@ export const PMXCFS: readonly Pattern[] = [
     /crit: .*(?:disk I\/O error|disk image is malformed|readonly database|Read-only file system|Input\/output error)/,
     { kind: 'disk', fault: 'failing', hits: true },
   ],
+  [/^\[\w+\] notice: /, mark('routine')],
 ];
 
 export const HA: readonly Pattern[] = [

@@ -63,8 +63,7 @@ function readerOf(program: string, patterns: readonly Pattern[]): Reader {
     // These lines come by the million, and all differ. Their tag is [TOTEM ], unless somebody has cut it off.
     const mayBeRetransmit = patterns === COROSYNC && (message[1] === 'T' || message[0] !== '[');
     const head = mayBeRetransmit ? RETRANSMIT.exec(message)?.[1] : undefined;
-    if (head !== undefined)
-      return { sign: { kind: 'retransmit', head }, program, text: message.slice(0, MAX_TEXT).trimEnd() };
+    if (head !== undefined) return { sign: { kind: 'retransmit', head }, program, text: message };
     const found = known.get(message);
     if (found !== undefined) return found;
     const key = copyOf(message.slice(0, 2 * MAX_TEXT));

@@ -1,4 +1,5 @@
 /** A sign is what one line of a log means. The rules know signs only, and no program's wording. */
+import type { Trigger } from './known-triggers.ts';
 
 /** Another node: its id, or its name. */
 export type Peer = number | string;
@@ -6,50 +7,16 @@ export type Peer = number | string;
 /** `engine`: Corosync, or the bundled engine. */
 export type Daemon = 'engine' | 'pmxcfs' | 'supervisor';
 
-/** Something on a node that is known to cut it off, hold it up or end it. rules/triggers.ts has the words for each. */
-export type Trigger =
-  | 'card-hang'
-  | 'bond-empty'
-  | 'bond-failover'
-  | 'bond-no-partner'
-  | 'network-restart'
-  | 'address-lost'
-  | 'address-twice'
-  | 'loop'
-  | 'conntrack-full'
-  | 'firewall-loaded'
-  | 'firewall-drop'
-  | 'cannot-send'
-  | 'unknown-sender'
-  | 'machine-paused'
-  | 'suspended'
-  | 'high-load'
-  | 'slow-ha-loop'
-  | 'storage-away'
-  | 'overheated'
-  | 'machine-check'
-  | 'power-key'
-  | 'waits-for-all'
-  | 'package-upgrade'
-  | 'paths-lost'
-  | 'loopback'
-  | 'no-watchdog'
-  | 'pacemaker-died'
-  | 'fence-device'
-  | 'no-quorum'
-  | 'started-twice'
-  | 'witness-certificate'
-  | 'witness-dropped';
-
 /**
  * A mark tells something about the log or the cluster, and is no event. The first four are routine lines that nobody searches for,
- * so a log that has them was not filtered.
+ * so a log that has them was not filtered. `routine` is any other line that comes with each change of a link or of the ring.
  */
 export type Mark =
   | 'ring-routine'
   | 'files-routine'
   | 'unit-started'
   | 'unit-ended'
+  | 'routine'
   | 'bwlimit'
   | 'witness'
   | 'virtual'

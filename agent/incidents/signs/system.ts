@@ -1,7 +1,8 @@
 /** The messages of the kernel, of systemd, and of the programs that set the clock or watch network cards. */
 import { refusalOf } from './corosync.ts';
+import type { Trigger } from './known-triggers.ts';
 import { PACEMAKER_DAEMON } from './pacemaker.ts';
-import { firstSign, mark, trigger, type Daemon, type Pattern, type Sign, type Trigger } from './sign.ts';
+import { firstSign, mark, trigger, type Daemon, type Pattern, type Sign } from './sign.ts';
 
 /** The cards of guests and containers come and go with them. */
 const GUEST_CARD = /^(?:tap|veth|fwbr|fwpr|fwln|vnet|virbr|docker|br-|cali|lxc|tun|wl|usb|idrac|lo$)/;

@@ -13,6 +13,17 @@ export function placeOf<Item>(items: ArrayLike<Item>, timeMs: number, timeOf: (i
   return low;
 }
 
+/** Like `placeOf`. The rules search very often, and a search in plain numbers is several times faster. */
+export function placeIn(times: readonly number[], timeMs: number): number {
+  let low = 0;
+  for (let high = times.length; low < high;) {
+    const middle = (low + high) >> 1;
+    if ((times[middle] ?? 0) < timeMs) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
 const timeOf = ({ timeMs }: { readonly timeMs: number }): number => timeMs;
 
 export const byTime = (a: { readonly timeMs: number }, b: { readonly timeMs: number }): number => a.timeMs - b.timeMs;

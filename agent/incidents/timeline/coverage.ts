@@ -4,6 +4,7 @@
  */
 import type { EvidenceSilence } from '../incident.ts';
 import type { Track } from '../log-file.ts';
+import { placeIn, sortedTimes } from './by-time.ts';
 import type { NodeTracks } from './roster.ts';
 
 export type Source = EvidenceSilence['source'];
@@ -15,18 +16,16 @@ interface Span {
 
 /** Proof that a log would have a line if a thing had happened. Only this file can make one. */
 class Silence {
-  readonly #span: Span;
+  /** A private member keeps other objects from passing as one. */
+  declare private readonly isProof: true;
   readonly node: string;
   readonly source: Source;
+  readonly span: Span;
 
   constructor(node: string, source: Source, span: Span) {
     this.node = node;
     this.source = source;
-    this.#span = span;
-  }
-
-  get span(): Span {
-    return this.#span;
+    this.span = span;
   }
 }
 export type { Silence };
@@ -54,29 +53,13 @@ function sourcesOf({ marks, programs, entries }: Track, isRead: boolean): Source
 
 /** From the first line to the last one, less the places at which the text shows that lines were left out. */
 function spansOf({ activity, entries }: Track, isRead: boolean): Span[] {
-  const gaps: number[] = [];
-  let firstMs = activity.reduce((least, timeMs) => Math.min(least, timeMs), Infinity);
-  let lastMs = activity.reduce((most, timeMs) => Math.max(most, timeMs), -Infinity);
-  for (const { sign, timeMs } of entries) {
-    if (sign.kind === 'gap') gaps.push(timeMs);
-    else if (timeMs < firstMs || timeMs > lastMs)
-      [firstMs, lastMs] = [Math.min(firstMs, timeMs), Math.max(lastMs, timeMs)];
-  }
-  if (gaps.length === 0) return [{ fromMs: firstMs, toMs: isRead ? Infinity : lastMs }];
-  gaps.sort((a, b) => a - b);
-  const times = Float64Array.from([
-    ...activity,
-    ...entries.flatMap(({ sign, timeMs }) => (sign.kind === 'gap' ? [] : timeMs)),
-  ]).sort();
-  const spans: { fromMs: number; toMs: number }[] = [];
-  let passed = 0;
-  for (const timeMs of times) {
-    const before = passed;
-    while ((gaps[passed] ?? Infinity) <= timeMs) passed += 1;
-    const last = spans.at(-1);
-    if (last === undefined || passed > before) spans.push({ fromMs: timeMs, toMs: timeMs });
-    else last.toMs = timeMs;
-  }
+  const gaps = sortedTimes(entries.filter(({ sign }) => sign.kind === 'gap').map(({ timeMs }) => timeMs));
+  const lines = entries.filter(({ sign }) => sign.kind !== 'gap').map(({ timeMs }) => timeMs);
+  const lists = [sortedTimes(activity), sortedTimes(lines)];
+  const spans = [-Infinity, ...gaps].map((gapMs, at) => ({
+    fromMs: Math.min(...lists.map((times) => times[placeIn(times, gapMs)] ?? Infinity)),
+    toMs: Math.max(...lists.map((times) => times[placeIn(times, gaps[at] ?? Infinity) - 1] ?? -Infinity)),
+  }));
   const last = spans.at(-1);
   if (last !== undefined && isRead) last.toMs = Infinity;
   return spans;

@@ -52,7 +52,6 @@ const possibleIn = ({ among, others }: Pick<Tenure, 'among' | 'others'>): number
 
 const both = (a: readonly number[] | null, b: readonly number[]): number[] => b.filter((id) => a?.includes(id) ?? true);
 
-const TELLS_ID: ReadonlySet<Sign['kind']> = new Set(['members', 'start', 'identity', 'link', 'ring'] as const);
 const TELLS_NAME: ReadonlySet<Sign['kind']> = new Set(['identity', 'peer', 'change', 'fence'] as const);
 
 /** An id changes only at a start of the engine. Runs of the engine belong together unless their lines contradict each other. */
@@ -66,7 +65,6 @@ function tenuresOf(name: string, entries: readonly Entry[], { listedAt }: Lookup
     if (isStart) startMs = entry.timeMs;
     if (isStart || run === undefined) runs.push((run = { name, entries: [], among: null, others: new Set() }));
     run.entries.push(entry);
-    if (!TELLS_ID.has(sign.kind)) continue;
     let list: readonly Peer[] = [];
     if (sign.kind === 'members') list = sign.self === undefined ? sign.members : [sign.self];
     else if (sign.kind === 'start' && sign.id !== undefined) list = [sign.id];

@@ -1,6 +1,6 @@
 /** Follows the rings of all nodes, and finds when two nodes were parted and when they were in one ring again. */
 import type { Entry } from '../log-file.ts';
-import type { Peer, SignKind } from '../signs/sign.ts';
+import type { Peer } from '../signs/sign.ts';
 import { byTime, distinct, isSameList } from './by-time.ts';
 import type { Timeline } from './timeline.ts';
 
@@ -50,7 +50,7 @@ export interface Rings {
 /** The nodes log one change of the ring within this time. */
 export const SAME_MOMENT_MS = 2_000;
 
-const isStart = ({ sign }: Entry): boolean =>
+export const isStart = ({ sign }: Entry): boolean =>
   sign.kind === 'boot' || (sign.kind === 'start' && sign.daemon === 'engine');
 
 /** pmxcfs lists the nodes on which pmxcfs runs. One whose own log shows that only pmxcfs has ended is still in the ring. */
@@ -68,18 +68,6 @@ function membersAfter(entries: readonly Entry[], at: number): readonly Peer[] | 
     .find(({ sign }) => sign.kind === 'ring' || (sign.kind === 'members' && sign.of !== 'files'))?.sign;
   return later?.kind === 'members' && later.of === 'quorum' ? later.members : null;
 }
-
-const OF_MEMBERS: ReadonlySet<SignKind> = new Set([
-  'ring',
-  'members',
-  'peer',
-  'left',
-  'boot',
-  'start',
-  'orphan',
-  'stop',
-  'died',
-] as const);
 
 function eventsOf(timeline: Timeline, node: string): (View | Exit)[] {
   const events: (View | Exit)[] = [];
@@ -110,7 +98,6 @@ function eventsOf(timeline: Timeline, node: string): (View | Exit)[] {
   for (let at = 0; at < entries.length; at += 1) {
     const entry = entries[at] as Entry;
     const { sign } = entry;
-    if (!OF_MEMBERS.has(sign.kind)) continue;
     if (sign.kind === 'ring') {
       const left = named(sign.left);
       const listed = sign.members ?? announced ?? membersAfter(entries, at);

@@ -1,7 +1,7 @@
 /** The entries of all nodes on one clock, to be searched by kind, node and time. */
 import type { Entry } from '../log-file.ts';
 import type { Mark, Peer, SignKind } from '../signs/sign.ts';
-import { byTime, firstFrom, inOrder, joinByTime, lastBefore, sortedTimes, within } from './by-time.ts';
+import { byTime, firstFrom, inOrder, joinByTime, lastBefore, placeIn, sortedTimes, within } from './by-time.ts';
 import { Coverage } from './coverage.ts';
 import type { NodeTracks, Roster } from './roster.ts';
 
@@ -63,7 +63,7 @@ function merged({ name, tracks }: NodeTracks): Entry[] {
   return all;
 }
 
-/** The entries of one kind. The rules search them very often, and a search in plain numbers is several times faster. */
+/** The entries of one kind, and their times for `placeIn`. */
 interface KindList {
   readonly entries: Entry[];
   readonly times: number[];
@@ -79,41 +79,6 @@ function byKind(entries: readonly Entry[]): Map<SignKind, KindList> {
     list.times.push(entry.timeMs);
   }
   return lists;
-}
-
-/** Merges two lists. At equal times the first one goes first. */
-function joined(first: KindList, second: KindList): KindList {
-  const both: KindList = { entries: [], times: [] };
-  for (let a = 0, b = 0; a < first.times.length || b < second.times.length;) {
-    const isFirst =
-      b === second.times.length || (a < first.times.length && (first.times[a] ?? 0) <= (second.times[b] ?? 0));
-    const { entries, times } = isFirst ? first : second;
-    const at = isFirst ? a++ : b++;
-    both.entries.push(entries[at] as Entry);
-    both.times.push(times[at] ?? 0);
-  }
-  return both;
-}
-
-/** Merges in halves, so that the time grows little with the number of nodes. */
-function ofAllNodes(nodes: readonly ReadonlyMap<SignKind, KindList>[]): Map<SignKind, KindList> {
-  if (nodes.length < 2) return new Map(nodes[0]);
-  const all = ofAllNodes(nodes.slice(0, nodes.length >> 1));
-  for (const [kind, list] of ofAllNodes(nodes.slice(nodes.length >> 1))) {
-    const before = all.get(kind);
-    all.set(kind, before === undefined ? list : joined(before, list));
-  }
-  return all;
-}
-
-function placeIn(times: readonly number[], timeMs: number): number {
-  let low = 0;
-  for (let high = times.length; low < high;) {
-    const middle = (low + high) >> 1;
-    if ((times[middle] ?? 0) < timeMs) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }
 
 const NONE: readonly never[] = [];
@@ -146,7 +111,7 @@ export class Timeline {
       });
     }
     for (const [name, { entries }] of this.logs) this.#lists.set(name, byKind(entries));
-    this.#lists.set(null, ofAllNodes([...this.#lists.values()]));
+    this.#lists.set(null, byKind(joinByTime([...this.logs.values()].map(({ entries }) => entries))));
     this.endMs = Math.max(
       0,
       ...[...this.logs.values()].flatMap(({ entries, activity }) => [
@@ -205,8 +170,15 @@ export class Timeline {
   }
 
   /** The node's entries of several kinds, oldest first. */
-  findAny(kinds: readonly SignKind[], node: string | null, fromMs: number, toMs: number): Entry[] {
-    return joinByTime<Entry>(kinds.map((kind) => this.find(kind, node, fromMs, toMs)));
+  findAny<Kind extends SignKind>(
+    kinds: readonly Kind[],
+    node: string | null,
+    fromMs: number,
+    toMs: number,
+  ): Entry<Kind>[] {
+    const found: Entry<Kind>[] = [];
+    for (const kind of kinds) for (const entry of this.find(kind, node, fromMs, toMs)) found.push(entry);
+    return inOrder(found);
   }
 
   /** When any program of the node has logged last before that time. */

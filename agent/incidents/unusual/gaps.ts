@@ -1,4 +1,4 @@
-/** Finds the gap of a node's log during an incident. */
+/** Finds the one gap of a node's log that belongs to an incident. */
 import { placeOf } from '../timeline/by-time.ts';
 import type { Timeline } from '../timeline/timeline.ts';
 import { BEFORE_MS } from './pick.ts';
@@ -8,10 +8,10 @@ import type { Gap } from './samples.ts';
 const RESET_MS = 120_000;
 const endOf = ({ first }: Gap): number => first?.timeMs ?? Number.MAX_VALUE;
 
-/** A boot goes first. A mere silence counts only on a node that the incident has struck. */
-export function gapFinder(
-  timeline: Timeline,
-): (node: string, isStruck: boolean, beginMs: number, untilMs: number) => Gap | undefined {
+export type GapFinder = (node: string, isStruck: boolean, beginMs: number, untilMs: number) => Gap | undefined;
+
+/** A boot is preferred. A mere silence counts only on a node that the incident has struck, because quiet nodes have many. */
+export function gapFinder(timeline: Timeline): GapFinder {
   const ofNodes = new Map(
     timeline.roster.logs.map(({ name, tracks }) => [name, tracks.flatMap(({ samples }) => samples.gaps)]),
   );
@@ -22,20 +22,17 @@ export function gapFinder(
     const gaps = near.flatMap((gap): Gap | [] => {
       const lastMs = gap.last?.timeMs ?? -Infinity;
       const firstMs = endOf(gap);
-      // Another file of the node may fill it.
-      if ((timeline.lastLineMs(node, firstMs - 1_000) ?? -Infinity) > lastMs + 1_000) return [];
-      if (!isStruck && (lastMs < beginMs - BEFORE_MS || firstMs > untilMs + BEFORE_MS)) return [];
+      const isFilledByOtherFile = (timeline.lastLineMs(node, firstMs - 1_000) ?? -Infinity) > lastMs + 1_000;
+      const isFarOff = lastMs < beginMs - BEFORE_MS || firstMs > untilMs + BEFORE_MS;
+      if (isFilledByOtherFile || (isFarOff && !isStruck)) return [];
+      const slackMs = gap.first === null || untilMs < beginMs + 30_000 ? RESET_MS : 0;
       if (gap.kind === 'boot' || timeline.find('boot', node, firstMs, firstMs + 4_000).length > 0)
-        return lastMs <= untilMs + (gap.first === null || untilMs < beginMs + 30_000 ? RESET_MS : 0)
-          ? { ...gap, kind: 'boot' }
-          : [];
-      const isLong =
-        Math.min(firstMs, untilMs) - Math.max(lastMs, beginMs) >= (lastMs <= beginMs + 1_000 ? 5_000 : 30_000);
-      return (
-        gap.kind === 'omission' ? lastMs <= untilMs : isStruck && isLong && (gap.last !== null || firstMs <= untilMs)
-      )
-        ? gap
-        : [];
+        return lastMs <= untilMs + slackMs ? { ...gap, kind: 'boot' } : [];
+      if (gap.kind === 'omission') return lastMs <= untilMs ? gap : [];
+      // A node that falls silent just when the incident begins is of interest sooner.
+      const leastMs = lastMs <= beginMs + 1_000 ? 5_000 : 30_000;
+      const isLong = Math.min(firstMs, untilMs) - Math.max(lastMs, beginMs) >= leastMs;
+      return isStruck && isLong && (gap.last !== null || firstMs <= untilMs) ? gap : [];
     });
     return gaps.find(({ kind }) => kind === 'boot') ?? gaps[0];
   };

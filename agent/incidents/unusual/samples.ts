@@ -1,4 +1,7 @@
-/** Keeps, while a log is read, a sample of the lines that no rule may need, and the lines on both sides of its gaps. */
+/**
+ * A log is read as a stream, before anybody knows its incidents. So this keeps what an incident may want to show: one line of each
+ * burst of a template, and the lines on both sides of each gap.
+ */
 import type { LogGap } from '../incident.ts';
 import type { LogLine } from '../lines/parse-lines.ts';
 import { copyOf } from '../lines/split-lines.ts';
@@ -8,21 +11,22 @@ import { Templates, type Template } from './templates.ts';
 
 export interface KeptLine {
   timeMs: number;
-  /** It rises with the order in which the lines of its track were written. */
+  /** The number of the line in its track. It keeps the order where a clock was set back. */
   place: number;
   node: string;
   readonly program: string;
   readonly text: string;
 }
 
-/** It stands for the lines of its template in half a minute. `hasSign`: a rule may have used it. */
+/** The first line of a burst of `count` lines. `isFirst`: the template has no earlier burst. `hasSign`: a rule may have used it. */
 export type Sample = KeptLine & { template: Template; count: number; isFirst: boolean; hasSign: boolean };
 export type Gap = { last: KeptLine | null; first: KeptLine | null; kind: LogGap['kind']; ms: number };
 
-/** The rules know these lines, but use them only in certain places. */
+/** The rules use lines with these signs only beside certain incidents. Beside any other they are unusual. */
 const FAULTS = new Set(['no-memory', 'out-of-memory', 'hung', 'disk', 'card', 'trigger', 'retransmit', 'clock']);
-/** A template is frequent after so many half minutes. */
-export const MOST_MOMENTS = 200;
+const BURST_MS = 30_000;
+/** A template with more bursts is frequent, and gets no more samples. */
+export const MOST_BURSTS = 200;
 const MOST_KEPT = 20_000;
 
 function kept({ timeMs, program, message }: LogLine, place: number): KeptLine {
@@ -33,15 +37,15 @@ export class Samples {
   lines: Sample[] = [];
   gaps: Gap[] = [];
   readonly #templates = new Templates();
-  /** These lines come by the million, and have any length. */
+  /** Retransmit lists have any length, which would give them many templates. */
   readonly #retransmit = this.#templates.of('corosync', '[TOTEM ] Retransmit List: 0');
-  /** The last line of each frequent error. It is kept when a line with a sign follows. */
+  /** The newest line of each frequent error. It becomes a sample only when an event of the cluster follows. */
   readonly #frequent = new Map<Template, [LogLine, number]>();
   #last: LogLine | null = null;
   #leastGapMs = 5_000;
 
-  /** Call this before each line, and with null at the end. `kind`: what the text has since the last line. */
-  pass(line: LogLine | null, place: number, kind: Gap['kind']): void {
+  /** Call this for each line, and with null at the end. `kind` is `silence` unless a mark stands before the line. */
+  noteGap(line: LogLine | null, place: number, kind: Gap['kind']): void {
     const last = this.#last;
     const ms = kind === 'silence' && line && last ? Math.abs(line.timeMs - last.timeMs) : Infinity;
     this.#last = line;
@@ -54,8 +58,10 @@ export class Samples {
   }
 
   add(line: LogLine, place: number, sign: Sign | undefined): void {
+    if (sign?.kind === 'mark' && sign.mark.endsWith('routine')) return;
     const hasSign = sign !== undefined && sign.kind !== 'mark';
-    if (hasSign && (!FAULTS.has(sign.kind) || ('isUp' in sign && sign.isUp))) {
+    const isOfCluster = hasSign && (!FAULTS.has(sign.kind) || (sign.kind === 'card' && sign.isUp));
+    if (isOfCluster) {
       if (this.#frequent.size === 0) return;
       for (const [template, [last, at]] of this.#frequent) this.#keep(last, at, template, false);
       return this.#frequent.clear();
@@ -64,22 +70,23 @@ export class Samples {
     const text = program === 'kernel' && message[0] === '[' ? message.replace(UPTIME, '') : message;
     const template = sign?.kind === 'retransmit' ? this.#retransmit : this.#templates.of(program, text);
     if (template.nature === 'routine') return;
-    if (Math.abs(timeMs - template.momentMs) < 30_000) return void (template.sample && (template.sample.count += 1));
-    template.momentMs = timeMs;
+    if (Math.abs(timeMs - template.burstMs) < BURST_MS) return void (template.sample && (template.sample.count += 1));
+    template.burstMs = timeMs;
     template.sample = null;
-    if ((template.moments += 1) <= MOST_MOMENTS || hasSign) this.#keep(line, place, template, hasSign);
+    if ((template.bursts += 1) <= MOST_BURSTS || hasSign) this.#keep(line, place, template, hasSign);
     else if (template.nature === 'severe') this.#frequent.set(template, [line, place]);
   }
 
   #keep(line: LogLine, place: number, template: Template, hasSign: boolean): void {
     const { timeMs, node, program, text } = kept(line, place);
-    const sample = { timeMs, place, node, program, text, template, count: 1, isFirst: template.moments === 1, hasSign };
+    const sample = { timeMs, place, node, program, text, template, count: 1, isFirst: template.bursts === 1, hasSign };
     if (this.lines.push((template.sample = sample)) < MOST_KEPT) return;
-    // The older lines of frequent templates go first.
-    const rare = this.lines.filter((one, at) => one.template.moments <= MOST_MOMENTS || at > MOST_KEPT * 0.9);
+    // The older samples of frequent templates go first.
+    const rare = this.lines.filter((one, at) => one.template.bursts <= MOST_BURSTS || at > MOST_KEPT * 0.9);
     this.lines = rare.slice(-MOST_KEPT / 2);
   }
 
+  /** Every line that was kept, for correcting its time or place. */
   all(): KeptLine[] {
     return [...this.lines, ...this.gaps.flatMap(({ last, first }) => [last, first])].filter((line) => line !== null);
   }

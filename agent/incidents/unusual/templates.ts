@@ -1,6 +1,7 @@
 /**
- * Groups the messages of one host by their template, as Drain does (He, Zhu, Zheng and Lyu, ICWS 2017): words with digits are
- * variables, and messages of one length and beginning share a template when most of their words are equal.
+ * Groups the messages of one host by their template, as Drain does (He, Zhu, Zheng and Lyu, ICWS 2017). "worker 17 started" and
+ * "worker 4 started" have one template, because a word with a digit is a variable. Messages of the same length and beginning also
+ * share a template when most of their words are equal.
  */
 import { copyOf } from '../lines/split-lines.ts';
 import { natureOf, type Nature } from './natures.ts';
@@ -8,49 +9,55 @@ import { natureOf, type Nature } from './natures.ts';
 export interface Template {
   readonly nature: Nature;
   readonly words: string[];
-  /** The number of half minutes in which it was logged. A flood says no more than one line does. */
-  moments: number;
-  /** When the last of them began, and the sample that counts its lines. */
-  momentMs: number;
+  /** How often it was logged. All its lines within half a minute are one burst, because a flood says no more than one line. */
+  bursts: number;
+  /** When the last burst began. */
+  burstMs: number;
+  /** The sample of the last burst, if one was kept. */
   sample: { count: number } | null;
 }
 
 const VARIABLE = '<*>';
+/** The share of words that a message must have in common with a template. */
 const SIMILARITY = 0.7;
-/** The rest of a message does not count for its template. */
+/** Only the beginning of a message counts: so many words, within so many characters. */
 const WORDS = 14;
 const LENGTH = 300;
-/** Beyond these limits, the new messages of a program share one template for each nature. */
-const MOST = { ofProgram: 3_000, inGroup: 50, programs: 2_000, shapes: 50_000 };
+/** Limits on memory. Beyond them, new messages are added to a template that exists. */
+const MOST = { ofProgram: 3_000, inGroup: 50, programs: 2_000, hashes: 50_000 };
 
 const encoder = new TextEncoder();
 const bytes = new Uint8Array(LENGTH + 1);
-const room = bytes.subarray(0, LENGTH);
+const beginning = bytes.subarray(0, LENGTH);
 
-/** A hash of the words without digits, which finds the template of nearly every line. V8 reads bytes faster than a part of a string. */
-function shapeOf(message: string, seed: number): number {
-  const end = encoder.encodeInto(message, room).written;
+/** Gives equal numbers for messages that differ only in their variables. V8 reads bytes faster than the characters of a string. */
+function hashOf(message: string, seed: number): number {
+  const end = encoder.encodeInto(message, beginning).written;
   bytes[end] = 32;
   let hash = seed;
   let word = 0;
-  let digits = 0;
+  let hasDigit = false;
   for (let at = 0, words = 0; at <= end && words < WORDS; at += 1) {
     const code = bytes[at] ?? 32;
     if (code !== 32) {
       word = (Math.imul(word, 31) + code) | 0;
-      digits |= (47 - code) & (code - 58);
+      hasDigit ||= code < 58 && code > 47;
     } else if (word !== 0) {
       words += 1;
-      hash = Math.imul(hash ^ (hash >>> 15), 16_777_619) ^ (digits < 0 ? 1 : word);
-      word = digits = 0;
+      hash = Math.imul(hash ^ (hash >>> 15), 16_777_619) ^ (hasDigit ? 1 : word);
+      word = 0;
+      hasDigit = false;
     }
   }
   return hash >> 1;
 }
 
 export class Templates {
+  /** The seed keeps the hashes of two programs apart. */
   readonly #programs = new Map<string, { readonly seed: number; templates: number }>();
-  readonly #shapes = new Map<number, Template>();
+  /** Nearly every message is found here, without being split into words. */
+  readonly #byHash = new Map<number, Template>();
+  /** The leaves of Drain's tree: the templates of one program, nature, length and beginning. */
   readonly #groups = new Map<string, Template[]>();
 
   of(program: string, message: string): Template {
@@ -59,19 +66,15 @@ export class Templates {
       if (this.#programs.size >= MOST.programs && program !== '') return this.of('', message);
       this.#programs.set(program, (own = { seed: Math.imul(this.#programs.size + 1, 0x9e3779b1), templates: 0 }));
     }
-    // All lines of sudo are alike up to their command.
+    // The lines of sudo differ only from their command on.
     const from = program === 'sudo' ? Math.max(0, message.indexOf('COMMAND=')) : 0;
-    const shape = shapeOf(from === 0 ? message : message.slice(from), own.seed);
-    let template = this.#shapes.get(shape);
+    const hash = hashOf(from === 0 ? message : message.slice(from), own.seed);
+    let template = this.#byHash.get(hash);
     if (template !== undefined) return template;
     const text = copyOf(message.slice(from, from + LENGTH));
     const nature = natureOf(program, text);
-    const words =
-      text
-        .match(/[^ ]+/g)
-        ?.slice(0, WORDS)
-        .map((word) => (/\d/.test(word) ? VARIABLE : word)) ?? [];
-    // One word tells a harmless command from a fatal one, and one user from another.
+    const words = (text.match(/[^ ]+/g) ?? []).slice(0, WORDS).map((word) => (/\d/.test(word) ? VARIABLE : word));
+    // An action must match in every word, because one word tells a harmless command from a fatal one.
     const front = words.slice(0, nature === 'action' ? Infinity : 2).join(' ');
     const isFull = own.templates >= MOST.ofProgram;
     const key = `${own.seed} ${nature} ${isFull ? '' : `${words.length} ${front}`}`;
@@ -80,12 +83,12 @@ export class Templates {
       one.words.filter((word, at) => word === words[at]).length >= words.length * SIMILARITY;
     template = group.find(isLike) ?? group[isFull ? 0 : MOST.inGroup];
     if (template === undefined) {
-      this.#groups.set(key, [...group, (template = { nature, words, moments: 0, momentMs: NaN, sample: null })]);
+      this.#groups.set(key, [...group, (template = { nature, words, bursts: 0, burstMs: NaN, sample: null })]);
       own.templates += 1;
     }
     for (const [at, word] of template.words.entries()) if (word !== words[at]) template.words[at] = VARIABLE;
-    if (this.#shapes.size >= MOST.shapes) this.#shapes.clear();
-    this.#shapes.set(shape, template);
+    if (this.#byHash.size >= MOST.hashes) this.#byHash.clear();
+    this.#byHash.set(hash, template);
     return template;
   }
 }

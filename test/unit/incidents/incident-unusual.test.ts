@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import type { Incident } from '../../../agent/incidents/incident.ts';
@@ -87,12 +88,43 @@ test('a command, an installation, a login and errors are shown, and quoted besid
     incident?.unusual.map(({ node, program, count = 1 }) => `${node} ${program} ${count}`),
     ['pve3 sshd 1', 'pve3 dpkg 1', 'pve3 sudo 1', 'pve3 kernel 2'],
   );
-  assert.equal(incident.unusual[3]?.template, '<*> <*> <*> Fatal error in block <*>');
+  assert.match(incident.unusual[3]?.text ?? '', /eno1: Fatal error in block 7$/);
   assert.match(
     incident.summary,
     /I do not understand .* "COMMAND=\/usr\/sbin\/iptables -P INPUT DROP", and kernel .*Fatal/,
   );
   assert.match(incident.remedy ?? '', /^Read the unusual lines first/);
+});
+
+test('an error just before a lost link is quoted, and an older one is only listed', async () => {
+  const logs = cut()
+    .say(3, 20, 'smartd', 'Device /dev/sda failed to read its log')
+    .say(3, 98, 'kernel', 'pcieport 0000:00:1c.0: AER: Uncorrected (Fatal) error received')
+    .say(3, 100, 'kernel', 'igb 0000:01:00.0 eno1: NIC Link is Down');
+  const incident = await first(logs);
+  assert.equal(shown(incident).length, 2);
+  assert.match(incident?.summary ?? '', /eno1 lost its link\..* just before: kernel on pve3 wrote "pcieport[^"]*"\.$/);
+});
+
+test('an answer has the arguments of a command but no password, and the log at that line has both', async () => {
+  for (const [command, rest] of [
+    ['/usr/sbin/pcs host auth pve1 -u hacluster -p hunter2', 'pve1 -u hacluster -p [removed]'],
+    ['/usr/sbin/pvesm add cifs nas --password "hunter2" --share a', 'nas --password [removed] --share a'],
+    ["/bin/sh -c 'echo root:hunter2 | chpasswd'", "echo [removed] | chpasswd'"],
+  ] as const) {
+    const logs = dead()
+      .say(3, 99, 'sudo', SUDO + command)
+      .boot(3, 400)
+      .rejoin(413, [3]);
+    const incident = (await first(logs)) ?? assert.fail('no incident');
+    const [line = assert.fail('no line')] = incident.unusual;
+    assert.ok(line.text.startsWith(SUDO) && line.text.replaceAll('"', '').endsWith(rest), line.text);
+    assert.equal(incident.gaps[0]?.last?.text, line.text);
+    assert.doesNotMatch(JSON.stringify(incident), /hunter2/);
+    const finder = new LineFinder(line);
+    await finder.text('pve3', Date.now(), Readable.from([Buffer.from(logs.texts()['pve3.log'] ?? '')]));
+    assert.equal(finder.found.lines[finder.found.at]?.text, SUDO + command);
+  }
 });
 
 test('a flood of errors hides no other program, and eight lines are the most', async () => {

@@ -1,0 +1,310 @@
+/** The events on a node that are known to cut it off, hold it up or end it, each with its words and its remedy. */
+import type { IncidentCause } from '../incident.ts';
+
+export interface Known {
+  /** The kind of episode that it can explain. */
+  readonly explains: 'cut' | 'stall' | 'reset' | 'stop' | 'nothing';
+  /** `proof`: it is the cause. `lead`: it came at that time, and may be chance. */
+  readonly weight: 'proof' | 'lead';
+  readonly causes: readonly IncidentCause[];
+  /** For how long before an episode it counts. */
+  readonly withinMs: number;
+  /** A clause. That of a lead follows a comma. */
+  text(detail: string): string;
+  remedy(detail: string): string;
+}
+
+const known = (
+  explains: Known['explains'],
+  weight: Known['weight'],
+  causes: Known['causes'],
+  seconds: number,
+  text: Known['text'],
+  remedy: Known['remedy'] | string,
+): Known => ({
+  explains,
+  weight,
+  causes,
+  withinMs: seconds * 1000,
+  text,
+  remedy: typeof remedy === 'string' ? () => remedy : remedy,
+});
+
+export const VIRTUAL_REMEDY =
+  'Look on its hypervisor for a snapshot, backup or migration at that time. Take snapshots without memory, and reserve processor time for the node.';
+
+/** Each of these is an incident by itself. */
+export const DECISIVE_TRIGGERS = {
+  'card-hang': known(
+    'cut',
+    'proof',
+    ['link-down', 'card-hang'],
+    5,
+    (card) => `its network card ${card} hung`,
+    (card) =>
+      `Switch the offloading of that card off, which is the known cure for Intel’s e1000e: ethtool -K ${card} tso off gso off gro off, also in a post-up line of its settings. If it recurs, change its driver or firmware.`,
+  ),
+  'bond-empty': known(
+    'cut',
+    'proof',
+    ['link-down', 'bond'],
+    5,
+    (bond) => `its bond ${bond} had no working card left`,
+    'Check the switches of the bond’s cards. Cards that fail together share a switch or a power supply.',
+  ),
+  overheated: known(
+    'reset',
+    'proof',
+    ['hardware'],
+    120,
+    () => 'it overheated',
+    'Check its fans and the cooling of the room.',
+  ),
+  'machine-check': known(
+    'reset',
+    'lead',
+    ['hardware'],
+    120,
+    () => 'and its kernel reported an error of the hardware',
+    'Read the error with rasdaemon or in the BMC, and test the memory. Update the microcode and the firmware.',
+  ),
+  'pacemaker-died': known(
+    'reset',
+    'lead',
+    ['crash'],
+    60,
+    (how) => `after its ${how}`,
+    'Look for a core dump with coredumpctl, and for a lack of memory or processor time. Install the present version of Pacemaker.',
+  ),
+  'no-watchdog': known(
+    'nothing',
+    'lead',
+    ['bad-config'],
+    0,
+    (error) => `HA could not open its watchdog (${error})`,
+    'Load the driver of its watchdog, or softdog, and check that no other program holds /dev/watchdog, as systemd does with RuntimeWatchdogSec.',
+  ),
+  'fence-device': known(
+    'nothing',
+    'lead',
+    ['fence-failed'],
+    0,
+    (error) => `a fence device failed (${error})`,
+    'Check the address, password and timeout of that device, and run its agent by hand with the action status. Resources stay blocked when a fencing fails.',
+  ),
+  'witness-certificate': known(
+    'nothing',
+    'lead',
+    ['witness'],
+    0,
+    () => 'it refused the certificate of the witness',
+    'Check the clocks of both, and set the witness up again to renew the certificates.',
+  ),
+};
+
+/** Each of these is an incident unless the log shows that nothing followed. */
+export const LESSER_TRIGGERS = {
+  'address-lost': known(
+    'cut',
+    'proof',
+    ['link-down', 'address'],
+    5,
+    (card) => `its card ${card} lost its DHCP lease`,
+    'Give the ring’s cards static addresses.',
+  ),
+  'cannot-send': known(
+    'cut',
+    'lead',
+    ['firewall'],
+    5,
+    (error) => `while Corosync could not send (${error})`,
+    (error) =>
+      error.includes('permitted')
+        ? 'The node’s own firewall refuses these packets: allow UDP 5405 to 5412 outwards.'
+        : 'Check the address and the route of the ring’s card.',
+  ),
+  'bond-no-partner': known(
+    'cut',
+    'lead',
+    ['bond'],
+    60,
+    (bond) => `while the switch did not answer LACP on its bond ${bond}`,
+    'Check the port channel on the switch, and set bond-lacp-rate fast on both sides: the slow rate needs 90 s to notice a failure.',
+  ),
+  loop: known(
+    'cut',
+    'lead',
+    ['loop'],
+    30,
+    (card) => `while its own packets came back on ${card}, which is the sign of a loop`,
+    'Look for a loop between the switches, or a bond whose switch ports are no port channel.',
+  ),
+  'conntrack-full': known(
+    'cut',
+    'lead',
+    ['firewall'],
+    30,
+    () => 'while its table of connections was full and dropped packets',
+    'Raise net.netfilter.nf_conntrack_max, and find what opens so many connections.',
+  ),
+  'firewall-drop': known(
+    'cut',
+    'lead',
+    ['firewall'],
+    10,
+    (from) => `while its firewall dropped the ring’s packets from ${from}`,
+    'Let UDP 5405 to 5412 pass between all nodes.',
+  ),
+  'unknown-sender': known(
+    'cut',
+    'lead',
+    ['address'],
+    10,
+    (from) => `while it rejected packets from ${from}, which its corosync.conf does not list for that link`,
+    'Compare corosync.conf on all nodes, and check which source address the sender uses.',
+  ),
+  'high-load': known(
+    'stall',
+    'lead',
+    [],
+    60,
+    (load) => `under a load of ${load}`,
+    'Find the source of that load with sar or atop.',
+  ),
+  'storage-away': known(
+    'stall',
+    'lead',
+    [],
+    120,
+    (server) => `while the NFS server ${server} did not answer`,
+    'Check that server and the network to it.',
+  ),
+  'slow-ha-loop': known(
+    'reset',
+    'lead',
+    [],
+    120,
+    (seconds) => `after a round of its HA service had taken ${seconds} s`,
+    'The watchdog expires when a round takes 60 s. Slow writes to /etc/pve or a slow system disk hold it up.',
+  ),
+  'waits-for-all': known(
+    'nothing',
+    'lead',
+    [],
+    0,
+    () => 'it took no quorum before it had seen all nodes (wait_for_all)',
+    'Start the other nodes. A pair with two_node waits so after each start; a witness ends that.',
+  ),
+  'paths-lost': known(
+    'stall',
+    'lead',
+    ['disk'],
+    120,
+    (device) => `while it had no path to ${device}`,
+    'Check the storage and its network. The timeouts of sbd and of the resources must be longer than multipath needs to change paths.',
+  ),
+  loopback: known(
+    'cut',
+    'lead',
+    ['address'],
+    10,
+    () => 'while Corosync had lost its address and used the loopback address',
+    'Restart Corosync when its card has its address again. Do not test a cluster with ifdown; block its ports instead.',
+  ),
+  'no-quorum': known(
+    'nothing',
+    'lead',
+    [],
+    0,
+    () => 'Pacemaker had no quorum, so it neither fenced nor started resources',
+    'Compare the votes that corosync-quorumtool expects with the nodes that run. A former node may still be in corosync.conf.',
+  ),
+  'started-twice': known(
+    'nothing',
+    'lead',
+    [],
+    0,
+    () => 'a second Corosync was started and gave up, because one ran already',
+    'Start Corosync in one way only.',
+  ),
+  'witness-dropped': known(
+    'nothing',
+    'lead',
+    ['witness'],
+    0,
+    (client) => `as a witness it dropped the node at ${client}, which had stopped answering`,
+    'Check corosync-qdevice on that node, and its way to TCP port 5403 of the witness.',
+  ),
+};
+
+/** The others count only beside an incident. */
+export const TRIGGERS = {
+  ...DECISIVE_TRIGGERS,
+  ...LESSER_TRIGGERS,
+  'network-restart': known(
+    'cut',
+    'proof',
+    ['link-down', 'network-restart'],
+    15,
+    () => 'its network was restarted',
+    'Put a node into maintenance before you restart its network, so that it is not fenced.',
+  ),
+  'bond-failover': known(
+    'cut',
+    'lead',
+    ['bond'],
+    10,
+    (bond) => `just as its bond ${bond} changed to another card`,
+    'A bond may change over more slowly than the token times out. Set bond-miimon 100, and give the ring links of its own in place of a bond.',
+  ),
+  'address-twice': known(
+    'cut',
+    'lead',
+    ['address'],
+    60,
+    (address) => `while another host had its address ${address}`,
+    'Find the other host with that address.',
+  ),
+  'firewall-loaded': known(
+    'cut',
+    'lead',
+    ['firewall'],
+    20,
+    (name) => `just after ${name} had started`,
+    (name) => `Check first that the rules of ${name} let UDP 5405 to 5412 pass between all nodes, in both directions.`,
+  ),
+  suspended: known(
+    'stall',
+    'proof',
+    ['stall', 'paused-machine'],
+    30,
+    () => 'it was suspended',
+    'Keep a node from sleeping: systemctl mask sleep.target suspend.target.',
+  ),
+  'machine-paused': known(
+    'stall',
+    'lead',
+    ['paused-machine'],
+    5,
+    () => 'and the kernel too missed that time, so the whole machine was paused',
+    VIRTUAL_REMEDY,
+  ),
+  'power-key': known(
+    'stop',
+    'lead',
+    [],
+    600,
+    () => 'after its power key was pressed',
+    'A hypervisor, a BMC or a fence agent can press that key too. On a node with a fence device, set HandlePowerKey=ignore in logind.conf.',
+  ),
+  'package-upgrade': known(
+    'stop',
+    'lead',
+    [],
+    600,
+    () => 'during an automatic upgrade of packages',
+    'Keep the cluster’s packages out of automatic upgrades.',
+  ),
+};
+
+export type Trigger = keyof typeof TRIGGERS;
