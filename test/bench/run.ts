@@ -1,6 +1,7 @@
 /** `npm run bench -- NAME`: measures a part of Ringmaster and a comparable program in the same run. Prints figures only: no figure makes it fail. */
 import { benchEditor } from './editor.ts';
 import { benchEngines } from './engines.ts';
+import { benchExplain } from './explain.ts';
 import { benchFirstPicture } from './first-picture.ts';
 import { benchFrames } from './frames.ts';
 import { benchFs } from './fs.ts';
@@ -14,6 +15,7 @@ import { benchVisits } from './visits.ts';
 const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
   editor: benchEditor,
   engines: benchEngines,
+  explain: benchExplain,
   'first-picture': benchFirstPicture,
   frames: benchFrames,
   fs: benchFs,
