@@ -231,7 +231,8 @@ export class NodeIds {
     for (const { sign, timeMs } of entries)
       for (const id of lostIn(sign)) losses.set(id, [...(losses.get(id) ?? []).slice(-50), timeMs]);
     const isAlike = (a: number, b: number): boolean => {
-      const [first = [], second = []] = [losses.get(a), losses.get(b)];
+      const first = losses.get(a) ?? [];
+      const second = losses.get(b) ?? [];
       return (
         first.length === second.length && first.every((timeMs, at) => Math.abs(timeMs - (second[at] ?? 0)) < 2_000)
       );
