@@ -34,6 +34,7 @@ import type { SeenState } from '../../pacemaker/monitor.ts';
 import { lookAtPacemaker, storedConfiguration } from '../../pacemaker/pacemaker.ts';
 import { UNWATCHED } from '../../procedure.ts';
 import type { Replies, SeenGuest, SeenNode } from '../../rolling/facts.ts';
+import { lastCheck } from '../../rolling/last-check.ts';
 import type { Run } from '../../rolling/run.ts';
 import { rebootLine, type ShellAction } from '../../rolling/scripts.ts';
 import type { Action } from '../../rolling/steps.ts';
@@ -181,17 +182,18 @@ export function rollingPart(
     return { report, node, guests: await Promise.all(guests), hasHa: hasHa() };
   }
 
-  /** The leader saw this node empty some seconds ago, so the node checks its guests, its packages and the ring again before it reboots. */
   async function reboot(wantedBoot: string, run: Pick<Run, 'author' | 'kind'>): Promise<void> {
-    if ((await bootId()) !== wantedBoot || isRebootOrdered(layout)) return;
-    const [guest] = [...(await runningHere(ports)), ...migratingGuests(ports)];
-    if (guest !== undefined) throw new Error(`guest ${guest} has come to ${self.hostname} at this moment`);
     const node = { name: self.hostname, isInRing: true, shell: (script: string) => runProgram('sh', ['-c', script]) };
-    const [installer] = (await packages.ask({ node, others: [], isProxmox: false })).installers;
-    if (installer !== undefined) throw new Error(`${installer} has begun to install packages at this moment`);
-    const members = self.engine.status()?.members ?? [];
-    if (members.length < 2 || members.some(({ state }) => state !== 'member'))
-      throw new Error('a node has left the ring at this moment');
+    const isDue = await lastCheck(wantedBoot, {
+      name: self.hostname,
+      boot: bootId,
+      isRebooting: () => isRebootOrdered(layout),
+      guests: async () => [...(await runningHere(ports)), ...migratingGuests(ports)],
+      installers: async () => (await packages.ask({ node, others: [], isProxmox: false })).installers,
+      ring: () => self.engine.status(),
+    });
+    if (!isDue.ok) throw new Error(isDue.error);
+    if (!isDue.value) return;
     self.log('notice', rebootLine(self.hostname, run));
     await orderReboot(layout);
   }
