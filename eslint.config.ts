@@ -4,7 +4,8 @@ import vue from 'eslint-plugin-vue';
 import globals from 'globals';
 import ts from 'typescript-eslint';
 import type { Linter } from 'eslint';
-import { forbidden, noLiteralSpread, noParallelDeclaration } from './build/lint-rules.ts';
+import { STORAGE_KINDS } from './agent/conf/storage-kinds.ts';
+import { forbidden, noLiteralSpread, noNameOf, noParallelDeclaration } from './build/lint-rules.ts';
 
 /** Folders that are plain functions and state machines: the simulator and the browser run them too. */
 const pureFolders = [
@@ -85,6 +86,7 @@ const LOCAL_RULES = {
       'ImportDeclaration[source.value=/virsh\\.ts$/]',
     'A command or a call changes a guest through an operation of agent/guests/, which passes the gate.',
   ),
+  'no-storage-kind': noNameOf(STORAGE_KINDS, 'Ask what the kind of storage can do: agent/conf/storage-kinds.ts.'),
   'no-literal-spread': noLiteralSpread,
   'no-parallel-declaration': noParallelDeclaration,
   'no-own-message': forbidden(
@@ -256,6 +258,12 @@ const config: Linter.Config[] = [
     files: ['agent/**/*.ts'],
     ignores: ['agent/cli/guests/container-root.ts', 'agent/guests/container/{set-up-root.ts,root/**}'],
     rules: { 'local/no-root-in-process': 'error' },
+  },
+  {
+    files: ['agent/**/*.ts', 'electron/host/**/*.ts'],
+    // Its switch has the ports of each kind, and the compiler wants a case for each.
+    ignores: ['agent/firewall/rules/service-flows.ts'],
+    rules: { 'local/no-storage-kind': 'error' },
   },
   { files: ['agent/{cli,rpc}/**/*.ts'], rules: { 'local/no-runner-past-gate': 'error' } },
   { files: ['{agent,electron,build}/**/*.ts'], rules: { 'local/no-own-sleep': 'error' } },

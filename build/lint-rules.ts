@@ -69,3 +69,16 @@ export const forbidden = (selector: string, message: string): Rule.RuleModule =>
   meta: { type: 'suggestion', schema: [] },
   create: (context) => ({ [selector]: (node: Rule.Node) => context.report({ node, message }) }),
 });
+
+/** Reports a comparison with one of these names, a `case` for it, a list that has it, and a pattern such as /^(dir|nfs)$/. */
+export function noNameOf(names: readonly string[], message: string): Rule.RuleModule {
+  const any = `(${names.join('|')})`;
+  const name = `Literal[value=/^${any}$/]`;
+  return forbidden(
+    `:matches(BinaryExpression, SwitchCase) > ${name}, ` +
+      // A list that begins with an option has the arguments of a program, such as mount.
+      `ArrayExpression:not([elements.0.value=/^-/]) > ${name}, ` +
+      `Literal[regex.pattern=/^\\^(.*[(:|])?${any}([|)].*)?\\$$/]`,
+    message,
+  );
+}

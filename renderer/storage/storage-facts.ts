@@ -1,4 +1,5 @@
 /** Joins what the nodes say into one entry for each storage. Pure. */
+import type { UsableKind } from '../../agent/conf/storage-kinds.ts';
 import type { ClusterStorages, SharedProof, StorageReport } from '../../electron/host/api.ts';
 
 export interface ShownStorage extends Pick<StorageReport, 'id' | 'type' | 'isShared' | 'content' | 'options'> {
@@ -53,7 +54,7 @@ export const CONTENT_WORDS = {
 
 export const contentWords = (content: string): string => named(CONTENT_WORDS, content);
 export const CONTENTS = Object.keys(CONTENT_WORDS);
-export const TYPE_WORDS = { dir: 'Folder', nfs: 'NFS' };
+export const TYPE_WORDS: Readonly<Record<UsableKind, string>> = { dir: 'Folder', nfs: 'NFS' };
 
 /** `Folder /srv/data · ISO images, Backups` */
 export function summaryOf({ content, options, type }: ShownStorage): string {

@@ -287,8 +287,8 @@ const STORAGES: Dependent = {
     ...unconcernedBy('bridge', 'conf', 'engine', 'key', 'rename-cluster', 'restart', 'upgrade', 'witness'),
     join: async ({ names }, facts) => {
       const folders = (await storagesOf(facts)).filter(
-        ({ isShared, nodes, type }) =>
-          type === 'dir' && isShared && (nodes.length === 0 || names.some((name) => nodes.includes(name))),
+        ({ abilities, isShared, nodes }) =>
+          abilities.isSharedByHand && isShared && (nodes.length === 0 || names.some((name) => nodes.includes(name))),
       );
       return folders.flatMap(({ id, path }) =>
         warns(`${id} counts as shared. Mount it at ${path} on ${listed(names)} too, before guests move there.`),

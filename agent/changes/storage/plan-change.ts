@@ -1,5 +1,6 @@
 /** Checks a change of storage.cfg, and makes the new file. Errors have the words of Proxmox VE where it has some. Pure. */
 import { posix } from 'node:path';
+import { abilitiesOf, USABLE_KINDS } from '../../conf/storage-kinds.ts';
 import { sectionIn, withChangedSection, withNewSection, withoutSection } from '../../guests/conf/edit-sections.ts';
 import { listed, quoted, withoutComment } from '../../guests/conf/lines.ts';
 import { namedVolumes, snapshotVolumes } from '../../guests/conf/named-volumes.ts';
@@ -33,10 +34,8 @@ export interface PlannedChange {
   readonly storage: Storage;
 }
 
-const TYPES = ['dir', 'nfs'];
 /** These name the place of the data, so they never change. */
 export const FIXED = ['path', 'server', 'export'];
-const ONLY_FOR: Options = { server: 'nfs', export: 'nfs', options: 'nfs', shared: 'dir', is_mountpoint: 'dir' };
 const NO_FOLDERS = ['/etc/pve', '/proc', '/sys', '/dev'];
 
 /** A file that a person has written may have more than a command accepts. */
@@ -56,7 +55,7 @@ export function planChange(change: StorageChange, around: Surroundings): Result<
   if (unread !== null) return err(`storage.cfg: ${unread} cannot be read: correct that first`);
   const former = storages.find((one) => one.id === id);
   if (change.kind === 'add') {
-    if (!TYPES.includes(change.type)) return err(unsupported(change.type));
+    if (!abilitiesOf(change.type).isUsable) return err(unsupported(change.type));
     if (!/^[a-z][a-z0-9_.-]{0,98}[a-z0-9]$/i.test(id))
       return err(
         `storage ID ${quoted(id)} is wrong: it takes 2 to 100 letters, digits and -_. and begins with a letter`,
@@ -66,11 +65,12 @@ export function planChange(change: StorageChange, around: Surroundings): Result<
     return options.ok ? added(withNewSection(file, change.type, id, options.value), id, storages) : options;
   }
   if (former === undefined) return err(`storage '${id}' does not exist`);
-  if (!TYPES.includes(former.type)) return err(`${unsupported(former.type)}. The section of ${id} stays as it is`);
+  if (!former.abilities.isUsable) return err(`${unsupported(former.type)}. The section of ${id} stays as it is`);
   return change.kind === 'set' ? changed(former, change.options, around) : removed(former, around);
 }
 
-const unsupported = (type: string): string => `the storage type ${quoted(type)} is not supported: only dir and nfs are`;
+const unsupported = (type: string): string =>
+  `the storage type ${quoted(type)} is not supported: only ${USABLE_KINDS.join(' and ')} are`;
 
 function checkedOptions(
   type: string,
@@ -84,8 +84,9 @@ function checkedOptions(
     const value = typed.trim();
     checked.set(key, null);
     if (value === '') continue;
-    if (key === 'shared' && type === 'nfs' && isOn(value)) continue;
-    if ((ONLY_FOR[key] ?? type) !== type) return err(`${key}: only a storage of the type ${ONLY_FOR[key]} has it`);
+    if (key === 'shared' && abilitiesOf(type).isAlwaysShared && isOn(value)) continue;
+    const owner = USABLE_KINDS.find((kind) => abilitiesOf(kind).ownOptions.includes(key)) ?? type;
+    if (owner !== type) return err(`${key}: only a storage of the type ${owner} has it`);
     const isLine = !/[\p{Cc}\u2028\u2029]/u.test(value) && value.length <= 4096;
     if (!isLine || (key !== 'comment' && withoutComment(` ${value}`) !== ` ${value}`))
       return err(`${key}: the value must be one line without a comment`);

@@ -13,6 +13,7 @@ import {
   volumeNamed,
   type Allocation,
 } from '../../changes/storage/volumes.ts';
+import { abilitiesOf, USABLE_KINDS } from '../../conf/storage-kinds.ts';
 import { refuseWithoutRoot } from '../../guests/needs/prepare-node.ts';
 import { ALL_CONTENT, contentOf, storageNotes } from '../../guests/conf/storage-conf.ts';
 import { onOff, wordsOf } from '../../guests/conf/tables/checks.ts';
@@ -144,14 +145,14 @@ function addChanging(command: NewCommand, context: GuestContext): void {
   };
   // Other types have other options, and their error must name the type.
   const add = command('add', 'add a storage; a shared one is proven first')
-    .argument('<type>', 'dir or nfs')
+    .argument('<type>', USABLE_KINDS.join(' or '))
     .addArgument(storageArgument())
     .allowUnknownOption()
     .allowExcessArguments();
   const added = addStorageOptions(add, []);
   add.action((type: string, id: string, options: FormatOption) => {
     const stray = add.args[2];
-    if (stray !== undefined && (type === 'dir' || type === 'nfs')) throw new Error(`no such option '${stray}'`);
+    if (stray !== undefined && abilitiesOf(type).isUsable) throw new Error(`no such option '${stray}'`);
     return change({ kind: 'add', id, type, options: added }, options);
   });
 

@@ -4,6 +4,7 @@
  * `<vmid>` with the guests of this node, `<storage>` with the storages.
  */
 import { type Command, Help } from 'commander';
+import { USABLE_KINDS } from '../../conf/storage-kinds.ts';
 import { MARK } from '../installation/installed-mark.ts';
 
 export type Shell = 'bash' | 'zsh';
@@ -122,7 +123,7 @@ function valuesOf(program: string, name: string, choices: readonly string[] | un
   if (name === 'file') return FILES;
   if (name === 'node') return `$(_${program}_nodes name)`;
   if (name === 'storage') return `$(_${program}_storages)`;
-  if (name === 'type' && program === 'pvesm') return 'dir nfs';
+  if (name === 'type' && program === 'pvesm') return USABLE_KINDS.join(' ');
   if (name === 'vmid') return `$(_${program}_guests ${GUEST_FOLDERS[program] ?? 'qemu-server lxc'})`;
   return name === 'nodeid' ? `$(_${program}_nodes nodeid)` : '';
 }

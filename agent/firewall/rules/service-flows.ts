@@ -10,6 +10,7 @@ import {
   type CephNetwork,
 } from '../../conf/ceph.ts';
 import { isInNetwork } from '../../conf/datacenter.ts';
+import { storageKindOf } from '../../conf/storage-kinds.ts';
 import { fenceServers, type FenceDevice } from './fence-devices.ts';
 import { addressOf, between, keyOf, type Flow, type FlowEnd, type FlowFacts, type NodeEnd } from './flows.ts';
 
@@ -59,7 +60,7 @@ export function storageServers({ id, options, type }: Storage): Server[] {
     return host === '' ? [] : [{ host, purpose, protocol: 'tcp', port: port ?? usual, service: 'storage' }];
   };
   const written = options.get('options') ?? '';
-  switch (type) {
+  switch (storageKindOf(type)) {
     case 'nfs':
       return at('server', 2049).flatMap(({ host }) => nfsServers(host, purpose, written));
     case 'cifs':
@@ -86,7 +87,13 @@ export function storageServers({ id, options, type }: Storage): Server[] {
         { host, purpose, protocol: 'tcp', port, service: 'ceph' },
         { host, purpose: `the OSDs of ${purpose}`, protocol: 'tcp', ...DAEMON_PORTS, service: 'ceph' },
       ]);
-    default:
+    case 'dir':
+    case 'lvm':
+    case 'lvmthin':
+    case 'btrfs':
+    case 'zfspool':
+      return [];
+    case null:
       // A plugin of somebody else.
       return ['server', 'portal'].flatMap((key) => at(key, ANY_PORT.port)).map((one) => ({ ...one, ...ANY_PORT }));
   }

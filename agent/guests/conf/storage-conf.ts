@@ -1,7 +1,8 @@
 /**
- * Reads the storages of a cluster, /etc/pve/storage.cfg, and finds their volumes on a node. Folders (`dir`) and NFS can be used
- * here; other types stay in the file, and an error names one when a guest needs it. tables/storage-table.ts lists the options.
+ * Reads the storages of a cluster, /etc/pve/storage.cfg, and finds their volumes on a node. conf/storage-kinds.ts says which types can
+ * be used here. The others stay in the file, and an error names one when a guest needs it. tables/storage-table.ts lists the options.
  */
+import { abilitiesOf, USABLE_KINDS, type Abilities } from '../../conf/storage-kinds.ts';
 import { err, ok, type Result } from '../../result.ts';
 import { listed } from './lines.ts';
 import { isOn } from './properties.ts';
@@ -14,8 +15,9 @@ export type Content = keyof typeof CONTENT_FOLDERS;
 
 export interface Storage {
   readonly id: string;
-  /** dir, nfs, or another one of Proxmox VE. */
+  /** As it is written, for messages and for the file. Decisions read `abilities`. */
   readonly type: string;
+  readonly abilities: Abilities;
   /** Null for a type that cannot be used here. */
   readonly path: string | null;
   /** The folder of each kind of content, below `path`. */
@@ -50,9 +52,6 @@ export interface Storage {
 /** The storage `local`, which Proxmox VE assumes when the file does not name it. */
 const LOCAL = { type: 'dir', id: 'local', options: new Map([['path', '/var/lib/vz']]) };
 
-/** Types of Proxmox VE that all nodes share even when the file does not say "shared". */
-const ALWAYS_SHARED = ['nfs', 'cifs', 'glusterfs', 'cephfs', 'rbd', 'iscsi', 'iscsidirect', 'zfs', 'pbs'];
-
 export function readStorages(text: string): Storage[] {
   const { sections, unread } = readSections(text);
   const all = sections.some(({ id }) => id === LOCAL.id) ? sections : [LOCAL, ...sections];
@@ -61,9 +60,10 @@ export function readStorages(text: string): Storage[] {
 
 function storageOf({ id, options, type }: Pick<Section, 'id' | 'options' | 'type'>, unread: string | null): Storage {
   const reading = new Reading(STORAGE_TABLE, options);
-  const isUsable = type === 'dir' || type === 'nfs';
-  const nfs = type === 'nfs' ? nfsIn(reading) : null;
-  const path = reading.text('path')?.replace(/(?<=[^/])\/+$/, '') ?? (type === 'nfs' ? `/mnt/pve/${id}` : null);
+  const abilities = abilitiesOf(type);
+  const { isAlwaysShared, isUsable, mountsExport } = abilities;
+  const nfs = mountsExport ? nfsIn(reading) : null;
+  const path = reading.text('path')?.replace(/(?<=[^/])\/+$/, '') ?? (mountsExport ? `/mnt/pve/${id}` : null);
   if (path === null && reading.faults.length === 0) reading.fault('it has no path');
   const mounted = reading.text('is_mountpoint');
   const count = reading.number('maxfiles');
@@ -72,6 +72,7 @@ function storageOf({ id, options, type }: Pick<Section, 'id' | 'options' | 'type
   return {
     id,
     type,
+    abilities,
     nfs,
     options,
     unread,
@@ -79,7 +80,7 @@ function storageOf({ id, options, type }: Pick<Section, 'id' | 'options' | 'type
     folders: Object.fromEntries(Object.entries(CONTENT_FOLDERS).map(folderOf)) as Storage['folders'],
     content: wordsOf(reading.text('content') ?? ''),
     nodes: wordsOf(reading.text('nodes') ?? ''),
-    isShared: reading.isOn('shared') || ALWAYS_SHARED.includes(type),
+    isShared: reading.isOn('shared') || isAlwaysShared,
     isDisabled: reading.isOn('disable'),
     mountPoint: mounted?.startsWith('/') === true ? mounted : isOn(mounted ?? '') ? path : null,
     makesFolder: reading.isOn('create-base-path', reading.isOn('mkdir', true)),
@@ -190,6 +191,6 @@ export function usableStorage(storages: readonly Storage[], id: string, node: st
   if (isDisabled) return err(`the storage ${id} is disabled`);
   if (nodes.length > 0 && !nodes.includes(node)) return err(`the storage ${id} is for ${nodes.join(', ')} only`);
   return path === null
-    ? err(`the storage ${id} is of the type ${type}, which is not supported: only dir and nfs are`)
+    ? err(`the storage ${id} is of the type ${type}, which is not supported: only ${USABLE_KINDS.join(' and ')} are`)
     : ok({ ...storage, path });
 }

@@ -265,8 +265,9 @@ async function connectArrived({ node, runners, tree }: GuestPorts, { conf, vmid 
   const storages = await storagesOf(tree);
   const shared = disks.flatMap(({ isCdrom, volume }) => {
     const found = volume === null || isCdrom ? null : findVolume(storages, volume, node);
-    const isFolder = found?.ok === true && found.value.storage?.isShared === true && found.value.storage.type === 'dir';
-    return isFolder ? [found.value.path] : [];
+    if (found?.ok !== true) return [];
+    const { path, storage } = found.value;
+    return storage?.isShared === true && storage.abilities.isSharedByHand ? [path] : [];
   });
   if (shared.length === 0) return;
   const pid = (await runners.vm.list()).find((one) => one.vmid === vmid)?.pid ?? null;

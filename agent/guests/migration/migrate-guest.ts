@@ -311,7 +311,7 @@ async function copy({ arrival, guest, plan, ports, target }: Migration, say: Say
   }
   if (isLive) {
     // libvirt checks by itself whether NFS is shared, but it cannot know that of an ordinary folder.
-    const trustsShared = plan.shared.some(({ storage }) => storage.type === 'dir');
+    const trustsShared = plan.shared.some(({ storage }) => storage.abilities.isSharedByHand);
     const folder = socketFolder(run);
     return copyLive({ vmid, folder, copied: plan.copied, trustsShared, clock }, say, signal);
   }

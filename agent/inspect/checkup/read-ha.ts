@@ -46,7 +46,7 @@ export function readProxmox(machine: string, tree: readonly string[], haStatus: 
 /** A backup server is left out, because guests do not keep their disks there. */
 const serversIn = (text: string): ProxmoxFacts['storages'] =>
   readStorages(text)
-    .filter(({ isDisabled, type }) => !isDisabled && type !== 'pbs')
+    .filter(({ abilities, isDisabled }) => !isDisabled && !abilities.isForBackupsOnly)
     .flatMap((storage) =>
       [...new Set(storageServers(storage).map(({ host }) => host))].map((address) => ({
         name: `the storage ${storage.id}`,

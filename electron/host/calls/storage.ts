@@ -1,5 +1,6 @@
 /** The calls about storages and the downloads of images. The agent checks the values, as it does for pvesm. */
 import { z } from 'zod';
+import { USABLE_KINDS } from '../../../agent/conf/storage-kinds.ts';
 import { byDriver, starts, type Calls } from './call.ts';
 import { id, presentName, TOO_LONG, word } from './schemas.ts';
 
@@ -8,7 +9,7 @@ const options = z.record(z.string().regex(/^[a-z][a-z_-]{0,40}$/), z.string().ma
 const filename = word('The file name', 255).optional();
 
 const request = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('add'), id: storage, type: z.enum(['dir', 'nfs']), options }),
+  z.object({ kind: z.literal('add'), id: storage, type: z.enum(USABLE_KINDS), options }),
   z.object({ kind: z.literal('set'), id: storage, options }),
   z.object({ kind: z.literal('remove'), id: storage }),
   z.object({ kind: z.literal('download'), id: storage, name: word('the value', 255), filename }),

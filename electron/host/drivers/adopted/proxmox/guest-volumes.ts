@@ -1,4 +1,5 @@
 /** Finds the volumes that a migration on Proxmox VE copies, and those that it refuses. Pure. */
+import { abilitiesOf } from '../../../../../agent/conf/storage-kinds.ts';
 import { isCloudInitDrive } from '../../../../../agent/guests/conf/cloud-init.ts';
 import { readGuest, sectionsOf } from '../../../../../agent/guests/conf/guest-conf.ts';
 import { namedVolumes, type NamedVolume } from '../../../../../agent/guests/conf/named-volumes.ts';
@@ -41,7 +42,7 @@ export function volumesOf(files: Files, guest: NamedGuest): GuestVolume[] {
       const [, storageId = null] = /^([^/:]+):/.exec(named.volume) ?? [];
       const storage = storages.find(({ id }) => id === storageId);
       const isWanted = !isOff(readProperties(conf.options.get(named.slot) ?? '', 'file').get('replicate') ?? '1');
-      const isReplicated = hasReplica && isWanted && !named.isCdrom && /^(zfspool|btrfs)$/.test(storage?.type ?? '');
+      const isReplicated = hasReplica && isWanted && !named.isCdrom && storage?.abilities.sendsSnapshots === true;
       return { ...named, storageId, storage, snapshot, isReplicated };
     });
   });
@@ -84,14 +85,15 @@ function whyRefused(one: GuestVolume, { kind, node, vmid }: NamedGuest): string 
   if (!isLocal(one) || isCloudInitDrive(volume) || /:[\d.]+$/.test(volume)) return null;
   if (isCdrom) return `${its} has the local image ${volume}.${snapshot === null ? ' Eject it.' : ''}`;
   const type = storage?.type ?? 'dir';
-  if (!/^(dir|btrfs|zfspool|lvmthin|lvm)$/.test(type))
+  const { isCopiedByProxmox, sendsSnapshots } = abilitiesOf(type);
+  if (!isCopiedByProxmox)
     return `${its} is on ${storageId}, and Proxmox VE copies no volume from a storage of the type ${type}.`;
   if (/[:/]base(vol)?-\d+-[^/]*\/(\d+\/)?(vm|subvol)-/.test(volume))
     return `${its} is a linked clone on the local storage ${storageId}.`;
   const [, folder, name] = /:(?:(\d+)\/|[a-z]+-(\d+)-)/.exec(volume) ?? [];
   if (Number(folder ?? name) !== vmid) return `${its} is ${volume}, which does not belong to it.`;
   if (snapshot === null || slot === 'vmstate') return null;
-  const canCarry = kind === 'vm' ? isReplicated : /^(zfspool|btrfs)$/.test(type);
+  const canCarry = kind === 'vm' ? isReplicated : sendsSnapshots;
   return canCarry
     ? null
     : `It has the snapshot ${snapshot} on the local storage ${storageId}, which Proxmox VE cannot migrate${kind === 'vm' ? ' while the machine runs' : ''}.`;
