@@ -84,13 +84,15 @@ export const testsOfRoom = (room: string, tests: readonly string[]): string[] =>
 export function distanceBetween(source: string, test: string): number {
   const folders = source.split('/').slice(0, -1);
   // `agent`, `electron` and `renderer` hold everything, so they name only the files that stand in them.
-  const ofSource = (folders.length > 1 ? folders.slice(1) : folders).toReversed();
+  const ofSource = (folders.length > 1 && folders[0] !== 'build' ? folders.slice(1) : folders).toReversed();
   const ofTest = areasOf(test).toReversed();
   const stepsTo = (name: string, path: string, above: readonly string[]): number =>
-    above.includes(name) ? above.indexOf(name) : wordsOf(path).includes(name) ? 1 : Infinity;
-  return Math.min(
+    above.includes(name) ? above.indexOf(name) : stemOf(path).split('-').includes(name) ? 1 : Infinity;
+  const distance = Math.min(
     ...[...ofSource, ...ofTest].map((name) => stepsTo(name, source, ofSource) + stepsTo(name, test, ofTest)),
   );
+  // rolling/rolling is the main test of its area, and rolling/pacemaker-plan covers a corner of it.
+  return stemOf(test) === ofTest[0] ? distance : distance + 0.5;
 }
 
-const wordsOf = (path: string): string[] => (path.split('/').at(-1)?.split('.')[0] ?? '').split('-');
+const stemOf = (path: string): string => path.split('/').at(-1)?.split('.')[0] ?? '';

@@ -71,12 +71,12 @@ test('a changed test is due, and so are the files of a changed suite', () => {
 });
 
 test('a changed source folder gets the tests of its name, the most direct and the cheapest first', () => {
-  const rolling = chosenFor('agent/changes/rolling/node-part.ts').filter((file) => file.includes('/rolling/'));
-  assert.deepEqual(chosenFor('agent/changes/rolling/node-part.ts').slice(0, rolling.length), rolling);
-  assert.ok(rolling.includes(long('node/rolling/rolling')));
+  const [first, second, ...corners] = chosenFor('agent/changes/rolling/node-part.ts').slice(0, 5);
+  assert.deepEqual([first, second].sort(), [long('e2e/rolling/rolling'), long('node/rolling/rolling')]);
+  assert.ok(corners.every((file) => file.includes('/rolling/')));
   assert.deepEqual(
-    rolling.map(facts.secondsOf),
-    rolling.map(facts.secondsOf).sort((a, b) => a - b),
+    corners.map(facts.secondsOf),
+    corners.map(facts.secondsOf).sort((a, b) => a - b),
   );
   assert.equal(chosenFor('agent/guests/vm/vm-runner.ts')[0], long('node/guests/vm/real-machine'));
 });
