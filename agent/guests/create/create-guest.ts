@@ -16,6 +16,7 @@ import { clusterSupport, fitNewMachine } from '../vm/node-support.ts';
 import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
 import { checkOptions, nodeFacts, checkVolumes } from '../options/check-options.ts';
+import { checkAddresses } from '../options/used-addresses.ts';
 import { makeDisks, makingDisks, type DiskPlace } from '../disks/new-disks.ts';
 import { prepareNode } from '../needs/prepare-node.ts';
 import { takenNumbers } from './taken-numbers.ts';
@@ -108,6 +109,7 @@ async function create(
     const storages = await storagesOf(tree);
     const options = optionsOf(guest, typed);
     const notes = checkOptions(kind, newGuest(options), Object.keys(typed), nodeFacts());
+    notes.push(...(await checkAddresses(tree, { conf: readGuest(newGuest(options)), kind, vmid }, null)));
     await checkVolumes({ kind, node, storages }, options);
     return {
       notes,

@@ -29,6 +29,7 @@ import { Procedure, type Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
 import { isDiskSlot, makeDisks, makingDisks, wantedDisk, type DiskPlace } from '../disks/new-disks.ts';
 import { checkVolumes, checkOptions, nodeFacts } from './check-options.ts';
+import { checkAddresses } from './used-addresses.ts';
 
 export interface OptionChange {
   /** New values, in the form of `qm set`: `scsi1: 'local:8'` makes a disk. */
@@ -113,6 +114,7 @@ async function carryOut(
     await checkVolumes({ kind, node, storages }, options);
     const isRunning = await runs(ports, guest);
     const conf = readGuest(result);
+    notes.push(...(await checkAddresses(tree, { conf, kind, vmid }, guest.conf)));
     const place: DiskPlace = {
       kind,
       vmid,
