@@ -6,6 +6,8 @@ import type { NodeWork } from './gates/list.ts';
 
 export interface ListedGuest extends Pick<StopGuest, 'vmid' | 'name' | 'kind' | 'memory'> {
   readonly ownStorages?: readonly string[] | undefined;
+  /** A machine migrates with the memory of its start, and `memory` then waits for the next one. */
+  readonly startedMemory?: number | undefined;
   readonly node: string;
   readonly state: string;
   readonly isTemplate: boolean;
@@ -82,7 +84,7 @@ function guestsOf(
     return {
       vmid,
       name,
-      memory,
+      memory: guest.startedMemory ?? memory,
       kind: guest.kind,
       runs: state !== 'off' && state !== 'failed',
       ...(ownStorages !== undefined && { ownStorages }),

@@ -33,9 +33,10 @@ const name = computed(() => nameOf(guest));
 const percent = computed(() => (guest.cpu === null ? '–' : `${Math.round(guest.cpu * 100)} %`));
 /** `4 GiB`: a column of round numbers is easier to read without their zeros. */
 const amount = (size: number): string => bytes(size).replace('.0 ', ' ');
-const memory = computed(() =>
-  guest.memoryUsed === null ? amount(guest.memory) : `${amount(guest.memoryUsed)} of ${amount(guest.memory)}`,
-);
+const memory = computed(() => {
+  const inForce = amount(guest.startedMemory ?? guest.memory);
+  return guest.memoryUsed === null ? inForce : `${amount(guest.memoryUsed)} of ${inForce}`;
+});
 
 const ha = computed(() => {
   if (!isInHa(guest))

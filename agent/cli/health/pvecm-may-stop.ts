@@ -116,8 +116,16 @@ async function guestsOn(tree: TreeAccess, node: string): Promise<ListedGuest[]> 
   ]);
   return files.map((file) => {
     const { conf, kind, vmid } = file;
-    const state = published.guests[vmid]?.state ?? 'off';
-    return { ...settingsOf(file), vmid, kind, node, state, ownStorages: ownStorages(conf, kind, storages) };
+    const { memory: startedMemory, state = 'off' } = published.guests[vmid] ?? {};
+    return {
+      ...settingsOf(file),
+      vmid,
+      kind,
+      node,
+      state,
+      startedMemory,
+      ownStorages: ownStorages(conf, kind, storages),
+    };
   });
 }
 

@@ -11,6 +11,7 @@ import { findGuest, guestPath, type GuestFile, nameOf, storagesOf } from '../gue
 import type { LocalGuest } from '../guest-runner.ts';
 import {
   runningElsewhere,
+  runningSince,
   withGuest,
   allPublished,
   publishGuests,
@@ -212,7 +213,8 @@ async function goOn(
     role === 'target' ? `has migrated here from ${partner}` : `stays on ${node}: it has not migrated to ${partner}`;
   if (machine === 'paused' || machine === 'running') {
     const held = [{ path, contents: toBase64(text) }];
-    const entered = withGuest(vmid, { state: 'running', sinceMs: clock.now() });
+    const started = kind === 'vm' ? await runners.vm.startedFile(vmid) : null;
+    const entered = withGuest(vmid, runningSince(clock.now(), started));
     const unlessThere = (published: PublishedGuests): PublishedGuests =>
       published.guests[vmid]?.state === 'running' ? published : entered(published);
     if (!(await publishGuests(tree, node, unlessThere, held))) return false;

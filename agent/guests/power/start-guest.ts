@@ -6,7 +6,7 @@ import { isOn } from '../conf/properties.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
 import { type GuestFile, nameOf } from '../guest-files.ts';
 import type { RunOptions } from '../guest-runner.ts';
-import { allPublished, publishGuests, runningElsewhere, withGuest } from '../reports/published-guests.ts';
+import { allPublished, publishGuests, runningElsewhere, runningSince, withGuest } from '../reports/published-guests.ts';
 import { withNfsCause } from '../storages/nfs.ts';
 import { type GuestPorts, whyReadOnly } from '../guest-ports.ts';
 
@@ -31,9 +31,8 @@ export async function startGuest(
   if (refusal !== null) throw new Error(refusal);
   await refuseUsedBases(ports, volumesOf(guest), `start ${nameOf(guest)}`);
   const file = { path: guest.path, contents: toBase64(guest.text) };
-  const entered = await publishGuests(tree, node, withGuest(guest.vmid, { state: 'running', sinceMs: clock.now() }), [
-    file,
-  ]);
+  const entry = runningSince(clock.now(), guest.kind === 'vm' ? guest.text : null);
+  const entered = await publishGuests(tree, node, withGuest(guest.vmid, entry), [file]);
   if (!entered) throw new Error(`${guest.path} was changed or moved at this moment: try again`);
   try {
     const notes = await runner.start(guest, options);

@@ -7,6 +7,8 @@ import { firewallRefusal } from '../../rollout/kinds/firewall-change.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { FOLDER, makeFolder, namesIn, readOrNull, removeAll, toBase64 } from '../../node/tree/tree-files.ts';
 import { err, ok, type Result } from '../../result.ts';
+import { readGuest } from '../conf/guest-conf.ts';
+import { vmSettings } from '../conf/vm-settings.ts';
 
 /** Raised when an older agent would misread the file. */
 const FORMAT = 1;
@@ -17,6 +19,8 @@ const guest = z.object({
   /** Milliseconds since 1970, by the clock of its node. */
   sinceMs: z.number(),
   detail: z.optional(z.string()),
+  /** The bytes of memory with which a machine was started. A change of its file waits for the next start. */
+  memory: z.optional(z.number()),
 });
 
 const lock = z.object({
@@ -136,6 +140,12 @@ export function runningElsewhere(
             `Make sure that ${other} is switched off, then start the guest with --skiplock`,
         },
   );
+}
+
+/** `started`: the file with which a machine was started; null for a container, and when it is unknown. */
+export function runningSince(sinceMs: number, started: string | null): PublishedGuest {
+  const settings = started === null ? null : vmSettings(readGuest(started));
+  return { state: 'running', sinceMs, ...(settings?.ok === true && { memory: settings.value.memory * 2 ** 20 }) };
 }
 
 /** Makes the change for `publishGuests` that sets the guest's entry, or removes it with null. */

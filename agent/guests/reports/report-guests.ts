@@ -102,11 +102,14 @@ export class GuestReporter {
       const isOff = state.state === 'off' || state.state === 'failed';
       const targets = [...members].filter((name) => name !== owner);
       const noRunner = owner === node ? noRunners[kind] : null;
+      const settings = settingsOf(file);
+      const startedMemory = isOff ? settings.memory : (entry?.memory ?? settings.memory);
       return {
         vmid,
         kind,
         node: owner,
-        ...settingsOf(file),
+        ...settings,
+        ...(startedMemory !== settings.memory && { startedMemory }),
         ownStorages: ownStorages(conf, kind, storages),
         ...descentOf(file),
         ...state,
@@ -130,7 +133,7 @@ export class GuestReporter {
       state: here.state,
       detail: here.heldBy ?? null,
       // A container without cgroups has no measurement, and QEMU itself takes a little more memory than the machine has.
-      memoryUsed: used === 0 ? null : Math.min(used, memory),
+      memoryUsed: used === 0 ? null : Math.min(used, entry?.memory ?? memory),
       cpu: cpuBetween(this.#before, this.#last, vmid, cores),
       upMs: here.pid === null ? null : processAgeMs(here.pid),
     };

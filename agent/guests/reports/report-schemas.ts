@@ -65,6 +65,8 @@ export const guestReport = z.object({
   address: guestAddress.nullable().optional().catch(undefined),
   /** A virtual machine's `cores` counts those of all its sockets. */
   sockets: amount.optional().catch(undefined),
+  /** The memory of a running machine, while a change of `memory` waits for its next start. */
+  startedMemory: amount.optional().catch(undefined),
   isInHa: z.boolean().optional().catch(undefined),
   /** The reason and the remedy for each operation that its node would refuse now (gate/obstacles.ts). */
   obstacles: z.record(name, z.string()).optional().catch(undefined),

@@ -6,7 +6,7 @@ import { newConf } from '../../../agent/conf/index.ts';
 import { readGuest } from '../../../agent/guests/conf/guest-conf.ts';
 import { readStorages } from '../../../agent/guests/conf/storage-conf.ts';
 import { ownStorages } from '../../../agent/guests/storages/own-storages.ts';
-import { publishGuests } from '../../../agent/guests/reports/published-guests.ts';
+import { publishGuests, runningSince } from '../../../agent/guests/reports/published-guests.ts';
 import { answerText, mayStop } from '../../../agent/may-stop/may-stop.ts';
 import { memoryNode } from '../members/memory-node.ts';
 
@@ -60,6 +60,13 @@ test('the answer follows from the files of the tree', async () => {
   Until pve2 is back, no other node may fail.
 `,
   );
+  // Both were started with 2 GiB, and the 4 GiB of their files wait for a restart.
+  const smaller = runningSince(1, 'memory: 2048\n');
+  await publishGuests(node.ports.tree, 'pve2', (published) => ({
+    ...published,
+    guests: { 101: smaller, 102: smaller },
+  }));
+  assert.match(await say(), /The other nodes have the memory for them/);
   // pmxcfs of pve3 does not run, so that node writes no measurements.
   node.tree.set('.rrd', measured('pve1', 3) + measured('pve2', 1));
   assert.match(await say(), /^No: \/etc\/pve does not work on pve3\.\n/);
