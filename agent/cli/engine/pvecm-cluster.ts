@@ -14,6 +14,7 @@ import type { LastCheckup } from '../../inspect/checkup/last-checkup.ts';
 import { armedWatchdog } from '../../pacemaker/fencing/own-sbd.ts';
 import { rejectedConf } from '../../rpc/report.ts';
 import { ownFacts, ownVerdict } from '../health/own-facts.ts';
+import { findingText } from '../../health/finding.ts';
 import { visibleLine } from '../../visible-text.ts';
 import { dryRun } from '../members/pvecm-members.ts';
 import {
@@ -56,7 +57,7 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
       const { guestsWaiting, status, tree, trouble, unusedDatabase } = seen;
       const rejected = rejectedConf(node);
       const findings = allFindings(ownFacts(node, seen));
-      const { checkup, verdict } = await ownVerdict(node, seen);
+      const { checkup, refusing, verdict } = await ownVerdict(node, seen);
       const watchdog = status.quorum.totalVotes < status.quorum.quorum ? await armedWatchdog() : null;
       const { headline, level, survives } = verdict;
       const judged = { verdict: { level, headline, survives }, checkup, watchdog };
@@ -77,6 +78,7 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
         formatRejectedConf(rejected, node.hostname),
         formatWaysOut(seen.waysOut),
         formatVerdict(verdict, checkup, watchdog),
+        ...refusing.map((one) => `${visibleLine(findingText(one))}\n`),
       ];
       answer(options, found, text.join(''));
     });

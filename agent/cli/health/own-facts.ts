@@ -1,10 +1,13 @@
 /** The facts of the cluster as a command has them: from the report of one node, where the app has those of all. */
+import { loginsRefused } from '../../health/checkup/ssh-rules.ts';
 import { collectFacts } from '../../health/cluster/collect.ts';
 import type { Facts } from '../../health/cluster/facts.ts';
 import { clusterFindings } from '../../health/cluster/rules.ts';
+import type { Finding } from '../../health/finding.ts';
 import { verdictOf, type Verdict } from '../../health/verdict.ts';
 import { lastCheckup, type LastCheckup } from '../../inspect/checkup/last-checkup.ts';
 import type { Node } from '../../node/node.ts';
+import { nodesWithLostLogins } from '../../node/ssh/lost-logins.ts';
 import { readStandby } from '../../node/standby.ts';
 import { withinOr } from '../../os/wait.ts';
 import type { Standby } from '../../rpc/api.ts';
@@ -48,26 +51,36 @@ export function ownFacts(
 }
 
 /** A pmxcfs that hangs must not hold up `pvecm status`. */
-const STANDBY_MS = 1_000;
+const TREE_MS = 1_000;
 
-/** The verdict as this node sees it, with the findings of the last check-up. */
+const orNone = <T>(read: Promise<readonly T[]>): Promise<readonly T[]> =>
+  withinOr(
+    read.catch(() => []),
+    TREE_MS,
+    [],
+  );
+
+/** The verdict as this node sees it, with the findings of the last check-up. `refusing`: the nodes that let no other in. */
 export async function ownVerdict(
   node: Node,
   state: NodeState,
-): Promise<{ verdict: Verdict; checkup: LastCheckup | null }> {
-  const [checkup, standby] =
+): Promise<{ verdict: Verdict; checkup: LastCheckup | null; refusing: readonly Finding[] }> {
+  const [checkup, standby, lost] =
     state.tree === null
-      ? [null, []]
+      ? [null, [], []]
       : await Promise.all([
           lastCheckup(node, state.status),
-          withinOr(
-            readStandby(node.tree).catch(() => []),
-            STANDBY_MS,
-            [],
-          ),
+          orNone(readStandby(node.tree)),
+          orNone(nodesWithLostLogins(node.tree)),
         ]);
   const facts = ownFacts(node, state, undefined, standby);
-  return { verdict: verdictOf(facts.cluster, clusterFindings(facts), checkup?.findings ?? []), checkup };
+  const examined = checkup?.findings ?? [];
+  // This node has its own fault in its report.
+  const refusing = lost
+    .filter((name) => name !== node.hostname && state.status.members.some((one) => one.name === name))
+    .filter((name) => !examined.some(({ id, nodes }) => id === 'ssh-refused' && nodes.includes(name)))
+    .map(loginsRefused);
+  return { verdict: verdictOf(facts.cluster, [...clusterFindings(facts), ...refusing], examined), checkup, refusing };
 }
 
 const ON_TRIAL = 'A change of the cluster is on trial. Wait for its end.';

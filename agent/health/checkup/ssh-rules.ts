@@ -1,20 +1,19 @@
 /** Rules for the SSH between the nodes, which migrations and changes of the cluster need. */
-import { finding } from '../finding.ts';
+import { finding, type Finding } from '../finding.ts';
 import type { CheckupRule } from './facts.ts';
+
+export const loginsRefused = (name: string): Finding =>
+  finding('ssh-refused', 'warning', `The other nodes cannot log in to ${name}, so no guest can migrate there.`, {
+    nodes: [name],
+    remedy: {
+      text: `Run "pvecm updatecerts" on ${name}, and on the other nodes if that does not help.`,
+      command: 'pvecm updatecerts',
+    },
+  });
 
 /** `pvecm doctor` logs in as the nodes do, so a refusal there is one for all of them. */
 const refused: CheckupRule = ({ silent }) =>
-  silent
-    .filter(({ reason }) => reason.includes('pvecm updatecerts'))
-    .map(({ name }) =>
-      finding('ssh-refused', 'warning', `The other nodes cannot log in to ${name}, so no guest can migrate there.`, {
-        nodes: [name],
-        remedy: {
-          text: `Run "pvecm updatecerts" on ${name}, and on the other nodes if that does not help.`,
-          command: 'pvecm updatecerts',
-        },
-      }),
-    );
+  silent.filter(({ reason }) => reason.includes('pvecm updatecerts')).map(({ name }) => loginsRefused(name));
 
 const noForwarding: CheckupRule = ({ examined, members }) =>
   examined.flatMap(({ guests, migration, name, noForwarding: setting, proxmox }) => {

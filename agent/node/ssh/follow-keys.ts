@@ -1,11 +1,15 @@
 /** Keeps the copies of the cluster's SSH keys on this node up to date. Runs inside pmxcfs, also in local mode. */
 import type { NodeLayout } from '../../os/layout.ts';
+import { regularly } from '../../os/regularly.ts';
 import { messageOf } from '../../result.ts';
 import type { TreeAccess } from '../node.ts';
-import { copyKeys, isCopied } from './own-ssh.ts';
+import { noteLostLogins } from './lost-logins.ts';
+import { copyKeys, hasLostLogins, isCopied } from './own-ssh.ts';
 
 /** Until the tree has arrived from the other nodes. */
 const RETRY_MS = 1_000;
+/** Nothing tells when a script replaces authorized_keys. */
+const CHECK_MS = 15_000;
 
 export interface KeyFollower {
   /** A path of the tree was changed by any node; '' stands for the whole tree. */
@@ -46,12 +50,16 @@ export function followKeys(
   // A lab without root has no SSH files of its own: those are this machine's.
   if (layout.root !== '') return { treeChanged: () => undefined, close: () => undefined };
   later(0);
+  const check = async (): Promise<void> => noteLostLogins(tree, layout.hostname, await hasLostLogins(layout, tree));
+  // Without quorum the tree takes no writes, and the next check tries again.
+  const endChecks = regularly(CHECK_MS, () => void check().catch(() => undefined));
   return {
     treeChanged: (path) => {
       if (path === '' || path === 'priv' || isCopied(path)) later(0);
     },
     close: () => {
       closed = true;
+      endChecks();
       clearTimeout(timer ?? undefined);
     },
   };

@@ -35,6 +35,7 @@ void describe('a rolling reboot', { skip: whyNoGuests }, () => {
       `cp ${file} /root/writer.conf; echo 'memory: 9000000' > /root/waits; grep -v ^memory ${file} >> /root/waits; cat /root/waits > ${file}`,
     );
     assert.match(plan(), /VM 7500 .* migrates live/);
+    assert.doesNotMatch(lab.on('pve2', 'pvecm may-stop pve1').out, /lack the memory/);
     assert.match(
       plan(`--shut-down ${WRITER}`),
       /would not start again on pve1: memory: 9000000 MiB.*\n +Choose: --skip pve1\n/,
@@ -42,14 +43,18 @@ void describe('a rolling reboot', { skip: whyNoGuests }, () => {
     lab.run('pve1', `cat /root/writer.conf > ${file}`);
   });
 
-  void test('names the settings of SSH that keep a machine from migrating', () => {
+  void test('names the settings of SSH that keep a machine from migrating', async () => {
     const refusal = (): string => lab.on('pve1', `qm migrate ${WRITER} pve2 --online`).err;
     lab.run('pve2', 'echo AllowTcpForwarding no >> /etc/ssh/sshd_config');
     assert.match(refusal(), /needs the forwarding of SSH, and its sshd_config has "AllowTcpForwarding no"/);
     lab.run('pve2', "sed -i '$d' /etc/ssh/sshd_config; : > /root/.ssh/authorized_keys");
     assert.match(refusal(), /Permission denied.*Run "pvecm updatecerts" on pve2/);
     assert.match(lab.on('pve2', 'pvecm status').out, /authorized_keys has lost the keys of the cluster/);
+    const isTold = (): boolean =>
+      /cannot log in to pve2.*"pvecm updatecerts" on pve2/.test(lab.on('pve1', 'pvecm status').out);
+    await until('the warning on another node', 90_000, () => isTold() || null);
     assert.doesNotMatch(lab.run('pve2', 'pvecm updatecerts; pvecm status'), /authorized_keys/);
+    await until('the end of that warning', 90_000, () => !isTold() || null);
   });
 
   void test('goes on after its leader is killed in a migration, and holds other changes off', async () => {
