@@ -198,7 +198,7 @@ module.exports = {
           // The app follows the record of a rolling update, and logs its own runs as the nodes do.
           '^agent/node/rolling-run\\.ts$',
           // A rolling update on Proxmox VE reads the files of its guests.
-          '^agent/guests/conf/(cloud-init|guest-conf|lxc-lines|named-volumes|properties)\\.ts$',
+          '^agent/guests/conf/(cloud-init|guest-conf|lxc-lines|named-volumes|properties|sizes)\\.ts$',
           '^agent/engine/(allowance|engine|startup-settings|read-back)\\.ts$',
           '^agent/pmxcfs/control\\.ts$',
           // The app saves its settings as the agent saves its files.

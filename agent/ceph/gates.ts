@@ -26,8 +26,6 @@ export interface StoppingDaemons {
   readonly running: readonly string[];
   /** A sentence when placement groups are not clean, though Ceph allows the stop. */
   readonly degraded: string | null;
-  /** The OSDs and monitors of all nodes that are up. */
-  readonly up: readonly string[];
   /** Empty for a node without OSDs. */
   readonly flags: ReturnType<typeof disturbingFlags>;
   readonly errors: ReturnType<typeof readErrors>;
@@ -63,7 +61,6 @@ export const cephMayStop = (shell: RootShell): Promise<CephAnswer<StoppingDaemon
       kind: 'yes',
       running: own.filter((name) => up.includes(name)),
       degraded: unclean,
-      up: upInMaps(maps),
       flags: kinds.includes('osd') ? disturbingFlags(readOsdMap(maps)) : [],
       errors: readErrors(output),
     };

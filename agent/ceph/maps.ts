@@ -74,10 +74,14 @@ export function ownDaemons(output: Output): string[] {
   return traces.flatMap(([name, signs]) => (isKnown(name, signs) ? name : []));
 }
 
-/** Managers and metadata servers have maps of their own, which are read only for a node that has such daemons. */
+const ASK_MANAGERS = call('mgr dump', ['mgr', 'dump']);
+const ASK_METADATA = call('fs dump', ['fs', 'dump']);
+export const ASK_OTHER_MAPS = [ASK_MANAGERS, ASK_METADATA];
+
+/** Managers and metadata servers have maps of their own. This asks only for those of the given daemons. */
 export const askOtherMaps = (daemons: readonly string[]): string[] => [
-  ...(idsOf(daemons, 'mgr').length > 0 ? [call('mgr dump', ['mgr', 'dump'])] : []),
-  ...(idsOf(daemons, 'mds').length > 0 ? [call('fs dump', ['fs', 'dump'])] : []),
+  ...(idsOf(daemons, 'mgr').length > 0 ? [ASK_MANAGERS] : []),
+  ...(idsOf(daemons, 'mds').length > 0 ? [ASK_METADATA] : []),
 ];
 
 /** The OSDs that are up, and the monitors in the quorum. */
@@ -89,19 +93,29 @@ export const upInMaps = (output: Output): string[] => [
 /** A metadata server in any other state still takes over its rank, or gives it up. */
 const SETTLED_MDS = ['up:active', 'up:standby', 'up:standby-replay'];
 
-/** `output`: the answers to `askOtherMaps(daemons)`. */
-export function upInOtherMaps(output: Output, daemons: readonly string[]): string[] {
-  const managers = idsOf(daemons, 'mgr').length > 0 ? output.json('mgr dump', mgrMap) : null;
-  const { filesystems = [], standbys = [] } = idsOf(daemons, 'mds').length > 0 ? output.json('fs dump', fsMap) : {};
-  return [
-    ...(managers === null ? [] : [{ name: managers.active_name }, ...managers.standbys]).map(
-      ({ name }) => `mgr.${name}`,
-    ),
-    ...[...standbys, ...filesystems.flatMap(({ mdsmap }) => Object.values(mdsmap.info))].flatMap(({ name, state }) =>
-      SETTLED_MDS.includes(state) ? `mds.${name}` : [],
-    ),
-  ];
+function managersIn(output: Output): string[] {
+  const { active_name: active, standbys } = output.json('mgr dump', mgrMap);
+  return [active, ...standbys.map(({ name }) => name)].flatMap((name) => (name === '' ? [] : `mgr.${name}`));
 }
+
+function metadataServersIn(output: Output, counts: (state: string) => boolean): string[] {
+  const { filesystems, standbys } = output.json('fs dump', fsMap);
+  const all = [...standbys, ...filesystems.flatMap(({ mdsmap }) => Object.values(mdsmap.info))];
+  return all.flatMap(({ name, state }) => (counts(state) ? `mds.${name}` : []));
+}
+
+/** `output`: the answers to `askOtherMaps(daemons)`. */
+export const upInOtherMaps = (output: Output, daemons: readonly string[]): string[] => [
+  ...(idsOf(daemons, 'mgr').length > 0 ? managersIn(output) : []),
+  ...(idsOf(daemons, 'mds').length > 0 ? metadataServersIn(output, (state) => SETTLED_MDS.includes(state)) : []),
+];
+
+/** A metadata server that takes over a rank counts too. */
+export const upInAllMaps = (output: Output): string[] => [
+  ...upInMaps(output),
+  ...managersIn(output),
+  ...metadataServersIn(output, (state) => state.startsWith('up:')),
+];
 
 /** These are always set, or do not touch a restart (BENIGN_OSDMAP_FLAGS in PVE/Ceph/Services.pm of pve-manager). */
 const HARMLESS_FLAGS =

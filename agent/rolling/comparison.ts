@@ -1,8 +1,9 @@
 /** Compares what runs now with the ledger. Pure. */
 import { listed } from '../conf/named-node.ts';
-import { sentence, type SeenCluster } from './facts.ts';
+import { ok, type Result } from '../result.ts';
+import { sentence, type Inquiry, type SeenCluster } from './facts.ts';
 import { whyHaIsBusy } from './gates.ts';
-import { keyOfItem, ledgerOf, runningIn, type Running, type Stray } from './ledger.ts';
+import { keyOfItem, ledgerOf, runningIn, type Running } from './ledger.ts';
 import type { Run } from './run.ts';
 import { waitForGate, type TurnFacts, type Step } from './steps.ts';
 
@@ -36,7 +37,7 @@ function stateWords(item: Running, nodes: readonly string[], seen: SeenCluster):
 }
 
 /** `away`: the node whose copies of a clone may be missing. */
-function lossesIn(run: Run, seen: SeenCluster, away: string | null): Loss[] {
+export function lossesIn(run: Run, seen: SeenCluster, away: string | null): Loss[] {
   const now = new Map(runningIn(seen).map((one) => [keyOfItem(one), one.nodes]));
   return ledgerOf(run).ran.flatMap((item): Loss[] => {
     const nodes = now.get(keyOfItem(item)) ?? [];
@@ -69,7 +70,10 @@ function pauseFor(moment: TurnFacts, losses: readonly Loss[]): Step | null {
     ids,
     choices: isOwn ? ['shut-down', 'leave'] : ['accept'],
     // gates.ts knows a failed resource by the second key.
-    faults: open.flatMap(({ item }) => [keyOfItem(item), `resource ${haEntry(moment.seen, item)?.id ?? item.id}`]),
+    faults: open.flatMap(({ item }) => {
+      const inHa = haEntry(moment.seen, item);
+      return [keyOfItem(item), ...(inHa === undefined ? [] : [`resource ${inHa.id}`])];
+    }),
   });
 }
 
@@ -91,29 +95,27 @@ export function compare(moment: TurnFacts): Step | null {
   return busy === null ? step : waitForGate(moment, busy);
 }
 
-/** `up`: the OSDs and monitors that are up. */
-export const compareCeph = (moment: TurnFacts, up: readonly string[]): Step | null =>
-  pauseFor(
-    moment,
-    ledgerOf(moment.run).ran.flatMap((item) =>
-      item.kind === 'ceph' && !up.includes(item.id) ? { item, text: `${item.name} is down.`, isPending: true } : [],
-    ),
-  );
+/** The daemons of Ceph that are up, from the first node that has any. */
+export function cephDaemons(inquiry: Inquiry, first: string): Result<readonly string[], string> {
+  const inRing = inquiry.seen.cluster.nodes.flatMap(({ name, state }) => (state === 'away' ? [] : name));
+  for (const node of inRing.toSorted((a, b) => Number(b === first) - Number(a === first))) {
+    const up = inquiry.ask({ kind: 'ceph-daemons', node });
+    if (!up.ok) return up;
+    if (up.value !== null) return ok(up.value);
+  }
+  return ok([]);
+}
 
-/** Returns the notes and the ledger of a run that ends now. */
-export function differences(run: Run, seen: SeenCluster): Pick<Run, 'ledger' | 'notes'> {
-  const ledger = ledgerOf(run);
-  const guests = new Map(seen.guests.map((one) => [`${one.vmid}`, one]));
-  const strays = ledger.ran.flatMap(({ id, kind, name, nodes: [home = ''] }): Stray[] => {
-    const guest = kind === 'guest' ? guests.get(id) : undefined;
-    const isAsBefore = guest === undefined || (guest.node === home && guest.state === 'running');
-    return isAsBefore ? [] : [{ vmid: guest.vmid, name, home }];
-  });
-  const moved = strays.flatMap(({ home, name, vmid }) => {
-    const { node } = guests.get(`${vmid}`) ?? { node: home };
-    const isTold = run.notes.some((note) => note.startsWith(`${name} stays on ${node}`));
-    return node === home || isTold ? [] : `${name} stays on ${node}.`;
-  });
-  const lost = lossesIn(run, seen, null).map(({ text }) => text);
-  return { ledger: { ...ledger, strays }, notes: [...new Set([...run.notes, ...lost, ...moved])] };
+/** `first`: the node that is asked first. */
+export function cephLosses(run: Run, inquiry: Inquiry, first: string): Result<Loss[], string> {
+  const ran = ledgerOf(run).ran.filter(({ kind }) => kind === 'ceph');
+  const up = ran.length === 0 ? ok<readonly string[]>([]) : cephDaemons(inquiry, first);
+  if (!up.ok) return up;
+  const down = ran.filter(({ id }) => !up.value.includes(id));
+  return ok(down.map((item) => ({ item, text: `${item.name} is down.`, isPending: true })));
+}
+
+export function compareCeph(moment: TurnFacts): Step | null {
+  const losses = cephLosses(moment.run, moment.inquiry, moment.turn.node);
+  return losses.ok ? pauseFor(moment, losses.value) : waitForGate(moment, losses.error);
 }

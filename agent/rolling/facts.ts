@@ -17,6 +17,8 @@ export interface SeenNode {
   readonly rebootByHand: string | null;
   /** The node still carries out an action of the run, perhaps for a leader that has died. */
   readonly isActing: boolean;
+  /** It rises while that action gets on. */
+  readonly actionProgress?: number;
   /** The node has yet to start guests with `onboot`. */
   readonly isStarting: boolean;
   /** It reads the run's record at its boot, and starts no guest of `staysOff`. */
@@ -31,6 +33,8 @@ export interface SeenNode {
   readonly processor: string;
   /** The storages that it should have, and that do not work. */
   readonly storagesDown: readonly string[];
+  /** The free bytes of its storages, where it tells them. */
+  readonly freeSpace?: Readonly<Record<string, number>>;
 }
 
 export interface SeenGuest {
@@ -53,10 +57,14 @@ export interface SeenGuest {
   readonly busyWith: string | null;
   /** A migration copies volumes of these storages, which no other node has. Unused disks and snapshots count. */
   readonly ownStorages: readonly string[];
+  /** The bytes of those volumes by their storage, as far as its file tells them. */
+  readonly copiedBytes?: Readonly<Record<string, number>>;
   /** The keys of the lines of its file that are not known to work on another node. */
   readonly unchecked?: readonly string[];
   /** It uses all features of its node's processor (`cpu: host`). */
   readonly needsSameProcessor: boolean;
+  /** HA lists it and ignores it. This command gives it back to HA, which starts it. */
+  readonly backToHa?: readonly string[];
   /** Null unless HA manages it. */
   readonly ha: {
     readonly id: string;
@@ -107,6 +115,7 @@ export type Question = { readonly node: string } &
     | { readonly kind: 'work'; readonly before?: 'update' }
     | { readonly kind: 'software' }
     | { readonly kind: 'checkup' }
+    | { readonly kind: 'ceph-daemons' }
     | { readonly kind: 'ceph-is-back'; readonly daemons: readonly string[] }
     | { readonly kind: 'migration'; readonly vmid: number; readonly target: string }
     | { readonly kind: 'update'; readonly id: string }
@@ -120,6 +129,8 @@ export interface Replies {
   readonly start: null;
   /** The answers of may-stop's gates before a stop of the node, or before its update. */
   readonly work: NodeWork;
+  /** The daemons of all nodes that are up. Null from a node that has none. */
+  readonly 'ceph-daemons': readonly string[] | null;
   readonly 'ceph-is-back': null;
   /** The guest passes the checks of a migration: disks, devices, bridges, machine type and processor. */
   readonly migration: null;

@@ -32,9 +32,10 @@ export function planGates(inquiry: Inquiry, node: string, isUpdate: boolean): Pl
   ];
   const found = answers.flatMap((work) => (work.ok ? findingsOf(inquiry.seen, node, work.value) : []));
   const passes = (one: GateFinding): boolean =>
-    !isAgainst(one) || one.ends === 'itself' || (isUpdate && one.isMendedByUpdate === true);
+    !isAgainst(one) || one.ends === 'itself' || one.isOfRefresh === true || (isUpdate && one.isMendedByUpdate === true);
   const against = found.filter((one) => !passes(one));
-  const noteOf = ({ ends, isMendedByUpdate, message }: GateFinding): string => {
+  const noteOf = ({ ends, isMendedByUpdate, isOfRefresh, message }: GateFinding): string => {
+    if (isOfRefresh === true) return `${message} The run asks you if its own refresh finds that again.`;
     if (isMendedByUpdate === true) return `${message} The update finishes that first.`;
     return ends === 'itself' ? `The run waits: ${message}` : message;
   };

@@ -43,6 +43,7 @@ export function placeAnew(moment: TurnFacts): Step | Placement[] {
   );
   return pause(moment, reasons.join(' '), {
     ids: open.map(({ id }) => id),
+    mayMigrate: open.flatMap(({ choices, id }) => (choices.includes('migrate') ? id : [])),
     choices: (['copy-disks', 'shut-down'] as const).filter((one) => open.some(({ choices }) => choices.includes(one))),
   });
 }

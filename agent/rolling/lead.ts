@@ -4,11 +4,11 @@
  */
 import { err, messageOf } from '../result.ts';
 import { Inquiry, keyOf, sentence, type InquiryReply, type Question, type SeenCluster } from './facts.ts';
-import type { Fault } from './gates.ts';
-import { nextStep } from './next-step.ts';
+import { nextStep, showsCrash, stepBeside } from './next-step.ts';
 import { planRun, type RollingPlan, type RollingRequest } from './plan.ts';
 import { isUnderWay, type Run } from './run.ts';
-import { afterFailure, afterFaults, type Action, type Step, type Wait } from './steps.ts';
+import { isByShell } from './scripts.ts';
+import { afterFailure, type Action, type Step, type Times, type Wait } from './steps.ts';
 
 export interface Observer {
   look(): Promise<SeenCluster>;
@@ -20,9 +20,10 @@ export interface LeaderPorts extends Observer {
   read(): Promise<Run | null>;
   /** Stores `next` only if the record still is `present`, and says whether it did. */
   write(present: Run, next: Run): Promise<boolean>;
-  /** Resolves to the faults that it has met. Null when the node did nothing, because it is busy or the record has changed. */
-  act(action: Action, run: Run): Promise<readonly Fault[] | null>;
-  readonly clock: { now(): number; monotonic(): number };
+  /** False when the outcome is unknown, or the node did nothing because it is busy or the record has changed. */
+  act(action: Action, run: Run): Promise<boolean>;
+  /** `sleep` ends early at its signal. */
+  readonly clock: { now(): number; monotonic(): number; sleep(ms: number, signal: AbortSignal): Promise<unknown> };
 }
 
 /** A check of a migration logs in at its target, and sshd refuses more than ten logins at once (MaxStartups in sshd_config(5)). */
@@ -75,6 +76,9 @@ class WaitClock {
   }
 }
 
+/** The leader looks at the cluster so often while an action runs. */
+const WATCH_MS = 5_000;
+
 export class Leader {
   readonly #ports: LeaderPorts;
   #waits = new WaitClock();
@@ -98,23 +102,64 @@ export class Leader {
     this.#waitedAt = step.kind === 'wait' ? step.run.revision : 0;
     if (step.kind !== 'act') return step.kind === 'wait' ? 'waits' : 'goes-on';
     const { action, after } = step;
-    const next = await ports.act(action, step.run).then(
-      (faults) => faults && afterFaults(after, faults),
+    const ending = ports.act(action, step.run).then(
+      (isDone) => (isDone ? after : null),
       (error: unknown) => afterFailure(step.run, action, messageOf(error)),
     );
-    if (next === null) return 'waits';
+    // A script has a time limit of its own, and no later look would show that it still runs.
+    if (!isByShell(action) && !(await this.#watch(step.run, ending))) return 'goes-on';
+    const next = await ending;
+    if (next === null || (next.pause !== null && (await this.#hasCrashed(step.run)))) return 'waits';
     await ports.write(step.run, next);
     // The effect of an action may show a moment later, and a repetition at once would use up its tries.
     return 'waits';
   }
 
-  async #decided(run: Run): Promise<Exclude<Step, { kind: 'ask' }>> {
+  /** Resolves to true when the action has ended, and to false when the run does not wait for it any more. The node then goes on alone. */
+  async #watch(begun: Run, ending: Promise<unknown>): Promise<boolean> {
+    const ended = new AbortController();
+    const hasEnded = (): boolean => ended.signal.aborted;
+    void ending.then(() => ended.abort());
+    this.#waits = new WaitClock();
+    for (;;) {
+      await this.#ports.clock.sleep(WATCH_MS, ended.signal).catch(() => undefined);
+      if (hasEnded()) return true;
+      // The record and the nodes are out of reach while the ring changes.
+      if (!(await this.#stillWaits(begun).catch(() => true))) return false;
+    }
+  }
+
+  async #stillWaits(begun: Run): Promise<boolean> {
+    const ports = this.#ports;
+    const run = await ports.read();
+    if (!isUnderWay(run) || (run.abort?.givenUp && run.revision !== begun.revision)) return false;
+    const step = stepBeside(run, begun.doing ?? '', await ports.look(), this.#times());
+    // Any other write would void the action, whose node checks the revision.
+    if (step?.kind === 'write') return !(await ports.write(run, step.run));
+    if (step?.kind === 'wait') this.#waits.note(step.wait, ports.clock.monotonic());
+    return true;
+  }
+
+  /** A node that dies makes questions and actions fail. The pause must then tell of the crash, and offer no guest's shutdown. */
+  #hasCrashed(run: Run): Promise<boolean> {
+    return this.#ports.look().then(
+      (seen) => showsCrash(run, seen, this.#times()),
+      () => false,
+    );
+  }
+
+  #times(): Times {
     const { clock } = this.#ports;
-    const waitedMs = (wait: Wait): number => this.#waits.waitedMs(wait, clock.monotonic());
+    return { nowMs: clock.now(), waitedMs: (wait) => this.#waits.waitedMs(wait, clock.monotonic()) };
+  }
+
+  async #decided(run: Run): Promise<Exclude<Step, { kind: 'ask' }>> {
     for (let seen = await this.#ports.look(); ;) {
-      const step = nextStep(run, seen, { nowMs: clock.now(), waitedMs });
-      if (step.kind !== 'ask') return step;
-      seen = await withAnswers(this.#ports, seen, step.questions);
+      const step = nextStep(run, seen, this.#times());
+      if (step.kind === 'ask') seen = await withAnswers(this.#ports, seen, step.questions);
+      else if (step.run.pause !== null && seen.answers && (await this.#hasCrashed(run)))
+        seen = await this.#ports.look();
+      else return step;
     }
   }
 }

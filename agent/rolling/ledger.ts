@@ -8,6 +8,8 @@ export interface Running {
   readonly name: string;
   /** A clone runs on several. Empty for a daemon of Ceph. */
   readonly nodes: readonly string[];
+  /** HA managed this guest. */
+  readonly isInHa?: true;
 }
 
 /** The story of a guest or a service that has moved or stopped. */
@@ -42,6 +44,8 @@ export interface Ledger {
   readonly trips: readonly Trip[];
   readonly turns: readonly { readonly node: string; readonly tookMs: number; readonly packages: Packages | null }[];
   readonly strays: readonly Stray[];
+  /** The keys of all that is missing at the end of the run: items, and old replicas. */
+  readonly lost?: readonly string[];
 }
 
 const EMPTY: Ledger = { ran: [], boots: {}, trips: [], turns: [], strays: [] };
@@ -56,10 +60,45 @@ export function runningIn({ guests, ha }: SeenCluster): Running[] {
   return [
     ...guests
       .filter(({ state }) => state === 'running')
-      .map((guest): Running => ({ kind: 'guest', id: `${guest.vmid}`, name: guestName(guest), nodes: [guest.node] })),
+      .map((guest): Running => ({
+        kind: 'guest',
+        id: `${guest.vmid}`,
+        name: guestName(guest),
+        nodes: [guest.node],
+        ...(guest.ha !== null && { isInHa: true }),
+      })),
     ...services.flatMap(({ id, nodes, promotedOn = [] }): Running[] => [
       { kind: 'resource', id, name: id, nodes },
       { kind: 'promoted', id, name: `The promoted role of ${id}`, nodes: promotedOn },
     ]),
   ].filter(({ nodes }) => nodes.length > 0);
 }
+
+/** HA of Proxmox VE ignores a machine while the run shuts it down, and still does when its node has died meanwhile. */
+export const ignoredByHa = (run: { readonly ledger?: Ledger }, { guests }: SeenCluster) =>
+  guests.flatMap(({ backToHa: command, vmid }) => {
+    const item = command && ledgerOf(run).ran.find(({ id, isInHa }) => isInHa === true && id === `${vmid}`);
+    return command && item ? [{ vmid, name: item.name, command }] : [];
+  });
+
+/** Something for which the page has a button. */
+export interface Lost {
+  readonly key: string;
+  readonly kind: 'guest' | 'resource' | 'ceph' | 'replica';
+  readonly id: string;
+}
+
+interface Resting {
+  readonly ledger?: Ledger;
+  readonly pause: { readonly faults: readonly string[] } | null;
+}
+
+/** All that the pause or the result of a run names as missing. */
+export const lostIn = (run: Resting): Lost[] =>
+  (run.pause?.faults ?? ledgerOf(run).lost ?? []).flatMap((key) => {
+    const [, word, id = ''] = /^([a-z]+):(.+)$/.exec(key) ?? [];
+    const kind = (['guest', 'resource', 'ceph', 'replica'] as const).find(
+      (one) => one === (word === 'promoted' ? 'resource' : word),
+    );
+    return kind === undefined ? [] : { key, kind, id };
+  });

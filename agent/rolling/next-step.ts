@@ -3,14 +3,15 @@
  * any point. Pure.
  */
 import { uncleanIn } from '../ceph/maps.ts';
-import { compare, differences } from './comparison.ts';
+import { cephDaemons, compare } from './comparison.ts';
 import { watchNodes } from './crashes.ts';
+import { differences } from './differences.ts';
 import { Inquiry, nodeIn, type SeenCluster } from './facts.ts';
 import { clusterObstacles, faultsIn, faultsOfCheckup, stopFindings, whyAbsent } from './gates.ts';
 import { emptyNode, placeAnew, standbyOf, waitForRest } from './guests-away.ts';
 import { ledgerOf, type Running } from './ledger.ts';
 import { observed, withRunning, withStopOf } from './observe.ts';
-import { waitForCopies, waitForGates } from './pass-gates.ts';
+import { waitForCopies, waitForGates, withGaps } from './pass-gates.ts';
 import { wouldStartOn } from './plan.ts';
 import type { Run, Turn } from './run.ts';
 import {
@@ -47,6 +48,28 @@ export function nextStep(run: Run, seen: SeenCluster, times: Times): Step {
   return { ...step, run: withStopOf(step.run, vmid, times.nowMs), after: withStopOf(step.after, vmid, times.nowMs) };
 }
 
+function momentOf(stored: Run, seen: SeenCluster, times: Times): TurnFacts | null {
+  const run = observed(stored, seen, times.nowMs);
+  return run.turn && { run, turn: run.turn, seen, inquiry: new Inquiry(seen), ...times };
+}
+
+/** Watches the run during the leader's own action, which has this title. Only a pause is meant to be stored. */
+export function stepBeside(run: Run, title: string, seen: SeenCluster, times: Times): Step | null {
+  const moment = momentOf(run, seen, times);
+  return moment && (watchNodes(moment) ?? waitForWork(moment, `"${title}" has not ended.`, actingIn(seen)?.progress));
+}
+
+export function showsCrash(run: Run, seen: SeenCluster, times: Times): boolean {
+  const moment = momentOf(run, seen, times);
+  return moment !== null && watchNodes(moment) !== null;
+}
+
+function actingIn({ nodes }: SeenCluster): { readonly name: string; readonly progress?: number } | undefined {
+  return [...nodes].flatMap(([name, own]) =>
+    own.ok && own.value.isActing ? { name, progress: own.value.actionProgress ?? -Infinity } : [],
+  )[0];
+}
+
 function decide(run: Run, inquiry: Inquiry, times: Times): Step {
   const { turn } = run;
   const { seen } = inquiry;
@@ -54,13 +77,13 @@ function decide(run: Run, inquiry: Inquiry, times: Times): Step {
     const next = run.abort === null ? run.nodes.find(({ state }) => state === 'waiting') : undefined;
     if (next !== undefined) return write(run, { turn: { ...newTurn(next.name), startedMs: times.nowMs } });
     const outcome = { kind: run.abort === null ? 'done' : 'aborted', atMs: times.nowMs } as const;
-    return write(run, { ...differences(run, seen), outcome });
+    return write(run, { ...differences(run, inquiry), outcome });
   }
   const moment = { run, turn, seen, inquiry, ...times };
   const crash = watchNodes(moment);
   if (crash !== null) return crash;
-  const [acting] = [...seen.nodes].find(([, own]) => own.ok && own.value.isActing) ?? [];
-  if (acting !== undefined) return waitForWork(moment, `${acting} still works on the last step.`);
+  const acting = run.abort?.givenUp ? undefined : actingIn(seen);
+  if (acting !== undefined) return waitForWork(moment, `${acting.name} still works on the last step.`, acting.progress);
   if (isLeaving(moment) && turn.phase !== 'home' && turn.phase !== 'settle') return leave(moment);
   return PHASES[turn.phase](moment);
 }
@@ -112,13 +135,13 @@ function waitForCluster(moment: TurnFacts): Step | null {
 const prepare = (moment: TurnFacts): Step | null => waitForCluster(moment) ?? emptyNode(moment) ?? waitForGates(moment);
 
 /** Only a question shows Ceph's daemons, so they come into the ledger when a node has passed its gates. */
-function withCeph({ inquiry, run, turn }: TurnFacts): Run {
+function beginToEmpty(moment: TurnFacts, change: Partial<Turn>): Step {
+  const { inquiry, run, turn } = moment;
   const work = inquiry.ask({ kind: 'work', node: turn.node });
-  const up = work.ok && work.value.ceph?.kind === 'yes' ? work.value.ceph.up : [];
-  return withRunning(
-    run,
-    up.map((id): Running => ({ kind: 'ceph', id, name: `Ceph's ${id}`, nodes: [] })),
-  );
+  const up = work.ok && work.value.ceph?.kind === 'yes' ? cephDaemons(inquiry, turn.node) : null;
+  if (up?.ok === false) return waitForGate(moment, up.error);
+  const items = (up?.value ?? []).map((id): Running => ({ kind: 'ceph', id, name: `Ceph's ${id}`, nodes: [] }));
+  return goOn({ ...moment, run: withRunning(run, items) }, { ...change, phase: 'empty' });
 }
 
 /** An update is alive while it prints lines. */
@@ -147,10 +170,7 @@ const PHASES: Readonly<Record<Turn['phase'], (moment: TurnFacts) => Step>> = {
     const wasStandby = standbyOf(moment).isInForce;
     const packages = installs &&
       waiting !== null && { packages: { count: waiting, names: names.slice(0, NAMED_PACKAGES) } };
-    return goOn(
-      { ...moment, run: withCeph(moment) },
-      { phase: 'empty', guests, isPlaced: true, wasStandby, updateByHand, ...packages },
-    );
+    return beginToEmpty(moment, { guests, isPlaced: true, wasStandby, updateByHand, ...packages });
   },
 
   empty: (moment) => {
@@ -181,7 +201,9 @@ const PHASES: Readonly<Record<Turn['phase'], (moment: TurnFacts) => Step>> = {
       return pause(moment, `The update of ${node} has failed. ${reason ?? ''}`.trim(), { kind: 'update-failed' });
     if (!turn.isRefreshed) return waitForCluster(moment) ?? refresh(moment);
     return (
-      prepare(moment) ?? waitForGates(moment, 'update') ?? act(moment, { kind: 'update', node, id }, `Update ${node}`)
+      prepare(moment) ??
+      waitForGates(moment, 'update') ??
+      act(withGaps(moment), { kind: 'update', node, id }, `Update ${node}`)
     );
   },
 

@@ -38,10 +38,17 @@ export function waitForGates(moment: TurnFacts, before?: 'update'): Step | null 
   const { inquiry, run, seen, turn } = moment;
   const work = inquiry.ask({ kind: 'work', node: turn.node, ...(before && { before }) });
   if (!work.ok) return waitForGate(moment, work.error);
-  const { ceph } = work.value;
   const willUpdate = run.kind === 'update' && turn.phase !== 'reboot';
   const found = findingsOf(seen, turn.node, work.value).filter((one) => !willUpdate || one.isMendedByUpdate !== true);
-  return (ceph?.kind === 'yes' ? compareCeph(moment, ceph.up) : null) ?? waitFor(moment, unaccepted(moment, found));
+  return (before ? null : compareCeph(moment)) ?? waitFor(moment, unaccepted(moment, found));
+}
+
+/** Notes the repositories without which the update of the node in turn goes on. */
+export function withGaps(moment: TurnFacts): TurnFacts {
+  const { inquiry, run, seen, turn } = moment;
+  const work = inquiry.ask({ kind: 'work', node: turn.node, before: 'update' });
+  const gaps = (work.ok ? findingsOf(seen, turn.node, work.value) : []).filter(({ isOfRefresh }) => isOfRefresh);
+  return { ...moment, run: { ...run, notes: [...new Set([...run.notes, ...gaps.map(({ message }) => message)])] } };
 }
 
 /** The node is back. Mends what its absence has broken, and waits until its copies are whole. An abort only mends. */
@@ -57,9 +64,7 @@ export function waitForCopies(moment: TurnFacts): Step | null {
     if (mend === undefined || triesOf(turn, { kind: 'mend', ...mend }) > 0) continue;
     return act(moment, { kind: 'mend', ...mend }, `Run "${mend.command.join(' ')}" on ${mend.node}`);
   }
-  const { ceph } = work.value;
-  if (run.abort !== null) return null;
-  return (ceph?.kind === 'yes' ? compareCeph(moment, ceph.up) : null) ?? waitFor(moment, found);
+  return run.abort === null ? (compareCeph(moment) ?? waitFor(moment, found)) : null;
 }
 
 /** Null unless the guest has a lock that no task holds. */

@@ -49,9 +49,20 @@ export interface Pause {
   readonly choices: readonly PauseChoice[];
   /** The guests or services that the choices are about. */
   readonly ids: readonly string[];
+  /** These may migrate with lines that nobody has checked. An older agent could not read a further value in `choices`. */
+  readonly mayMigrate?: readonly string[];
   /** The keys of the faults that `accept` is about. */
   readonly faults: readonly string[];
 }
+
+export type Choice = PauseChoice | 'migrate';
+
+export const choicesOf = ({ choices, mayMigrate }: Pause): Choice[] =>
+  choices.flatMap((choice): Choice[] => (choice === 'resume' && mayMigrate ? [choice, 'migrate'] : [choice]));
+
+/** The guests or services that this choice is about. */
+export const idsOf = ({ ids, mayMigrate = [] }: Pause, choice: Choice): readonly string[] =>
+  choice === 'migrate' ? mayMigrate : ids;
 
 export interface Begun {
   readonly id: string;
@@ -123,7 +134,7 @@ export function newRun(begun: Begun, request: RollingRequest, plan: RollingPlan)
   };
 }
 
-export interface Resumption extends Omit<Choices, 'migrate'> {
+export interface Resumption extends Choices {
   /** The run no longer looks after these guests. */
   readonly leave: readonly string[];
   readonly accepts: boolean;
@@ -138,22 +149,25 @@ export function resumed(run: Run | null, asked: Resumption): Result<Run, string>
   if (run?.outcome !== null) return err(ENDED);
   const { pause, turn } = run;
   if (pause === null || turn === null) return err('the run is not paused');
-  const lists = { 'copy-disks': asked.copyDisks, 'shut-down': asked.shutDown, leave: asked.leave };
-  for (const [choice, ids] of Object.entries(lists)) {
-    if (ids.length > 0 && !pause.choices.some((one) => one === choice))
+  const { copyDisks, leave, migrate = [], shutDown } = asked;
+  const lists = { 'copy-disks': copyDisks, migrate, 'shut-down': shutDown, leave };
+  for (const choice of ['copy-disks', 'migrate', 'shut-down', 'leave'] as const) {
+    if (lists[choice].length > 0 && !choicesOf(pause).includes(choice))
       return err(`this pause has no choice ${choice}`);
-    const other = ids.find((id) => id !== ALL && !pause.ids.includes(id));
-    if (other !== undefined) return err(`this pause is about ${listed(pause.ids)}, not about ${other}`);
+    const other = lists[choice].find((id) => id !== ALL && !idsOf(pause, choice).includes(id));
+    if (other !== undefined) return err(`this pause is about ${listed(idsOf(pause, choice))}, not about ${other}`);
   }
   if (asked.accepts && !pause.choices.includes('accept')) return err('this pause has no fault to accept');
   if (asked.skipsNode && !pause.choices.includes('skip-node')) return err(`${turn.node} cannot be skipped now`);
-  const meant = (ids: readonly string[]): readonly string[] => (ids.includes(ALL) ? pause.ids : ids);
-  const left = turn.guests.filter(({ vmid }) => meant(asked.leave).includes(String(vmid)));
+  const meant = (choice: keyof typeof lists): readonly string[] =>
+    lists[choice].includes(ALL) ? idsOf(pause, choice) : lists[choice];
+  const left = turn.guests.filter(({ vmid }) => meant('leave').includes(String(vmid)));
   return ok({
     ...withoutBoots(run),
     revision: run.revision + 1,
-    copyDisks: [...run.copyDisks, ...meant(asked.copyDisks)],
-    shutDown: [...run.shutDown, ...meant(asked.shutDown)],
+    copyDisks: [...run.copyDisks, ...meant('copy-disks')],
+    migrate: [...(run.migrate ?? []), ...meant('migrate')],
+    shutDown: [...run.shutDown, ...meant('shut-down')],
     known: [
       ...run.known,
       ...(asked.accepts ? pause.faults : []),

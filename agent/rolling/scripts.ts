@@ -1,16 +1,17 @@
 /** The questions and actions about Ceph and packages. They need only a shell of root on the node, with or without our agent. */
+import { cephDaemonsUp } from '../ceph/daemons.ts';
 import { cephIsBack } from '../ceph/gates.ts';
 import { setNoout, takeBackNoout } from '../ceph/noout.ts';
 import { CEPH_SCRIPT_MS, type CephAnswer } from '../ceph/script.ts';
 import { askWork } from '../may-stop/gates/list.ts';
 import { agreedRemovals } from '../may-stop/gates/removals.ts';
+import { KEPT_REFRESH } from '../may-stop/gates/repositories.ts';
 import { err, ok } from '../result.ts';
 import { quoteAll } from '../shell-word.ts';
-import { readRefresh, REFRESH_SCRIPT } from '../updates/refresh.ts';
+import { readRefresh } from '../updates/refresh.ts';
 import { LOOK_SCRIPT, readSoftware } from '../updates/software.ts';
 import { lastLinesScript, readUpgrade, startScript } from '../updates/upgrade.ts';
 import type { InquiryReply, Question } from './facts.ts';
-import type { Fault } from './gates.ts';
 import type { Run } from './run.ts';
 import type { Action } from './steps.ts';
 
@@ -37,7 +38,7 @@ const cephReason = (answer: CephAnswer): string | null => ('reason' in answer ? 
 
 export async function askByShell(
   shells: Shells,
-  question: Extract<Question, { kind: 'work' | 'ceph-is-back' | 'software' | 'update' }>,
+  question: Extract<Question, { kind: 'work' | 'ceph-daemons' | 'ceph-is-back' | 'software' | 'update' }>,
 ): Promise<InquiryReply> {
   const { node } = question;
   switch (question.kind) {
@@ -51,6 +52,10 @@ export async function askByShell(
         shell: (script: string) => shells.run(name, script, limitMs),
       }));
       return ok(await askWork(asked, node, { isProxmox: shells.isProxmox, before }));
+    }
+    case 'ceph-daemons': {
+      const answer = await cephDaemonsUp(cephShell(shells, node));
+      return 'reason' in answer ? err(answer.reason) : ok(answer.kind === 'yes' ? answer.up : null);
     }
     case 'ceph-is-back': {
       const why = cephReason(await cephIsBack(cephShell(shells, node), question.daemons));
@@ -73,36 +78,33 @@ export async function askByShell(
   }
 }
 
+export const mendScript = (command: readonly string[]): string => `PATH=$PATH:/usr/sbin ${quoteAll(command)}`;
+
 export type ShellAction = Extract<Action, { kind: 'mend' | 'noout' | 'refresh' | 'update' }>;
 
 export const isByShell = (action: Action): action is ShellAction => /^(mend|noout|refresh|update)$/.test(action.kind);
 
-/** Resolves to the faults that the action has met. */
 export async function actByShell(
   shells: Shells,
   action: ShellAction,
   { id: run, known }: Pick<Run, 'id' | 'known'>,
-): Promise<Fault[]> {
+): Promise<void> {
   const { node } = action;
   switch (action.kind) {
     case 'mend':
-      await shells.run(node, `PATH=$PATH:/usr/sbin ${quoteAll(action.command)}`, PACKAGES_MS);
-      return [];
+      await shells.run(node, mendScript(action.command), PACKAGES_MS);
+      return;
     case 'noout': {
       const why = action.isOn
         ? cephReason(await setNoout(cephShell(shells, node), { run, node, forS: NOOUT_S }))
         : await unsetNoout(shells, node, run);
       if (why !== null) throw new Error(why);
-      return [];
+      return;
     }
     case 'refresh': {
-      const refreshed = readRefresh(await shells.run(node, REFRESH_SCRIPT, REFRESH_MS));
+      const refreshed = readRefresh(await shells.run(node, KEPT_REFRESH, REFRESH_MS));
       if (!refreshed.ok) throw new Error(refreshed.error);
-      // The other nodes usually have the same repositories, so one answer of the person serves them all.
-      return refreshed.value.problems.map((problem) => ({
-        key: `repository:${/\b[a-z+]+:\/\S*?(?=,? )/.exec(problem)?.[0] ?? node}`,
-        text: `On ${node}, ${problem}`,
-      }));
+      return;
     }
     case 'update': {
       // Without an answer the update may have begun, so the next question decides.
@@ -111,7 +113,7 @@ export async function actByShell(
       // A start that has failed leaves nothing on the node from which a question could learn the reason.
       if (upgrade.ok && upgrade.value.reason !== null && upgrade.value.lines.length === 0)
         throw new Error(upgrade.value.reason);
-      return [];
+      return;
     }
   }
 }

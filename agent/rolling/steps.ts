@@ -69,10 +69,10 @@ export const goOn = ({ run, turn }: TurnFacts, change: Partial<Turn>, notes: rea
 type PauseDetails = Partial<Omit<Pause, 'reason'>>;
 
 function pauseOf(moment: Pick<TurnFacts, 'run' | 'turn'>, reason: string, details: PauseDetails): Pause {
-  const { choices = [], faults = [], ids = [], kind = 'failed' } = details;
+  const { choices = [], faults = [], ids = [], kind = 'failed', mayMigrate = [] } = details;
   const maySkip = !isLeaving(moment) && /^(check|empty|update|reboot)$/.test(moment.turn.phase);
   const all: PauseChoice[] = ['resume', ...choices, ...(maySkip ? (['skip-node'] as const) : []), 'abort'];
-  return { kind, reason, choices: all, ids, faults };
+  return { kind, reason, choices: all, ids, faults, ...(mayMigrate.length > 0 && { mayMigrate }) };
 }
 
 export const pause = (moment: TurnFacts, reason: string, details: PauseDetails = {}): Step =>
@@ -103,9 +103,9 @@ export function waitForGate(moment: TurnFacts, reason: string, details: WaitDeta
 /** A backup or a migration may work for long without a sign, so it gets this many times the patience. */
 const WORK_PATIENCE = 8;
 
-/** Waits for a living task. */
+/** Waits for a living task. `reason` names it, and stays the same while it works. */
 export function waitForWork(moment: TurnFacts, reason: string, progress = -Infinity): Step {
-  const wait = { topic: topicOf(reason), progress };
+  const wait = { topic: reason, progress };
   const isOverdue = moment.waitedMs(wait) >= WORK_PATIENCE * moment.run.patienceS * 1000;
   return isOverdue ? pause(moment, `${reason} ${NO_PROGRESS}`, { kind: 'overdue' }) : waiting(moment.run, reason, wait);
 }
@@ -149,15 +149,6 @@ function choicesAfter({ phase }: Turn, action: Action): PauseDetails {
   const ids = [String(action.vmid)];
   if (phase === 'home') return { ids, choices: ['leave'] };
   return action.kind === 'migrate' ? { ids, choices: ['shut-down'] } : {};
-}
-
-/** The record after an action that has met these faults. `run`: the record of its success. */
-export function afterFaults(run: Run, faults: readonly Fault[]): Run {
-  const open = faults.filter(({ key }) => !run.known.includes(key));
-  if (open.length === 0 || run.turn === null)
-    return { ...run, notes: [...new Set([...run.notes, ...faults.map(({ text }) => text)])] };
-  const details = { choices: ['accept'], faults: open.map(({ key }) => key) } as const;
-  return { ...run, pause: pauseOf({ run, turn: run.turn }, open.map(({ text }) => text).join(' '), details) };
 }
 
 /** The record after a failed action. `run`: as it was stored before the action. */

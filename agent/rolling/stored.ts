@@ -13,12 +13,11 @@ export const RUN_FORMAT = 1;
 const words = z.array(z.string());
 const text = z.nullable(z.string());
 
-const choices = { copyDisks: words, shutDown: words };
+const choices = { copyDisks: words, migrate: z.optional(words), shutDown: words };
 
 export const requestSchema = z.object({
   ...choices,
   kind: z.enum(['update', 'reboot']),
-  migrate: z.optional(words),
   nodes: words,
   skip: words,
   holds: z.boolean(),
@@ -53,6 +52,7 @@ const ledger = z.object({
       id: z.string(),
       name: z.string(),
       nodes: words,
+      isInHa: z.exactOptional(z.literal(true)),
     }),
   ),
   boots: z.record(z.string(), z.string()),
@@ -68,6 +68,7 @@ const ledger = z.object({
   ),
   turns: z.array(z.object({ node: z.string(), tookMs: z.number(), packages: z.nullable(packages) })),
   strays: z.array(z.object({ vmid: z.number(), name: z.string(), home: z.string() })),
+  lost: z.exactOptional(words),
 });
 
 const turn = z.object({
@@ -95,6 +96,7 @@ const pause = z.object({
   reason: z.string(),
   choices: z.array(z.enum(['resume', 'copy-disks', 'shut-down', 'leave', 'accept', 'skip-node', 'abort'])),
   ids: words,
+  mayMigrate: z.exactOptional(words),
   faults: words,
 });
 

@@ -18,16 +18,24 @@ export interface Search {
 /** The nodes to which a guest may go: one, unless HA chooses. The error has whole sentences. */
 type Targets = Map<number, Result<readonly string[], string>>;
 type FreeMemory = Map<string, number>;
+/** By node and storage. */
+type FreeSpace = ReadonlyMap<string, Map<string, number>>;
 
 /** `groups`: an earlier one gets the memory first. */
 export function findTargets(search: Search, groups: readonly (readonly SeenGuest[])[]): Targets {
   const tried = (wanted: Search['wanted']): Targets => {
     const free: FreeMemory = new Map(search.rooms.map((room) => [room.node, room.free ?? 0]));
+    const space: FreeSpace = new Map(
+      [...search.inquiry.seen.nodes].map(([name, own]) => [
+        name,
+        new Map(Object.entries((own.ok && own.value.freeSpace) || {})),
+      ]),
+    );
     // HA's guests are first, because the plan cannot choose their nodes.
     return new Map(
       groups.flatMap((guests) => [
         ...leftToHa(search, guests.filter(isRuled), free),
-        ...chosen({ ...search, wanted }, guests.filter(isFree), free),
+        ...chosen({ ...search, wanted }, guests.filter(isFree), free, space),
       ]),
     );
   };
@@ -85,21 +93,39 @@ function whyNotByHa({ ownStorages }: SeenGuest, nodes: readonly string[]): strin
   return ownStorages.length > 0 ? `HA decides its node, and its disks are on ${listed(ownStorages)}.` : null;
 }
 
-function chosen(search: Search, guests: readonly SeenGuest[], free: FreeMemory): Targets {
+/** A copy may fill a thin volume, so the whole size counts. */
+function whyNoSpace({ copiedBytes = {} }: SeenGuest, node: string, space: FreeSpace): string | null {
+  const gib = (bytes: number): string => `${Number((bytes / 2 ** 30).toFixed(1))} GiB`;
+  for (const [storage, bytes] of Object.entries(copiedBytes)) {
+    const left = space.get(node)?.get(storage) ?? Infinity;
+    if (left < bytes) return `Its disks on ${storage} have ${gib(bytes)}, and ${node} has ${gib(left)} left there.`;
+  }
+  return null;
+}
+
+function chosen(search: Search, guests: readonly SeenGuest[], free: FreeMemory, space: FreeSpace): Targets {
   const nodes = [...free.keys()];
   const targets: Targets = new Map();
+  const whyNot = (guest: SeenGuest, node: string): string | null =>
+    whyNoTarget(search, guest, node) ?? whyNoSpace(guest, node, space);
   const put = (some: readonly SeenGuest[], among: readonly string[]): void => {
     const open = some
       .filter(({ vmid }) => !targets.has(vmid))
       .map((guest) => ({
         ...guest,
         runs: true,
-        barred: nodes.filter((node) => whyNoTarget(search, guest, node) !== null),
+        barred: nodes.filter((node) => whyNot(guest, node) !== null),
       }));
     const rooms = among.map((node) => ({ node, free: free.get(node) ?? 0 }));
     for (const { target, vmid } of spread(open, rooms).moves) {
+      const guest = open.find((one) => one.vmid === vmid);
+      if (guest === undefined) continue;
+      // An earlier move has taken the space, so the rest is spread anew.
+      if (whyNoSpace(guest, target, space) !== null) return put(some, among);
       targets.set(vmid, ok([target]));
-      free.set(target, (free.get(target) ?? 0) - (open.find((one) => one.vmid === vmid)?.memory ?? 0));
+      free.set(target, (free.get(target) ?? 0) - guest.memory);
+      for (const [storage, bytes] of Object.entries(guest.copiedBytes ?? {}))
+        space.get(target)?.set(storage, (space.get(target)?.get(storage) ?? Infinity) - bytes);
     }
   };
   for (const node of nodes)
@@ -109,7 +135,7 @@ function chosen(search: Search, guests: readonly SeenGuest[], free: FreeMemory):
     );
   put(guests, nodes);
   for (const guest of guests.filter(({ vmid }) => !targets.has(vmid))) {
-    const reasons = nodes.map((node) => whyNoTarget(search, guest, node) ?? `${node} lacks the memory for it.`);
+    const reasons = nodes.map((node) => whyNot(guest, node) ?? `${node} lacks the memory for it.`);
     targets.set(guest.vmid, err([...new Set(reasons)].join(' ') || 'No other node takes guests now.'));
   }
   return targets;

@@ -2,9 +2,10 @@
 import { guestName, nodeIn, type SeenGuest } from './facts.ts';
 import { whyAbsent, whyHaIsBusy } from './gates.ts';
 import { inStartOrder, standbyOf } from './guests-away.ts';
-import { keyOfItem } from './ledger.ts';
+import { ignoredByHa, keyOfItem } from './ledger.ts';
 import { waitForGuest, whyLockIsStale } from './pass-gates.ts';
 import { runningOn, type Placement } from './placement.ts';
+import { isByShell } from './scripts.ts';
 import { act, actionKey, goOn, waitForGate, waitForTime, type TurnFacts, type Step } from './steps.ts';
 
 /** An abort does not wait for a node whose absence has paused the run, unless that is back and only has to finish its boot. */
@@ -35,6 +36,17 @@ function stopSelfStarted(moment: TurnFacts): Step | null {
   if (started.busyWith !== null) return waitForGuest(moment, started);
   const action = { kind: 'shut-down', node: turn.node, vmid: started.vmid } as const;
   return act(moment, action, `Shut down ${guestName(started)}, which has started with ${turn.node}`);
+}
+
+/** Any node can ask HA for it, also when the guest's own is dead. */
+function giveBackToHa(moment: TurnFacts): Step | null {
+  const { run, seen, turn } = moment;
+  const guest = ignoredByHa(run, seen).find(({ vmid }) =>
+    turn.guests.some((one) => one.vmid === vmid && one.way === 'shut-down'),
+  );
+  const node = seen.cluster.nodes.find(({ name, state }) => state === 'works' && nodeIn(seen, name).ok)?.name;
+  if (guest === undefined || node === undefined) return null;
+  return act(moment, { kind: 'mend', node, command: guest.command }, `Give ${guest.name} back to HA`);
 }
 
 /** The run has stopped it, also if it only moved a container, and nobody has accepted that it stays off. */
@@ -111,6 +123,15 @@ function homeOrder(moment: TurnFacts): Placement[] {
   return inStartOrder(seen, turn.guests).sort((a, b) => (ranks.get(a) ?? 0) - (ranks.get(b) ?? 0));
 }
 
+/** Why a run that waits for nothing leaves this step out; null when it can take it. */
+function hindranceIn({ seen }: TurnFacts, step: Exclude<Step, { kind: 'ask' }>): string | null {
+  if (step.kind !== 'act') return step.kind === 'wait' ? step.run.waitsFor : (step.run.pause?.reason ?? null);
+  const { node } = step.action;
+  const own = nodeIn(seen, node);
+  const isBusy = own.ok && own.value.isActing && !isByShell(step.action);
+  return isBusy ? `"${step.run.doing}" was left out, because ${node} still works on an earlier step.` : null;
+}
+
 export function restore(moment: TurnFacts): Step {
   const { run, seen, turn } = moment;
   const { node } = turn;
@@ -129,6 +150,7 @@ export function restore(moment: TurnFacts): Step {
       isMember && !turn.wasStandby && (isInForce || isNoted)
         ? act(moment, { kind: 'standby', node, isOn: false }, `End the standby of ${node}`)
         : null,
+    () => giveBackToHa(moment),
     ...(absence === null ? homeOrder(moment) : []).map((place) => () => bringHome(moment, place)),
   ];
   const givenUp = run.abort?.givenUp ?? null;
@@ -137,7 +159,7 @@ export function restore(moment: TurnFacts): Step {
     const step = part();
     if (step === null || step.kind === 'ask') continue;
     if (givenUp === null) return step;
-    const hindrance = step.kind === 'wait' ? step.run.waitsFor : (step.run.pause?.reason ?? null);
+    const hindrance = hindranceIn(moment, step);
     if (hindrance !== null) notes.push(hindrance);
     else if (step.kind !== 'act' || !givenUp.includes(actionKey(step.action))) return step;
   }

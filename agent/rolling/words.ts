@@ -4,7 +4,7 @@ import { ledgerOf } from './ledger.ts';
 import type { Placement } from './placement.ts';
 import type { PlannedNode, RollingPlan } from './plan.ts';
 import { resultLines } from './result.ts';
-import type { PauseChoice, Run, Turn } from './run.ts';
+import { choicesOf, idsOf, type Choice, type Run, type Turn } from './run.ts';
 
 export function titleOf({ kind, nodes }: { kind: Run['kind']; nodes: readonly { readonly name: string }[] }): string {
   const names = listed(nodes.map(({ name }) => name));
@@ -83,16 +83,17 @@ export function restWords({ kind, notes, outcome, pause }: Run): string {
 function choiceLines({ abort, pause, turn }: Run): string[] {
   if (pause === null) return [];
   const ids = pause.ids.join(',');
-  const choices: Readonly<Record<PauseChoice, readonly [string, string]>> = {
+  const choices: Readonly<Record<Choice, readonly [string, string]>> = {
     resume: ['resume', pause.kind === 'planned' ? 'go on' : 'try again'],
     'copy-disks': [`resume --copy-disks ${ids}`, 'migrate with the disks'],
+    migrate: [`resume --migrate ${idsOf(pause, 'migrate').join(',')}`, 'migrate all the same'],
     'shut-down': [`resume --shut-down ${ids}`, `keep ${ids} off until ${turn?.node} is back, and start it then`],
     leave: [`resume --leave ${ids}`, 'leave the guest as it is'],
     accept: ['resume --accept', 'accept this, and go on'],
     'skip-node': ['resume --skip', `bring the guests of ${turn?.node} home, and take the next node`],
     abort: ['abort', abort === null ? 'bring the guests home, and end' : 'end without what cannot be done'],
   };
-  const rows = pause.choices.map((choice) => choices[choice]);
+  const rows = choicesOf(pause).map((choice) => choices[choice]);
   const width = Math.max(...rows.map(([command]) => command.length));
   return rows.map(([command, effect]) => `  pvecm rolling ${command.padEnd(width)}   ${effect}`);
 }

@@ -140,7 +140,6 @@ export class HostApp {
       whyLocked: (id) => this.#operations.whyLocked(id),
       noteTask: (task) => this.#ownTasks.note(task),
       changed,
-      warn,
     });
     const context: CallContext = {
       ...this.#opened,

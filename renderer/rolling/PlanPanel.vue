@@ -18,7 +18,7 @@ import { changePlanning, planning, type Planning } from './planning.ts';
 const { cluster, planned } = defineProps<{ cluster: ClusterView; planned: Planning }>();
 
 const KINDS = [
-  { value: 'update', text: 'Update and reboot', icon: PackageCheck },
+  { value: 'update', text: 'Update', icon: PackageCheck },
   { value: 'reboot', text: 'Reboot only', icon: RotateCw },
 ] as const;
 const CHOICES: Readonly<Record<Stuck['choices'][number], (one: Stuck) => string>> = {

@@ -2,9 +2,10 @@
 import { Check, Circle, CirclePause, LoaderCircle, Minus, TriangleAlert, X } from '@lucide/vue';
 import { computed, ref } from 'vue';
 import { guestName } from '../../agent/rolling/facts.ts';
+import { lostIn } from '../../agent/rolling/ledger.ts';
 import { updateId } from '../../agent/rolling/next-step.ts';
 import { ALL } from '../../agent/rolling/placement.ts';
-import type { PauseChoice } from '../../agent/rolling/run.ts';
+import { choicesOf, type Choice } from '../../agent/rolling/run.ts';
 import { lacksGuests, nodeWords, stateWords } from '../../agent/rolling/words.ts';
 import { listed } from '../../agent/conf/named-node.ts';
 import type { ClusterView, RollingView } from '../../electron/host/api.ts';
@@ -18,6 +19,7 @@ import IconButton from '../ui/IconButton.vue';
 import { momentWords } from '../words/time.ts';
 import { closeRun } from './run-state.ts';
 import MendGuest from './MendGuest.vue';
+import MendLost from './MendLost.vue';
 import RunResult from './RunResult.vue';
 import UpdateOutput from './UpdateOutput.vue';
 
@@ -62,29 +64,30 @@ const about = computed(() =>
 );
 const aboutWords = computed(() => (about.value.length > 2 ? `${about.value.length} guests` : listed(about.value)));
 /** These ran, and are off now. */
-const lost = computed(
-  () =>
-    run.value.pause?.faults.flatMap((key) => (/^guest:\d+$/.test(key) ? Number(key.slice('guest:'.length)) : [])) ?? [],
-);
+const lost = computed(() => lostIn(run.value).flatMap(({ id, kind }) => (kind === 'guest' ? Number(id) : [])));
 
 const choices = computed(() => {
   const { pause, turn } = run.value;
-  const texts: Readonly<Record<Exclude<PauseChoice, 'abort'>, string>> = {
+  const texts: Readonly<Record<Exclude<Choice, 'abort'>, string>> = {
     resume: pause?.kind === 'planned' ? 'Resume' : 'Try again',
     'copy-disks': 'Migrate with the disks',
+    migrate: 'Migrate all the same',
     'shut-down':
       lost.value.length > 0 ? `Start ${aboutWords.value} after the reboot` : `Shut down ${aboutWords.value}…`,
     leave: `Go on without ${aboutWords.value}`,
     accept: 'Accept this, and go on',
     'skip-node': `Skip ${turn?.node}`,
   };
-  return (pause?.choices ?? []).flatMap((choice) => (choice === 'abort' ? [] : [{ choice, text: texts[choice] }]));
+  return (pause === null ? [] : choicesOf(pause)).flatMap((choice) =>
+    choice === 'abort' ? [] : [{ choice, text: texts[choice] }],
+  );
 });
 
-function resume(choice: PauseChoice): Promise<void> {
-  const all = (one: PauseChoice): string[] => (choice === one ? [ALL] : []);
+function resume(choice: Choice): Promise<void> {
+  const all = (one: Choice): string[] => (choice === one ? [ALL] : []);
   return backend.resumeRolling(cluster.id, {
     copyDisks: all('copy-disks'),
+    migrate: all('migrate'),
     shutDown: all('shut-down'),
     leave: all('leave'),
     accepts: choice === 'accept',
@@ -96,7 +99,7 @@ const resuming = useCall();
 const asksToAbort = ref(false);
 const asksToShutDown = ref(false);
 
-function choose(choice: PauseChoice): void {
+function choose(choice: Choice): void {
   if (choice === 'shut-down' && lost.value.length === 0) asksToShutDown.value = true;
   else void resuming.run(() => resume(choice));
 }
@@ -127,6 +130,7 @@ function choose(choice: PauseChoice): void {
     <Banner v-if="run.pause !== null" :tone="run.pause.kind === 'planned' ? 'accent' : 'warn'" data-testid="run-pause">
       <p><template v-if="run.abort !== null">The abort is paused. </template>{{ run.pause.reason }}</p>
       <MendGuest v-for="vmid in lost" :key="vmid" :cluster="cluster" :vmid="vmid" />
+      <MendLost :cluster="cluster" :run="run" />
     </Banner>
     <Banner v-else-if="view.trouble !== null" tone="warn">The run waits. {{ view.trouble }}</Banner>
     <RunResult v-else-if="run.outcome !== null" :cluster="cluster" :run="run" />

@@ -8,6 +8,7 @@ import type { ClusterView } from '../../electron/host/api.ts';
 import Banner from '../ui/Banner.vue';
 import { count } from '../words/time.ts';
 import MendGuest from './MendGuest.vue';
+import MendLost from './MendLost.vue';
 
 /** Tells how a run has ended, what it has done, and what is not as it was. */
 const { cluster, run } = defineProps<{ cluster: ClusterView; run: Run }>();
@@ -30,6 +31,7 @@ const tone = computed(() => (run.notes.length > 0 ? 'warn' : run.outcome?.kind =
       <p v-for="note in run.notes" :key="note" class="line">{{ note }}</p>
     </template>
     <MendGuest v-for="{ home, vmid } in ledger.strays" :key="vmid" :cluster="cluster" :vmid="vmid" :home="home" />
+    <MendLost :cluster="cluster" :run="run" />
   </Banner>
   <details v-for="{ node, packages } in updated" :key="node" class="small-text">
     <summary>{{ node }} got {{ count(packages.count, 'package') }}</summary>

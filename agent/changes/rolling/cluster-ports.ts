@@ -2,9 +2,6 @@
  * Shows the pure core a cluster with our agent. It reaches every node through SSH, also its own one. So an action outlives a leader that
  * is killed, and no guest becomes a child of pmxcfs.
  */
-import { isCloudInitDrive } from '../../guests/conf/cloud-init.ts';
-import { isUnusedSlot, namedVolumes } from '../../guests/conf/named-volumes.ts';
-import { locateVolume } from '../../guests/conf/storage-conf.ts';
 import { findGuest, storagesOf } from '../../guests/guest-files.ts';
 import { guestOwners } from '../../guests/guests.ts';
 import { collectFacts, type Source } from '../../health/cluster/collect.ts';
@@ -18,7 +15,6 @@ import { within, withinOr } from '../../os/wait.ts';
 import { readStandbyForecast, standbyForecastScript } from '../../pacemaker/standby-forecast.ts';
 import { err, messageOf, ok, type Result } from '../../result.ts';
 import { sentence, type InquiryReply, type Question, type SeenCluster, type SeenGuest } from '../../rolling/facts.ts';
-import type { Fault } from '../../rolling/gates.ts';
 import type { LeaderPorts } from '../../rolling/lead.ts';
 import type { Run } from '../../rolling/run.ts';
 import { actByShell, askByShell, isByShell, type Shells } from '../../rolling/scripts.ts';
@@ -26,7 +22,7 @@ import type { Action } from '../../rolling/steps.ts';
 import { ClusterLock, holderWords } from '../../rollout/cluster-lock.ts';
 import { isOpen } from '../../rollout/record.ts';
 import { lastRollout, openRolloutText } from '../../rollout/store.ts';
-import { quoteAll } from '../../shell-word.ts';
+import { askStart } from './ask-start.ts';
 import { guestOfFile, type NodeLook, type RollingPart } from './node-part.ts';
 
 const LOOK_MS = 60_000;
@@ -191,11 +187,8 @@ export class ClusterPorts implements LeaderPorts {
         return why === null ? ok(null) : err(why);
       }
       case 'start': {
-        const part = await this.#part(node);
-        const { vmid } = question;
-        const why = await inTime(
-          part.can('rolling-part checkStart') ? part.calls.checkStart(vmid) : this.#missingVolume(node, vmid),
-        );
+        const shell = (script: string): Promise<string> => this.#shells().run(node, script, LOOK_MS);
+        const why = await inTime(askStart({ ...question, part: await this.#part(node), shell, tree: this.#self.tree }));
         return why === null ? ok(null) : err(why);
       }
       case 'forecast': {
@@ -217,31 +210,18 @@ export class ClusterPorts implements LeaderPorts {
     }
   }
 
-  /** An update may leave an older agent on the nodes that wait. It cannot check a start, so this looks for the guest's volumes. */
-  async #missingVolume(node: string, vmid: number): Promise<string | null> {
-    const { tree } = this.#self;
-    const guest = await findGuest(tree, vmid);
-    const storages = await storagesOf(tree);
-    const paths = (guest === null ? [] : namedVolumes(guest.conf, guest.kind))
-      .filter(({ slot, volume }) => !isUnusedSlot(slot) && !isCloudInitDrive(volume))
-      .flatMap(({ volume }) => locateVolume(storages, volume)?.path ?? []);
-    const script = `for path in ${quoteAll(paths)}; do [ -e "$path" ] || { printf %s "$path"; break; }; done`;
-    const missing = await this.#shells().run(node, script, LOOK_MS);
-    return missing === '' ? null : `${missing} does not exist on ${node}`;
-  }
-
-  async act(action: Action, run: Run): Promise<readonly Fault[] | null> {
+  async act(action: Action, run: Run): Promise<boolean> {
     const { author, id, kind, revision } = run;
-    if (isByShell(action)) return actByShell(this.#shells(), action, run);
+    if (isByShell(action)) return actByShell(this.#shells(), action, run).then(() => true);
     if (action.kind === 'start-services') throw new Error('the agent starts its services itself');
     // Any node can end the standby of one that is dead.
     const isAnywhere = action.kind === 'standby' && !this.#answering.some(([name]) => name === action.node);
     const part = await this.#part(isAnywhere ? (this.#answering[0]?.[0] ?? action.node) : action.node);
     try {
-      return (await part.calls.act(action, { author, id, kind, revision })) ? [] : null;
+      return await part.calls.act(action, { author, id, kind, revision });
     } catch (error) {
       // The node finishes an action without its connection, and a reboot ends that. So the next look tells the outcome.
-      if ((await withinOr(part.lost, 100, null)) !== null) return null;
+      if ((await withinOr(part.lost, 100, null)) !== null) return false;
       throw error;
     }
   }

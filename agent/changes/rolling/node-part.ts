@@ -32,7 +32,7 @@ import { runProgram } from '../../os/run-program.ts';
 import { until } from '../../os/wait.ts';
 import type { SeenState } from '../../pacemaker/monitor.ts';
 import { lookAtPacemaker, storedConfiguration } from '../../pacemaker/pacemaker.ts';
-import { UNWATCHED } from '../../procedure.ts';
+import { UNWATCHED, type Watcher } from '../../procedure.ts';
 import type { Replies, SeenGuest, SeenNode } from '../../rolling/facts.ts';
 import { lastCheck } from '../../rolling/last-check.ts';
 import type { Run } from '../../rolling/run.ts';
@@ -126,6 +126,13 @@ export function rollingPart(
   let boot: string | undefined;
   const bootId = async (): Promise<string> => (boot ??= (await runProgram('sh', ['-c', BOOT_ID_SCRIPT])).trim());
 
+  // A copy that stands still goes on reporting "40 % of 12 GiB, 1 MiB/s", so only a new share counts.
+  const reached = new Set<string>();
+  const counting: Watcher = {
+    ...UNWATCHED,
+    onStep: ({ id, output }) => void reached.add(`${id} ${output.at(-1)?.split(',')[0]}`),
+  };
+
   // A look comes every second, and each answer takes a call of virsh.
   const settings = new Map<string, ReturnType<typeof asStarted>>();
   function startOf(file: GuestFile, { pid, vmid }: LocalGuest): ReturnType<typeof asStarted> {
@@ -172,6 +179,7 @@ export function rollingPart(
       isRebooting: isRebootOrdered(layout),
       rebootByHand: whyNoReboot(layout),
       isActing,
+      actionProgress: reached.size,
       isStarting: readGuestsNote(layout) !== null && (starts?.isSettled !== true || starts.pending.length > 0),
       keepsGuestsOff: true,
       busyWith: migrating === undefined ? strayWords : `guest ${migrating} migrates`,
@@ -210,7 +218,7 @@ export function rollingPart(
         ports,
         guest,
         { target: action.target, online: true, storage: null, by, isOfRun: true },
-        UNWATCHED,
+        counting,
       );
     if ((await runs(ports, guest)) === (action.kind === 'start')) return undefined;
     if (action.kind === 'start') return powerGuest(ports, guest, { operation: 'start', by }, UNWATCHED);
@@ -248,6 +256,7 @@ export function rollingPart(
         await until(async () => isAsNew(await knownRun(tree)), RECORD_MS, 100);
         const stored = await knownRun(tree);
         if (stored?.id !== run.id || stored.revision !== run.revision) return false;
+        reached.clear();
         await carryOut(action, run);
         return true;
       } finally {

@@ -28,11 +28,11 @@ interface FollowOptions extends JsonOption {
 
 interface ChoiceOptions extends FollowOptions {
   readonly copyDisks?: string[];
+  readonly migrate?: string[];
   readonly shutDown?: string[];
 }
 
 interface BeginOptions extends ChoiceOptions {
-  readonly migrate?: string[];
   readonly skip?: string[];
   readonly hold?: boolean;
   readonly accept?: string[];
@@ -60,7 +60,8 @@ const following = (command: Command): Command =>
 const choosing = (command: Command): Command =>
   command
     .option('--copy-disks <guests>', 'migrate these guests with their local disks: 100,101 or all', list)
-    .option('--shut-down <guests>', 'shut these guests or services down meanwhile; all: those that cannot move', list);
+    .option('--shut-down <guests>', 'shut these guests or services down meanwhile; all: those that cannot move', list)
+    .option('--migrate <guests>', 'migrate these guests although the plan cannot check all lines of their files', list);
 
 export function addRollingCommands(program: Command, context: PvecmContext): void {
   const { node } = context;
@@ -74,11 +75,6 @@ export function addRollingCommands(program: Command, context: PvecmContext): voi
   ] as const;
   for (const [kind, description] of kinds) {
     const command = choosing(group.command(`${kind} [nodes...]`).description(description))
-      .option(
-        '--migrate <guests>',
-        'migrate these guests although the plan cannot check all lines of their files',
-        list,
-      )
       .option('--skip <nodes>', 'leave these nodes out', list)
       .option('--accept <keys>', 'go on despite these objections of the plan, such as remove:PACKAGE', list)
       .option('--hold', 'pause before each reboot, for work on the empty node')
@@ -112,7 +108,7 @@ export function addRollingCommands(program: Command, context: PvecmContext): voi
   following(resume).action(async (options: ResumeOptions) => {
     const { accept: accepts = false, copyDisks = [], leave = [], shutDown = [], skip: skipsNode = false } = options;
     await context.clusterStatus();
-    const asked = { accepts, copyDisks, leave, shutDown, skipsNode };
+    const asked = { accepts, copyDisks, leave, migrate: options.migrate, shutDown, skipsNode };
     await follow(context, await calls.resumeRolling(asked, authorOf(node)), options);
   });
   const abort = group

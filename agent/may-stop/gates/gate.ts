@@ -28,6 +28,8 @@ export interface GateFinding extends Finding {
   readonly isQuiet?: true;
   /** An update repairs it, so only a reboot has to wait. */
   readonly isMendedByUpdate?: true;
+  /** The last refresh of the package lists has found it. A run refreshes them first, so a plan only notes it. */
+  readonly isOfRefresh?: true;
   /** The run gives this command when its own reboot has caused the fault. */
   readonly mend?: { readonly node: string; readonly command: readonly string[] };
 }

@@ -9,8 +9,9 @@ import { locks } from './locks.ts';
 import { packages } from './packages.ts';
 import { removals } from './removals.ts';
 import { replication } from './replication.ts';
+import { repositories } from './repositories.ts';
 
-const LIST = { ceph, drbd, backups, replication, locks, packages, removals };
+const LIST = { ceph, drbd, backups, replication, locks, packages, repositories, removals };
 
 type Id = keyof typeof LIST;
 type Told = { [One in Id]: Awaited<ReturnType<(typeof LIST)[One]['ask']>> };

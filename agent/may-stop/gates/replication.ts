@@ -10,6 +10,9 @@ interface Around {
   readonly doubts: readonly string[];
 }
 
+/** Proxmox VE tries a failed job again only after 5 to 30 minutes (job_status in PVE/ReplicationState.pm). */
+export const repeatCommand = (job: string): string[] => ['pvesr', 'schedule-now', job];
+
 function judgeJob({ error, from, id, ticks, to }: Replication, guest: string): GateFinding[] {
   if (ticks !== null) {
     const finding = prevents(
@@ -25,8 +28,7 @@ function judgeJob({ error, from, id, ticks, to }: Replication, guest: string): G
     .replace(/[. ]+$/, '')
     .slice(-300);
   const message = `The replica of ${guest} on ${to} is old, because the job ${id} has failed: ${reason}.`;
-  // Proxmox VE tries a failed job again only after 5 to 30 minutes (job_status in PVE/ReplicationState.pm).
-  const command = ['pvesr', 'schedule-now', id];
+  const command = repeatCommand(id);
   const finding = costs('replica', 'a replica is old', message, `Run "${command.join(' ')}" on ${from}.`);
   return [{ ...finding, key: `replica:${id}`, mend: { node: from, command } }];
 }

@@ -18,4 +18,6 @@ export interface RollingCalls {
   beginRolling(clusterId: string, request: RollingRequest): Promise<RollingPlan>;
   resumeRolling(clusterId: string, asked: Resumption): Promise<void>;
   abortRolling(clusterId: string): Promise<void>;
+  /** Starts a daemon of Ceph, or repeats a replication, that the pause or the result names by this key. Resolves to a sentence. */
+  repairAfterRolling(clusterId: string, key: string): Promise<string>;
 }

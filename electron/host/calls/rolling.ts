@@ -25,4 +25,9 @@ export const rollingCalls = {
     permission: 'changes',
     run: ({ rolling }, clusterId) => rolling.of(clusterId).abort(clusterId),
   },
+  repairAfterRolling: {
+    input: z.tuple([id, z.string().max(300)]),
+    permission: 'changes',
+    run: ({ rolling }, clusterId, key) => rolling.repair(clusterId, key),
+  },
 } satisfies Partial<Calls>;

@@ -11,7 +11,7 @@ import type { Resumption, Run } from '../../../agent/rolling/run.ts';
 import type { ClusterView, RollingView, Task } from '../api.ts';
 import { author } from '../author.ts';
 import type { Fleet } from '../fleet/fleet.ts';
-import { RunFiles, type LedRun } from './run-files.ts';
+import { RunFiles, type LedRun, type Owner } from './run-files.ts';
 
 export interface RollingEdge extends Pick<LeaderPorts, 'act' | 'ask'> {
   /** With `led`, the nodes note for some minutes that this run has a leader, so that the app of a colleague begins no second one. */
@@ -31,7 +31,6 @@ export interface AppLedPorts {
   whyLocked(clusterId: string): string | null;
   noteTask(task: Task): void;
   readonly changed: () => void;
-  readonly warn: (message: string) => void;
 }
 
 /** Reading a node of Proxmox VE costs it some seconds of processor time. */
@@ -41,7 +40,7 @@ const UNATTENDED_MS = 3_600_000;
 const UNATTENDED = 'The app has not seen the cluster for over an hour, so the run goes on only when you say so.';
 const SAVE_EVERY_MS = 60_000;
 
-const isOf = ({ cluster, hosts }: LedRun, { members, name }: Cluster): boolean =>
+const isOf = ({ cluster, hosts }: Owner, { members, name }: Cluster): boolean =>
   cluster === name && members.some(({ hostId }) => hostId !== null && hosts.includes(hostId));
 
 export class AppLedRuns {
@@ -53,7 +52,7 @@ export class AppLedRuns {
 
   constructor(ports: AppLedPorts) {
     this.#ports = ports;
-    this.#files = new RunFiles(ports.settingsDirectory, ports.warn);
+    this.#files = new RunFiles(ports.settingsDirectory);
     // Stored runs resume in the next turn of the event loop, because they need parts of the app that do not exist yet.
     setImmediate(() => this.#leadAll());
   }
@@ -63,7 +62,17 @@ export class AppLedRuns {
     return run && { run, trouble: this.#leading.get(run.id) ?? null };
   }
 
+  /** Names a record that cannot be read, and may be that of an open run on this cluster. */
+  faultOf(cluster: Cluster): string | null {
+    const found = this.#files.unreadable().find(({ owner }) => owner === null || isOf(owner, cluster));
+    return found === undefined
+      ? null
+      : `${found.file} is damaged or of a newer app. Use that app, or end any standby and noout of the run by hand and remove the file.`;
+  }
+
   whyHeld(cluster: Cluster): string | null {
+    const fault = this.faultOf(cluster);
+    if (fault !== null) return `A rolling update or reboot may be under way. ${fault}`;
     const run = this.#lastOf(cluster);
     return isUnderWay(run)
       ? `${run.author} runs a rolling ${run.kind} of the nodes. Wait for its end, or abort it.`
@@ -112,7 +121,7 @@ export class AppLedRuns {
     this.#files.reload();
     this.#leadAll();
     const last = this.#lastOf(cluster);
-    const locked = this.#ports.whyLocked(clusterId);
+    const locked = this.#ports.whyLocked(clusterId) ?? this.whyHeld(cluster);
     if (last?.outcome === null) throw new Error(`The rolling ${last.kind} of ${last.author} has not ended.`);
     if (locked !== null) throw new Error(locked);
     return cluster;
@@ -176,8 +185,13 @@ export class AppLedRuns {
         return led && run && { ...led, run, ledMs: Date.now() };
       });
     return {
-      clock: { now: Date.now, monotonic: () => performance.now() },
-      read: async () => files.read(id)?.run ?? null,
+      clock: {
+        now: Date.now,
+        monotonic: () => performance.now(),
+        sleep: (ms, signal) => sleep(ms, null, { signal, ref: false }),
+      },
+      // A closed app stops watching its last action.
+      read: async () => (this.#isClosed ? null : (files.read(id)?.run ?? null)),
       write: async (present, run) => {
         // The connections of a closed app fail, which is no failure of the run.
         const isWritten = files.change(id, (led) =>
@@ -194,10 +208,10 @@ export class AppLedRuns {
       },
       ask: (question) => edge.ask(question),
       act: async (action, run) => {
-        const faults = await edge.act(action, run);
+        const isDone = await edge.act(action, run);
         // The app has followed this action to its end, however long it took.
-        if (faults !== null) attend((led) => led.run);
-        return faults;
+        if (isDone) attend((led) => led.run);
+        return isDone;
       },
     };
   }

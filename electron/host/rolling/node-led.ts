@@ -36,8 +36,8 @@ export class NodeLedRuns {
     return entry.run && { run: entry.run, trouble: null };
   }
 
-  faultOf(clusterId: string): string | null {
-    return this.#entries.get(clusterId)?.fault ?? null;
+  faultOf({ id }: Pick<ClusterView, 'id'>): string | null {
+    return this.#entries.get(id)?.fault ?? null;
   }
 
   treeChanged(clusterId: string, path: string): void {

@@ -1,9 +1,13 @@
 /** Adds its rolling update or reboot to each cluster, whoever leads it. */
 import { isWorse } from '../../../agent/health/verdict.ts';
 import type { Ledger } from '../../../agent/rolling/ledger.ts';
+import { repair } from '../../../agent/rolling/repairs.ts';
 import { expectedAway } from '../../../agent/rolling/run.ts';
+import type { Shells } from '../../../agent/rolling/scripts.ts';
 import type { ClusterView } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';
+import { notConnected } from '../fleet/remote-host.ts';
+import { runOn } from '../inspect/ask-members.ts';
 import { AppLedRuns, type AppLedPorts } from './app-led.ts';
 import { NodeLedRuns } from './node-led.ts';
 
@@ -40,8 +44,11 @@ export class RollingRuns {
   addTo(cluster: ClusterView): ClusterView {
     const view = this.#of(cluster).viewOf(cluster);
     this.#inTurn.delete(cluster.id);
-    const rollingFault = this.#byNodes.faultOf(cluster.id);
-    if (rollingFault !== null) return { ...cluster, rollingFault };
+    // Our agents report their own run as a change that is under way.
+    const held = this.#whyHeld(cluster);
+    const facts = held === null ? cluster.facts : { ...cluster.facts, underWay: [...cluster.facts.underWay, held] };
+    const rollingFault = cluster.capabilities.rollingBy === null ? null : this.#of(cluster).faultOf(cluster);
+    if (rollingFault !== null) return { ...cluster, facts, rollingFault };
     if (view === null) return cluster;
     const { run } = view;
     const hostId = cluster.members.find(({ name }) => name === run.turn?.node)?.hostId ?? null;
@@ -53,11 +60,9 @@ export class RollingRuns {
     if (isTroubled) this.#troubledSinceMs.set(cluster.id, sinceMs);
     else this.#troubledSinceMs.delete(cluster.id);
     const isSettling = isTroubled && Date.now() - sinceMs < SETTLE_MS;
-    // Our agents report their own run as a change that is under way.
-    const held = this.#byApp.whyHeld(cluster);
     return {
       ...cluster,
-      ...(held !== null && { facts: { ...cluster.facts, underWay: [...cluster.facts.underWay, held] } }),
+      facts,
       rolling: {
         ...view,
         isSettling,
@@ -82,7 +87,29 @@ export class RollingRuns {
   /** Says why other changes must wait while the app leads a run on this cluster. Our agents block them by themselves. */
   whyHeld(id: string): string | null {
     const cluster = this.#fleet.clusters().find((one) => one.id === id);
-    return cluster === undefined ? null : this.#byApp.whyHeld(cluster);
+    return cluster === undefined ? null : this.#whyHeld(cluster);
+  }
+
+  #whyHeld(cluster: ClusterView): string | null {
+    return cluster.capabilities.rollingBy === 'app' ? this.#byApp.whyHeld(cluster) : null;
+  }
+
+  /** Resolves to a sentence. */
+  repair(clusterId: string, key: string): Promise<string> {
+    const cluster = this.#fleet.cluster(clusterId);
+    const connected = new Map(
+      cluster.members.flatMap(({ hostId, name }) => {
+        const ssh = hostId === null ? null : this.#fleet.host(hostId).ssh;
+        return ssh === null ? [] : [[name, ssh] as const];
+      }),
+    );
+    const run: Shells['run'] = async (name, script, limitMs) => {
+      const ssh = connected.get(name);
+      if (ssh === undefined) throw new Error(notConnected(name));
+      return runOn({ name, ssh }, script, limitMs);
+    };
+    const last = this.#of(cluster).viewOf(cluster)?.run ?? null;
+    return repair({ nodes: [...connected.keys()], run }, last, key);
   }
 
   treeChanged(clusterId: string, path: string): void {

@@ -19,6 +19,32 @@ export interface LedRun {
   readonly ledMs: number;
 }
 
+export type Owner = Pick<LedRun, 'cluster' | 'hosts'>;
+
+/** A record that cannot be read whole, and whose run may be open. */
+interface Unreadable {
+  readonly file: string;
+  /** Null when even that is lost. */
+  readonly owner: Owner | null;
+}
+
+/** Every format has these fields, and an `outcome` once its run is over. */
+const outline = z.object({
+  cluster: z.string(),
+  hosts: z.array(z.string()),
+  run: z.optional(z.object({ outcome: z.optional(z.unknown()) })),
+});
+
+/** Null when the file is gone, or its run has ended. */
+function unreadableIn(file: string): Unreadable | null {
+  try {
+    const { run, ...owner } = outline.parse(JSON.parse(readFileSync(file, 'utf8')));
+    return run?.outcome ? null : { file, owner };
+  } catch {
+    return existsSync(file) ? { file, owner: null } : null;
+  }
+}
+
 const stored = z.object({
   format: z.literal(RUN_FORMAT),
   run: runSchema,
@@ -29,19 +55,22 @@ const stored = z.object({
 
 export class RunFiles {
   readonly #folder: string;
-  readonly #warn: (message: string) => void;
   readonly #unreadable = new Set<string>();
   #known = new Map<string, LedRun>();
 
-  constructor(settingsDirectory: string, warn: (message: string) => void) {
+  constructor(settingsDirectory: string) {
     this.#folder = join(settingsDirectory, 'rolling');
-    this.#warn = warn;
     this.reload();
   }
 
   /** The records as they were last read, the newest first. */
   get all(): LedRun[] {
     return [...this.#known.values()].sort((a, b) => b.run.startedMs - a.run.startedMs);
+  }
+
+  /** Reads these files again, because a person may have removed them. */
+  unreadable(): Unreadable[] {
+    return [...this.#unreadable].flatMap((id) => (this.read(id) === null && unreadableIn(this.#fileOf(id))) || []);
   }
 
   reload(): void {
@@ -54,15 +83,12 @@ export class RunFiles {
   read(id: string): LedRun | null {
     const file = this.#fileOf(id);
     this.#known.delete(id);
+    this.#unreadable.delete(id);
     try {
       const { cluster, hosts, ledMs, run } = stored.parse(JSON.parse(readFileSync(file, 'utf8')));
       this.#known.set(id, { cluster, hosts, ledMs, run });
     } catch {
-      if (existsSync(file) && !this.#unreadable.has(id))
-        this.#warn(
-          `${file} is damaged or of a newer app, so this app does not lead its rolling update. A node may still be in standby.`,
-        );
-      this.#unreadable.add(id);
+      if (unreadableIn(file) !== null) this.#unreadable.add(id);
     }
     return this.#known.get(id) ?? null;
   }

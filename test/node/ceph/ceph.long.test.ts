@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { cephDaemonsUp } from '../../../agent/ceph/daemons.ts';
 import { cephIsBack, cephMayStop } from '../../../agent/ceph/gates.ts';
 import { setNoout, takeBackNoout } from '../../../agent/ceph/noout.ts';
 import type { Checkup } from '../../../agent/health/checkup/checkup.ts';
@@ -115,6 +116,13 @@ chmod +x /root/hook`,
       kind: 'no',
       reason: "Ceph's osd.1 is not back.",
     });
+    const listed = await cephDaemonsUp(ceph.shell('pve3'));
+    const up = listed.kind === 'yes' ? listed.up : assert.fail(JSON.stringify(listed));
+    assert.deepEqual(
+      running.filter((name) => !up.includes(name)),
+      ['osd.1'],
+    );
+    assert.deepEqual(new Set(up.map((name) => name.slice(0, 3))), new Set(['mon', 'osd', 'mgr', 'mds']));
     ceph.start('pve2', 'osd.1');
     await opens('pve2', running);
     assert.match(lab.run('pve1', 'ceph pg stat'), /^9 pgs: 9 active\+clean;/);

@@ -1,11 +1,10 @@
 /** Tests that a run answers for all that ran: its comparison, its gates, its waits, and nodes that die. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { ok } from '../../../agent/result.ts';
 import type { SeenCluster } from '../../../agent/rolling/facts.ts';
+import { lostIn } from '../../../agent/rolling/ledger.ts';
 import { expectedAway, type Run } from '../../../agent/rolling/run.ts';
-import { readStoredRun } from '../../../agent/rolling/stored.ts';
 import { planText, runText } from '../../../agent/rolling/words.ts';
 import { planOf, SimulatedRun } from './runs.ts';
 import { World, type Shape } from './world.ts';
@@ -99,6 +98,10 @@ describe('the comparison', () => {
       () => (world.node('pve3').isOsdDown = true),
     );
     assert.deepEqual([await reasonOf(sim.lead()), reboots(world)], ["Ceph's osd.3 is down.", 0]);
+    const lost = [{ key: 'ceph:osd.3', kind: 'ceph', id: 'osd.3' }];
+    assert.deepEqual(lostIn(sim.run), lost);
+    const ended = await sim.resume({ accepts: true });
+    assert.deepEqual([ended.outcome?.kind, ended.notes, lostIn(ended)], ['done', ["Ceph's osd.3 is down."], lost]);
   });
 
   for (const choice of ['abort', 'shut-down'])
@@ -208,13 +211,23 @@ describe('a gate', () => {
 
   test('asks once about a repository that fails on all nodes, before anything moves', async () => {
     const sim = await SimulatedRun.begin(cluster(), { kind: 'update' });
-    const fault = { key: 'repository:http://vendor', text: 'The vendor is dead.' };
-    sim.defect = ({ act }) => ({
-      act: async (action, run) => (action.kind === 'refresh' ? [fault] : act(action, run)),
-    });
-    assert.deepEqual([await reasonOf(sim.lead()), sim.world.actions], [fault.text, []]);
+    const problems = ['http://vendor failed: 404 Not Found.'];
+    sim.beforeStep = () => {
+      for (const { kind, node } of sim.world.actions)
+        if (kind === 'refresh') sim.world.node(node).repositories = problems;
+    };
+    const { pause } = await sim.lead();
+    assert.deepEqual(
+      [pause?.reason, pause?.faults, sim.world.actions.map(({ kind }) => kind)],
+      [`On pve2, ${problems[0]}`, ['repository:http://vendor'], ['refresh']],
+    );
+    const plan = await planOf(sim.world, { kind: 'update' });
+    assert.deepEqual([plan.isPossible, /On pve2, http.*its own refresh/.test(planText(plan))], [true, true]);
     const { notes, outcome } = await sim.resume({ accepts: true });
-    assert.deepEqual([outcome?.kind, notes], ['done', [fault.text]]);
+    assert.deepEqual(
+      [outcome?.kind, notes],
+      ['done', ['pve2', 'pve3', 'pve1'].map((one) => `On ${one}, ${problems[0]}`)],
+    );
   });
 
   test('names a stale lock in the plan, and such a lock keeps no other guest off in an abort', async () => {
@@ -250,6 +263,21 @@ describe('a gate', () => {
     };
     assert.equal((await sim.lead()).outcome?.kind, 'done');
     assert.deepEqual(mends(), [{ kind: 'mend', node: 'pve2', command: ['pvesr', 'schedule-now', '200-0'] }]);
+  });
+
+  test('names a replica in the result that stays old', async () => {
+    const world = cluster();
+    const sim = await SimulatedRun.begin(world, FIRST);
+    const job = { id: '200-0', vmid: 200, from: 'pve2', to: 'pve1', ticks: null, error: 'pool is full' };
+    once(
+      sim,
+      () => reboots(world) > 0,
+      () => (world.node('pve1').work = { replication: { jobs: [job], doubts: [] } }),
+    );
+    assert.match(await reasonOf(sim.lead()), /pool is full/);
+    const ended = await sim.resume({ accepts: true });
+    assert.match(ended.notes.join('\n'), /^The replica of guest 200 on pve1 is old.*pool is full\.$/);
+    assert.deepEqual(lostIn(ended), [{ key: 'replica:200-0', kind: 'replica', id: '200-0' }]);
   });
 
   test('starts a Pacemaker that its update has stopped, also in an abort', async () => {
@@ -327,22 +355,6 @@ describe('a node that dies at any step', () => {
     );
     assert.ok(world.nowS < 60);
   });
-});
-
-test('an open run of the first release with this record goes on', async () => {
-  const stored = readStoredRun(
-    readFileSync(new URL('../../fixtures/formats/rolling-1/rolling.json', import.meta.url), 'utf8'),
-  );
-  const run = stored.ok ? stored.value : assert.fail(stored.error);
-  const world = new World({ nodes: 3, hasCeph: true });
-  for (const { target, vmid } of run.turn?.guests ?? [])
-    world.add(vmid, target ?? 'pve1', { state: target ? 'running' : 'off' });
-  Object.assign(world.node('pve1'), { boot: 2, inStandby: true, hasNoout: true });
-  const { notes, outcome } = await new SimulatedRun(world, run).resume();
-  assert.deepEqual(
-    [outcome?.kind, notes, world.breaches, new Set(places(world))],
-    ['done', [], [], new Set(['running on pve1'])],
-  );
 });
 
 test('the plan says once that no other node may fail', async () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ok } from '../../../agent/result.ts';
-import type { Question, Replies, SeenCluster, SeenNode } from '../../../agent/rolling/facts.ts';
+import type { Replies, SeenCluster, SeenNode } from '../../../agent/rolling/facts.ts';
 import { FAULTS, trial, type Trial } from './runs.ts';
 
 const SEEDS = Number(process.env['SEEDS'] ?? 3);
@@ -41,8 +41,13 @@ const nodesSay = (change: Partial<SeenNode>): Defect =>
     nodes: new Map([...nodes].map(([name, own]) => [name, own.ok ? ok({ ...own.value, ...change }) : own])),
   }));
 const assumes =
-  <Kind extends Question['kind']>(kind: Kind, reply: Replies[Kind]): Defect =>
-  ({ ask }) => ({ ask: async (question) => (question.kind === kind ? ok(reply) : ask(question)) });
+  (replies: Partial<Replies>): Defect =>
+  ({ ask }) => ({
+    ask: async (question) => {
+      const reply = replies[question.kind];
+      return reply === undefined ? ask(question) : ok(reply);
+    },
+  });
 
 const DEFECTS: readonly (readonly [string, Defect, keyof typeof FAULTS, RegExp])[] = [
   [
@@ -70,16 +75,16 @@ const DEFECTS: readonly (readonly [string, Defect, keyof typeof FAULTS, RegExp])
   ['storages are not looked at', nodesSay({ storagesDown: [] }), 'a storage fails', /before another was whole/],
   [
     'silence of Ceph counts as yes',
-    assumes('work', {
-      ceph: { kind: 'yes', running: ['osd.1'], degraded: null, up: [], flags: [], errors: [] },
-      doubts: [],
+    assumes({
+      work: { ceph: { kind: 'yes', running: ['osd.1'], degraded: null, flags: [], errors: [] }, doubts: [] },
+      'ceph-daemons': [],
     }),
     'Ceph falls silent',
     /against Ceph/,
   ],
   [
     "Ceph's flag is left behind",
-    ({ act }) => ({ act: async (action, run) => (action.kind === 'noout' && !action.isOn ? [] : act(action, run)) }),
+    ({ act }) => ({ act: async (action, run) => (action.kind === 'noout' && !action.isOn ? true : act(action, run)) }),
     'the person aborts',
     /flag/,
   ],

@@ -120,7 +120,11 @@ describe('a run', () => {
     const { notes, outcome } = await sim.abort().lead();
     const { hasNoout, inStandby } = world.node('pve1');
     assert.deepEqual([outcome?.kind, reboots(world), hasNoout, inStandby], ['aborted', [1, 0, 0], false, false]);
-    assert.deepEqual(notes, ['The run has not waited for pve1. pve1 is not in the ring.', 'VM 100 stays on pve2.']);
+    assert.deepEqual(notes, [
+      'The run has not waited for pve1. pve1 is not in the ring.',
+      "Ceph's osd.1 is down.",
+      'VM 100 stays on pve2.',
+    ]);
   });
 
   test('never takes the silence of Ceph for a yes, and leaves a cluster without Ceph alone', async () => {

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { ok } from '../../../agent/result.ts';
 import { makePlan } from '../../../agent/rolling/lead.ts';
 import { readStoredRun, storedText } from '../../../agent/rolling/stored.ts';
-import { planText } from '../../../agent/rolling/words.ts';
+import { planText, runText } from '../../../agent/rolling/words.ts';
 import { observerOf, planOf, REQUEST, SimulatedRun } from './runs.ts';
 import { World } from './world.ts';
 
@@ -53,6 +53,20 @@ test('the record keeps the choice to migrate a guest with unchecked lines', asyn
   assert.deepEqual(stored.ok && stored.value.migrate, ['100']);
   sim.beforeStep = () => sim.killLeader();
   assert.equal((await sim.lead()).outcome?.kind, 'done');
+});
+
+test('a pause offers to migrate a guest that has got such a line since the plan', async () => {
+  const world = new World({ nodes: 2 });
+  const guest = world.add(100, 'pve1');
+  const other = world.add(101, 'pve1');
+  const sim = await SimulatedRun.begin(world, FIRST);
+  guest.unchecked = ['args'];
+  other.ownStorages = ['local'];
+  assert.match(runText(await sim.lead()), /resume --migrate 100 +migrate all the same/);
+  sim.killLeader();
+  assert.throws(() => sim.resume({ migrate: ['101'] }), /this pause is about 100, not about 101/);
+  assert.deepEqual((await sim.resume({ migrate: ['all'] })).pause?.ids, ['101']);
+  assert.equal((await sim.resume({ copyDisks: ['101'] })).outcome?.kind, 'done');
 });
 
 test('HA that rebalances gets the standby before the other guests leave, and after its own are shut down', async () => {

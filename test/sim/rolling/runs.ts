@@ -35,6 +35,8 @@ export class SimulatedRun {
   steps = 0;
   /** Is called before each step. */
   beforeStep: () => void = () => undefined;
+  /** Is called before each look of a leader whose action hangs. */
+  duringAction: () => void = () => undefined;
   /** The next action fails before or after its effect, or its leader dies before or during it. */
   mishap: 'fails' | 'fails-late' | 'dies' | 'dies-late' | null = null;
   /** Plants a defect between the leader and the cluster. */
@@ -62,19 +64,25 @@ export class SimulatedRun {
 
   #newLeader(): Leader {
     const { world } = this;
-    const act = async (action: Action): Promise<[]> => {
+    const act = async (action: Action): Promise<boolean> => {
       const { mishap } = this;
       this.mishap = null;
       if (mishap === 'dies' || mishap === 'dies-late') this.killLeader();
       const seconds = mishap === 'dies' || mishap === 'fails' ? 0 : world.begin(action);
       if (mishap !== 'dies-late') world.pass(seconds);
       if (mishap !== null) throw new Error('it broke');
-      return [];
+      return true;
     };
+    // An action of this world ends within one turn of the event loop, unless a test lets it hang.
+    const sleep = (ms: number, signal: AbortSignal): Promise<void> =>
+      new Promise((resolve) => {
+        const late = setImmediate(() => resolve((world.pass(ms / 1000), this.duringAction())));
+        signal.addEventListener('abort', () => resolve(clearImmediate(late)), { once: true });
+      });
     const ports: LeaderPorts = {
       ...observerOf(world),
       act,
-      clock: { now: () => world.nowS * 1000, monotonic: () => world.nowS * 1000 },
+      clock: { now: () => world.nowS * 1000, monotonic: () => world.nowS * 1000, sleep },
       read: async () => this.run,
       write: async (present, next) => {
         if (this.#leader !== leader || present.revision !== this.run.revision) return false;

@@ -42,6 +42,7 @@ export interface SimNode {
   /** Its answers to the gates, apart from Ceph's. */
   work: Partial<Replies['work']>;
   removals: string[];
+  repositories?: string[];
   readonly updates: Map<string, 'running' | 'done' | 'failed'>;
 }
 
@@ -227,9 +228,8 @@ export class World {
   #cephWithout({ nodeId }: SimNode): NonNullable<Replies['work']['ceph']> {
     if (this.shape.hasCeph !== true) return { kind: 'none' };
     if (this.ceph === 'silent') return { kind: 'unknown', reason: 'Ceph is silent.' };
-    const up = this.nodes.flatMap((one) => (one.isUp && !one.isOsdDown ? `osd.${one.nodeId}` : []));
     const degraded = this.ceph === 'clean' ? null : 'Ceph is recovering.';
-    return { kind: 'yes', running: [`osd.${nodeId}`], degraded, up, flags: [], errors: [] };
+    return { kind: 'yes', running: [`osd.${nodeId}`], degraded, flags: [], errors: [] };
   }
 
   ask(question: Question): InquiryReply {
@@ -257,9 +257,12 @@ export class World {
       case 'work':
         return ok(
           question.before === 'update'
-            ? { removals: node.removals, doubts: [] }
+            ? { removals: node.removals, repositories: node.repositories ?? [], doubts: [] }
             : { ceph: this.#cephWithout(node), doubts: [], ...node.work },
         );
+      case 'ceph-daemons':
+        if (this.ceph === 'silent') return err('Ceph is silent.');
+        return ok(this.nodes.flatMap((one) => (one.isUp && !one.isOsdDown ? `osd.${one.nodeId}` : [])));
       case 'ceph-is-back':
         return this.ceph === 'clean' ? ok(null) : err(`Ceph is ${this.ceph}.`);
       case 'migration': {

@@ -21,22 +21,24 @@ function appWith(context: TestContext, edit = (text: string) => text, refusal: s
   cpSync(STORED, settingsDirectory, { recursive: true });
   writeFileSync(file, edit(readFileSync(file, 'utf8')));
   const world = new World({ nodes: 3 });
-  const warnings = [] as string[];
   world.add(100, 'pve1');
   const runs = new AppLedRuns({
     settingsDirectory,
     fleet: { cluster: () => CLUSTER, clusters: () => [CLUSTER], refusal: () => refusal },
-    edgeOf: () => ({ ...observerOf(world), act: async (action) => (world.begin(action), []), release: async () => {} }),
+    edgeOf: () => ({
+      ...observerOf(world),
+      act: async (action) => (world.begin(action), true),
+      release: async () => {},
+    }),
     whyLocked: () => null,
     noteTask: () => undefined,
     changed: () => undefined,
-    warn: (message) => warnings.push(message),
   });
   context.after(() => {
     runs.close();
     rmSync(settingsDirectory, { recursive: true });
   });
-  return { file, runs, warnings, world, view: () => runs.viewOf(CLUSTER) };
+  return { file, runs, world, view: () => runs.viewOf(CLUSTER) };
 }
 
 const ledJustNow = (text: string): string => text.replace('"ledMs":0', `"ledMs":${Date.now()}`);
@@ -76,14 +78,25 @@ test('it belongs to no other cluster of that name', (context) => {
   assert.equal(appWith(context).runs.viewOf({ ...CLUSTER, members: [{ hostId: 'host-9' }] }), null);
 });
 
-test('a record that is damaged or newer is named, and stays as it is', (context) => {
-  for (const edit of [
-    (text: string) => text.slice(0, 99),
-    (text: string) => text.replace('"format":1', '"format":2'),
-  ]) {
-    const { file, view, warnings } = appWith(context, edit);
+test('a record that is damaged or newer holds changes and runs off until it is removed, and stays as it is', async (context) => {
+  const other = { ...CLUSTER, name: 'other' };
+  for (const [edit, isOfAll] of [
+    [(text: string) => text.slice(0, 99), true],
+    [(text: string) => text.replace('"format":1', '"format":2'), false],
+  ] as const) {
+    const { file, runs, view } = appWith(context, edit);
     assert.equal(view(), null);
-    assert.match(warnings.join(), /run\.json is damaged or of a newer app/);
+    assert.match(runs.whyHeld(CLUSTER) ?? '', /may be under way.*run\.json is damaged or of a newer app/);
+    assert.equal(runs.faultOf(other) !== null, isOfAll);
+    await assert.rejects(runs.plan('a', REQUEST), /may be under way/);
     assert.equal(readFileSync(file, 'utf8'), edit(readFileSync(join(STORED, 'rolling/run.json'), 'utf8')));
+    rmSync(file);
+    assert.equal(runs.whyHeld(CLUSTER), null);
   }
+});
+
+test('the ended run of a newer app holds nothing off', (context) => {
+  const edit = (text: string): string =>
+    text.replace('"format":1', '"format":2').replace('"outcome":null', '"outcome":{}');
+  assert.equal(appWith(context, edit).runs.whyHeld(CLUSTER), null);
 });

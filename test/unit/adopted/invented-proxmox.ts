@@ -33,11 +33,20 @@ export interface Invention {
   readonly hardened?: readonly string[];
   readonly freeGib?: ByNode<number>;
   readonly processors?: ByNode<string>;
+  /** The free space of each storage. */
+  readonly spaceGib?: ByNode<number>;
+  /** 9.2.0 by default. */
+  readonly qemu?: ByNode<string>;
+  /** The type with which each machine runs. */
+  readonly machine?: string;
 }
 
 const STORAGE_CFG =
   'nfs: nas\n\tserver a\n\texport /b\n\nzfspool: zfs\n\tpool tank\n\nlvmthin: lvm\n\tvgname pve\n\tthinpool data\n';
-const STORAGES = ['local dir', 'nas nfs', 'zfs zfspool', 'lvm lvmthin'].map((one) => `${one} active 9\n`).join('');
+const storagesWith = (freeGib = 500): string =>
+  ['local dir', 'nas nfs', 'zfs zfspool', 'lvm lvmthin']
+    .map((one) => `${one}  active  999999999  7  ${freeGib * 2 ** 20}  1.00%\n`)
+    .join('');
 
 export class InventedProxmox {
   readonly look: facts.ProxmoxLook;
@@ -70,7 +79,8 @@ export class InventedProxmox {
       const said = {
         guests: here.map(({ vmid }) => `${vmid}\n`).join(''),
         files: files.map(([path, text]) => `\f${path}\n${text}`).join(''),
-        storages: STORAGES,
+        storages: storagesWith(invention.spaceGib?.[name]),
+        qemu: `QEMU emulator version ${invention.qemu?.[name] ?? '9.2.0'} (pve-qemu-kvm_9.2.0-5)\n`,
         bridges: 'lo\nvmbr0\n',
         'all-memory': 'MemTotal: 33554432 kB\nSwapTotal: 0 kB\n',
       };
@@ -80,7 +90,8 @@ export class InventedProxmox {
       return own.ok ? [[name, facts.readProxmoxNode({ answers, node: own.value, rivals: [] })] as const] : [];
     });
     this.look = { state, nodes: new Map(nodes) };
-    this.seen = { ...plain, ...facts.workloadsIn(this.look) };
+    const seen = nodes.map(([name, own]) => [name, ok(own.seen)] as const);
+    this.seen = { ...plain, ...facts.workloadsIn(this.look), nodes: new Map(seen) };
   }
 
   /** Plans the turn of pve1. */
@@ -103,6 +114,7 @@ export class InventedProxmox {
   readonly #run: AskNode = async (node, script) => {
     const { deleted = [], guests, hardened = [], paths = {} } = this.#invention;
     if (script.includes('/migrate ')) return '{"running":1}';
+    if (script.includes('/status/current')) return JSON.stringify({ 'running-machine': this.#invention.machine });
     if (script.includes('sshd -T')) return `allowtcpforwarding ${hardened.includes(node) ? 'no' : 'yes'}\n`;
     const [, storage] = /storage\/(\w+)\/content/.exec(script) ?? [];
     if (storage !== undefined) {

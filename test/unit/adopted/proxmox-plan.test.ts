@@ -125,6 +125,34 @@ describe('the volumes', () => {
     assert.match((await ofMachine(ZFS, { replication: `${TO_PVE3}\tdisable 1\n` })) ?? '', /^Its disks are on zfs,/);
   });
 
+  test('the disks of all guests must fit into the free space of their targets', async () => {
+    const disk = (vmid: number): string => `scsi0: lvm:vm-${vmid}-disk-0,size=32G\n`;
+    const guests = { 'vm:100': disk(100), 'vm:101': disk(101) };
+    const plan = (spaceGib: Record<string, number>) =>
+      new InventedProxmox({ guests, spaceGib, freeGib: { pve2: 64 } }).plan({ copyDisks: ['all'] });
+    const targets = async (pve2: number) => (await plan({ pve2 })).nodes[0]?.guests.map(({ target }) => target);
+    assert.deepEqual(
+      [await targets(64), await targets(63)],
+      [
+        ['pve2', 'pve2'],
+        ['pve2', 'pve3'],
+      ],
+    );
+    assert.equal(
+      (await plan({ pve2: 40, pve3: 1 })).stuck.find(({ chosen }) => chosen === null)?.reason,
+      'Its disks on lvm have 32 GiB, and pve2 has 8 GiB left there. Its disks on lvm have 32 GiB, and pve3 has 1 GiB left there.',
+    );
+  });
+
+  test('a machine goes to an older QEMU only when that has the type with which it runs', async () => {
+    const qemu = { pve1: '10.0.2', pve3: '8.1.5' };
+    assert.equal(await ofMachine('', { qemu, machine: 'pc-i440fx-9.2+pve1' }), null);
+    assert.match(
+      (await ofMachine('', { qemu, machine: 'pc-q35-10.0+pve0' })) ?? '',
+      /^It runs as a machine of QEMU 10\.0, and pve2 has QEMU 9\.2\. .*pve3 has QEMU 8\.1\. \[shut-down/,
+    );
+  });
+
   test('a machine does not go to a node whose sshd forwards nothing, nor leave one', async () => {
     const plan = await new InventedProxmox({ guests: { 'vm:100': '' }, hardened: ['pve2'] }).plan();
     assert.equal(plan.nodes[0]?.guests[0]?.target, 'pve3');

@@ -12,12 +12,7 @@ const words = async (asked: Promise<CephAnswer>): Promise<string> => {
   return 'reason' in answer ? `${answer.kind}: ${answer.reason}` : answer.kind;
 };
 const stopped = (node: CephNode): string[] => node.calls().filter((line) => line.includes('ok-to-stop'));
-/** The rest of a yes while only these OSDs are up. */
-const beside = (...osds: number[]) => ({
-  up: ['mon.a', 'mon.b', 'mon.c', ...osds.map((osd) => `osd.${osd}`)],
-  flags: [],
-  errors: [],
-});
+const CALM = { flags: [], errors: [] };
 const DOWN = { up: 0, state: ['exists'] };
 
 test('a client and the leftovers of a purged Ceph are no daemons, and Ceph is not called for them', async (context) => {
@@ -45,7 +40,7 @@ test('a daemon counts by its folder, its unit or its socket, and the UUID says w
     kind: 'yes',
     running: ['osd.2', 'mon.b'],
     degraded: null,
-    ...beside(0, 2),
+    ...CALM,
   });
   assert.deepEqual(stopped(node), ['osd ok-to-stop 2 1', 'mon ok-to-stop b']);
   await node.socket('ceph-osd.0.asok');
@@ -85,7 +80,7 @@ test('a yes of Ceph does not count while its statistics still have an OSD that i
     kind: 'yes',
     running: ['osd.0', 'mon.a'],
     degraded: '2 of 2 placement groups are not clean: 2 active+undersized.',
-    ...beside(0, 2),
+    ...CALM,
   });
 });
 
@@ -135,7 +130,7 @@ test('the gate waits for managers and metadata servers that ran, and not for a d
     kind: 'yes',
     running: ['mon.a', 'mds.a'],
     degraded: null,
-    ...beside(1, 2),
+    ...CALM,
   });
   assert.equal(stopped(node).at(-1), 'mds ok-to-stop a');
   assert.equal(await words(cephIsBack(node.shell, ['mon.a', 'mds.a'])), 'yes');

@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { test } from 'node:test';
 import { tryLock } from '../../../agent/guests/gate/process-lock.ts';
 import { stopFacts } from '../../../agent/may-stop/collect.ts';
@@ -103,22 +104,26 @@ test('a backup counts by the lock of its guest, and on Proxmox VE by the living 
   assert.equal(await said([node, null, null], PROXMOX), waits('web (101)'));
 });
 
-test('a job of ours also counts while it prunes, when its guest has no lock any more', async (context) => {
-  const { shell } = new CephNode(context);
+test('a job of ours shows progress by its archive, and also counts while it prunes, when its guest has no lock', async (context) => {
+  const { root, shell } = new CephNode(context);
   const nodes = [
     {
       name: 'pve1',
       isInRing: true,
-      shell: (script: string) => shell(script.replaceAll('-n "$RINGMASTER_ROOT"', '-n ""')),
+      shell: (script: string) => shell(script.replaceAll('-z "$RINGMASTER_ROOT"', '-z ""')),
     },
   ];
   const vmid = 900_000_000 + process.pid;
-  const runs = async (): Promise<boolean> =>
-    (await askWork(nodes, 'pve1', { isProxmox: false })).backups?.jobs.some((job) => job.vmid === vmid) === true;
+  const written = async (): Promise<number | undefined> =>
+    (await askWork(nodes, 'pve1', { isProxmox: false })).backups?.jobs.find((job) => job.vmid === vmid)?.bytes;
   const unlock = await tryLock(`vzdump-${vmid}`);
-  assert.equal(await runs(), true);
+  const archive = await open(`${root}/vzdump-qemu-${vmid}-2026_01_01-00_00_00.dat`, 'w');
+  await archive.write(Buffer.alloc(5000));
+  assert.equal(await written(), 5000);
+  await archive.close();
+  assert.equal(await written(), 0);
   await unlock?.();
-  assert.equal(await runs(), false);
+  assert.equal(await written(), undefined);
 });
 
 test('a replication counts from the node and to it, while its process lives', async (context) => {

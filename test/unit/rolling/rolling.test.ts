@@ -5,9 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { setImmediate as tick } from 'node:timers/promises';
+import { Command } from 'commander';
 import { writableConf } from '../../../agent/changes/edit-conf/writable-conf.ts';
+import { askStart } from '../../../agent/changes/rolling/ask-start.ts';
 import { readLease, watchRun, writeLease } from '../../../agent/changes/rolling/leadership.ts';
-import type { MemberStatus } from '../../../agent/engine/engine.ts';
+import { addRollingCommands } from '../../../agent/cli/rolling/pvecm-rolling.ts';
+import type { EngineStatus, MemberStatus } from '../../../agent/engine/engine.ts';
 import { guestsToStart } from '../../../agent/guests/service/start-at-boot.ts';
 import { readRun, RUN_FILE, taskOfRun } from '../../../agent/node/rolling-run.ts';
 import { nodeLayout } from '../../../agent/os/layout.ts';
@@ -69,6 +72,23 @@ describe('the record', () => {
     assert.deepEqual(await toStart(PAUSED), [102]);
     assert.deepEqual(await toStart({ ...PAUSED, outcome: { kind: 'aborted', atMs: 1 } }), [101, 102]);
   });
+});
+
+test('status --follow ends with an error when the record is cut off', async () => {
+  const { ports, tree } = nodeWith(UNDER_WAY);
+  const sleep = async (): Promise<void> => void tree?.set(RUN_FILE, STORED.slice(0, 100));
+  const program = new Command();
+  addRollingCommands(program, {
+    node: { ...ports, clock: { ...ports.clock, sleep } },
+    clusterStatus: async () => ({}) as EngineStatus,
+    look: () => assert.fail('it needs no findings'),
+    watcher: () => UNWATCHED,
+    exitCode: 0,
+    close: async () => undefined,
+  });
+  const follow = () => program.parseAsync(['rolling', 'status', '--follow', '--json'], { from: 'user' });
+  await assert.rejects(follow(), /rolling\.json is damaged/, 'while it follows');
+  await assert.rejects(follow(), /rolling\.json is damaged/, 'at its start');
 });
 
 test('a run holds other changes off, unless it is paused', async () => {
@@ -165,6 +185,26 @@ describe('a node with a root of its own', () => {
     const software = await askByShell(shells, { kind: 'software', node: 'pve1' });
     assert.match(JSON.stringify(software), /"byHand":"This node has no packages/);
     await assert.rejects(actByShell(shells, { kind: 'update', node: 'pve1', id: 'run-1' }, PAUSED), /has no packages/);
+  });
+
+  test('with an older agent, which cannot check a start, is asked for the volumes of the guest', async () => {
+    const { ports, tree } = memoryNode('pve1');
+    tree?.set('storage.cfg', `dir: own\n\tpath ${root}\n`);
+    tree?.set('nodes/pve1/qemu-server/100.conf', 'ide2: own:iso/a.iso,media=cdrom\nunused0: own:100/gone.raw\n');
+    const asked = (can: boolean): Promise<string | null> => {
+      const part = { can: () => can, calls: { checkStart: async () => 'the newer agent says no' } };
+      return askStart({
+        node: 'pve1',
+        vmid: 100,
+        tree: ports.tree,
+        part,
+        shell: (script) => shells.run('pve1', script, 0),
+      });
+    };
+    assert.equal(await asked(false), `${root}/template/iso/a.iso does not exist on pve1`);
+    mkdirSync(join(root, 'template/iso'), { recursive: true });
+    writeFileSync(join(root, 'template/iso/a.iso'), '');
+    assert.deepEqual([await asked(false), await asked(true)], [null, 'the newer agent says no']);
   });
 
   test('tells how its update has ended', async () => {

@@ -13,6 +13,7 @@ import { dirname, join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { askWork, gateFindings } from '../../../agent/may-stop/gates/list.ts';
 import type { Result } from '../../../agent/result.ts';
+import { actByShell } from '../../../agent/rolling/scripts.ts';
 import { readRefresh, REFRESH_SCRIPT } from '../../../agent/updates/refresh.ts';
 import { LOOK_SCRIPT, readSoftware } from '../../../agent/updates/software.ts';
 import { lastLinesScript, readUpgrade, startScript, stateScript } from '../../../agent/updates/upgrade.ts';
@@ -158,7 +159,10 @@ describe('with apt', { skip: !existsSync('/usr/bin/apt-get') && 'needs apt' }, (
     assert.deepEqual(valueOf(readRefresh(await node.sh(REFRESH_SCRIPT))), { problems: [] });
     await label('Newer');
     node.put('etc/apt/sources.list.d/vendor.list', `deb [trusted=yes] copy:${node.root}/gone ./\n`);
-    const { problems } = valueOf(readRefresh(await node.sh(REFRESH_SCRIPT)));
+    const shells = { nodes: ['pve1'], isProxmox: false, run: (_name: string, script: string) => node.sh(script) };
+    await actByShell(shells, { kind: 'refresh', node: 'pve1' }, { id: 'run', known: [] });
+    const asked = [{ name: 'pve1', isInRing: true, shell: (script: string) => node.sh(script) }];
+    const { repositories: problems = [] } = await askWork(asked, 'pve1', { isProxmox: false, before: 'update' });
     assert.match(
       problems.join('\n'),
       /^apt rejects copy:\S+repository, which changed its 'Label' value from 'Old' to 'Newer'\. If you.*\ncopy:\S+gone failed/,

@@ -5,6 +5,7 @@ import { readGuest, sectionsOf } from '../../../../../agent/guests/conf/guest-co
 import { namedVolumes, type NamedVolume } from '../../../../../agent/guests/conf/named-volumes.ts';
 import { isOff, readProperties } from '../../../../../agent/guests/conf/properties.ts';
 import { readSections } from '../../../../../agent/guests/conf/sections.ts';
+import { readSize } from '../../../../../agent/guests/conf/sizes.ts';
 import { readStorages, type Storage } from '../../../../../agent/guests/conf/storage-conf.ts';
 import type { NamedGuest } from '../../../api.ts';
 import { confOf } from './guests.ts';
@@ -28,6 +29,8 @@ export interface GuestVolume extends NamedVolume {
   /** The snapshot that names it; null for the guest as it is, and for a pending change. */
   readonly snapshot: string | null;
   readonly isReplicated: boolean;
+  /** Its size; 0 when its line has none, like that of an unused disk. */
+  readonly bytes: number;
 }
 
 /** Every volume of every section, as foreach_volid in src/PVE/QemuServer.pm walks them. */
@@ -41,21 +44,25 @@ export function volumesOf(files: Files, guest: NamedGuest): GuestVolume[] {
     return namedVolumes(conf, guest.kind).map((named) => {
       const [, storageId = null] = /^([^/:]+):/.exec(named.volume) ?? [];
       const storage = storages.find(({ id }) => id === storageId);
-      const isWanted = !isOff(readProperties(conf.options.get(named.slot) ?? '', 'file').get('replicate') ?? '1');
+      const parts = readProperties(conf.options.get(named.slot) ?? '', 'file');
+      const isWanted = !isOff(parts.get('replicate') ?? '1');
       const isReplicated = hasReplica && isWanted && !named.isCdrom && storage?.abilities.sendsSnapshots === true;
-      return { ...named, storageId, storage, snapshot, isReplicated };
+      return { ...named, storageId, storage, snapshot, isReplicated, bytes: readSize(parts.get('size') ?? '') ?? 0 };
     });
   });
 }
 
 export const isLocal = ({ storage }: GuestVolume): boolean => storage?.isShared !== true;
 
-/** The storages from which a migration copies whole volumes. A cloud-init drive has only 4 MiB. */
-export const copiedStorages = (volumes: readonly GuestVolume[]): string[] => [
-  ...new Set(
-    volumes.flatMap((one) => (isLocal(one) && !one.isCdrom && !one.isReplicated ? (one.storageId ?? []) : [])),
-  ),
-];
+/** The bytes that a migration copies, by storage. A cloud-init drive has only 4 MiB. */
+export function copiedBytes(volumes: readonly GuestVolume[]): Record<string, number> {
+  const bytes = new Map<string, number>();
+  // Snapshots name the same volume again.
+  for (const [one] of Map.groupBy(volumes, ({ volume }) => volume).values())
+    if (one?.storageId && isLocal(one) && !one.isCdrom && !one.isReplicated)
+      bytes.set(one.storageId, (bytes.get(one.storageId) ?? 0) + one.bytes);
+  return Object.fromEntries(bytes);
+}
 
 /**
  * Why Proxmox VE refuses to migrate the running guest to that node; null when its volumes are no reason. Follows prepare and

@@ -102,8 +102,30 @@ export async function whyNoMigration(
   return (
     told ??
     closed ??
+    (guest.kind === 'vm' ? await whyQemuIsOld(look, ask, guest, target) : null) ??
     whyMissing(ask, target, { paths, volumes: volumes.filter(({ volume }) => !copied.includes(volume)) })
   );
+}
+
+/**
+ * A running machine keeps the machine type of its start, which an older QEMU does not have. vmstatus in src/PVE/QemuServer.pm tells it,
+ * such as pc-q35-9.2+pve1.
+ */
+async function whyQemuIsOld(
+  { nodes }: ProxmoxLook,
+  ask: AskNode,
+  { node, vmid }: GuestView,
+  target: string,
+): Promise<string | null> {
+  const here = nodes.get(node)?.qemu ?? null;
+  const there = nodes.get(target)?.qemu ?? null;
+  if (here === null || there === null) return null;
+  const isTooNew = (version: string): boolean => version.localeCompare(there, 'en', { numeric: true }) > 0;
+  if (!isTooNew(here)) return null;
+  const path = quote(`/nodes/${node}/qemu/${vmid}/status/current`);
+  const status = await ask(node, `limited 40 pvesh get ${path} --output-format json`);
+  const version = /"running-machine"\s*:\s*"[^"]*?-(\d+\.\d+)/.exec(status)?.[1] ?? here;
+  return isTooNew(version) ? `It runs as a machine of QEMU ${version}, and ${target} has QEMU ${there}.` : null;
 }
 
 /** A machine migrates there and back through sockets that SSH forwards (fork_tunnel in src/PVE/QemuMigrate.pm). */

@@ -9,7 +9,7 @@ import { quote } from '../../../../../agent/shell-word.ts';
 import type { GuestView } from '../../../api.ts';
 import type { NodeLook } from '../rolling/node-scripts.ts';
 import { atNextStart, judgeLines } from './guest-lines.ts';
-import { copiedStorages, volumesOf } from './guest-volumes.ts';
+import { copiedBytes, volumesOf } from './guest-volumes.ts';
 import { confOf, filesIn } from './guests.ts';
 import { mayChoose, rulesOf, whyNotMigrated, withPartners, type RuledHa } from './ha-rules.ts';
 import { serviceOfGuest, type Service } from './ha-status.ts';
@@ -39,6 +39,8 @@ find nodes/${quote(node)} -maxdepth 2 -name '[0-9]*.conf' -exec ${PRINTS_FILES} 
   // The cluster's list repeats the report from before a reboot for some minutes.
   { name: 'storages', command: 'pvesm status', seconds: 60 },
   { name: 'all-memory', command: "grep -E '^(Mem|Swap)Total:' /proc/meminfo" },
+  // kvm_user_version in src/PVE/QemuServer/Helpers.pm reads the same line.
+  { name: 'qemu', command: 'kvm --version 2>/dev/null; exit 0' },
   { name: 'bridges', command: 'ls /sys/class/net' },
   // This unit starts the guests with onboot (services/pve-guests.service of pve-manager).
   { name: 'start', command: '[ ! -d /run/systemd/system ] || systemctl list-jobs --no-legend pve-guests.service' },
@@ -53,14 +55,16 @@ export interface ProxmoxNode {
   readonly bridges: readonly string[];
   /** Its memory and swap in bytes; null when unknown. */
   readonly allMemory: number | null;
+  /** The first two numbers of the version of its QEMU; null when unknown. */
+  readonly qemu: string | null;
 }
 
 export function readProxmoxNode({ answers, node }: NodeLook): ProxmoxNode {
   const text = (question: string): string => textOf(answers, question) ?? '';
   const words = (question: string): string[] => text(question).match(/\S+/g) ?? [];
   const files = new Map([...filesIn(text('files'))].map(([path, own]) => [path.replace(/^\.\//, ''), own]));
-  // The columns are name, type and status (print_status in src/PVE/CLI/pvesm.pm).
-  const storages = [...text('storages').matchAll(/^(\S+) +\S+ +(active|inactive) /gm)];
+  // The columns are name, type, status, and the total, used and available KiB (print_status in src/PVE/CLI/pvesm.pm).
+  const storages = [...text('storages').matchAll(/^(\S+) +\S+ +(active|inactive) (?: *\d+ +\d+ +(\d+) )?/gm)];
   const named = (state: string): string[] => storages.flatMap(([, id = '', own]) => (own === state ? id : []));
   const running = words('guests').map(Number);
   const stray = running.find((vmid) => ![...files.keys()].some((path) => path.endsWith(`/${vmid}.conf`)));
@@ -69,9 +73,11 @@ export function readProxmoxNode({ answers, node }: NodeLook): ProxmoxNode {
     isStarting: text('start').includes('pve-guests'),
     busyWith: stray === undefined ? null : `guest ${stray} runs there without its file`,
     storagesDown: named('inactive'),
+    freeSpace: Object.fromEntries(storages.flatMap(([, id = '', , kib]) => (kib ? [[id, Number(kib) * 1024]] : []))),
   };
   const allMemory = (text('all-memory').match(/\d+/g) ?? []).reduce((sum, kib) => sum + Number(kib) * 1024, 0) || null;
-  return { seen, running, files, activeStorages: named('active'), bridges: words('bridges'), allMemory };
+  const qemu = /emulator version (\d+\.\d+)/.exec(text('qemu'))?.[1] ?? null;
+  return { seen, running, files, activeStorages: named('active'), bridges: words('bridges'), allMemory, qemu };
 }
 
 export interface ProxmoxLook {
@@ -145,6 +151,8 @@ function guestOf(look: ProxmoxLook, guest: GuestView): SeenGuest {
   const { options } = conf;
   const memory = memoryOf(conf);
   const lock = options.get('lock') ?? null;
+  const copied = copiedBytes(own === undefined ? [] : volumesOf(own.files, guest));
+  const ignored = look.state.ha.services.find((one) => one.vmid === vmid && one.wanted === 'ignored');
   const startup = readProperties(options.get('startup') ?? '', 'order');
   return {
     vmid,
@@ -162,9 +170,11 @@ function guestOf(look: ProxmoxLook, guest: GuestView): SeenGuest {
     },
     // A machine that is suspended to disk keeps its lock until it starts.
     busyWith: lock === 'suspended' ? null : lock,
-    ownStorages: own === undefined ? [] : copiedStorages(volumesOf(own.files, guest)),
+    ownStorages: Object.keys(copied),
+    copiedBytes: copied,
     unchecked: uncheckedOf(look, guest),
     needsSameProcessor: usesHostProcessor(conf),
+    ...(ignored && { backToHa: ['ha-manager', 'set', ignored.sid, '--state', 'started'] }),
     ha: haOf(look, vmid),
   };
 }

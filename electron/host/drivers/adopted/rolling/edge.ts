@@ -13,7 +13,6 @@ import {
   type SeenCluster,
   type SeenNode,
 } from '../../../../../agent/rolling/facts.ts';
-import type { Fault } from '../../../../../agent/rolling/gates.ts';
 import type { Run } from '../../../../../agent/rolling/run.ts';
 import {
   actByShell,
@@ -124,22 +123,22 @@ export class AdoptedEdge implements RollingEdge {
     }
   }
 
-  async act(action: Action, run: Run): Promise<readonly Fault[] | null> {
+  async act(action: Action, run: Run): Promise<boolean> {
     const { node } = action;
-    if (isByShell(action)) return sanitized(await actByShell(this.#shells(), action, run));
+    if (isByShell(action)) return actByShell(this.#shells(), action, run).then(() => true);
     switch (action.kind) {
       case 'standby':
         await this.#workloads.standby(this.#node(node), action.isOn);
-        return [];
+        return true;
       case 'reboot': {
         const nodeIds = this.#members.map(({ nodeId }) => nodeId);
         const { listsGuests } = this.#workloads;
         const ran = await this.#runLocked(node, rebootScript({ ...action, nodeIds, listsGuests }, run));
         if (ran?.hasFailed === true) throw new Error(ran.output.trim().split('\n').at(-1));
-        return ran && [];
+        return ran !== null;
       }
       default:
-        return (await this.#workloads.act(action, (command) => this.#runLocked(node, command))) ? [] : null;
+        return this.#workloads.act(action, (command) => this.#runLocked(node, command));
     }
   }
 
@@ -147,7 +146,7 @@ export class AdoptedEdge implements RollingEdge {
     await Promise.allSettled(this.#answering.map((name) => this.#run(name, releaseScript(run), LOOK_MS)));
   }
 
-  /** It has no time limit, because a migration may take hours. SSH notices a node that dies. */
+  /** It has no time limit, because a migration may take hours. The leader watches its progress. */
   async #runLocked(name: string, command: string): ReturnType<RunLocked> {
     const running = this.#ssh(name).exec(`${NODE_SHELL}\n${lockedScript(command)}`);
     // The shutdown of a node ends its shell with a signal, or its connection.

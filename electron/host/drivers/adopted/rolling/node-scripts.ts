@@ -26,7 +26,7 @@ function marksScript(led: Run | undefined): string {
   const note = led && `${MAKE_FOLDER} && printf 'led-by %s\\n' ${quote(led.author)} > ${noteOf(led)}`;
   return `${note ?? ''}
 [ ! -d ${FOLDER} ] || find ${FOLDER} -name 'led-*' ${own} -mmin -${LED_MINUTES} -exec cat {} +
-[ ! -e ${FOLDER}/lock ] || flock -n -s ${FOLDER}/lock true || echo acting
+[ ! -e ${FOLDER}/lock ] || flock -n -s ${FOLDER}/lock true || echo "acting $(stat -c %s ${FOLDER}/output 2>/dev/null)"
 [ ! -e ${FOLDER}/reboot-ordered ] || echo rebooting
 if [ -d /run/systemd/system ]; then [ "$(systemctl is-system-running)" != stopping ] || echo rebooting
 elif [ ! -x ${REBOOT_PROGRAM} ]; then echo by-hand; fi
@@ -60,11 +60,14 @@ export function readNode(name: string, answers: Answers, asked: readonly Questio
   }
   const text = (question: string): string => textOf(answers, question)?.trim() ?? '';
   const marks = text('marks').split('\n');
+  // A migration prints a line whenever it has sent more.
+  const [acting, printedBytes] = /^acting ?(\d*)$/m.exec(text('marks')) ?? [];
   const node: SeenNode = {
     boot: text('boot'),
     isRebooting: marks.includes('rebooting'),
     rebootByHand: marks.includes('by-hand') ? CANNOT_REBOOT : null,
-    isActing: marks.includes('acting'),
+    isActing: acting !== undefined,
+    actionProgress: Number(printedBytes ?? 0),
     isStarting: false,
     keepsGuestsOff: false,
     busyWith: null,

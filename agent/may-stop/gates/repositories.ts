@@ -1,0 +1,34 @@
+/** apt has accepted every repository. Only a refresh of the lists tells that, and a gate changes nothing, so it reads the run's last one. */
+import { readRefresh, REFRESH_SCRIPT } from '../../updates/refresh.ts';
+import { costs } from '../reasons.ts';
+import { wholeOutput, type Gate } from './gate.ts';
+
+const FILE = 'file=$RINGMASTER_ROOT/run/ringmaster-rolling/refresh';
+
+/** Refreshes the lists, and keeps its output for the gate. It prints nothing when it cannot keep that. */
+export const KEPT_REFRESH = `${FILE}
+mkdir -p "\${file%/*/*}" && mkdir -p -m 700 "\${file%/*}" && : > "$file" || exit
+(
+${REFRESH_SCRIPT}
+) > "$file"
+cat "$file"`;
+
+export const repositories: Gate<readonly string[]> = {
+  before: 'update',
+  unknown: (name) => `The state of the repositories of ${name} is unknown`,
+
+  ask: async ({ node }) => {
+    const printed = await wholeOutput(node, `${FILE}\n[ ! -e "$file" ] || cat "$file"`);
+    const refreshed = printed === '' ? null : readRefresh(printed);
+    return refreshed?.ok === false ? [refreshed.error] : (refreshed?.value.problems ?? []);
+  },
+
+  // The other nodes usually have the same repositories, so one answer of the person serves them all.
+  judge: (problems, { name }) =>
+    problems.map((problem) => ({
+      ...costs('repository', 'a repository has failed', `On ${name}, ${problem}`),
+      key: `repository:${/\b[a-z+]+:\/\S*?(?=,? )/.exec(problem)?.[0] ?? name}`,
+      ends: 'never',
+      isOfRefresh: true,
+    })),
+};

@@ -1,0 +1,39 @@
+/** Runs the scripts of a run that the app leads in dash, with a folder in place of the node's /run and /etc. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Run } from '../../../agent/rolling/run.ts';
+import type { Fleet } from '../../../electron/host/fleet/fleet.ts';
+import { pacemakerWorkloads } from '../../../electron/host/drivers/adopted/pacemaker/rolling.ts';
+import { nodeQuestions, readNode } from '../../../electron/host/drivers/adopted/rolling/node-scripts.ts';
+import { CephNode } from '../ceph/ceph-node.ts';
+
+const inFolder = ({ root, shell }: CephNode, script: string): Promise<string> =>
+  shell(script.replace(/(?<= )\/(run|etc)\//g, `${root}/$1/`));
+
+test("a colleague's app reads the author CORP\\carl whole, and the reboot after it", async (context) => {
+  const node = new CephNode(context).write('run/ringmaster-rolling/reboot-ordered', '');
+  const look = async (led?: Run) => {
+    const questions = nodeQuestions(led).filter(({ name }) => name === 'marks');
+    const text = await inFolder(node, questions[0]?.command ?? '');
+    const read = readNode('pve1', new Map([['marks', { kind: 'said', code: 0, text }]]), questions);
+    return read.ok ? [read.value.rivals, read.value.node.isRebooting] : read.error;
+  };
+  assert.deepEqual(await look({ id: 'first', author: String.raw`CORP\carl` } as Run), [[], true]);
+  assert.deepEqual(await look(), [[String.raw`CORP\carl`], true]);
+});
+
+test('the run starts the qdevice with Corosync and Pacemaker, where corosync.conf has one', async (context) => {
+  const node = new CephNode(context).write('bin/systemctl', '#!/bin/sh\necho "$*" >> "$RINGMASTER_ROOT/calls"\n');
+  const started = async (conf: string): Promise<string[]> => {
+    node.write('etc/corosync/corosync.conf', conf);
+    await pacemakerWorkloads({} as Fleet, 'a').act({ kind: 'start-services', node: 'pve1' }, async (script) => ({
+      hasFailed: false,
+      output: await inFolder(node, script),
+    }));
+    return node.calls();
+  };
+  assert.deepEqual(await started('quorum {\n}\n'), ['start --no-block corosync pacemaker']);
+  assert.deepEqual(await started('quorum {\n device {\n  model: net\n }\n}\n'), [
+    'start --no-block corosync corosync-qdevice pacemaker',
+  ]);
+});
