@@ -68,11 +68,11 @@ const evidenceLine = ({ node, timeMs, program, text }: KeptLine, count = 1): Evi
 export const unusualLines = (lines: readonly Unusual[]): EvidenceLine[] =>
   lines.toSorted(byTime).map((line) => evidenceLine(line, line.count));
 
-const evidenceSilence = ({ node, source, span }: Silence): EvidenceSilence => ({
+const evidenceSilence = ({ node, source, fromMs, toMs }: Silence): EvidenceSilence => ({
   node,
   source,
-  from: iso(span.fromMs),
-  to: iso(span.toMs),
+  from: iso(fromMs),
+  to: iso(toMs),
 });
 
 /** Where there are too many, the alternatives of an open reason give way: all but the first, and `unknown` where it is one. */
@@ -203,7 +203,7 @@ export class Describer {
         .sort(byTime)
         .map((line) => evidenceLine(line, line.flood?.count)),
       ...(silences.length > 0 && { silences: silences.slice(0, LINES.full).map(evidenceSilence) }),
-      steps: [...parts.flatMap(({ steps }) => steps), ...events]
+      steps: (isBrief ? [] : [...parts.flatMap(({ steps }) => steps), ...events])
         .sort(byTime)
         .map(({ timeMs, text }) => ({ time: iso(timeMs), text })),
       unusual: unusualLines(unusual),
@@ -233,8 +233,11 @@ export class Describer {
       timeMs > beginMs - 30_000 && (program === 'kernel' ? template.nature === 'severe' : text.includes('COMMAND='));
     const seenMs = Math.min(beginMs + 2_000, ...cited.map(({ timeMs }) => Math.max(beginMs, timeMs)));
     const logged = nodes.filter((node) => timeline.logs.has(node));
-    const leads =
-      isOpen || isShallow ? leadsIn(isOpen ? unusual : unusual.filter(isClose), logged, beginMs, seenMs) : null;
+    // Many logs have whole seconds. Within the second of a cited line, only the order of the file tells what came after it.
+    const isEarlier = ({ node, place, program, timeMs }: Unusual): boolean =>
+      program === 'kernel' || !cited.some((one) => one.node === node && one.timeMs === timeMs && one.place < place);
+    const candidates = unusual.filter((line) => (isOpen || (isShallow && isClose(line))) && isEarlier(line));
+    const leads = leadsIn(candidates, logged, beginMs, seenMs);
     const quiet = nodes.flatMap(
       (node) => timeline.coverage.silence(node, 'system', beginMs - 60_000, beginMs, unusual) ?? [],
     );

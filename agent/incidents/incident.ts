@@ -135,6 +135,8 @@ export interface Explanation {
   readonly notes: readonly string[];
 }
 
+export const sidesOf = ({ last, first }: LogGap): EvidenceLine[] => [last, first].filter((line) => line !== null);
+
 export function gapTitle({ node, kind, last, first }: LogGap): string {
   const gap = { boot: 'a boot', omission: 'lines that were left out', silence: 'a silence' }[kind];
   if (first === null) return `The last line of ${node}${kind === 'boot' ? ', before the mark of a boot' : ''}`;

@@ -1,7 +1,7 @@
 /** Collects a report to send: the logs, files, findings and incidents of a cluster. `pvecm report` and the app bring the way to the nodes. */
 import type { ConfNode } from '../conf/index.ts';
 import { findingText, type Finding } from '../health/finding.ts';
-import type { Explanation } from '../incidents/incident.ts';
+import { sidesOf, type Explanation } from '../incidents/incident.ts';
 import { REMOVED } from '../incidents/lines/secrets.ts';
 import { LineSplitter } from '../incidents/lines/split-lines.ts';
 import { explainNodes, logText, readingNotes, readNodeLogs } from '../incidents/nodes/read-nodes.ts';
@@ -99,11 +99,8 @@ const OF_CLUSTER = new RegExp(
  * tar needs the size first. The log is filtered twice, so that its text is never in the memory at once.
  */
 async function logFile(log: NodeLogs, filter: SecretFilter, { incidents, unusual }: Explanation): Promise<ReportFile> {
-  const lines = [
-    ...unusual,
-    ...incidents.flatMap((one) => [...one.unusual, ...one.gaps.flatMap(({ last, first }) => [last, first])]),
-  ];
-  const shown = [...new Set(lines.flatMap((line) => (line?.node === log.node && line.text !== '' ? line.text : [])))];
+  const lines = [...unusual, ...incidents.flatMap((one) => [...one.unusual, ...one.gaps.flatMap(sidesOf)])];
+  const shown = [...new Set(lines.flatMap(({ node, text }) => (node === log.node && text !== '' ? text : [])))];
   const read = (): AsyncGenerator<Uint8Array> => {
     let isOfAll = true;
     return cleanText(log, filter, (line) => {

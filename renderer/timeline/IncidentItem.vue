@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { CircleAlert, History, Info, Logs, TriangleAlert } from '@lucide/vue';
 import { computed, ref } from 'vue';
-import { gapTitle } from '../../agent/incidents/incident.ts';
+import { gapTitle, sidesOf } from '../../agent/incidents/incident.ts';
 import { visibleText } from '../../agent/visible-text.ts';
 import type { Incident } from '../../electron/host/api.ts';
 import { goTo } from '../routing/route.ts';
@@ -78,7 +78,7 @@ function showLines(): void {
           v-for="gap in incident.gaps"
           :key="gap.node"
           :title="gapTitle(gap)"
-          :lines="[gap.last, gap.first].filter((line) => line !== null)"
+          :lines="sidesOf(gap)"
           :cluster-id="clusterId"
         />
         <LineGroup title="Evidence" :lines="incident.evidence" :cluster-id="clusterId" />

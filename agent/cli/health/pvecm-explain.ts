@@ -4,7 +4,7 @@ import { basename, join, resolve, sep } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { Command } from 'commander';
 import { explainFiles, type SavedFile } from '../../incidents/explain-files.ts';
-import { gapTitle, type EvidenceLine, type Explanation, type Incident } from '../../incidents/incident.ts';
+import { gapTitle, sidesOf, type EvidenceLine, type Explanation, type Incident } from '../../incidents/incident.ts';
 import { MAX_FILES } from '../../incidents/lines/unpack.ts';
 import { explainNodes } from '../../incidents/nodes/read-nodes.ts';
 import { visibleLine } from '../../visible-text.ts';
@@ -226,15 +226,7 @@ function formatIncident(
       steps.map(({ text, time: at }) => `      ${clock(at, begin)}  ${text}`),
     ),
     ...part('Unusual, and not understood', formatLines(unusual, begin)),
-    ...gaps.flatMap((gap) =>
-      part(
-        gapTitle(gap),
-        formatLines(
-          [gap.last, gap.first].filter((line) => line !== null),
-          begin,
-        ),
-      ),
-    ),
+    ...gaps.flatMap((gap) => part(gapTitle(gap), formatLines(sidesOf(gap), begin))),
     ...part('Evidence', formatLines(evidence, begin)),
   ];
   return `${[`${time(Date.parse(begin))}  ${summary}`, ...(isBrief ? [] : details)].map(visibleLine).join('\n')}\n`;

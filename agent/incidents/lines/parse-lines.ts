@@ -394,7 +394,7 @@ export class LineParser {
   #pass({ host, program, pid }: Header, text: string): void {
     let message = text[0] === 'm' ? (REPEATED.exec(text)?.[1] ?? text) : text;
     // The tag has nine characters with its blank, and few messages begin in lower case.
-    if (program === 'corosync' && message.charCodeAt(9) > 96 && SOURCE_PLACE.test(message))
+    if (program === 'corosync' && message.charCodeAt(9) > 96 && (message.includes('_') || message.includes('.c:')))
       message = message.replace(SOURCE_PLACE, '$1');
     this.logLines += 1;
     this.#to.line({ timeMs: this.stamps.timeMs, host, program, pid, message });

@@ -14,21 +14,10 @@ interface Span {
   readonly toMs: number;
 }
 
-/** Proof that a log would have a line if a thing had happened. Only this file can make one. */
-class Silence {
-  /** A private member keeps other objects from passing as one. */
-  declare private readonly isProof: true;
-  readonly node: string;
-  readonly source: Source;
-  readonly span: Span;
+declare const PROOF: unique symbol;
 
-  constructor(node: string, source: Source, span: Span) {
-    this.node = node;
-    this.source = source;
-    this.span = span;
-  }
-}
-export type { Silence };
+/** Proof that a log would have a line if a thing had happened. Only this file can make one. */
+export type Silence = Span & { readonly node: string; readonly source: Source; readonly [PROOF]: true };
 
 /** A source counts as unfiltered when the log has its routine lines, which nobody searches for, or was read from the node itself. */
 function sourcesOf({ marks, programs, entries }: Track, isRead: boolean): Source[] {
@@ -91,6 +80,6 @@ export class Coverage {
     breaking: readonly unknown[] = [],
   ): Silence | null {
     const isCovered = this.#of(node, source).some((span) => span.fromMs <= fromMs && toMs <= span.toMs);
-    return isCovered && breaking.length === 0 ? new Silence(node, source, { fromMs, toMs }) : null;
+    return isCovered && breaking.length === 0 ? ({ node, source, fromMs, toMs } as Silence) : null;
   }
 }

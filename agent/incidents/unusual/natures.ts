@@ -27,7 +27,7 @@ const ACTION = anyOf(
 /** The other messages of systemd are routine too, unless they are severe. */
 const QUIET = /^systemd(?:-journald)?: (?!Stopping|Reload)/;
 const SEVERE =
-  /fail(?!over|safe|back)|(?<!no |\b0 |[=_/-])error(?![s_-]*[=:] ?0|s=)|fatal|panic|segfault|corrupt|time[ds]? out|\b(?:emerg|alert|crit(?:ical)?|err|oops|bug|denied|refused|unreachable|lost|dead|died|down|hang|hung|stuck|killed|abort(?:ed|ing)?|degraded|offline|unhealthy|unclean|unable|cannot|can't|(?:could|did) ?n[o']t|not (?:responding|online)|no (?:space|quorum|active links|reply|route)|call trace|warning: cpu|oom-kill\w*|out of memory|stateful merge|wait for (?:fencing|quorum)|no recovery node|with active connections|yes -> no)\b/i;
+  /fail(?!over|safe|back)|(?<!no |\b0 |[=_/-])error(?![s_-]*[=:] ?0|s=)|fatal|panic|segfault|corrupt|time[ds]? out|\btimeout(?=[,.!]|$| (?:on|waiting|expired|while|after)\b)|\b(?:fault|emerg|alert|crit(?:ical)?|err|oops|bug|denied|refused|unreachable|lost|dead|died|down|hang|hung|stuck|killed|abort(?:ed|ing)?|degraded|offline|unhealthy|unclean|unable|cannot|can't|(?:could|did) ?n[o']t|not (?:responding|online)|no (?:space|quorum|active links|reply|route)|call trace|warning: cpu|oom-kill\w*|out of memory|stateful merge|wait for (?:fencing|quorum)|no recovery node|with active connections|yes -> no)\b/i;
 
 export function natureOf(program: string, message: string): Nature {
   const line = `${program}: ${message}`;

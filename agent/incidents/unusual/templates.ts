@@ -36,17 +36,17 @@ function hashOf(message: string, seed: number): number {
   bytes[end] = 32;
   let hash = seed;
   let word = 0;
-  let hasDigit = false;
+  let digits = 0;
   for (let at = 0, words = 0; at <= end && words < WORDS; at += 1) {
     const code = bytes[at] ?? 32;
     if (code !== 32) {
       word = (Math.imul(word, 31) + code) | 0;
-      hasDigit ||= code < 58 && code > 47;
+      // This turns negative at the first digit. A comparison would cost a branch for each byte.
+      digits |= (47 - code) & (code - 58);
     } else if (word !== 0) {
       words += 1;
-      hash = Math.imul(hash ^ (hash >>> 15), 16_777_619) ^ (hasDigit ? 1 : word);
-      word = 0;
-      hasDigit = false;
+      hash = Math.imul(hash ^ (hash >>> 15), 16_777_619) ^ (digits < 0 ? 1 : word);
+      word = digits = 0;
     }
   }
   return hash >> 1;

@@ -106,6 +106,15 @@ test('an error just before a lost link is quoted, and an older one is only liste
   assert.match(incident?.summary ?? '', /eno1 lost its link\..* just before: kernel on pve3 wrote "pcieport[^"]*"\.$/);
 });
 
+test('a line that follows the fault within its second is listed, and not quoted as coming before it', async () => {
+  const paste = ['corosync.service: Main process exited, code=exited, status=18/n/a', 'Failed to start Corosync.']
+    .map((text) => `Jun 10 13:00:01 db1 systemd[1]: ${text}\n`)
+    .join('');
+  const [incident] = (await explained({ paste })).incidents;
+  assert.deepEqual(shown(incident), ['systemd: Failed to start Corosync.']);
+  assert.match(incident?.summary ?? '', /because one ran already\.$/);
+});
+
 test('an answer has the arguments of a command but no password, and the log at that line has both', async () => {
   for (const [command, rest] of [
     ['/usr/sbin/pcs host auth pve1 -u hacluster -p hunter2', 'pve1 -u hacluster -p [removed]'],
