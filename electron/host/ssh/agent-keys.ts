@@ -4,7 +4,7 @@ import type { AgentAuthMethod, ParsedKey, SignCallback, SigningRequestOptions } 
 import { visibleLine } from '../../../agent/visible-text.ts';
 import { type Certificate, isValid, parseCertificate } from './certificates.ts';
 import { fingerprintOf } from './known-hosts.ts';
-import { asField, fieldsOf, heldByAgent, isCertificate, isHardwareKey, times } from './wire.ts';
+import { asField, fieldsOf, heldByAgent, isCertificate, isHardwareKey, times, withSha512 } from './wire.ts';
 
 export interface AgentKey {
   /** The key or certificate that the server gets. */
@@ -15,6 +15,8 @@ export interface AgentKey {
   readonly key: Buffer;
   /** Its comment, or else its fingerprint. */
   readonly name: string;
+  /** It is an RSA key, and is to sign with SHA-512. */
+  readonly usesSha512?: true;
 }
 
 const REQUEST_IDENTITIES = 11;
@@ -118,14 +120,15 @@ class OneKeyAgent extends ssh2.BaseAgent {
   }
 
   override getIdentities(done: (error?: Error, keys?: ParsedKey[]) => void): void {
-    done(undefined, [heldByAgent(this.#key.shown)]);
+    const key = heldByAgent(this.#key.shown);
+    done(undefined, [this.#key.usesSha512 ? withSha512(key) : key]);
   }
 
   override sign(_key: unknown, data: Buffer, options: SigningRequestOptions | SignCallback, done?: SignCallback): void {
     const [hash, answer] = typeof options === 'function' ? ['', options] : [options.hash ?? '', done];
-    const { held, name } = this.#key;
+    const { held, name, usesSha512 } = this.#key;
     const listener = this.#listener;
-    const flags = Buffer.from([0, 0, 0, RSA_FLAGS[hash] ?? 0]);
+    const flags = Buffer.from([0, 0, 0, RSA_FLAGS[usesSha512 ? 'sha512' : hash] ?? 0]);
     const request = Buffer.concat([Buffer.from([SIGN_REQUEST]), asField(held), asField(data), flags]);
     const problem = isHardwareKey(held)
       ? `The hardware key ${name} did not sign. Plug it in, try again, and touch it when it blinks.`

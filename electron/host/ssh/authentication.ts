@@ -160,7 +160,10 @@ export class Authentication implements LoginListener {
       // The user is first asked for the passphrase of a key that they have named.
       if (this.#credentials.locked.some((file) => identityFiles?.includes(file))) return null;
     }
-    return isOpen('keyboard-interactive') ? this.#newRound() : null;
+    if (isOpen('keyboard-interactive')) return this.#newRound();
+    // These come last, so that they use up no attempt that another method needs. An SSH agent that has refused is not asked again.
+    const { rsaAgain, unsigned } = this.#credentials;
+    return methods.includes('publickey') && unsigned.length === 0 ? (rsaAgain.shift() ?? null) : null;
   }
 
   #newRound(): AnyAuthMethod {

@@ -6,14 +6,14 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import ssh2 from 'ssh2';
 import type { AnyAuthMethod, ParsedKey } from 'ssh2';
 import { quote } from '../../../agent/shell-word.ts';
 import { type AgentKey, agentMethod, inOrder, listAgentKeys, type SigningListener } from './agent-keys.ts';
 import { type Certificate, isValid, publicPartOf, readCertificate } from './certificates.ts';
+import { parseKeyFile } from './key-file.ts';
 import { hostLabel } from './known-hosts.ts';
 import type { ResolvedTarget } from './target.ts';
-import { certified, isHardwareKey } from './wire.ts';
+import { certified, isHardwareKey, plainTypeOf, withSha512 } from './wire.ts';
 import type { LastingQuestion, SecretQuestion } from '../api.ts';
 
 /** The name of a server in known_hosts. */
@@ -35,6 +35,8 @@ export const accountOf = (target: ResolvedTarget): string => `${target.user}@${s
 export interface Credentials {
   /** The SSH agent is asked only when its turn has come. */
   readonly keys: AsyncIterator<AnyAuthMethod, void>;
+  /** The RSA keys among them once more, with SHA-512. The list is whole when `keys` has ended. */
+  readonly rsaAgain: AnyAuthMethod[];
   /** Encrypted keys with a missing or wrong passphrase. */
   readonly locked: readonly string[];
   /** One sentence for each key that cannot be used. */
@@ -56,6 +58,7 @@ export function gatherCredentials(
 ): Credentials {
   const username = target.user;
   const methods: AnyAuthMethod[] = [];
+  const rsaAgain: AnyAuthMethod[] = [];
   const locked: string[] = [];
   const problems: string[] = [];
   const offered: string[] = [];
@@ -73,6 +76,10 @@ export function gatherCredentials(
   };
   const certificates = target.certificateFiles.flatMap(certificatesFor);
 
+  const offer = (key: ParsedKey): void => {
+    methods.push({ type: 'publickey', username, key });
+    if (key.type === 'ssh-rsa') rsaAgain.push({ type: 'publickey', username, key: withSha512(key) });
+  };
   const addKey = (file: string, named: boolean): void => {
     const publicKey = publicKeyOf(file);
     // The file of a hardware key has only a handle for the device, which the SSH agent talks to.
@@ -96,10 +103,10 @@ export function gatherCredentials(
     } else if (!(parsed instanceof Error)) {
       const own = [...certificates, ...certificatesFor(`${file}-cert.pub`)];
       for (const certificate of own.filter(({ key }) => key.equals(parsed.getPublicSSH()))) {
-        methods.push({ type: 'publickey', username, key: certified(parsed, certificate.blob) });
+        offer(certified(parsed, certificate.blob));
         offered.push(`the certificate of ${file}`);
       }
-      methods.push({ type: 'publickey', username, key: parsed });
+      offer(parsed);
       tried.push(parsed.getPublicSSH());
       offered.push(`the key ${file}`);
     } else if (/passphrase|integrity|decrypt/i.test(parsed.message)) {
@@ -137,11 +144,15 @@ export function gatherCredentials(
     if (socket !== null) {
       const chosen = (target.identityFiles ?? defaultKeys).map(publicKeyOf).filter((key) => key !== null);
       const choice = { certificates, chosen, tried: triedBefore, onlyChosen: target.identitiesOnly };
-      for (const key of inOrder(held, choice)) yield agentMethod(username, socket, key, listener);
+      for (const key of inOrder(held, choice)) {
+        yield agentMethod(username, socket, key, listener);
+        if (plainTypeOf(key.key) === 'ssh-rsa')
+          rsaAgain.push(agentMethod(username, socket, { ...key, usesSha512: true }, listener));
+      }
     }
     yield* methods;
   }
-  return { keys: keys(), locked, problems, unsigned: [], offered };
+  return { keys: keys(), rsaAgain, locked, problems, unsigned: [], offered };
 }
 
 /** The public half of a key, also of one that is encrypted; null when it is unknown. */
@@ -153,7 +164,7 @@ function publicKeyOf(file: string): Buffer | null {
       if (ofHardware !== undefined) return Buffer.from(ofHardware, 'base64');
       const inFile = publicPartOf(text);
       if (inFile !== null) return inFile;
-      const key = ssh2.utils.parseKey(text);
+      const key = parseKeyFile(Buffer.from(text, 'latin1'), null);
       return key instanceof Error ? null : key.getPublicSSH();
     } catch {
       // This default key does not exist; the next one may.
@@ -167,9 +178,9 @@ const unlocked = new Map<string, ParsedKey | Error>();
 
 /** Unlocking a key takes up to a second, in which nothing else runs, so it is done once for all hosts and connections. */
 function readKey(text: Buffer, passphrase: string | null): ParsedKey | Error {
-  if (passphrase === null) return ssh2.utils.parseKey(text);
+  if (passphrase === null) return parseKeyFile(text, null);
   const id = createHash('sha256').update(text).update('\0').update(passphrase).digest('hex');
-  const known = unlocked.get(id) ?? ssh2.utils.parseKey(text, passphrase);
+  const known = unlocked.get(id) ?? parseKeyFile(text, passphrase);
   unlocked.set(id, known);
   return known;
 }

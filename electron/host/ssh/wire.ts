@@ -63,6 +63,14 @@ export function heldByAgent(blob: Buffer): ParsedKey {
   return key;
 }
 
+/** An RSA key that signs with SHA-512. ssh2 takes SHA-256 with every OpenSSH (getKeyAlgos in its client.js), and a server may refuse that. */
+export function withSha512(key: ParsedKey): ParsedKey {
+  const sign = (data: Buffer): Buffer => key.sign(data, 'sha512');
+  const copy = Object.create(key, { type: { value: 'rsa-sha2-512' }, sign: { value: sign } }) as ParsedKey;
+  shown.set(copy, shown.get(key) ?? { blob: key.getPublicSSH(), isOfAgent: false });
+  return copy;
+}
+
 /** The inner parts of ssh2 that send a login request and take its answer. */
 interface Protocol {
   readonly _kex: { readonly sessionID: Buffer };
@@ -88,7 +96,7 @@ export interface LoginListener {
 
 const USERAUTH_REQUEST = 50;
 
-/** Lets a client that is connecting log in with the keys of `certified` and `heldByAgent`. */
+/** Lets a client that is connecting log in with the keys of `certified`, `heldByAgent` and `withSha512`. */
 export function extendLogin(client: Client, listener: LoginListener): void {
   const protocol = (client as Client & { readonly _protocol: Protocol })._protocol;
   const { USERAUTH_FAILURE, USERAUTH_INFO_REQUEST } = protocol._handlers;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { tmpdir, userInfo } from 'node:os';
@@ -28,7 +28,7 @@ describe('an SSH connection to a real sshd', { skip: missing }, () => {
     execFileSync('ssh-keygen', ['-q', '-t', type, '-N', passphrase, '-f', at(file)]);
   };
 
-  const startServer = async (hostKeys: readonly string[]): Promise<void> => {
+  const startServer = async (hostKeys: readonly string[], ...more: string[]): Promise<void> => {
     const config = [
       `Port ${port}`,
       'ListenAddress 127.0.0.1',
@@ -41,6 +41,7 @@ describe('an SSH connection to a real sshd', { skip: missing }, () => {
       'PasswordAuthentication no',
       'KbdInteractiveAuthentication no',
       'PermitRootLogin prohibit-password',
+      ...more,
     ];
     writeFileSync(at('sshd_config'), `${config.join('\n')}\n`);
     const child = spawn(SSHD, ['-D', '-e', '-f', at('sshd_config')], { stdio: ['ignore', 'ignore', 'pipe'] });
@@ -272,6 +273,25 @@ describe('an SSH connection to a real sshd', { skip: missing }, () => {
     const opened = await openConnection(target('expired'), options());
     assert.ok(!opened.ok && opened.error.kind === 'login-refused');
     assert.match(opened.error.reason, /expired-cert\.pub has expired/);
+  });
+
+  test('an RSA key logs in where the server takes SHA-512 alone, from its file and from the SSH agent', async () => {
+    await stopServer();
+    await startServer(['host_ed25519'], 'PubkeyAcceptedAlgorithms rsa-sha2-512');
+    recordHostKey('host_ed25519');
+    appendFileSync(at('authorized_keys'), readFileSync(at('host_rsa.pub')));
+    const socket = at('rsa.sock');
+    const agent = spawn('ssh-agent', ['-D', '-a', socket], { stdio: 'ignore' });
+    try {
+      (await connected({}, 'host_rsa')).close();
+      while (!existsSync(socket)) await sleep(20);
+      execFileSync('ssh-add', ['-q', at('host_rsa')], { env: { ...process.env, SSH_AUTH_SOCK: socket } });
+      (await connected({ agent: socket }, 'stranger')).close();
+    } finally {
+      agent.kill();
+      await stopServer();
+      await startServer(['host_ed25519', 'host_rsa']);
+    }
   });
 
   test('a terminal has the size that it is given, and ends with its shell', async () => {
