@@ -2,7 +2,7 @@
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { build, type BuildOptions } from 'esbuild';
+import { build, type BuildOptions, type Plugin } from 'esbuild';
 import { OPTIONAL_MODULES } from './bundled-programs.ts';
 import { buildDemo } from './demo.ts';
 import { project } from './project.ts';
@@ -15,8 +15,20 @@ const shared: BuildOptions = {
   // A sandboxed preload must be CommonJS. The main file is CommonJS too, so that both are built alike.
   outExtension: { '.js': '.cjs' },
   external: ['electron'],
+  // V8 keeps the whole text in memory. The names stay, for the stack of an error.
+  minifyWhitespace: true,
   legalComments: 'inline',
   logLevel: 'warning',
+};
+
+const cryptoOfSsh2: Plugin = {
+  name: 'crypto-of-ssh2',
+  setup: (bundler) =>
+    bundler.onResolve({ filter: /^(node:)?crypto$/ }, ({ importer }) =>
+      /[\\/]node_modules[\\/]ssh2[\\/]/.test(importer)
+        ? { path: join(project, 'electron', 'boringssl', 'crypto.ts') }
+        : undefined,
+    ),
 };
 
 /** Writes main.cjs, preload.cjs and icon.png into the folder, and the demo that the shell offers into dist/demo. */
@@ -27,6 +39,7 @@ export async function buildElectronShell(outdir = join(project, 'dist', 'electro
     outdir,
     entryPoints: [join(project, 'electron', 'main.ts')],
     external: ['electron', ...OPTIONAL_MODULES],
+    plugins: [cryptoOfSsh2],
     define: { 'import.meta.url': 'bundleUrl', 'import.meta.dirname': '__dirname' },
     banner: { js: `const bundleUrl = require('node:url').pathToFileURL(__filename).href;` },
   });
