@@ -1,6 +1,6 @@
 /**
  * `npm run dist`: makes all packages that this machine can make, in dist/packages, and says which and why not the others. The
- * desktop app needs Electron's binary, and each installer a tool that electron-builder downloads.
+ * desktop app needs Electron's binary, and each installer but the Debian package a tool that electron-builder downloads.
  */
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,14 +8,15 @@ import { messageOf } from '../agent/result.ts';
 import { buildAgentBundle } from './agent-bundle.ts';
 import { buildAgentPackage } from './agent-package.ts';
 import { ARCHES } from './agent-runtime.ts';
+import { buildAppPackage } from './app-package.ts';
 import { buildBrowserFolder } from './browser-folder.ts';
 import { findBinary, type ElectronBinary } from './electron-binary.ts';
 import { runElectronBuilder } from './electron-builder.ts';
 import { wantedArch } from './electron-download.ts';
 import { buildElectronShell } from './electron-shell.ts';
-import { builderRun, INSTALLERS, type Installer } from './installers.ts';
+import { builderRun, INSTALLERS, linuxFolder, type Installer } from './installers.ts';
 import { buildNotices } from './notices/app-notices.ts';
-import { project } from './project.ts';
+import { project, versionOf } from './project.ts';
 
 const output = join(project, 'dist', 'packages');
 
@@ -35,6 +36,8 @@ interface Package {
 }
 
 let electron: Promise<ElectronBinary> | undefined;
+/** The runs of electron-builder, by their arguments. The Debian package needs the same one as the folder. */
+const finished = new Set<string>();
 
 async function makeInstaller(installer: Installer): Promise<string | null> {
   if (!installer.on.includes(process.platform)) throw new Error(`it can be made on ${installer.on.join(', ')} only`);
@@ -42,7 +45,15 @@ async function makeInstaller(installer: Installer): Promise<string | null> {
   if (binary.kind === 'absent') throw new Error(binary.reason);
   const machine = { platform: process.platform, arch: wantedArch(), electron: binary.program, env: process.env };
   const run = builderRun(installer, machine, output);
-  await runElectronBuilder(run);
+  const task = run.args.join(' ');
+  if (!finished.has(task)) await runElectronBuilder(run);
+  finished.add(task);
+  if (installer.id === 'deb') {
+    const arch = ARCHES.find((one) => one === machine.arch);
+    if (arch === undefined) throw new Error(`it can be made for ${ARCHES.join(' and ')} only`);
+    const about = { version: versionOf(project), arch, compression: 'gzip' } as const;
+    await buildAppPackage(join(output, linuxFolder(arch)), about, output);
+  }
   return run.signature;
 }
 

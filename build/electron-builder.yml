@@ -3,9 +3,7 @@
 appId: net.ringmaster.desktop
 productName: Ringmaster
 copyright: The Ringmaster authors
-# The page that packages name as their home. There is none yet, and Debian's format requires one.
 extraMetadata:
-  homepage: https://ringmaster.invalid
   # Linux desktops find the icon of a window by this name.
   desktopName: ringmaster.desktop
 # The app does not update itself, and the workflow uploads the files.
@@ -50,8 +48,6 @@ linux:
   target:
     - dir
     - AppImage
-    - deb
-  maintainer: The Ringmaster authors <maintainers@ringmaster.invalid>
   synopsis: Form a group of Linux servers into a cluster, see it, and change it
 mac:
   category: public.app-category.developer-tools

@@ -18,7 +18,8 @@ export interface Installer {
 export const INSTALLERS: readonly Installer[] = [
   { id: 'folder', name: 'folder with its own window', system: 'linux', target: 'dir', on: ['linux'] },
   { id: 'appimage', name: 'AppImage', system: 'linux', target: 'AppImage', on: ['linux'] },
-  { id: 'deb', name: 'Debian package', system: 'linux', target: 'deb', on: ['linux', 'darwin'] },
+  // app-package.ts packs this folder.
+  { id: 'deb', name: 'Debian package', system: 'linux', target: 'dir', on: ['linux', 'darwin'] },
   {
     id: 'dmg',
     name: 'disk image for macOS on Apple silicon',
@@ -56,6 +57,9 @@ export interface BuilderRun {
   /** Completes "made ...", for a system that asks for signatures. */
   readonly signature: string | null;
 }
+
+/** The name of the folder that the target `dir` makes for Linux. */
+export const linuxFolder = (arch: string): string => (arch === 'x64' ? 'linux-unpacked' : `linux-${arch}-unpacked`);
 
 const FLAGS = { linux: '--linux', darwin: '--mac', win32: '--win' } as const;
 
