@@ -28,6 +28,7 @@ import { headersOfFile, SECURITY_HEADERS } from './host/web/security.ts';
 import { staticFile } from './host/web/static-files.ts';
 import { openLab } from './lab/open.ts';
 import { LINK_SCHEME, linkAmong, pageOf } from './links.ts';
+import { SelfTest } from './self-test.ts';
 import { keepInTray } from './tray.ts';
 import {
   ICON,
@@ -64,6 +65,9 @@ if (process.argv.includes('--version')) {
   writeSync(1, `Ringmaster ${app.getVersion()}\n`);
   process.exit(0);
 }
+
+/** It has a folder of its own for all settings, and takes nothing from the user's desktop: no keychain, no shell, no links. */
+const selfTest = app.commandLine.hasSwitch('self-test') ? new SelfTest() : null;
 
 // Windows shows notifications only when this is the id of the installer's shortcut.
 if (process.platform === 'win32' && app.isPackaged) app.setAppUserModelId(APP_ID);
@@ -112,19 +116,21 @@ function report(outcome: 'opened' | 'open-already'): void {
 process.on('uncaughtExceptionMonitor', (error) => console.error(error));
 
 function failToStart(error: unknown): void {
+  if (selfTest !== null) return selfTest.fail(error);
   console.error(`Ringmaster could not start: ${messageOf(error)}`);
   if (reportFile === '') dialog.showErrorBox('Ringmaster could not start', messageOf(error));
   app.exit(1);
 }
 
-if (app.requestSingleInstanceLock()) start().catch(failToStart);
+if (selfTest !== null || app.requestSingleInstanceLock()) start().catch(failToStart);
 else {
   report('open-already');
   app.quit();
 }
 
 async function start(): Promise<void> {
-  const [ofShell] = await Promise.all([variablesOfShell(process.env, process.platform), app.whenReady()]);
+  const variables = selfTest === null ? variablesOfShell(process.env, process.platform) : {};
+  const [ofShell] = await Promise.all([variables, app.whenReady()]);
   Object.assign(process.env, ofShell);
   // The page may copy to the clipboard, and fill the screen with that of a guest. It needs no other permission.
   const isAllowed = (permission: string): boolean => ['clipboard-sanitized-write', 'fullscreen'].includes(permission);
@@ -140,21 +146,23 @@ async function start(): Promise<void> {
   });
 
   // `npm start` passes the directories of its lab and of the agent.
-  const labDirectory = app.commandLine.getSwitchValue('lab');
+  const labDirectory = selfTest === null ? app.commandLine.getSwitchValue('lab') : '';
   const agentDirectory = app.commandLine.getSwitchValue('agent') || join(dist, 'agent');
   const profile = app.getPath('userData');
-  const settings = app.commandLine.hasSwitch('user-data-dir') ? settingsIn(profile) : openSettingsFolder([profile]);
+  const hasOwnProfile = selfTest !== null || app.commandLine.hasSwitch('user-data-dir');
+  const settings = hasOwnProfile ? settingsIn(profile) : openSettingsFolder([profile]);
   const { settingsDirectory } = settings;
+  const packagedAgent = app.isPackaged ? join(process.resourcesPath, 'agent') : null;
   const host = new HostApp({
     ...settings,
     lab: labDirectory === '' ? null : await openLab(labDirectory),
-    bundleDirectory: app.isPackaged ? join(process.resourcesPath, 'agent') : agentDirectory,
+    bundleDirectory: packagedAgent ?? agentDirectory,
     fetchRuntime: app.isPackaged ? undefined : fetchByBuilder(),
     demoDirectory: join(dist, 'demo'),
     shell: 'electron',
-    keychain: systemKeychain(safeStorage, process.platform),
+    ...(selfTest === null && { keychain: systemKeychain(safeStorage, process.platform) }),
   });
-  if (app.commandLine.hasSwitch('demo') && labDirectory === '') await host.api.startDemo();
+  if (app.commandLine.hasSwitch('demo') && labDirectory === '' && selfTest === null) await host.api.startDemo();
   const window = new BrowserWindow({
     ...lastBounds(settingsDirectory),
     minWidth: 900,
@@ -182,7 +190,7 @@ async function start(): Promise<void> {
   const showAbout = (): void => goTo('about');
   Menu.setApplicationMenu(Menu.buildFromTemplate(menuOf(process.platform, { goTo, openManual, showAbout })));
   // An unpackaged start would register Electron itself.
-  if (app.isPackaged) app.setAsDefaultProtocolClient(LINK_SCHEME);
+  if (app.isPackaged && selfTest === null) app.setAsDefaultProtocolClient(LINK_SCHEME);
   app.on('second-instance', (_event, args) => {
     if (args.includes('--demo') && state().lab === null) void host.api.startDemo();
     const link = linkAmong(args);
@@ -206,6 +214,7 @@ async function start(): Promise<void> {
     });
   });
   report('opened');
+  await selfTest?.run(window, host, packagedAgent);
 }
 
 /** `npm start` names its Node and build/agent-bundle.ts, which cannot run inside Electron. */

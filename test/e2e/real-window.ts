@@ -10,31 +10,47 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { WebSocket } from 'ws';
-import { messageOf } from '../../agent/result.ts';
+import { byTestId, drivePage, hasElement, waitFor, type PageDriver } from '../../electron/page-driver.ts';
 import { artefacts, wantsPictures } from './app.ts';
 
 export const isRoot = process.getuid?.() === 0;
 /** The account `nobody`. */
-const NOBODY = 65534;
+export const NOBODY = 65534;
 
-export interface Desktop {
+interface Screen {
+  /** The titles of the windows on the display, dialogs included. */
+  readonly windows: () => string[];
+  /** Presses a key in the newest window whose whole title matches. */
+  readonly press: (title: RegExp, key: string) => void;
+}
+
+export interface Display extends Screen {
+  readonly number: number;
+  readonly close: () => void;
+}
+
+export interface Desktop extends Screen {
   /** The user's folder of settings, which outlives the app. */
   readonly config: string;
   /** Starts the app and resolves to its window. */
   readonly open: (...args: string[]) => Promise<AppWindow>;
   /** Starts the app once more beside the open one; resolves to the exit code. */
   readonly startAgain: (...args: string[]) => Promise<number | null>;
+  /** Starts the app, and collects what it prints. */
+  readonly launch: (...args: string[]) => Launched;
   /** What a start with these arguments prints, without a display. */
   readonly print: (...args: string[]) => string;
-  /** The titles of the windows on the display, dialogs included. */
-  readonly windows: () => string[];
-  /** Presses a key in the newest window whose whole title matches. */
-  readonly press: (title: RegExp, key: string) => void;
   /** Starts the desktop's panel for the windows that open afterwards, and resolves to the function that asks it. */
   readonly startPanel: () => Promise<AskPanel>;
   readonly close: () => void;
+}
+
+export interface Launched {
+  readonly child: ChildProcess;
+  /** Both outputs so far. */
+  readonly said: () => string;
+  readonly ended: Promise<number | null>;
 }
 
 /** `choose LABEL` chooses an item in the tray's menu, and `click` clicks the last notification (desktop-panel.py). */
@@ -58,18 +74,10 @@ export async function openDesktop(program: string, asRoot = false): Promise<Desk
   const account = isNobody ? { uid: NOBODY, gid: NOBODY } : {};
   const usual = ['--disable-gpu', ...(asRoot ? ['--no-sandbox'] : [])];
   const display = await startDisplay(account);
-  const env = { PATH: process.env['PATH'], HOME: home, XDG_CONFIG_HOME: config, LANG: 'C.UTF-8', ...display.env };
-  const start = (args: readonly string[]): ChildProcess =>
-    spawn(join(program, 'ringmaster'), [...usual, ...args], { ...account, env, cwd: home, stdio: 'inherit' });
-  const xdotool = (...args: string[]): string => {
-    try {
-      return execFileSync('xdotool', args, { env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] }).trim();
-    } catch {
-      // It fails when it finds no window.
-      return '';
-    }
-  };
-  const lines = (text: string): string[] => text.split('\n').filter((line) => line !== '');
+  const DISPLAY = `:${display.number}`;
+  const env = { PATH: process.env['PATH'], HOME: home, XDG_CONFIG_HOME: config, LANG: 'C.UTF-8', DISPLAY };
+  const start = (args: readonly string[], stdio: 'inherit' | 'pipe' = 'inherit'): ChildProcess =>
+    spawn(join(program, 'ringmaster'), [...usual, ...args], { ...account, env, cwd: home, stdio });
   const running: ChildProcess[] = [];
   let panel: ChildProcess | undefined;
   return {
@@ -78,7 +86,14 @@ export async function openDesktop(program: string, asRoot = false): Promise<Desk
       const port = await freePort();
       const child = start([`--remote-debugging-port=${port}`, ...args]);
       running.push(child);
-      return connect(child, port);
+      return { ...(await connectWindow(port)), kill: () => void child.kill('SIGKILL'), ended: ended(child) };
+    },
+    launch: (...args) => {
+      const child = start(args, 'pipe');
+      running.push(child);
+      let said = '';
+      for (const output of [child.stdout, child.stderr]) output?.on('data', (text) => (said += String(text)));
+      return { child, said: () => said, ended: new Promise((resolve) => child.once('close', resolve)) };
     },
     startAgain: (...args) => ended(start(args)),
     print: (...args) =>
@@ -89,13 +104,8 @@ export async function openDesktop(program: string, asRoot = false): Promise<Desk
         encoding: 'utf8',
         timeout: 60_000,
       }),
-    windows: () =>
-      lines(xdotool('search', '--onlyvisible', '--name', '.')).map((window) => xdotool('getwindowname', window)),
-    press: (title, key) => {
-      const window = lines(xdotool('search', '--onlyvisible', '--name', `^(${title.source})$`)).at(-1) ?? '';
-      xdotool('windowfocus', '--sync', window);
-      xdotool('key', key);
-    },
+    windows: display.windows,
+    press: display.press,
     startPanel: async () => {
       const script = readFileSync(join(import.meta.dirname, 'desktop-panel.py'), 'utf8');
       const child = spawn('dbus-run-session', ['--', '/usr/bin/python3', '-c', script], {
@@ -122,32 +132,55 @@ export async function openDesktop(program: string, asRoot = false): Promise<Desk
   };
 }
 
-/** A virtual display that nobody else uses. */
-async function startDisplay(account: object): Promise<{ env: { DISPLAY: string }; close: () => void }> {
-  const args = ['-displayfd', '3', '-screen', '0', '1440x900x24', '-nolisten', 'tcp'];
-  const server = spawn('Xvfb', args, { ...account, stdio: ['ignore', 'ignore', 'ignore', 'pipe'] });
+/** A virtual display that nobody else uses. `within`: a command that runs another one in the namespaces of a host. */
+export async function startDisplay(account: object, within: readonly string[] = []): Promise<Display> {
+  const inside = (program: string, ...args: string[]): [string, string[]] =>
+    within[0] === undefined ? [program, args] : [within[0], [...within.slice(1), program, ...args]];
+  // It listens on an abstract socket only, which belongs to its network. One in /tmp could replace that of another display.
+  const args = ['-displayfd', '3', '-screen', '0', '1440x900x24', '-nolisten', 'tcp', '-nolisten', 'unix'];
+  const server = spawn(...inside('Xvfb', ...args), { ...account, stdio: ['ignore', 'ignore', 'ignore', 'pipe'] });
   const number = await new Promise<string>((resolve, reject) => {
     server.once('error', reject);
     server.once('exit', (code) => reject(new Error(`Xvfb ended with ${code}`)));
     server.stdio[3]?.once('data', (text) => resolve(String(text).trim()));
   });
-  return { env: { DISPLAY: `:${number}` }, close: () => server.kill() };
+  const env = { PATH: process.env['PATH'], LANG: 'C.UTF-8', DISPLAY: `:${number}` };
+  const xdotool = (...words: string[]): string => {
+    try {
+      return execFileSync(...inside('xdotool', ...words), {
+        env,
+        encoding: 'utf8',
+        stdio: ['ignore', 'pipe', 'pipe'],
+      }).trim();
+    } catch {
+      // It fails when it finds no window.
+      return '';
+    }
+  };
+  const named = (pattern: string): string[] =>
+    xdotool('search', '--onlyvisible', '--name', pattern).split('\n').filter(Boolean);
+  return {
+    number: Number(number),
+    windows: () => named('.').map((window) => xdotool('getwindowname', window)),
+    press: (title, key) => {
+      xdotool('windowfocus', '--sync', named(`^(${title.source})$`).at(-1) ?? '');
+      xdotool('key', key);
+    },
+    close: () => server.kill(),
+  };
 }
 
-export interface AppWindow {
-  /** The value of an expression in the page; promises are awaited. */
-  readonly evaluate: <T>(expression: string) => Promise<T>;
-  /** Waits until the expression is true in the page, also across a reload. */
-  readonly until: (expression: string, timeoutMs: number) => Promise<void>;
-  /** Clicks the middle of an element with the mouse, as soon as it is there and enabled. */
-  readonly click: (selector: string, timeoutMs?: number) => Promise<void>;
-  readonly type: (text: string) => Promise<void>;
-  readonly press: (key: string, code: number, modifiers?: number) => Promise<void>;
+export interface WindowPage extends PageDriver {
+  /** Fills in and sends the dialog *Add a host*, from the page *Hosts*. */
+  readonly addHost: (host: { address: string; port: number; user: string; key: string; name: string }) => Promise<void>;
   /** Drops files or folders of this machine on the middle of the page. */
   readonly drop: (...paths: string[]) => Promise<void>;
   readonly screenshot: (name: string) => Promise<void>;
   /** The number of pages that the app has open. */
   readonly pages: () => Promise<number>;
+}
+
+export interface AppWindow extends WindowPage {
   /** Ends the app at once, as a crash does. */
   readonly kill: () => void;
   /** The exit code of the app. */
@@ -163,7 +196,8 @@ interface Target {
   readonly webSocketDebuggerUrl: string;
 }
 
-async function connect(child: ChildProcess, port: number): Promise<AppWindow> {
+/** `port` is that of --remote-debugging-port. */
+export async function connectWindow(port: number): Promise<WindowPage> {
   const targets = async (): Promise<Target[]> => {
     const answer = await fetch(`http://127.0.0.1:${port}/json/list`);
     return ((await answer.json()) as Target[]).filter(({ type, url }) => type === 'page' && url !== 'about:blank');
@@ -193,44 +227,19 @@ async function connect(child: ChildProcess, port: number): Promise<AppWindow> {
     if (result === undefined) throw new Error(`${method}: ${error?.message ?? 'no result'}`);
     return result;
   };
-  const evaluate = async <T>(expression: string): Promise<T> => {
-    const { result, exceptionDetails } = await send('Runtime.evaluate', {
-      expression,
-      awaitPromise: true,
-      returnByValue: true,
-    });
-    if (exceptionDetails !== undefined) {
-      throw new Error(`${expression}: ${exceptionDetails.exception?.description ?? exceptionDetails.text}`);
-    }
-    return result?.value as T;
-  };
-  const until = async (expression: string, timeoutMs: number): Promise<void> => {
-    await waitFor(() => evaluate<boolean>(expression), timeoutMs, expression);
-  };
+  const page = drivePage(send);
   return {
-    evaluate,
-    until,
-    click: async (selector, timeoutMs = 60_000) => {
-      const find = `document.querySelector(${JSON.stringify(selector)})`;
-      const middle = `(() => {
-        const element = ${find};
-        if (element === null || element.disabled) return null;
-        element.scrollIntoView({ block: 'nearest' });
-        const { x, y, width, height } = element.getBoundingClientRect();
-        const at = { x: x + width / 2, y: y + height / 2 };
-        const top = document.elementFromPoint(at.x, at.y);
-        return element.contains(top) || top?.contains(element) ? at : null;
-      })()`;
-      const at = await waitFor(() => evaluate<{ x: number; y: number } | null>(middle), timeoutMs, selector);
-      for (const type of ['mouseMoved', 'mousePressed', 'mouseReleased']) {
-        await send('Input.dispatchMouseEvent', { type, ...at, button: 'left', clickCount: 1 });
+    ...page,
+    addHost: async ({ address, port, user, key, name }) => {
+      await page.click(byTestId('add-host'));
+      await page.click('#add-host input');
+      // The fifth field is for jump hosts.
+      for (const [index, text] of [address, String(port), user, key, '', name].entries()) {
+        await page.evaluate(`document.querySelectorAll('#add-host input')[${index}].select()`);
+        await page.type(text);
       }
-    },
-    type: async (text) => void (await send('Input.insertText', { text })),
-    press: async (key, code, modifiers = 0) => {
-      for (const type of ['rawKeyDown', 'keyUp']) {
-        await send('Input.dispatchKeyEvent', { type, key, code: key, windowsVirtualKeyCode: code, modifiers });
-      }
+      await page.click('button[form="add-host"]');
+      await page.until(`${hasElement(byTestId(`host-${name}`))} && !(${hasElement('#add-host')})`, 60_000);
     },
     drop: async (...files) => {
       const data = { items: [], files, dragOperationsMask: 1 };
@@ -244,40 +253,19 @@ async function connect(child: ChildProcess, port: number): Promise<AppWindow> {
       writeFileSync(join(artefacts, `${name}.png`), Buffer.from(data ?? '', 'base64'));
     },
     pages: async () => (await targets()).length,
-    kill: () => void child.kill('SIGKILL'),
-    ended: ended(child),
   };
 }
 
 interface Answer {
   readonly id?: number;
-  readonly result?: {
-    readonly result?: { readonly value?: unknown };
-    readonly exceptionDetails?: { readonly text: string; readonly exception?: { readonly description?: string } };
-    readonly data?: string;
-  };
+  readonly result?: { readonly data?: string };
   readonly error?: { readonly message: string };
 }
 
 const ended = (child: ChildProcess): Promise<number | null> =>
   child.exitCode === null ? new Promise((resolve) => child.once('exit', resolve)) : Promise.resolve(child.exitCode);
 
-/** Repeats a question until the answer is neither false nor missing. Errors count as no answer: a page may be loading. */
-async function waitFor<T>(ask: () => Promise<T>, timeoutMs: number, what: string): Promise<NonNullable<T>> {
-  let failure = '';
-  for (const end = Date.now() + timeoutMs; Date.now() < end;) {
-    try {
-      const answer = await ask();
-      if (answer !== false && answer !== null && answer !== undefined) return answer;
-    } catch (error) {
-      failure = `: ${messageOf(error)}`;
-    }
-    await sleep(100);
-  }
-  throw new Error(`Not within ${timeoutMs / 1000} s: ${what}${failure}`);
-}
-
-async function freePort(): Promise<number> {
+export async function freePort(): Promise<number> {
   const server = createServer().listen(0, '127.0.0.1');
   await new Promise((resolve) => server.once('listening', resolve));
   const { port } = server.address() as AddressInfo;

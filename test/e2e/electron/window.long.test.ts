@@ -19,17 +19,15 @@ import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../../../agent/os/wait.ts';
 import type { AgentManifest } from '../../../build/agent-bundle.ts';
-import { ensurePackages } from '../../../build/fresh-machine.ts';
 import { versionOf } from '../../../build/project.ts';
-import { DESKTOP } from '../../../build/test-run/prepare.ts';
 import type { LabStatus } from '../../../electron/lab/lab.ts';
+import { hasElement } from '../../../electron/page-driver.ts';
 import { lab, project, runOnNode } from '../app.ts';
 import { buildPackagedApp, whyNoPackagedApp } from '../packaged-app.ts';
 import { isRoot, openDesktop } from '../real-window.ts';
 import type { AppWindow, AskPanel, Desktop } from '../real-window.ts';
 
-const missing = await ensurePackages('the window', DESKTOP);
-const skip = missing.length > 0 ? `not installed: ${missing.join(', ')}` : await whyNoPackagedApp();
+const skip = await whyNoPackagedApp();
 
 const folder = mkdtempSync(join(tmpdir(), 'ringmaster-packaged-'));
 process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
@@ -177,9 +175,32 @@ describe('the Electron window', { skip }, () => {
     assert.match(lab(labDirectory, 'exec', 'pve3', '--', 'cat', '/etc/corosync/corosync.conf'), /seen from the window/);
   });
 
-  test('asks before it closes while a node joins, and the node joins', async () => {
+  test('rolls another change back on every node', async () => {
+    const nodesWith = (text: string): string[] =>
+      ['pve1', 'pve2', 'pve3'].filter((name) =>
+        runOnNode(labDirectory, name, 'sh', '-c', 'cat "${RINGMASTER_ROOT:-}/etc/corosync/corosync.conf"').includes(
+          text,
+        ),
+      );
+    await window.click(id('edit-tab'));
+    await window.click(`${id('conf-editor')} .view-line`);
+    await window.press('End', 35, 2);
+    await window.type('# to be rolled back\n');
+    await window.click(id('apply'));
+    await window.click(id('apply-go'));
+    await window.until(hasElement(id('trial-keep')), 60_000);
+    assert.deepEqual(nodesWith('to be rolled back'), ['pve1', 'pve2', 'pve3']);
+    await window.click(id('trial-back'));
+    await until(() => nodesWith('to be rolled back').length === 0, 60_000, 500);
+    assert.deepEqual(nodesWith('to be rolled back'), []);
+    assert.deepEqual(nodesWith('seen from the window'), ['pve1', 'pve2', 'pve3']);
+    await window.until(`!(${hasElement(id('trial-back'))}) && /rolled back/.test(document.body.innerText)`, 60_000);
+    await window.screenshot('window-rolled-back');
+  });
+
+  test('a host that is dragged onto the ring joins, and the window asks before it closes meanwhile', async () => {
     await window.evaluate("void (location.hash = '#/topology')");
-    await window.click(`${id('host-spare1')} button`);
+    await window.drag(id('host-spare1'), id('ring'));
     await window.click(id('join-confirm'), 30_000);
     const before = desktop.windows().length;
     desktop.press(/.+ – Ringmaster/, 'ctrl+q');
