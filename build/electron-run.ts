@@ -26,7 +26,7 @@ export function runElectron(
   program: string,
   args: readonly string[],
   opensWithinMs = OPENS_WITHIN_MS,
-): { readonly child: ChildProcess; readonly ended: Promise<WindowEnd> } {
+): { readonly child: ChildProcess; readonly hasOpened: () => boolean; readonly ended: Promise<WindowEnd> } {
   const folder = mkdtempSync(join(tmpdir(), 'ringmaster-start-'));
   const file = join(folder, 'report');
   const report = (): string => readFileOrNull(file)?.toString() ?? '';
@@ -62,7 +62,7 @@ export function runElectron(
     clearInterval(limit);
     rmSync(folder, { recursive: true, force: true });
   });
-  return { child, ended };
+  return { child, hasOpened: () => report() !== '', ended };
 }
 
 /** Knows the messages of Chromium (setuid_sandbox_host.cc, zygote_host_impl_linux.cc, ozone_platform_x11.cc) and of glibc's loader. */
