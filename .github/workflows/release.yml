@@ -1,5 +1,5 @@
 # Builds the packages for Linux, macOS and Windows from a tag such as v0.1.0, and attaches them to a draft of a release.
-# agent/manual/installing.md names the secrets with which it signs.
+# build/README.md names the secrets with which it signs.
 name: release
 
 on:
@@ -46,24 +46,9 @@ jobs:
       - name: Compare the servers' Node with the signed archives
         run: node build/runtime.cjs build/verify-node.ts dist/agent "$RUNNER_TEMP/node" "$RUNNER_TEMP/node/pubring.kbx"
 
-  # A landing runs a choice of the long tests. A release runs all, as root on the Debian for which they are written.
+  # For a tag, that workflow also runs all long tests.
   test:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 300
-    container:
-      image: node:24-bookworm
-      # The tests make namespaces, mounts and containers.
-      options: --privileged --init
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          persist-credentials: false
-          # The tests of upgrades build earlier releases from the history.
-          fetch-depth: 0
-      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: npm ci
-      - run: npm test
-      - run: npm run test:long
+    uses: ./.github/workflows/test.yml
 
   build:
     needs: verify
@@ -101,9 +86,11 @@ jobs:
         env:
           WIN_CSC_LINK: ${{ secrets.WINDOWS_CERTIFICATE }}
           WIN_CSC_KEY_PASSWORD: ${{ secrets.WINDOWS_CERTIFICATE_PASSWORD }}
+      - name: Install each package, and run its self-test
+        run: .github/self-test.sh
       - uses: actions/upload-artifact@v4
         with:
-          name: ${{ runner.os }}
+          name: packages-${{ runner.os }}
           if-no-files-found: error
           compression-level: 0
           path: |
@@ -122,6 +109,7 @@ jobs:
     steps:
       - uses: actions/download-artifact@v5
         with:
+          pattern: packages-*
           path: packages
           merge-multiple: true
       - name: Draft the release

@@ -1,4 +1,4 @@
-/** What a release is made with: the workflow, the settings of electron-builder, the check of Node, and a checkout with CRLF. */
+/** What a release is made with: the workflows, the settings of electron-builder, the check of Node, and a checkout with CRLF. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -39,16 +39,20 @@ const missing = await ensurePackages('the check of signatures', [
   { command: 'gpgv', debianPackage: 'gpgv' },
 ]);
 
-test('actionlint accepts the workflow and its scripts', { skip: noMicromamba }, () => {
+test('actionlint accepts the workflows, and shellcheck their scripts', { skip: noMicromamba }, () => {
   const tools = join(project, 'dist', 'cache', 'actionlint');
   if (!existsSync(join(tools, 'bin', 'actionlint')))
     execFileSync('micromamba', ['create', '-q', '-y', '-p', tools, '-c', 'conda-forge', 'actionlint', 'shellcheck']);
-  const args = ['-shellcheck', join(tools, 'bin', 'shellcheck'), '.github/workflows/release.yml'];
-  const { status, stdout, stderr } = spawnSync(join(tools, 'bin', 'actionlint'), args, {
-    cwd: project,
-    encoding: 'utf8',
-  });
-  assert.equal(status, 0, stdout + stderr);
+  const shellcheck = join(tools, 'bin', 'shellcheck');
+  const workflows = globSync('.github/workflows/*.yml', { cwd: project });
+  assert.equal(workflows.length, 2);
+  for (const [program, args] of [
+    [join(tools, 'bin', 'actionlint'), ['-shellcheck', shellcheck, ...workflows]],
+    [shellcheck, ['.github/self-test.sh']],
+  ] as const) {
+    const { status, stdout, stderr } = spawnSync(program, args, { cwd: project, encoding: 'utf8' });
+    assert.equal(status, 0, stdout + stderr);
+  }
 });
 
 test('electron-builder reads and accepts the settings of every package', async () => {

@@ -1,0 +1,115 @@
+# Every push and pull request runs `npm test` and the self-test of the built package, on Linux, macOS and Windows. All long tests
+# run weekly, on demand, and for a release.
+name: test
+
+on:
+  push:
+    branches: ['**']
+  pull_request:
+  schedule:
+    - cron: '17 2 * * 6'
+  workflow_dispatch:
+  workflow_call:
+
+permissions:
+  contents: read
+
+# A newer commit of a pull request ends the run of the older one.
+concurrency:
+  group: test-${{ github.event.pull_request.number || github.run_id }}
+  cancel-in-progress: true
+
+defaults:
+  run:
+    shell: bash
+
+jobs:
+  # The tests of nodes run as root on the Debian for which they are written.
+  linux:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    container:
+      image: node:24-bookworm
+      # The tests make namespaces, mounts and containers.
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+          # The tests of upgrades build earlier releases from the history.
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: npm ci
+      - run: npm run check
+      - run: npm test
+        if: ${{ !cancelled() }}
+
+  others:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-15, windows-2025]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+          fetch-depth: 0
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - run: npm ci
+      - run: npm test
+
+  package:
+    # A release tests the packages that it has signed.
+    if: github.ref_type != 'tag'
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { os: ubuntu-24.04, packages: deb appimage }
+          - { os: macos-15, packages: dmg }
+          - { os: windows-2025, packages: nsis }
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - run: npm ci
+      - run: npm run dist -- ${{ matrix.packages }}
+      - run: .github/self-test.sh
+
+  long:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag'
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: [unit, sim, node, hosts, e2e]
+    runs-on: ubuntu-24.04
+    # GitHub ends a job after six hours. The files of the suite node add up to about four, and several run at once.
+    timeout-minutes: 350
+    container:
+      image: node:24-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      # A test of the suite unit installs actionlint with it.
+      - uses: mamba-org/setup-micromamba@v2
+        if: matrix.suite == 'unit'
+      - run: npm ci
+      - run: npm run test:long -- ${{ matrix.suite }}
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: output-${{ matrix.suite }}
+          path: artefacts
