@@ -60,7 +60,8 @@ export function drivePage(send: SendCommand): PageDriver {
   const restingPlace = (selector: string, timeoutMs = APPEARS_WITHIN_MS): Promise<Point> => {
     let last: Point | null = null;
     const look = async (): Promise<Point | null> => {
-      const [before, now] = [last, await evaluate<Point | null>(middleOf(selector))];
+      const before = last;
+      const now = await evaluate<Point | null>(middleOf(selector));
       last = now;
       return before?.x === now?.x && before?.y === now?.y ? now : null;
     };

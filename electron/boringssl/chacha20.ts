@@ -33,7 +33,8 @@ export class ChaCha20 {
   }
 
   #nextBlock(): void {
-    const [state, mixed] = [this.#state, this.#mixed];
+    const state = this.#state;
+    const mixed = this.#mixed;
     mixed.set(state);
     for (let round = 0; round < 10; round++) {
       for (let i = 0; i < 4; i++) quarterRound(mixed, i, 4 + i, 8 + i, 12 + i);

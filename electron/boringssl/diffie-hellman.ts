@@ -14,7 +14,8 @@ interface KeyExchange {
 }
 
 /** DH_GRP_MIN and DH_GRP_MAX in OpenSSH's dh.h. */
-const [LEAST_BITS, MOST_BITS] = [2048, 8192];
+const LEAST_BITS = 2048;
+const MOST_BITS = 8192;
 /** Twice the strength of the strongest cipher (RFC 4419, 6.2). */
 const EXPONENT_BYTES = 64;
 
@@ -59,7 +60,8 @@ function exchange(prime: bigint, generator: bigint): KeyExchange {
 
 /** Montgomery's ladder: each bit of the exponent costs the same two multiplications. */
 function power(base: bigint, exponent: bigint, modulus: bigint): bigint {
-  let [low, high] = [1n, base];
+  let low = 1n;
+  let high = base;
   for (const bit of exponent.toString(2)) {
     const product = (low * high) % modulus;
     [low, high] = bit === '1' ? [product, (high * high) % modulus] : [(low * low) % modulus, product];

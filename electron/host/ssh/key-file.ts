@@ -45,7 +45,8 @@ function forSsh2(key: KeyObject): ParsedKey | Error {
 /** The only form in which ssh2 reads such a key (PROTOCOL.key of OpenSSH). */
 function ed25519OfOpenSsh(key: KeyObject): string {
   const { d = '', x = '' } = key.export({ format: 'jwk' });
-  const [seed, point] = [Buffer.from(d, 'base64url'), Buffer.from(x, 'base64url')];
+  const seed = Buffer.from(d, 'base64url');
+  const point = Buffer.from(x, 'base64url');
   const publicKey = Buffer.concat(['ssh-ed25519', point].map(asField));
   // Two equal check numbers, the keys, and an empty comment.
   const secret = Buffer.concat([Buffer.alloc(8), publicKey, ...[Buffer.concat([seed, point]), ''].map(asField)]);

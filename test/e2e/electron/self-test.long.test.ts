@@ -20,8 +20,12 @@ describe('the self-test', { skip: await whyNoPackagedApp() }, () => {
   afterEach(() => desktop.close());
   after(() => rmSync(folder, { recursive: true, force: true }));
 
-  const reaches = async (run: Launched, step: string): Promise<void> =>
-    assert.ok(await until(() => run.said().includes(`ok  ${step}\n`), 120_000), run.said());
+  /** The self-test has its own time limits, and ends when one is over. */
+  async function reaches({ child, said }: Launched, step: string): Promise<void> {
+    const isThere = (): boolean => said().includes(`ok  ${step}\n`);
+    await until(() => isThere() || child.exitCode !== null || child.signalCode !== null, 20 * 60_000, 100);
+    assert.ok(isThere(), said());
+  }
 
   async function fails(run: Launched, reason: RegExp): Promise<void> {
     const code = await run.ended;

@@ -113,7 +113,8 @@ describe('the Debian package of the app', { skip: whyNoHosts() || (await whyNoPa
     assert.ok(page, 'no process shows a page');
     const walls = async (pid: string): Promise<string[]> =>
       (await host.run(`cd /proc/${pid}; grep Seccomp_filters status; readlink ns/pid ns/net`)).trim().split('\n');
-    const [outside, inside] = [await walls(main), await walls(page)];
+    const outside = await walls(main);
+    const inside = await walls(page);
     assert.equal(inside.length, 3);
     for (const wall of inside) assert.ok(!outside.includes(wall), wall);
   }

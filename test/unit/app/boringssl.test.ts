@@ -13,7 +13,8 @@ test('ChaCha20 encrypts as OpenSSL does, however the text is cut', () => {
   fc.assert(
     fc.property(bytes(32), fc.nat(1), bytes(12), fc.array(bytes(0, 300)), (key, counter, nonce, pieces) => {
       const iv = Buffer.concat([Buffer.from([counter, 0, 0, 0]), nonce]);
-      const [ours, theirs] = [new ChaCha20(key, iv), createCipheriv('chacha20', key, iv)];
+      const ours = new ChaCha20(key, iv);
+      const theirs = createCipheriv('chacha20', key, iv);
       for (const piece of pieces) assert.deepEqual(ours.update(piece), theirs.update(piece));
     }),
     { seed: 8439, numRuns: 50 },
@@ -26,7 +27,8 @@ test('the groups have the primes of OpenSSL', () => {
 });
 
 test('a key exchange with OpenSSL gives both sides one secret, and each exchange has a new key', () => {
-  const [ours, theirs] = [createDiffieHellmanGroup('modp14'), getDiffieHellman('modp14')];
+  const ours = createDiffieHellmanGroup('modp14');
+  const theirs = getDiffieHellman('modp14');
   const theirKey = theirs.generateKeys();
   const numberOf = (secret: Buffer): bigint => BigInt(`0x${secret.toString('hex')}`);
   assert.equal(numberOf(ours.computeSecret(theirKey)), numberOf(theirs.computeSecret(ours.generateKeys())));

@@ -6,7 +6,8 @@ import { parseKeyFile } from '../../../electron/host/ssh/key-file.ts';
 
 const reasonOf = (text: string | Buffer, passphrase: string | null = null): string => {
   const parsed = parseKeyFile(Buffer.from(text), passphrase);
-  return parsed instanceof Error ? parsed.message : assert.fail('the key was read');
+  assert.ok(parsed instanceof Error, 'the key was read');
+  return parsed.message;
 };
 
 for (const [name, hash, { privateKey, publicKey }] of [
