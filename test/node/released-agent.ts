@@ -6,7 +6,15 @@ import { join } from 'node:path';
 import { must } from '../../electron/lab/run.ts';
 import { madeOnce } from './made-once.ts';
 
-const FIRST_RELEASE = '8b31de84c469612c2d7bae63ada6e74e6402716d';
+/** The commits of all releases, oldest first. Add each new release at the end. */
+export const RELEASES = [
+  '8b31de84c469612c2d7bae63ada6e74e6402716d',
+  '4ab355c8803fa6d205d98a86f464510b2f40736c',
+  '38f581743dbb9ed1f50704f6666277000fb0aa67',
+  '527a71db3dcfca95d7f6932b00aa43c740d6d1ca',
+  '655565af5b3d429b3d3da2392d10b4b83524e3b6',
+] as const;
+export const [FIRST_RELEASE] = RELEASES;
 const project = join(import.meta.dirname, '../..');
 
 /** The reason to skip the tests when the release cannot be built here; false when it can. */
@@ -16,7 +24,7 @@ export const whyNoRelease =
     : `the history of this repository is shallow or missing: it lacks the first release, ${FIRST_RELEASE.slice(0, 7)}`;
 
 /** Resolves to a folder like dist/agent. */
-export const releasedAgent = (commit = FIRST_RELEASE): Promise<string> =>
+export const releasedAgent = (commit: string): Promise<string> =>
   madeOnce(`released-agent-${commit}`, async (folder) => {
     const sources = mkdtempSync(join(tmpdir(), 'ringmaster-release-'));
     try {

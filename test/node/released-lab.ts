@@ -1,19 +1,25 @@
-/** A lab of three nodes with the agent of the first release, which tests upgrade to the present agent. */
+/** A lab of three nodes with the agent of a release, which tests upgrade to the present agent. */
 import assert from 'node:assert/strict';
 import { buildAgentBundle } from '../../build/agent-bundle.ts';
 import type { LabStatus } from '../../electron/lab/lab.ts';
 import { installAgent } from './install-agent.ts';
 import { LabNodes } from './lab-nodes.ts';
-import { releasedAgent } from './released-agent.ts';
+import { FIRST_RELEASE, releasedAgent } from './released-agent.ts';
 
 export class ReleasedLab extends LabNodes {
   /** The present dist/agent. */
   bundle = '';
+  readonly #release: string;
   #status: LabStatus | null = null;
+
+  constructor(release: string = FIRST_RELEASE) {
+    super();
+    this.#release = release;
+  }
 
   async up(engine: 'totem' | 'corosync', size = { nodes: 3, free: 0 }): Promise<void> {
     this.bundle = await buildAgentBundle([process.arch === 'arm64' ? 'arm64' : 'x64']);
-    this.#status = await this.formed({ ...size, engine, bundle: await releasedAgent() });
+    this.#status = await this.formed({ ...size, engine, bundle: await releasedAgent(this.#release) });
   }
 
   get nodes(): LabStatus {

@@ -1,58 +1,33 @@
-/** Tests `pvecm upgrade` on a cluster whose other nodes have the first release. */
+/** Tests `pvecm upgrade` from each release. A landing takes the last release, and one of the older ones by turns. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import type { EndedApply } from '../../../agent/rpc/api.ts';
+import { inTurn } from '../../turns.ts';
 import { brokenAgent, otherAgent } from './broken-agent.ts';
 import { until, whyNoLab } from '../lab-nodes.ts';
-import { whyNoRelease } from '../released-agent.ts';
+import { RELEASES, whyNoRelease } from '../released-agent.ts';
 import { ReleasedLab } from '../released-lab.ts';
 import { NODES, Writers } from './upgrade-writers.ts';
 
-describe('"pvecm upgrade"', { skip: whyNoLab || whyNoRelease }, () => {
-  const lab = new ReleasedLab();
+/** Rolling runs came with the fifth release. */
+const WITHOUT_ROLLING: readonly string[] = RELEASES.slice(0, 4);
+
+/** The ways in which an upgrade fails depend on the present agent alone, so one cluster is enough for them. */
+function failureTests(lab: ReleasedLab, writers: () => Writers): void {
   const folder = mkdtempSync(join(tmpdir(), 'ringmaster-upgrade-'));
-  let writers: Writers;
   const isGuarded = (node: string): boolean => lab.on(node, 'test -e /run/ringmaster/upgrade-guard').code === 0;
-
-  before(async () => {
-    await lab.up('totem');
-    await lab.upgrade('pve1');
-    await until('pve1 is back', 60_000, () => lab.quorate('pve1', 3));
-  });
-  after(() => {
-    lab.remove();
-    rmSync(folder, { recursive: true, force: true });
-  });
-
-  test('a rolling reboot does not begin while a node has the older agent', () => {
-    const { code, out } = lab.on('pve1', 'pvecm rolling reboot');
-    assert.match(out, /The agent of pve2 is older, and cannot take part[^]*Nothing was changed/);
-    assert.equal(code, 1);
-  });
-
-  test('gives the other nodes the agent of this one while all of them write', async (context) => {
-    writers = new Writers(lab);
-    await writers.goOn(20_000);
-    const { code, out, err } = await lab.begin('pve1', 'pvecm upgrade').ended;
-    assert.equal(code, 0, out + err);
-    assert.match(out, /^pve2, pve3 now have agent /);
-    assert.equal(new Set(NODES.map((node) => lab.versionOn(node))).size, 1);
-    for (const line of writers.check(0, ['pve2', 'pve3'])) context.diagnostic(line);
-  });
-
-  test('changes nothing when every node has it', () => {
-    assert.match(lab.run('pve1', 'pvecm upgrade'), /^Every node has agent /);
-  });
+  after(() => rmSync(folder, { recursive: true, force: true }));
 
   test('an agent that is replaced hands the mount over: programs wait, and none fails', async (context) => {
     const beganMs = Date.now();
     await lab.upgrade('pve1', brokenAgent(lab.bundle, folder, 'pve2'));
     await until('pve1 is back', 60_000, () => lab.quorate('pve1', 3));
-    await writers.goOn(60_000);
-    for (const line of writers.check(beganMs, ['pve1'])) context.diagnostic(line);
-    await writers.end();
+    await writers().goOn(60_000);
+    for (const line of writers().check(beganMs, ['pve1'])) context.diagnostic(line);
+    await writers().end();
   });
 
   test('gives a node its former agent again when the new one does not work there, and goes no further', async () => {
@@ -82,4 +57,61 @@ describe('"pvecm upgrade"', { skip: whyNoLab || whyNoRelease }, () => {
     assert.match(events ?? '', /did not return to service with agent 0\.1\.0-broken: it takes its former agent/);
     assert.match(tasks ?? '', /Install agent .* in place of 0\.1\.0-broken/);
   });
-});
+}
+
+function upgradeTests(release: string): void {
+  const lab = new ReleasedLab(release);
+  let writers: Writers;
+
+  before(async () => {
+    await lab.up('totem');
+    lab.run('pve2', 'echo first > /etc/pve/kept.cfg && echo second > /etc/pve/kept.cfg');
+    lab.run(
+      'pve2',
+      `sed 's/^\\( *\\)version: 2$/&\\n\\1token: 2500/; s/config_version: .*/config_version: 20/' /etc/pve/corosync.conf > /root/new.conf && pvecm conf apply /root/new.conf --yes`,
+    );
+    await lab.upgrade('pve1');
+    await until('pve1 is back', 60_000, () => lab.quorate('pve1', 3));
+  });
+  after(() => lab.remove());
+
+  if (WITHOUT_ROLLING.includes(release))
+    test('a rolling reboot does not begin while a node has the older agent', () => {
+      const { code, out } = lab.on('pve1', 'pvecm rolling reboot');
+      assert.match(out, /The agent of pve2 is older, and cannot take part[^]*Nothing was changed/);
+      assert.equal(code, 1);
+    });
+
+  test('gives the other nodes the agent of this one while all of them write', async (context) => {
+    writers = new Writers(lab);
+    await writers.goOn(20_000);
+    const { code, out, err } = await lab.begin('pve1', 'pvecm upgrade').ended;
+    assert.equal(code, 0, out + err);
+    assert.match(out, /^pve2, pve3 now have agent /);
+    assert.equal(new Set(NODES.map((node) => lab.versionOn(node))).size, 1);
+    for (const line of writers.check(0, ['pve2', 'pve3'])) context.diagnostic(line);
+  });
+
+  test('keeps the files, their history and the apply that the release has stored', () => {
+    for (const node of NODES) assert.equal(lab.run(node, 'cat /etc/pve/kept.cfg'), 'second\n');
+    const versions = lab.run('pve2', 'pvecm history kept.cfg').match(/^[\da-f]{10}\b/gm) ?? [];
+    assert.ok(
+      versions.some((id) => lab.run('pve2', `pvecm history --show ${id}`) === 'first\n'),
+      versions.join(),
+    );
+    const { ended } = JSON.parse(lab.run('pve2', 'pvecm conf history --json')) as { ended: EndedApply[] };
+    assert.equal(ended.find(({ after: text }) => text.includes('token: 2500'))?.outcome, 'confirmed');
+  });
+
+  test('changes nothing when every node has it', () => {
+    assert.match(lab.run('pve1', 'pvecm upgrade'), /^Every node has agent /);
+  });
+
+  if (release === RELEASES.at(-1)) failureTests(lab, () => writers);
+  else test('everything that was written is on all nodes', () => writers.end());
+}
+
+for (const release of inTurn('releases', RELEASES.toReversed(), 1))
+  describe(`"pvecm upgrade" from ${release.slice(0, 8)}`, { skip: whyNoLab || whyNoRelease }, () =>
+    upgradeTests(release),
+  );
