@@ -37,6 +37,7 @@ export const byTestId = (id: string): string => `[data-testid="${id}"]`;
 export const hasElement = (selector: string): string => `document.querySelector(${JSON.stringify(selector)}) !== null`;
 
 /** An expression for the middle of an element; null while the mouse cannot reach it. */
+// shellcheck skip: This is JavaScript for the page.
 const middleOf = (selector: string): string => `(() => {
   const element = document.querySelector(${JSON.stringify(selector)});
   if (element === null || element.disabled || element.ariaBusy === 'true') return null;

@@ -6,6 +6,7 @@ import { wholeOutput, type Gate } from './gate.ts';
 const FILE = 'file=$RINGMASTER_ROOT/run/ringmaster-rolling/refresh';
 
 /** Refreshes the lists, and keeps its output for the gate. It prints nothing when it cannot keep that. */
+// shellcheck allow SC2174: The folders above are made first, and -p only allows that this one exists.
 export const KEPT_REFRESH = `${FILE}
 mkdir -p "\${file%/*/*}" && mkdir -p -m 700 "\${file%/*}" && : > "$file" || exit
 (
