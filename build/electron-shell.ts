@@ -26,7 +26,7 @@ const cryptoOfSsh2: Plugin = {
   setup: (bundler) =>
     bundler.onResolve({ filter: /^(node:)?crypto$/ }, ({ importer }) =>
       /[\\/]node_modules[\\/]ssh2[\\/]/.test(importer)
-        ? { path: join(project, 'electron', 'boringssl', 'crypto.ts') }
+        ? { path: join(project, 'electron', 'ssh-crypto.ts') }
         : undefined,
     ),
 };

@@ -3,7 +3,7 @@ import { until } from '../agent/os/wait.ts';
 import { messageOf } from '../agent/result.ts';
 
 /** Sends a command of the protocol, and resolves to its result. */
-export type SendCommand = (method: string, params?: object) => Promise<unknown>;
+type SendCommand = (method: string, params?: object) => Promise<unknown>;
 
 export interface PageDriver {
   /** The value of an expression in the page; promises are awaited. */
@@ -108,6 +108,7 @@ export async function waitFor<T>(ask: () => Promise<T>, timeoutMs: number, what:
   const look = async (): Promise<boolean> => {
     try {
       const answer = await ask();
+      failure = '';
       if (answer !== false && answer !== null && answer !== undefined) found = answer;
     } catch (error) {
       failure = `: ${messageOf(error)}`;

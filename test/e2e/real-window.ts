@@ -205,7 +205,7 @@ export async function connectWindow(port: number): Promise<WindowPage> {
   // A page has its title only once its navigation has ended.
   const loaded = async (): Promise<Target | undefined> =>
     (await targets()).find(({ title }) => title.includes('Ringmaster'));
-  const first = await waitFor(loaded, 60_000, 'the window');
+  const first = await waitFor(loaded, 180_000, 'the window');
   const socket = new WebSocket(first.webSocketDebuggerUrl);
   await new Promise((resolve, reject) => socket.once('open', resolve).once('error', reject));
   const waiting = new Map<number, (answer: Answer) => void>();

@@ -1,7 +1,7 @@
 /** Logs in to an SSH server, directly or through others, after verifying its host key. */
 import type { Duplex } from 'node:stream';
 import ssh2 from 'ssh2';
-import type { Client, ClientChannel, ConnectConfig, NextAuthHandler, VerifyCallback } from 'ssh2';
+import type { Client, ClientChannel, ConnectConfig, KexAlgorithm, NextAuthHandler, VerifyCallback } from 'ssh2';
 import { quote } from '../../../agent/shell-word.ts';
 import { messageOf, err, ok, type Result } from '../../../agent/result.ts';
 import { type Attendant, Authentication } from './authentication.ts';
@@ -259,7 +259,7 @@ function logIn(
       void verifyKey(key).then(done, () => done(false));
     },
     authHandler: authHandler as NonNullable<ConnectConfig['authHandler']>,
-    algorithms: { serverHostKey: hostKeyOrder(typesOnRecord(target, options)) },
+    algorithms: { kex: KEY_EXCHANGES, serverHostKey: hostKeyOrder(typesOnRecord(target, options)) },
     ...(through === null ? {} : { sock: through }),
     ...(target.bindAddress === null ? {} : { localAddress: target.bindAddress }),
     forceIPv4: target.family === 4,
@@ -314,6 +314,24 @@ function logIn(
     }
   });
 }
+
+/**
+ * Those of ssh2, with the small prime before the large ones. Electron tests the prime at every login, and the app stands still
+ * meanwhile: 1 s for 2048 bits, 6 s for 4096, and 54 s for 8192, which a group exchange may get.
+ */
+export const KEY_EXCHANGES: KexAlgorithm[] = [
+  'curve25519-sha256@libssh.org',
+  'curve25519-sha256',
+  'ecdh-sha2-nistp256',
+  'ecdh-sha2-nistp384',
+  'ecdh-sha2-nistp521',
+  'diffie-hellman-group14-sha256',
+  'diffie-hellman-group15-sha512',
+  'diffie-hellman-group16-sha512',
+  'diffie-hellman-group-exchange-sha256',
+  'diffie-hellman-group17-sha512',
+  'diffie-hellman-group18-sha512',
+];
 
 /** Recorded key types first. Otherwise a server with several keys may present one without a record. */
 export function hostKeyOrder(

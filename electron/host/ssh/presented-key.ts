@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream';
 import ssh2 from 'ssh2';
 import { withinOr } from '../../../agent/os/wait.ts';
 import { err, ok, type Result } from '../../../agent/result.ts';
-import { type ConnectOptions, hostKeyOrder, routeTo, settingsOf } from './log-in.ts';
+import { type ConnectOptions, hostKeyOrder, KEY_EXCHANGES, routeTo, settingsOf } from './log-in.ts';
 import { closedConnection, describeError, nobodyThere } from './login-failures.ts';
 import type { ResolvedTarget, SshTarget } from './target.ts';
 
@@ -49,7 +49,7 @@ const exchangeKeys = (
       port: target.port,
       username: target.user,
       readyTimeout: 0,
-      algorithms: { serverHostKey: hostKeyOrder(types) },
+      algorithms: { kex: KEY_EXCHANGES, serverHostKey: hostKeyOrder(types) },
       hostVerifier: (key: Buffer) => {
         resolve(ok(key));
         return false;

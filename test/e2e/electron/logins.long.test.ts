@@ -84,12 +84,10 @@ const LOGINS: readonly [string, Login][] = [
     server: 'Ciphers aes256-ctr',
   }),
   ...only('KexAlgorithms', ['curve25519-sha256', 'ecdh-sha2-nistp256', 'ecdh-sha2-nistp384', 'ecdh-sha2-nistp521']),
-  ...only(
-    'KexAlgorithms',
-    ['group14-sha256', 'group16-sha512', 'group18-sha512', 'group-exchange-sha256'].map(
-      (one) => `diffie-hellman-${one}`,
-    ),
-  ),
+  // The app must choose the last one: the others would hold it for a minute.
+  ...only('KexAlgorithms', [
+    'diffie-hellman-group-exchange-sha256,diffie-hellman-group18-sha512,diffie-hellman-group14-sha256',
+  ]),
 ];
 
 /** The servers run this in place of the app's commands, which would read this machine. The app quotes it without the spaces. */

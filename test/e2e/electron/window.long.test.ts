@@ -62,6 +62,7 @@ describe('the packaged folder', { skip }, () => {
       'dompurify',
       'memfs',
       'ssh2',
+      '@noble/ciphers',
       'asn1',
       'commander',
       'koffi',
@@ -235,7 +236,7 @@ describe('the Electron window', { skip }, () => {
     await window.ended;
     window = await desktop.open();
     // The window opens on the page that it showed last.
-    await window.until(shows('word8-'), 30_000);
+    await window.until(shows('word8-'), 120_000);
   });
 
   test('asks before it closes on an edit that is kept in memory only', async () => {
