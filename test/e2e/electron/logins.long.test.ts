@@ -84,7 +84,7 @@ const LOGINS: readonly [string, Login][] = [
     server: 'Ciphers aes256-ctr',
   }),
   ...only('KexAlgorithms', ['curve25519-sha256', 'ecdh-sha2-nistp256', 'ecdh-sha2-nistp384', 'ecdh-sha2-nistp521']),
-  // The app must choose the last one: the others would hold it for a minute.
+  // The app must choose the last one: the others would hold it for two minutes.
   ...only('KexAlgorithms', [
     'diffie-hellman-group-exchange-sha256,diffie-hellman-group18-sha512,diffie-hellman-group14-sha256',
   ]),
@@ -144,7 +144,8 @@ describe('a login from the window', { skip: await whyNoPackagedApp() }, () => {
   async function shows(card: string, words: RegExp): Promise<void> {
     const text = (): Promise<string> => window.evaluate(`document.querySelector('${card}')?.innerText ?? ''`);
     let last = '';
-    await until(async () => words.test((last = await text())), 60_000, 100);
+    // The window gives no answer while the app tests a prime or unlocks a key.
+    await until(async () => words.test((last = await text().catch(() => last))), 120_000, 100);
     assert.match(last, words);
   }
 
