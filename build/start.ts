@@ -9,12 +9,9 @@ import { parseArgs } from 'node:util';
 import { BUNDLED } from '../agent/conf/engines.ts';
 import { until } from '../agent/os/wait.ts';
 import { messageOf } from '../agent/result.ts';
-import { HostApp } from '../electron/host/app.ts';
-import { openSettingsFolder } from '../electron/host/settings-folder.ts';
-import { serveBrowser } from '../electron/host/web/server.ts';
+import type { Snapshot } from '../electron/host/api.ts';
 import { onUsualPort } from '../electron/host/web/usual-port.ts';
 import { GUEST_PROGRAMS, HA_PROGRAMS, NAMESPACE_COMMANDS } from '../electron/lab/namespace/requirements.ts';
-import { bringUp, openLab, takeDown } from '../electron/lab/open.ts';
 import { defaultDirectory, NewerLab } from '../electron/lab/state.ts';
 import { agentDirectory, buildAgentBundle } from './agent-bundle.ts';
 import { ARCHES } from './agent-runtime.ts';
@@ -25,6 +22,7 @@ import { ensurePackages } from './fresh-machine.ts';
 import { openInBrowser } from './open-browser.ts';
 import { buildPage } from './page.ts';
 import { isCheckout, project, versionOf } from './project.ts';
+import { StartProgress } from './start-progress.ts';
 
 const USAGE = `usage: npm start -- [--demo | --no-lab | --lab] [--browser] [--no-open] [--rootless] [--guests] [--keep-lab] [--dir DIRECTORY]
 
@@ -39,9 +37,7 @@ const USAGE = `usage: npm start -- [--demo | --no-lab | --lab] [--browser] [--no
   --version   print the version
 `;
 
-const begun = performance.now();
-const seconds = (): string => `${((performance.now() - begun) / 1000).toFixed(1).padStart(5)} s`;
-const say = (line: string): void => console.log(`${seconds()}  ${line}`);
+const { during, say } = new StartProgress();
 
 function options() {
   try {
@@ -76,6 +72,10 @@ function options() {
 }
 
 const asked = options();
+// On a busy machine the first load of these takes long, and a static import would come before the first line.
+const [{ openSettingsFolder }, { bringUp, openLab, takeDown }] = await during('loading its program', () =>
+  Promise.all([import('../electron/host/settings-folder.ts'), import('../electron/lab/open.ts')]),
+);
 const guests = asked.guests ?? false;
 const directory = asked.dir ?? defaultDirectory();
 const settings = openSettingsFolder();
@@ -111,12 +111,13 @@ async function main(): Promise<number> {
   if (withDemo) say('The app opens on the demo: simulated nodes that run inside it.');
   else if (!withLab) say('The app opens without a lab, now and at later starts. "npm start -- --lab" brings it back.');
   else if (asked.rootless !== true && process.getuid?.() === 0) {
-    const missing = await ensurePackages('the lab', [...NAMESPACE_COMMANDS, ...(guests ? GUEST_PROGRAMS : [])], say);
+    const install: typeof ensurePackages = (...args) => during('installing packages', () => ensurePackages(...args));
+    const missing = await install('the lab', [...NAMESPACE_COMMANDS, ...(guests ? GUEST_PROGRAMS : [])], say);
     if (missing.length > 0) return 1;
-    if (guests) await ensurePackages('HA in the lab', HA_PROGRAMS, say);
+    if (guests) await install('HA in the lab', HA_PROGRAMS, say);
   }
   // The page first: it is what the user waits for, and the app needs the agent only when it installs one.
-  const page = buildPage(project);
+  const page = during('building the page', () => buildPage(project));
   // Linux has the runtime for its own processor installed. Any other is fetched when a host needs it.
   const own = process.platform === 'linux' ? ARCHES.filter((arch) => arch === process.arch) : [];
   const bundle = page.catch(() => undefined).then(() => buildAgentBundle(own));
@@ -127,7 +128,7 @@ async function main(): Promise<number> {
   const lab = withLab ? startLab(page, bundle) : null;
   lab?.up.catch(() => undefined);
   const openApp = async (): Promise<number> => {
-    await Promise.all([page, lab?.visible ?? buildDemo()]);
+    await Promise.all([page, lab?.visible ?? during('building the demo', buildDemo)]);
     const shell = await electron?.();
     if (isInterrupted) return 0;
     const instead = (reason: string): void =>
@@ -153,7 +154,7 @@ async function main(): Promise<number> {
   // Nodes that are still booting would survive.
   await lab.up.catch(() => undefined);
   if (asked['keep-lab'] === true) say(`The lab keeps running in ${directory}: "npm run lab -- down" takes it down.`);
-  else if (await takeDown(directory, say)) say('The lab is down.');
+  else if (await during('taking the lab down', () => takeDown(directory, say))) say('The lab is down.');
   return code;
 }
 
@@ -168,9 +169,8 @@ function startLab(
 ): { up: Promise<unknown>; visible: Promise<unknown> } {
   const isNew = !existsSync(join(directory, 'lab.json'));
   const rootless = asked.rootless ?? false;
-  const up = page
-    .then(() => bringUp({ directory, nodes: 3, free: 1, engine: BUNDLED, rootless, guests, bundleDirectory }, say))
-    .then(() => say('The lab is ready.'));
+  const plan = { directory, nodes: 3, free: 1, engine: BUNDLED, rootless, guests, bundleDirectory } as const;
+  const up = page.then(() => during('starting the lab', () => bringUp(plan, say))).then(() => say('The lab is ready.'));
   const planned = (): Promise<unknown> => until(async () => (await openLab(directory)) !== null, 60_000, 50);
   return { up, visible: isNew ? Promise.race([planned(), up]) : up };
 }
@@ -188,8 +188,7 @@ async function writeNotices(page: Promise<string>): Promise<void> {
 async function inElectron(program: string): Promise<WindowEnd> {
   if (isCheckout) {
     // An installed package has no esbuild, which this file imports.
-    const { buildElectronShell } = await import('./electron-shell.ts');
-    await buildElectronShell();
+    await during('building the window', async () => (await import('./electron-shell.ts')).buildElectronShell());
   }
   say('The app opens in its own window. Ctrl-C here, or quitting it there, ends it.');
   // Chromium refuses to run its sandbox as root. The window shows our own page only, which is locked down in other ways.
@@ -211,6 +210,9 @@ async function inElectron(program: string): Promise<WindowEnd> {
 }
 
 async function inBrowser(): Promise<number> {
+  const [{ HostApp }, { serveBrowser }] = await during('loading its program', () =>
+    Promise.all([import('../electron/host/app.ts'), import('../electron/host/web/server.ts')]),
+  );
   const app = new HostApp({
     ...settings,
     lab: withLab ? await openLab(directory) : null,
@@ -230,6 +232,7 @@ async function inBrowser(): Promise<number> {
   if (asked['no-open'] !== true && !(await openInBrowser(address))) {
     console.log('No browser could be opened from here: open the address yourself.');
   }
+  if (withDemo) void during('starting the demo', () => until(() => !isDemoStarting(app.snapshot()), Infinity, 250));
   const lines = createInterface({ input: process.stdin });
   lines.on('line', () => console.log(`\n    ${server.address()}\n`));
   await interrupted;
@@ -237,6 +240,10 @@ async function inBrowser(): Promise<number> {
   await server.close();
   app.close();
   return 0;
+}
+
+function isDemoStarting({ lab }: Snapshot): boolean {
+  return lab?.starting === true && lab.demo?.failure === null;
 }
 
 try {
