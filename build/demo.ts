@@ -39,7 +39,8 @@ export async function bundledDemo(): Promise<Bundled> {
     bundled(join(project, 'electron', 'demo', 'thread.ts'), { format: 'cjs' }),
   ]);
   // The agent's function has a parameter `require` that is undefined, so that it cannot reach the thread's.
-  const agentFunction = `async function RINGMASTER_AGENT({ ${GLOBALS} }, require) {\n${agent.code}}`;
+  // The parentheses make V8 compile it at once, which saves a second pass over its text.
+  const agentFunction = `const RINGMASTER_AGENT = (async function ({ ${GLOBALS} }, require) {\n${agent.code}});`;
   const code = `(() => {\n'use strict';\n${agentFunction}\n${thread.code}})();\n`;
   return { code, files: [...agent.files, ...thread.files] };
 }
@@ -62,11 +63,24 @@ const simulatedMachine: Plugin = {
         ? { path: path.replace('node:', ''), namespace: 'simulated' }
         : undefined,
     );
-    build.onLoad({ filter: /./, namespace: 'simulated' }, ({ path }) => ({
-      contents: `module.exports = nodeModule(${JSON.stringify(path)});`,
-    }));
+    build.onLoad({ filter: /./, namespace: 'simulated' }, ({ path }) => ({ contents: moduleText(path) }));
   },
 };
+
+/**
+ * Exports what Node's own module does, and esbuild drops the names that the agent does not use. It would copy every member of a CommonJS
+ * module for each file that imports it, in each simulated process.
+ */
+function moduleText(name: string): string {
+  const members = Object.keys(process.getBuiltinModule(`node:${name}`) ?? {}).filter((member) => member !== 'default');
+  const lines = members.map(
+    (member, index) => `const m${index} = /* @__PURE__ */ get('${member}'); export { m${index} as '${member}' };`,
+  );
+  return `let module;
+const get = (member) => (module ??= nodeModule('${name}'))[member];
+export default /* @__PURE__ */ nodeModule('${name}');
+${lines.join('\n')}`;
+}
 
 async function bundled(entry: string, options: BuildOptions): Promise<Bundled> {
   // An installed package has no esbuild.
@@ -78,6 +92,8 @@ async function bundled(entry: string, options: BuildOptions): Promise<Bundled> {
     entryPoints: [entry],
     bundle: true,
     write: false,
+    // V8 keeps the text for as long as the demo runs. The names stay, for profiles and traces.
+    minifyWhitespace: true,
     platform: 'node',
     target: 'node22',
     legalComments: 'inline',

@@ -24,6 +24,9 @@ import {
 /** A simulated node stays off for this time during a reboot. */
 const REBOOT_MS = 3_000;
 
+/** V8 would let the space for new objects grow by 100 MB in the past day, and that makes the day no faster (measured). */
+const LIMITS = { maxYoungGenerationSizeMb: 12 };
+
 export class Demo implements Lab {
   readonly #thread: Worker;
   /** For each open connection, the function that ends it and the name of its node. */
@@ -34,7 +37,7 @@ export class Demo implements Lab {
   /** `directory`: dist/demo. `switched` is called when a node goes off or on by itself. Throws a sentence when the program is not there. */
   constructor(directory: string, switched: () => void = () => undefined) {
     // The program is passed as text, because Electron keeps the file in an archive.
-    this.#thread = new Worker(programIn(directory), { eval: true, name: 'demo', execArgv: [] });
+    this.#thread = new Worker(programIn(directory), { eval: true, name: 'demo', execArgv: [], resourceLimits: LIMITS });
     const fail = (error: unknown): void => {
       this.#failure = `The demo cannot run: ${messageOf(error)}`;
       for (const end of this.#connections.keys()) end(this.#failure);

@@ -33,7 +33,6 @@ const FILES = {
 \tschedule 0${BACKUP_AT.hour}:${BACKUP_AT.minute}
 \tstorage nas
 \tvmid 100,102
-\tcompress gzip
 \tprune-backups keep-last=3
 `,
 };

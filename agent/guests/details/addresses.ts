@@ -1,5 +1,5 @@
 /** Reads the addresses of a guest from the output of other programs. Pure. */
-import { z } from 'zod';
+import * as z from 'zod';
 
 export interface SeenAddress {
   readonly address: string;

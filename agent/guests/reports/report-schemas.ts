@@ -1,5 +1,5 @@
 /** The report of a node to the desktop on its guests and storages. The desktop checks it; the agent imports only the types. */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { Inferred } from '../../inferred.ts';
 
 const name = z.string().max(255);

@@ -1,5 +1,5 @@
 /** What a node tells the desktop about its storages. The desktop checks it; the agent imports only the types. */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { Inferred } from '../../inferred.ts';
 
 const name = z.string().max(255);

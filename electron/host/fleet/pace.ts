@@ -37,6 +37,7 @@ export const paceOf = (window: Window): Pace => (window.isUnwatched() ? UNWATCHE
 export class AgentPulse {
   readonly #client: Pick<AgentClient, 'can' | 'hello' | 'reportEvery'>;
   readonly #window: Window;
+  readonly #canHang: boolean;
   #pace = WATCHED;
   #paceBefore = WATCHED;
   #timer: NodeJS.Timeout;
@@ -45,14 +46,17 @@ export class AgentPulse {
   /** The agent's quiet at its last word or at the last beat, and the date of that. */
   #counted = { quietMs: 0, atMs: Date.now() };
 
-  constructor(client: Pick<AgentClient, 'can' | 'hello' | 'reportEvery'>, window: Window) {
+  /** A simulated host cannot hang. It is quiet only while the clock of the demo stands still. */
+  constructor(client: Pick<AgentClient, 'can' | 'hello' | 'reportEvery'>, window: Window, canHang = true) {
     this.#client = client;
     this.#window = window;
+    this.#canHang = canHang;
     this.#timer = setTimeout(() => this.beat(), WATCHED.askEveryMs);
   }
 
   /** The time since the agent's last word, without the times in which the app could neither ask nor hear. */
   get quietMs(): number {
+    if (!this.#canHang) return 0;
     return this.#counted.quietMs + Math.max(0, Math.min(Date.now(), this.#dueMs) - this.#counted.atMs);
   }
 
@@ -74,7 +78,7 @@ export class AgentPulse {
     const ignore = (): void => undefined;
     if (this.#pace !== this.#paceBefore && this.#client.can('reportEvery'))
       this.#client.reportEvery(reportMs).catch(ignore);
-    else if (this.quietMs >= askAfterMs) this.#client.hello().catch(ignore);
+    else if (this.#canHang && this.quietMs >= askAfterMs) this.#client.hello().catch(ignore);
     this.#timer = setTimeout(() => this.beat(), askEveryMs);
   }
 

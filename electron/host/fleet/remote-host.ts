@@ -157,14 +157,14 @@ export class RemoteHost {
     return this.#client !== null && this.connection.kind === 'connected' && !this.silent;
   }
 
-  /** The connection is open, but the agent does not answer: the host or the network hangs. A simulated one never does. */
+  /** The connection is open, but the agent does not answer: the host or the network hangs. */
   get silent(): boolean {
-    return this.#client !== null && !this.simulated && this.#pulse?.isSilent === true;
+    return this.#client !== null && this.#pulse?.isSilent === true;
   }
 
   /** The date by which its report ages. A pause of the app or of the demo does not make the report of a reachable agent old. */
   get vouchedMs(): number {
-    return this.reachable ? Date.now() - (this.simulated ? 0 : (this.#pulse?.quietMs ?? 0)) : this.heardMs;
+    return this.reachable ? Date.now() - (this.#pulse?.quietMs ?? 0) : this.heardMs;
   }
 
   /** There is no agent, but Corosync answers. */
@@ -468,7 +468,7 @@ export class RemoteHost {
         this.#pulse?.heard();
       },
     );
-    this.#pulse = new AgentPulse(client, this.#options);
+    this.#pulse = new AgentPulse(client, this.#options, !this.simulated);
     try {
       const report = await client.watch();
       this.#client = client;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { AgentPulse } from '../../../electron/host/fleet/pace.ts';
 
-function watched(context: TestContext, isCurrent: boolean) {
+function watched(context: TestContext, isCurrent: boolean, canHang = true) {
   context.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
   const state = { isHidden: false, isAlive: true, calls: [] as string[] };
   const greeting = { protocol: 2, version: '', hostname: '', pid: 0 };
@@ -14,6 +14,7 @@ function watched(context: TestContext, isCurrent: boolean) {
       reportEvery: async (ms) => void state.calls.push(`report every ${ms}`),
     },
     { isUnwatched: () => state.isHidden },
+    canHang,
   );
   const pass = (seconds: number): void => {
     for (let second = 0; second < seconds; second += 1) {
@@ -63,6 +64,13 @@ test('a pause of the app is no silence of the agent, and a dead agent is noticed
   assert.equal(pulse.isSilent, false);
   pass(1);
   assert.equal(pulse.isSilent, true);
+});
+
+test('a simulated agent is neither asked nor silent while its thread is starved', (context) => {
+  const { pass, pulse, state } = watched(context, true, false);
+  state.isAlive = false;
+  pass(60);
+  assert.deepEqual([pulse.isSilent, pulse.quietMs, state.calls], [false, 0, []]);
 });
 
 test('an older agent gets no call that it lacks', (context) => {
