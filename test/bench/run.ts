@@ -11,6 +11,7 @@ import { benchNodes } from './nodes.ts';
 import { benchRing } from './ring.ts';
 import { benchSizes } from './sizes.ts';
 import { benchVisits } from './visits.ts';
+import { benchWindow } from './window.ts';
 
 const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
   editor: benchEditor,
@@ -25,6 +26,7 @@ const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void
   ring: benchRing,
   sizes: benchSizes,
   visits: benchVisits,
+  window: benchWindow,
 };
 
 const [name, ...args] = process.argv.slice(2);
