@@ -87,7 +87,7 @@ const METHODS = {
         </li>
       </ul>
     </Fold>
-    <section v-if="plan.dependents !== undefined">
+    <section v-if="plan.dependents?.some(({ verdict }) => verdict === 'warns' || verdict === 'follows')">
       <h3>What depends on it</h3>
       <DependentAnswers :answers="plan.dependents" />
     </section>
