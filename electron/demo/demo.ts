@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import { BUNDLED } from '../../agent/conf/engines.ts';
 import { err, messageOf, ok, type Result } from '../../agent/result.ts';
+import type { NodeReport } from '../../agent/rpc/api.ts';
 import { finish } from '../host/ssh/command.ts';
 import type { ConnectFailure, OpenedCommand, SshConnection } from '../host/ssh/connection.ts';
 import { CONNECTION_CLOSED } from '../host/ssh/login-failures.ts';
@@ -33,9 +34,11 @@ export class Demo implements Lab {
   readonly #connections = new Map<(reason: string) => void, string>();
   #nodes: readonly DemoNode[] = MACHINES.map(({ name }) => ({ name, state: 'running', cut: false, cutLinks: [] }));
   #failure: string | null = null;
+  /** The members' reports from the start of their past day; empty until then. They take logins only after that day. */
+  firstReports: readonly NodeReport[] = [];
 
-  /** `directory`: dist/demo. `switched` is called when a node goes off or on by itself. Throws a sentence when the program is not there. */
-  constructor(directory: string, switched: () => void = () => undefined) {
+  /** `directory`: dist/demo. `changed` is called for `firstReports`, and when a node reboots. Throws a sentence when the program is not there. */
+  constructor(directory: string, changed: () => void = () => undefined) {
     // The program is passed as text, because Electron keeps the file in an archive.
     this.#thread = new Worker(programIn(directory), { eval: true, name: 'demo', execArgv: [], resourceLimits: LIMITS });
     const fail = (error: unknown): void => {
@@ -44,12 +47,16 @@ export class Demo implements Lab {
       void this.#thread.terminate();
     };
     const reboot = async (name: string): Promise<void> => {
-      await this.kill(name).then(switched);
+      await this.kill(name).then(changed);
       await sleep(REBOOT_MS, null, { ref: false });
-      await this.start(name).then(switched);
+      await this.start(name).then(changed);
     };
     this.#thread.on('error', fail).on('message', (notice: Notice) => {
       if (notice.kind === 'failed') fail(notice.reason);
+      else if (notice.kind === 'formed') {
+        this.firstReports = notice.reports;
+        changed();
+      }
       // Only a demo that has failed meanwhile rejects, and that has its reason already.
       else reboot(notice.name).catch(() => undefined);
     });
@@ -69,7 +76,6 @@ export class Demo implements Lab {
       identityFile: '',
       knownHostsFile: '',
       starting: false,
-      links: LINKS,
       nodes: this.#nodes.map((node, index) => ({
         ...node,
         address: MACHINES[index]?.addresses[0] ?? '',

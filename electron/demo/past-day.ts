@@ -6,7 +6,7 @@ import { createBirpc, type BirpcReturn } from 'birpc';
 import { AGENT_PROGRAM } from '../../agent/os/engine-preference.ts';
 import { jsonLines } from '../../agent/os/json-lines.ts';
 import type { FileSystemControl } from '../../agent/pmxcfs/control.ts';
-import type { AgentApi } from '../../agent/rpc/api.ts';
+import type { AgentApi, NodeReport } from '../../agent/rpc/api.ts';
 import type { Clock } from '../simulator/clock.ts';
 import { pathOf, type Machine } from '../simulator/machine/machine.ts';
 import { FILE_SERVER, GUEST_NETWORK } from './plan.ts';
@@ -42,6 +42,8 @@ interface Stage {
   /** The members of the cluster, which are off, and its corosync.conf. */
   readonly members: readonly Machine[];
   readonly conf: string;
+  /** Gets the members' reports as soon as they have formed their ring. */
+  readonly formed: (reports: readonly NodeReport[]) => void;
 }
 
 export function playPastDay(stage: Stage): Promise<void> {
@@ -55,6 +57,7 @@ export function playPastDay(stage: Stage): Promise<void> {
   return stage.clock.play(Math.min(nowMs - 20 * HOUR, backupMs - HOUR), async (skipTo) => {
     const day = new Day(stage);
     try {
+      await day.form();
       await day.setUp();
       // Each node has to see the job once before its time.
       skipTo(Date.now() + MINUTE);
@@ -81,17 +84,23 @@ class Day {
     this.#stage = stage;
   }
 
-  async setUp(): Promise<void> {
-    const { conf, members } = this.#stage;
+  async form(): Promise<void> {
+    const { conf, formed, members } = this.#stage;
     for (const machine of members) machine.boot();
     await this.#until('the cluster has formed', () => publishConf(this.#machine('demo1'), conf));
-    const first = this.#agent('demo1');
-    const content = 'images,rootdir,vztmpl,backup,import';
-    const options = { server: FILE_SERVER.addresses.join(), export: '/export/guests', content };
     await this.#until('all nodes are in sync', async () => {
       const reports = await Promise.all(members.map(({ hostname }) => this.#agent(hostname).readConf()));
       return reports.every(({ tree }) => tree !== null);
     });
+    formed(await Promise.all(members.map(({ hostname }) => this.#agent(hostname).watch())));
+    // These agents would go on to report each change of the day.
+    this.close();
+  }
+
+  async setUp(): Promise<void> {
+    const first = this.#agent('demo1');
+    const content = 'images,rootdir,vztmpl,backup,import';
+    const options = { server: FILE_SERVER.addresses.join(), export: '/export/guests', content };
     await first.changeStorage('nas', { kind: 'add', type: 'nfs', id: 'nas', options }, 'root@demo1');
     for (const [path, text] of Object.entries(FILES)) await first.writeFile(path, btoa(text), null);
     for (const { cores, memory, name, node, size, startup, storage, vmid } of GUESTS) {
@@ -140,6 +149,7 @@ class Day {
 
   close(): void {
     for (const agent of this.#agents.values()) agent.close();
+    this.#agents.clear();
   }
 
   #machine(name: string): Machine {

@@ -1,5 +1,6 @@
 /** The machines of the demo, and the messages from the app to their thread. */
 import type { MessagePort } from 'node:worker_threads';
+import type { NodeReport } from '../../agent/rpc/api.ts';
 
 /** The file in dist/demo (build/demo.ts). */
 export const DEMO_PROGRAM = 'demo.cjs';
@@ -51,8 +52,12 @@ export type Order =
       readonly port: MessagePort;
     };
 
-/** The messages of the thread. `failed` says why it cannot begin. A machine that `reboots` has ended its services. */
+/**
+ * The messages of the thread. The cluster has `formed` at the start of its past day. `failed` says why it cannot begin. A machine that
+ * `reboots` has ended its services.
+ */
 export type Notice =
+  | { readonly kind: 'formed'; readonly reports: readonly NodeReport[] }
   | { readonly kind: 'failed'; readonly reason: string }
   | { readonly kind: 'reboots'; readonly name: string };
 

@@ -151,7 +151,9 @@ const members = MACHINES.flatMap(({ isMember, name }) => (isMember ? (machines.g
 
 // The orders wait in their port until the past has been played.
 fillFileServer()
-  .then(() => playPastDay({ clock: cabling.clock, members, conf }))
+  .then(() =>
+    playPastDay({ clock: cabling.clock, members, conf, formed: (reports) => notify({ kind: 'formed', reports }) }),
+  )
   .then(
     () =>
       parentPort?.on('message', (order: Order) => (order.kind === 'state' ? bringInto(order.nodes) : void run(order))),

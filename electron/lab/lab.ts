@@ -27,8 +27,6 @@ export interface LabOptions {
 export interface LabStatus {
   readonly directory: string;
   readonly kind: 'namespaces' | 'processes' | 'simulated';
-  /** The links that can be cut on a single node. */
-  readonly links?: readonly number[];
   readonly engine: EngineKind;
   /** Account and private key with which the app connects. */
   readonly user: string;

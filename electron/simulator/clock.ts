@@ -8,6 +8,9 @@
 const TURN_MS = 0.1;
 /** The clock makes up for a delay of this length by running faster. It stands still for the rest of a longer one. Milliseconds. */
 const CATCHES_UP_MS = 500;
+/** After a rest of this length the machines count as idle. Most of their cost is then the waking, so they wake late, and catch up. */
+const IDLE_MS = 60;
+const IDLE_WAKES_MS = 400;
 /** Timers of this length are due after time was left out. Shorter ones, such as those of the ring, do not notice it. Milliseconds. */
 const LONG_MS = 15_000;
 
@@ -110,7 +113,8 @@ export class Clock {
     const restMs = (nextMs ?? Infinity) - this.#latestMs();
     if (!this.#hasWork && (nextMs === undefined || restMs > 0)) {
       this.#isAwake = false;
-      if (nextMs !== undefined) this.#alarm = setTimeout(this.#wake, Math.ceil(restMs));
+      if (nextMs !== undefined)
+        this.#alarm = setTimeout(this.#wake, restMs < IDLE_MS ? Math.ceil(restMs) : Math.max(restMs, IDLE_WAKES_MS));
       return;
     }
     this.#advanceTo(this.#hasWork ? this.#nowMs + TURN_MS : (nextMs ?? 0));

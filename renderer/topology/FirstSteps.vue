@@ -11,6 +11,7 @@ import EmptyState from '../ui/EmptyState.vue';
 import Loading from '../ui/Loading.vue';
 import { mayJoin } from '../words/cluster-words.ts';
 import NextStep from '../ui/NextStep.vue';
+import FirstRing from './FirstRing.vue';
 
 const fleet = useFleet();
 /** A host that has not reported yet may belong to a cluster. */
@@ -56,10 +57,8 @@ function startingWords(host: HostView): string {
     {{ fleet.lab.demo.failure }}
     <template #action><Button @click="startDemo()">Try again</Button></template>
   </EmptyState>
-  <Loading
-    v-else-if="fleet.lab?.demo && fleet.lab.starting"
-    text="The demo is starting. Its nodes first run through their past day"
-  />
+  <FirstRing v-else-if="fleet.lab?.demo?.firstRing" :cluster="fleet.lab.demo.firstRing" />
+  <Loading v-else-if="fleet.lab?.demo && fleet.lab.starting" text="The nodes of the demo form their ring" />
   <EmptyState v-else-if="fleet.lab?.starting === true" :icon="FlaskConical" title="The lab is starting">
     Its nodes boot and form a cluster on this machine. That takes a few seconds.
     <ul class="nodes">

@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- window [FOLDER]`: the packaged app with `--demo` in a real window, without a graphics card. It measures the seconds to
- * the window and to the ring, the idle load and the memory of all its processes, and the memory after resets. FOLDER is one that
+ * the window, to the ring and to a demo that can be used, the idle load and the memory of all its processes, and the memory after resets. FOLDER is one that
  * `npm run dist` has made; without it the bench makes one.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -24,7 +24,8 @@ const RING = `document.querySelectorAll('[data-testid^="node-demo"][data-state="
 const READY = `${RING} && document.querySelector('[data-testid="host-spare1"]') !== null`;
 
 interface Usage {
-  readonly kind: string;
+  /** The main process has the back end and the demo. */
+  readonly isMain: boolean;
   readonly seconds: number;
   /** The proportional set size, in which processes share the pages that they share. */
   readonly mib: number;
@@ -34,41 +35,32 @@ function usageOf(folder: string): Usage[] {
   return readdirSync('/proc').flatMap((pid) => {
     const read = (name: string): string => readFileSync(`/proc/${pid}/${name}`, 'latin1');
     try {
-      const command = read('cmdline');
-      // Chromium starts some of its processes as /proc/self/exe.
+      // Chromium starts some of its processes as /proc/self/exe, so their commands do not name the folder.
       if (!/^\d+$/.test(pid) || !read('maps').includes(join(folder, 'ringmaster'))) return [];
       const [user = 0, system = 0] = read('stat').split(') ')[1]?.split(' ').slice(11, 13).map(Number) ?? [];
       const mib = Number(/^Pss: +(\d+)/m.exec(read('smaps_rollup'))?.[1]) / 1024;
-      return { kind: /--type=([\w-]+)/.exec(command)?.[1] ?? 'main', seconds: (user + system) / TICKS_PER_S, mib };
+      return { isMain: !read('cmdline').includes('--type='), seconds: (user + system) / TICKS_PER_S, mib };
     } catch {
-      // It is no process, or it has ended.
+      // The process has ended meanwhile.
       return [];
     }
   });
 }
 
 const sum = (all: readonly Usage[], part: 'seconds' | 'mib'): number => all.reduce((to, one) => to + one[part], 0);
-
-function byKind(of: (kind: string) => number, usage: readonly Usage[], digits: number): string {
-  const kinds = [...new Set(usage.map(({ kind }) => kind))];
-  return kinds.map((kind) => `${kind} ${of(kind).toFixed(digits)}`).join(', ');
-}
-
-const only = (usage: readonly Usage[], kind: string): Usage[] => usage.filter((one) => one.kind === kind);
-
-function memoryWords(usage: readonly Usage[]): string {
-  return `${sum(usage, 'mib').toFixed(0)} MiB (${byKind((kind) => sum(only(usage, kind), 'mib'), usage, 0)})`;
-}
+const main = (all: readonly Usage[]): Usage[] => all.filter(({ isMain }) => isMain);
+const memoryWords = (all: readonly Usage[]): string =>
+  `${sum(all, 'mib').toFixed(0)} MiB, of which the main process has ${sum(main(all), 'mib').toFixed(0)}`;
 
 async function idleAndResets(window: AppWindow, folder: string): Promise<void> {
   await sleep(SETTLE_MS);
   const before = usageOf(folder);
   await sleep(IDLE_MS);
   const after = usageOf(folder);
-  const percent = (from: readonly Usage[], to: readonly Usage[]): number =>
-    ((sum(to, 'seconds') - sum(from, 'seconds')) * 100_000) / IDLE_MS;
-  const parts = byKind((kind) => percent(only(before, kind), only(after, kind)), after, 1);
-  console.log(`  idle     ${percent(before, after).toFixed(1)} % of a core (${parts})`);
+  const percent = (from: readonly Usage[], to: readonly Usage[]): string =>
+    (((sum(to, 'seconds') - sum(from, 'seconds')) * 100_000) / IDLE_MS).toFixed(1);
+  const ofMain = percent(main(before), main(after));
+  console.log(`  idle     ${percent(before, after)} % of a core, of which the main process takes ${ofMain}`);
   console.log(`  memory   ${memoryWords(after)}`);
   for (let reset = 0; reset < RESETS; reset += 1) {
     await window.click('[data-testid="reset-demo"]');
@@ -79,10 +71,24 @@ async function idleAndResets(window: AppWindow, folder: string): Promise<void> {
   console.log(`  after ${RESETS} resets: ${memoryWords(usageOf(folder))}`);
 }
 
+async function withoutDemo(folder: string): Promise<void> {
+  const desktop = await openDesktop(folder);
+  try {
+    const window = await desktop.open();
+    await window.until(`document.querySelector('[data-testid="try-demo"]') !== null`, PATIENCE_MS);
+    console.log(`  the empty app has ${memoryWords(usageOf(folder))}`);
+    window.kill();
+    await window.ended;
+  } finally {
+    desktop.close();
+  }
+}
+
 export async function benchWindow([given]: readonly string[]): Promise<void> {
   const work = mkdtempSync(join(tmpdir(), 'ringmaster-window-'));
   try {
     const folder = given === undefined ? await buildPackagedApp(work) : resolve(given);
+    await withoutDemo(folder);
     for (let start = 1; start <= STARTS; start += 1) {
       const desktop = await openDesktop(folder);
       try {
@@ -94,9 +100,7 @@ export async function benchWindow([given]: readonly string[]): Promise<void> {
         const ring = seconds();
         await window.until(READY, PATIENCE_MS);
         const used = sum(usageOf(folder), 'seconds').toFixed(1);
-        console.log(
-          `  start ${start}  window ${opened}, ring ${ring}, all of the demo ${seconds()}; ${used} processor seconds`,
-        );
+        console.log(`  start ${start}  window ${opened}, ring ${ring}, usable ${seconds()}; ${used} processor seconds`);
         if (start === STARTS) await idleAndResets(window, folder);
         window.kill();
         await window.ended;

@@ -4,7 +4,9 @@
  */
 import { randomBytes } from 'node:crypto';
 import { Demo } from '../../demo/demo.ts';
-import type { ClusterState, DemoStep, OperationView } from '../api.ts';
+import { CLUSTER_NAME, LINKS } from '../../demo/plan.ts';
+import type { Capabilities, ClusterState, DemoStep, LabView, OperationView } from '../api.ts';
+import { clusterView } from './cluster-view.ts';
 
 /** renderer/routing/address.ts knows this form too. */
 const RUN = /^demo-[0-9a-f]{6}(?=:)/;
@@ -30,10 +32,10 @@ export class DemoRuns {
     return this.#directory !== null;
   }
 
-  /** A demo that runs is replaced by a new one. `switched` is called when a node goes off or on by itself. */
-  start(switched: () => void): void {
+  /** A demo that runs is replaced by a new one. `changed` is called when it has changed by itself. */
+  start(changed: () => void): void {
     if (this.#directory === null) throw new Error('This app has a lab, and so it has no demo.');
-    const demo = new Demo(this.#directory, switched);
+    const demo = new Demo(this.#directory, changed);
     this.end();
     this.present = { name: `demo-${randomBytes(3).toString('hex')}`, demo, tried: new Set(), isStarting: true };
   }
@@ -41,6 +43,28 @@ export class DemoRuns {
   end(): void {
     this.present?.demo.close();
     this.present = null;
+  }
+
+  /** The demo as the page gets it; null while none runs. */
+  view(capabilities: (cluster: ClusterState) => Capabilities): NonNullable<LabView['demo']> | null {
+    if (this.present === null) return null;
+    const { demo, isStarting, name, tried } = this.present;
+    const nowMs = Date.now();
+    const reports = (isStarting ? demo.firstReports : []).map((report) => ({
+      report,
+      hostId: `${name}:host:${report.hostname}`,
+      reachable: true,
+      reportedMs: nowMs,
+      heardMs: nowMs,
+    }));
+    const first = clusterView(`${name}:${CLUSTER_NAME}`, CLUSTER_NAME, reports, [], null, nowMs);
+    return {
+      run: name,
+      links: LINKS,
+      tried: [...tried],
+      failure: demo.failure,
+      ...(first !== null && { firstRing: { ...first, capabilities: capabilities(first) } }),
+    };
   }
 
   hasEnded(id: string): boolean {

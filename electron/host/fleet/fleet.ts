@@ -322,9 +322,9 @@ export class Fleet {
   lab(): LabView | null {
     const status = this.#labStatus;
     if (status === null) return null;
-    const run = this.demos.present;
+    const demo = this.demos.view((cluster) => this.#events.capabilities(cluster));
     return {
-      starting: run?.isStarting ?? status.starting,
+      starting: this.demos.present?.isStarting ?? status.starting,
       nodes: status.nodes.map(({ name, state, cut, cutLinks }) => ({
         name,
         state,
@@ -333,15 +333,13 @@ export class Fleet {
         ...(cutLinks && { cutLinks }),
       })),
       canCut: status.kind !== 'processes',
-      ...(run !== null && {
-        demo: { run: run.name, links: status.links ?? [], tried: [...run.tried], failure: run.demo.failure },
-      }),
+      ...(demo !== null && { demo }),
     };
   }
 
   /** Starts the demo, in place of one that runs. */
   async startDemo(): Promise<void> {
-    this.demos.start(() => void this.refreshLab());
+    this.demos.start(() => void this.refreshLab().then(() => this.#changed()));
     this.#dropSimulatedHosts();
     await this.refreshLab();
   }
