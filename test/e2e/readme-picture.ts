@@ -1,23 +1,182 @@
-/** `npm run picture`: makes the README's picture anew, from the real app on a lab with guests. It needs root. */
+/**
+ * `npm run picture`: makes the README's animated picture anew, from the real app on its demo. Each frame is a screenshot with a planned
+ * duration, so a busy machine makes the same film. The frames stay in artefacts/picture.
+ */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { copyFileSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { openPage, project, startApp } from './app.ts';
+import type { Locator, Page } from 'playwright-core';
+import { ensurePackages } from '../../build/fresh-machine.ts';
+import { artefacts, openPage, project } from './app.ts';
+import { DemoApp } from './serve-demo.ts';
 
-const file = join(project, 'build/readme/topology.png');
-const app = await startApp('--guests');
+const FILE = join(project, 'build/readme/ringmaster.webp');
+const FRAMES = join(artefacts, 'picture');
+const MAX_BYTES = 3_000_000;
+const SIZE = { width: 1280, height: 760 };
+const CAPTION_HEIGHT = 44;
+const MOVE = { frames: 7, frameMs: 50 };
+
+/** A screenshot has no pointer, so the page gets one. The caption stands below the app, and takes the place of the demo's bar. */
+const OVERLAY = `{
+  const add = (id, style) => {
+    const element = Object.assign(document.createElement('div'), { id });
+    element.style.cssText = 'position: fixed; z-index: 99999; pointer-events: none;' + style;
+    return document.body.appendChild(element);
+  };
+  add('caption', 'inset: auto 0 0; font-size: 19px; font-weight: 600; line-height: ${CAPTION_HEIGHT}px; text-align: center;' +
+    'color: #fff; background: #28357a');
+  add('pointer', 'width: 14px; height: 21px; background: #fff; clip-path: polygon(0 0, 100% 62%, 58% 64%, 80% 94%, 62% 100%, 42% 70%, 0 88%)');
+  document.querySelector('[data-testid="demo-bar"]').style.display = 'none';
+  document.querySelector('#app').style.height = 'calc(100vh - ${CAPTION_HEIGHT}px)';
+}`;
+
+class Film {
+  /** The arguments of img2webp for the frames so far. */
+  readonly frames: string[] = [];
+  readonly #page: Page;
+  #at = { x: SIZE.width * 0.45, y: SIZE.height * 0.8 };
+  #count = 0;
+
+  constructor(page: Page) {
+    this.#page = page;
+  }
+
+  async hold(ms: number): Promise<void> {
+    const { x, y } = this.#at;
+    await this.#page.evaluate(`void Object.assign(pointer.style, { left: '${x}px', top: '${y}px' })`);
+    this.#count += 1;
+    const path = join(FRAMES, `${String(this.#count).padStart(3, '0')}-${ms}ms.png`);
+    await this.#page.screenshot({ path, animations: 'disabled' });
+    this.frames.push('-d', String(ms), path);
+  }
+
+  async caption(words: string): Promise<void> {
+    await this.#page.evaluate(`caption.textContent = ${JSON.stringify(words)}`);
+  }
+
+  /** `spot` is a place in the target, in shares of its size. It is off the middle, so that the pointer covers no word. */
+  async moveTo(target: Locator, frames = MOVE.frames, spot = { x: 0.65, y: 0.7 }): Promise<void> {
+    const box = (await target.boundingBox()) ?? assert.fail('the target is not shown');
+    const from = this.#at;
+    for (let frame = 1; frame <= frames; frame += 1) {
+      const share = (1 - Math.cos((Math.PI * frame) / frames)) / 2;
+      this.#at = {
+        x: from.x + (box.x + box.width * spot.x - from.x) * share,
+        y: from.y + (box.y + box.height * spot.y - from.y) * share,
+      };
+      await this.#page.mouse.move(this.#at.x, this.#at.y);
+      await this.hold(frame === frames ? 250 : MOVE.frameMs);
+    }
+  }
+
+  async click(target: Locator): Promise<void> {
+    await this.moveTo(target);
+    await target.click();
+  }
+}
+
+async function play(page: Page, film: Film, demo: DemoApp): Promise<void> {
+  const shown = (id: string): Locator => page.getByTestId(id);
+  const goTo = (screen: string): Promise<void> =>
+    film.click(page.getByRole('navigation').getByRole('link', { name: new RegExp(`^${screen}`) }));
+  const untilAtRest = async (): Promise<void> => {
+    const isChanging = (): boolean =>
+      demo.cluster().apply !== null || demo.app.snapshot().operations.some(({ state }) => state === 'running');
+    await demo.waitFor('a fresh check-up', async () => {
+      if (!isChanging()) await demo.api.checkUp(demo.cluster().id);
+      return !isChanging() && !demo.cluster().checkup.isOld;
+    });
+    // The page gets its next snapshot.
+    await page.waitForTimeout(1500);
+  };
+  await untilAtRest();
+  await page.locator('[data-guest]').nth(3).waitFor();
+  await film.caption('See your cluster');
+  await film.hold(1800);
+
+  await goTo('Configuration');
+  await page.locator('.view-line').first().waitFor();
+  await film.caption('Edit corosync.conf beside its ring, and read what the change would cost');
+  await film.hold(1000);
+  await film.click(shown('draft-node-demo2'));
+  await film.hold(400);
+  await film.click(shown('part-editor').getByRole('button', { name: /one more$/ }));
+  const fix = page.getByRole('button', { name: 'Change back to 1 vote' });
+  await fix.waitFor();
+  await film.hold(700);
+  await page.keyboard.press('Escape');
+  await shown('part-editor').waitFor({ state: 'detached' });
+  await film.hold(2600);
+  await film.click(fix);
+  await fix.waitFor({ state: 'detached' });
+  await film.hold(400);
+  await shown('conf-editor').locator('.view-lines').click();
+  await page.keyboard.press('Control+End');
+  const token = shown('conf-editor').getByText('3000', { exact: true });
+  await token.waitFor();
+  await film.moveTo(token);
+  await token.dblclick();
+  await film.hold(400);
+  await page.keyboard.insertText('5000');
+  await shown('consequences').getByText('6.2 s').waitFor();
+  await film.hold(1800);
+
+  await film.click(shown('apply'));
+  await shown('plan-nodes').waitFor();
+  await film.caption('Apply it on trial: every node rolls back unless you keep it');
+  await film.hold(2000);
+  await film.click(shown('apply-go'));
+  await shown('trial-keep').waitFor();
+  for (let second = 0; second < 3; second += 1) {
+    await page.waitForTimeout(700);
+    await film.hold(800);
+  }
+  await film.click(shown('trial-keep'));
+  await untilAtRest();
+  await film.hold(600);
+
+  await goTo('Topology');
+  await page.locator('[data-guest]').nth(3).waitFor();
+  await film.caption('Drag a host onto the ring to add a node');
+  await film.hold(600);
+  await film.moveTo(shown('host-spare1').getByText('spare1').first());
+  await page.mouse.down();
+  await film.moveTo(shown('ring'), 2 * MOVE.frames, { x: 0.2, y: 0.55 });
+  await film.hold(700);
+  await page.mouse.up();
+  await shown('join-dialog').getByTestId('checks-passed').waitFor();
+  await film.hold(1500);
+  await film.click(shown('join-confirm'));
+  await page.locator('[data-testid="node-spare1"][data-state="member"]').waitFor();
+  await film.hold(800);
+  await untilAtRest();
+  await film.hold(3000);
+}
+
+if ((await ensurePackages('the picture', [{ command: 'img2webp', debianPackage: 'webp' }])).length > 0) process.exit(1);
+rmSync(FRAMES, { recursive: true, force: true });
+mkdirSync(FRAMES, { recursive: true });
+const demo = await DemoApp.start();
 try {
-  const { close, page } = await openPage(app.address);
+  const { close, page } = await openPage(await demo.address());
   try {
-    await page.setViewportSize({ width: 1280, height: 760 });
-    await page.getByText('spare1').first().waitFor({ timeout: 60_000 });
-    // The third guest of the lab.
-    await page.locator('[data-guest]').nth(2).waitFor({ timeout: 120_000 });
-    // The nodes report their load and the states of their guests every few seconds.
-    await page.waitForTimeout(10_000);
-    await page.screenshot({ path: file, animations: 'disabled' });
+    page.setDefaultTimeout(60_000);
+    await page.setViewportSize(SIZE);
+    await page.getByTestId('ring').waitFor();
+    await page.evaluate(OVERLAY);
+    const film = new Film(page);
+    await play(page, film, demo);
+    const made = join(FRAMES, 'all.webp');
+    execFileSync('img2webp', ['-loop', '0', '-kmax', '0', '-lossless', ...film.frames, '-o', made]);
+    const { size } = statSync(made);
+    assert.ok(size < MAX_BYTES, `${made} has ${size} bytes, which is too large for the README.`);
+    copyFileSync(made, FILE);
+    console.log(`Wrote ${FILE}: ${(size / 1e6).toFixed(2)} MB.`);
   } finally {
     await close();
   }
 } finally {
-  await app.stop();
+  await demo.close();
 }
-console.log(`Wrote ${file}.`);
