@@ -8,8 +8,8 @@
 const TURN_MS = 0.1;
 /** The clock makes up for a delay of this length by running faster. It stands still for the rest of a longer one. Milliseconds. */
 const CATCHES_UP_MS = 500;
-/** After a rest of this length the machines count as idle. Most of their cost is then the waking, so they wake late, and catch up. */
-const IDLE_MS = 60;
+/** The machines are idle when nobody has called them for this time. Most of their cost is then the waking, so they wake late and catch up. */
+const IDLE_AFTER_MS = 2_000;
 const IDLE_WAKES_MS = 400;
 /** Timers of this length are due after time was left out. Shorter ones, such as those of the ring, do not notice it. Milliseconds. */
 const LONG_MS = 15_000;
@@ -34,6 +34,8 @@ export class Clock {
   /** The next turn is planned. Otherwise the machines rest until the alarm, or until somebody from outside uses the clock. */
   #isAwake = false;
   #alarm: NodeJS.Timeout | undefined;
+  /** The last time at which somebody from outside has woken the machines. */
+  #calledMs = 0;
 
   /** Milliseconds by a clock that nobody sets. */
   readonly now = (): number => {
@@ -99,22 +101,23 @@ export class Clock {
     }
   }
 
-  readonly #wake = (): void => {
+  #wake(isCalled = true): void {
     if (this.#isAwake) return;
     this.#isAwake = true;
     clearTimeout(this.#alarm);
+    if (isCalled) this.#calledMs = this.#nowMs;
     if (this.#past === null) this.#advanceTo(this.#timers.at(-1)?.at ?? Infinity);
     this.#startDue();
     setImmediate(this.#turn);
-  };
+  }
 
   readonly #turn = (): void => {
     const nextMs = this.#timers.at(-1)?.at;
     const restMs = (nextMs ?? Infinity) - this.#latestMs();
     if (!this.#hasWork && (nextMs === undefined || restMs > 0)) {
       this.#isAwake = false;
-      if (nextMs !== undefined)
-        this.#alarm = setTimeout(this.#wake, restMs < IDLE_MS ? Math.ceil(restMs) : Math.max(restMs, IDLE_WAKES_MS));
+      const leastMs = this.#nowMs - this.#calledMs > IDLE_AFTER_MS ? IDLE_WAKES_MS : 0;
+      if (nextMs !== undefined) this.#alarm = setTimeout(() => this.#wake(false), Math.max(leastMs, Math.ceil(restMs)));
       return;
     }
     this.#advanceTo(this.#hasWork ? this.#nowMs + TURN_MS : (nextMs ?? 0));

@@ -13,7 +13,7 @@ import { openDesktop, type AppWindow } from '../e2e/real-window.ts';
 const STARTS = 3;
 const RESETS = 3;
 /** V8 collects the garbage of the start, and the first check-up ends. */
-const SETTLE_MS = 30_000;
+const SETTLE_MS = 20_000;
 const IDLE_MS = 30_000;
 const PATIENCE_MS = 120_000;
 /** The unit of the times in proc_pid_stat(5). */

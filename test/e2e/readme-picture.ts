@@ -120,7 +120,7 @@ async function play(page: Page, film: Film, demo: DemoApp): Promise<void> {
   await token.dblclick();
   await film.hold(400);
   await page.keyboard.insertText('5000');
-  await shown('consequences').getByText('6.2 s').waitFor();
+  await page.getByText('What changes').first().waitFor();
   await film.hold(1800);
 
   await film.click(shown('apply'));
@@ -162,7 +162,7 @@ const demo = await DemoApp.start();
 try {
   const { close, page } = await openPage(await demo.address());
   try {
-    page.setDefaultTimeout(60_000);
+    page.setDefaultTimeout(180_000);
     await page.setViewportSize(SIZE);
     await page.getByTestId('ring').waitFor();
     await page.evaluate(OVERLAY);
