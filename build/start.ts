@@ -196,7 +196,10 @@ async function inElectron(program: string): Promise<WindowEnd> {
   const lab = withLab ? [`--lab=${directory}`] : withDemo ? ['--demo'] : [];
   const builder = join(project, 'build', isCheckout ? 'agent-bundle.ts' : 'agent-bundle.mjs');
   const agent = [`--agent=${agentDirectory}`, `--agent-node=${process.execPath}`, `--agent-builder=${builder}`];
-  const { child, ended } = runElectron(program, [...sandbox, project, ...agent, ...lab]);
+  const { child, ended, hasOpened } = runElectron(program, [...sandbox, project, ...agent, ...lab]);
+  let hasEnded = false;
+  void ended.then(() => (hasEnded = true));
+  void during('opening the window', () => until(() => hasEnded || hasOpened(), Infinity, 250));
   process.once('exit', () => child.kill());
   void interrupted.then(() => {
     if (!child.kill()) return;
