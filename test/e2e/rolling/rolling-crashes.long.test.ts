@@ -1,81 +1,26 @@
-/**
- * Kills and restarts the demo's real agents in the middle of a rolling reboot. `CRASHES=all` also kills a node at each other step.
- */
+/** Tests what the page shows and offers when a node dies in a rolling reboot, and when the record of a run is damaged. */
 import assert from 'node:assert/strict';
+import { hash } from 'node:crypto';
 import { after, before, test } from 'node:test';
 import type { Page } from 'playwright-core';
-import type { Run } from '../../../agent/rolling/run.ts';
-import { runText } from '../../../agent/rolling/words.ts';
+import { RUN_FILE } from '../../../agent/node/rolling-run.ts';
+import { toBase64 } from '../../../agent/node/tree/tree-files.ts';
 import { REQUEST } from '../../sim/rolling/runs.ts';
 import { accessibilityProblems } from '../accessibility.ts';
 import { openPage, type OpenPage } from '../app.ts';
-import { DemoApp } from '../serve-demo.ts';
+import { begin, demo, isBack, migrates, rests, restart, run, untilRun, web, WITHIN_MS } from './crashing-demo.ts';
+import { pictures } from './pictures.ts';
 
-const WITHIN_MS = 120_000;
-const NO_CHOICE = { copyDisks: [], shutDown: [], leave: [], accepts: false, skipsNode: false };
-
-let demo: DemoApp;
 let view: OpenPage;
 let page: Page;
-
 const shown = (id: string) => page.getByTestId(id);
-const run = (): Run => demo.cluster().rolling?.run ?? assert.fail('there is no run');
-const web = async (): Promise<string> => {
-  const guest = (await demo.api.guests(demo.cluster().id)).guests.find(({ vmid }) => vmid === 100);
-  return `${guest?.state} on ${guest?.node}`;
-};
-const untilRun = (what: string, holds: (run: Run) => boolean): Promise<void> =>
-  demo.waitFor(what, () => holds(run()), WITHIN_MS).catch(() => assert.fail(`not seen: ${what}\n${runText(run())}`));
-const rests = ({ outcome, pause }: Run): boolean => (outcome ?? pause) !== null;
-
-async function pictures(name: string): Promise<void> {
-  await page.setViewportSize({ width: 1100, height: 700 });
-  await page.emulateMedia({ colorScheme: 'light' });
-  await view.screenshot(`rolling-crash-${name}-small`);
-  await page.setViewportSize({ width: 1440, height: 900 });
-  await page.emulateMedia({ colorScheme: 'dark' });
-  await view.screenshot(`rolling-crash-${name}`);
-}
-
-/** Begins the turn of demo1, whose guest is web, and returns the target of that guest. */
-async function begin(): Promise<string> {
-  const request = { ...REQUEST, nodes: ['demo1'], patienceS: 40 };
-  const { id } = demo.cluster();
-  await demo.waitFor(
-    'a possible plan',
-    () =>
-      demo.api.planRolling(id, request).then(
-        ({ isPossible }) => isPossible,
-        () => false,
-      ),
-    WITHIN_MS,
-  );
-  const { isPossible, nodes, obstacles } = await demo.api.beginRolling(id, request);
-  assert.ok(isPossible, obstacles.join(' '));
-  return nodes[0]?.guests[0]?.target ?? assert.fail('no guest moves');
-}
-
-async function restart(node: string): Promise<void> {
-  await demo.api.labStart(node);
-  const isWhole = (): boolean => {
-    const { members, writability } = demo.cluster();
-    return writability === 'writable' && members.every(({ down, trouble }) => down === null && trouble === null);
-  };
-  await demo.waitFor(`the return of ${node}`, isWhole, WITHIN_MS);
-}
-
-const migrates = ({ doing }: Run): boolean => doing?.startsWith('Migrate') === true;
 
 before(async () => {
-  demo = await DemoApp.start();
   view = await openPage(await demo.address());
   page = view.page;
   page.setDefaultTimeout(WITHIN_MS);
 });
-after(async () => {
-  await view?.close();
-  await demo?.close();
-});
+after(() => view?.close());
 
 test('the node in turn dies in a migration: it raises its alarm, and the run can be aborted when it is back', async () => {
   await begin();
@@ -84,7 +29,7 @@ test('the node in turn dies in a migration: it raises its alarm, and the run can
   await shown('run-pause').getByText('demo1 has left the ring').waitFor();
   await shown('cluster-trouble').waitFor();
   await shown('node-demo1').getByText('Down for').waitFor();
-  await pictures('1-pause');
+  await pictures(view, 'crash-1-pause');
   await restart('demo1');
   await demo.api.abortRolling(demo.cluster().id);
   await untilRun('the end of the abort', rests);
@@ -102,9 +47,9 @@ test('the button that stops a guest names it, and asks', async () => {
   await shown('run-skip-node').click();
   await shown('run-shut-down').getByText('Shut down VM 102 (mail)…').click();
   await page.getByRole('dialog').getByText('instead of a migration').waitFor();
-  await pictures('2-question');
+  await pictures(view, 'crash-2-question');
   await page.getByRole('button', { name: 'Cancel' }).click();
-  await pictures('3-choices');
+  await pictures(view, 'crash-3-choices');
   assert.deepEqual(run().shutDown, []);
   await demo.api.abortRolling(id);
   await untilRun('the end of the abort', rests);
@@ -112,7 +57,7 @@ test('the button that stops a guest names it, and asks', async () => {
 
 test('an abort while the target is dead warns of the stranded guest, and a button brings it home', async () => {
   const target = await begin();
-  await untilRun('the return', ({ turn }) => turn?.phase === 'return');
+  await untilRun('the return', isBack);
   await demo.api.labKill(target);
   await shown('run-pause').getByText(`${target} has left the ring`).waitFor();
   await shown('run-abort').click();
@@ -121,11 +66,11 @@ test('an abort while the target is dead warns of the stranded guest, and a butto
   await shown('run-end').getByText(`VM 100 (web) stays on ${target}.`).waitFor();
   await shown('run-of-demo1').getByText('lacks a guest').waitFor();
   await shown('mend-100').getByText(`Start ${target} first.`).waitFor();
-  await pictures('4-result');
+  await pictures(view, 'crash-4-result');
   assert.deepEqual(await accessibilityProblems(page), []);
   await shown('plan-rolling').click();
   await shown('plan-obstacles').getByText('Start each absent node').waitFor();
-  await pictures('5-no-plan');
+  await pictures(view, 'crash-5-no-plan');
   await page.getByRole('button', { name: 'Close the plan' }).click();
   await restart(target);
   await demo.waitFor('the boot of web', async () => (await web()) === `running on ${target}`);
@@ -134,33 +79,14 @@ test('an abort while the target is dead warns of the stranded guest, and a butto
   assert.deepEqual(view.complaints, []);
 });
 
-const STEPS: Readonly<Record<string, (run: Run) => boolean>> = {
-  'the check': ({ ledger, turn }) => ledger !== undefined && turn !== null,
-  'the migration': migrates,
-  'the standby': ({ doing }) => doing?.startsWith('Put') === true,
-  'the return': ({ ledger, turn }) => /^(return|home)$/.test(turn?.phase ?? '') && ledger?.boots['demo1'] !== undefined,
-  'the way home': (now) => now.turn?.phase === 'home' && migrates(now),
-  'the check-up': ({ turn }) => turn?.phase === 'settle',
-};
-
-for (const [step, isDue] of process.env['CRASHES'] === 'all' ? Object.entries(STEPS) : [])
-  for (const victim of ['the node in turn', 'the target'])
-    test(`${victim} dies at ${step}, and the run goes on to its end`, async () => {
-      const target = await begin();
-      const node = victim === 'the target' ? target : 'demo1';
-      await untilRun(step, isDue);
-      await demo.api.labKill(node);
-      await untilRun('the pause', rests);
-      assert.equal(run().outcome, null);
-      await shown(`node-${node}`).getByText('Down for').waitFor();
-      await restart(node);
-      // The check-up reports the crash, and a busy machine's stalls.
-      for (let pauses = 0; run().outcome === null; pauses++) {
-        console.log(run().pause?.reason);
-        assert.ok(pauses < 4, runText(run()));
-        const accepts = run().turn?.phase === 'settle' && run().pause?.choices.includes('accept') === true;
-        await demo.api.resumeRolling(demo.cluster().id, { ...NO_CHOICE, accepts });
-        await untilRun('the end', rests);
-      }
-      assert.deepEqual([run().outcome?.kind, run().notes, await web()], ['done', [], 'running on demo1']);
-    });
+test('a record that is cut off has a bar on the page, and holds a new run off, until it is whole again', async () => {
+  const whole = await demo.read('demo1', RUN_FILE);
+  const replace = (seen: string, text: string) =>
+    demo.api.writeFile(demo.hostId('demo1'), RUN_FILE, toBase64(text), hash('sha256', seen));
+  await replace(whole, whole.slice(0, 100));
+  await shown('rolling-fault').getByText('rolling.json is damaged').waitFor();
+  await assert.rejects(demo.api.planRolling(demo.cluster().id, REQUEST), /is damaged/);
+  await pictures(view, 'crash-6-record');
+  await replace(whole.slice(0, 100), whole);
+  await shown('rolling-fault').waitFor({ state: 'detached' });
+});
