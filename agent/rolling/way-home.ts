@@ -84,6 +84,9 @@ function bringHome(moment: TurnFacts, place: Placement): Step {
     if (isDead && run.abort !== null) return done();
     return waitForGate(moment, `It is unknown whether ${name} runs on ${node}.`, about);
   }
+  // Its node has crashed, and starts it again. A migration now would bring it home switched off.
+  const host = nodeIn(seen, node);
+  if (host.ok && host.value.isStarting) return waitForGate(moment, `${node} has yet to start its guests.`, about);
   const isToBeStarted = state === 'off' && isToStart(moment, place);
   const haWork = whyHaIsBusy(seen);
   if (node === home && !isToBeStarted && haWork === null) return waitForUp(moment, place, guest) ?? done();

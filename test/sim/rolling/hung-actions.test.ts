@@ -81,6 +81,22 @@ for (const during of ['question', 'action'])
     );
   });
 
+test('a guest whose target has crashed comes home only after that node has started it', async () => {
+  const world = new World({ nodes: 3 });
+  const guest = world.add(100, 'pve1', { onBoot: true });
+  const sim = await SimulatedRun.begin(world, { nodes: ['pve1'] });
+  sim.beforeStep = () => void (sim.run.turn?.phase === 'home' && world.crash(world.node('pve2')));
+  assert.match((await sim.lead()).pause?.reason ?? '', /^pve2 has left the ring/);
+  sim.beforeStep = () => undefined;
+  Object.assign(world.node('pve2'), { isUp: true, isStarting: true });
+  world.after(30, () => {
+    world.node('pve2').isStarting = false;
+    if (guest.node === 'pve2') guest.state = 'running';
+  });
+  const { notes, outcome } = await sim.resume();
+  assert.deepEqual([outcome?.kind, notes, guest.state, guest.node], ['done', [], 'running', 'pve1']);
+});
+
 for (const isInHa of [true, false])
   test(`a machine that HA ignores ${isInHa ? 'since its node died in its shutdown goes back to HA' : 'by choice stays so'}`, async () => {
     const world = new World({ nodes: 3, hasHa: true });
