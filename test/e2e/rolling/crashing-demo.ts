@@ -1,7 +1,7 @@
 /** Starts the demo for the importing test, and kills and restarts its real agents in the middle of a rolling reboot. */
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
-import { after, test } from 'node:test';
+import { after, before, test } from 'node:test';
 import { isWorse } from '../../../agent/health/verdict.ts';
 import type { Run } from '../../../agent/rolling/run.ts';
 import { runText } from '../../../agent/rolling/words.ts';
@@ -12,7 +12,7 @@ import { DemoApp } from '../serve-demo.ts';
 export const WITHIN_MS = 120_000;
 const NO_CHOICE = { copyDisks: [], shutDown: [], leave: [], accepts: false, skipsNode: false };
 
-export const demo = await DemoApp.start();
+export let demo: DemoApp;
 
 export const run = (): Run => demo.cluster().rolling?.run ?? assert.fail('there is no run');
 export const web = async (): Promise<string> => {
@@ -56,7 +56,10 @@ export const migrates = ({ doing }: Run): boolean => doing?.startsWith('Migrate'
 export const isBack = ({ ledger, turn }: Run): boolean =>
   /^(return|home)$/.test(turn?.phase ?? '') && ledger?.boots['demo1'] !== undefined;
 
-after(() => demo.close());
+export async function startDemo(): Promise<void> {
+  demo = await DemoApp.start();
+}
+after(() => demo?.close());
 
 /** The demo's check-up is over before the app has read of it. The finding about this file holds the run there. */
 const FAULTY = { path: 'nodes/demo3/qemu-server/900.conf', text: 'this is no option\n' };
@@ -87,6 +90,7 @@ function hasAlarm(node: string): boolean {
 
 /** In a landing the steps go by turns. */
 export function testEachStep(victim: 'the node in turn' | 'the target'): void {
+  before(startDemo);
   // The node in turn is expected to be away during its reboot.
   const steps = Object.entries(STEPS).filter(([step]) => victim === 'the target' || step !== 'the reboot');
   for (const [step, isDue] of inTurn(`steps at which ${victim} dies`, steps, 0))

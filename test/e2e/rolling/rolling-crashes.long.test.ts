@@ -8,7 +8,19 @@ import { toBase64 } from '../../../agent/node/tree/tree-files.ts';
 import { REQUEST } from '../../sim/rolling/runs.ts';
 import { accessibilityProblems } from '../accessibility.ts';
 import { openPage, type OpenPage } from '../app.ts';
-import { begin, demo, isBack, migrates, rests, restart, run, untilRun, web, WITHIN_MS } from './crashing-demo.ts';
+import {
+  begin,
+  demo,
+  isBack,
+  migrates,
+  rests,
+  restart,
+  run,
+  startDemo,
+  untilRun,
+  web,
+  WITHIN_MS,
+} from './crashing-demo.ts';
 import { pictures } from './pictures.ts';
 
 let view: OpenPage;
@@ -16,6 +28,7 @@ let page: Page;
 const shown = (id: string) => page.getByTestId(id);
 
 before(async () => {
+  await startDemo();
   view = await openPage(await demo.address());
   page = view.page;
   page.setDefaultTimeout(WITHIN_MS);
