@@ -63,7 +63,9 @@ export class SelfTest {
         await checkBundle(bundleDirectory);
       }
       this.#begin('start the demo');
-      await startDemo(page, state);
+      // The page's button would show an error only as a passing message.
+      await host.api.startDemo();
+      await awaitRing(page, state);
       this.#begin('edit corosync.conf');
       await editConf(page, state);
       this.#begin('join a node');
@@ -132,8 +134,7 @@ async function checkBundle(directory: string): Promise<void> {
   }
 }
 
-async function startDemo(page: PageDriver, state: () => Snapshot): Promise<void> {
-  await page.click(byTestId('try-demo'));
+async function awaitRing(page: PageDriver, state: () => Snapshot): Promise<void> {
   for (const name of ['demo1', 'demo2', 'demo3']) await page.until(member(name), STATE_WITHIN_MS);
   await waitFor(async () => state().lab?.starting === false, STATE_WITHIN_MS, 'the end of its start');
 }
