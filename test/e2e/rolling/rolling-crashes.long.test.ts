@@ -87,7 +87,11 @@ test('an abort while the target is dead warns of the stranded guest, and a butto
   await page.getByRole('button', { name: 'Close the plan' }).click();
   await restart(target);
   await demo.waitFor('the boot of web', async () => (await web()) === `running on ${target}`);
+  const earlier = new Set(demo.app.snapshot().operations.map(({ id }) => id));
   await shown('mend-100').getByRole('button', { name: 'Migrate web to demo1' }).click();
+  const move = () => demo.app.snapshot().operations.find(({ id }) => !earlier.has(id));
+  await demo.waitFor('the end of the migration', () => (move()?.state ?? 'running') !== 'running', WITHIN_MS);
+  assert.equal(move()?.state, 'done', JSON.stringify(move()));
   await shown('mend-100').getByText('web runs on demo1 again.').waitFor();
   assert.deepEqual(view.complaints, []);
 });
