@@ -38,7 +38,8 @@ const REMOVE = 'exec rm -f -- "$1/$2"';
 
 /** Runs a command here, or on another node through SSH. Never rejects: the reason is in `stderr`. */
 export async function runOnNode(ports: ProofPorts, node: string, command: readonly string[]): Promise<Ran> {
-  const [[program = '', ...args], options] = [command, { timeoutMs: SCRIPT_MS + SSH_MS }];
+  const [program = '', ...args] = command;
+  const options = { timeoutMs: SCRIPT_MS + SSH_MS };
   try {
     if (node === ports.node) return await tryProgram(program, args, options);
     return await ports.peers.run(node, `exec ${quoteAll(command)}`, options);

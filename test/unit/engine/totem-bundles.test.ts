@@ -67,7 +67,8 @@ class Cluster {
 
   /** For each message, how much later than its sender this node has delivered it. */
   lags(node: number, sender: number): number[] {
-    const [here = [], there = []] = [this.delivered.get(node), this.delivered.get(sender)];
+    const here = this.delivered.get(node) ?? [];
+    const there = this.delivered.get(sender) ?? [];
     assert.equal(here.length, this.sent.length);
     return here.map((at, index) => at - (there[index] ?? NaN));
   }
