@@ -81,7 +81,6 @@ const DESCRIPTIONS: readonly string[] = [
   'A disk is deleted by `qm destroy`',
   '| `qm destroy` | is refused',
   '| a restore with `--force` | keeps them',
-  '`pvecm leave --alone`, and `pvecm leave` on a node that was removed while it was off, keep',
   // The dialog names the condition above its choices.
   'Runs "pvecm expected X" on X.',
 ];

@@ -44,7 +44,7 @@ test('the former names of --room still choose tests, and together all of them', 
 
 test('each commit runs the core and fills its time, and over many commits every file has its turn', () => {
   const seen = new Set<string>();
-  for (let commit = 0; commit < 100; commit += 1) {
+  for (let commit = 0; commit < 400; commit += 1) {
     const choice = choose(String(commit));
     assert.ok(CORE.every((file) => choice.chosen.has(file)));
     assert.ok(secondsIn(choice) <= LANDING_SECONDS && secondsIn(choice) > LANDING_SECONDS - 100);
