@@ -72,7 +72,7 @@ function options() {
 }
 
 const asked = options();
-// On a busy machine the first load of these takes long, and a static import would come before the first line.
+// These modules load slowly on a busy machine. A static import would keep the terminal silent until then.
 const [{ openSettingsFolder }, { bringUp, openLab, takeDown }] = await during('loading its program', () =>
   Promise.all([import('../electron/host/settings-folder.ts'), import('../electron/lab/open.ts')]),
 );

@@ -95,7 +95,7 @@ export function compare(moment: TurnFacts): Step | null {
   return busy === null ? step : waitForGate(moment, busy);
 }
 
-/** The daemons of Ceph that are up, from the first node that has any. */
+/** Asks which daemons of Ceph are up in the cluster. Only a node that runs Ceph can tell, so it tries each, beginning with `first`. */
 export function cephDaemons(inquiry: Inquiry, first: string): Result<readonly string[], string> {
   const inRing = inquiry.seen.cluster.nodes.flatMap(({ name, state }) => (state === 'away' ? [] : name));
   for (const node of inRing.toSorted((a, b) => Number(b === first) - Number(a === first))) {

@@ -126,7 +126,7 @@ function homeOrder(moment: TurnFacts): Placement[] {
   return inStartOrder(seen, turn.guests).sort((a, b) => (ranks.get(a) ?? 0) - (ranks.get(b) ?? 0));
 }
 
-/** Why a run that waits for nothing leaves this step out; null when it can take it. */
+/** After a second abort the run skips each step that would wait. Returns the reason for skipping this one, or null. */
 function hindranceIn({ seen }: TurnFacts, step: Exclude<Step, { kind: 'ask' }>): string | null {
   if (step.kind !== 'act') return step.kind === 'wait' ? step.run.waitsFor : (step.run.pause?.reason ?? null);
   const { node } = step.action;

@@ -34,7 +34,7 @@ export class Demo implements Lab {
   readonly #connections = new Map<(reason: string) => void, string>();
   #nodes: readonly DemoNode[] = MACHINES.map(({ name }) => ({ name, state: 'running', cut: false, cutLinks: [] }));
   #failure: string | null = null;
-  /** The members' reports from the start of their past day; empty until then. They take logins only after that day. */
+  /** The page draws its first ring from these reports. The nodes accept no login until they have simulated their past day. */
   firstReports: readonly NodeReport[] = [];
 
   /** `directory`: dist/demo. `changed` is called for `firstReports`, and when a node reboots. Throws a sentence when the program is not there. */

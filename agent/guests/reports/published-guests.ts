@@ -19,7 +19,7 @@ const guest = z.object({
   /** Milliseconds since 1970, by the clock of its node. */
   sinceMs: z.number(),
   detail: z.optional(z.string()),
-  /** The bytes of memory with which a machine was started. A change of its file waits for the next start. */
+  /** The running machine has this much memory, in bytes. Its file may already name another size for the next start. */
   memory: z.optional(z.number()),
 });
 

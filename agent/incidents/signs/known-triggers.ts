@@ -4,7 +4,7 @@ import type { IncidentCause } from '../incident.ts';
 export interface Known {
   /** The kind of episode that it can explain. */
   readonly explains: 'cut' | 'stall' | 'reset' | 'stop' | 'nothing';
-  /** `proof`: it is the cause. `lead`: it came at that time, and may be chance. */
+  /** A `proof` shows the cause of an incident. A `lead` only happened at the same time, perhaps by chance. */
   readonly weight: 'proof' | 'lead';
   readonly causes: readonly IncidentCause[];
   /** For how long before an episode it counts. */

@@ -22,7 +22,7 @@ export interface KeptLine {
 export type Sample = KeptLine & { template: Template; count: number; isFirst: boolean; hasSign: boolean };
 export type Gap = { last: KeptLine | null; first: KeptLine | null; kind: LogGap['kind']; ms: number };
 
-/** The rules use lines with these signs only beside certain incidents. Beside any other they are unusual. */
+/** A rule quotes these faults only for the incidents that they explain. Any other incident shows them as unusual lines. */
 const FAULTS = new Set(['no-memory', 'out-of-memory', 'hung', 'disk', 'card', 'trigger', 'retransmit', 'clock']);
 const BURST_MS = 30_000;
 /** A template with more bursts is frequent, and gets no more samples. */

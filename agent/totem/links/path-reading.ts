@@ -1,4 +1,4 @@
-/** What an engine has counted on one link to one other node. */
+/** An engine counts these values on one link to one other node. */
 export interface PathReading {
   readonly peer: number;
   readonly link: number;

@@ -42,7 +42,7 @@ function forSsh2(key: KeyObject): ParsedKey | Error {
   }
 }
 
-/** The only form in which ssh2 reads such a key (PROTOCOL.key of OpenSSH). */
+/** Writes an Ed25519 key in OpenSSH's format (its PROTOCOL.key), because ssh2 reads that kind in no other. */
 function ed25519OfOpenSsh(key: KeyObject): string {
   const { d = '', x = '' } = key.export({ format: 'jwk' });
   const seed = Buffer.from(d, 'base64url');

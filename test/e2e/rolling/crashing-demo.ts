@@ -61,7 +61,7 @@ export async function startDemo(): Promise<void> {
 }
 after(() => demo?.close());
 
-/** The demo's check-up is over before the app has read of it. The finding about this file holds the run there. */
+/** The check-up ends too quickly to kill a node in it. This faulty guest file makes the run wait in that step. */
 const FAULTY = { path: 'nodes/demo3/qemu-server/900.conf', text: 'this is no option\n' };
 
 /** Resolves to the function that removes the file. */

@@ -31,7 +31,7 @@ interface Case {
 /** The file that stays, and the second at which the node decides that. */
 type Outcome = `${'new' | 'old'} at ${number}`;
 
-/** A second outcome is that of the shell, where it is meant to differ. */
+/** A case has `ofShell` only where the shell script is meant to end differently from the agent. */
 const CASES: [what: string, story: Case, outcome: Outcome, ofShell?: Outcome][] = [
   ['a person confirms it', { confirmsAt: 5 }, 'new at 5'],
   ['a person confirms it in the last second', { confirmsAt: CONFIRM_S - 1 }, 'new at 14'],

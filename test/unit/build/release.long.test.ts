@@ -1,4 +1,4 @@
-/** What a release is made with: the workflows, the settings of electron-builder, the check of Node, and a checkout with CRLF. */
+/** Tests the tools of a release: the workflows, the settings of electron-builder, the check of Node, and a checkout with CRLF. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
