@@ -83,7 +83,7 @@ const emergencyErrors = computed(() =>
   errorsIn(editProblems(text.value, { ...facts.value, ring: undefined, watchdog: null, machines: machines.value })),
 );
 /** Undo must not bring back the settings of another file. */
-const fileKey = computed(() => `${opened.value?.clusterId ?? ''} ${withoutVersion(origin.value)}`);
+const undoKey = computed(() => withoutVersion(origin.value));
 
 const showApply = ref(false);
 /** Part of the address, so that other pages lead to it. */
@@ -260,7 +260,8 @@ watch(
         :origin="against"
         :facts="facts"
         :problems="problems"
-        :file-key="fileKey"
+        :file-key="opened.clusterId"
+        :undo-key="undoKey"
         :cluster="cluster"
         :machines="machines"
         :version="versionStep"

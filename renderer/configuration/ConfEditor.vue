@@ -34,6 +34,7 @@ const {
   origin,
   facts,
   problems,
+  undoKey = '',
   cluster = null,
   machines = [],
   version = null,
@@ -42,8 +43,9 @@ const {
   origin: string;
   facts: ConfFacts;
   problems: readonly Diagnostic[];
-  /** A new key resets the undo history. */
+  /** Both keys go to EditorPane. */
   fileKey: string;
+  undoKey?: string;
   /** Null for a file that belongs to no cluster. */
   cluster?: ClusterView | null;
   machines?: readonly Machine[];
@@ -198,6 +200,7 @@ function press(event: KeyboardEvent): void {
             :problems="problems"
             :machines="machines"
             :file-key="fileKey"
+            :undo-key="undoKey"
             :origin="origin"
             :notes="notes"
             :lit-blocks="litBlocks"

@@ -10,10 +10,11 @@ import type { LineNote } from './line-note.ts';
 import { markersOf, openTexts, rangeOf } from './text-help.ts';
 import { hoversOutliveEditors, COMMON, COROSYNC, monaco, newModel, themeName } from './monaco.ts';
 
-/** The text editor, for corosync.conf unless told otherwise. Only opening another file resets the undo history. */
+/** The text editor, for corosync.conf unless told otherwise. */
 const {
   problems = [],
   fileKey,
+  undoKey = '',
   name = 'corosync.conf',
   language = COROSYNC,
   readOnly = null,
@@ -25,8 +26,10 @@ const {
   addressOf = (line: number): Target => ({ screen: 'configuration', rest: String(line) }),
 } = defineProps<{
   problems?: readonly Diagnostic[];
-  /** A new key resets the undo history. */
+  /** A new key means another file: it resets the undo history and the cursor. */
   fileKey: string;
+  /** A new key resets only the undo history. */
+  undoKey?: string;
   /** Read by screen readers. */
   name?: string;
   language?: string;
@@ -77,6 +80,23 @@ function readOnlyOptions(): monaco.editor.IEditorOptions {
   return { readOnly: readOnly !== null, readOnlyMessage: { value: readOnly ?? '' } };
 }
 
+/** A banner or the list of problems may grow over the line of the cursor, or over the selected block. */
+function keepCursorInView(shown: monaco.editor.ICodeEditor): void {
+  let formerHeight = shown.getLayoutInfo().height;
+  shown.onDidLayoutChange(({ height }) => {
+    const selection = shown.getSelection();
+    // A hidden tab has no height.
+    if (selection === null || place.value?.offsetHeight === 0) return;
+    const top = shown.getTopForLineNumber(selection.positionLineNumber) - shown.getScrollTop();
+    const wasInView = top >= 0 && top < formerHeight;
+    formerHeight = height;
+    // The next change of the layout may come before a smooth scroll has ended.
+    const { Immediate } = monaco.editor.ScrollType;
+    if (!shown.hasTextFocus() && !selection.isEmpty()) shown.revealRange(selection, Immediate);
+    else if (shown.hasTextFocus() || wasInView) shown.revealPosition(selection.getPosition(), Immediate);
+  });
+}
+
 onMounted(() => {
   if (place.value === null) return;
   model = newModel(text.value, language);
@@ -116,13 +136,7 @@ onMounted(() => {
   // Monaco keeps actions in a list of the whole page, and with them the editor and its screen.
   editor.onDidDispose(() => [review, copy].forEach((action) => action?.dispose()));
   editor.onDidChangeCursorPosition(({ position }) => emit('cursor', position.lineNumber));
-  // The list of problems may grow over the line in which one types, or over the selected block.
-  editor.onDidLayoutChange(() => {
-    const selection = editor?.getSelection() ?? null;
-    if (selection === null) return;
-    if (editor?.hasTextFocus() === true) editor.revealPosition(selection.getPosition());
-    else if (!selection.isEmpty()) editor?.revealRange(selection);
-  });
+  keepCursorInView(editor);
   marks = editor.createDecorationsCollection();
   mark();
   show();
@@ -171,6 +185,19 @@ watch(text, (fresh) => {
   model.pushEditOperations(editor?.getSelections() ?? [], operations, () => null);
   outside = { line: first.line, version: model.getAlternativeVersionId(), atMs: Date.now() };
 });
+// The watcher above has moved the cursor along with its line by now.
+watch(
+  () => undoKey,
+  () => {
+    const view = editor?.saveViewState() ?? null;
+    // Only this empties Monaco's undo stack. It also drops the cursor and all marks.
+    model?.setValue(text.value);
+    editor?.restoreViewState(view);
+    show();
+    mark();
+  },
+  { flush: 'post' },
+);
 // The marks need the lines of the model, which the watchers above bring up to date.
 watch(() => [text.value, origin, notes, litBlocks], mark, { flush: 'post' });
 watch(

@@ -162,9 +162,13 @@ describe('the main job', () => {
     await page.getByTestId('apply-go').click(seconds(20));
     await page.getByTestId('trial-back').click(seconds(60));
     await page.getByTestId('operation-apply-conf').getByText('was rolled back').waitFor(seconds(30));
-    // The edit is still there.
-    await page.getByTestId('conf-editor').getByText('join: 75').waitFor(seconds(10));
+    // The banner takes height from the editor. The edit stays in view below it, and keeps the cursor.
+    await page.getByTestId('conf-rolled-back').waitFor(seconds(20));
     await view.screenshot('4d-taken-back');
+    const editor = page.getByTestId('conf-editor');
+    await editor.getByText('join: 75').waitFor(seconds(10));
+    const line = before.split('\n').findIndex((one) => one.includes('secauth: on')) + 2;
+    await editor.locator('.active-line-number', { hasText: String(line) }).waitFor(seconds(10));
     const after = onNode('pve1', 'cat', '/etc/corosync/corosync.conf');
     assert.doesNotMatch(after, /join: 75/);
     assert.equal(after.replace(/config_version: \d+/, ''), before.replace(/config_version: \d+/, ''));
@@ -243,6 +247,7 @@ describe('the main job', () => {
     await dialog.waitFor(seconds(10));
     assert.match(await dialog.innerText(), /two nodes may run the same guest/);
     assert.ok(await page.getByTestId('emergency-go').isDisabled());
+    await page.getByTestId('emergency-votes').check();
     await page.getByTestId('emergency-name').fill('lab');
     await view.screenshot('10b-break-glass');
     await page.getByTestId('emergency-go').click();
