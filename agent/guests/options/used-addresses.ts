@@ -29,8 +29,8 @@ function claimsOf({ conf: { options }, kind }: Pick<GuestFile, 'conf' | 'kind'>)
 }
 
 /**
- * Rejects when the other guest runs. One that is off gets a sentence, because the new guest may be meant to replace it. `before`: the
- * guest's file so far; an address that it has already stays as it is.
+ * Resolves to warnings. It refuses nothing, because a script may prepare a guest that is to replace the other one. `before` is the
+ * guest's file so far: an address that it has already gets no warning.
  */
 export async function checkAddresses(
   tree: TreeAccess,
@@ -46,8 +46,8 @@ export async function checkAddresses(
       .filter((other) => other.vmid !== guest.vmid && claimsOf(other).some((one) => one.key === key))
       .map((other) => {
         const words = `${slot}: ${nameOf(other)} has the address ${address} on the same network`;
-        if (published.get(other.node)?.guests[other.vmid]?.state !== 'running') return `${words}, so do not run both`;
-        throw new Error(`${words}, and runs. Choose another address, or stop that guest first. Nothing was changed`);
+        const runs = published.get(other.node)?.guests[other.vmid]?.state === 'running';
+        return `${words}, ${runs ? 'and runs. Choose another address, or stop that guest first' : 'so do not run both'}`;
       }),
   );
 }

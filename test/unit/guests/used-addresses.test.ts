@@ -6,7 +6,7 @@ import { checkAddresses } from '../../../agent/guests/options/used-addresses.ts'
 import { publishGuests, runningSince, withGuest } from '../../../agent/guests/reports/published-guests.ts';
 import { memoryNode } from '../members/memory-node.ts';
 
-test('an address is refused while another guest runs with it on the same network', async () => {
+test('an address that another guest has on the same network gets a warning, which says whether that guest runs', async () => {
   const { ports, tree } = memoryNode('pve1');
   tree?.set('nodes/pve2/lxc/101.conf', 'net0: name=eth0,bridge=vmbr0,ip=192.0.2.40/24,ip6=2001:db8::1/64\n');
   const machine = (address: string, card = 'bridge=vmbr0') =>
@@ -17,8 +17,8 @@ test('an address is refused while another guest runs with it on the same network
     'ipconfig1: CT 101 has the address 192.0.2.40 on the same network, so do not run both',
   ]);
   await publishGuests(ports.tree, 'pve2', withGuest(101, runningSince(1, null)));
-  await assert.rejects(check(), /CT 101 has the address 192\.0\.2\.40 on the same network, and runs/);
-  await assert.rejects(check(machine('ip6=2001:DB8:0::1/64')), /and runs/);
+  assert.match((await check()).join(), /CT 101 has the address 192\.0\.2\.40 on the same network, and runs/);
+  assert.match((await check(machine('ip6=2001:DB8:0::1/64'))).join(), /and runs/);
   for (const card of ['bridge=vmbr1', 'bridge=vmbr0,tag=20', 'bridge=vmbr0,link_down=1'])
     assert.deepEqual(await check(machine('ip=192.0.2.40/24', card)), []);
   assert.deepEqual(await check(machine('ip=dhcp')), []);
