@@ -13,11 +13,12 @@ import { project } from './project.ts';
 const HOME = '/usr/lib/ringmaster-app';
 
 /**
- * The libraries that Electron links (readelf -d), without those that GTK brings, and the two that it loads for notifications and the
- * keyring. Debian 13 and Ubuntu 24.04 have renamed some to …t64. Without that name apt may choose an imitation of ALSA there.
+ * The libraries that Electron links (readelf -d), without those that GTK brings, and those that it loads later: for notifications, for
+ * the keyring, and libX11-xcb, without which it dies of SIGTRAP before its window opens.
+ * Debian 13 and Ubuntu 24.04 have renamed some to …t64. Without that name apt may choose an imitation of ALSA there.
  */
 const FIELDS = `Depends: libc6 (>= 2.28), libgcc-s1, libgtk-3-0t64 | libgtk-3-0, libasound2t64 | libasound2, libnss3, libgbm1,
- libudev1, libnotify4, libsecret-1-0, xdg-utils
+ libudev1, libnotify4, libsecret-1-0, libx11-xcb1, xdg-utils
 Recommends: openssh-client
 Description: form Linux servers into a cluster, see it, and change it
  A desktop app that works over SSH. It edits corosync.conf with an automatic
