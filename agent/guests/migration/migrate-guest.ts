@@ -18,7 +18,7 @@ import type { HeldGuest } from '../gate/held-guest.ts';
 import { findGuest, storagesOf, type GuestFile, type NamedGuest, nameOf } from '../guest-files.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { stopGuest } from '../power/stop-guest.ts';
-import { pathsOf } from '../storages/storage.ts';
+import { activate, pathsOf } from '../storages/storage.ts';
 import { whyNotShared } from '../storages/prove-shared.ts';
 import { domainName } from '../vm/domain-xml.ts';
 import { attachedDisks, hostId, needsOfDomain } from '../vm/virsh.ts';
@@ -212,6 +212,9 @@ async function check(
   const unreadable = copied.length === 0 ? null : whyUnreadable(guest, storages);
   if (unreadable !== null) throw new Error(unreadable);
   await pathsOf(storages, node, copied);
+  // This node writes the proof that they are shared. After its boot it mounts a storage only for a guest that needs it.
+  if (state === 'off')
+    for (const storage of new Set(planned.value.shared.map((one) => one.storage))) await activate(storage);
   // A paused container is stopped for the copy too, and started on the other node.
   const runs = state === 'running' || (state === 'paused' && kind === 'container');
   const disks = await Promise.all(copied.map((one) => diskOf(guest, one)));

@@ -90,13 +90,17 @@ export class GuestReporter {
     const published = await allPublished(tree);
     const storages = await storagesOf(tree);
     const members = present();
+    // A desktop names another node only when it cannot ask that one, as after a crash. Its report may then be from before the crash.
+    const leastEpoch = nodes.some((one) => one !== node) ? ((await tree.status())?.version.epoch ?? 0) : 0;
     const inHa = new Set(haGuests().map(({ vmid }) => vmid));
     const running = [...this.#last.local].filter(([, { state }]) => state !== 'off');
     const addresses = this.#addresses.of(files, new Map(running));
     const noRunners = { vm: runners.vm.whyNot(), container: runners.container.whyNot() };
     return files.map((file) => {
-      const entry = published.get(file.node)?.guests[file.vmid];
-      const state = file.node === node ? this.#ownState(file, entry) : farState(entry, members.has(file.node), file);
+      const report = published.get(file.node);
+      const entry = report?.guests[file.vmid];
+      const standing = { isPresent: members.has(file.node), isCurrent: (report?.epoch ?? 0) >= leastEpoch };
+      const state = file.node === node ? this.#ownState(file, entry) : farState(entry, standing, file);
       const { conf, kind, node: owner, vmid } = file;
       const isInHa = inHa.has(vmid);
       const isOff = state.state === 'off' || state.state === 'failed';
@@ -176,9 +180,15 @@ const OFF: State = { state: 'off', detail: null, cpu: null, memoryUsed: null, up
 const UNKNOWN: State = { ...OFF, state: 'unknown' };
 
 /** The state of a guest on another node, from that node's report in the tree. */
-function farState(entry: PublishedGuest | undefined, isPresent: boolean, { node }: GuestFile): State {
+function farState(
+  entry: PublishedGuest | undefined,
+  { isCurrent, isPresent }: { isCurrent: boolean; isPresent: boolean },
+  { node }: GuestFile,
+): State {
   if (!isPresent) return { ...UNKNOWN, detail: `${node} is not in the ring` };
-  return entry === undefined ? OFF : { ...OFF, state: entry.state, detail: entry.detail ?? null };
+  if (entry === undefined) return OFF;
+  if (!isCurrent) return { ...UNKNOWN, detail: `${node} has not reported its guests since the ring changed` };
+  return { ...OFF, state: entry.state, detail: entry.detail ?? null };
 }
 
 const MS = 1_000_000;

@@ -43,6 +43,10 @@ export async function begin(): Promise<string> {
 
 export async function restart(node: string): Promise<void> {
   await demo.api.labStart(node);
+  await untilBack(node);
+}
+
+export async function untilBack(node: string): Promise<void> {
   const isWhole = (): boolean => {
     const { members, writability } = demo.cluster();
     return writability === 'writable' && members.every(({ down, trouble }) => down === null && trouble === null);

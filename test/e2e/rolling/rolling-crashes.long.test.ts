@@ -17,6 +17,7 @@ import {
   restart,
   run,
   startDemo,
+  untilBack,
   untilRun,
   web,
   WITHIN_MS,
@@ -94,6 +95,19 @@ test('an abort while the target is dead warns of the stranded guest, and a butto
   assert.equal(move()?.state, 'done', JSON.stringify(move()));
   await shown('mend-100').getByText('web runs on demo1 again.').waitFor();
   assert.deepEqual(view.complaints, []);
+});
+
+test('a guest that stays off after a crash is never shown as running, and migrates before its storage was used', async () => {
+  const { id } = demo.cluster();
+  await demo.done(demo.api.changeGuests(id, { kind: 'change', vmid: 100, set: { onboot: '0' }, remove: [] }));
+  await demo.api.labKill('demo1');
+  await demo.waitFor('the crash', async () => (await web()) === 'unknown on demo1');
+  await demo.api.labStart('demo1');
+  const states = new Set<string>();
+  await demo.waitFor('the report of demo1', async () => states.add(await web()).has('off on demo1'), WITHIN_MS);
+  assert.ok(!states.has('running on demo1'));
+  await untilBack('demo1');
+  await demo.done(demo.api.changeGuests(id, { kind: 'move', vmids: [100], target: 'demo2' }));
 });
 
 test('a record that is cut off has a bar on the page, and holds a new run off, until it is whole again', async () => {

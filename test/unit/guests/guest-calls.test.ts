@@ -20,7 +20,7 @@ import { listedGuest } from '../adopted/recorded-proxmox.ts';
 
 test('a node tells how its own guests run, and what the others have told of theirs', async () => {
   const { clock, tree } = memoryNode('pve1').ports;
-  const told = (guests: object): string => JSON.stringify({ format: 1, epoch: 1, guests });
+  const told = (guests: object, epoch = 1): string => JSON.stringify({ format: 1, epoch, guests });
   const files = new Map([
     ['nodes/pve1/qemu-server/101.conf', 'name: web1\nmemory: 2048\ncores: 2\nonboot: 1\n'],
     ['nodes/pve1/qemu-server/102.conf', 'name: db1\n'],
@@ -69,6 +69,11 @@ test('a node tells how its own guests run, and what the others have told of thei
   const [web] = await reporter.guests(['pve1']);
   assert.deepEqual([web?.memory, web?.memoryUsed, web?.onBoot], [2048 * 1024 * 1024, 77, true]);
   assert.ok((web?.upMs ?? 0) > 0);
+
+  const far = async () => (await reporter.guests(['pve2'])).map(({ detail, state }) => [state, detail]);
+  assert.deepEqual(await far(), [['running', null]]);
+  files.set('ringmaster/guests/pve2.json', told({ 103: { state: 'running', sinceMs: 1 } }, 0));
+  assert.deepEqual(await far(), [['unknown', 'pve2 has not reported its guests since the ring changed']]);
 });
 
 test('a guest that migrates is told by two nodes, and counts where it runs', () => {
