@@ -1,9 +1,11 @@
 /**
  * `npm run bench -- nodes`: clusters of many real nodes on this machine, whose cores they share, on the bundled engine and on Corosync.
- * The labs grow from one size to the next, and each size is measured. `--beside` adds labs with the agent of another commit to the writes.
+ * The labs grow from one size to the next, and each size is measured. `--beside` adds labs with the agent of another commit to the writes,
+ * and `--pmxcfs` adds the file system of Proxmox VE, whose libraries must be installed.
  *
- *   --nodes 3,8,16,32    --engine totem|corosync    --only write,idle,death,power,changes,upgrade    --beside COMMIT
+ *   --nodes 3,8,16,32    --engine totem|corosync    --only write,idle,death,power,changes,upgrade    --beside COMMIT    --pmxcfs PATH
  */
+import { existsSync } from 'node:fs';
 import { availableParallelism, loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -13,7 +15,7 @@ import { COMMANDS, processesIn } from '../jepsen/processes.ts';
 import { IN_THE_MOUNT, until, whyNoCorosyncLab, whyNoLab } from '../node/lab-nodes.ts';
 import { BenchLab } from './bench-lab.ts';
 import { eventsOf, growth, packetsOf, processorUs } from './node-load.ts';
-import { compareWrites } from './writes.ts';
+import { compareWrites, type Comparison } from './writes.ts';
 
 const PARTS = ['write', 'idle', 'death', 'power', 'changes', 'upgrade'] as const;
 type Part = (typeof PARTS)[number];
@@ -149,6 +151,7 @@ export async function benchNodes(args: readonly string[]): Promise<void> {
     engine: { type: 'string' },
     only: { type: 'string' },
     beside: { type: 'string' },
+    pmxcfs: { type: 'string' },
   } as const;
   const { values } = parseArgs({ args: [...args], options });
   const counts = (values.nodes ?? '3,8,16,32')
@@ -167,6 +170,9 @@ export async function benchNodes(args: readonly string[]): Promise<void> {
     if (why !== false) console.log(`the bench of many nodes cannot run on ${engine}: ${why}`);
     return why === false;
   });
+  const { pmxcfs } = values;
+  if (pmxcfs !== undefined && !(existsSync(pmxcfs) && possible.includes('corosync') && words.includes('write')))
+    throw new Error('--pmxcfs needs the path of a program, the engine corosync and the part write');
   const releases = values.beside === undefined ? [null] : [null, values.beside];
   const benches = possible.flatMap((engine) => releases.map((release) => new NodesBench(engine, release)));
   const down = (): Promise<unknown> => Promise.all(benches.map(({ lab }) => lab.down()));
@@ -175,7 +181,7 @@ export async function benchNodes(args: readonly string[]): Promise<void> {
   try {
     for (const count of counts) {
       const parts = PARTS.filter((part) => words.includes(part) && (part !== 'upgrade' || count === counts.at(-1)));
-      await measureSize(benches, count, parts, count === counts[0]);
+      await measureSize(benches, count, parts, { isWhole: count === counts[0], pmxcfs });
     }
   } finally {
     await down();
@@ -186,7 +192,7 @@ async function measureSize(
   benches: readonly NodesBench[],
   count: number,
   parts: readonly Part[],
-  isFirst: boolean,
+  writes: Comparison,
 ): Promise<void> {
   const head = (what: string): void =>
     console.log(`\n${count} nodes, ${what}; ${availableParallelism()} cores, load ${loadavg()[0]?.toFixed(1)}`);
@@ -199,7 +205,7 @@ async function measureSize(
     head('writes');
     await compareWrites(
       benches.map(({ lab }) => lab),
-      { isWhole: isFirst },
+      writes,
     );
   }
   const others = parts.filter((part) => part !== 'write');

@@ -3,6 +3,7 @@ import { COMMANDS, processesIn } from '../jepsen/processes.ts';
 import type { BenchLab } from './bench-lab.ts';
 import type { Steady } from './fs-work.ts';
 import { datagramsOf, growth, packetsOf, processorUs, wakeUpsOf, type Counts } from './node-load.ts';
+import { withProxmoxPmxcfs } from './proxmox-pmxcfs.ts';
 import type { Rates } from './rates.ts';
 import { median } from './ring-measures.ts';
 
@@ -22,30 +23,59 @@ const row = (what: string, cells: readonly string[]): void =>
 const summary = (rates: readonly number[]): string =>
   `${median(rates).toFixed(0)} (${Math.min(...rates).toFixed(0)} to ${Math.max(...rates).toFixed(0)})`;
 
-const work = (lab: BenchLab, how: Pick<Steady, 'kind' | 'writers'> & Partial<Steady>): Promise<Rates> =>
-  lab.work('pve1', `/etc/pve/bench-${how.kind}`, { size: 200, warmMs: WARM_MS, forMs: ROUND_MS, sync: false, ...how });
+/** One column of the comparison: a file system, and its path on the first node. */
+interface Contender {
+  readonly title: string;
+  readonly lab: BenchLab;
+  readonly root: string;
+}
 
-/** `isWhole`: creates and locks too. Each of them is two writes, in a cluster of any size. */
-export async function compareWrites(labs: readonly BenchLab[], { rounds = 3, isWhole = false }): Promise<void> {
+const oursOn = (lab: BenchLab): Contender => ({ title: lab.title, lab, root: '/etc/pve' });
+
+const work = ({ lab, root }: Contender, how: Pick<Steady, 'kind' | 'writers'> & Partial<Steady>): Promise<Rates> =>
+  lab.work('pve1', `${root}/bench-${how.kind}`, { size: 200, warmMs: WARM_MS, forMs: ROUND_MS, sync: false, ...how });
+
+async function compareRates(
+  contenders: readonly Contender[],
+  { rounds = 3, isWhole = false }: Comparison,
+): Promise<void> {
   row(
     `medians of ${rounds} alternating rounds, and ranges`,
-    labs.map(({ title }) => title),
+    contenders.map(({ title }) => title),
   );
-  for (const lab of labs) await work(lab, { kind: 'overwrite', writers: 1, warmMs: FIRST_WARM_MS, forMs: 1 });
-  const limited = labs.find(({ engine }) => engine === 'corosync');
+  for (const one of contenders) await work(one, { kind: 'overwrite', writers: 1, warmMs: FIRST_WARM_MS, forMs: 1 });
+  const limited = contenders.find(({ lab }) => lab.engine === 'corosync');
   const limits: number[] = [];
   for (const [what, kind, writers] of WORKS.slice(0, isWhole ? undefined : 2)) {
-    const rates = labs.map((): number[] => []);
+    const rates = contenders.map((): number[] => []);
     for (let round = 0; round < rounds; round += 1) {
-      for (const [at, lab] of labs.entries()) rates[at]?.push((await work(lab, { kind, writers })).perSecond);
-      if (limited !== undefined && limits.length < rounds) limits.push(await bareMessages(limited));
+      for (const [at, one] of contenders.entries()) rates[at]?.push((await work(one, { kind, writers })).perSecond);
+      if (limited !== undefined && limits.length < rounds) limits.push(await bareMessages(limited.lab));
     }
     row(what, rates.map(summary));
   }
   if (limited !== undefined)
     row(
       'the limit: messages of a bare CPG client',
-      labs.map((one) => (one === limited ? summary(limits) : '')),
+      contenders.map((one) => (one === limited ? summary(limits) : '')),
+    );
+}
+
+export interface Comparison {
+  readonly rounds?: number;
+  /** Creates and locks too. Each of them is two writes, in a cluster of any size. */
+  readonly isWhole?: boolean;
+  /** The path of Proxmox VE's program, which then runs in the first lab that has Corosync. */
+  readonly pmxcfs?: string | undefined;
+}
+
+export async function compareWrites(labs: readonly BenchLab[], how: Comparison): Promise<void> {
+  const ours = labs.map(oursOn);
+  const shared = labs.find(({ engine }) => engine === 'corosync');
+  if (how.pmxcfs === undefined || shared === undefined) await compareRates(ours, how);
+  else
+    await withProxmoxPmxcfs(shared, how.pmxcfs, (root) =>
+      compareRates([...ours, { title: 'Proxmox VE', lab: shared, root }], how),
     );
   const costs: Counts[] = [];
   for (const lab of labs) costs.push(await costOfWrite(lab));
@@ -81,7 +111,7 @@ async function costOfWrite(lab: BenchLab): Promise<Counts> {
     }),
   });
   const before = { ...(await ofRing(lab)), ...ofKernel() };
-  const { count } = await work(lab, { kind: 'overwrite', writers: 1, warmMs: 0, forMs: 2 * ROUND_MS });
+  const { count } = await work(oursOn(lab), { kind: 'overwrite', writers: 1, warmMs: 0, forMs: 2 * ROUND_MS });
   const kernel = ofKernel();
   const grown = growth(before, { ...(await ofRing(lab)), ...kernel });
   return Object.fromEntries(Object.entries(grown).map(([what, all]) => [what, all / count]));
