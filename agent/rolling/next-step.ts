@@ -148,6 +148,9 @@ function beginToEmpty(moment: TurnFacts, change: Partial<Turn>): Step {
 const waitForUpdate = (moment: TurnFacts, lines = 0): Step =>
   waitForGate(moment, `${moment.turn.node} installs its updates.`, { progress: lines });
 
+const updateFailure = (node: string, reason: string | null): string =>
+  `The update of ${node} has failed. ${reason ?? ''}`.trim();
+
 const refresh = (moment: TurnFacts): Step =>
   act(moment, { kind: 'refresh', node: moment.turn.node }, `Refresh the package lists of ${moment.turn.node}`, {
     isRefreshed: true,
@@ -197,8 +200,7 @@ const PHASES: Readonly<Record<Turn['phase'], (moment: TurnFacts) => Step>> = {
     const { lines, reason, state } = update.value;
     if (state === 'running') return waitForUpdate(moment, lines);
     if (state === 'done') return toReboot(moment);
-    if (state === 'failed')
-      return pause(moment, `The update of ${node} has failed. ${reason ?? ''}`.trim(), { kind: 'update-failed' });
+    if (state === 'failed') return pause(moment, updateFailure(node, reason), { kind: 'update-failed' });
     if (!turn.isRefreshed) return waitForCluster(moment) ?? refresh(moment);
     return (
       prepare(moment) ??
@@ -281,13 +283,16 @@ function leave(moment: TurnFacts): Step {
   const { boot, node, phase } = turn;
   if (phase === 'check') return run.abort === null ? (compare(moment) ?? endTurn(moment)) : endTurn(moment);
   const own = nodeIn(seen, node);
+  const notes: string[] = [];
   if (phase === 'update' && !run.abort?.givenUp && (own.ok || awaitsNode(moment))) {
     const update = inquiry.ask({ kind: 'update', node, id: updateId(run, turn) });
     if (!update.ok) return waitForGate(moment, update.error);
     if (update.value.state === 'running') return waitForUpdate(moment, update.value.lines);
+    // The guests come home to a node whose packages may be half installed.
+    if (update.value.state === 'failed') notes.push(updateFailure(node, update.value.reason));
   }
   const hasRebooted = phase === 'return' || (phase === 'reboot' && own.ok && own.value.boot !== boot);
   const absence = whyAbsent(seen, node);
   if (absence !== null && awaitsNode(moment)) return waitForNode(moment, absence);
-  return goOn(moment, { phase: 'home', isSkipped: !hasRebooted, ...(!hasRebooted && { staysOff: [] }) });
+  return goOn(moment, { phase: 'home', isSkipped: !hasRebooted, ...(!hasRebooted && { staysOff: [] }) }, notes);
 }

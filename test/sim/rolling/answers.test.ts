@@ -331,9 +331,15 @@ describe('a node that dies at any step', () => {
           for (const guest of world.guests) guest.state = 'running';
           let run = await (step % 2 === 0 ? sim.resume() : sim.abort().lead());
           if (run.pause?.kind === 'update-failed') run = await sim.resume();
+          const isHalfUpdated = [...world.node('pve1').updates.values()].at(-1) === 'failed';
           assert.deepEqual(
             [run.pause, run.notes, places(world), world.node('pve1').inStandby],
-            [null, [], ['running on pve1'], false],
+            [
+              null,
+              isHalfUpdated ? ['The update of pve1 has failed. dpkg has failed.'] : [],
+              ['running on pve1'],
+              false,
+            ],
             `step ${step}`,
           );
         }
