@@ -1,4 +1,4 @@
-/** Measures `pvecm explain` on a million lines of three nodes, with its start from the sources. It should take less than 5 s. */
+/** Measures `pvecm explain` on logs of a million lines, with its start from the sources. It should take less than 5 s. */
 import { spawnSync } from 'node:child_process';
 import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -43,13 +43,27 @@ function writeJournal(folder: string): void {
   }
 }
 
+const letters = (at: number): string => at.toString(10).replace(/\d/g, (digit) => 'abcdefghij'.charAt(Number(digit)));
+const stamp = (seconds: number): string => new Date(Date.UTC(2020, 0) + seconds * 1000).toISOString();
+
+/** The log of one node, with one kind of line. Each kind misses another cache or shortcut. */
+const flood =
+  (lineAt: (at: number) => string) =>
+  (folder: string): void =>
+    writeFileSync(join(folder, 'pve1.log'), Array.from({ length: LINES }, (_, at) => `${lineAt(at)}\n`).join(''));
+
+const LOGS = {
+  'repeated incidents': writeIncidents,
+  'a busy journal': writeJournal,
+  retransmits: flood((at) => `${stamp(at / 20)} pve1 corosync[5]:   [TOTEM ] Retransmit List: ${at.toString(16)}`),
+  'pacemaker.log': flood((at) => `${stamp(at)} pve1 pacemaker-based [7] (cib_process_request) info: Completed cib_modify operation for section status: OK (rc=0, origin=pve2/crmd/${at}, version=0.4.${at})`),
+  'ever new words': flood((at) => `${stamp(at)} pve1 shop[${at}]: request for /${letters(at)} was served from the cache`),
+};
+
 export async function benchExplain(): Promise<void> {
   const work = mkdtempSync(join(tmpdir(), 'ringmaster-explain-'));
   try {
-    for (const [name, write] of Object.entries({
-      'repeated incidents': writeIncidents,
-      'a busy journal': writeJournal,
-    })) {
+    for (const [name, write] of Object.entries(LOGS)) {
       const folder = join(work, name);
       mkdirSync(folder);
       write(folder);

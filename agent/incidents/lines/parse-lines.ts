@@ -172,7 +172,7 @@ export class LineParser {
     if (length === 0) return this.#withoutStamp(line);
     const rest = line.slice(length);
     if (rest.startsWith('[s=')) this.#record = { __REALTIME_TIMESTAMP: this.stamps.timeMs * 1000 };
-    else if (priority?.[1] === undefined) this.#text(rest);
+    else if (priority?.[1] === undefined) this.#text(rest, priority === null);
     else {
       const [all = '', host = '', program = '', pid = ''] = RFC_5424.exec(rest) ?? [];
       this.#emit(host, program, pid, rest.slice(all.length));
@@ -294,7 +294,7 @@ export class LineParser {
     return true;
   }
 
-  #text(rest: string): void {
+  #text(rest: string, isPlain = false): void {
     const own = rest[0] === '[' ? COROSYNC_FILE.exec(rest) : null;
     if (own !== null) return this.#emit(own[2] ?? '', own[3] ?? 'corosync', own[1] ?? '', rest.slice(own[0].length));
     if (DPKG.test(rest)) return this.#emit('', 'dpkg', '', rest);
@@ -312,9 +312,10 @@ export class LineParser {
       return;
     }
     const host = usual === null ? match[1]?.replaceAll(' ', '') : match[1];
-    const header = this.#headerOf(copyOf(match[0].trimEnd()), host ?? '', match[2] ?? '', match[3] ?? '');
-    if (syslog !== null && (header.pid !== '' || isProgram(header.program)) && this.#writers.size < MOST_PROGRAMS)
-      this.#writers.set(copyOf(header.text.replace(/(?:\[\d+\])?:$/, '')), header);
+    const header = this.#headerOf(host ?? '', match[2] ?? '', match[3] ?? '');
+    // A line that was rewritten, such as a row of a CSV, would never find its header in the cache.
+    if (isPlain && syslog !== null && this.#writers.size < MOST_PROGRAMS && (header.pid !== '' || isProgram(header.program)))
+      this.#writers.set(copyOf(match[0].replace(/(?:\[\d+\])?: *$/, '')), header);
     this.#pass(header, rest.slice(match[0].length));
   }
 
@@ -370,11 +371,11 @@ export class LineParser {
     );
   }
 
-  #headerOf(text: string, host: string, path: string, pid: string): Header {
+  #headerOf(host: string, path: string, pid: string): Header {
     const name = path.slice(path.lastIndexOf('/') + 1);
     const program = this.#shared(name.includes('.') ? (UNITS.get(name) ?? name.replace(/\.service$/, '')) : name);
     if (this.programs.size < MOST_PROGRAMS) this.programs.add(program);
-    return { text, host: this.#shared(host), program, pid };
+    return { text: '', host: this.#shared(host), program, pid };
   }
 
   /** V8 compares the keys of objects by their address, and other strings by their characters. These are compared for each line. */
@@ -388,7 +389,7 @@ export class LineParser {
   }
 
   #emit(host: string, name: string, pid: string, text: string): void {
-    this.#pass(this.#headerOf('', host, name, pid), text);
+    this.#pass(this.#headerOf(host, name, pid), text);
   }
 
   #pass({ host, program, pid }: Header, text: string): void {
@@ -420,18 +421,16 @@ function parsed(line: string): Fields {
   }
 }
 
-const KEYS = JSON_FIELDS.map((name) => [name, `"${name}":`] as const);
+const JSON_FIELD = new RegExp(`"(${JSON_FIELDS.join('|')})":(?:"([^"\\\\]*)")?`, 'g');
 
 /** A record of the journal has some thirty fields, and parsing all of them takes most of the time. Null when that is needed. */
 function pickedFields(line: string): Fields | null {
   const record: Fields = {};
-  for (const [name, key] of KEYS) {
-    const at = line.indexOf(key);
-    if (at < 0) continue;
-    const from = at + key.length + 1;
-    const value = line.slice(from, line.indexOf('"', from));
-    if (line[from - 1] !== '"' || value.includes('\\')) return null;
-    record[name] = value;
+  JSON_FIELD.lastIndex = 0;
+  for (let field = JSON_FIELD.exec(line); field !== null; field = JSON_FIELD.exec(line)) {
+    if (field[2] === undefined) return null;
+    // V8 would have to look up a new string before it can be a key.
+    record[JSON_FIELDS[JSON_FIELDS.indexOf(field[1] ?? '')] ?? ''] ??= field[2];
   }
   return 'MESSAGE' in record && line.endsWith('}') ? record : null;
 }

@@ -69,25 +69,28 @@ export function looseLine(line: string): LooseLine | null {
   };
 }
 
-const FIELD = /(?:^|[,;])(?:"((?:[^"]|"")*)"|([^,;]*))/g;
+const FIELD = /[,;](?:"[^"]*(?:""[^"]*)*"|[^,;]*)/g;
 const LEVEL = /^(?:daemon|kern|user|auth\w*|local\d|debug|info\w*|notice|warn\w*|err\w*|crit\w*|alert|emerg)$/i;
+
+/** `field` begins with its separator. */
+function valueOf(field: string): string {
+  if (field[1] !== '"' || !field.endsWith('"')) return field.slice(1);
+  const text = field.slice(2, -1);
+  return text.includes('"') ? text.replaceAll('""', '"').replace(/^"(.*)"$/, '$1') : text;
+}
 
 /** Rewrites a row of a CSV in the form of syslog. Log servers order the columns in many ways, and most put the host before the program. */
 export function fromCsv(line: string): string | null {
   if (!/^(?:"[^"]{1,40}"|[\w .:+/-]{1,40})[,;]\S/.test(line)) return null;
-  const fields = [...line.slice(0, 2_000).matchAll(FIELD)].map(
-    (field) => field[1]?.replaceAll('""', '"').replace(/^"(.*)"$/, '$1') ?? field[2] ?? '',
-  );
+  const fields = (`,${line.slice(0, 2_000)}`.match(FIELD) ?? []).map(valueOf);
   const time = fields.find((field) => field.length < 40 && /\d:\d\d:\d\d/.test(field));
   const at = fields.findIndex((field) => field !== time && field.includes(' '));
   const names = fields.filter((field) => /^[a-z][\w.[\]-]*$/i.test(field) && !LEVEL.test(field));
   const program = names.find((name) => isProgram(name) || name.endsWith(']')) ?? names[1];
   const host = names.find((name) => name !== program);
   if (time === undefined || host === undefined || at < 0) return null;
-  const message = (line.includes('"') ? (fields[at] ?? '') : fields.slice(at).join(',')).replace(
-    `${host} `,
-    (name, place) => (place === 0 ? '' : name),
-  );
+  const text = line.includes('"') ? (fields[at] ?? '') : fields.slice(at).join(',');
+  const message = text.startsWith(`${host} `) ? text.slice(host.length + 1) : text;
   const stamp = / [AP]M$/.test(time) ? new Date(`${time} UTC`).toJSON()?.slice(0, -1) : time;
   return `${stamp} ${host} ${program === undefined || message.startsWith(program) ? '' : `${program}: `}${message}`;
 }

@@ -6,7 +6,7 @@ import { guestName, trigger, type Pattern, type Sign } from './sign.ts';
 
 /** The patterns below are tried only on lines with one of these words: Pacemaker's own log has many others. */
 export const PACEMAKER_WORDS =
-  /[Ff]enc|STONITH|terminated|[Oo]peration|state is now|uname=|Move|Recover|failed|result|Quorum|quorum|CPU load|onnection|Shutdown complete|error|crit:|emerg:|fatal|timed out|exit-reason|fail-count|unresponsive|unclean|call=|segfault|not connect|away from|threshold/;
+  /[Ff]enc|STONITH|terminated|[Oo]peration(?! for section)|state is now|uname=|Move|Recover|failed|result|Quorum|quorum|CPU load|onnection|Shutdown complete|error|crit:|emerg:|fatal|timed out|exit-reason|fail-count|unresponsive|unclean|call=|segfault|not connect|away from|threshold/;
 
 /** The reasons that `pe_fence_node` is called with (lib/pengine/unpack.c). A node that has left needs no further one. */
 function ordered(peer: string, why: string): Sign {
@@ -57,6 +57,7 @@ export const PACEMAKER_DAEMON = 'pacemaker(?:d|-[a-z]+)|crmd|cib|lrmd|attrd|peng
 const peer = (name: string, state: string): Sign | null =>
   name === '(null)' ? null : { kind: 'peer', name, isMember: state === 'member', by: 'pacemaker' };
 
+/** A pattern that begins with a name begins at a word. Otherwise it would be tried again at each letter of each word. */
 export const PACEMAKER: readonly Pattern[] = [
   [/(?:Guest|Remote) node \S+ will be fenced/, () => null],
   [/[Nn]ode (\S+) will be fenced(?::| because)? ?(.*)/, ordered],
@@ -110,12 +111,12 @@ export const PACEMAKER: readonly Pattern[] = [
   ],
   // The executor logs a timeout before the controller does, and people often quote only this line.
   [
-    /(\S+)_(start|stop|monitor|promote|demote)_\d+(?:\[\d+\]|:\d+ -) timed out after (\d+)ms/,
+    /(?<!\S)(\S+)_(start|stop|monitor|promote|demote)_\d+(?:\[\d+\]|:\d+ -) timed out after (\d+)ms/,
     (name, action, ms) => failed(action, name, null, `Timed Out after ${Math.round(Number(ms) / 1000)}s`, false),
   ],
   // crm_mon and `pcs status` list the failed actions in this form.
   [
-    /(\S+)_([a-z]+)_\d+ on (\S+) '([^']+)' \(\d+\): call=\S+ status='?([^',]+)(?:.*exitreason='(?!none')([^']+))?/,
+    /(?<!\S)(\S+)_([a-z]+)_\d+ on (\S+) '([^']+)' \(\d+\): call=\S+ status='?([^',]+)(?:.*exitreason='(?!none')([^']+))?/,
     (name, action, on, result, status, why) =>
       failed(action, name, on, `${/time/i.test(status) ? status : result}${why === '' ? '' : `: ${why}`}`, true),
   ],
@@ -124,8 +125,8 @@ export const PACEMAKER: readonly Pattern[] = [
     (name, action, on) => failed(action, name, on, '', true),
   ],
   [/Forcing (\S+) away from (\S+) after \d+ failures/, banned],
-  [/(\S+) cannot run on (\S+) due to reaching migration threshold/, banned],
-  [/(\S+)_[a-z]+_\d+(?:\[\d+\] error output|:\d+:stderr) \[ ocf-exit-reason:(.*?) *(?:\]$|$)/, agentError],
+  [/(?<!\S)(\S+) cannot run on (\S+) due to reaching migration threshold/, banned],
+  [/(?<!\S)(\S+)_[a-z]+_\d+(?:\[\d+\] error output|:\d+:stderr) \[ ocf-exit-reason:(.*?) *(?:\]$|$)/, agentError],
   [
     /(fence_\w+)(?:_\w+)?\[\d+\] (?:stderr:|error output) \[ (?:[\d :,-]+)?(?:ERROR|Failed): (.{1,160}?) *(?:\]$|$)/,
     (agent, why) => trigger('fence-device')(`${agent}: ${why}`),
@@ -139,7 +140,7 @@ export const PACEMAKER: readonly Pattern[] = [
     (daemon, signal) => trigger('pacemaker-died')(`${daemon} had been ended by signal ${signal}`),
   ],
   [
-    /(\S+)\[\d+\] is unresponsive to (?:IPC|ipc) .*(?:killed|kill)/,
+    /(?<!\S)(\S+)\[\d+\] is unresponsive to (?:IPC|ipc) .*(?:killed|kill)/,
     (daemon) => trigger('pacemaker-died')(`${daemon} had stopped answering`),
   ],
   [/resource management disabled due to lack of quorum/, trigger('no-quorum')],
@@ -174,7 +175,7 @@ export const SBD: readonly Pattern[] = [
     /Received command (?:reset|off|crashdump) from (\S+)/,
     (client) => ({ kind: 'fence', peer: null, state: 'done', isByDisk: true, client }),
   ],
-  [/\S+ requested a (?:reset|shutoff|crashdump)/, { kind: 'fence', peer: null, state: 'done', isByDisk: true }],
+  [/\S requested a (?:reset|shutoff|crashdump)/, { kind: 'fence', peer: null, state: 'done', isByDisk: true }],
   [/Writing (?:reset|off|crashdump) to node slot (\S+)/, (name) => ordered(name, '')],
   [/Rebooting system/, { kind: 'watchdog', state: 'expired' }],
   [/Latency: No liveness for (\d+) ?s/, (seconds) => ({ kind: 'sbd-late', device: null, seconds: Number(seconds) })],

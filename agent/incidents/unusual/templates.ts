@@ -3,12 +3,12 @@
  * "worker 4 started" have one template, because a word with a digit is a variable. Messages of the same length and beginning also
  * share a template when most of their words are equal.
  */
-import { copyOf } from '../lines/split-lines.ts';
 import { natureOf, type Nature } from './natures.ts';
 
 export interface Template {
   readonly nature: Nature;
-  readonly words: string[];
+  /** The hash of each word, or `VARIABLE`. */
+  readonly words: number[];
   /** How often it was logged. All its lines within half a minute are one burst, because a flood says no more than one line. */
   bursts: number;
   /** When the last burst began. */
@@ -17,7 +17,7 @@ export interface Template {
   sample: { count: number } | null;
 }
 
-const VARIABLE = '<*>';
+const VARIABLE = 1;
 /** The share of words that a message must have in common with a template. */
 const SIMILARITY = 0.7;
 /** Only the beginning of a message counts: so many words, within so many characters. */
@@ -30,35 +30,33 @@ const encoder = new TextEncoder();
 const bytes = new Uint8Array(LENGTH + 1);
 const beginning = bytes.subarray(0, LENGTH);
 
-/** Gives equal numbers for messages that differ only in their variables. V8 reads bytes faster than the characters of a string. */
-function hashOf(message: string, seed: number): number {
+/** Hashes each word, because numbers are compared faster than strings. V8 also reads bytes faster than the characters of a string. */
+function wordsOf(message: string): number[] {
   const end = encoder.encodeInto(message, beginning).written;
   bytes[end] = 32;
-  let hash = seed;
-  let word = 0;
-  let digits = 0;
-  for (let at = 0, words = 0; at <= end && words < WORDS; at += 1) {
-    const code = bytes[at] ?? 32;
-    if (code !== 32) {
+  const words: number[] = [];
+  for (let at = 0; at < end && words.length < WORDS; at += 1) {
+    let word = 0;
+    let digits = 0;
+    for (let code = bytes[at] ?? 32; code !== 32; code = bytes[(at += 1)] ?? 32) {
       word = (Math.imul(word, 31) + code) | 0;
       // This turns negative at the first digit. A comparison would cost a branch for each byte.
       digits |= (47 - code) & (code - 58);
-    } else if (word !== 0) {
-      words += 1;
-      hash = Math.imul(hash ^ (hash >>> 15), 16_777_619) ^ (digits < 0 ? 1 : word);
-      word = digits = 0;
     }
+    if (word !== 0) words.push(digits < 0 ? VARIABLE : word);
   }
-  return hash >> 1;
+  return words;
 }
+
+const mixed = (hash: number, word: number): number => Math.imul(hash ^ (hash >>> 15), 16_777_619) ^ word;
 
 export class Templates {
   /** The seed keeps the hashes of two programs apart. */
   readonly #programs = new Map<string, { readonly seed: number; templates: number }>();
-  /** Nearly every message is found here, without being split into words. */
+  /** Nearly every message is found here, without being judged or compared. */
   readonly #byHash = new Map<number, Template>();
   /** The leaves of Drain's tree: the templates of one program, nature, length and beginning. */
-  readonly #groups = new Map<string, Template[]>();
+  readonly #groups = new Map<number, Template[]>();
 
   of(program: string, message: string): Template {
     let own = this.#programs.get(program);
@@ -68,16 +66,15 @@ export class Templates {
     }
     // The lines of sudo differ only from their command on.
     const from = program === 'sudo' ? Math.max(0, message.indexOf('COMMAND=')) : 0;
-    const hash = hashOf(from === 0 ? message : message.slice(from), own.seed);
+    const words = wordsOf(from === 0 ? message : message.slice(from));
+    const hash = words.reduce(mixed, own.seed);
     let template = this.#byHash.get(hash);
     if (template !== undefined) return template;
-    const text = copyOf(message.slice(from, from + LENGTH));
-    const nature = natureOf(program, text);
-    const words = (text.match(/[^ ]+/g) ?? []).slice(0, WORDS).map((word) => (/\d/.test(word) ? VARIABLE : word));
+    const nature = natureOf(program, message.slice(from, from + LENGTH));
     // An action must match in every word, because one word tells a harmless command from a fatal one.
-    const front = words.slice(0, nature === 'action' ? Infinity : 2).join(' ');
+    const front = words.slice(0, nature === 'action' ? Infinity : 2).reduce(mixed, words.length);
     const isFull = own.templates >= MOST.ofProgram;
-    const key = `${own.seed} ${nature} ${isFull ? '' : `${words.length} ${front}`}`;
+    const key = mixed(mixed(own.seed, nature.charCodeAt(0)), isFull ? 0 : front);
     const group = this.#groups.get(key) ?? [];
     const isLike = (one: Template): boolean =>
       one.words.filter((word, at) => word === words[at]).length >= words.length * SIMILARITY;
@@ -86,7 +83,8 @@ export class Templates {
       this.#groups.set(key, [...group, (template = { nature, words, bursts: 0, burstMs: NaN, sample: null })]);
       own.templates += 1;
     }
-    for (const [at, word] of template.words.entries()) if (word !== words[at]) template.words[at] = VARIABLE;
+    const known = template.words;
+for (let at = 0; at < known.length; at += 1) if (known[at] !== words[at]) known[at] = VARIABLE;
     if (this.#byHash.size >= MOST.hashes) this.#byHash.clear();
     this.#byHash.set(hash, template);
     return template;
