@@ -11,7 +11,7 @@ const anyOf = (...patterns: readonly RegExp[]): RegExp => new RegExp(patterns.ma
 
 /** This pattern and the next two are tested against "program: message". */
 const ROUTINE = anyOf(
-  /^(?:CROND?|crond?|anacron|run-parts\S*): |pam_\w+\(\S+:session\)|^dpkg: (?:status|startup|configure|trigproc)|^kernel: .*(?:audit: type=|kauditd_printk|dev (?:sr|fd)\d)/,
+  /^(?:CROND?|crond?): \S+ CMD|^dpkg: (?:status|startup|configure|trigproc)|^kernel: .*(?:audit: type=|kauditd_printk|dev (?:sr|fd)\d)/,
   /^systemd: (?:Start|Finished|Reached|Stopped|Created|Removed|Listening|Closed|Stopping (?:[Uu]ser|[Ss]ession))/,
   /^systemd: \S+ (?:Deactivated|Succeeded|Consumed)|^systemd-logind: (?:Removed session|Session \S+ logged out)/,
   /^sshd\S*: (?:.*\[preauth\]|(?:Received d|D)isconnect|Connection (?:closed|reset)|.*[Ii]nvalid user|Failed password|error: kex_)/,
@@ -24,8 +24,9 @@ const ACTION = anyOf(
   /^(?:dpkg|yum|dnf|zypper|\[RPM\]|RPM): (?:[Ii]nstall|[Uu]pgrade|[Uu]pdate|[Rr]emove|[Ee]rase|purge)/,
   /^(?:sshd\S*: Accepted |login: .*LOGIN|systemd-logind: New session )|successful auth for user/,
 );
-/** The other messages of systemd are routine too, unless they are severe. */
-const QUIET = /^systemd(?:-journald)?: (?!Stopping|Reload)/;
+/** The other messages of systemd, cron and sessions are routine too, unless they are severe. */
+const QUIET =
+  /^systemd(?:-journald)?: (?!Stopping|Reload)|^(?:CROND?|crond?|anacron|run-parts\S*): |pam_\w+\(\S+:session\)/;
 const SEVERE =
   /fail(?!over|safe|back)|(?<!no |\b0 |[=_/-])error(?![s_-]*[=:] ?0|s=)|fatal|panic|segfault|corrupt|time[ds]? out|\btimeout(?=[,.!]|$| (?:on|waiting|expired|while|after)\b)|\b(?:fault|emerg|alert|crit(?:ical)?|err|oops|bug|denied|refused|unreachable|lost|dead|died|down|hang|hung|stuck|killed|abort(?:ed|ing)?|degraded|offline|unhealthy|unclean|unable|cannot|can't|(?:could|did) ?n[o']t|not (?:responding|online)|no (?:space|quorum|active links|reply|route)|call trace|warning: cpu|oom-kill\w*|out of memory|stateful merge|wait for (?:fencing|quorum)|no recovery node|with active connections|yes -> no)\b/i;
 

@@ -81,9 +81,11 @@ export class Samples {
     const { timeMs, node, program, text } = kept(line, place);
     const sample = { timeMs, place, node, program, text, template, count: 1, isFirst: template.bursts === 1, hasSign };
     if (this.lines.push((template.sample = sample)) < MOST_KEPT) return;
-    // The older samples of frequent templates go first.
-    const rare = this.lines.filter((one, at) => one.template.bursts <= MOST_BURSTS || at > MOST_KEPT * 0.9);
-    this.lines = rare.slice(-MOST_KEPT / 2);
+    // The older samples of the most frequent templates go first, so that an early incident keeps its rare lines.
+    const newest = this.lines.splice(MOST_KEPT * 0.9);
+    for (let most = MOST_BURSTS; most >= 1 && this.lines.length > MOST_KEPT * 0.4; most >>= 1)
+      this.lines = this.lines.filter((one) => one.template.bursts <= most);
+    this.lines = this.lines.concat(newest).slice(-MOST_KEPT / 2);
   }
 
   /** Every line that was kept, for correcting its time or place. */

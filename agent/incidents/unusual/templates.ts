@@ -48,6 +48,15 @@ function wordsOf(message: string): number[] {
   return words;
 }
 
+/** These programs log commands and packages. */
+const NAMING = new Set('sudo doas pkexec dpkg yum dnf zypper'.split(' '));
+
+/** Turns the digits of names such as eno1 and libknet1:amd64 into other characters, so that the names are no variables. */
+const withNames = (text: string): string =>
+  text
+    .replace(/-(?=\d)/g, ' ')
+    .replace(/(?<=[a-z])\d{1,3}(?!\d)/g, (digits) => String.fromCharCode(256 + Number(digits)));
+
 const mixed = (hash: number, word: number): number => Math.imul(hash ^ (hash >>> 15), 16_777_619) ^ word;
 
 export class Templates {
@@ -66,7 +75,7 @@ export class Templates {
     }
     // The lines of sudo differ only from their command on.
     const from = program === 'sudo' ? Math.max(0, message.indexOf('COMMAND=')) : 0;
-    const words = wordsOf(from === 0 ? message : message.slice(from));
+    const words = wordsOf(NAMING.has(program) ? withNames(message.slice(from, from + LENGTH)) : message);
     const hash = words.reduce(mixed, own.seed);
     let template = this.#byHash.get(hash);
     if (template !== undefined) return template;
@@ -84,7 +93,7 @@ export class Templates {
       own.templates += 1;
     }
     const known = template.words;
-for (let at = 0; at < known.length; at += 1) if (known[at] !== words[at]) known[at] = VARIABLE;
+    for (let at = 0; at < known.length; at += 1) if (known[at] !== words[at]) known[at] = VARIABLE;
     if (this.#byHash.size >= MOST.hashes) this.#byHash.clear();
     this.#byHash.set(hash, template);
     return template;

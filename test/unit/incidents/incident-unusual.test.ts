@@ -96,6 +96,43 @@ test('a command, an installation, a login and errors are shown, and quoted besid
   assert.match(incident.remedy ?? '', /^Read the unusual lines first/);
 });
 
+test('commands and packages whose names have digits do not hide each other', async () => {
+  const logs = cut();
+  for (let at = -7_000; at < 90; at += 60)
+    logs.say(3, at, 'sudo', `${SUDO}/usr/bin/python3 /tmp/check${at + 9_000}.py`);
+  const lines = [
+    ['dpkg', 'upgrade vim:amd64 9.0 9.1'],
+    ['dpkg', 'upgrade libknet1:amd64 1.28 1.30'],
+    ['dnf', 'Upgraded: vim-9.1-2.el9.x86_64'],
+    ['dnf', 'Upgraded: nftables-1.0.9-3.el9.x86_64'],
+    ['sudo', `${SUDO}/sbin/ifdown eno4`],
+    ['sudo', `${SUDO}/sbin/ifdown eno1`],
+    ['sudo', `${SUDO}/sbin/ip6tables-restore /etc/rules.v6`],
+  ] as const;
+  lines.forEach(([program, text], at) => logs.say(3, 90 + at, program, text));
+  assert.deepEqual(
+    shown(await first(logs)),
+    lines.map((line) => line.join(': ')),
+  );
+});
+
+test('an error of cron or of a session is no routine', async () => {
+  const logs = withRoutine(cut(), dice(1))
+    .say(3, 95, 'cron', "(CRON) error (can't fork)")
+    .say(3, 96, 'sshd', 'pam_systemd(sshd:session): Failed to create session: Connection timed out');
+  assert.deepEqual(
+    (await first(logs))?.unusual.map(({ program }) => program),
+    ['cron', 'sshd'],
+  );
+});
+
+test('a rare line before an early incident outlasts a week of hourly jobs', async () => {
+  const logs = cut().say(3, 95, 'gasketd', 'tunes the rotor');
+  const jobs = WORDS.flatMap((one) => WORDS.map((other) => `${one} ${other}`));
+  for (let hour = 1; hour <= 168; hour += 1) logs.say(3, hour * 3_600, 'shop', ...jobs);
+  assert.deepEqual(shown(await first(logs)), ['gasketd: tunes the rotor']);
+});
+
 test('an error just before a lost link is quoted, and an older one is only listed', async () => {
   const logs = cut()
     .say(3, 20, 'smartd', 'Device /dev/sda failed to read its log')
