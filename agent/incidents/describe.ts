@@ -15,7 +15,6 @@ import {
   type Reason,
 } from './rules/episode.ts';
 import { isBlocked } from './rules/hangs.ts';
-import { NO_CAUSE } from './rules/reasons.ts';
 import { inSequence, partOf, sentencesOf, stepOf } from './sequence.ts';
 import type { Silence } from './timeline/coverage.ts';
 import type { Rings } from './timeline/splits.ts';
@@ -88,8 +87,8 @@ function fewCauses(reasons: readonly Reason[]): IncidentCause[] {
   return choices.find(({ length }) => length <= MOST_CAUSES) ?? causesOf({ reasons: firsts });
 }
 
-type Around = Pick<Incident, 'gaps'> & { unusual: Unusual[]; leads: string | null; quiet: Silence[] };
-const NOTHING_AROUND: Around = { unusual: [], gaps: [], leads: null, quiet: [] };
+type Around = Pick<Incident, 'gaps'> & { unusual: Unusual[]; leads: string | null };
+const NOTHING_AROUND: Around = { unusual: [], gaps: [], leads: null };
 
 /** Call `describe` in the order of the beginnings. */
 export class Describer {
@@ -141,7 +140,7 @@ export class Describer {
       ? []
       : chain.flatMap((one) => [one, ...one.reasons].flatMap(({ evidence }) => evidence.slice(0, 50)));
     const onsets = parts.map(({ timeMs }) => timeMs);
-    const { unusual, gaps, leads, quiet } = isBrief ? NOTHING_AROUND : this.#around(chain, onsets, cited, untilMs);
+    const { unusual, gaps, leads } = isBrief ? NOTHING_AROUND : this.#around(chain, onsets, cited, untilMs);
     const loss = quorum?.silences === undefined ? (quorum?.evidence ?? []) : [];
     const later =
       isBrief || causes.includes('planned') ? [] : recoveries(timeline, episode, [...cited, ...loss], nextMs);
@@ -149,9 +148,6 @@ export class Describer {
     const events = [...effects.filter(({ silences }) => silences === undefined), ...later].map(stepOf);
     const denial = (one: Clause | null): string => (one?.silences === undefined ? '' : one.text);
     const followed = [denial(quorum), inSequence(events, '; '), denial(guests)].filter(Boolean).join('; ');
-    const blamed =
-      quiet.length === 0 ? [] : parts.flatMap(({ steps }) => steps).filter(({ text }) => text.endsWith(NO_CAUSE));
-    for (const step of blamed) step.text = step.text.replace(NO_CAUSE, 'the lines do not show why');
     const isReset = reasons.some((reason) => reason.isReset === true);
     const hasLostQuorum = during.quorate === false && before.quorate !== false;
     const isGrave =
@@ -169,7 +165,6 @@ export class Describer {
     ];
     const lines = [...clauses.map(({ evidence }) => evidence), ...chain.map(({ evidence }) => evidence)];
     const silences = (isBrief ? [] : [...clauses, ...chain]).flatMap((one) => one.silences ?? []);
-    if (blamed.length > 0) silences.push(...quiet);
     return {
       id: `${Math.round(beginMs)}-${nodes.join('+')}-${causes[0] ?? ''}`,
       begin: iso(beginMs),
@@ -213,7 +208,7 @@ export class Describer {
     };
   }
 
-  /** The lines around the incident. `quiet`: proof that its nodes have logged nothing but routine before it. */
+  /** The lines around the incident. */
   #around(chain: readonly Episode[], onsets: readonly number[], cited: readonly Entry[], untilMs: number): Around {
     const timeline = this.#timeline;
     const nodes = chain.flatMap((one) => one.nodes);
@@ -237,12 +232,7 @@ export class Describer {
     const isEarlier = ({ node, place, program, timeMs }: Unusual): boolean =>
       program === 'kernel' || !cited.some((one) => one.node === node && one.timeMs === timeMs && one.place < place);
     const candidates = unusual.filter((line) => (isOpen || (isShallow && isClose(line))) && isEarlier(line));
-    const leads = leadsIn(candidates, logged, beginMs, seenMs);
-    const quiet = nodes.flatMap(
-      (node) => timeline.coverage.silence(node, 'system', beginMs - 60_000, beginMs, unusual) ?? [],
-    );
-    const isOfAll = quiet.length === nodes.length && timeline.hasProgram('CRON', 'CROND', 'sshd', 'sshd-session');
-    return { unusual, gaps, leads, quiet: isOfAll ? quiet : [] };
+    return { unusual, gaps, leads: leadsIn(candidates, logged, beginMs, seenMs) };
   }
 
   #inOrder(nodes: readonly string[]): string[] {

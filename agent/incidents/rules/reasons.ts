@@ -181,7 +181,7 @@ export const engineSilent = (daemon: string, evidence: Lines, silence: Silence, 
   silences: watcher === null ? [silence] : [silence, watcher],
 });
 
-/** A rule knows only its own limit. describe.ts blames the lines instead where a whole log has nothing unusual. */
+/** A rule knows only its own limit. The cause may be in a line that looks like routine. */
 export const NO_CAUSE = 'I recognise no cause';
 
 /** `text` says what the lines show, and no more. */

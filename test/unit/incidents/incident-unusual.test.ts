@@ -225,15 +225,11 @@ test('a log without a known incident says what is unusual in it', async () => {
   assert.match(alone.incidents[0]?.summary ?? '', /^db1 logged an error: drbd-reactor wrote/);
 });
 
-test('only a whole log with nothing unusual is said not to show the cause', async () => {
-  const lost = (logs: Logs): Logs => logs.say(1, 50, 'pmxcfs', '[status] notice: node lost quorum');
-  const whole = await first(lost(withRoutine(new Logs(), dice(3))));
-  assert.match(
-    `${whole?.summary} ${whole?.silences?.[0]?.source}`,
-    /^pve1 lost quorum: the lines do not show why\. system$/,
-  );
-  for (const logs of [new Logs(), withRoutine(new Logs(), dice(3)).say(1, -100, 'gasketd', 'tunes the rotor')])
-    assert.match((await first(lost(logs)))?.summary ?? '', /^pve1 lost quorum: I recognise no cause\./);
+test('a whole log is not said to lack the cause, because a line that looks like routine may be it', async () => {
+  const logs = withRoutine(new Logs(), dice(3))
+    .say(1, 47, 'systemd', 'Started lockdown.service - Close all ports.')
+    .say(1, 50, 'pmxcfs', '[status] notice: node lost quorum');
+  assert.equal((await first(logs))?.summary, 'pve1 lost quorum: I recognise no cause.');
 });
 
 test('the scripts bring the lines of any program from a node, and a line is found again among its neighbours', async (context) => {
