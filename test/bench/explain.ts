@@ -56,8 +56,13 @@ const LOGS = {
   'repeated incidents': writeIncidents,
   'a busy journal': writeJournal,
   retransmits: flood((at) => `${stamp(at / 20)} pve1 corosync[5]:   [TOTEM ] Retransmit List: ${at.toString(16)}`),
-  'pacemaker.log': flood((at) => `${stamp(at)} pve1 pacemaker-based [7] (cib_process_request) info: Completed cib_modify operation for section status: OK (rc=0, origin=pve2/crmd/${at}, version=0.4.${at})`),
-  'ever new words': flood((at) => `${stamp(at)} pve1 shop[${at}]: request for /${letters(at)} was served from the cache`),
+  'pacemaker.log': flood(
+    (at) =>
+      `${stamp(at)} pve1 pacemaker-based [7] (cib_process_request) info: Completed cib_modify operation for section status: OK (rc=0, origin=pve2/crmd/${at}, version=0.4.${at})`,
+  ),
+  'ever new words': flood(
+    (at) => `${stamp(at)} pve1 shop[${at}]: request for /${letters(at)} was served from the cache`,
+  ),
 };
 
 export async function benchExplain(): Promise<void> {

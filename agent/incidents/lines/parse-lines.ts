@@ -314,7 +314,12 @@ export class LineParser {
     const host = usual === null ? match[1]?.replaceAll(' ', '') : match[1];
     const header = this.#headerOf(host ?? '', match[2] ?? '', match[3] ?? '');
     // A line that was rewritten, such as a row of a CSV, would never find its header in the cache.
-    if (isPlain && syslog !== null && this.#writers.size < MOST_PROGRAMS && (header.pid !== '' || isProgram(header.program)))
+    if (
+      isPlain &&
+      syslog !== null &&
+      this.#writers.size < MOST_PROGRAMS &&
+      (header.pid !== '' || isProgram(header.program))
+    )
       this.#writers.set(copyOf(match[0].replace(/(?:\[\d+\])?: *$/, '')), header);
     this.#pass(header, rest.slice(match[0].length));
   }
