@@ -8,12 +8,13 @@ import { join } from 'node:path';
 import type { BuildOptions, Plugin } from 'esbuild';
 import { replaceFile } from '../agent/os/durable-file.ts';
 import { DEMO_PROGRAM } from '../electron/demo/plan.ts';
+import { asAscii, WITHOUT_TEMPLATES } from './ascii.ts';
 import { filesOf, type Bundled } from './notices/libraries.ts';
 import { isCheckout, project } from './project.ts';
 
 export const demoDirectory = join(project, 'dist', 'demo');
 
-const SOURCES = ['{agent,electron/simulator,electron/demo}/**/*.ts', 'build/demo.ts', 'package-lock.json'];
+const SOURCES = ['{agent,electron/simulator,electron/demo}/**/*.ts', 'build/{ascii,demo}.ts', 'package-lock.json'];
 const TIMERS = 'performance, setTimeout, clearTimeout, setInterval, clearInterval, setImmediate, AbortSignal';
 const GLOBALS = `nodeModule, process, console, ${TIMERS}, fetch, WebSocket`;
 
@@ -87,6 +88,7 @@ async function bundled(entry: string, options: BuildOptions): Promise<Bundled> {
   const { build } = await import('esbuild');
   const { outputFiles, metafile } = await build({
     ...options,
+    ...WITHOUT_TEMPLATES,
     absWorkingDir: project,
     metafile: true,
     entryPoints: [entry],
@@ -99,5 +101,5 @@ async function bundled(entry: string, options: BuildOptions): Promise<Bundled> {
     legalComments: 'inline',
     logLevel: 'warning',
   });
-  return { code: outputFiles.map(({ text }) => text).join(''), files: filesOf(metafile) };
+  return { code: outputFiles.map(({ text }) => asAscii(text)).join(''), files: filesOf(metafile) };
 }

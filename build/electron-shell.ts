@@ -1,8 +1,9 @@
 /** `npm run build:electron`: bundles the Electron shell and its host into dist/electron. */
-import { copyFile } from 'node:fs/promises';
+import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build, type BuildOptions, type Plugin } from 'esbuild';
+import { asAscii, WITHOUT_TEMPLATES } from './ascii.ts';
 import { OPTIONAL_MODULES } from './bundled-programs.ts';
 import { buildDemo } from './demo.ts';
 import { project } from './project.ts';
@@ -36,6 +37,7 @@ export async function buildElectronShell(outdir = join(project, 'dist', 'electro
   await buildDemo();
   await build({
     ...shared,
+    ...WITHOUT_TEMPLATES,
     outdir,
     entryPoints: [join(project, 'electron', 'main.ts')],
     external: ['electron', ...OPTIONAL_MODULES],
@@ -43,6 +45,8 @@ export async function buildElectronShell(outdir = join(project, 'dist', 'electro
     define: { 'import.meta.url': 'bundleUrl', 'import.meta.dirname': '__dirname' },
     banner: { js: `const bundleUrl = require('node:url').pathToFileURL(__filename).href;` },
   });
+  const main = join(outdir, 'main.cjs');
+  await writeFile(main, asAscii(await readFile(main, 'utf8')));
   await build({ ...shared, outdir, entryPoints: [join(project, 'electron', 'preload.ts')] });
   await copyFile(join(project, 'build', 'icon.png'), join(outdir, 'icon.png'));
 }
