@@ -15,8 +15,16 @@ export const SYSTEM_MOUNT = { type: 'ext4', source: '/dev/sda1', options: 'rw,re
 
 export const KERNEL_HOSTNAME = '/proc/sys/kernel/hostname';
 
+export function newFileSystem(): IFs {
+  const { fs, vol } = memfs({}, '/');
+  // memfs never takes a file out of this table when `rm` removes it or `rename` replaces it, so each version would stay in memory.
+  // It finds files through their folders, and only `statfs` counts the table.
+  vol._core.inodes = new Proxy({}, { set: () => true });
+  return fs;
+}
+
 export class Disk {
-  readonly files = memfs({}, '/').fs;
+  readonly files = newFileSystem();
   /** By their folders. */
   readonly #mounts = new Map<string, Mount>();
   /** The paths of the images whose files are unpacked into a folder (../programs/containers.ts), by that folder. */

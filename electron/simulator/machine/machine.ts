@@ -2,7 +2,6 @@
 import { Console } from 'node:console';
 import { randomUUID } from 'node:crypto';
 import { posix } from 'node:path';
-import { memfs } from 'memfs';
 import { LEVELS } from '../../../agent/health/readers/vm-support.ts';
 import { AGENT_PROGRAM } from '../../../agent/os/engine-preference.ts';
 import { nodeLayout } from '../../../agent/os/layout.ts';
@@ -15,7 +14,7 @@ import { Pipe, type Call } from '../programs/call.ts';
 import { PROGRAMS, runCommand } from '../programs/list.ts';
 import { newSshKey, NFS_PORT, SSH_PORT } from '../programs/network-tools.ts';
 import { Connection } from './connection.ts';
-import { Disk, imageBytes } from './disk.ts';
+import { Disk, imageBytes, newFileSystem } from './disk.ts';
 import { moduleOf } from './modules.ts';
 import type { Computer, ListedSocket, StartOptions } from './place.ts';
 import { SimulatedProcess } from './process.ts';
@@ -236,7 +235,7 @@ export function addFileServer(
   wiring: Wiring,
   folders: readonly string[],
 ): Required<Station>['exports'] {
-  const exports = new Map(folders.map((folder) => [folder, memfs({}, '/').fs]));
+  const exports = new Map(folders.map((folder) => [folder, newFileSystem()]));
   const accept = hangsUp(new SimulatedProcess(cabling.clock, 1, [], {}));
   const servers = new Map(wiring.addresses.map((address) => [keyOf({ address, port: NFS_PORT }), accept]));
   const filter = new PacketFilter();
