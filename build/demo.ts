@@ -17,6 +17,10 @@ export const demoDirectory = join(project, 'dist', 'demo');
 const SOURCES = ['{agent,electron/simulator,electron/demo}/**/*.ts', 'build/{ascii,demo}.ts', 'package-lock.json'];
 const TIMERS = 'performance, setTimeout, clearTimeout, setInterval, clearInterval, setImmediate, AbortSignal';
 const GLOBALS = `nodeModule, process, console, ${TIMERS}, fetch, WebSocket`;
+/** These libraries use nothing of a machine and keep no state of a process, so all simulated processes share one copy. */
+const SHARED_LIBRARIES = ['zod', 'zod/mini', '@xmldom/xmldom'];
+/** These exports are whole namespaces, which would bring all translations of zod. The build fails if the agent uses one. */
+const LEFT_OUT = ['default', 'module.exports', 'z', 'core', 'locales'];
 
 /** Builds it when it is missing or older than its sources. Resolves to the folder. */
 export async function buildDemo(): Promise<string> {
@@ -31,19 +35,54 @@ export async function buildDemo(): Promise<string> {
 }
 
 export async function bundledDemo(): Promise<Bundled> {
-  const [agent, thread] = await Promise.all([
-    bundled(join(project, 'agent', 'cli', 'main.ts'), {
+  const shared = await sharedLibraries();
+  const [libraries, agent, thread] = await Promise.all([
+    bundled({
+      stdin: { contents: shared.entry, resolveDir: project },
+      format: 'iife',
+      globalName: 'RINGMASTER_LIBRARIES',
+    }),
+    bundled({
+      entryPoints: [join(project, 'agent', 'cli', 'main.ts')],
       format: 'esm',
-      plugins: [simulatedMachine],
+      plugins: [shared.plugin, simulatedMachine],
       define: { 'import.meta.url': '""', 'import.meta.dirname': '"/"' },
     }),
-    bundled(join(project, 'electron', 'demo', 'thread.ts'), { format: 'cjs' }),
+    bundled({ entryPoints: [join(project, 'electron', 'demo', 'thread.ts')], format: 'cjs', plugins: [shared.plugin] }),
   ]);
   // The agent's function has a parameter `require` that is undefined, so that it cannot reach the thread's.
   // The parentheses make V8 compile it at once, which saves a second pass over its text.
   const agentFunction = `const RINGMASTER_AGENT = (async function ({ ${GLOBALS} }, require) {\n${agent.code}});`;
-  const code = `(() => {\n'use strict';\n${agentFunction}\n${thread.code}})();\n`;
-  return { code, files: [...agent.files, ...thread.files] };
+  const code = `(() => {\n'use strict';\n${libraries.code}${agentFunction}\n${thread.code}})();\n`;
+  return { code, files: [...libraries.files, ...agent.files, ...thread.files] };
+}
+
+/** `entry` is a module that exports the members of all shared libraries. With `plugin`, other bundles take them from that module. */
+async function sharedLibraries(): Promise<{ entry: string; plugin: Plugin }> {
+  const members: { library: string; name: string }[] = [];
+  for (const library of SHARED_LIBRARIES)
+    for (const name of Object.keys((await import(library)) as object))
+      if (!LEFT_OUT.includes(name)) members.push({ library, name });
+  const textOf = (wanted: string): string =>
+    [
+      'const get = (key) => RINGMASTER_LIBRARIES[key];',
+      ...members.flatMap(({ library, name }, index) =>
+        library === wanted
+          ? `const m${index} = /* @__PURE__ */ get('m${index}'); export { m${index} as '${name}' };`
+          : [],
+      ),
+    ].join('\n');
+  return {
+    entry: members.map(({ library, name }, index) => `export { '${name}' as m${index} } from '${library}';`).join('\n'),
+    plugin: {
+      name: 'shared-libraries',
+      setup: (build) => {
+        const filter = new RegExp(`^(${SHARED_LIBRARIES.join('|')})$`);
+        build.onResolve({ filter }, ({ path }) => ({ path, namespace: 'shared' }));
+        build.onLoad({ filter, namespace: 'shared' }, ({ path }) => ({ contents: textOf(path) }));
+      },
+    },
+  };
 }
 
 const simulatedMachine: Plugin = {
@@ -83,7 +122,7 @@ export default /* @__PURE__ */ nodeModule('${name}');
 ${lines.join('\n')}`;
 }
 
-async function bundled(entry: string, options: BuildOptions): Promise<Bundled> {
+async function bundled(options: BuildOptions): Promise<Bundled> {
   // An installed package has no esbuild.
   const { build } = await import('esbuild');
   const { outputFiles, metafile } = await build({
@@ -91,7 +130,6 @@ async function bundled(entry: string, options: BuildOptions): Promise<Bundled> {
     ...WITHOUT_TEMPLATES,
     absWorkingDir: project,
     metafile: true,
-    entryPoints: [entry],
     bundle: true,
     write: false,
     // V8 keeps the text for as long as the demo runs. The names stay, for profiles and traces.
@@ -100,6 +138,7 @@ async function bundled(entry: string, options: BuildOptions): Promise<Bundled> {
     target: 'node22',
     legalComments: 'inline',
     logLevel: 'warning',
+    logOverride: { 'import-is-undefined': 'error' },
   });
   return { code: outputFiles.map(({ text }) => asAscii(text)).join(''), files: filesOf(metafile) };
 }
