@@ -25,8 +25,11 @@ import {
 /** A simulated node stays off for this time during a reboot. */
 const REBOOT_MS = 3_000;
 
-/** V8 would let the space for new objects grow by 100 MB in the past day, and that makes the day no faster (measured). */
-const LIMITS = { maxYoungGenerationSizeMb: 12 };
+/**
+ * V8 would let the space for new objects grow by 100 MB in the past day, and that makes the day no faster (measured). It also lets
+ * the old space grow in smaller steps under a lower limit. The machines need about 65 MB of it.
+ */
+const LIMITS = { maxYoungGenerationSizeMb: 12, maxOldGenerationSizeMb: 512 };
 
 export class Demo implements Lab {
   readonly #thread: Worker;

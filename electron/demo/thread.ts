@@ -33,6 +33,9 @@ const BOOT_MS = 5_000;
 // memfs asks for the owner at each use of a file, and the machines have only root.
 Object.assign(process, { getuid: () => 0, getgid: () => 0 });
 
+// A small Buffer keeps its whole pool in memory, and the machines keep many small files and packets. Newer Nodes have pools of 64 KiB.
+Buffer.poolSize = 8 * 1024;
+
 const conf = newConf({
   clusterName: CLUSTER_NAME,
   transport: 'knet',
