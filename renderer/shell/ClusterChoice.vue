@@ -65,6 +65,12 @@ const elsewhere = computed(() => {
       <ChevronsUpDown class="icon faint icon-14" aria-hidden="true" />
     </button>
   </Menu>
+  <!-- It holds the place of the demo's card, so that the links below do not move under the pointer. -->
+  <div v-else-if="fleet.startingDemo !== null" class="choice quiet" inert>
+    <span class="dot"></span>
+    <span class="name">demo</span>
+    <span class="state">Starting…</span>
+  </div>
 </template>
 
 <style scoped>

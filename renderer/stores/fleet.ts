@@ -29,6 +29,9 @@ export const useFleet = defineStore('fleet', () => {
   });
   const operations = computed<readonly OperationView[]>(() => snapshot.value?.operations ?? []);
   const lab = computed(() => snapshot.value?.lab ?? null);
+  const startingDemo = computed(() =>
+    lab.value?.starting === true && lab.value.demo?.failure === null ? lab.value.demo : null,
+  );
   /** Simulated hosts are offered to a simulated cluster only, and real ones to a real one. */
   const freeHosts = computed(() =>
     hosts.value
@@ -111,6 +114,7 @@ export const useFleet = defineStore('fleet', () => {
     clusters,
     operations,
     lab,
+    startingDemo,
     freeHosts,
     cluster,
     missing,

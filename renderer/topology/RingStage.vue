@@ -32,6 +32,8 @@ const { cluster, nodes, broken, selected, ghosts, gain, failing } = defineProps<
   /** The hosts that are on their way into the ring, and what the cluster would gain by them. */
   ghosts: readonly Ghost[];
   gain: Gain | null;
+  /** No token goes round. It would jump back when another stage replaces this one. */
+  still?: boolean;
 }>();
 const emit = defineEmits<{
   select: [nodeId: number, event: MouseEvent];
@@ -174,7 +176,8 @@ const links = computed(() => linksOf(cluster));
           :broken="broken"
           :size="size"
           :tone="toneOf(part.quorate)"
-          :turning="turning"
+          :turning="turning && !still"
+          :still="still === true"
           :failing="failingLink"
         />
         <div

@@ -4,6 +4,7 @@ import { computed, ref, shallowRef, useTemplateRef, watch } from 'vue';
 import LinksPanel from '../addresses/LinksPanel.vue';
 import { linksOf } from '../addresses/choices.ts';
 import type { ClusterMember, HostView } from '../../electron/host/api.ts';
+import StartingPanel from './StartingPanel.vue';
 import { useGuestDrag } from './drag-guest.ts';
 import { useGuests } from '../stores/guests.ts';
 import CheckupPanel from '../health/CheckupPanel.vue';
@@ -60,6 +61,7 @@ const drawer = useDrawer();
 const joining = useJoining();
 
 const cluster = computed(() => fleet.cluster);
+const titled = computed(() => cluster.value ?? fleet.startingDemo?.firstRing ?? null);
 /** The address names the selected node: `#/topology/pve3`. */
 const selected = computed(() => cluster.value?.members.find(({ name }) => name === route.value.rest) ?? null);
 const selectedId = computed(() => selected.value?.nodeId ?? null);
@@ -95,7 +97,7 @@ const nodes = computed<readonly NodeFacts[]>((former) =>
   cluster.value === null ? [] : keepSame(former ?? [], nodeFacts(cluster.value, broken.value, fleet.reportOf)),
 );
 const subtitle = computed(() => {
-  const shown = cluster.value;
+  const shown = titled.value;
   if (shown === null) return '';
   const links = linksOf(shown).length;
   const engine = softwareWords(shown);
@@ -187,7 +189,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
 </script>
 
 <template>
-  <ScreenFrame :title="cluster?.name ?? 'Topology'" :subtitle="subtitle">
+  <ScreenFrame :title="titled?.name ?? 'Topology'" :subtitle="subtitle">
     <template #actions>
       <template v-if="cluster !== null">
         <Views :model-value="view" :views="VIEWS" label="Show the nodes as" @update:model-value="choose" />
@@ -297,8 +299,9 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
           <FailurePanel v-if="whatIf === null && !trial" :cluster="cluster" :broken="broken" />
           <AdoptedPanel v-if="cluster.adopted !== null" :cluster="cluster" :adopted="cluster.adopted" />
         </template>
+        <StartingPanel v-else-if="fleet.startingDemo !== null" :has-ring="titled !== null" />
         <FreeHosts
-          v-if="!trial"
+          v-if="!trial && (fleet.startingDemo === null || fleet.freeHosts.length > 0)"
           :cluster="cluster"
           :placed-ids="ghosts.map(({ hostId }) => hostId)"
           @press="pressHosts"
