@@ -1,13 +1,24 @@
 /**
  * `npm run bench -- window [FOLDER]`: the packaged app with `--demo` in a real window, without a graphics card. It measures the seconds to
- * the window, to the ring and to a demo that can be used, the idle load and the memory of all its processes, and the memory after resets. FOLDER is one that
- * `npm run dist` has made; without it the bench makes one.
+ * the window, to the visible ring and to a demo that can be used, the idle load and the memory of all its processes, and the memory after
+ * resets. A bare Electron window and the app without the demo show the floor. FOLDER is one that `npm run dist` has made; without it the
+ * bench makes one.
  */
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import {
+  chmodSync,
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { buildPackagedApp } from '../e2e/packaged-app.ts';
+import { buildPackagedApp, electronProgram } from '../e2e/packaged-app.ts';
 import { openDesktop, type AppWindow } from '../e2e/real-window.ts';
 
 const STARTS = 3;
@@ -23,12 +34,21 @@ const RING = `document.querySelectorAll('[data-testid^="node-demo"][data-state="
 /** The spare is shown once the demo has ended its start. */
 const READY = `${RING} && document.querySelector('[data-testid="host-spare1"]') !== null`;
 
+const EMPTY = `document.querySelector('[data-testid="try-demo"]') !== null`;
+
+/** The rig finds a window by this title. */
+const BARE_PROGRAM = `const { app, BrowserWindow } = require('electron');
+app.enableSandbox();
+app.whenReady().then(() => new BrowserWindow({ width: 1360, height: 860 }).loadURL('data:text/html,<title>Ringmaster</title>Bare'));`;
+
 interface Usage {
   /** The main process has the back end and the demo. */
   readonly isMain: boolean;
   readonly seconds: number;
   /** The proportional set size, in which processes share the pages that they share. */
   readonly mib: number;
+  /** The part of it that is mapped from files, such as Electron's code. */
+  readonly fileMib: number;
 }
 
 function usageOf(folder: string): Usage[] {
@@ -38,8 +58,14 @@ function usageOf(folder: string): Usage[] {
       // Chromium starts some of its processes as /proc/self/exe, so their commands do not name the folder.
       if (!/^\d+$/.test(pid) || !read('maps').includes(join(folder, 'ringmaster'))) return [];
       const [user = 0, system = 0] = read('stat').split(') ')[1]?.split(' ').slice(11, 13).map(Number) ?? [];
-      const mib = Number(/^Pss: +(\d+)/m.exec(read('smaps_rollup'))?.[1]) / 1024;
-      return { isMain: !read('cmdline').includes('--type='), seconds: (user + system) / TICKS_PER_S, mib };
+      const sizes = read('smaps_rollup');
+      const mibOf = (name: string): number => Number(new RegExp(`^${name}: +(\\d+)`, 'm').exec(sizes)?.[1]) / 1024;
+      return {
+        isMain: !read('cmdline').includes('--type='),
+        seconds: (user + system) / TICKS_PER_S,
+        mib: mibOf('Pss'),
+        fileMib: mibOf('Pss_File'),
+      };
     } catch {
       // The process has ended meanwhile.
       return [];
@@ -47,12 +73,13 @@ function usageOf(folder: string): Usage[] {
   });
 }
 
-const sum = (all: readonly Usage[], part: 'seconds' | 'mib'): number => all.reduce((to, one) => to + one[part], 0);
+const sum = (all: readonly Usage[], part: 'seconds' | 'mib' | 'fileMib'): number =>
+  all.reduce((to, one) => to + one[part], 0);
 const main = (all: readonly Usage[]): Usage[] => all.filter(({ isMain }) => isMain);
 const memoryWords = (all: readonly Usage[]): string =>
-  `${sum(all, 'mib').toFixed(0)} MiB, of which the main process has ${sum(main(all), 'mib').toFixed(0)}`;
+  `${sum(all, 'mib').toFixed(0)} MiB, of which the main process has ${sum(main(all), 'mib').toFixed(0)}; mapped files are ${sum(all, 'fileMib').toFixed(0)} of the total`;
 
-async function idleAndResets(window: AppWindow, folder: string): Promise<void> {
+async function idle(folder: string): Promise<void> {
   await sleep(SETTLE_MS);
   const before = usageOf(folder);
   await sleep(IDLE_MS);
@@ -62,6 +89,9 @@ async function idleAndResets(window: AppWindow, folder: string): Promise<void> {
   const ofMain = percent(main(before), main(after));
   console.log(`  idle     ${percent(before, after)} % of a core, of which the main process takes ${ofMain}`);
   console.log(`  memory   ${memoryWords(after)}`);
+}
+
+async function resets(window: AppWindow, folder: string): Promise<void> {
   for (let reset = 0; reset < RESETS; reset += 1) {
     await window.click('[data-testid="reset-demo"]');
     await window.until(`!(${READY})`, PATIENCE_MS);
@@ -71,43 +101,64 @@ async function idleAndResets(window: AppWindow, folder: string): Promise<void> {
   console.log(`  after ${RESETS} resets: ${memoryWords(usageOf(folder))}`);
 }
 
-async function withoutDemo(folder: string): Promise<void> {
-  const desktop = await openDesktop(folder);
-  try {
-    const window = await desktop.open();
-    await window.until(`document.querySelector('[data-testid="try-demo"]') !== null`, PATIENCE_MS);
-    console.log(`  the empty app has ${memoryWords(usageOf(folder))}`);
-    window.kill();
-    await window.ended;
-  } finally {
-    desktop.close();
+/** Resolves to a folder like that of the packaged app, whose program only opens a window with one word. */
+async function bareElectron(work: string): Promise<string> {
+  const program = await electronProgram();
+  const folder = join(work, 'bare');
+  cpSync(dirname(program), folder, { recursive: true, verbatimSymlinks: true });
+  renameSync(join(folder, basename(program)), join(folder, 'ringmaster'));
+  const app = join(folder, 'resources', 'app');
+  mkdirSync(app, { recursive: true });
+  writeFileSync(join(app, 'package.json'), JSON.stringify({ name: 'bare', main: 'main.cjs' }));
+  writeFileSync(join(app, 'main.cjs'), BARE_PROGRAM);
+  return folder;
+}
+
+interface Subject {
+  readonly folder: string;
+  readonly args?: readonly string[];
+  /** The stages of its start in their order, each with an expression that is then true in the page. */
+  readonly stages?: Readonly<Record<string, string>>;
+  readonly afterIdle?: (window: AppWindow, folder: string) => Promise<void>;
+}
+
+async function measure(title: string, { afterIdle, args = [], folder, stages = {} }: Subject): Promise<void> {
+  console.log(title);
+  for (let start = 1; start <= STARTS; start += 1) {
+    const desktop = await openDesktop(folder);
+    try {
+      const begunMs = performance.now();
+      const seconds = (): string => `${((performance.now() - begunMs) / 1000).toFixed(1)} s`;
+      const window = await desktop.open(...args);
+      const times = [`window ${seconds()}`];
+      for (const [stage, expression] of Object.entries(stages)) {
+        await window.until(expression, PATIENCE_MS);
+        times.push(`${stage} ${seconds()}`);
+      }
+      const used = sum(usageOf(folder), 'seconds').toFixed(1);
+      console.log(`  start ${start}  ${times.join(', ')}; ${used} processor seconds`);
+      if (start === STARTS) {
+        await idle(folder);
+        await afterIdle?.(window, folder);
+      }
+      window.kill();
+      await window.ended;
+    } finally {
+      desktop.close();
+    }
   }
 }
 
 export async function benchWindow([given]: readonly string[]): Promise<void> {
   const work = mkdtempSync(join(tmpdir(), 'ringmaster-window-'));
   try {
+    // An ordinary user starts the programs in it.
+    chmodSync(work, 0o755);
     const folder = given === undefined ? await buildPackagedApp(work) : resolve(given);
-    await withoutDemo(folder);
-    for (let start = 1; start <= STARTS; start += 1) {
-      const desktop = await openDesktop(folder);
-      try {
-        const begunMs = performance.now();
-        const seconds = (): string => `${((performance.now() - begunMs) / 1000).toFixed(1)} s`;
-        const window = await desktop.open('--demo');
-        const opened = seconds();
-        await window.until(RING, PATIENCE_MS);
-        const ring = seconds();
-        await window.until(READY, PATIENCE_MS);
-        const used = sum(usageOf(folder), 'seconds').toFixed(1);
-        console.log(`  start ${start}  window ${opened}, ring ${ring}, usable ${seconds()}; ${used} processor seconds`);
-        if (start === STARTS) await idleAndResets(window, folder);
-        window.kill();
-        await window.ended;
-      } finally {
-        desktop.close();
-      }
-    }
+    await measure('A bare Electron window', { folder: await bareElectron(work) });
+    await measure('The empty app', { folder, stages: { usable: EMPTY } });
+    const stages = { 'ring visible': RING, usable: READY };
+    await measure('The app with its demo', { folder, args: ['--demo'], stages, afterIdle: resets });
   } finally {
     rmSync(work, { recursive: true, force: true });
   }

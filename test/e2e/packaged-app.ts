@@ -18,6 +18,12 @@ import { condaElectron, whyNoCondaElectron } from './conda-electron.ts';
 let own: Promise<ElectronBinary> | undefined;
 const ownElectron = (): Promise<ElectronBinary> => (own ??= findBinary());
 
+/** Resolves to the Electron on which the app is packaged. */
+export async function electronProgram(): Promise<string> {
+  const installed = await ownElectron();
+  return installed.kind === 'found' ? installed.program : condaElectron();
+}
+
 /** Installs what a window needs. Resolves to false, or to the reason of a skip. */
 export async function whyNoPackagedApp(): Promise<string | false> {
   const missing = await ensurePackages('the window', DESKTOP);
@@ -51,9 +57,8 @@ export async function buildPackagedApp(folder: string): Promise<string> {
 async function build(folder: string): Promise<string> {
   const source = join(folder, 'source');
   const dist = join(source, 'dist');
-  const installed = await ownElectron();
   const [electron] = await Promise.all([
-    installed.kind === 'found' ? installed.program : condaElectron(),
+    electronProgram(),
     buildNotices(),
     buildElectronShell(join(dist, 'electron')),
     // Other tests read dist/agent meanwhile, so the second runtime is added to a copy.
