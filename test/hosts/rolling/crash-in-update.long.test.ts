@@ -40,9 +40,9 @@ describe('a node dies in its update', { skip: whyNoHosts() }, () => {
 
   /** Ends when the node is in the ring again, with its package half configured. */
   async function crashIn(version: string): Promise<void> {
-    await victim.run(`${publishScript(REPOSITORY, [tool(version)])}\nrm /root/go-on`);
-    await soon(survivor, 'pvecm rolling update hp3 --plan');
-    await survivor.run('pvecm rolling update hp3 --yes --detach');
+    await victim.run(`${publishScript(REPOSITORY, [tool(version)])}\nrm -f /root/go-on`);
+    // A run is refused, and changes nothing, while a node needs more than 15 s for its check-up.
+    await soon(survivor, 'pvecm rolling update hp3 --yes --detach');
     await soon(victim, 'test -e /run/configuring');
     await victim.cutPower();
     await victim.start();
