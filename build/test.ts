@@ -137,7 +137,7 @@ function beginsBy(file: string): number {
 const cores = availableParallelism();
 const first = await runJobs(
   [
-    ...preparingJobs(files),
+    ...preparingJobs(files, env),
     ...dearestFirst([
       ...(hasChecks ? checkJobs() : []),
       ...fileJobs(files, env).map((job) => ({ ...job, beginsBy: beginsBy(job.name) })),

@@ -6,7 +6,7 @@ import { npmCommand } from '../npm-command.ts';
 import { GENERATED } from './areas.ts';
 import { whyNeedsLinux } from './needs-linux.ts';
 import { prepare } from './prepare.ts';
-import { runInGroup } from './process-group.ts';
+import { runInGroup, type GroupOptions } from './process-group.ts';
 import { IN_OWN_NETWORK, runFile } from './run-file.ts';
 import type { Job } from './schedule.ts';
 
@@ -36,14 +36,14 @@ export function checkJobs(): Job[] {
   const { scripts } = JSON.parse(readFileSync('package.json', 'utf8')) as { scripts: Record<string, string> };
   return Object.keys(scripts)
     .filter((name) => name.startsWith('check:'))
-    .map((name) => commandJob(name, npmCommand('run', '--silent', name), true));
+    .map((name) => commandJob(name, npmCommand('run', '--silent', name), { inBackground: true }));
 }
 
-/** The jobs that must come before those of these files. */
-export function preparingJobs(all: readonly string[]): Job[] {
+/** The jobs that must come before those of these files. They need the files' `env`, whose commit chooses the release of Debian. */
+export function preparingJobs(all: readonly string[], env: NodeJS.ProcessEnv): Job[] {
   const files = all.filter((file) => whySkipped(file) === null);
-  const debian = commandJob(DEBIAN, [process.execPath, 'test/hosts/lab/prepare.ts'], false);
-  const guests = commandJob(REAL_GUESTS, [process.execPath, 'test/node/guests/prepare-real-guests.ts'], false);
+  const debian = commandJob(DEBIAN, [process.execPath, 'test/hosts/lab/prepare.ts'], { env });
+  const guests = commandJob(REAL_GUESTS, [process.execPath, 'test/node/guests/prepare-real-guests.ts'], { env });
   return [
     ...(files.some((file) => needsPreparation(file) || needsPackers(file))
       ? [preparation(files.some((file) => file.endsWith('.long.test.ts')))]
@@ -106,11 +106,11 @@ const preparation = (forLongTests: boolean): Job => ({
     ),
 });
 
-const commandJob = (name: string, command: readonly string[], inBackground: boolean): Job => ({
+const commandJob = (name: string, command: readonly string[], options: Omit<GroupOptions, 'deadlineMs'>): Job => ({
   name,
-  inBackground,
+  inBackground: options.inBackground === true,
   run: async () => {
-    const { status, output, isLate } = await runInGroup(command, { inBackground, deadlineMs: HANGS_AFTER_MS });
+    const { status, output, isLate } = await runInGroup(command, { ...options, deadlineMs: HANGS_AFTER_MS });
     return outcomeOf(
       status === 0,
       isLate ? `hung; killed after ${HANGS_AFTER_MS / 60_000} minutes\n${output}` : output,
