@@ -7,7 +7,7 @@ import type { CommonOptions } from 'esbuild';
 /** An escape would change the value of a `String.raw` template, so esbuild must turn templates into strings first. */
 export const WITHOUT_TEMPLATES = { supported: { 'template-literal': false } } satisfies CommonOptions;
 
-/** Escapes the remaining characters in code that esbuild has made with `WITHOUT_TEMPLATES`. */
+/** Replaces each non-ASCII character with its escape. That is safe only for code that was built with `WITHOUT_TEMPLATES`. */
 export const asAscii = (code: string): string =>
   // A single backslash before such a character means nothing, and would escape the new backslash.
   code.replaceAll(/\\\\|\\?([\u0080-\uffff])/g, (whole, wide: string | undefined) =>

@@ -80,7 +80,7 @@ function readOnlyOptions(): monaco.editor.IEditorOptions {
   return { readOnly: readOnly !== null, readOnlyMessage: { value: readOnly ?? '' } };
 }
 
-/** A banner or the list of problems may grow over the line of the cursor, or over the selected block. */
+/** The editor shrinks when a banner appears or the list of problems grows. This scrolls the cursor or selection back into view. */
 function keepCursorInView(shown: monaco.editor.ICodeEditor): void {
   let formerHeight = shown.getLayoutInfo().height;
   shown.onDidLayoutChange(({ height }) => {
@@ -185,7 +185,7 @@ watch(text, (fresh) => {
   model.pushEditOperations(editor?.getSelections() ?? [], operations, () => null);
   outside = { line: first.line, version: model.getAlternativeVersionId(), atMs: Date.now() };
 });
-// The watcher above has moved the cursor along with its line by now.
+// This runs after the watcher of `text`, so the saved cursor already fits the new text.
 watch(
   () => undoKey,
   () => {

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { LoaderCircle } from '@lucide/vue';
 
-/** `hasRing`: before the ring is drawn, its place has the spinner. */
+/** This panel shows a spinner only once the ring is drawn (`hasRing`). Until then the main area shows one. */
 defineProps<{ hasRing: boolean }>();
 </script>
 

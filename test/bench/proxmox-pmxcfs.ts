@@ -6,7 +6,7 @@ import { labPaths } from '../../electron/lab/state.ts';
 import { until } from '../node/lab-nodes.ts';
 import type { BenchLab } from './bench-lab.ts';
 
-/** Its paths are compiled in (cfs-utils.h), and ours uses the same ones. A mount namespace gives it other folders there. */
+/** Proxmox VE's pmxcfs has fixed paths (cfs-utils.h) that our agent uses too. So it runs in a mount namespace with its own folders. */
 const START = `set -e
 cd /root/bench
 rm -rf peer
@@ -15,7 +15,7 @@ cp -r /etc/corosync peer/etc
 { cat /etc/group; echo www-data:x:33:; } > peer/etc/group
 for path in /etc/corosync /etc/group /var/lib/pve-cluster /run/pve-cluster; do mount --bind "peer$path" "$path"; done
 umount -l /etc/pve
-# It begins with a forced unmount, which takes the upper one.
+# pmxcfs unmounts /etc/pve once when it starts, so two mounts leave it an empty folder.
 mount -t tmpfs lower /etc/pve
 mount -t tmpfs upper /etc/pve
 echo $$ > peer/pid

@@ -212,7 +212,7 @@ async function check(
   const unreadable = copied.length === 0 ? null : whyUnreadable(guest, storages);
   if (unreadable !== null) throw new Error(unreadable);
   await pathsOf(storages, node, copied);
-  // This node writes the proof that they are shared. After its boot it mounts a storage only for a guest that needs it.
+  // whyNotShared() writes a test file to each shared storage. If the guest is off, this node may not have mounted them yet.
   if (state === 'off')
     for (const storage of new Set(planned.value.shared.map((one) => one.storage))) await activate(storage);
   // A paused container is stopped for the copy too, and started on the other node.

@@ -90,7 +90,7 @@ export class GuestReporter {
     const published = await allPublished(tree);
     const storages = await storagesOf(tree);
     const members = present();
-    // A desktop names another node only when it cannot ask that one, as after a crash. Its report may then be from before the crash.
+    // The app asks about another node only when it cannot reach that node. A report of an older epoch may then predate its crash.
     const leastEpoch = nodes.some((one) => one !== node) ? ((await tree.status())?.version.epoch ?? 0) : 0;
     const inHa = new Set(haGuests().map(({ vmid }) => vmid));
     const running = [...this.#last.local].filter(([, { state }]) => state !== 'off');

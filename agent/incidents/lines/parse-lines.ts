@@ -313,7 +313,7 @@ export class LineParser {
     }
     const host = usual === null ? match[1]?.replaceAll(' ', '') : match[1];
     const header = this.#headerOf(host ?? '', match[2] ?? '', match[3] ?? '');
-    // A line that was rewritten, such as a row of a CSV, would never find its header in the cache.
+    // The cache is searched with the raw text of a line. A header from a converted line, such as a CSV row, would never match.
     if (
       isPlain &&
       syslog !== null &&

@@ -24,7 +24,7 @@ const ACTION = anyOf(
   /^(?:dpkg|yum|dnf|zypper|\[RPM\]|RPM): (?:[Ii]nstall|[Uu]pgrade|[Uu]pdate|[Rr]emove|[Ee]rase|purge)/,
   /^(?:sshd\S*: Accepted |login: .*LOGIN|systemd-logind: New session )|successful auth for user/,
 );
-/** The other messages of systemd, cron and sessions are routine too, unless they are severe. */
+/** Messages of systemd, cron and PAM sessions count as routine, unless they match `SEVERE`. */
 const QUIET =
   /^systemd(?:-journald)?: (?!Stopping|Reload)|^(?:CROND?|crond?|anacron|run-parts\S*): |pam_\w+\(\S+:session\)/;
 const SEVERE =

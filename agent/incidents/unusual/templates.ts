@@ -51,7 +51,7 @@ function wordsOf(message: string): number[] {
 /** These programs log commands and packages. */
 const NAMING = new Set('sudo doas pkexec dpkg yum dnf zypper'.split(' '));
 
-/** Turns the digits of names such as eno1 and libknet1:amd64 into other characters, so that the names are no variables. */
+/** A template ignores words with digits. This replaces the digits in names, so that `ifdown eno1` and `ifdown eno4` stay apart. */
 const withNames = (text: string): string =>
   text
     .replace(/-(?=\d)/g, ' ')

@@ -162,7 +162,7 @@ describe('the main job', () => {
     await page.getByTestId('apply-go').click(seconds(20));
     await page.getByTestId('trial-back').click(seconds(60));
     await page.getByTestId('operation-apply-conf').getByText('was rolled back').waitFor(seconds(30));
-    // The banner takes height from the editor. The edit stays in view below it, and keeps the cursor.
+    // The rollback's banner makes the editor smaller. The edited line must still be visible, with the cursor on it.
     await page.getByTestId('conf-rolled-back').waitFor(seconds(20));
     await view.screenshot('4d-taken-back');
     const editor = page.getByTestId('conf-editor');
