@@ -24,8 +24,8 @@ import { gapFinder, type GapFinder } from './unusual/gaps.ts';
 import { leadsIn, type Unusual, type UnusualLines } from './unusual/pick.ts';
 import type { KeptLine } from './unusual/samples.ts';
 
-/** Lines of evidence for each clause. */
-const LINES = { full: 8, brief: 1 };
+/** Lines of evidence for each clause. A brief incident has one. */
+const MOST_LINES = 8;
 /** A backup or migration whose end is not in the log does not count for longer than this. */
 const LONGEST_JOB_MS = 12 * 3_600_000;
 /** The consequences of a long absence are those of its beginning. */
@@ -39,7 +39,17 @@ const DOWN: readonly IncidentCause[] = ['power-loss', 'restart', 'crash', 'out-o
 /** These causes do not say what brought them about, so a command or a kernel error of the last half minute is quoted too. */
 const SHALLOW: readonly IncidentCause[] = ['link-down', 'stall', 'power-loss'];
 
-const iso = (ms: number): string => new Date(Math.round(ms)).toISOString();
+let hour = { ms: NaN, text: '' };
+
+/** `toISOString` takes a microsecond, and most times are of the same hour as the one before. */
+function iso(timeMs: number): string {
+  const ms = Math.round(timeMs);
+  const hourMs = Math.floor(ms / 3_600_000) * 3_600_000;
+  if (hourMs !== hour.ms) hour = { ms: hourMs, text: new Date(hourMs).toISOString().slice(0, -10) };
+  const digits = String(1e7 + Math.floor((ms - hourMs) / 60_000) * 1e5 + ((ms - hourMs) % 60_000));
+  return `${hour.text}${digits.slice(1, 3)}:${digits.slice(3, 5)}.${digits.slice(5)}Z`;
+}
+
 const capital = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 const sentences = (texts: readonly (string | null | undefined)[]): string | null =>
   distinct(texts.filter((text) => typeof text === 'string')).join(' ') || null;
@@ -192,12 +202,10 @@ export class Describer {
         leads !== null,
       ),
       decide: decide && sentences([decide, this.#command(chain, beginMs, untilMs)]),
-      evidence: distinct(
-        new Array<Entry>().concat(...lines.map((own) => chosen(own, isBrief ? LINES.brief : LINES.full))),
-      )
+      evidence: distinct(lines.flatMap((own) => (isBrief ? (own[0] ?? []) : chosen(own, MOST_LINES))))
         .sort(byTime)
         .map((line) => evidenceLine(line, line.flood?.count)),
-      ...(silences.length > 0 && { silences: silences.slice(0, LINES.full).map(evidenceSilence) }),
+      ...(silences.length > 0 && { silences: silences.slice(0, MOST_LINES).map(evidenceSilence) }),
       steps: (isBrief ? [] : [...parts.flatMap(({ steps }) => steps), ...events])
         .sort(byTime)
         .map(({ timeMs, text }) => ({ time: iso(timeMs), text })),

@@ -9,7 +9,7 @@ import {
   unquoted,
   withoutMarks,
 } from './pasted-text.ts';
-import { copyOf } from './split-lines.ts';
+import { BYTES, loadBytes } from './split-lines.ts';
 import { Stamps } from './stamps.ts';
 import { natureOf } from '../unusual/natures.ts';
 
@@ -21,6 +21,8 @@ export interface LogLine {
   readonly program: string;
   readonly pid: string;
   readonly message: string;
+  /** Where the message is in `BYTES` while the line is being handled, or -1. */
+  readonly byteAt: number;
 }
 
 export interface LineHandlers {
@@ -80,7 +82,6 @@ const DAY_MS = 86_400_000;
 const REPEATED = /^message repeated \d+ times: \[ *(.*)\]$/;
 const FIELD = /^ *(__REALTIME_TIMESTAMP|_BOOT_ID|_HOSTNAME|SYSLOG_IDENTIFIER|_COMM|_PID|MESSAGE)=/;
 const PRETTY_FIELD = /^\s+("\w+" ?: ".*"),?$/;
-const JSON_FIELDS = ['__REALTIME_TIMESTAMP', '_BOOT_ID', '_HOSTNAME', 'SYSLOG_IDENTIFIER', '_COMM', '_PID', 'MESSAGE'];
 
 /** `journalctl -o with-unit` names the unit in place of the program. */
 const UNITS = new Map([
@@ -90,12 +91,17 @@ const UNITS = new Map([
 
 type Fields = Record<string, unknown>;
 
-/** The part of a line between its time and its message. */
-interface Header {
-  readonly text: string;
+/** Who has written a line. */
+interface Writer {
   readonly host: string;
   readonly program: string;
-  readonly pid: string;
+}
+
+/** The text of a line between its time and its first colon. `check`: a second hash. `back`: so much of it belongs to the message. */
+interface Header {
+  readonly writer: Writer | null;
+  readonly check: number;
+  readonly back: number;
 }
 
 /** A line without a date. `ms` counts from midnight or from the boot. */
@@ -106,6 +112,7 @@ interface Undated {
 }
 
 const COLON = 58;
+const BRACKET = 91;
 
 export class LineParser {
   readonly stamps: Stamps;
@@ -127,10 +134,8 @@ export class LineParser {
   readonly #joiner = new LineJoiner((line) => this.#read(line));
   /** They count only in a text that has no line with a date. */
   #undated: Undated[] = [];
-  /** Most lines have the header of the line before them. */
-  #lastHeader: Header | null = null;
-  /** Caches the parsed header of each host and program. The key is the header's text before the process id. */
-  readonly #writers = new Map<string, Header>();
+  /** The key is a hash of the header without its process id, because programs such as sshd have a new one every few lines. */
+  readonly #headers = new Map<number, Header>();
   readonly #names = new Map<string, string>();
   /** A record of several lines: the formats export, verbose and json-pretty. */
   #record: Fields | null = null;
@@ -158,6 +163,7 @@ export class LineParser {
   #read(whole: string): void {
     if (whole === '' && this.#record === null) return void (this.emptyLines += 1);
     if (this.#record !== null && this.#addField(this.#record, whole)) return;
+    if (whole[0] === '{') return this.#json(whole);
     const usual = this.stamps.read(whole);
     if (usual > 0 && this.#withKnownHeader(whole, usual)) return;
     const priority = whole[0] === '<' ? /^<\d{1,3}>(1 )?/.exec(whole) : null;
@@ -172,7 +178,7 @@ export class LineParser {
     if (length === 0) return this.#withoutStamp(line);
     const rest = line.slice(length);
     if (rest.startsWith('[s=')) this.#record = { __REALTIME_TIMESTAMP: this.stamps.timeMs * 1000 };
-    else if (priority?.[1] === undefined) this.#text(rest, priority === null);
+    else if (priority?.[1] === undefined) this.#text(rest);
     else {
       const [all = '', host = '', program = '', pid = ''] = RFC_5424.exec(rest) ?? [];
       this.#emit(host, program, pid, rest.slice(all.length));
@@ -180,33 +186,38 @@ export class LineParser {
   }
 
   #withKnownHeader(line: string, at: number): boolean {
-    const header = this.#sameHeader(line, at) ?? this.#headerOfKnownWriter(line, at);
-    if (header === null) return false;
-    this.#lastHeader = header;
-    let from = at + header.text.length;
-    while (from < line.length && line.charCodeAt(from) === 32) from += 1;
-    this.#pass(header, line.slice(from));
+    // A month such as "дек" has more bytes than characters.
+    if (BYTES[at - 1] !== 32 || BYTES[at] === 32) loadBytes(' '.repeat(at) + line.slice(at));
+    let hash = 0;
+    let check = 0;
+    let end = at;
+    let from = 0;
+    let to = 0;
+    for (let code = BYTES[at] ?? 0; code !== COLON; code = BYTES[(end += 1)] ?? 0) {
+      if (((code - 1) & ~127) !== 0) return false;
+      hash = (Math.imul(hash, 31) + code) | 0;
+      check = Math.imul(check ^ code, 16_777_619);
+      if (code !== BRACKET || from > 0) continue;
+      for (from = to = end + 1; ((BYTES[to] ?? 0) ^ 48) < 10;) end = to++;
+    }
+    if (from === at + 1 || (from > 0 && from === to)) return false;
+    const pid = line.slice(from, to);
+    let header = this.#headers.get(hash);
+    if (header?.check !== check) {
+      if (this.#headers.size >= 4 * MOST_PROGRAMS) this.#headers.clear();
+      this.#headers.set(hash, (header = this.#headerOf(line.slice(at, end + 1), pid, check)));
+    }
+    if (header.writer === null) return false;
+    for (end += 1 - header.back; BYTES[end] === 32;) end += 1;
+    this.#pass(header.writer, pid, line.slice(end), end < 200 ? end : -1);
     return true;
   }
 
-  #sameHeader(line: string, at: number): Header | null {
-    const header = this.#lastHeader;
-    if (header === null || line.charCodeAt(at + header.text.length - 1) !== COLON) return null;
-    // In V8, `indexOf` compares a part of a long string faster than `startsWith` does.
-    return line.indexOf(header.text, at) === at ? header : null;
-  }
-
-  /** Programs such as sshd and cron have a new process id every few lines. */
-  #headerOfKnownWriter(line: string, at: number): Header | null {
-    const colon = line.indexOf(':', at);
-    if (colon < 0) return null;
-    const hasPid = line[colon - 1] === ']';
-    const end = hasPid ? line.indexOf('[', at) : colon;
-    const writer = this.#writers.get(line.slice(at, end));
-    if (writer === undefined || hasPid !== (writer.pid !== '')) return null;
-    const pid = hasPid ? line.slice(end + 1, colon - 1) : '';
-    if (hasPid && !/^\d+$/.test(pid)) return null;
-    return { text: line.slice(at, colon + 1), host: writer.host, program: writer.program, pid };
+  /** The writer is null where the rest of the line may change how its header is read. */
+  #headerOf(text: string, pid: string, check: number): Header {
+    const [all = '', host = '', program = '', own = ''] = SYSLOG.exec(text) ?? PACEMAKER_FILE.exec(text) ?? [];
+    const isSure = all !== '' && own === pid && (pid !== '' || isProgram(program));
+    return { writer: isSure ? this.#writerOf(host, program) : null, check, back: text.length - all.length };
   }
 
   #withoutStamp(whole: string): void {
@@ -278,7 +289,7 @@ export class LineParser {
   #endRecord(): void {
     const record = this.#record;
     this.#record = null;
-    if (record !== null) this.#fields(record);
+    if (record !== null) this.#fields((name) => record[name]);
   }
 
   /** False when the line begins something new. */
@@ -294,12 +305,11 @@ export class LineParser {
     return true;
   }
 
-  #text(rest: string, isPlain = false): void {
+  #text(rest: string): void {
     const own = rest[0] === '[' ? COROSYNC_FILE.exec(rest) : null;
     if (own !== null) return this.#emit(own[2] ?? '', own[3] ?? 'corosync', own[1] ?? '', rest.slice(own[0].length));
     if (DPKG.test(rest)) return this.#emit('', 'dpkg', '', rest);
-    const syslog = SYSLOG.exec(rest);
-    const usual = syslog ?? PACEMAKER_FILE.exec(rest);
+    const usual = SYSLOG.exec(rest) ?? PACEMAKER_FILE.exec(rest);
     // A message of the kernel or of Pacemaker may begin like a program, with a word and a colon.
     const bare = usual?.[3] === undefined && !isProgram(usual?.[2] ?? '') ? unnamed(rest) : null;
     if (bare !== null) return this.#emit('', bare.program, '', bare.message);
@@ -312,16 +322,7 @@ export class LineParser {
       return;
     }
     const host = usual === null ? match[1]?.replaceAll(' ', '') : match[1];
-    const header = this.#headerOf(host ?? '', match[2] ?? '', match[3] ?? '');
-    // The cache is searched with the raw text of a line. A header from a converted line, such as a CSV row, would never match.
-    if (
-      isPlain &&
-      syslog !== null &&
-      this.#writers.size < MOST_PROGRAMS &&
-      (header.pid !== '' || isProgram(header.program))
-    )
-      this.#writers.set(copyOf(match[0].replace(/(?:\[\d+\])?: *$/, '')), header);
-    this.#pass(header, rest.slice(match[0].length));
+    this.#emit(host ?? '', match[2] ?? '', match[3] ?? '', rest.slice(match[0].length));
   }
 
   #remark(line: string): void {
@@ -338,10 +339,12 @@ export class LineParser {
 
   #json(line: string): void {
     if (line === '{') return void (this.#record = {});
-    const record = (line.length > 400 ? pickedFields(line) : null) ?? parsed(line);
+    const isOfJournal = line.length > 400 && line.endsWith('}') && line.includes('REALTIME_TIMESTAMP":"');
+    if (isOfJournal) return this.#fields((name) => fieldIn(line, name));
+    const record = parsed(line);
     if (typeof record['startedMs'] === 'number') return this.#task(record);
     const { timeMs, source, severity, message } = record;
-    if (typeof timeMs !== 'number' || typeof message !== 'string') return this.#fields(record);
+    if (typeof timeMs !== 'number' || typeof message !== 'string') return this.#fields((name) => record[name]);
     if (!isTime(timeMs)) return;
     this.stamps.set(timeMs);
     this.#emit('', EVENT_LOG, '', `${String(source)}: ${String(severity)}: ${message}`);
@@ -355,16 +358,16 @@ export class LineParser {
     this.#emit('', EVENT_LOG, '', `cluster: info: task ${endedMs === null ? 'begins' : 'has ended'}: ${String(title)}`);
   }
 
-  #fields(record: Fields): void {
+  #fields(valueOf: (name: string) => unknown): void {
     const text = (name: string): string => {
-      const value = record[name];
+      const value = valueOf(name);
       // journalctl writes a value with control characters as a list of bytes.
       if (Array.isArray(value)) return new TextDecoder().decode(Uint8Array.from(value, Number));
       return typeof value === 'string' ? value : '';
     };
-    const timeMs = Number(record['__REALTIME_TIMESTAMP']) / 1000;
+    const timeMs = Number(valueOf('__REALTIME_TIMESTAMP')) / 1000;
     if (!isTime(timeMs)) return void (this.otherLines += 1);
-    const bootId = record['_BOOT_ID'] ?? this.#bootId;
+    const bootId = valueOf('_BOOT_ID') ?? this.#bootId;
     if (this.#bootId !== undefined && bootId !== this.#bootId) this.#to.boot?.();
     this.#bootId = bootId;
     this.stamps.set(timeMs);
@@ -376,11 +379,11 @@ export class LineParser {
     );
   }
 
-  #headerOf(host: string, path: string, pid: string): Header {
+  #writerOf(host: string, path: string): Writer {
     const name = path.slice(path.lastIndexOf('/') + 1);
     const program = this.#shared(name.includes('.') ? (UNITS.get(name) ?? name.replace(/\.service$/, '')) : name);
     if (this.programs.size < MOST_PROGRAMS) this.programs.add(program);
-    return { text: '', host: this.#shared(host), program, pid };
+    return { host: this.#shared(host), program };
   }
 
   /** V8 compares the keys of objects by their address, and other strings by their characters. These are compared for each line. */
@@ -394,16 +397,16 @@ export class LineParser {
   }
 
   #emit(host: string, name: string, pid: string, text: string): void {
-    this.#pass(this.#headerOf(host, name, pid), text);
+    this.#pass(this.#writerOf(host, name), pid, text);
   }
 
-  #pass({ host, program, pid }: Header, text: string): void {
+  #pass({ host, program }: Writer, pid: string, text: string, at = -1): void {
     let message = text[0] === 'm' ? (REPEATED.exec(text)?.[1] ?? text) : text;
     // The tag has nine characters with its blank, and few messages begin in lower case.
     if (program === 'corosync' && message.charCodeAt(9) > 96 && (message.includes('_') || message.includes('.c:')))
       message = message.replace(SOURCE_PLACE, '$1');
     this.logLines += 1;
-    this.#to.line({ timeMs: this.stamps.timeMs, host, program, pid, message });
+    this.#to.line({ timeMs: this.stamps.timeMs, host, program, pid, message, byteAt: message === text ? at : -1 });
   }
 }
 
@@ -426,16 +429,18 @@ function parsed(line: string): Fields {
   }
 }
 
-const JSON_FIELD = new RegExp(`"(${JSON_FIELDS.join('|')})":(?:"([^"\\\\]*)")?`, 'g');
+/** V8 searches for the first letter of a text, so it finds a key several times faster without its quote and underscores. */
+const JSON_KEYS = new Map<string, readonly [front: string, rest: string]>();
 
-/** A record of the journal has some thirty fields, and parsing all of them takes most of the time. Null when that is needed. */
-function pickedFields(line: string): Fields | null {
-  const record: Fields = {};
-  JSON_FIELD.lastIndex = 0;
-  for (let field = JSON_FIELD.exec(line); field !== null; field = JSON_FIELD.exec(line)) {
-    if (field[2] === undefined) return null;
-    // V8 would have to look up a new string before it can be a key.
-    record[JSON_FIELDS[JSON_FIELDS.indexOf(field[1] ?? '')] ?? ''] ??= field[2];
-  }
-  return 'MESSAGE' in record && line.endsWith('}') ? record : null;
+/** A record of the journal has some thirty fields, and parsing all of them would take most of the time. */
+function fieldIn(line: string, name: string): unknown {
+  let key = JSON_KEYS.get(name);
+  if (key === undefined) JSON_KEYS.set(name, (key = [`"${/^_*/.exec(name)?.[0]}`, `${name.replace(/^_+/, '')}":`]));
+  const [front, rest] = key;
+  let at = line.indexOf(rest);
+  while (at >= 0 && line.slice(at - front.length, at) !== front) at = line.indexOf(rest, at + 1);
+  if (at < 0) return undefined;
+  const from = at + rest.length + 1;
+  const value = line.slice(from, line.indexOf('"', from));
+  return line[from - 1] === '"' && !value.includes('\\') ? value : parsed(line)[name];
 }

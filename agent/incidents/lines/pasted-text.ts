@@ -148,7 +148,7 @@ export class LineJoiner {
 
   add(line: string): void {
     if (this.#sample !== null) {
-      if (this.#sample.length === 0 && !begins(line)) this.#onLine(line);
+      if (this.#sample.length === 0 && (line.startsWith('{"') || !begins(line))) this.#onLine(line);
       else if (this.#sample.push(line) >= SAMPLE_LINES) this.#decide();
     } else if (this.wrapping === null) this.#onLine(line);
     else this.#join(line, this.wrapping);

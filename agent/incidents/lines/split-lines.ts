@@ -10,6 +10,14 @@ const NOISE_BEGINS = ['\u001b', '\u0000', '\u001e', '\ufeff'];
 /** A part of a string keeps the whole string alive in V8, here a large piece of the file. Joining two strings copies them. */
 export const copyOf = (text: string): string => ` ${text}`.slice(1);
 
+const encoder = new TextEncoder();
+/** Holds what `loadBytes` has put there last. V8 reads these several times faster than the characters of a line. */
+export const BYTES = new Uint8Array(516);
+const beginning = BYTES.subarray(0, 512);
+
+/** Loads the beginning of a text, and a zero after it. */
+export const loadBytes = (text: string): void => void (BYTES[encoder.encodeInto(text, beginning).written] = 0);
+
 function encodingOf([first, second, third, fourth]: Uint8Array): string {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0 && fourth === 0)) return 'utf-16le';
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0 && third === 0)) return 'utf-16be';

@@ -1,4 +1,5 @@
 /** Reads the time at the start of a line, in the forms of journalctl(1), RFC 3164 and RFC 5424. */
+import { BYTES, loadBytes } from './split-lines.ts';
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
@@ -34,11 +35,16 @@ const FULL = /^[^\s\d]{1,8} (\d{4}-\d\d-\d\d \d\d:\d\d):(\d\d(?:[.,]\d+)?) ([A-Z
 const SHORT = /^( ?[^\s[]{2,10} {1,2}\d\d?(?: \d{4})? \d\d:\d\d):(\d\d(?:[.,]\d+)?) +/;
 const UNIX = /^ *(\d{9,10}\.\d{3,9}) +/;
 
-/** The text of a time, without its minutes and seconds. Those stand between `front` and `end`. */
+const VIEW = new DataView(BYTES.buffer);
+
+/** A time and its blanks: `length` characters, or `size` bytes. Its minutes and seconds stand between the bytes `from` and `end`. */
 interface Layout {
-  readonly front: string;
+  readonly length: number;
+  readonly from: number;
   readonly end: number;
-  readonly back: string;
+  readonly size: number;
+  /** The seconds count in units of this part of a second. */
+  readonly scale: number;
   minutes: number;
 }
 
@@ -57,6 +63,7 @@ export class Stamps {
   #zone: string | undefined;
   #minuteMs = NaN;
   #last: Layout | null = null;
+  readonly #lastBytes = new DataView(new ArrayBuffer(BYTES.length));
 
   constructor(latestMs: number) {
     this.latestMs = latestMs;
@@ -64,25 +71,28 @@ export class Stamps {
 
   /** Returns the length of the time and the blanks after it, or 0 when the line begins with no time. */
   read(line: string): number {
+    loadBytes(line);
     const last = this.#last;
-    return last !== null && this.#readInHour(line, last) ? last.end + last.back.length : this.#readWhole(line);
+    return last !== null && this.#readInHour(last) ? last.length : this.#readWhole(line);
   }
 
   /** Most lines are of the same hour as the one before. A step back may be the end of summer time, so it is not read here. */
-  #readInHour(line: string, last: Layout): boolean {
-    const { front, end, back } = last;
-    const at = front.length;
-    const after = end + back.length;
-    if (line.length <= after || line.indexOf(front) !== 0 || line.slice(end, after) !== back) return false;
-    const minutes = numberIn(line, at, at + 2);
-    const seconds = numberIn(line, at + 3, end);
-    if (!(minutes >= last.minutes && seconds >= 0) || line[at + 2] !== ':' || line[after] === ' ') return false;
+  #readInHour(last: Layout): boolean {
+    const { from, end, size, scale } = last;
+    const known = this.#lastBytes;
+    let differs = VIEW.getInt32(from - 4) ^ known.getInt32(from - 4);
+    for (let at = 0; at < from - 4; at += 4) differs |= VIEW.getInt32(at) ^ known.getInt32(at);
+    for (let at = end; at < size; at += 1) differs |= VIEW.getUint8(at) ^ known.getUint8(at);
+    const minutes = numberIn(from, from + 2, 0);
+    const seconds = numberIn(from + 6, end, numberIn(from + 3, from + 5, 0));
+    differs |= (VIEW.getUint8(from + 2) ^ 58) | (VIEW.getUint8(from + 5) ^ known.getUint8(from + 5));
+    if (differs !== 0 || !(minutes >= last.minutes && seconds >= 0) || VIEW.getUint8(size) <= 32) return false;
     if (minutes > last.minutes) {
       this.#minuteMs += (minutes - last.minutes) * 60_000;
       this.#minute = '';
       last.minutes = minutes;
     }
-    this.timeMs = this.#minuteMs + seconds * 1000;
+    this.timeMs = this.#minuteMs + (seconds / scale) * 1000;
     return true;
   }
 
@@ -102,13 +112,16 @@ export class Stamps {
     }
     this.isPrecise = seconds.length > 2;
     this.timeMs = this.#minuteMs + Number(seconds[2] === ',' ? seconds.replace(',', '.') : seconds) * 1000;
-    const from = all.indexOf(minute) + minute.length + 1;
-    const end = from + seconds.length;
+    const { length } = all;
+    const size = /[^\0-~]/.test(all) ? new TextEncoder().encode(all).length : length;
+    const from = all.indexOf(minute) + minute.length - 2 + size - length;
+    const end = from + 3 + seconds.length;
+    const scale = 10 ** Math.max(0, seconds.length - 3);
     // Without a zone, the next word could be one.
     const isPlain = dated === null || zone !== undefined;
-    const minutes = Number(minute.slice(-2));
-    this.#last = isPlain ? { front: all.slice(0, from - 3), end, back: all.slice(end), minutes } : null;
-    return all.length;
+    new Uint8Array(this.#lastBytes.buffer).set(BYTES);
+    this.#last = isPlain && size < 99 ? { size, length, from, end, scale, minutes: Number(minute.slice(-2)) } : null;
+    return length;
   }
 
   set(timeMs: number): void {
@@ -162,18 +175,15 @@ export class Stamps {
   }
 }
 
-/** Reads 07 or 07.250. NaN for anything else. */
-function numberIn(line: string, from: number, to: number): number {
-  let digits = 0;
-  let scale = 1;
+/** Appends digits to a number. Negative if one is no digit. */
+function numberIn(from: number, to: number, front: number): number {
+  let number = front;
   for (let at = from; at < to; at += 1) {
-    const digit = line.charCodeAt(at) - 48;
-    if (at === from + 2 && digit === -2) continue;
-    if (at === from + 2 || !(digit >= 0 && digit <= 9)) return NaN;
-    digits = digits * 10 + digit;
-    if (at > from + 2) scale *= 10;
+    const digit = VIEW.getUint8(at) ^ 48;
+    if (digit > 9) return -1;
+    number = number * 10 + digit;
   }
-  return digits / scale;
+  return number;
 }
 
 function hoursEast(zone: string): number | undefined {

@@ -58,7 +58,7 @@ type Reader = (message: string) => Meaning | null;
 function readerOf(program: string, patterns: readonly Pattern[]): Reader {
   const mayHaveSign = FILTERS.get(patterns);
   let known = new Map<string, Meaning | null>();
-  const read: Reader = (message) => {
+  return (message) => {
     if (mayHaveSign?.(message) === false) return null;
     // These lines come by the million, and all differ. Their tag is [TOTEM ], unless somebody has cut it off.
     const mayBeRetransmit = patterns === COROSYNC && (message[1] === 'T' || message[0] !== '[');
@@ -75,10 +75,6 @@ function readerOf(program: string, patterns: readonly Pattern[]): Reader {
     known.set(key, meaning);
     return meaning;
   };
-  // A flood repeats one message, and comparing two texts is quicker than looking one up.
-  let lastMessage: string | null = null;
-  let lastMeaning: Meaning | null = null;
-  return (message) => (message === lastMessage ? lastMeaning : (lastMeaning = read((lastMessage = message))));
 }
 
 /** Each program has its own reader, because several daemons of Pacemaker log the same words. */

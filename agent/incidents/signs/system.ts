@@ -143,9 +143,12 @@ const ROUTINE: readonly Pattern[] = [
 
 /** systemd has these in src/core/unit.c and service.c, src/login/logind-*.c, and src/network/networkd-*.c. */
 export const SYSTEMD: readonly Pattern[] = [
-  // Each login has several lines, so they pass the other patterns by.
+  // Each login and each unit has several lines, so they pass the other patterns by.
   [/^(?:New|Removed) session |^Session \w+ logged out/, () => null],
-  [/^(Started [Ss]ession.*|session-\w+\.scope: (?:Deactivated|Succeeded).*)/, (line) => firstSign(ROUTINE, line)],
+  [
+    /^(Started [Ss]ession.*|(?:session-\w+\.scope|\S+\.(?:service|mount)): (?:Deactivated|Succeeded|Consumed).*)/,
+    (line) => firstSign(ROUTINE, line),
+  ],
   [
     /^(\S+): (?:A process of this unit has been killed by the OOM killer|The kernel OOM killer killed some processes|Failed with result 'oom-kill')/,
     (unit) => (daemonOf(unit) === null ? null : killed(unit)),

@@ -30,11 +30,8 @@ export const byTime = (a: { readonly timeMs: number }, b: { readonly timeMs: num
 
 /** Sorts in place. A log is nearly always in order, and checking that costs far less than `sort` does. */
 export function inOrder<Item extends { readonly timeMs: number }>(items: Item[]): Item[] {
-  let lastMs = -Infinity;
-  for (const { timeMs } of items) {
-    if (timeMs < lastMs) return items.sort(byTime);
-    lastMs = timeMs;
-  }
+  for (let at = 1; at < items.length; at += 1)
+    if ((items[at] as Item).timeMs < (items[at - 1] as Item).timeMs) return items.sort(byTime);
   return items;
 }
 
@@ -44,16 +41,22 @@ export const joinByTime = <Item extends { readonly timeMs: number }>(lists: read
 
 /** Sorts plain times. They too are nearly always in order. */
 export function sortedTimes(times: readonly number[]): readonly number[] {
-  const isSorted = times.every((timeMs, at) => at === 0 || timeMs >= (times[at - 1] ?? 0));
-  return isSorted ? times : Array.from(new Float64Array(times).sort());
+  for (let at = 1; at < times.length; at += 1)
+    if ((times[at] ?? 0) < (times[at - 1] ?? 0)) return Array.from(new Float64Array(times).sort());
+  return times;
 }
 
 /** Both ends belong to the result. */
-export const within = <Item extends { readonly timeMs: number }>(
+export function within<Item extends { readonly timeMs: number }>(
   items: readonly Item[],
   fromMs: number,
   toMs: number,
-): Item[] => items.slice(placeOf(items, fromMs, timeOf), placeOf(items, toMs + 0.01, timeOf));
+): Item[] {
+  const found: Item[] = [];
+  for (let at = placeOf(items, fromMs, timeOf); (items[at]?.timeMs ?? Infinity) < toMs + 0.01; at += 1)
+    found.push(items[at] as Item);
+  return found;
+}
 
 export function firstFrom<Item extends { readonly timeMs: number }>(
   items: readonly Item[],

@@ -8,8 +8,8 @@ interface Anchor {
   readonly aheadMs: number;
 }
 
-/** Maps a ring to the index of the entry in which one node has logged it. A ring is found by its id, or by its split. */
-type RingPlaces = Readonly<Record<'byId' | 'bySplit', ReadonlyMap<string, number>>>;
+/** Maps a ring to the index of the entry in which one node has logged it. */
+type RingPlaces = ReadonlyMap<string, number>;
 
 /** A busy node logs a ring this much later than the others. */
 const TOLERANCE_MS = 400;
@@ -17,15 +17,14 @@ const TOLERANCE_MS = 400;
 const LEAST_MS = 100;
 
 /**
- * A ring has two keys: its id, and for a split also its sequence number. Both sides of a split count on from the same number at about
- * the same time, which is all that a node shares with the others if it never returns.
+ * A ring is found by its id, or a split by its sequence number. Both sides of a split count on from the same number at about the same
+ * time, which is all that a node shares with the others if it never returns.
  */
-function ringsOf({ entries }: Track): RingPlaces {
-  const rings = { byId: new Map<string, number>(), bySplit: new Map<string, number>() };
+function ringsOf({ entries }: Track, bySplit: boolean): RingPlaces {
+  const rings = new Map<string, number>();
   entries.forEach(({ sign }, at) => {
-    if (sign.kind !== 'ring') return;
-    rings.byId.set(sign.id, at);
-    if (sign.left.length > 0) rings.bySplit.set(`split ${sign.id.replace(/.*[.:]/, '')}`, at);
+    if (sign.kind === 'ring' && (!bySplit || sign.left.length > 0))
+      rings.set(bySplit ? sign.id.replace(/.*[.:]/, '') : sign.id, at);
   });
   return rings;
 }
@@ -36,14 +35,14 @@ const timeAt = ({ entries }: Track, at: number): number => entries[at]?.timeMs ?
 /** The track whose clock most others agree with. One that names its year and zone is preferred. */
 function referenceOf(rings: ReadonlyMap<Track, RingPlaces>): Track | undefined {
   const times = new Map<string, number[]>();
-  for (const [track, { byId }] of rings) {
-    byId.forEach((at, id) => {
+  for (const [track, own] of rings) {
+    own.forEach((at, id) => {
       const known = times.get(id);
       if (known === undefined) times.set(id, [timeAt(track, at)]);
       else known.push(timeAt(track, at));
     });
   }
-  const scored = [...rings].map(([track, { byId: own }]) => {
+  const scored = [...rings].map(([track, own]) => {
     let agreed = 0;
     own.forEach((at, id) => {
       for (const ms of times.get(id) ?? []) if (Math.abs(ms - timeAt(track, at)) < 1_500) agreed += 1;
@@ -169,24 +168,26 @@ function alignWith(known: readonly Track[], open: readonly Track[]): void {
 export function correctClocks(logs: readonly NodeTracks[]): Map<string, number> {
   for (const { tracks } of logs) completeTimes(tracks);
   const all = logs.flatMap(({ tracks }) => tracks);
-  const rings = new Map(all.map((track) => [track, ringsOf(track)]));
+  const rings = new Map(all.map((track) => [track, ringsOf(track, false)]));
   const reference = referenceOf(rings);
   const ahead = new Map<Track, number>();
-  const times = new Map<string, number>();
   const settle = (track: Track, anchors: readonly Anchor[]): void => {
     shift(track, anchors);
     ahead.set(track, anchors.at(-1)?.aheadMs ?? 0);
-    if (ahead.size === all.length) return;
-    for (const kind of ['byId', 'bySplit'] as const)
-      rings.get(track)?.[kind].forEach((at, key) => times.has(key) || times.set(key, timeAt(track, at)));
   };
   if (reference !== undefined) settle(reference, []);
+  const splits = new Map<Track, RingPlaces>();
   for (const bySplit of [false, false, true, false]) {
+    const places = bySplit ? splits : rings;
+    if (bySplit && ahead.size < all.length) for (const track of all) splits.set(track, ringsOf(track, true));
     for (const track of all.filter((one) => !ahead.has(one))) {
       const anchors: Anchor[] = [];
-      rings.get(track)?.[bySplit ? 'bySplit' : 'byId'].forEach((at, key) => {
-        const timeMs = times.get(key);
-        if (timeMs !== undefined) anchors.push({ at, aheadMs: timeAt(track, at) - timeMs });
+      const settled = [...ahead.keys()];
+      places.get(track)?.forEach((at, key) => {
+        for (const other of settled) {
+          const twin = places.get(other)?.get(key);
+          if (twin !== undefined) return void anchors.push({ at, aheadMs: timeAt(track, at) - timeAt(other, twin) });
+        }
       });
       anchors.sort((a, b) => a.at - b.at);
       if (anchors.length === 0) continue;

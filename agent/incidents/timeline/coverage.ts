@@ -42,8 +42,10 @@ function sourcesOf({ marks, programs, entries }: Track, isRead: boolean): Source
 
 /** From the first line to the last one, less the places at which the text shows that lines were left out. */
 function spansOf({ activity, entries }: Track, isRead: boolean): Span[] {
-  const gaps = sortedTimes(entries.filter(({ sign }) => sign.kind === 'gap').map(({ timeMs }) => timeMs));
-  const lines = entries.filter(({ sign }) => sign.kind !== 'gap').map(({ timeMs }) => timeMs);
+  const marks: number[] = [];
+  const lines: number[] = [];
+  for (const { sign, timeMs } of entries) (sign.kind === 'gap' ? marks : lines).push(timeMs);
+  const gaps = sortedTimes(marks);
   const lists = [sortedTimes(activity), sortedTimes(lines)];
   const spans = [-Infinity, ...gaps].map((gapMs, at) => ({
     fromMs: Math.min(...lists.map((times) => times[placeIn(times, gapMs)] ?? Infinity)),

@@ -61,22 +61,23 @@ function tenuresOf(name: string, entries: readonly Entry[], { listedAt }: Lookup
   let run: Tenure | undefined;
   for (const entry of entries) {
     const { sign } = entry;
-    const isStart = sign.kind === 'start' && sign.daemon === 'engine';
+    const { kind } = sign;
+    const isStart = kind === 'start' && sign.daemon === 'engine';
     if (isStart) startMs = entry.timeMs;
     if (isStart || run === undefined) runs.push((run = { name, entries: [], among: null, others: new Set() }));
     run.entries.push(entry);
-    let list: readonly Peer[] = [];
-    if (sign.kind === 'members') list = sign.self === undefined ? sign.members : [sign.self];
-    else if (sign.kind === 'start' && sign.id !== undefined) list = [sign.id];
-    else if (sign.kind === 'identity' && sign.address !== undefined) list = [listedAt(sign.address) ?? ''];
-    else if (sign.kind === 'link' && typeof sign.peer === 'number') run.others.add(sign.peer);
-    else if (sign.kind === 'ring') {
-      for (const id of lostIn(sign)) run.others.add(id);
+    let list: readonly Peer[] | undefined;
+    if (kind === 'members') list = sign.self === undefined ? sign.members : [sign.self];
+    else if (kind === 'start' && sign.id !== undefined) list = [sign.id];
+    else if (kind === 'identity' && sign.address !== undefined) list = [listedAt(sign.address) ?? ''];
+    else if (kind === 'link' && typeof sign.peer === 'number') run.others.add(sign.peer);
+    else if (kind === 'ring') {
+      for (const id of sign.left) if (typeof id === 'number') run.others.add(id);
       // Corosync begins with a ring of its own.
       if (entry.timeMs - startMs < 3_000 && sign.joined.length === 1 && run.among === null) list = sign.joined;
       startMs = -Infinity;
     }
-    if (list.length === 0 || run.among?.length === 1) continue;
+    if (list === undefined || run.among?.length === 1) continue;
     const narrower = both(run.among, numbers(list));
     if (narrower.length > 0) run.among = narrower;
   }

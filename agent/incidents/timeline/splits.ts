@@ -89,7 +89,8 @@ function eventsOf(timeline: Timeline, node: string): (View | Exit)[] {
     isListed = true,
   ): void => {
     const isGuessed = !isListed && timeline.roster.listed.length === 0;
-    const gone = left.concat(told.concat(members ?? []).filter((one) => !next.includes(one)));
+    const gone = [...left];
+    for (const one of [...told, ...(members ?? [])]) if (!next.includes(one)) gone.push(one);
     events.push({ timeMs: entry.timeMs, node, id, members: next, isGuessed, left: named(distinct(gone)), entry });
     members = next;
     announced = null;
@@ -98,7 +99,8 @@ function eventsOf(timeline: Timeline, node: string): (View | Exit)[] {
   for (let at = 0; at < entries.length; at += 1) {
     const entry = entries[at] as Entry;
     const { sign } = entry;
-    if (sign.kind === 'ring') {
+    const { kind } = sign;
+    if (kind === 'ring') {
       const left = named(sign.left);
       const listed = sign.members ?? announced ?? membersAfter(entries, at);
       const before: readonly string[] = members ?? timeline.roster.names;
@@ -109,15 +111,15 @@ function eventsOf(timeline: Timeline, node: string): (View | Exit)[] {
         left,
         listed !== null,
       );
-    } else if (sign.kind === 'members') {
+    } else if (kind === 'members') {
       if (sign.of === 'sync') announced = named(sign.members);
       else if (sign.of === 'quorum' || !hasRings) {
         const stayed: readonly string[] =
           sign.of === 'files' ? (members ?? []).filter((one) => hasOnlyLeftFiles(timeline, one, entry.timeMs)) : [];
-        const next = named(distinct(named(sign.members).concat(stayed)));
+        const next = named(distinct([...named(sign.members), ...stayed]));
         if (members === null || !isSameList(next, members)) see(entry, null, next, []);
       }
-    } else if (sign.kind === 'peer') {
+    } else if (kind === 'peer') {
       const name = timeline.nameOf(sign.name);
       const before: readonly string[] = members ?? timeline.roster.names;
       if (
@@ -134,14 +136,14 @@ function eventsOf(timeline: Timeline, node: string): (View | Exit)[] {
         sign.isMember ? [] : [name],
         false,
       );
-    } else if (sign.kind === 'left' && sign.silentMs !== undefined) told.push(...named(sign.peers));
+    } else if (kind === 'left' && sign.silentMs !== undefined) told.push(...named(sign.peers));
     else if (
       isStart(entry) ||
-      sign.kind === 'orphan' ||
-      ((sign.kind === 'stop' || sign.kind === 'died') && sign.daemon === 'engine')
+      kind === 'orphan' ||
+      ((kind === 'stop' || kind === 'died') && sign.daemon === 'engine')
     ) {
       // A start at the top of a log is no sign that the node was a member before.
-      const isFirst = isStart(entry) && (sign.kind !== 'boot' || firstOfCluster < 0 || at < firstOfCluster);
+      const isFirst = isStart(entry) && (kind !== 'boot' || firstOfCluster < 0 || at < firstOfCluster);
       const before: readonly string[] = members ?? (isFirst ? [] : timeline.roster.names);
       const left = before.filter((one) => one !== node);
       if (left.length > 0) events.push({ timeMs: entry.timeMs, node, left, entry });

@@ -63,23 +63,18 @@ function merged({ name, tracks }: NodeTracks): Entry[] {
   return all;
 }
 
-/** The entries of one kind, and their times for `placeIn`. */
+/** The entries of one kind, and their times for `placeIn`. `at`: where the last search ended. */
 interface KindList {
-  readonly entries: Entry[];
-  readonly times: number[];
+  readonly entries: readonly Entry[];
+  readonly times: readonly number[];
+  at: number;
 }
 
-function byKind(entries: readonly Entry[]): Map<SignKind, KindList> {
-  const lists = new Map<SignKind, KindList>();
-  for (const entry of entries) {
-    const { kind } = entry.sign;
-    let list = lists.get(kind);
-    if (list === undefined) lists.set(kind, (list = { entries: [], times: [] }));
-    list.entries.push(entry);
-    list.times.push(entry.timeMs);
-  }
-  return lists;
-}
+const listOf = (entries: readonly Entry[]): KindList => ({
+  entries,
+  times: entries.map(({ timeMs }) => timeMs),
+  at: 0,
+});
 
 const NONE: readonly never[] = [];
 
@@ -110,8 +105,16 @@ export class Timeline {
         lines: log.tracks.reduce((sum, { lines }) => sum + lines, 0),
       });
     }
-    for (const [name, { entries }] of this.logs) this.#lists.set(name, byKind(entries));
-    this.#lists.set(null, byKind(joinByTime([...this.logs.values()].map(({ entries }) => entries))));
+    const kinds = [...this.logs].map(([name, { entries }]) => {
+      const own = Map.groupBy(entries, ({ sign }) => sign.kind);
+      this.#lists.set(name, new Map([...own].map(([kind, list]) => [kind, listOf(list)])));
+      return own;
+    });
+    const ofAll = (kind: SignKind): KindList => listOf(joinByTime(kinds.map((own) => own.get(kind) ?? [])));
+    this.#lists.set(
+      null,
+      new Map([...new Set(kinds.flatMap((own) => [...own.keys()]))].map((kind) => [kind, ofAll(kind)])),
+    );
     this.endMs = Math.max(
       0,
       ...[...this.logs.values()].flatMap(({ entries, activity }) => [
@@ -154,9 +157,14 @@ export class Timeline {
   find<Kind extends SignKind>(kind: Kind, node: string | null, fromMs: number, toMs: number): readonly Entry<Kind>[] {
     const list = this.#lists.get(node)?.get(kind);
     if (list === undefined) return NONE;
-    const from = placeIn(list.times, fromMs);
-    if (from === list.times.length || (list.times[from] ?? 0) >= toMs + 0.01) return NONE;
-    return list.entries.slice(from, placeIn(list.times, toMs + 0.01)) as Entry<Kind>[];
+    const { entries, times, at } = list;
+    // The rules go through the log in order, and ask many times about each moment.
+    const isSame =
+      (at === 0 || (times[at - 1] as number) < fromMs) && (at === times.length || (times[at] as number) >= fromMs);
+    const from = (list.at = isSame ? at : placeIn(times, fromMs));
+    let to = from;
+    while (to < times.length && (times[to] as number) < toMs + 0.01) to += 1;
+    return to === from ? NONE : (entries.slice(from, to) as Entry<Kind>[]);
   }
 
   /** The first entry from that time on that fits. Unlike `find`, it does not copy the rest of the log. */

@@ -38,7 +38,7 @@ export class Samples {
   gaps: Gap[] = [];
   readonly #templates = new Templates();
   /** Retransmit lists have any length, which would give them many templates. */
-  readonly #retransmit = this.#templates.of('corosync', '[TOTEM ] Retransmit List: 0');
+  #retransmit: Template | undefined;
   /** The newest line of each frequent error. It becomes a sample only when an event of the cluster follows. */
   readonly #frequent = new Map<Template, [LogLine, number]>();
   #last: LogLine | null = null;
@@ -58,9 +58,10 @@ export class Samples {
   }
 
   add(line: LogLine, place: number, sign: Sign | undefined): void {
-    if (sign?.kind === 'mark' && sign.mark.endsWith('routine')) return;
-    const hasSign = sign !== undefined && sign.kind !== 'mark';
-    const isOfCluster = hasSign && (!FAULTS.has(sign.kind) || (sign.kind === 'card' && sign.isUp));
+    const kind = sign?.kind;
+    if (kind === 'mark' && sign?.mark.endsWith('routine')) return;
+    const hasSign = kind !== undefined && kind !== 'mark';
+    const isOfCluster = hasSign && (!FAULTS.has(kind) || (kind === 'card' && sign?.isUp));
     if (isOfCluster) {
       if (this.#frequent.size === 0) return;
       for (const [template, [last, at]] of this.#frequent) this.#keep(last, at, template, false);
@@ -68,7 +69,10 @@ export class Samples {
     }
     const { program, message, timeMs } = line;
     const text = program === 'kernel' && message[0] === '[' ? message.replace(UPTIME, '') : message;
-    const template = sign?.kind === 'retransmit' ? this.#retransmit : this.#templates.of(program, text);
+    const template =
+      kind === 'retransmit'
+        ? (this.#retransmit ??= this.#templates.of(program, '[TOTEM ] Retransmit List: 0'))
+        : this.#templates.of(program, text, text === message ? line.byteAt : -1);
     if (template.nature === 'routine') return;
     if (Math.abs(timeMs - template.burstMs) < BURST_MS) return void (template.sample && (template.sample.count += 1));
     template.burstMs = timeMs;

@@ -3,6 +3,7 @@
  * "worker 4 started" have one template, because a word with a digit is a variable. Messages of the same length and beginning also
  * share a template when most of their words are equal.
  */
+import { BYTES, loadBytes } from '../lines/split-lines.ts';
 import { natureOf, type Nature } from './natures.ts';
 
 export interface Template {
@@ -26,26 +27,28 @@ const LENGTH = 300;
 /** Limits on memory. Beyond them, new messages are added to a template that exists. */
 const MOST = { ofProgram: 3_000, inGroup: 50, programs: 2_000, hashes: 50_000 };
 
-const encoder = new TextEncoder();
-const bytes = new Uint8Array(LENGTH + 1);
-const beginning = bytes.subarray(0, LENGTH);
+const mixed = (hash: number, word: number): number => Math.imul(hash ^ (hash >>> 15), 16_777_619) ^ word;
 
-/** Hashes each word, because numbers are compared faster than strings. V8 also reads bytes faster than the characters of a string. */
-function wordsOf(message: string): number[] {
-  const end = encoder.encodeInto(message, beginning).written;
-  bytes[end] = 32;
-  const words: number[] = [];
-  for (let at = 0; at < end && words.length < WORDS; at += 1) {
+/** The words of the last message. Few messages need a list of their own. */
+const last = { words: new Int32Array(WORDS), count: 0 };
+
+/** Hashes each word, because numbers are compared faster than strings. `from`: where the message is in `BYTES`. */
+function hashOf(from: number, seed: number): number {
+  BYTES[from + LENGTH] = 0;
+  let hash = seed;
+  let count = 0;
+  for (let at = from, code = 32; code !== 0 && count < WORDS; at += 1) {
     let word = 0;
     let digits = 0;
-    for (let code = bytes[at] ?? 32; code !== 32; code = bytes[(at += 1)] ?? 32) {
+    for (code = BYTES[at] ?? 0; (code & ~32) !== 0; code = BYTES[(at += 1)] ?? 0) {
       word = (Math.imul(word, 31) + code) | 0;
       // This turns negative at the first digit. A comparison would cost a branch for each byte.
       digits |= (47 - code) & (code - 58);
     }
-    if (word !== 0) words.push(digits < 0 ? VARIABLE : word);
+    if (word !== 0) hash = mixed(hash, (last.words[count++] = digits < 0 ? VARIABLE : word));
   }
-  return words;
+  last.count = count;
+  return hash;
 }
 
 /** These programs log commands and packages. */
@@ -57,28 +60,30 @@ const withNames = (text: string): string =>
     .replace(/-(?=\d)/g, ' ')
     .replace(/(?<=[a-z])\d{1,3}(?!\d)/g, (digits) => String.fromCharCode(256 + Number(digits)));
 
-const mixed = (hash: number, word: number): number => Math.imul(hash ^ (hash >>> 15), 16_777_619) ^ word;
-
 export class Templates {
   /** The seed keeps the hashes of two programs apart. */
-  readonly #programs = new Map<string, { readonly seed: number; templates: number }>();
+  readonly #programs = new Map<string, { readonly seed: number; readonly isNaming: boolean; templates: number }>();
   /** Nearly every message is found here, without being judged or compared. */
   readonly #byHash = new Map<number, Template>();
   /** The leaves of Drain's tree: the templates of one program, nature, length and beginning. */
   readonly #groups = new Map<number, Template[]>();
 
-  of(program: string, message: string): Template {
+  of(program: string, message: string, byteAt = -1): Template {
     let own = this.#programs.get(program);
     if (own === undefined) {
       if (this.#programs.size >= MOST.programs && program !== '') return this.of('', message);
-      this.#programs.set(program, (own = { seed: Math.imul(this.#programs.size + 1, 0x9e3779b1), templates: 0 }));
+      own = { seed: Math.imul(this.#programs.size + 1, 0x9e3779b1), isNaming: NAMING.has(program), templates: 0 };
+      this.#programs.set(program, own);
     }
     // The lines of sudo differ only from their command on.
     const from = program === 'sudo' ? Math.max(0, message.indexOf('COMMAND=')) : 0;
-    const words = wordsOf(NAMING.has(program) ? withNames(message.slice(from, from + LENGTH)) : message);
-    const hash = words.reduce(mixed, own.seed);
+    if (own.isNaming) loadBytes(withNames(message.slice(from, from + LENGTH)));
+    else if (byteAt < 0) loadBytes(message);
+    const hash = hashOf(own.isNaming ? 0 : Math.max(0, byteAt), own.seed);
     let template = this.#byHash.get(hash);
     if (template !== undefined) return template;
+    const words: number[] = [];
+    for (let at = 0; at < last.count; at += 1) words.push(last.words[at] ?? 0);
     const nature = natureOf(program, message.slice(from, from + LENGTH));
     // An action must match in every word, because one word tells a harmless command from a fatal one.
     const front = words.slice(0, nature === 'action' ? Infinity : 2).reduce(mixed, words.length);

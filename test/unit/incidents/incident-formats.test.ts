@@ -223,18 +223,43 @@ test('the quick reading of like lines gives the times, programs and process ids 
     '2026-06-10T14:05:03.25+01:00  a sshd[9]:   six',
     'Jun 10 13:00:01 b sshd[9]: seven',
     'Jun 10 13:59:01 a sshd[9]: eight',
+    'Jun 10 13:59:02,5 a sshd[9]: nine',
+    'Jun 10 13:59:03,7 ä sshd[9]: ten',
+    'Jun 10 13:59:04 a pacemaker-based   [7] (cib_process) \tinfo: eleven',
+    'Jun 10 13:59:05 a pacemaker-based   [812] (cib_process) \tinfo: twelve',
+    'Jun 10 13:59:06 a crmd [7] (te:one) info: thirteen',
+    'июн 10 13:00:01 a sshd[9]: fourteen',
+    'июн 10 13:00:02 a kernel:  fifteen',
+    'Mär 10 13:00:02  kernel: sixteen',
   ];
   const read = (own: readonly string[]): unknown[] => {
     const found: unknown[] = [];
-    const parser = new LineParser(BEGIN_MS, { line: (line) => found.push(line) });
+    const parser = new LineParser(BEGIN_MS, { line: (line) => found.push({ ...line, byteAt: 0 }) });
     for (const line of own) parser.read(line);
     parser.end();
     return found;
   };
+  // A line with a priority takes no shortcut.
   assert.deepEqual(
     read(lines),
-    lines.flatMap((line) => read([line])),
+    lines.flatMap((line) => read([`<29>${line}`])),
   );
+});
+
+test('the fields of a long record of the journal are not taken for others that end like them', () => {
+  const found: string[] = [];
+  const parser = new LineParser(BEGIN_MS, {
+    line: ({ timeMs, host, program, pid, message }) => found.push([timeMs, host, program, pid, message].join()),
+  });
+  const others = {
+    _SOURCE_REALTIME_TIMESTAMP: '1',
+    SYSLOG_PID: '1',
+    UNIT_MESSAGE: 'x',
+    _CMDLINE: '"_PID":"2"'.repeat(40),
+  };
+  const own = { __REALTIME_TIMESTAMP: '5000', _HOSTNAME: 'a', _COMM: 'shop', _PID: '7' };
+  for (const MESSAGE of ['one', 'say "two"', [104, 105]]) parser.read(JSON.stringify({ ...others, ...own, MESSAGE }));
+  assert.deepEqual(found, ['5,a,shop,7,one', '5,a,shop,7,say "two"', '5,a,shop,7,hi']);
 });
 
 test('what cannot be read is refused with the reason', async () => {
