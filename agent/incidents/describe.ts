@@ -39,17 +39,7 @@ const DOWN: readonly IncidentCause[] = ['power-loss', 'restart', 'crash', 'out-o
 /** These causes do not say what brought them about, so a command or a kernel error of the last half minute is quoted too. */
 const SHALLOW: readonly IncidentCause[] = ['link-down', 'stall', 'power-loss'];
 
-let hour = { ms: NaN, text: '' };
-
-/** `toISOString` takes a microsecond, and most times are of the same hour as the one before. */
-function iso(timeMs: number): string {
-  const ms = Math.round(timeMs);
-  const hourMs = Math.floor(ms / 3_600_000) * 3_600_000;
-  if (hourMs !== hour.ms) hour = { ms: hourMs, text: new Date(hourMs).toISOString().slice(0, -10) };
-  const digits = String(1e7 + Math.floor((ms - hourMs) / 60_000) * 1e5 + ((ms - hourMs) % 60_000));
-  return `${hour.text}${digits.slice(1, 3)}:${digits.slice(3, 5)}.${digits.slice(5)}Z`;
-}
-
+const iso = (ms: number): string => new Date(Math.round(ms)).toISOString();
 const capital = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 const sentences = (texts: readonly (string | null | undefined)[]): string | null =>
   distinct(texts.filter((text) => typeof text === 'string')).join(' ') || null;

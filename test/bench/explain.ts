@@ -28,7 +28,7 @@ function writeIncidents(folder: string): void {
 }
 
 /** A week of 40 made-up programs with 1 728 kinds of message, and one incident at its end. */
-function writeJournal(folder: string): void {
+function writeJournal(folder: string, form = (text: string): string => text): void {
   const words = 'gasket flange rotor spindle tunes rewinds polishes stacks quietly twice upper failed'.split(' ');
   const count = Math.ceil(LINES / 3);
   for (const [name, text] of logsIn(cut().texts())) {
@@ -39,9 +39,11 @@ function writeJournal(folder: string): void {
       const time = new Date(endMs - (count - at) * 1_800).toISOString();
       return `${time} ${name.slice(0, -4)} tool${roll % 40}[${roll % 60_000}]: ${message} for job ${roll} from 10.0.0.${roll % 200} port ${at}\n`;
     });
-    writeFileSync(join(folder, name), lines.join('') + text);
+    writeFileSync(join(folder, name), form(lines.join('') + text));
   }
 }
+
+const classic = (text: string): string => text.replace(/^2026-06-(\d\d)T(.{8})\S*/gm, 'Jun $1 $2');
 
 const letters = (at: number): string => at.toString(10).replace(/\d/g, (digit) => 'abcdefghij'.charAt(Number(digit)));
 const stamp = (seconds: number): string => new Date(Date.UTC(2020, 0) + seconds * 1000).toISOString();
@@ -55,6 +57,7 @@ const flood =
 const LOGS = {
   'repeated incidents': writeIncidents,
   'a busy journal': writeJournal,
+  'the same as a classic syslog': (folder: string) => writeJournal(folder, classic),
   retransmits: flood((at) => `${stamp(at / 20)} pve1 corosync[5]:   [TOTEM ] Retransmit List: ${at.toString(16)}`),
   'pacemaker.log': flood(
     (at) =>

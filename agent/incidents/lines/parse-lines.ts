@@ -91,11 +91,7 @@ const UNITS = new Map([
 
 type Fields = Record<string, unknown>;
 
-/** Who has written a line. */
-interface Writer {
-  readonly host: string;
-  readonly program: string;
-}
+type Writer = Pick<LogLine, 'host' | 'program'>;
 
 /** The text of a line between its time and its first colon. `check`: a second hash. `back`: so much of it belongs to the message. */
 interface Header {

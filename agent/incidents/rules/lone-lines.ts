@@ -14,7 +14,6 @@ import {
   coveredBy,
   episodeOf,
   hasLines,
-  listed,
   runsOf,
   type Episode,
   type Lines,
@@ -100,27 +99,6 @@ function sbdLate(node: string, lines: Lines<'sbd-late'>, timeline: Timeline): [s
   return [effect, { ...reasons.unknown(text, [outdated, ...lines, ...(why === undefined ? [] : [why])]), remedy }];
 }
 
-/** An excerpt may have the line on who has left, and not the ring. */
-function departures(timeline: Timeline, isFree: (line: Entry) => boolean): Episode[] {
-  const hasRing = ({ node, timeMs }: Entry): boolean =>
-    timeline.find('ring', node, timeMs - 10_000, timeMs + 10_000).length > 0;
-  const lines = timeline
-    .all('left')
-    .filter(
-      (line) =>
-        line.program === 'corosync' &&
-        !line.sign.peers.some((peer) => timeline.nameOf(peer) === line.node) &&
-        !hasRing(line) &&
-        isFree(line),
-    );
-  return runsOf(lines, 10_000).map((run) => {
-    const nodes = [...new Set(run.lines.flatMap(({ sign }) => sign.peers.map((peer) => timeline.nameOf(peer))))];
-    const goodbye = run.lines.find(({ sign }) => sign.how === 'stopped');
-    const reason = goodbye === undefined ? reasons.seenToLeave(run.lines) : reasons.saidGoodbye(run.lines, goodbye);
-    return episodeOf(nodes, run, `${listed(nodes)} left the ring of ${run.node}`, reason);
-  });
-}
-
 function unseenBoot(node: string, lines: Lines<'boot'>, timeline: Timeline): [string, Reason] | null {
   const [{ timeMs }] = lines;
   const lastMs = timeline.lastLineMs(node, timeMs - 2 * BOOT_LINES_MS);
@@ -203,7 +181,6 @@ const DECISIVE: readonly Rule[] = [
     (line, timeline) => !line.sign.has && isInService(line, timeline),
     (node, lines) => [`${node} lost quorum`, reasons.unknown(NO_CAUSE, lines)],
   ),
-  { scope: 'anyNode', episodes: departures },
   rule(
     'anyNode',
     ['token'],

@@ -23,7 +23,7 @@ function onsetOf(timeline: Timeline, { timeMs, partings }: Split): number {
   if (first === undefined) return timeMs;
   const fromMs = Math.max(timeMs - LONGEST_SPLIT_MS, ...partings.map(({ sinceMs }) => sinceMs));
   const { sign } = first.entry;
-  if (!['ring', 'members', 'peer', 'boot', 'start'].includes(sign.kind)) return timeMs;
+  if (!['ring', 'members', 'peer', 'left', 'boot', 'start'].includes(sign.kind)) return timeMs;
   const silentMs = Math.max(
     0,
     ...timeline.find('left', null, timeMs - 100, timeMs + SAME_MOMENT_MS).map((entry) => entry.sign.silentMs ?? 0),
@@ -138,7 +138,7 @@ class SplitJudge {
       splitMs: Math.min(...own.map(({ timeMs }) => timeMs)),
       backMs: Math.min(...own.map(reunionMs)),
       views: this.#rings.views.get(node) ?? [],
-      isSeenInRing: own.some(({ entry: { sign } }) => ['ring', 'members', 'peer'].includes(sign.kind)),
+      isSeenInRing: own.some(({ entry: { sign } }) => ['ring', 'members', 'peer', 'left'].includes(sign.kind)),
     };
   }
 

@@ -199,17 +199,15 @@ export const unexplained = (text: string, evidence: Lines, plural = text): Reaso
   unknown(`${text}, and ${NO_CAUSE}`, evidence, `${plural}, and ${NO_CAUSE}`);
 
 /** Only the other nodes have logged that the node left. `isMissing`: none of the logs is its own. */
-export function seenToLeave(evidence: Lines, isMissing = false): Reason {
+export function noLog(node: string, evidence: Lines, isMissing = false): Reason {
   const why = (them: string): string => (isMissing ? `there is no log of ${them} that would show why` : NO_CAUSE);
-  return evidence.some(({ sign }) => sign.kind === 'left' && sign.how === 'failed')
-    ? unknown(`it stopped answering, and ${why('it')}`, evidence, `they stopped answering, and ${why('them')}`)
-    : unknown(why('it'), evidence, why('them'));
+  const hasFailed = evidence.some(({ sign }) => sign.kind === 'left' && sign.how === 'failed');
+  const text = (it: string, them: string): string => `${hasFailed ? `${it} stopped answering, and ` : ''}${why(them)}`;
+  return {
+    ...unknown(text('it', 'it'), evidence, text('they', 'them')),
+    decide: `The log of ${node} would decide: to the others a cut link, a pause, a crash and a power loss look the same.`,
+  };
 }
-
-export const noLog = (node: string, evidence: Lines, isMissing = false): Reason => ({
-  ...seenToLeave(evidence, isMissing),
-  decide: `The log of ${node} would decide: to the others a cut link, a pause, a crash and a power loss look the same.`,
-});
 
 export const diskFault = (fault: 'full' | 'failing', evidence: Lines): Reason => ({
   causes: ['disk'],

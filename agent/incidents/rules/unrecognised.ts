@@ -34,8 +34,10 @@ export function unrecognised(timeline: Timeline, lines: readonly Unusual[]): Epi
   const severe = lines.find(
     (line) => line.template.nature === 'severe' && (saved.includes(line) || isExcerpt(timeline, line)),
   );
-  const join = severe === undefined ? loneJoin(timeline) : [];
-  const line = severe ?? saved.find((one) => !CLUSTER_PROGRAM.test(one.program) && isExcerpt(timeline, one));
+  // An error at a join is among the unusual lines of that join.
+  const join = loneJoin(timeline).filter(({ beginMs }) => Math.abs((severe?.timeMs ?? beginMs) - beginMs) < 5_000);
+  const isOdd = (one: Unusual): boolean => !CLUSTER_PROGRAM.test(one.program) && !one.text.startsWith('Start');
+  const line = severe ?? saved.find((one) => isOdd(one) && isExcerpt(timeline, one));
   if (line === undefined || join.length > 0) return join;
   const { node, program, timeMs } = line;
   const entry: Entry = { ...line, sign: { kind: 'unusual' }, flood: null };

@@ -193,7 +193,8 @@ export const trigger =
   (name: Trigger) =>
   (detail = ''): Sign => ({ kind: 'trigger', trigger: name, detail });
 
-export const idsIn = (text: string): number[] => (text.match(/\d+/g) ?? []).map(Number);
+/** A table may have further numbers in its next column. */
+export const idsIn = (text: string): number[] => (text.replace(/(?<=\d) {3}.*/, '').match(/\d+/g) ?? []).map(Number);
 
 /** Proxmox VE calls a guest `vm:104`, and the agent's resource for it is `vm-104`. */
 export const guestName = (id: string): string =>

@@ -137,7 +137,14 @@ function eventsOf(timeline: Timeline, node: string): (View | Exit)[] {
         false,
       );
     } else if (kind === 'left' && sign.silentMs !== undefined) told.push(...named(sign.peers));
-    else if (
+    else if (kind === 'left' && entry.program === 'corosync') {
+      // An excerpt may have the line on who has left, and not the ring.
+      const before: readonly string[] = members ?? timeline.roster.names;
+      const left = named(sign.peers).filter((one) => one !== node && before.includes(one));
+      const fromMs = entry.timeMs - SAME_MOMENT_MS;
+      if (left.length > 0 && timeline.findAny(['ring', 'stop'], node, fromMs, entry.timeMs + 10_000).length === 0)
+        see(entry, null, announced ?? before.filter((one) => !left.includes(one)), left, announced !== null);
+    } else if (
       isStart(entry) ||
       kind === 'orphan' ||
       ((kind === 'stop' || kind === 'died') && sign.daemon === 'engine')

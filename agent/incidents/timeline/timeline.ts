@@ -65,16 +65,22 @@ function merged({ name, tracks }: NodeTracks): Entry[] {
 
 /** The entries of one kind, and their times for `placeIn`. `at`: where the last search ended. */
 interface KindList {
-  readonly entries: readonly Entry[];
-  readonly times: readonly number[];
+  readonly entries: Entry[];
+  readonly times: number[];
   at: number;
 }
 
-const listOf = (entries: readonly Entry[]): KindList => ({
-  entries,
-  times: entries.map(({ timeMs }) => timeMs),
-  at: 0,
-});
+function byKind(entries: readonly Entry[]): Map<SignKind, KindList> {
+  const lists = new Map<SignKind, KindList>();
+  for (const entry of entries) {
+    const { kind } = entry.sign;
+    let list = lists.get(kind);
+    if (list === undefined) lists.set(kind, (list = { entries: [], times: [], at: 0 }));
+    list.entries.push(entry);
+    list.times.push(entry.timeMs);
+  }
+  return lists;
+}
 
 const NONE: readonly never[] = [];
 
@@ -105,16 +111,8 @@ export class Timeline {
         lines: log.tracks.reduce((sum, { lines }) => sum + lines, 0),
       });
     }
-    const kinds = [...this.logs].map(([name, { entries }]) => {
-      const own = Map.groupBy(entries, ({ sign }) => sign.kind);
-      this.#lists.set(name, new Map([...own].map(([kind, list]) => [kind, listOf(list)])));
-      return own;
-    });
-    const ofAll = (kind: SignKind): KindList => listOf(joinByTime(kinds.map((own) => own.get(kind) ?? [])));
-    this.#lists.set(
-      null,
-      new Map([...new Set(kinds.flatMap((own) => [...own.keys()]))].map((kind) => [kind, ofAll(kind)])),
-    );
+    for (const [name, { entries }] of this.logs) this.#lists.set(name, byKind(entries));
+    this.#lists.set(null, byKind(joinByTime([...this.logs.values()].map(({ entries }) => entries))));
     this.endMs = Math.max(
       0,
       ...[...this.logs.values()].flatMap(({ entries, activity }) => [

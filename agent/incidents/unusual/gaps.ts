@@ -32,7 +32,11 @@ export function gapFinder(timeline: Timeline): GapFinder {
       // A node that falls silent just when the incident begins is of interest sooner.
       const leastMs = lastMs <= beginMs + 1_000 ? 5_000 : 30_000;
       const isLong = Math.min(firstMs, untilMs) - Math.max(lastMs, beginMs) >= leastMs;
-      return isStruck && isLong && (gap.last !== null || firstMs <= untilMs) ? gap : [];
+      // A pause under five minutes is a silence only if it is twice as long as those before it. Pauses under 5 s are not kept.
+      const earlier = all.slice(placeOf(all, lastMs - BEFORE_MS, endOf), placeOf(all, lastMs + 1, endOf));
+      const isOdd =
+        gap.ms >= Math.min(300_000, Math.max(10_000, ...earlier.map(({ last, ms }) => (last ? 2 * ms : 0))));
+      return isStruck && isLong && isOdd && (gap.last !== null || firstMs <= untilMs) ? gap : [];
     });
     return gaps.find(({ kind }) => kind === 'boot') ?? gaps[0];
   };

@@ -11,10 +11,14 @@ export type Nature = 'routine' | 'plain' | 'action' | 'severe';
 const anyOf = (...patterns: readonly RegExp[]): RegExp =>
   new RegExp(`^(?:${patterns.map(({ source }) => source).join('|')})`);
 
-/** This pattern and the next two are tested against "program: message". */
+/** This pattern and the next three are tested against "program: message". */
 const ROUTINE = anyOf(
-  /^(?:CROND?|crond?): \S+ CMD|^dpkg: (?:status|startup|configure|trigproc)|^kernel: .*(?:audit: type=|kauditd_printk|dev (?:sr|fd)\d)/,
-  /^systemd: (?:Start|Finished|Reached|Stopped|Created|Removed|Listening|Closed|Stopping (?:[Uu]ser|[Ss]ession))/,
+  /^(?:CROND?|crond?): \S+ CMD(?:\w|.*(?:run-parts|anacron|e2scrub|\/usr\/lib|debian-sa1))|^dpkg: (?:status|startup|configure|trigproc)|^kernel: .*(?:audit: type=|kauditd_printk|dev (?:sr|fd)\d)/,
+  // The units of the cluster and of the distribution's timers, by their names or by the descriptions that older versions log.
+  /^systemd: Start.*(?:[Cc]orosync|[Pp]acemaker|pve|PVE|Proxmox|sbd|ringmaster)/,
+  /^systemd: Start\w+ (?:[Ss]ession|[Uu]ser|Daily|Rotate|Cleanup of|Discard unused|Online ext4|Refresh fwupd|Message of|system activity|Time & Date|Hostname)/,
+  /^systemd: Start\w+ (?:apt-|dnf-makecache|dpkg-db|e2scrub|fstrim|fwupd|logrotate|man-db|motd-|packagekit|phpsession|[mp]locate|sysstat|systemd-(?:tmpfiles|hostnamed|timedated)|\S+\.(?:scope|timer|socket))/,
+  /^systemd: (?:Startup|Finished|Reached|Stopped|Created|Removed|Listening|Closed|Stopping (?:[Uu]ser|[Ss]ession))/,
   /^systemd: \S+ (?:Deactivated|Succeeded|Consumed)|^systemd-logind: (?:Removed session|Session \S+ logged out)/,
   /^sshd\S*: (?:.*\[preauth\]|(?:Received d|D)isconnect|Connection (?:closed|reset)|.*[Ii]nvalid user|Failed password|error: kex_)/,
   /^sshd\S*: pam_unix\(sshd:auth\)|^sshd\(pam_unix\)/,
@@ -26,10 +30,11 @@ const ACTION = anyOf(
   /^(?:dpkg|yum|dnf|zypper|\[RPM\]|RPM): (?:[Ii]nstall|[Uu]pgrade|[Uu]pdate|[Rr]emove|[Ee]rase|purge)/,
   /^(?:sshd\S*: Accepted |login: .*LOGIN|systemd-logind: New session )|^(?:pve|pmg|proxmox)\S*: .*successful auth for user/,
 );
-/** Messages of systemd, cron and PAM sessions count as routine, unless they match `SEVERE`. */
-const QUIET = anyOf(
-  /^systemd(?:-journald)?: (?!Stopping|Reload)|^(?:CROND?|crond?|anacron|run-parts\S*): |^\S* pam_\w+\(\S+:session\)/,
-);
+/** Any other unit or job is unusual when it is rare, whatever words its name has. */
+export const JOB = /^(?:systemd: Start|(?:CROND?|crond?): \S+ CMD)/;
+/** Other messages of systemd, cron and PAM sessions count as routine, unless they match `SEVERE`. */
+const QUIET =
+  /^(?:systemd(?:-journald)?: (?!Stopping|Reload)|(?:CROND?|crond?|anacron|run-parts\S*): |\S* pam_\w+\(\S+:session\))/;
 const SEVERE =
   /fail(?!over|safe|back)|error(?<!(?:no |\b0 |[=_/-])error)(?![s_-]*[=:] ?0|s=)|fatal|panic|segfault|corrupt|time[ds]? out|timeout(?<!\wtimeout)(?=[,.!]|$| (?:on|waiting|expired|while|after)\b)|\b(?:fault|emerg|alert|crit(?:ical)?|err|oops|bug|denied|refused|unreachable|lost|dead|died|down|hang|hung|stuck|killed|abort(?:ed|ing)?|degraded|offline|unhealthy|unclean|unable|cannot|can't|(?:could|did) ?n[o']t|not (?:responding|online)|no (?:space|quorum|active links|reply|route)|call trace|warning: cpu|oom-kill\w*|out of memory|stateful merge|wait for (?:fencing|quorum)|no recovery node|with active connections|yes -> no)\b/;
 
@@ -37,5 +42,6 @@ export function natureOf(program: string, message: string): Nature {
   const line = `${program}: ${message}`;
   if (ROUTINE.test(line)) return 'routine';
   if (ACTION.test(line)) return 'action';
+  if (JOB.test(line)) return 'plain';
   return SEVERE.test(message.toLowerCase()) ? 'severe' : QUIET.test(line) ? 'routine' : 'plain';
 }

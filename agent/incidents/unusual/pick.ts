@@ -7,6 +7,7 @@ import { isInService } from '../rules/lone-lines.ts';
 import { byTime, joinByTime, placeIn, within } from '../timeline/by-time.ts';
 import { CLUSTER_PROGRAM, type NodeTracks } from '../timeline/roster.ts';
 import type { Timeline } from '../timeline/timeline.ts';
+import { JOB } from './natures.ts';
 import { MOST_BURSTS, type Sample } from './samples.ts';
 
 export type Unusual = Sample & { readonly isRare: boolean };
@@ -72,7 +73,10 @@ function ofNode(timeline: Timeline, { name: node, tracks }: NodeTracks, begins: 
     return own.flatMap((line) => {
       // A template that is new after an hour of log is rare too, however often it comes afterwards.
       const isNew = line.isFirst && line.timeMs - firstMs > 3_600_000 && isJustBefore(line);
-      const isRare = isNew || others <= few * (nature === 'action' ? 5 : 1);
+      // A unit that starts twice is a timer's. A short log has each of cron's jobs only once.
+      const isJob = nature === 'plain' && JOB.test(`${line.program}: ${line.text}`);
+      const isOnly = line.program === 'systemd' && (bursts === 1 || others === 0);
+      const isRare = isNew || (isJob ? isOnly : others <= few * (nature === 'action' ? 5 : 1));
       return isRare || nature === 'severe' ? Object.assign(line, { node, isRare }) : [];
     });
   });

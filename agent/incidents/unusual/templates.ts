@@ -62,7 +62,7 @@ const withNames = (text: string): string =>
 
 export class Templates {
   /** The seed keeps the hashes of two programs apart. */
-  readonly #programs = new Map<string, { readonly seed: number; readonly isNaming: boolean; templates: number }>();
+  readonly #programs = new Map<string, { readonly seed: number; templates: number }>();
   /** Nearly every message is found here, without being judged or compared. */
   readonly #byHash = new Map<number, Template>();
   /** The leaves of Drain's tree: the templates of one program, nature, length and beginning. */
@@ -72,21 +72,21 @@ export class Templates {
     let own = this.#programs.get(program);
     if (own === undefined) {
       if (this.#programs.size >= MOST.programs && program !== '') return this.of('', message);
-      own = { seed: Math.imul(this.#programs.size + 1, 0x9e3779b1), isNaming: NAMING.has(program), templates: 0 };
-      this.#programs.set(program, own);
+      this.#programs.set(program, (own = { seed: Math.imul(this.#programs.size + 1, 0x9e3779b1), templates: 0 }));
     }
     // The lines of sudo differ only from their command on.
     const from = program === 'sudo' ? Math.max(0, message.indexOf('COMMAND=')) : 0;
-    if (own.isNaming) loadBytes(withNames(message.slice(from, from + LENGTH)));
-    else if (byteAt < 0) loadBytes(message);
-    const hash = hashOf(own.isNaming ? 0 : Math.max(0, byteAt), own.seed);
+    const isNaming = NAMING.has(program);
+    if (isNaming || byteAt < 0) loadBytes(isNaming ? withNames(message.slice(from, from + LENGTH)) : message);
+    const hash = hashOf(isNaming || byteAt < 0 ? 0 : byteAt, own.seed);
     let template = this.#byHash.get(hash);
     if (template !== undefined) return template;
     const words: number[] = [];
     for (let at = 0; at < last.count; at += 1) words.push(last.words[at] ?? 0);
     const nature = natureOf(program, message.slice(from, from + LENGTH));
-    // An action must match in every word, because one word tells a harmless command from a fatal one.
-    const front = words.slice(0, nature === 'action' ? Infinity : 2).reduce(mixed, words.length);
+    // An action or a job must match in every word, because one word tells a harmless command from a fatal one.
+    const isExact = nature === 'action' || /^cron/i.test(program);
+    const front = words.slice(0, isExact ? Infinity : 2).reduce(mixed, words.length);
     const isFull = own.templates >= MOST.ofProgram;
     const key = mixed(mixed(own.seed, nature.charCodeAt(0)), isFull ? 0 : front);
     const group = this.#groups.get(key) ?? [];

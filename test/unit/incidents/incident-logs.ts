@@ -169,7 +169,7 @@ export const without = (texts: Readonly<Record<string, string>>, ...names: reado
 /** pve3 is cut off for 30 s. */
 export const cut = (): Logs => new Logs().lose(100, [3], true).rejoin(130, [3]);
 /** pve3 stops answering, and logs nothing of it. */
-export const dead = (): Logs => new Logs().say(3, 10, 'systemd', 'Started cron.service.').lose(100, [3], false);
+export const dead = (): Logs => new Logs().say(3, 10, 'systemd', 'Started logrotate.service.').lose(100, [3], false);
 export const found = async (logs: Logs): Promise<string[]> => verdicts(await explained(logs.texts()));
 export const summary = async (logs: Logs): Promise<string | undefined> =>
   (await explained(logs.texts())).incidents[0]?.summary;

@@ -104,6 +104,28 @@ test('a node that loses all the nodes that its log names may be the one that was
   assert.match(await said(...lost), /db1 lost them all at once, so it may have been cut off itself/);
 });
 
+test('an excerpt that ends before the new ring tells who has left', async () => {
+  const own = (second: number, message: string): string => at(second, `db1 corosync[7]: ${message}`);
+  const down = own(1, '[KNET  ] link: host: 2 link: 0 is down');
+  const lost = own(3, '[TOTEM ] A processor failed, forming new configuration: token timed out (3000ms)');
+  const left = [own(7, '[QUORUM] Sync members[2]: 1 3'), own(7, '[QUORUM] Sync left[1]: 2')];
+  const failed = own(7, '[TOTEM ] Failed to receive the leave message. failed: 2');
+  for (const lines of [left, [down, ...left], [down, lost, ...left], [down, lost, failed]])
+    assert.match(await said(...lines), /^node 2 dropped out: [^\n]*$/);
+  assert.match(await said(own(7, '[QUORUM] Sync left[1]: 2      09:14:07')), /^node 2 dropped out/);
+  assert.match(await said(own(6, '[CFG   ] Node 2 was shut down by sysadmin'), ...left), /left the ring in order/);
+});
+
+test('an error at a join does not hide the join, and the start of a unit is no incident', async () => {
+  const join = at(1, 'db1 corosync[7]: [TOTEM ] A new membership (1.8) was formed. Members joined: 2 3');
+  assert.match(await said(join, at(2, 'db1 shop[7]: the request failed')), /^db1 formed a ring with other nodes/);
+  const starts = ['Starting Corosync Cluster Engine...', 'Started shop.service.'];
+  const { incidents, unusual } = await explained({
+    paste: starts.map((one) => at(1, `db1 systemd[1]: ${one}`)).join('\n'),
+  });
+  assert.deepEqual([incidents, unusual.map(({ text }) => text)], [[], starts.slice(1)]);
+});
+
 test('a lesser incident does not hide the line that says more', async () => {
   const hang = at(1, 'db1 kernel: e1000e 0000:00:1f.6 eno1: Detected Hardware Unit Hang:');
   assert.match(await said(hang, at(1, 'db1 corosync-qdevice[7]: Connect timeout')), /witness.*card eno1 hung\.$/);
@@ -112,7 +134,7 @@ test('a lesser incident does not hide the line that says more', async () => {
       at(1, 'db1 corosync[7]: [TOTEM ] A processor failed, forming new configuration.'),
       at(5, 'db1 corosync[7]: [TOTEM ] Failed to receive the leave message. failed: 2 3'),
     ),
-    'node 2 and node 3 left the ring of db1: they stopped answering, and I recognise no cause.',
+    'node 2 and node 3 dropped out: db1 lost them all at once, so it may have been cut off itself, and I recognise no cause on either side.',
   );
   const error = at(1, 'db1 /fence_ipmilan: Failed: Timed out waiting to power ON');
   assert.match(await said(error), /a fence device failed \(Timed out waiting to power ON\)/);

@@ -21,11 +21,19 @@ function dice(seed: number): (sides: number) => number {
   return (sides) => Math.floor(((state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0) / 2 ** 32) * sides);
 }
 
-/** Six hours of a server's day. The units of the timers run only once. */
+/** Six hours of a server's day. The distribution's own timers run only once, in its last minutes. */
 function withRoutine(logs: Logs, roll: (sides: number) => number): Logs {
   for (const id of logs.ids) {
+    logs.say(
+      id,
+      50,
+      'CRON',
+      '(root) CMD (test -x /usr/sbin/anacron || { cd / && run-parts --report /etc/cron.daily; })',
+    );
+    for (const unit of ['man-db.service - Daily man-db regeneration', 'Rotate log files', 'user@1000.service'])
+      logs.say(id, 60, 'systemd', `Starting ${unit}...`, `Finished ${unit}.`);
     for (let at = -21_600; at < 90; at += 30 + roll(60)) {
-      const unit = `${WORDS[roll(12)]}-${WORDS[roll(12)]}.service`;
+      const unit = `${WORDS[roll(2)]}-${WORDS[roll(2)]}.service`;
       const [program, ...messages] = [
         [
           'CRON',
@@ -113,6 +121,46 @@ test('commands and packages whose names have digits do not hide each other', asy
   assert.deepEqual(
     shown(await first(logs)),
     lines.map((line) => line.join(': ')),
+  );
+});
+
+test('a unit or a cron job that starts for the first time is shown', async () => {
+  const logs = withRoutine(cut(), dice(1))
+    .say(3, -3_520, 'systemd', 'Starting hourly-report.service...')
+    .say(3, 80, 'systemd', 'Starting hourly-report.service...')
+    .say(3, 90, 'CRON', '(root) CMD (/opt/flush-rules 2>error.log)')
+    .say(
+      3,
+      95,
+      'systemd',
+      'Starting lockdown.service - Close all ports...',
+      'Finished lockdown.service - Close all ports.',
+    );
+  const incident = await first(logs);
+  assert.deepEqual(shown(incident), [
+    'CRON: (root) CMD (/opt/flush-rules 2>error.log)',
+    'systemd: Starting lockdown.service - Close all ports...',
+  ]);
+  assert.match(incident?.summary ?? '', /just before: .*"Starting lockdown/);
+  // A short log does not show how often cron runs a job.
+  assert.deepEqual(shown(await first(cut().say(3, 90, 'CRON', '(root) CMD (/opt/poll)'))), []);
+});
+
+test('a pause is a silence only if it is long for that log', async () => {
+  const silences = async (everySeconds: number, pauseSeconds: number): Promise<number | undefined> => {
+    const logs = new Logs().lose(100, [3], false).rejoin(100 + pauseSeconds, [3]);
+    for (let at = 100; at > -500; at -= everySeconds) logs.say(3, at, 'shop', 'served a page');
+    return (await first(logs))?.gaps.filter(({ kind }) => kind === 'silence').length;
+  };
+  assert.deepEqual(
+    [
+      await silences(1, 9),
+      await silences(15, 20),
+      await silences(1, 20),
+      await silences(60, 50),
+      await silences(60, 130),
+    ],
+    [0, 0, 1, 0, 1],
   );
 });
 
@@ -227,7 +275,7 @@ test('a log without a known incident says what is unusual in it', async () => {
 
 test('a whole log is not said to lack the cause, because a line that looks like routine may be it', async () => {
   const logs = withRoutine(new Logs(), dice(3))
-    .say(1, 47, 'systemd', 'Started lockdown.service - Close all ports.')
+    .say(1, 47, 'systemd', 'Starting gasket-gasket.service...')
     .say(1, 50, 'pmxcfs', '[status] notice: node lost quorum');
   assert.equal((await first(logs))?.summary, 'pve1 lost quorum: I recognise no cause.');
 });
