@@ -57,34 +57,39 @@ export function drivePage(send: SendCommand): PageDriver {
     }
     return result?.value as T;
   };
-  /** An element of a dialog that is still opening moves, and a click would miss it. */
-  const restingPlace = (selector: string, timeoutMs = APPEARS_WITHIN_MS): Promise<Point> => {
+  /** An element of a dialog that is still opening moves, and a click would miss it. `follow` is called with each new place. */
+  const restingPlace = (
+    selector: string,
+    timeoutMs = APPEARS_WITHIN_MS,
+    follow?: (at: Point) => Promise<unknown>,
+  ): Promise<Point> => {
     let last: Point | null = null;
     const look = async (): Promise<Point | null> => {
       const before = last;
       const now = await evaluate<Point | null>(middleOf(selector));
       last = now;
-      return before?.x === now?.x && before?.y === now?.y ? now : null;
+      if (before?.x === now?.x && before?.y === now?.y) return now;
+      if (now !== null) await follow?.(now);
+      return null;
     };
     return waitFor(look, timeoutMs, selector);
   };
   const mouse = (type: string, at: Point, buttons: 0 | 1): Promise<unknown> =>
     send('Input.dispatchMouseEvent', { type, ...at, button: 'left', buttons, clickCount: 1 });
-  const pressAt = async (at: Point): Promise<void> => {
-    await send('Input.dispatchMouseEvent', { type: 'mouseMoved', ...at });
+  /** The mouse arrives before the last look, as a user's does. The list of hosts keeps its order only under the mouse. */
+  const pressOn = async (selector: string, timeoutMs?: number): Promise<Point> => {
+    const at = await restingPlace(selector, timeoutMs, (to) =>
+      send('Input.dispatchMouseEvent', { type: 'mouseMoved', ...to }),
+    );
     await mouse('mousePressed', at, 1);
+    return at;
   };
   return {
     evaluate,
     until: async (expression, timeoutMs) => void (await waitFor(() => evaluate(expression), timeoutMs, expression)),
-    click: async (selector, timeoutMs) => {
-      const at = await restingPlace(selector, timeoutMs);
-      await pressAt(at);
-      await mouse('mouseReleased', at, 0);
-    },
+    click: async (selector, timeoutMs) => void (await mouse('mouseReleased', await pressOn(selector, timeoutMs), 0)),
     drag: async (from, to) => {
-      const start = await restingPlace(from);
-      await pressAt(start);
+      const start = await pressOn(from);
       const end = await restingPlace(to);
       for (let step = 1; step <= DRAG_STEPS; step++) {
         const part = step / DRAG_STEPS;

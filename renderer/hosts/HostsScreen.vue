@@ -26,16 +26,29 @@ const isFaulty = ({ connection, report }: HostView): boolean =>
 const textOf = ({ host, clusterId }: HostView): string =>
   [host.name, host.address, fleet.clusters.find(({ id }) => id === clusterId)?.name ?? ''].join(' ').toLowerCase();
 
-/** Somebody types in the list, or is about to press a button there: hosts keep their places meanwhile. */
-const isInUse = ref(false);
-const hosts = computed<readonly HostView[]>((former) => {
-  const found = fleet.hosts
-    .filter((host) => textOf(host).includes(search.value.trim().toLowerCase()))
-    .sort((a, b) => rank(a) - rank(b));
-  if (!isInUse.value || former === undefined) return found;
-  const places = new Map(former.map(({ id }, place) => [id, place]));
-  const placeOf = ({ id }: HostView): number => places.get(id) ?? former.length;
-  return found.sort((a, b) => placeOf(a) - placeOf(b));
+/** A host that connects again keeps its rank, because it may have another question in a moment. */
+const ranks = computed<ReadonlyMap<string, number>>(
+  (former) =>
+    new Map(
+      fleet.hosts.map((host) => [
+        host.id,
+        host.connection.kind === 'connecting' && !needsUser(host) ? (former?.get(host.id) ?? 0) : rank(host),
+      ]),
+    ),
+);
+
+/** Hosts keep their places while somebody types in the list or aims at a button there. A new host then comes first. */
+const hasFocus = ref(false);
+const hasPointer = ref(false);
+const order = computed<readonly string[]>((former) => {
+  const isInUse = former !== undefined && (hasFocus.value || hasPointer.value);
+  const places = isInUse ? new Map(former.map((id, place) => [id, place])) : ranks.value;
+  return [...ranks.value.keys()].sort((a, b) => (places.get(a) ?? -1) - (places.get(b) ?? -1));
+});
+const hosts = computed(() => {
+  const byId = new Map(fleet.hosts.map((host) => [host.id, host]));
+  const wanted = search.value.trim().toLowerCase();
+  return order.value.flatMap((id) => byId.get(id) ?? []).filter((host) => textOf(host).includes(wanted));
 });
 const subtitle = computed(() => {
   if (fleet.hosts.length === 0) return '';
@@ -69,7 +82,14 @@ const subtitle = computed(() => {
       <div v-if="fleet.hosts.length >= SEARCH_FROM" class="search">
         <TextInput v-model="search" type="search" placeholder="Name, address, cluster…" aria-label="Search the hosts" />
       </div>
-      <ul v-if="hosts.length > 0" class="hosts" @focusin="isInUse = true" @focusout="isInUse = false">
+      <ul
+        v-if="hosts.length > 0"
+        class="hosts"
+        @focusin="hasFocus = true"
+        @focusout="hasFocus = false"
+        @pointerenter="hasPointer = true"
+        @pointerleave="hasPointer = false"
+      >
         <HostCard v-for="host in hosts" :key="host.id" :host="host" />
       </ul>
       <EmptyState v-else :icon="SearchX" title="No matching hosts">

@@ -271,6 +271,40 @@ test('a host keeps its place in the list while somebody types a password there',
   served.show(snapshot);
 });
 
+test('no host moves away under the pointer, and a new one appears on top and stays there', async () => {
+  const { page } = view;
+  const names = (): Promise<string> =>
+    page.evaluate(`[...document.querySelectorAll('li.host .name')].map((one) => one.textContent).join()`);
+  const [first = assert.fail()] = snapshot.hosts;
+  const added: HostView = { ...first, id: 'added', host: { ...first.host, name: 'added' } };
+  const show = async (connections: Record<string, HostView['connection']>, words: string): Promise<void> => {
+    const hosts = [...snapshot.hosts, ...('added' in connections ? [added] : [])];
+    served.show({
+      ...snapshot,
+      hosts: hosts.map((host) => ({ ...host, connection: connections[host.id] ?? host.connection })),
+    });
+    await page.locator('li.host').getByText(words).waitFor();
+  };
+  const refused = (reason: string): HostView['connection'] => ({ kind: 'login-refused', reason });
+  const unreachable = { kind: 'unreachable', reason: 'No route.', sinceMs: Date.now() } as const;
+  await page.evaluate("location.hash = '#/hosts'; document.activeElement.blur()");
+  await page.mouse.move(0, 0);
+  await show({ 'prod-2': refused('Two.'), 'prod-3': refused('Three.') }, 'Three.');
+  assert.match(await names(), /^pve2,pve3,pve1/);
+
+  await page.getByTestId('host-pve3').getByRole('button', { name: 'Try now' }).hover();
+  await show({ 'prod-2': unreachable, 'prod-3': refused('Three.') }, 'No route.');
+  assert.match(await names(), /^pve2,pve3,pve1/);
+  await show({ 'prod-2': unreachable, 'prod-3': refused('Three.'), added: { kind: 'connecting' } }, 'added');
+  assert.match(await names(), /^added,pve2,pve3,pve1/);
+
+  // A host that connects again keeps its rank, because it may have another question in a moment.
+  await page.mouse.move(0, 0);
+  await show({ 'prod-2': unreachable, 'prod-3': { kind: 'connecting' }, added: refused('New.') }, 'New.');
+  assert.match(await names(), /^pve3,added,pve2,pve1/);
+  served.show(snapshot);
+});
+
 test('a new version of corosync.conf does not change the view', async () => {
   const { page } = view;
   const apply: OpenApply = {
