@@ -200,6 +200,18 @@ const config: Linter.Config[] = [
     },
   },
   {
+    files: ['electron/**/*.ts'],
+    rules: {
+      'no-restricted-syntax': [
+        'error',
+        {
+          selector: "ImportDeclaration[source.value='zod'][importKind='value'] > ImportSpecifier[imported.name='z']",
+          message: "Write `import * as z`. The export `z` brings all of zod's translations into the bundle.",
+        },
+      ],
+    },
+  },
+  {
     files: ['agent/**/*.ts'],
     rules: {
       'no-restricted-syntax': [

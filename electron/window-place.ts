@@ -1,7 +1,7 @@
 /** The size and place of the window, kept in window.json of the settings folder. */
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 import { replaceFile } from '../agent/os/durable-file.ts';
 
 const rectangle = {

@@ -12,7 +12,7 @@ import { author } from '../author.ts';
 import { quote } from '../../../agent/shell-word.ts';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 
 /** The agent's directory, as a shell expression. A rootless lab node has a root of its own. */
 export const AGENT_HOME = '"${RINGMASTER_ROOT:-}/var/lib/ringmaster"';

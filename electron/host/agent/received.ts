@@ -14,7 +14,7 @@ import {
 import { SEVERITIES } from '../../../agent/health/finding.ts';
 import { MAX_POINTS, type NodeSeries } from '../../../agent/health/link-history/series.ts';
 import { visibleText } from '../../../agent/visible-text.ts';
-import { z } from 'zod';
+import * as z from 'zod';
 import type { GuestNumbers } from '../../../agent/conf/guest-numbers.ts';
 import { readReport, type HostReport } from '../../../agent/probe/report.ts';
 import { parseTask } from '../../../agent/node/task-log/task.ts';

@@ -1,5 +1,5 @@
 /** The calls about corosync.conf, the engine and the votes of a cluster. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { expectVotesOn } from '../drivers/agent/single-host.ts';
 import { driverOf } from '../drivers/pick-driver.ts';
 import { machinesOf } from '../fleet/machines.ts';

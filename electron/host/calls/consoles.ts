@@ -1,5 +1,5 @@
 /** The calls about consoles: shells on hosts, and those of guests once they are open. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { notConnected } from '../fleet/remote-host.ts';
 import type { Calls } from './call.ts';
 import { id, terminalSize, TOO_LONG } from './schemas.ts';

@@ -1,5 +1,5 @@
 /** The calls about the files of /etc/pve. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { fileVersion } from '../drivers/agent/file-history.ts';
 import { filesOn } from '../drivers/pick-driver.ts';
 import type { Calls } from './call.ts';

@@ -1,5 +1,5 @@
 /** The calls about the firewall of a cluster. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { byDriver, starts, type Calls } from './call.ts';
 import { address, confText, id, presentName, seenFile, TOO_LONG, TOO_SHORT, treePath } from './schemas.ts';
 

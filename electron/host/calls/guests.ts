@@ -1,5 +1,5 @@
 /** The calls about guests, their screens and their images. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { RESERVE } from '../../../agent/guests/storages/receive-script.ts';
 import { agentTooOldForStorage } from '../agent/client.ts';
 import { changeHostGuests, listHostGuests } from '../drivers/agent/single-host.ts';

@@ -1,5 +1,5 @@
 /** The calls about high availability (HA). */
-import { z } from 'zod';
+import * as z from 'zod';
 import { byDriver, starts, type Calls } from './call.ts';
 import { id, nodeName, optionName, presentName, secret } from './schemas.ts';
 

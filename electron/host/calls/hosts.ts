@@ -1,5 +1,5 @@
 /** The calls about hosts: their list, how they are reached, and their agents. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { CLUSTER_COLOURS } from '../cluster-marks.ts';
 import { installAgent, uninstallAgent } from '../drivers/agent/single-host.ts';
 import { addOtherNodes, offerOtherNodes } from '../fleet/other-nodes/add-nodes.ts';

@@ -1,5 +1,5 @@
 /** The calls that examine a cluster: incidents, the check-up and a report. They only read. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { clusterIncidents, clusterLines, linesAround } from '../incidents/cluster-incidents.ts';
 import { reportPiece, supportReport } from '../incidents/support-report.ts';
 import type { Calls } from './call.ts';

@@ -1,5 +1,5 @@
 /** The calls about the lab and the demo. */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { Calls } from './call.ts';
 import { link, nodeName } from './schemas.ts';
 

@@ -1,5 +1,5 @@
 /** The calls that create and dissolve clusters, add and remove members and witnesses, and put a node in standby. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { createCluster, standAlone } from '../drivers/agent/single-host.ts';
 import { refuseMixing } from '../fleet/demo-runs.ts';
 import type { Method } from '../drivers/driver.ts';

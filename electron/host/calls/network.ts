@@ -1,5 +1,5 @@
 /** The calls that test the network, and that create a bridge. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { MAX_POINTS } from '../../../agent/health/link-history/series.ts';
 import { refuseMixing } from '../fleet/demo-runs.ts';
 import { checkNetworkBeforeCreate } from '../network/before-changes.ts';

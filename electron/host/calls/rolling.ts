@@ -1,5 +1,5 @@
 /** Declares the calls with which the page plans, starts, resumes and aborts a rolling update or reboot. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { requestSchema, resumptionSchema } from '../../../agent/rolling/stored.ts';
 import type { Calls } from './call.ts';
 import { id } from './schemas.ts';

@@ -1,5 +1,5 @@
 /** The schemas of arguments that several features share. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { ENGINES } from '../../../agent/conf/engines.ts';
 
 export const id = z.string().min(1).max(200);

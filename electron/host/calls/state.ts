@@ -1,5 +1,5 @@
 /** The calls about the app itself: its state, its operations, its events and the log of tasks. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { findTasks } from '../task-log/find-tasks.ts';
 import type { Calls } from './call.ts';
 import { id, TOO_LONG } from './schemas.ts';

@@ -1,5 +1,5 @@
 /** The calls about storages and the downloads of images. The agent checks the values, as it does for pvesm. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { USABLE_KINDS } from '../../../agent/conf/storage-kinds.ts';
 import { byDriver, starts, type Calls } from './call.ts';
 import { id, presentName, TOO_LONG, word } from './schemas.ts';

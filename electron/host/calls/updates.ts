@@ -1,5 +1,5 @@
 /** The calls about the packages of a host. They run the same scripts over SSH on every host, so they need no agent and no driver. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { withinOr } from '../../../agent/os/wait.ts';
 import type { Result } from '../../../agent/result.ts';
 import { readRefresh, REFRESH_SCRIPT } from '../../../agent/updates/refresh.ts';

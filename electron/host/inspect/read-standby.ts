@@ -1,5 +1,5 @@
 /** Reads which nodes Pacemaker or the HA of Proxmox VE has in standby, and on which the latter has armed the watchdog. Pure. */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { ArmedWatchdog } from '../../../agent/health/cluster/facts.ts';
 import type { Standby } from '../../../agent/rpc/api.ts';
 

@@ -1,5 +1,5 @@
 /** The trial that a host's rollback timer keeps, as the host tells it. Pure. */
-import { z } from 'zod';
+import * as z from 'zod';
 
 const meta = z.object({
   id: z.string().regex(/^[0-9a-f-]{8,64}$/),

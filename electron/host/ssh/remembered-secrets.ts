@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 import { withinOr } from '../../../agent/os/wait.ts';
 import { messageOf } from '../../../agent/result.ts';
 import type { LastingQuestion, SecretQuestion } from '../api.ts';

@@ -4,7 +4,7 @@
  */
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { z } from 'zod';
+import * as z from 'zod';
 import { messageOf } from '../../../agent/result.ts';
 import type { EndedApply } from '../api.ts';
 import { saveLine } from '../saving.ts';

@@ -1,5 +1,5 @@
 /** What the first node knows of the others: their host keys, and the addresses at which Proxmox VE reaches them. */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { OfferedKey } from '../../api.ts';
 import { NODE_SHELL } from '../../inspect/node-shell.ts';
 import {

@@ -1,5 +1,5 @@
 /** Reads the details and the backups of one guest of Proxmox VE. Changes nothing. */
-import { z } from 'zod';
+import * as z from 'zod';
 import {
   readAgentInterfaces,
   readArpTable,

@@ -2,7 +2,7 @@
  * Checks a request for a guest against the state of Proxmox VE. For a guest of HA, `qm` and `pct` only queue a request, and end
  * with 0 (vm_start, vm_shutdown and migrate_vm in src/PVE/API2/Qemu.pm of qemu-server). Pure.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { ProxmoxRequest } from './guests.ts';
 import { failed, MIGRATION_MS, queued, SEEN, START_STOP_MS, working, type Progress } from '../until-seen.ts';
 import { sanitized } from '../../../agent/received.ts';

@@ -1,5 +1,5 @@
 /** Reads and changes the guests of a cluster of Proxmox VE, through its own tools. */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { GuestConf } from '../../../../../agent/guests/conf/guest-conf.ts';
 import { readProperties } from '../../../../../agent/guests/conf/properties.ts';
 import { readArpTable } from '../../../../../agent/guests/details/addresses.ts';

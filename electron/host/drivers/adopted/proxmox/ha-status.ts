@@ -1,5 +1,5 @@
 /** Reads GET /cluster/ha/status/current of Proxmox VE, as src/PVE/API2/HA/Status.pm of pve-ha-manager writes it. Pure. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { sanitized } from '../../../agent/received.ts';
 import type { HaNode } from '../../../api.ts';
 

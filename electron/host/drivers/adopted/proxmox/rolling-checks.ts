@@ -1,5 +1,5 @@
 /** Checks for a plan on Proxmox VE whether a guest can migrate to a node, and whether it would start again on its own. Changes nothing. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { readMigration } from '../../../../../agent/conf/datacenter.ts';
 import { listed } from '../../../../../agent/conf/named-node.ts';
 import { readGuest, type GuestConf } from '../../../../../agent/guests/conf/guest-conf.ts';

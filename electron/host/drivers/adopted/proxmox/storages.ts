@@ -1,5 +1,5 @@
 /** Reads the storages of a cluster of Proxmox VE through its own API. Nothing here changes them. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { quote } from '../../../../../agent/shell-word.ts';
 import { sanitized } from '../../../agent/received.ts';
 import type { ClusterStorages, StorageReport, StoredVolume } from '../../../api.ts';
