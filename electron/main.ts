@@ -72,6 +72,16 @@ const selfTest = app.commandLine.hasSwitch('self-test') ? new SelfTest() : null;
 // Windows shows notifications only when this is the id of the installer's shortcut.
 if (process.platform === 'win32' && app.isPackaged) app.setAppUserModelId(APP_ID);
 protocol.registerSchemesAsPrivileged([{ scheme: SCHEME, privileges: schemePrivileges }]);
+// The page loads nothing from a network. A process of its own for that would take 15 MB.
+app.commandLine.appendSwitch('enable-features', 'NetworkServiceInProcess2');
+// Electron would build a default menu, which start() replaces.
+Menu.setApplicationMenu(null);
+// GTK draws only the dialogs. It would load the OpenGL driver, which takes 24 MB with Mesa (GDK_GL in "Running GTK+ Applications").
+if (process.platform === 'linux' && process.env['GDK_GL'] === undefined) {
+  process.env['GDK_GL'] = 'disable';
+  // A program that the app starts, such as the browser for the manual, must not inherit it.
+  app.once('ready', () => delete process.env['GDK_GL']);
+}
 // enableSandbox() would undo --no-sandbox, without which root sees no page (build/start.ts).
 if (!app.commandLine.hasSwitch('no-sandbox')) app.enableSandbox();
 
@@ -189,8 +199,6 @@ async function start(): Promise<void> {
   const goTo = (page: string): void => openLink(`${LINK_SCHEME}://${page}`);
   const showAbout = (): void => goTo('about');
   Menu.setApplicationMenu(Menu.buildFromTemplate(menuOf(process.platform, { goTo, openManual, showAbout })));
-  // An unpackaged start would register Electron itself.
-  if (app.isPackaged && selfTest === null) app.setAsDefaultProtocolClient(LINK_SCHEME);
   app.on('second-instance', (_event, args) => {
     if (args.includes('--demo') && state().lab === null) void host.api.startDemo();
     const link = linkAmong(args);
@@ -214,6 +222,8 @@ async function start(): Promise<void> {
     });
   });
   report('opened');
+  // An unpackaged start would register Electron itself. On Linux this waits for xdg-settings, so it comes after the page.
+  if (app.isPackaged && selfTest === null) app.setAsDefaultProtocolClient(LINK_SCHEME);
   await selfTest?.run(window, host, packagedAgent);
 }
 

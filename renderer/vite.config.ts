@@ -26,8 +26,8 @@ export default defineConfig({
       output: {
         codeSplitting: {
           groups: [
-            // Vite's function for import(), which monaco needs too: in its chunk every page would wait for the editor.
-            { name: 'import', test: /vite\/preload-helper/, priority: 1 },
+            // Without this group the first page needs 66 files, and Electron's main process serves them one by one.
+            { name: 'start', tags: ['$initial'], priority: 1 },
             { name: 'monaco', test: /node_modules[\\/]monaco-editor/ },
           ],
         },
