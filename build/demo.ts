@@ -2,12 +2,14 @@
  * Bundles the program of the demo's thread into dist/demo. It contains the agent as a function that takes Node's modules, `process`
  * and the timers as arguments, so that simulated machines can run it.
  */
+import { once } from 'node:events';
 import { globSync, mkdirSync, statSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
+import { Worker } from 'node:worker_threads';
 import type { BuildOptions, Plugin } from 'esbuild';
 import { replaceFile } from '../agent/os/durable-file.ts';
-import { DEMO_PROGRAM } from '../electron/demo/plan.ts';
+import { DEMO_PROGRAM, FIRST_REPORTS, ONLY_FORM } from '../electron/demo/plan.ts';
 import { asAscii, WITHOUT_TEMPLATES } from './ascii.ts';
 import { filesOf, type Bundled } from './notices/libraries.ts';
 import { isCheckout, project } from './project.ts';
@@ -30,8 +32,22 @@ export async function buildDemo(): Promise<string> {
   if (globSync(SOURCES, { cwd: project }).every((one) => statSync(join(project, one)).mtimeMs < built))
     return demoDirectory;
   mkdirSync(demoDirectory, { recursive: true });
-  replaceFile(file, (await bundledDemo()).code);
+  const { code } = await bundledDemo();
+  replaceFile(join(demoDirectory, FIRST_REPORTS), JSON.stringify(await reportsOfFirstRing(code)));
+  replaceFile(file, code);
   return demoDirectory;
+}
+
+/** The nodes need two seconds of a processor to boot and form their ring. The page draws that ring from these reports before then. */
+async function reportsOfFirstRing(code: string): Promise<unknown[]> {
+  const thread = new Worker(code, { eval: true, execArgv: [], workerData: ONLY_FORM });
+  try {
+    const [answer] = (await once(thread, 'message')) as [unknown];
+    if (!Array.isArray(answer)) throw new Error(`The demo does not form its ring: ${JSON.stringify(answer)}`);
+    return answer as unknown[];
+  } finally {
+    await thread.terminate();
+  }
 }
 
 export async function bundledDemo(): Promise<Bundled> {

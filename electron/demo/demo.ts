@@ -7,12 +7,14 @@ import { MessageChannel, Worker } from 'node:worker_threads';
 import { BUNDLED } from '../../agent/conf/engines.ts';
 import { err, messageOf, ok, type Result } from '../../agent/result.ts';
 import type { NodeReport } from '../../agent/rpc/api.ts';
+import { AGENT_SESSION } from '../host/agent/client.ts';
 import { finish } from '../host/ssh/command.ts';
 import type { ConnectFailure, OpenedCommand, SshConnection } from '../host/ssh/connection.ts';
 import { CONNECTION_CLOSED } from '../host/ssh/login-failures.ts';
 import type { Lab, LabStatus } from '../lab/lab.ts';
 import {
   DEMO_PROGRAM,
+  FIRST_REPORTS,
   hostIsSimulated,
   LINKS,
   MACHINES,
@@ -21,6 +23,7 @@ import {
   type Order,
   type Output,
 } from './plan.ts';
+import { DemoPace } from './pace.ts';
 
 /** A simulated node stays off for this time during a reboot. */
 const REBOOT_MS = 3_000;
@@ -38,12 +41,15 @@ export class Demo implements Lab {
   #nodes: readonly DemoNode[] = MACHINES.map(({ name }) => ({ name, state: 'running', cut: false, cutLinks: [] }));
   #failure: string | null = null;
   /** The page draws its first ring from these reports. The nodes accept no login until they have simulated their past day. */
-  firstReports: readonly NodeReport[] = [];
+  readonly firstReports: readonly NodeReport[];
+  readonly pace = new DemoPace((isSlow) => this.#thread.postMessage({ kind: 'pace', isSlow } satisfies Order));
 
-  /** `directory`: dist/demo. `changed` is called for `firstReports`, and when a node reboots. Throws a sentence when the program is not there. */
+  /** `directory`: dist/demo. `changed` is called when a node reboots. Throws a sentence when a file is not there. */
   constructor(directory: string, changed: () => void = () => undefined) {
+    const program = textIn(directory, DEMO_PROGRAM);
+    this.firstReports = JSON.parse(textIn(directory, FIRST_REPORTS)) as NodeReport[];
     // The program is passed as text, because Electron keeps the file in an archive.
-    this.#thread = new Worker(programIn(directory), { eval: true, name: 'demo', execArgv: [], resourceLimits: LIMITS });
+    this.#thread = new Worker(program, { eval: true, name: 'demo', execArgv: [], resourceLimits: LIMITS });
     const fail = (error: unknown): void => {
       this.#failure = `The demo cannot run: ${messageOf(error)}`;
       for (const end of this.#connections.keys()) end(this.#failure);
@@ -56,10 +62,6 @@ export class Demo implements Lab {
     };
     this.#thread.on('error', fail).on('message', (notice: Notice) => {
       if (notice.kind === 'failed') fail(notice.reason);
-      else if (notice.kind === 'formed') {
-        this.firstReports = notice.reports;
-        changed();
-      }
       // Only a demo that has failed meanwhile rejects, and that has its reason already.
       else reboot(notice.name).catch(() => undefined);
     });
@@ -137,6 +139,7 @@ export class Demo implements Lab {
       usesSudo: false,
       open,
       exec: async (command, stdin, onProgress) => finish(await open(command), closed, stdin, onProgress),
+      duringCall: (call) => this.pace.during(call),
       terminal: () => Promise.reject(new Error(hostIsSimulated(name))),
       close: () => end(CONNECTION_CLOSED),
     });
@@ -170,6 +173,8 @@ export class Demo implements Lab {
       }),
     );
     void lost.then(() => port.close());
+    // The agent's session is always open, so its calls count in its place.
+    if (what.command !== AGENT_SESSION) void this.pace.during(() => closed);
     return { ...streams, stdin, closed, close: () => port.close() };
   }
 
@@ -178,13 +183,14 @@ export class Demo implements Lab {
     const unknown = names.find((name) => !this.#nodes.some((node) => node.name === name));
     if (unknown !== undefined) throw new Error(`The demo has no node ${unknown}.`);
     this.#nodes = this.#nodes.map((node) => (names.includes(node.name) ? { ...node, ...change(node) } : node));
+    this.pace.noteNews();
     this.#thread.postMessage({ kind: 'state', nodes: this.#nodes } satisfies Order);
   }
 }
 
-function programIn(directory: string): string {
+function textIn(directory: string, file: string): string {
   try {
-    return readFileSync(join(directory, DEMO_PROGRAM), 'utf8');
+    return readFileSync(join(directory, file), 'utf8');
   } catch (error) {
     throw new Error(`The demo cannot run: ${messageOf(error)}`, { cause: error });
   }

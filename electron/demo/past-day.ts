@@ -42,8 +42,17 @@ interface Stage {
   /** The members of the cluster, which are off, and its corosync.conf. */
   readonly members: readonly Machine[];
   readonly conf: string;
-  /** Gets the members' reports as soon as they have formed their ring. */
-  readonly formed: (reports: readonly NodeReport[]) => void;
+}
+
+/** Plays only the start of the day, and resolves to the members' reports of their first ring. */
+export async function firstReports(stage: Stage): Promise<NodeReport[]> {
+  let reports: NodeReport[] = [];
+  await stage.clock.play(Date.now(), async () => {
+    const day = new Day(stage);
+    await day.form();
+    reports = await day.reports();
+  });
+  return reports;
 }
 
 export function playPastDay(stage: Stage): Promise<void> {
@@ -85,16 +94,17 @@ class Day {
   }
 
   async form(): Promise<void> {
-    const { conf, formed, members } = this.#stage;
+    const { conf, members } = this.#stage;
     for (const machine of members) machine.boot();
     await this.#until('the cluster has formed', () => publishConf(this.#machine('demo1'), conf));
     await this.#until('all nodes are in sync', async () => {
       const reports = await Promise.all(members.map(({ hostname }) => this.#agent(hostname).readConf()));
       return reports.every(({ tree }) => tree !== null);
     });
-    formed(await Promise.all(members.map(({ hostname }) => this.#agent(hostname).watch())));
-    // These agents would go on to report each change of the day.
-    this.close();
+  }
+
+  reports(): Promise<NodeReport[]> {
+    return Promise.all(this.#stage.members.map(({ hostname }) => this.#agent(hostname).watch()));
   }
 
   async setUp(): Promise<void> {

@@ -1,9 +1,12 @@
 /** The machines of the demo, and the messages from the app to their thread. */
 import type { MessagePort } from 'node:worker_threads';
-import type { NodeReport } from '../../agent/rpc/api.ts';
 
-/** The file in dist/demo (build/demo.ts). */
+/** The files in dist/demo (build/demo.ts). */
 export const DEMO_PROGRAM = 'demo.cjs';
+export const FIRST_REPORTS = 'first-reports.json';
+
+/** With this as its `workerData`, the thread only forms the ring, and posts the members' reports. */
+export const ONLY_FORM = 'only form the ring';
 
 export const CLUSTER_NAME = 'demo';
 
@@ -40,6 +43,7 @@ export interface DemoNode {
 
 export type Order =
   | { readonly kind: 'state'; readonly nodes: readonly DemoNode[] }
+  | { readonly kind: 'pace'; readonly isSlow: boolean }
   /**
    * Runs a command as after a login by SSH. The port takes its input, and null at the end of that. `isNew`: the command is the first of
    * its connection, which must pass the firewall.
@@ -52,12 +56,8 @@ export type Order =
       readonly port: MessagePort;
     };
 
-/**
- * The messages of the thread. The cluster has `formed` at the start of its past day. `failed` says why it cannot begin. A machine that
- * `reboots` has ended its services.
- */
+/** The messages of the thread. `failed` says why it cannot begin. A machine that `reboots` has ended its services. */
 export type Notice =
-  | { readonly kind: 'formed'; readonly reports: readonly NodeReport[] }
   | { readonly kind: 'failed'; readonly reason: string }
   | { readonly kind: 'reboots'; readonly name: string };
 

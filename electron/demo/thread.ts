@@ -1,6 +1,7 @@
 /** The thread in which the machines of the demo run. build/demo.ts bundles it. */
+import { Session } from 'node:inspector';
 import { posix } from 'node:path';
-import { parentPort } from 'node:worker_threads';
+import { parentPort, workerData } from 'node:worker_threads';
 import { model, newConf, parse } from '../../agent/conf/index.ts';
 import { newAuthkey } from '../../agent/node/key-files.ts';
 import { messageOf } from '../../agent/result.ts';
@@ -11,13 +12,14 @@ import { imageBytes } from '../simulator/machine/disk.ts';
 import { addFileServer, Machine, pathOf, type AgentProgram } from '../simulator/machine/machine.ts';
 import { containerTemplate } from '../simulator/programs/containers.ts';
 import { SSH_PORT } from '../simulator/programs/network-tools.ts';
-import { IMAGE, playPastDay } from './past-day.ts';
+import { firstReports, IMAGE, playPastDay } from './past-day.ts';
 import {
   APP_ADDRESS,
   CLUSTER_NAME,
   FILE_SERVER,
   LINKS,
   MACHINES,
+  ONLY_FORM,
   OPEN_PORTS,
   type DemoNode,
   type Notice,
@@ -152,13 +154,32 @@ process.on('uncaughtException', (error) => {
 
 const members = MACHINES.flatMap(({ isMember, name }) => (isMember ? (machines.get(name) ?? []) : []));
 
-// The orders wait in their port until the past has been played.
-fillFileServer()
-  .then(() =>
-    playPastDay({ clock: cabling.clock, members, conf, formed: (reports) => notify({ kind: 'formed', reports }) }),
-  )
-  .then(
-    () =>
-      parentPort?.on('message', (order: Order) => (order.kind === 'state' ? bringInto(order.nodes) : void run(order))),
-    (error: unknown) => notify({ kind: 'failed', reason: `its past day has failed: ${messageOf(error)}` }),
-  );
+const stage = { clock: cabling.clock, members, conf };
+
+let hasCollected = false;
+
+function setPace(isSlow: boolean): void {
+  cabling.clock.slowDown(isSlow);
+  if (!isSlow || hasCollected) return;
+  hasCollected = true;
+  // The past day leaves 20 MB of garbage and half empty pages. V8 does not compact the heap of an idle thread by itself.
+  const session = new Session();
+  session.connect();
+  session.post('HeapProfiler.collectGarbage', () => setImmediate(() => session.disconnect()));
+}
+
+function obey(order: Order): void {
+  if (order.kind === 'state') bringInto(order.nodes);
+  else if (order.kind === 'pace') setPace(order.isSlow);
+  else void run(order);
+}
+
+async function begin(): Promise<void> {
+  if (workerData === ONLY_FORM) return parentPort?.postMessage(await firstReports(stage));
+  await fillFileServer();
+  await playPastDay(stage);
+  // The orders have waited in their port until now.
+  parentPort?.on('message', obey);
+}
+
+begin().catch((error: unknown) => notify({ kind: 'failed', reason: `its past day has failed: ${messageOf(error)}` }));

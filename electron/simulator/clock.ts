@@ -11,6 +11,11 @@ const CATCHES_UP_MS = 500;
 /** The machines are idle when nobody has called them for this time. Most of their cost is then the waking, so they wake late and catch up. */
 const IDLE_AFTER_MS = 2_000;
 const IDLE_WAKES_MS = 400;
+/**
+ * In slow motion they wake at this interval, and so run for a quarter of the time. A slower pace would leave gaps in the graphs
+ * (MAX_APART_MS of agent/health/link-history/recorder.ts).
+ */
+const SLOW_WAKES_MS = 4 * CATCHES_UP_MS;
 /** Timers of this length are due after time was left out. Shorter ones, such as those of the ring, do not notice it. Milliseconds. */
 const LONG_MS = 15_000;
 
@@ -36,6 +41,7 @@ export class Clock {
   #alarm: NodeJS.Timeout | undefined;
   /** The last time at which somebody from outside has woken the machines. */
   #calledMs = 0;
+  #isSlow = false;
 
   /** Milliseconds by a clock that nobody sets. */
   readonly now = (): number => {
@@ -65,6 +71,11 @@ export class Clock {
     this.#wake();
     this.#hasWork = true;
     return setImmediate(work);
+  }
+
+  slowDown(isSlow: boolean): void {
+    this.#isSlow = isSlow;
+    if (!isSlow) this.#wake();
   }
 
   readonly sleep = (ms: number): Promise<void> => new Promise((resolve) => this.after(ms, resolve));
@@ -116,7 +127,8 @@ export class Clock {
     const restMs = (nextMs ?? Infinity) - this.#latestMs();
     if (!this.#hasWork && (nextMs === undefined || restMs > 0)) {
       this.#isAwake = false;
-      const leastMs = this.#nowMs - this.#calledMs > IDLE_AFTER_MS ? IDLE_WAKES_MS : 0;
+      const isIdle = this.#nowMs - this.#calledMs > IDLE_AFTER_MS;
+      const leastMs = this.#isSlow ? SLOW_WAKES_MS : isIdle ? IDLE_WAKES_MS : 0;
       if (nextMs !== undefined) this.#alarm = setTimeout(() => this.#wake(false), Math.max(leastMs, Math.ceil(restMs)));
       return;
     }

@@ -128,6 +128,8 @@ const CALLS: Readonly<Record<keyof AgentApi, 'quick' | 'long'>> = {
   cancel: 'long',
 };
 
+export const AGENT_SESSION = `exec ${AGENT_HOME}/current/ringmaster-agent rpc`;
+
 export const AGENT_FAILED_SILENTLY = 'The agent failed without a reason.';
 
 /** Starts the rpc command of the agent on the host. Rejects with a sentence when that fails. `heard` is called for every message. */
@@ -136,7 +138,7 @@ export async function openAgent(
   events: AgentEvents,
   heard: () => void = () => undefined,
 ): Promise<AgentClient> {
-  const command = await connection.open(`exec ${AGENT_HOME}/current/ringmaster-agent rpc`);
+  const command = await connection.open(AGENT_SESSION);
   let lastOutput = '';
   command.stderr.setEncoding('utf8');
   command.stderr.on('data', (text: string) => (lastOutput = (lastOutput + text).slice(-2000)));
@@ -171,7 +173,8 @@ export async function openAgent(
   void connection.closed.then((reason) => end(new Error(reason)));
 
   const call = async (name: keyof AgentApi, args: unknown[]): Promise<unknown> => {
-    const answer = rpc.$callRaw({ method: name, args }) as Promise<unknown>;
+    const ask = (): Promise<unknown> => rpc.$callRaw({ method: name, args });
+    const answer = connection.duringCall?.(ask) ?? ask();
     try {
       return await (CALLS[name] === 'quick' ? within(answer, QUICK_MS, 'The agent does not answer.') : answer);
     } catch (error) {

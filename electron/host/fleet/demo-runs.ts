@@ -75,6 +75,7 @@ export class DemoRuns {
   noteClusters(clusters: readonly ClusterState[]): void {
     const run = this.present;
     if (run === null) return;
+    run.demo.pace.noteSettled(!run.isStarting && clusters.filter(({ id }) => isOfDemo(id)).every(isSettled));
     for (const { id, members, quorum, trial, writability } of clusters) {
       if (!isOfDemo(id) || (trial !== undefined && trial.phase !== 'stalled')) continue;
       const isWhole = writability === 'writable' && members.every(({ state }) => state === 'member');
@@ -100,6 +101,11 @@ export class DemoRuns {
     }
   }
 }
+
+const isSettled = ({ apply, firewallChange, health, members, trial }: ClusterState): boolean =>
+  health.isSound &&
+  !(apply ?? trial ?? firewallChange) &&
+  members.every(({ changing, maintenanceMs }) => changing === undefined && maintenanceMs === null);
 
 /** A change counts when it is kept: while it is on trial, its operation is done too. */
 function stepOf({ guests, isKept, kind }: OperationView): DemoStep | null {

@@ -450,6 +450,7 @@ export class Fleet {
 
   #open(id: string, entry: HostAddress, ofLab: { knownHosts: string; nodeName: string } | null): void {
     const demo = this.demos.present?.demo;
+    const noteNews = (): void => (ofLab === null ? undefined : demo?.pace.noteNews());
     // The constructor already triggers callbacks, but none reads `host` before it is assigned.
     const host: RemoteHost = new RemoteHost({
       id,
@@ -466,17 +467,27 @@ export class Fleet {
       isUnwatched: () => this.#events.isUnwatched(),
       events: {
         connected: () => wakeHostsBehind(this.#hosts.values(), host),
-        changed: () => this.#changed(),
+        changed: () => {
+          noteNews();
+          this.#changed();
+        },
         measured: () => {
           this.#stale = true;
           this.#events.measured();
         },
-        event: (event) => this.#events.event(host, event),
+        event: (event) => {
+          noteNews();
+          this.#events.event(host, event);
+        },
         logged: (severity, message) => {
           this.#events.event(host, { timeMs: Date.now(), severity, source: 'cluster', message });
         },
         step: (operation, step) => this.#events.step(host, operation, step),
-        treeChanged: (path) => this.#treeChanged(host, path),
+        treeChanged: (path) => {
+          // The virtual files of /etc/pve begin with a dot, and some of them change with every measurement.
+          if (!path.startsWith('.')) noteNews();
+          this.#treeChanged(host, path);
+        },
         inspected: (facts) => this.#events.inspected(host, facts),
       },
     });
