@@ -40,8 +40,10 @@ export const WINE: readonly Need[] = [
   { file: '/usr/lib/wine/wine64', debianPackage: 'wine64' },
 ];
 
-/** A display, and a panel with a tray and notifications. */
+/** Electron's libraries, a display, and a panel with a tray and notifications. */
 export const DESKTOP: readonly Need[] = [
+  // Chromium's package brings the same libraries.
+  { file: '/usr/bin/chromium', debianPackage: 'chromium' },
   { command: 'Xvfb', debianPackage: 'xvfb' },
   { command: 'xdotool', debianPackage: 'xdotool' },
   { command: 'dbus-run-session', debianPackage: 'dbus-daemon' },

@@ -18,12 +18,12 @@ import {
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { buildPackagedApp, electronProgram } from '../e2e/packaged-app.ts';
+import { buildPackagedApp, electronProgram, whyNoPackagedApp } from '../e2e/packaged-app.ts';
 import { openDesktop, type AppWindow } from '../e2e/real-window.ts';
 
 const STARTS = 3;
 const RESETS = 3;
-/** V8 collects the garbage of the start, and the first check-up ends. */
+/** The first check-up ends in this time. V8 collects the garbage of the start for a little longer, so the bench measures twice. */
 const SETTLE_MS = 20_000;
 const IDLE_MS = 30_000;
 const PATIENCE_MS = 120_000;
@@ -79,16 +79,15 @@ const main = (all: readonly Usage[]): Usage[] => all.filter(({ isMain }) => isMa
 const memoryWords = (all: readonly Usage[]): string =>
   `${sum(all, 'mib').toFixed(0)} MiB, of which the main process has ${sum(main(all), 'mib').toFixed(0)}; mapped files are ${sum(all, 'fileMib').toFixed(0)} of the total`;
 
-async function idle(folder: string): Promise<void> {
-  await sleep(SETTLE_MS);
+async function idle(folder: string, title: string): Promise<void> {
   const before = usageOf(folder);
   await sleep(IDLE_MS);
   const after = usageOf(folder);
   const percent = (from: readonly Usage[], to: readonly Usage[]): string =>
     (((sum(to, 'seconds') - sum(from, 'seconds')) * 100_000) / IDLE_MS).toFixed(1);
   const ofMain = percent(main(before), main(after));
-  console.log(`  idle     ${percent(before, after)} % of a core, of which the main process takes ${ofMain}`);
-  console.log(`  memory   ${memoryWords(after)}`);
+  console.log(`  ${title}: idle ${percent(before, after)} % of a core, of which the main process takes ${ofMain}`);
+  console.log(`    memory ${memoryWords(after)}`);
 }
 
 async function resets(window: AppWindow, folder: string): Promise<void> {
@@ -138,7 +137,9 @@ async function measure(title: string, { afterIdle, args = [], folder, stages = {
       const used = sum(usageOf(folder), 'seconds').toFixed(1);
       console.log(`  start ${start}  ${times.join(', ')}; ${used} processor seconds`);
       if (start === STARTS) {
-        await idle(folder);
+        await sleep(SETTLE_MS);
+        await idle(folder, 'after 20 s');
+        await idle(folder, 'after 50 s');
         await afterIdle?.(window, folder);
       }
       window.kill();
@@ -150,6 +151,8 @@ async function measure(title: string, { afterIdle, args = [], folder, stages = {
 }
 
 export async function benchWindow([given]: readonly string[]): Promise<void> {
+  const why = await whyNoPackagedApp();
+  if (why !== false) throw new Error(`No window can open here: ${why}`);
   const work = mkdtempSync(join(tmpdir(), 'ringmaster-window-'));
   try {
     // An ordinary user starts the programs in it.
