@@ -72,16 +72,9 @@ const selfTest = app.commandLine.hasSwitch('self-test') ? new SelfTest() : null;
 // Windows shows notifications only when this is the id of the installer's shortcut.
 if (process.platform === 'win32' && app.isPackaged) app.setAppUserModelId(APP_ID);
 protocol.registerSchemesAsPrivileged([{ scheme: SCHEME, privileges: schemePrivileges }]);
-// The page loads nothing from a network. A process of its own for that would take 15 MB.
-app.commandLine.appendSwitch('enable-features', 'NetworkServiceInProcess2');
 // Electron would build a default menu, which start() replaces.
 Menu.setApplicationMenu(null);
-// GTK draws only the dialogs. It would load the OpenGL driver, which takes 24 MB with Mesa (GDK_GL in "Running GTK+ Applications").
-if (process.platform === 'linux' && process.env['GDK_GL'] === undefined) {
-  process.env['GDK_GL'] = 'disable';
-  // A program that the app starts, such as the browser for the manual, must not inherit it.
-  app.once('ready', () => delete process.env['GDK_GL']);
-}
+if (process.platform === 'linux') saveMemory();
 // enableSandbox() would undo --no-sandbox, without which root sees no page (build/start.ts).
 if (!app.commandLine.hasSwitch('no-sandbox')) app.enableSandbox();
 
@@ -100,6 +93,18 @@ app.on('web-contents-created', (_event, contents) => {
     if (items.length > 0) Menu.buildFromTemplate(items).popup();
   });
 });
+
+/** Leaves out two parts that the app does not use. Both were measured only on Linux. */
+function saveMemory(): void {
+  // The page loads nothing from a network, and a process of its own for that takes 15 MB. The user may have named features too.
+  const features = [app.commandLine.getSwitchValue('enable-features'), 'NetworkServiceInProcess2'];
+  app.commandLine.appendSwitch('enable-features', features.filter(Boolean).join());
+  if (process.env['GDK_GL'] !== undefined) return;
+  // GTK draws only dialogs. It would load the OpenGL driver, which takes 24 MB with Mesa.
+  process.env['GDK_GL'] = 'disable';
+  // A program that the app starts, such as the browser for the manual, must not inherit it.
+  app.once('ready', () => delete process.env['GDK_GL']);
+}
 
 /** The system's browser shows the pages of the manual, and nothing else is opened there. */
 function openManual(url: string): void {
