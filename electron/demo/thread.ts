@@ -1,5 +1,4 @@
 /** The thread in which the machines of the demo run. build/demo.ts bundles it. */
-import { Session } from 'node:inspector';
 import { posix } from 'node:path';
 import { parentPort, workerData } from 'node:worker_threads';
 import { model, newConf, parse } from '../../agent/conf/index.ts';
@@ -156,21 +155,9 @@ const members = MACHINES.flatMap(({ isMember, name }) => (isMember ? (machines.g
 
 const stage = { clock: cabling.clock, members, conf };
 
-let hasCollected = false;
-
-function setPace(isSlow: boolean): void {
-  cabling.clock.slowDown(isSlow);
-  if (!isSlow || hasCollected) return;
-  hasCollected = true;
-  // The past day leaves 20 MB of garbage and half empty pages. V8 does not compact the heap of an idle thread by itself.
-  const session = new Session();
-  session.connect();
-  session.post('HeapProfiler.collectGarbage', () => setImmediate(() => session.disconnect()));
-}
-
 function obey(order: Order): void {
   if (order.kind === 'state') bringInto(order.nodes);
-  else if (order.kind === 'pace') setPace(order.isSlow);
+  else if (order.kind === 'pace') cabling.clock.slowDown(order.isSlow);
   else void run(order);
 }
 

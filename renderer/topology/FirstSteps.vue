@@ -58,7 +58,6 @@ function startingWords(host: HostView): string {
     <template #action><Button @click="startDemo()">Try again</Button></template>
   </EmptyState>
   <FirstRing v-else-if="fleet.lab?.demo?.firstRing" :cluster="fleet.lab.demo.firstRing" />
-  <Loading v-else-if="fleet.lab?.demo && fleet.lab.starting" text="The nodes of the demo form their ring" />
   <EmptyState v-else-if="fleet.lab?.starting === true" :icon="FlaskConical" title="The lab is starting">
     Its nodes boot and form a cluster on this machine. That takes a few seconds.
     <ul class="nodes">

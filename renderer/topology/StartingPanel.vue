@@ -1,15 +1,12 @@
 <script setup lang="ts">
 import { LoaderCircle } from '@lucide/vue';
-
-/** This panel shows a spinner only once the ring is drawn (`hasRing`). Until then the main area shows one. */
-defineProps<{ hasRing: boolean }>();
 </script>
 
 <template>
   <section class="stack-2 side-section" role="status">
     <header class="row-2">
       <h2 class="fills">The demo is starting</h2>
-      <span v-if="hasRing" class="spinner"><LoaderCircle class="icon-16" aria-hidden="true" /></span>
+      <span class="spinner"><LoaderCircle class="icon-16" aria-hidden="true" /></span>
     </header>
     <p class="muted">The nodes first simulate a day, so that you find guests, backups and a power cut to look at.</p>
     <p class="muted">You can use the cluster in a few seconds.</p>

@@ -299,7 +299,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
           <FailurePanel v-if="whatIf === null && !trial" :cluster="cluster" :broken="broken" />
           <AdoptedPanel v-if="cluster.adopted !== null" :cluster="cluster" :adopted="cluster.adopted" />
         </template>
-        <StartingPanel v-else-if="fleet.startingDemo !== null" :has-ring="titled !== null" />
+        <StartingPanel v-else-if="fleet.startingDemo !== null" />
         <FreeHosts
           v-if="!trial && (fleet.startingDemo === null || fleet.freeHosts.length > 0)"
           :cluster="cluster"

@@ -23,7 +23,7 @@ import { openDesktop, type AppWindow } from '../e2e/real-window.ts';
 
 const STARTS = 3;
 const RESETS = 3;
-/** The first check-up ends in this time. V8 collects the garbage of the start for a little longer, so the bench measures twice. */
+/** The first check-up ends in this time. V8 collects the garbage of the start only after it, so the bench measures twice. */
 const SETTLE_MS = 20_000;
 const IDLE_MS = 30_000;
 const PATIENCE_MS = 120_000;
