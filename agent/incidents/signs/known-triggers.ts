@@ -171,6 +171,14 @@ export const LESSER_TRIGGERS = {
     (load) => `under a load of ${load}`,
     'Find the source of that load with sar or atop.',
   ),
+  'storage-away': known(
+    'stall',
+    'lead',
+    [],
+    120,
+    (server) => `while the NFS server ${server} did not answer`,
+    'Check that server and the network to it.',
+  ),
   'slow-ha-loop': known(
     'reset',
     'lead',

@@ -35,7 +35,7 @@ const ofDaemon =
 const killed = (process: string): Sign => ({ kind: 'out-of-memory', daemon: daemonOf(process), process });
 
 const KERNEL_WORDS =
-  /[Ll]ink|LINK|Linux version|Kill|oom-kill|segfault|traps:|panic|Oops|BUG|lockup|LOCKUP|stall|blocked|\[#\d|reset reason|timed out|shut down|[Ee]rror|read-only|Aborting|suspended|[Ww]atchdog|WATCHDOG|softdog|Hang|active interface|entered disabled|[Cc]arrier|Shutting down|exception Emask|bond|own address|table full|uplicate address|hrtimer|PM: |Hypervisor|emperature|HARDWARE PROT|[Rr]eset adapter|[Tt][Xx].?(?:timeout|hang)/;
+  /[Ll]ink|LINK|Linux version|Kill|oom-kill|segfault|traps:|panic|Oops|BUG|lockup|LOCKUP|stall|blocked|\[#\d|reset reason|timed out|shut down|[Ee]rror|read-only|Aborting|suspended|[Ww]atchdog|WATCHDOG|softdog|Hang|active interface|entered disabled|[Cc]arrier|Shutting down|exception Emask|bond|own address|table full|uplicate address|hrtimer|PM: |Hypervisor|emperature|HARDWARE PROT|not responding|[Rr]eset adapter|[Tt][Xx].?(?:timeout|hang)/;
 
 /** The patterns below are tried only on the lines that pass this test: a firewall or the audit may log a million others. */
 export const mayBeKernelSign = (message: string): boolean =>
@@ -89,7 +89,8 @@ export const KERNEL: readonly Pattern[] = [
   [/received packet on (\S+) with own address as source address/, ofCard('loop')],
   [/IPv6 duplicate address (?!fe80)(\S+)/, trigger('address-twice')],
   [/(?:BLOCK|DROP|REJECT).* SRC=(\S+) .*PROTO=UDP .*DPT=54(?:0[4-9]|10)\b/, trigger('firewall-drop')],
-  // drivers/scsi/scsi_transport_iscsi.c
+  // net/sunrpc/clnt.c and drivers/scsi/scsi_transport_iscsi.c
+  [/nfs: server (\S+) not responding/, trigger('storage-away')],
   [/session recovery timed out after/, () => trigger('paths-lost')('an iSCSI target')],
   [/watchdog did not stop!/, { kind: 'watchdog', state: 'armed' }],
   [
