@@ -168,7 +168,14 @@ describe('the main job', () => {
     const editor = page.getByTestId('conf-editor');
     await editor.getByText('join: 75').waitFor(seconds(10));
     const line = before.split('\n').findIndex((one) => one.includes('secauth: on')) + 2;
-    await editor.locator('.active-line-number', { hasText: String(line) }).waitFor(seconds(10));
+    const cursor = editor.locator('.active-line-number', { hasText: String(line) });
+    await cursor.waitFor(seconds(10)).catch(async () => {
+      const shown = await editor.locator('.line-numbers').allInnerTexts();
+      const active = await editor.locator('.active-line-number').allInnerTexts();
+      assert.fail(
+        `The cursor is not on line ${line}. Visible lines: ${shown.join()}; with the cursor: ${active.join()}`,
+      );
+    });
     const after = onNode('pve1', 'cat', '/etc/corosync/corosync.conf');
     assert.doesNotMatch(after, /join: 75/);
     assert.equal(after.replace(/config_version: \d+/, ''), before.replace(/config_version: \d+/, ''));
