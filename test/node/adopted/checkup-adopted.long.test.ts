@@ -126,6 +126,8 @@ describe('the check-up of an adopted cluster', { skip: whyNoCorosyncLab, timeout
       await until('db3 in the ring', BACK_MS, async () =>
         /Nodes: +3/.test((await hosts.on('db1', 'corosync-quorumtool -s')).stdout),
       );
+      // The ring may return over one link. knet counts a loss only for a link that was up.
+      for (const link of [0, 1]) await linkIs('db1', 3, link, 1);
       await hosts.run('db3', 'kill -STOP $(pidof corosync)');
       await until('db3 out of the ring', BACK_MS, async () =>
         /Nodes: +2/.test((await hosts.on('db1', 'corosync-quorumtool -s')).stdout),
