@@ -38,7 +38,10 @@ export async function buildDemo(): Promise<string> {
   return demoDirectory;
 }
 
-/** The nodes need two seconds of a processor to boot and form their ring. The page draws that ring from these reports before then. */
+/**
+ * Runs the demo until its ring has formed, and resolves to the nodes' reports. The page draws its first ring from this recording,
+ * because the nodes need two seconds to boot.
+ */
 async function reportsOfFirstRing(code: string): Promise<unknown[]> {
   const thread = new Worker(code, { eval: true, execArgv: [], workerData: ONLY_FORM });
   try {

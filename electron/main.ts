@@ -96,7 +96,8 @@ app.on('web-contents-created', (_event, contents) => {
 
 /** Leaves out two parts that the app does not use. Both were measured only on Linux. */
 function saveMemory(): void {
-  // The page loads nothing from a network, and a process of its own for that takes 15 MB. The user may have named features too.
+  // This runs Chromium's network service inside the main process, which saves 15 MB. The page does not use that service.
+  // appendSwitch() replaces the option, so the features that the user has given are added again.
   const features = [app.commandLine.getSwitchValue('enable-features'), 'NetworkServiceInProcess2'];
   app.commandLine.appendSwitch('enable-features', features.filter(Boolean).join());
   if (process.env['GDK_GL'] !== undefined) return;

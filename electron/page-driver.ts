@@ -76,7 +76,10 @@ export function drivePage(send: SendCommand): PageDriver {
   };
   const mouse = (type: string, at: Point, buttons: 0 | 1): Promise<unknown> =>
     send('Input.dispatchMouseEvent', { type, ...at, button: 'left', buttons, clickCount: 1 });
-  /** The mouse arrives before the last look, as a user's does. The list of hosts keeps its order only under the mouse. */
+  /**
+   * Moves the mouse onto an element, waits until the element stops moving, and presses the button. The mouse must come first, because
+   * the list of hosts may change its order until the mouse is over it.
+   */
   const pressOn = async (selector: string, timeoutMs?: number): Promise<Point> => {
     const at = await restingPlace(selector, timeoutMs, (to) =>
       send('Input.dispatchMouseEvent', { type: 'mouseMoved', ...to }),

@@ -24,7 +24,7 @@ import { gapFinder, type GapFinder } from './unusual/gaps.ts';
 import { leadsIn, type Unusual, type UnusualLines } from './unusual/pick.ts';
 import type { KeptLine } from './unusual/samples.ts';
 
-/** Lines of evidence for each clause. A brief incident has one. */
+/** An incident quotes at most this many log lines for each clause. A brief incident quotes one. */
 const MOST_LINES = 8;
 /** A backup or migration whose end is not in the log does not count for longer than this. */
 const LONGEST_JOB_MS = 12 * 3_600_000;

@@ -42,7 +42,7 @@ export const WINE: readonly Need[] = [
 
 /** Electron's libraries, a display, and a panel with a tray and notifications. */
 export const DESKTOP: readonly Need[] = [
-  // Chromium's package brings the same libraries.
+  // Electron needs GTK and other libraries, which Debian installs with Chromium.
   { file: '/usr/bin/chromium', debianPackage: 'chromium' },
   { command: 'Xvfb', debianPackage: 'xvfb' },
   { command: 'xdotool', debianPackage: 'xdotool' },

@@ -44,7 +44,10 @@ export class Demo implements Lab {
   readonly firstReports: readonly NodeReport[];
   readonly pace = new DemoPace((isSlow) => this.#thread.postMessage({ kind: 'pace', isSlow } satisfies Order));
 
-  /** `directory`: dist/demo. `changed` is called when a node reboots. Throws a sentence when a file is not there. */
+  /**
+   * Starts the demo from its built files in `directory`. It calls `changed` when a node reboots, and throws a readable error if a file
+   * is missing.
+   */
   constructor(directory: string, changed: () => void = () => undefined) {
     const program = textIn(directory, DEMO_PROGRAM);
     this.firstReports = JSON.parse(textIn(directory, FIRST_REPORTS)) as NodeReport[];
@@ -173,7 +176,7 @@ export class Demo implements Lab {
       }),
     );
     void lost.then(() => port.close());
-    // The agent's session is always open, so its calls count in its place.
+    // A running command prevents slow motion. The agent's session never ends, so only its single calls do that (`duringCall`).
     if (what.command !== AGENT_SESSION) void this.pace.during(() => closed);
     return { ...streams, stdin, closed, close: () => port.close() };
   }

@@ -3,7 +3,7 @@
  * the pace of a cluster in which nothing happens.
  */
 
-/** The cluster counts as idle when it has had no news for this time. Milliseconds. */
+/** Slow motion begins after this many milliseconds without an event, a changed file or a changed state of a node. */
 export const QUIET_MS = 5_000;
 
 export class DemoPace {
@@ -18,7 +18,7 @@ export class DemoPace {
     this.#slowDown = slowDown;
   }
 
-  /** A cluster is settled when it is whole, and nothing in it waits for a timer, as a trial does. */
+  /** Only a settled cluster may run in slow motion: all its nodes and links work, and no change or trial is open. */
   noteSettled(isSettled: boolean): void {
     this.#isSettled = isSettled;
     this.#decide();
@@ -34,7 +34,7 @@ export class DemoPace {
     this.#decide();
   }
 
-  /** Keeps the full pace until the call has ended. */
+  /** Runs `call`, and prevents slow motion until it has ended, so that the caller does not wait longer for its answer. */
   async during<T>(call: () => Promise<T>): Promise<T> {
     this.#openCalls += 1;
     this.#decide();

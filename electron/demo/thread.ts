@@ -165,7 +165,7 @@ async function begin(): Promise<void> {
   if (workerData === ONLY_FORM) return parentPort?.postMessage(await firstReports(stage));
   await fillFileServer();
   await playPastDay(stage);
-  // The orders have waited in their port until now.
+  // The app's messages queue up in the port during the past day. This listener now handles them in order.
   parentPort?.on('message', obey);
 }
 

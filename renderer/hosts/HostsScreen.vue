@@ -26,7 +26,7 @@ const isFaulty = ({ connection, report }: HostView): boolean =>
 const textOf = ({ host, clusterId }: HostView): string =>
   [host.name, host.address, fleet.clusters.find(({ id }) => id === clusterId)?.name ?? ''].join(' ').toLowerCase();
 
-/** A host that connects again keeps its rank, because it may have another question in a moment. */
+/** A host keeps its former rank while it connects. Otherwise its card would jump down and up again between two of its prompts. */
 const ranks = computed<ReadonlyMap<string, number>>(
   (former) =>
     new Map(

@@ -23,7 +23,10 @@ import { openDesktop, type AppWindow } from '../e2e/real-window.ts';
 
 const STARTS = 3;
 const RESETS = 3;
-/** The first check-up ends in this time. V8 collects the garbage of the start only after it, so the bench measures twice. */
+/**
+ * The bench waits this long for the demo's first check-up to end. V8 collects the garbage of the start later still, so the idle load
+ * is measured in two spans.
+ */
 const SETTLE_MS = 20_000;
 const IDLE_MS = 30_000;
 const PATIENCE_MS = 120_000;

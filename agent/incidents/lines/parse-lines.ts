@@ -21,7 +21,7 @@ export interface LogLine {
   readonly program: string;
   readonly pid: string;
   readonly message: string;
-  /** Where the message is in `BYTES` while the line is being handled, or -1. */
+  /** The offset of the message in `BYTES`, or -1 if it is not there. It is valid only while this line is being handled. */
   readonly byteAt: number;
 }
 
@@ -93,7 +93,10 @@ type Fields = Record<string, unknown>;
 
 type Writer = Pick<LogLine, 'host' | 'program'>;
 
-/** The text of a line between its time and its first colon. `check`: a second hash. `back`: so much of it belongs to the message. */
+/**
+ * A cached header, which is the text of a line between its time and its first colon. `check` is a second hash, which detects
+ * collisions. `back` counts the last characters of that text that already belong to the message.
+ */
 interface Header {
   readonly writer: Writer | null;
   readonly check: number;
@@ -182,7 +185,7 @@ export class LineParser {
   }
 
   #withKnownHeader(line: string, at: number): boolean {
-    // A month such as "дек" has more bytes than characters.
+    // `at` counts characters. After a non-ASCII month such as "дек" it is no byte offset, so blanks replace the time in `BYTES`.
     if (BYTES[at - 1] !== 32 || BYTES[at] === 32) loadBytes(' '.repeat(at) + line.slice(at));
     let hash = 0;
     let check = 0;
@@ -209,7 +212,7 @@ export class LineParser {
     return true;
   }
 
-  /** The writer is null where the rest of the line may change how its header is read. */
+  /** Parses a header for the cache. Its writer is null when the header alone is ambiguous, and such lines are parsed in full. */
   #headerOf(text: string, pid: string, check: number): Header {
     const [all = '', host = '', program = '', own = ''] = SYSLOG.exec(text) ?? PACEMAKER_FILE.exec(text) ?? [];
     const isSure = all !== '' && own === pid && (pid !== '' || isProgram(program));
@@ -425,7 +428,10 @@ function parsed(line: string): Fields {
   }
 }
 
-/** V8 searches for the first letter of a text, so it finds a key several times faster without its quote and underscores. */
+/**
+ * Each JSON key is split after its quote and leading underscores. `indexOf` stops at each match of the first character, so a search
+ * for the rest is several times faster.
+ */
 const JSON_KEYS = new Map<string, readonly [front: string, rest: string]>();
 
 /** A record of the journal has some thirty fields, and parsing all of them would take most of the time. */

@@ -11,11 +11,14 @@ const NOISE_BEGINS = ['\u001b', '\u0000', '\u001e', '\ufeff'];
 export const copyOf = (text: string): string => ` ${text}`.slice(1);
 
 const encoder = new TextEncoder();
-/** Holds what `loadBytes` has put there last. V8 reads these several times faster than the characters of a line. */
+/**
+ * This shared buffer holds the text of the last call of `loadBytes`. V8 reads bytes several times faster than the characters of a
+ * string.
+ */
 export const BYTES = new Uint8Array(516);
 const beginning = BYTES.subarray(0, 512);
 
-/** Loads the beginning of a text, and a zero after it. */
+/** Copies the first 512 bytes of a text into `BYTES` as UTF-8, and marks their end with a zero byte. */
 export const loadBytes = (text: string): void => void (BYTES[encoder.encodeInto(text, beginning).written] = 0);
 
 function encodingOf([first, second, third, fourth]: Uint8Array): string {

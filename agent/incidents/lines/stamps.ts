@@ -37,13 +37,16 @@ const UNIX = /^ *(\d{9,10}\.\d{3,9}) +/;
 
 const VIEW = new DataView(BYTES.buffer);
 
-/** A time and its blanks: `length` characters, or `size` bytes. Its minutes and seconds stand between the bytes `from` and `end`. */
+/**
+ * The layout of the last timestamp. With the blanks after it, it has `length` characters or `size` bytes. Its minutes and seconds lie
+ * between the byte offsets `from` and `end`.
+ */
 interface Layout {
   readonly length: number;
   readonly from: number;
   readonly end: number;
   readonly size: number;
-  /** The seconds count in units of this part of a second. */
+  /** The digits of the seconds are divided by this number: 1000 for a timestamp with milliseconds. */
   readonly scale: number;
   minutes: number;
 }
@@ -175,7 +178,7 @@ export class Stamps {
   }
 }
 
-/** Appends digits to a number. Negative if one is no digit. */
+/** Appends the digits in this range of `BYTES` to the number `front`. Returns -1 if a byte is not a digit. */
 function numberIn(from: number, to: number, front: number): number {
   let number = front;
   for (let at = from; at < to; at += 1) {

@@ -34,7 +34,7 @@ export function unrecognised(timeline: Timeline, lines: readonly Unusual[]): Epi
   const severe = lines.find(
     (line) => line.template.nature === 'severe' && (saved.includes(line) || isExcerpt(timeline, line)),
   );
-  // An error at a join is among the unusual lines of that join.
+  // An error within 5 s of a join is no incident of its own. The join is reported, and shows the error as an unusual line.
   const join = loneJoin(timeline).filter(({ beginMs }) => Math.abs((severe?.timeMs ?? beginMs) - beginMs) < 5_000);
   const isOdd = (one: Unusual): boolean => !CLUSTER_PROGRAM.test(one.program) && !one.text.startsWith('Start');
   const line = severe ?? saved.find((one) => isOdd(one) && isExcerpt(timeline, one));

@@ -193,7 +193,10 @@ export const trigger =
   (name: Trigger) =>
   (detail = ''): Sign => ({ kind: 'trigger', trigger: name, detail });
 
-/** A table may have further numbers in its next column. */
+/**
+ * Reads a list of node ids. It stops at three blanks, because a log that was pasted as a table may have other numbers in the next
+ * column.
+ */
 export const idsIn = (text: string): number[] => (text.replace(/(?<=\d) {3}.*/, '').match(/\d+/g) ?? []).map(Number);
 
 /** Proxmox VE calls a guest `vm:104`, and the agent's resource for it is `vm-104`. */

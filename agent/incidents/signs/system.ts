@@ -143,7 +143,7 @@ const ROUTINE: readonly Pattern[] = [
 
 /** systemd has these in src/core/unit.c and service.c, src/login/logind-*.c, and src/network/networkd-*.c. */
 export const SYSTEMD: readonly Pattern[] = [
-  // Each login and each unit has several lines, so they pass the other patterns by.
+  // Lines about logins and units are very frequent. Matching them here saves trying the patterns below.
   [/^(?:New|Removed) session |^Session \w+ logged out/, () => null],
   [
     /^(Started [Ss]ession.*|(?:session-\w+\.scope|\S+\.(?:service|mount)): (?:Deactivated|Succeeded|Consumed).*)/,

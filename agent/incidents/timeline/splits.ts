@@ -138,7 +138,7 @@ function eventsOf(timeline: Timeline, node: string): (View | Exit)[] {
       );
     } else if (kind === 'left' && sign.silentMs !== undefined) told.push(...named(sign.peers));
     else if (kind === 'left' && entry.program === 'corosync') {
-      // An excerpt may have the line on who has left, and not the ring.
+      // An excerpt may say who has left, and lack the line of the new ring. The leave then counts as that ring.
       const before: readonly string[] = members ?? timeline.roster.names;
       const left = named(sign.peers).filter((one) => one !== node && before.includes(one));
       const fromMs = entry.timeMs - SAME_MOMENT_MS;

@@ -63,7 +63,7 @@ function merged({ name, tracks }: NodeTracks): Entry[] {
   return all;
 }
 
-/** The entries of one kind, and their times for `placeIn`. `at`: where the last search ended. */
+/** All entries of one kind, oldest first. `times` has their times, for a binary search. `at` is the index that the last search found. */
 interface KindList {
   readonly entries: Entry[];
   readonly times: number[];
@@ -156,7 +156,7 @@ export class Timeline {
     const list = this.#lists.get(node)?.get(kind);
     if (list === undefined) return NONE;
     const { entries, times, at } = list;
-    // The rules go through the log in order, and ask many times about each moment.
+    // The rules often ask about the same time again, so the index of the last search is tried first.
     const isSame =
       (at === 0 || (times[at - 1] as number) < fromMs) && (at === times.length || (times[at] as number) >= fromMs);
     const from = (list.at = isSame ? at : placeIn(times, fromMs));

@@ -7,14 +7,15 @@
  */
 export type Nature = 'routine' | 'plain' | 'action' | 'severe';
 
-/** One anchor for all patterns, because V8 would try each of them at each letter. */
+/** Joins patterns under one leading `^`. Without it, V8 would try every pattern at every position of the line. */
 const anyOf = (...patterns: readonly RegExp[]): RegExp =>
   new RegExp(`^(?:${patterns.map(({ source }) => source).join('|')})`);
 
 /** This pattern and the next three are tested against "program: message". */
 const ROUTINE = anyOf(
   /^(?:CROND?|crond?): \S+ CMD(?:\w|.*(?:run-parts|anacron|e2scrub|\/usr\/lib|debian-sa1))|^dpkg: (?:status|startup|configure|trigproc)|^kernel: .*(?:audit: type=|kauditd_printk|dev (?:sr|fd)\d)/,
-  // The units of the cluster and of the distribution's timers, by their names or by the descriptions that older versions log.
+  // The starts of the cluster's units and of the distribution's timers are routine. Older versions of systemd log a unit's description
+  // in place of its name, so both are listed.
   /^systemd: Start.*(?:[Cc]orosync|[Pp]acemaker|pve|PVE|Proxmox|sbd|ringmaster)/,
   /^systemd: Start\w+ (?:[Ss]ession|[Uu]ser|Daily|Rotate|Cleanup of|Discard unused|Online ext4|Refresh fwupd|Message of|system activity|Time & Date|Hostname)/,
   /^systemd: Start\w+ (?:apt-|dnf-makecache|dpkg-db|e2scrub|fstrim|fwupd|logrotate|man-db|motd-|packagekit|phpsession|[mp]locate|sysstat|systemd-(?:tmpfiles|hostnamed|timedated)|\S+\.(?:scope|timer|socket))/,
@@ -30,7 +31,7 @@ const ACTION = anyOf(
   /^(?:dpkg|yum|dnf|zypper|\[RPM\]|RPM): (?:[Ii]nstall|[Uu]pgrade|[Uu]pdate|[Rr]emove|[Ee]rase|purge)/,
   /^(?:sshd\S*: Accepted |login: .*LOGIN|systemd-logind: New session )|^(?:pve|pmg|proxmox)\S*: .*successful auth for user/,
 );
-/** Any other unit or job is unusual when it is rare, whatever words its name has. */
+/** Matches the start of a unit or a cron job. Such a line is judged only by how rare it is, even if its name has a word such as "fail". */
 export const JOB = /^(?:systemd: Start|(?:CROND?|crond?): \S+ CMD)/;
 /** Other messages of systemd, cron and PAM sessions count as routine, unless they match `SEVERE`. */
 const QUIET =

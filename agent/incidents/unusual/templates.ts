@@ -29,10 +29,13 @@ const MOST = { ofProgram: 3_000, inGroup: 50, programs: 2_000, hashes: 50_000 };
 
 const mixed = (hash: number, word: number): number => Math.imul(hash ^ (hash >>> 15), 16_777_619) ^ word;
 
-/** The words of the last message. Few messages need a list of their own. */
+/** The word hashes of the last message. This buffer is reused, because most messages match a known template and need no copy. */
 const last = { words: new Int32Array(WORDS), count: 0 };
 
-/** Hashes each word, because numbers are compared faster than strings. `from`: where the message is in `BYTES`. */
+/**
+ * Hashes the message that begins at offset `from` of `BYTES`. It leaves the hash of each word in `last`, because numbers compare
+ * faster than strings.
+ */
 function hashOf(from: number, seed: number): number {
   BYTES[from + LENGTH] = 0;
   let hash = seed;

@@ -34,7 +34,7 @@ test('it leaves no finding, incident or warning, and the graphs go on', async ()
   assert.deepEqual([findings, unchecked, incidents, events], [[], [], [], []]);
   const query = { link: null, node: 1, peer: null, pointMs: 60_000, points: 2 };
   const { load, series } = await demo.api.linkHistory(id, query);
-  // The last minute may have only just begun.
+  // Only the first point is checked, because the second is the present minute and may have no reading yet.
   assert.deepEqual([series.loss[0], typeof series.meanUs[0], typeof load?.meanCpu[0]], [0, 'number', 'number']);
 });
 

@@ -239,7 +239,7 @@ test('the quick reading of like lines gives the times, programs and process ids 
     parser.end();
     return found;
   };
-  // A line with a priority takes no shortcut.
+  // A syslog priority in front makes the parser bypass its cache of headers.
   assert.deepEqual(
     read(lines),
     lines.flatMap((line) => read([`<29>${line}`])),

@@ -21,7 +21,7 @@ function dice(seed: number): (sides: number) => number {
   return (sides) => Math.floor(((state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0) / 2 ** 32) * sides);
 }
 
-/** Six hours of a server's day. The distribution's own timers run only once, in its last minutes. */
+/** Makes six hours of an ordinary log. The distribution's timers each run once, near its end, so that they look rare. */
 function withRoutine(logs: Logs, roll: (sides: number) => number): Logs {
   for (const id of logs.ids) {
     logs.say(

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { DemoPace, QUIET_MS } from '../../../electron/demo/pace.ts';
 
-/** `orders` has the changes of the pace since it became slow. */
+/** Returns a pace that is in slow motion. `orders` collects each later switch: true for slow motion, false for full speed. */
 function slowPace({ mock }: TestContext): { pace: DemoPace; orders: boolean[] } {
   mock.timers.enable({ apis: ['setTimeout'] });
   const orders: boolean[] = [];
