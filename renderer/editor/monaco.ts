@@ -42,6 +42,7 @@ registerLanguage(monaco, COROSYNC);
 registerFileLanguages(monaco);
 registerFirewallLanguages(monaco);
 defineThemes();
+keepEnterInText();
 
 /** Options shared by the editor and the comparison. */
 export const COMMON: monaco.editor.IEditorConstructionOptions = {
@@ -63,6 +64,18 @@ export function newModel(text: string, language = COROSYNC): monaco.editor.IText
   const model = monaco.editor.createModel(text, language);
   model.updateOptions({ tabSize: 2, insertSpaces: true });
   return model;
+}
+
+/**
+ * Monaco 0.57 notices only in a timer that its search field has lost the focus (FocusTracker in dom.js), and a busy page handles keys
+ * before timers. Enter in the text would then select the match again, and the next letter would overwrite it.
+ */
+function keepEnterInText(): void {
+  const { KeyCode, KeyMod } = monaco;
+  const when = 'editorTextFocus && (findInputFocussed || replaceInputFocussed)';
+  monaco.editor.addKeybindingRules(
+    [KeyCode.Enter, KeyMod.Shift | KeyCode.Enter].map((keybinding) => ({ keybinding, when, command: null })),
+  );
 }
 
 /** One colour for brackets of all depths: the indentation shows the depth. */

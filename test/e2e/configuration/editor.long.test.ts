@@ -94,6 +94,19 @@ describe('the editor of corosync.conf', () => {
     await shows('name: demo2');
   });
 
+  test('Enter just after a search makes a new line, also when a busy page runs its timers late', async () => {
+    await page.getByTestId('conf-editor').locator('.view-lines').click();
+    await page.keyboard.press('Control+f');
+    await page.keyboard.type('secauth: on');
+    await page.evaluate('window.onTime = setTimeout; setTimeout = (run, ms) => onTime(run, ms || 3_000); null');
+    for (const key of ['Escape', 'ArrowRight', 'Enter']) await page.keyboard.press(key);
+    await page.evaluate('setTimeout = onTime; null');
+    await page.keyboard.type('join: 75');
+    await shows('join: 75');
+    assert.match(await lines(), /secauth: on/);
+    await discard();
+  });
+
   test('a mistake is fixed from the keyboard alone', async () => {
     await page.getByTestId('conf-editor').locator('.view-lines').click();
     await page.keyboard.press('Control+End');
