@@ -77,6 +77,9 @@ function eventsOf(timeline: Timeline, node: string): (View | Exit)[] {
   const hasMembers = hasRings || timeline.all('members', node).length > 0;
   const firstOfCluster = entries.findIndex(({ program }) => /corosync|engine|pmxcfs/.test(program));
   const named = (peers: readonly Peer[]): readonly string[] => peers.map((peer) => timeline.nameOf(peer));
+  /** An excerpt may say who has left or joined, and lack the line of the new ring. That line then counts as the ring. */
+  const lacksRing = ({ timeMs }: Entry): boolean =>
+    timeline.findAny(['ring', 'stop'], node, timeMs - SAME_MOMENT_MS, timeMs + 10_000).length === 0;
   /** Null while the log has not told them yet. */
   let members: readonly string[] | null = null;
   let announced: readonly string[] | null = null;
@@ -112,8 +115,11 @@ function eventsOf(timeline: Timeline, node: string): (View | Exit)[] {
         listed !== null,
       );
     } else if (kind === 'members') {
-      if (sign.of === 'sync') announced = named(sign.members);
-      else if (sign.of === 'quorum' || !hasRings) {
+      if (sign.of === 'sync') {
+        announced = named(sign.members);
+        const hasGrown = announced.some((one) => members?.includes(one) === false);
+        if (hasGrown && lacksRing(entry)) see(entry, null, announced, []);
+      } else if (sign.of === 'quorum' || !hasRings) {
         const stayed: readonly string[] =
           sign.of === 'files' ? (members ?? []).filter((one) => hasOnlyLeftFiles(timeline, one, entry.timeMs)) : [];
         const next = named(distinct([...named(sign.members), ...stayed]));
@@ -138,11 +144,9 @@ function eventsOf(timeline: Timeline, node: string): (View | Exit)[] {
       );
     } else if (kind === 'left' && sign.silentMs !== undefined) told.push(...named(sign.peers));
     else if (kind === 'left' && entry.program === 'corosync') {
-      // An excerpt may say who has left, and lack the line of the new ring. The leave then counts as that ring.
       const before: readonly string[] = members ?? timeline.roster.names;
       const left = named(sign.peers).filter((one) => one !== node && before.includes(one));
-      const fromMs = entry.timeMs - SAME_MOMENT_MS;
-      if (left.length > 0 && timeline.findAny(['ring', 'stop'], node, fromMs, entry.timeMs + 10_000).length === 0)
+      if (left.length > 0 && lacksRing(entry))
         see(entry, null, announced ?? before.filter((one) => !left.includes(one)), left, announced !== null);
     } else if (
       isStart(entry) ||

@@ -116,6 +116,28 @@ test('an excerpt that ends before the new ring tells who has left', async () => 
   assert.match(await said(own(6, '[CFG   ] Node 2 was shut down by sysadmin'), ...left), /left the ring in order/);
 });
 
+test('an excerpt without the lines of its rings tells when a node came back', async () => {
+  const own = (second: number, message: string): string => at(second, `db1 corosync[7]: [QUORUM] Sync ${message}`);
+  const lines = [
+    own(7, 'members[2]: 1 3'),
+    own(7, 'left[1]: 2'),
+    own(40, 'members[3]: 1 2 3'),
+    own(40, 'joined[1]: 2'),
+  ];
+  assert.match(await said(...lines), /^node 2 dropped out for 33 s: [^\n]*$/);
+});
+
+test('an NFS server that does not answer is named beside a stall, and is not its cause', async () => {
+  const nfs = at(1, 'db1 kernel: nfs: server 10.0.0.9 not responding, still trying');
+  const stall = at(30, 'db1 corosync[7]: [MAIN  ] Corosync main process was not scheduled for 9000.1 ms');
+  const { incidents } = await explained({ paste: [nfs, stall].join('\n') });
+  assert.deepEqual(
+    incidents.map(({ causes }) => causes),
+    [['stall']],
+  );
+  assert.match(incidents[0]?.summary ?? '', /while the NFS server 10\.0\.0\.9 did not answer/);
+});
+
 test('an error at a join does not hide the join, and the start of a unit is no incident', async () => {
   const join = at(1, 'db1 corosync[7]: [TOTEM ] A new membership (1.8) was formed. Members joined: 2 3');
   assert.match(await said(join, at(2, 'db1 shop[7]: the request failed')), /^db1 formed a ring with other nodes/);
