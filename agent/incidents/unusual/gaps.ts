@@ -8,6 +8,14 @@ import type { Gap } from './samples.ts';
 const RESET_MS = 120_000;
 const endOf = ({ first }: Gap): number => first?.timeMs ?? Number.MAX_VALUE;
 
+/** A pause under five minutes is a silence only if it is twice as long as those before it. Pauses under 5 s are not kept. */
+function isOdd({ last, ms }: Gap, all: readonly Gap[]): boolean {
+  if (ms < 10_000 || ms >= 300_000) return ms >= 300_000;
+  const lastMs = last?.timeMs ?? -Infinity;
+  const earlier = all.slice(placeOf(all, lastMs - BEFORE_MS, endOf), placeOf(all, lastMs + 1, endOf));
+  return earlier.every((one) => one.last === null || ms >= 2 * one.ms);
+}
+
 export type GapFinder = (node: string, isStruck: boolean, beginMs: number, untilMs: number) => Gap | undefined;
 
 /** A boot is preferred. A mere silence counts only on a node that the incident has struck, because quiet nodes have many. */
@@ -32,11 +40,7 @@ export function gapFinder(timeline: Timeline): GapFinder {
       // A node that falls silent just when the incident begins is of interest sooner.
       const leastMs = lastMs <= beginMs + 1_000 ? 5_000 : 30_000;
       const isLong = Math.min(firstMs, untilMs) - Math.max(lastMs, beginMs) >= leastMs;
-      // A pause under five minutes is a silence only if it is twice as long as those before it. Pauses under 5 s are not kept.
-      const earlier = all.slice(placeOf(all, lastMs - BEFORE_MS, endOf), placeOf(all, lastMs + 1, endOf));
-      const isOdd =
-        gap.ms >= Math.min(300_000, Math.max(10_000, ...earlier.map(({ last, ms }) => (last ? 2 * ms : 0))));
-      return isStruck && isLong && isOdd && (gap.last !== null || firstMs <= untilMs) ? gap : [];
+      return isStruck && isLong && (gap.last !== null || firstMs <= untilMs) && isOdd(gap, all) ? gap : [];
     });
     return gaps.find(({ kind }) => kind === 'boot') ?? gaps[0];
   };

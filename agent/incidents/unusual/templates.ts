@@ -10,6 +10,8 @@ export interface Template {
   readonly nature: Nature;
   /** The hash of each word, or `VARIABLE`. */
   readonly words: number[];
+  /** How many of its messages were not in the cache. */
+  wordings: number;
   /** How often it was logged. All its lines within half a minute are one burst, because a flood says no more than one line. */
   bursts: number;
   /** When the last burst began. */
@@ -25,7 +27,7 @@ const SIMILARITY = 0.7;
 const WORDS = 14;
 const LENGTH = 300;
 /** Limits on memory. Beyond them, new messages are added to a template that exists. */
-const MOST = { ofProgram: 3_000, inGroup: 50, programs: 2_000, hashes: 50_000 };
+const MOST = { ofProgram: 3_000, inGroup: 50, programs: 2_000, hashes: 50_000, wordings: 10_000 };
 
 const mixed = (hash: number, word: number): number => Math.imul(hash ^ (hash >>> 15), 16_777_619) ^ word;
 
@@ -54,6 +56,12 @@ function hashOf(from: number, seed: number): number {
   return hash;
 }
 
+function isLikeLast({ words }: Template): boolean {
+  let equal = 0;
+  for (let at = 0; at < last.count; at += 1) if (words[at] === last.words[at]) equal += 1;
+  return equal >= last.count * SIMILARITY;
+}
+
 /** These programs log commands and packages. */
 const NAMING = new Set('sudo doas pkexec dpkg yum dnf zypper'.split(' '));
 
@@ -65,7 +73,7 @@ const withNames = (text: string): string =>
 
 export class Templates {
   /** The seed keeps the hashes of two programs apart. */
-  readonly #programs = new Map<string, { readonly seed: number; templates: number }>();
+  readonly #programs = new Map<string, { readonly seed: number; readonly isCron: boolean; templates: number }>();
   /** Nearly every message is found here, without being judged or compared. */
   readonly #byHash = new Map<number, Template>();
   /** The leaves of Drain's tree: the templates of one program, nature, length and beginning. */
@@ -75,7 +83,8 @@ export class Templates {
     let own = this.#programs.get(program);
     if (own === undefined) {
       if (this.#programs.size >= MOST.programs && program !== '') return this.of('', message);
-      this.#programs.set(program, (own = { seed: Math.imul(this.#programs.size + 1, 0x9e3779b1), templates: 0 }));
+      own = { seed: Math.imul(this.#programs.size + 1, 0x9e3779b1), isCron: /^cron/i.test(program), templates: 0 };
+      this.#programs.set(program, own);
     }
     // The lines of sudo differ only from their command on.
     const from = program === 'sudo' ? Math.max(0, message.indexOf('COMMAND=')) : 0;
@@ -84,24 +93,25 @@ export class Templates {
     const hash = hashOf(isNaming || byteAt < 0 ? 0 : byteAt, own.seed);
     let template = this.#byHash.get(hash);
     if (template !== undefined) return template;
-    const words: number[] = [];
-    for (let at = 0; at < last.count; at += 1) words.push(last.words[at] ?? 0);
+    const { words, count } = last;
     const nature = natureOf(program, message.slice(from, from + LENGTH));
     // An action or a job must match in every word, because one word tells a harmless command from a fatal one.
-    const isExact = nature === 'action' || /^cron/i.test(program);
-    const front = words.slice(0, isExact ? Infinity : 2).reduce(mixed, words.length);
+    const exactWords = nature === 'action' || own.isCron ? count : Math.min(count, 2);
+    let front = count;
+    for (let at = 0; at < exactWords; at += 1) front = mixed(front, words[at] ?? 0);
     const isFull = own.templates >= MOST.ofProgram;
     const key = mixed(mixed(own.seed, nature.charCodeAt(0)), isFull ? 0 : front);
     const group = this.#groups.get(key) ?? [];
-    const isLike = (one: Template): boolean =>
-      one.words.filter((word, at) => word === words[at]).length >= words.length * SIMILARITY;
-    template = group.find(isLike) ?? group[isFull ? 0 : MOST.inGroup];
+    template = group.find(isLikeLast) ?? group[isFull ? 0 : MOST.inGroup];
     if (template === undefined) {
-      this.#groups.set(key, [...group, (template = { nature, words, bursts: 0, burstMs: NaN, sample: null })]);
+      template = { nature, words: [...words.subarray(0, count)], wordings: 0, bursts: 0, burstMs: NaN, sample: null };
+      this.#groups.set(key, [...group, template]);
       own.templates += 1;
     }
     const known = template.words;
-    for (let at = 0; at < known.length; at += 1) if (known[at] !== words[at]) known[at] = VARIABLE;
+    for (let at = 0; at < known.length; at += 1) if (at >= count || known[at] !== words[at]) known[at] = VARIABLE;
+    // A template whose every line has a new word would push all others out of the cache.
+    if ((template.wordings += 1) > MOST.wordings) return template;
     if (this.#byHash.size >= MOST.hashes) this.#byHash.clear();
     this.#byHash.set(hash, template);
     return template;
