@@ -109,6 +109,10 @@ export const setStandby = async (node: string, isOn: boolean, how: 'for good' | 
 export const moveResource = async (id: string, node: string): Promise<void> =>
   void (await runToolWell('crm_resource', [...['--move', '--resource', id, '--node', node, '--lifetime', 'PT1H']]));
 
+/** The ids of the constraints that `moveResource` has left. One without a lifetime is read as a preference. */
+export const temporaryMoves = ({ rules }: SeenPacemaker): string[] =>
+  rules.flatMap(({ id, kind }) => (kind === 'other' && id.startsWith('cli-prefer-') ? id : []));
+
 export const clearMove = async (id: string): Promise<void> =>
   void (await runToolWell('crm_resource', ['--clear', '--resource', id]));
 

@@ -11,7 +11,13 @@ import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
 import { tryProgram } from '../../os/run-program.ts';
 import type { HaResource } from '../../pacemaker/ha-state.ts';
 import { holdsIn, isOfMove, type Hold } from '../../pacemaker/holds.ts';
-import { lookAtPacemaker, refreshResource, setStandby, type SeenPacemaker } from '../../pacemaker/pacemaker.ts';
+import {
+  lookAtPacemaker,
+  refreshResource,
+  setStandby,
+  temporaryMoves,
+  type SeenPacemaker,
+} from '../../pacemaker/pacemaker.ts';
 import { placesAfter, presentCib, type Imagined, type Places } from '../../pacemaker/simulate.ts';
 import type { Say } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
@@ -125,9 +131,21 @@ const operationsIn = ({ configuration }: SeenPacemaker): Hold[] =>
 async function planOnce(ports: MovePorts, order: Omit<Order, 'takeBack'>): Promise<Plan> {
   const seen = await lookAtPacemaker();
   const cib = await presentCib();
-  const [without, after] = await Promise.all([placesAfter(cib, {}), placesAfter(cib, order.imagined)]);
-  const moves = movesOf(seen.resources, without, after, order.concerns);
-  const obstacles: Obstacle[] = [];
+  const movesWithout = async (removed: readonly string[]): Promise<Move[]> => {
+    const ordered = { ...order.imagined, removed: [...removed, ...(order.imagined.removed ?? [])] };
+    const [without, after] = await Promise.all([placesAfter(cib, { removed }), placesAfter(cib, ordered)]);
+    return movesOf(seen.resources, without, after, order.concerns);
+  };
+  const moves = await movesWithout([]);
+  // `qm migrate` removes its constraint only after the arrival. Pacemaker would then make the moves that it has hidden, unchecked.
+  const temporary = temporaryMoves(seen);
+  const obstacles: Obstacle[] = (temporary.length === 0 ? [] : await movesWithout(temporary))
+    .filter(({ id }) => !moves.some((move) => move.id === id))
+    .map((move) => ({
+      move,
+      reason: `the migration of ${move.name} has not ended. If none runs: crm_resource --clear --resource ${move.id}`,
+      busyWith: 'unknown',
+    }));
   for (let next = 0; next < moves.length; next += CHECKS_AT_ONCE) {
     const some = moves.slice(next, next + CHECKS_AT_ONCE);
     const checked = await Promise.all(some.map(async (move) => ({ move, ...(await checkMove(ports, move)) })));

@@ -124,6 +124,18 @@ void describe('moves of guests under HA', { skip: whyNoFencedLab }, () => {
     }
   });
 
+  void test('a preference waits for a migration that has arrived and has not removed its constraint yet', async () => {
+    const { second, source, third } = await scene();
+    lab.run(source, `crm_resource --move --resource vm-${GUEST} --node ${second} --lifetime PT1H`);
+    lab.run(source, 'crm_resource --wait --timeout 120s');
+    const { child, ended } = lab.begin(source, `pvecm ha prefer ${GUEST} ${third}`);
+    await Promise.race([ended, new Promise((resolve) => child.stderr?.once('data', resolve))]);
+    lab.run(source, `crm_resource --clear --resource vm-${GUEST}`);
+    const { code, err, out } = await ended;
+    assert.match(out + err, new RegExp(`has moved to ${third}.*Waiting: the migration of vm:${GUEST}`, 's'));
+    assert.deepEqual([code, lab.runsOn()], [0, [third]]);
+  });
+
   void test('a move that Pacemaker begins by itself waits under HA until it can be made', async () => {
     const { boots, isUntouched, second, source } = await scene();
     lab.run(source, `pvecm ha standby ${second} && pvecm ha prefer ${GUEST} ${second} && ${NO_NETWORK}`);
