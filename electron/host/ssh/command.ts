@@ -38,7 +38,9 @@ export function start(
           return;
         }
         const ended = new Promise<number | null>((done) => {
-          channel.on('close', (code: number | null | undefined) => done(code ?? null));
+          // ssh2 closes a channel when its stdout has been read, also while stderr still has buffered data (onCHANNEL_CLOSE in its
+          // lib/utils.js). The readers of stderr get that data before the next turn of the event loop.
+          channel.on('close', (code: number | null | undefined) => setImmediate(done, code ?? null));
           void closed.then(() => done(null));
         });
         channel.on('error', () => channel.destroy());

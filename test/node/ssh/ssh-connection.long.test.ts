@@ -136,6 +136,14 @@ describe('an SSH connection to a real sshd', { skip: missing }, () => {
     opened.value.close();
   });
 
+  test('the error of a command is not lost when a busy app reads it together with the exit code', async (context) => {
+    const ssh = await connected();
+    const busy = setInterval(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300), 0);
+    context.after(() => (clearInterval(busy), ssh.close()));
+    for (let round = 0; round < 3; round += 1)
+      assert.deepEqual(await ssh.exec('echo why >&2; exit 3'), { code: 3, stdout: '', stderr: 'why\n' });
+  });
+
   test('a known_hosts file with hashed names is understood', async () => {
     recordHostKey('host_ed25519');
     execFileSync('ssh-keygen', ['-q', '-H', '-f', at('known_hosts')], { stdio: 'ignore' });
