@@ -55,6 +55,8 @@ export class RestartingEngine implements GroupEngine {
   /** Starts and stops follow each other. */
   #changes: Promise<void> = Promise.resolve();
   #wanted = false;
+  /** It stays set during the next attempt, so that the reason does not vanish from the status at each retry. */
+  #hasFailed = false;
   #reason = 'the engine has not been started yet';
   #restarts = 0;
   #delayMs = FIRST_DELAY_MS;
@@ -74,6 +76,7 @@ export class RestartingEngine implements GroupEngine {
   /** Leaves the ring. */
   stop(): Promise<void> {
     this.#wanted = false;
+    this.#hasFailed = false;
     return this.#change(() => this.#end());
   }
 
@@ -86,8 +89,7 @@ export class RestartingEngine implements GroupEngine {
   }
 
   state(): RestartingEngineState {
-    // While the engine waits for the next attempt to start it, its state is `failed`. During an attempt the state is `running`.
-    const state = !this.#wanted ? 'stopped' : this.#retry === null ? 'running' : 'failed';
+    const state = !this.#wanted ? 'stopped' : this.#hasFailed ? 'failed' : 'running';
     return { state, restarts: this.#restarts, reason: state === 'running' ? null : this.#reason };
   }
 
@@ -108,10 +110,12 @@ export class RestartingEngine implements GroupEngine {
         return this.#isDown('this node has left its cluster');
       }
       this.#running = engine;
+      this.#hasFailed = false;
       engine.onStatus((status) => this.#listeners.call(status));
       this.#listeners.call(engine.core.status());
       for (const group of this.#groups.values()) this.#enter(engine.core, group);
     } catch (error) {
+      this.#hasFailed = this.#running === null;
       this.#isDown(messageOf(error));
       this.#ports.log('error', `the engine did not start: ${this.#reason}; next try in ${this.#delayMs / 1000} s`);
       if (!this.#wanted) return;
