@@ -33,7 +33,6 @@ describe('a disk that does not sync', { skip: whyNoLab }, () => {
     const refused = nodes.on('pve2', 'echo x > /etc/pve/unsure');
     await release();
     assert.notEqual(refused.code, 0, 'acknowledged without a disk');
-    assert.match(refused.err, /I\/O error|Input\/output error/);
     assert.match(
       events('pve2'),
       /"error".*This node does not write any more: the disk of \S+config\.db reports an error .*See to the disk, run `pmxcfs check`, and start pmxcfs again/,
@@ -45,6 +44,9 @@ describe('a disk that does not sync', { skip: whyNoLab }, () => {
     );
     assert.equal(reads('pve2', 'before'), 'kept', 'it can still be read');
     for (const node of ['pve1', 'pve3']) assert.ok(write(node, `while-${node}`, node), `${node} goes on`);
+    // The disk may fail at the sync of an earlier write. pve2 then refuses this one at once, and no other node may have it.
+    if (refused.err.includes('Permission denied')) assert.notEqual(nodes.on('pve3', 'test -e /etc/pve/unsure').code, 0);
+    else assert.match(refused.err, /I\/O error|Input\/output error/);
     const failed = pid('pve2');
     await heal();
     // Even if the disk works again, the kernel may wrongly take failed pages for written: only a restart reads the disk
