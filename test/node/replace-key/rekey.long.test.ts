@@ -22,7 +22,7 @@ import { after, before, describe, test } from 'node:test';
 import { KEY_FOLDER } from '../../../agent/rollout/kinds/key-change.ts';
 import { lastRollout } from '../../../agent/rollout/store.ts';
 import { TreeClient } from '../../../agent/node/tree/tree-client.ts';
-import { newConf } from '../../../agent/conf/index.ts';
+import { newConf, setValue } from '../../../agent/conf/index.ts';
 import type { Engine } from '../../../agent/engine/engine.ts';
 import { openEngine } from '../../../agent/engine/open-engine.ts';
 import { readEvents } from '../../../agent/os/event-log.ts';
@@ -35,7 +35,7 @@ const base = mkdtempSync(join(tmpdir(), 'ringmaster-rekey-'));
 const network = `127.88.${1 + (process.pid % 250)}`;
 const FIRST_KEY = randomBytes(256);
 
-const conf = newConf({
+const usualConf = newConf({
   clusterName: 'rekey',
   transport: 'udpu',
   secauth: 'on',
@@ -46,6 +46,8 @@ const conf = newConf({
     addresses: [{ link: 0, address: `${network}.${id}` }],
   })),
 });
+/** `rekeyWhileFrozen` must begin within the token timeout, or the command rightly refuses. A busy machine takes over a second. */
+const conf = setValue(usualConf, 'totem', 'token', '5000');
 
 class Node {
   readonly name: string;
@@ -119,10 +121,11 @@ function pvecm(
   return { child, ran: promise };
 }
 
-/** Freezes a node, and begins `pvecm rekey` on another one before the ring misses it. */
+/** Freezes a node, and begins `pvecm rekey` on another one before the ring misses it. Resolves when `accepting` have the new key. */
 async function rekeyWhileFrozen(
   node: Pick<Node, 'env'>,
   frozen: Node,
+  accepting: readonly Node[],
 ): Promise<{ readonly child: ChildProcess; readonly ran: Promise<Ran> }> {
   const preload = ['--import', new URL('loaded-command.ts', import.meta.url).href];
   const child = fork(main, ['pvecm', 'rekey'], { env: node.env, execArgv: preload, silent: true });
@@ -133,6 +136,12 @@ async function rekeyWhileFrozen(
   await once(child, 'message');
   frozen.signal('SIGSTOP');
   child.send('begin');
+  await until(
+    'the new key to be accepted',
+    60_000,
+    () => accepting.every(({ layout }) => existsSync(acceptedKeyFile(layout))),
+    () => output.stdout + output.stderr,
+  );
   return { child, ran };
 }
 
@@ -244,8 +253,7 @@ describe('a new key on a running cluster', () => {
 
   test('is given up when the command is cancelled before a node uses it', async () => {
     const present = one.key;
-    const command = await rekeyWhileFrozen(one, three);
-    await until('n1 accepts it', 60_000, () => existsSync(acceptedKeyFile(one.layout)));
+    const command = await rekeyWhileFrozen(one, three, [one]);
     command.child.kill('SIGINT');
     three.signal('SIGCONT');
     const ran = await command.ran;
@@ -259,10 +267,7 @@ describe('a new key on a running cluster', () => {
   test('replaces the old key even if a node and the command are killed before the end', async () => {
     const present = one.key;
     await whole();
-    const command = await rekeyWhileFrozen(two, three);
-    await until('n1 and n2 accept it', 60_000, () =>
-      [one, two].every((node) => existsSync(acceptedKeyFile(node.layout))),
-    );
+    const command = await rekeyWhileFrozen(two, three, [one, two]);
     command.child.kill('SIGKILL');
     await three.kill();
     await until('two members', 60_000, () => one.members() === 2);
