@@ -144,10 +144,11 @@ class Day {
 
   /** demo3 loses its power. When it is back, it starts its guest by itself. */
   async losePower(waitForRepair: () => void): Promise<void> {
-    const stateOfGuest = async (): Promise<string | undefined> =>
-      (await this.#agent('demo1').guests(['demo3']))[0]?.state;
+    // The state of its guest would not tell: after a skip of the clock, the last report on it is too old anyway.
+    const isOut = async (): Promise<boolean> =>
+      (await this.#agent('demo1').watch()).engine?.members.some(({ state }) => state === 'absent') === true;
     this.#machine('demo3').powerOff();
-    await this.#until('demo3 is out of the ring', async () => (await stateOfGuest()) === 'unknown', SECOND);
+    await this.#until('demo3 is out of the ring', isOut, SECOND);
     await this.#stage.clock.sleep(SECOND / 2);
     waitForRepair();
     const machine = this.#machine('demo3');
