@@ -26,13 +26,15 @@ describe('a disk that does not sync', { skip: whyNoLab }, () => {
   after(() => nodes.remove());
 
   test('on one node: it acknowledges nothing, names the disk and what to do, and the others go on', async () => {
+    // pve1 and pve3 are a majority, and could confirm a write that pve2 has not synced yet. So pve1's disk hangs during both writes:
+    // the first is then on pve2's disk before that fails, and the second cannot be confirmed.
+    const release = await failDisk(nodes.directory, 'pve1', { kind: 'hang', seconds: 10 });
     assert.ok(write('pve2', 'before', 'kept'));
     const heal = await failDisk(nodes.directory, 'pve2', { kind: 'error', errno: 'EIO' });
-    // pve1 and pve3 are a majority, and could confirm the write before pve2's disk has failed. So pve1's disk hangs during the write.
-    const release = await failDisk(nodes.directory, 'pve1', { kind: 'hang', seconds: 10 });
     const refused = nodes.on('pve2', 'echo x > /etc/pve/unsure');
     await release();
     assert.notEqual(refused.code, 0, 'acknowledged without a disk');
+    assert.match(refused.err, /I\/O error|Input\/output error/);
     assert.match(
       events('pve2'),
       /"error".*This node does not write any more: the disk of \S+config\.db reports an error .*See to the disk, run `pmxcfs check`, and start pmxcfs again/,
@@ -44,9 +46,6 @@ describe('a disk that does not sync', { skip: whyNoLab }, () => {
     );
     assert.equal(reads('pve2', 'before'), 'kept', 'it can still be read');
     for (const node of ['pve1', 'pve3']) assert.ok(write(node, `while-${node}`, node), `${node} goes on`);
-    // The disk may fail at the sync of an earlier write. pve2 then refuses this one at once, and no other node may have it.
-    if (refused.err.includes('Permission denied')) assert.notEqual(nodes.on('pve3', 'test -e /etc/pve/unsure').code, 0);
-    else assert.match(refused.err, /I\/O error|Input\/output error/);
     const failed = pid('pve2');
     await heal();
     // Even if the disk works again, the kernel may wrongly take failed pages for written: only a restart reads the disk
