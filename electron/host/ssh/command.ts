@@ -41,7 +41,8 @@ export function start(
           // ssh2 closes a channel when its stdout has been read, also while stderr still has buffered data (onCHANNEL_CLOSE in its
           // lib/utils.js). The readers of stderr get that data before the next turn of the event loop.
           channel.on('close', (code: number | null | undefined) => setImmediate(done, code ?? null));
-          void closed.then(() => done(null));
+          // The loss of the connection is delayed too. Otherwise it could replace an exit code that arrived just before it.
+          void closed.then(() => setImmediate(done, null));
         });
         channel.on('error', () => channel.destroy());
         resolve({
