@@ -143,7 +143,7 @@ async function planOnce(ports: MovePorts, order: Omit<Order, 'takeBack'>): Promi
     .filter(({ id }) => !moves.some((move) => move.id === id))
     .map((move) => ({
       move,
-      reason: `the migration of ${move.name} has not ended. If none runs: crm_resource --clear --resource ${move.id}`,
+      reason: `the migration of ${move.name} still has its constraint. If none runs: crm_resource --clear --resource ${move.id}`,
       busyWith: 'unknown',
     }));
   for (let next = 0; next < moves.length; next += CHECKS_AT_ONCE) {

@@ -136,6 +136,18 @@ void describe('moves of guests under HA', { skip: whyNoFencedLab }, () => {
     assert.deepEqual([code, lab.runsOn()], [0, [third]]);
   });
 
+  void test('a preference is refused while the constraint of a killed migration would override it', async () => {
+    const { isUntouched, second, source } = await scene();
+    const rule = `<rule id="left" score="INFINITY"><expression id="left-node" attribute="#uname" operation="eq" value="${source}"/></rule>`;
+    const left = `<rsc_location id="cli-prefer-vm-${GUEST}" rsc="vm-${GUEST}">${rule}</rsc_location>`;
+    lab.run(source, `cibadmin --create --scope constraints --xml-text '${left}'`);
+    const { code, err } = await lab.begin(source, `pvecm ha prefer ${GUEST} ${second}`).ended;
+    lab.run(source, `crm_resource --clear --resource vm-${GUEST}`);
+    assert.match(err, /still has its constraint.*crm_resource --clear --resource vm-\d+\. Nothing was moved/);
+    assert.deepEqual([code, lab.ordersInForce()], [1, []]);
+    isUntouched();
+  });
+
   void test('a move that Pacemaker begins by itself waits under HA until it can be made', async () => {
     const { boots, isUntouched, second, source } = await scene();
     lab.run(source, `pvecm ha standby ${second} && pvecm ha prefer ${GUEST} ${second} && ${NO_NETWORK}`);
