@@ -77,8 +77,8 @@ export function drivePage(send: SendCommand): PageDriver {
   const mouse = (type: string, at: Point, buttons: 0 | 1): Promise<unknown> =>
     send('Input.dispatchMouseEvent', { type, ...at, button: 'left', buttons, clickCount: 1 });
   /**
-   * Moves the mouse onto an element, waits until the element stops moving, and presses the button. The mouse must come first, because
-   * the list of hosts may change its order until the mouse is over it.
+   * Presses the mouse button on an element. It first hovers over the element and waits until that stops moving, because the list of
+   * hosts sorts itself again unless the mouse is over it.
    */
   const pressOn = async (selector: string, timeoutMs?: number): Promise<Point> => {
     const at = await restingPlace(selector, timeoutMs, (to) =>

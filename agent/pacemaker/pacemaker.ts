@@ -109,7 +109,10 @@ export const setStandby = async (node: string, isOn: boolean, how: 'for good' | 
 export const moveResource = async (id: string, node: string): Promise<void> =>
   void (await runToolWell('crm_resource', [...['--move', '--resource', id, '--node', node, '--lifetime', 'PT1H']]));
 
-/** The ids of the constraints that `moveResource` has left. One without a lifetime is read as a preference. */
+/**
+ * Returns the ids of the constraints that `moveResource` has added and `clearMove` has not removed yet. An administrator's
+ * `crm_resource --move` without a lifetime has the kind `prefer`, and is not among them.
+ */
 export const temporaryMoves = ({ rules }: SeenPacemaker): string[] =>
   rules.flatMap(({ id, kind }) => (kind === 'other' && id.startsWith('cli-prefer-') ? id : []));
 

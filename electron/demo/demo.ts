@@ -45,8 +45,8 @@ export class Demo implements Lab {
   readonly pace = new DemoPace((isSlow) => this.#thread.postMessage({ kind: 'pace', isSlow } satisfies Order));
 
   /**
-   * Starts the demo from its built files in `directory`. It calls `changed` when a node reboots, and throws a readable error if a file
-   * is missing.
+   * Starts the simulated cluster. `directory` is the output of build/demo.ts; a missing file there throws an error for the user.
+   * `changed` is called whenever a simulated node reboots.
    */
   constructor(directory: string, changed: () => void = () => undefined) {
     const program = textIn(directory, DEMO_PROGRAM);

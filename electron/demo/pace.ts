@@ -34,7 +34,7 @@ export class DemoPace {
     this.#decide();
   }
 
-  /** Runs `call`, and prevents slow motion until it has ended, so that the caller does not wait longer for its answer. */
+  /** Runs `call` with the demo's clock at full speed. An idle demo slows its clock to save processor time, which would delay the answer. */
   async during<T>(call: () => Promise<T>): Promise<T> {
     this.#openCalls += 1;
     this.#decide();

@@ -144,7 +144,7 @@ class Day {
 
   /** demo3 loses its power. When it is back, it starts its guest by itself. */
   async losePower(waitForRepair: () => void): Promise<void> {
-    // The state of its guest would not tell: after a skip of the clock, the last report on it is too old anyway.
+    // This asks the ring and not the guests. After a skip of the clock, a guest can be "unknown" before the ring has missed its node.
     const isOut = async (): Promise<boolean> =>
       (await this.#agent('demo1').watch()).engine?.members.some(({ state }) => state === 'absent') === true;
     this.#machine('demo3').powerOff();

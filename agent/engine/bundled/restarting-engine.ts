@@ -55,7 +55,7 @@ export class RestartingEngine implements GroupEngine {
   /** Starts and stops follow each other. */
   #changes: Promise<void> = Promise.resolve();
   #wanted = false;
-  /** It stays set during the next attempt, so that the reason does not vanish from the status at each retry. */
+  /** True from a failed start until a start succeeds. `pvecm status` therefore shows the error also while the next start runs. */
   #hasFailed = false;
   #reason = 'the engine has not been started yet';
   #restarts = 0;

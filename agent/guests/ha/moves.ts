@@ -137,7 +137,8 @@ async function planOnce(ports: MovePorts, order: Omit<Order, 'takeBack'>): Promi
     return movesOf(seen.resources, without, after, order.concerns);
   };
   const moves = await movesWithout([]);
-  // `qm migrate` removes its constraint only after the arrival. Pacemaker would then make the moves that it has hidden, unchecked.
+  // `qm migrate` pins its guest to the target with a constraint, and removes that a moment after the migration. Until then the
+  // simulation shows no move for the guest, and Pacemaker would later move it without our checks. So such an order must wait.
   const temporary = temporaryMoves(seen);
   const obstacles: Obstacle[] = (temporary.length === 0 ? [] : await movesWithout(temporary))
     .filter(({ id }) => !moves.some((move) => move.id === id))

@@ -21,7 +21,7 @@ export interface LogLine {
   readonly program: string;
   readonly pid: string;
   readonly message: string;
-  /** The offset of the message in `BYTES`, or -1 if it is not there. It is valid only while this line is being handled. */
+  /** Where the message begins in the shared buffer `BYTES` of split-lines.ts, or -1. The next line overwrites that buffer. */
   readonly byteAt: number;
 }
 
@@ -429,8 +429,8 @@ function parsed(line: string): Fields {
 }
 
 /**
- * Each JSON key is split after its quote and leading underscores. `indexOf` stops at each match of the first character, so a search
- * for the rest is several times faster.
+ * Caches each JSON key in two parts, such as `"_` and `PID":`. `fieldIn` searches for the second part. A search for the whole key is
+ * several times slower, because `indexOf` would stop at every quote of the line.
  */
 const JSON_KEYS = new Map<string, readonly [front: string, rest: string]>();
 

@@ -46,7 +46,7 @@ interface Layout {
   readonly from: number;
   readonly end: number;
   readonly size: number;
-  /** The digits of the seconds are divided by this number: 1000 for a timestamp with milliseconds. */
+  /** Seconds are read without their point, so "07.250" becomes 7250. Dividing by this number, here 1000, gives seconds again. */
   readonly scale: number;
   minutes: number;
 }

@@ -143,7 +143,7 @@ const ROUTINE: readonly Pattern[] = [
 
 /** systemd has these in src/core/unit.c and service.c, src/login/logind-*.c, and src/network/networkd-*.c. */
 export const SYSTEMD: readonly Pattern[] = [
-  // Lines about logins and units are very frequent. Matching them here saves trying the patterns below.
+  // systemd logs several lines for every login and every unit. Their patterns come first, because the first match ends the search.
   [/^(?:New|Removed) session |^Session \w+ logged out/, () => null],
   [
     /^(Started [Ss]ession.*|(?:session-\w+\.scope|\S+\.(?:service|mount)): (?:Deactivated|Succeeded|Consumed).*)/,

@@ -77,7 +77,7 @@ function eventsOf(timeline: Timeline, node: string): (View | Exit)[] {
   const hasMembers = hasRings || timeline.all('members', node).length > 0;
   const firstOfCluster = entries.findIndex(({ program }) => /corosync|engine|pmxcfs/.test(program));
   const named = (peers: readonly Peer[]): readonly string[] => peers.map((peer) => timeline.nameOf(peer));
-  /** An excerpt may say who has left or joined, and lack the line of the new ring. That line then counts as the ring. */
+  /** Tells whether no "A new membership" was logged near a line. In such an excerpt, a "Sync" line stands for the change of the ring. */
   const lacksRing = ({ timeMs }: Entry): boolean =>
     timeline.findAny(['ring', 'stop'], node, timeMs - SAME_MOMENT_MS, timeMs + 10_000).length === 0;
   /** Null while the log has not told them yet. */

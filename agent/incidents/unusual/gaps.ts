@@ -8,7 +8,10 @@ import type { Gap } from './samples.ts';
 const RESET_MS = 120_000;
 const endOf = ({ first }: Gap): number => first?.timeMs ?? Number.MAX_VALUE;
 
-/** A pause under five minutes is a silence only if it is twice as long as those before it. Pauses under 5 s are not kept. */
+/**
+ * Tells whether a pause between two lines is unusually long for its log. It is when it lasts five minutes, or when it lasts at least
+ * 10 s and twice as long as every pause of the ten minutes before it.
+ */
 function isOdd({ last, ms }: Gap, all: readonly Gap[]): boolean {
   if (ms < 10_000 || ms >= 300_000) return ms >= 300_000;
   const lastMs = last?.timeMs ?? -Infinity;

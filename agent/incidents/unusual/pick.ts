@@ -73,8 +73,8 @@ function ofNode(timeline: Timeline, { name: node, tracks }: NodeTracks, begins: 
     return own.flatMap((line) => {
       // A template that is new after an hour of log is rare too, however often it comes afterwards.
       const isNew = line.isFirst && line.timeMs - firstMs > 3_600_000 && isJustBefore(line);
-      // A unit that starts repeatedly probably has a timer, so only a single start is rare. A single run of a cron job is not, because
-      // a short log has every job only once.
+      // The start of a systemd unit counts as rare only if the log has no other start of it, because repeated starts come from a timer.
+      // This does not apply to cron: in a short log, even a daily job appears only once.
       const isJob = nature === 'plain' && JOB.test(`${line.program}: ${line.text}`);
       const isOnly = line.program === 'systemd' && (bursts === 1 || others === 0);
       const isRare = isNew || (isJob ? isOnly : others <= few * (nature === 'action' ? 5 : 1));

@@ -110,7 +110,7 @@ export class Templates {
     }
     const known = template.words;
     for (let at = 0; at < known.length; at += 1) if (at >= count || known[at] !== words[at]) known[at] = VARIABLE;
-    // A template whose every line has a new word would push all others out of the cache.
+    // Some messages never repeat, such as those with a random path. Caching them all would fill the cache, which is then emptied.
     if ((template.wordings += 1) > MOST.wordings) return template;
     if (this.#byHash.size >= MOST.hashes) this.#byHash.clear();
     this.#byHash.set(hash, template);

@@ -34,7 +34,7 @@ test('it leaves no finding, incident or warning, and the graphs go on', async ()
   assert.deepEqual([findings, unchecked, incidents, events], [[], [], [], []]);
   const query = { link: null, node: 1, peer: null, pointMs: 60_000, points: 2 };
   const { load, series } = await demo.api.linkHistory(id, query);
-  // Only the first point is checked, because the second is the present minute and may have no reading yet.
+  // The graph has one point for each of the last two minutes. The present minute may have no data yet, so the earlier one is checked.
   assert.deepEqual([series.loss[0], typeof series.meanUs[0], typeof load?.meanCpu[0]], [0, 'number', 'number']);
 });
 

@@ -46,7 +46,10 @@ const usualConf = newConf({
     addresses: [{ link: 0, address: `${network}.${id}` }],
   })),
 });
-/** `rekeyWhileFrozen` must begin within the token timeout, or the command rightly refuses. A busy machine takes over a second. */
+/**
+ * `pvecm rekey` refuses once the ring has dropped the frozen node. With the usual token timeout that takes about a second, and on a
+ * busy machine the command may need longer to begin.
+ */
 const conf = setValue(usualConf, 'totem', 'token', '5000');
 
 class Node {

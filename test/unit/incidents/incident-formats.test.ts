@@ -239,7 +239,7 @@ test('the quick reading of like lines gives the times, programs and process ids 
     parser.end();
     return found;
   };
-  // A syslog priority in front makes the parser bypass its cache of headers.
+  // The parser reads a line that begins with a syslog priority without its cache. Both ways of reading must give the same result.
   assert.deepEqual(
     read(lines),
     lines.flatMap((line) => read([`<29>${line}`])),
