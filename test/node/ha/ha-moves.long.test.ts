@@ -137,15 +137,13 @@ void describe('moves of guests under HA', { skip: whyNoFencedLab }, () => {
   });
 
   void test('a preference is refused while the constraint of a killed migration would override it', async () => {
-    const { isUntouched, second, source } = await scene();
-    const rule = `<rule id="left" score="INFINITY"><expression id="left-node" attribute="#uname" operation="eq" value="${source}"/></rule>`;
-    const left = `<rsc_location id="cli-prefer-vm-${GUEST}" rsc="vm-${GUEST}">${rule}</rsc_location>`;
-    lab.run(source, `cibadmin --create --scope constraints --xml-text '${left}'`);
-    const { code, err } = await lab.begin(source, `pvecm ha prefer ${GUEST} ${second}`).ended;
+    const { second, source, third } = await scene();
+    lab.run(source, `crm_resource --move --resource vm-${GUEST} --node ${second} --lifetime PT1H`);
+    lab.run(source, 'crm_resource --wait --timeout 120s');
+    const { code, err } = await lab.begin(source, `pvecm ha prefer ${GUEST} ${third}`).ended;
     lab.run(source, `crm_resource --clear --resource vm-${GUEST}`);
     assert.match(err, /still has its constraint.*crm_resource --clear --resource vm-\d+\. Nothing was moved/);
-    assert.deepEqual([code, lab.ordersInForce()], [1, []]);
-    isUntouched();
+    assert.deepEqual([code, lab.ordersInForce(), lab.runsOn()], [1, [], [second]]);
   });
 
   void test('a move that Pacemaker begins by itself waits under HA until it can be made', async () => {
