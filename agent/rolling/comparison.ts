@@ -1,5 +1,5 @@
 /** Compares what runs now with the ledger. Pure. */
-import { listed } from '../conf/named-node.ts';
+import { describeStoppedResource, findStopped } from '../health/baseline/workloads.ts';
 import { ok, type Result } from '../result.ts';
 import { sentence, type Inquiry, type SeenCluster } from './facts.ts';
 import { whyHaIsBusy } from './gates.ts';
@@ -32,20 +32,14 @@ function stateWords(item: Running, nodes: readonly string[], seen: SeenCluster):
     return guest?.state === 'unknown'
       ? `It is unknown whether ${name} runs on ${guest.node}.`
       : `${name} does not run on ${guest?.node}.`;
-  const [is, was] = kind === 'promoted' ? ['is promoted', 'was promoted'] : ['runs', 'ran'];
-  return `${id} ${is} ${nodes.length === 0 ? 'nowhere' : `only on ${listed(nodes)}`}, and ${was} on ${listed(item.nodes)}.`;
+  return describeStoppedResource(item, nodes);
 }
 
 /** `away`: the node whose copies of a clone may be missing. */
 export function lossesIn(run: Run, seen: SeenCluster, away: string | null): Loss[] {
-  const now = new Map(runningIn(seen).map((one) => [keyOfItem(one), one.nodes]));
-  return ledgerOf(run).ran.flatMap((item): Loss[] => {
-    const nodes = now.get(keyOfItem(item)) ?? [];
-    const needed = Math.max(1, item.nodes.filter((node) => node !== away).length);
-    if (item.kind === 'ceph' || nodes.length >= needed) return [];
+  const stopped = findStopped(ledgerOf(run).ran, runningIn(seen), away === null ? [] : [away]);
+  return stopped.flatMap(({ item, nodes }): Loss[] => {
     if (item.kind !== 'guest' && seen.ha?.ok === false) return [];
-    // The loss of the resource says it all.
-    if (item.kind === 'promoted' && !now.has(keyOfItem({ ...item, kind: 'resource' }))) return [];
     const inHa = haEntry(seen, item);
     const [failure] = inHa?.failures ?? [];
     const own = item.kind === 'guest' ? seen.guests.find(({ vmid }) => `${vmid}` === item.id)?.failure : undefined;

@@ -1,13 +1,9 @@
 /** The list of all that a run answers for. observe.ts keeps it, and comparison.ts finds what is missing. Pure. */
+import type { Workload } from '../health/baseline/snapshot.ts';
+import { keyOfWorkload, listWorkloads } from '../health/baseline/workloads.ts';
 import { guestName, type SeenCluster } from './facts.ts';
 
-export interface Running {
-  readonly kind: 'guest' | 'resource' | 'promoted' | 'ceph';
-  /** The number of a guest, the id of a resource of HA, or the name of a daemon. */
-  readonly id: string;
-  readonly name: string;
-  /** A clone runs on several. Empty for a daemon of Ceph. */
-  readonly nodes: readonly string[];
+export interface Running extends Readonly<Workload> {
   /** HA managed this guest. */
   readonly isInHa?: true;
 }
@@ -53,25 +49,15 @@ const EMPTY: Ledger = { ran: [], boots: {}, trips: [], turns: [], strays: [] };
 export const ledgerOf = ({ ledger }: { readonly ledger?: Ledger }): Ledger => ledger ?? EMPTY;
 
 /** A person accepts the loss of an item by this key in `known`. */
-export const keyOfItem = ({ id, kind }: Pick<Running, 'id' | 'kind'>): string => `${kind}:${id}`;
+export const keyOfItem = keyOfWorkload;
 
 export function runningIn({ guests, ha }: SeenCluster): Running[] {
-  const services = (ha?.ok === true ? ha.value.resources : []).filter(({ vmid }) => vmid === null);
-  return [
-    ...guests
-      .filter(({ state }) => state === 'running')
-      .map((guest): Running => ({
-        kind: 'guest',
-        id: `${guest.vmid}`,
-        name: guestName(guest),
-        nodes: [guest.node],
-        ...(guest.ha !== null && { isInHa: true }),
-      })),
-    ...services.flatMap(({ id, nodes, promotedOn = [] }): Running[] => [
-      { kind: 'resource', id, name: id, nodes },
-      { kind: 'promoted', id, name: `The promoted role of ${id}`, nodes: promotedOn },
-    ]),
-  ].filter(({ nodes }) => nodes.length > 0);
+  const running = guests.filter(({ state }) => state === 'running');
+  const inHa = new Set(running.flatMap((guest) => (guest.ha === null ? [] : `${guest.vmid}`)));
+  return listWorkloads(
+    running.map((guest) => ({ ...guest, name: guestName(guest) })),
+    ha?.ok === true ? ha.value.resources : [],
+  ).map((item) => (item.kind === 'guest' && inHa.has(item.id) ? { ...item, isInHa: true } : item));
 }
 
 /** HA of Proxmox VE ignores a machine while the run shuts it down, and still does when its node has died meanwhile. */

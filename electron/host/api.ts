@@ -387,8 +387,8 @@ export interface BackendApi
   planConf(clusterId: string, text: string, baseDigest: string): Promise<ConfPlan>;
   /** Applies the plan on trial: every node rolls back unless it is confirmed in time. */
   applyConf(clusterId: string, request: ApplyConfRequest): Promise<{ operation: string }>;
-  /** Confirms the trial. Resolves to a sentence. */
-  confirmConf(clusterId: string): Promise<string>;
+  /** Keeps the change. Rejects while the cluster is worse than planned, unless `acceptedLosses` has the key of each loss. */
+  confirmConf(clusterId: string, acceptedLosses?: readonly string[]): Promise<string>;
   /** Rolls back the trial. Resolves to a sentence when every node is back. */
   revertConf(clusterId: string): Promise<string>;
   /**

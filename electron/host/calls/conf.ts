@@ -65,7 +65,7 @@ export const confCalls = {
     run: starts(byDriver((driver) => driver.applyConf)),
   },
   confirmConf: {
-    input: z.tuple([id]),
+    input: z.tuple([id, z.array(z.string().max(400)).max(10_000).optional()]),
     permission: 'changes',
     run: byDriver((driver) => driver.confirmConf),
   },

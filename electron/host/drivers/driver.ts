@@ -1,4 +1,5 @@
 /** The interface between the calls of the page and the kinds of cluster. `pick-driver.ts` chooses the driver. */
+import type { ApplyHealth } from '../../../agent/health/baseline/compare.ts';
 import type { FetchRuntime } from '../agent/bootstrap.ts';
 import type { AgentClient } from '../agent/client.ts';
 import type {
@@ -61,6 +62,11 @@ export interface ClusterDriver {
   readonly applyConf: Starts<'applyConf'>;
   readonly confirmConf: Answers<'confirmConf'>;
   readonly rollBackConf: Answers<'revertConf'>;
+  /**
+   * Compares the cluster with the baseline of the apply that waits for its confirmation, or of the last rollback until that was seen
+   * to be complete, for at most an hour. Null when there is neither, or the apply has no baseline because an older release began it.
+   */
+  readonly applyHealth: (context: DriverContext, clusterId: string) => Promise<ApplyHealth | null>;
   readonly confHistory: Answers<'confHistory'>;
   readonly emergencyConf: Starts<'emergencyConf'>;
   readonly planLiveChange: Answers<'planLiveChange'>;

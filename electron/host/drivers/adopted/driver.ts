@@ -75,6 +75,7 @@ export const adoptedDriver: Omit<ClusterDriver, Own> = {
   applyConf,
   confirmConf: ({ fleet, history }, clusterId) => confirmAdopted(fleet, history, clusterId, author()),
   rollBackConf: ({ fleet, history }, clusterId) => rollBackAdopted(fleet, history, clusterId, author()),
+  applyHealth: async () => null,
   confHistory: async ({ fleet, history }, clusterId) => history.of(fleet.cluster(clusterId).name),
   emergencyConf: refused(
     () =>

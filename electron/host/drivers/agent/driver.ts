@@ -59,6 +59,7 @@ export const agentDriver: ClusterDriver = {
   applyConf,
   confirmConf: ({ fleet }, clusterId) => memberOf(fleet, clusterId).confirmConf(author()),
   rollBackConf: ({ fleet }, clusterId) => memberOf(fleet, clusterId).revertConf(author()),
+  applyHealth: async () => null,
   confHistory: ({ fleet }, clusterId) => memberOf(fleet, clusterId).confHistory(),
   emergencyConf: startEmergencyConf,
   planLiveChange,

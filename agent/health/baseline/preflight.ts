@@ -1,0 +1,110 @@
+/** The safety rules that hold before every change of corosync.conf, on every kind of cluster. The drivers collect the facts. */
+import type { Method } from '../../conf/effects.ts';
+import { encryptionOf, model, parse } from '../../conf/index.ts';
+import { listed } from '../../conf/named-node.ts';
+import { err, ok, type Result } from '../../result.ts';
+import { groupsBy } from '../cluster/inspected.ts';
+import { changesQDevice } from './promises.ts';
+
+/** What one node that takes part has found. A missing field was not observed. */
+export interface PreflightFacts {
+  /** Why Corosync could not start there with the new file and all that it reads beside it, such as uidgid.d and the authkey. */
+  readonly newFileFault?: string | null | undefined;
+  /** The same for the file that a rollback restores. */
+  readonly rollbackFault?: string | null | undefined;
+  /** A digest of the authkey on its disk. */
+  readonly keyDigest?: string | null | undefined;
+  /** Its cluster services that run, but could not be started again. */
+  readonly maskedServices?: readonly string[] | undefined;
+  /** dlm_controld runs, as for GFS2 or shared LVM. */
+  readonly runsDlm?: boolean | undefined;
+}
+
+export interface Preflight {
+  /** The configuration that runs, and the new file. */
+  readonly before: string;
+  readonly after: string;
+  readonly method: Method;
+  readonly nodes: readonly { readonly name: string; readonly facts: PreflightFacts }[];
+  /** The cluster has quorum only with the vote of its QDevice. */
+  readonly needsQDeviceVote: boolean;
+}
+
+type Rule = (preflight: Preflight) => string | null;
+
+const describeFaults = ({ nodes }: Preflight, field: 'newFileFault' | 'rollbackFault'): string | null =>
+  groupsBy(nodes, (facts) => facts[field] ?? null)
+    .map(([fault, names]) => `${listed(names)}: ${fault.replace(/\.?$/, '.')}`)
+    .join(' ') || null;
+
+const refuseFileThatCannotStart: Rule = (preflight) => describeFaults(preflight, 'newFileFault');
+
+/** A reload reads the authkey again, as a restart does. */
+const refuseDifferentKeys: Rule = ({ after, nodes }) => {
+  const { totem } = model(parse(after));
+  const { cipher, hash } = encryptionOf(totem);
+  const usesAuthkey = (cipher !== 'none' || hash !== 'none') && totem.key === null && totem.keyFile === null;
+  const [most, ...others] = groupsBy(nodes, ({ keyDigest }) => keyDigest ?? null);
+  if (!usesAuthkey || most === undefined || others.length === 0) return null;
+  return `/etc/corosync/authkey on ${listed(others.flatMap(([, names]) => names))} differs from the one on ${listed(most[1])}. Corosync would load it and split the cluster. Copy the same key to all nodes first.`;
+};
+
+const refuseMaskedService: Rule = ({ after, before, method, nodes }) => {
+  const restarts = (service: string): boolean =>
+    method !== 'reload' || (service === 'corosync-qdevice' && changesQDevice(before, after));
+  for (const { facts, name } of nodes) {
+    const service = facts.maskedServices?.find(restarts);
+    if (service !== undefined)
+      return `This change restarts ${service}, which is masked on ${name} and could not start again. Run "systemctl unmask ${service}" there first.`;
+  }
+  return null;
+};
+
+/** crmsh refuses this too (able_to_restart_cluster). */
+const refuseRestartUnderDlm: Rule = ({ method, nodes }) => {
+  const names = nodes.filter(({ facts }) => facts.runsDlm === true).map(({ name }) => name);
+  return method === 'reload' || names.length === 0
+    ? null
+    : `This change restarts Corosync, and DLM is running on ${listed(names)}. A node that leaves with active lockspaces is fenced. Stop GFS2, shared LVM and DLM first.`;
+};
+
+const refuseQDeviceRestartWithoutSpareVote: Rule = ({ after, before, needsQDeviceVote }) =>
+  needsQDeviceVote && changesQDevice(before, after)
+    ? 'This change restarts the QDevice client, and the cluster has quorum only with its vote. Bring the offline nodes back first.'
+    : null;
+
+const RULES: readonly Rule[] = [
+  refuseFileThatCannotStart,
+  refuseDifferentKeys,
+  refuseMaskedService,
+  refuseRestartUnderDlm,
+  refuseQDeviceRestartWithoutSpareVote,
+];
+
+/** Returns the warnings for the plan, or why the change is refused. */
+export function runPreflight(preflight: Preflight): Result<string[], string> {
+  for (const rule of RULES) {
+    const refusal = rule(preflight);
+    if (refusal !== null) return err(refusal);
+  }
+  const rollbackFaults = describeFaults(preflight, 'rollbackFault');
+  return ok(
+    rollbackFaults === null
+      ? []
+      : [
+          `No safe rollback: Corosync could not start with the present configuration. ${rollbackFaults} The new file stays there even if you do not keep it.`,
+        ],
+  );
+}
+
+/** Tells whether the nodes that are online would lack quorum without the QDevice. */
+export function needsQDeviceVote({
+  members,
+  quorum,
+}: {
+  readonly members: readonly { readonly votes: number; readonly state: 'member' | 'absent' }[];
+  readonly quorum: { readonly quorum: number; readonly witness?: object };
+}): boolean {
+  const votes = members.reduce((sum, member) => sum + (member.state === 'member' ? member.votes : 0), 0);
+  return quorum.witness !== undefined && votes < quorum.quorum;
+}
