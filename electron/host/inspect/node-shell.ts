@@ -29,7 +29,12 @@ durable() { sync "$@" 2>/dev/null || :; }
 decide() {
   echo "$2" > "$1/decision.$$" && durable "$1/decision.$$" && ln "$1/decision.$$" "$1/decided" 2>/dev/null && durable "$1"
 }
-runs_version() { limited 5 corosync-cmapctl -g totem.config_version 2>/dev/null | grep -q " = $1\\$"; }
+# A file without config_version counts as version 0.
+runs_version() {
+  keys=$(limited 5 corosync-cmapctl totem. 2>/dev/null) || return 1
+  found=$(echo "$keys" | sed -n 's/^totem.config_version .* = //p')
+  [ "\${found:-0}" = "$1" ]
+}
 
 # The ring that this node is in: "yes 1 2 3" is one with quorum of the nodes 1, 2 and 3. Nothing where Corosync does not
 # answer. -i: names are not looked up, which takes seconds where DNS is away.

@@ -99,6 +99,7 @@ mine() { grep -qx "id=$id" "$dir/settings" 2>/dev/null; }
 is_over() { [ -s "$dir/outcome" ] && ! grep -q '^waits ' "$dir/outcome"; }
 decided() { cat "$dir/decided" 2>/dev/null; }
 replace() { cp -p "$2" "$2.back" && cat "$1" > "$2.back" && durable "$2.back" && mv -f "$2.back" "$2" && durable "\${2%/*}"; }
+is_rejected() { ! limited 10 corosync -t -c "$dir/back.conf" >/dev/null 2>&1 && limited 10 corosync -t -c "$dir/after.conf" >/dev/null 2>&1; }
 
 # At a boot, before Corosync starts.
 if [ "$2" = boot ]; then
@@ -107,7 +108,7 @@ if [ "$2" = boot ]; then
   decide "$dir" reverted
   if [ "$(decided)" = reverted ] && ! is_over; then
     touch "$dir/restarted"
-    [ "$subject" = firewall ] || [ "$(digest "$local")" != "$after" ] || replace "$dir/back.conf" "$local"
+    [ "$subject" = firewall ] || [ "$(digest "$local")" != "$after" ] || is_rejected || replace "$dir/back.conf" "$local"
   fi
   exit 0
 fi
@@ -131,7 +132,7 @@ put_back_proxmox() {
     seen=$(limited 5 sha256sum "$conf" 2>/dev/null | cut -c 1-64)
     if [ "$seen" = "$(digest "$dir/back.conf")" ]; then return 0; fi
     if [ "$seen" = "$after" ]; then
-      limited 10 sh -c 'cat "$1" > "$2.new" && mv -f "$2.new" "$2"' sh "$dir/back.conf" "$conf" 2>/dev/null && continue
+      limited 10 sh -c 'cat "$1" > "$3" && mv -f "$3" "$2"' sh "$dir/back.conf" "$conf" "$conf.rollback.$(uname -n)" 2>/dev/null && continue
       case $(ring) in yes*) ;; *) run_alone ;; esac
     elif [ -n "$seen" ] && limited 5 test -s "$conf"; then
       outcome='Another corosync.conf is there by now; it stays.'
@@ -215,6 +216,7 @@ if [ "$(decided)" = reverted ] && ! is_over; then
   outcome=
   if [ ! -e "$dir/installed" ] && [ ! -e "$dir/restarted" ]; then report 'The new file was not installed yet.'
   elif [ "$subject" = firewall ]; then put_back_firewall
+  elif is_rejected; then keep=$linger; report 'Corosync rejects the old file, so the new one stays.'
   # Where it failed a person may need the old file.
   elif [ "$manager" = proxmox ] && ! put_back_proxmox; then keep=$linger; report "$outcome"
   elif [ "$manager" != proxmox ] && ! put_back_plain; then keep=$linger; report "$outcome"
