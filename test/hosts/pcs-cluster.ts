@@ -1,0 +1,139 @@
+/**
+ * The cluster "web" of hp1, hp2 and hp3, created by the real `pcs cluster setup`, without our agent.
+ *
+ *     const cluster = await PcsCluster.up();
+ *     const app = await appOn(cluster.lab, settings);
+ *     await cluster.down();
+ *
+ * It has working fencing, the resource group `service` (`address`, `app`) and the promotable clone `db`. It runs on link 0 with
+ * default timeouts; the hosts have two more networks (lab/host.ts). As pcs leaves it, it is not enabled at boot. hp4 runs
+ * corosync-qnetd, which the cluster does not use at first.
+ */
+import assert from 'node:assert/strict';
+import { until } from '../../agent/os/wait.ts';
+import { HostLab } from './lab/host-lab.ts';
+import type { Host } from './lab/host.ts';
+import { PowerSwitch } from './power-switch.ts';
+
+const PACKAGES = [
+  ...['pcs', 'pacemaker', 'pacemaker-cli-utils', 'pacemaker-resource-agents'],
+  ...['corosync', 'corosync-qdevice', 'corosync-qnetd'],
+];
+const PASSWORD = 'only-for-tests';
+const FIRST_CIB = '/root/first-cib.xml';
+const STACK = 'pacemaker corosync-qdevice corosync';
+
+/** A clean stop of Pacemaker waits for a DC and for quorum, which a broken cluster may never have. */
+const KILL_STACK = `
+systemctl stop --no-block ${STACK}
+systemctl kill --signal=KILL ${STACK} 2>/dev/null
+systemctl stop ${STACK}
+systemctl reset-failed
+rm -rf /dev/shm/qb-* /run/Dummy-*.state /run/Stateful-*.state /var/lib/pacemaker/cib/*`;
+
+/** Debian's packages start an example cluster of one node, which is in the way of pcs. */
+const PREPARE = `${KILL_STACK}
+systemctl disable --quiet ${STACK}
+rm /etc/corosync/corosync.conf
+echo hacluster:${PASSWORD} | chpasswd
+timeout 180 bash -c 'until (: > /dev/tcp/127.0.0.1/2224) 2> /dev/null; do sleep 0.5; done'`;
+
+/** The CIB is written before the first start, so that the first DC is elected after 2 s instead of 20 s. */
+const setUp = (nodes: readonly Host[]): string => `set -e
+pcs host auth hp1 hp2 hp3 hp4 -u hacluster -p ${PASSWORD}
+pcs cluster setup web ${nodes.map(({ name, address }) => `${name} addr=${address}`).join(' ')}
+cibadmin --empty > ${FIRST_CIB}
+pcs -f ${FIRST_CIB} property set dc-deadtime=2s
+pcs -f ${FIRST_CIB} stonith create power fence_lab pcmk_host_list='hp1 hp2 hp3'
+pcs -f ${FIRST_CIB} resource create address ocf:pacemaker:Dummy
+pcs -f ${FIRST_CIB} resource create app ocf:pacemaker:Dummy
+pcs -f ${FIRST_CIB} resource group add service address app
+pcs -f ${FIRST_CIB} resource create db ocf:pacemaker:Stateful promotable`;
+
+/** Prints lines of `name=value`: the state of each node, and the roles of each resource wherever it runs. */
+export const PACEMAKER_FACTS = String.raw`
+xml=$(timeout 5 crm_mon -1 --inactive --output-as=xml 2> /dev/null)
+echo "maintenance mode=$(echo "$xml" | sed -n 's/.*<cluster_options.* maintenance-mode="\([a-z]*\)".*/\1/p')"
+echo "online nodes=$(echo "$xml" | grep ' online="true" standby="false".* maintenance="false" pending="false" unclean="false"' |
+  sed 's/.*<node name="\([^"]*\)".*/\1/' | sort | xargs)"
+for id in power address app db; do
+  echo "resource $id=$(echo "$xml" | grep "<resource id=\"$id\".* managed=\"true\".* failed=\"false\"" |
+    sed 's/.* role="\([A-Za-z]*\)".*/\1/' | sort | xargs)"
+done`;
+
+export const PACEMAKER_READY = [
+  ...['maintenance mode=false', 'online nodes=hp1 hp2 hp3'],
+  ...['resource power=Started', 'resource address=Started', 'resource app=Started'],
+  'resource db=Promoted Unpromoted Unpromoted',
+];
+
+export class PcsCluster {
+  readonly lab: HostLab;
+  readonly nodes: readonly [Host, Host, Host];
+  readonly qnetd: Host;
+  readonly power: PowerSwitch;
+
+  private constructor(lab: HostLab, nodes: readonly [Host, Host, Host], qnetd: Host, power: PowerSwitch) {
+    this.lab = lab;
+    this.nodes = nodes;
+    this.qnetd = qnetd;
+    this.power = power;
+  }
+
+  /** Resolves when all resources run. */
+  static async up(): Promise<PcsCluster> {
+    const lab = await HostLab.up(4, PACKAGES);
+    try {
+      const [hp1, hp2, hp3, hp4] = lab.hosts;
+      assert.ok(hp1 && hp2 && hp3 && hp4);
+      const nodes = [hp1, hp2, hp3] as const;
+      const cluster = new PcsCluster(lab, nodes, hp4, await PowerSwitch.install(nodes));
+      await Promise.all([
+        ...nodes.map((host) => host.run(`systemctl disable --quiet --now corosync-qnetd\n${PREPARE}`)),
+        hp4.run(PREPARE),
+      ]);
+      await hp1.run(setUp(nodes));
+      const cib = await hp1.run(`cat ${FIRST_CIB}`);
+      await Promise.all([hp2, hp3].map((host) => host.run(`cat > ${FIRST_CIB} <<'END'\n${cib}\nEND`)));
+      await cluster.restart(await hp1.run('cat /etc/corosync/corosync.conf'));
+      await cluster.waitForResources();
+      return cluster;
+    } catch (error) {
+      await lab.down();
+      throw error;
+    }
+  }
+
+  /** Kills the cluster in any state, and starts it with this corosync.conf and its first CIB. Does not wait for the resources. */
+  async restart(conf: string): Promise<void> {
+    // The last node to be killed would fence the others.
+    this.power.isEnabled = false;
+    await this.power.waitForBoots();
+    await Promise.all(this.nodes.map((host) => host.start()));
+    const install = `${KILL_STACK}
+install -o hacluster -g haclient -m 600 ${FIRST_CIB} /var/lib/pacemaker/cib/cib.xml
+cat > /etc/corosync/corosync.conf <<'END'\n${conf.trimEnd()}\nEND`;
+    await Promise.all(this.nodes.map((host) => host.run(install)));
+    // With a short dc-deadtime, Pacemaker would fence a node that has not joined yet.
+    const start = `set -e
+systemctl start corosync ${/^\s*device \{/m.test(conf) ? 'corosync-qdevice' : ''}
+timeout 90 sh -c 'until corosync-quorumtool -s | grep -q "^Nodes: *3"; do sleep 0.3; done'`;
+    await Promise.all(this.nodes.map((host) => host.run(start)));
+    await Promise.all(this.nodes.map((host) => host.run('systemctl start pacemaker')));
+    this.power.isEnabled = true;
+  }
+
+  async waitForResources(): Promise<void> {
+    let facts = '';
+    const areRunning = async (): Promise<boolean> => {
+      facts = (await this.nodes[0].attempt(PACEMAKER_FACTS)).stdout;
+      return PACEMAKER_READY.every((line) => facts.split('\n').includes(line));
+    };
+    assert.ok(await until(areRunning, 120_000, 500), `the resources did not start:\n${facts}`);
+  }
+
+  async down(): Promise<void> {
+    await this.power.close();
+    await this.lab.down();
+  }
+}
