@@ -15,6 +15,18 @@ export const isInstalled = (): boolean => existsSync(PACEMAKERD) && existsSync('
 /** Pacemaker writes the file at its first start. */
 export const hasConfiguration = (): boolean => existsSync(CONFIGURATION_FILE);
 
+/** Includes the backups, which Pacemaker loads when cib.xml is missing. */
+export function hasCibFiles(): boolean {
+  const folder = dirname(CONFIGURATION_FILE);
+  try {
+    return readdirSync(folder).some((name) => /^cib(\.xml$|-)/.test(name));
+  } catch (error) {
+    // Only root and Pacemaker may list the folder, and a node without root never starts Pacemaker.
+    if (!existsSync(folder) || process.getuid?.() !== 0) return false;
+    throw error;
+  }
+}
+
 /** The configuration on this node's disk, also while Pacemaker does not run. Null without one. */
 export function storedConfiguration(): Configuration | null {
   const text = isInstalled() ? readFileOrNull(CONFIGURATION_FILE)?.toString('utf8') : undefined;

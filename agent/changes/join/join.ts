@@ -19,7 +19,7 @@ import {
   type Watcher,
 } from '../../procedure.ts';
 import { refuseUnfitNewcomer } from '../../pacemaker/fencing/joining-node.ts';
-import { hasConfiguration, leavePacemaker } from '../../pacemaker/pacemaker.ts';
+import { deleteOwnCib, refuseOwnCib } from './own-cib.ts';
 import { enterHa } from '../ha/follow-members.ts';
 import type { JoinCalls } from '../../node/peers/join-calls.ts';
 import { refuseRolledBack, untilInSync, untilMember } from './arrival.ts';
@@ -88,6 +88,7 @@ async function join(node: Node, ticket: JoinTicket, watcher: Watcher, calls: Joi
   try {
     await procedure.step('check', async (say) => {
       checkTicket(node, ticket);
+      await refuseOwnCib(node);
       await refuseUnfitNewcomer(node.hostname, ticket);
       say(`${node.hostname} is node ${ticket.nodeId} of the cluster ${ticket.clusterName}`);
     });
@@ -113,7 +114,7 @@ async function join(node: Node, ticket: JoinTicket, watcher: Watcher, calls: Joi
       say(copy === null ? 'there was none' : `kept as ${copy}`);
     });
     await procedure.step('conf', async (say) => {
-      if (node.leftCluster() !== null && hasConfiguration()) await leavePacemaker(services);
+      await deleteOwnCib(node);
       if (node.leftCluster() !== null) node.files.forgetFormerCluster();
       node.engine.choose(ticket.engine);
       if (ticket.authkey !== null) {

@@ -10,6 +10,8 @@ import { publishedBy } from '../../guests/reports/published-guests.ts';
 import type { Node } from '../../node/node.ts';
 import { answerChecks } from '../dependents/answer-words.ts';
 import { askDependents } from '../dependents/ask.ts';
+import { refuseOwnCib } from './own-cib.ts';
+import { hasCibFiles } from '../../pacemaker/pacemaker.ts';
 import { knownNodes, whyApart, withNodes } from './places.ts';
 import { removedWords } from '../../node/left-cluster/left-cluster.ts';
 import { checkNodeName, isLoopback } from '../../conf/valid-names.ts';
@@ -41,6 +43,7 @@ export async function preflightJoin(
     ['services', 'The services of the agent run', () => services(node)],
     ['guests', 'Guests that it has', () => guests(node, request.withGuests === true)],
     ['tree', 'What its configuration tree holds', () => contents(node)],
+    ...(hasCibFiles() ? [['cib', 'Has no CIB with resources', () => cib(node)] as const] : []),
     ['route', 'Reaches the members’ network', () => route(request.memberAddresses, sources)],
     [
       'port',
@@ -215,6 +218,11 @@ async function guests(self: Node, comeAlong: boolean): Promise<Verdict> {
     : fail(
         `it holds guest ${found}. Add --with-guests to take them along. ${renumbered} Or back them up with vzdump, and restore them after the join.`,
       );
+}
+
+async function cib(node: Node): Promise<Verdict> {
+  await refuseOwnCib(node);
+  return pass('the join stops Pacemaker here and deletes its CIB, which could replace the cluster’s');
 }
 
 async function contents(node: Node): Promise<Verdict> {

@@ -20,6 +20,7 @@ import { confirmTrial, takeBack } from '../trial/trial-end.ts';
 import type { TrialHost } from '../trial/trial-host.ts';
 import { holdTrial, runTrial, trialSteps } from '../trial/trial.ts';
 import { notSeen, until, type Watch } from '../wait.ts';
+import { checkCib } from './cib-check.ts';
 import { pacemakerHa } from './ha.ts';
 import { PACEMAKER_STOP_S } from './stop-shell.ts';
 
@@ -53,11 +54,13 @@ const PACEMAKER_MS = 90_000;
 export async function prepareCorosyncJoin(fleet: Fleet, clusterId: string, link: RemoteHost): Promise<PreparedJoin> {
   const node = await describeNewNode(fleet, clusterId, link);
   const { addresses, facts, survey, host, name, nodeId } = node;
-  const checks = [...node.checks, ...managerChecks(survey, facts, name), await reachesMembers(node)];
+  const startsPacemaker = facts?.versions.packages.has('pacemaker') ?? false;
+  const members = survey.nodes.map((member) => member.host);
+  const asked = await Promise.all([checkCib(host, members, startsPacemaker), reachesMembers(node)]);
+  const checks = [...node.checks, ...managerChecks(survey, facts, name), ...asked];
   const planned = checks.some(({ state }) => state === 'fail') ? null : planAddition(survey, name, nodeId, addresses);
   if (planned !== null) checks.push(changeCheck(survey, planned, name));
   if (planned?.ok === true) {
-    const startsPacemaker = facts?.versions.packages.has('pacemaker') ?? false;
     checks.push(...(await selfFencingChecks(survey, stepOf(survey, planned.value), { host, startsPacemaker })));
   }
   const run = async (watch: Watch): Promise<void> => {

@@ -1,0 +1,108 @@
+/**
+ * Decides whether the CIB of a host could replace that of the cluster which it joins. Pacemaker does not ask which cluster a CIB is
+ * from: the highest admin_epoch, epoch and num_updates wins (do_dc_join_filter_offer in controld_join_dc.c). Pure.
+ */
+import { err, ok, type Result } from '../result.ts';
+
+const CIB_DIRECTORY = '/var/lib/pacemaker/cib';
+const RUNNING = 'running';
+
+/**
+ * Prints a line for each CIB of a host. The backups count, because Pacemaker loads one when cib.xml is missing or damaged
+ * (based_io.c). So does the CIB of a running Pacemaker, which it writes again at the next change.
+ */
+export const LIST_CIBS_SHELL = `PATH=$PATH:/usr/sbin
+describe_cib() {
+  tag=$(printf %s "$2" | tr '\\n' ' ' | grep -o '<cib [^>]*>' | head -n 1)
+  used=no
+  case $2 in *'<primitive '* | *'<bundle '*) used=yes ;; esac
+  printf 'cib\\t%s\\t%s\\t%s\\n' "$1" "$used" "$tag"
+}
+if [ -e ${CIB_DIRECTORY} ]; then ls ${CIB_DIRECTORY} >/dev/null || exit 1; fi
+for file in ${CIB_DIRECTORY}/cib.xml ${CIB_DIRECTORY}/cib-*; do
+  case $file in *.sig) continue ;; esac
+  [ ! -f "$file" ] || describe_cib "$file" "$(cat "$file")"
+done
+if pidof pacemakerd >/dev/null; then describe_cib ${RUNNING} "$(timeout 20 cibadmin --query 2>/dev/null)"; fi
+echo end`;
+
+interface CibVersion {
+  readonly adminEpoch: number;
+  readonly epoch: number;
+}
+
+export interface CibCopy {
+  /** A path, or `running`. */
+  readonly source: string;
+  readonly hasResources: boolean;
+  /** Null when the CIB cannot be read. */
+  readonly version: CibVersion | null;
+}
+
+/** Reads the output of LIST_CIBS_SHELL. Output that was cut off is an error, never "no CIB". */
+export function readCibCopies(output: string): Result<CibCopy[], string> {
+  const lines = output.trim().split('\n');
+  if (lines.at(-1) !== 'end') return err('the answer is incomplete');
+  return ok(
+    lines.flatMap((line) => {
+      const [kind, source = '', used, ...rest] = line.split('\t');
+      if (kind !== 'cib') return [];
+      const tag = rest.join(' ');
+      const number = (name: string): number => Number(new RegExp(`\\s${name}=["'](\\d+)["']`).exec(tag)?.[1] ?? 0);
+      const version = tag === '' ? null : { adminEpoch: number('admin_epoch'), epoch: number('epoch') };
+      return { source, hasResources: used === 'yes', version };
+    }),
+  );
+}
+
+/** num_updates is left out: it starts again at 0 with each epoch, so an equal epoch may win at any moment. */
+const compareVersions = (a: CibVersion, b: CibVersion): number => a.adminEpoch - b.adminEpoch || a.epoch - b.epoch;
+
+const formatVersion = ({ adminEpoch, epoch }: CibVersion): string => `admin_epoch ${adminEpoch}, epoch ${epoch}`;
+
+const describeCopy = ({ source }: CibCopy): string =>
+  source === RUNNING ? 'the CIB of its running Pacemaker' : `the CIB in ${source}`;
+
+/** The glob also takes the backups and the signatures along. */
+export const moveCibAdvice = (host: string): string =>
+  `If ${host} no longer needs it, run there: systemctl stop pacemaker; mv ${CIB_DIRECTORY}/* "$(mktemp -d /var/lib/pacemaker/old-cib.XXXXXX)"`;
+
+/** Why the host must not join any cluster that has Pacemaker, whatever the version of that cluster's CIB; null if nothing says so. */
+export function whyCibIsInUse(host: string, copies: readonly CibCopy[]): string | null {
+  const used = copies.find(({ hasResources }) => hasResources);
+  if (used !== undefined)
+    return `${host} has resources in ${describeCopy(used)}, which could replace the CIB of the cluster. ${moveCibAdvice(host)}`;
+  const unread = copies.find(({ version }) => version === null);
+  return unread === undefined ? null : `${host} cannot read ${describeCopy(unread)}. ${moveCibAdvice(host)}`;
+}
+
+/**
+ * Debian's package starts a cluster of one node. When that has elected itself, some 20 s later, its CIB has this epoch
+ * (measured with 2.1.5). A lower one may still rise to it between the check and the join.
+ */
+const EXAMPLE_EPOCH = 5;
+
+/** Why the host must not join; null when the cluster's CIB is sure to win. `ofMembers`: the copies of all members. */
+export function whyCibCouldWin(host: string, copies: readonly CibCopy[], ofMembers: readonly CibCopy[]): string | null {
+  const inUse = whyCibIsInUse(host, copies);
+  if (inUse !== null || copies.length === 0) return inUse;
+  const running = ofMembers.filter(({ source }) => source === RUNNING);
+  // Without a running Pacemaker, an empty CIB can only replace another empty one.
+  if (running.length === 0 && !isStoppedWithResources(ofMembers)) return null;
+  const [cluster] = running.flatMap(({ version }) => version ?? []).sort(compareVersions);
+  if (cluster === undefined)
+    return `Pacemaker is not responding on any member, so the CIB of ${host} cannot be compared with that of the cluster. Start Pacemaker on the members first.`;
+  const isRunning = copies.some(({ source }) => source === RUNNING);
+  for (const copy of copies) {
+    if (copy.version === null) continue;
+    const epoch = Math.max(copy.version.epoch, isRunning ? EXAMPLE_EPOCH : 0);
+    if (compareVersions({ ...copy.version, epoch }, cluster) >= 0)
+      return `${host} has no resources, but ${describeCopy(copy)} (${formatVersion(copy.version)}) could replace the CIB of the cluster (${formatVersion(cluster)}). ${moveCibAdvice(host)}`;
+  }
+  return null;
+}
+
+/** Pacemaker would start alone on the new node, and raise the epoch of its empty CIB, maybe above that of the stopped members. */
+export const isStoppedWithResources = (ofMembers: readonly CibCopy[]): boolean =>
+  !ofMembers.some(({ source }) => source === RUNNING) &&
+  ofMembers.some(({ hasResources, source }) => hasResources && source.endsWith('/cib.xml'));
