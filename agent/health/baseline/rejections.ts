@@ -1,0 +1,71 @@
+/**
+ * Finds the settings that Corosync stores in cmap although knet has rejected them. The reload succeeds, and only the log tells
+ * (exec/totemknet.c of Corosync).
+ */
+import { cmapOf } from '../../conf/index.ts';
+
+/** Enough for the reload of a large cluster with debug logging. */
+const TAIL_BYTES = 2_000_000;
+
+/**
+ * Prints what Corosync has logged since this second of the node's own clock, from the journal and from its log files. Lines of a file
+ * have no year, so the time is compared as MMDDhhmmss. A line without a time is left out.
+ */
+export function corosyncLogScript(sinceSecond: number): string {
+  const since = Math.max(0, Math.floor(sinceSecond));
+  return `PATH=$PATH:/usr/sbin:/sbin; LC_ALL=C; export PATH LC_ALL
+root=\${RINGMASTER_ROOT:-}
+{
+  [ -n "$root" ] || timeout 3 journalctl --quiet --no-pager -o cat --since=@${since} -t corosync
+  logfile=$(sed -n 's/^[[:space:]]*logfile:[[:space:]]*//p' "$root/etc/corosync/corosync.conf" | head -n 1)
+  for file in "\${logfile:-/var/log/corosync/corosync.log}" /var/log/ringmaster/supervisor.log /var/log/syslog /var/log/messages; do
+    [ ! -f "$root$file" ] || tail -c ${TAIL_BYTES} "$root$file"
+  done | grep -aE '\\[[A-Z]+ *\\] ' | awk -v from="$(date -d @${since} +%m%d%H%M%S)" -v to="$(date +%m%d%H%M%S)" '
+    { time = "" }
+    $3 ~ /^[0-9][0-9]:/ { time = sprintf("%02d%02d%s", (index("JanFebMarAprMayJunJulAugSepOctNovDec", $1) + 2) / 3, $2, substr($3, 1, 8)) }
+    $1 ~ /^[0-9]+-[0-9]+-[0-9]+T/ { time = substr($1, 6, 14) }
+    { gsub(/[-T:]/, "", time); isAfter = time + 0 >= from + 0; isBefore = time + 0 <= to + 0 }
+    time != "" && (from + 0 <= to + 0 ? isAfter && isBefore : isAfter || isBefore)'
+} 2>/dev/null
+true`;
+}
+
+/** A message of the log, and the cmap keys that can cause it. */
+const REJECTIONS: readonly (readonly [message: RegExp, keys: RegExp])[] = [
+  [/knet_handle_compress failed/, /^totem\.knet_compression_/],
+  [/knet_handle_pmtud_setfreq failed/, /^totem\.knet_pmtud_interval$/],
+  [/knet_handle_pmtud(_set)? failed/, /^totem\.knet_mtu$/],
+  [/knet_handle_setprio_dscp failed|Ignoring 'ip_dscp'/, /^totem\.ip_dscp$/],
+  [/knet_handle_enable_access_lists failed/, /^totem\.block_unlisted_ips$/],
+  [/knet_handle_crypto\w* .*failed/, /^totem\.(crypto_\w+|secauth|keyfile)$/],
+  [/knet_set_policy failed/, /^totem\.link_mode$/],
+  [/knet_link_set_ping_timers .*failed/, /^totem\.interface\.\d+\.knet_ping_/],
+  [/knet_link_set_pong_count .*failed/, /^totem\.interface\.\d+\.knet_pong_count$/],
+  [/knet_link_set_priority .*failed/, /^totem\.interface\.\d+\.knet_link_priority$/],
+  [/knet_link_set_config failed/, /^totem\.interface\.\d+\.(knet_transport|mcastport)$/],
+  [/(Unable to|Failed to|No \w+( address)? supplied for) .*nozzle|nozzle .*(must be|is not in)/i, /^nozzle\./],
+];
+
+/** Corosync repeats the message for an old value at every reload. Only the settings of this change count. */
+function listCandidates(before: string, after: string): { message: RegExp; settings: string[] }[] {
+  const old = cmapOf(before);
+  const changed = [...cmapOf(after)].filter(([key, value]) => old.get(key) !== value);
+  return REJECTIONS.flatMap(([message, keys]) => {
+    const settings = changed.filter(([key]) => keys.test(key)).map(([key, value]) => `${key}: ${value}`);
+    return settings.length === 0 ? [] : { message, settings };
+  });
+}
+
+/** False when the log need not be read for this change. */
+export const mayBeRejected = (before: string, after: string): boolean => listCandidates(before, after).length > 0;
+
+/** Returns a sentence for each setting of the change that knet has rejected. `log`: the output of `corosyncLogScript`. */
+export function findRejections(log: string, before: string, after: string): string[] {
+  const messages = log.split('\n').flatMap((line) => /\[TOTEM *\] (.*)/.exec(line)?.[1] ?? []);
+  return listCandidates(before, after).flatMap(({ message, settings }) => {
+    const found = messages.find((text) => message.test(text));
+    // Without the node, so that all nodes report the same sentence.
+    const reason = found?.replace(/ for node(id)? \d+,?/, ' for').trim();
+    return reason === undefined ? [] : `knet has rejected ${settings.join(', ')} (${reason}).`;
+  });
+}
