@@ -39,8 +39,6 @@ export interface ConfFacts {
   readonly hasTree: boolean;
   /** The cluster belongs to Proxmox VE. */
   readonly proxmox?: boolean;
-  /** The nodes that run Corosync 2, each with its version. */
-  readonly withCorosync2?: readonly string[] | undefined;
   readonly ring?: KnownRing | undefined;
   /** The armed one with the shortest timeout. */
   readonly watchdog?: ArmedWatchdog | null | undefined;

@@ -165,9 +165,9 @@ export class HostApp {
     this.#checkups.changed();
     return this.#renderers.connect(
       channel,
-      withoutChanges(this.api, (id) => {
+      withoutChanges(this.api, (id, endsWork) => {
         const changed = [id, ...this.#operations.changedBy(id)];
-        return changed.map((one) => this.#fleet.refusal(one)).find((reason) => reason !== null) ?? null;
+        return changed.map((one) => this.#fleet.refusal(one, endsWork)).find((reason) => reason !== null) ?? null;
       }),
     );
   }

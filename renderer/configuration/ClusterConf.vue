@@ -105,8 +105,9 @@ const versionStep = steady(() => {
 });
 const readOnly = computed(() => cluster.writability === 'read-only');
 /** During a trial the nodes mend the ring by themselves. */
-const mayBreakGlass = computed(() => readOnly.value && !onTrial.value);
+const mayBreakGlass = computed(() => readOnly.value && !onTrial.value && cluster.adopted?.readOnly === undefined);
 const whyNotApply = computed(() => {
+  if (cluster.adopted?.readOnly !== undefined) return cluster.adopted.readOnly;
   if (view.value?.isSent === true) return 'Your edit is being applied.';
   if (!changed.value) return 'No changes to apply.';
   if (errors.value > 0) return 'Fix the errors first.';

@@ -73,12 +73,12 @@ const nodeReadOnly = computed(() => {
 /** Why nothing can be changed now. */
 const readOnly = computed(() => {
   if (cluster.value === null) return nodeReadOnly.value;
-  if (fleet.mark.readOnly) return `${cluster.value.name} is in read-only mode.`;
+  if (fleet.whyReadOnly !== null) return fleet.whyReadOnly;
   return readOnlyWords(cluster.value) ?? nodeReadOnly.value;
 });
 /** The top of every page tells of a cluster without quorum, and of read-only mode. */
 const isToldAbove = computed(
-  () => cluster.value !== null && (fleet.mark.readOnly || cluster.value.health.level === 'read-only'),
+  () => cluster.value !== null && (fleet.whyReadOnly !== null || cluster.value.health.level === 'read-only'),
 );
 
 const files = useListings(hostId);

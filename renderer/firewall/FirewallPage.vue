@@ -263,7 +263,7 @@ function fix(of: string, problem: Diagnostic): void {
 const applying = ref(false);
 const comparing = ref(false);
 const readOnly = computed(() => {
-  if (fleet.mark.readOnly) return `${cluster.name} is in read-only mode.`;
+  if (fleet.whyReadOnly !== null) return fleet.whyReadOnly;
   if (isApplying.value) return 'New rules are on trial. Keep them or roll them back first.';
   return readOnlyWords(cluster);
 });

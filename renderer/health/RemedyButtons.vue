@@ -61,7 +61,7 @@ function offerFor(action: Action): Offer | null {
 const offer = computed(() => (remedy?.action === undefined ? null : offerFor(remedy.action)));
 const mayChange = computed(
   () =>
-    !fleet.mark.readOnly &&
+    fleet.whyReadOnly === null &&
     !fleet.operations.some(({ clusterId, state }) => clusterId === cluster.id && state === 'running'),
 );
 

@@ -20,7 +20,11 @@ function allowChanges(): void {
 
 <template>
   <div v-if="fleet.mark.colour !== null" class="line" :class="`mark-${fleet.mark.colour}`" aria-hidden="true"></div>
-  <div v-if="fleet.mark.readOnly" class="bar" role="status" data-testid="read-only-mode">
+  <div v-if="fleet.cluster?.adopted?.readOnly" class="bar" role="status" data-testid="read-only-version">
+    <Lock class="icon icon-14" aria-hidden="true" />
+    <p class="words fills">{{ fleet.cluster.adopted.readOnly }}</p>
+  </div>
+  <div v-else-if="fleet.mark.readOnly" class="bar" role="status" data-testid="read-only-mode">
     <Lock class="icon icon-14" aria-hidden="true" />
     <p class="words fills">
       <strong>{{ fleet.cluster?.name }} is in read-only mode.</strong>{{ ' ' }}

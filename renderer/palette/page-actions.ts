@@ -91,7 +91,7 @@ export function actionsOfPages(cluster: ClusterView, hasEdit: boolean): MenuEntr
     text,
     icon,
     run,
-    disabled,
+    disabled: disabled || cluster.adopted?.readOnly !== undefined,
   });
   const on = (screen: Screen, action: PageAction) => (): void => askPage(screen, action);
   const guests = (kind: 'create' | 'restore') => (): void => dialogs.open({ kind: 'guests', clusterId, ask: { kind } });

@@ -45,7 +45,7 @@ export function rollingEntries(cluster: ClusterView, only?: string): MenuEntry[]
       kind: 'item',
       text: `Update or reboot ${only === undefined ? 'all nodes' : 'it'}…`,
       icon: RefreshCw,
-      disabled: cluster.rolling?.run.outcome === null,
+      disabled: cluster.rolling?.run.outcome === null || cluster.adopted?.readOnly !== undefined,
       run: () => beginPlanning(cluster, only),
     },
   ];

@@ -65,7 +65,7 @@ const cleanUp = async (name: string): Promise<void> =>
     action="Clean up"
     action-test-id="clean-up"
     variant="danger"
-    :disabled="ticked.length === 0 || isBusy || fleet.mark.readOnly"
+    :disabled="ticked.length === 0 || isBusy || fleet.whyReadOnly !== null"
     :act="() => cleanUp(shown?.name ?? '')"
     @close="shown = null"
   >

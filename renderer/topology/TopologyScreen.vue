@@ -197,7 +197,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
         <Button
           v-if="cluster.capabilities.rollingBy !== null && cluster.members.length > 1"
           :icon="RefreshCw"
-          :disabled="isRunOpen"
+          :disabled="isRunOpen || cluster.adopted?.readOnly !== undefined"
           data-testid="plan-rolling"
           @click="cluster !== null && beginPlanning(cluster)"
         >

@@ -84,6 +84,7 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
             kind: 'item',
             icon: Wrench,
             testId: 'menu-maintenance',
+            disabled: cluster.adopted?.readOnly !== undefined,
             ...(member.standby?.isForeign === true && { disabled: true, note: 'set in Pacemaker' }),
             text: maintenanceMs === null ? 'Put in standby…' : 'End standby',
             run: () =>

@@ -114,10 +114,11 @@ export const isAdopted = ({ adopted, clusterId }: HostView): boolean => adopted 
  * agent; they join only Proxmox VE clusters, with their own tools.
  */
 export const mayJoin = ({ foreign }: HostView, cluster: ClusterView | null): boolean =>
-  foreign === null || cluster?.capabilities.joinProxmoxHosts === true;
+  cluster?.adopted?.readOnly === undefined && (foreign === null || cluster?.capabilities.joinProxmoxHosts === true);
 
 /** Every node can be removed except the last one. */
-export const canRemove = ({ members }: ClusterView): boolean => members.length > 1;
+export const canRemove = ({ adopted, members }: ClusterView): boolean =>
+  members.length > 1 && adopted?.readOnly === undefined;
 
 /** Has the host been removed while it was off, and not learned it yet? Its engine still looks for the cluster. */
 export const isOutdated = ({ clusterId, leftCluster }: HostView): boolean => clusterId !== null && leftCluster;

@@ -94,8 +94,6 @@ export interface Known {
   readonly proxmox?: boolean;
   /** False where there is no replicated tree: then only quorum is lost for a moment. */
   readonly hasTree?: boolean;
-  /** The nodes that run Corosync 2, which takes files that Corosync 3 refuses. */
-  readonly withCorosync2?: readonly string[];
   readonly watchdog?: ConfFacts['watchdog'];
 }
 
@@ -162,9 +160,9 @@ export function planApply(known: Known, wanted: Wanted): Result<ApplyPlan, strin
   });
 }
 
-function confFactsOf({ hasTree, proxmox = false, status, watchdog, withCorosync2 = [] }: Known) {
-  const dialect = withCorosync2.length > 0 ? 'corosync2' : dialectOfEngine(status.engine);
-  return { dialect, hasTree: !proxmox && hasTree !== false, proxmox, ring: status, watchdog, withCorosync2 } as const;
+function confFactsOf({ hasTree, proxmox = false, status, watchdog }: Known) {
+  const dialect = dialectOfEngine(status.engine);
+  return { dialect, hasTree: !proxmox && hasTree !== false, proxmox, ring: status, watchdog } as const;
 }
 
 const onLine = ({ line, message }: Diagnostic): string => `Line ${line}: ${message}`;

@@ -44,13 +44,3 @@ export const renamesProxmoxNode: RefusalRule = ({ before, after, changes, facts 
     causes: changes.filter((change) => 'node' in change && change.node.nodeId === renamed.nodeId),
   };
 };
-
-export const needsCorosync3: RefusalRule = ({ after, changes, facts: { dialect, withCorosync2 } }) => {
-  const { transport } = model(after).totem;
-  if (dialect !== 'corosync2' || (transport !== 'knet' && transport !== 'sctp')) return null;
-  return {
-    rule: 'knet-on-corosync2',
-    reason: `${withCorosync2?.join(', ') ?? 'A node with Corosync 2'} does not support knet, which came with Corosync 3. Keep this file until every node is upgraded, then install it and restart all nodes together.`,
-    causes: changes.filter((change) => isKeyOf(change, 'totem', 'transport')),
-  };
-};

@@ -7,7 +7,7 @@ import { causeAmong } from '../restore.ts';
 import type { Diagnostic } from '../rules/report.ts';
 import { parse, placeOfKey, print } from '../syntax.ts';
 import { judgeProxmoxFencing, judgeSelfFencing } from '../watchdogs/self-fencing.ts';
-import { changesProxmoxWitness, locksAbsentNodeOut, needsCorosync3, renamesProxmoxNode } from './adopted.ts';
+import { changesProxmoxWitness, locksAbsentNodeOut, renamesProxmoxNode } from './adopted.ts';
 import { leavesMemberBehind } from './links.ts';
 import { hasStrangeName, strandsDependent } from './names.ts';
 import type { Proposal, RefusalRule } from './refusal.ts';
@@ -28,7 +28,7 @@ const firesWatchdog: RefusalRule = ({ before, after, changes, restarts, facts: {
 
 const OF_THE_PLAN: readonly RefusalRule[] = [
   ...[hasStrangeName, cutsMemberOff, costsQuorum, allowsTwoQuorums],
-  ...[locksAbsentNodeOut, changesProxmoxWitness, renamesProxmoxNode, needsCorosync3],
+  ...[locksAbsentNodeOut, changesProxmoxWitness, renamesProxmoxNode],
 ];
 /** The apply asks the nodes themselves for these. The editor judges by their last reports. */
 const OF_THE_NODES: readonly RefusalRule[] = [strandsDependent, firesWatchdog, leavesMemberBehind];

@@ -32,11 +32,23 @@ export function checkedArguments(name: Call, given: unknown): readonly unknown[]
 /** The API with validated arguments. */
 export const checkedApi = (api: BackendApi): BackendApi => guarded(api, checkedArguments);
 
+/** These end work that has already begun, for example under an earlier release. */
+const ENDING_CALLS: ReadonlySet<Call> = new Set([
+  'confirmConf',
+  'revertConf',
+  'confirmFirewall',
+  'rollBackFirewall',
+  'abortRolling',
+] as const);
+
 /** The API without changes to what `refusal` gives a reason for. It is called with the id of a cluster, a host or an operation. */
-export const withoutChanges = (api: BackendApi, refusal: (id: string) => string | null): BackendApi =>
+export const withoutChanges = (
+  api: BackendApi,
+  refusal: (id: string, endsWork: boolean) => string | null,
+): BackendApi =>
   guarded(api, (name, given) => {
     for (const id of given.slice(0, CHANGED_ARGUMENTS[calls[name].permission]).flat()) {
-      const reason = refusal(String(id));
+      const reason = refusal(String(id), ENDING_CALLS.has(name));
       if (reason !== null) throw new Error(reason);
     }
     return given;

@@ -196,12 +196,14 @@ export class Fleet {
     this.#changed();
   }
 
-  /** Why a cluster, or the cluster of a host, may not be changed from this app; null when it may. */
-  refusal(id: string): string | null {
+  /** Why a cluster, or the cluster of a host, may not be changed from this app; null when it may. `endsWork`: as a rollback does. */
+  refusal(id: string, endsWork = false): string | null {
     const hosts = this.hosts();
-    if (!isReadOnly(this.#settings.marks, hosts, id)) return null;
     const clusterId = hosts.find((host) => host.id === id)?.clusterId ?? id;
-    const name = this.clusters().find((cluster) => cluster.id === clusterId)?.name ?? 'The cluster of this host';
+    const cluster = this.clusters().find((known) => known.id === clusterId);
+    if (!endsWork && cluster?.adopted?.readOnly !== undefined) return cluster.adopted.readOnly;
+    if (!isReadOnly(this.#settings.marks, hosts, id)) return null;
+    const name = cluster?.name ?? 'The cluster of this host';
     return `${name} is in read-only mode in this app. To change it, choose "Allow changes" at the top of its pages.`;
   }
 

@@ -1,7 +1,7 @@
 /** A cluster without our agent as the page shows it: what it is and what can be done. Pure. */
 import type { AdoptedCluster, AdoptedManager, AdoptedNode, ClusterMember } from '../api.ts';
 import type { AdoptedFacts } from './facts.ts';
-import { dialectOf, majorOf } from './read-versions.ts';
+import { dialectOf } from './read-versions.ts';
 
 /** Packages that are worth a line, under the name that people use. */
 const PROGRAMS: readonly (readonly [string, string])[] = [
@@ -49,13 +49,20 @@ export function adoptedCluster(nodes: readonly Asked[], members: readonly Cluste
   const [first] = nodes;
   if (first === undefined) return null;
   const manager = managerOf(nodes);
-  const versions = [...new Set(nodes.flatMap(({ facts }) => facts.versions.corosync ?? []))].sort(byVersion);
-  const lowest = majorOf(versions[0] ?? null);
+  const versions = [
+    ...new Set(
+      nodes.flatMap(({ facts: { versions } }) => versions.corosync ?? versions.packages.get('corosync') ?? []),
+    ),
+  ].sort(byVersion);
+  // A host that is off may have been upgraded or removed since it last answered.
+  const current = nodes.some(({ live }) => live) ? nodes.filter(({ live }) => live) : nodes;
+  const readOnly = whyReadOnly(current);
   return {
     manager,
     versions: versionWords(versions),
-    dialect: dialectOf(lowest) === 'corosync2' ? 'corosync2' : 'corosync3',
-    ...abilities(manager, lowest, nodes),
+    dialect: current.some(({ facts }) => dialectOf(facts.major) === 'corosync2') ? 'corosync2' : 'corosync3',
+    ...(readOnly !== null && { readOnly }),
+    ...abilities(manager, readOnly),
     offers: members.flatMap(({ nodeId, name, hostId, addresses }) => {
       const address = addresses[0]?.address;
       return hostId !== null || address === undefined ? [] : [{ nodeId, name, address }];
@@ -87,17 +94,15 @@ export function whyReadOnly(nodes: readonly AskedNode[]): string | null {
   }
   if (majors.size > 1)
     return 'The nodes run different releases of Corosync. Nothing can be changed until all run the same.';
-  return null;
+  if (!majors.has(2)) return null;
+  const tools =
+    managerOf(nodes) === 'proxmox' ? 'the tools of Proxmox VE' : 'pcs or crmsh, or edit corosync.conf on each node';
+  return `This cluster runs Corosync 2, so it is read-only here: changes can be verified and rolled back only on Corosync 3. Use ${tools}.`;
 }
 
 const OFFERS_LOCAL_FILE = 'Edit /etc/corosync/corosync.conf on trial, on every node at once.';
 
-function abilities(
-  manager: AdoptedManager,
-  lowest: number | null,
-  nodes: readonly AskedNode[],
-): Pick<AdoptedCluster, 'can' | 'cannot'> {
-  const readOnly = whyReadOnly(nodes);
+function abilities(manager: AdoptedManager, readOnly: string | null): Pick<AdoptedCluster, 'can' | 'cannot'> {
   const isProxmox = manager === 'proxmox';
   const cannot: string[] = [
     isProxmox
@@ -107,7 +112,7 @@ function abilities(
   const files = isProxmox
     ? ['Read and change the other files in /etc/pve under Files. Proxmox VE keeps no history of them.']
     : [];
-  if (readOnly !== null) return { can: ['See its nodes, votes and links.', ...files], cannot: [readOnly, ...cannot] };
+  if (readOnly !== null) return { can: ['See its nodes, votes and links.'], cannot: [readOnly, ...cannot] };
   const can = {
     proxmox: [
       'Edit /etc/pve/corosync.conf on trial; pmxcfs copies it to every node, as always.',
@@ -121,6 +126,5 @@ function abilities(
       'Change /etc/corosync/corosync.conf, which belongs to pmxcfs, except to roll back a change that cost the quorum.',
     );
   if (manager === 'pacemaker') cannot.unshift('Change resources: use pcs or crm.');
-  if (lowest === 2) cannot.unshift('Use knet links: they came with Corosync 3.');
   return { can: ['See its nodes, votes, links and drift.', ...can, ...files], cannot };
 }

@@ -30,9 +30,9 @@ export function packageVersions(output: string): ReadonlyMap<string, string> {
 
 export type Major = 1 | 2 | 3;
 
-/** 1, 2 or 3. 1.9x was the way to 2, 2.99 that to 3. Null for what is none of them. */
+/** 1, 2 or 3. 1.9x was the way to 2, 2.99 that to 3. Null for what is none of them. A package's version may begin with an epoch. */
 export function majorOf(version: string | null): Major | null {
-  const [, major, minor] = /^(\d+)\.(\d+)/.exec(version ?? '') ?? [];
+  const [, major, minor] = /^(?:\d+:)?(\d+)\.(\d+)/.exec(version ?? '') ?? [];
   if (major === undefined) return null;
   if (major === '1') return Number(minor) >= 90 ? 2 : 1;
   if (major === '2') return Number(minor) >= 90 ? 3 : 2;

@@ -10,6 +10,7 @@ import { asReport } from '../../../electron/host/inspect/as-report.ts';
 import { readFacts, readStanding, withRetransmits } from '../../../electron/host/inspect/facts.ts';
 import type { AdoptedFacts } from '../../../electron/host/inspect/facts.ts';
 import { planAdopted } from '../../../electron/host/drivers/adopted/plan.ts';
+import { whyNotChanged, type Survey } from '../../../electron/host/drivers/adopted/survey.ts';
 import { whyNotRemoved } from '../../../electron/host/drivers/adopted/proxmox/remove-node.ts';
 import type { Answer } from '../../../agent/health/readers/sections.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
@@ -193,6 +194,30 @@ describe('what is said of an adopted cluster', () => {
       ],
     );
   });
+  test('Corosync 2 is read-only, also when only its package tells the version', () => {
+    const byProgram = { 'corosync-version': said("Corosync Cluster Engine, version '2.4.6'") };
+    const byPackage = (version: string) => ({
+      'corosync-version': null,
+      packages: said(`corosync ${version} installed\n`),
+    });
+    for (const more of [byProgram, byPackage('2.4.6-150300.12.10.1'), byPackage('1:2.4.4-3')]) {
+      const own = facts('db1', more);
+      const { cluster, view } = adopted([{ name: 'db1', facts: own }]);
+      assert.match(cluster.readOnly ?? '', /runs Corosync 2, so it is read-only.* Use pcs or crmsh/);
+      assert.deepEqual([cluster.dialect, cluster.can], ['corosync2', ['See its nodes, votes and links.']]);
+      // An apply, a join and a removal all begin with this.
+      const survey = { view, manager: own.manager, status: asReport(own).engine, nodes: [{ name: 'db1', facts: own }] };
+      assert.equal(whyNotChanged(survey as unknown as Survey), cluster.readOnly);
+    }
+  });
+  test('a host that is off and last ran Corosync 2 does not make a cluster read-only', () => {
+    const old = facts('db2', { 'corosync-version': said("Corosync Cluster Engine, version '2.4.6'") });
+    const { cluster } = adopted([
+      { name: 'db1', facts: facts('db1') },
+      { name: 'db2', facts: old, live: false },
+    ]);
+    assert.equal(cluster.readOnly, undefined);
+  });
   test('Corosync 1 is shown and not changed', () => {
     const old = facts('db1', { 'corosync-version': said("Corosync Cluster Engine, version '1.4.8'") });
     const { cluster } = adopted([{ name: 'db1', facts: old }]);
@@ -293,18 +318,6 @@ describe('a change of an adopted cluster', () => {
       plan.ok ? '' : plan.error,
       /ring0_addr 10\.243\.114\.22 is on no interface of db2\. db2 has 10\.243\.114\.2 \(line \d+\)/,
     );
-  });
-  test('to knet is refused while a node runs Corosync 2', () => {
-    const own = facts('db1', { 'corosync-version': said("Corosync Cluster Engine, version '2.4.5'") });
-    const plan = planAdopted(survey(own), wanted(setValue(conf, 'totem', 'token', '9000')), [], digest);
-    assert.ok(!plan.ok);
-    assert.match(plan.error, /does not support knet/);
-  });
-  test('on Corosync 2 may keep its encryption without knet', () => {
-    const old = setValue(setValue(conf, 'totem', 'transport', 'udpu'), 'totem', 'secauth', 'on');
-    const own = facts('db1', { 'corosync-version': said("Corosync Cluster Engine, version '2.4.5'") });
-    const plan = planAdopted(survey(own), wanted(old), [], digest);
-    assert.equal(plan.ok ? '' : plan.error, '');
   });
 });
 

@@ -47,3 +47,14 @@ test('read-only mode refuses a change of the cluster or of one of its hosts, and
   await guarded.openConf('prod');
   assert.deepEqual(called, ['dissolve', 'openConf']);
 });
+
+test('a cluster with Corosync 2 refuses every change, but a trial or an update that is open can still be ended', async () => {
+  const called: string[] = [];
+  const api = new Proxy({}, { get: (_, name) => async () => called.push(String(name)) }) as BackendApi;
+  const guarded = withoutChanges(api, (_id, endsWork) => (endsWork ? null : 'It runs Corosync 2.'));
+  await assert.rejects(guarded.setStandby('old', 1, true), /Corosync 2/);
+  await assert.rejects(guarded.expectVotes('old1', 1), /Corosync 2/);
+  await assert.rejects(guarded.removeNodes('old', [1], false), /Corosync 2/);
+  await guarded.revertConf('old');
+  assert.deepEqual(called, ['revertConf']);
+});
