@@ -8,7 +8,7 @@ import {
   type ConfNode,
   type CorosyncConf,
 } from '../conf/index.ts';
-import { losesPeer, whyLost } from '../conf/refusals/links.ts';
+import { losesLastLink, whyLost } from '../conf/refusals/links.ts';
 import type { EngineStatus } from '../engine/engine.ts';
 
 /**
@@ -46,10 +46,12 @@ export function silentLinks(text: string, status: EngineStatus, nodes: readonly 
  */
 export function nodesLeftBehind(before: string, after: string, status: EngineStatus): string[] {
   if (status.engine === 'corosync' && status.transport !== 'knet') return [];
-  const loses = losesPeer(parse(before), parse(after));
+  const loses = losesLastLink(parse(before), parse(after));
   return status.members.flatMap(({ nodeId, name, local, state }) => {
     const links = status.links.flatMap(({ link, peer, connected }) => (peer === nodeId && connected ? link : []));
-    return !local && state === 'member' && loses(nodeId, links) ? [name ?? `node ${nodeId}`] : [];
+    return !local && state === 'member' && loses({ from: status.localNode, to: nodeId, links })
+      ? [name ?? `node ${nodeId}`]
+      : [];
   });
 }
 
@@ -58,6 +60,35 @@ export function whyLeftBehind(before: string, after: string, status: EngineStatu
   const behind = nodesLeftBehind(before, after, status);
   if (behind.length === 0) return null;
   return `it would no longer reach ${behind.join(', ')}: ${whyLost(parse(before))}`;
+}
+
+/**
+ * Why a reload from one file to the other is refused; null when every pair of nodes keeps a working link. `statuses`: one of each
+ * node that answers, on any kind of cluster. A pair is judged if one of its nodes answers.
+ */
+export function whyLastLinkLost(before: string, after: string, statuses: readonly EngineStatus[]): string | null {
+  const nameOf = ({ localNode, members }: EngineStatus): string =>
+    members.find(({ nodeId }) => nodeId === localNode)?.name ?? `node ${localNode}`;
+  for (const status of statuses) {
+    const behind = nodesLeftBehind(before, after, status);
+    if (behind.length > 0)
+      return `${nameOf(status)} would no longer reach ${behind.join(', ')}: ${whyLost(parse(before))}.`;
+  }
+  const loses = losesLastLink(parse(before), parse(after));
+  const links = linksOf(parse(before));
+  for (const status of statuses.filter(({ engine, transport }) => engine !== 'corosync' || transport === 'knet')) {
+    // Without a report of a connected link, any link may be the only one that works.
+    const unknown = status.members.find(
+      ({ nodeId, local, state }) =>
+        !local &&
+        state === 'member' &&
+        !status.links.some(({ peer, connected }) => peer === nodeId && connected) &&
+        links.some((link) => loses({ from: status.localNode, to: nodeId, links: [link] })),
+    );
+    if (unknown !== undefined)
+      return `${nameOf(status)} reports no connected link to ${unknown.name ?? `node ${unknown.nodeId}`}, so this change could remove the last one. Check "corosync-cfgtool -s" there.`;
+  }
+  return null;
 }
 
 /** The nodes have an address in common between both files, so that the ring goes on while they change one after the other. */

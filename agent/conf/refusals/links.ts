@@ -1,4 +1,4 @@
-/** Refuses a reload after which a node would no longer reach another one. */
+/** Refuses a reload after which two nodes would have no working link. The rule is the same for every kind of cluster. */
 import type { KnownMember } from '../facts.ts';
 import { linksOf, model, type CorosyncConf } from '../model.ts';
 import type { ConfDocument } from '../syntax.ts';
@@ -9,24 +9,27 @@ const addressesOf = ({ nodelist }: CorosyncConf): Map<string, string> =>
     nodelist.flatMap(({ addresses, nodeId }) => addresses.map(({ address, link }) => [`${nodeId} ${link}`, address])),
   );
 
-/**
- * Returns a function that tells whether a node loses the peer `nodeId` when it changes from one file to the other. `links`: those
- * on which it meets that peer now.
- */
-export function losesPeer(
-  before: ConfDocument,
-  after: ConfDocument,
-): (nodeId: number, links: readonly number[]) => boolean {
+/** Two nodes, and the links on which they are connected now. */
+export interface ConnectedPair {
+  readonly from: number;
+  readonly to: number;
+  readonly links: readonly number[];
+}
+
+/** Returns a function that tells whether a pair loses its last working link. A link survives if both of its addresses stay. */
+export function losesLastLink(before: ConfDocument, after: ConfDocument): (pair: ConnectedPair) => boolean {
   const old = addressesOf(model(before));
   const next = addressesOf(model(after));
   const listed = new Set(model(after).nodelist.map(({ nodeId }) => nodeId));
   // When no address stays, they change as a whole, and the new ones are proven by themselves.
   const areKept = [...next].some(([key, address]) => old.get(key) === address);
-  return (nodeId, links) =>
+  const changes = (node: number, link: number): boolean => old.get(`${node} ${link}`) !== next.get(`${node} ${link}`);
+  return ({ from, to, links }) =>
     areKept &&
-    listed.has(nodeId) &&
+    listed.has(from) &&
+    listed.has(to) &&
     links.length > 0 &&
-    links.every((link) => old.get(`${nodeId} ${link}`) !== next.get(`${nodeId} ${link}`));
+    links.every((link) => changes(from, link) || changes(to, link));
 }
 
 export const whyLost = (before: ConfDocument): string =>
@@ -36,22 +39,17 @@ export const whyLost = (before: ConfDocument): string =>
 
 const nameOf = ({ name, nodeId }: KnownMember): string => name ?? `node ${nodeId}`;
 
-/** In the apply each node of ours asks this of its own links (rollout/links.ts). */
-export const leavesMemberBehind: RefusalRule = ({ before, after, changes, facts: { hasTree, ring }, restarts }) => {
+/** Judges by the last reports. The apply asks the nodes again (rollout/links.ts). */
+export const leavesMemberBehind: RefusalRule = ({ before, after, changes, facts: { ring }, restarts }) => {
   const causes = changes.filter((change) => change.kind === 'address').filter((change) => change.before !== null);
-  if (!hasTree || restarts || causes.length === 0) return null;
-  const loses = losesPeer(before, after);
+  if (restarts || causes.length === 0) return null;
+  const loses = losesLastLink(before, after);
   const members = ring?.members.filter(({ state }) => state === 'member') ?? [];
-  for (const peer of members) {
+  const isChanged = ({ nodeId }: KnownMember): boolean => causes.some(({ node }) => node.nodeId === nodeId);
+  for (const peer of members.filter(isChanged)) {
     const from = members.find(({ links = [], nodeId }) => {
       const working = links.filter(({ peers }) => !peers.some((one) => one.peer === peer.nodeId && one.state !== 'up'));
-      return (
-        nodeId !== peer.nodeId &&
-        loses(
-          peer.nodeId,
-          working.map(({ link }) => link),
-        )
-      );
+      return nodeId !== peer.nodeId && loses({ from: nodeId, to: peer.nodeId, links: working.map(({ link }) => link) });
     });
     if (from === undefined) continue;
     return {

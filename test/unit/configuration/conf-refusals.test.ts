@@ -10,6 +10,7 @@ import {
   model,
   newConf,
   parse,
+  removeLink,
   removeNode,
   setValue,
   withDevice,
@@ -18,6 +19,7 @@ import {
 } from '../../../agent/conf/index.ts';
 import type { EngineStatus } from '../../../agent/engine/engine.ts';
 import type { Result } from '../../../agent/result.ts';
+import { whyLastLinkLost } from '../../../agent/rollout/links.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 
 const nodeOf = (id: number) => ({
@@ -139,6 +141,51 @@ test('the editor refuses what the nodes would: by their watchdog, their guests a
   assert.deepEqual(errorsOf(THREE.replace('name: n1', 'name: m1'), ours), []);
   refused(THREE.replace('10.0.0.3', '10.0.0.9'), ours, 'member-left-behind', 'ring0_addr: 10.0.0.9');
   assert.deepEqual(errorsOf(THREE.replaceAll('10.0.0.', '10.0.7.'), ours), []);
+});
+
+const TWO_LINKS = THREE.replaceAll(/ring0_addr: 10\.0\.0\.(\d)/g, '$&\n    ring1_addr: 10.0.1.$1');
+const withoutLink = (link: number): string => made(removeLink(TWO_LINKS, link));
+/** Link 1 is down between n2 and n3. */
+const isUp = (link: number, from: number, to: number): boolean => link === 0 || from + to !== 5;
+
+test('on Proxmox VE and Pacemaker too, the editor keeps the last working link of every pair', () => {
+  const status = statusOf(TWO_LINKS);
+  const members = status.members.map((member) => {
+    const others = [1, 2, 3].filter((peer) => peer !== member.nodeId);
+    const peersOn = (link: number) =>
+      others.map((peer) => ({ peer, state: isUp(link, member.nodeId, peer) ? 'up' : 'down' }));
+    return { ...member, links: [0, 1].map((link) => ({ link, peers: peersOn(link) })) };
+  });
+  for (const proxmox of [false, true]) {
+    const facts = factsOf(TWO_LINKS, { hasTree: false, proxmox, ring: { ...status, members } });
+    const messages = (text: string): string[] =>
+      errorsOf(text, facts).flatMap(({ rule, message }) => (rule === 'member-left-behind' ? message : []));
+    assert.deepEqual(messages(withoutLink(0)), ['n3 would no longer reach n2: the other links are down.']);
+    assert.deepEqual(messages(withoutLink(1)), []);
+  }
+});
+
+test('the apply keeps the last working link of every pair, by the status of either node', () => {
+  const statusOn = (local: number): EngineStatus => {
+    const status = statusOf(TWO_LINKS);
+    const members = status.members.map((member) => ({ ...member, local: member.nodeId === local }));
+    const links = members.flatMap(({ nodeId: peer }) =>
+      (peer === local ? [] : [0, 1]).map((link) => {
+        const connected = isUp(link, local, peer);
+        const unmeasured = { since: null, latencyUs: null, mtu: null, failures: 0 };
+        return { link, peer, address: '', connected, state: connected ? 'up' : 'down', ...unmeasured } as const;
+      }),
+    );
+    return { ...status, localNode: nodeId(local), members, links };
+  };
+  const why = (text: string, ...statuses: EngineStatus[]): string => whyLastLinkLost(TWO_LINKS, text, statuses) ?? '';
+  const all = [1, 2, 3].map(statusOn);
+  assert.equal(why(withoutLink(0), ...all), 'n2 would no longer reach n3: the other links are down.');
+  assert.equal(why(withoutLink(1), ...all), '');
+  assert.match(why(TWO_LINKS.replace('10.0.0.3', '10.0.0.9'), statusOn(3)), /^n3 would no longer reach n2/);
+  const silent = { ...statusOn(1), links: [] };
+  assert.match(why(withoutLink(1), silent), /^n1 reports no connected link to n2/);
+  assert.equal(why(setValue(TWO_LINKS, 'totem', 'token', '9000'), silent), '');
 });
 
 test('the plan repeats the consequences and their warnings', () => {
