@@ -21,6 +21,7 @@ import { modelOf, versionOf } from '../../node/conf-write.ts';
 import type { NodeFacts } from '../../rollout/record.ts';
 import type { ApplyMethod } from '../../rollout/kinds/conf-change.ts';
 import { methodOf, methodOn } from '../../conf/effects.ts';
+import { pmxcfsVersionOf } from '../../conf/pmxcfs-version.ts';
 import { proposalOf, whyRefused } from '../../conf/refusals/refusals.ts';
 import type { WithDependents } from '../dependents/change.ts';
 import { waitingEdits, waitingWarning } from './waiting-edits.ts';
@@ -185,8 +186,11 @@ export function highestVersion({
   facts,
   history,
   status,
-}: Pick<Known, 'present' | 'facts' | 'history' | 'status'>): number {
+  proxmox = false,
+}: Pick<Known, 'present' | 'facts' | 'history' | 'status' | 'proxmox'>): number {
   const seen = [...facts.values()].flatMap(({ disk, running }) => [disk?.version ?? 0, running ?? 0]);
+  // A comment may make the present file look newer to pmxcfs, which would then not replace it.
+  if (proxmox) seen.push(pmxcfsVersionOf(present) ?? 0);
   return Math.max(versionOf(present) ?? 0, status.configVersion, ...seen, ...history.map((past) => past.version));
 }
 

@@ -6,6 +6,7 @@
 import { linkOfKey, model, wholeNumber } from '../model.ts';
 import {
   allSections,
+  entryAt,
   lineRange,
   nameRange,
   sectionsAt,
@@ -13,6 +14,7 @@ import {
   type Line,
   type Section,
 } from '../syntax.ts';
+import { findVersionMatches, HARMLESS_WORDS } from '../pmxcfs-version.ts';
 import { addInterface } from '../edits.ts';
 import { editing, removingLines, replacing, type Report, type Subject } from './report.ts';
 
@@ -23,6 +25,24 @@ export function checkProxmox({ document, proxmox }: Subject, report: Report): vo
   for (const line of document.lines) checkWords(document, line, report);
   checkRepeatedSections(document, report);
   checkInterfaces(document, report);
+  checkVersionMatches(document, report);
+}
+
+function checkVersionMatches(document: ConfDocument, report: Report): void {
+  const real = entryAt(document, 'totem', 'config_version');
+  for (const { at, version } of findVersionMatches(document.text)) {
+    if (real !== null && at.line >= real.line) return;
+    const isComment = document.lines[at.line - 1]?.kind === 'comment';
+    report.error({
+      rule: 'proxmox-version',
+      at,
+      message: `Proxmox VE would take ${version} from this ${isComment ? 'comment' : 'line'} as the config_version.`,
+      why: 'pmxcfs uses the first "config_version: N" anywhere in the file, and does not install a file whose number seems lower.',
+      fix: isComment
+        ? replacing(`Write "${HARMLESS_WORDS}"`, at, HARMLESS_WORDS)
+        : removingLines('Remove the line', at.line, at.line),
+    });
+  }
 }
 
 /** Words as Proxmox VE's parser splits them: a comment may begin anywhere in a line. */

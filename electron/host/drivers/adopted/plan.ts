@@ -85,10 +85,11 @@ export const whyNoReloadAdopted = (
 
 /** The config_version that `planAdopted` would give a file. */
 export const nextVersionOf = (
-  { nodes, present, status }: PlanSurvey,
+  { manager, nodes, present, status }: PlanSurvey,
   history: readonly PastApply[],
   digest: (text: string) => string,
-): number => highestVersion({ present, status, history, facts: factsOf(nodes, digest) }) + 1;
+): number =>
+  highestVersion({ present, status, history, facts: factsOf(nodes, digest), proxmox: manager === 'proxmox' }) + 1;
 
 const factsOf = (nodes: PlanSurvey['nodes'], digest: (text: string) => string): Map<number, NodeFacts> =>
   new Map(nodes.map((node) => [node.nodeId, nodeFacts(node, digest)]));
