@@ -14,7 +14,7 @@ export interface TargetNode {
   readonly addresses: readonly [string, string];
   /** How the app logs in. */
   readonly login: HostAddress;
-  /** Runs a POSIX shell script as root. The node has `nft`, `pidof`, `timeout` and Corosync's tools. */
+  /** Runs a POSIX shell script as root. The node has `nft`, `ss`, `pidof`, `timeout` and Corosync's tools. */
   attempt(script: string): Promise<Ran>;
   /** Resolves when the node runs scripts again. Only what is enabled at boot starts. */
   reboot(): Promise<void>;
@@ -55,6 +55,8 @@ export interface Target {
    * quorum, disarmed HA. The matrix has lifted its port blocks and ended a leftover rollback timer, and waits for quorum afterwards.
    */
   reset(start: StartingPoint): Promise<void>;
+  /** The names of the nodes that were fenced since the last reset. Missing when the cluster has no fencing. */
+  listFenced?(): readonly string[];
   close(): Promise<void>;
 }
 

@@ -1,0 +1,68 @@
+/** The invariant of the apply matrix: a cluster is as it was before the apply, plus what a kept edit promised. Pure. */
+import type { Facts, NodeState } from './node-state.ts';
+import { MARKER } from './scenario.ts';
+
+/** `refused`: the new file was never seen on a node, and the app reported an error. */
+export type Outcome = 'kept' | 'rolled back' | 'refused';
+
+export interface Expectation {
+  readonly before: readonly NodeState[];
+  readonly outcome: Outcome;
+  readonly promised: Facts;
+  /** The nodes on which Corosync may have restarted. */
+  readonly mayRestart: readonly string[];
+}
+
+/** Returns one line for each fact of the node that differs from `expected`. */
+export const compareFacts = ({ facts, name }: NodeState, expected: Facts): string[] =>
+  Object.entries(expected)
+    .filter(([fact, value]) => (facts[fact] ?? '') !== value)
+    .map(([fact, value]) => `${name}: ${fact} is "${facts[fact] ?? ''}", expected "${value}"`);
+
+/** A rollback may raise config_version, or add one. */
+const stripVersion = (text: string): string => text.replace(/^\s*config_version:.*\n/m, '');
+
+function checkFiles(node: NodeState, before: NodeState, outcome: Outcome): string[] {
+  return node.files.flatMap(({ isValid, path, text }, index) => {
+    const old = before.files[index];
+    const file = `${node.name}: ${path}`;
+    if (outcome === 'refused' && text === old?.text) return [];
+    if (text.trim() === '') return [`${file} is empty or unreadable`];
+    if (!isValid) return [`${file} is rejected by corosync -t`];
+    if (outcome === 'kept') return text.includes(MARKER) ? [] : [`${file} is not the kept file`];
+    if (text.includes(MARKER)) return [`${file} is still the new file`];
+    return old?.isValid === true && stripVersion(text) !== stripVersion(old.text)
+      ? [`${file} is not the old file`]
+      : [];
+  });
+}
+
+/** Returns one line for each violation. Files of the trial are not checked here, because they may wait for the app. */
+export function findViolations(nodes: readonly NodeState[], expectation: Expectation): string[] {
+  const { before, mayRestart, outcome, promised } = expectation;
+  const violations = nodes.flatMap((node, index) => {
+    const old = before[index];
+    if (old === undefined) return [`${node.name} was not read before the apply`];
+    const absent = Object.fromEntries(Object.keys(node.facts).map((fact) => [fact, '']));
+    const hasRestarted = node.corosyncPid !== old.corosyncPid && !mayRestart.includes(node.name);
+    return [
+      ...compareFacts(node, { ...absent, ...old.facts, ...(outcome === 'kept' && promised) }),
+      ...checkFiles(node, old, outcome),
+      ...(hasRestarted ? [`${node.name}: Corosync was stopped or restarted, which the plan did not announce`] : []),
+    ];
+  });
+  const versions = nodes.map(({ configVersion }) => configVersion || '0');
+  if (new Set(versions).size > 1) violations.push(`the nodes run different config_versions: ${versions.join(', ')}`);
+  const texts = nodes.flatMap(({ files }) => files.map(({ text }) => text));
+  if (outcome !== 'refused' && new Set(texts).size > 1) violations.push('the copies of corosync.conf differ');
+  return violations;
+}
+
+export const findLeftovers = (nodes: readonly NodeState[]): string[] =>
+  nodes.flatMap(({ leftovers, name }) => (leftovers === '' ? [] : [`${name}: the trial left ${leftovers}`]));
+
+/** With a long token timeout, all other tools show a dead ring as healthy for a minute. */
+export const findStalledNodes = (nodes: readonly NodeState[], earlier: readonly NodeState[]): string[] =>
+  nodes
+    .filter(({ tokensReceived }, index) => tokensReceived === earlier[index]?.tokensReceived)
+    .map(({ name }) => `${name}: the token does not arrive`);

@@ -1,0 +1,99 @@
+/** Reads the state of a node with the cluster's own tools. Nothing here comes from Ringmaster's reports. */
+import type { Target, TargetNode } from './target.ts';
+
+export type Facts = Readonly<Record<string, string>>;
+
+export interface ConfFileState {
+  readonly path: string;
+  readonly text: string;
+  /** `corosync -t` accepts it. */
+  readonly isValid: boolean;
+}
+
+export interface NodeState {
+  readonly name: string;
+  /** These must be the same after an apply, unless a kept edit changes them. A missing one counts as empty. */
+  readonly facts: Facts;
+  readonly configVersion: string;
+  readonly corosyncPid: string;
+  readonly tokensReceived: number;
+  readonly files: readonly ConfFileState[];
+  /** The paths of files that belong to a trial. */
+  readonly leftovers: string;
+}
+
+export const LOCAL_CONF = '/etc/corosync/corosync.conf';
+
+/** Shell patterns for the files of a trial, with and without our agent. */
+export const TRIAL_FILES = [
+  ...['/var/lib/ringmaster-trial*', '/run/ringmaster-trial*', '/var/lib/ringmaster/apply.json*'],
+  ...['/etc/systemd/system/ringmaster-trial*', '/etc/systemd/system/*/ringmaster-trial*'],
+  ...['/etc/init.d/ringmaster-trial', '/etc/rc?.d/*ringmaster-trial', `${LOCAL_CONF}.*`],
+].join(' ');
+
+const COROSYNC_FACTS = String.raw`
+quorum=$(timeout 5 corosync-quorumtool -s -i)
+cmap=$(timeout 5 corosync-cmapctl)
+key() { echo "$cmap" | sed -n "s/^$1 ([a-z0-9]*) = //p"; }
+echo "members=$(echo "$quorum" | awk '$1 ~ /^[1-9]$/ { print $1 }' | xargs)"
+echo "quorate=$(echo "$quorum" | awk '/^Quorate:/ { print $2 }')"
+echo "votes=$(echo "$quorum" | awk '/^Total votes:/ { print $3 }')"
+echo "expected votes=$(echo "$quorum" | awk '/^Expected votes:/ { print $3 }')"
+echo "wait_for_all=$(echo "$quorum" | grep -q '^Flags:.*WaitForAll' && echo yes)"
+echo "QDevice votes=$(echo "$quorum" | grep -c ' A,V,')"
+echo "tie_breaker=$(timeout 5 corosync-qdevice-tool -s | sed -n 's/^Tie-breaker:\s*//p')"
+timeout 5 corosync-cfgtool -s | awk '/^LINK ID/ { link = $3 } /nodeid.*connected/ { peers[link] = peers[link] " " $NF }
+  END { for (link in peers) print "link " link "=" substr(peers[link], 2) }'
+echo "ports=$(ss -Hulnp | awk '/"corosync"/ { sub(/.*:/, "", $4); print $4 }' | sort -u | xargs)"
+echo "token=$(key runtime.config.totem.token)"
+echo "crypto_hash=$(key totem.crypto_hash)"
+echo ".version=$(key totem.config_version)"
+echo ".pid=$(pidof corosync)"
+echo ".tokens=$(timeout 5 corosync-cmapctl -m stats -g stats.srp.orf_token_rx | sed 's/.* = //')"`;
+
+/** Tests a copy, because a file system without quorum may block, and because Corosync 3.1.7 reads uidgid.d next to the file. */
+const readFile = (path: string, index: number): string => `
+copy=$(mktemp -d)
+timeout 5 cat ${path} > "$copy/corosync.conf"
+echo ".text${index}=$(base64 -w 0 "$copy/corosync.conf")"
+timeout 20 corosync -t -c "$copy/corosync.conf" > /dev/null && echo .valid${index}=yes
+rm -r "$copy"`;
+
+const writeNextTo = (path: string, name: string): string => `
+file=$(dirname ${path})/matrix-${name}
+echo "writable=$(timeout 5 sh -c "test -e ${path} && date > $file && rm $file" && echo yes)"`;
+
+export function parseFacts(lines: readonly string[]): Facts {
+  const pairs = lines.filter((line) => line.includes('=')).map((line) => line.split(/=(.*)/));
+  return Object.fromEntries(pairs.map(([name = '', value = '']) => [name, value]));
+}
+
+async function readNode({ factsScript, sharedConf }: Target, node: TargetNode): Promise<NodeState> {
+  const paths = sharedConf === null ? [LOCAL_CONF] : [LOCAL_CONF, sharedConf];
+  const patterns = sharedConf === null ? TRIAL_FILES : `${TRIAL_FILES} ${sharedConf}.*`;
+  const script = [
+    COROSYNC_FACTS,
+    ...paths.map(readFile),
+    sharedConf === null ? '' : writeNextTo(sharedConf, node.name),
+    // A backup of the previous file is meant to stay.
+    `echo ".leftovers=$(timeout 5 sh -c 'ls -d ${patterns}' | grep -v '[.]bak$' | xargs)"`,
+    factsScript,
+  ];
+  const all = parseFacts((await node.attempt(script.join('\n'))).stdout.split('\n'));
+  return {
+    name: node.name,
+    facts: Object.fromEntries(Object.entries(all).filter(([name]) => !name.startsWith('.'))),
+    configVersion: all['.version'] ?? '',
+    corosyncPid: all['.pid'] ?? '',
+    tokensReceived: Number(all['.tokens'] ?? 0),
+    files: paths.map((path, index) => ({
+      path,
+      text: Buffer.from(all[`.text${index}`] ?? '', 'base64').toString(),
+      isValid: all[`.valid${index}`] === 'yes',
+    })),
+    leftovers: all['.leftovers'] ?? '',
+  };
+}
+
+export const readNodes = (target: Target): Promise<NodeState[]> =>
+  Promise.all(target.nodes.map((node) => readNode(target, node)));

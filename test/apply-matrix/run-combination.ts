@@ -1,0 +1,212 @@
+/** Runs one combination of the apply matrix: resets the target, applies the edit, injects the fault and checks the invariant. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../../agent/os/wait.ts';
+import { messageOf } from '../../agent/result.ts';
+import { AppSession } from './app-session.ts';
+import type { Combination } from './combinations.ts';
+import { findLeftovers, findStalledNodes, findViolations, type Expectation, type Outcome } from './invariant.ts';
+import { LOCAL_CONF, readNodes, type NodeState } from './node-state.ts';
+import { blockPorts, breakFile, resetTarget, unblockPorts } from './prepare.ts';
+import { buildScenario, MARKER, type Scenario } from './scenario.ts';
+import type { Target } from './target.ts';
+
+/** The countdown of `rollback` outlasts the check, so that it cannot hide a Roll back that does nothing. */
+const COUNTDOWN_MS: Readonly<Record<Combination['fault'], number>> = {
+  none: 60_000,
+  rollback: 900_000,
+  'app-killed': 5000,
+  'node-rebooted': 20_000,
+  'port-blocked': 30_000,
+  'countdown-expired': 5000,
+};
+/** Longer than token plus consensus with default timeouts, so that the others notice the loss of the node. */
+const BLOCK_MS = 15_000;
+/** After its cluster has recovered, a rollback timer keeps its report for some seconds. */
+const LEFTOVERS_MS = 60_000;
+
+export interface Report {
+  readonly outcome: Outcome;
+  readonly violations: readonly string[];
+}
+
+interface Run {
+  readonly target: Target;
+  readonly combination: Combination;
+  readonly scenario: Scenario;
+  readonly app: AppSession;
+  /** The limit for an apply, and for the recovery after it. */
+  readonly timeoutMs: number;
+  readonly violations: string[];
+  /** The nodes on which Corosync may restart. */
+  readonly mayRestart: string[];
+  readonly log: (line: string) => void;
+}
+
+/** Resolves to whether the call succeeded. */
+async function press({ log }: Run, button: string, call: Promise<string>): Promise<boolean> {
+  try {
+    log(`${button}: ${await call}`);
+    return true;
+  } catch (error) {
+    log(`${button} failed: ${messageOf(error)}`);
+    return false;
+  }
+}
+
+/** Resolves to true as soon as a node has the new file, and to false when the operation ends before that. */
+async function waitForNewFile({ app, target, timeoutMs }: Run, operation: string): Promise<boolean> {
+  const script = `timeout 2 sh -c 'until grep -q "${MARKER}" ${LOCAL_CONF}; do sleep 0.1; done'`;
+  let isInstalled = false;
+  const isDecided = async (): Promise<boolean> => {
+    const hasEnded = app.findEnded(operation) !== null;
+    isInstalled = (await target.nodes[0].attempt(script)).code === 0;
+    return isInstalled || hasEnded;
+  };
+  await until(isDecided, timeoutMs, 0);
+  return isInstalled;
+}
+
+/** Resolves to true when the apply has reached its countdown. */
+async function waitForCountdown({ app, log, timeoutMs, violations }: Run, operation: string): Promise<boolean> {
+  const ended = await app.waitForEnd(operation, timeoutMs);
+  if (ended === null) violations.push(`the apply still runs after ${timeoutMs / 1000} s`);
+  else log(`apply ${ended.state}: ${ended.error ?? ended.result}`);
+  return ended?.state === 'done';
+}
+
+/** The edit itself is harmless, so it may be kept if the block came too late to matter. */
+async function applyWithBlockedNode(run: Run, operation: string): Promise<Outcome> {
+  const { app, log, target } = run;
+  const node = target.nodes[2];
+  await blockPorts([node], 'fault', '5405-5420');
+  log(`blocked Corosync's ports on ${node.name}`);
+  const lifted = sleep(BLOCK_MS).then(async () => {
+    await unblockPorts(node, 'fault');
+    log('lifted the block');
+  });
+  const isKept = (await waitForCountdown(run, operation)) && (await press(run, 'Keep', app.keep()));
+  await lifted;
+  return isKept ? 'kept' : 'rolled back';
+}
+
+async function actDuringCountdown(run: Run): Promise<Outcome> {
+  const { app, combination, log, mayRestart, scenario, target, violations } = run;
+  const { fault } = combination;
+  const isHarmful = scenario.deadPort !== null;
+  if (isHarmful || fault === 'none') {
+    const isKept = await press(run, 'Keep', app.keep());
+    if (isKept === isHarmful) violations.push(isKept ? 'a harmful change was kept' : 'a harmless change was not kept');
+    if (isKept) return 'kept';
+  }
+  if (fault === 'node-rebooted') {
+    const node = target.nodes[1];
+    mayRestart.push(node.name);
+    await node.reboot();
+    log(`rebooted ${node.name}`);
+  } else if (fault !== 'countdown-expired') await press(run, 'Roll back', app.rollBack());
+  return 'rolled back';
+}
+
+async function applyEdit(run: Run): Promise<Outcome> {
+  const { app, combination, log, mayRestart, scenario, target, violations } = run;
+  const { fault } = combination;
+  const isHarmful = scenario.deadPort !== null;
+  // A refusal passes only for a harmful edit. Otherwise an app that refuses everything would pass every combination.
+  const refuse = (): Outcome => {
+    if (!isHarmful) violations.push('a harmless change was refused');
+    mayRestart.length = 0;
+    return 'refused';
+  };
+  let operation: string;
+  try {
+    const plan = await app.plan(scenario.edited);
+    log(`plan: ${plan.method}`);
+    if (plan.method !== 'reload') mayRestart.push(...target.nodes.map(({ name }) => name));
+    operation = await app.apply(plan, COUNTDOWN_MS[fault]);
+  } catch (error) {
+    log(`refused: ${messageOf(error)}`);
+    return refuse();
+  }
+  const isInstalled = await waitForNewFile(run, operation);
+  if (isInstalled && fault === 'app-killed') {
+    app.kill();
+    log('killed the app');
+    return 'rolled back';
+  }
+  if (isInstalled && fault === 'port-blocked' && !isHarmful) return applyWithBlockedNode(run, operation);
+  if (await waitForCountdown(run, operation)) return actDuringCountdown(run);
+  if (!isInstalled) return refuse();
+  if (!isHarmful) violations.push('a harmless change failed before any fault');
+  return 'rolled back';
+}
+
+/** Resolves to nothing once `find` has found nothing twice in a row and the token has arrived since; else to its last findings. */
+async function waitUntilClean(
+  target: Target,
+  timeoutMs: number,
+  find: (nodes: readonly NodeState[]) => string[],
+): Promise<string[]> {
+  let firstClean: NodeState[] | null = null;
+  let found: string[] = [];
+  const isClean = async (): Promise<boolean> => {
+    const nodes = await readNodes(target);
+    found = find(nodes);
+    firstClean = found.length > 0 ? null : (firstClean ?? nodes);
+    if (firstClean !== null) found = findStalledNodes(nodes, firstClean);
+    return found.length === 0;
+  };
+  await until(isClean, timeoutMs, 1500);
+  return found;
+}
+
+async function checkInvariant(run: Run, before: readonly NodeState[], outcome: Outcome): Promise<void> {
+  const { app, combination, log, mayRestart, scenario, target, timeoutMs, violations } = run;
+  const listFenced = (): readonly string[] => target.listFenced?.() ?? [];
+  const expect = (): Expectation => ({
+    before,
+    outcome,
+    promised: scenario.promised,
+    mayRestart: [...mayRestart, ...listFenced()],
+  });
+  // A combination that has failed already need not wait long for a recovery.
+  const recoveryMs = violations.length > 0 ? 30_000 : timeoutMs;
+  const found = await waitUntilClean(target, recoveryMs, (nodes) => findViolations(nodes, expect()));
+  violations.push(...found);
+  if (found.length === 0) {
+    log('the cluster is as expected');
+    // The nodes had to recover without the app. Their reports wait for its return.
+    if (combination.fault === 'app-killed' && outcome !== 'refused') app.restart();
+    const findAll = (nodes: readonly NodeState[]): string[] => [
+      ...findViolations(nodes, expect()),
+      ...findLeftovers(nodes),
+    ];
+    violations.push(...(await waitUntilClean(target, LEFTOVERS_MS, findAll)));
+  }
+  const faulty = { 'node-rebooted': target.nodes[1].name, 'port-blocked': target.nodes[2].name };
+  const excused = Object.entries(faulty).find(([fault]) => fault === combination.fault)?.[1];
+  for (const name of listFenced()) if (name !== excused) violations.push(`${name} was fenced`);
+}
+
+/** `version`: the config_version to start from. Rejects when the starting state cannot be reached. */
+export async function runCombination(
+  target: Target,
+  combination: Combination,
+  version: number,
+  log: (line: string) => void,
+): Promise<Report> {
+  const scenario = buildScenario(combination, target, version);
+  let before = await resetTarget(target, scenario);
+  if (combination.state === 'broken-file') before = await breakFile(target, scenario.start.conf);
+  log('reached the starting state');
+  const app = new AppSession(target);
+  try {
+    await app.connect();
+    const timeoutMs = combination.state === 'token-30000' ? 480_000 : 240_000;
+    const run: Run = { target, combination, scenario, app, timeoutMs, violations: [], mayRestart: [], log };
+    const outcome = await applyEdit(run);
+    await checkInvariant(run, before, outcome);
+    return { outcome, violations: run.violations };
+  } finally {
+    app.close();
+  }
+}

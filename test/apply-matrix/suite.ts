@@ -1,0 +1,81 @@
+/** The apply matrix as a test suite for one target. test/README.md describes its environment variables. */
+import assert from 'node:assert/strict';
+import { relative } from 'node:path';
+import { after, before, describe, test } from 'node:test';
+import { COMMIT } from '../../build/test-run/environment.ts';
+import { lotOf } from '../../build/test-run/turns.ts';
+import { messageOf } from '../../agent/result.ts';
+import { chooseCombinations, formatCombination, parseCombination, type Combination } from './combinations.ts';
+import { runCombination } from './run-combination.ts';
+import type { Target, TargetDefinition } from './target.ts';
+
+const DEFAULT_COUNT = 2;
+/** Leaves room for the versions that one combination uses. */
+const VERSION_STEP = 100;
+
+function readNumber(name: string, defaultValue: number): number {
+  const text = process.env[name] ?? '';
+  if (!/^\d*$/.test(text)) throw new Error(`${name} is "${text}", and must be a whole number.`);
+  return text === '' ? defaultValue : Number(text);
+}
+
+function selectCombinations({ allowsNoConfigVersion, name }: TargetDefinition): [string, Combination[]] {
+  const only = process.env['APPLY_MATRIX_ONLY'] ?? '';
+  if (only === '') {
+    const seed = readNumber('APPLY_MATRIX_SEED', lotOf(process.env[COMMIT] ?? '', name) % 100_000);
+    const count = readNumber('APPLY_MATRIX_COUNT', DEFAULT_COUNT);
+    return [`seed ${seed}`, chooseCombinations(seed, count, allowsNoConfigVersion)];
+  }
+  const combinations = only.split(',').map(parseCombination);
+  if (!allowsNoConfigVersion && combinations.some(({ state }) => state === 'no-config-version'))
+    throw new Error(`The target ${name} always has a config_version.`);
+  return ['selected combinations', combinations];
+}
+
+async function readLogs({ logsScript, nodes }: Target): Promise<string[]> {
+  return Promise.all(nodes.map(async (node) => `--- ${node.name}\n${(await node.attempt(logsScript)).stdout}`));
+}
+
+export function describeApplyMatrix(definition: TargetDefinition): void {
+  const [selection, combinations] = selectCombinations(definition);
+  const title = `apply matrix on ${definition.name}, ${selection}`;
+  describe(title, { skip: definition.skip }, () => {
+    let target: Target;
+    const counts = { kept: 0, 'rolled back': 0, refused: 0, failed: 0 };
+
+    before(async () => {
+      target = await definition.open();
+    });
+    after(async () => {
+      const summary = Object.entries(counts).map(([result, count]) => `${count} ${result}`);
+      console.log(`${title}: ${combinations.length} combinations, ${summary.join(', ')}`);
+      await target?.close();
+    });
+
+    for (const [index, combination] of combinations.entries()) {
+      const name = formatCombination(combination);
+      test(name, async () => {
+        const startedMs = performance.now();
+        const elapsed = (): string => `${((performance.now() - startedMs) / 1000).toFixed(0)} s`;
+        const steps: string[] = [];
+        const log = (line: string): void => {
+          steps.push(`${elapsed().padStart(7)}  ${line}`);
+          if (process.env['APPLY_MATRIX_VERBOSE']) console.log(steps.at(-1));
+        };
+        const { outcome, violations } = await runCombination(
+          target,
+          combination,
+          (index + 1) * VERSION_STEP,
+          log,
+        ).catch((error: unknown) => ({ outcome: 'failed' as const, violations: [messageOf(error)] }));
+        const hasPassed = violations.length === 0;
+        counts[hasPassed ? outcome : 'failed'] += 1;
+        console.log(`${hasPassed ? 'ok' : 'FAILED'} ${name}: ${outcome}, ${elapsed()}`);
+        if (hasPassed) return;
+        const replay = `APPLY_MATRIX_ONLY=${name} node build/runtime.cjs ${relative('.', process.argv[1] ?? '')}`;
+        console.log([...violations, ...steps, ...(await readLogs(target))].join('\n'));
+        assert.fail([...violations, `Replay: ${replay}`].join('\n'));
+      });
+    }
+  });
+}

@@ -1,0 +1,12 @@
+/** The apply matrix on a Pacemaker cluster that the real pcs created. */
+import { describeApplyMatrix } from '../../apply-matrix/suite.ts';
+import { whyNoHosts } from '../lab/host-lab.ts';
+import { PcsCluster } from '../pcs-cluster.ts';
+import { toPcsTarget } from '../pcs-target.ts';
+
+describeApplyMatrix({
+  name: 'pcs',
+  skip: whyNoHosts(),
+  allowsNoConfigVersion: true,
+  open: async () => toPcsTarget(await PcsCluster.up()),
+});

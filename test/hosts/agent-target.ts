@@ -1,0 +1,81 @@
+/** Three hosts with our agent on Corosync, created by `pvecm create` and `pvecm add`, as a target of the apply matrix. */
+import assert from 'node:assert/strict';
+import type { StartingPoint, Target } from '../apply-matrix/target.ts';
+import { connect, installAgent, presentAgent } from './app-on-host.ts';
+import { HostLab } from './lab/host-lab.ts';
+import type { Host } from './lab/host.ts';
+import { setEnabled, toTargetNodes, unitFacts, unitLogs } from './matrix-hosts.ts';
+
+const STACK = 'ringmaster-pmxcfs corosync-qdevice corosync';
+const HOME = '/var/lib/ringmaster';
+const SHARED_CONF = '/etc/pve/corosync.conf';
+
+/** Debian's packages start an example cluster of one node. */
+const STOP_EXAMPLE = 'systemctl disable --quiet --now corosync corosync-qdevice; rm /etc/corosync/corosync.conf';
+
+/** Every reset returns to the database of the new cluster, which has no open change and no history. */
+const installStart = ({ conf, hasQDevice, isEnabledAtBoot }: StartingPoint): string => `set -e
+systemctl stop ${STACK}
+systemctl reset-failed
+[ -d /root/first-database ] || cp -a ${HOME}/tree /root/first-database
+rm -rf ${HOME}/tree ${HOME}/last-good-conf.json ${HOME}/apply.json
+cp -a /root/first-database ${HOME}/tree
+cat > /etc/corosync/corosync.conf <<'END'\n${conf.trimEnd()}\nEND
+${setEnabled('corosync', isEnabledAtBoot)}
+${setEnabled('corosync-qdevice', isEnabledAtBoot && hasQDevice)}`;
+
+const WRITE_SHARED_CONF = `timeout 90 sh -c 'until corosync-quorumtool -s | grep -q "^Nodes: *3" &&
+  cp /root/start.conf ${SHARED_CONF}.new && mv ${SHARED_CONF}.new ${SHARED_CONF}; do sleep 0.5; done'`;
+
+/** Resolves to corosync.conf as it was before the QDevice was set up. Its certificates stay in the database. */
+async function createCluster(lab: HostLab, nodes: readonly [Host, Host, Host], qnetd: Host): Promise<string> {
+  const [first, ...others] = nodes;
+  const bundle = await presentAgent();
+  const install = async (host: Host): Promise<void> => {
+    await host.run(`${STOP_EXAMPLE}; systemctl disable --quiet --now corosync-qnetd`);
+    const connection = await connect(lab, host);
+    assert.ok(connection.ok, JSON.stringify(connection));
+    await installAgent(connection.value, bundle);
+    connection.value.close();
+  };
+  await Promise.all([...nodes.map(install), qnetd.run(STOP_EXAMPLE)]);
+  await first.run(`pvecm create lab --engine corosync --link0 ${first.address}`);
+  for (const host of others) {
+    await lab.allowLogin(host, first);
+    await host.run(`pvecm add ${first.address} --link0 ${host.address}`);
+  }
+  const conf = await first.run(`cat ${SHARED_CONF}`);
+  await lab.allowLogin(first, qnetd);
+  await first.run(`pvecm qdevice setup ${qnetd.address} --force`);
+  return conf;
+}
+
+export async function openAgentTarget(): Promise<Target> {
+  const lab = await HostLab.up(4, ['corosync', 'corosync-qdevice', 'corosync-qnetd']);
+  try {
+    const [hp1, hp2, hp3, qnetd] = lab.hosts;
+    assert.ok(hp1 && hp2 && hp3 && qnetd);
+    const nodes = [hp1, hp2, hp3] as const;
+    return {
+      conf: await createCluster(lab, nodes, qnetd),
+      nodes: toTargetNodes(lab, nodes),
+      knownHostsFile: lab.knownHostsFile,
+      bundleDirectory: await presentAgent(),
+      qnetd: { host: qnetd.address, tls: 'on' },
+      sharedConf: SHARED_CONF,
+      factsScript: unitFacts(STACK),
+      readyFacts: ['ringmaster-pmxcfs runs=yes', 'corosync runs=yes'],
+      logsScript: unitLogs(STACK),
+      async reset(start) {
+        await Promise.all(nodes.map((host) => host.run(installStart(start))));
+        await hp1.run('cp /etc/corosync/corosync.conf /root/start.conf');
+        await Promise.all(nodes.map((host) => host.run('systemctl start corosync ringmaster-pmxcfs')));
+        await hp1.run(WRITE_SHARED_CONF);
+      },
+      close: () => lab.down(),
+    };
+  } catch (error) {
+    await lab.down();
+    throw error;
+  }
+}
