@@ -132,6 +132,11 @@ function storedEntry(section: Section, entry: Entry, kind: Kind, reading: Readin
     case 'daemon': {
       const daemon = first('name');
       const subsystem = first('subsys');
+      // Corosync stores its own section as the plain logging settings, without its name (measured).
+      if (daemon === 'corosync') {
+        const prefix = subsystem === null ? 'logging' : `logging.logger_subsys.${subsystem}`;
+        return made('logging.logging_daemon', name === 'name' ? null : `${prefix}.${name}`);
+      }
       const middle = subsystem === null ? daemon : `${daemon}.${subsystem}`;
       return made('logging.logging_daemon', daemon === null ? null : `logging.logging_daemon.${middle}.${name}`);
     }

@@ -1,6 +1,7 @@
 /** Compares what an engine runs with what a corosync.conf asks for. */
 import { BUNDLED } from '../conf/engines.ts';
 import { cmapOf, effectiveTimers, parse } from '../conf/index.ts';
+import { dscpOf } from '../conf/dscp.ts';
 import { keyFact } from '../conf/keys.ts';
 import type { EngineStatus } from './engine.ts';
 import { engineSettings, listedNodes } from './settings.ts';
@@ -52,8 +53,14 @@ export const differingSettings = (keys: ReadonlyMap<string, string>, cmap: (key:
 
 function compare(key: string, should: string, cmap: (key: string) => string | null): string[] {
   const is = cmap(key);
-  const isSame = is === should || (is !== null && /^[+-]?\d+$/.test(should) && Number(is) === Number(should));
-  return isSame ? [] : [`${key} is ${is ?? 'not there'} and should be ${should}`];
+  return is !== null && isStoredAs(key, should, is) ? [] : [`${key} is ${is ?? 'not there'} and should be ${should}`];
+}
+
+/** Corosync stores the keys that it knows as numbers, and all others as written. Which ones it knows depends on its version. */
+function isStoredAs(key: string, written: string, stored: string): boolean {
+  if (stored === written) return true;
+  if (key === 'totem.ip_dscp') return dscpOf(written) !== null && dscpOf(written) === dscpOf(stored);
+  return /^[+-]?\d+$/.test(written) && Number(stored) === Number(written);
 }
 
 const COMPARED = /^(totem|nodelist|quorum|logging)\./;

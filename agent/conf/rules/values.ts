@@ -5,6 +5,7 @@ import { linkOfKey, wholeNumber } from '../model.ts';
 import { type StoredEntry, storedEntries } from '../cmap.ts';
 import { type Entry, type Section, allSections, entryAt, lineRange, nameRange, valueRange } from '../syntax.ts';
 import { isNewKey, isOldValue, OLD_SECTIONS } from './corosync2.ts';
+import { dscpOf } from '../dscp.ts';
 import { setValue } from '../edits.ts';
 import { editing, type Report, type Subject, nearest, removingLines, replacing } from './report.ts';
 import { numberMeant, unitName } from './units.ts';
@@ -106,6 +107,16 @@ function checkType({ entry, wins }: StoredEntry, fact: KeyFact, { dialect, hasTr
       });
     }
     return;
+  }
+  if (fact.section === 'totem' && fact.name === 'ip_dscp' && dscpOf(entry.value) === null) {
+    const lower = entry.value.toLowerCase();
+    report.error({
+      rule: 'dscp',
+      at,
+      message: `ip_dscp must be a number from 0 to 63, cs0 to cs7, af11 to af43, or ef, not "${entry.value}".`,
+      why: 'Corosync refuses the file since 3.1.10. Older versions ignore the key, and would not start after an upgrade.',
+      fix: dscpOf(lower) === null ? null : replacing(`Change to ${lower}`, at, lower),
+    });
   }
   if (type.kind === 'number') {
     const least = fact.name === 'linknumber' || fact.name === 'nodeid' ? 0 : type.min;

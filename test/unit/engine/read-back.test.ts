@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { newConf, setValue } from '../../../agent/conf/index.ts';
+import { cmapOf, diagnose, newConf, setValue } from '../../../agent/conf/index.ts';
 import type { EngineStatus } from '../../../agent/engine/engine.ts';
-import { readBackCorosync } from '../../../agent/engine/read-back.ts';
+import { differingSettings, readBackCorosync } from '../../../agent/engine/read-back.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 import { readCmap } from '../../../agent/health/readers/read-cmap.ts';
 
@@ -37,4 +37,38 @@ test('a setting that Corosync 3 does not use is no difference, though cmap keeps
     faults(setValue(conf, 'totem', 'ip_version', 'ipv4')),
     /^totem\.ip_version is ipv4-6 and should be ipv4$/,
   );
+});
+
+test('ip_dscp is read back as a number since 3.1.10, and as written before', () => {
+  const differences = (written: string, stored: string): string[] =>
+    differingSettings(cmapOf(`totem {\nip_dscp: ${written}\n}\n`), () => stored);
+  const stored = { ef: '46', af41: '34', cs6: '48', '0x2e': '46', '056': '46', '010': '8', '46': '46' };
+  for (const [written, number] of Object.entries(stored))
+    assert.deepEqual([...differences(written, number), ...differences(written, written)], [], written);
+  assert.deepEqual(differences('ef', '0'), ['totem.ip_dscp is 0 and should be ef']);
+  assert.equal(differences('010', '10').length, 1);
+});
+
+test('an ip_dscp that Corosync refuses is an error', () => {
+  const errors = (value: string) =>
+    diagnose(setValue(conf, 'totem', 'ip_dscp', value)).filter(({ severity }) => severity === 'error');
+  for (const value of ['99', '64', '-1', '08', '0x40', 'EF', 'af44', 'cs8', 'fast'])
+    assert.deepEqual(
+      errors(value).map(({ rule }) => rule),
+      ['dscp'],
+      value,
+    );
+  for (const value of ['0', '63', '077', '0x3F', 'ef', 'af11', 'cs7']) assert.deepEqual(errors(value), [], value);
+  assert.equal(errors('EF')[0]?.fix?.title, 'Change to ef');
+});
+
+test('the logging_daemon section of Corosync itself is read back from the plain logging keys', () => {
+  const daemon = (lines: string): string => `logging_daemon {\nname: corosync\n${lines}\n}\n`;
+  const text = `logging {\n${daemon('debug: off')}${daemon('subsys: QUORUM\ndebug: off')}}\n`;
+  // corosync-cmapctl of 3.1.7 printed these for that section.
+  const stored = readCmap(`logging.debug (str) = off
+logging.logger_subsys.QUORUM.debug (str) = off
+logging.logger_subsys.QUORUM.subsys (str) = QUORUM
+`);
+  assert.deepEqual(cmapOf(text), stored);
 });
