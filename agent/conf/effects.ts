@@ -4,8 +4,9 @@
  * most changes that it ignores.
  */
 import { afterFailures, type Votes } from '../quorum/failures.ts';
-import { bundledTransport, standardOf } from './defaults.ts';
-import { type Change, editOf, sentenceOf } from './difference.ts';
+import { bundledTransport, derivedValues, standardOf } from './defaults.ts';
+import { cmapOf } from './cmap.ts';
+import { type Change, editOf, isKeyOf, sentenceOf } from './difference.ts';
 import type { KnownMember, KnownRing } from './facts.ts';
 import { BUNDLED_KEYS, isBundledKey, keyFact, WHOLE_RESTART_KEYS } from './keys.ts';
 import { linksOf, model, wholeNumber } from './model.ts';
@@ -165,7 +166,32 @@ function interfaceOutcome(change: ValueChange, { before, after }: Documents): Ou
   }
 }
 
-function valueOutcome(change: ValueChange, { after }: Documents): Outcome {
+/**
+ * A reload derives knet's ping timers from the token that ran before it, so they lag one reload behind (measured on 3.1.7).
+ * Corosync has fixed that after 3.1.10, in commit 29206cdf.
+ */
+function tokenOutcome({ before, after }: Documents): Outcome {
+  if (transportOf(after) !== 'knet') return LIVE;
+  const [old, next] = [before, after].map((document) => derivedValues(document, 'corosync3'));
+  const written = cmapOf(after);
+  for (const link of linksOf(after)) {
+    const stale = ['knet_ping_interval', 'knet_ping_timeout'].flatMap((name) => {
+      const [was, wanted] = [old, next].map((values) => values?.get(`totem.interface.${name}#${link}`)?.value);
+      const isDerived = !wholeNumber(written.get(`totem.interface.${link}.${name}`) ?? null);
+      return isDerived && was !== undefined && was !== wanted ? `${name} ${was} ms instead of ${wanted} ms` : [];
+    });
+    if (stale.length > 0)
+      return {
+        ...LIVE,
+        advice: `Corosync up to 3.1.10 keeps the ping timers of the old token until its next reload or restart: ${stale.join(', ')}. To update them, run "corosync-cfgtool -R" once after you keep the change.`,
+      };
+  }
+  return LIVE;
+}
+
+function valueOutcome(change: ValueChange, documents: Documents): Outcome {
+  const { after } = documents;
+  if (isKeyOf(change, 'totem', 'token', 'token_coefficient')) return tokenOutcome(documents);
   if (change.section === 'totem' && change.name === 'config_version') return NONE;
   const fact = keyFact(change.section, change.name);
   const standard = fact === null ? null : standardOf(fact, 'corosync3', transportOf(after));

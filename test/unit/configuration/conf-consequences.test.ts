@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
+  addInterface,
   applyEdits,
   consequencesOf,
   editProblems,
   newConf,
+  plannedChanges,
   quorumWithout,
   setValue,
   syntaxErrorOf,
@@ -141,4 +143,21 @@ test('text that does not parse shows its syntax error alone', () => {
   }
   assert.equal(editProblems(THREE.replace('  }\n', ''), factsOf(THREE)).length, 1);
   assert.equal(syntaxErrorOf(editProblems(setValue(THREE, 'totem', 'token', 'x'), factsOf(THREE))), null);
+});
+
+test('a new token says that the ping timers of knet follow only at the next reload', () => {
+  const withToken = (token: number, text = confOf([1, 1])): string => setValue(text, 'totem', 'token', String(token));
+  const adviceOn = (before: string, after: string, dialect: ConfFacts['dialect'] = 'corosync3'): string =>
+    plannedChanges(before, after, dialect)[0]?.advice ?? '';
+  // runtime.config.totem.interface.0 of Corosync 3.1.7 had these values after the first and the second reload.
+  assert.match(
+    adviceOn(withToken(3000), withToken(10_000)),
+    /knet_ping_interval 750 ms instead of 2500 ms, knet_ping_timeout 1500 ms instead of 5000 ms.*corosync-cfgtool -R/,
+  );
+  assert.match(adviceOn(withToken(10_000), withToken(2000)), /knet_ping_timeout 5000 ms instead of 1000 ms/);
+  assert.match(adviceOn(THREE, setValue(THREE, 'totem', 'token_coefficient', '125')), /ping timers/);
+  const written = addInterface(confOf([1, 1]), 0, { knet_ping_interval: '200', knet_ping_timeout: '900' });
+  for (const text of [written, setValue(confOf([1, 1]), 'totem', 'transport', 'udpu')])
+    assert.equal(adviceOn(withToken(3000, text), withToken(10_000, text)), '');
+  assert.equal(adviceOn(withToken(3000), withToken(10_000), 'bundled'), '');
 });
