@@ -86,6 +86,8 @@ export function specialOf(text: string): Special | null {
   return kind === 'ordinary' ? null : (kind as Special);
 }
 
+export const isLinkLocalIpv6 = (text: string): boolean => parseIpv6(text)?.range() === 'linkLocal';
+
 /** The network of an address: `10.0.0.7` with a prefix of 24 is on `10.0.0.0/24`. */
 export function networkOf(address: string, prefix: number): string {
   const bytes = parse(address)?.toByteArray() ?? [0, 0, 0, 0];

@@ -40,6 +40,8 @@ export interface ConfFacts {
   /** The cluster belongs to Proxmox VE. */
   readonly proxmox?: boolean;
   readonly ring?: KnownRing | undefined;
+  /** Nodes that the file adds and that start as soon as it runs. Any other new node counts as absent. */
+  readonly joining?: readonly number[] | undefined;
   /** The armed one with the shortest timeout. */
   readonly watchdog?: ArmedWatchdog | null | undefined;
 }

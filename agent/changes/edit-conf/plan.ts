@@ -132,7 +132,7 @@ export function planApply(known: Known, wanted: Wanted): Result<ApplyPlan, strin
   const refusal = whyRefused(proposalOf(running, raised.text, circumstances));
   if (refusal !== null) return err(refusal);
   const method = methodOn(wantedMethod, status);
-  const consequences = consequencesOf(raised.text, { ...cluster, running: edits.asRun });
+  const consequences = consequencesOf(raised.text, { ...cluster, running: edits.asRun, joining: wanted.joining });
   const warnings = [
     ...found.filter(({ severity }) => severity === 'warning').map(onLine),
     ...waitingWarning(waiting, edits.nodes),

@@ -5,11 +5,13 @@ import { collector, parses } from '../diagnose.ts';
 import { editOf, placeOfChange, type Edit } from '../difference.ts';
 import { methodOf, methodOn, plannedChanges } from '../effects.ts';
 import type { ConfFacts } from '../facts.ts';
-import { model } from '../model.ts';
+import { linksOf, model } from '../model.ts';
+import { listed } from '../named-node.ts';
 import { perDocument } from '../remembered.ts';
 import { causeAmong } from '../restore.ts';
 import type { Diagnostic, Mistake } from '../rules/report.ts';
 import { lineRange, parse, print, type ConfDocument } from '../syntax.ts';
+import { unjoinedNodes } from './absent-nodes.ts';
 import { LINKS, SECURITY } from './network.ts';
 import { OUTAGE } from './outage.ts';
 import { NODES, VOTES } from './quorum.ts';
@@ -32,7 +34,7 @@ export interface Consequence {
 interface Consequences {
   /** Empty when the text does not parse. */
   readonly rows: readonly Consequence[];
-  /** The rows that get worse, each on the line that does it. */
+  /** The rows that get worse, each on the line that does it, and the new nodes that have not joined. */
   readonly warnings: readonly Diagnostic[];
   /** The ids of the nodes whose loss alone ends the quorum. */
   readonly criticalNodes: readonly number[];
@@ -48,9 +50,9 @@ const known = perDocument((_draft: ConfDocument) => new Map<string, Consequences
 
 /** Never throws. */
 export function consequencesOf(text: string, facts: ConfFacts): Consequences {
-  const { dialect, hasTree, proxmox, ring, running, watchdog } = facts;
+  const { dialect, hasTree, joining, proxmox, ring, running, watchdog } = facts;
   const votes = ring?.members.map(({ state, votes: own }) => (state === 'member' ? own : null));
-  const key = `${JSON.stringify([dialect, hasTree, proxmox, watchdog, votes, ring?.quorum])}${running}`;
+  const key = `${JSON.stringify([dialect, hasTree, joining, proxmox, watchdog, votes, ring?.quorum])}${running}`;
   const document = parse(text);
   const answers = known(document);
   const found = answers.get(key) ?? consequencesIn(document, facts);
@@ -64,9 +66,10 @@ function consequencesIn(after: ConfDocument, facts: ConfFacts): Consequences {
   const before = facts.running === null ? null : parse(facts.running);
   const edit = before === null || !parses(before, facts.dialect) ? null : editOf(before, after);
   const of = <Judged extends Judgement>(topic: Topic<Judged>): Compared => compared(topic, after, edit, facts);
-  const all = [of(NODES), of(LINKS), of(VOTES), of(OUTAGE), of(SECURITY)];
+  const all = [of(NODES), untilConnected(of(LINKS), edit), of(VOTES), of(OUTAGE), of(SECURITY)];
   const { found, report } = collector();
   for (const { warning } of all) if (warning !== null) report.warn(warning);
+  for (const warning of edit === null ? [] : unjoinedWarnings(edit, facts)) report.warn(warning);
   return {
     rows: [...all.map(({ row }) => row), ...(edit === null ? [] : [restartOf(edit, facts)])],
     warnings: found.sort((a, b) => a.line - b.line),
@@ -102,6 +105,28 @@ function compared<Judged extends Judgement>(
     row: { ...both, trend: 'worse', line: at.line },
     warning: { rule: `worse-${topic.topic}`, at, ...harm, fix: cause?.fix ?? null },
   };
+}
+
+/** A link in the file is no redundancy before it has connected. */
+function untilConnected({ row, warning }: Compared, edit: Edit | null): Compared {
+  const added = edit === null ? [] : linksOf(edit.after).filter((link) => !linksOf(edit.before).includes(link));
+  if (row.trend !== 'better' || added.length === 0) return { row, warning };
+  const links = added.length === 1 ? `link ${added.join()} connects` : `links ${listed(added.map(String))} connect`;
+  return { row: { ...row, after: `${row.after}, if ${links}`, trend: 'changed' }, warning };
+}
+
+function unjoinedWarnings({ after, changes }: Edit, facts: ConfFacts): Mistake[] {
+  const unjoined = new Set(unjoinedNodes(after, facts).map(({ nodeId }) => nodeId));
+  return changes.flatMap((change) =>
+    change.kind === 'node-added' && unjoined.has(change.node.nodeId)
+      ? {
+          rule: 'node-not-joined',
+          at: placeOfChange(change, after),
+          message: `${change.node.name ?? `Node ${change.node.nodeId}`} has not joined the cluster, and would count as a failed node until it does.`,
+          why: 'This edit does not set up the host. Join it instead: that adds its entry, copies the key and starts Corosync there.',
+        }
+      : [],
+  );
 }
 
 const RESTARTS = {

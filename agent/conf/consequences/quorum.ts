@@ -6,6 +6,7 @@ import { changesVotes } from '../difference.ts';
 import { model } from '../model.ts';
 import { listed } from '../named-node.ts';
 import { entryAt, sectionsAt, type ConfDocument } from '../syntax.ts';
+import { unjoinedNodes } from './absent-nodes.ts';
 import type { Judgement, Topic } from './topic.ts';
 
 interface NamedVoter {
@@ -70,11 +71,19 @@ export const NODES: Topic<Survival> = {
   judge(document, facts) {
     const conf = model(document);
     const voting = votingOf(conf, facts);
-    const { ring, quorum, deciding, isCounted } = voting;
-    const nodes = ring.map(({ nodeId }, index) => {
+    const { deciding, isCounted } = voting;
+    const unjoined = unjoinedNodes(document, facts);
+    const isPresent = ({ nodeId }: { readonly nodeId: number }): boolean =>
+      !unjoined.some((node) => node.nodeId === nodeId);
+    const listedNodes = voting.ring.map(({ nodeId }, index) => {
       const { name = null, addresses = [] } = conf.nodelist[index] ?? {};
       return { nodeId, name: name ?? addresses[0]?.address ?? `node ${Math.abs(nodeId)}` };
     });
+    const nodes = listedNodes.filter(isPresent);
+    const absent = listedNodes.filter((node) => !isPresent(node));
+    const ring = voting.ring.filter(isPresent);
+    const totalVotes = unjoined.reduce((left, { votes }) => left - votes, voting.quorum.totalVotes);
+    const quorum = { ...voting.quorum, totalVotes };
     const critical = nodes.filter(({ nodeId }) => !afterFailures([nodeId], ring, quorum, deciding).quorate);
     const spare = nodes.filter((node) => !critical.includes(node));
     const atOnce = survivableAtOnce(ring, quorum, deciding);
@@ -85,7 +94,10 @@ export const NODES: Topic<Survival> = {
         : critical.length < spare.length
           ? `any node but ${some(critical)}`
           : `only ${some(spare).replace(' and ', ' or ')}`;
-    const detail = survivalDetail(voting, atOnce, inTurn);
+    const detail =
+      absent.length > 0 && isCounted
+        ? `That is without ${some(absent)}, which ${absent.length === 1 ? 'has' : 'have'} not joined.`
+        : survivalDetail(voting, atOnce, inTurn);
     return { words, detail, line: decidingLine(document), atOnce, inTurn, critical, spare, isCounted };
   },
   harm(before, after) {

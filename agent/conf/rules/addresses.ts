@@ -2,7 +2,7 @@
  * Addresses at which the other nodes cannot reach a node. Corosync accepts all of them and starts; that node, or every
  * node, then stays alone (each tried with three real nodes: test/fixtures/corosync-rings.jsonl).
  */
-import { type Special, plainAddress, readIpv4, specialOf } from '../address.ts';
+import { type Special, isLinkLocalIpv6, plainAddress, readIpv4, specialOf } from '../address.ts';
 import { type StoredNode, storedNodes } from '../cmap.ts';
 import { type Range, type Section, nameRange, valueRange } from '../syntax.ts';
 import { whoIs } from './nodes.ts';
@@ -44,6 +44,26 @@ export function checkAddresses({ document, dialect }: Subject, report: Report): 
   }
   checkTwice(placed, say, report);
   checkEdges(placed, report);
+  if (dialect !== 'bundled') checkLinkLocal(placed, report);
+}
+
+/**
+ * Corosync sets the scope of every IPv6 address to interface 2 (totemip_totemip_to_sockaddr_convert in exec/totemip.c). Measured on
+ * 3.1.7: such a link connects on that interface, and on no other, whatever the zone says. So it is no error.
+ */
+function checkLinkLocal(placed: readonly Placed[], report: Report): void {
+  const reported = new Set<number>();
+  for (const { link, address, at } of placed) {
+    if (!isLinkLocalIpv6(address) || reported.has(link)) continue;
+    reported.add(link);
+    const zone = address.includes('%') ? 'ignores the zone and ' : '';
+    report.warn({
+      rule: 'address-link-local',
+      at,
+      message: `${address} is a link-local address: Corosync ${zone}always uses the interface with index 2 in "ip link", so link ${link} stays down on any other.`,
+      why: 'Corosync reports no error. Give the nodes unique local addresses (fd00::/8) or IPv4 addresses on this link.',
+    });
+  }
 }
 
 const WORDS: Readonly<Record<Special, string>> = {

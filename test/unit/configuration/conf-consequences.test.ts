@@ -161,3 +161,50 @@ test('a new token says that the ping timers of knet follow only at the next relo
     assert.equal(adviceOn(withToken(3000, text), withToken(10_000, text)), '');
   assert.equal(adviceOn(withToken(3000), withToken(10_000), 'bundled'), '');
 });
+
+const RING = {
+  members: [1, 2, 3].map((nodeId) => ({ nodeId, name: `n${nodeId}`, votes: 1, state: 'member' as const })),
+  quorum: { quorate: true, expectedVotes: 3, totalVotes: 3, quorum: 2, flags: [] },
+  localNode: 1,
+};
+
+test('a typed node that has not joined gets a warning, and counts as absent', () => {
+  const live = factsOf(THREE, { ring: RING });
+  const four = confOf([1, 1, 1, 1]);
+  const { after, detail, trend } = rowOf('nodes', four, live);
+  assert.deepEqual([after, detail, trend], ['no node', 'That is without n4, which has not joined.', 'worse']);
+  const problems = editProblems(four, live);
+  assert.deepEqual(problems.map(({ rule }) => rule).sort(), ['node-not-joined', 'worse-nodes']);
+  for (const { line } of problems) assert.equal(lineAt(four, line), 'node {');
+  assert.equal(rowOf('nodes', confOf([1, 1, 1, 1, 1]), live).after, 'no node');
+  // Without a vote it costs no tolerance, but it is still missing.
+  const rules = consequencesOf(confOf([1, 1, 1, 0]), live).warnings.map(({ rule }) => rule);
+  assert.deepEqual(rules, ['node-not-joined']);
+});
+
+test('a node that a join adds counts as present', () => {
+  const joining = factsOf(THREE, { ring: RING, joining: [4] });
+  assert.equal(rowOf('nodes', confOf([1, 1, 1, 1]), joining).after, 'any one node');
+  assert.deepEqual(consequencesOf(confOf([1, 1, 1, 1]), joining).warnings, []);
+});
+
+test('a new link is not called better before it has connected', () => {
+  const { after, trend } = rowOf('links', confOf([1, 1, 1], 2), factsOf(THREE, { ring: RING }));
+  assert.deepEqual([after, trend], ['either link, if link 1 connects', 'changed']);
+});
+
+test('a link-local address gets one warning for its link, with or without a zone', () => {
+  const messages = (address: string): string[] =>
+    editProblems(confOf([1, 1, 1], 2).replaceAll(/10\.0\.1\.(\d)/g, address), factsOf(null)).map(
+      ({ message }) => message,
+    );
+  assert.match(
+    messages('fe80::$1').join('\n'),
+    /^fe80::1 is a link-local address: Corosync always uses the interface with index 2.*$/,
+  );
+  assert.match(
+    messages('FE80::$1%lan2').join('\n'),
+    /^FE80::1%lan2 is a link-local address: Corosync ignores the zone.*$/,
+  );
+  assert.deepEqual(messages('fd00::$1'), []);
+});

@@ -203,6 +203,22 @@ test('the plan repeats the consequences and their warnings', () => {
   assert.equal(plan.value.consequences?.[0]?.after, 'any node but n1');
 });
 
+test('the plan warns of a node that has not joined, unless it is the plan of its join', () => {
+  const known = {
+    status: statusOf(THREE),
+    present: THREE,
+    facts: new Map(),
+    history: [],
+    digest: (text: string) => text,
+  };
+  const warningsOf = (joining: readonly number[]): string => {
+    const plan = planApply(known, { text: confOf(4), baseDigest: THREE, editedMs: null, joining });
+    return plan.ok ? plan.value.warnings.join() : assert.fail(plan.error);
+  };
+  assert.match(warningsOf([]), /would lose quorum when any one node fails.*n4 has not joined/);
+  assert.equal(warningsOf([4]), '');
+});
+
 test('the fix for a value with a unit keeps its meaning, and is missing where it would be a guess', () => {
   const fixOf = (name: string, value: string): string | null =>
     diagnose(setValue(THREE, 'totem', name, value)).find(({ rule }) => rule === 'number')?.fix?.edits[0]?.text ?? null;
