@@ -1,9 +1,9 @@
 /**
- * A standalone host of Proxmox VE. proxmox-host.py plays its pmxcfs, with /etc/pve and the database as the real one
- * keeps them. Nothing that the app or a console tries may change a byte of it.
+ * A standalone host of Proxmox VE. The stand-in for pmxcfs mounts /etc/pve, and holds its database open as the real one
+ * does. Nothing that the app or a console tries may change a byte of it.
  */
 import assert from 'node:assert/strict';
-import { copyFileSync, existsSync, mkdirSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { buildAgentBundle } from '../../../../build/agent-bundle.ts';
@@ -12,11 +12,9 @@ import type { SshConnection } from '../../../../electron/host/ssh/connection.ts'
 import { must } from '../../../../electron/lab/run.ts';
 import { bareNode, differences, execOn, NO_DIFFERENCES } from '../../bare-node.ts';
 import { LabNodes, whyNoLab } from '../../lab-nodes.ts';
+import { installPmxcfs, whyNoStandIn } from './pve-programs.ts';
 
-const PYTHON = '/usr/bin/python3';
-const skip = whyNoLab !== false ? whyNoLab : existsSync(PYTHON) ? false : `there is no ${PYTHON}`;
-/** The name of the real program: our agent recognizes its process by it. */
-const PMXCFS = '/root/pve/pmxcfs';
+const skip = whyNoLab || whyNoStandIn;
 const arch = process.arch === 'arm64' ? 'arm64' : 'x64';
 
 describe('a host of Proxmox VE', { skip }, () => {
@@ -26,13 +24,13 @@ describe('a host of Proxmox VE', { skip }, () => {
   let agent = '';
 
   const on = (script: string): Promise<string> => execOn(connection, script);
-  /** One line for every file and mount, the checksums of the database and its log, and each request for a change. */
+  /** One line for every file and mount, and the checksums of the database and its log, which count every change. */
   const state = async (): Promise<string[]> => {
     const own = "-path '/etc/alternatives*' -o -path /var/log/sshd.log -o -path '/run/sshd*' -o -path '*/.cache*'";
     const said = await on(`find /etc /var /usr/local /run -xdev ! '(' ${own} ')' | sort
 sha256sum /var/lib/pve-cluster/config.db /var/lib/pve-cluster/config.db-wal
 grep /etc/pve /proc/self/mounts; ls -l /etc/pve; cat /etc/pve/storage.cfg
-cat /root/changes-asked 2> /dev/null; pidof pmxcfs`);
+pidof pmxcfs`);
     return said.split('\n');
   };
   const untouched = async (before: readonly string[]): Promise<void> => {
@@ -56,10 +54,9 @@ cat /root/changes-asked 2> /dev/null; pidof pmxcfs`);
       await must('tar', ['-xzf', join(bundle, part), '-C', join(home, folder)]);
     }
     agent = `/root/agent/agents/${manifest.version}/ringmaster-agent`;
-    mkdirSync(join(home, 'pve'));
-    copyFileSync(PYTHON, join(home, 'pve/pmxcfs'));
-    copyFileSync(join(import.meta.dirname, 'proxmox-host.py'), join(home, 'pve/play.py'));
-    await on(`PYTHONHOME=/usr ${PMXCFS} /root/pve/play.py`);
+    // `home` is /root of the node.
+    installPmxcfs(join(home, '..'), null);
+    await on("echo 'dir: local' > /etc/pve/storage.cfg && service pve-cluster start");
   });
   after(() => {
     connection?.close();
@@ -93,9 +90,10 @@ touch /var/lib/corosync/ringmaster-ring-1 /var/lib/ringmaster/tree/config.db`);
   });
 
   test('the database is intact after all of this', async () => {
-    await on('kill $(pidof pmxcfs); umount -l /etc/pve');
+    await on('service pve-cluster stop');
+    // Version 1 is only in the write-ahead log.
     const read = `import sqlite3; d = sqlite3.connect("/var/lib/pve-cluster/config.db")
-print(d.execute("PRAGMA integrity_check").fetchall(), d.execute("SELECT name FROM tree ORDER BY inode").fetchall())`;
-    assert.equal(await on(`${PYTHON} -c '${read}'`), "[('ok',)] [('__version__',), ('storage.cfg',)]\n");
+print(d.execute("PRAGMA integrity_check").fetchall(), d.execute("SELECT version FROM tree").fetchall())`;
+    assert.equal(await on(`python3 -c '${read}'`), "[('ok',)] [(1,)]\n");
   });
 });

@@ -1,0 +1,189 @@
+"""
+One node's copy of /etc/pve, in the current directory. Every node applies the same changes in the order in which Corosync delivers
+them. A change names a path, not an open file: that is why concurrent writers of one temporary name can leave an empty file.
+"""
+import errno
+import itertools
+import json
+import os
+import pickle
+import queue
+import re
+import shutil
+import socket
+import sqlite3
+import threading
+import time
+
+import corosync
+import local_conf
+
+FOLDER = '/var/lib/pve-cluster'
+MEMBERS = '.members'
+
+
+def apply_change(kind, path, *arguments):
+    if kind == 'create':
+        os.close(os.open(path, os.O_CREAT | os.O_EXCL))
+    elif kind == 'write':
+        with open(path, 'r+b') as file:
+            os.pwrite(file.fileno(), *arguments)
+    else:
+        getattr(os, kind)(path, *arguments)
+
+
+def list_paths():
+    """A directory comes before its contents."""
+    paths = [os.path.normpath(f'{folder}/{name}') for folder, folders, files in os.walk('.') for name in folders + files]
+    return [path for path in paths if not path.startswith(MEMBERS)]
+
+
+def export_files():
+    return {path: None if os.path.isdir(path) else (local_conf.read(path), os.stat(path).st_mtime) for path in list_paths()}
+
+
+def import_files(files):
+    for path in reversed(list_paths()):
+        if path not in files:
+            (os.rmdir if os.path.isdir(path) else os.unlink)(path)
+    for path, entry in files.items():
+        if entry is None:
+            os.makedirs(path, exist_ok=True)
+        else:
+            replace_file(path, entry[0])
+            os.utime(path, (entry[1], entry[1]))
+
+
+def replace_file(path, data):
+    temporary = f'{MEMBERS}.{threading.get_ident()}'
+    with open(temporary, 'wb') as file:
+        file.write(data)
+    os.rename(temporary, path)
+
+
+def resolve(name):
+    try:
+        return {'ip': socket.gethostbyname(name)}
+    except OSError:
+        return {}
+
+
+class Replica:
+    def __init__(self):
+        os.makedirs(FOLDER, exist_ok=True)
+        open(f'{FOLDER}/.pmxcfs.lockfile', 'w').close()
+        # A new database imports the local file. That is how a node enters a cluster.
+        if not os.path.exists(f'{FOLDER}/config.db') and os.path.exists(local_conf.LOCAL):
+            shutil.copyfile(local_conf.LOCAL, local_conf.SHARED)
+        self.database = sqlite3.connect(f'{FOLDER}/config.db', isolation_level=None, check_same_thread=False)
+        self.database.executescript(
+            'PRAGMA journal_mode=WAL; PRAGMA synchronous=OFF;'
+            'CREATE TABLE IF NOT EXISTS tree (inode INTEGER PRIMARY KEY NOT NULL, version INTEGER NOT NULL);'
+            'INSERT OR IGNORE INTO tree VALUES (0, 0); PRAGMA wal_checkpoint'
+        )
+        # The first version stays in the write-ahead log, as the latest changes of the real one do.
+        self.set_version(max(1, self.database.execute('SELECT version FROM tree WHERE inode = 0').fetchone()[0]))
+        self.is_clustered = os.path.exists(local_conf.SHARED)
+        self.is_quorate = not self.is_clustered
+        self.members = []
+        self.states = {}
+        self.waiting = {}
+        self.request_ids = itertools.count()
+        self.lock = threading.Lock()
+        local_conf.install(reload=True)
+        self.write_members()
+
+    def start(self):
+        if self.is_clustered:
+            self.group = corosync.Group()
+            threading.Thread(target=self.group.follow, args=(self.on_message, self.on_members), daemon=True).start()
+            threading.Thread(target=corosync.follow_quorum, args=(self.on_quorum,), daemon=True).start()
+
+    def change(self, *change):
+        """Raises OSError. Blocks while Corosync delivers nothing."""
+        result = self.submit(change)
+        while result == errno.EAGAIN:
+            time.sleep(0.1)
+            result = self.submit(change)
+        if result != 0:
+            raise OSError(result, os.strerror(result))
+
+    def submit(self, change):
+        if not self.is_clustered:
+            with self.lock:
+                return self.apply(change, is_own=True)
+        if not self.is_quorate or not self.members:
+            return errno.EACCES
+        request = next(self.request_ids)
+        answers = self.waiting[request] = queue.SimpleQueue()
+        result = answers.get() if self.group.send(pickle.dumps(('change', request, change))) else errno.EACCES
+        del self.waiting[request]
+        return result
+
+    def apply(self, change, is_own):
+        self.set_version(self.version + 1)
+        try:
+            apply_change(*change)
+        except OSError as error:
+            return error.errno
+        if change[2 if change[0] == 'rename' else 1] == local_conf.SHARED:
+            local_conf.install(reload=is_own)
+        return 0
+
+    def set_version(self, version):
+        self.version = version
+        self.database.execute('UPDATE tree SET version = ? WHERE inode = 0', (version,))
+
+    def on_quorum(self, is_quorate):
+        self.is_quorate = is_quorate
+        self.write_members()
+
+    def on_members(self, members):
+        self.members, self.states = members, {}
+        self.write_members()
+        if members:
+            self.group.send(pickle.dumps(('state', members, (self.version, export_files()))))
+        else:
+            for answers in list(self.waiting.values()):
+                answers.put(errno.EACCES)
+
+    def on_message(self, node, message):
+        kind, subject, content = pickle.loads(message)
+        if kind == 'change':
+            is_own = node == self.group.node_id.value
+            result = self.apply(content, is_own) if len(self.states) == len(self.members) else errno.EAGAIN
+            if is_own and subject in self.waiting:
+                self.waiting[subject].put(result)
+        elif subject == self.members and node not in self.states:
+            self.states[node] = content
+            if len(self.states) == len(self.members):
+                self.synchronize()
+
+    def synchronize(self):
+        """The copy with the most changes wins, whatever the majority has. The real one does not reload Corosync here."""
+        version, files = max((self.states[node] for node in self.members), key=lambda state: state[0])
+        if version != self.version:
+            import_files(files)
+            self.set_version(version)
+            local_conf.install(reload=False)
+
+    def write_members(self):
+        """Has the keys of cfs_create_memberlist_msg in src/pmxcfs/status.c, with one node on each line."""
+        with self.lock:
+            conf = local_conf.read(local_conf.LOCAL).decode()
+            lines = [f'"nodename": "{socket.gethostname()}"', '"version": 1']
+            if self.is_clustered:
+                nodes = []
+                for section in re.findall(r'\bnode\s*\{([^}]*)\}', conf):
+                    keys = dict(re.findall(r'(\w+):\s*(\S+)', section))
+                    name, node_id = keys.get('name', keys.get('ring0_addr', '')), int(keys.get('nodeid', 0))
+                    node = {'id': node_id, 'online': int(node_id in self.members), **resolve(name)}
+                    nodes.append(f'  "{name}": {{ {json.dumps(node)[1:]}')
+                cluster = {
+                    'name': ''.join(re.findall(r'cluster_name:\s*(\S+)', conf)[:1]),
+                    'version': local_conf.read_version(conf.encode()),
+                    'nodes': len(nodes),
+                    'quorate': int(self.is_quorate),
+                }
+                lines += [f'"cluster": {{ {json.dumps(cluster)[1:-1]} }}', '"nodelist": {\n' + ',\n'.join(nodes) + '\n  }']
+            replace_file(MEMBERS, ('{\n' + ',\n'.join(lines) + '\n}\n').encode())

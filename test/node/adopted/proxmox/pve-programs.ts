@@ -1,0 +1,68 @@
+/** Installs Proxmox VE's cluster programs on a test host: the real ones if the environment names them, otherwise the stand-in. */
+import { copyFileSync, cpSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+
+const PYTHON = '/usr/bin/python3';
+/** On the host. */
+const FOLDER = '/usr/local/share/pve';
+
+export const whyNoStandIn = existsSync(PYTHON) ? false : `there is no ${PYTHON}`;
+
+export interface PvePrograms {
+  /** The path of the real pmxcfs; null for the stand-in. */
+  readonly pmxcfs: string | null;
+  /** The path of the real pvecm. Its directory also holds its Perl modules: `PVE/` and `auto/`. */
+  readonly pvecm: string | null;
+}
+
+export function readPvePrograms(): PvePrograms {
+  const pmxcfs = process.env['RINGMASTER_TEST_PMXCFS'] || null;
+  const pvecm = process.env['RINGMASTER_TEST_PVECM'] || null;
+  if (pvecm !== null && pmxcfs === null)
+    throw new Error('The real pvecm needs the real pmxcfs: set RINGMASTER_TEST_PMXCFS too.');
+  return { pmxcfs, pvecm };
+}
+
+export function describePvePrograms({ pmxcfs, pvecm }: PvePrograms): string {
+  if (pmxcfs === null) return 'the stand-in for pmxcfs';
+  return pvecm === null
+    ? `the real pmxcfs (${pmxcfs}), without pvecm`
+    : `the real pmxcfs (${pmxcfs}) and pvecm (${pvecm})`;
+}
+
+const PVE_CLUSTER_INIT = `#!/bin/sh
+PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+case $1 in
+  start) pidof pmxcfs >/dev/null || pmxcfs ;;
+  stop) start-stop-daemon --stop --quiet --oknodo --retry TERM/10/KILL/5 --pidfile /run/pve-cluster.pid --remove-pidfile ;;
+  restart) "$0" stop && "$0" start ;;
+  status) pidof pmxcfs >/dev/null || exit 3 ;;
+  *) exit 2 ;;
+esac
+`;
+
+/** `home` holds the host's own directories. `path` is the path on the host. */
+export function installScript(home: string, path: string, text: string): void {
+  mkdirSync(dirname(join(home, path)), { recursive: true });
+  writeFileSync(join(home, path), text, { mode: 0o755 });
+}
+
+/** Afterwards `service pve-cluster start` mounts /etc/pve. A null `program` installs the stand-in. */
+export function installPmxcfs(home: string, program: string | null): void {
+  installScript(home, '/etc/init.d/pve-cluster', PVE_CLUSTER_INIT);
+  if (program !== null) return copyFileSync(program, join(home, 'usr/local/bin/pmxcfs'));
+  cpSync(join(import.meta.dirname, 'pmxcfs-stand-in'), join(home, FOLDER, 'stand-in'), { recursive: true });
+  // The app and the agent recognize the process by its name.
+  copyFileSync(PYTHON, join(home, FOLDER, 'pmxcfs'));
+  installScript(
+    home,
+    '/usr/local/bin/pmxcfs',
+    `#!/bin/sh\nPYTHONHOME=/usr exec ${FOLDER}/pmxcfs -B ${FOLDER}/stand-in\n`,
+  );
+}
+
+export function installPvecm(home: string, program: string): void {
+  for (const entry of [basename(program), 'PVE', 'auto'])
+    cpSync(join(dirname(program), entry), join(home, FOLDER, entry), { recursive: true, dereference: true });
+  installScript(home, '/usr/local/bin/pvecm', `#!/bin/sh\nexec perl -I${FOLDER} ${FOLDER}/${basename(program)} "$@"\n`);
+}
