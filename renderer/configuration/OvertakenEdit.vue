@@ -17,10 +17,11 @@ const shown = (lines: readonly string[]): string => lines.map((line) => line.tri
   <Banner tone="warn" data-testid="conf-overtaken">
     <div class="stack-2">
       <p>
-        The cluster’s file changed while you were editing it (now version {{ version ?? '?' }}).
+        The cluster’s file changed while you were editing it{{ version === null ? '' : ` (now version ${version})` }}.
         <template v-if="overtaken.conflicts.length > 0">
           Your edit conflicts with it in {{ count(overtaken.conflicts.length, 'place') }}.
         </template>
+        You can apply again after you merge or discard your edit.
       </p>
       <table v-if="overtaken.conflicts.length > 0" data-testid="conf-conflicts">
         <thead>

@@ -30,13 +30,14 @@ export const useConfEditor = defineStore('conf-editor', () => {
     if (clusterId === fleet.cluster?.id && WATCHED.includes(path)) send({ kind: 'cluster-changed' });
   });
   // The news of a changed file is lost while a connection is down, but every snapshot tells the versions.
+  // A cluster without our agent sends no such news, and its tools may not raise the version, so its content is watched.
   watch(
     () => {
-      const { apply, configVersion, id, members = [], reportedBy, trial, writability } = fleet.cluster ?? {};
+      const { adopted, apply, configVersion, id, members = [], reportedBy, trial, writability } = fleet.cluster ?? {};
       const versions = members.map(({ diskVersion, runningVersion }) => [diskVersion, runningVersion]);
       const applies = fleet.operations.filter(({ clusterId, kind }) => clusterId === id && kind === 'apply-conf');
       const trials = [apply?.id, apply?.phase, trial?.id, ...applies.map((one) => [one.id, one.state])];
-      return JSON.stringify([configVersion, reportedBy, writability, versions, trials]);
+      return JSON.stringify([adopted?.confDigest, configVersion, reportedBy, writability, versions, trials]);
     },
     () => send({ kind: 'cluster-changed' }),
   );

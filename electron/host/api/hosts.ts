@@ -136,6 +136,8 @@ export interface AdoptedCluster {
   readonly versions: string;
   /** The dialect of its corosync.conf. */
   readonly dialect: 'corosync3' | 'corosync2';
+  /** Changes with the content of corosync.conf on any node. pcs and crmsh edit the file without a config_version. */
+  readonly confDigest?: string;
   /** Why the app changes nothing on this cluster, and what to use instead. Missing when it can be changed. */
   readonly readOnly?: string;
   /** A sentence for each thing that can or cannot be changed from here. */

@@ -1,4 +1,5 @@
 /** A cluster without our agent as the page shows it: what it is and what can be done. Pure. */
+import { createHash } from 'node:crypto';
 import type { AdoptedCluster, AdoptedManager, AdoptedNode, ClusterMember } from '../api.ts';
 import type { AdoptedFacts } from './facts.ts';
 import { dialectOf } from './read-versions.ts';
@@ -61,6 +62,9 @@ export function adoptedCluster(nodes: readonly Asked[], members: readonly Cluste
     manager,
     versions: versionWords(versions),
     dialect: current.some(({ facts }) => dialectOf(facts.major) === 'corosync2') ? 'corosync2' : 'corosync3',
+    confDigest: createHash('sha256')
+      .update(JSON.stringify(nodes.map(({ facts }) => [facts.conf, facts.treeConf])))
+      .digest('hex'),
     ...(readOnly !== null && { readOnly }),
     ...abilities(manager, readOnly),
     offers: members.flatMap(({ nodeId, name, hostId, addresses }) => {
