@@ -15,8 +15,13 @@ import Loading from '../ui/Loading.vue';
 import { shortDate } from '../words/time.ts';
 import FoldMark from '../ui/FoldMark.vue';
 
-/** Every change applied to this cluster, with its author, time and outcome. */
-const { clusterId, clusterName } = defineProps<{ clusterId: string; clusterName: string }>();
+/** The recorded changes of this cluster, with author, time and outcome. */
+const { clusterId, clusterName, isKeptByNodes } = defineProps<{
+  clusterId: string;
+  clusterName: string;
+  /** Without our agent the nodes keep no record, and the app knows only its own applies. */
+  isKeptByNodes: boolean;
+}>();
 const emit = defineEmits<{
   close: [];
   /** Loads this text into the editor. */
@@ -47,7 +52,11 @@ const OUTCOME = {
 <template>
   <Dialog
     :title="`History of ${clusterName}`"
-    description="Every version of corosync.conf, newest first: applied, moved in by hand, or written by a join."
+    :description="
+      isKeptByNodes
+        ? 'Every version of corosync.conf, newest first: applied, moved in by hand, or written by a join.'
+        : 'Edits of corosync.conf applied with this app, newest first. Joins, removals and changes made with other tools are not listed.'
+    "
     :width="860"
     data-testid="history-dialog"
     @close="emit('close')"
@@ -58,7 +67,8 @@ const OUTCOME = {
       <template #action><Button size="s" @click="load()">Try again</Button></template>
     </Banner>
     <EmptyState v-if="entries !== null && entries.length === 0" :icon="History" title="Nothing applied yet">
-      Changes that you or others apply are listed here, with the file before and after.
+      Changes that {{ isKeptByNodes ? 'you or others apply' : 'you apply here' }} are listed here, with the file before
+      and after.
     </EmptyState>
     <ul v-else-if="entries !== null" class="list stack-0">
       <li v-for="entry in entries" :key="entry.id" class="entry">

@@ -295,6 +295,7 @@ watch(
       v-if="showHistory"
       :cluster-id="cluster.id"
       :cluster-name="cluster.name"
+      :is-kept-by-nodes="cluster.capabilities.keepTaskLog"
       @take="loadVersion"
       @close="showHistory = false"
     />

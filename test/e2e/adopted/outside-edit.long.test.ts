@@ -63,4 +63,10 @@ describe('corosync.conf is changed outside the app', { skip: whyNoCorosyncLab, t
     await at('apply-go').and(page.locator(':enabled')).waitFor();
     await page.keyboard.press('Escape');
   });
+
+  test('the history says that it lacks such changes', async () => {
+    await at('conf-history').click();
+    const dialog = at('history-dialog').filter({ hasText: 'Nothing applied yet' });
+    assert.match(await dialog.innerText(), /applied with this app.* other tools are not listed/);
+  });
 });
