@@ -186,7 +186,7 @@ module.exports = {
           '^agent/totem/ids\\.ts$',
           '^agent/rpc/api\\.ts$',
           // The rules by which clusters without our agent are changed too: plans of an apply, new nodes, and the lead of a join.
-          '^agent/(changes/(edit-conf/(plan|waiting-edits)|join/(lead-join|new-node))|rollout/record)\\.ts$',
+          '^agent/(changes/(edit-conf/(plan|waiting-edits)|join/(lead-join|new-node))|rollout/(links|record))\\.ts$',
           // The app shows the answers of the dependents in the words of the commands.
           '^agent/changes/dependents/answer-words\\.ts$',
           // The app examines the nodes for a check-up as `pvecm doctor` does.

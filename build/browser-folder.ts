@@ -6,6 +6,7 @@ import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import { OPTIONAL_MODULES } from './bundled-programs.ts';
+import { inlineNodeScripts } from './node-scripts.ts';
 import { buildNotices } from './notices/app-notices.ts';
 import { NOTICES_FILE } from './notices/text.ts';
 import { buildDemo } from './demo.ts';
@@ -24,6 +25,7 @@ export async function buildBrowserFolder(project: string, bundle: string, folder
     target: 'node24',
     format: 'cjs',
     external: OPTIONAL_MODULES,
+    plugins: [inlineNodeScripts],
     define: { 'import.meta.url': 'bundleUrl', 'import.meta.dirname': '__dirname' },
     banner: { js: `const bundleUrl = require('node:url').pathToFileURL(__filename).href;` },
     legalComments: 'inline',

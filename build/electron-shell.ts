@@ -6,6 +6,7 @@ import { build, type BuildOptions, type Plugin } from 'esbuild';
 import { asAscii, WITHOUT_TEMPLATES } from './ascii.ts';
 import { OPTIONAL_MODULES } from './bundled-programs.ts';
 import { buildDemo } from './demo.ts';
+import { inlineNodeScripts } from './node-scripts.ts';
 import { project } from './project.ts';
 
 const shared: BuildOptions = {
@@ -41,7 +42,7 @@ export async function buildElectronShell(outdir = join(project, 'dist', 'electro
     outdir,
     entryPoints: [join(project, 'electron', 'main.ts')],
     external: ['electron', ...OPTIONAL_MODULES],
-    plugins: [cryptoOfSsh2],
+    plugins: [cryptoOfSsh2, inlineNodeScripts],
     define: { 'import.meta.url': 'bundleUrl', 'import.meta.dirname': '__dirname' },
     banner: { js: `const bundleUrl = require('node:url').pathToFileURL(__filename).href;` },
   });

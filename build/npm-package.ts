@@ -12,6 +12,7 @@ import { readLock, RUNTIME_PACKAGES } from './agent-runtime.ts';
 import { NPM_PROGRAMS, ONLY_IN_CHECKOUT, OPTIONAL_MODULES } from './bundled-programs.ts';
 import { demoDirectory } from './demo.ts';
 import { buildElectronShell } from './electron-shell.ts';
+import { inlineNodeScripts } from './node-scripts.ts';
 import { buildNotices } from './notices/app-notices.ts';
 import { NOTICES_FILE } from './notices/text.ts';
 import { buildPage } from './page.ts';
@@ -52,6 +53,7 @@ async function buildPrograms(): Promise<void> {
     target: 'node22',
     format: 'esm',
     external: [...ONLY_IN_CHECKOUT, ...OPTIONAL_MODULES],
+    plugins: [inlineNodeScripts],
     // Bundled CommonJS packages need what a module lacks.
     define: { __dirname: 'bundleFolder' },
     banner: {

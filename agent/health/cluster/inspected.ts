@@ -16,9 +16,9 @@ export const answering = (facts: Facts): InspectedHost[] => inspected(facts).fil
 export const versionOf = (text: string | null): number | null =>
   text === null ? null : model(parse(text)).totem.configVersion;
 
-/** The file that the cluster's settings are kept in on this host. */
+/** The file that the cluster's settings are kept in on this host. pmxcfs does not install an empty one. */
 export const clusterConf = ({ conf, manager, treeConf }: Inspection): string | null =>
-  manager === 'proxmox' ? (treeConf ?? conf) : conf;
+  manager === 'proxmox' ? (treeConf === '' ? conf : (treeConf ?? conf)) : conf;
 
 /** A value, and the names of the hosts that have it. */
 export type Group = readonly [value: string, names: readonly string[]];

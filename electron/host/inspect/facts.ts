@@ -1,5 +1,6 @@
 /** Turns the answers of a host without an agent into facts, and missing answers into sentences. Pure. */
 import { model, parse } from '../../../agent/conf/index.ts';
+import { clusterConf } from '../../../agent/health/cluster/inspected.ts';
 import type { RetransmitCount } from '../../../agent/health/cluster/retransmits.ts';
 import {
   loadBetween,
@@ -228,8 +229,8 @@ function lastLine(text: string): string {
  * Corosync on it: such a host is free.
  */
 export function isConfigured(facts: AdoptedFacts): boolean {
-  const text = facts.treeConf ?? facts.conf;
-  if (text === null) return facts.cmap.size > 0;
+  const text = clusterConf(facts);
+  if (text === null || text.trim() === '') return facts.cmap.size > 0;
   const { nodelist, totem } = model(parse(text));
   const addresses = nodelist.flatMap(({ addresses: all }) => all.map(({ address }) => address));
   if (addresses.length === 0) {

@@ -1,7 +1,7 @@
 /** The questions for a host without an agent: files, Corosync's own tools, versions. Nothing on it is changed. Pure. */
 import { ADDRESSES, hangScript, KEY_DIGEST, LOAD_COUNTERS } from '../../../agent/health/readers/machine-questions.ts';
 import { SBD_SHELL } from '../../../agent/pacemaker/fencing/sbd.ts';
-import { TRIAL_DIRECTORY } from './node-shell.ts';
+import { TRIAL_DIRECTORY } from '../node-scripts/scripts.ts';
 import { CIB_STANDBY } from './read-standby.ts';
 import type { Question } from '../../../agent/health/readers/sections.ts';
 
@@ -39,7 +39,7 @@ export const BRIEF: readonly Question[] = [
   { name: 'sbd', command: SBD_SHELL },
   {
     name: 'trial',
-    command: `cd ${TRIAL_DIRECTORY} 2>/dev/null && cat meta.json && echo && cat deadline phase && { cat decided 2>/dev/null || echo open; } && { sed 's/^/why /' why 2>/dev/null || :; } && { sed 's/^/due /' due 2>/dev/null || :; } && { cat outcome 2>/dev/null || :; }`,
+    command: `cd ${TRIAL_DIRECTORY} 2>/dev/null && cat meta.json && echo && cat deadline phase && { cat decided 2>/dev/null || echo open; } && for name in why due incomplete; do sed "s/^/$name /" "$name" 2>/dev/null || :; done && { cat outcome 2>/dev/null || :; }`,
   },
 ];
 

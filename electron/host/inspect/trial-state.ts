@@ -1,5 +1,6 @@
 /** The trial that a host's rollback timer keeps, as the host tells it. Pure. */
 import * as z from 'zod';
+import { clusterSnapshot } from '../../../agent/health/baseline/snapshot.ts';
 
 const meta = z.object({
   id: z.string().regex(/^[0-9a-f-]{8,64}$/),
@@ -25,6 +26,19 @@ const meta = z.object({
 
 export type TrialMeta = z.infer<typeof meta>;
 
+/** baseline.json in the trial's directory. A trial of an earlier release has none. */
+export const trialBaseline = z.object({
+  snapshot: clusterSnapshot,
+  /** The configuration that ran, and the file on trial. */
+  before: z.string(),
+  after: z.string(),
+  pausesHa: z.boolean(),
+  /** The second at which the trial began, by node id and by that node's clock. */
+  startedS: z.record(z.string(), z.number()),
+});
+
+export type TrialBaseline = z.infer<typeof trialBaseline>;
+
 export interface TrialState {
   readonly meta: TrialMeta;
   /** Seconds of the host's uptime at which it rolls back: sooner than planned while its ring lacks a node or the quorum. */
@@ -36,7 +50,13 @@ export interface TrialState {
   readonly why: string;
   /** The rollback timer's report on its rollback; '' until then. */
   readonly outcome: string;
+  /** What the rollback could not do on this node. */
+  readonly incomplete?: string;
 }
+
+/** The timer has reported on its rollback. */
+export const isFinished = ({ outcome }: Pick<TrialState, 'outcome'>): boolean =>
+  outcome !== '' && !outcome.startsWith('waits ');
 
 /** Lines: meta.json, the deadline, the phase, what was decided, why, when a broken ring is due, the outcome. Null when it is no trial. */
 export function readTrialState(output: string): TrialState | null {
@@ -54,9 +74,18 @@ export function readTrialState(output: string): TrialState | null {
   if (decided !== 'open' && decided !== 'confirmed' && decided !== 'reverted') return null;
   const why = rest.find((line) => line.startsWith('why '))?.slice(4) ?? '';
   const outcome = rest
-    .filter((line) => !line.startsWith('why ') && !line.startsWith('due '))
+    .filter((line) => !/^(why|due|incomplete) /.test(line))
     .join(' ')
     .trim();
   const due = rest.flatMap((line) => /^due (\d+)$/.exec(line)?.[1] ?? []).map(Number);
-  return { meta: parsed.data, deadline: Math.min(Number(deadline), ...due), phase, decided, why, outcome };
+  const incomplete = rest.find((line) => line.startsWith('incomplete '))?.slice('incomplete '.length);
+  const state = {
+    meta: parsed.data,
+    deadline: Math.min(Number(deadline), ...due),
+    phase,
+    decided,
+    why,
+    outcome,
+  } as const;
+  return incomplete === undefined ? state : { ...state, incomplete };
 }

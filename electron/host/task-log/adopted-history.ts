@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { messageOf } from '../../../agent/result.ts';
 import type { EndedApply } from '../api.ts';
+import { trialBaseline } from '../inspect/trial-state.ts';
 import { saveLine } from '../saving.ts';
 
 const trial = z.object({
@@ -31,7 +32,13 @@ const end = trial.extend({
 const format = z.literal(1).optional();
 const line = z.union([
   z.object({ format, cluster: z.string(), ended: end }),
-  z.object({ format, cluster: z.string(), begun: trial.extend({ confirmWithinMs: z.number() }) }),
+  z.object({
+    format,
+    cluster: z.string(),
+    begun: trial.extend({ confirmWithinMs: z.number(), baseline: trialBaseline.optional() }),
+  }),
+  // The id of an apply whose rollback was seen to be complete.
+  z.object({ format, cluster: z.string(), verified: z.string() }),
 ]);
 
 type Line = z.infer<typeof line>;
@@ -69,6 +76,19 @@ export class AdoptedHistory {
     return this.#read().flatMap((one) => ('begun' in one && !ended.has(one.begun.id) ? [one] : []));
   }
 
+  /** The last apply that was begun on this cluster, unless it was kept or its rollback was seen to be complete. */
+  unverified(cluster: string): { readonly begun: BegunApply; readonly ended: EndedApply | null } | null {
+    const lines = this.#read().filter((entry) => entry.cluster === cluster);
+    const begun = lines.flatMap((entry) => ('begun' in entry ? entry.begun : [])).at(-1);
+    if (begun === undefined || lines.some((entry) => 'verified' in entry && entry.verified === begun.id)) return null;
+    const ended = this.of(cluster).find(({ id }) => id === begun.id) ?? null;
+    return ended?.outcome === 'confirmed' ? null : { begun, ended };
+  }
+
+  markVerified(cluster: string, id: string): void {
+    if (this.unverified(cluster)?.begun.id === id) this.#append({ format: 1, cluster, verified: id });
+  }
+
   /** The applies of one cluster, by its name; the newest first. */
   of(cluster: string): EndedApply[] {
     return this.#read()
@@ -86,7 +106,11 @@ export class AdoptedHistory {
   /** Only the first end of an apply counts: a confirmation after a node has rolled back is too late. */
   add(cluster: string, ended: EndedApply): void {
     if (this.of(cluster).some(({ id }) => id === ended.id)) return;
-    this.#unsaved.push({ format: 1, cluster, ended });
+    this.#append({ format: 1, cluster, ended });
+  }
+
+  #append(entry: Line): void {
+    this.#unsaved.push(entry);
     try {
       while (this.#unsaved[0] !== undefined) {
         saveLine(this.#file, JSON.stringify(this.#unsaved[0]));

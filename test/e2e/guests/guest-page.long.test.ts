@@ -10,7 +10,7 @@ import { buildPage } from '../../../build/page.ts';
 import { HostApp } from '../../../electron/host/app.ts';
 import { detailsScript, readDetails } from '../../../electron/host/drivers/adopted/proxmox/guest-details.ts';
 import { LIST_CARDS, withAddresses } from '../../../electron/host/drivers/adopted/proxmox/guests.ts';
-import { NODE_SHELL } from '../../../electron/host/inspect/node-shell.ts';
+import { NODE_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
 import { serveBrowser, type BrowserServer } from '../../../electron/host/web/server.ts';
 import { TINY_ROOT, tinyDisk } from '../../../electron/lab/guests/tiny-guests.ts';
 import { openLab } from '../../../electron/lab/open.ts';

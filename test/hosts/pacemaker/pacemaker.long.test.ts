@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { until } from '../../../agent/os/wait.ts';
-import { NODE_SHELL } from '../../../electron/host/inspect/node-shell.ts';
+import { NODE_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
 import { forgetCommand } from '../../../electron/host/drivers/adopted/pacemaker/remove-node.ts';
 import { PACEMAKER_STOP_S, STOP_SHELL } from '../../../electron/host/drivers/adopted/pacemaker/stop-shell.ts';
 import type { HostApp } from '../../../electron/host/app.ts';

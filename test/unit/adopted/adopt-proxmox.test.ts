@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { newConf } from '../../../agent/conf/index.ts';
 import { loginResult, loginScript, refusalOf } from '../../../electron/host/drivers/adopted/proxmox/join.ts';
-import { NODE_SHELL } from '../../../electron/host/inspect/node-shell.ts';
+import { NODE_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
 import {
   checkNewcomer,
   type Newcomer,

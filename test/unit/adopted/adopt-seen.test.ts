@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { setConfigVersion } from '../../../agent/conf/index.ts';
 import { nodeNamed } from '../../../agent/conf/named-node.ts';
-import { ASK_PACEMAKER_SHELL } from '../../../electron/host/drivers/adopted/fencing-shell.ts';
+import { HA_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
 import { forgetCommand } from '../../../electron/host/drivers/adopted/pacemaker/remove-node.ts';
 import { whyStillThere } from '../../../electron/host/drivers/adopted/proxmox/remove-node.ts';
 import { confOf } from '../ha/sbd-cluster.ts';
@@ -32,7 +32,7 @@ void test('a name of digits is never taken for the id of another node', () => {
 
 void test('the sentence of Pacemaker 2.0 for an empty list is no resource', () => {
   const listed = (tool: string): [number | null, string] => {
-    const script = `limited() { ${tool}; }${ASK_PACEMAKER_SHELL}\npacemaker_resources`;
+    const script = `limited() { ${tool}; }${HA_SHELL}\npacemaker_resources`;
     const { status, stdout } = spawnSync('sh', ['-c', script], { encoding: 'utf8' });
     return [status, stdout.trim()];
   };

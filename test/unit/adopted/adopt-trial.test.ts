@@ -11,11 +11,10 @@ import type { AdoptedFacts } from '../../../electron/host/inspect/facts.ts';
 import { fencingOfPacemaker } from '../../../electron/host/drivers/adopted/pacemaker/fencing.ts';
 import { fencingOfProxmox } from '../../../electron/host/drivers/adopted/proxmox/fencing.ts';
 import { AdoptedHistory } from '../../../electron/host/task-log/adopted-history.ts';
-import { NODE_SHELL } from '../../../electron/host/inspect/node-shell.ts';
+import { NODE_SHELL, TIMER_SERVICE_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
 import { noteEnded } from '../../../electron/host/drivers/adopted/note-ended.ts';
-import { TRACES_MAY_GO, VERDICT } from '../../../electron/host/drivers/adopted/trial/rollback-timer.ts';
 import { fileState } from '../../../electron/host/drivers/adopted/trial/file-state.ts';
-import { patienceS } from '../../../electron/host/drivers/adopted/trial/trial-host.ts';
+import { graceS } from '../../../electron/host/drivers/adopted/trial/timer-settings.ts';
 import { offeredForm } from '../../../renderer/hosts/host-form.ts';
 
 const conf = (count: number): string =>
@@ -41,7 +40,7 @@ const sh = (name: string, ...args: readonly string[]): string =>
     'sh',
     [
       '-c',
-      `${NODE_SHELL}${VERDICT}${TRACES_MAY_GO}\nsays() { if "$@"; then echo yes; else echo no; fi; }\n${name} "$@"`,
+      `${NODE_SHELL}${TIMER_SERVICE_SHELL}\nsays() { if "$@"; then echo yes; else echo no; fi; }\n${name} "$@"`,
       'sh',
       ...args,
     ],
@@ -87,8 +86,8 @@ describe('a node on trial', () => {
     assert.equal(sh('ring_lacks', 'no 1', 'no 1'), '');
   });
   test('gives a ring the time that Corosync needs, and is back within 40 s with nine nodes', () => {
-    const three = patienceS(conf(3), conf(3));
-    const nine = patienceS(conf(9), conf(9));
+    const three = graceS(conf(3), conf(3));
+    const nine = graceS(conf(9), conf(9));
     assert.ok(three > 4 && nine > 8, `${three} ${nine}`);
     // The wait, a restart, and the ring that forms then (7.5 s, measured).
     assert.ok(nine + 8 + 7.5 < 40, String(nine));

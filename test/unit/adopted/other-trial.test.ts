@@ -6,14 +6,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { OTHER_TRIAL_CHECK } from '../../../electron/host/drivers/adopted/trial/trial-host.ts';
-import { TRIAL_DIRECTORY, TRIAL_PID } from '../../../electron/host/inspect/node-shell.ts';
+import { TRIAL_DIRECTORY } from '../../../electron/host/node-scripts/scripts.ts';
 
 test('an undecided trial is refused while its rollback timer runs, and reported without it', (context) => {
   const root = mkdtempSync(join(tmpdir(), 'ringmaster-other-trial-'));
   context.after(() => rmSync(root, { recursive: true }));
   const trial = join(root, 'trial');
   const pid = join(root, 'pid');
-  const script = OTHER_TRIAL_CHECK.replaceAll(TRIAL_DIRECTORY, trial).replaceAll(TRIAL_PID, pid);
+  const script = OTHER_TRIAL_CHECK.replaceAll(TRIAL_DIRECTORY, trial).replaceAll('/run/ringmaster-trial.pid', pid);
   const answer = (): string => {
     const { status, stdout } = spawnSync('sh', ['-c', script], { encoding: 'utf8' });
     return `${status} ${stdout}`.trim();

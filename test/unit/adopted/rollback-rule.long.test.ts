@@ -12,8 +12,8 @@ import { test } from 'node:test';
 import { nextStep, patienceMs, steered, type Course } from '../../../agent/rollout/decide.ts';
 import type { ConfChange } from '../../../agent/rollout/kinds/conf-change.ts';
 import { stageOf, type Rollout } from '../../../agent/rollout/record.ts';
-import { ROLLBACK_TIMER, settingsFile } from '../../../electron/host/drivers/adopted/trial/rollback-timer.ts';
-import { TRIAL_PID } from '../../../electron/host/inspect/node-shell.ts';
+import { settingsFile } from '../../../electron/host/drivers/adopted/trial/timer-settings.ts';
+import { TIMER_FILES } from '../../../electron/host/node-scripts/scripts.ts';
 
 const ALL = [1, 2, 3];
 /** The time that a ring gets to form, the time that a person gets to confirm, and the end of each case. Seconds. */
@@ -128,13 +128,19 @@ function ofShell({ confirmsAt, revertsAt, ring = () => ALL }: Case): string {
     proxmox: false,
     method: 'reload',
     after: createHash('sha256').update('new').digest('hex'),
+    original: createHash('sha256').update('old').digest('hex'),
+    version: 2,
     backVersion: 3,
-    staggerS: 0,
-    patienceS: FORM_S,
+    turn: 0,
+    previous: null,
+    votes: 1,
+    graceS: FORM_S,
+    membershipS: FORM_S,
+    changesQDevice: false,
     quorumComesLater: false,
     disarmed: null,
   });
-  const standIns = `conf=$dir/conf local=$dir/conf keep=0 clock=0
+  const standIns = `conf=$dir/conf local=$dir/conf timer_pid=$dir/pid keep=0 clock=0
 now() { echo $clock; }
 ring() { if [ -e "$dir/decided" ]; then echo yes 1 2 3; else case $clock in ${rings.join(' ')} esac; fi; }
 app() {
@@ -144,10 +150,12 @@ app() {
 }
 sleep() { clock=$((clock + $1)); [ $clock -le ${END_S} ] || exit 1; app; }
 durable() { [ "$1" != "$dir" ] || [ -e "$dir/decided-at" ] || echo $clock > "$dir/decided-at"; }
-${['limited', 'restart_engine', 'runs_version', 'leave_no_trace', 'logger', 'systemctl', 'pidof'].map((name) => `${name}() { :; }`).join('\n')}
+${['limited', 'check_file', 'start_service', 'stop_service', 'runs_version', 'leave_no_trace', 'logger', 'systemctl', 'pidof'].map((name) => `${name}() { :; }`).join('\n')}
 app`;
   try {
     const files = {
+      ...TIMER_FILES,
+      stack: '',
       settings: `${settings}${standIns}\n`,
       conf: 'new',
       'back.conf': 'old',
@@ -157,8 +165,7 @@ app`;
       loaded: '',
     };
     for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
-    const timer = ROLLBACK_TIMER.replaceAll(TRIAL_PID, join(folder, 'pid'));
-    const ran = spawnSync('sh', ['-c', timer, 'sh', folder], { encoding: 'utf8' });
+    const ran = spawnSync('sh', [join(folder, 'rollback-timer.sh'), folder], { encoding: 'utf8' });
     assert.deepEqual([ran.status, ran.stderr], [0, '']);
     const read = (name: string): string => readFileSync(join(folder, name), 'utf8').trim();
     return `${read('conf')} at ${read('decided-at')}`;

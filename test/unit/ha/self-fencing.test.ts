@@ -28,7 +28,7 @@ import { nodeId } from '../../../agent/totem/ids.ts';
 import { withSbd } from '../../../electron/host/drivers/adopted/fencing.ts';
 import { fencingOfPacemaker } from '../../../electron/host/drivers/adopted/pacemaker/fencing.ts';
 import { whyNotWhileArmed } from '../../../electron/host/drivers/adopted/self-fencing.ts';
-import { patienceS } from '../../../electron/host/drivers/adopted/trial/trial-host.ts';
+import { graceS } from '../../../electron/host/drivers/adopted/trial/timer-settings.ts';
 import { confOf, sbd } from './sbd-cluster.ts';
 
 const ONE = confOf(1);
@@ -203,7 +203,7 @@ void test('only an armed sbd refuses a change, and its refusal is recognised in 
 });
 
 void test('while HA of Proxmox VE is armed, a trial must be rolled back before the reset', () => {
-  const firewall = (conf: string) => whyRollbackTooLate([conf], patienceS(conf, conf));
+  const firewall = (conf: string) => whyRollbackTooLate([conf], graceS(conf, conf));
   for (const nodes of [2, 3, 9]) assert.equal(firewall(confOf(nodes)), null);
   const slow = totem(THREE, 'token', '10000');
   for (const conf of [confOf(16), slow])

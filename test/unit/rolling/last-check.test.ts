@@ -9,7 +9,7 @@ import { lastCheck } from '../../../agent/rolling/last-check.ts';
 import type { Run } from '../../../agent/rolling/run.ts';
 import { INSTALLERS_SHELL } from '../../../agent/updates/node-shell.ts';
 import { rebootScript } from '../../../electron/host/drivers/adopted/rolling/node-scripts.ts';
-import { NODE_SHELL } from '../../../electron/host/inspect/node-shell.ts';
+import { NODE_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
 
 const NODES = [1, 2, 3];
 const READY = {

@@ -1,49 +1,30 @@
-/** corosync.conf of an adopted cluster: opened, planned, put on trial, confirmed, rolled back. */
+/** corosync.conf of an adopted cluster: opened, planned and put on trial. open-trial.ts ends the trial. */
 import { hostname } from 'node:os';
 import { whyNotAnnounced } from '../../../../agent/changes/edit-conf/plan.ts';
 import { model, namesToResolve, parse } from '../../../../agent/conf/index.ts';
-import { listed } from '../../../../agent/conf/named-node.ts';
 import { versionOf } from '../../../../agent/health/cluster/inspected.ts';
 import { Procedure } from '../../../../agent/procedure.ts';
 import { messageOf } from '../../../../agent/result.ts';
-import type { ApplyConfRequest, ApplyPlan, ConfFile, EndedApply, NodeConf, OpenedConf } from '../../api.ts';
+import type { ApplyConfRequest, ApplyPlan, ConfFile, NodeConf, OpenedConf } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { machinesOf } from '../../fleet/machines.ts';
-import type { TrialMeta } from '../../inspect/trial-state.ts';
+import type { TrialBaseline, TrialMeta } from '../../inspect/trial-state.ts';
 import type { PlacedStep } from '../../operations.ts';
-import type { AdoptedHistory, BegunApply } from '../../task-log/adopted-history.ts';
+import type { AdoptedHistory } from '../../task-log/adopted-history.ts';
 import type { DriverContext } from '../driver.ts';
 import { isApplyingConf } from '../follow-trial.ts';
-import type { Fencing } from './fencing-shell.ts';
+import type { Fencing } from './active-ha.ts';
 import { askFencing, withSbd } from './fencing.ts';
 import { nextVersionOf, planAdopted } from './plan.ts';
 import { holdAgainstFirewall } from './proxmox/firewall-flows.ts';
 import { askSbd, judgeFencing, stepOf, whyNotWhileArmed } from './self-fencing.ts';
-import { digestOf, surveyCluster, whyNotChanged, type Survey, type SurveyedNode } from './survey.ts';
-import type { TrialTexts } from './trial/file-state.ts';
-import { confirmTrial, rollBackTrial } from './trial/trial-end.ts';
-import { corosyncCheck, OTHER_TRIAL_CHECK } from './trial/trial-host.ts';
-import {
-  ANOTHER_TRIAL_IS_OPEN,
-  awaitConfirmation,
-  NOT_YET_ON_EVERY_NODE,
-  runTrial,
-  trialSteps,
-  wouldRollBackAlone,
-} from './trial/trial.ts';
-import { until } from './wait.ts';
-
-// Asks the nodes what the first step of a trial would refuse. Writes nothing on them.
+import { digestOf, surveyCluster, whyNotChanged, type Survey } from './survey.ts';
+import { applyOf } from './open-trial.ts';
+import { preflightTrial } from './trial/preflight.ts';
+import { OTHER_TRIAL_CHECK } from './trial/trial-host.ts';
+import { ANOTHER_TRIAL_IS_OPEN, awaitConfirmation, HEALTH_STEP, runTrial, trialSteps } from './trial/trial.ts';
 
 const ASK_MS = 20_000;
-
-/** Rejects with the sentence with which the first step of a trial would end. */
-async function askCorosync({ nodes }: Pick<Survey, 'nodes'>, text: string): Promise<void> {
-  // `cat` makes a pipe: the input of a command over SSH may be a socket, which cannot be opened by its name.
-  const script = `give_up() { echo "$2"; exit "$1"; }\ncat | {\n${corosyncCheck('/dev/stdin')}\n}`;
-  const running = nodes.filter(({ facts }) => facts.running.corosync);
-  await Promise.all(running.map(({ host }) => host.shell(script, ASK_MS, text)));
-}
 
 /** Rejects while another change is on trial on a node. Resolves to a warning for each trial that has lost its rollback timer. */
 async function askOtherTrials({ nodes }: Pick<Survey, 'nodes'>): Promise<string[]> {
@@ -88,7 +69,7 @@ export async function planAdoptedConf(
   clusterId: string,
   wanted: { readonly text: string; readonly baseDigest: string },
 ): Promise<{ survey: Survey; plan: ApplyPlan; fencing: Fencing | null }> {
-  const survey = await surveyCluster(fleet, clusterId);
+  const survey = await surveyCluster(fleet, clusterId, [wanted.text]);
   const open = survey.view.apply;
   if (open !== null)
     throw new Error(`Version ${open.version} by ${open.author} is on trial. Confirm it or roll it back first.`);
@@ -99,15 +80,22 @@ export async function planAdoptedConf(
   const machines = await machinesOf(fleet, clusterId, namesToResolve(parse(wanted.text)));
   const plan = planAdopted({ ...survey, machines }, { ...wanted, editedMs: null }, records, digestOf);
   if (!plan.ok) throw new Error(plan.error);
-  const [sbd, fencing] = await Promise.all([askSbd(survey), askFencing(survey)]);
+  const [sbd, fencing, preflight, leftTrials] = await Promise.all([
+    askSbd(survey),
+    askFencing(survey),
+    preflightTrial(survey, plan.value),
+    askOtherTrials(survey),
+  ]);
   const { refusal, warnings } = await judgeFencing(survey, stepOf(survey, plan.value), sbd);
   if (refusal !== null) throw new Error(refusal);
-  await askCorosync(survey, plan.value.text);
+  if (!preflight.ok) throw new Error(preflight.error);
   const blocked = survey.manager === 'proxmox' ? await holdAgainstFirewall(fleet, survey, plan.value.text) : [];
-  const leftTrials = await askOtherTrials(survey);
   return {
     survey,
-    plan: { ...plan.value, warnings: [...plan.value.warnings, ...warnings, ...blocked, ...leftTrials] },
+    plan: {
+      ...plan.value,
+      warnings: [...preflight.value, ...plan.value.warnings, ...warnings, ...blocked, ...leftTrials],
+    },
     fencing: withSbd(fencing, sbd),
   };
 }
@@ -131,7 +119,7 @@ export async function applyAdopted(
   const staysArmed = survey.manager === 'proxmox' && fencing !== null && disarm === null;
   const reset = staysArmed ? whyNotWhileArmed(survey, stepOf(survey, plan)) : null;
   if (reset !== null) throw new Error(reset);
-  const procedure = new Procedure(trialSteps(survey, plan, disarm), {
+  const procedure = new Procedure([...trialSteps(survey, plan, disarm), HEALTH_STEP], {
     onStep: (step) => watch.onStep({ ...step, where }),
     signal: watch.signal,
   });
@@ -140,15 +128,15 @@ export async function applyAdopted(
   const without = survey.nodes.filter(({ nodeId }) => !listed.has(nodeId)).map(({ nodeId }) => nodeId);
   const texts = { before: survey.present, after: plan.text };
   const begun: string[] = [];
-  const onArmed = (meta: TrialMeta): void => {
-    history.begin(survey.view.name, { ...applyOf(meta), ...texts, confirmWithinMs });
+  const onArmed = (meta: TrialMeta, baseline: TrialBaseline): void => {
+    history.begin(survey.view.name, { ...applyOf(meta), ...texts, confirmWithinMs, baseline });
     begun.push(meta.id);
   };
   const startedMs = Date.now();
   try {
     const trial = await runTrial(
       survey,
-      { plan, author, leader: hostname(), confirmWithinMs, without, disarm, onArmed },
+      { plan, author, leader: hostname(), confirmWithinMs, without, disarm, onArmed, comparesHealth: true },
       procedure,
       watch.signal,
     );
@@ -181,90 +169,4 @@ export async function applyAdopted(
     }
     throw error;
   }
-}
-
-/** The part of a trial that the history keeps. */
-function applyOf(meta: TrialMeta): Omit<BegunApply, 'before' | 'after' | 'confirmWithinMs'> {
-  const { id, author, leader, startedMs, fromVersion, version, method, changes } = meta;
-  return { id, author, leader, startedMs, fromVersion, version, method, changes };
-}
-
-interface OpenTrial {
-  readonly meta: TrialMeta;
-  readonly texts: TrialTexts;
-  readonly survey: Survey;
-  readonly nodes: readonly SurveyedNode[];
-  readonly ended: (outcome: EndedApply['outcome'], reason: string, by: string) => void;
-}
-
-/** The trial that waits on the nodes, whoever began it, and from whichever computer. */
-async function openTrial(fleet: Fleet, history: AdoptedHistory, clusterId: string): Promise<OpenTrial> {
-  const survey = await surveyCluster(fleet, clusterId);
-  const found = survey.nodes.find(({ facts }) => facts.trial?.decided === 'open')?.facts.trial ?? null;
-  if (found === null || found.meta.firewall !== undefined)
-    throw new Error('No file is on trial: it has been confirmed or rolled back already.');
-  const { meta } = found;
-  const nodes = survey.nodes.filter(({ facts }) => facts.trial?.meta.id === meta.id);
-  const begun = history.open().find((one) => one.begun.id === meta.id)?.begun;
-  const texts = begun ?? { before: (await nodes[0]?.host.oldFile()) ?? '', after: survey.present };
-  return {
-    meta,
-    texts,
-    survey,
-    nodes,
-    ended: (outcome, reason, by) => {
-      const { before, after } = texts;
-      history.add(survey.view.name, { ...applyOf(meta), endedMs: Date.now(), outcome, reason, by, before, after });
-    },
-  };
-}
-
-/** Keeps what waits for it. Resolves to a sentence. */
-export async function confirmAdopted(
-  fleet: Fleet,
-  history: AdoptedHistory,
-  clusterId: string,
-  by: string,
-): Promise<string> {
-  const { meta, nodes, survey, ended } = await openTrial(fleet, history, clusterId);
-  if (nodes[0]?.facts.trial?.phase === 'effect') throw new Error(NOT_YET_ON_EVERY_NODE);
-  // A node that takes part and is not told would roll back alone.
-  const told = new Set(nodes.filter(({ facts }) => facts.trial?.decided === 'open').map(({ nodeId }) => nodeId));
-  const silent = meta.nodes.filter((nodeId) => !told.has(nodeId));
-  if (silent.length > 0) {
-    const nameOf = (nodeId: number): string =>
-      survey.view.members.find((member) => member.nodeId === nodeId)?.name ?? `node ${nodeId}`;
-    throw new Error(wouldRollBackAlone(silent.map(nameOf)));
-  }
-  await confirmTrial(meta.id, nodes);
-  ended('confirmed', '', by);
-  await Promise.all(survey.nodes.map(({ link }) => link.inspect().catch(() => null)));
-  const stays = `The new corosync.conf stays on ${listed(nodes.map(({ name }) => name))}.`;
-  return meta.disarmed ? `${stays} ${await untilArmed(survey)}` : stays;
-}
-
-/** HA of Proxmox VE needs some rounds of 10 s. Milliseconds. */
-const ARMED_MS = 60_000;
-
-const HA_NOT_ARMED_YET = 'HA is not armed again yet. The nodes go on trying: look at High availability.';
-
-/** The rollback timers arm HA when the trial is over. Resolves to a sentence that says whether that was seen. */
-const untilArmed = (survey: Survey): Promise<string> =>
-  until(ARMED_MS, async () => ((await askFencing(survey)) === null ? HA_NOT_ARMED_YET : null)).then(
-    () => 'HA is armed again.',
-    () => HA_NOT_ARMED_YET,
-  );
-
-/** Takes back what is not confirmed. Resolves to what the nodes have afterwards, and rejects with that unless all are back. */
-export async function rollBackAdopted(
-  fleet: Fleet,
-  history: AdoptedHistory,
-  clusterId: string,
-  by: string,
-): Promise<string> {
-  const { meta, texts, survey, nodes, ended } = await openTrial(fleet, history, clusterId);
-  const { now, isBack } = await rollBackTrial(meta.id, `${by} rolled it back.`, nodes, texts);
-  ended('reverted', `${by} rolled it back. ${now}`, by);
-  if (!isBack) throw new Error(`The rollback is not complete. ${now}`);
-  return meta.disarmed ? `${now} ${await untilArmed(survey)}` : now;
 }

@@ -4,7 +4,8 @@
  */
 import { author } from '../../author.ts';
 import { NOT_STRANDED, nothingToCleanUp, refused, type ClusterDriver } from '../driver.ts';
-import { confirmAdopted, openAdopted, rollBackAdopted } from './apply.ts';
+import { openAdopted } from './apply.ts';
+import { confirmAdopted, readApplyHealth, rollBackAdopted } from './open-trial.ts';
 import { applyConf, planConf } from './operations.ts';
 
 /** These differ for every kind of software. */
@@ -73,9 +74,9 @@ export const adoptedDriver: Omit<ClusterDriver, Own> = {
   openConf: openAdopted,
   planConf,
   applyConf,
-  confirmConf: ({ fleet, history }, clusterId) => confirmAdopted(fleet, history, clusterId, author()),
-  rollBackConf: ({ fleet, history }, clusterId) => rollBackAdopted(fleet, history, clusterId, author()),
-  applyHealth: async () => null,
+  confirmConf: (context, clusterId, acceptedLosses) => confirmAdopted(context, clusterId, author(), acceptedLosses),
+  rollBackConf: (context, clusterId) => rollBackAdopted(context, clusterId, author()),
+  applyHealth: readApplyHealth,
   confHistory: async ({ fleet, history }, clusterId) => history.of(fleet.cluster(clusterId).name),
   emergencyConf: refused(
     () =>

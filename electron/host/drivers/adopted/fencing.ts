@@ -4,7 +4,7 @@
  */
 import { cannotBeDisarmed, isArmed, type NodeSbd } from '../../../../agent/conf/watchdogs/self-fencing.ts';
 import { messageOf } from '../../../../agent/result.ts';
-import type { Fencing } from './fencing-shell.ts';
+import type { Fencing } from './active-ha.ts';
 import { askPacemakerFencing } from './pacemaker/fencing.ts';
 import { askProxmoxFencing } from './proxmox/fencing.ts';
 import type { Survey, SurveyedNode } from './survey.ts';

@@ -1,8 +1,8 @@
-/** Pauses high availability (HA) in the same way as a trial of corosync.conf does (fencing-shell.ts), and resumes it. */
+/** Pauses high availability (HA) in the same way as a trial of corosync.conf does (node-scripts/ha.sh), and resumes it. */
 import { messageOf } from '../../../../agent/result.ts';
 import type { HaView } from '../../api.ts';
 import { runOn, type Member } from '../../inspect/ask-members.ts';
-import { FENCING_SHELL } from './fencing-shell.ts';
+import { HA_SHELL } from '../../node-scripts/scripts.ts';
 import { queued, SEEN, untilSeen, type Progress } from './until-seen.ts';
 
 export interface HaAnswer {
@@ -19,7 +19,7 @@ export const NO_HA_RUNS = 'High availability runs on no node that can be reached
 export async function pauseHa(by: HaView['by'], ask: () => Promise<HaAnswer | null>, isPaused: boolean): Promise<void> {
   const { member } = (await ask()) ?? {};
   if (member === undefined) throw new Error(NO_HA_RUNS);
-  const script = `ha=${by} ha_before=\n${FENCING_SHELL}\n${isPaused ? 'disarm_ha' : 'arm_ha'}`;
+  const script = `ha=${by} ha_before=\n${HA_SHELL}\n${isPaused ? 'disarm_ha' : 'arm_ha'}`;
   await runOn(member, script, PAUSE_MS).catch((error: unknown) => {
     throw new Error(`${member.name}: ${messageOf(error)}`, { cause: error });
   });

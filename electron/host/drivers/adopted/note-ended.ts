@@ -2,6 +2,7 @@
 import { clusterConf } from '../../../../agent/health/cluster/inspected.ts';
 import { asReport } from '../../inspect/as-report.ts';
 import type { AdoptedFacts } from '../../inspect/facts.ts';
+import { isFinished } from '../../inspect/trial-state.ts';
 import type { SshConnection } from '../../ssh/connection.ts';
 import type { AdoptedHistory } from '../../task-log/adopted-history.ts';
 import { sameSettings } from './trial/file-state.ts';
@@ -13,7 +14,7 @@ const SETTLED_MS = 10 * 60_000;
 /** Has a node remove the files of a trial whose end this app has recorded. */
 export async function releaseEnded(history: AdoptedHistory, ssh: SshConnection, facts: AdoptedFacts): Promise<void> {
   const { trial, hostname } = facts;
-  if (trial?.decided !== 'reverted' || trial.outcome === '' || trial.outcome.startsWith('waits ')) return;
+  if (trial?.decided !== 'reverted' || !isFinished(trial)) return;
   const cluster = asReport(facts).engine?.clusterName ?? '';
   if (!history.of(cluster).some(({ id }) => id === trial.meta.id)) return;
   // The next look at the host tries again.
@@ -30,9 +31,9 @@ export function noteEnded(
   const { trial } = facts;
   let news: string | null = null;
   for (const { cluster, begun } of history.open()) {
-    const { confirmWithinMs, ...what } = begun;
+    const { baseline, confirmWithinMs, ...what } = begun;
     if (trial?.meta.id === begun.id) {
-      if (trial.decided !== 'reverted' || trial.outcome === '' || trial.outcome.startsWith('waits ')) continue;
+      if (trial.decided !== 'reverted' || !isFinished(trial)) continue;
       news = trial.outcome;
       history.add(cluster, { ...what, endedMs: nowMs, outcome: 'reverted', reason: trial.outcome, by: nodeName });
     } else if (
@@ -41,7 +42,8 @@ export function noteEnded(
     ) {
       const present = clusterConf(facts) ?? '';
       const stayed = sameSettings(present, begun.after);
-      const isKnown = stayed || sameSettings(present, begun.before);
+      const isKnown =
+        stayed || [begun.before, baseline?.before ?? begun.before].some((text) => sameSettings(present, text));
       const reason = isKnown
         ? 'This app did not run when the trial ended.'
         : `This app did not run when the trial ended, and ${nodeName} has neither the old nor the new file now.`;

@@ -10,11 +10,14 @@ import { whyNoReload } from '../../../../agent/changes/edit-conf/waiting-edits.t
 import { clusterConf, versionOf } from '../../../../agent/health/cluster/inspected.ts';
 import type { NodeFacts } from '../../../../agent/rollout/record.ts';
 import { model, parse, type Machine } from '../../../../agent/conf/index.ts';
-import { listed } from '../../../../agent/conf/named-node.ts';
+import { listed, nameOrId } from '../../../../agent/conf/named-node.ts';
 import { startupSettings } from '../../../../agent/engine/startup-settings.ts';
 import type { EngineStatus } from '../../../../agent/engine/engine.ts';
-import { ok, type Result } from '../../../../agent/result.ts';
+import { whyLastLinkLost } from '../../../../agent/rollout/links.ts';
+import { pmxcfsVersionOf } from '../../../../agent/conf/pmxcfs-version.ts';
+import { err, ok, type Result } from '../../../../agent/result.ts';
 import type { AdoptedManager, ApplyPlan, ClusterState } from '../../api.ts';
+import { asReport } from '../../inspect/as-report.ts';
 import type { AdoptedFacts } from '../../inspect/facts.ts';
 
 export interface PlanSurvey {
@@ -22,6 +25,8 @@ export interface PlanSurvey {
   readonly nodes: readonly { readonly name: string; readonly nodeId: number; readonly facts: AdoptedFacts }[];
   readonly status: EngineStatus;
   readonly present: string;
+  /** The configuration that runs, where that is not `present`. */
+  readonly running?: string;
   readonly view?: Pick<ClusterState, 'watchdog'>;
   /** Without them only the addresses of the nodes are known. */
   readonly machines?: readonly Machine[];
@@ -34,38 +39,35 @@ export function planAdopted(
   history: readonly PastApply[],
   digest: (text: string) => string,
 ): Result<ApplyPlan, string> {
-  const { manager, nodes, status, present } = survey;
+  const { manager, nodes, status, present, running = present } = survey;
   const facts = factsOf(nodes, digest);
   const proxmox = manager === 'proxmox';
-  const older = nodes.filter(({ facts: { major } }) => major !== null && major < 3);
-  const withCorosync2 = older.map(({ name, facts: { versions } }) => `${name} (${versions.corosync ?? 'Corosync 2'})`);
   const { watchdog } = survey.view ?? {};
-  const known = { status, present, facts, history, digest, proxmox, hasTree: proxmox, withCorosync2, watchdog };
-  const ofText = planApply(known, wanted);
+  const ofText = planApply(
+    { status, present, running, facts, history, digest, proxmox, hasTree: proxmox, watchdog },
+    wanted,
+  );
   if (!ofText.ok) return ofText;
   const planned = heldAgainstMachines(ofText.value, {
-    running: present,
-    dialect: older.length > 0 ? 'corosync2' : 'corosync3',
+    running,
+    dialect: 'corosync3',
     machines:
       survey.machines ??
       nodes.map(({ nodeId, name, facts: { addresses } }) => ({ nodeId, name, addresses, isCurrent: true })),
   });
   if (!planned.ok) return planned;
-  const warnings = [...planned.value.warnings, ...ofManager(manager, planned.value, nodes)];
-  const [oldName, newName] = [present, planned.value.text].map((text) => model(parse(text)).totem.clusterName);
+  const { method, text } = planned.value;
+  const statuses = nodes.flatMap((node) => asReport(node.facts).engine ?? []);
+  const refusal = method === 'reload' ? whyLastLinkLost(running, text, statuses) : whyNotRestarted(survey);
+  if (refusal !== null) return err(refusal);
+  const warnings = [
+    ...planned.value.warnings,
+    ...(running === present ? [] : [FILE_IS_NOT_RUNNING]),
+    ...ofManager(manager, planned.value, nodes),
+  ];
+  const [oldName, newName] = [running, text].map((conf) => model(parse(conf)).totem.clusterName);
   if (proxmox && oldName !== newName)
     warnings.push('The manual of Proxmox VE says that the name of a cluster cannot be changed later.');
-  if (older.length > 0)
-    warnings.push(
-      'The effects of a reload were measured on Corosync 3 only. Ringmaster checks afterwards what every node runs.',
-    );
-  // Corosync 2 reads its redundant rings only when it starts. The plan of the agent is for Corosync 3, which has no such rings.
-  const { rrpMode } = model(parse(planned.value.text)).totem;
-  const others = older.filter(({ facts: { cmap } }) => rrpMode !== null && cmap.get('totem.rrp_mode') !== rrpMode);
-  if (others.length > 0)
-    warnings.push(
-      `rrp_mode takes effect when Corosync has restarted on ${listed(others.map(({ name }) => name))}: Corosync 2 reads it only at its start.`,
-    );
   const nodesOf = planned.value.nodes.map((node) =>
     node.state === 'absent' && manager !== 'proxmox'
       ? {
@@ -75,6 +77,19 @@ export function planAdopted(
       : node,
   );
   return ok({ ...planned.value, warnings, nodes: nodesOf });
+}
+
+const FILE_IS_NOT_RUNNING =
+  'corosync.conf on disk differs from the configuration that Corosync runs. This plan compares with the running configuration, and a rollback restores that. The file on disk is kept as corosync.conf.bak.';
+
+/** pmxcfs carries a file to members that the app does not reach, but nobody would restart them. */
+function whyNotRestarted({ nodes, status }: PlanSurvey): string | null {
+  const names = status.members.flatMap((member) =>
+    member.state === 'member' && !nodes.some(({ nodeId }) => nodeId === member.nodeId) ? nameOrId(member) : [],
+  );
+  return names.length === 0
+    ? null
+    : `This change restarts Corosync on every node, and the app has no connection to ${listed(names)}. Add every node as a host first.`;
 }
 
 /** Why a reload would fail to make this change now; null when it would work. */
@@ -97,10 +112,13 @@ const factsOf = (nodes: PlanSurvey['nodes'], digest: (text: string) => string): 
 function nodeFacts({ nodeId, name, facts }: PlanSurvey['nodes'][number], digest: (text: string) => string): NodeFacts {
   const text = clusterConf(facts);
   const running = Number(facts.cmap.get('totem.config_version') ?? 'NaN');
+  // pmxcfs keeps a local file whose number is higher than that of the new one.
+  const local = facts.manager === 'proxmox' ? pmxcfsVersionOf(facts.conf ?? '') : null;
+  const version = local === null ? versionOf(text) : Math.max(local, versionOf(text) ?? 0);
   return {
     nodeId,
     name,
-    disk: text === null ? null : { version: versionOf(text), digest: digest(text) },
+    disk: text === null ? null : { version, digest: digest(text) },
     running: Number.isSafeInteger(running) ? running : null,
     ...(facts.cmap.size > 0 && { kept: startupSettings((key) => facts.cmap.get(key) ?? null) }),
   };
@@ -109,7 +127,7 @@ function nodeFacts({ nodeId, name, facts }: PlanSurvey['nodes'][number], digest:
 function ofManager(manager: AdoptedManager, { method }: ApplyPlan, nodes: PlanSurvey['nodes']): string[] {
   if (manager === 'proxmox') {
     return [
-      'A rollback goes through /etc/pve, which needs quorum. If the new file costs the quorum, each node restarts Corosync with the old settings, and /etc/pve gets them afterwards.',
+      'A rollback goes through /etc/pve, which needs quorum. If the new file costs the quorum, each node returns to the old settings from its local file, and /etc/pve gets them afterwards.',
     ];
   }
   if (method === 'reload' || !nodes.some(({ facts }) => facts.running.pacemaker)) return [];

@@ -10,10 +10,11 @@ import {
   type Verdict,
 } from '../../../../agent/conf/watchdogs/self-fencing.ts';
 import type { ApplyPlan, Check } from '../../api.ts';
-import { ASK_PACEMAKER_SHELL } from './fencing-shell.ts';
+import { HA_SHELL } from '../../node-scripts/scripts.ts';
 import { askFencing } from './fencing.ts';
 import type { Survey } from './survey.ts';
-import { patienceS, type TrialHost } from './trial/trial-host.ts';
+import { graceS } from './trial/timer-settings.ts';
+import type { TrialHost } from './trial/trial-host.ts';
 
 const ASK_MS = 30_000;
 
@@ -37,10 +38,10 @@ export async function judgeFencing(survey: Survey, step: ConfStep, sbd?: readonl
 export const whyNotWhileArmed = ({ status }: { readonly status: Ring }, step: ConfStep): string | null =>
   quorumRisk(status, step) === null
     ? null
-    : whyRollbackTooLate([step.before, step.after], patienceS(step.before, step.after));
+    : whyRollbackTooLate([step.before, step.after], graceS(step.before, step.after));
 
-export const stepOf = ({ present }: Survey, { method, text }: ApplyPlan): ConfStep => ({
-  before: present,
+export const stepOf = ({ running }: Survey, { method, text }: ApplyPlan): ConfStep => ({
+  before: running,
   after: text,
   restarts: method !== 'reload',
 });
@@ -65,7 +66,7 @@ async function whyUnfit(
 ): Promise<string | null> {
   const member = startsPacemaker ? nodes.find(({ facts }) => facts.running.pacemaker) : undefined;
   const wait = await member?.host.shell(
-    `${ASK_PACEMAKER_SHELL}
+    `${HA_SHELL}
 for name in fencing stonith; do
   value=$(ask_pacemaker crm_attribute --type crm_config --name $name-watchdog-timeout --query --quiet) ||
     { echo 'Pacemaker does not answer'; exit 1; }

@@ -1,6 +1,7 @@
 /** The cluster that a procedure works on: its nodes as they are now, and whether it can be changed from here. */
 import { createHash } from 'node:crypto';
 import { listed } from '../../../../agent/conf/named-node.ts';
+import { recoverRunningConf } from '../../../../agent/conf/running-conf.ts';
 import { isOrAre } from '../../../../agent/counted.ts';
 import type { EngineStatus } from '../../../../agent/engine/engine.ts';
 import { clusterConf } from '../../../../agent/health/cluster/inspected.ts';
@@ -30,15 +31,16 @@ export interface Survey {
   readonly status: EngineStatus;
   /** The cluster's corosync.conf, of the first of them. */
   readonly present: string;
+  /** The configuration that its Corosync runs. That is `present`, unless the file has changed since Corosync read it. */
+  readonly running: string;
 }
 
 export const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex');
 
-/** Looks at every reachable node anew. Rejects with a sentence when nobody answers. */
-export async function surveyCluster(fleet: Fleet, clusterId: string): Promise<Survey> {
-  const view = fleet.cluster(clusterId);
+/** Inspects these hosts again. Resolves to those that answer, the best informed first. */
+export async function inspectNodes(links: readonly RemoteHost[]): Promise<SurveyedNode[]> {
   const looked = await Promise.all(
-    fleet.adoptedMembers(clusterId).map(async (link): Promise<SurveyedNode | null> => {
+    links.map(async (link): Promise<SurveyedNode | null> => {
       const facts = await link.inspect().catch(() => null);
       const status = facts === null ? null : asReport(facts).engine;
       if (facts === null || status === null || link.ssh === null) return null;
@@ -47,14 +49,34 @@ export async function surveyCluster(fleet: Fleet, clusterId: string): Promise<Su
       return { name, nodeId: status.localNode, link, facts, host: new TrialHost(name, status.localNode, link.ssh) };
     }),
   );
-  const nodes = looked.filter((node) => node !== null);
-  nodes.sort((a, b) => knows(b) - knows(a));
+  return looked.filter((node) => node !== null).sort((a, b) => knows(b) - knows(a));
+}
+
+/** `drafts`: further texts whose comments and layout the running configuration may take when the files on disk are broken. */
+function findRunningConf(nodes: readonly SurveyedNode[], present: string, drafts: readonly string[]): string {
+  const cmap = nodes[0]?.facts.cmap;
+  if (cmap?.has('totem.version') !== true) return present;
+  const files = new Set([present, ...nodes.flatMap(({ facts }) => facts.conf ?? []), ...drafts]);
+  return recoverRunningConf(cmap, [...files]);
+}
+
+/** Inspects every reachable node again. Rejects with a sentence when nobody answers. */
+export async function surveyCluster(fleet: Fleet, clusterId: string, drafts: readonly string[] = []): Promise<Survey> {
+  const view = fleet.cluster(clusterId);
+  const nodes = await inspectNodes(fleet.adoptedMembers(clusterId));
   const [first] = nodes;
   const status = first === undefined ? null : asReport(first.facts).engine;
   const present = first === undefined ? null : clusterConf(first.facts);
   if (first === undefined || status === null) throw new Error(noMemberReachable(view.name));
   if (present === null) throw new Error(`${first.name} has no corosync.conf.`);
-  return { view, manager: managerOf(asked(nodes)), nodes, status, present };
+  return {
+    view,
+    manager: managerOf(asked(nodes)),
+    nodes,
+    status,
+    present,
+    running: findRunningConf(nodes, present, drafts),
+  };
 }
 
 /** A node that is stopped has its file to tell of, and nothing of the ring. */

@@ -1,7 +1,7 @@
 /** What the first node knows of the others: their host keys, and the addresses at which Proxmox VE reaches them. */
 import * as z from 'zod';
 import type { OfferedKey } from '../../api.ts';
-import { NODE_SHELL } from '../../inspect/node-shell.ts';
+import { NODE_SHELL } from '../../node-scripts/scripts.ts';
 import {
   fingerprintOf,
   hostLabel,

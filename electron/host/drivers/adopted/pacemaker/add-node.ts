@@ -12,10 +12,12 @@ import type { ApplyPlan, Check } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import type { RemoteHost } from '../../../fleet/remote-host.ts';
 import type { AdoptedFacts } from '../../../inspect/facts.ts';
+import { STACK_SHELL } from '../../../node-scripts/scripts.ts';
 import { describeNewNode, reachesMembers, type NewNode, type PreparedJoin } from '../new-node.ts';
 import { planAdopted } from '../plan.ts';
 import { selfFencingChecks, stepOf } from '../self-fencing.ts';
 import { digestOf, type Survey } from '../survey.ts';
+import { preflightTrial } from '../trial/preflight.ts';
 import { confirmTrial, takeBack } from '../trial/trial-end.ts';
 import type { TrialHost } from '../trial/trial-host.ts';
 import { holdTrial, runTrial, trialSteps } from '../trial/trial.ts';
@@ -61,6 +63,7 @@ export async function prepareCorosyncJoin(fleet: Fleet, clusterId: string, link:
   const planned = checks.some(({ state }) => state === 'fail') ? null : planAddition(survey, name, nodeId, addresses);
   if (planned !== null) checks.push(changeCheck(survey, planned, name));
   if (planned?.ok === true) {
+    checks.push(...preflightChecks(await preflightTrial(survey, planned.value)));
     checks.push(...(await selfFencingChecks(survey, stepOf(survey, planned.value), { host, startsPacemaker })));
   }
   const run = async (watch: Watch): Promise<void> => {
@@ -68,6 +71,12 @@ export async function prepareCorosyncJoin(fleet: Fleet, clusterId: string, link:
     await joinOnTrial(fleet, link, node, planned.value, watch);
   };
   return { nodeId, addresses, checks, run };
+}
+
+function preflightChecks(preflight: Result<string[], string>): Check[] {
+  const check = { id: 'preflight', title: 'The members can load the new file, and the old one again' };
+  if (!preflight.ok) return [{ ...check, state: 'fail', detail: preflight.error }];
+  return preflight.value.length === 0 ? [] : [{ ...check, state: 'warn', detail: preflight.value.join(' ') }];
 }
 
 function planAddition(
@@ -205,7 +214,8 @@ async function startNewcomer(
   { text, key, pacemaker, mark }: { text: string; key: string | null; pacemaker: boolean; mark: string },
 ): Promise<void> {
   const stdin = `${Buffer.from(text, 'utf8').toString('base64')}\n${key ?? '-'}\n`;
-  const script = `set -e
+  const script = `${STACK_SHELL}
+set -e
 umask 077
 read -r conf
 read -r key
@@ -218,7 +228,7 @@ if [ -d /run/systemd/system ]; then
   limited 90 systemctl restart corosync
 ${pacemaker ? '  systemctl enable pacemaker 2>/dev/null || :\n  limited 90 systemctl start pacemaker' : ''}
 else
-  restart_engine
+  restart_stack
 fi
 pidof corosync >/dev/null || { echo 'Corosync did not start; its log says why'; exit 80; }`;
   await host.shell(script, 150_000, stdin);

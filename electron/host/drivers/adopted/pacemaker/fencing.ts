@@ -1,11 +1,12 @@
 /** Asks whether Pacemaker would fence a node that loses its quorum, or stop its resources. */
 import { counted } from '../../../../../agent/counted.ts';
-import { ASK_FENCING_MS, ASK_PACEMAKER_SHELL, type Fencing } from '../fencing-shell.ts';
+import { HA_SHELL } from '../../../node-scripts/scripts.ts';
+import { ASK_FENCING_MS, type Fencing } from '../active-ha.ts';
 import type { SurveyedNode } from '../survey.ts';
 
 export async function askPacemakerFencing(node: SurveyedNode): Promise<Fencing | null> {
   const said = await node.host.shell(
-    `${ASK_PACEMAKER_SHELL}
+    `${HA_SHELL}
 silent() { echo 'Pacemaker does not answer'; exit 1; }
 limited 8 cibadmin --query --scope crm_config >/dev/null 2>&1 || silent
 property() { value=$(ask_pacemaker crm_attribute --type crm_config --name "$1" --query --quiet) || silent; echo "$1=$value"; }

@@ -5,7 +5,7 @@ import { quote } from '../../../../../agent/shell-word.ts';
 import { sanitized } from '../../../agent/received.ts';
 import type { HaView } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
-import { askMembers, runOn } from '../../../inspect/ask-members.ts';
+import { askMembers, runOn, type Member } from '../../../inspect/ask-members.ts';
 import type { ClusterDriver } from '../../driver.ts';
 import { membersOf } from '../members.ts';
 import { NO_HA_RUNS, type HaAnswer } from '../maintenance-mode.ts';
@@ -33,7 +33,10 @@ limited 20 crm_mon --one-shot --output-as=xml 2>/dev/null || limited 20 crm_mon 
 
 /** Null where Pacemaker does not run. */
 export const askPacemakerHa = (fleet: Fleet, clusterId: string): Promise<HaAnswer | null> =>
-  askMembers(membersOf(fleet, clusterId), ASK_PACEMAKER, (printed, member): HaAnswer | null => {
+  askPacemakerHaOn(membersOf(fleet, clusterId));
+
+export const askPacemakerHaOn = (members: readonly Member[]): Promise<HaAnswer | null> =>
+  askMembers(members, ASK_PACEMAKER, (printed, member): HaAnswer | null => {
     const [configuration = '', monitor = ''] = printed.split('\f');
     if (configuration.trim() === '') return null;
     const seen = sanitized(readMonitor(monitor, readConfiguration(configuration)));

@@ -10,10 +10,12 @@ import { messageOf } from '../../../../../agent/result.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
 import type { ApplyPlan, ClusterMember } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
+import { STACK_SHELL } from '../../../node-scripts/scripts.ts';
 import { onNodeWithHa } from '../fencing.ts';
 import { planAdopted, whyNoReloadAdopted } from '../plan.ts';
 import { judgeFencing, stepOf } from '../self-fencing.ts';
 import { digestOf, surveyCluster, type Survey, type SurveyedNode } from '../survey.ts';
+import { preflightTrial } from '../trial/preflight.ts';
 import { confirmTrial } from '../trial/trial-end.ts';
 import { runTrial, trialSteps } from '../trial/trial.ts';
 import { firstMissing, until, type Watch } from '../wait.ts';
@@ -42,6 +44,8 @@ export async function removeOnTrial(fleet: Fleet, survey: Survey, member: Cluste
   const first = await planned(survey, nodeId);
   const { refusal } = await judgeFencing(survey, stepOf(survey, first));
   if (refusal !== null) throw new Error(refusal);
+  const preflight = await preflightTrial(survey, first, [nodeId]);
+  if (!preflight.ok) throw new Error(preflight.error);
   const hasPacemaker = staying.some(({ facts }) => facts.running.pacemaker);
   const sketch: Pick<ApplyPlan, 'method'> = { method: 'reload' };
   const where = staying[0]?.name ?? '';
@@ -142,10 +146,11 @@ async function planned(survey: Survey, nodeId: number): Promise<ApplyPlan> {
 
 async function startAgain({ host, name }: SurveyedNode, procedure: Procedure): Promise<string> {
   const planned = { id: 'undo', title: `Start Corosync on ${name} again`, command: 'systemctl enable --now corosync' };
-  const script = `if [ -d /run/systemd/system ]; then
+  const script = `${STACK_SHELL}
+if [ -d /run/systemd/system ]; then
   systemctl enable corosync 2>/dev/null; limited 90 systemctl start corosync
   if systemctl cat pacemaker.service >/dev/null 2>&1; then systemctl enable pacemaker 2>/dev/null; limited 90 systemctl start pacemaker; fi
-else restart_engine; fi
+else start_service corosync; fi
 pidof corosync >/dev/null`;
   try {
     await procedure.rollBack(planned, () => host.shell(script, 150_000));

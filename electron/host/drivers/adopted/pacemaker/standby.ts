@@ -3,7 +3,7 @@ import { quote } from '../../../../../agent/shell-word.ts';
 import type { HaView } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import type { StandbyNode } from '../../driver.ts';
-import { ASK_PACEMAKER_SHELL } from '../fencing-shell.ts';
+import { HA_SHELL } from '../../../node-scripts/scripts.ts';
 import { HA_IN_MAINTENANCE_MODE, HA_QUEUED, NO_HA_RUNS } from '../maintenance-mode.ts';
 import { ABSENT, ALONE, haLeftOn, haMigratesAway, NOT_OURS, requestOnAnyNode, SILENT, type Look } from '../standby.ts';
 import type { Survey } from '../survey.ts';
@@ -63,7 +63,7 @@ export async function requestPacemakerStandby(
  * The attribute "standby" moves resources away: crm_attribute(8). A second one, which means nothing to Pacemaker, says that
  * "standby" is ours: an administrator's own stays when ours ends.
  */
-const pacemakerShell = ({ name, nodeId }: StandbyNode): string => `${ASK_PACEMAKER_SHELL}
+const pacemakerShell = ({ name, nodeId }: StandbyNode): string => `${HA_SHELL}
 silent() { echo ${SILENT}; exit 0; }
 pidof pacemakerd >/dev/null || { echo ${ABSENT}; exit 0; }
 limited 8 cibadmin --query --scope crm_config >/dev/null 2>&1 || silent

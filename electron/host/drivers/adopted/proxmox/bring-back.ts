@@ -8,6 +8,7 @@ import { LOCAL_CONF } from '../../../inspect/questions.ts';
 import { NOT_STRANDED, type DriverContext } from '../../driver.ts';
 import { digestOf, surveyCluster, type SurveyedNode } from '../survey.ts';
 import { firstMissing, until, type Watch } from '../wait.ts';
+import { STACK_SHELL } from '../../../node-scripts/scripts.ts';
 
 const SEEN_MS = 45_000;
 
@@ -66,7 +67,7 @@ async function giveConf(fleet: Fleet, clusterId: string, nodeId: number, watch: 
       await host.shell(installScript(digestOf(node.facts.conf ?? ''), digestOf(text), kept), 30_000, text);
       say(`The old file is kept as ${kept}.`);
     });
-    await procedure.step('restart', () => host.shell('restart_engine 2>&1', 120_000));
+    await procedure.step('restart', () => host.shell(`${STACK_SHELL}\nrestart_stack 2>&1`, 120_000));
     const ring = [node, ...survey.nodes.filter(({ facts }) => facts.quorum?.quorate === true)];
     await procedure.step('verify', () => until(SEEN_MS, () => notBack(ring, nodeId, name, text)));
   } finally {

@@ -1,5 +1,5 @@
 /** Asks whether HA of Proxmox VE would fence a node that loses its quorum. */
-import { ASK_FENCING_MS, type Fencing } from '../fencing-shell.ts';
+import { ASK_FENCING_MS, type Fencing } from '../active-ha.ts';
 import type { SurveyedNode } from '../survey.ts';
 
 export async function askProxmoxFencing(node: SurveyedNode): Promise<Fencing | null> {

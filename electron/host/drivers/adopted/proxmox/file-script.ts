@@ -4,7 +4,7 @@
  */
 import { quote } from '../../../../../agent/shell-word.ts';
 import { lockOf } from './file-locks.ts';
-import { NODE_SHELL } from '../../../inspect/node-shell.ts';
+import { NODE_SHELL } from '../../../node-scripts/scripts.ts';
 
 export type FileChange =
   /**
@@ -79,7 +79,7 @@ new='' locked=''
 trap '[ -z "$new" ] || rm -f "$new"; [ -z "$locked" ] || rmdir "$lock"' EXIT
 trap 'exit 1' HUP INT TERM PIPE
 
-# A rollback may ask in its environment that the file has not been written again since (firewall-shell.ts).
+# A rollback may ask in its environment that the file has not been written again since (node-scripts/firewall.sh).
 is_seen() { [ "$(digest "$path")" = "$seen" ] && { [ -z "\${only_mtime:-}" ] || [ "$(stat -c %Y "$path")" = "$only_mtime" ]; }; }
 is_there() { [ -e "$1" ] || [ -L "$1" ]; }
 # mv -n may say nothing when it moves nothing. pmxcfs refuses a second file for the same guest anywhere: then $2 is not there.

@@ -29,7 +29,8 @@ import {
   type SurveyedNode,
 } from '../survey.ts';
 import { onAll } from '../trial/trial-end.ts';
-import { patienceS, TrialOver } from '../trial/trial-host.ts';
+import { graceS } from '../trial/timer-settings.ts';
+import { TrialOver } from '../trial/trial-host.ts';
 import type { TrialMeta } from '../../../inspect/trial-state.ts';
 import { ANOTHER_TRIAL_IS_OPEN, NOT_EVERY_NODE_TOOK_PART } from '../trial/trial.ts';
 import { until, RolledBack, type Watch } from '../wait.ts';
@@ -210,7 +211,7 @@ async function check(
   // Proxmox VE lets the ring in only after the rules of the files, so any of them may cut it. A guest's file cannot.
   const ofNodes = edits.some(({ path }) => guestOfFile(path) === null);
   if (ofNodes && (await askFencing({ manager: 'proxmox', nodes })) !== null) {
-    const reset = whyRollbackTooLate([present], patienceS(present, present));
+    const reset = whyRollbackTooLate([present], graceS(present, present));
     if (reset !== null) throw new Error(reset);
     say('HA stays armed. If the rules cut the ring, the nodes roll back before it resets them.');
   }
@@ -295,7 +296,7 @@ async function arm(
         [`undo.${number}`, rollbackScript(edit, `${nodeId}-${meta.id}`)],
       ]);
       const files = { ...Object.fromEntries(undo), files: list.join(''), peers: peers.join('') };
-      return host.armForFirewall(meta, files, { patienceS: patienceS(present, present), withinS: EFFECT_S });
+      return host.armForFirewall(meta, files, { graceS: graceS(present, present), withinS: EFFECT_S });
     });
   } catch (error) {
     await Promise.allSettled(nodes.map(({ host }) => host.rollBack(meta.id, NOT_EVERY_NODE_TOOK_PART, 5_000)));

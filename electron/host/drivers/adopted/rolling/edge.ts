@@ -28,7 +28,7 @@ import { checkCluster } from '../../../fleet/check-cluster.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { notConnected, type RemoteHost } from '../../../fleet/remote-host.ts';
 import { runOn } from '../../../inspect/ask-members.ts';
-import { NODE_SHELL } from '../../../inspect/node-shell.ts';
+import { NODE_SHELL } from '../../../node-scripts/scripts.ts';
 import type { RollingEdge } from '../../../rolling/app-led.ts';
 import type { SshConnection } from '../../../ssh/connection.ts';
 import type { StandbyNode } from '../../driver.ts';

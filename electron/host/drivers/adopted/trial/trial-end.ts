@@ -1,25 +1,26 @@
 /** The end of a trial on an adopted cluster: the file stays, or every node rolls back. */
+import { describeLosses } from '../../../../../agent/health/baseline/compare.ts';
+import { evidenceTimeouts } from '../../../../../agent/health/baseline/timeouts.ts';
 import type { Procedure } from '../../../../../agent/procedure.ts';
 import { messageOf } from '../../../../../agent/result.ts';
+import type { TrialBaseline, TrialMeta } from '../../../inspect/trial-state.ts';
 import type { Survey, SurveyedNode } from '../survey.ts';
-import { type TrialTexts, fileState, isRolledBack } from './file-state.ts';
-import type { RollbackTimerSettings } from './rollback-timer.ts';
+import { fileState, isRolledBack, type TrialTexts } from './file-state.ts';
+import type { TimerSettings } from './timer-settings.ts';
 import { TrialOver } from './trial-host.ts';
-import type { TrialMeta } from '../../../inspect/trial-state.ts';
+import { waitForBaseline } from './verify.ts';
 
 export interface RunningTrial {
   readonly meta: TrialMeta;
   readonly nodes: readonly SurveyedNode[];
-  readonly settings: ReadonlyMap<number, RollbackTimerSettings>;
-  /** The file on each node before the trial, by node id. */
-  readonly before: ReadonlyMap<number, string>;
-  readonly after: string;
+  readonly settings: ReadonlyMap<number, TimerSettings>;
+  readonly baseline: TrialBaseline;
   readonly survey: Survey;
   readonly quorumComesLater: boolean;
 }
 
-/** A node may wait for a ring, restart Corosync, and wait for another one, in milliseconds. */
-const ROLLBACK_WAIT_MS = 90_000;
+/** A node may restart its services, besides waiting for two memberships. In milliseconds. */
+const RESTART_WAIT_MS = 90_000;
 
 /**
  * The file stays, on every node. Each is asked first whether it can be reached: one that is not told would roll back
@@ -37,40 +38,58 @@ export async function confirmTrial(id: string, nodes: readonly Pick<SurveyedNode
   }
 }
 
-type Told = Pick<SurveyedNode, 'host' | 'name' | 'link'>;
+export interface EndingTrial {
+  readonly meta: TrialMeta;
+  /** The nodes that can be told. */
+  readonly nodes: readonly SurveyedNode[];
+  readonly survey: Survey;
+  readonly texts: TrialTexts;
+  /** Null for a trial that an earlier release has begun. */
+  readonly baseline: TrialBaseline | null;
+}
 
-/** Every node rolls back now. Resolves to what each of them did, and to what they have afterwards. */
-export async function rollBackTrial(
-  id: string,
-  reason: string,
-  nodes: readonly Told[],
-  texts: TrialTexts,
-): Promise<{ readonly did: readonly string[]; readonly now: string; readonly isBack: boolean }> {
-  const did = await Promise.all(
+export interface Rollback {
+  /** The report of each node's timer. */
+  readonly reports: readonly string[];
+  /** Sentences on what the nodes have now, and on all that differs from the baseline. */
+  readonly state: string;
+  readonly isComplete: boolean;
+}
+
+/** Has every node roll back now, and compares the result with the baseline. */
+export async function rollBackTrial(trial: EndingTrial, reason: string): Promise<Rollback> {
+  const { baseline, meta, nodes, survey, texts } = trial;
+  const turns = meta.method === 'rolling-restart' ? nodes.length : 1;
+  const waitMs = (RESTART_WAIT_MS + 2 * evidenceTimeouts(texts.before, texts.after).membershipMs) * turns;
+  const reports = await Promise.all(
     nodes.map(({ host, name }) =>
-      host.rollBack(id, reason, ROLLBACK_WAIT_MS).then((words) => `${name}: ${words}`, messageOf),
+      host.rollBack(meta.id, reason, waitMs).then((words) => `${name}: ${words}`, messageOf),
     ),
   );
+  const isHaAffected = meta.disarmed || meta.method !== 'reload';
+  const links = survey.nodes.map(({ link }) => link);
+  const { losses = [] } =
+    baseline === null ? {} : await waitForBaseline(links, baseline, { stage: 'rollback', isHaAffected });
   const seen = await Promise.all(
     nodes.map(async ({ name, link }) => ({ name, facts: await link.inspect().catch(() => null) })),
   );
-  const known = nodes.filter(({ name }) => seen.some((one) => one.name === name && one.facts !== null));
-  await Promise.allSettled(known.map(({ host }) => host.release(id)));
-  return { did, now: fileState(seen, texts), isBack: isRolledBack(seen, texts) };
+  await Promise.allSettled(nodes.filter((_, at) => seen[at]?.facts !== null).map(({ host }) => host.release(meta.id)));
+  const differences = losses.length === 0 ? '' : ` The cluster is not as it was before: ${describeLosses(losses)}`;
+  return {
+    reports,
+    state: `${fileState(seen, texts)}${differences}`,
+    isComplete: baseline === null ? isRolledBack(seen, texts) : losses.length === 0,
+  };
 }
 
-/** Has every node roll back, as a step of the rollback. Resolves to what they have afterwards. */
-export async function takeBack(
-  { meta, nodes, survey, after }: RunningTrial,
-  reason: string,
-  procedure: Procedure,
-): Promise<string> {
+/** Has every node roll back, as a step of the procedure. Resolves to what they have afterwards. */
+export async function takeBack(trial: RunningTrial, reason: string, procedure: Procedure): Promise<string> {
   procedure.end();
   const planned = { id: 'back', title: 'Roll back every node', command: null };
   return procedure.rollBack(planned, async (say) => {
-    const { did, now } = await rollBackTrial(meta.id, reason, nodes, { before: survey.present, after });
-    for (const line of did) say(line);
-    return now;
+    const { reports, state } = await rollBackTrial({ ...trial, texts: trial.baseline }, reason);
+    for (const line of reports) say(line);
+    return state;
   });
 }
 

@@ -1,36 +1,41 @@
 /** One node's part of a trial, over SSH: its rollback timer is armed before anything is changed there. */
 import { createHash } from 'node:crypto';
-import { effectiveTimers, parse } from '../../../../../agent/conf/index.ts';
 import { within } from '../../../../../agent/os/wait.ts';
-import type { SshConnection } from '../../../ssh/connection.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
-import { FENCING_SHELL } from '../fencing-shell.ts';
-import { FIREWALL_SHELL } from '../proxmox/firewall-shell.ts';
-import { NODE_SHELL, TRIAL_DIRECTORY, TRIAL_PID } from '../../../inspect/node-shell.ts';
 import { LOCAL_CONF, TREE_CONF } from '../../../inspect/questions.ts';
-import type { TrialMeta } from '../../../inspect/trial-state.ts';
-import { INIT, SERVICE_SHELL, UNIT } from './rollback-timer-service.ts';
-import { firewallSettingsFile, settingsFile, ROLLBACK_TIMER, type RollbackTimerSettings } from './rollback-timer.ts';
+import { trialBaseline, type TrialBaseline, type TrialMeta } from '../../../inspect/trial-state.ts';
+import {
+  FIREWALL_SHELL,
+  HA_SHELL,
+  NODE_SHELL,
+  STACK_SHELL,
+  TIMER_FILES,
+  TIMER_SERVICE_SHELL,
+  TRIAL_DIRECTORY,
+} from '../../../node-scripts/scripts.ts';
+import type { SshConnection } from '../../../ssh/connection.ts';
+import { PACEMAKER_STOP_S } from '../pacemaker/stop-shell.ts';
+import { firewallSettingsFile, settingsFile, type TimerSettings } from './timer-settings.ts';
 
 export interface ArmRequest {
   readonly meta: TrialMeta;
-  readonly settings: RollbackTimerSettings;
-  /** SHA-256 of the file that lies there now: another one is refused. */
-  readonly before: string;
-  /** The file on trial. */
-  readonly afterText: string;
-  /** On Proxmox VE what it rolls back to: the old settings under a version that pmxcfs takes. Null: the file that is there. */
-  readonly backText: string | null;
+  readonly settings: TimerSettings;
+  readonly baseline: TrialBaseline;
+  /** The file that a rollback restores. */
+  readonly backText: string;
   /** Seconds from now until it rolls back, unless that is put off. */
   readonly withinS: number;
 }
+
+type Service = 'corosync' | 'corosync-qdevice' | 'pacemaker';
 
 type TrialFiles = Readonly<Record<string, string | Buffer>>;
 
 const dir = TRIAL_DIRECTORY;
 /** A step that takes longer than this has failed, in milliseconds. */
 const STEP_MS = 20_000;
-const RESTART_MS = 120_000;
+const START_MS = 120_000;
+const CHECK_MS = 60_000;
 const DISARM_MS = 110_000;
 
 const oneLine = (words: string): string => words.replace(/\s+/g, ' ').trim().slice(0, 400);
@@ -46,21 +51,10 @@ const ON_TRIAL = `echo 'another change is on trial here'; exit 73`;
  * Shell that fails as `arm` would while another trial is undecided, and writes nothing. Where that trial's rollback timer has ended it
  * only prints a word: `arm` starts the timer again, so the user must be able to apply.
  */
-export const OTHER_TRIAL_CHECK = `${SERVICE_SHELL}
+export const OTHER_TRIAL_CHECK = `${TIMER_SERVICE_SHELL}
 [ -d ${dir} ] && [ ! -e ${dir}/decided ] || exit 0
 if rollback_timer_runs; then ${ON_TRIAL}; fi
 [ ! -s ${dir}/meta.json ] || echo left`;
-
-/** Shell that calls `give_up` when Corosync refuses the file, and else sets `checked`. Its reason stands before its last line. */
-// shellcheck allow SC2034 checked: The script around it prints this, if it wants to.
-export const corosyncCheck = (
-  file: string,
-): string => `# Corosync 3 judges a file itself; older ones do not know the option.
-checked='Corosync here cannot judge a file beforehand.'
-if limited 10 corosync -h 2>&1 </dev/null | grep -q -- '-t '; then
-  said=$(limited 10 corosync -t -c ${file} 2>&1) || give_up 76 "Corosync refuses it: $(echo "$said" | grep -v 'Engine exiting' | tail -n 1 | sed 's/^.*MAIN *] *//')"
-  checked='Corosync would take it.'
-fi`;
 
 /** The node has rolled back already, or another trial has begun there: trying again does not help. */
 export class TrialOver extends Error {
@@ -78,53 +72,43 @@ export class TrialHost {
     this.#ssh = ssh;
   }
 
-  /**
-   * Checks that the node would take the file, and starts its rollback timer. Resolves to what Corosync itself says of the
-   * file. Rejects with why not; nothing is left there then.
-   */
-  async arm({ meta, settings, before, afterText, backText, withinS }: ArmRequest): Promise<string> {
-    const conf = settings.proxmox ? TREE_CONF : LOCAL_CONF;
+  /** Notes what runs on the node, and starts its rollback timer. Rejects with why not; nothing is left there then. */
+  async arm({ meta, settings, baseline, backText, withinS }: ArmRequest): Promise<void> {
     const files = {
       settings: settingsFile(settings),
-      'after.conf': afterText,
-      ...(backText === null ? {} : { 'back.conf': backText }),
+      'baseline.json': JSON.stringify(baseline),
+      'after.conf': baseline.after,
+      'back.conf': backText,
     };
-    const checks = `[ "$(digest ${dir}/after.conf)" = ${settings.after} ] || give_up 74 'the file did not arrive whole'
-[ "$(digest ${conf})" = ${before} ] || give_up 75 'its corosync.conf is another by now'
-${backText === null ? `cp -p ${conf} ${dir}/back.conf || give_up 74 'its corosync.conf cannot be copied'` : ':'}
-${corosyncCheck(`${dir}/after.conf`)}`;
-    return this.#arm(meta, files, checks, withinS);
+    const conf = settings.proxmox ? TREE_CONF : LOCAL_CONF;
+    const script = `[ "$(digest ${conf})" = ${settings.original} ] || give_up 75 'its corosync.conf is another by now'
+running_stack > ${dir}/stack
+pacemaker_nodes > ${dir}/pacemaker-nodes
+! has_qdevice_vote || touch ${dir}/qdevice-vote`;
+    await this.#arm(meta, files, script, withinS);
   }
 
-  /** Starts the rollback timer for a trial of the firewall. firewall-shell.ts names the files. */
+  /** Starts the rollback timer for a trial of the firewall. node-scripts/firewall.sh names the files. */
   async armForFirewall(
     meta: TrialMeta,
     files: TrialFiles,
-    { patienceS, withinS }: { readonly patienceS: number; readonly withinS: number },
+    { graceS, withinS }: { readonly graceS: number; readonly withinS: number },
   ): Promise<void> {
-    const all = { ...files, settings: firewallSettingsFile(meta.id, patienceS) };
+    await this.#arm(meta, { ...files, settings: firewallSettingsFile(meta.id, graceS) }, ':', withinS);
+  }
+
+  /** `prepare` is shell that runs once the files are there. It may call `give_up`. */
+  async #arm(meta: TrialMeta, own: TrialFiles, prepare: string, withinS: number): Promise<void> {
+    const all: TrialFiles = { 'meta.json': JSON.stringify(meta), ...TIMER_FILES, ...own };
     const sums = Object.entries(all).map(
       ([name, text]) => `${createHash('sha256').update(text).digest('hex')}  ${name}\n`,
     );
-    const checks = `(cd ${dir} && sha256sum --status -c sums) || give_up 74 'the files did not arrive whole'`;
-    await this.#arm(meta, { ...all, sums: sums.join('') }, checks, withinS);
-  }
-
-  /** `checks` is shell that runs once the files are there. It may call `give_up`, and set `checked` for the answer. */
-  #arm(meta: TrialMeta, own: TrialFiles, checks: string, withinS: number): Promise<string> {
-    const files: TrialFiles = {
-      'meta.json': JSON.stringify(meta),
-      watchdog: ROLLBACK_TIMER,
-      unit: UNIT,
-      init: INIT,
-      ...own,
-    };
+    const files = { ...all, sums: sums.join('') };
     const stdin = Object.entries(files)
       .map(([name, text]) => `${name} ${Buffer.from(text).toString('base64')}\n`)
       .join('');
-    const script = `${NODE_SHELL}${SERVICE_SHELL}
+    const script = `${NODE_SHELL}${STACK_SHELL}${TIMER_SERVICE_SHELL}
 umask 077
-checked=''
 give_up() { leave_no_trace; echo "$2"; exit "$1"; }
 decided() { [ -e ${dir}/decided ]; }
 over() { decided && [ -s ${dir}/outcome ] && ! grep -q '^waits ' ${dir}/outcome; }
@@ -139,9 +123,10 @@ if ! mkdir ${dir} 2>/dev/null; then
   rollback_timer_runs || start_rollback_timer
   ${ON_TRIAL}
 fi
-echo starting > ${TRIAL_PID}
+echo starting > "$timer_pid"
 while read -r name data; do printf %s "$data" | base64 -d > "${dir}/$name" || give_up 74 'the files did not arrive'; done
-${checks}
+(cd ${dir} && sha256sum --status -c sums) || give_up 74 'the files did not arrive whole'
+${prepare}
 ring > ${dir}/ring
 [ -s ${dir}/ring ] || give_up 77 'Corosync does not answer'
 echo effect > ${dir}/phase
@@ -149,30 +134,29 @@ echo $(( $(now) + ${Math.ceil(withinS)} )) > ${dir}/deadline
 start_rollback_timer >/dev/null 2>&1 || give_up 77 'its rollback timer cannot be started'
 durable ${dir}/* ${dir} ${dir}/.. /etc/systemd/system /etc/systemd/system/multi-user.target.wants
 for _ in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31 32 33 34 35 36 37 38 39 40; do
-  rollback_timer_runs && { echo "$checked"; exit 0; }
+  rollback_timer_runs && exit 0
   sleep 0.2 2>/dev/null || sleep 1
 done
 give_up 77 'its rollback timer does not start'
 `;
-    return this.#must(script, STEP_MS, stdin);
+    await this.#must(script, CHECK_MS, stdin);
   }
 
-  /** Puts the file on trial into its place. On Proxmox VE `here` says which one node does it for all. */
-  async install(settings: RollbackTimerSettings, before: string, here: boolean): Promise<void> {
-    const plain = `cp -p ${LOCAL_CONF} ${LOCAL_CONF}.bak && cp -p ${LOCAL_CONF} ${LOCAL_CONF}.new && cat ${dir}/after.conf > ${LOCAL_CONF}.new &&
-durable ${LOCAL_CONF}.new && mv -f ${LOCAL_CONF}.new ${LOCAL_CONF}`;
-    const proxmox = `cat ${dir}/after.conf > ${TREE_CONF}.new && cat ${TREE_CONF} > ${TREE_CONF}.bak && mv -f ${TREE_CONF}.new ${TREE_CONF}`;
-    const conf = settings.proxmox ? TREE_CONF : LOCAL_CONF;
-    const check = `[ "$(digest ${conf})" = ${before} ] || { echo 'its corosync.conf has been changed meanwhile'; exit 75; }`;
-    const work = !settings.proxmox ? plain : here ? proxmox : ':';
-    await this.#step(
-      settings.id,
-      `${here || !settings.proxmox ? check : ':'}\ntouch ${dir}/installed; durable ${dir}\n${work}`,
-      STEP_MS,
-    );
+  /** Puts the file on trial into its place. On Proxmox VE one node does it for all. */
+  async install({ id, original, proxmox }: TimerSettings): Promise<void> {
+    const conf = proxmox ? TREE_CONF : LOCAL_CONF;
+    // corosync.conf.new is where the Proxmox VE manual has administrators keep their own edit.
+    const next = `${conf}.ringmaster.$$`;
+    const script = `${NOT_ROLLED_BACK}
+[ "$(digest ${conf})" = ${original} ] || { echo 'its corosync.conf has been changed meanwhile'; exit 75; }
+touch ${dir}/installed; durable ${dir}
+${proxmox ? `cat ${conf} > ${conf}.bak` : `cp -p ${conf} ${conf}.bak && cp -p ${conf} ${next}`} &&
+  cat ${dir}/after.conf > ${next} && durable ${next} && mv -f ${next} ${conf} && exit 0
+rm -f ${next}; exit 74`;
+    await this.#step(id, script, STEP_MS);
   }
 
-  /** From now on rolling back means to restore the firewall files. */
+  /** From now on a rollback restores the files, although another node writes them. */
   async markInstalled(id: string): Promise<void> {
     await this.#step(id, `${NOT_ROLLED_BACK}\ntouch ${dir}/installed; durable ${dir}`, STEP_MS);
   }
@@ -202,12 +186,12 @@ durable ${dir}/mtime.*`;
   /** No node is reset or stopped by its high availability from now on; the rollback timer of every node arms it again. */
   // shellcheck allow SC2154 ha: The file `settings` sets it.
   async disarm(id: string): Promise<void> {
-    await this.#step(id, `. ${dir}/settings\n${FENCING_SHELL}\ndisarm_ha`, DISARM_MS);
+    await this.#step(id, `. ${dir}/settings\n${HA_SHELL}\ndisarm_ha`, DISARM_MS);
   }
 
-  /** From now on rolling back means to load the old file too. */
+  /** From now on a rollback restarts the services too. */
   async markLoaded(id: string): Promise<void> {
-    await this.#step(id, `touch ${dir}/loaded`, STEP_MS);
+    await this.#step(id, `${NOT_ROLLED_BACK}\ntouch ${dir}/loaded`, STEP_MS);
   }
 
   /** Every Corosync of the cluster reads its file anew (corosync-cfgtool(8), -R). */
@@ -215,8 +199,38 @@ durable ${dir}/mtime.*`;
     await this.#step(id, 'limited 25 corosync-cfgtool -R 2>&1', 30_000);
   }
 
-  async restart(id: string): Promise<void> {
-    await this.#step(id, `touch ${dir}/loaded; restart_engine 2>&1`, RESTART_MS);
+  /** Rejects unless Corosync could start now with the installed file. */
+  async checkStart(id: string): Promise<void> {
+    await this.#step(id, `${STACK_SHELL}\ncheck_file ${LOCAL_CONF}`, CHECK_MS);
+  }
+
+  async stop(id: string, ...services: readonly Service[]): Promise<void> {
+    const script = `${STACK_SHELL}${NOT_ROLLED_BACK}\n${services.map((name) => `stop_service ${name} 2>&1`).join(' && ')}`;
+    await this.#step(id, script, PACEMAKER_STOP_S * 1000 + STEP_MS);
+  }
+
+  /** Starts the service if it ran before the trial. */
+  async start(id: string, service: Service): Promise<void> {
+    const script = `${STACK_SHELL}${NOT_ROLLED_BACK}\n! grep -qx ${service} ${dir}/stack || start_service ${service} 2>&1`;
+    await this.#step(id, script, START_MS);
+  }
+
+  /** Waits until the node has the QDevice vote, and Pacemaker has taken it back, where that was so before the trial. */
+  async waitForStack(id: string, withinMs: number): Promise<void> {
+    const script = `${STACK_SHELL}
+end=$(( $(now) + ${Math.ceil(withinMs / 1000)} ))
+is_back() {
+  missing='the QDevice does not vote'
+  [ ! -e ${dir}/qdevice-vote ] || has_qdevice_vote || return 1
+  missing='Pacemaker has not rejoined the cluster'
+  ! grep -qx pacemaker ${dir}/stack || has_joined_pacemaker
+}
+until is_back; do
+  ${NOT_ROLLED_BACK}
+  [ "$(now)" -lt "$end" ] || { echo "$missing"; exit 77; }
+  sleep 1
+done`;
+    await this.#step(id, script, withinMs + STEP_MS);
   }
 
   /** Puts the deadline off, to so many seconds from now. */
@@ -243,11 +257,17 @@ echo "$lacks"; exit 77`;
     return this.#must(`cat ${dir}/back.conf`, STEP_MS);
   }
 
+  /** Null for a trial that an earlier release has begun. */
+  async baseline(id: string): Promise<TrialBaseline | null> {
+    const text = await this.#step(id, `[ ! -e ${dir}/baseline.json ] || cat ${dir}/baseline.json`, STEP_MS);
+    return text === '' ? null : trialBaseline.parse(JSON.parse(text));
+  }
+
   /** The file stays. Rejects when the node has rolled back already, or cannot be reached. */
   async confirm(id: string): Promise<void> {
     await this.#step(
       id,
-      `decide ${dir} confirmed || [ "$(cat ${dir}/decided 2>/dev/null)" = confirmed ] || { echo 'it has rolled back already'; exit ${EXIT.rolledBack}; }`,
+      `${TIMER_SERVICE_SHELL}\ndecide ${dir} confirmed || [ "$(cat ${dir}/decided 2>/dev/null)" = confirmed ] || { echo 'it has rolled back already'; exit ${EXIT.rolledBack}; }`,
       STEP_MS,
     );
   }
@@ -271,7 +291,7 @@ exit 79`;
    * has ended, this function removes them.
    */
   async release(id: string): Promise<void> {
-    const script = `${SERVICE_SHELL}
+    const script = `${TIMER_SERVICE_SHELL}
 [ -s ${dir}/outcome ] && ! grep -q '^waits ' ${dir}/outcome || exit 0
 touch ${dir}/read
 rollback_timer_runs || leave_no_trace`;
@@ -302,15 +322,3 @@ rollback_timer_runs || leave_no_trace`;
     return { code: done.code, text: `${done.stdout}${done.code === 0 ? '' : done.stderr}`.trim() };
   }
 }
-
-/** For the restart of a service on a busy machine, in seconds. */
-const RESTART_S = 12;
-
-/**
- * How long a trial's rollback timer lets a ring be without a node or without quorum. In seconds. Corosync forms a ring
- * within one token timeout (2.7 s of 3.7 with three nodes, 7.5 of 7.6 with nine, measured). With the rollback, another
- * restart and another ring, a cluster of nine is whole within 35 s: Proxmox VE resets a node 60 s after it lost
- * quorum.
- */
-export const patienceS = (before: string, after: string): number =>
-  Math.ceil(Math.max(...[before, after].map((text) => effectiveTimers(parse(text)).token)) / 1000) + RESTART_S;

@@ -3,32 +3,32 @@
  * changed, so whatever happens to this app or to the network, each node rolls back by its own clock.
  */
 import { randomUUID } from 'node:crypto';
-import { readBackCorosync } from '../../../../../agent/engine/read-back.ts';
-import { versionOf } from '../../../../../agent/health/cluster/inspected.ts';
-import type { Procedure, Say } from '../../../../../agent/procedure.ts';
-import { setConfigVersion } from '../../../../../agent/conf/index.ts';
 import { listed } from '../../../../../agent/conf/named-node.ts';
 import { isOrAre } from '../../../../../agent/counted.ts';
+import { describeLosses } from '../../../../../agent/health/baseline/compare.ts';
+import { changesQDevice } from '../../../../../agent/health/baseline/promises.ts';
+import { evidenceTimeouts } from '../../../../../agent/health/baseline/timeouts.ts';
+import { versionOf } from '../../../../../agent/health/cluster/inspected.ts';
+import type { Procedure, Say } from '../../../../../agent/procedure.ts';
 import { messageOf } from '../../../../../agent/result.ts';
 import type { ApplyPlan } from '../../../api.ts';
-import type { AdoptedFacts } from '../../../inspect/facts.ts';
-import { digestOf, type Survey, type SurveyedNode } from '../survey.ts';
+import type { TrialBaseline, TrialMeta } from '../../../inspect/trial-state.ts';
+import type { Disarmed } from '../active-ha.ts';
 import { onNodeWithHa } from '../fencing.ts';
-import { onAll, type RunningTrial, takeBack } from './trial-end.ts';
-import type { TrialMeta } from '../../../inspect/trial-state.ts';
-import { firstMissing, until, RolledBack } from '../wait.ts';
-import type { Disarmed } from '../fencing-shell.ts';
-import type { Method, RollbackTimerSettings } from './rollback-timer.ts';
-import { patienceS } from './trial-host.ts';
+import { digestOf, type Survey, type SurveyedNode } from '../survey.ts';
+import { until } from '../wait.ts';
+import { effectTrial, readBackTrial, throwIfRolledBack } from './effect.ts';
+import { takeSnapshot } from './health.ts';
+import { rollbackFileOf } from './preflight.ts';
+import { graceS, type TimerSettings } from './timer-settings.ts';
+import { onAll, takeBack, type RunningTrial } from './trial-end.ts';
+import { waitForBaseline } from './verify.ts';
 
-/** How long a node may take until it runs the file and the ring is whole (measured on nine nodes), in seconds. */
-const EFFECT_S: Readonly<Record<Method, number>> = { reload: 15, 'rolling-restart': 60, 'whole-restart': 60 };
-/** Checks, copies and the way to the nodes, in seconds. */
-const INSTALL_S = 45;
+/** While the app applies a change, it renews the nodes' deadlines. They roll back this long after it has gone. */
+const LEASE_S = 45;
+const RENEW_MS = 8_000;
 /** pmxcfs installs a new file within 2 s (measured). */
 const PMXCFS_MS = 15_000;
-/** Until every node of Proxmox VE has released its watchdog, in seconds. */
-const DISARM_S = 110;
 
 export interface TrialRequest {
   readonly plan: ApplyPlan;
@@ -42,8 +42,10 @@ export interface TrialRequest {
   readonly quorumComesLater?: boolean;
   /** High availability that is to be disarmed for the time of the trial. */
   readonly disarm?: Disarmed | null;
+  /** Ends with the step HEALTH_STEP. A join or a removal checks its own result. */
+  readonly comparesHealth?: boolean;
   /** Every node is armed, and nothing is changed yet. */
-  readonly onArmed?: (meta: TrialMeta) => void;
+  readonly onArmed?: (meta: TrialMeta, baseline: TrialBaseline) => void;
 }
 
 /** The steps of a trial, for the procedure's list. */
@@ -61,8 +63,8 @@ export function trialSteps(
   return [
     {
       id: 'arm',
-      title: 'Check the file on every node, and start the countdown to the rollback',
-      command: 'corosync -t -c corosync.conf.new',
+      title: 'Record what works, and start the rollback timer on every node',
+      command: 'corosync-quorumtool -s && corosync-cfgtool -s',
     },
     ...(disarm === null ? [] : [{ id: 'disarm', ...DISARM_STEP[disarm.by] }]),
     {
@@ -74,6 +76,12 @@ export function trialSteps(
     { id: 'read-back', title: 'Check what every node runs', command: 'corosync-cmapctl' },
   ];
 }
+
+export const HEALTH_STEP = {
+  id: 'health',
+  title: 'Wait for the token on every node, and compare the health of the cluster',
+  command: 'corosync-cmapctl -m stats -g stats.srp.orf_token_rx && corosync-cfgtool -s',
+} as const;
 
 const DISARM_STEP = {
   proxmox: { title: 'Disarm HA until the trial is over', command: 'ha-manager crm-command disarm-ha freeze' },
@@ -104,43 +112,40 @@ async function armTrial(survey: Survey, request: TrialRequest, say: Say): Promis
     nodes: nodes.map(({ nodeId }) => nodeId),
     disarmed: disarm !== null,
   };
-  const withinS =
-    (disarm === null ? 0 : DISARM_S) +
-    INSTALL_S +
-    EFFECT_S[plan.method] * (plan.method === 'rolling-restart' ? nodes.length : 1);
-  // pmxcfs takes a higher config_version only (measured): what it rolls back to is the old file under a new number.
-  const backText = proxmox ? setConfigVersion(survey.present, plan.version + 1) : null;
-  const settings = new Map<number, RollbackTimerSettings>();
-  const before = new Map<number, string>();
-  for (const [index, { nodeId, facts }] of nodes.entries()) {
-    const own = (proxmox ? (facts.treeConf ?? facts.conf) : facts.conf) ?? '';
-    before.set(nodeId, digestOf(own));
-    settings.set(nodeId, {
-      id: meta.id,
-      proxmox,
-      method: plan.method,
-      after: digestOf(plan.text),
-      backVersion: versionOf(backText ?? own) ?? 0,
-      // The first one waits until the others have loaded the old file too.
-      staggerS: plan.method === 'rolling-restart' ? 3 + index * 12 : 0,
-      patienceS: patienceS(survey.present, plan.text),
-      quorumComesLater,
-      // A node without Pacemaker could never arm it again.
-      disarmed: proxmox || facts.running.pacemaker ? disarm : null,
-    });
-  }
-  const trial: RunningTrial = { meta, nodes, settings, before, after: plan.text, survey, quorumComesLater };
+  const baseline = await takeBaseline(survey, nodes, plan, disarm !== null);
+  const settings = new Map<number, TimerSettings>();
+  const trial: RunningTrial = { meta, nodes, settings, baseline, survey, quorumComesLater };
   const results = await Promise.allSettled(
-    nodes.map(async ({ host, nodeId, name }) => {
-      const own = settingsOf(trial, nodeId);
-      const text = before.get(nodeId) ?? '';
-      say(`${name}: ${await host.arm({ meta, settings: own, before: text, afterText: plan.text, backText, withinS })}`);
+    nodes.map(async (node, turn) => {
+      const { facts, host, name, nodeId } = node;
+      const backText = rollbackFileOf(survey, node, plan);
+      const own: TimerSettings = {
+        id: meta.id,
+        proxmox,
+        method: plan.method,
+        original: digestOf((proxmox ? facts.treeConf : facts.conf) ?? ''),
+        after: digestOf(plan.text),
+        version: plan.version,
+        backVersion: versionOf(backText) ?? 0,
+        turn,
+        previous: nodes[turn - 1]?.nodeId ?? null,
+        votes: survey.status.members.find((member) => member.nodeId === nodeId)?.votes ?? 1,
+        graceS: graceS(survey.running, plan.text),
+        membershipS: Math.ceil(evidenceTimeouts(survey.running, plan.text).membershipMs / 1000),
+        quorumComesLater,
+        changesQDevice: changesQDevice(survey.running, plan.text),
+        // A node without Pacemaker could never arm it again.
+        disarmed: proxmox || facts.running.pacemaker ? disarm : null,
+      };
+      settings.set(nodeId, own);
+      await host.arm({ meta, settings: own, baseline, backText, withinS: LEASE_S });
+      say(`${name}: the timer is running`);
     }),
   );
   const failed = results.flatMap((result) => (result.status === 'rejected' ? [messageOf(result.reason)] : []));
   try {
     if (failed.length === 0) {
-      request.onArmed?.(meta);
+      request.onArmed?.(meta, baseline);
       return trial;
     }
   } catch (error) {
@@ -150,7 +155,20 @@ async function armTrial(survey: Survey, request: TrialRequest, say: Say): Promis
   throw new Error(failed.join('; '));
 }
 
-function settingsOf({ settings }: RunningTrial, nodeId: number): RollbackTimerSettings {
+async function takeBaseline(
+  { running: before }: Survey,
+  nodes: readonly SurveyedNode[],
+  { text: after }: ApplyPlan,
+  pausesHa: boolean,
+): Promise<TrialBaseline> {
+  const snapshot = await takeSnapshot(nodes, { depth: 'baseline', before, after, expected: null });
+  const silent = nodes.filter(({ nodeId }) => !snapshot.nodes.some((node) => node.nodeId === nodeId));
+  if (silent.length > 0) throw new Error(`The health of ${listed(silent.map(({ name }) => name))} could not be read.`);
+  const startedS = Object.fromEntries(nodes.map(({ facts, nodeId }) => [nodeId, Math.floor(facts.clockMs / 1000)]));
+  return { snapshot, before, after, pausesHa, startedS };
+}
+
+function settingsOf({ settings }: RunningTrial, nodeId: number): TimerSettings {
   const found = settings.get(nodeId);
   if (found === undefined) throw new Error(`node ${nodeId} takes no part in this trial`);
   return found;
@@ -158,10 +176,10 @@ function settingsOf({ settings }: RunningTrial, nodeId: number): RollbackTimerSe
 
 /** Puts the file on every node. */
 async function installTrial(trial: RunningTrial, say: Say): Promise<void> {
-  const { nodes, before, survey, after } = trial;
+  const { baseline, meta, nodes, survey } = trial;
   if (survey.manager !== 'proxmox') {
     await onAll(nodes, async ({ host, nodeId, name }) => {
-      await host.install(settingsOf(trial, nodeId), before.get(nodeId) ?? '', true);
+      await host.install(settingsOf(trial, nodeId));
       say(`${name}: installed`);
     });
     return;
@@ -169,10 +187,10 @@ async function installTrial(trial: RunningTrial, say: Say): Promise<void> {
   const [first, ...others] = nodes;
   if (first === undefined) return;
   // Marked on the others first: from here on each of them is able to take it back.
-  await onAll(others, ({ host, nodeId }) => host.install(settingsOf(trial, nodeId), before.get(nodeId) ?? '', false));
-  await first.host.install(settingsOf(trial, first.nodeId), before.get(first.nodeId) ?? '', true);
+  await onAll(others, ({ host }) => host.markInstalled(meta.id));
+  await first.host.install(settingsOf(trial, first.nodeId));
   say(`${first.name}: written to /etc/pve`);
-  const digest = digestOf(after);
+  const digest = digestOf(baseline.after);
   await onAll(nodes, async ({ host, name }) => {
     await until(PMXCFS_MS, async () =>
       (await host.hasLocal(digest)) ? null : `pmxcfs has not installed the file on ${name}`,
@@ -181,39 +199,38 @@ async function installTrial(trial: RunningTrial, say: Say): Promise<void> {
   });
 }
 
-/** Brings it into effect: by a reload, or by restarts. */
-async function effectTrial(trial: RunningTrial, say: Say, signal: AbortSignal): Promise<void> {
-  const { nodes, meta, survey } = trial;
-  const { id, method } = meta;
-  if (method === 'reload') {
-    await onAll(nodes, ({ host }) => host.markLoaded(id));
-    const [first] = nodes;
-    if (survey.manager !== 'proxmox') await first?.host.reload(id);
-    say(survey.manager === 'proxmox' ? 'pmxcfs has every node load it' : `${first?.name ?? ''}: corosync-cfgtool -R`);
-    return;
-  }
-  if (method === 'whole-restart') {
-    await onAll(nodes, async ({ host, name }) => {
-      await host.restart(id);
-      say(`${name}: restarted`);
-    });
-    return;
-  }
-  for (const node of nodes) {
-    if (signal.aborted) throw new Error('Cancelled.');
-    await node.host.restart(id);
-    await until(EFFECT_S[method] * 1000, () => notRunning(trial, [node]));
-    await until(EFFECT_S[method] * 1000, () => ringNotWhole(trial));
-    say(`${node.name}: restarted, and back in the ring`);
-  }
+/** Rejects when the change cannot be kept at all. Any other loss is left to the administrator. */
+async function compareTrial(trial: RunningTrial, say: Say, signal: AbortSignal): Promise<void> {
+  const { baseline, meta, nodes } = trial;
+  const { losses, rows } = await waitForBaseline(
+    nodes.map(({ link }) => link),
+    baseline,
+    { stage: 'trial', isHaAffected: meta.method !== 'reload' },
+    (seen) => {
+      if (signal.aborted) throw new Error('Cancelled.');
+      for (const { facts, name } of seen) throwIfRolledBack(trial, name, facts);
+    },
+  );
+  for (const { after, before, label } of rows) say(`${label}: ${before} → ${after}`);
+  if (losses.some(({ canOverride }) => !canOverride)) throw new Error(describeLosses(losses));
+  for (const { text } of losses) say(text);
 }
 
-/** Every node runs what the file asks for, and all of them are in one ring. */
-async function readBackTrial(trial: RunningTrial, say: Say): Promise<void> {
-  const withinMs = EFFECT_S[trial.meta.method] * 1000;
-  await until(withinMs, () => notRunning(trial, trial.nodes));
-  await until(withinMs, () => ringNotWhole(trial));
-  say(`${trial.nodes.map(({ name }) => name).join(', ')}: version ${trial.meta.version} runs`);
+/** Renews the deadline of each node until the work has ended. A node that misses its renewals rolls back by itself. */
+async function withLease({ meta, nodes }: RunningTrial, work: () => Promise<void>): Promise<void> {
+  const renewals = new Map<number, Promise<unknown>>();
+  const timer = setInterval(() => {
+    for (const { host, nodeId } of nodes.filter((node) => !renewals.has(node.nodeId))) {
+      const renewal = host.extend(meta.id, LEASE_S, 'effect').catch(() => undefined);
+      renewals.set(
+        nodeId,
+        renewal.finally(() => renewals.delete(nodeId)),
+      );
+    }
+  }, RENEW_MS);
+  await work().finally(() => clearInterval(timer));
+  // A late renewal would overwrite the deadline that the caller sets next.
+  await Promise.all(renewals.values());
 }
 
 /** From now on a person is waited for. */
@@ -227,35 +244,6 @@ export async function holdTrial(trial: RunningTrial, seconds: number): Promise<v
   await onAll(trial.nodes, ({ host }) => host.extend(trial.meta.id, seconds, 'effect'));
 }
 
-function stillOnTrial({ meta }: RunningTrial, name: string, { trial }: AdoptedFacts): void {
-  if (trial?.meta.id === meta.id && trial.decided === 'reverted')
-    throw new RolledBack(`${name} rolled back: ${trial.why}`);
-}
-
-/** Null, or what a node does not run yet. */
-const notRunning = (trial: RunningTrial, nodes: readonly SurveyedNode[]): Promise<string | null> =>
-  firstMissing(nodes, ({ name }, facts, status) => {
-    stillOnTrial(trial, name, facts);
-    const found = readBackCorosync(trial.after, status, (key) => facts.cmap.get(key) ?? null);
-    return found.length === 0 ? null : `${name}: ${found.slice(0, 3).join('; ')}`;
-  });
-
-/** Null, or who is missing in whose ring. */
-const ringNotWhole = (trial: RunningTrial): Promise<string | null> =>
-  firstMissing(trial.nodes, ({ name }, facts, { members, quorum }) => {
-    stillOnTrial(trial, name, facts);
-    const inRing = new Set(members.flatMap(({ nodeId, state }) => (state === 'member' ? [Number(nodeId)] : [])));
-    // pmxcfs also gives the file to members that this app does not reach.
-    const unreached = trial.survey.status.members.filter(
-      ({ nodeId, state }) => state === 'member' && !trial.survey.nodes.some((node) => node.nodeId === nodeId),
-    );
-    const away = [...trial.nodes, ...unreached]
-      .filter(({ nodeId }) => !inRing.has(nodeId))
-      .map((node) => node.name ?? `node ${node.nodeId}`);
-    if (away.length > 0) return `${name} does not see ${away.join(', ')}`;
-    return quorum.quorate || trial.quorumComesLater ? null : `${name} has no quorum`;
-  });
-
 /** Runs a planned trial up to the moment in which it waits for its confirmation; rolls back when something fails. */
 export async function runTrial(
   survey: Survey,
@@ -265,12 +253,16 @@ export async function runTrial(
 ): Promise<RunningTrial> {
   const trial = await procedure.step('arm', (say) => armTrial(survey, request, say));
   try {
-    const asked = { manager: survey.manager, nodes: trial.nodes };
-    if (trial.meta.disarmed)
-      await procedure.step('disarm', () => onNodeWithHa(asked, ({ host }) => host.disarm(trial.meta.id)));
-    await procedure.step('install', (say) => installTrial(trial, say));
-    await procedure.step('effect', (say) => effectTrial(trial, say, signal));
-    await procedure.step('read-back', (say) => readBackTrial(trial, say));
+    await withLease(trial, async () => {
+      const asked = { manager: survey.manager, nodes: trial.nodes };
+      if (trial.meta.disarmed)
+        await procedure.step('disarm', () => onNodeWithHa(asked, ({ host }) => host.disarm(trial.meta.id)));
+      await procedure.step('install', (say) => installTrial(trial, say));
+      await procedure.step('effect', (say) => effectTrial(trial, say, signal));
+      await procedure.step('read-back', (say) => readBackTrial(trial, say));
+      if (request.comparesHealth === true)
+        await procedure.step(HEALTH_STEP.id, (say) => compareTrial(trial, say, signal));
+    });
     return trial;
   } catch (error) {
     const reason = /[.!?]$/.test(messageOf(error)) ? messageOf(error) : `${messageOf(error)}.`;

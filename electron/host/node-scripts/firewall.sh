@@ -1,18 +1,15 @@
-/**
- * The part of a trial's rollback timer that puts firewall files of Proxmox VE back. Pure: text only.
- *
- * Files in the trial's directory: `files` (a line for each: number, old SHA-256 or `none`, new one, path), and by that number
- * `before.N`, `undo.N` (the script of file-script.ts that restores it) and `mtime.N` (of the new file, as this node saw it).
- * `peers` has the addresses of the ring.
- */
+#!/bin/sh
+# Restores the firewall files of Proxmox VE. Needs node.sh.
+#
+# Files in the trial's directory: "files" (a line for each: number, old SHA-256 or "none", new one, path), and by that number
+# before.N, undo.N (the script that restores it) and mtime.N (of the new file, as this node saw it). "peers" has the
+# addresses of the cluster's nodes.
+# shellcheck disable=SC2154,SC2034 # rollback-timer.sh sets dir and linger, and reads keep.
 
-const CHAIN = 'RINGMASTER-TRIAL';
-
-export const FIREWALL_SHELL = `
 # Prints the SHA-256 of a file, or "none". Fails when /etc/pve does not answer.
 state_of() {
   sum=$(limited 5 sh -c 'if [ -e "$1" ]; then sha256sum < "$1"; else ls /etc/pve/.members >/dev/null && echo none; fi' sh "/etc/pve/$1" 2>/dev/null) &&
-    echo "\${sum%% *}"
+    echo "${sum%% *}"
 }
 
 # The service pve-firewall loads the files every 10 s. Until then its status ends in "(pending changes)" (PVE/Service/pve_firewall.pm).
@@ -23,16 +20,16 @@ rules_are_loaded() { limited 20 pve-firewall status 2>/dev/null | grep -qx 'Stat
 # If the rollback timer was killed here and restarted, the chain is half made. So each rule is added unless it exists.
 open_ring() {
   for tool in iptables ip6tables; do
-    $tool -w 5 -N ${CHAIN}
-    while read -r peer ports; do insert_once $tool ${CHAIN} -p udp -s "$peer" --dport "$ports" -j ACCEPT; done < "$dir/peers"
-    for hook in INPUT OUTPUT; do insert_once $tool $hook -j ${CHAIN}; done
+    $tool -w 5 -N RINGMASTER-TRIAL
+    while read -r peer ports; do insert_once $tool RINGMASTER-TRIAL -p udp -s "$peer" --dport "$ports" -j ACCEPT; done < "$dir/peers"
+    for hook in INPUT OUTPUT; do insert_once $tool $hook -j RINGMASTER-TRIAL; done
   done >/dev/null 2>&1
 }
 insert_once() { program=$1; shift; $program -w 5 -C "$@" || $program -w 5 -I "$@"; }
 close_ring() {
   for tool in iptables ip6tables; do
-    for hook in INPUT OUTPUT; do $tool -w 5 -D $hook -j ${CHAIN}; done
-    $tool -w 5 -F ${CHAIN} && $tool -w 5 -X ${CHAIN}
+    for hook in INPUT OUTPUT; do $tool -w 5 -D $hook -j RINGMASTER-TRIAL; done
+    $tool -w 5 -F RINGMASTER-TRIAL && $tool -w 5 -X RINGMASTER-TRIAL
   done >/dev/null 2>&1
 }
 
@@ -77,4 +74,3 @@ put_back_firewall() {
   [ -z "$others" ] || outcome="Somebody has changed$others since; that stays."
   report "$outcome"
 }
-`;

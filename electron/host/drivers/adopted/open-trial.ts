@@ -1,0 +1,166 @@
+/** The apply that is on trial on an adopted cluster, whoever began it: its health, its confirmation and its rollback. */
+import { listed } from '../../../../agent/conf/named-node.ts';
+import { compareHealth, whyNotKept, type ApplyHealth } from '../../../../agent/health/baseline/compare.ts';
+import { NO_PROMISES } from '../../../../agent/health/baseline/promises.ts';
+import { evidenceTimeouts } from '../../../../agent/health/baseline/timeouts.ts';
+import { clusterConf } from '../../../../agent/health/cluster/inspected.ts';
+import type { EndedApply } from '../../api.ts';
+import type { AdoptedFacts } from '../../inspect/facts.ts';
+import type { TrialMeta } from '../../inspect/trial-state.ts';
+import type { BegunApply } from '../../task-log/adopted-history.ts';
+import type { DriverContext } from '../driver.ts';
+import { askFencing } from './fencing.ts';
+import { inspectNodes, surveyCluster, type Survey } from './survey.ts';
+import { takeSnapshot } from './trial/health.ts';
+import { confirmTrial, onAll, rollBackTrial, type EndingTrial } from './trial/trial-end.ts';
+import { NOT_YET_ON_EVERY_NODE, wouldRollBackAlone } from './trial/trial.ts';
+import { compareWithBaseline } from './trial/verify.ts';
+import { until } from './wait.ts';
+
+type Context = Pick<DriverContext, 'fleet' | 'history'>;
+
+/** The part of a trial that the history keeps. */
+export function applyOf(meta: TrialMeta): Omit<BegunApply, 'before' | 'after' | 'confirmWithinMs'> {
+  const { id, author, leader, startedMs, fromVersion, version, method, changes } = meta;
+  return { id, author, leader, startedMs, fromVersion, version, method, changes };
+}
+
+interface OpenTrial extends EndingTrial {
+  readonly ended: (outcome: EndedApply['outcome'], reason: string, by: string) => void;
+}
+
+const isOnTrial = (facts: AdoptedFacts | null): boolean =>
+  facts?.trial?.decided === 'open' && facts.trial.meta.firewall === undefined;
+
+/** Reads the trial that waits on the nodes. Null when there is none. */
+async function findOpenTrial({ fleet, history }: Context, clusterId: string): Promise<OpenTrial | null> {
+  const survey = await surveyCluster(fleet, clusterId);
+  const first = survey.nodes.find(({ facts }) => isOnTrial(facts));
+  const meta = first?.facts.trial?.meta;
+  if (first === undefined || meta === undefined) return null;
+  const nodes = survey.nodes.filter(({ facts }) => facts.trial?.meta.id === meta.id);
+  const begun = history.open().find((entry) => entry.begun.id === meta.id)?.begun;
+  const baseline = begun === undefined ? await first.host.baseline(meta.id) : (begun.baseline ?? null);
+  const { before, after } = begun ?? baseline ?? { before: await first.host.oldFile(), after: survey.present };
+  // Another app has begun it. The baseline must outlast the trial's files, for the check of a rollback.
+  if (begun === undefined && baseline !== null && !history.of(survey.view.name).some(({ id }) => id === meta.id))
+    history.begin(survey.view.name, {
+      ...applyOf(meta),
+      before,
+      after,
+      confirmWithinMs: meta.confirmWithinMs,
+      baseline,
+    });
+  return {
+    meta,
+    nodes,
+    survey,
+    baseline,
+    texts: baseline ?? { before, after },
+    ended: (outcome, reason, by) =>
+      history.add(survey.view.name, { ...applyOf(meta), endedMs: Date.now(), outcome, reason, by, before, after }),
+  };
+}
+
+async function requireOpenTrial(context: Context, clusterId: string): Promise<OpenTrial> {
+  const trial = await findOpenTrial(context, clusterId);
+  if (trial === null) throw new Error('No file is on trial: it has been confirmed or rolled back already.');
+  return trial;
+}
+
+/** A later difference is more likely somebody's work than a remnant of the rollback. */
+const ROLLBACK_CHECK_MS = 3_600_000;
+
+export async function readApplyHealth(context: Context, clusterId: string): Promise<ApplyHealth | null> {
+  const { fleet, history } = context;
+  const links = fleet.adoptedMembers(clusterId);
+  const known = links.flatMap(({ adopted }) => adopted ?? []);
+  if (known.some(isOnTrial)) {
+    const isWaiting = known.some((facts) => isOnTrial(facts) && facts.trial?.phase === 'confirm');
+    const trial = isWaiting ? await findOpenTrial(context, clusterId) : null;
+    if (trial === null || trial.baseline === null) return null;
+    const comparison = await compareWithBaseline(trial.survey.nodes, trial.baseline, 'trial', 'glance');
+    return { ...comparison, id: trial.meta.id, version: trial.meta.version, stage: 'trial' };
+  }
+  const { name } = fleet.cluster(clusterId);
+  const { begun, ended } = history.unverified(name) ?? {};
+  if (begun?.baseline === undefined || Date.now() - begun.startedMs > begun.confirmWithinMs + ROLLBACK_CHECK_MS)
+    return null;
+  const { after, baseline, id, version } = begun;
+  const isReverted = known.some(({ trial }) => trial?.meta.id === id && trial.decided === 'reverted');
+  // The trial may have ended unseen, or the nodes may not have been inspected since it was armed.
+  const isGone =
+    known.length > 0 &&
+    known.every((facts) => clusterConf(facts) !== after) &&
+    Date.now() > begun.startedMs + begun.confirmWithinMs;
+  if (ended === null && !isReverted && !isGone) return null;
+  const nodes = await inspectNodes(links);
+  const glance = await compareWithBaseline(nodes, baseline, 'rollback', 'glance');
+  const comparison =
+    glance.losses.length > 0 ? glance : await compareWithBaseline(nodes, baseline, 'rollback', 'proof');
+  if (comparison.losses.length === 0) history.markVerified(name, id);
+  return { ...comparison, id, version, stage: 'rollback' };
+}
+
+/** Besides the wait for the token, Keep needs this long to ask the nodes. */
+const KEEP_S = 25;
+
+/** Keeps the change if fresh evidence shows no loss but the accepted ones. Resolves to a sentence. */
+export async function confirmAdopted(
+  context: Context,
+  clusterId: string,
+  by: string,
+  acceptedLosses: readonly string[] = [],
+): Promise<string> {
+  const { baseline, ended, meta, nodes, survey, texts } = await requireOpenTrial(context, clusterId);
+  if (nodes.some(({ facts }) => facts.trial?.phase === 'effect')) throw new Error(NOT_YET_ON_EVERY_NODE);
+  // A node that takes part and is not told would roll back alone.
+  const told = new Set(nodes.filter(({ facts }) => isOnTrial(facts)).map(({ nodeId }) => nodeId));
+  const silent = meta.nodes.filter((nodeId) => !told.has(nodeId));
+  if (silent.length > 0) {
+    const nameOf = (nodeId: number): string =>
+      survey.view.members.find((member) => member.nodeId === nodeId)?.name ?? `node ${nodeId}`;
+    throw new Error(wouldRollBackAlone(silent.map(nameOf)));
+  }
+  const neededS = evidenceTimeouts(texts.before, texts.after).tokenMs / 1000 + KEEP_S;
+  if (nodes.some(({ facts }) => (facts.trial?.deadline ?? 0) - facts.uptime < neededS))
+    await onAll(nodes, ({ host }) => host.extend(meta.id, neededS, 'confirm'));
+  // Without a baseline only the token can be judged.
+  const comparison = await (baseline === null
+    ? takeSnapshot(nodes, { ...texts, depth: 'proof', expected: null }).then((now) =>
+        compareHealth(now, now, NO_PROMISES),
+      )
+    : compareWithBaseline(nodes, baseline, 'trial', 'proof'));
+  const refusal = whyNotKept(comparison, acceptedLosses);
+  if (refusal !== null) throw new Error(refusal);
+  await confirmTrial(meta.id, nodes);
+  const accepted = comparison.losses.map(({ text }) => `Accepted: ${text}`);
+  ended('confirmed', accepted.join(' '), by);
+  const [ha] = await Promise.all([
+    meta.disarmed ? untilArmed(survey) : [],
+    inspectNodes(survey.nodes.map(({ link }) => link)),
+  ]);
+  return [`The new corosync.conf stays on ${listed(nodes.map(({ name }) => name))}.`, accepted, ha].flat().join(' ');
+}
+
+/** HA of Proxmox VE needs some rounds of 10 s. Milliseconds. */
+const ARMED_MS = 60_000;
+
+const HA_NOT_ARMED_YET = 'HA is not armed again yet. The nodes go on trying: look at High availability.';
+
+/** The rollback timers arm HA when the trial is over. Resolves to a sentence that says whether that was seen. */
+const untilArmed = (survey: Survey): Promise<string> =>
+  until(ARMED_MS, async () => ((await askFencing(survey)) === null ? HA_NOT_ARMED_YET : null)).then(
+    () => 'HA is armed again.',
+    () => HA_NOT_ARMED_YET,
+  );
+
+/** Rolls back. Resolves to what the nodes have afterwards, and rejects with that unless the cluster is as it was. */
+export async function rollBackAdopted(context: Context, clusterId: string, by: string): Promise<string> {
+  const trial = await requireOpenTrial(context, clusterId);
+  const { isComplete, state } = await rollBackTrial(trial, `${by} rolled it back.`);
+  trial.ended('reverted', `${by} rolled it back. ${state}`, by);
+  if (!isComplete) throw new Error(`The rollback is not complete. ${state}`);
+  context.history.markVerified(trial.survey.view.name, trial.meta.id);
+  return trial.meta.disarmed ? `${state} ${await untilArmed(trial.survey)}` : state;
+}

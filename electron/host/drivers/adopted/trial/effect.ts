@@ -1,0 +1,123 @@
+/** Puts the installed file of a trial into effect, by a reload or by restarts, and checks what the nodes then run. */
+import { readBackCorosync } from '../../../../../agent/engine/read-back.ts';
+import { changesQDevice } from '../../../../../agent/health/baseline/promises.ts';
+import { evidenceTimeouts } from '../../../../../agent/health/baseline/timeouts.ts';
+import type { Say } from '../../../../../agent/procedure.ts';
+import { model, parse } from '../../../../../agent/conf/index.ts';
+import type { AdoptedFacts } from '../../../inspect/facts.ts';
+import type { SurveyedNode } from '../survey.ts';
+import { firstMissing, RolledBack, until } from '../wait.ts';
+import { onAll, type RunningTrial } from './trial-end.ts';
+
+/** The time for a reload, and for a restart, on top of that for a new membership (measured on nine nodes). */
+const RELOAD_MS = 5_000;
+const RESTART_MS = 45_000;
+/** A restarted Pacemaker may wait 20 s for a DC (dc-deadtime). */
+const PACEMAKER_MS = 120_000;
+
+const effectMs = ({ baseline, meta }: RunningTrial): number =>
+  evidenceTimeouts(baseline.before, baseline.after).membershipMs + (meta.method === 'reload' ? RELOAD_MS : RESTART_MS);
+
+export function effectTrial(trial: RunningTrial, say: Say, signal: AbortSignal): Promise<void> {
+  if (trial.meta.method === 'reload') return reloadAll(trial, say);
+  return trial.meta.method === 'whole-restart' ? restartTogether(trial, say) : restartInTurn(trial, say, signal);
+}
+
+async function reloadAll(trial: RunningTrial, say: Say): Promise<void> {
+  const { baseline, meta, nodes } = trial;
+  const [first] = nodes;
+  // pmxcfs reloads too, but a second later, and not after a file without config_version.
+  await first?.host.reload(meta.id);
+  say(`${first?.name ?? ''}: corosync-cfgtool -R`);
+  if (!changesQDevice(baseline.before, baseline.after)) return;
+  await until(effectMs(trial), () => findUnread(trial, nodes));
+  // qnetd refuses a client whose settings differ from those of the others, so all stop before one starts.
+  await onAll(nodes, ({ host }) => host.markLoaded(meta.id));
+  await onAll(nodes, ({ host }) => host.stop(meta.id, 'corosync-qdevice'));
+  await onAll(nodes, (node) => startQDevice(trial, node, say));
+}
+
+/** A client that does not start shows as a lost vote in the comparison. */
+async function startQDevice({ baseline, meta }: RunningTrial, { host, name }: SurveyedNode, say: Say): Promise<void> {
+  if (model(parse(baseline.after)).quorum.device === null) return;
+  await host.start(meta.id, 'corosync-qdevice').catch(() => say(`${name}: corosync-qdevice did not start`));
+}
+
+/** The order is that of "pcs cluster stop --all" and "pcs cluster start --all": each step ends on all nodes before the next. */
+async function restartTogether(trial: RunningTrial, say: Say): Promise<void> {
+  const { meta, nodes } = trial;
+  await onAll(nodes, ({ host }) => host.checkStart(meta.id));
+  await onAll(nodes, ({ host }) => host.stop(meta.id, 'pacemaker'));
+  await onAll(nodes, ({ host }) => host.markLoaded(meta.id));
+  await onAll(nodes, ({ host }) => host.stop(meta.id, 'corosync-qdevice', 'corosync'));
+  say('stopped on all nodes');
+  await onAll(nodes, async (node) => {
+    await node.host.start(meta.id, 'corosync');
+    await startQDevice(trial, node, say);
+    say(`${node.name}: restarted`);
+  });
+  // Pacemaker would fence the nodes that it does not see.
+  await until(effectMs(trial), () => findMissingMember(trial));
+  await onAll(nodes, ({ host }) => host.start(meta.id, 'pacemaker'));
+}
+
+async function restartInTurn(trial: RunningTrial, say: Say, signal: AbortSignal): Promise<void> {
+  const { meta, nodes } = trial;
+  for (const node of nodes) {
+    if (signal.aborted) throw new Error('Cancelled.');
+    const { host, name } = node;
+    await host.checkStart(meta.id);
+    await host.stop(meta.id, 'pacemaker');
+    await host.markLoaded(meta.id);
+    await host.stop(meta.id, 'corosync-qdevice', 'corosync');
+    await host.start(meta.id, 'corosync');
+    await startQDevice(trial, node, say);
+    await until(effectMs(trial), () => findUnread(trial, [node]));
+    await until(effectMs(trial), () => findMissingMember(trial));
+    await host.start(meta.id, 'pacemaker');
+    await host.waitForStack(meta.id, PACEMAKER_MS);
+    say(`${name}: restarted, and online again`);
+  }
+}
+
+/** Every node runs what the file asks for, and all of them are members. */
+export async function readBackTrial(trial: RunningTrial, say: Say): Promise<void> {
+  await until(effectMs(trial), () => findMissingMember(trial, true));
+  say(`${trial.nodes.map(({ name }) => name).join(', ')}: version ${trial.meta.version} runs`);
+}
+
+export function throwIfRolledBack({ meta }: RunningTrial, name: string, { trial }: AdoptedFacts): void {
+  if (trial?.meta.id === meta.id && trial.decided === 'reverted')
+    throw new RolledBack(`${name} rolled back: ${trial.why}`);
+}
+
+type Check = Parameters<typeof firstMissing>[1];
+
+const checkSettings =
+  (trial: RunningTrial): Check =>
+  ({ name }, facts, status) => {
+    throwIfRolledBack(trial, name, facts);
+    const found = readBackCorosync(trial.baseline.after, status, (key) => facts.cmap.get(key) ?? null);
+    return found.length === 0 ? null : `${name}: ${found.slice(0, 3).join('; ')}`;
+  };
+
+const findUnread = (trial: RunningTrial, nodes: readonly SurveyedNode[]): Promise<string | null> =>
+  firstMissing(nodes, checkSettings(trial));
+
+/** Null, or which node is missing in whose membership. */
+const findMissingMember = (trial: RunningTrial, withSettings = false): Promise<string | null> =>
+  firstMissing(trial.nodes, (node, facts, status) => {
+    throwIfRolledBack(trial, node.name, facts);
+    const unread = withSettings ? checkSettings(trial)(node, facts, status) : null;
+    if (unread !== null) return unread;
+    const seen = new Set(status.members.flatMap(({ nodeId, state }) => (state === 'member' ? [Number(nodeId)] : [])));
+    // pmxcfs also gives the file to members that this app does not reach.
+    const unreached = trial.survey.status.members.filter(
+      ({ nodeId, state }) => state === 'member' && !trial.survey.nodes.some((other) => other.nodeId === nodeId),
+    );
+    const away = [...trial.nodes, ...unreached]
+      .filter(({ nodeId }) => !seen.has(nodeId))
+      .map(({ name, nodeId }) => name ?? `node ${nodeId}`);
+    if (away.length > 0) return `${node.name} does not see ${away.join(', ')}`;
+    return status.quorum.quorate || trial.quorumComesLater ? null : `${node.name} has no quorum`;
+  });

@@ -1,0 +1,65 @@
+/** Asks the nodes of an adopted cluster for the facts of the preflight. agent/health/baseline/preflight.ts has the rules. */
+import { setConfigVersion } from '../../../../../agent/conf/index.ts';
+import { neutralizeVersionComments } from '../../../../../agent/conf/pmxcfs-version.ts';
+import { isRunningConf } from '../../../../../agent/conf/running-conf.ts';
+import { needsQDeviceVote, runPreflight, type PreflightFacts } from '../../../../../agent/health/baseline/preflight.ts';
+import type { Result } from '../../../../../agent/result.ts';
+import type { ApplyPlan } from '../../../api.ts';
+import { HEALTH_SHELL, STACK_SHELL } from '../../../node-scripts/scripts.ts';
+import type { Survey, SurveyedNode } from '../survey.ts';
+import { readServices } from './health.ts';
+
+const ASK_MS = 60_000;
+
+/** The file that a rollback restores on a node. It has the running configuration, whatever is on the disk. */
+export function rollbackFileOf(survey: Survey, { facts: { conf } }: SurveyedNode, { version }: ApplyPlan): string {
+  // pmxcfs does not install a lower config_version.
+  if (survey.manager === 'proxmox') return setConfigVersion(neutralizeVersionComments(survey.running), version + 1);
+  const cmap = survey.nodes[0]?.facts.cmap;
+  return conf !== null && cmap !== undefined && isRunningConf(conf, cmap) ? conf : survey.running;
+}
+
+// The files come on standard input, because they may hold the cluster's key.
+const PREFLIGHT_SCRIPT = `${STACK_SHELL}${HEALTH_SHELL}
+print_preflight
+while read -r name data; do
+  fault=$(printf %s "$data" | base64 -d | check_file -) || echo "$name \${fault:-the file could not be checked}"
+done`;
+
+async function askNode(node: SurveyedNode, files: Readonly<Record<'new' | 'old', string>>): Promise<PreflightFacts> {
+  const stdin = Object.entries(files).map(([name, text]) => `${name} ${Buffer.from(text).toString('base64')}\n`);
+  const printed = await node.host.shell(PREFLIGHT_SCRIPT, ASK_MS, stdin.join(''));
+  const lineOf = (name: string): string | null => new RegExp(`^${name} (.*)$`, 'm').exec(printed)?.[1] ?? null;
+  return {
+    newFileFault: lineOf('new'),
+    rollbackFault: lineOf('old'),
+    keyDigest: node.facts.keyDigest,
+    maskedServices: readServices(printed).flatMap(({ name, running, unit }) =>
+      running === true && unit.startsWith('masked') && name !== 'pve-cluster' ? name : [],
+    ),
+    runsDlm: lineOf('dlm') !== null,
+  };
+}
+
+/** Resolves to the warnings, or to why the change is refused. `without`: the ids of the nodes that the new file drops. */
+export async function preflightTrial(
+  survey: Survey,
+  plan: ApplyPlan,
+  without: readonly number[] = [],
+): Promise<Result<string[], string>> {
+  const taking = survey.nodes.filter(({ facts, nodeId }) => facts.running.corosync && !without.includes(nodeId));
+  const nodes = await Promise.all(
+    taking.map(async (node) => ({
+      name: node.name,
+      facts: await askNode(node, { new: plan.text, old: rollbackFileOf(survey, node, plan) }),
+    })),
+  );
+  const { method, text: after } = plan;
+  return runPreflight({
+    before: survey.running,
+    after,
+    method,
+    nodes,
+    needsQDeviceVote: needsQDeviceVote(survey.status),
+  });
+}

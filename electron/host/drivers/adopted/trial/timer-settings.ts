@@ -1,0 +1,76 @@
+/** The settings of the rollback timer (node-scripts/rollback-timer.sh), which it reads as shell variables. Pure. */
+import type { Method } from '../../../../../agent/conf/effects.ts';
+import { effectiveTimers, parse } from '../../../../../agent/conf/index.ts';
+import { LOCAL_CONF, TREE_CONF } from '../../../inspect/questions.ts';
+import type { Disarmed } from '../active-ha.ts';
+
+export interface TimerSettings {
+  readonly id: string;
+  readonly proxmox: boolean;
+  readonly method: Method;
+  /** The SHA-256 of the file that is replaced, and of the file on trial. The timer overwrites no other. */
+  readonly original: string;
+  readonly after: string;
+  /** The config_version of the file on trial, and of the file that a rollback restores. 0 for none. */
+  readonly version: number;
+  readonly backVersion: number;
+  /** This node's place in a rolling restart, from 0, and the id of the node before it. */
+  readonly turn: number;
+  readonly previous: number | null;
+  readonly votes: number;
+  /** How long a node or the quorum may be missing before this node rolls back. */
+  readonly graceS: number;
+  /** How long a new membership may take after a lost token. */
+  readonly membershipS: number;
+  /** A joining node brings the votes that are missing until then. */
+  readonly quorumComesLater: boolean;
+  readonly changesQDevice: boolean;
+  readonly disarmed: Disarmed | null;
+}
+
+/** How long the timer tries to write /etc/pve and to arm HA again. */
+const LINGER_S = 3600;
+/** How long the timer keeps its report for an app that is gone. An app that comes later compares the files (note-ended.ts). */
+const KEEP_S = 120;
+
+const asVariables = (values: Readonly<Record<string, string | number>>): string =>
+  Object.entries({ ...values, linger: LINGER_S, keep: KEEP_S })
+    .map(([name, value]) => `${name}=${value}\n`)
+    .join('');
+
+export const settingsFile = (settings: TimerSettings): string =>
+  asVariables({
+    id: settings.id,
+    subject: 'corosync.conf',
+    manager: settings.proxmox ? 'proxmox' : 'plain',
+    conf: settings.proxmox ? TREE_CONF : LOCAL_CONF,
+    local: LOCAL_CONF,
+    method: settings.method,
+    original: settings.original,
+    after: settings.after,
+    version: settings.version,
+    back_version: settings.backVersion,
+    turn: settings.turn,
+    previous: settings.previous ?? '',
+    votes: settings.votes,
+    grace: settings.graceS,
+    membership: settings.membershipS,
+    quorum_later: settings.quorumComesLater ? 'yes' : 'no',
+    qdevice_changed: settings.changesQDevice ? 'yes' : 'no',
+    ha: settings.disarmed?.by ?? '',
+    ha_before: settings.disarmed?.by === 'pacemaker' ? settings.disarmed.before : '',
+  });
+
+export const firewallSettingsFile = (id: string, grace: number): string =>
+  asVariables({ id, subject: 'firewall', grace });
+
+/** For the restart of a service on a busy machine. */
+const RESTART_S = 12;
+
+/**
+ * How long the timer lets a node or the quorum be missing. Corosync forms a membership within one token timeout (2.7 s of 3.7
+ * with three nodes, 7.5 of 7.6 with nine, measured). With the rollback and another membership, a cluster of nine is back within
+ * 40 s. Proxmox VE resets a node 60 s after it lost quorum.
+ */
+export const graceS = (before: string, after: string): number =>
+  Math.ceil(Math.max(...[before, after].map((text) => effectiveTimers(parse(text)).token)) / 1000) + RESTART_S;

@@ -1,0 +1,54 @@
+/** Compares an adopted cluster with the baseline of its trial: before a change is kept, and after its rollback. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { compareHealth, type HealthComparison, type Loss } from '../../../../../agent/health/baseline/compare.ts';
+import { derivePromises, NO_PROMISES } from '../../../../../agent/health/baseline/promises.ts';
+import { evidenceTimeouts } from '../../../../../agent/health/baseline/timeouts.ts';
+import type { RemoteHost } from '../../../fleet/remote-host.ts';
+import type { TrialBaseline } from '../../../inspect/trial-state.ts';
+import { inspectNodes, type SurveyedNode } from '../survey.ts';
+import { takeSnapshot, type Depth } from './health.ts';
+
+export type Stage = 'trial' | 'rollback';
+
+/** `nodes` have just been inspected. */
+export async function compareWithBaseline(
+  nodes: readonly SurveyedNode[],
+  { after, before, pausesHa, snapshot, startedS }: TrialBaseline,
+  stage: Stage,
+  depth: Depth,
+): Promise<HealthComparison> {
+  // A node that was offline before the change took no part in it.
+  const known = nodes.filter(({ nodeId }) => snapshot.nodes.some((node) => node.nodeId === nodeId));
+  const expected = stage === 'trial' ? 'after' : 'before';
+  const now = await takeSnapshot(known, { depth, before, after, expected, startedS });
+  return compareHealth(snapshot, now, stage === 'trial' ? derivePromises(before, after, pausesHa) : NO_PROMISES);
+}
+
+/** Pacemaker waits 20 s for a DC and then probes its resources. HA of Proxmox VE works in rounds of 10 s. */
+const HA_SETTLE_MS = 120_000;
+const POLL_MS = 500;
+
+const waitsForHa = ({ key }: Loss): boolean => /^(ha|workloads|guest|resource|promoted)\b/.test(key);
+
+/**
+ * Compares until nothing is lost, or until the cluster has had the time to settle. `isHaAffected`: HA has been restarted or
+ * disarmed. `check` gets the nodes of each round, and may throw to end the wait.
+ */
+export async function waitForBaseline(
+  links: readonly RemoteHost[],
+  baseline: TrialBaseline,
+  { isHaAffected, stage }: { readonly stage: Stage; readonly isHaAffected: boolean },
+  check: (nodes: readonly SurveyedNode[]) => void = () => undefined,
+): Promise<HealthComparison> {
+  const { settleMs } = evidenceTimeouts(baseline.before, baseline.after);
+  for (const started = performance.now(); ; await sleep(POLL_MS)) {
+    const elapsed = performance.now() - started;
+    const nodes = await inspectNodes(links);
+    check(nodes);
+    const comparison = await compareWithBaseline(nodes, baseline, stage, 'proof');
+    const { losses } = comparison;
+    const limit = settleMs + (isHaAffected && losses.some(waitsForHa) ? HA_SETTLE_MS : 0);
+    // The token has had its whole timeout already.
+    if (losses.length === 0 || elapsed >= limit || losses.some(({ key }) => key === 'token')) return comparison;
+  }
+}

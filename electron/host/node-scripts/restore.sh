@@ -1,0 +1,202 @@
+#!/bin/sh
+# The rollback of corosync.conf: restores the file, puts it into effect by the method of the apply, and starts the services
+# that ran before. The nodes cannot talk to each other here, so they coordinate by what Corosync reports of them.
+# Part of rollback-timer.sh.
+# shellcheck disable=SC2154 # rollback-timer.sh and the settings set the variables.
+
+# The timers of two nodes decide at most this many seconds apart.
+skew=3
+
+roll_back() {
+  result='The old file is back'
+  joins=$(join_count "$previous")
+  if ! can_restore; then leave_incomplete 'The new file stays, because Corosync could not start with the old one.'
+  elif restore_file; then
+    # After a reboot Corosync starts with the old file.
+    if [ -e "$dir/restarted" ] && ! runs_version "$version"; then :
+    elif [ "$method" = reload ]; then reload_old_file; restart_qdevice
+    elif [ "$method" = rolling-restart ]; then reload_old_file; restart_in_turn
+    elif [ -e "$dir/loaded" ]; then restart_together
+    else reload_old_file; fi
+  fi
+  restore_stack
+}
+
+leave_incomplete() { result=${1%.}; echo "$1" > "$dir/incomplete"; }
+
+# Where neither file passes, as before DNS is up at a boot, the old one is the better choice.
+can_restore() { check_file "$dir/back.conf" >/dev/null || ! check_file "$dir/after.conf" >/dev/null; }
+
+restore_local_file() {
+  cmp -s "$dir/back.conf" "$local" && return
+  cp -p "$local" "$local.back" 2>/dev/null || (umask 022; : > "$local.back")
+  cat "$dir/back.conf" > "$local.back" && durable "$local.back" && mv -f "$local.back" "$local" && durable "${local%/*}"
+}
+
+# Fails with 2 for a file that somebody else has written meanwhile, and with 1 while /etc/pve cannot be written.
+write_shared_file() {
+  # Empty when /etc/pve does not answer.
+  seen=$(limited 5 sha256sum "$conf" 2>/dev/null | cut -c 1-64)
+  case $seen in
+    "$(digest "$dir/back.conf")") return 0 ;;
+    "$after" | "$original" | "$(digest /dev/null)") ;;
+    '') return 1 ;;
+    *) return 2 ;;
+  esac
+  # All nodes do this at once. With a shared temporary name, one would rename the file that another has just truncated.
+  limited 10 sh -c 'cat "$1" > "$3" && cmp -s "$1" "$3" && [ "$(sha256sum < "$2" | cut -c 1-64)" = "$4" ] && mv -f "$3" "$2"' \
+    sh "$dir/back.conf" "$conf" "$temporary" "$seen" >/dev/null 2>&1 && return 0
+  return 1
+}
+
+# Without quorum /etc/pve takes no write. The node then runs the old settings from its local file, which pmxcfs leaves alone
+# because of its higher config_version, and restore_stack writes /etc/pve later.
+restore_file() {
+  state=0
+  if [ "$manager" = proxmox ]; then
+    temporary="$conf.rollback.$(uname -n)"
+    write_shared_file
+    state=$?
+    [ "$state" != 1 ] || shared_pending=yes
+  else
+    case $(digest "$conf") in "$after" | "$original" | "$(digest "$dir/back.conf")") ;; *) state=2 ;; esac
+  fi
+  if [ "$state" = 2 ]; then result='Another corosync.conf is there by now; it stays'; return 1; fi
+  restore_local_file || { leave_incomplete 'The old file could not be written.'; return 1; }
+}
+
+# A reload reaches all members, so it waits until they have restored their files: new and old crypto settings cannot talk to
+# each other. After a lost token it is carried out only when a new membership has formed.
+reload_old_file() {
+  sleep "$skew"
+  end=$(( $(now) + membership ))
+  while :; do
+    has_process corosync || return 0
+    limited 10 corosync-cfgtool -R >/dev/null 2>&1
+    ! runs_version "$back_version" || return 0
+    [ "$(now)" -lt "$end" ] || break
+    sleep 1
+  done
+  # A node without quorum has no service to lose.
+  case $(ring) in
+    yes*) leave_incomplete 'The old file is back, but Corosync did not reload it. Restart Corosync on this node.' ;;
+    no*) stop_for_restart ;;
+  esac
+}
+
+# qnetd refuses a client whose settings differ from those of the others, so all stop before restore_stack starts one.
+restart_qdevice() {
+  [ "$qdevice_changed" = yes ] && [ -e "$dir/loaded" ] || return 0
+  stop_service corosync-qdevice
+  sleep "$skew"
+}
+
+can_start_again() {
+  ! has_process corosync || fault=$(check_file "$local") ||
+    { leave_incomplete "The old file is back, but Corosync was not restarted. $fault"; return 1; }
+}
+stop_for_restart() {
+  can_start_again || return 1
+  fault=$(stop_stack) || leave_incomplete "The old file is back, but $fault."
+}
+
+# Pacemaker stops on all nodes before Corosync stops on any, as in "pcs cluster stop --all". Otherwise the first nodes would
+# return while the DC is still stopping.
+restart_together() {
+  can_start_again || return
+  if ran_before pacemaker && stop_service pacemaker; then
+    end=$(( $(now) + 300 ))
+    while [ -n "$(pacemaker_nodes)" ] && [ "$(now)" -lt "$end" ]; do sleep 1; done
+  fi
+  stop_for_restart
+  sleep "$skew"
+}
+
+join_count() { [ -z "$1" ] || cmap_value -g "runtime.members.$1.join_count"; }
+
+# Waits until the previous node has restarted and the cluster is complete again.
+restart_in_turn() {
+  [ -e "$dir/loaded" ] && has_process corosync || return 0
+  end=$(( $(now) + turn * (membership + 90) ))
+  while [ -n "$previous" ] && [ "$(now)" -lt "$end" ]; do
+    case $(ring) in yes*) ;; *) break ;; esac
+    [ "$(join_count "$previous")" = "$joins" ] || [ -n "$(find_missing)" ] || break
+    sleep 1
+  done
+  if can_leave "$votes"; then stop_for_restart
+  else leave_incomplete 'The old file is back, but a restart would cost the quorum. Restart Corosync on this node when all nodes are online.'; fi
+}
+
+ran_before() { grep -qx "$1" "$dir/stack"; }
+is_missing() { ran_before "$1" && ! is_running "$1"; }
+
+# Prints the first thing that worked before the change and does not now.
+find_missing() {
+  ring_lacks "$before" "$(ring)" "$quorum_later" | grep . && return
+  for unit in corosync-qdevice pacemaker; do ! is_missing "$unit" || { echo "$unit is not running."; return; }; done
+  if [ -e "$dir/qdevice-vote" ] && ! has_qdevice_vote; then echo 'The QDevice does not vote.'; return; fi
+  [ ! -s "$dir/pacemaker-nodes" ] ||
+    grep -vxF -e "$(pacemaker_nodes)" "$dir/pacemaker-nodes" | sed -n '1s/.*/Pacemaker is not running on node &./p'
+}
+
+# Starts what is missing, in the order of "pcs cluster start". Corosync exits when it meets nodes with a higher config_version,
+# so it may need several starts. Pacemaker waits for the other nodes, because it would fence those that it does not see.
+start_missing() {
+  if is_missing corosync; then
+    [ "$(now)" -ge "$next_start" ] || return
+    start_service corosync
+    started=$(now) next_start=$(( $(now) + skew + 2 ))
+  fi
+  has_process corosync || return
+  ! is_missing corosync-qdevice || start_service corosync-qdevice
+  is_missing pacemaker || return
+  if [ $(( $(now) - started )) -lt $(( grace * 2 )) ]; then
+    [ -z "$(ring_lacks "$before" "$(ring)" "$quorum_later")" ] || return
+    [ -e "$dir/incomplete" ] || ! member_versions | grep -q " $version\$" || return
+  fi
+  start_service pacemaker
+  pacemaker_starts=$(( pacemaker_starts + 1 ))
+}
+
+restore_stack() {
+  begun=$(now) started=$(now) next_start=0 pacemaker_starts=0 reported='' complete_since=''
+  while is_current; do
+    start_missing
+    elapsed=$(( $(now) - begun ))
+    if [ -n "$shared_pending" ]; then
+      write_shared_file
+      [ $? = 1 ] || shared_pending=''
+    fi
+    missing=$(find_missing)
+    if [ -n "$shared_pending" ]; then
+      echo 'waits until /etc/pve can be written' > "$dir/outcome"
+      if [ "$elapsed" -ge "$linger" ]; then
+        leave_incomplete "/etc/pve could not be written. Copy $local to $conf when the cluster has quorum."
+        report "$result."; break
+      fi
+    elif [ -z "$missing" ]; then
+      complete_since=${complete_since:-$(now)}
+      # HA stays disarmed while the next node may still begin its restart.
+      if [ "$method" != rolling-restart ] || [ -z "$ha" ] || [ $(( $(now) - complete_since )) -ge 15 ]; then
+        report "$result, and all nodes are online."; break
+      fi
+    elif [ "$pacemaker_starts" -ge 5 ] && is_missing pacemaker && [ -e "$dir/restarted" ] && can_leave "$votes"; then
+      # A member without Pacemaker stays "pending", which blocks failover.
+      stop_stack
+      leave_incomplete "$result. Pacemaker does not start, so Corosync was stopped too."
+      report "$result."; break
+    else
+      [ -z "$complete_since" ] || begun=$(now) elapsed=0
+      complete_since=''
+      if [ "$elapsed" -ge $(( grace * 3 )) ]; then
+        [ "$reported" = "$missing" ] || report "$result. $missing"
+        reported=$missing
+        # HA must be able to recover the services of a node that stays away.
+        arm_ha
+        [ "$elapsed" -lt $(( grace * 3 + 300 )) ] || break
+      fi
+    fi
+    sleep 1
+  done
+  [ -z "$temporary" ] || limited 5 rm -f "$temporary" 2>/dev/null
+}

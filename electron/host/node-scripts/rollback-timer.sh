@@ -1,0 +1,88 @@
+#!/bin/sh
+# Ringmaster's rollback timer. It runs as root on every node while a change of corosync.conf, or of the Proxmox VE firewall,
+# is on trial. It rolls back when the change costs a node or the quorum, when nobody confirms it in time, and after a reboot.
+# It needs neither the app nor the network, and removes itself when the trial is over.
+#
+#   rollback-timer.sh DIRECTORY [boot]
+#
+# Files in DIRECTORY:
+#   settings               shell variables; settingsFile() in the app's timer-settings.ts describes them
+#   back.conf, after.conf  the file that a rollback restores, and the file on trial
+#   ring, stack, pacemaker-nodes, qdevice-vote   what worked before the change
+#   deadline, due          the uptime at which it rolls back; "due" is earlier, while a node or the quorum is missing
+#   phase                  "effect" while the app applies the change, then "confirm"
+#   installed, loaded      the app has replaced the file; it has begun to restart services
+#   restarted              this node has rebooted during the trial
+#   revert                 the app asks for a rollback, with the reason
+#   decided, why           "confirmed" or "reverted", and the reason
+#   outcome, incomplete    the report on the rollback; what is left to do by hand
+#   read                   an app has read the report
+# shellcheck disable=SC2154,SC2034 # The settings and the included scripts share their variables with this one.
+dir=$1
+for part in node.sh stack.sh ha.sh firewall.sh restore.sh timer-service.sh settings; do
+  [ -e "$dir/$part" ] || exit 0
+  . "$dir/$part"
+done
+
+log() { ! command -v logger >/dev/null 2>&1 || logger -t ringmaster "$*"; }
+# The app replaces the directory when it starts the next trial.
+is_current() { grep -qx "id=$id" "$dir/settings" 2>/dev/null; }
+is_over() { [ -s "$dir/outcome" ] && ! grep -q '^waits ' "$dir/outcome"; }
+decided() { cat "$dir/decided" 2>/dev/null; }
+report() { log "$why $*"; printf '%s %s\n' "$why" "$*" > "$dir/outcome.new" && mv "$dir/outcome.new" "$dir/outcome"; }
+
+if [ "$2" = boot ]; then
+  # The pid file is gone only after a reboot.
+  [ ! -e "$timer_pid" ] || exit 0
+  [ -e "$dir/decided" ] || echo 'This node restarted during the trial.' > "$dir/why"
+  decide "$dir" reverted
+  if [ "$(decided)" = reverted ] && ! is_over; then
+    touch "$dir/restarted"
+    [ "$subject" = firewall ] || [ "$(digest "$local")" != "$after" ] || ! can_restore || restore_local_file
+  fi
+  exit 0
+fi
+
+# Prints why this node must roll back now, or nothing.
+rollback_reason() {
+  cat "$dir/revert" 2>/dev/null && return
+  verdict "$(now)" "$deadline" "$lacks" "${since:-0}" "$grace" | grep . && return
+  [ "$subject" != firewall ] && [ "$(cat "$dir/phase" 2>/dev/null)" = confirm ] || return
+  member_versions | awk -v version="$version" '$2 != version { print "Node " $1 " no longer runs the new file."; exit }'
+}
+
+echo $$ > "$timer_pid.new" && mv "$timer_pid.new" "$timer_pid"
+before=$(cat "$dir/ring" 2>/dev/null)
+last=$(( $(now) + 600 ))
+since=''
+while [ ! -e "$dir/decided" ]; do
+  is_current || exit 0
+  deadline=$(cat "$dir/deadline" 2>/dev/null)
+  case $deadline in '' | *[!0-9]*) deadline=$last ;; *) last=$deadline ;; esac
+  lacks=$(ring_lacks "$before" "$(ring)" "$quorum_later")
+  if [ -z "$lacks" ]; then since=''; [ ! -e "$dir/due" ] || rm -f "$dir/due"
+  elif [ -z "$since" ]; then since=$(now); echo $(( since + grace )) > "$dir/due"; fi
+  why=$(rollback_reason)
+  if [ -n "$why" ]; then echo "$why" > "$dir/why"; decide "$dir" reverted; else sleep 1; fi
+done
+
+if [ "$(decided)" = reverted ] && ! is_over; then
+  why=$(cat "$dir/why" 2>/dev/null)
+  if [ ! -e "$dir/installed" ] && [ ! -e "$dir/restarted" ]; then report 'The new file was not installed yet.'
+  elif [ "$subject" = firewall ]; then put_back_firewall
+  else roll_back; fi
+fi
+
+end=$(( $(now) + linger ))
+until ! is_current || arm_ha || [ "$(now)" -ge "$end" ]; do sleep 5; done
+if [ "$(decided)" = confirmed ]; then log "The new $subject was confirmed."
+else
+  [ ! -e "$dir/incomplete" ] || keep=$linger
+  reported=$(now) read_at=''
+  while is_current && ! traces_may_go "$(now)" "$reported" "$read_at" "$keep"; do
+    [ ! -e "$dir/read" ] || [ -e "$dir/incomplete" ] || read_at=${read_at:-$(now)}
+    sleep 1
+  done
+fi
+! is_current || leave_no_trace
+exit 0

@@ -1,0 +1,28 @@
+/** The shell scripts that run as root on nodes without the agent. A bundle has their texts in place of these calls (build/node-scripts.ts). */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+const readScript = (name: string): string => readFileSync(join(import.meta.dirname, name), 'utf8');
+
+/** A trial is stored on the node's disk, because a reboot in the middle of it must not make the new file stay. */
+export const TRIAL_DIRECTORY = '/var/lib/ringmaster-trial';
+
+export const NODE_SHELL = readScript('node.sh');
+export const STACK_SHELL = readScript('stack.sh');
+export const HEALTH_SHELL = readScript('health.sh');
+export const HA_SHELL = readScript('ha.sh');
+export const FIREWALL_SHELL = readScript('firewall.sh');
+export const TIMER_SERVICE_SHELL = readScript('timer-service.sh');
+
+/** The files of the rollback timer, by their names in the trial's directory. Earlier apps also read `unit` and `init`. */
+export const TIMER_FILES: Readonly<Record<string, string>> = {
+  'rollback-timer.sh': readScript('rollback-timer.sh'),
+  'restore.sh': readScript('restore.sh'),
+  'node.sh': NODE_SHELL,
+  'stack.sh': STACK_SHELL,
+  'ha.sh': HA_SHELL,
+  'firewall.sh': FIREWALL_SHELL,
+  'timer-service.sh': TIMER_SERVICE_SHELL,
+  unit: readScript('ringmaster-trial.service'),
+  init: readScript('timer-init.sh'),
+};

@@ -1,0 +1,50 @@
+#!/bin/sh
+# The life cycle of the rollback timer: its start as a systemd unit or an init script, its decision, and its removal.
+# Needs node.sh.
+timer_dir=/var/lib/ringmaster-trial
+timer_pid=/run/ringmaster-trial.pid
+timer_unit=/etc/systemd/system/ringmaster-trial.service
+timer_init=/etc/init.d/ringmaster-trial
+
+# The trial's directory has the files "unit" and "init".
+start_rollback_timer() {
+  if [ -d /run/systemd/system ]; then
+    cp "$timer_dir/unit" "$timer_unit" && chmod 644 "$timer_unit" &&
+      systemctl --quiet enable ringmaster-trial.service && systemctl restart --no-block ringmaster-trial.service
+  else
+    cp "$timer_dir/init" "$timer_init" && chmod 755 "$timer_init" || return 1
+    for level in 2 3 4 5; do
+      [ ! -d "/etc/rc$level.d" ] || ln -sf ../init.d/ringmaster-trial "/etc/rc$level.d/S01ringmaster-trial"
+    done
+    "$timer_init" start
+  fi
+}
+rollback_timer_runs() { kill -0 "$(cat "$timer_pid" 2>/dev/null || echo none)" 2>/dev/null; }
+
+# decide DIRECTORY confirmed|reverted: link(2) succeeds only once, so a late confirmation and the countdown cannot both win.
+decide() {
+  echo "$2" > "$1/decision.$$" && durable "$1/decision.$$" && ln "$1/decision.$$" "$1/decided" 2>/dev/null && durable "$1"
+}
+
+# verdict NOW DEADLINE LACKS SINCE GRACE: prints why the node rolls back now, or nothing. LACKS has been missing from its
+# membership SINCE then, which is tolerated while a new one may still form. Times are seconds of uptime.
+verdict() {
+  if [ -n "$3" ] && [ $(( $1 - $4 )) -ge "$5" ]; then echo "$3"
+  elif [ "$1" -ge "$2" ]; then echo 'Nobody confirmed it in time.'; fi
+}
+
+# traces_may_go NOW REPORTED READ KEEP: READ is when an app read the report, or empty. Other apps poll every 3 s.
+traces_may_go() {
+  if [ -n "$3" ]; then [ $(( $1 - $3 )) -ge 8 ]; else [ $(( $1 - $2 )) -ge "$4" ]; fi
+}
+
+# The timer calls this last. systemd does not stop it for that.
+leave_no_trace() {
+  if [ -e "$timer_unit" ]; then
+    systemctl --quiet disable ringmaster-trial.service 2>/dev/null
+    rm -f "$timer_unit"
+    systemctl daemon-reload 2>/dev/null
+  fi
+  rm -f "$timer_init" /etc/rc[2-5].d/S01ringmaster-trial
+  rm -rf "$timer_dir" "$timer_pid"
+}
