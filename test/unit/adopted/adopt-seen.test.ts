@@ -32,7 +32,7 @@ void test('a name of digits is never taken for the id of another node', () => {
 
 void test('the sentence of Pacemaker 2.0 for an empty list is no resource', () => {
   const listed = (tool: string): [number | null, string] => {
-    const script = `limited() { ${tool}; }${HA_SHELL}\npacemaker_resources`;
+    const script = `limited() { ${tool}; }\n${HA_SHELL}\npacemaker_resources`;
     const { status, stdout } = spawnSync('sh', ['-c', script], { encoding: 'utf8' });
     return [status, stdout.trim()];
   };
