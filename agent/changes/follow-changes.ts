@@ -43,7 +43,11 @@ import type { ShapeChange } from './dependents/change.ts';
 import { openWitnessClient } from './witness/client.ts';
 import { openFirewall } from './firewall/open-firewall.ts';
 import { ownMachine } from '../node/own-machine.ts';
-import { isPlanQuestion } from './edit-conf/ask-nodes.ts';
+import { PLANS } from './edit-conf/ask-nodes.ts';
+import { BASELINES } from './edit-conf/health/baseline-file.ts';
+import { HEALTH } from './edit-conf/health/local-health.ts';
+import { openStack } from './edit-conf/open-stack.ts';
+import { isQuestion } from './edit-conf/tree-questions.ts';
 import { ConfPart } from './edit-conf/conf-part.ts';
 import type { ConfPartPorts } from './edit-conf/conf-ports.ts';
 import { Follower } from '../rollout/follower.ts';
@@ -147,6 +151,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     log,
     disk: trialDisk(layout),
     witness,
+    stack: openStack(layout, services, kind),
     instant,
     engine: {
       kind,
@@ -392,7 +397,12 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     },
     treeChanged: (path) => {
       rolling.treeChanged(path);
-      if (isPlanQuestion(path)) {
+      if (isQuestion(HEALTH, path)) {
+        // The node that asks reports a missing answer.
+        conf.answerHealth(path).catch(() => undefined);
+      } else if (path.startsWith(HEALTH.folder) || path.startsWith(BASELINES)) {
+        // The app asks every two seconds during a trial, and the answers change nothing for the follower.
+      } else if (isQuestion(PLANS, path)) {
         conf
           .answerPlan(path, (text) => tryWriteConf(layout, text))
           .catch((error: unknown) => log('warning', `a plan gets no answer: ${messageOf(error)}`));

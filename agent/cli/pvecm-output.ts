@@ -4,6 +4,7 @@ import { answersAndWarnings } from '../changes/dependents/answer-words.ts';
 import type { EngineStatus, MemberStatus, WitnessContact } from '../engine/engine.ts';
 import type { FileSystemStatus } from '../pmxcfs/control.ts';
 import { unusedWords } from '../pmxcfs/store/take-over.ts';
+import type { HealthComparison } from '../health/baseline/compare.ts';
 import type { PlannedStep } from '../procedure.ts';
 import type { ApplyPlan, Check, HealthProblem, RejectedConf, EndedApply, OpenApply } from '../rpc/api.ts';
 import { formatRingId } from '../totem/ids.ts';
@@ -208,6 +209,14 @@ export function formatPlan(plan: ApplyPlan): string {
     ...answersAndWarnings(dependents, plan.warnings),
   ];
   return `${lines.join('\n')}\n`;
+}
+
+/** `Link 1: up -> down [worse]` for each row. */
+export function formatHealth({ rows }: HealthComparison): string {
+  const lines = rows.map(
+    ({ after, before, isWorse, label }) => `  ${label}: ${before} -> ${after}${isWorse ? ' [worse]' : ''}\n`,
+  );
+  return `Health before -> after:\n${lines.join('')}`;
 }
 
 /** Shows the time of this machine's clock, as journalctl(1) does. The Swedish format is that of ISO 8601. */

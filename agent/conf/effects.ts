@@ -204,7 +204,10 @@ function generalOutcome({ section, name }: ValueChange): Outcome {
   const fact = keyFact(section, name);
   // Not known are the commands of quorum.device.heuristics, exec_NAME.
   if (section.startsWith('quorum.device') && fact?.effect !== 'none') {
-    return { ...LIVE, advice: 'corosync-qdevice reads it: start or restart that service on every node.' };
+    return {
+      ...LIVE,
+      advice: 'corosync-qdevice reads it at its start, so the apply restarts that service on every node.',
+    };
   }
   if (fact === null || fact.effect === 'none') return NONE;
   if (fact.effect === 'live') return LIVE;

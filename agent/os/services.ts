@@ -18,11 +18,16 @@ import { connectSocket } from './socket-client.ts';
 import type { ServiceName, ServiceState, SupervisorControl } from './supervisor-control.ts';
 import { AGENT_PROGRAM } from './engine-preference.ts';
 
+interface ChangeOptions {
+  /** Leaves as it is whether the service starts at boot. */
+  readonly keepsBootState?: boolean;
+}
+
 export interface Services {
   readonly supervision: 'systemd' | 'self';
   list(): Promise<ServiceState[]>;
-  start(name: ServiceName): Promise<void>;
-  stop(name: ServiceName): Promise<void>;
+  start(name: ServiceName, options?: ChangeOptions): Promise<void>;
+  stop(name: ServiceName, options?: ChangeOptions): Promise<void>;
   restart(name: ServiceName): Promise<void>;
   /** Enables the service of the chosen engine and disables the other one's. */
   engineAtBoot(): Promise<void>;
@@ -72,9 +77,9 @@ function supervisedServices(layout: NodeLayout, choice: () => EngineKind): Servi
       client.close();
     }
   };
-  const change = (verb: ServiceVerb, name: ServiceName): Promise<void> => {
+  const change = (verb: ServiceVerb, name: ServiceName, options?: ChangeOptions): Promise<void> => {
     if (name === 'guests' && verb !== 'stop') noteGuests(layout);
-    if (name === 'pacemaker') notePacemaker(layout, verb !== 'stop');
+    if (name === 'pacemaker' && options?.keepsBootState !== true) notePacemaker(layout, verb !== 'stop');
     return isInPmxcfs(name, choice()) ? changeEngine(layout, verb) : call((remote) => remote[verb](name));
   };
   return {
@@ -83,8 +88,8 @@ function supervisedServices(layout: NodeLayout, choice: () => EngineKind): Servi
       const all = await call((remote) => remote.services(), LIST_MS).catch(explainSilence);
       return Promise.all(all.map((one) => (isInPmxcfs(one.name, choice()) ? engineState(layout) : one)));
     },
-    start: (name) => change('start', name),
-    stop: (name) => change('stop', name),
+    start: (name, options) => change('start', name, options),
+    stop: (name, options) => change('stop', name, options),
     restart: (name) => change('restart', name),
     // The supervisor reads the choice at each start.
     engineAtBoot: () => Promise.resolve(),
@@ -168,7 +173,8 @@ const corosyncAtBoot = (verb: 'enable' | 'disable'): Promise<string> =>
   systemctlWith({ SYSTEMCTL_SKIP_SYSV: '1' }, [verb, '--quiet', COROSYNC]);
 
 function systemdServices(layout: NodeLayout, choice: () => EngineKind): Services {
-  const change = async (verb: ServiceVerb, name: ServiceName): Promise<void> => {
+  const change = async (verb: ServiceVerb, name: ServiceName, options?: ChangeOptions): Promise<void> => {
+    if (options?.keepsBootState === true) return void (await systemctl(verb, UNITS[name]));
     if (name === 'qdevice') return changeQdevice(verb);
     if (isInPmxcfs(name, choice())) {
       // Debian's package starts an example cluster when it is installed.
@@ -193,8 +199,8 @@ function systemdServices(layout: NodeLayout, choice: () => EngineKind): Services
       ];
       return [...usual, ...others.filter(({ state }) => state !== 'stopped')];
     },
-    start: (name) => change('start', name),
-    stop: (name) => change('stop', name),
+    start: (name, options) => change('start', name, options),
+    stop: (name, options) => change('stop', name, options),
     restart: (name) => change('restart', name),
     engineAtBoot: async () => {
       if (choice() === 'corosync') await corosyncAtBoot('enable');

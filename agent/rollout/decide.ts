@@ -63,7 +63,9 @@ export function steer(rollout: Rollout, progress: Progress): Course | null {
   if (undo !== null) {
     // Does not wait for nodes outside the ring: they roll back by their own clocks.
     const waiting = nodes.filter((node) => ring.has(node) && answers.get(node)?.state !== 'back');
-    if (waiting.length > 0 && waited <= ROLLBACK_MS) return isInTurn(rollout) ? nextTurn(waiting) : null;
+    const loadMs = rollout.stages.find(({ name }) => name === 'load')?.withinMs ?? 0;
+    if (waiting.length > 0 && waited <= Math.max(ROLLBACK_MS, loadMs))
+      return isInTurn(rollout) ? nextTurn(waiting) : null;
     return { kind: 'end', outcome: rollout.stage === 0 ? 'refused' : 'reverted', ...undo };
   }
   const waiting = nodes.filter((node) => (answers.get(node)?.stage ?? -1) < rollout.stage);

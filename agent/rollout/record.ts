@@ -172,6 +172,8 @@ const facts = z.object({
   rollsOutEdits: z.optional(z.literal(true)),
   /** Missing from agents that do not answer the question of a plan (changes/edit-conf/ask-nodes.ts). */
   answersPlans: z.optional(z.literal(true)),
+  /** Missing from agents that do not answer the question for their health (changes/edit-conf/health/). */
+  answersHealth: z.optional(z.literal(true)),
   /** The address at which it serves metrics. */
   metrics: z.optional(z.string()),
   /** Missing from agents that know no firewall. */
@@ -235,6 +237,10 @@ const trial = z.object({
   undone: z.boolean(),
   /** There is no quorum with it until a person has started the node that it adds. */
   awaitsNode: z.optional(z.boolean()),
+  /** When the file was staged here, by this node's clock. Corosync's log is read from then on. */
+  stagedWallMs: z.optional(z.number()),
+  /** Pacemaker was stopped for a restart of Corosync, and must be started again. */
+  stoppedPacemaker: z.optional(z.boolean()),
 });
 
 export type Trial = z.infer<typeof trial>;

@@ -2,6 +2,9 @@
 import { randomUUID } from 'node:crypto';
 import { allowanceOf } from '../engine/allowance.ts';
 import type { EngineStatus } from '../engine/engine.ts';
+import { listed } from '../conf/named-node.ts';
+import { hasOrHave } from '../counted.ts';
+import { evidenceTimeouts } from '../health/baseline/timeouts.ts';
 import type { Login } from '../os/login.ts';
 import { messageOf } from '../result.ts';
 import type { Node } from '../node/node.ts';
@@ -36,22 +39,37 @@ export const newRollout = ({ node, status, author, change, stages }: Begun): Rol
   nodes: status.members
     .filter((one) => one.state === 'member' && !isRemoved(change, one.nodeId))
     .map(({ nodeId }) => nodeId),
-  stages: stages.map((stage) => withAllowance(stage, status)),
+  stages: stages.map((stage) => withAllowance(stage, status, change)),
   stage: 0,
   turn: null,
   undo: null,
   outcome: null,
 });
 
-/** A large cluster gets more time for each stage. A person's time to confirm stays; the arrival of new nodes has `steadyMs`. */
-const withAllowance = (stage: Stage, status: EngineStatus): Stage =>
-  stage.name === 'confirm' && stage.steadyMs === undefined
-    ? stage
-    : { ...stage, withinMs: stage.withinMs + allowanceOf(status) };
+/** The limits of the stages allow this long for a new membership. */
+const USUAL_MEMBERSHIP_MS = 15_000;
+
+/**
+ * A large cluster gets more time for each stage, and one with a long token timeout for loading a file. A person's time to confirm stays;
+ * the arrival of new nodes has `steadyMs`.
+ */
+function withAllowance(stage: Stage, status: EngineStatus, change: Rollout['change']): Stage {
+  if (stage.name === 'confirm' && stage.steadyMs === undefined) return stage;
+  const isLoad = stage.name === 'load' && change.kind === 'conf';
+  const slowMs = isLoad ? evidenceTimeouts(change.before, change.after).membershipMs - USUAL_MEMBERSHIP_MS : 0;
+  return { ...stage, withinMs: stage.withinMs + Math.max(allowanceOf(status), slowMs) };
+}
 
 /** The nodes that stay carry the removal out. */
 const isRemoved = (change: Rollout['change'], node: number): boolean =>
   change.kind === 'conf' && change.leaving?.some(({ nodeId }) => nodeId === node) === true;
+
+interface Watching {
+  readonly procedure: Procedure;
+  readonly signal: AbortSignal;
+  /** Gets the sentence of `untilRolledBack`, and resolves to the one to report. */
+  readonly verifyRollback?: (words: string) => Promise<string>;
+}
 
 /**
  * Begins it and waits until it has ended, or until it waits for a person's confirmation. The procedure has a step for each
@@ -60,7 +78,7 @@ const isRemoved = (change: Rollout['change'], node: number): boolean =>
 export async function runRollout(
   node: Ports,
   rollout: Rollout,
-  { procedure, signal }: { readonly procedure: Procedure; readonly signal: AbortSignal },
+  { procedure, signal, verifyRollback }: Watching,
   back: PlannedStep,
 ): Promise<void> {
   await beginRollout(node.tree, rollout);
@@ -84,7 +102,8 @@ export async function runRollout(
     }
     const reason = messageOf(error).replace(/[.!?]?$/, '.');
     const words = await procedure.rollBack(back, async (say) => {
-      const outcome = await untilRolledBack(node, rollout.id);
+      const recorded = await untilRolledBack(node, rollout.id);
+      const outcome = (await verifyRollback?.(recorded)) ?? recorded;
       say(outcome);
       return outcome;
     });
@@ -169,14 +188,22 @@ export async function untilRolledBack(node: Ports, id: string): Promise<string> 
   for await (const _ of looks(clock, ROLLBACK_WAIT_MS)) {
     const rollout = await findRollout(tree, id).catch(() => undefined);
     if (rollout === null) return 'The old state is back on every node.';
-    if (rollout !== undefined && !isOpen(rollout)) return endWords(rollout);
+    if (rollout !== undefined && !isOpen(rollout)) return endWords(tree, rollout);
   }
   return 'Not every node has said that it is back; those that are missing roll back by their own clocks.';
 }
 
-function endWords(ended: Rollout): string {
+async function endWords(tree: Ports['tree'], ended: Rollout): Promise<string> {
   const { outcome } = ended;
   if (outcome?.kind === 'confirmed') return `It was confirmed by ${outcome.by} meanwhile.`;
   if (outcome?.kind === 'refused') return 'Nothing was changed.';
-  return wordsOf(ended).rolledBack;
+  if (ended.change.kind !== 'conf') return wordsOf(ended).rolledBack;
+  // The record ends without the nodes that are offline.
+  const facts = [...(await allFacts(tree)).values()];
+  const missing = facts
+    .filter(({ answer }) => answer?.id === ended.id && answer.state !== 'back')
+    .map(({ name }) => name);
+  return missing.length === 0
+    ? wordsOf(ended).rolledBack
+    : `Version ${ended.change.fromVersion} is restored, but ${listed(missing)} ${hasOrHave(missing)} not reported the rollback. A node that is offline rolls back by its own clock; see "pvecm status".`;
 }

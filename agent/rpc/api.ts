@@ -2,6 +2,7 @@
  * The calls between the desktop and an agent. They travel as birpc messages over the standard input and output of
  * `ringmaster-agent rpc`, which runs through SSH. Types only: the desktop imports no other file of this folder.
  */
+import type { ApplyHealth } from '../health/baseline/compare.ts';
 import type { EngineKind } from '../conf/engines.ts';
 import type { EngineStatus } from '../engine/engine.ts';
 import type { GuestNumbers } from '../conf/guest-numbers.ts';
@@ -199,9 +200,11 @@ export interface AgentApi extends BridgeApi, StorageApi, HaApi, RollingApi {
   planConf(request: PlanRequest): Promise<ApplyPlan>;
   /** Resolves when every node runs the file. Every node rolls back unless it is confirmed in time. */
   applyConf(operation: string, request: ApplyRequest): Promise<void>;
-  /** Confirms the open apply. Resolves to a sentence. */
-  confirmConf(author: string): Promise<string>;
-  /** Rolls back the open apply. Resolves to a sentence when every node has rolled back. */
+  /** Confirms the open apply. Resolves to a sentence. Rejects when it has caused a loss whose key is not among `acceptedLosses`. */
+  confirmConf(author: string, acceptedLosses?: readonly string[]): Promise<string>;
+  /** Compares the cluster with the baseline of the apply on trial, or of a rollback that was not yet seen to be complete. */
+  applyHealth(): Promise<ApplyHealth | null>;
+  /** Rolls back the open apply. Resolves to a sentence, which names what still differs from the baseline. */
   revertConf(author: string): Promise<string>;
   /** Sets the expected votes (votequorum(5)). */
   expectVotes(votes: number, author?: string): Promise<void>;

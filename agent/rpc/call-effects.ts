@@ -47,6 +47,7 @@ const CALL_EFFECTS: CallEffects = {
   planConf: READS,
   applyConf: RECORDS_ITSELF,
   confirmConf: RECORDS_ITSELF,
+  applyHealth: READS,
   revertConf: RECORDS_ITSELF,
   expectVotes: RECORDS_ITSELF,
   restartEngine: RECORDS_ITSELF,

@@ -2,14 +2,9 @@
 import { createSecretKey } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { addNodeToCluster, undoAddNode } from '../changes/join/add-node.ts';
-import {
-  confirmApply,
-  endedApplies,
-  highestVersionOn,
-  planConf,
-  rollBackApply,
-  startApply,
-} from '../changes/edit-conf/apply.ts';
+import { endedApplies, highestVersionOn, planConf, startApply } from '../changes/edit-conf/apply.ts';
+import { confirmApply, rollBackApply } from '../changes/edit-conf/end-apply.ts';
+import { readApplyHealth } from '../changes/edit-conf/health/apply-health.ts';
 import { createBridge, expectBridge, planBridge } from '../changes/bridge/create-bridge.ts';
 import { answerReach } from '../changes/firewall/answer-reach.ts';
 import { confirmFirewall, rollBackFirewall, startFirewall } from '../changes/firewall/apply.ts';
@@ -218,8 +213,9 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
     planConf: (request) => planConf(node, request),
     applyConf: (operation, request) =>
       operate(operation, async (watcher) => void (await startApply(node, request, watcher))),
-    confirmConf: (author) => confirmApply(node, author),
-    revertConf: (author) => rollBackApply(node, author),
+    confirmConf: async (author, acceptedLosses) => (await confirmApply(node, author, acceptedLosses ?? [])).words,
+    applyHealth: () => readApplyHealth(node),
+    revertConf: async (author) => (await rollBackApply(node, author)).words,
     expectVotes: (votes, author) => expectVotes(node, votes, author),
     restartEngine: (operation, author) => operate(operation, (watcher) => restartEngine(node, author, watcher)),
     installLocalConf: (operation, request) => operate(operation, (watcher) => installLocalConf(node, request, watcher)),

@@ -1,42 +1,40 @@
 /**
- * An apply of corosync.conf: a rollout that rolls back unless a person confirms it. Says before what it would do, begins it,
- * and ends it as the person wants.
+ * An apply of corosync.conf: a rollout that rolls back unless a person confirms it. Says before what it would do, and begins it;
+ * end-apply.ts ends it.
  */
 import { dialectOfEngine, type EngineKind } from '../../conf/engines.ts';
+import { listed } from '../../conf/named-node.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { engineCommand } from '../../os/engine-preference.ts';
-import { readTreeConf, TREE_CONF } from '../../node/conf-write.ts';
+import { needsQDeviceVote, runPreflight } from '../../health/baseline/preflight.ts';
+import { changesQDevice } from '../../health/baseline/promises.ts';
+import { evidenceTimeouts } from '../../health/baseline/timeouts.ts';
+import { readTreeConf } from '../../node/conf-write.ts';
 import type { Node } from '../../node/node.ts';
 
 import { warningsIn } from '../dependents/answer-words.ts';
 import { consentOfDependents } from '../dependents/ask.ts';
 import { changesOfEdit } from '../dependents/change.ts';
 import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
-import { steered } from '../../rollout/decide.ts';
 import {
   isByHand,
   isOfConf,
   isOpen,
   joiningOf,
   stageOf,
-  titleOf,
   type ConfRollout,
   type Rollout,
   type Stage,
 } from '../../rollout/record.ts';
 import type { ApplyMethod } from '../../rollout/kinds/conf-change.ts';
-import { newRollout, requestRollback, runRollout, untilRolledBack } from '../../rollout/run-rollout.ts';
-import {
-  allFacts,
-  changeRecord,
-  endedRollouts,
-  openRolloutText,
-  lastRollout,
-  readRecord,
-} from '../../rollout/store.ts';
-import { toBase64 } from '../../node/tree/tree-files.ts';
+import { newRollout, runRollout } from '../../rollout/run-rollout.ts';
+import { allFacts, endedRollouts, openRolloutText, lastRollout } from '../../rollout/store.ts';
 import { engineStatus, whyNotWritable } from '../../node/wait-for.ts';
 import { askNodes } from './ask-nodes.ts';
+import { rollbackNeedsRestart, settlesAfterLoad } from './conf-load.ts';
+import { verifyRollback } from './end-apply.ts';
+import { storeBaseline } from './health/baseline-file.ts';
+import { takeSnapshot } from './health/take-snapshot.ts';
 import { knownMachines } from './known-machines.ts';
 import {
   heldAgainstMachines,
@@ -106,6 +104,8 @@ const POLL_MS = 150;
 const CHECK_MS = 15_000;
 /** How long one node may take to put a file on its disk. */
 const INSTALL_MS = 10_000;
+/** Before Corosync restarts on all nodes, Pacemaker stops in the same stage. */
+const STOP_PACEMAKER_MS = 35_000;
 /**
  * How long it may take until a node runs the file and the ring is whole, in milliseconds. Corosync needs up to 8 s for a ring
  * of nine, and as long to notice a node that is gone (measured); the bundled engine a second.
@@ -116,7 +116,10 @@ const loadMs = (engine: EngineKind, method: ApplyMethod): number =>
 /** The stages of every change of corosync.conf; an apply has `confirm` after them. */
 export const confStages = (engine: EngineKind, method: ApplyMethod): Stage[] => [
   { name: 'check', withinMs: CHECK_MS },
-  { name: 'install', withinMs: INSTALL_MS },
+  {
+    name: 'install',
+    withinMs: INSTALL_MS + (engine === 'corosync' && method === 'whole-restart' ? STOP_PACEMAKER_MS : 0),
+  },
   { name: 'load', withinMs: loadMs(engine, method), ...(method === 'rolling-restart' ? { inTurn: true } : {}) },
 ];
 
@@ -153,7 +156,23 @@ export async function planConf(node: Node, wanted: PlanRequest): Promise<ApplyPl
   const silent = asked
     .filter(({ nodeId }) => !answers.has(nodeId))
     .map(({ name }) => `${name} has not said whether it could take the file. The apply asks it again.`);
-  return { ...held.value, warnings: [...held.value.warnings, ...silent] };
+  const preflight = runPreflight({
+    before: present,
+    after,
+    method,
+    nodes: inRing.map(({ name, nodeId }) => ({ name, facts: answers.get(nodeId)?.preflight ?? {} })),
+    // The bundled engine has no client to restart.
+    needsQDeviceVote: status.engine === 'corosync' && needsQDeviceVote(status),
+  });
+  if (!preflight.ok) throw new RefusedByNode(preflight.error.replace(/\.$/, ''));
+  const older = inRing.filter(({ nodeId }) => facts.get(nodeId)?.answersHealth !== true).map(({ name }) => name);
+  const staleClients =
+    status.engine === 'corosync' && older.length > 0 && changesQDevice(present, after)
+      ? [
+          `The older agent on ${listed(older)} may not restart corosync-qdevice. Upgrade it first, or restart that service there.`,
+        ]
+      : [];
+  return { ...held.value, warnings: [...held.value.warnings, ...silent, ...preflight.value, ...staleClients] };
 }
 
 /** Plans by the text and the ring alone, and asks no other node. Rejects with a sentence that says why it cannot be done. */
@@ -168,7 +187,11 @@ export async function planText(node: Node, wanted: PlanRequest): Promise<ApplyPl
   const { method, text: after, warnings } = plan.value;
   const changes = changesOfEdit({ before: running, after, restarts: method !== 'reload' });
   const dependents = await consentOfDependents(node, status, changes);
-  return { ...plan.value, dependents, warnings: [...warnings, ...warningsIn(dependents)] };
+  const restartsOnRollback = method === 'reload' && rollbackNeedsRestart({ before: running, after }, status.engine);
+  const rollback = restartsOnRollback
+    ? ['A reload cannot undo this change: a rollback restarts the engine on every node.']
+    : [];
+  return { ...plan.value, dependents, warnings: [...warnings, ...rollback, ...warningsIn(dependents)] };
 }
 
 /** The config_version above which the next apply gets its own. Null outside a cluster. */
@@ -212,23 +235,33 @@ export async function startApply(self: Node, request: ApplyRequest, watcher: Wat
   const renumbered = whyNotAnnounced(plan, request.version);
   if (renumbered !== null) throw new Error(renumbered);
   const procedure = new Procedure(applySteps(self, plan.method), watcher);
-  const rollout = await procedure.step('begin', async (say) => {
+  const apply = await procedure.step('begin', async (say) => {
     const { status, present } = await changeableConf(self);
     if (self.digest(present) !== plan.baseDigest)
       throw new Error('corosync.conf has changed since this was planned. Look at it again.');
     const sentences = plan.changes.map((change) => change.sentence);
     sentences.forEach(say);
     const { fromVersion, version, text: after } = plan;
-    return newRollout({
+    const { settleMs, tokenMs } = evidenceTimeouts(present, after);
+    const baseline = await takeSnapshot(self, present, tokenMs);
+    const settlingMs = settlesAfterLoad({ before: present, after }) ? settleMs : 0;
+    const stages = confStages(status.engine, method).map((stage) =>
+      stage.name === 'load' ? { ...stage, withinMs: stage.withinMs + settlingMs } : stage,
+    );
+    const change = { kind: 'conf', fromVersion, version, before: present, after, method, sentences } as const;
+    const begun = newRollout({
       node: self,
       status,
       author,
-      change: { kind: 'conf', fromVersion, version, before: present, after, method, sentences },
-      stages: [...confStages(status.engine, method), { name: 'confirm', withinMs: confirmWithinMs }],
+      change,
+      stages: [...stages, { name: 'confirm', withinMs: confirmWithinMs }],
     });
+    await storeBaseline(self.tree, begun, baseline);
+    return { rollout: { ...begun, change }, baseline };
   });
   const back = { id: 'back', title: 'Return every node to the old file', command: 'pvecm conf revert' };
-  await runRollout(self, rollout, { procedure, signal: watcher.signal }, back);
+  const verify = async (words: string): Promise<string> => (await verifyRollback(self, apply, words)).words;
+  await runRollout(self, apply.rollout, { procedure, signal: watcher.signal, verifyRollback: verify }, back);
   self.log('notice', `${author} applied corosync.conf version ${plan.version}; it waits for confirmation`);
   return plan;
 }
@@ -261,46 +294,6 @@ function applySteps({ engine, paths: { conf, mount } }: Node, method: ApplyMetho
     },
     { id: 'load', ...load },
   ];
-}
-
-/** Confirms the apply that waits for it. Resolves to a sentence; rejects when there is none, or it is too late. */
-export async function confirmApply(node: Node, author: string): Promise<string> {
-  for (;;) {
-    const record = await readRecord(node.tree);
-    const { rollout } = record;
-    if (!isOfConf(rollout) || !isOpen(rollout)) {
-      const [last] = await endedApplies(node);
-      const how = last?.outcome === 'confirmed' ? 'confirmed' : 'rolled back';
-      const words = last === undefined ? '' : ` The last one was ${how} by ${last.by}: ${last.reason}.`;
-      throw new Error(`no apply waits for a confirmation.${words}`);
-    }
-    const { after, version } = rollout.change;
-    if (joiningOf(rollout).length > 0) throw new Error(`${titleOf(rollout)} ends by itself`);
-    if (rollout.undo !== null)
-      throw new Error(`it is too late: version ${version} is rolled back (${rollout.undo.reason})`);
-    if (stageOf(rollout).name !== 'confirm')
-      throw new Error(`version ${version} cannot be confirmed yet: it is not in effect on every node`);
-    const course = { kind: 'end', outcome: 'confirmed', by: author, reason: 'it was confirmed' } as const;
-    const next = steered(rollout, course, { by: author, atMs: node.clock.now() });
-    if (await changeRecord(node.tree, record, next, [{ path: TREE_CONF, contents: toBase64(after) }])) {
-      node.log('notice', `${author} confirmed corosync.conf version ${version}`);
-      return `Version ${version} stays.`;
-    }
-    if ((await readTreeConf(node)) !== after)
-      throw new Error(
-        `version ${version} cannot be confirmed: somebody has changed corosync.conf in the tree meanwhile`,
-      );
-  }
-}
-
-/** Takes the open apply back. Resolves to a sentence when every node is back. */
-export async function rollBackApply(node: Node, author: string): Promise<string> {
-  const rollout = await lastRollout(node.tree);
-  const asked = { by: author, reason: `${author} rolled it back` };
-  if (!isOfConf(rollout) || !isOpen(rollout) || !(await requestRollback(node, rollout.id, asked)))
-    throw new Error('no apply is under way; there is nothing to roll back');
-  node.log('notice', `${author} takes corosync.conf version ${rollout.change.version} back`);
-  return untilRolledBack(node, rollout.id);
 }
 
 /** The apply that is not over, or null; also null where the tree cannot be read. A join has its own steps. */

@@ -4,6 +4,7 @@ import { diagnoseMachines, refusalOf, type Machine } from '../../conf/index.ts';
 import type { OwnMachine } from '../../node/own-machine.ts';
 import { allFacts } from '../../rollout/store.ts';
 import { knownMachines } from './known-machines.ts';
+import { runPreflight, type PreflightFacts } from '../../health/baseline/preflight.ts';
 import { counted } from '../../counted.ts';
 import { messageOf } from '../../result.ts';
 import { faultWords } from '../../rollout/last-good/choose-conf.ts';
@@ -30,6 +31,10 @@ export async function checkConf(
   const { before } = rollout.change;
   const refusal = await whyNotHere(ports, rollout.change, await ports.machine?.(rollout.change), isByHand(rollout));
   if (refusal !== null) return refused(refusal);
+  // Commands other than an apply, and files written by hand, have no plan that asks the nodes.
+  const nodes = [{ name: ports.self.name, facts: await readServiceFacts(ports) }];
+  const preflight = runPreflight({ ...rollout.change, nodes, needsQDeviceVote: false });
+  if (!preflight.ok) return refused(preflight.error);
   // Note the present file as the last good one before the change: a rollback returns to it.
   if (disk.readConf() === before) await noteConfirmed(ports, before, undefined, false);
   const lacking = await witness.prepare(rollout.change);
@@ -40,6 +45,23 @@ export async function checkConf(
     return refused(cannotWrite(error));
   }
   return { state: 'done', detail: 'it can be installed here' };
+}
+
+async function readServiceFacts({ stack }: ConfPartPorts): Promise<PreflightFacts> {
+  if (stack === undefined) return {};
+  const [services, runsDlm] = await Promise.all([stack.list(), stack.runsDlm()]);
+  return { runsDlm, maskedServices: services.flatMap(({ masked, name, running }) => (masked && running ? name : [])) };
+}
+
+/** A fault of the new file is not among them: `whyNotHere` refuses it, also towards older agents. */
+export async function readPreflightFacts(ports: ConfPartPorts, before: string): Promise<PreflightFacts> {
+  const { disk, engine, sealingKey, startFault } = ports;
+  // A rollback restores this node's own file, which may differ from the cluster's.
+  const [services, fault] = await Promise.all([
+    readServiceFacts(ports),
+    startFault(disk.readConf() ?? before, engine.kind(), true),
+  ]);
+  return { ...services, keyDigest: sealingKey(), rollbackFault: fault === null ? null : faultWords(fault) };
 }
 
 /** Why this node could not run the file, or null. Changes nothing, so the plan of an apply asks it too. */

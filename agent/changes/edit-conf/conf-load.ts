@@ -1,15 +1,21 @@
 /** Has the engine of this node run a new corosync.conf, and the old one again during a rollback. */
+import { methodOf } from '../../conf/effects.ts';
+import { dialectOfEngine, type EngineKind } from '../../conf/engines.ts';
 import { plannedChanges } from '../../conf/index.ts';
+import { changesQDevice, derivePromises } from '../../health/baseline/promises.ts';
+import { evidenceTimeouts } from '../../health/baseline/timeouts.ts';
 import { messageOf } from '../../result.ts';
 import { allowanceOf } from '../../engine/allowance.ts';
 import { EngineDown } from '../../engine/engine.ts';
 import { versionOf } from '../../node/conf-write.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import type { ConfTrial } from './conf-trial.ts';
+import { restartStack, startPacemaker } from './restart-stack.ts';
+import { faultWords } from '../../rollout/last-good/choose-conf.ts';
 import type { Said } from '../../rollout/follower.ts';
 import { regainVotes } from '../../rollout/expected-votes.ts';
 import { keepsAddresses, silentLinks } from '../../rollout/links.ts';
-import { isByHand, type ConfRollout, type Stage } from '../../rollout/record.ts';
+import { isByHand, joiningOf, type ConfRollout, type Stage } from '../../rollout/record.ts';
 import { textOf, type ApplyMethod, type ConfChange } from '../../rollout/kinds/conf-change.ts';
 
 /** A node has at least this time to run the file after the request to load it. */
@@ -26,15 +32,26 @@ const MEET_MS = 15_000;
  */
 const READ_BY_ALL_MS = 800;
 const READ_PER_NODE_MS = 100;
-/** During a rollback a reload gets this long before the engine is restarted. */
+/** During a rollback an engine gets this long to show the settings of a reload. */
 const ROLLBACK_RELOAD_MS = 5_000;
 const POLL_MS = 200;
+const RELOAD_AGAIN_MS = 1_000;
 /** A node gives its reason this long before the stage is over. Afterwards the others would only say that it did not answer. */
 const ANSWER_MS = 5_000;
 
 /** Corosync ignores a whole file that changes the address of a live link, until it restarts (measured). */
 const isRefusedLive = ({ after, before }: ConfChange): boolean =>
   plannedChanges(before, after, 'corosync3').some(({ reload }) => reload === 'refuses');
+
+type Texts = Pick<ConfChange, 'after' | 'before'>;
+
+/** New links and a restarted QDevice client need time to connect. */
+export const settlesAfterLoad = ({ after, before }: Texts): boolean =>
+  derivePromises(before, after).newLinks.length > 0 || changesQDevice(before, after);
+
+/** Tells whether a reload cannot undo this change, although a reload makes it. The plan says so. */
+export const rollbackNeedsRestart = ({ after, before }: Texts, engine: EngineKind): boolean =>
+  methodOf(plannedChanges(after, before, dialectOfEngine(engine))) !== 'reload';
 
 export class ConfLoading {
   readonly #ports: ConfPartPorts;
@@ -43,6 +60,8 @@ export class ConfLoading {
   #loaded = '';
   /** Since when this node meets all others on all links of that file; null while it does not. */
   #steadySince: number | null = null;
+  /** Since when the engine runs that file. */
+  #runsSince: number | null = null;
 
   constructor(ports: ConfPartPorts, trial: ConfTrial) {
     this.#ports = ports;
@@ -62,6 +81,7 @@ export class ConfLoading {
     if (this.#loaded !== key) {
       this.#loaded = key;
       this.#steadySince = null;
+      this.#runsSince = null;
       this.#trial.note({ loaded: true });
       try {
         await this.#tellEngine(rollout, stage);
@@ -82,7 +102,10 @@ export class ConfLoading {
     const missing = unread.length > 0 ? unread : await witness.take(rollout.change);
     if (missing.length > 0) return isLate ? { state: 'failed', detail: `not in effect: ${missing.join('; ')}` } : null;
     const runs = `version ${versionOf(text) ?? '?'} runs`;
-    if (steadyMs === undefined) return { state: 'done', detail: runs };
+    await startPacemaker(this.#ports, this.#trial);
+    this.#runsSince ??= monotonic();
+    if (steadyMs === undefined)
+      return !isLate && this.#awaitsLinks(rollout, this.#runsSince) ? null : { state: 'done', detail: runs };
     const silent = silentLinks(text, engine.status(), rollout.nodes);
     this.#steadySince = silent.length > 0 ? null : (this.#steadySince ?? monotonic());
     if (this.#steadySince === null) {
@@ -91,6 +114,24 @@ export class ConfLoading {
     }
     if (monotonic() - this.#steadySince < steadyMs) return null;
     return { state: 'done', detail: `${runs}, and every other node answers on every link` };
+  }
+
+  /** The trial begins when the new links are up, or have had their time. A link that stays down is then a loss, which Keep names. */
+  #awaitsLinks(rollout: ConfRollout, sinceMs: number): boolean {
+    const { engine, monotonic } = this.#ports;
+    const { change, nodes, stages } = rollout;
+    if (!stages.some(({ name }) => name === 'confirm') || joiningOf(rollout).length > 0) return false;
+    if (monotonic() - sinceMs >= evidenceTimeouts(change.before, change.after).settleMs) return false;
+    const { newLinks } = derivePromises(change.before, change.after);
+    const { links, localNode } = engine.status();
+    // Corosync reports link states only with knet. In a rolling restart the later nodes do not have the link yet.
+    const peers =
+      links.length === 0
+        ? []
+        : nodes.filter((node) => (change.method === 'rolling-restart' ? node < localNode : node !== localNode));
+    const isUp = (link: number, peer: number): boolean =>
+      links.some((state) => state.link === link && state.peer === peer && state.connected);
+    return newLinks.some((link) => peers.some((peer) => !isUp(link, peer)));
   }
 
   #readByAllMs(): number {
@@ -114,7 +155,11 @@ export class ConfLoading {
       holdWrites();
       await clock.sleep(this.#readByAllMs());
     }
-    if (change.method !== 'reload') return engine.restart();
+    if (change.method !== 'reload') {
+      const refusal = await restartStack(this.#ports, this.#trial, textOf(change, stage));
+      if (refusal !== null) throw new Error(refusal);
+      return;
+    }
     const steps = [change.before, ...(change.between ?? []), change.after];
     const next = steps.indexOf(textOf(change, stage));
     if (!keepsAddresses(steps[next - 1] ?? change.before, steps[next] ?? change.after))
@@ -128,10 +173,16 @@ export class ConfLoading {
 
   /** Puts the old file back, and has the engine run it where it has heard of the new one. */
   async rollBack(why: string, treeWritable: boolean): Promise<void> {
-    const { clock, disk, engine, log, witness } = this.#ports;
+    const { clock, disk, engine, log } = this.#ports;
     const { present: trial } = this.#trial;
     if (trial === null) return;
     const { after, before, between, engine: change } = trial.change;
+    const fault = await this.#whyNotRestored(trial.change);
+    if (fault !== null)
+      return log(
+        'error',
+        `corosync.conf version ${versionOf(after) ?? '?'} stays on this node: the old file cannot work (${fault})`,
+      );
     // The other nodes must read the reason before this node leaves the ring.
     const isLeaving = change !== undefined || !keepsAddresses(disk.readConf() ?? after, before);
     if (isLeaving && trial.loaded && treeWritable) await clock.sleep(this.#readByAllMs());
@@ -141,28 +192,78 @@ export class ConfLoading {
     log('warning', `corosync.conf version ${versionOf(after) ?? '?'} is rolled back on this node: ${why}`);
     const hasBegun = [after, ...(between ?? [])].some((text) => engine.status().configVersion === versionOf(text));
     if (trial.loaded || hasBegun) await this.#runOld(trial.change);
-    await witness.follow(before);
+    await this.#restoreClient(trial.change, trial.loaded || hasBegun);
+    // After a restart of all nodes it starts when the rollout has ended, and so has stopped everywhere.
+    if (trial.change.method !== 'whole-restart') await startPacemaker(this.#ports, this.#trial);
   }
 
-  /** Has the engine run the old file again. Tries a reload before a restart, because it disturbs less. */
-  async #runOld({ before, engine: change, method }: ConfChange): Promise<void> {
-    const { engine, log, monotonic, clock, disk } = this.#ports;
-    if (change !== undefined) return engine.changeTo(change.from, () => disk.putBack(before));
-    if (method === 'reload' && engine.status().state.kind !== 'down') {
-      try {
-        await engine.reload();
-        for (
-          const end = monotonic() + ROLLBACK_RELOAD_MS + allowanceOf(engine.status());
-          monotonic() < end;
-          await clock.sleep(POLL_MS)
-        ) {
-          if ((await engine.readBack(before)).length === 0) return await regainVotes(engine, before);
-        }
-        log('warning', 'the engine still runs something else after a reload of the old file; it is restarted');
-      } catch (error) {
-        log('warning', `the engine did not reload the old file (${messageOf(error)}); it is restarted`);
-      }
+  /** The fault of an old file that must not replace a new one that works; otherwise null. */
+  async #whyNotRestored({ after, before, engine: move, rename }: ConfChange): Promise<string | null> {
+    const { disk, engine, startFault } = this.#ports;
+    // These old files work only after the rest of the rollback.
+    if (move !== undefined || rename !== undefined || disk.readConf() !== after) return null;
+    const fault = await startFault(before, engine.kind(), true);
+    return fault !== null && (await startFault(after, engine.kind(), true)) === null ? faultWords(fault) : null;
+  }
+
+  /** qnetd turns a client away until all nodes have given up the other settings, so one restart may not be enough. */
+  async #restoreClient({ after, before }: ConfChange, wasLoaded: boolean): Promise<void> {
+    const { clock, engine, monotonic, witness } = this.#ports;
+    if (!wasLoaded || engine.kind() !== 'corosync' || !changesQDevice(before, after)) return witness.follow(before);
+    const end = monotonic() + evidenceTimeouts(before, after).settleMs;
+    while ((await witness.take({ before: after, after: before })).length > 0 && monotonic() < end) {
+      await clock.sleep(POLL_MS);
+      // It reads the votes again.
+      await engine.readBack(before);
     }
-    await engine.restart();
+  }
+
+  /** Has the engine run the old file again, and disturbs it no more than the change did. */
+  async #runOld(change: ConfChange): Promise<void> {
+    const { disk, engine, log } = this.#ports;
+    const { before, between, engine: move, method } = change;
+    if (move !== undefined) return engine.changeTo(move.from, () => disk.putBack(before));
+    if (method === 'reload' && engine.status().state.kind !== 'down') {
+      const needsRestart = between !== undefined || rollbackNeedsRestart(change, engine.kind());
+      const failure = await this.#reloadOld(change, needsRestart);
+      if (failure === null)
+        return regainVotes(engine, before).catch((error: unknown) => log('warning', messageOf(error)));
+      // A reload travels with the token. An engine that the change has left without a working ring can only be restarted.
+      const restarts = needsRestart || failure.isStuck;
+      log(
+        'warning',
+        `the engine did not reload the old file (${failure.reason}); it ${restarts ? 'is restarted' : 'keeps running'}`,
+      );
+      if (!restarts) return;
+    }
+    const refusal = await restartStack(this.#ports, this.#trial, before);
+    if (refusal !== null) log('error', `the engine does not run the old file: ${refusal}`);
+  }
+
+  /** Null when the engine runs the old file. `mayRestart`: there is another way, so it does not wait for a new membership. */
+  async #reloadOld(
+    { after, before }: ConfChange,
+    mayRestart: boolean,
+  ): Promise<{ reason: string; isStuck: boolean } | null> {
+    const { clock, engine, monotonic } = this.#ports;
+    const showMs = ROLLBACK_RELOAD_MS + allowanceOf(engine.status());
+    const giveUpAt = monotonic() + (mayRestart ? 0 : evidenceTimeouts(before, after).membershipMs);
+    for (; ; await clock.sleep(RELOAD_AGAIN_MS)) {
+      const error = await engine.reload().then(
+        () => null,
+        (thrown: unknown) => thrown,
+      );
+      let unread = await engine.readBack(before);
+      for (const end = monotonic() + showMs; error === null && unread.length > 0 && monotonic() < end;) {
+        await clock.sleep(POLL_MS);
+        unread = await engine.readBack(before);
+      }
+      if (unread.length === 0) return null;
+      const { configVersion, quorum, state } = engine.status();
+      const hasOld = state.kind !== 'down' && configVersion === versionOf(before);
+      if (!hasOld && state.kind !== 'down' && monotonic() < giveUpAt) continue;
+      const isStuck = !hasOld && (error instanceof EngineDown || state.kind !== 'operational' || !quorum.quorate);
+      return { reason: error === null ? unread.join('; ') : messageOf(error), isStuck };
+    }
   }
 }

@@ -9,12 +9,16 @@ import { versionOf } from '../../node/conf-write.ts';
 import type { MemberNews } from '../../rollout/news/news.ts';
 import { ConfAtRest } from './conf-at-rest.ts';
 import { roundTripsOf } from '../../conf/index.ts';
-import { answerPlan } from './ask-nodes.ts';
-import { cannotWrite, checkConf, othersLeave, whyNotHere } from './conf-check.ts';
+import { PLANS } from './ask-nodes.ts';
+import { cannotWrite, checkConf, othersLeave, readPreflightFacts, whyNotHere } from './conf-check.ts';
 import { changeTreeConf } from './conf-in-tree.ts';
 import { ConfLoading } from './conf-load.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import { ConfTrial } from './conf-trial.ts';
+import { HEALTH, readLocalHealth } from './health/local-health.ts';
+import { watchRollback } from './health/watch-rollback.ts';
+import { startPacemaker, stopPacemaker } from './restart-stack.ts';
+import { answerQuestion } from './tree-questions.ts';
 import type { Look, PartOnTrial, Said } from '../../rollout/follower.ts';
 import {
   isOfConf,
@@ -34,6 +38,7 @@ export class ConfPart implements PartOnTrial {
   readonly #loading: ConfLoading;
   readonly #atRest: ConfAtRest;
   readonly #renaming: Renaming;
+  readonly #watchRollback: (look: Look) => void;
 
   constructor(ports: ConfPartPorts) {
     this.#ports = ports;
@@ -41,6 +46,7 @@ export class ConfPart implements PartOnTrial {
     this.#loading = new ConfLoading(ports, this.#trial);
     this.#atRest = new ConfAtRest(ports, this.#trial);
     this.#renaming = new Renaming(ports);
+    this.#watchRollback = watchRollback(ports);
   }
 
   get trial(): Trial | null {
@@ -49,7 +55,10 @@ export class ConfPart implements PartOnTrial {
   get deadline(): number | null {
     return this.#trial.deadline;
   }
-  facts(): Pick<NodeFacts, 'disk' | 'running' | 'kept' | 'rollsOutEdits' | 'answersPlans' | 'verdict'> {
+  facts(): Pick<
+    NodeFacts,
+    'disk' | 'running' | 'kept' | 'rollsOutEdits' | 'answersPlans' | 'answersHealth' | 'verdict'
+  > {
     const { disk, engine, digest } = this.#ports;
     const text = disk.readConf();
     const { state, configVersion } = engine.status();
@@ -59,6 +68,7 @@ export class ConfPart implements PartOnTrial {
     return {
       rollsOutEdits: true,
       ...(this.#ports.machine !== undefined && { answersPlans: true as const }),
+      ...(this.#ports.stack !== undefined && { answersHealth: true as const }),
       ...(accepted !== null && { verdict: { digest: digest(accepted), fault: null } }),
       disk: text === null ? null : { version: versionOf(text), digest: digest(text) },
       running: state.kind === 'down' ? null : configVersion,
@@ -90,22 +100,31 @@ export class ConfPart implements PartOnTrial {
   /** Answers the question of a plan at this path of the tree. `tryWrite` throws when the disk would not take the text. */
   answerPlan(path: string, tryWrite: (text: string) => void): Promise<void> {
     const ports = this.#ports;
-    return answerPlan(ports.tree, path, ports.self.nodeId, async (asked) => {
+    return answerQuestion(ports, PLANS, path, async (asked) => {
       const own = await ports.machine?.(asked);
       const machine = { addresses: [], ...own, roundTrips: roundTripsOf(ports.engine.status().links) };
-      const refusal = await whyNotHere(ports, asked, own);
+      const [refusal, preflight] = await Promise.all([
+        whyNotHere(ports, asked, own),
+        readPreflightFacts(ports, asked.before),
+      ]);
       try {
         if (refusal === null) tryWrite(asked.before + asked.after);
-        return { refusal, machine };
+        return { refusal, machine, preflight };
       } catch (error) {
         return { refusal: cannotWrite(error), machine };
       }
     });
   }
 
-  #install(rollout: ConfRollout, stage: Stage): Said {
+  /** Answers the question for this node's health at this path of the tree. */
+  answerHealth(path: string): Promise<void> {
+    const ports = this.#ports;
+    return answerQuestion(ports, HEALTH, path, ({ expected }) => readLocalHealth(ports, this.#trial.present, expected));
+  }
+
+  async #install(rollout: ConfRollout, stage: Stage): Promise<Said> {
     const { disk, log } = this.#ports;
-    const { after, engine } = rollout.change;
+    const { after, engine, method } = rollout.change;
     const text = textOf(rollout.change, stage);
     const version = versionOf(text) ?? '?';
     try {
@@ -114,6 +133,8 @@ export class ConfPart implements PartOnTrial {
       // A node that restarts before its engine was changed must start with the old file.
       if (text !== after) disk.writeConf(text);
       else if (engine === undefined) disk.install(after);
+      // The next stage begins when all nodes have finished this one, so Pacemaker stops everywhere before it starts anywhere.
+      if (method === 'whole-restart' && engine === undefined) await stopPacemaker(this.#ports, this.#trial);
     } catch (error) {
       return { state: 'failed', detail: `it cannot be installed here: ${messageOf(error)}` };
     }
@@ -137,7 +158,8 @@ export class ConfPart implements PartOnTrial {
       : `version ${versionOf(trial.change.before) ?? '?'} runs again`;
   }
 
-  endTrial(kept: boolean): Promise<void> {
+  async endTrial(kept: boolean): Promise<void> {
+    await startPacemaker(this.#ports, this.#trial);
     return this.#trial.end(kept);
   }
 
@@ -151,6 +173,7 @@ export class ConfPart implements PartOnTrial {
     this.#atRest.wroteHere(text, writer);
   }
   rest(seen: Look): Promise<boolean> {
+    this.#watchRollback(seen);
     return this.#atRest.look(seen);
   }
   hear(announced: MemberNews): void {

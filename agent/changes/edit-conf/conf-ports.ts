@@ -11,6 +11,27 @@ import type { RenamingPorts } from '../addresses-and-names/renaming.ts';
 import type { TrialDisk } from '../../rollout/trial-disk.ts';
 import type { Instant } from '../../os/stored-deadline.ts';
 import type { ShapeChange } from '../dependents/change.ts';
+import type { ClusterService } from '../../os/cluster-services.ts';
+import type { ClusterSnapshot } from '../../health/baseline/snapshot.ts';
+
+/** The state of HA, and its resources that run. Both are null without HA. */
+export interface HaAnswer {
+  readonly ha: ClusterSnapshot['ha'];
+  readonly resources: ClusterSnapshot['workloads'];
+}
+
+/** The programs around the engine. */
+export interface Stack {
+  /** Empty when their state cannot be read. */
+  list(): Promise<readonly ClusterService[]>;
+  runsDlm(): Promise<boolean>;
+  readHa(): Promise<HaAnswer>;
+  /** Corosync's log since this time of the wall clock. */
+  readLog(sinceMs: number): Promise<string>;
+  /** Neither changes whether the service starts at boot. */
+  stop(name: 'pacemaker' | 'qdevice'): Promise<void>;
+  start(name: 'pacemaker' | 'qdevice'): Promise<void>;
+}
 
 export interface ConfPartPorts {
   readonly self: { readonly nodeId: number; readonly name: string };
@@ -36,6 +57,8 @@ export interface ConfPartPorts {
   };
   readonly host: RenamingPorts['host'];
   readonly witness: WitnessClient;
+  /** A node that has it answers questions for its health. A node of the rollout simulation has none. */
+  readonly stack?: Stack;
   /** Why a dependent of this node refuses the changes, such as its sbd; or null. A simulated node has none. */
   whyRefused?(changes: readonly ShapeChange[]): Promise<string | null>;
   /** The facts of this machine for a change. A node that has them answers the questions of plans; a simulated one has none. */

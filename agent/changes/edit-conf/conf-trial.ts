@@ -8,7 +8,7 @@ import { patienceMs } from '../../rollout/decide.ts';
 import { isByHand, type ConfRollout, type Rollout, type Trial } from '../../rollout/record.ts';
 import { deadlineIn, timeLeft } from '../../os/stored-deadline.ts';
 
-type Ports = Pick<ConfPartPorts, 'confirmed' | 'disk' | 'engine' | 'instant' | 'log' | 'monotonic'>;
+type Ports = Pick<ConfPartPorts, 'clock' | 'confirmed' | 'disk' | 'engine' | 'instant' | 'log' | 'monotonic'>;
 
 export class ConfTrial {
   readonly #ports: Ports;
@@ -52,6 +52,7 @@ export class ConfTrial {
       id,
       change: { ...change, before },
       ...deadlineIn(patienceMs(rollout), instant()),
+      stagedWallMs: this.#ports.clock.now(),
       confirming: false,
       loaded: false,
       undone: false,

@@ -3,7 +3,7 @@
  * witness itself, and only needs its key.
  */
 import { BUNDLED, type EngineKind } from '../../conf/engines.ts';
-import { deviceOf, restingHost, type QuorumDevice } from '../../conf/index.ts';
+import { cmapOf, deviceOf, restingHost, type QuorumDevice } from '../../conf/index.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { knockInWords } from '../../os/knock.ts';
 import type { Services } from '../../os/services.ts';
@@ -56,14 +56,22 @@ const REPAIR_MS = 30_000;
 /** A restart would only set back a client that is still connecting. */
 const CLIENT_START_MS = 15_000;
 const CONNECT_MS = 3_000;
+/** qnetd turns a client away while another node is still connected with the old algorithm or tie_breaker. */
+const TURNED_AWAY_MS = 4_000;
 
 export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
   const { engine, log, monotonic, packages, putKey, services, tree } = ports;
   /** The witness settings with which the client was started; null until this process knows them. */
   let followed: string | null = null;
   let repairAt: number | null = null;
+  let startedAt = -Infinity;
   let said = '';
 
+  /** corosync-qdevice reads all its settings at its start only. The bundled engine reloads them. */
+  const settingsOf = (text: string): string => {
+    const keys = engine.kind() === 'corosync' && deviceOf(text) !== null ? [...cmapOf(text)] : [];
+    return JSON.stringify([deviceOf(text), keys.filter(([key]) => key.startsWith('quorum.device.')).sort()]);
+  };
   const contact = () => {
     const { localNode, quorum } = engine.status();
     return quorum.witness?.members.find(({ nodeId }) => nodeId === localNode);
@@ -95,12 +103,13 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
     if (lacking !== null) return say('warning', `the witness ${device.host} cannot be asked: ${lacking}`);
     if (engine.kind() !== 'corosync') return;
     await services.restart('qdevice');
+    startedAt = monotonic();
     repairAt = Math.max(repairAt ?? 0, monotonic() + CLIENT_START_MS);
   };
 
   const follow = async (text: string): Promise<void> => {
     const device = deviceOf(text);
-    const wanted = JSON.stringify(device);
+    const wanted = settingsOf(text);
     if (wanted === followed) return;
     const isFirstLook = followed === null;
     followed = wanted;
@@ -122,7 +131,7 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
   return {
     prepare: async ({ before, after }) => {
       const device = deviceOf(after);
-      if (device === null || JSON.stringify(device) === JSON.stringify(deviceOf(before))) return null;
+      if (device === null || settingsOf(after) === settingsOf(before)) return null;
       const lacking = (await equip()) ?? (await whyUnreachable(device));
       return lacking === null || restingHost(before) === null
         ? lacking
@@ -130,9 +139,19 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
     },
     take: async ({ before, after }) => {
       const device = deviceOf(after);
+      const isNew = device !== null && settingsOf(after) !== settingsOf(before);
+      // This process has started during the change, and the client may still have the old settings.
+      if (isNew) followed ??= settingsOf(before);
+      const lastStart = startedAt;
       await follow(after);
-      const isNew = device !== null && JSON.stringify(device) !== JSON.stringify(deviceOf(before));
       if (!isNew) return [];
+      const isTurnedAway = contact()?.client !== 'answers' && monotonic() - startedAt >= TURNED_AWAY_MS;
+      if (engine.kind() === 'corosync' && isTurnedAway && deviceOf(before) !== null)
+        await start(device).catch((error: unknown) =>
+          say('warning', `the QDevice client did not start: ${messageOf(error)}`),
+        );
+      // The vote in the status is still that of the former client.
+      if (startedAt !== lastStart) return ['the QDevice client is restarting'];
       // Our witness votes after all nodes have asked it (quorum/witness.ts), and a new node asks only when it is a member.
       if (engine.kind() === BUNDLED && addedBy({ before, after }).length > 0)
         return contact()?.client === 'answers' ? [] : [`the witness ${device.host} does not answer this node`];

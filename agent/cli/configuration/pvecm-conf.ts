@@ -3,22 +3,24 @@ import { statSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import { plannedChanges } from '../../conf/index.ts';
 import {
-  confirmApply,
   endedApplies,
   openApply,
   planConf,
   RefusedByNode,
-  rollBackApply,
   startApply,
   WORDS_OF,
 } from '../../changes/edit-conf/apply.ts';
+import { confirmApply, NotKept, rollBackApply, type Ending } from '../../changes/edit-conf/end-apply.ts';
+import { readApplyHealth } from '../../changes/edit-conf/health/apply-health.ts';
+import { describeLosses, type Loss } from '../../health/baseline/compare.ts';
+import { quote } from '../../shell-word.ts';
 import { messageOf } from '../../result.ts';
 import { allFacts, unreadRecords } from '../../rollout/store.ts';
 import { readTreeConf, versionOf } from '../../node/conf-write.ts';
 import { authorOf, type Node } from '../../node/node.ts';
 import type { ApplyPlan, PlanRequest } from '../../rpc/api.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
-import { formatHistory, formatOpen, formatPlan } from '../pvecm-output.ts';
+import { formatHealth, formatHistory, formatOpen, formatPlan } from '../pvecm-output.ts';
 import { agreed, complain, print } from '../terminal.ts';
 import { readConfFile } from './conf-file.ts';
 import { addCheck } from './pvecm-conf-check.ts';
@@ -26,7 +28,11 @@ import { addCheck } from './pvecm-conf-check.ts';
 const SECOND = 1000;
 const DEFAULT_CONFIRM_S = 60;
 
-interface ApplyOptions extends JsonOption {
+interface KeepOptions extends JsonOption {
+  readonly acceptLoss?: readonly string[];
+}
+
+interface ApplyOptions extends KeepOptions {
   readonly confirmWithin?: number;
   readonly yes?: boolean;
   readonly dryRun?: boolean;
@@ -39,7 +45,14 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
     '--confirm-within <seconds>',
     `roll back on every node unless confirmed in this time; ${DEFAULT_CONFIRM_S} when not given`,
   ).argParser(wholeNumberFrom(5, 3600));
-  const yes = new Option('--yes', 'ask nothing; without --confirm-within, confirm when every node runs it');
+  const yes = new Option(
+    '--yes',
+    'ask nothing; without --confirm-within, confirm if the cluster is as healthy as planned',
+  );
+  const acceptLoss = new Option(
+    '--accept-loss <key>',
+    'keep the change despite this loss, such as link:1; may be repeated',
+  ).argParser((key, earlier: readonly string[] | undefined) => [...(earlier ?? []), key]);
 
   addCheck(conf, context);
 
@@ -48,18 +61,22 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
     .description('apply a corosync.conf on every node, with automatic rollback unless it is confirmed')
     .addOption(within)
     .addOption(yes)
+    .addOption(acceptLoss)
     .option('--dry-run', 'say what would be done, and do nothing')
     .addOption(jsonOption)
     .action(async (file: string, options: ApplyOptions) => apply(context, requestFrom(file), options));
 
   conf
     .command('confirm')
-    .description('keep what was applied')
+    .description('keep what was applied, if the cluster is as healthy as planned')
+    .addOption(acceptLoss)
     .addOption(jsonOption)
-    .action(async (options: JsonOption) => {
+    .action(async (options: KeepOptions) => {
       await context.clusterStatus();
-      const words = await confirmApply(node, authorOf(node));
-      answer(options, { outcome: 'confirmed', words }, `${words}\n`);
+      const kept = await tryToKeep(node, options);
+      if (kept instanceof NotKept)
+        throw new Error(`${kept.message}${overrideHint(kept.health.losses, 'pvecm conf confirm')}`);
+      answer(options, { outcome: 'confirmed', ...kept }, `${kept.words}\n`);
     });
 
   conf
@@ -67,12 +84,13 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
     .description('roll back what is not confirmed yet; with a version, apply the file that had it')
     .addOption(within)
     .addOption(yes)
+    .addOption(acceptLoss)
     .addOption(jsonOption)
     .action(async (version: string | undefined, options: ApplyOptions) => {
       await context.clusterStatus();
       if (version !== undefined) return apply(context, await earlierFile(node, version), options);
-      const words = await rollBackApply(node, authorOf(node));
-      answer(options, { outcome: 'reverted', words }, `${words}\n`);
+      const ending = await rollBack(context, options);
+      answer(options, { outcome: 'reverted', ...ending }, `${ending.words}\n`);
     });
 
   conf
@@ -126,33 +144,78 @@ async function apply(context: PvecmContext, request: PlanRequest, options: Apply
   const { text, baseDigest, method } = plan;
   const applyRequest = { text, baseDigest, method, author: authorOf(node), confirmWithinMs };
   await startApply(node, applyRequest, context.watcher(options));
-  const confirmed = await confirmOrRollBack(node, plan, options, confirmWithinMs);
-  if (options.json === true) answer(options, { plan, confirmed }, '');
+  const { confirmed, health } = await confirmOrRollBack(context, plan, options, confirmWithinMs);
+  if (options.json === true) answer(options, { plan, confirmed, health }, '');
 }
 
-/** Every node runs the file. Resolves to true when it was confirmed here. */
+/** Every node runs the file. `confirmed`: it was confirmed here. */
 async function confirmOrRollBack(
-  node: Node,
+  context: PvecmContext,
   plan: ApplyPlan,
   options: ApplyOptions,
   confirmWithinMs: number,
-): Promise<boolean> {
+): Promise<{ confirmed: boolean; health: Ending['health'] }> {
+  const { node } = context;
   const say = (words: string): void => void (options.json === true || print(`${words}\n`));
   const runs = `Version ${plan.version} runs on every node of the ring.`;
-  if (options.yes === true && options.confirmWithin === undefined) {
-    say(`${runs} ${await confirmApply(node, authorOf(node))}`);
-    return true;
-  }
   const seconds = confirmWithinMs / SECOND;
-  if (options.yes === true) {
+  if (options.yes === true && options.confirmWithin !== undefined) {
     say(`${runs} Run "pvecm conf confirm" within ${seconds} s on any node, or every node rolls back.`);
-    return false;
+    return { confirmed: false, health: null };
   }
-  say(runs);
-  const keep = await agreed(`Keep the changes? Otherwise every node rolls back in ${seconds} s.`, confirmWithinMs);
-  say(keep ? await confirmApply(node, authorOf(node)) : await rollBackApply(node, authorOf(node)));
-  return keep;
+  if (options.yes !== true) {
+    say(runs);
+    const health = await readApplyHealth(node);
+    if (health !== null) say(`${formatHealth(health)}${describeLosses(health.losses)}`.trimEnd());
+    const leftMs = node.onTrial()?.leftMs ?? confirmWithinMs;
+    if (
+      !(await agreed(`Keep the changes? Otherwise every node rolls back in ${Math.round(leftMs / SECOND)} s.`, leftMs))
+    ) {
+      const ending = await rollBack(context, options);
+      say(ending.words);
+      return { confirmed: false, health: ending.health };
+    }
+  }
+  const kept = await tryToKeep(node, options);
+  if (!(kept instanceof NotKept)) {
+    say(options.yes === true ? `${runs} ${kept.words}` : kept.words);
+    return { confirmed: true, health: kept.health };
+  }
+  const { losses } = kept.health;
+  if (options.yes !== true) throw new Error(`${kept.message}${overrideHint(losses, 'pvecm conf confirm')}`);
+  const reason = `the cluster was worse than planned: ${describeLosses(losses)}`;
+  // Without quorum nobody can ask for the rollback.
+  const { words } = await rollBackApply(node, authorOf(node), reason.slice(0, -1)).catch(() => ({
+    words: 'Every node rolls back by its own clock; see "pvecm status".',
+  }));
+  throw new Error(
+    `version ${plan.version} was not kept, because ${reason} ${words}${overrideHint(losses, 'the apply')}`,
+  );
 }
+
+/** Prints the health before and after, whether or not the change is kept. */
+async function tryToKeep(node: Node, { acceptLoss = [], json = false }: KeepOptions): Promise<Ending | NotKept> {
+  const result = await confirmApply(node, authorOf(node), acceptLoss).catch((error: unknown) => {
+    if (error instanceof NotKept) return error;
+    throw error;
+  });
+  if (!json && result.health !== null) print(formatHealth(result.health));
+  return result;
+}
+
+/** The exit code is 1 when the cluster is not as healthy as before the apply. */
+async function rollBack(context: PvecmContext, { json = false }: JsonOption): Promise<Ending> {
+  const ending = await rollBackApply(context.node, authorOf(context.node));
+  if (ending.health === null || ending.health.losses.length === 0) return ending;
+  if (!json) print(formatHealth(ending.health));
+  context.exitCode = 1;
+  return ending;
+}
+
+const overrideHint = (losses: readonly Loss[], command: string): string =>
+  losses.every(({ canOverride }) => canOverride)
+    ? ` To keep it anyway, run ${command} with ${losses.map(({ key }) => `--accept-loss ${quote(key)}`).join(' ')}`
+    : '';
 
 const capital = (words: string): string => words.slice(0, 1).toUpperCase() + words.slice(1);
 

@@ -1,4 +1,6 @@
 /** The facts of the cluster as a command has them: from the report of one node, where the app has those of all. */
+import { readApplyHealth } from '../../changes/edit-conf/health/apply-health.ts';
+import { describeLosses } from '../../health/baseline/compare.ts';
 import { loginsRefused } from '../../health/checkup/ssh-rules.ts';
 import { collectFacts } from '../../health/cluster/collect.ts';
 import type { Facts } from '../../health/cluster/facts.ts';
@@ -60,18 +62,36 @@ const orNone = <T>(read: Promise<readonly T[]>): Promise<readonly T[]> =>
     [],
   );
 
-/** The verdict as this node sees it, with the findings of the last check-up. `refusing`: the nodes that let no other in. */
+/** The comparison waits five seconds for the other nodes. */
+const COMPARE_MS = 8_000;
+
+/** A finding while a rollback has not restored the health from before its apply. */
+async function findApplyLosses(node: Node): Promise<Finding[]> {
+  // During a trial the command that keeps it makes the comparison.
+  if (node.onTrial() !== null) return [];
+  const health = await withinOr(
+    readApplyHealth(node).catch(() => null),
+    COMPARE_MS,
+    null,
+  );
+  if (health?.stage !== 'rollback' || health.losses.length === 0) return [];
+  const message = `The rollback of corosync.conf version ${health.version} is not complete. ${describeLosses(health.losses)}`;
+  return [{ id: 'rollback-incomplete', severity: 'error', message, nodes: [], evidence: [], remedy: null }];
+}
+
+/** The verdict as this node sees it, with the findings of the last check-up. `refusing`: the nodes that let no other in, and an incomplete rollback. */
 export async function ownVerdict(
   node: Node,
   state: NodeState,
 ): Promise<{ verdict: Verdict; checkup: LastCheckup | null; refusing: readonly Finding[] }> {
-  const [checkup, standby, lost] =
+  const [checkup, standby, lost, harm] =
     state.tree === null
-      ? [null, [], []]
+      ? [null, [], [], []]
       : await Promise.all([
           lastCheckup(node, state.status),
           orNone(readStandby(node.tree)),
           orNone(nodesWithLostLogins(node.tree)),
+          findApplyLosses(node),
         ]);
   const facts = ownFacts(node, state, undefined, standby);
   const examined = checkup?.findings ?? [];
@@ -80,7 +100,8 @@ export async function ownVerdict(
     .filter((name) => name !== node.hostname && state.status.members.some((one) => one.name === name))
     .filter((name) => !examined.some(({ id, nodes }) => id === 'ssh-refused' && nodes.includes(name)))
     .map(loginsRefused);
-  return { verdict: verdictOf(facts.cluster, [...clusterFindings(facts), ...refusing], examined), checkup, refusing };
+  const verdict = verdictOf(facts.cluster, [...clusterFindings(facts), ...refusing], [...harm, ...examined]);
+  return { verdict, checkup, refusing: [...refusing, ...harm] };
 }
 
 const ON_TRIAL = 'A change of the cluster is on trial. Wait for its end.';

@@ -406,12 +406,15 @@ class CorosyncEngine implements GroupEngine {
     this.#witness = witnessStatus(this.#connections, this.#text(), this.#members);
     const version = Number(this.#connections?.configuration.get('totem.config_version') ?? Number.NaN);
     if (Number.isInteger(version) && version !== this.#version) {
+      const isReload = this.#version !== null;
       this.#version = version;
       this.#startup ??= startupSettings((key) => this.#connections?.configuration.get(key) ?? null);
       const text = this.#text();
       // The file may be a newer one than Corosync has loaded.
       this.#loaded = listedNodes(text).configVersion === version ? text : null;
       this.#started ??= this.#loaded;
+      // A new link is not tracked yet, and would only be seen at the next reading of the latency.
+      if (isReload) void this.#lookAtLinks();
     }
     this.#show(this.#compose());
   }

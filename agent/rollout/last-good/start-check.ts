@@ -3,8 +3,8 @@
  * start.
  */
 import { randomUUID } from 'node:crypto';
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import type { EngineKind } from '../../conf/engines.ts';
 import { diagnose } from '../../conf/index.ts';
 import { engineSettings } from '../../engine/settings.ts';
@@ -48,12 +48,20 @@ function keyFault(layout: NodeLayout, text: string): Fault | null {
   return keys.ok ? null : cannot(keys.error);
 }
 
-/** Runs `corosync -t` on a copy: it changes nothing and needs no running Corosync. */
-export async function corosyncRefuses({ run: folder }: Pick<NodeLayout, 'run'>, text: string): Promise<Fault | null> {
-  // A name of its own for each check: a node checks the present file and older ones at the same time.
-  const file = join(folder, `corosync.conf.${randomUUID()}`);
+/**
+ * Runs `corosync -t` on a copy: it changes nothing and needs no running Corosync. Corosync reads the uidgid.d next to the file that it is
+ * given, so the copy gets a link to the real one.
+ */
+export async function corosyncRefuses(
+  { corosyncConf, run }: Pick<NodeLayout, 'corosyncConf' | 'run'>,
+  text: string,
+): Promise<Fault | null> {
+  // A folder of its own for each check: a node checks the present file and older ones at the same time.
+  const folder = join(run, `corosync.conf.${randomUUID()}`);
+  const file = join(folder, 'corosync.conf');
   try {
     mkdirSync(folder, { recursive: true });
+    symlinkSync(join(dirname(corosyncConf), 'uidgid.d'), join(folder, 'uidgid.d'));
     // It may hold the cluster’s key.
     writeFileSync(file, text, { mode: 0o600 });
     await runProgram('corosync', ['-t', '-c', file], { timeoutMs: TRIAL_RUN_MS, inheritsEnv: true });
@@ -64,8 +72,9 @@ export async function corosyncRefuses({ run: folder }: Pick<NodeLayout, 'run'>, 
       stderrOf(error)
         .split('\n')
         .findLast((line) => !line.includes('Engine exiting')) ?? '';
-    return cannot(`Corosync refuses it: ${last === '' ? messageOf(error) : last.replace(/^.*MAIN\s*\]\s*/, '')}`);
+    const reason = last === '' ? messageOf(error) : last.replace(/^.*MAIN\s*\]\s*/, '');
+    return cannot(`Corosync refuses it: ${reason.replaceAll(folder, dirname(corosyncConf))}`);
   } finally {
-    rmSync(file, { force: true });
+    rmSync(folder, { force: true, recursive: true });
   }
 }

@@ -13,6 +13,7 @@ import { AGENT_HOME } from './bootstrap.ts';
 import {
   LimitExceeded,
   sanitized,
+  parseApplyHealth,
   parseDetails,
   parseEvent,
   parseGuests,
@@ -52,6 +53,7 @@ const CALLS: Readonly<Record<keyof AgentApi, 'quick' | 'long'>> = {
   planConf: 'quick',
   applyConf: 'long',
   confirmConf: 'long',
+  applyHealth: 'quick',
   revertConf: 'long',
   confHistory: 'quick',
   expectVotes: 'long',
@@ -210,6 +212,7 @@ export async function openAgent(
         const { text, ...plan } = await calls.planConf(request);
         return { ...sanitized(plan), text };
       },
+      applyHealth: async () => parseApplyHealth(await calls.applyHealth()),
       probeNetwork: async (operation, request) => parseProbeReports(await calls.probeNetwork(operation, request)),
       probeReports: async (operation) => parseProbeReports(await calls.probeReports(operation)),
       linkHistory: async (query) => parseLinkSeries(await calls.linkHistory(query)),

@@ -329,3 +329,15 @@ const refusal = (why: string): LimitExceeded =>
   new LimitExceeded(
     `The report of this host is rejected, because no real cluster reaches this size: ${why}. The host may be compromised.`,
   );
+
+const applyHealth = z
+  .object({
+    id: z.string(),
+    version: z.number(),
+    stage: z.enum(['trial', 'rollback']),
+    rows: z.array(z.object({ label: z.string(), before: z.string(), after: z.string(), isWorse: z.boolean() })),
+    losses: z.array(z.object({ key: z.string(), text: z.string(), canOverride: z.boolean() })),
+  })
+  .nullable();
+
+export const parseApplyHealth = (value: unknown): z.infer<typeof applyHealth> => applyHealth.parse(sanitized(value));

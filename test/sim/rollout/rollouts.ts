@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { newConf, raiseConfigVersion, removeNode, setValue } from '../../../agent/conf/index.ts';
 import { listedNodes } from '../../../agent/engine/settings.ts';
-import { confStages, confirmApply } from '../../../agent/changes/edit-conf/apply.ts';
+import { confStages } from '../../../agent/changes/edit-conf/apply.ts';
+import { confirmApply } from '../../../agent/changes/edit-conf/end-apply.ts';
 import { KEY_STAGES } from '../../../agent/changes/replace-key/replace-key.ts';
 import { planAddresses } from '../../../agent/changes/addresses-and-names/addresses.ts';
 import { rolloutOf, type LiveRequest } from '../../../agent/changes/addresses-and-names/carry-out.ts';

@@ -25,7 +25,9 @@ test('two files that are checked at the same time get their own verdicts', async
   writeFileSync(join(programs, 'corosync'), '#!/bin/sh\nsleep 0.1; ! grep -q bad "$3"\n', { mode: 0o755 });
   process.env['PATH'] = `${programs}${delimiter}${path}`;
   const run = join(folder, 'run');
-  const verdicts = await Promise.all(['good', 'bad', 'good'].map((text) => corosyncRefuses({ run }, text)));
+  const verdicts = await Promise.all(
+    ['good', 'bad', 'good'].map((text) => corosyncRefuses({ run, corosyncConf: join(folder, 'corosync.conf') }, text)),
+  );
   assert.deepEqual(
     verdicts.map((fault) => fault?.kind),
     [undefined, 'cannot-start', undefined],

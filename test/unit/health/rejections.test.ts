@@ -52,7 +52,7 @@ test('the script prints the lines since a second from the logfile and from syslo
     `${iso(since + 1)} n1 corosync[1]: [TOTEM ] newer`,
     `${iso(since + 1)} n1 cron[2]: other`,
   ]);
-  const env = { PATH: process.env.PATH, RINGMASTER_ROOT: root, TZ: 'UTC' };
+  const env = { PATH: process.env['PATH'], RINGMASTER_ROOT: root, TZ: 'UTC' };
   const output = execFileSync('sh', ['-c', corosyncLogScript(since)], { env, encoding: 'utf8' });
   assert.deepEqual(output.match(/\w+$/gm), ['new', 'newer']);
 });

@@ -9,7 +9,8 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { endTrial, trialFolder, trialState } from '../../../agent/changes/bridge/trial.ts';
-import { answerPlan, askNodes } from '../../../agent/changes/edit-conf/ask-nodes.ts';
+import { askNodes, PLANS } from '../../../agent/changes/edit-conf/ask-nodes.ts';
+import { answerQuestion } from '../../../agent/changes/edit-conf/tree-questions.ts';
 import { archivedNodes } from '../../../agent/changes/remove/traces.ts';
 import { noteOfNumber, recordOfNumber } from '../../../agent/guests/backup/whose-backup.ts';
 import { allRecords, decide } from '../../../agent/guests/migration/migration-record.ts';
@@ -143,8 +144,8 @@ describe('release 38f58174', () => {
     const { ports, tree } = nodeWith(folder);
     const pathOf = (end: string): string => [...(tree?.keys() ?? [])].findLast((path) => path.endsWith(end)) ?? '';
     const asked = { before: 'totem {\n}\n', after: 'totem {\n  token: 2000\n}\n', method: 'reload' } as const;
-    await answerPlan(ports.tree, pathOf('.question'), 3, async (question) => {
-      assert.deepEqual(question, { format: 1, ...asked });
+    await answerQuestion({ tree: ports.tree, self: { nodeId: 3 } }, PLANS, pathOf('.question'), async (question) => {
+      assert.deepEqual(question, asked);
       return { refusal: null, machine: { addresses: [] } };
     });
     assert.notEqual(pathOf('.3'), '');

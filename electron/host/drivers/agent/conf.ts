@@ -2,13 +2,39 @@
 import { dialectOfEngine } from '../../../../agent/conf/engines.ts';
 import { heldAgainstMachines } from '../../../../agent/changes/edit-conf/plan.ts';
 import { consequencesOf, namesToResolve, parse } from '../../../../agent/conf/index.ts';
+import type { ApplyHealth } from '../../../../agent/health/baseline/compare.ts';
+import type { AgentClient } from '../../agent/client.ts';
 import type { ApplyConfRequest, ConfPlan, EndedApply, NodeConf, OpenedConf } from '../../api.ts';
 import { author } from '../../author.ts';
+import type { Fleet } from '../../fleet/fleet.ts';
 import { machinesOf } from '../../fleet/machines.ts';
 import type { DriverContext } from '../driver.ts';
 import { CONF_ON_TRIAL, followTrial, isApplyingConf } from '../follow-trial.ts';
 import { emergencyConf } from './emergency-conf.ts';
 import { agentsOf, cancellable, memberOf } from './members.ts';
+
+/** In a cluster with mixed releases, prefers a quorate member whose agent takes a baseline and compares with it. */
+function verifyingMember(fleet: Fleet, clusterId: string): AgentClient {
+  const able = fleet
+    .reachableMembers(clusterId)
+    .find(({ client, report }) => client?.can('applyHealth') === true && report?.engine?.quorum.quorate === true);
+  const usual = memberOf(fleet, clusterId);
+  return usual.can('applyHealth') ? usual : (able?.client ?? usual);
+}
+
+export const confirmConf = (
+  { fleet }: DriverContext,
+  clusterId: string,
+  acceptedLosses?: readonly string[],
+): Promise<string> => verifyingMember(fleet, clusterId).confirmConf(author(), acceptedLosses ?? []);
+
+export const rollBackConf = ({ fleet }: DriverContext, clusterId: string): Promise<string> =>
+  verifyingMember(fleet, clusterId).revertConf(author());
+
+export async function applyHealth({ fleet }: DriverContext, clusterId: string): Promise<ApplyHealth | null> {
+  const member = verifyingMember(fleet, clusterId);
+  return member.can('applyHealth') ? member.applyHealth() : null;
+}
 
 export async function openConf(context: DriverContext, clusterId: string): Promise<OpenedConf> {
   const { fleet } = context;
@@ -45,7 +71,7 @@ export async function planConf(
   text: string,
   baseDigest: string,
 ): Promise<ConfPlan> {
-  const member = memberOf(fleet, clusterId);
+  const member = verifyingMember(fleet, clusterId);
   const plan = { ...(await member.planConf({ text, baseDigest, editedMs: null })), ha: null };
   const hosts = fleet.reachableMembers(clusterId);
   if (!hosts.some(({ agent }) => agent.kind === 'running' && agent.upgrade !== undefined)) return plan;
@@ -69,7 +95,7 @@ export async function planConf(
 
 export function applyConf({ fleet, operations }: DriverContext, clusterId: string, request: ApplyConfRequest): string {
   const { name } = fleet.cluster(clusterId);
-  const member = memberOf(fleet, clusterId);
+  const member = verifyingMember(fleet, clusterId);
   const history = (): Promise<EndedApply[]> => memberOf(fleet, clusterId).confHistory();
   // Read the history only when no trial is open: it has whole files, and the nodes report an open trial by themselves.
   const ended = async (): Promise<EndedApply[]> => (fleet.cluster(clusterId).apply === null ? history() : []);

@@ -11,7 +11,7 @@ import { hostOfNode } from '../guest-operation.ts';
 import { join, preflightJoin } from './add-nodes.ts';
 import { backupJobs, changeBackupJob } from './backup-jobs.ts';
 import { changeGuests } from './change-guests.ts';
-import { applyConf, openConf, planConf, startEmergencyConf } from './conf.ts';
+import { applyConf, applyHealth, confirmConf, openConf, planConf, rollBackConf, startEmergencyConf } from './conf.ts';
 import { moveEngine, planMove, restartEngine } from './engine.ts';
 import { applyFirewall, confirmFirewall, firewallOf, reaches, rollBackFirewall } from './firewall.ts';
 import { createBridge, planBridge } from './bridge.ts';
@@ -57,9 +57,9 @@ export const agentDriver: ClusterDriver = {
   openConf,
   planConf,
   applyConf,
-  confirmConf: ({ fleet }, clusterId) => memberOf(fleet, clusterId).confirmConf(author()),
-  rollBackConf: ({ fleet }, clusterId) => memberOf(fleet, clusterId).revertConf(author()),
-  applyHealth: async () => null,
+  confirmConf,
+  rollBackConf,
+  applyHealth,
   confHistory: ({ fleet }, clusterId) => memberOf(fleet, clusterId).confHistory(),
   emergencyConf: startEmergencyConf,
   planLiveChange,
