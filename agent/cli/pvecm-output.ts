@@ -199,7 +199,10 @@ export function formatPlan(plan: ApplyPlan): string {
   const lines = [
     `corosync.conf version ${fromVersion} becomes version ${version}:`,
     ...(changes.length === 0 ? ['  Comments or order only.'] : []),
-    ...changes.map(({ sentence, effect }) => `  ${sentence} [${EFFECT[effect]}]`),
+    ...changes.flatMap(({ sentence, effect, advice }) => [
+      `  ${sentence} [${EFFECT[effect]}]`,
+      ...(advice ? [`    ${advice}`] : []),
+    ]),
     // The next line tells of the restart.
     ...(plan.consequences === undefined ? [] : ['Consequences:']),
     ...consequenceLines(plan.consequences?.filter(({ topic }) => topic !== 'restart') ?? []),

@@ -17,6 +17,7 @@ import {
   type ConfFacts,
   type Diagnostic,
 } from '../../../agent/conf/index.ts';
+import { formatPlan } from '../../../agent/cli/pvecm-output.ts';
 import type { EngineStatus } from '../../../agent/engine/engine.ts';
 import type { Result } from '../../../agent/result.ts';
 import { whyLastLinkLost } from '../../../agent/rollout/links.ts';
@@ -217,6 +218,19 @@ test('the plan warns of a node that has not joined, unless it is the plan of its
   };
   assert.match(warningsOf([]), /would lose quorum when any one node fails.*n4 has not joined/);
   assert.equal(warningsOf([4]), '');
+});
+
+test('the plan on the command line has the advice on a change', () => {
+  const known = {
+    status: statusOf(THREE),
+    present: THREE,
+    facts: new Map(),
+    history: [],
+    digest: (text: string) => text,
+  };
+  const plan = planApply(known, { text: setValue(THREE, 'totem', 'token', '9000'), baseDigest: THREE, editedMs: null });
+  assert.ok(plan.ok);
+  assert.match(formatPlan(plan.value), /\[live\]\n {4}Corosync up to 3\.1\.10 keeps the ping timers/);
 });
 
 test('the fix for a value with a unit keeps its meaning, and is missing where it would be a guess', () => {
