@@ -25,6 +25,15 @@ describe('an adopted cluster of one node', { skip: whyNoCorosyncLab, timeout: 24
     const isRead = (): boolean =>
       (on.app.snapshot().hosts.find(({ id }) => id === second)?.adopted?.corosync ?? null) !== null;
     await until('the state of host two', 20_000, isRead);
+    const cib = '/var/lib/pacemaker/cib/cib.xml';
+    await hosts.run(
+      'two',
+      `mkdir -p /var/lib/pacemaker/cib; echo '<cib epoch="9"><primitive id="web"/></cib>' > ${cib}`,
+    );
+    const refused = (await on.app.api.preflightJoin(on.cluster.id, [second])).checks.find(({ id }) => id === 'cib');
+    assert.equal(refused?.state, 'fail');
+    const [move = assert.fail(refused.detail)] = /mv .*$/.exec(refused.detail) ?? [];
+    await hosts.run('two', move);
     const { checks } = await on.app.api.preflightJoin(on.cluster.id, [second]);
     const change = checks.find(({ id }) => id === 'change');
     assert.equal(change?.state, 'warn', JSON.stringify(checks, null, 1));

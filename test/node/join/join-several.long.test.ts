@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import type { EngineKind } from '../../../agent/conf/engines.ts';
 import { HostApp } from '../../../electron/host/app.ts';
@@ -15,6 +15,7 @@ import { openLab } from '../../../electron/lab/open.ts';
 import { IN_THE_MOUNT, LabNodes, until, whyNoCorosyncLab, whyNoLab } from '../lab-nodes.ts';
 
 const CONF = '/etc/corosync/corosync.conf';
+const CIB = '/var/lib/pacemaker/cib/cib.xml';
 const SPARES = [1, 2, 3, 4, 5].map((number) => `spare${number}`);
 
 function joinSeveral(engine: EngineKind): void {
@@ -66,6 +67,21 @@ function joinSeveral(engine: EngineKind): void {
     );
   });
 
+  // The join below has to delete the empty CIB that this test leaves.
+  test('a host whose CIB has resources is refused, and one with an empty CIB is not', async () => {
+    const failures = async (resources: string): Promise<string> => {
+      const cib = `<cib admin_epoch="0" epoch="99"><configuration><resources>${resources}</resources></configuration></cib>`;
+      nodes.run('spare1', `mkdir -p ${dirname(CIB)} && echo '${cib}' > ${CIB}`);
+      const { checks } = await app.api.preflightJoin(clusterId(), [idOf('spare1')]);
+      return checks.flatMap(({ state, detail }) => (state === 'fail' ? detail : [])).join('\n');
+    };
+    assert.match(
+      await failures('<primitive id="web"/>'),
+      /spare1 has resources in the CIB in \/var\/lib\/pacemaker.* mv /,
+    );
+    assert.equal(await failures(''), '');
+  });
+
   const afterwards = losesPower ? 'once it has its power again, all join' : 'all join';
 
   if (losesPower) test('when one loses its power, none has joined, and the member could always write', powerLoss);
@@ -105,6 +121,7 @@ function joinSeveral(engine: EngineKind): void {
       const files = ['pve1', ...SPARES].map((name) => nodes.run(name, `cat ${CONF}`));
       return new Set(files).size === 1 && files[0]?.match(/quorum_votes: 1/g)?.length === 6;
     });
+    assert.equal(nodes.on('spare1', `test -e ${CIB}`).code, 1, 'spare1 has kept its CIB');
     const tasks = nodes.run('pve1', 'pvecm log');
     assert.match(tasks, /Add spare1, spare2, spare3, spare4 and spare5 to corosync\.conf/);
   });
