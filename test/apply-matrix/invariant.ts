@@ -9,8 +9,6 @@ export interface Expectation {
   readonly before: readonly NodeState[];
   readonly outcome: Outcome;
   readonly promised: Facts;
-  /** The nodes on which Corosync may have restarted. */
-  readonly mayRestart: readonly string[];
 }
 
 /** Returns one line for each fact of the node that differs from `expected`. */
@@ -37,18 +35,16 @@ function checkFiles(node: NodeState, before: NodeState, outcome: Outcome): strin
   });
 }
 
-/** Returns one line for each violation. Files of the trial are not checked here, because they may wait for the app. */
+/** Returns one line for each difference in facts and files. A cluster that is still recovering has some. */
 export function findViolations(nodes: readonly NodeState[], expectation: Expectation): string[] {
-  const { before, mayRestart, outcome, promised } = expectation;
+  const { before, outcome, promised } = expectation;
   const violations = nodes.flatMap((node, index) => {
     const old = before[index];
     if (old === undefined) return [`${node.name} was not read before the apply`];
     const absent = Object.fromEntries(Object.keys(node.facts).map((fact) => [fact, '']));
-    const hasRestarted = node.corosyncPid !== old.corosyncPid && !mayRestart.includes(node.name);
     return [
       ...compareFacts(node, { ...absent, ...old.facts, ...(outcome === 'kept' && promised) }),
       ...checkFiles(node, old, outcome),
-      ...(hasRestarted ? [`${node.name}: Corosync was stopped or restarted, which the plan did not announce`] : []),
     ];
   });
   const versions = nodes.map(({ configVersion }) => configVersion || '0');
@@ -57,6 +53,16 @@ export function findViolations(nodes: readonly NodeState[], expectation: Expecta
   if (outcome !== 'refused' && new Set(texts).size > 1) violations.push('the copies of corosync.conf differ');
   return violations;
 }
+
+/** `allowed`: the nodes on which Corosync may have restarted. */
+export const findRestarts = (
+  nodes: readonly NodeState[],
+  before: readonly NodeState[],
+  allowed: readonly string[],
+): string[] =>
+  nodes
+    .filter(({ corosyncPid, name }, index) => corosyncPid !== before[index]?.corosyncPid && !allowed.includes(name))
+    .map(({ name }) => `${name}: Corosync was stopped or restarted, which the plan did not announce`);
 
 export const findLeftovers = (nodes: readonly NodeState[]): string[] =>
   nodes.flatMap(({ leftovers, name }) => (leftovers === '' ? [] : [`${name}: the trial left ${leftovers}`]));

@@ -4,7 +4,7 @@ import { until } from '../../agent/os/wait.ts';
 import { messageOf } from '../../agent/result.ts';
 import { AppSession } from './app-session.ts';
 import type { Combination } from './combinations.ts';
-import { findLeftovers, findStalledNodes, findViolations, type Expectation, type Outcome } from './invariant.ts';
+import { findLeftovers, findRestarts, findStalledNodes, findViolations, type Outcome } from './invariant.ts';
 import { LOCAL_CONF, readNodes, type NodeState } from './node-state.ts';
 import { blockPorts, breakFile, resetTarget, unblockPorts } from './prepare.ts';
 import { buildScenario, MARKER, type Scenario } from './scenario.ts';
@@ -161,30 +161,26 @@ async function waitUntilClean(
 
 async function checkInvariant(run: Run, before: readonly NodeState[], outcome: Outcome): Promise<void> {
   const { app, combination, log, mayRestart, scenario, target, timeoutMs, violations } = run;
-  const listFenced = (): readonly string[] => target.listFenced?.() ?? [];
-  const expect = (): Expectation => ({
-    before,
-    outcome,
-    promised: scenario.promised,
-    mayRestart: [...mayRestart, ...listFenced()],
-  });
+  const expectation = { before, outcome, promised: scenario.promised };
   // A combination that has failed already need not wait long for a recovery.
   const recoveryMs = violations.length > 0 ? 30_000 : timeoutMs;
-  const found = await waitUntilClean(target, recoveryMs, (nodes) => findViolations(nodes, expect()));
+  const found = await waitUntilClean(target, recoveryMs, (nodes) => findViolations(nodes, expectation));
   violations.push(...found);
   if (found.length === 0) {
     log('the cluster is as expected');
     // The nodes had to recover without the app. Their reports wait for its return.
     if (combination.fault === 'app-killed' && outcome !== 'refused') app.restart();
     const findAll = (nodes: readonly NodeState[]): string[] => [
-      ...findViolations(nodes, expect()),
+      ...findViolations(nodes, expectation),
       ...findLeftovers(nodes),
     ];
     violations.push(...(await waitUntilClean(target, LEFTOVERS_MS, findAll)));
   }
+  const fenced = target.listFenced?.() ?? [];
+  violations.push(...findRestarts(await readNodes(target), before, [...mayRestart, ...fenced]));
   const faulty = { 'node-rebooted': target.nodes[1].name, 'port-blocked': target.nodes[2].name };
   const excused = Object.entries(faulty).find(([fault]) => fault === combination.fault)?.[1];
-  for (const name of listFenced()) if (name !== excused) violations.push(`${name} was fenced`);
+  for (const name of fenced) if (name !== excused) violations.push(`${name} was fenced`);
 }
 
 /** `version`: the config_version to start from. Rejects when the starting state cannot be reached. */

@@ -1,4 +1,5 @@
 /** `npm run bench -- NAME`: measures a part of Ringmaster and a comparable program in the same run. Prints figures only: no figure makes it fail. */
+import { benchApply } from './apply.ts';
 import { benchEditor } from './editor.ts';
 import { benchEngines } from './engines.ts';
 import { benchExplain } from './explain.ts';
@@ -14,6 +15,7 @@ import { benchVisits } from './visits.ts';
 import { benchWindow } from './window.ts';
 
 const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
+  apply: benchApply,
   editor: benchEditor,
   engines: benchEngines,
   explain: benchExplain,

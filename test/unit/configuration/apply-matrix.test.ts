@@ -1,0 +1,70 @@
+/** The pure parts of the apply matrix: its choice of combinations, and that its invariant can fail. */
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { CHANGES, chooseCombinations, FAULTS, STATES } from '../../apply-matrix/combinations.ts';
+import { formatCombination, parseCombination } from '../../apply-matrix/combinations.ts';
+import { findRestarts, findStalledNodes, findViolations, type Expectation } from '../../apply-matrix/invariant.ts';
+import type { NodeState } from '../../apply-matrix/node-state.ts';
+import { MARKER } from '../../apply-matrix/scenario.ts';
+
+describe('the combinations of the apply matrix', () => {
+  test('the first ten of a seed have every value, and twenty are all different', () => {
+    for (let seed = 0; seed < 200; seed += 1) {
+      const chosen = chooseCombinations(seed, 20, true);
+      const first = chooseCombinations(seed, 10, true);
+      assert.deepEqual(first, chosen.slice(0, 10));
+      assert.deepEqual(new Set(first.flatMap(Object.values)), new Set([...CHANGES, ...FAULTS, ...STATES]));
+      assert.equal(new Set(chosen.map(formatCombination)).size, 20);
+    }
+  });
+
+  test('a target that always has a config_version gets all other states', () => {
+    const all = chooseCombinations(1, 1000, false);
+    assert.equal(all.length, CHANGES.length * FAULTS.length * (STATES.length - 1));
+    assert.ok(all.every(({ state }) => state !== 'no-config-version'));
+  });
+
+  test('a name is read back, and a wrong one lists the values', () => {
+    assert.equal(formatCombination(parseCombination('port/app-killed/qdevice')), 'port/app-killed/qdevice');
+    assert.throws(() => parseCombination('port/killed/qdevice'), /Part 2 is one of: none, rollback/);
+  });
+});
+
+describe('the invariant of the apply matrix', () => {
+  const OLD = 'totem {\n  config_version: 1\n}\n';
+  const file = (text: string, isValid = true): Partial<NodeState> => ({ files: [{ path: 'conf', text, isValid }] });
+  const node = (changes: Partial<NodeState> = {}): NodeState => ({
+    ...{ name: 'n1', facts: { token: '3650' }, configVersion: '1', corosyncPid: '7', tokensReceived: 5 },
+    ...{ files: [], leftovers: '', ...file(OLD), ...changes },
+  });
+  const check = (changes: Partial<NodeState>, expectation: Partial<Expectation> = {}): string =>
+    findViolations([node(changes)], {
+      ...{ before: [node()], outcome: 'rolled back', promised: { token: '5650' } },
+      ...expectation,
+    }).join('\n');
+
+  test('a rollback may raise the version, and must restore everything else', () => {
+    assert.equal(check(file(OLD.replace('1', '3'))), '');
+    assert.match(check({ facts: { token: '5650' } }), /token is "5650", expected "3650"/);
+    assert.match(check({ facts: { token: '3650', 'link 1': 'disconnected' } }), /link 1 is "disconnected"/);
+    assert.match(check(file(MARKER + OLD)), /still the new file/);
+    assert.match(check(file('')), /is empty/);
+  });
+
+  test('a kept edit must be on disk and in effect', () => {
+    assert.match(check({}, { outcome: 'kept' }), /expected "5650"\n.*not the kept file/);
+    assert.equal(check({ facts: { token: '5650' }, ...file(MARKER + OLD) }, { outcome: 'kept' }), '');
+  });
+
+  test('a broken file may stay only after a refusal', () => {
+    const broken = file('typo', false);
+    assert.equal(check(broken, { before: [node(broken)], outcome: 'refused' }), '');
+    assert.match(check(broken, { before: [node(broken)] }), /rejected by corosync -t/);
+  });
+
+  test('a restart must be announced, and the token must arrive', () => {
+    assert.match(findRestarts([node({ corosyncPid: '8' })], [node()], []).join(), /did not announce/);
+    assert.deepEqual(findRestarts([node({ corosyncPid: '8' })], [node()], ['n1']), []);
+    assert.deepEqual(findStalledNodes([node()], [node()]), ['n1: the token does not arrive']);
+  });
+});
