@@ -43,7 +43,7 @@ type RingVerdict = Pick<Verdict, 'headline' | 'label' | 'level' | 'survives'> & 
   readonly fault?: string;
 };
 
-const HA_GAPS = new Set(['no-fencing', 'ha-stopped', 'ha-paused', 'ha-lacks']);
+const HA_GAPS = new Set(['no-fencing', 'pacemaker-stopped', 'ha-stopped', 'ha-paused', 'ha-lacks']);
 
 /** `live`: the findings of the rules for clusters. `examined`: those that the last check-up has added, also when it is old. */
 export function verdictOf(cluster: ReportedFacts, live: readonly Finding[], examined: readonly Finding[]): Verdict {

@@ -49,6 +49,8 @@ export interface HaResource {
   readonly group: string | null;
   /** `blocked`: it failed, and Pacemaker can do nothing more until a person has helped. */
   readonly state: 'running' | 'starting' | 'stopping' | 'moving' | 'stopped' | 'failed' | 'blocked';
+  /** `queued`: HA has yet to take up a request for it. `unknown`: nobody reports it, and `state` says nothing. */
+  readonly doubt?: 'queued' | 'unknown';
   /** The nodes on which the resource runs. */
   readonly nodes: readonly string[];
   /** The nodes on which a promotable clone has its promoted role. Missing when there is none. */

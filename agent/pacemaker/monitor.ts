@@ -17,10 +17,13 @@ export function readMonitor(text: string, configuration: Configuration): SeenSta
     ...device,
     runsOn: seen.get(device.id)?.nodes[0] ?? null,
   }));
+  const nodes = childrenOf(childOf(root, 'nodes'), 'node').map(nodeOf);
+  // No Pacemaker monitors anything on a pending node, so crm_mon shows what ran there last.
+  const isPending = (node: string): boolean => nodes.some(({ name, state }) => name === node && state === 'pending');
   return {
     isPaused: options !== null && valueOf(options, 'maintenance-mode') === 'true',
     isQuorate: controller !== null && valueOf(controller, 'with_quorum') === 'true',
-    nodes: childrenOf(childOf(root, 'nodes'), 'node').map(nodeOf),
+    nodes,
     resources: configuration.primitives
       .filter((one) => !isDevice(one))
       .map((primitive): HaResource => {
@@ -33,6 +36,9 @@ export function readMonitor(text: string, configuration: Configuration): SeenSta
           group: primitive.group,
           nodes: found.nodes,
           ...(found.promotedOn && { promotedOn: found.promotedOn }),
+          ...(found.state === 'running' &&
+            found.nodes.length > 0 &&
+            found.nodes.every(isPending) && { doubt: 'unknown' }),
           isManaged: found.isManaged,
           isWanted: found.isWanted,
           state: found.state === 'stopped' && found.isWanted && own.length > 0 ? 'failed' : found.state,

@@ -37,6 +37,7 @@ export function haVerdict(
   if (resources.some(({ doubt }) => doubt === 'unknown'))
     return { tone: 'warn', text: 'HA does not report the state of all that it manages.' };
   if (namesIn('offline') !== '') return { tone: 'warn', text: `HA goes on without ${namesIn('offline')}.` };
+  if (namesIn('pending') !== '') return { tone: 'warn', text: `HA is waiting for ${namesIn('pending')}.` };
   if (checks.some(({ state }) => state !== 'pass'))
     return { tone: 'warn', text: 'HA may not get over the failure of a node.' };
   if (fencing.devices.some(({ runsOn }) => runsOn === null))

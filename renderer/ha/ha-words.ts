@@ -97,6 +97,7 @@ export function resourceWords(resource: ShownResource): ResourceWords {
   const words = more.join(' · ');
   if (doubt !== undefined) return { tone: doubt === 'queued' ? 'accent' : 'warn', label: DOUBT_LABELS[doubt], words };
   if (state === 'running' && awayStorages.length > 0) return { tone: 'bad', label: 'Storage away', words };
+  if (state === 'stopped' && isWanted && isManaged) return { tone: 'warn', label: 'Not running', words };
   return { tone: TONES[state], label: STATE_LABELS[state], words };
 }
 

@@ -9,7 +9,14 @@ export interface HaFacts {
   readonly isPaused: boolean;
   readonly isQuorate: boolean;
   readonly nodes: readonly { readonly name: string; readonly state: string }[];
-  readonly resources: readonly { readonly name: string; readonly state: string; readonly doubt?: string }[];
+  readonly resources: readonly {
+    readonly name: string;
+    readonly state: string;
+    readonly doubt?: string;
+    readonly id: string;
+    readonly isWanted: boolean;
+    readonly isManaged: boolean;
+  }[];
   readonly checks: readonly { readonly id: string; readonly state: string; readonly detail: string }[];
 }
 
@@ -19,7 +26,8 @@ const MAX_NAMES = 4;
 export function haFindings(ha: HaFacts, cluster: ClusterFacts, known: readonly Finding[]): Finding[] {
   if (ha.resources.length === 0 || !ha.isQuorate) return [];
   const fencing = known.filter(({ id }) => id === 'no-fencing');
-  const found = [...stoppedNodes(ha, cluster, fencing), ...failedResources(ha)];
+  const explained = [...fencing, ...known.filter(({ id }) => id === 'pacemaker-stopped')];
+  const found = [...stoppedNodes(ha, cluster, explained), ...failedResources(ha), ...stoppedResources(ha)];
   // A trial pauses HA for its duration. The rules for fencing name a disarmed HA of Proxmox VE.
   if (ha.isPaused && ha.by !== 'proxmox' && cluster.underWay.length === 0) {
     const remedy = 'When the work on the cluster is over, end the maintenance mode.';
@@ -33,10 +41,10 @@ export function haFindings(ha: HaFacts, cluster: ClusterFacts, known: readonly F
   return [...found, ...lacking.map(({ detail }) => finding('ha-lacks', 'warning', `HA is not complete. ${detail}`))];
 }
 
-function stoppedNodes({ by, nodes }: HaFacts, cluster: ClusterFacts, fencing: readonly Finding[]): Finding[] {
+function stoppedNodes({ by, nodes }: HaFacts, cluster: ClusterFacts, explained: readonly Finding[]): Finding[] {
   const inRing = (wanted: string): string[] =>
     nodes
-      .filter(({ name, state }) => state === wanted && !fencing.some((one) => one.nodes.includes(name)))
+      .filter(({ name, state }) => state === wanted && !explained.some(({ nodes: named }) => named.includes(name)))
       .filter(({ name }) => cluster.nodes.some((one) => one.name === name && one.state !== 'away' && !one.inStandby))
       .map(({ name }) => name);
   const found = (names: readonly string[], severity: Finding['severity'], cause: string, unit: string): Finding[] => {
@@ -49,12 +57,31 @@ function stoppedNodes({ by, nodes }: HaFacts, cluster: ClusterFacts, fencing: re
     const evidence = names.map((node) => ({ node, text: 'It is in the ring, and HA does not list it as online.' }));
     return [finding('ha-stopped', severity, message, { nodes: names, evidence, remedy })];
   };
-  if (by !== 'proxmox') return found(inRing('offline'), 'warning', 'does not run', 'Pacemaker');
+  if (by !== 'proxmox')
+    return [
+      ...found(inRing('offline'), 'warning', 'does not run', 'Pacemaker'),
+      ...found(inRing('pending'), 'warning', 'has not joined the cluster', 'Pacemaker'),
+    ];
   // A stopped pve-ha-lrm is in "restart mode" until its status is 30 s old (src/PVE/API2/HA/Status.pm).
   return [
     ...found(inRing('offline'), 'error', 'does not answer', 'pve-ha-lrm'),
     ...found(inRing('pending'), 'warning', 'is stopped or restarts', 'pve-ha-lrm'),
   ];
+}
+
+/** A warning, because a constraint may keep a resource stopped on purpose. HA of Proxmox VE queues such a guest or gives it up. */
+function stoppedResources({ by, isPaused, resources }: HaFacts): Finding[] {
+  if (by === 'proxmox' || isPaused) return [];
+  const names = resources
+    .filter(
+      ({ doubt, isManaged, isWanted, state }) => isWanted && isManaged && (state === 'stopped' || doubt === 'unknown'),
+    )
+    .map(({ id, name }) => (/^(?:vm|ct|service):/.test(name) ? name : id));
+  if (names.length === 0) return [];
+  const which = names.length > MAX_NAMES ? `${names.length} resources` : listed(names);
+  const remedy = { text: 'Check for pending nodes and for constraints.', command: 'crm_mon --one-shot --inactive' };
+  const message = `${which} should be running, and Pacemaker does not report ${names.length === 1 ? 'it' : 'them'} on any online node.`;
+  return [finding('ha-not-running', 'warning', message, { remedy })];
 }
 
 function failedResources({ by, resources }: HaFacts): Finding[] {

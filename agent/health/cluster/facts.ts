@@ -81,7 +81,11 @@ export interface Inspection {
   readonly major: number | null;
   readonly systemd: boolean;
   readonly manager: 'proxmox' | 'pacemaker' | 'plain';
-  readonly running: { readonly corosync: boolean };
+  readonly running: { readonly corosync: boolean; readonly pacemaker: boolean };
+  /** The host has not told in time which programs run, so a `false` above means nothing. */
+  readonly isRunningUnknown?: true;
+  /** The CIB on its disk has resources. */
+  readonly hasHaResources?: boolean;
   readonly treeMounted: boolean;
   /** /etc/corosync/corosync.conf, and on Proxmox VE /etc/pve/corosync.conf. */
   readonly conf: string | null;

@@ -38,6 +38,25 @@ const corosyncStopped: Rule<Facts> = (facts) => {
     );
 };
 
+/** Pacemaker lists such a node as pending, and recovers nothing that ran there. */
+const pacemakerStopped: Rule<Facts> = (facts) => {
+  const hosts = answering(facts).filter((host) => host.facts.manager !== 'proxmox');
+  // The package alone does not make a Pacemaker cluster.
+  if (!hosts.some((host) => host.facts.running.pacemaker || host.facts.hasHaResources === true)) return [];
+  const stopped = hosts.flatMap(({ facts: { isRunningUnknown, manager, running }, name, nodeId }) => {
+    const node = facts.cluster.nodes.find((member) => member.nodeId === nodeId);
+    const isStopped = manager === 'pacemaker' && running.corosync && !running.pacemaker && isRunningUnknown !== true;
+    return isStopped && node !== undefined && node.isChanging !== true ? { name, inStandby: node.inStandby } : [];
+  });
+  if (stopped.length === 0) return [];
+  const nodes = stopped.map(({ name }) => name);
+  const severity = stopped.every(({ inStandby }) => inStandby === true) ? 'warning' : 'error';
+  const message = `Pacemaker is not running on ${listed(nodes)}. Resources cannot run there, and failover may be blocked.`;
+  const evidence = nodes.map((node) => ({ node, text: 'corosync is running, and pacemakerd is not.' }));
+  const remedy = 'Look at "journalctl -b -u pacemaker" there, then start it: systemctl start pacemaker.';
+  return [finding('pacemaker-stopped', severity, message, { nodes, evidence, remedy })];
+};
+
 const treeNotMounted: Rule<Facts> = (facts) =>
   answering(facts)
     .filter(({ facts: { manager, treeMounted } }) => manager === 'proxmox' && !treeMounted)
@@ -65,4 +84,4 @@ const notCompared: Rule<Facts> = (facts) => {
   return [finding('unseen', 'info', message, { nodes, remedy })];
 };
 
-export const HOST_RULES = [stranded, corosyncStopped, treeNotMounted, gaps, notCompared];
+export const HOST_RULES = [stranded, corosyncStopped, pacemakerStopped, treeNotMounted, gaps, notCompared];

@@ -21,8 +21,6 @@ export type {
 } from '../../../agent/rpc/api.ts';
 
 export interface ShownResource extends HaResource {
-  /** `queued`: HA has yet to take up a request for it. `unknown`: nobody reports it, and `state` says nothing. */
-  readonly doubt?: 'queued' | 'unknown';
   /** A sentence about its state. */
   readonly note?: string;
 }

@@ -22,6 +22,8 @@ export interface CheckupPorts {
   operations(): readonly Pick<OperationView, 'clusterId' | 'endedMs' | 'guests' | 'kind' | 'state'>[];
   /** A page or the tray shows the verdict. */
   isShown(): boolean;
+  /** A text that changes when Pacemaker starts or stops a resource, or one fails. */
+  haActivity(cluster: ClusterState): string;
   examine(clusterId: string): Promise<ClusterCheckup>;
   /** Null for a cluster that cannot have HA. */
   haState(clusterId: string): Promise<HaView | null>;
@@ -103,13 +105,15 @@ export class Checkups {
   }
 
   /** A text that differs after every change that a check-up may judge. */
-  #fingerprint({ configVersion, facts, findings, id, ringId }: ClusterState, { writes }: Entry): string {
+  #fingerprint(cluster: ClusterState, { writes }: Entry): string {
+    const { configVersion, facts, findings, id, ringId } = cluster;
     const nodes = facts.nodes.map(({ fault, hasReported, inStandby, name, state }) =>
       [name, state, hasReported, inStandby, fault].join(),
     );
     const ended = this.#ports.operations().map((one) => (one.clusterId === id ? (one.endedMs ?? 0) : 0));
     const ring = [ringId, configVersion, facts.quorum.quorate, facts.witnessAway, facts.underWay.length];
-    return JSON.stringify([ring, nodes, findings.map((one) => one.id), Math.max(0, ...ended), writes]);
+    const ha = this.#ports.haActivity(cluster);
+    return JSON.stringify([ring, nodes, findings.map((one) => one.id), Math.max(0, ...ended), writes, ha]);
   }
 
   /** In the middle of a change the nodes differ on purpose. Work on guests may take hours, and changes no node. */

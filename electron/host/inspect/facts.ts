@@ -73,6 +73,10 @@ export interface AdoptedFacts extends Standing {
   readonly trial: TrialState | null;
   /** The text in which HA tells the nodes in standby (read-standby.ts); null where it does not answer. */
   readonly standby?: string | null;
+  /** A checksum of the resource operations that Pacemaker has recorded; null where it does not run. */
+  readonly haActivity?: string | null;
+  /** The CIB on its disk has resources. */
+  readonly hasHaResources?: boolean;
   readonly sbd?: Sbd | null;
   /** A sentence for each fact that could not be determined. */
   readonly gaps: readonly string[];
@@ -148,6 +152,8 @@ export function readFacts(answers: Answers, standing: Standing): AdoptedFacts | 
     statistics: ringStatistics(stats, cmap),
     trial: readTrialState(textOf(answers, 'trial') ?? ''),
     standby: textOf(answers, 'standby'),
+    haActivity: textOf(answers, 'ha-activity'),
+    hasHaResources: textOf(answers, 'ha-resources')?.trim() === 'yes',
     sbd: readSbd(textOf(answers, 'sbd') ?? ''),
     gaps: gapsOf(answers, { running: running.has('corosync'), major, manager }),
   };

@@ -36,6 +36,11 @@ export const BRIEF: readonly Question[] = [
     name: 'standby',
     command: `if [ -d /etc/pve/ha ]; then cat /etc/pve/ha/manager_status 2>/dev/null || :; else pidof -s pacemakerd >/dev/null && { ${CIB_STANDBY}; }; fi`,
   },
+  {
+    name: 'ha-activity',
+    command: 'pidof -s pacemakerd >/dev/null && cibadmin --query --xpath //lrm_rsc_op 2>/dev/null | cksum',
+  },
+  { name: 'ha-resources', command: "grep -q '<primitive ' /var/lib/pacemaker/cib/cib.xml 2>/dev/null && echo yes" },
   { name: 'sbd', command: SBD_SHELL },
   {
     name: 'trial',

@@ -18,6 +18,7 @@ function open({ mock }: TestContext) {
     clusters: () => [world.cluster],
     operations: () => [],
     isShown: () => world.isShown,
+    haActivity: () => '',
     examine: async () => {
       world.runs += 1;
       if (world.fails) throw new Error('it broke');
