@@ -3,7 +3,7 @@ import { Plus } from '@lucide/vue';
 import { computed } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { useDialogs } from '../stores/dialogs.ts';
-import { brokenIn } from '../words/member-links.ts';
+import { describeLinkFault } from '../words/member-links.ts';
 import Button from '../ui/Button.vue';
 import Name from '../ui/Name.vue';
 import { linksOf, newLink } from './choices.ts';
@@ -14,13 +14,12 @@ const dialogs = useDialogs();
 
 const isBusy = computed(() => cluster.writability !== 'writable' || cluster.apply !== null);
 const created = computed(() => newLink(cluster));
-const broken = computed(() => brokenIn(cluster));
 const links = computed(() =>
   linksOf(cluster).map((link) => {
     const all = cluster.members.flatMap(({ addresses }) => addresses.filter((one) => one.link === link));
     const [first, ...more] = all.map(({ address }) => address);
-    const down = broken.value.some((pair) => pair.links.includes(link));
-    return { link, down, words: more.length === 0 ? first : `${first} … ${more.at(-1)}` };
+    const fault = describeLinkFault(cluster.members, link);
+    return { link, fault, words: more.length === 0 ? first : `${first} … ${more.at(-1)}` };
   }),
 );
 </script>
@@ -43,9 +42,9 @@ const links = computed(() =>
         Rename
       </Button>
     </p>
-    <p v-for="{ link, words, down } in links" :key="link" class="line">
+    <p v-for="{ link, words, fault } in links" :key="link" class="line">
       <span class="about">
-        <span>Link {{ link }}<span v-if="down" class="down"> · partly down</span></span>
+        <span>Link {{ link }}<span v-if="fault !== null" class="down"> · {{ fault }}</span></span>
         <span class="muted words truncate">{{ words }}</span>
       </span>
       <Button

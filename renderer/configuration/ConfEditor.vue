@@ -22,10 +22,12 @@ import { useToasts } from '../stores/toasts.ts';
 import { steady } from '../ui/steady.ts';
 import Tabs from '../ui/Tabs.vue';
 import { sentence } from '../words/health-words.ts';
+import { linkNames } from '../words/member-links.ts';
 import { isOnTrial } from '../words/trial-words.ts';
 import AddLinkDialog from './AddLinkDialog.vue';
 import FormPane from './form/FormPane.vue';
 import { draftRing, partsAt, type RingPart } from './picture/draft-ring.ts';
+import { findLinkFaults } from './picture/live-links.ts';
 import RingPicture from './picture/RingPicture.vue';
 import { versionNotes, type VersionStep } from './version-note.ts';
 
@@ -98,7 +100,10 @@ const canApply = computed(
     cluster !== null && cluster.writability !== 'read-only' && problems.every(({ severity }) => severity !== 'error'),
 );
 /** The bar of the trial tells what is wrong. "No problems found" below it would contradict that. */
-const isBreaking = computed(() => cluster !== null && isOnTrial(cluster) && absent.value > 0);
+const isBreaking = computed(
+  () => cluster !== null && isOnTrial(cluster) && absent.value + faults.value.links.length > 0,
+);
+const faults = steady(() => findLinkFaults(ring.value, cluster?.members ?? []));
 const absent = computed(() => cluster?.members.filter(({ state }) => state !== 'member').length ?? 0);
 const nodeMachines = steady(() => machinesOf(ring.value.text, cluster, cluster === null ? [] : fleet.hosts));
 const notes = computed(() => (version === null || undrawable.value !== null ? [] : versionNotes(text.value, version)));
@@ -251,6 +256,7 @@ function press(event: KeyboardEvent): void {
         :syntax-error="undrawable"
         :machines="nodeMachines"
         :lit="lit"
+        :faults="faults"
         @edit="(made) => (text = made)"
         @pick="pick"
         @add-link="addLink()"
@@ -266,6 +272,10 @@ function press(event: KeyboardEvent): void {
           <span v-if="undrawable !== null && consequences.length > 0" class="faint">of the last text that parsed</span>
           <span v-else-if="absent > 0" class="faint" data-testid="consequences-condition">
             once all nodes run; {{ absent === 1 ? 'one is' : `${absent} are` }} not in the ring now
+          </span>
+          <span v-else-if="faults.links.length > 0" class="faint" data-testid="consequences-condition">
+            once all links are up; {{ linkNames(faults.links.map(({ link }) => link)) }}
+            {{ faults.links.length === 1 ? 'is' : 'are' }} not
           </span>
         </h2>
         <ConsequenceList :rows="shownConsequences" @reveal="(line) => revealLine(line)" />

@@ -4,13 +4,12 @@ import type { ClusterView } from '../../electron/host/api.ts';
 import LinkSample from '../ring/LinkSample.vue';
 import Menu from '../ui/Menu.vue';
 import { linkEntries } from './link-menu.ts';
-import type { BrokenPair } from '../words/member-links.ts';
+import { describeLinkFault } from '../words/member-links.ts';
 
 /** Says which line of the ring is which link. */
-const { cluster, links, broken } = defineProps<{
+const { cluster, links } = defineProps<{
   cluster: ClusterView;
   links: readonly number[];
-  broken: readonly BrokenPair[];
   /** The lines are grey, because the ring's state is not known. */
   quiet: boolean;
 }>();
@@ -18,7 +17,7 @@ const rows = computed(() =>
   links.map((link, index) => ({
     link,
     second: index % 2 === 1,
-    down: broken.some((pair) => pair.links.includes(link)),
+    fault: describeLinkFault(cluster.members, link),
     network: cluster.members.flatMap(({ addresses }) => addresses.find((one) => one.link === link) ?? [])[0]?.address,
   })),
 );
@@ -27,7 +26,7 @@ const rows = computed(() =>
 <template>
   <div v-if="rows.length > 1" class="legend" role="group" aria-label="Links">
     <Menu
-      v-for="{ link, second, down, network } in rows"
+      v-for="{ link, second, fault, network } in rows"
       :key="link"
       :entries="() => linkEntries(cluster, link)"
       side="top"
@@ -39,8 +38,8 @@ const rows = computed(() =>
         :title="`From ${network ?? ''}. Click for actions.`"
         :data-testid="`legend-link-${link}`"
       >
-        <LinkSample :second="second" :down="down" :quiet="quiet" />
-        Link {{ link }}<span v-if="down" class="down">partly down</span>
+        <LinkSample :second="second" :down="fault !== null" :quiet="quiet" />
+        Link {{ link }}<span v-if="fault !== null" class="down">{{ fault }}</span>
       </button>
     </Menu>
   </div>

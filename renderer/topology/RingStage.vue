@@ -233,7 +233,7 @@ const links = computed(() => linksOf(cluster));
         </li>
       </ul>
       <slot :cards="boxes" :size="size" />
-      <LinkLegend class="legend" :quiet="toneOf(true) === 'quiet'" :cluster="cluster" :links="links" :broken="broken" />
+      <LinkLegend class="legend" :quiet="toneOf(true) === 'quiet'" :cluster="cluster" :links="links" />
     </template>
   </div>
 </template>

@@ -30,6 +30,18 @@ export function brokenIn(cluster: ClusterView): readonly BrokenPair[] {
   return pairs;
 }
 
+/** `down` when the link connects no pair of members; null when it is down nowhere. */
+export function describeLinkFault(
+  members: readonly Pick<ClusterMember, 'links'>[],
+  link: number,
+): 'down' | 'partly down' | null {
+  const ends = members.flatMap(({ links }) => links.filter((own) => own.link === link));
+  const has = (wanted: PeerLink['state']): boolean =>
+    ends.some(({ peers }) => peers.some(({ state }) => state === wanted));
+  if (!has('down')) return null;
+  return has('up') || ends.some(({ sum }) => sum !== null && sum.up > 0) ? 'partly down' : 'down';
+}
+
 /** By node, the links that are down to every other one of these nodes. */
 export function wholeBreaks(
   nodeIds: readonly number[],

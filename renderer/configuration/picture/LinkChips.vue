@@ -3,10 +3,12 @@ import { Plus } from '@lucide/vue';
 import LinkSample from '../../ring/LinkSample.vue';
 import ChangeTag from './ChangeTag.vue';
 import type { DraftLink } from './draft-ring.ts';
+import type { LinkFaults } from './live-links.ts';
 
 /** The legend of a draft's links. Each entry opens its link, also where the ring has no room for lines. */
-defineProps<{
+const { faults } = defineProps<{
   links: readonly DraftLink[];
+  faults: LinkFaults['links'];
   /** The keys of the parts that stand out, and of those that fail in thought. */
   lit: readonly string[];
   failed: readonly string[];
@@ -16,6 +18,7 @@ const emit = defineEmits<{ pick: [key: string]; add: [] }>();
 
 /** More links than this are named by their number alone. */
 const MAX_SPELLED_OUT = 2;
+const faultOf = (link: number): string | undefined => faults.find((found) => found.link === link)?.fault;
 </script>
 
 <template>
@@ -33,8 +36,13 @@ const MAX_SPELLED_OUT = 2;
       :data-testid="`draft-link-${link}`"
       @click="emit('pick', key)"
     >
-      <LinkSample class="sample" :second="index % 2 === 1" :down="mark === 'removed' || failed.includes(key)" />
+      <LinkSample
+        class="sample"
+        :second="index % 2 === 1"
+        :down="mark === 'removed' || failed.includes(key) || faultOf(link) !== undefined"
+      />
       <span><span :class="{ unseen: links.length > MAX_SPELLED_OUT }">Link </span>{{ link }}</span>
+      <span v-if="faultOf(link) !== undefined" class="down">{{ faultOf(link) }}</span>
       <span v-if="priority !== '' && links.length <= MAX_SPELLED_OUT" class="faint">priority {{ priority }}</span>
       <ChangeTag v-if="mark !== null" :mark="mark" :brief="links.length > MAX_SPELLED_OUT" />
     </button>
@@ -62,6 +70,10 @@ const MAX_SPELLED_OUT = 2;
   color: var(--text-muted);
   font: var(--type-s);
   cursor: pointer;
+}
+
+.down {
+  color: var(--warn);
 }
 
 .tight {

@@ -25,6 +25,7 @@ import { count } from '../../words/time.ts';
 import ChangeTag from './ChangeTag.vue';
 import type { DraftNode, DraftRing, RingPart } from './draft-ring.ts';
 import LinkChips from './LinkChips.vue';
+import type { LinkFaults } from './live-links.ts';
 import NodePlaces from './NodePlaces.vue';
 import PartEditor from './PartEditor.vue';
 import { votesWithout } from './what-if.ts';
@@ -40,6 +41,7 @@ const { ring, facts, syntaxError, lit } = defineProps<{
   machines: readonly Machine[];
   /** The keys of the parts in which the text's cursor stands. */
   lit: readonly string[];
+  faults: LinkFaults;
 }>();
 const emit = defineEmits<{
   edit: [text: string];
@@ -56,7 +58,6 @@ defineSlots<{ status(): unknown; link(shown: { link: number; close(): void }): u
 const MIDDLE: Size = { width: 56, height: 36 };
 /** The header and the legend are margin enough, so the ring may take this much of its own. */
 const BLEED = 8;
-const NOTHING_BROKEN = [] as const;
 
 const root = useTemplateRef('root');
 const stage = useTemplateRef('stage');
@@ -233,7 +234,7 @@ watch(
           :node-ids="places"
           :live="live"
           :links="links"
-          :broken="NOTHING_BROKEN"
+          :broken="faults.pairs"
           :size="size"
           :tone="votes.quorate ? 'well' : 'warn'"
           :turning="false"
@@ -301,6 +302,7 @@ watch(
     <LinkChips
       :class="{ old: syntaxError !== null }"
       :links="ring.links"
+      :faults="faults.links"
       :lit="shownLit"
       :failed="failed ?? []"
       :can-add="syntaxError === null && failed === null && ring.nodes.length > 0"
