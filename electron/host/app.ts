@@ -14,6 +14,7 @@ import { Consoles } from './consoles.ts';
 import { noteEnded, releaseEnded } from './drivers/adopted/note-ended.ts';
 import { driverOf } from './drivers/pick-driver.ts';
 import { emptyEventLog } from './event-log.ts';
+import { ApplyChecks } from './fleet/apply-checks.ts';
 import { checkCluster } from './fleet/check-cluster.ts';
 import { Checkups } from './fleet/checkups.ts';
 import { withCheckup } from './fleet/cluster-view.ts';
@@ -61,6 +62,7 @@ export class HostApp {
   readonly #operations: Operations;
   readonly #fleet: Fleet;
   readonly #checkups: Checkups;
+  readonly #applyChecks: ApplyChecks;
   readonly #networkTests: NetworkTests;
   readonly #linkHistories: LinkHistories;
   readonly #adopted: AdoptedHistory;
@@ -86,6 +88,12 @@ export class HostApp {
       operations: () => this.#operations.views(),
       // The desktop shell gives its alarms without a window too.
       isShown: () => this.#renderers.count > 0 || this.#shell !== 'browser',
+      haActivity: ({ id }) =>
+        this.#fleet
+          .adoptedMembers(id)
+          .flatMap(({ adopted }) => adopted?.haActivity ?? [])
+          .sort()
+          .join(),
       examine: (id) => checkCluster(this.#fleet, id),
       haState: async (id) =>
         this.#fleet.cluster(id).engine === 'corosync'
@@ -96,6 +104,11 @@ export class HostApp {
         const host = this.#fleet.reachableMembers(id).find(({ client }) => client?.can('keepCheckup'));
         await host?.client?.keepCheckup(news).catch(() => false);
       },
+    });
+    this.#applyChecks = new ApplyChecks({
+      changed,
+      clusters: () => this.#fleet.clusters(),
+      applyHealth: (id) => driverOf(this.#fleet.cluster(id)).applyHealth(context, id),
     });
     this.#fleet = new Fleet(options, {
       changed,
@@ -145,6 +158,7 @@ export class HostApp {
       ...this.#opened,
       fleet: this.#fleet,
       checkups: this.#checkups,
+      applyChecks: this.#applyChecks,
       operations: this.#operations,
       history: this.#adopted,
       bundleDirectory: options.bundleDirectory,
@@ -181,7 +195,9 @@ export class HostApp {
       version: packageFile.version,
       shell: this.#shell,
       hosts: this.#fleet.hosts(),
-      clusters: clusters.map((cluster) => withCheckup(cluster, this.#checkups.stateOf(cluster))),
+      clusters: clusters.map((cluster) =>
+        withCheckup(this.#applyChecks.addTo(cluster), this.#checkups.stateOf(cluster)),
+      ),
       operations: operations.filter(
         ({ clusterId, hostIds }) => !this.#fleet.demos.hasEnded(clusterId ?? hostIds[0] ?? ''),
       ),
@@ -198,12 +214,14 @@ export class HostApp {
   changed(): void {
     this.#renderers.changed();
     this.#checkups.changed();
+    this.#applyChecks.changed();
   }
 
   /** Closes every connection. */
   close(): void {
     this.#renderers.close();
     this.#checkups.close();
+    this.#applyChecks.close();
     this.#opened.consoles.closeAll();
     this.#opened.screens.closeAll();
     this.#opened.uploads.closeAll();

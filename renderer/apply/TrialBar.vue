@@ -1,5 +1,6 @@
 <script setup lang="ts">
-import { computed } from 'vue';
+import { computed, shallowRef, watch } from 'vue';
+import type { Loss } from '../../agent/health/baseline/compare.ts';
 import type { ClusterView, ConfTrial } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useNow } from '../design/environment.ts';
@@ -7,7 +8,9 @@ import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
 import Button from '../ui/Button.vue';
 import { count } from '../words/time.ts';
-import { trialStory } from '../words/trial-words.ts';
+import { trialDecision, trialStory } from '../words/trial-words.ts';
+import TrialHealth from './TrialHealth.vue';
+import TrialOverrideDialog from './TrialOverrideDialog.vue';
 import TrialQuestion from './TrialQuestion.vue';
 
 /** Shown on every page while a corosync.conf is on trial, whoever applied it: the pages show whether all still works. */
@@ -28,30 +31,47 @@ const endsByItself = computed(() =>
       clusterId === cluster.id && state === 'running' && (kind === 'join' || kind === 'remove-node'),
   ),
 );
+const confirms = computed(() => story.value.offers === 'keep-or-roll-back' && !endsByItself.value);
+const decision = computed(() => trialDecision(cluster.applyCheck, story.value.harm));
+/** The losses that the open dialog lists. They stay as the user has read them. */
+const overridden = shallowRef<readonly Loss[] | null>(null);
+watch(
+  () => confirms.value && decision.value.keeping !== 'never',
+  () => (overridden.value = null),
+);
 const rollBack = (): Promise<unknown> => backend.revertConf(cluster.id);
 </script>
 
 <template>
   <TrialQuestion
-    :confirms="story.offers === 'keep-or-roll-back' && !endsByItself"
+    :confirms="confirms"
     label="Trial of corosync.conf"
     :tone="story.tone"
     :rolls-back-at-ms="trial.rollsBackAtMs"
     :keep="() => backend.confirmConf(cluster.id)"
     :roll-back="rollBack"
+    :advice="decision.advice"
+    :keeping="decision.keeping"
+    @override="overridden = decision.losses"
   >
-    <template #question>
+    <template v-if="decision.losses.length > 0" #question>
+      Version {{ trial.version }} makes {{ cluster.name }} worse than planned{{
+        decision.keeping === 'never' ? ' and cannot be kept' : ''
+      }}.
+    </template>
+    <template v-else #question>
       <template v-if="trial.lost.length === 0"
         >Every node of {{ cluster.name }} runs version {{ trial.version }}.</template
       >
       <template v-else>{{ story.headline }}</template>
       Can you still reach everything you need?
     </template>
-    <template #otherwise>
+    <template v-if="decision.losses.length === 0" #otherwise>
       Otherwise every node rolls back to version {{ trial.fromVersion }} by itself, even if this computer is down.
     </template>
     <template #warnings>
-      <p v-if="story.harm !== ''" class="harm" role="alert" data-testid="trial-harm">{{ story.harm }}</p>
+      <p v-if="decision.harm !== ''" class="harm" role="alert" data-testid="trial-harm">{{ decision.harm }}</p>
+      <TrialHealth v-if="cluster.applyCheck !== undefined" :check="cluster.applyCheck" />
     </template>
     <template #progress>
       <p class="story" :class="story.tone" data-testid="trial-story">
@@ -68,6 +88,14 @@ const rollBack = (): Promise<unknown> => backend.revertConf(cluster.id);
       </Button>
     </template>
   </TrialQuestion>
+  <TrialOverrideDialog
+    v-if="overridden !== null"
+    :cluster-id="cluster.id"
+    :version="trial.version"
+    :losses="overridden"
+    :countdown="story.next"
+    @close="overridden = null"
+  />
 </template>
 
 <style scoped>

@@ -10,6 +10,8 @@ const {
   label,
   rollsBackAtMs,
   tone = 'quiet',
+  advice = 'keep',
+  keeping = 'plain',
   keep,
   rollBack,
 } = defineProps<{
@@ -21,16 +23,21 @@ const {
   rollsBackAtMs: number | null;
   /** The colour while it asks nothing. */
   tone?: 'quiet' | 'warn' | 'bad';
+  /** The primary button. */
+  advice?: 'keep' | 'roll-back' | 'none';
+  /** `override`: the button only emits that event. `never`: there is no button. */
+  keeping?: 'plain' | 'override' | 'never';
   keep: () => Promise<unknown>;
   rollBack: () => Promise<unknown>;
 }>();
+const emit = defineEmits<{ override: [] }>();
 
 const toasts = useToasts();
 const now = useNow();
 /** Whole seconds until every node rolls back. */
 const left = computed(() => Math.max(0, Math.ceil(((rollsBackAtMs ?? 0) - now.value) / 1000)));
 const isOver = computed(() => rollsBackAtMs !== null && left.value === 0);
-const ending = ref(false);
+const ending = ref<'keep' | 'roll-back' | null>(null);
 
 const bar = useTemplateRef<HTMLElement>('bar');
 /** The countdown runs: scrolls the question into view, and focuses its buttons unless another element has the focus. */
@@ -44,10 +51,12 @@ watch(
   { flush: 'post' },
 );
 
-async function end(title: string, work: () => Promise<unknown>): Promise<void> {
-  ending.value = true;
-  await toasts.attempt(title, work);
-  ending.value = false;
+async function end(how: 'keep' | 'roll-back'): Promise<void> {
+  ending.value = how;
+  await (how === 'keep'
+    ? toasts.attempt('Could not keep the changes', keep)
+    : toasts.attempt('Could not roll back', rollBack));
+  if (ending.value === how) ending.value = null;
 }
 </script>
 
@@ -55,7 +64,7 @@ async function end(title: string, work: () => Promise<unknown>): Promise<void> {
   <section
     ref="bar"
     class="trial"
-    :class="confirms && !isOver ? 'warn' : tone"
+    :class="confirms && !isOver ? (advice === 'roll-back' ? 'bad' : 'warn') : tone"
     tabindex="-1"
     :aria-label="label"
     data-testid="trial-bar"
@@ -69,20 +78,38 @@ async function end(title: string, work: () => Promise<unknown>): Promise<void> {
       </p>
       <div class="words fills">
         <p class="question" role="alert"><slot name="question" /></p>
-        <p class="muted"><slot name="otherwise" /></p>
+        <p v-if="$slots['otherwise']" class="muted"><slot name="otherwise" /></p>
         <slot name="warnings" />
       </div>
       <div class="answers">
-        <Button :busy="ending" data-testid="trial-back" @click="end('Could not roll back', rollBack)">
+        <!-- It stays available while Keep waits for the nodes. -->
+        <Button
+          :variant="advice === 'roll-back' ? 'primary' : 'secondary'"
+          :busy="ending === 'roll-back'"
+          data-testid="trial-back"
+          @click="end('roll-back')"
+        >
           Roll back now
         </Button>
         <Button
-          variant="primary"
-          :busy="ending"
+          v-if="keeping === 'plain' || ending === 'keep'"
+          class="keep"
+          :variant="advice === 'keep' ? 'primary' : 'secondary'"
+          :busy="ending === 'keep'"
+          :disabled="ending === 'roll-back'"
           data-testid="trial-keep"
-          @click="end('Could not keep the changes', keep)"
+          @click="end('keep')"
         >
-          Keep changes
+          {{ ending === 'keep' ? 'Verifying…' : 'Keep changes' }}
+        </Button>
+        <Button
+          v-else-if="keeping === 'override'"
+          class="keep"
+          :disabled="ending !== null"
+          data-testid="trial-override"
+          @click="emit('override')"
+        >
+          Keep anyway…
         </Button>
       </div>
     </template>
@@ -124,6 +151,10 @@ async function end(title: string, work: () => Promise<unknown>): Promise<void> {
   font-weight: 600;
 }
 
+.bad .clock {
+  color: var(--bad);
+}
+
 .unit {
   margin-left: 3px;
   font: var(--type-s);
@@ -138,6 +169,11 @@ async function end(title: string, work: () => Promise<unknown>): Promise<void> {
   flex-wrap: wrap;
   gap: var(--gap-2);
   justify-content: flex-end;
+}
+
+/* Its label changes, and the button beside it must not move under the pointer. */
+.keep {
+  min-width: 124px;
 }
 
 @media (max-width: 900px) {

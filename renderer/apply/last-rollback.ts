@@ -25,9 +25,9 @@ const LINE = /\(line (\d+)\)|parser error: \S+?:(\d+):/;
 
 /**
  * Why the last apply was not kept. Null when it was kept, and when the draft has none of its changes any more.
- * `history`: the newest first.
+ * `history`: the newest first. `isRestored`: the cluster is as healthy as before the apply.
  */
-export function rollbackCause(history: readonly Ended[], draft: string): RollbackCause | null {
+export function rollbackCause(history: readonly Ended[], draft: string, isRestored = true): RollbackCause | null {
   const [last] = history;
   if (last === undefined || last.outcome === 'confirmed') return null;
   const { outcome, reason, version } = last;
@@ -35,9 +35,10 @@ export function rollbackCause(history: readonly Ended[], draft: string): Rollbac
   const kept = changesOf(last.before, draft).filter((change) => tried.has(wordsOf(change)));
   if (kept.length === 0) return null;
 
-  const ended = `Version ${version} was ${outcome === 'refused' ? 'refused' : 'rolled back'}`;
+  const undone = isRestored ? 'rolled back' : 'not kept';
+  const ended = `Version ${version} was ${outcome === 'refused' ? 'refused' : undone}`;
   const said = `${ended}: ${reason.replace(/\.$/, '')}.`;
-  if (BY_PERSON.test(reason)) return { version, sentence: said, diagnostics: [] };
+  if (BY_PERSON.test(reason)) return { version, sentence: isRestored ? said : `${ended}.`, diagnostics: [] };
   if (UNCONFIRMED.test(reason))
     return { version, sentence: `${ended}, because nobody confirmed it in time.`, diagnostics: [] };
 
@@ -59,7 +60,7 @@ export function rollbackCause(history: readonly Ended[], draft: string): Rollbac
     : `This change may have kept version ${version} from running.`;
   return {
     version,
-    sentence: isRing ? `Version ${version} broke the ring and was rolled back.` : said,
+    sentence: isRing ? `Version ${version} broke the ring and was ${undone}.` : said,
     diagnostics: kept
       .filter((change) => suspects.has(wordsOf(change)))
       .map((change) => warning('rollback-suspect', change.at, message, `${wordsOf(change)} ${hintOf(change)}`.trim())),

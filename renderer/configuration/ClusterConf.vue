@@ -72,7 +72,7 @@ const history = followHistory(() => ({ cluster, opened: opened.value, isChanged:
 const ofDraft = computed(() => editProblems(text.value, { ...facts.value, machines: machines.value }));
 const rollback = computed(() =>
   changed.value && !onTrial.value && syntaxErrorOf(ofDraft.value) === null
-    ? rollbackCause(history.value, text.value)
+    ? rollbackCause(history.value, text.value, cluster.applyCheck === undefined)
     : null,
 );
 const problems = computed(() => [...(rollback.value?.diagnostics ?? []), ...ofDraft.value]);

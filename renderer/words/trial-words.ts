@@ -1,5 +1,7 @@
 /** Tells the course of a trial of corosync.conf in words. Pure. */
-import type { ClusterView, ConfTrial } from '../../electron/host/api.ts';
+import { describeLosses, type Loss } from '../../agent/health/baseline/compare.ts';
+import { counted } from '../../agent/counted.ts';
+import type { ApplyCheck, ClusterView, ConfTrial } from '../../electron/host/api.ts';
 import { nameList, sentence } from './health-words.ts';
 import { linkNames } from './member-links.ts';
 
@@ -75,13 +77,52 @@ export function trialStory(cluster: Told, trial: ConfTrial, nowMs: number, name:
   return story(silent === '' ? 'quiet' : 'warn', `${version} is on trial: ${doing}.`, next, silent);
 }
 
+export interface TrialDecision {
+  /** The primary button; none while the health is unknown. */
+  readonly advice: 'keep' | 'roll-back' | 'none';
+  readonly keeping: 'plain' | 'override' | 'never';
+  readonly losses: readonly Loss[];
+  /** Sentences about what is worse; '' when nothing is. */
+  readonly harm: string;
+}
+
+/** The bar names this many losses. The override lists them all. */
+const MAX_LOSSES = 3;
+
+function summarizeLosses(losses: readonly Loss[]): string {
+  const more = losses.length - MAX_LOSSES;
+  return describeLosses(losses.slice(0, MAX_LOSSES)) + (more > 0 ? ` And ${counted(more, 'more problem')}.` : '');
+}
+
+/** `harm`: what the reports show. It is all that is known of a trial without a baseline, which an older release has begun. */
+export function trialDecision(check: ApplyCheck | undefined, harm: string): TrialDecision {
+  const losses = check?.comparison?.losses ?? [];
+  if (losses.length > 0) {
+    const keeping = losses.every(({ canOverride }) => canOverride) ? 'override' : 'never';
+    return { advice: 'roll-back', keeping, losses, harm: summarizeLosses(losses) };
+  }
+  // The comparison knows which nodes and links the plan removes.
+  if (check?.comparison) return { advice: 'keep', keeping: 'plain', losses, harm: '' };
+  return { advice: harm !== '' ? 'roll-back' : check === undefined ? 'keep' : 'none', keeping: 'plain', losses, harm };
+}
+
 /** The end of a trial that no person has decided, for a message on every page; null where the operation says enough. */
 export function trialEndWords(
-  { configVersion, quorum, reportedBy }: Pick<ClusterView, 'configVersion' | 'quorum' | 'reportedBy'>,
+  {
+    applyCheck,
+    configVersion,
+    quorum,
+    reportedBy,
+  }: Pick<ClusterView, 'applyCheck' | 'configVersion' | 'quorum' | 'reportedBy'>,
   { brokenFromMs, phase, version }: ConfTrial,
 ): string | null {
   if (reportedBy === null || configVersion === version || phase === 'prepare') return null;
   if (!quorum.quorate) return `Version ${version} was not kept. The nodes that answer run version ${configVersion}.`;
+  if (applyCheck !== undefined) {
+    const { comparison } = applyCheck;
+    const state = comparison === null ? 'is not verified yet.' : `is incomplete: ${summarizeLosses(comparison.losses)}`;
+    return `Version ${version} was not kept, and its rollback ${state}`;
+  }
   return phase === 'revert' && brokenFromMs !== null ? `Version ${version} broke the ring and was rolled back.` : null;
 }
 

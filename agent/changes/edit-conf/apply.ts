@@ -5,10 +5,10 @@
 import { dialectOfEngine, type EngineKind } from '../../conf/engines.ts';
 import { listed } from '../../conf/named-node.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
+import { evidenceTimeouts } from '../../health/baseline/timeouts.ts';
 import { engineCommand } from '../../os/engine-preference.ts';
 import { needsQDeviceVote, runPreflight } from '../../health/baseline/preflight.ts';
 import { changesQDevice } from '../../health/baseline/promises.ts';
-import { evidenceTimeouts } from '../../health/baseline/timeouts.ts';
 import { readTreeConf } from '../../node/conf-write.ts';
 import type { Node } from '../../node/node.ts';
 
@@ -76,6 +76,8 @@ export interface OpenApply {
   readonly changes: readonly string[];
   /** Milliseconds until this node rolls back by its own clock; null where the file is not on trial here. */
   readonly remainingMs: number | null;
+  /** The time in which the nodes form a membership with either file (`evidenceTimeouts`). An older agent does not say. */
+  readonly membershipMs?: number;
 }
 
 /** An apply that is over. */
@@ -305,6 +307,7 @@ export async function openApply(node: Pick<Node, 'tree' | 'onTrial'>): Promise<O
     ...summary(rollout),
     phase: rollout.undo !== null ? 'revert' : PHASE[stageOf(rollout).name],
     remainingMs: here?.id === rollout.id ? here.leftMs : null,
+    membershipMs: evidenceTimeouts(rollout.change.before, rollout.change.after).membershipMs,
   };
 }
 

@@ -204,6 +204,7 @@ const report = z.looseObject({
       phase: z.enum(['prepare', 'install', 'effect', 'confirm', 'revert']),
       changes: z.array(sentence).max(1000),
       remainingMs: duration.nullable(),
+      membershipMs: duration.optional().catch(undefined),
     })
     .nullable(),
   firewallChange: z

@@ -1,5 +1,6 @@
 /** Types for clusters on the page: members, links, the firewall, and what a removed node leaves behind. */
 import type { EngineKind } from '../../../agent/conf/engines.ts';
+import type { HealthComparison } from '../../../agent/health/baseline/compare.ts';
 import type { ArmedWatchdog, ReportedFacts } from '../../../agent/health/cluster/facts.ts';
 import type { Finding } from '../../../agent/health/finding.ts';
 import type { Verdict } from '../../../agent/health/verdict.ts';
@@ -90,13 +91,15 @@ export interface ClusterMember {
 }
 
 /** A corosync.conf on trial, from its apply until it is kept or the ring has recovered from its rollback. */
-export interface ConfTrial extends Omit<OpenApply, 'phase' | 'remainingMs' | 'startedMs'> {
+export interface ConfTrial extends Omit<OpenApply, 'membershipMs' | 'phase' | 'remainingMs' | 'startedMs'> {
   /** `stalled`: no node has a clock for it any more, and the cluster cannot end it. Something else is wrong. */
   readonly phase: OpenApply['phase'] | 'stalled';
   /** When the first node rolls back, by this computer's clock; null while no node's clock runs. */
   readonly rollsBackAtMs: number | null;
   /** Until then the trial explains a broken ring, by this computer's clock. */
   readonly explainsUntilMs: number;
+  /** How much longer than with default timeouts the nodes may need to form a membership, in milliseconds. */
+  readonly extraMs: number;
   /** The nodes that take part, and the links that were down and the verdict when this app first saw the trial. */
   readonly before: {
     readonly nodeIds: readonly number[];
@@ -109,6 +112,17 @@ export interface ConfTrial extends Omit<OpenApply, 'phase' | 'remainingMs' | 'st
   readonly linksLost: readonly number[];
   /** From then on the file counts as the cause of a broken ring; null unless it is to blame. Before, a ring may still be forming. */
   readonly brokenFromMs: number | null;
+}
+
+/** The health of a cluster, compared with its baseline from before an apply. */
+export interface ApplyCheck {
+  /** The version that was applied. */
+  readonly version: number;
+  readonly stage: 'trial' | 'rollback';
+  /** Null while no current result is known. */
+  readonly comparison: HealthComparison | null;
+  /** Why there is no comparison; null while one is being made. */
+  readonly error: string | null;
 }
 
 /** A cluster as the most credible report of its members describes it. */
@@ -145,6 +159,8 @@ export interface ClusterState {
   readonly apply: (OpenApply & { readonly atMs: number }) | null;
   /** The course of that apply. It outlasts `apply` while engines restart and while the nodes roll back. */
   readonly trial?: ConfTrial;
+  /** Present during a trial that has a baseline, and after its rollback until that is verified. */
+  readonly applyCheck?: ApplyCheck;
   /** The change of the firewall in progress, by any user; `atMs` is when it was reported, by this computer's clock. */
   readonly firewallChange?: (OpenFirewallChange & { readonly atMs: number }) | null;
   /** A newer corosync.conf that nodes reject because it cannot work. */

@@ -11,6 +11,7 @@ import type {
   StopDetails,
   TerminalSize,
 } from '../api.ts';
+import type { ApplyChecks } from '../fleet/apply-checks.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { Operations } from '../operations.ts';
 import type { RollingEdge } from '../rolling/app-led.ts';
@@ -21,6 +22,7 @@ import type { AdoptedHistory } from '../task-log/adopted-history.ts';
 export interface DriverContext {
   readonly fleet: Fleet;
   readonly operations: Operations;
+  readonly applyChecks: ApplyChecks;
   /** The applies on clusters whose nodes keep no record of them. */
   readonly history: AdoptedHistory;
   readonly bundleDirectory: string;

@@ -1,6 +1,8 @@
 /** Tells whether an apply is under way, and shows in its operation how its trial has ended. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EndedApply } from '../api.ts';
+import { describeLosses } from '../../../agent/health/baseline/compare.ts';
+import type { ApplyCheck, EndedApply } from '../api.ts';
+import type { ApplyChecks } from '../fleet/apply-checks.ts';
 import type { Operations } from '../operations.ts';
 import type { DriverContext } from './driver.ts';
 
@@ -18,7 +20,11 @@ const TRIAL_MS = 15 * 60_000;
 
 /** Waits for the end of a trial, and then says in the operation whether the nodes kept the file or rolled it back. */
 export async function followTrial(
-  operations: Pick<Operations, 'endTrial'>,
+  {
+    applyChecks,
+    operations,
+  }: { readonly applyChecks: Pick<ApplyChecks, 'verifyRollback'>; readonly operations: Pick<Operations, 'endTrial'> },
+  clusterId: string,
   operation: string,
   /** The newest first. */
   history: () => Promise<readonly Pick<EndedApply, 'id' | 'version' | 'outcome' | 'reason' | 'by'>[]>,
@@ -36,16 +42,25 @@ export async function followTrial(
         operation,
         kept
           ? { state: 'done', result: `Version ${last.version} is kept on every node. Confirmed by ${last.by}.` }
-          : {
-              state: 'cancelled',
-              error: `Version ${last.version} was rolled back: ${last.reason.replace(/\.$/, '')}.`,
-            },
+          : { state: 'cancelled', error: describeRollback(last, await applyChecks.verifyRollback(clusterId, last)) },
       );
       return;
     } catch {
       // No node can be asked now.
     }
   }
+}
+
+function describeRollback(
+  { reason, version }: Pick<EndedApply, 'reason' | 'version'>,
+  check: ApplyCheck | null,
+): string {
+  const why = reason.replace(/\.?$/, '.');
+  if (check === null) return `Version ${version} was rolled back: ${why}`;
+  const losses = check.comparison?.losses ?? [];
+  return losses.length === 0
+    ? `Version ${version} was not kept, and its rollback could not be verified.`
+    : `Version ${version} was not kept, and its rollback is incomplete: ${describeLosses(losses)}`;
 }
 
 export const FIREWALL_ON_TRIAL = 'Every node has the new rules. They are on trial until you keep them.';

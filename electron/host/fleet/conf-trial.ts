@@ -2,6 +2,7 @@
  * Follows a trial of corosync.conf from one view of its cluster to the next. No single report tells its course: nodes report
  * no apply while their engine restarts, and without quorum they cannot write their rollback into /etc/pve. Pure.
  */
+import { evidenceTimeouts } from '../../../agent/health/baseline/timeouts.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import type { ClusterMember, ClusterState, ConfTrial } from '../api.ts';
 
@@ -10,12 +11,15 @@ export interface TrialReport {
   readonly hostId: string;
   readonly report: Pick<NodeReport, 'agentVersion' | 'apply' | 'fileSystem'>;
   readonly reportedMs: number;
-  /** The rollback timer of a host without our agent. */
+  /** The file and the rollback timer of a host without our agent. */
   readonly inspection?: {
+    readonly conf: string | null;
     readonly trial: { readonly decided: string | null; readonly outcome?: string } | null;
   } | null;
 }
 
+/** The times below were measured with default timeouts on up to nine nodes, whose `membershipMs` is at most this. */
+const MEASURED_MEMBERSHIP_MS = 22_000;
 /** A cluster of nine is whole within 35 s of a rollback (drivers/adopted/trial/trial-host.ts). */
 const RECOVERY_MS = 45_000;
 /**
@@ -54,6 +58,10 @@ export function confTrial(
   const lost = nodes.filter(({ state }) => state !== 'member');
   const linksDown = known?.before.linksDown ?? linksDownIn(cluster);
 
+  const extraMs = Math.max(known?.extraMs ?? 0, ...reports.map(extraMsOf));
+  // The membership changes when the nodes leave the new configuration, and again when they meet in the old one.
+  const recoveryMs = RECOVERY_MS + 2 * extraMs;
+
   const phase = phaseOf(cluster, reports, known, { lost, hasClock: clocks.length > 0 }, nowMs);
   if (phase === null) return null;
   const ends = clocks.map(({ endsMs }) => endsMs);
@@ -62,8 +70,8 @@ export function confTrial(
     apply === null && isBack && lost.length === 0 && cluster.quorum.quorate && !reports.some(isTimerAtWork);
   const explainsUntilMs =
     ends.length > 0
-      ? Math.max(...ends) + RECOVERY_MS
-      : Math.min(known?.explainsUntilMs ?? Infinity, nowMs + (isWhole ? SETTLING_MS : RECOVERY_MS));
+      ? Math.max(...ends) + recoveryMs
+      : Math.min(known?.explainsUntilMs ?? Infinity, nowMs + (isWhole ? SETTLING_MS + extraMs : recoveryMs));
   const isStalled = nowMs >= explainsUntilMs && !cluster.quorum.quorate;
   if (apply === null && nowMs >= explainsUntilMs) return null;
 
@@ -72,7 +80,7 @@ export function confTrial(
   // Nodes that restart in turn each get the whole time.
   const isNextTurn = lost.length > 0 && !lost.some(({ nodeId }) => known?.lost.includes(nodeId));
   const earlierMs = wasBroken === null || (isNextTurn && nowMs < wasBroken) ? Infinity : wasBroken;
-  const blamedMs = waitMs === null ? null : Math.min(earlierMs, nowMs + waitMs);
+  const blamedMs = waitMs === null ? null : Math.min(earlierMs, nowMs + waitMs + extraMs);
   return {
     id,
     author,
@@ -82,6 +90,7 @@ export function confTrial(
     method,
     changes,
     explainsUntilMs,
+    extraMs,
     phase: isStalled ? 'stalled' : phase,
     rollsBackAtMs: isBack ? null : steadyEnd(ends, known?.rollsBackAtMs ?? null),
     before: {
@@ -93,6 +102,12 @@ export function confTrial(
     linksLost: linksDownIn(cluster).filter((link) => !linksDown.includes(link)),
     brokenFromMs: !isBack ? blamedMs : wasBroken !== null && wasBroken <= nowMs ? wasBroken : null,
   };
+}
+
+function extraMsOf({ inspection, report }: TrialReport): number {
+  const conf = inspection?.conf ?? null;
+  const membershipMs = conf === null ? report.apply?.membershipMs : evidenceTimeouts(conf).membershipMs;
+  return (membershipMs ?? 0) - MEASURED_MEMBERSHIP_MS;
 }
 
 /** A rollback timer counts whole seconds, and a report takes time. The countdown must not step back for that. */

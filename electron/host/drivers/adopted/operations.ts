@@ -24,11 +24,8 @@ export async function planConf(
   return { ...plan, ha: { sentence, advice, canDisarm, ...(armed !== null && { refusalWhileArmed: armed }) } };
 }
 
-export function applyConf(
-  { fleet, history, operations }: DriverContext,
-  clusterId: string,
-  request: ApplyConfRequest,
-): string {
+export function applyConf(context: DriverContext, clusterId: string, request: ApplyConfRequest): string {
+  const { fleet, history, operations } = context;
   const { name } = fleet.cluster(clusterId);
   return operations.start(
     {
@@ -43,7 +40,7 @@ export function applyConf(
       const [earlier] = history.of(name);
       const watch = { onStep: step, signal };
       await applyAdopted(fleet, history, clusterId, { ...request, author: author() }, watch);
-      void followTrial(operations, id, () => Promise.resolve(history.of(name)), earlier?.id ?? null);
+      void followTrial(context, clusterId, id, () => Promise.resolve(history.of(name)), earlier?.id ?? null);
     },
   );
 }

@@ -93,7 +93,8 @@ export async function planConf(
   return held.value;
 }
 
-export function applyConf({ fleet, operations }: DriverContext, clusterId: string, request: ApplyConfRequest): string {
+export function applyConf(context: DriverContext, clusterId: string, request: ApplyConfRequest): string {
+  const { fleet, operations } = context;
   const { name } = fleet.cluster(clusterId);
   const member = verifyingMember(fleet, clusterId);
   const history = (): Promise<EndedApply[]> => memberOf(fleet, clusterId).confHistory();
@@ -111,7 +112,7 @@ export function applyConf({ fleet, operations }: DriverContext, clusterId: strin
     async (running) => {
       const [earlier] = await history();
       await cancellable(running, [member], () => member.applyConf(running.id, { ...request, author: author() }));
-      void followTrial(operations, running.id, ended, earlier?.id ?? null);
+      void followTrial(context, clusterId, running.id, ended, earlier?.id ?? null);
     },
   );
 }
