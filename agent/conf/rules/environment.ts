@@ -66,7 +66,9 @@ function checkLocalNode({ document, dialect }: Subject, environment: Environment
   if (list === undefined || !nodes.some(({ node }) => node.addresses.length > 0)) return;
   const names = new Set([hostname, hostname.split('.')[0] ?? '']);
   const local = new Set(ips.map((ip) => plainAddress(withoutPrefix(ip))));
-  const isLocal = (word: string): boolean => word !== '' && local.has(plainAddress(hosts[word] ?? word));
+  // Corosync drops the zone of an address (measured). rules/addresses.ts warns of the result.
+  const asRead = (address: string): string => (dialect === 'bundled' ? address : address.replace(/%.*$/, ''));
+  const isLocal = (word: string): boolean => word !== '' && local.has(plainAddress(asRead(hosts[word] ?? word)));
   const ring0Of = ({ addresses }: ConfNode): string =>
     (addresses.find(({ link }) => link === 0) ?? addresses[0])?.address ?? '';
   // Compare names first: an address that was given to the wrong node must not decide.

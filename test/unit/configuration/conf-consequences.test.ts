@@ -4,6 +4,7 @@ import {
   addInterface,
   applyEdits,
   consequencesOf,
+  diagnose,
   editProblems,
   newConf,
   plannedChanges,
@@ -207,4 +208,14 @@ test('a link-local address gets one warning for its link, with or without a zone
     /^FE80::1%lan2 is a link-local address: Corosync ignores the zone.*$/,
   );
   assert.deepEqual(messages('fd00::$1'), []);
+});
+
+test('a zone does not make a node deny its own link-local address', () => {
+  const text = confOf([1, 1, 1], 2).replaceAll(/10\.0\.1\.(\d)/g, 'fe80::$1%lan2');
+  const rulesWith = (address: string): string[] =>
+    diagnose(text, { environment: { hostname: 'n1', ips: ['10.0.0.1/24', address], hosts: {}, authkey: true } }).map(
+      ({ rule }) => rule,
+    );
+  assert.deepEqual(rulesWith('fe80::1/64'), ['address-link-local']);
+  assert.ok(rulesWith('fe80::9/64').includes('local-address-absent'));
 });
