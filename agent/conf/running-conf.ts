@@ -125,12 +125,16 @@ function writeFromKeys(cmap: Keys, inlineKey: string | undefined): string {
       parent.blocks.set(`${name} ${own}`, block);
       return block;
     }, root);
-  // Node 10 must follow node 9: the position in the nodelist is part of the key.
-  const sorted = [...settingsOf(cmap)].sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }));
-  for (const [, { instance, name, section, value }] of sorted)
-    blockAt(section, instance).lines.push(`${name}: ${value}`);
+  const settings = [...settingsOf(cmap).values()];
+  // The position in the nodelist is part of each key, and an empty section has one too.
+  const lastNode = Math.max(
+    -1,
+    ...settings.flatMap(({ instance, section }) => (section === 'nodelist.node' ? Number(instance) : [])),
+  );
+  for (let position = 0; position <= lastNode; position++) blockAt('nodelist.node', `${position}`);
+  for (const { instance, name, section, value } of settings) blockAt(section, instance).lines.push(`${name}: ${value}`);
   // Proxmox VE needs a section for each link, which leaves no key behind when it has only its number.
-  const links = sorted.flatMap(([, { name }]) => linkOfKey(name) ?? []);
+  const links = settings.flatMap(({ name }) => linkOfKey(name) ?? []);
   if ((cmap.get('totem.transport') ?? 'knet') === 'knet')
     for (const link of links) blockAt('totem.interface', `${link}`);
   if (inlineKey !== undefined) blockAt('totem', null).lines.push(`key: ${inlineKey}`);

@@ -1,9 +1,9 @@
 /** Compares what runs now with the ledger. Pure. */
-import { describeStoppedResource, findStopped } from '../health/baseline/workloads.ts';
+import { describeStoppedResource, findStopped, keyOfWorkload } from '../health/baseline/workloads.ts';
 import { ok, type Result } from '../result.ts';
 import { sentence, type Inquiry, type SeenCluster } from './facts.ts';
 import { whyHaIsBusy } from './gates.ts';
-import { keyOfItem, ledgerOf, runningIn, type Running } from './ledger.ts';
+import { ledgerOf, runningIn, type Running } from './ledger.ts';
 import type { Run } from './run.ts';
 import { waitForGate, type TurnFacts, type Step } from './steps.ts';
 
@@ -53,7 +53,7 @@ export function lossesIn(run: Run, seen: SeenCluster, away: string | null): Loss
 
 function pauseFor(moment: TurnFacts, losses: readonly Loss[]): Step | null {
   const { run, turn } = moment;
-  const open = losses.filter(({ item }) => !run.known.includes(keyOfItem(item)));
+  const open = losses.filter(({ item }) => !run.known.includes(keyOfWorkload(item)));
   if (open.length === 0) return null;
   const ids = open.flatMap(({ item }) => (item.kind === 'guest' ? item.id : []));
   const isOwn = ids.length === open.length && ids.every((id) => turn.guests.some(({ vmid }) => `${vmid}` === id));
@@ -66,7 +66,7 @@ function pauseFor(moment: TurnFacts, losses: readonly Loss[]): Step | null {
     // gates.ts knows a failed resource by the second key.
     faults: open.flatMap(({ item }) => {
       const inHa = haEntry(moment.seen, item);
-      return [keyOfItem(item), ...(inHa === undefined ? [] : [`resource ${inHa.id}`])];
+      return [keyOfWorkload(item), ...(inHa === undefined ? [] : [`resource ${inHa.id}`])];
     }),
   });
 }

@@ -3,7 +3,8 @@ import { cephLosses, lossesIn } from './comparison.ts';
 import type { Inquiry, SeenCluster } from './facts.ts';
 import { findingsOf } from './gate-findings.ts';
 import type { Fault } from './gates.ts';
-import { ignoredByHa, keyOfItem, ledgerOf, type Stray } from './ledger.ts';
+import { keyOfWorkload } from '../health/baseline/workloads.ts';
+import { ignoredByHa, ledgerOf, type Stray } from './ledger.ts';
 import type { Run } from './run.ts';
 
 function straysIn(run: Run, { guests }: SeenCluster): (Stray & { readonly node: string })[] {
@@ -31,7 +32,7 @@ export function differences(run: Run, inquiry: Inquiry): Pick<Run, 'ledger' | 'n
   const ceph = mayAsk ? cephLosses(run, inquiry, '') : null;
   const losses = [...lossesIn(run, seen, null), ...(ceph?.ok === true ? ceph.value : [])];
   const lost = [
-    ...losses.map(({ item, text }) => ({ key: keyOfItem(item), text })),
+    ...losses.map(({ item, text }) => ({ key: keyOfWorkload(item), text })),
     ...(mayAsk ? oldReplicas(run, inquiry) : []),
   ];
   const strays = straysIn(run, seen);

@@ -1,6 +1,6 @@
 /** The list of all that a run answers for. observe.ts keeps it, and comparison.ts finds what is missing. Pure. */
 import type { Workload } from '../health/baseline/snapshot.ts';
-import { keyOfWorkload, listWorkloads } from '../health/baseline/workloads.ts';
+import { listWorkloads } from '../health/baseline/workloads.ts';
 import { guestName, type SeenCluster } from './facts.ts';
 
 export interface Running extends Readonly<Workload> {
@@ -47,9 +47,6 @@ export interface Ledger {
 const EMPTY: Ledger = { ran: [], boots: {}, trips: [], turns: [], strays: [] };
 
 export const ledgerOf = ({ ledger }: { readonly ledger?: Ledger }): Ledger => ledger ?? EMPTY;
-
-/** A person accepts the loss of an item by this key in `known`. */
-export const keyOfItem = keyOfWorkload;
 
 export function runningIn({ guests, ha }: SeenCluster): Running[] {
   const running = guests.filter(({ state }) => state === 'running');

@@ -1,18 +1,19 @@
 /** Notes what runs when a run begins, and follows it while the run lasts. Pure. */
 import type { SeenCluster } from './facts.ts';
-import { keyOfItem, ledgerOf, runningIn, type Ledger, type Running, type Trip } from './ledger.ts';
+import { keyOfWorkload } from '../health/baseline/workloads.ts';
+import { ledgerOf, runningIn, type Ledger, type Running, type Trip } from './ledger.ts';
 import { isRebootDue, type Run } from './run.ts';
 
 /** Adds items to those that the run answers for. An accepted loss ends when its item runs again. */
 export function withRunning(run: Run, items: readonly Running[]): Run {
   const ledger = ledgerOf(run);
-  const noted = new Map(ledger.ran.map((one) => [keyOfItem(one), one]));
-  const whole = items.filter((one) => one.nodes.length >= (noted.get(keyOfItem(one))?.nodes.length ?? 0));
-  const keys = new Set(whole.map(keyOfItem));
+  const noted = new Map(ledger.ran.map((one) => [keyOfWorkload(one), one]));
+  const whole = items.filter((one) => one.nodes.length >= (noted.get(keyOfWorkload(one))?.nodes.length ?? 0));
+  const keys = new Set(whole.map(keyOfWorkload));
   return {
     ...run,
     known: run.known.filter((key) => !keys.has(key)),
-    ledger: { ...ledger, ran: [...ledger.ran, ...items.filter((one) => !noted.has(keyOfItem(one)))] },
+    ledger: { ...ledger, ran: [...ledger.ran, ...items.filter((one) => !noted.has(keyOfWorkload(one)))] },
   };
 }
 
@@ -26,7 +27,7 @@ function bootsIn({ ledger, turn }: Run, { cluster, nodes }: SeenCluster): Ledger
 }
 
 const tripOf = (item: Running): Trip => ({
-  key: keyOfItem(item),
+  key: keyOfWorkload(item),
   name: item.name,
   node: item.nodes[0] ?? '',
   moves: 0,
@@ -35,7 +36,7 @@ const tripOf = (item: Running): Trip => ({
 });
 
 function tripsIn({ ran, trips }: Ledger, seen: SeenCluster, nowMs: number): Trip[] {
-  const places = new Map(runningIn(seen).map((one) => [keyOfItem(one), one.nodes[0]]));
+  const places = new Map(runningIn(seen).map((one) => [keyOfWorkload(one), one.nodes[0]]));
   // A guest on a node that has left the ring counts as down.
   const inRing = seen.cluster.nodes.flatMap(({ name, state }) => (state === 'away' ? [] : name));
   const unknown = new Set(
@@ -44,7 +45,7 @@ function tripsIn({ ran, trips }: Ledger, seen: SeenCluster, nowMs: number): Trip
   const former = new Map(trips.map((one) => [one.key, one]));
   const isActing = [...seen.nodes.values()].some((own) => own.ok && own.value.isActing);
   return ran.flatMap((item) => {
-    const key = keyOfItem(item);
+    const key = keyOfWorkload(item);
     const isUnknown = item.kind === 'guest' ? unknown.has(item.id) : seen.ha?.ok !== true;
     if (item.nodes.length !== 1 || isUnknown || isActing) return former.get(key) ?? [];
     const trip = former.get(key) ?? tripOf(item);
@@ -62,7 +63,7 @@ export function withStopOf(run: Run, vmid: number, nowMs: number): Run {
   const ledger = ledgerOf(run);
   const item = ledger.ran.find(({ id, kind }) => kind === 'guest' && id === `${vmid}`);
   if (item === undefined) return run;
-  const trip = ledger.trips.find(({ key }) => key === keyOfItem(item)) ?? tripOf(item);
+  const trip = ledger.trips.find(({ key }) => key === keyOfWorkload(item)) ?? tripOf(item);
   const others = ledger.trips.filter((one) => one !== trip);
   return { ...run, ledger: { ...ledger, trips: [...others, { ...trip, offSinceMs: trip.offSinceMs ?? nowMs }] } };
 }

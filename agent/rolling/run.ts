@@ -1,7 +1,8 @@
 /** The record of a run, and the changes that a person makes to it. stored.ts has its schema. Pure. */
 import { listed } from '../conf/named-node.ts';
 import { err, ok, type Result } from '../result.ts';
-import { keyOfItem, type Ledger, type Packages } from './ledger.ts';
+import { keyOfWorkload } from '../health/baseline/workloads.ts';
+import { type Ledger, type Packages } from './ledger.ts';
 import { ALL, type Choices, type Placement, type Stuck } from './placement.ts';
 import type { RollingPlan, RollingRequest } from './plan.ts';
 
@@ -171,7 +172,7 @@ export function resumed(run: Run | null, asked: Resumption): Result<Run, string>
     known: [
       ...run.known,
       ...(asked.accepts ? pause.faults : []),
-      ...left.map(({ vmid }) => keyOfItem({ kind: 'guest', id: `${vmid}` })),
+      ...left.map(({ vmid }) => keyOfWorkload({ kind: 'guest', id: `${vmid}` })),
     ],
     turn: {
       ...turn,

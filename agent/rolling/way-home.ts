@@ -2,7 +2,8 @@
 import { guestName, nodeIn, type SeenGuest } from './facts.ts';
 import { whyAbsent, whyHaIsBusy } from './gates.ts';
 import { inStartOrder, standbyOf } from './guests-away.ts';
-import { ignoredByHa, keyOfItem } from './ledger.ts';
+import { keyOfWorkload } from '../health/baseline/workloads.ts';
+import { ignoredByHa } from './ledger.ts';
 import { waitForGuest, whyLockIsStale } from './pass-gates.ts';
 import { runningOn, type Placement } from './placement.ts';
 import { isByShell } from './scripts.ts';
@@ -52,7 +53,7 @@ function giveBackToHa(moment: TurnFacts): Step | null {
 /** The run has stopped it, also if it only moved a container, and nobody has accepted that it stays off. */
 const isToStart = ({ run }: TurnFacts, { vmid, way }: Placement): boolean =>
   (way !== 'live' || run.shutDown.includes(`${vmid}`)) &&
-  !run.known.includes(keyOfItem({ kind: 'guest', id: `${vmid}` }));
+  !run.known.includes(keyOfWorkload({ kind: 'guest', id: `${vmid}` }));
 
 /** The option `startup` gives a guest `up` seconds before the next one starts. */
 function waitForUp(moment: TurnFacts, place: Placement, { startup, vmid }: SeenGuest): Step | null {

@@ -16,14 +16,18 @@ export class AppOnCluster {
   readonly #hosts: CorosyncHosts;
   readonly #clusterName: string;
 
-  constructor(hosts: CorosyncHosts, clusterName: string) {
+  readonly #App: typeof HostApp;
+
+  /** `App`: the class of an earlier release, in place of the present one. */
+  constructor(hosts: CorosyncHosts, clusterName: string, App = HostApp) {
+    this.#App = App;
     this.#hosts = hosts;
     this.#clusterName = clusterName;
     this.app = this.#open();
   }
 
   #open(): HostApp {
-    return new HostApp({
+    return new this.#App({
       settingsDirectory: this.#settings,
       knownHostsFile: this.#hosts.paths.knownHosts,
       lab: null,

@@ -1,7 +1,6 @@
 /** The agent of a release, built from this repository's history. */
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { must } from '../../electron/lab/run.ts';
 import { madeOnce } from './made-once.ts';
@@ -13,6 +12,7 @@ export const RELEASES = [
   '38f581743dbb9ed1f50704f6666277000fb0aa67',
   '527a71db3dcfca95d7f6932b00aa43c740d6d1ca',
   '655565af5b3d429b3d3da2392d10b4b83524e3b6',
+  'd93dd647d713e82a45e819a422b4decedc57f39e',
 ] as const;
 export const [FIRST_RELEASE] = RELEASES;
 const project = join(import.meta.dirname, '../..');
@@ -23,17 +23,18 @@ export const whyNoRelease =
     ? false
     : `the history of this repository is shallow or missing: it lacks the first release, ${FIRST_RELEASE.slice(0, 7)}`;
 
+/** Resolves to a checkout of the release, which uses the packages of this one. */
+export const releasedSources = (commit: string): Promise<string> =>
+  madeOnce(`released-sources-${commit}`, async (folder) => {
+    await must('sh', ['-c', 'git archive "$1" | tar -x -C "$2"', 'sh', commit, folder], { cwd: project });
+    symlinkSync(join(project, 'node_modules'), join(folder, 'node_modules'));
+  });
+
 /** Resolves to a folder like dist/agent. */
 export const releasedAgent = (commit: string): Promise<string> =>
   madeOnce(`released-agent-${commit}`, async (folder) => {
-    const sources = mkdtempSync(join(tmpdir(), 'ringmaster-release-'));
-    try {
-      await must('sh', ['-c', 'git archive "$1" | tar -x -C "$2"', 'sh', commit, sources], { cwd: project });
-      symlinkSync(join(project, 'node_modules'), join(sources, 'node_modules'));
-      const arch = process.arch === 'arm64' ? 'arm64' : 'x64';
-      await must(process.execPath, [join(sources, 'build/agent-bundle.ts'), arch], { cwd: sources });
-      cpSync(join(sources, 'dist/agent'), folder, { recursive: true });
-    } finally {
-      rmSync(sources, { recursive: true, force: true });
-    }
+    const sources = await releasedSources(commit);
+    const arch = process.arch === 'arm64' ? 'arm64' : 'x64';
+    await must(process.execPath, [join(sources, 'build/agent-bundle.ts'), arch], { cwd: sources });
+    cpSync(join(sources, 'dist/agent'), folder, { recursive: true });
   });
