@@ -96,19 +96,24 @@ const countNodes = ({ nodes }: ClusterSnapshot, has: (node: NodeSnapshot) => boo
 const largestMembership = ({ nodes }: ClusterSnapshot): readonly number[] =>
   nodes.map(({ members }) => members).toSorted((a, b) => b.length - a.length)[0] ?? [];
 
+/** The others still list a node for a token timeout after it has left, so its own report decides. */
+function agreedMembers(snapshot: ClusterSnapshot): readonly number[] {
+  const listedIds = largestMembership(snapshot);
+  const left = snapshot.nodes.filter(({ members }) => listedIds.some((peer) => !members.includes(peer)));
+  return listedIds.filter((id) => !left.some(({ nodeId }) => nodeId === id));
+}
+
 const checkMembers: Check = ({ baseline, nameOf, now, pairs, promises }) => {
-  const seen = largestMembership(now);
-  const wereMembers = largestMembership(baseline).filter((id) => !promises.removedNodes.includes(id));
-  const isMember = (id: number): boolean =>
-    seen.includes(id) && !pairs.some(({ is }) => is.nodeId === id && seen.some((peer) => !is.members.includes(peer)));
-  const gone = wereMembers.filter((id) => !isMember(id));
+  const seen = agreedMembers(now);
+  const wereMembers = agreedMembers(baseline).filter((id) => !promises.removedNodes.includes(id));
+  const gone = wereMembers.filter((id) => !seen.includes(id));
   const silent = staying(baseline, promises).filter(
     ({ nodeId }) =>
       !gone.includes(nodeId) && wereMembers.includes(nodeId) && !pairs.some(({ is }) => is.nodeId === nodeId),
   );
   return {
     label: 'Nodes online',
-    before: `${largestMembership(baseline).length}`,
+    before: `${agreedMembers(baseline).length}`,
     after: now.nodes.length === 0 ? 'unknown' : `${seen.length}`,
     losses:
       now.nodes.length === 0
@@ -185,8 +190,8 @@ const checkLink =
       down.length > NAMED_PAIRS
         ? `${down.length} of ${all.length} pairs of nodes`
         : down.map(({ a, b }) => `${nameOf(a)} and ${nameOf(b)}`).join(', ');
-    const where = down.length === all.length && all.length > 1 ? 'on all nodes' : `between ${between}`;
-    const verb = before.size === 0 ? 'has not connected' : 'is down';
+    const [verb, everywhere] = before.size === 0 ? ['has not connected', 'on any node'] : ['is down', 'on all nodes'];
+    const where = down.length === all.length && all.length > 1 ? everywhere : `between ${between}`;
     return {
       label: `Link ${link}`,
       before: describeLink(before),
