@@ -26,6 +26,14 @@ const NOTE_ALL = `(() => {
 
 const broke = (page: Page) => page.getByTestId('trial-story').getByText(/broke the ring\. Rolling back in \d+ s\./);
 
+const primaryButtons = (page: Page): Promise<string[]> =>
+  page.getByTestId('trial-bar').locator('button.primary').allInnerTexts();
+
+async function assertRollbackIsPrimary(page: Page): Promise<void> {
+  assert.deepEqual(await primaryButtons(page), ['Roll back now']);
+  assert.equal(await page.getByTestId('trial-keep').count(), 0);
+}
+
 /** Waits for the end of the trial. Its bar was there without a gap, and no advice was offered beside it. */
 async function toldToItsEnd(page: Page): Promise<string[]> {
   await page.getByTestId('trial-bar').waitFor({ state: 'detached' });
@@ -91,7 +99,10 @@ describe('on the demo', () => {
 
   test('a version that costs only one link says so on every page before it asks', async () => {
     await demo.done(demo.apply((text) => text.replace(/linknumber: 0/, '$&\n    mcastport: 6000'), 300_000));
-    await page.getByTestId('trial-harm').getByText('Link 0 went down during the trial.').waitFor();
+    await page.getByTestId('trial-harm').getByText('Link 0 is down on all nodes.').waitFor();
+    await assertRollbackIsPrimary(page);
+    assert.deepEqual(await page.getByTestId('trial-health').locator('.worse').allTextContents(), ['Link 0 up → down']);
+    await page.getByTestId('legend-link-0').getByText('down', { exact: true }).waitFor();
     await inAllLooks(view, 'trial-link-lost');
     assert.deepEqual(await accessibilityProblems(page), []);
     await page.keyboard.press('Control+k');
@@ -103,8 +114,76 @@ describe('on the demo', () => {
       await page.getByTestId('trial-harm').waitFor();
       for (const id of ADVICE) assert.equal(await page.getByTestId(id).count(), 0, `${id} on ${screen}`);
     }
+    await show('configuration');
+    await page.getByRole('button', { name: 'Discard changes' }).click();
+    await page.getByTestId('draft-link-0').getByText('down', { exact: true }).waitFor();
+    assert.equal(await page.getByTestId('draft-ring').getByTestId('broken-link').count(), 3);
+    await inAllLooks(view, 'trial-link-lost-editor');
+    await page.getByTestId('trial-override').click();
+    assert.deepEqual(await page.getByTestId('trial-losses').getByRole('listitem').allInnerTexts(), [
+      'Link 0 is down on all nodes.',
+    ]);
+    await page.getByRole('button', { name: 'Cancel' }).click();
     await page.getByTestId('trial-back').click();
     await page.getByTestId('trial-bar').waitFor({ state: 'detached' });
+    await page
+      .getByTestId('ended-line')
+      .getByText(/^Version 3 was rolled back: /)
+      .waitFor();
+    await show('topology');
+  });
+
+  test('a harmless edit is kept with one click', async () => {
+    await demo.done(demo.apply((text) => `# A comment\n${text}`, 300_000));
+    await page.getByTestId('trial-health').getByText('Nodes online').waitFor();
+    assert.equal(await page.getByTestId('trial-health').locator('.worse').count(), 0);
+    assert.deepEqual(await primaryButtons(page), ['Keep changes']);
+    await inAllLooks(view, 'trial-harmless');
+    await page.getByTestId('trial-keep').click();
+    await page.getByTestId('ended-line').getByText('Version 4 is kept on every node.').waitFor();
+  });
+
+  test('a node that never joins is kept only by an override that names it', async () => {
+    const { id } = demo.cluster();
+    const { file } = await demo.api.openConf(id);
+    const node =
+      'node {\n name: spare1\n nodeid: 4\n quorum_votes: 1\n ring0_addr: 192.0.2.14\n ring1_addr: 198.51.100.14\n}';
+    await demo.done(demo.apply((text) => text.replace(/^\}(?=\s+quorum \{)/m, `${node}\n}`), 300_000));
+    const loss = 'spare1 is in corosync.conf, but has not joined the cluster.';
+    await page.getByTestId('trial-harm').getByText(loss).waitFor();
+    await assertRollbackIsPrimary(page);
+    await inAllLooks(view, 'trial-unjoined');
+    await page.getByTestId('trial-override').click();
+    assert.deepEqual(await page.getByTestId('trial-losses').getByRole('listitem').allInnerTexts(), [loss]);
+    await inAllLooks(view, 'trial-override');
+    assert.deepEqual(await accessibilityProblems(page), []);
+    // The first Enter only selects the button.
+    await page.keyboard.press('Enter');
+    await page.locator('[data-testid="trial-accept"][aria-busy="false"]:focus').click();
+    await page.getByTestId('ended-line').getByText('Version 5 is kept on every node.').waitFor();
+
+    await demo.done(demo.apply(() => file.text, 300_000));
+    await page.getByTestId('trial-keep').click();
+    await page.getByTestId('ended-line').getByText('Version 6 is kept on every node.').waitFor();
+  });
+
+  test('a rollback after which a node is missing is reported as incomplete until the node is back', async () => {
+    await demo.done(demo.apply((text) => `# Another comment\n${text}`, 300_000));
+    await demo.api.labKill('demo3');
+    await page.getByTestId('trial-harm').getByText('demo3 has left the cluster.').waitFor();
+    await page.getByTestId('trial-back').click();
+    await page
+      .getByTestId('cluster-trouble')
+      .getByText('The rollback of version 7 is incomplete: demo3 has left the cluster.')
+      .waitFor();
+    await page.getByTestId('ended-line').getByText('Version 7 was not kept, and its rollback is incomplete').waitFor();
+    assert.equal(await page.getByText(/Version 7 .*was rolled back/).count(), 0);
+    await inAllLooks(view, 'trial-incomplete');
+    await demo.api.labStart('demo3');
+    await demo.waitFor(
+      'the rollback is verified',
+      () => demo.cluster().applyCheck === undefined && demo.cluster().health.isSound,
+    );
   });
 
   test('nodes that die during a trial are not blamed on it, and the advice returns after its time', async () => {

@@ -421,3 +421,26 @@ describe('a node of Proxmox VE that is off', () => {
     assert.match(whileOn ?? '', /Not all of them are off: [^:]*$/);
   });
 });
+
+describe('a node that runs Corosync without Pacemaker', () => {
+  const packages = said('corosync 3.1.7-1 install ok installed\npacemaker 2.1.5-1 install ok installed\n');
+  const stopped = { packages };
+  const running = { packages, running: said('corosync\npacemakerd\n') };
+  const healthOf = (...answers: Record<string, Answer | null>[]) =>
+    adopted(NAMES.map((name, index) => ({ name, facts: facts(name, answers[index]) }))).view.health;
+
+  test('puts the cluster at risk without a health check', () => {
+    assert.equal(healthOf(running, running, running).label, 'Healthy');
+    assert.equal(healthOf(running, stopped, running).headline, 'At risk. Pacemaker is not running on db2.');
+    const configured = { packages, 'ha-resources': said('yes\n') };
+    assert.equal(
+      healthOf(configured, configured, configured).headline,
+      'At risk. Pacemaker is not running on db1, db2 and db3.',
+    );
+  });
+
+  test('is no fault where Pacemaker is only installed, or the node has not told what runs', () => {
+    assert.equal(healthOf(stopped, stopped, stopped).label, 'Healthy');
+    assert.equal(healthOf(running, { packages, running: null }, running).label, 'Healthy');
+  });
+});

@@ -13,12 +13,20 @@ const clusterOf = (off: number[] = []): ClusterView =>
 function open({ mock }: TestContext) {
   mock.timers.enable({ apis: ['setTimeout', 'Date'] });
   mock.method(performance, 'now', () => Date.now());
-  const world = { cluster: clusterOf(), news: [] as Finding[], isShown: true, runs: 0, kept: 0, fails: false };
+  const world = {
+    cluster: clusterOf(),
+    news: [] as Finding[],
+    isShown: true,
+    runs: 0,
+    kept: 0,
+    fails: false,
+    haActivity: '',
+  };
   const checkups: Checkups = new Checkups({
     clusters: () => [world.cluster],
     operations: () => [],
     isShown: () => world.isShown,
-    haActivity: () => '',
+    haActivity: () => world.haActivity,
     examine: async () => {
       world.runs += 1;
       if (world.fails) throw new Error('it broke');
@@ -53,6 +61,14 @@ test('it runs by itself, is old after a change of the ring or of a file, and run
   assert.equal(world.runs, 3);
   await pass(300);
   assert.equal(world.runs, 4);
+});
+
+test('it runs again within seconds when Pacemaker has started or stopped a resource', async (context) => {
+  const { pass, world } = open(context);
+  await pass(60);
+  world.haActivity = 'another checksum';
+  await pass(5);
+  assert.equal(world.runs, 2);
 });
 
 test('it waits while nobody looks, and for the end of a change', async (context) => {

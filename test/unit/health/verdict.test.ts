@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { haFindings } from '../../../agent/health/checkup/ha-rules.ts';
 import { finding } from '../../../agent/health/finding.ts';
+import { readConfiguration } from '../../../agent/pacemaker/configuration.ts';
+import { readMonitor } from '../../../agent/pacemaker/monitor.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import type { ClusterState, ClusterView } from '../../../electron/host/api.ts';
 import { proxmoxHaView } from '../../../electron/host/drivers/adopted/proxmox/ha-view.ts';
@@ -10,6 +12,7 @@ import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { proxmoxWatchdog } from '../../../electron/host/inspect/read-standby.ts';
 import { seeded, type Chance } from '../../../electron/simulator/chance.ts';
 import { haVerdict } from '../../../renderer/ha/ha-verdict.ts';
+import { resourceWords } from '../../../renderer/ha/ha-words.ts';
 import { CARD, chord, layOut } from '../../../renderer/ring/geometry.ts';
 import { withoutSilentNodes } from '../../../renderer/words/cluster-words.ts';
 import { countdownWords } from '../../../renderer/words/health-words.ts';
@@ -136,6 +139,35 @@ test('a pve-ha-lrm that has stopped on a node in the ring is an error, and so is
   assert.doesNotMatch(found(stopped, invented({ off: [3] })).join(), /pve-ha-lrm/);
   assert.deepEqual(found(proxmoxHaView(stateAt('start', -1))), []);
   assert.deepEqual(found(proxmoxHaView(stateAt('start-fails', -1))), ['error: vm:103 has failed in HA.']);
+});
+
+test('a pending node and a resource that should run are findings, and the resource is not shown as running', () => {
+  const found = (ha: Parameters<typeof haFindings>[0], known: Parameters<typeof haFindings>[2] = []): string[] =>
+    haFindings(ha, invented().facts, known).map(({ id }) => id);
+  const web = (more: Parameters<typeof inventedResource>[2] = {}) => inventedResource('service:web', null, more);
+  assert.deepEqual([found(inventedHa([web()])), resourceWords(web()).label], [['ha-not-running'], 'Not running']);
+  for (const more of [{ isWanted: false }, { isManaged: false }, { state: 'starting' }] as const)
+    assert.deepEqual(found(inventedHa([web(more)])), []);
+
+  const monitor = `<r><summary><current_dc with_quorum="true"/></summary>
+    <nodes><node name="pve1" online="true" pending="true"/><node name="pve2" online="true"/></nodes>
+    <resources><resource id="web" role="Started" active="true" managed="true"><node name="pve1"/></resource></resources></r>`;
+  const cib =
+    '<cib><configuration><resources><primitive id="web" class="systemd" type="web"/></resources></configuration></cib>';
+  const { nodes, resources } = readMonitor(monitor, readConfiguration(cib));
+  const pending = inventedHa(resources, { nodes });
+  assert.deepEqual(
+    resources.map((resource) => resourceWords(resource).label),
+    ['Unknown'],
+  );
+  assert.deepEqual(found(pending), ['ha-stopped', 'ha-not-running']);
+  assert.deepEqual(found(pending, [finding('pacemaker-stopped', 'error', '', { nodes: ['pve1'] })]), [
+    'ha-not-running',
+  ]);
+  assert.deepEqual(haVerdict(inventedHa([inventedResource('service:web', 'pve2')], { nodes })), {
+    tone: 'warn',
+    text: 'HA is waiting for pve1.',
+  });
 });
 
 test('the words on a broken link cover neither the votes nor a card', () => {

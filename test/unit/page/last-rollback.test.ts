@@ -104,3 +104,16 @@ test('a skipped config_version is explained by the applies that used it', () => 
   assert.equal(whyVersionSkips(history, 1, 5), 'Versions 2 and 3 were rolled back. Version 4 was refused.');
   assert.equal(whyVersionSkips([], 1, 8), 'Version 7 has been used already.');
 });
+
+test('a rollback that is not verified is not called one', () => {
+  const after = withPort(BEFORE);
+  const sentences = ['anna rolled it back', 'nobody confirmed it in time', 'quorum is lost'].map(
+    (reason) =>
+      rollbackCause([{ before: BEFORE, after, outcome: 'reverted', reason, version: 5 }], after, false)?.sentence,
+  );
+  assert.deepEqual(sentences, [
+    'Version 5 was not kept.',
+    'Version 5 was not kept, because nobody confirmed it in time.',
+    'Version 5 broke the ring and was not kept.',
+  ]);
+});

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Loss } from '../../../agent/health/baseline/compare.ts';
 import type { NodeReport, OpenApply } from '../../../agent/rpc/api.ts';
-import type { ClusterState } from '../../../electron/host/api.ts';
+import type { ApplyCheck, ClusterState } from '../../../electron/host/api.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import { readTrialState } from '../../../electron/host/inspect/trial-state.ts';
-import { isOnTrial, trialEndWords, trialStory } from '../../../renderer/words/trial-words.ts';
+import { isOnTrial, trialDecision, trialEndWords, trialStory } from '../../../renderer/words/trial-words.ts';
 import { inventedReport, type InventedCluster } from '../../e2e/invented-clusters.ts';
 
 const APPLY: OpenApply = {
@@ -21,20 +22,30 @@ const APPLY: OpenApply = {
 };
 const ALL = [1, 2, 3];
 
+const LINK: Loss = { key: 'link:0', text: 'Link 0 is down.', canOverride: true };
+const UNKNOWN: ApplyCheck = { version: 14, stage: 'trial', comparison: null, error: 'SSH timed out.' };
+const compared = (stage: ApplyCheck['stage'], ...losses: Loss[]): ApplyCheck => ({
+  version: 14,
+  stage,
+  comparison: { rows: [], losses },
+  error: null,
+});
+
 interface Scene extends Pick<InventedCluster, 'apart' | 'behind' | 'brokenLink' | 'off'> {
   /** The phase that the nodes report, and the second at which they roll back. */
   readonly apply?: readonly [OpenApply['phase'], number | null];
   readonly report?: Partial<NodeReport>;
+  readonly membershipMs?: number;
 }
 
 /** The returned function shows the app three nodes at a second, and says what the page tells then. */
 function watching() {
   let view: ClusterState | null = null;
-  const at = (second: number, { apply, report, ...scene }: Scene): string => {
+  const at = (second: number, { apply, report, membershipMs = 13_030, ...scene }: Scene): string => {
     const nowMs = second * 1000;
     const [phase, dueS] = apply ?? [];
     const remainingMs = typeof dueS === 'number' ? Math.max(0, dueS * 1000 - nowMs) : null;
-    const own = { ...report, apply: phase === undefined ? null : { ...APPLY, phase, remainingMs } };
+    const own = { ...report, apply: phase === undefined ? null : { ...APPLY, phase, remainingMs, membershipMs } };
     const reports = ALL.map((node) => ({
       hostId: `h${node}`,
       reachable: scene.off?.includes(node) !== true,
@@ -64,6 +75,12 @@ test('a ring that is still forming is not called broken, and one that stays apar
   const last = view().trial ?? assert.fail();
   assert.equal(at(28, { behind: ALL }), 'no trial');
   assert.equal(trialEndWords(view(), last), 'Version 14 broke the ring and was rolled back.');
+  const endWith = (applyCheck: ApplyCheck) => trialEndWords({ ...view(), applyCheck }, last);
+  assert.equal(
+    endWith(compared('rollback', LINK)),
+    'Version 14 was not kept, and its rollback is incomplete: Link 0 is down.',
+  );
+  assert.equal(endWith(UNKNOWN), 'Version 14 was not kept, and its rollback is not verified yet.');
 });
 
 test('a ring that forms late takes the blame off the version', () => {
@@ -133,4 +150,33 @@ test('a link that is still down after the rollback is left to the advice within 
   at(0, { apply: ['confirm', 10] });
   assert.match(at(11, { brokenLink: [2], behind: ALL }), /Rolling back to version 13 now/);
   assert.equal(at(20, { brokenLink: [2], behind: ALL }), 'no trial');
+});
+
+test('a long token timeout gives the nodes more time to form a membership, and to recover', () => {
+  const { at } = watching();
+  const slow = { apply: ['effect', 100], apart: [3], membershipMs: 72_430 } as const;
+  at(0, slow);
+  assert.doesNotMatch(at(40, slow), /broke/);
+  assert.match(at(60, slow), /broke the ring/);
+  // No node reports the apply and its timeouts any more.
+  const apart = { apart: [3], behind: ALL };
+  at(101, apart);
+  assert.match(at(200, apart), /Rolling back to version 13 now/);
+  assert.equal(at(250, apart), 'no trial');
+});
+
+test('Keep is the primary button only while nothing is worse', () => {
+  const buttons = (check: ApplyCheck | undefined, harm = ''): string => {
+    const { advice, keeping } = trialDecision(check, harm);
+    return `${advice}, ${keeping}`;
+  };
+  assert.equal(buttons(compared('trial')), 'keep, plain');
+  assert.equal(buttons(compared('trial'), 'A node that the plan removes has left.'), 'keep, plain');
+  assert.equal(buttons(compared('trial', LINK)), 'roll-back, override');
+  assert.equal(buttons(compared('trial', LINK, { ...LINK, canOverride: false })), 'roll-back, never');
+  assert.equal(buttons(UNKNOWN), 'none, plain');
+  assert.equal(buttons(undefined), 'keep, plain');
+  assert.equal(buttons(undefined, 'Link 0 went down during the trial.'), 'roll-back, plain');
+  const many = trialDecision(compared('trial', LINK, LINK, LINK, LINK, LINK), '');
+  assert.deepEqual([many.harm, many.losses.length], [`${'Link 0 is down. '.repeat(3)}And 2 more problems.`, 5]);
 });
