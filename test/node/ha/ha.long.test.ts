@@ -112,6 +112,23 @@ void describe('guests that HA manages', { skip: whyNoFencedLab }, () => {
     for (const node of NODES) assert.equal(lab.run(node, 'cat /etc/corosync/corosync.conf'), before);
   });
 
+  void test('a restart of Corosync on all nodes, and its rollback, stop Pacemaker first and leave the guests running', async () => {
+    const guest = (): string => lab.run('pve2', `cat /run/libvirt/qemu/vm-${LOCAL}.pid`);
+    await until('the guest on pve2', 60_000, () => placeOf('pve1', LOCAL) === 'pve2');
+    const pid = guest();
+    lab.run('pve1', 'pvecm ha pause');
+    const newPort = "sed 's/linknumber: 0/&\\n    mcastport: 5415/' /etc/pve/corosync.conf > /root/port";
+    lab.run('pve1', `${newPort} && pvecm conf apply /root/port --yes --confirm-within 300`);
+    await whole();
+    assert.match(lab.run('pve3', 'pvecm conf revert'), /runs again on every node/);
+    for (const node of NODES) {
+      assert.equal(state(node).nodes.filter((member) => member.state === 'online').length, 3);
+      assert.doesNotMatch(lab.run(node, 'cat /var/log/ringmaster/events.jsonl'), /pacemaker (ended|was killed)/);
+    }
+    assert.equal(guest(), pid);
+    lab.run('pve1', 'pvecm ha resume');
+  });
+
   void test('qm goes through Pacemaker: stop, start and a live migration', async () => {
     const place = placeOf('pve1', SHARED) ?? assert.fail('it does not run');
     lab.run(place, `qm stop ${SHARED}`);

@@ -11,6 +11,7 @@ const ROLLOUT = {
   id: 'r',
   stage: 2,
   nodes: [1],
+  stages: [{ name: 'load', withinMs: 45_000 }],
   change: { kind: 'conf', before: '', after: 'totem {\n config_version: 2\n}\n', method: 'reload' },
 } as ConfRollout;
 
@@ -34,7 +35,12 @@ async function answerOf({ formsS = 0, refusal, silentS = 0 }: Slowness): Promise
     },
     readBack: async () => (second < formsS ? ['the ring is being formed'] : []),
   };
-  const ports = { engine, self: { nodeId: 1 }, witness: { take: async () => [] } } as unknown as ConfPartPorts;
+  const ports = {
+    engine,
+    monotonic: () => second * 1000,
+    self: { nodeId: 1 },
+    witness: { take: async () => [] },
+  } as unknown as ConfPartPorts;
   const loading = new ConfLoading(ports, { note: () => undefined } as unknown as ConfTrial);
   for (; ; second += 1) {
     const said = await loading.load(ROLLOUT, { name: 'load', withinMs: 45_000 }, second * 1000);

@@ -3,6 +3,7 @@ import { nameOfMember, type EngineStatus, type MemberStatus } from '../../../eng
 import { allPublished } from '../../../guests/reports/published-guests.ts';
 import { readMembership, type ClusterSnapshot, type NodeSnapshot } from '../../../health/baseline/snapshot.ts';
 import { listWorkloads } from '../../../health/baseline/workloads.ts';
+import { versionOf } from '../../../node/conf-write.ts';
 import type { Clock, Node } from '../../../node/node.ts';
 import { allFacts } from '../../../rollout/store.ts';
 import { askQuestion } from '../tree-questions.ts';
@@ -27,6 +28,7 @@ export async function takeSnapshot(ports: HealthPorts, expected: string, withinM
   const status = engine.status();
   if (status === null) return { nodes: [], ha: null, workloads: null };
   const writable = await isWritable();
+  const version = versionOf(expected) ?? 0;
   const isStalled = writable && nodeIds.length > 0 && answers.size === 0;
   const nodes = status.members.flatMap((member): NodeSnapshot | [] => {
     if (member.state !== 'member' && !member.local) return [];
@@ -35,7 +37,10 @@ export async function takeSnapshot(ports: HealthPorts, expected: string, withinM
     // Others have answered, so this node is not responding.
     if (answers.size > 0 && nodeIds.includes(member.nodeId)) return [];
     const seen = inferNode(status, member);
-    return { ...seen, writable: writable ? null : false, tokenSeen: isStalled ? false : null };
+    // An older agent publishes the version that it runs.
+    const running = writable && !canAnswer(member.nodeId) ? (facts.get(member.nodeId)?.running ?? version) : version;
+    const rejected = running === version ? [] : [`the engine runs version ${running} and should run ${version}`];
+    return { ...seen, rejected, writable: writable ? null : false, tokenSeen: isStalled ? false : null };
   });
   const { ha, resources } =
     answers.size > 0
@@ -50,10 +55,13 @@ const listOnline = (status: EngineStatus | null): MemberStatus[] =>
   status === null || status.state.kind === 'down' ? [] : status.members.filter(({ state }) => state === 'member');
 
 /** All members of a ring share its membership and quorum. That is all we know of a node with an older agent. */
-function inferNode(status: EngineStatus, member: MemberStatus): Omit<NodeSnapshot, 'tokenSeen' | 'writable'> {
+function inferNode(
+  status: EngineStatus,
+  member: MemberStatus,
+): Omit<NodeSnapshot, 'rejected' | 'tokenSeen' | 'writable'> {
   const links = member.local ? status.links : [];
   const membership = readMembership({ ...status, localNode: member.nodeId, links });
-  return { ...membership, name: nameOfMember(member), services: [], rejected: [] };
+  return { ...membership, name: nameOfMember(member), services: [] };
 }
 
 async function listGuests({ tree }: HealthPorts, status: EngineStatus): Promise<ReturnType<typeof listWorkloads>> {
