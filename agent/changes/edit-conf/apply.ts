@@ -31,7 +31,7 @@ import { newRollout, runRollout } from '../../rollout/run-rollout.ts';
 import { allFacts, endedRollouts, openRolloutText, lastRollout } from '../../rollout/store.ts';
 import { engineStatus, whyNotWritable } from '../../node/wait-for.ts';
 import { askNodes } from './ask-nodes.ts';
-import { rollbackNeedsRestart, settlesAfterLoad } from './conf-load.ts';
+import { rollbackNeedsRestart, settlesAfterLoad } from './change-needs.ts';
 import { verifyRollback } from './end-apply.ts';
 import { storeBaseline } from './health/baseline-file.ts';
 import { takeSnapshot } from './health/take-snapshot.ts';

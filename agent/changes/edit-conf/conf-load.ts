@@ -1,6 +1,4 @@
 /** Has the engine of this node run a new corosync.conf, and the old one again during a rollback. */
-import { methodOf } from '../../conf/effects.ts';
-import { dialectOfEngine, type EngineKind } from '../../conf/engines.ts';
 import { plannedChanges } from '../../conf/index.ts';
 import { changesQDevice, derivePromises } from '../../health/baseline/promises.ts';
 import { evidenceTimeouts } from '../../health/baseline/timeouts.ts';
@@ -8,6 +6,7 @@ import { messageOf } from '../../result.ts';
 import { allowanceOf } from '../../engine/allowance.ts';
 import { EngineDown } from '../../engine/engine.ts';
 import { versionOf } from '../../node/conf-write.ts';
+import { rollbackNeedsRestart } from './change-needs.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import type { ConfTrial } from './conf-trial.ts';
 import { restartStack, startPacemaker } from './restart-stack.ts';
@@ -42,16 +41,6 @@ const ANSWER_MS = 5_000;
 /** Corosync ignores a whole file that changes the address of a live link, until it restarts (measured). */
 const isRefusedLive = ({ after, before }: ConfChange): boolean =>
   plannedChanges(before, after, 'corosync3').some(({ reload }) => reload === 'refuses');
-
-type Texts = Pick<ConfChange, 'after' | 'before'>;
-
-/** New links and a restarted QDevice client need time to connect. */
-export const settlesAfterLoad = ({ after, before }: Texts): boolean =>
-  derivePromises(before, after).newLinks.length > 0 || changesQDevice(before, after);
-
-/** Tells whether a reload cannot undo this change, although a reload makes it. The plan says so. */
-export const rollbackNeedsRestart = ({ after, before }: Texts, engine: EngineKind): boolean =>
-  methodOf(plannedChanges(after, before, dialectOfEngine(engine))) !== 'reload';
 
 export class ConfLoading {
   readonly #ports: ConfPartPorts;

@@ -123,7 +123,7 @@ void describe('guests that HA manages', { skip: whyNoFencedLab }, () => {
     assert.match(lab.run('pve3', 'pvecm conf revert'), /runs again on every node/);
     for (const node of NODES) {
       assert.equal(state(node).nodes.filter((member) => member.state === 'online').length, 3);
-      assert.doesNotMatch(lab.run(node, 'cat /var/log/ringmaster/events.jsonl'), /pacemaker (ended|was killed)/);
+      assert.doesNotMatch(lab.run(node, 'cat /var/log/ringmaster/events.jsonl'), /pacemaker (ended|was ended)/);
     }
     assert.equal(guest(), pid);
     lab.run('pve1', 'pvecm ha resume');

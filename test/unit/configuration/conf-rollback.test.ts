@@ -10,7 +10,8 @@ import type { ApplyMethod } from '../../../agent/rollout/kinds/conf-change.ts';
 import { newRollout } from '../../../agent/rollout/run-rollout.ts';
 
 const conf = (version: number, token: number): string => `totem {\n config_version: ${version}\n token: ${token}\n}\n`;
-const [BEFORE, AFTER] = [conf(1, 3000), conf(2, 30_000)];
+const BEFORE = conf(1, 3000);
+const AFTER = conf(2, 30_000);
 
 interface Situation {
   readonly method: ApplyMethod;

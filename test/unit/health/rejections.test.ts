@@ -27,7 +27,8 @@ test('a rejected setting is named with the message of the log', () => {
 });
 
 test('a value that was rejected before the change is not held against it', () => {
-  const [before, after] = [totem('knet_mtu: 70000'), totem('knet_mtu: 70000', 'token: 5000')];
+  const before = totem('knet_mtu: 70000');
+  const after = totem('knet_mtu: 70000', 'token: 5000');
   assert.equal(mayBeRejected(before, after), false);
   assert.deepEqual(findRejections(LOG, before, after), []);
 });

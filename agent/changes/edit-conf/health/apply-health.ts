@@ -52,6 +52,7 @@ export async function readApplyHealth(ports: HealthPorts & Pick<Node, 'onTrial'>
   const rollout = await lastRollout(tree);
   if (!isOfConf(rollout)) return null;
   const { id, outcome, undo } = rollout;
+  // eslint-disable-next-line no-restricted-syntax -- Another node has written that time. A jump only changes how long it is shown.
   if (outcome !== null && (outcome.kind !== 'reverted' || clock.now() - outcome.atMs > ROLLBACK_SHOWN_MS)) return null;
   // Without quorum a node rolls back by its own clock, and the record stays as it is.
   const isAlone = (await tree.status())?.writability.kind !== 'writable';
