@@ -55,9 +55,8 @@ const rollBack = (): Promise<unknown> => backend.revertConf(cluster.id);
     @override="overridden = decision.losses"
   >
     <template v-if="decision.losses.length > 0" #question>
-      Version {{ trial.version }} makes {{ cluster.name }} worse than planned{{
-        decision.keeping === 'never' ? ' and cannot be kept' : ''
-      }}.
+      Version {{ trial.version }} leaves {{ cluster.name }} worse than planned.
+      {{ decision.keeping === 'never' ? 'It cannot be kept.' : 'It rolls back unless you keep it.' }}
     </template>
     <template v-else #question>
       <template v-if="trial.lost.length === 0"
@@ -70,7 +69,7 @@ const rollBack = (): Promise<unknown> => backend.revertConf(cluster.id);
       Otherwise every node rolls back to version {{ trial.fromVersion }} by itself, even if this computer is down.
     </template>
     <template #warnings>
-      <p v-if="decision.harm !== ''" class="harm" role="alert" data-testid="trial-harm">{{ decision.harm }}</p>
+      <p v-if="decision.harm !== ''" role="alert" data-testid="trial-harm">{{ decision.harm }}</p>
       <TrialHealth v-if="cluster.applyCheck !== undefined" :check="cluster.applyCheck" />
     </template>
     <template #progress>
@@ -107,8 +106,7 @@ const rollBack = (): Promise<unknown> => backend.revertConf(cluster.id);
   font: var(--type-l);
 }
 
-.bad .next,
-.harm {
+.bad .next {
   color: var(--bad);
   font-weight: 600;
 }

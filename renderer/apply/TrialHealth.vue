@@ -1,29 +1,31 @@
 <script setup lang="ts">
-import { Check, LoaderCircle, X } from '@lucide/vue';
+import { computed } from 'vue';
+import type { HealthRow } from '../../agent/health/baseline/compare.ts';
 import type { ApplyCheck } from '../../electron/host/api.ts';
 
-/** The health of the cluster before the apply and now, in one line. */
-defineProps<{ check: ApplyCheck }>();
+/** The health of the cluster before the apply and now, in one line. Topology has the whole table. */
+const { check } = defineProps<{ check: ApplyCheck }>();
+
+const isChanged = ({ after, before, isWorse }: HealthRow): boolean => isWorse || before !== after;
+const rows = computed(() => check.comparison?.rows ?? []);
+const unchanged = computed(() => rows.value.filter((row) => !isChanged(row)));
 </script>
 
 <template>
-  <ul
-    v-if="check.comparison !== null"
-    class="health small-text"
-    aria-label="Cluster health, before and after"
-    data-testid="trial-health"
-  >
-    <li v-for="{ label, before, after, isWorse } in check.comparison.rows" :key="label" :class="{ worse: isWorse }">
-      <component :is="isWorse ? X : Check" class="icon-14 mark" aria-hidden="true" />
-      <span class="label">{{ `${label} ` }}</span>
-      <span>{{ before === after ? after : `${before} → ${after}` }}</span>
-    </li>
-  </ul>
-  <p v-else class="health small-text muted" data-testid="trial-health-unknown">
-    <span v-if="check.error === null" class="pending">
-      <LoaderCircle class="icon-14" aria-hidden="true" />Checking cluster health…
+  <p v-if="check.comparison !== null" class="health small-text" data-testid="trial-health">
+    <span v-for="{ label, before, after, isWorse } in rows.filter(isChanged)" :key="label" :class="{ worse: isWorse }">
+      {{ label }}: {{ before }} → {{ after }}
     </span>
-    <template v-else>Cluster health is unknown. {{ check.error }}</template>
+    <span
+      v-if="unchanged.length > 0"
+      class="muted"
+      :title="unchanged.map(({ label, after }) => `${label}: ${after}`).join('\n')"
+    >
+      Unchanged: {{ unchanged.map(({ label }) => label).join(' · ') }}
+    </span>
+  </p>
+  <p v-else class="health small-text muted" data-testid="trial-health-unknown">
+    {{ check.error === null ? 'Checking cluster health…' : `Cluster health is unknown. ${check.error}` }}
   </p>
 </template>
 
@@ -31,29 +33,12 @@ defineProps<{ check: ApplyCheck }>();
 .health {
   display: flex;
   flex-wrap: wrap;
-  gap: 2px var(--gap-4);
-  margin-top: var(--gap-1);
+  gap: 0 var(--gap-4);
+  margin-top: 2px;
 }
 
-li,
-.pending {
-  display: flex;
-  align-items: center;
-  gap: var(--gap-1);
-  white-space: nowrap;
-}
-
-.label {
-  color: var(--text-muted);
-}
-
-.mark {
-  color: var(--good);
-}
-
-.worse,
-.worse .label,
-.worse .mark {
+.worse {
+  order: -1;
   color: var(--bad);
   font-weight: 600;
 }

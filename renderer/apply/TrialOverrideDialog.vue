@@ -39,7 +39,6 @@ async function keep(): Promise<void> {
 <style scoped>
 .losses {
   padding-left: var(--gap-5);
-  color: var(--bad);
   font-weight: 600;
   list-style: disc;
 }

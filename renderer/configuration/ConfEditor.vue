@@ -22,7 +22,6 @@ import { useToasts } from '../stores/toasts.ts';
 import { steady } from '../ui/steady.ts';
 import Tabs from '../ui/Tabs.vue';
 import { sentence } from '../words/health-words.ts';
-import { linkNames } from '../words/member-links.ts';
 import { isOnTrial } from '../words/trial-words.ts';
 import AddLinkDialog from './AddLinkDialog.vue';
 import FormPane from './form/FormPane.vue';
@@ -274,8 +273,7 @@ function press(event: KeyboardEvent): void {
             once all nodes run; {{ absent === 1 ? 'one is' : `${absent} are` }} not in the ring now
           </span>
           <span v-else-if="faults.links.length > 0" class="faint" data-testid="consequences-condition">
-            once all links are up; {{ linkNames(faults.links.map(({ link }) => link)) }}
-            {{ faults.links.length === 1 ? 'is' : 'are' }} not
+            once all links are up
           </span>
         </h2>
         <ConsequenceList :rows="shownConsequences" @reveal="(line) => revealLine(line)" />

@@ -7,6 +7,7 @@ import { nameList } from '../words/health-words.ts';
 const { cluster, trial } = defineProps<{ cluster: ClusterView; trial: ConfTrial }>();
 
 const MAX_CHANGES = 8;
+const health = computed(() => cluster.applyCheck?.comparison?.rows ?? []);
 const versions = computed(() =>
   [...Map.groupBy(cluster.members, ({ runningVersion }) => runningVersion)].toSorted(([a], [b]) => (b ?? 0) - (a ?? 0)),
 );
@@ -28,6 +29,25 @@ const versions = computed(() =>
       </template>
     </dl>
   </section>
+  <section v-if="health.length > 0" class="stack-2 side-section" aria-labelledby="trial-health-title">
+    <h2 id="trial-health-title">Health</h2>
+    <table class="small-text" data-testid="trial-health-table">
+      <thead>
+        <tr>
+          <td></td>
+          <th scope="col">Before</th>
+          <th scope="col">Now</th>
+        </tr>
+      </thead>
+      <tbody>
+        <tr v-for="{ label, before, after, isWorse } in health" :key="label">
+          <th scope="row">{{ label }}</th>
+          <td>{{ before }}</td>
+          <td :class="{ worse: isWorse }">{{ after }}</td>
+        </tr>
+      </tbody>
+    </table>
+  </section>
 </template>
 
 <style scoped>
@@ -36,6 +56,32 @@ dl {
   grid-template-columns: max-content 1fr;
   gap: var(--gap-1) var(--gap-3);
   margin: var(--gap-1) 0 0;
+}
+
+table {
+  width: 100%;
+  border-collapse: collapse;
+}
+
+th,
+td {
+  padding: 2px 0;
+  text-align: left;
+  vertical-align: top;
+}
+
+th {
+  color: var(--text-muted);
+  font-weight: normal;
+}
+
+tr > :not(:first-child) {
+  padding-left: var(--gap-2);
+}
+
+.worse {
+  color: var(--bad);
+  font-weight: 600;
 }
 
 dd {

@@ -106,6 +106,8 @@ function agreedMembers(snapshot: ClusterSnapshot): readonly number[] {
 const checkMembers: Check = ({ baseline, nameOf, now, pairs, promises }) => {
   const seen = agreedMembers(now);
   const wereMembers = agreedMembers(baseline).filter((id) => !promises.removedNodes.includes(id));
+  const unjoined = promises.addedNodes.filter(({ nodeId }) => !seen.includes(nodeId));
+  const planned = unjoined.length === 0 ? '' : ` of ${seen.length + unjoined.length}`;
   const gone = wereMembers.filter((id) => !seen.includes(id));
   const silent = staying(baseline, promises).filter(
     ({ nodeId }) =>
@@ -114,18 +116,16 @@ const checkMembers: Check = ({ baseline, nameOf, now, pairs, promises }) => {
   return {
     label: 'Nodes online',
     before: `${agreedMembers(baseline).length}`,
-    after: now.nodes.length === 0 ? 'unknown' : `${seen.length}`,
+    after: now.nodes.length === 0 ? 'unknown' : `${seen.length}${planned}`,
     losses:
       now.nodes.length === 0
         ? [loss('members', 'No node is responding.', false)]
         : [
             ...gone.map((id) => loss(`member:${nameOf(id)}`, `${nameOf(id)} has left the cluster.`)),
             ...silent.map(({ name }) => loss(`member:${name}`, `${name} is not responding, so its state is unknown.`)),
-            ...promises.addedNodes
-              .filter(({ nodeId }) => !seen.includes(nodeId))
-              .map(({ name }) =>
-                loss(`member:${name}`, `${name} is in corosync.conf, but has not joined the cluster.`),
-              ),
+            ...unjoined.map(({ name }) =>
+              loss(`member:${name}`, `${name} is in corosync.conf, but has not joined the cluster.`),
+            ),
           ],
   };
 };
@@ -151,10 +151,13 @@ const checkToken: Check = ({ pairs }) => {
 };
 
 /** The pairs of nodes that a link connects, and those that it fails to connect. One side's "down" decides. */
-function readLink({ nodes }: ClusterSnapshot, link: number): ReadonlyMap<string, boolean> {
+function readLink(snapshot: ClusterSnapshot, link: number): ReadonlyMap<string, boolean> {
+  const members = largestMembership(snapshot);
+  // A node outside the membership does not count against the link, unless no two nodes are together.
+  const counts = (id: number): boolean => members.length < 2 || members.includes(id);
   const states = new Map<string, boolean>();
-  for (const { links, nodeId } of nodes) {
-    for (const { connected, peer } of links.filter((state) => state.link === link)) {
+  for (const { links, nodeId } of snapshot.nodes.filter((node) => counts(node.nodeId))) {
+    for (const { connected, peer } of links.filter((state) => state.link === link && counts(state.peer))) {
       const pair = pairOf(nodeId, peer);
       states.set(pair, connected && states.get(pair) !== false);
     }

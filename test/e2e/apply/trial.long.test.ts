@@ -101,7 +101,8 @@ describe('on the demo', () => {
     await demo.done(demo.apply((text) => text.replace(/linknumber: 0/, '$&\n    mcastport: 6000'), 300_000));
     await page.getByTestId('trial-harm').getByText('Link 0 is down on all nodes.').waitFor();
     await assertRollbackIsPrimary(page);
-    assert.deepEqual(await page.getByTestId('trial-health').locator('.worse').allTextContents(), ['Link 0 up → down']);
+    assert.deepEqual(await page.getByTestId('trial-health').locator('.worse').allInnerTexts(), ['Link 0: up → down']);
+    await page.getByTestId('trial-health-table').getByRole('row', { name: 'Link 0 up down' }).waitFor();
     await page.getByTestId('legend-link-0').getByText('down', { exact: true }).waitFor();
     await inAllLooks(view, 'trial-link-lost');
     assert.deepEqual(await accessibilityProblems(page), []);
@@ -135,7 +136,7 @@ describe('on the demo', () => {
 
   test('a harmless edit is kept with one click', async () => {
     await demo.done(demo.apply((text) => `# A comment\n${text}`, 300_000));
-    await page.getByTestId('trial-health').getByText('Nodes online').waitFor();
+    await page.getByTestId('trial-health').getByText('Unchanged: Nodes online').waitFor();
     assert.equal(await page.getByTestId('trial-health').locator('.worse').count(), 0);
     assert.deepEqual(await primaryButtons(page), ['Keep changes']);
     await inAllLooks(view, 'trial-harmless');

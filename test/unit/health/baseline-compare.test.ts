@@ -78,6 +78,11 @@ test('an added node must join, and an added QDevice must vote', () => {
     'member:n4 | n4 is in corosync.conf, but has not joined the cluster.',
   ]);
   assert.deepEqual(lossesOf(cluster(), cluster([1, 2, 3, 4]), { addedNodes }), []);
+  const waiting = onAll(cluster(), ({ links }) => ({ links: [...links, { link: 0, peer: 4, connected: false }] }));
+  const changed = compareHealth(cluster(), waiting, { ...NO_PROMISES, addedNodes }).rows.filter(
+    ({ after, before }) => after !== before,
+  );
+  assert.deepEqual(changed, [{ label: 'Nodes online', before: '3', after: '3 of 4', isWorse: true }]);
   const without = onAll(cluster(), () => ({ qdeviceVote: null }));
   assert.deepEqual(
     lossesOf(
