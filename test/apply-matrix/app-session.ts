@@ -37,7 +37,10 @@ export class AppSession {
         const known = members.filter(({ hostId, state }) => hostId !== null && state === 'member');
         return quorum.quorate && known.length === 3;
       });
-    const isFound = await until(() => find() !== undefined, 90_000, 100);
+    const hasAgents = (): boolean =>
+      this.#target.bundleDirectory === null ||
+      this.#app.snapshot().hosts.every(({ agent }) => agent.kind === 'running');
+    const isFound = await until(() => hasAgents() && find() !== undefined, 90_000, 100);
     assert.ok(isFound, `the app does not show the cluster: ${JSON.stringify(this.#app.snapshot().hosts)}`);
     this.#clusterId = find()?.id ?? '';
   }

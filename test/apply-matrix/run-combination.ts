@@ -23,6 +23,8 @@ const COUNTDOWN_MS: Readonly<Record<Combination['fault'], number>> = {
 const BLOCK_MS = 15_000;
 /** After its cluster has recovered, a rollback timer keeps its report for some seconds. */
 const LEFTOVERS_MS = 60_000;
+/** With `token: 30000`, an idle ring passes the token every 6 s. */
+const TOKEN_MS = 15_000;
 
 export interface Report {
   readonly outcome: Outcome;
@@ -146,7 +148,7 @@ async function waitUntilClean(
   timeoutMs: number,
   find: (nodes: readonly NodeState[]) => string[],
 ): Promise<string[]> {
-  let firstClean: NodeState[] | null = null;
+  let firstClean = null as NodeState[] | null;
   let found: string[] = [];
   const isClean = async (): Promise<boolean> => {
     const nodes = await readNodes(target);
@@ -155,7 +157,8 @@ async function waitUntilClean(
     if (firstClean !== null) found = findStalledNodes(nodes, firstClean);
     return found.length === 0;
   };
-  await until(isClean, timeoutMs, 1500);
+  // The proof that the token arrives needs a second reading, also when the first clean one was the last in time.
+  if (!(await until(isClean, timeoutMs, 1500)) && firstClean !== null) await until(isClean, TOKEN_MS, 1500);
   return found;
 }
 

@@ -47,6 +47,8 @@ async function createCluster(lab: HostLab, nodes: readonly [Host, Host, Host], q
   const conf = await first.run(`cat ${SHARED_CONF}`);
   await lab.allowLogin(first, qnetd);
   await first.run(`pvecm qdevice setup ${qnetd.address} --force`);
+  // After a reset, the nodes would take the file of this record for one that they have missed, and install it.
+  await first.run('rm /etc/pve/ringmaster/rollout.json');
   return conf;
 }
 
