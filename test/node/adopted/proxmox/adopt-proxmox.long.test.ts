@@ -1,13 +1,11 @@
 /**
- * A cluster of Proxmox VE nodes without our agent, on real Corosync. Proxmox VE is played: /etc/pve is a directory,
- * `pveversion`, `pvecm`, `pvesh`, `qm` and `ha-manager` are scripts, and this test does what pmxcfs does (measured on the
- * real one): it installs a file with a higher config_version on every node and has Corosync reload it.
+ * A cluster of Proxmox VE nodes without our agent, on real Corosync. pmxcfs is its stand-in, and `pveversion`,
+ * `pvecm`, `pvesh`, `qm` and `ha-manager` are scripts.
  */
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { model, parse, setValue } from '../../../../agent/conf/index.ts';
 import type { ConfPlan } from '../../../../electron/host/api.ts';
 import { answersAt, type Play } from '../../../unit/adopted/recorded-proxmox.ts';
@@ -16,6 +14,7 @@ import { CorosyncHosts } from '../../corosync-hosts.ts';
 import { until, whyNoCorosyncLab } from '../../lab-nodes.ts';
 import { foundIn } from '../../provoked-faults.ts';
 import { assertNoSecrets, PLANTING, UNPLANTING } from '../../saved-report.ts';
+import { installPmxcfs, whyNoStandIn } from './pve-programs.ts';
 
 const NAMES = ['pve1', 'pve2'];
 const TREE = 'etc/pve/corosync.conf';
@@ -57,27 +56,19 @@ echo "$*" >> /root/qm.log
 echo "Requesting HA migration for VM $2 to node $3"
 `;
 
-describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }, () => {
+describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 400_000 }, () => {
   let hosts: CorosyncHosts;
   let on: AppOnCluster;
-  let pmxcfs: NodeJS.Timeout;
-  /** The corosync.conf in /etc/pve. */
-  let tree = '';
   /** The id of the host pve4. */
   let newcomer = '';
 
   const versionOf = (text: string): number => model(parse(text)).totem.configVersion ?? 0;
   const read = (name: string, file: string): string => readFileSync(hosts.path(name, file), 'utf8');
-  const playPmxcfs = (): void => {
-    const changed = NAMES.map((name) => read(name, TREE)).find((text) => text !== tree && text !== '');
-    if (changed === undefined) return;
-    tree = changed;
-    for (const name of NAMES) {
-      writeFileSync(hosts.path(name, TREE), tree);
-      if (versionOf(tree) > versionOf(read(name, LOCAL_CONF))) writeFileSync(hosts.path(name, LOCAL_CONF), tree);
-    }
-    void hosts.on('pve1', 'corosync-cfgtool -R');
-  };
+  const readSharedConf = (): string => read('pve1', TREE);
+  const waitForPmxcfs = (): Promise<boolean> =>
+    until('quorum in /etc/pve', 30_000, () =>
+      NAMES.every((name) => read(name, 'etc/pve/.members').match(/"(quorate|online)": 1/g)?.length === 3),
+    );
   const withToken = (token: number): Promise<ConfPlan> =>
     on.plan((text) => setValue(text, 'totem', 'token', String(token)));
   const applyToken = async (token: number, confirmWithinMs: number): Promise<void> => {
@@ -108,10 +99,9 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
 
   before(async () => {
     hosts = await CorosyncHosts.make([...NAMES, 'pve4']);
-    tree = hosts.conf('virt', NAMES, 2000, { pve3: hosts.address('pve1').replace(/\d+$/, '33') });
+    const conf = hosts.conf('virt', NAMES, 2000, { pve3: hosts.address('pve1').replace(/\d+$/, '33') });
     for (const name of NAMES) {
-      mkdirSync(hosts.path(name, 'etc/pve'), { recursive: true });
-      writeFileSync(hosts.path(name, TREE), tree);
+      installPmxcfs(hosts.path(name, ''), null);
       writeFileSync(hosts.path(name, 'usr/local/bin/pveversion'), PVEVERSION, { mode: 0o755 });
       writeFileSync(hosts.path(name, 'usr/local/bin/pvecm'), PVECM, { mode: 0o755 });
       writeFileSync(hosts.path(name, 'usr/local/bin/ha-manager'), HA_MANAGER, { mode: 0o755 });
@@ -125,18 +115,16 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
       ['pvecm', PVECM],
     ] as const)
       writeFileSync(hosts.path('pve4', `usr/local/bin/${file}`), text, { mode: 0o755 });
-    await hosts.startCorosync(NAMES, tree);
-    pmxcfs = setInterval(playPmxcfs, 200);
+    await hosts.startCorosync(NAMES, conf);
+    for (const name of NAMES) await hosts.run(name, 'service pve-cluster start');
+    await waitForPmxcfs();
     on = new AppOnCluster(hosts, 'virt');
     for (const name of NAMES) await on.app.api.addHost(hosts.host(name));
     await until('the ring of two', 60_000, () => on.quorate(2) && on.cluster.adopted !== null);
     const known = (): number => on.cluster.members.filter(({ diskVersion }) => diskVersion !== null).length;
     await until('the files of both', 30_000, () => known() === 2);
   });
-  after(async () => {
-    clearInterval(pmxcfs);
-    await on.remove();
-  });
+  after(() => on.remove());
 
   test('is recognized, with its version', () => {
     assert.equal(on.cluster.adopted?.manager, 'proxmox');
@@ -144,7 +132,6 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
   });
 
   test('its files are shown and changed through the app, and it has no history of them', async () => {
-    writeFileSync(hosts.path('pve1', 'etc/pve/.members'), '{}');
     const host = on.app.snapshot().hosts.find(({ host: { name } }) => name === 'pve1')?.id ?? '';
     assert.deepEqual(await on.app.api.writeFile(host, 'datacenter.cfg', 'a2V5Ym9hcmQ6IGRlCg==', null), {
       kind: 'done',
@@ -229,7 +216,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
     );
     const logs = await Promise.all(NAMES.map((name) => hosts.on(name, 'cat /root/pvecm.log')));
     assert.match(logs.map(({ stdout }) => stdout).join(''), /delnode pve3/);
-    await until('a tree without pve3', 10_000, () => !tree.includes('pve3'));
+    await until('a tree without pve3', 10_000, () => !readSharedConf().includes('pve3'));
   });
 
   test('checking a join changes nothing on the new host; the join names the refusal of pvecm', async () => {
@@ -253,7 +240,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
   });
 
   test('an apply writes corosync.conf in /etc/pve only, and keeps the old file there as corosync.conf.bak', async () => {
-    const before = tree;
+    const before = readSharedConf();
     await applyToken(3000, 60_000);
     await on.app.api.confirmConf(on.cluster.id);
     for (const name of NAMES) assert.equal(token(name), '3000');
@@ -263,11 +250,13 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
   });
 
   test('without a confirmation the old settings return through /etc/pve, with a config_version that pmxcfs installs', async () => {
-    const version = versionOf(tree);
+    const version = versionOf(readSharedConf());
     await applyToken(4000, 5_000);
     const isBack = (): boolean => NAMES.every((name) => token(name) === '3000') && on.cluster.apply === null;
     await until('the old settings are back, and the trial is over', 60_000, isBack);
-    assert.equal(versionOf(tree), version + 2);
+    // The next test replaces the guests, which would count against a rollback that is not verified yet.
+    assert.match(await until('the verified rollback', 60_000, () => lastOperation()?.error ?? null), /was rolled back/);
+    assert.equal(versionOf(readSharedConf()), version + 2);
   });
 
   test('HA migrates the guests of a node away while the node is in standby', async () => {
@@ -302,30 +291,23 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
   });
 
   const checkUp = () => on.app.api.checkUp(on.cluster.id);
-  /**
-   * Runs `work` while /etc/pve is a FUSE mount on both hosts, and expects a healthy cluster before and after it. Otherwise /etc/pve
-   * is a plain folder here, and the app's check-up would report that pve-cluster does not run.
-   */
-  const whileMounted = async (work: () => Promise<void>): Promise<void> => {
-    for (const name of NAMES) await hosts.run(name, 'bindfs --multithreaded /etc/pve /etc/pve');
-    try {
-      await checkUp();
-      await headlineBegins('All nodes work');
-      await work();
-      await checkUp();
-      await headlineBegins('All nodes work');
-    } finally {
-      for (const name of NAMES) await hosts.run(name, 'umount -l /etc/pve');
-    }
+  /** Expects a healthy cluster before and after `work`. */
+  const whileHealthy = async (work: () => Promise<void>): Promise<void> => {
+    await checkUp();
+    await headlineBegins('All nodes work');
+    await work();
+    await checkUp();
+    await headlineBegins('All nodes work');
   };
 
   test('a write that hangs in /etc/pve is no "All nodes work", although reads go on', async () => {
     // Two real FUSE mounts: /etc/pve answers, except for one folder whose own daemon is stopped.
     const mount = `mkdir /root/slow /etc/pve/slow
       bindfs -f /root/slow /etc/pve/slow >/dev/null 2>&1 & echo $! > /root/slow.pid
-      for _ in $(seq 50); do mountpoint -q /etc/pve/slow || sleep 0.1; done`;
+      for _ in $(seq 50); do mountpoint -q /etc/pve/slow || sleep 0.1; done
+      bindfs --multithreaded /etc/pve /etc/pve`;
     await hosts.run('pve2', mount);
-    await whileMounted(async () => {
+    await whileHealthy(async () => {
       try {
         await hosts.run('pve2', 'kill -STOP "$(cat /root/slow.pid)"; touch /etc/pve/slow/file >/dev/null 2>&1 &');
         await headlineBegins('/etc/pve does not work on 1 node');
@@ -334,22 +316,22 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
       } finally {
         await hosts.run('pve2', 'kill -CONT "$(cat /root/slow.pid)"');
       }
-    }).finally(() => hosts.run('pve2', 'umount -l /etc/pve/slow'));
+    }).finally(() => hosts.run('pve2', 'umount -l /etc/pve && umount -l /etc/pve/slow'));
   });
 
   test('a QDevice whose service runs on no node is no "All nodes work"', async () => {
     const restartWith = async (text: string, expected: number): Promise<void> => {
       await Promise.all(NAMES.map((name) => hosts.run(name, 'service corosync stop')));
-      tree = text;
       for (const name of NAMES) writeFileSync(hosts.path(name, TREE), text);
       await hosts.startCorosync(NAMES, text);
       await until('the ring', 30_000, () => on.ringOf(2) && on.cluster.quorum.expectedVotes === expected);
+      await waitForPmxcfs();
     };
-    const before = tree;
+    const before = readSharedConf();
     // "pvecm qdevice setup" writes it like this. Nothing connects to this address.
     const net = `    net {\n      algorithm: ffsplit\n      host: ${hosts.address('pve4')}\n      tls: on\n    }\n`;
     const withDevice = before.replace('quorum {\n', `quorum {\n  device {\n    model: net\n${net}    votes: 1\n  }\n`);
-    await whileMounted(async () => {
+    await whileHealthy(async () => {
       await restartWith(withDevice, 3);
       try {
         await headlineBegins('The witness does not vote');
@@ -380,21 +362,10 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
   });
 
   test('after a change that costs the quorum each node restarts with the old settings, and then writes them to /etc/pve', async () => {
-    const version = versionOf(tree);
-    // Without quorum /etc/pve is read-only, as on a real node.
-    for (const name of NAMES) await hosts.run(name, 'mount --bind /etc/pve /etc/pve');
+    const version = versionOf(readSharedConf());
     await dropDeafPort(hosts, NAMES);
     const quorumOf = async (name: string): Promise<boolean> =>
       /^Quorate: +Yes/m.test((await hosts.on(name, 'corosync-quorumtool -s')).stdout);
-    let playing = true;
-    const playQuorum = async (name: string): Promise<void> => {
-      for (let now = 'rw'; playing; await sleep(200)) {
-        const wanted = (await quorumOf(name)) ? 'rw' : 'ro';
-        if (wanted !== now) await hosts.on(name, `mount -o remount,bind,${wanted} /etc/pve`);
-        now = wanted;
-      }
-    };
-    const player = Promise.all(NAMES.map(playQuorum));
     try {
       const plan = await on.plan(toDeafPort);
       assert.equal(plan.method, 'whole-restart');
@@ -405,13 +376,13 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
       const view = await on.ended(operation, 150_000);
       assert.notEqual(view.state, 'done', JSON.stringify(view, null, 1));
       await until('quorum, and the old settings in /etc/pve', 60_000, async () => {
-        return versionOf(tree) === version + 2 && !tree.includes('5999') && (await quorumOf('pve1'));
+        return (
+          versionOf(readSharedConf()) === version + 2 && !readSharedConf().includes('5999') && (await quorumOf('pve1'))
+        );
       });
-      for (const name of NAMES) assert.equal(read(name, LOCAL_CONF), tree);
+      for (const name of NAMES) assert.equal(read(name, LOCAL_CONF), readSharedConf());
     } finally {
-      playing = false;
-      await player;
-      for (const name of NAMES) await hosts.on(name, 'umount /etc/pve; nft delete table inet deaf');
+      for (const name of NAMES) await hosts.on(name, 'nft delete table inet deaf');
     }
   });
 });

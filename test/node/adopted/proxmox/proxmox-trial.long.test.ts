@@ -1,18 +1,20 @@
 /**
  * Trials of the firewall on Proxmox VE, and a node that has missed a change. sshd, Corosync, iptables and the rollback timer are real.
- * pve-firewall is played, and so is pmxcfs: this test copies changed files between the nodes that have quorum.
+ * pve-firewall and pmxcfs are stand-ins.
  */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { model, parse, removeNode, setConfigVersion, setValue } from '../../../../agent/conf/index.ts';
+import { quote } from '../../../../agent/shell-word.ts';
 import type { OperationView } from '../../../../electron/host/api.ts';
 import { AppOnCluster, LOCAL_CONF } from '../../app-on-cluster.ts';
 import { CorosyncHosts } from '../../corosync-hosts.ts';
 import { until, whyNoCorosyncLab } from '../../lab-nodes.ts';
 import { PVE_FIREWALL } from './played-pve-firewall.ts';
+import { installPmxcfs, whyNoStandIn } from './pve-programs.ts';
 
 const NAMES = ['pve1', 'pve2', 'pve3'];
 const FILE = 'firewall/cluster.fw';
@@ -20,20 +22,9 @@ const HOST_FILE = 'nodes/pve2/host.fw';
 const rules = (...lines: readonly string[]): string => `[OPTIONS]\nenable: 1\n[RULES]\n${lines.join('\n')}\n`;
 const CONFIRMED = rules('IN DROP -p tcp -dport 3128');
 
-/** Writes what pmxcfs tells of the quorum in .members (cfs_create_memberlist_msg in src/pmxcfs/status.c). */
-const MEMBERS = `for _ in $(seq 600); do
-  corosync-quorumtool -s 2>/dev/null | grep -q '^Quorate: *Yes' && quorate=1 || quorate=0
-  { echo "\\"cluster\\": { \\"quorate\\": $quorate },"; cat /etc/pve/.nodelist; } > /etc/pve/.new && mv /etc/pve/.new /etc/pve/.members
-  sleep 1
-done`;
-
-describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 600_000 }, () => {
+describe('Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 600_000 }, () => {
   let hosts: CorosyncHosts;
   let on: AppOnCluster;
-  let pmxcfs: NodeJS.Timeout;
-  const tree = new Map<string, string | null>();
-  /** The files that each node had at the last look, by node and path. */
-  const had = new Map<string, string | null>();
 
   const read = (name: string, file: string): string | null => {
     try {
@@ -42,26 +33,13 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 600_000 }, () => {
       return null;
     }
   };
-  const write = (name: string, file: string, text: string | null): void => {
-    const path = hosts.path(name, `etc/pve/${file}`);
-    if (text === null) return rmSync(path, { force: true });
-    mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(`${path}.copy`, text);
-    renameSync(`${path}.copy`, path);
+  const write = async (file: string, text: string | null): Promise<void> => {
+    const path = `/etc/pve/${file}`;
+    const replace = `mkdir -p ${dirname(path)} && printf %s ${quote(text ?? '')} > ${path}.copy && mv ${path}.copy ${path}`;
+    await hosts.run('pve1', text === null ? `rm -f ${path}` : replace);
+    await until(`${file} on pve2`, 10_000, () => read('pve2', file) === text);
   };
   const hasQuorum = (name: string): boolean => read(name, '.members')?.includes('"quorate": 1') === true;
-  const playPmxcfs = (): void => {
-    const quorate = NAMES.filter(hasQuorum);
-    for (const file of [FILE, HOST_FILE, 'corosync.conf']) {
-      const now = quorate.map((name) => ({ name, text: read(name, file) }));
-      for (const { name, text } of now) if (text !== (had.get(name + file) ?? null)) tree.set(file, text);
-      const wanted = tree.get(file) ?? null;
-      for (const { name, text } of now) {
-        if (text !== wanted) write(name, file, wanted);
-        had.set(name + file, wanted);
-      }
-    }
-  };
 
   const seen = (path: string): string | null => {
     const text = read('pve1', path);
@@ -79,10 +57,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 600_000 }, () => {
   const kernel = async (): Promise<string[]> => Promise.all(NAMES.map((name) => hosts.run(name, 'iptables -S')));
   const everywhere = (text: string | null): boolean => NAMES.every((name) => read(name, FILE) === text);
   const startServices = (name: string): Promise<string> =>
-    hosts.run(
-      name,
-      'for one in members "pve-firewall serve"; do setsid sh /usr/local/bin/$one </dev/null >/dev/null 2>&1 & done',
-    );
+    hosts.run(name, 'service pve-cluster start; setsid pve-firewall serve </dev/null >/dev/null 2>&1 &');
   const isOver = (): Promise<unknown> =>
     until('the end of the trial', 60_000, () => on.ringOf(3) && !on.cluster.firewallChange);
 
@@ -92,31 +67,20 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 600_000 }, () => {
     const conf = setValue(logging, 'logging', 'logfile', '/var/log/corosync/corosync.log');
     await hosts.startCorosync(NAMES, conf);
     for (const name of NAMES) {
-      write(name, 'corosync.conf', conf);
-      write(
-        name,
-        '.nodelist',
-        NAMES.map((one, at) => `  "${one}": { "id": ${at + 1}, "online": 1, "ip": "${hosts.address(one)}"},\n`).join(
-          '',
-        ),
-      );
+      installPmxcfs(hosts.path(name, ''), null);
       const programs = {
         pveversion: '#!/bin/sh\necho pve-manager/8.2.4/faa83925c9641325\n',
         'pve-firewall': PVE_FIREWALL,
       };
-      for (const [program, text] of Object.entries({ ...programs, members: MEMBERS }))
+      for (const [program, text] of Object.entries(programs))
         writeFileSync(hosts.path(name, `usr/local/bin/${program}`), text, { mode: 0o755 });
       await startServices(name);
     }
-    pmxcfs = setInterval(playPmxcfs, 100);
     on = new AppOnCluster(hosts, 'virt');
     for (const name of NAMES) await on.app.api.addHost(hosts.host(name));
     await until('the ring', 60_000, () => on.ringOf(3) && on.knowsAllFiles() && NAMES.every(hasQuorum));
   });
-  after(async () => {
-    clearInterval(pmxcfs);
-    await on.remove();
-  });
+  after(() => on.remove());
 
   test('rules that lock this computer out are rolled back at once, and a file that was not there is removed', async () => {
     const { state, error } = await apply(
@@ -155,7 +119,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 600_000 }, () => {
     const connect = `$s = IO::Socket::INET->new(PeerAddr => "${pve2}:9100", Timeout => 3)`;
     const apart = (script: string): string => `setsid ${perl(`${script}; sleep 240`)} </dev/null >/dev/null 2>&1 &`;
     await addresses('add');
-    for (const name of NAMES) for (const [file, text] of Object.entries(files)) write(name, file, text);
+    for (const [file, text] of Object.entries(files)) await write(file, text);
     try {
       await hosts.run('pve2', apart('$s = IO::Socket::INET->new(LocalPort => 9100, Listen => 5); $c = $s->accept'));
       await hosts.run('pve3', apart(`sleep 1 until ${connect} or $tries++ > 9`));
@@ -192,7 +156,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 600_000 }, () => {
       await isOver();
       assert.equal(await reopened(), 'open');
     } finally {
-      for (const name of NAMES) for (const file of Object.keys(files)) write(name, file, null);
+      for (const file of Object.keys(files)) await write(file, null);
       await addresses('delete');
     }
   });
@@ -235,19 +199,18 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 600_000 }, () => {
   });
 
   test('a corosync.conf whose ring the firewall would block is refused', async () => {
-    write('pve1', FILE, rules('OUT DROP -p udp -dport 5407'));
+    await write(FILE, rules('OUT DROP -p udp -dport 5407'));
     await until('the file', 5_000, () => everywhere(read('pve1', FILE)));
     await assert.rejects(
       on.plan((text) => setValue(text, 'totem.interface', 'mcastport', '5407')),
       /The firewall would block link 0 of the ring \(udp port 5407\) between pve1, pve2 and pve3, by line 4/,
     );
-    write('pve1', FILE, CONFIRMED);
+    await write(FILE, CONFIRMED);
     await until('the old file', 5_000, () => everywhere(CONFIRMED));
   });
 
   test('"enable: 0" in host.fw shows that node as off', async () => {
-    write('pve1', HOST_FILE, '[OPTIONS]\nenable: 0\n');
-    await until('the file on pve2', 5_000, () => read('pve2', HOST_FILE) !== null);
+    await write(HOST_FILE, '[OPTIONS]\nenable: 0\n');
     const { nodes } = await on.app.api.firewall(on.cluster.id);
     assert.deepEqual(
       nodes.map(({ state }) => state),
@@ -283,7 +246,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 600_000 }, () => {
   test('a rollback leaves a file alone that somebody else has written since', async () => {
     await onTrial(rules('IN DROP -p tcp -dport 8007'));
     const theirs = `${CONFIRMED}# theirs\n`;
-    write('pve2', FILE, theirs);
+    await write(FILE, theirs);
     await until('their file', 5_000, () => everywhere(theirs));
     await assert.rejects(on.app.api.confirmFirewall(on.cluster.id), /is not the file on trial/);
     assert.match(await on.app.api.rollBackFirewall(on.cluster.id), /Somebody has changed firewall\/cluster\.fw since/);
@@ -312,15 +275,12 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 600_000 }, () => {
     const text = rules('IN DROP -p tcp -dport 111');
     await onTrial(text);
     await hosts.cutPower(['pve3']);
-    write('pve3', '.members', '"quorate": 0');
     await until('the ring of two', 30_000, () => on.ringOf(2));
     const isGone = (): boolean => on.app.snapshot().hosts.some(({ connection }) => connection.kind !== 'connected');
     await until('the lost connection', 60_000, isGone);
     await until('the rollback', 60_000, () => read('pve1', FILE) === old && !on.cluster.firewallChange);
     await onTrial(text);
     await on.app.api.confirmFirewall(on.cluster.id);
-    // pmxcfs brings the time of the last write along.
-    write('pve3', FILE, text);
     await hosts.boot(['pve3']);
     await startServices('pve3');
     const outcome = (): Promise<string> => hosts.run('pve3', 'cat /var/lib/ringmaster-trial/outcome 2>/dev/null || :');
@@ -335,9 +295,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 600_000 }, () => {
     const old = on.onDisk('pve3');
     const version = model(parse(old)).totem.configVersion ?? 0;
     const next = setConfigVersion(old, version + 1);
-    for (const name of ['pve1', 'pve2']) writeFileSync(hosts.path(name, LOCAL_CONF), next);
-    write('pve1', 'corosync.conf', next);
-    await hosts.run('pve1', 'corosync-cfgtool -R');
+    await write('corosync.conf', next);
     await hosts.on('pve3', 'service corosync start');
     await until('Corosync ends on pve3', 30_000, async () => (await hosts.on('pve3', 'pidof corosync')).stdout === '');
     const findings = () => on.cluster.findings;
@@ -359,6 +317,7 @@ CREATE TABLE IF NOT EXISTS tree (inode INTEGER PRIMARY KEY NOT NULL, version INT
     const bringBack = async (nodeId: number): Promise<OperationView> =>
       on.ended((await on.app.api.bringBack(on.cluster.id, nodeId)).operation);
     assert.match((await bringBack(2)).error ?? '', /not stranded/);
+    for (const name of NAMES) await hosts.run(name, 'rm /var/lib/pve-cluster/config.db*');
     assert.match((await bringBack(3)).error ?? '', /cannot be read/);
     await Promise.all(NAMES.map((name) => changes(name, name === 'pve3' ? 900 : 500)));
     assert.match((await bringBack(3)).error ?? '', /its copy would replace that of the cluster/);
@@ -386,23 +345,21 @@ CREATE TABLE IF NOT EXISTS tree (inode INTEGER PRIMARY KEY NOT NULL, version INT
     const hostKey = await hosts.run('pve3', 'cat /etc/ssh/ssh_host_ed25519_key.pub');
     const ours = `ssh-rsa AAAA${'admin'.repeat(9)} root@pve3.other.example\n`;
     const stay = ['pve1', 'pve2'];
+    await write('priv/authorized_keys', `${theirs}${ours}`);
+    await write('storage.cfg', 'dir: fast\n\tnodes pve1,pve3\n');
+    await write('jobs.cfg', 'vzdump: nightly\n\tnode pve3\n');
+    await write('nodes/pve2/pve-ssl.pem', 'certificate');
+    await write('nodes/pve3/pve-ssl.pem', 'certificate');
+    await write('nodes/pve3/ssh_known_hosts', `pve3 ${hostKey}`);
+    await write('nodes/pve3/lxc/100.conf', 'hostname: mail\n');
     for (const name of stay) {
-      writeFileSync(hosts.path(name, LOCAL_CONF), next);
-      write(name, 'priv/authorized_keys', `${theirs}${ours}`);
-      write(name, 'storage.cfg', 'dir: fast\n\tnodes pve1,pve3\n');
-      write(name, 'jobs.cfg', 'vzdump: nightly\n\tnode pve3\n');
-      write(name, 'nodes/pve2/pve-ssl.pem', 'certificate');
-      write(name, 'nodes/pve3/pve-ssl.pem', 'certificate');
-      write(name, 'nodes/pve3/ssh_known_hosts', `pve3 ${hostKey}`);
-      write(name, 'nodes/pve3/lxc/100.conf', 'hostname: mail\n');
       script(
         name,
         'pvesm',
         '[ "$1 $2 $3" = "set fast --nodes" ] && sed -i "s/nodes .*/nodes $4/" /etc/pve/storage.cfg',
       );
     }
-    write('pve1', 'corosync.conf', next);
-    await hosts.run('pve1', 'corosync-cfgtool -R');
+    await write('corosync.conf', next);
     script(
       'pve3',
       'systemctl',
@@ -436,8 +393,10 @@ CREATE TABLE IF NOT EXISTS tree (inode INTEGER PRIMARY KEY NOT NULL, version INT
     assert.match((await cleanUp('pve3', ...all, 'folder')) ?? '', /^Nothing was changed\..*lxc\/100\.conf/);
     assert.equal(await cleanUp('pve3', ...all), null);
     assert.equal((await hosts.on('pve3', 'pidof corosync')).stdout, '');
-    // This test does not copy these files between the nodes.
-    const asked = stay.find((name) => read(name, 'priv/authorized_keys') === ours) ?? assert.fail('the key is there');
+    assert.equal(read('pve1', 'priv/authorized_keys'), ours);
+    const asked =
+      stay.find((name) => existsSync(hosts.path(name, 'var/lib/pve-cluster/backup'))) ??
+      assert.fail('no node has a backup');
     assert.equal(read(asked, 'storage.cfg'), 'dir: fast\n\tnodes pve1\n');
     assert.equal(read(asked, 'nodes/pve3/lxc/100.conf'), 'hostname: mail\n');
     const copy = async (name: string): Promise<string> =>
@@ -446,16 +405,19 @@ CREATE TABLE IF NOT EXISTS tree (inode INTEGER PRIMARY KEY NOT NULL, version INT
     assert.match(await copy('storage.cfg'), /pve1,pve3/);
 
     // pvecm(1), "Separate a Node Without Reinstalling".
-    await hosts.run('pve3', 'rm /etc/pve/corosync.conf && rm -r /etc/corosync/*');
+    await hosts.run(
+      'pve3',
+      'service pve-cluster stop && rm -r /etc/pve/corosync.conf /etc/corosync/* && service pve-cluster start',
+    );
     await until('a host of its own', 30_000, () => !on.app.snapshot().hosts.some(({ leftCluster }) => leftCluster));
     assert.match(await said(), /^pve3 was separated(?![^]*(mv |mask|einstall))[^]*has its own copies/);
 
-    write(asked, 'nodes/pve3/lxc/100.conf', null);
+    await write('nodes/pve3/lxc/100.conf', null);
     assert.deepEqual((await left()).at(-1)?.goes, ['pve-ssl.pem', 'ssh_known_hosts']);
     assert.equal(await cleanUp('pve3', 'folder'), null);
     assert.match(await hosts.run(asked, 'tar -tzf /var/lib/pve-cluster/backup/node-pve3-*'), /pve-ssl\.pem/);
     assert.deepEqual(await offered(), ['pve3 corosync by hand', 'pve3 jobs.cfg nightly by hand']);
-    write(asked, 'jobs.cfg', null);
+    await write('jobs.cfg', null);
     assert.deepEqual(await offered(), []);
   });
 });
