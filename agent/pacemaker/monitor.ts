@@ -18,8 +18,9 @@ export function readMonitor(text: string, configuration: Configuration): SeenSta
     runsOn: seen.get(device.id)?.nodes[0] ?? null,
   }));
   const nodes = childrenOf(childOf(root, 'nodes'), 'node').map(nodeOf);
-  // No Pacemaker monitors anything on a pending node, so crm_mon shows what ran there last.
-  const isPending = (node: string): boolean => nodes.some(({ name, state }) => name === node && state === 'pending');
+  // No Pacemaker monitors anything on a pending or unclean node, so crm_mon shows what ran there last.
+  const isUnmonitored = (node: string): boolean =>
+    nodes.some(({ name, state }) => name === node && (state === 'pending' || state === 'unclean'));
   return {
     isPaused: options !== null && valueOf(options, 'maintenance-mode') === 'true',
     isQuorate: controller !== null && valueOf(controller, 'with_quorum') === 'true',
@@ -38,7 +39,7 @@ export function readMonitor(text: string, configuration: Configuration): SeenSta
           ...(found.promotedOn && { promotedOn: found.promotedOn }),
           ...(found.state === 'running' &&
             found.nodes.length > 0 &&
-            found.nodes.every(isPending) && { doubt: 'unknown' }),
+            found.nodes.every(isUnmonitored) && { doubt: 'unknown' }),
           isManaged: found.isManaged,
           isWanted: found.isWanted,
           state: found.state === 'stopped' && found.isWanted && own.length > 0 ? 'failed' : found.state,

@@ -8,6 +8,8 @@ const { cluster, trial } = defineProps<{ cluster: ClusterView; trial: ConfTrial 
 
 const MAX_CHANGES = 8;
 const health = computed(() => cluster.applyCheck?.comparison?.rows ?? []);
+/** `3 of 3 nodes` would wrap in a narrow window. */
+const shorten = (value: string): string => value.replace(/ nodes$/, '');
 const versions = computed(() =>
   [...Map.groupBy(cluster.members, ({ runningVersion }) => runningVersion)].toSorted(([a], [b]) => (b ?? 0) - (a ?? 0)),
 );
@@ -42,8 +44,8 @@ const versions = computed(() =>
       <tbody>
         <tr v-for="{ label, before, after, isWorse } in health" :key="label">
           <th scope="row">{{ label }}</th>
-          <td>{{ before }}</td>
-          <td :class="{ worse: isWorse }">{{ after }}</td>
+          <td>{{ shorten(before) }}</td>
+          <td :class="{ worse: isWorse }">{{ shorten(after) }}</td>
         </tr>
       </tbody>
     </table>

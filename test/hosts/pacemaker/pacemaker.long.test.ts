@@ -13,7 +13,7 @@ import type { ClusterView } from '../../../electron/host/api.ts';
 import { appOn } from '../app-on-host.ts';
 import { whyNoHosts, type HostLab } from '../lab/host-lab.ts';
 import type { Host } from '../lab/host.ts';
-import { findsPacemaker, pacemakerHosts } from '../pacemaker-hosts.ts';
+import { findsPacemaker, PACEMAKER_AT_REST, pacemakerHosts } from '../pacemaker-hosts.ts';
 import { foundIn } from '../../node/provoked-faults.ts';
 import { NO_SBD, SEEMING_SBD } from '../../node/seeming-sbd.ts';
 
@@ -70,6 +70,32 @@ describe('standby of a node with Pacemaker', { skip: whyNoHosts() }, () => {
       /runs without fencing.*stonith-enabled is false. Resources: 1/,
     );
     assert.match(foundIn(checkup, 'no-witness', 'info'), /sets two_node/);
+  });
+
+  test('a stopped resource and a stopped Pacemaker are noticed within seconds', async () => {
+    const id = cluster()?.id ?? assert.fail('the app shows no cluster');
+    const isCurrent = async (): Promise<boolean> => {
+      await app.api.checkUp(id);
+      return cluster()?.checkup.isOld === false;
+    };
+    assert.ok(await until(isCurrent, 30_000, 500));
+    const ban = (host: Host): string => `crm_resource --resource dummy --ban --node ${host.name}`;
+    await hp1.run(`${ban(hp1)} && ${ban(hp2)} && ${PACEMAKER_AT_REST}`);
+    assert.ok(await until(() => cluster()?.checkup.isOld === true, 30_000, 200), 'no new health check is due');
+    const { findings } = await app.api.checkUp(id);
+    await hp1.run('crm_resource --resource dummy --clear');
+    assert.match(findings.find((found) => found.id === 'ha-not-running')?.message ?? '', /^dummy should be running/);
+
+    const stoppedOn = () =>
+      cluster()
+        ?.findings.find((found) => found.id === 'pacemaker-stopped')
+        ?.nodes.join();
+    await hp2.run('systemctl stop pacemaker');
+    assert.ok(await until(() => stoppedOn() === 'hp2', 30_000, 200), JSON.stringify(cluster()?.findings));
+    await hp2.run('systemctl start pacemaker');
+    const isOnline = async (): Promise<boolean> =>
+      (await app.api.haState(id).catch(() => null))?.nodes.every(({ state }) => state === 'online') === true;
+    assert.ok(await until(async () => stoppedOn() === undefined && (await isOnline()), 60_000, 300));
   });
 
   test('the resource moves away, and can return afterwards', async () => {

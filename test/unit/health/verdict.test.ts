@@ -155,6 +155,8 @@ test('a pending node and a resource that should run are findings, and the resour
   const cib =
     '<cib><configuration><resources><primitive id="web" class="systemd" type="web"/></resources></configuration></cib>';
   const { nodes, resources } = readMonitor(monitor, readConfiguration(cib));
+  const unclean = readMonitor(monitor.replace('pending=', 'unclean='), readConfiguration(cib));
+  assert.equal(unclean.resources[0]?.doubt, 'unknown');
   const pending = inventedHa(resources, { nodes });
   assert.deepEqual(
     resources.map((resource) => resourceWords(resource).label),
