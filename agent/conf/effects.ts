@@ -43,12 +43,21 @@ const NONE: Outcome = { effect: 'none', reload: 'takes' };
 const LIVE: Outcome = { effect: 'live', reload: 'takes' };
 const ROLLING: Outcome = { effect: 'rolling-restart', reload: 'ignores' };
 const WHOLE: Outcome = { effect: 'whole-restart', reload: 'ignores' };
+const QDEVICE: Outcome = {
+  ...LIVE,
+  advice: 'corosync-qdevice reads it at its start, so the apply restarts that service on every node.',
+};
 
 /** The changes from the running file to a new one. */
 export function plannedChanges(before: string, after: string, dialect: Dialect = 'corosync3'): PlannedChange[] {
   const documents = { before: parse(before), after: parse(after) };
-  return editOf(documents.before, documents.after).changes.map((change) => {
-    const outcome = dialect === 'bundled' ? bundledOutcome(change, documents) : outcomeOf(change, documents);
+  const { changes } = editOf(documents.before, documents.after);
+  const outcomes = changes.map((change) => (dialect === 'bundled' ? bundledOutcome : outcomeOf)(change, documents));
+  // qnetd refuses a client whose settings differ from those of the others, so the nodes cannot restart one by one.
+  const restartsTogether = outcomes.includes(QDEVICE) && outcomes.some(({ effect }) => effect === 'rolling-restart');
+  return changes.map((change, index) => {
+    const own = outcomes[index] ?? NONE;
+    const outcome = restartsTogether && own === QDEVICE ? { ...own, effect: WHOLE.effect } : own;
     return {
       sentence: sentenceOf(change, dialect, transportOf(documents.after)),
       effect: outcome.effect,
@@ -203,12 +212,7 @@ function valueOutcome(change: ValueChange, documents: Documents): Outcome {
 function generalOutcome({ section, name }: ValueChange): Outcome {
   const fact = keyFact(section, name);
   // Not known are the commands of quorum.device.heuristics, exec_NAME.
-  if (section.startsWith('quorum.device') && fact?.effect !== 'none') {
-    return {
-      ...LIVE,
-      advice: 'corosync-qdevice reads it at its start, so the apply restarts that service on every node.',
-    };
-  }
+  if (section.startsWith('quorum.device') && fact?.effect !== 'none') return QDEVICE;
   if (fact === null || fact.effect === 'none') return NONE;
   if (fact.effect === 'live') return LIVE;
   return WHOLE_RESTART_KEYS.has(`${section}.${name}`) ? WHOLE : ROLLING;

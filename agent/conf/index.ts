@@ -55,7 +55,7 @@ export { isFlag, type KeyFact } from './key-facts.ts';
 export { isBundledKey, keysOf } from './keys.ts';
 export { besideReload, editProblems } from './edit-problems.ts';
 export { isHostName, machineScript, readMachine } from './machines/ask-machine.ts';
-export { diagnoseMachines, refusalOf } from './machines/diagnose-machines.ts';
+export { diagnoseMachines, findLoadFaults, refusalOf } from './machines/diagnose-machines.ts';
 export { roundTripsOf, withPrefixes, type Machine } from './machines/machine.ts';
 export { linksOnNewPorts } from './machines/ports.ts';
 export { isManualPage } from './manual.ts';

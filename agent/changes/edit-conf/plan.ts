@@ -4,6 +4,7 @@ import {
   consequencesOf,
   diagnose,
   diagnoseMachines,
+  findLoadFaults,
   isSilent,
   mergeConf,
   plannedChanges,
@@ -16,6 +17,7 @@ import {
   type Diagnostic,
 } from '../../conf/index.ts';
 import type { EngineStatus, MemberStatus } from '../../engine/engine.ts';
+import { NO_SAFE_ROLLBACK } from '../../health/baseline/preflight.ts';
 import { err, ok, type Result } from '../../result.ts';
 import { modelOf, versionOf } from '../../node/conf-write.ts';
 import type { NodeFacts } from '../../rollout/record.ts';
@@ -169,15 +171,18 @@ function confFactsOf({ hasTree, proxmox = false, status, watchdog }: Known) {
 const onLine = ({ line, message }: Diagnostic): string => `Line ${line}: ${message}`;
 
 /** Refuses a plan that the machines rule out, and adds what else they show to its warnings. */
-export function heldAgainstMachines<Plan extends Pick<ApplyPlan, 'text' | 'warnings'>>(
+export function heldAgainstMachines<Plan extends Pick<ApplyPlan, 'method' | 'text' | 'warnings'>>(
   plan: Plan,
   cluster: Parameters<typeof diagnoseMachines>[1],
 ): Result<Plan, string> {
   const found = diagnoseMachines(plan.text, cluster);
+  const restarts = plan.method !== 'reload';
   const errors = found.filter(({ severity }) => severity === 'error');
-  if (errors.length > 0) return err(errors.slice(0, 5).map(refusalOf).join('. '));
-  const warnings = found.map(onLine);
-  return ok({ ...plan, warnings: [...new Set([...plan.warnings, ...warnings])] });
+  const refusals = errors.length > 0 ? errors : findLoadFaults(plan.text, cluster, restarts);
+  if (refusals.length > 0) return err(refusals.slice(0, 5).map(refusalOf).join('. '));
+  const rollbackFaults = findLoadFaults(cluster.running, cluster, restarts).map(({ message }) => message);
+  const rollback = rollbackFaults.length === 0 ? [] : [`${NO_SAFE_ROLLBACK} ${rollbackFaults.slice(0, 5).join(' ')}`];
+  return ok({ ...plan, warnings: [...new Set([...rollback, ...plan.warnings, ...found.map(onLine)])] });
 }
 
 /** Higher than every number that any node has had: a returning node must not mistake one file for another. */

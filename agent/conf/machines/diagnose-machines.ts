@@ -33,6 +33,17 @@ export function diagnoseMachines(text: string, { running, dialect, machines }: K
   return found.sort((a, b) => a.line - b.line);
 }
 
+/** A running Corosync keeps the addresses that it started with, so these faults do no harm until it reads the file again. */
+const BREAKS_RELOAD = ['name-unresolved', 'name-loopback'];
+const BREAKS_RESTART = [...BREAKS_RELOAD, 'name-differs', 'address-not-on-node'];
+
+/** The faults by which a node would not take this file, or not return with it, including those that are there already. */
+export function findLoadFaults(text: string, cluster: KnownCluster, restarts: boolean): Diagnostic[] {
+  const machines = cluster.machines.filter(({ isCurrent }) => isCurrent);
+  const rules = restarts ? BREAKS_RESTART : BREAKS_RELOAD;
+  return diagnoseMachines(text, { ...cluster, machines }).filter(({ rule }) => rules.includes(rule));
+}
+
 /** An error as one sentence of a refusal, with what is known about the right value. */
 export const refusalOf = ({ line, message, why }: Diagnostic): string =>
   `${message} ${why.replace(/\.$/, '')} (line ${line})`;

@@ -81,6 +81,13 @@ const RULES: readonly Rule[] = [
   refuseQDeviceRestartWithoutSpareVote,
 ];
 
+/** The beginning of a plan's warning, before the reasons. */
+export const NO_SAFE_ROLLBACK =
+  'No safe rollback: the present configuration would not work after a restart, so the new file may stay even if you do not keep it.';
+
+export const hasSafeRollback = ({ warnings }: { readonly warnings: readonly string[] }): boolean =>
+  !warnings.some((warning) => warning.startsWith(NO_SAFE_ROLLBACK));
+
 /** Returns the warnings for the plan, or why the change is refused. */
 export function runPreflight(preflight: Preflight): Result<string[], string> {
   for (const rule of RULES) {
@@ -88,13 +95,7 @@ export function runPreflight(preflight: Preflight): Result<string[], string> {
     if (refusal !== null) return err(refusal);
   }
   const rollbackFaults = describeFaults(preflight, 'rollbackFault');
-  return ok(
-    rollbackFaults === null
-      ? []
-      : [
-          `No safe rollback: Corosync could not start with the present configuration. ${rollbackFaults} The new file stays there even if you do not keep it.`,
-        ],
-  );
+  return ok(rollbackFaults === null ? [] : [`${NO_SAFE_ROLLBACK} ${rollbackFaults}`]);
 }
 
 /** Tells whether the nodes that are online would lack quorum without the QDevice. */

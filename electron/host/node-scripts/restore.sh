@@ -9,8 +9,8 @@ skew=3
 
 roll_back() {
   result='The old file is back'
-  joins=$(join_count "$previous")
-  if ! can_restore; then leave_incomplete 'The new file stays, because Corosync could not start with the old one.'
+  note_joins
+  if ! can_restore; then leave_incomplete 'The new file stays, because Corosync would not work with the old one.'
   elif restore_file; then
     # After a reboot Corosync starts with the old file.
     if [ -e "$dir/restarted" ] && ! runs_version "$version"; then :
@@ -24,8 +24,16 @@ roll_back() {
 
 leave_incomplete() { result=${1%.}; echo "$1" > "$dir/incomplete"; }
 
-# Where neither file passes, as before DNS is up at a boot, the old one is the better choice.
-can_restore() { check_file "$dir/back.conf" >/dev/null || ! check_file "$dir/after.conf" >/dev/null; }
+can_restore() {
+  # If only some nodes returned to the lower config_version, their Corosync would exit at its next start. So where one node
+  # cannot return, all keep the new file for as long as it works.
+  if [ "$safe_rollback" = no ]; then
+    [ ! -e "$dir/restarted" ] || return 1
+    case $(ring) in yes*) [ "$(wait_for_token "$grace" rotation)" = 'token no' ] || return 1 ;; esac
+  fi
+  # Where neither file passes, as before DNS is up at a boot, the old one is the better choice.
+  check_file "$dir/back.conf" >/dev/null || ! check_file "$dir/after.conf" >/dev/null
+}
 
 restore_local_file() {
   cmp -s "$dir/back.conf" "$local" && return
@@ -112,20 +120,32 @@ restart_together() {
   sleep "$skew"
 }
 
-join_count() { [ -z "$1" ] || cmap_value -g "runtime.members.$1.join_count"; }
+# Prints how often each node before this one has joined. Corosync counts that from its own start.
+count_joins() {
+  for node in $earlier; do echo "$node $(cmap_value -g "runtime.members.$node.join_count")"; done
+}
+note_joins() { [ "$method" != rolling-restart ] || joins=${joins:-$(count_joins)}; }
+have_earlier_rejoined() { [ -z "$earlier" ] || ! count_joins | grep -qxF -e "$joins"; }
 
-# Waits until the previous node has restarted and the cluster is complete again.
+# Waits until all nodes before this one have restarted and the cluster is complete again.
 restart_in_turn() {
   [ -e "$dir/loaded" ] && has_process corosync || return 0
-  end=$(( $(now) + turn * (membership + 90) ))
-  while [ -n "$previous" ] && [ "$(now)" -lt "$end" ]; do
-    case $(ring) in yes*) ;; *) break ;; esac
-    [ "$(join_count "$previous")" = "$joins" ] || [ -n "$(find_missing)" ] || break
+  end=$(( $(now) + membership + 90 )) last_complete=$(now)
+  for node in $earlier; do end=$(( end + membership + 90 )); done
+  while [ "$(now)" -lt "$end" ]; do
+    members=$(ring)
+    [ "${members%% *}" = yes ] || break
+    ! have_earlier_rejoined || [ -n "$(find_missing)" ] || break
+    [ -n "$(ring_lacks "$before" "$members")" ] || last_complete=$(now)
+    [ $(( $(now) - last_complete )) -lt $(( grace * 3 )) ] || allow_failover
     sleep 1
   done
   if can_leave "$votes"; then stop_for_restart
   else leave_incomplete 'The old file is back, but a restart would cost the quorum. Restart Corosync on this node when all nodes are online.'; fi
 }
+
+# HA must be able to recover the services of a node that stays away. Only the quorate partition may change its settings.
+allow_failover() { case $(ring) in yes*) arm_ha ;; esac; }
 
 ran_before() { grep -qx "$1" "$dir/stack"; }
 is_missing() { ran_before "$1" && ! is_running "$1"; }
@@ -160,6 +180,9 @@ start_missing() {
 
 restore_stack() {
   begun=$(now) started=$(now) next_start=0 pacemaker_starts=0 reported='' complete_since=''
+  # The time that the other nodes get to return.
+  rejoin=$(( grace * 3 ))
+  [ "$method" != reload ] || rejoin=$grace
   while is_current; do
     start_missing
     elapsed=$(( $(now) - begun ))
@@ -188,11 +211,10 @@ restore_stack() {
     else
       [ -z "$complete_since" ] || begun=$(now) elapsed=0
       complete_since=''
+      [ "$elapsed" -lt "$rejoin" ] || allow_failover
       if [ "$elapsed" -ge $(( grace * 3 )) ]; then
         [ "$reported" = "$missing" ] || report "$result. $missing"
         reported=$missing
-        # HA must be able to recover the services of a node that stays away.
-        arm_ha
         [ "$elapsed" -lt $(( grace * 3 + 300 )) ] || break
       fi
     fi

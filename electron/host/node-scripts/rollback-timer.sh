@@ -19,7 +19,7 @@
 #   read                   an app has read the report
 # shellcheck disable=SC2154,SC2034 # The settings and the included scripts share their variables with this one.
 dir=$1
-for part in node.sh stack.sh ha.sh firewall.sh restore.sh timer-service.sh settings; do
+for part in node.sh stack.sh health.sh ha.sh firewall.sh restore.sh timer-service.sh settings; do
   [ -e "$dir/$part" ] || exit 0
   . "$dir/$part"
 done
@@ -28,6 +28,7 @@ log() { ! command -v logger >/dev/null 2>&1 || logger -t ringmaster "$*"; }
 # The app replaces the directory when it starts the next trial.
 is_current() { grep -qx "id=$id" "$dir/settings" 2>/dev/null; }
 is_over() { [ -s "$dir/outcome" ] && ! grep -q '^waits ' "$dir/outcome"; }
+is_confirm_phase() { grep -qsx confirm "$dir/phase"; }
 decided() { cat "$dir/decided" 2>/dev/null; }
 report() { log "$why $*"; printf '%s %s\n' "$why" "$*" > "$dir/outcome.new" && mv "$dir/outcome.new" "$dir/outcome"; }
 
@@ -47,7 +48,7 @@ fi
 rollback_reason() {
   cat "$dir/revert" 2>/dev/null && return
   verdict "$(now)" "$deadline" "$lacks" "${since:-0}" "$grace" | grep . && return
-  [ "$subject" != firewall ] && [ "$(cat "$dir/phase" 2>/dev/null)" = confirm ] || return
+  [ "$subject" != firewall ] && is_confirm_phase || return
   member_versions | awk -v version="$version" '$2 != version { print "Node " $1 " no longer runs the new file."; exit }'
 }
 
@@ -62,6 +63,7 @@ while [ ! -e "$dir/decided" ]; do
   lacks=$(ring_lacks "$before" "$(ring)" "$quorum_later")
   if [ -z "$lacks" ]; then since=''; [ ! -e "$dir/due" ] || rm -f "$dir/due"
   elif [ -z "$since" ]; then since=$(now); echo $(( since + grace )) > "$dir/due"; fi
+  [ "$subject" = firewall ] || ! is_confirm_phase || note_joins
   why=$(rollback_reason)
   if [ -n "$why" ]; then echo "$why" > "$dir/why"; decide "$dir" reverted; else sleep 1; fi
 done

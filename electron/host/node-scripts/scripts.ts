@@ -20,6 +20,7 @@ export const TIMER_FILES: Readonly<Record<string, string>> = {
   'restore.sh': readScript('restore.sh'),
   'node.sh': NODE_SHELL,
   'stack.sh': STACK_SHELL,
+  'health.sh': HEALTH_SHELL,
   'ha.sh': HA_SHELL,
   'firewall.sh': FIREWALL_SHELL,
   'timer-service.sh': TIMER_SERVICE_SHELL,

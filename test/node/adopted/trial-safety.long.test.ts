@@ -12,7 +12,6 @@ import { until, whyNoCorosyncLab } from '../lab-nodes.ts';
 import { releasedSources, whyNoRelease } from '../released-agent.ts';
 
 const NODES = ['db1', 'db2', 'db3'];
-const CONF = '/etc/corosync/corosync.conf';
 const TRIAL = '/var/lib/ringmaster-trial';
 
 describe('a trial on an adopted cluster', { skip: whyNoCorosyncLab, timeout: 900_000 }, () => {
@@ -89,10 +88,10 @@ nft add rule inet fault in udp dport ${port} drop`);
       const moveLog = (text: string): string => setValue(text, 'logging', 'logfile', '/var/log/corosync.log');
       assert.match((await on.plan(moveLog)).warnings.join('\n'), /No safe rollback: .* db2: Corosync refuses it/);
       await tryOut(moveLog);
-      await assert.rejects(on.app.api.revertConf(on.cluster.id), /not complete.*db2: The new file stays/);
-      await hosts.run('db2', 'corosync -t');
+      await assert.rejects(on.app.api.revertConf(on.cluster.id), /not complete.*db1, db2 and db3: The new file stays/);
+      await onAll('corosync -t');
       await until('the difference in the verdict', 20_000, () => !on.cluster.health.isSound);
-    }).finally(() => hosts.run('db2', `cp ${CONF}.bak ${CONF} && corosync-cfgtool -R`)));
+    }));
 
   test('runs the scripts of the repository, and keeps a setting that knet rejects only with an override', async () => {
     await tryOut((text) => setValue(text, 'totem', 'knet_pmtud_interval', '100000'));

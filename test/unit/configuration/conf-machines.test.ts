@@ -50,7 +50,7 @@ test('a mistyped address is an error with the right one as its fix, and the plan
     assert.equal(fixed(third(typo)), CONF);
   }
   const cluster = { running: CONF, dialect: 'corosync3', machines: machines() } as const;
-  const plan = heldAgainstMachines({ text: third('10.0.0.33'), warnings: [] }, cluster);
+  const plan = heldAgainstMachines({ text: third('10.0.0.33'), method: 'reload', warnings: [] }, cluster);
   assert.match(plan.ok ? '' : plan.error, /^ring0_addr 10\.0\.0\.33 is on no interface of n3\. n3 has .*\(line \d+\)$/);
 });
 

@@ -77,7 +77,9 @@ export async function planAdoptedConf(
   const why = whyNotChanged(survey);
   if (why !== null) throw new Error(why);
   const records = history.of(survey.view.name);
-  const machines = await machinesOf(fleet, clusterId, namesToResolve(parse(wanted.text)));
+  const machines = await machinesOf(fleet, clusterId, [
+    ...new Set([wanted.text, survey.running].flatMap((text) => namesToResolve(parse(text)))),
+  ]);
   const plan = planAdopted({ ...survey, machines }, { ...wanted, editedMs: null }, records, digestOf);
   if (!plan.ok) throw new Error(plan.error);
   const [sbd, fencing, preflight, leftTrials] = await Promise.all([

@@ -19,6 +19,7 @@ export const NO_HA_RUNS = 'High availability runs on no node that can be reached
 export async function pauseHa(by: HaView['by'], ask: () => Promise<HaAnswer | null>, isPaused: boolean): Promise<void> {
   const { member } = (await ask()) ?? {};
   if (member === undefined) throw new Error(NO_HA_RUNS);
+  // shellcheck allow SC2034 ha ha_before: The functions of ha.sh read them.
   const script = `ha=${by} ha_before=\n${HA_SHELL}\n${isPaused ? 'disarm_ha' : 'arm_ha'}`;
   await runOn(member, script, PAUSE_MS).catch((error: unknown) => {
     throw new Error(`${member.name}: ${messageOf(error)}`, { cause: error });

@@ -14,9 +14,8 @@ export interface TimerSettings {
   /** The config_version of the file on trial, and of the file that a rollback restores. 0 for none. */
   readonly version: number;
   readonly backVersion: number;
-  /** This node's place in a rolling restart, from 0, and the id of the node before it. */
-  readonly turn: number;
-  readonly previous: number | null;
+  /** The ids of the nodes that precede this one in a rolling restart. */
+  readonly earlier: readonly number[];
   readonly votes: number;
   /** How long a node or the quorum may be missing before this node rolls back. */
   readonly graceS: number;
@@ -25,6 +24,8 @@ export interface TimerSettings {
   /** A joining node brings the votes that are missing until then. */
   readonly quorumComesLater: boolean;
   readonly changesQDevice: boolean;
+  /** False when the preflight found a node that could not start with the old file. */
+  readonly hasSafeRollback: boolean;
   readonly disarmed: Disarmed | null;
 }
 
@@ -50,13 +51,13 @@ export const settingsFile = (settings: TimerSettings): string =>
     after: settings.after,
     version: settings.version,
     back_version: settings.backVersion,
-    turn: settings.turn,
-    previous: settings.previous ?? '',
+    earlier: `'${settings.earlier.join(' ')}'`,
     votes: settings.votes,
     grace: settings.graceS,
     membership: settings.membershipS,
     quorum_later: settings.quorumComesLater ? 'yes' : 'no',
     qdevice_changed: settings.changesQDevice ? 'yes' : 'no',
+    safe_rollback: settings.hasSafeRollback ? 'yes' : 'no',
     ha: settings.disarmed?.by ?? '',
     ha_before: settings.disarmed?.by === 'pacemaker' ? settings.disarmed.before : '',
   });

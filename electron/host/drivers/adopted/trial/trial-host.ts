@@ -107,6 +107,7 @@ pacemaker_nodes > ${dir}/pacemaker-nodes
     const stdin = Object.entries(files)
       .map(([name, text]) => `${name} ${Buffer.from(text).toString('base64')}\n`)
       .join('');
+    // shellcheck allow SC2154 timer_pid: timer-service.sh sets it.
     const script = `${NODE_SHELL}${STACK_SHELL}${TIMER_SERVICE_SHELL}
 umask 077
 give_up() { leave_no_trace; echo "$2"; exit "$1"; }
@@ -163,9 +164,7 @@ rm -f ${next}; exit 74`;
 
   /** Rejects unless /etc/pve has the firewall files of the trial here. Notes when they were written. */
   async seeFirewallFiles(id: string): Promise<void> {
-    // shellcheck allow SC2154 dir linger: Of these functions it calls only state_of, which reads neither.
-    // shellcheck allow SC2034 keep: The same reason.
-    const script = `${FIREWALL_SHELL}${NOT_ROLLED_BACK}
+    const script = `${FIREWALL_SHELL}\n${NOT_ROLLED_BACK}
 while read -r _ _ new path; do
   found=$(state_of "$path") || { echo '/etc/pve does not answer'; exit 74; }
   [ "$found" = "$new" ] || { echo "$path is not the file on trial"; exit 75; }
@@ -184,7 +183,6 @@ durable ${dir}/mtime.*`;
   }
 
   /** No node is reset or stopped by its high availability from now on; the rollback timer of every node arms it again. */
-  // shellcheck allow SC2154 ha: The file `settings` sets it.
   async disarm(id: string): Promise<void> {
     await this.#step(id, `. ${dir}/settings\n${HA_SHELL}\ndisarm_ha`, DISARM_MS);
   }
@@ -205,13 +203,13 @@ durable ${dir}/mtime.*`;
   }
 
   async stop(id: string, ...services: readonly Service[]): Promise<void> {
-    const script = `${STACK_SHELL}${NOT_ROLLED_BACK}\n${services.map((name) => `stop_service ${name} 2>&1`).join(' && ')}`;
+    const script = `${STACK_SHELL}\n${NOT_ROLLED_BACK}\n${services.map((name) => `stop_service ${name} 2>&1`).join(' && ')}`;
     await this.#step(id, script, PACEMAKER_STOP_S * 1000 + STEP_MS);
   }
 
   /** Starts the service if it ran before the trial. */
   async start(id: string, service: Service): Promise<void> {
-    const script = `${STACK_SHELL}${NOT_ROLLED_BACK}\n! grep -qx ${service} ${dir}/stack || start_service ${service} 2>&1`;
+    const script = `${STACK_SHELL}\n${NOT_ROLLED_BACK}\n! grep -qx ${service} ${dir}/stack || start_service ${service} 2>&1`;
     await this.#step(id, script, START_MS);
   }
 

@@ -6,6 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { listed } from '../../../../../agent/conf/named-node.ts';
 import { isOrAre } from '../../../../../agent/counted.ts';
 import { describeLosses } from '../../../../../agent/health/baseline/compare.ts';
+import { hasSafeRollback } from '../../../../../agent/health/baseline/preflight.ts';
 import { changesQDevice } from '../../../../../agent/health/baseline/promises.ts';
 import { evidenceTimeouts } from '../../../../../agent/health/baseline/timeouts.ts';
 import { versionOf } from '../../../../../agent/health/cluster/inspected.ts';
@@ -127,13 +128,14 @@ async function armTrial(survey: Survey, request: TrialRequest, say: Say): Promis
         after: digestOf(plan.text),
         version: plan.version,
         backVersion: versionOf(backText) ?? 0,
-        turn,
-        previous: nodes[turn - 1]?.nodeId ?? null,
+        earlier: nodes.slice(0, turn).map((other) => other.nodeId),
         votes: survey.status.members.find((member) => member.nodeId === nodeId)?.votes ?? 1,
         graceS: graceS(survey.running, plan.text),
         membershipS: Math.ceil(evidenceTimeouts(survey.running, plan.text).membershipMs / 1000),
         quorumComesLater,
         changesQDevice: changesQDevice(survey.running, plan.text),
+        // A failed join or removal must take its node list back in any case.
+        hasSafeRollback: request.comparesHealth !== true || hasSafeRollback(plan),
         // A node without Pacemaker could never arm it again.
         disarmed: proxmox || facts.running.pacemaker ? disarm : null,
       };
