@@ -59,10 +59,12 @@ export async function resetTarget(target: Target, { deadPort, ready, start }: Sc
 
 /** Saves a file with a typo, as an administrator would, while Corosync keeps running. Resolves to the state afterwards. */
 export async function breakFile(target: Target, conf: string): Promise<NodeState[]> {
+  if (target.breakFileScript !== undefined) {
+    await runOn([target.nodes[1]], `${target.breakFileScript}\n! corosync -t`);
+    return readNodes(target);
+  }
   const write = (path: string, text: string): string => `cat > ${path}.new <<'END'\n${text}END\nmv ${path}.new ${path}`;
-  // Our agent's file system refuses a file with a typo, so there the local copies get it.
-  if (target.sharedConf === null || target.bundleDirectory !== null)
-    await runOn(target.nodes, write(LOCAL_CONF, addTypo(conf)));
+  if (target.sharedConf === null) await runOn(target.nodes, write(LOCAL_CONF, addTypo(conf)));
   else {
     const raised = setConfigVersion(addTypo(conf), (configVersionOf(conf) ?? 0) + 1);
     await runOn([target.nodes[0]], write(target.sharedConf, raised));

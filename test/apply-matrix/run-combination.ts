@@ -113,9 +113,10 @@ async function applyEdit(run: Run): Promise<Outcome> {
   const { app, combination, log, mayRestart, scenario, target, violations } = run;
   const { fault } = combination;
   const isHarmful = scenario.deadPort !== null;
-  // A refusal passes only for a harmful edit. Otherwise an app that refuses everything would pass every combination.
+  const staysBroken = combination.state === 'broken-file' && target.breakFileScript !== undefined;
+  // A refusal needs a cause. Otherwise an app that refuses everything would pass every combination.
   const refuse = (): Outcome => {
-    if (!isHarmful) violations.push('a harmless change was refused');
+    if (!isHarmful && !staysBroken) violations.push('a harmless change was refused');
     mayRestart.length = 0;
     return 'refused';
   };

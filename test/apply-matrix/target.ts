@@ -51,6 +51,11 @@ export interface Target {
   /** A shell script that prints the recent logs of the cluster's services and of Ringmaster. */
   readonly logsScript: string;
   /**
+   * For a cluster that keeps typos out of corosync.conf: a shell script that breaks another file which Corosync reads. No edit
+   * corrects that file, so the apply may be refused. `reset` repairs it.
+   */
+  readonly breakFileScript?: string;
+  /**
    * Restarts the cluster from this starting point, whatever the last combination left: stopped services, an empty file, no
    * quorum, disarmed HA. The matrix has lifted its port blocks and ended a leftover rollback timer, and waits for quorum afterwards.
    */

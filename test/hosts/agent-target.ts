@@ -9,6 +9,7 @@ import { setEnabled, toTargetNodes, unitFacts, unitLogs } from './matrix-hosts.t
 const STACK = 'ringmaster-pmxcfs corosync-qdevice corosync';
 const HOME = '/var/lib/ringmaster';
 const SHARED_CONF = '/etc/pve/corosync.conf';
+const BROKEN_FILE = '/etc/corosync/uidgid.d/monitor';
 
 /** Debian's packages start an example cluster of one node. */
 const STOP_EXAMPLE = 'systemctl disable --quiet --now corosync corosync-qdevice; rm /etc/corosync/corosync.conf';
@@ -18,7 +19,7 @@ const installStart = ({ conf, hasQDevice, isEnabledAtBoot }: StartingPoint): str
 systemctl stop ${STACK}
 systemctl reset-failed
 [ -d /root/first-database ] || cp -a ${HOME}/tree /root/first-database
-rm -rf ${HOME}/tree ${HOME}/last-good-conf.json ${HOME}/apply.json
+rm -rf ${HOME}/tree ${HOME}/last-good-conf.json ${HOME}/apply.json ${BROKEN_FILE}
 cp -a /root/first-database ${HOME}/tree
 cat > /etc/corosync/corosync.conf <<'END'\n${conf.trimEnd()}\nEND
 ${setEnabled('corosync', isEnabledAtBoot)}
@@ -68,6 +69,8 @@ export async function openAgentTarget(): Promise<Target> {
       factsScript: unitFacts(STACK),
       readyFacts: ['ringmaster-pmxcfs runs=yes', 'corosync runs=yes'],
       logsScript: unitLogs(STACK),
+      // The agent refuses a typo in /etc/pve, and replaces a local copy that has one within seconds.
+      breakFileScript: `mkdir -p /etc/corosync/uidgid.d; printf 'uidgid {\\n  gid: \\n}\\n' > ${BROKEN_FILE}`,
       async reset(start) {
         await Promise.all(nodes.map((host) => host.run(installStart(start))));
         await hp1.run('cp /etc/corosync/corosync.conf /root/start.conf');
