@@ -207,6 +207,7 @@ export function formatPlan(plan: ApplyPlan): string {
     ...(plan.consequences === undefined ? [] : ['Consequences:']),
     ...consequenceLines(plan.consequences?.filter(({ topic }) => topic !== 'restart') ?? []),
     METHOD[method],
+    ...new Set(changes.flatMap(({ advice, effect }) => (effect === 'live' ? (advice ?? []) : []))),
     ...(merged ? ['The file was changed since you opened it: both changes are merged.'] : []),
     ...nodes.map(({ name, effect, drift }) => `  ${name} ${effect}${drift === null ? '' : ` It ${drift}.`}`),
     ...answersAndWarnings(dependents, plan.warnings),

@@ -14,7 +14,7 @@ describe('the health of a pair with a QDevice during an apply', { skip: whyNoCor
   const lab = new LabNodes();
   const applyEdit = (expression: string, options = ''): Outcome =>
     lab.on('pve1', `${edit(expression)} && ${apply(options)}`);
-  const beginTrial = (expression: string): void => void lab.run('pve1', `${edit(expression)} && ${apply(TRIAL)}`);
+  const beginTrial = (expression: string): string => lab.run('pve1', `${edit(expression)} && ${apply(TRIAL)}`);
   const pids = (): string[] => PAIR.map((node) => lab.run(node, 'pidof corosync'));
   const tieBreaker = (): string =>
     /Tie-breaker:\s+Node with (\w+) node ID[^]*Node ID 1[^]*|$/.exec(
@@ -49,7 +49,8 @@ describe('the health of a pair with a QDevice during an apply', { skip: whyNoCor
   });
 
   test('qnetd gets a new tie_breaker, and the old one again after the rollback', () => {
-    beginTrial('s/algorithm: .*/&\\n      tie_breaker: highest/');
+    const plan = beginTrial('s/algorithm: .*/&\\n      tie_breaker: highest/');
+    assert.match(plan, /corosync-qdevice .* the apply restarts that service/);
     assert.equal(tieBreaker(), 'highest');
     assert.match(lab.run('pve2', 'pvecm conf revert'), /runs again on every node/);
     assert.equal(tieBreaker(), 'lowest');

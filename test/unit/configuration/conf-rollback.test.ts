@@ -4,6 +4,9 @@ import { test } from 'node:test';
 import { ConfLoading } from '../../../agent/changes/edit-conf/conf-load.ts';
 import type { ConfPartPorts } from '../../../agent/changes/edit-conf/conf-ports.ts';
 import type { ConfTrial } from '../../../agent/changes/edit-conf/conf-trial.ts';
+import { readBaseline, storeBaseline } from '../../../agent/changes/edit-conf/health/baseline-file.ts';
+import type { TreeAccess } from '../../../agent/node/node.ts';
+import { LIMITS } from '../../../agent/tree/types.ts';
 import { EngineDown, type EngineStatus } from '../../../agent/engine/engine.ts';
 import { parseUnits } from '../../../agent/os/cluster-services.ts';
 import type { ApplyMethod } from '../../../agent/rollout/kinds/conf-change.ts';
@@ -107,4 +110,31 @@ test('a masked unit that still runs is told from one that is not installed', () 
     { name: 'corosync', running: true, enabled: false, masked: true },
     { name: 'pacemaker', running: false, enabled: true, masked: false },
   ]);
+});
+
+test('the baseline of 128 nodes with two links fits into a file of /etc/pve', async () => {
+  const ids = Array.from({ length: 128 }, (_, index) => index + 1);
+  const nodes = ids.map((nodeId) => ({
+    nodeId,
+    name: `n${nodeId}`,
+    members: ids,
+    quorate: true,
+    links: ids.flatMap((peer) => [0, 1].map((link) => ({ link, peer, connected: true }))),
+    qdeviceVote: null,
+    services: [],
+    writable: true,
+    tokenSeen: true,
+    rejected: [],
+  }));
+  let stored = '';
+  const tree = {
+    stat: async () => ({}),
+    list: async () => [],
+    write: async (_path: string, contents: string) => void (stored = contents),
+    read: async () => stored,
+  } as unknown as TreeAccess;
+  const apply = { id: 'a', startedMs: 0 };
+  await storeBaseline(tree, apply, { nodes, ha: null, workloads: [] });
+  assert.ok(Buffer.from(stored, 'base64').length < LIMITS.file);
+  assert.deepEqual((await readBaseline(tree, apply))?.nodes, nodes);
 });
