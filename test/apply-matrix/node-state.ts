@@ -3,7 +3,7 @@ import type { Target, TargetNode } from './target.ts';
 
 export type Facts = Readonly<Record<string, string>>;
 
-export interface ConfFileState {
+interface ConfFileState {
   readonly path: string;
   readonly text: string;
   /** `corosync -t` accepts it. */

@@ -10,7 +10,7 @@ import type { StartingPoint, Target } from './target.ts';
 /** Every edit adds this comment, by which the matrix recognizes the new file on a disk. */
 export const MARKER = '# edited by the apply matrix';
 
-export const LINK_PORTS = [5405, 5406] as const;
+const LINK_PORTS = [5405, 5406] as const;
 const NEW_PORT = 5415;
 const CONNECTED = 'connected connected';
 

@@ -65,7 +65,7 @@ export interface Target {
   close(): Promise<void>;
 }
 
-export type TargetName = 'agent' | 'pcs' | 'proxmox';
+type TargetName = 'agent' | 'pcs' | 'proxmox';
 
 /** The argument of `describeApplyMatrix` in suite.ts, which is all that a target's test file calls. */
 export interface TargetDefinition {

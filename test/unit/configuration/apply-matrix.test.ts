@@ -34,12 +34,21 @@ describe('the invariant of the apply matrix', () => {
   const OLD = 'totem {\n  config_version: 1\n}\n';
   const file = (text: string, isValid = true): Partial<NodeState> => ({ files: [{ path: 'conf', text, isValid }] });
   const node = (changes: Partial<NodeState> = {}): NodeState => ({
-    ...{ name: 'n1', facts: { token: '3650' }, configVersion: '1', corosyncPid: '7', tokensReceived: 5 },
-    ...{ files: [], leftovers: '', ...file(OLD), ...changes },
+    name: 'n1',
+    facts: { token: '3650' },
+    configVersion: '1',
+    corosyncPid: '7',
+    tokensReceived: 5,
+    files: [],
+    leftovers: '',
+    ...file(OLD),
+    ...changes,
   });
   const check = (changes: Partial<NodeState>, expectation: Partial<Expectation> = {}): string =>
     findViolations([node(changes)], {
-      ...{ before: [node()], outcome: 'rolled back', promised: { token: '5650' } },
+      before: [node()],
+      outcome: 'rolled back',
+      promised: { token: '5650' },
       ...expectation,
     }).join('\n');
 
