@@ -173,7 +173,8 @@ const NAMED_PAIRS = 3;
 const checkLink =
   (link: number): Check =>
   ({ baseline, nameOf, now, promises }) => {
-    const [before, after] = [readLink(baseline, link), readLink(now, link)];
+    const before = readLink(baseline, link);
+    const after = readLink(now, link);
     if (before.size + after.size === 0 && !promises.newLinks.includes(link)) return null;
     // A node that has left is reported as such, and not once more for each of its links.
     const members = largestMembership(now);
