@@ -35,8 +35,11 @@ function unwrap(result: Result<string, string>): string {
 const byNodeId = (values: readonly string[]): Map<number, string> =>
   new Map(values.map((value, index) => [index + 1, value]));
 
-const addSecondLink = (text: string, { nodes }: Shape): string =>
-  unwrap(addLink(text, 1, byNodeId(nodes.map(({ addresses }) => addresses[1]))));
+/** Proxmox VE requires an interface section for every link once the file has one. */
+function addSecondLink(text: string, { nodes }: Shape): string {
+  const added = unwrap(addLink(text, 1, byNodeId(nodes.map(({ addresses }) => addresses[1]))));
+  return /linknumber: 0/.test(text) ? addInterface(added, 1, {}) : added;
+}
 
 /** Of Corosync's algorithms, only lms is meant for an odd number of nodes. */
 function addQDevice(text: string, { qnetd }: Shape): string {
