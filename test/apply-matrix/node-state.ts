@@ -75,8 +75,8 @@ async function readNode({ factsScript, sharedConf }: Target, node: TargetNode): 
     COROSYNC_FACTS,
     ...paths.map(readFile),
     sharedConf === null ? '' : writeNextTo(sharedConf, node.name),
-    // The copies of the previous file and of a refused one are meant to stay.
-    `echo ".leftovers=$(timeout 5 sh -c 'ls -d ${patterns}' | grep -Ev '[.](bak|refused)$' | xargs)"`,
+    // Backups (.bak, and pcsd's with a Unix time) and a refused file are meant to stay.
+    `echo ".leftovers=$(timeout 5 sh -c 'ls -d ${patterns}' | grep -Ev '[.](bak|refused|[0-9]{10})$' | xargs)"`,
     factsScript,
   ];
   const all = parseFacts((await node.attempt(script.join('\n'))).stdout.split('\n'));

@@ -44,8 +44,9 @@ async function verify(target: Target, join: number): Promise<void> {
     const { stdout } = await node.attempt('corosync-cmapctl -g runtime.config.totem.join');
     assert.ok(stdout.endsWith(`= ${join}\n`), `${node.name} does not run join: ${join}, but ${stdout}`);
   }
-  const isClean = async (): Promise<boolean> => findLeftovers(await readNodes(target)).length === 0;
-  assert.ok(await until(isClean, TIMEOUT_MS, 1000), 'the trial did not end');
+  let leftovers: string[] = [];
+  const isClean = async (): Promise<boolean> => (leftovers = findLeftovers(await readNodes(target))).length === 0;
+  assert.ok(await until(isClean, TIMEOUT_MS, 1000), leftovers.join('\n'));
 }
 
 async function applyWithApp(target: Target, app: AppSession, join: number): Promise<number> {
