@@ -11,7 +11,7 @@ import { until, whyNoCorosyncLab } from '../../lab-nodes.ts';
 import { installPmxcfs, installPvecm, installScript, whyNoStandIn, type PvePrograms } from './pve-programs.ts';
 
 export const NODES = ['pve1', 'pve2', 'pve3'] as const;
-const CLUSTER_NAME = 'virt';
+export const CLUSTER_NAME = 'virt';
 export const SHARED_CONF = '/etc/pve/corosync.conf';
 export const LOCAL_CONF = '/etc/corosync/corosync.conf';
 const QNETD = 'qnetd';
