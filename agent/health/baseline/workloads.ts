@@ -1,6 +1,6 @@
 /** Finds the guests and HA resources that ran and no longer do. An apply and a rolling update share this rule. */
 import { listed } from '../../conf/named-node.ts';
-import type { Workload } from './snapshot.ts';
+import type { ClusterSnapshot, Workload } from './snapshot.ts';
 
 export const keyOfWorkload = ({ id, kind }: Pick<Workload, 'id' | 'kind'>): string => `${kind}:${id}`;
 
@@ -24,6 +24,19 @@ export function listWorkloads(
       ]),
   ].filter(({ nodes }) => nodes.length > 0);
 }
+
+/** Converts the state of Pacemaker, or of Proxmox VE's HA. */
+export const readHaState = (seen: {
+  readonly isPaused: boolean;
+  readonly nodes: readonly { readonly name: string; readonly state: string }[];
+}): ClusterSnapshot['ha'] => ({
+  maintenance: seen.isPaused,
+  online: seen.nodes.flatMap(({ name, state }) => (['online', 'standby', 'maintenance'].includes(state) ? name : [])),
+});
+
+/** HA also lists a node for a resource that has failed there, and for one whose node it has lost sight of. */
+export const isResourceUp = ({ doubt, state }: { readonly state: string; readonly doubt?: string }): boolean =>
+  !['failed', 'blocked', 'stopped'].includes(state) && doubt !== 'unknown';
 
 /**
  * Returns each workload that runs on fewer nodes than before, with the nodes that it has now. A move is no loss.

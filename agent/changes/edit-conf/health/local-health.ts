@@ -3,7 +3,7 @@ import * as z from 'zod/mini';
 import type { EngineStatus } from '../../../engine/engine.ts';
 import { findRejections, mayBeRejected } from '../../../health/baseline/rejections.ts';
 import { clusterSnapshot, nodeSnapshot, readMembership } from '../../../health/baseline/snapshot.ts';
-import { listWorkloads } from '../../../health/baseline/workloads.ts';
+import { isResourceUp, listWorkloads, readHaState } from '../../../health/baseline/workloads.ts';
 import { FOLDER } from '../../../node/tree/tree-files.ts';
 import type { Trial } from '../../../rollout/record.ts';
 import type { ConfPartPorts, HaAnswer } from '../conf-ports.ts';
@@ -65,10 +65,5 @@ export async function readHa(status: Pick<EngineStatus, 'engine'>): Promise<HaAn
   const { haFacts } = await import('../../dependents/ask.ts');
   const seen = (await haFacts(status))?.seen ?? null;
   if (seen === null) return NO_HA;
-  const online = seen.nodes.filter(({ state }) => ['online', 'standby', 'maintenance'].includes(state));
-  const running = seen.resources.filter(({ state }) => state !== 'failed' && state !== 'stopped');
-  return {
-    ha: { maintenance: seen.isPaused, online: online.map(({ name }) => name) },
-    resources: listWorkloads([], running),
-  };
+  return { ha: readHaState(seen), resources: listWorkloads([], seen.resources.filter(isResourceUp)) };
 }

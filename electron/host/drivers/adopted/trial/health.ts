@@ -10,10 +10,9 @@ import {
   type ServiceState,
 } from '../../../../../agent/health/baseline/snapshot.ts';
 import { evidenceTimeouts } from '../../../../../agent/health/baseline/timeouts.ts';
-import { listWorkloads } from '../../../../../agent/health/baseline/workloads.ts';
+import { isResourceUp, listWorkloads, readHaState } from '../../../../../agent/health/baseline/workloads.ts';
 import { clusterConf } from '../../../../../agent/health/cluster/inspected.ts';
 import { guestName } from '../../../../../agent/rolling/facts.ts';
-import type { HaView } from '../../../api.ts';
 import { asReport, lacksTree } from '../../../inspect/as-report.ts';
 import { askMembers, type Member } from '../../../inspect/ask-members.ts';
 import type { AdoptedFacts } from '../../../inspect/facts.ts';
@@ -132,7 +131,7 @@ async function askWorkloads(nodes: readonly SurveyedNode[]): Promise<Workloads> 
     const state = await askMembers(members, stateScript(false), (printed) => readState(printed, new Set()));
     const guests = state.guests.filter((guest) => guest.state === 'running' || guest.state === 'paused');
     return {
-      ha: state.ha.services.length === 0 ? null : readHa(proxmoxHaView(state)),
+      ha: state.ha.services.length === 0 ? null : readHaState(proxmoxHaView(state)),
       workloads: listWorkloads(
         guests.map((guest) => ({ ...guest, name: guestName(guest) })),
         [],
@@ -142,13 +141,7 @@ async function askWorkloads(nodes: readonly SurveyedNode[]): Promise<Workloads> 
   if (!nodes.some(({ facts }) => facts.running.pacemaker)) return UNKNOWN;
   const view = (await askPacemakerHaOn(members))?.view;
   if (view === undefined) return UNKNOWN;
-  const healthy = view.resources.filter(({ state }) => state !== 'failed' && state !== 'blocked');
   // Without our agent nobody lists the guests, so a VM counts as the resource that it is.
-  const resources = healthy.map((resource) => ({ ...resource, vmid: null }));
-  return { ha: readHa(view), workloads: listWorkloads([], resources) };
+  const resources = view.resources.filter(isResourceUp).map((resource) => ({ ...resource, vmid: null }));
+  return { ha: readHaState(view), workloads: listWorkloads([], resources) };
 }
-
-const readHa = ({ isPaused, nodes }: HaView): ClusterSnapshot['ha'] => ({
-  maintenance: isPaused,
-  online: nodes.flatMap(({ name, state }) => (['online', 'standby', 'maintenance'].includes(state) ? name : [])),
-});
