@@ -96,6 +96,21 @@ export function clusterOnRealHosts(engine: EngineKind): void {
       }
     });
 
+    if (engine === 'corosync')
+      test('an apply reads the units and the journal of systemd', async () => {
+        const [hp1, hp2] = hosts;
+        const apply = (edit: string) =>
+          hp1.attempt(`sed '${edit}' /etc/pve/corosync.conf > new.conf && pvecm conf apply new.conf --yes 2>&1`);
+        const rejected = await apply('s/^totem {/&\\n  knet_pmtud_interval: 100000/');
+        assert.match(rejected.stdout, /knet has rejected totem\.knet_pmtud_interval.*runs again on every node/);
+        const toActive = 's/link_mode: passive/link_mode: active/';
+        await hp2.run('systemctl mask corosync');
+        const masked = await apply(toActive);
+        await hp2.run('systemctl unmask corosync');
+        assert.match(masked.stdout, /corosync, which is masked on hp2.*Nothing was changed/);
+        assert.match((await apply(toActive)).stdout, /Cluster services: (\d+) running -> \1 running\n[^]*stays/);
+      });
+
     test('systemd restarts an engine that crashed', async () => {
       const unit = engine === 'corosync' ? 'corosync' : 'ringmaster-pmxcfs';
       const processOf = (): Promise<string> => hosts[1].run(`systemctl show --property=MainPID --value ${unit}`);
