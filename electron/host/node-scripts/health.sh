@@ -2,18 +2,22 @@
 # Collects the facts of a preflight and of a health snapshot. Each function prints lines "name value". Needs node.sh and stack.sh.
 
 print_services() {
-  for unit in corosync corosync-qdevice pacemaker sbd pve-cluster pve-ha-crm pve-ha-lrm; do
-    running=no
-    if has_systemd; then
-      state=$(systemctl is-enabled "$unit" 2>/dev/null)
-      # pidof does not find the HA daemons of Proxmox VE, which are Perl scripts.
-      case $unit in pve-ha-*) ! systemctl --quiet is-active "$unit" ;; *) ! is_running "$unit" ;; esac || running=yes
-    else
-      state=disabled
-      for link in /etc/rc2.d/S??"$unit"; do [ ! -e "$link" ] || state=enabled; done
-      ! is_running "$unit" || running=yes
-    fi
-    echo "service $unit $running ${state:-unknown}"
+  set -- corosync corosync-qdevice pacemaker sbd pve-cluster pve-ha-crm pve-ha-lrm
+  if has_systemd; then
+    systemctl show -p Id,ActiveState,UnitFileState "$@" | awk -F= '
+      function print_unit() { if (id != "") print "service", id, running, (file == "" ? "unknown" : file); id = "" }
+      $1 == "Id" { id = $2; sub(/\.service$/, "", id) }
+      $1 == "ActiveState" { running = ($2 == "active" || $2 == "reloading") ? "yes" : "no" }
+      $1 == "UnitFileState" { file = $2 }
+      $0 == "" { print_unit() }
+      END { print_unit() }'
+    return
+  fi
+  for unit; do
+    running=no state=disabled
+    ! has_process "$unit" || running=yes
+    for link in /etc/rc2.d/S??"$unit"; do [ ! -e "$link" ] || state=enabled; done
+    echo "service $unit $running $state"
   done
 }
 

@@ -6,11 +6,11 @@ timer_pid=/run/ringmaster-trial.pid
 timer_unit=/etc/systemd/system/ringmaster-trial.service
 timer_init=/etc/init.d/ringmaster-trial
 
-# The trial's directory has the files "unit" and "init".
+# The trial's directory has the files "unit" and "init". systemd loads a new unit when it is started, and a reload takes seconds.
 start_rollback_timer() {
   if [ -d /run/systemd/system ]; then
     cp "$timer_dir/unit" "$timer_unit" && chmod 644 "$timer_unit" &&
-      systemctl --quiet enable ringmaster-trial.service && systemctl restart --no-block ringmaster-trial.service
+      systemctl --quiet --no-reload enable ringmaster-trial.service && systemctl restart --no-block ringmaster-trial.service
   else
     cp "$timer_dir/init" "$timer_init" && chmod 755 "$timer_init" || return 1
     for level in 2 3 4 5; do
@@ -41,7 +41,7 @@ traces_may_go() {
 # The timer calls this last. systemd does not stop it for that.
 leave_no_trace() {
   if [ -e "$timer_unit" ]; then
-    systemctl --quiet disable ringmaster-trial.service 2>/dev/null
+    systemctl --quiet --no-reload disable ringmaster-trial.service 2>/dev/null
     rm -f "$timer_unit"
     systemctl daemon-reload 2>/dev/null
   fi

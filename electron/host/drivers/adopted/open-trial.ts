@@ -9,10 +9,10 @@ import type { AdoptedFacts } from '../../inspect/facts.ts';
 import type { TrialMeta } from '../../inspect/trial-state.ts';
 import type { BegunApply } from '../../task-log/adopted-history.ts';
 import type { DriverContext } from '../driver.ts';
-import { askFencing } from './fencing.ts';
+import { askFencing, onNodeWithHa } from './fencing.ts';
 import { inspectNodes, surveyCluster, type Survey } from './survey.ts';
 import { takeSnapshot } from './trial/health.ts';
-import { confirmTrial, onAll, rollBackTrial, type EndingTrial } from './trial/trial-end.ts';
+import { onAll, rollBackTrial, sendConfirmation, type EndingTrial } from './trial/trial-end.ts';
 import { NOT_YET_ON_EVERY_NODE, wouldRollBackAlone } from './trial/trial.ts';
 import { compareWithBaseline } from './trial/verify.ts';
 import { until } from './wait.ts';
@@ -133,11 +133,11 @@ export async function confirmAdopted(
     : compareWithBaseline(nodes, baseline, 'trial', 'proof'));
   const refusal = whyNotKept(comparison, acceptedLosses);
   if (refusal !== null) throw new Error(refusal);
-  await confirmTrial(meta.id, nodes);
+  await sendConfirmation(meta.id, nodes);
   const accepted = comparison.losses.map(({ text }) => `Accepted: ${text}`);
   ended('confirmed', accepted.join(' '), by);
   const [ha] = await Promise.all([
-    meta.disarmed ? untilArmed(survey) : [],
+    meta.disarmed ? armHa(survey, nodes, meta.id) : [],
     inspectNodes(survey.nodes.map(({ link }) => link)),
   ]);
   return [`The new corosync.conf stays on ${listed(nodes.map(({ name }) => name))}.`, accepted, ha].flat().join(' ');
@@ -154,6 +154,12 @@ const untilArmed = (survey: Survey): Promise<string> =>
     () => 'HA is armed again.',
     () => HA_NOT_ARMED_YET,
   );
+
+/** Spares the wait for the timers' next round. They do the same, also when this fails. */
+async function armHa(survey: Survey, nodes: Survey['nodes'], id: string): Promise<string> {
+  await onNodeWithHa({ manager: survey.manager, nodes }, ({ host }) => host.armHa(id)).catch(() => undefined);
+  return untilArmed(survey);
+}
 
 /** Rolls back. Resolves to what the nodes have afterwards, and rejects with that unless the cluster is as it was. */
 export async function rollBackAdopted(context: Context, clusterId: string, by: string): Promise<string> {

@@ -29,6 +29,11 @@ const RESTART_WAIT_MS = 90_000;
 export async function confirmTrial(id: string, nodes: readonly Pick<SurveyedNode, 'host' | 'name'>[]): Promise<void> {
   await onAll(nodes, ({ host }) => host.extend(id, 60, 'confirm'));
   await onAll(nodes, ({ host }) => host.seeRingWhole(id));
+  await sendConfirmation(id, nodes);
+}
+
+/** Ends the timers, without a further check. Rejects with who was not told. */
+export async function sendConfirmation(id: string, nodes: readonly Pick<SurveyedNode, 'host'>[]): Promise<void> {
   const results = await Promise.allSettled(nodes.map(({ host }) => retried(3, () => host.confirm(id))));
   const failed = results.flatMap((result) => (result.status === 'rejected' ? [messageOf(result.reason)] : []));
   if (failed.length > 0) {

@@ -187,6 +187,10 @@ durable ${dir}/mtime.*`;
     await this.#step(id, `. ${dir}/settings\n${HA_SHELL}\ndisarm_ha`, DISARM_MS);
   }
 
+  async armHa(id: string): Promise<void> {
+    await this.#step(id, `. ${dir}/settings\n${HA_SHELL}\narm_ha`, DISARM_MS);
+  }
+
   /** From now on a rollback restarts the services too. */
   async markLoaded(id: string): Promise<void> {
     await this.#step(id, `${NOT_ROLLED_BACK}\ntouch ${dir}/loaded`, STEP_MS);

@@ -204,10 +204,12 @@ async function installTrial(trial: RunningTrial, say: Say): Promise<void> {
 /** Rejects when the change cannot be kept at all. Any other loss is left to the administrator. */
 async function compareTrial(trial: RunningTrial, say: Say, signal: AbortSignal): Promise<void> {
   const { baseline, meta, nodes } = trial;
+  // The read-back has just inspected every node.
+  const inspected = nodes.map((node) => ({ ...node, facts: node.link.adopted ?? node.facts }));
   const { losses, rows } = await waitForBaseline(
     nodes.map(({ link }) => link),
     baseline,
-    { stage: 'trial', isHaAffected: meta.method !== 'reload' },
+    { stage: 'trial', isHaAffected: meta.method !== 'reload', inspected },
     (seen) => {
       if (signal.aborted) throw new Error('Cancelled.');
       for (const { facts, name } of seen) throwIfRolledBack(trial, name, facts);

@@ -30,20 +30,30 @@ const POLL_MS = 500;
 
 const waitsForHa = ({ key }: Loss): boolean => /^(ha|workloads|guest|resource|promoted)\b/.test(key);
 
+interface Wait {
+  readonly stage: Stage;
+  /** HA has been restarted or disarmed. */
+  readonly isHaAffected: boolean;
+  /** The nodes, if they have just been inspected. */
+  readonly inspected?: readonly SurveyedNode[];
+}
+
 /**
- * Compares until nothing is lost, or until the cluster has had the time to settle. `isHaAffected`: HA has been restarted or
- * disarmed. `check` gets the nodes of each round, and may throw to end the wait.
+ * Compares until nothing is lost, or until the cluster has had the time to settle.
+ * `check` gets the nodes of each round, and may throw to end the wait.
  */
 export async function waitForBaseline(
   links: readonly RemoteHost[],
   baseline: TrialBaseline,
-  { isHaAffected, stage }: { readonly stage: Stage; readonly isHaAffected: boolean },
+  { inspected, isHaAffected, stage }: Wait,
   check: (nodes: readonly SurveyedNode[]) => void = () => undefined,
 ): Promise<HealthComparison> {
   const { settleMs } = evidenceTimeouts(baseline.before, baseline.after);
+  let known = inspected;
   for (const started = performance.now(); ; await sleep(POLL_MS)) {
     const elapsed = performance.now() - started;
-    const nodes = await inspectNodes(links);
+    const nodes = known ?? (await inspectNodes(links));
+    known = undefined;
     check(nodes);
     const comparison = await compareWithBaseline(nodes, baseline, stage, 'proof');
     const { losses } = comparison;
