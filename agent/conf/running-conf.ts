@@ -56,9 +56,11 @@ function isIgnored(key: string): boolean {
 
 /** The keys that a file and the running Corosync do not agree on. */
 export function findDrift(text: string, cmap: Keys): string[] {
-  const [wanted, running] = [settingsOf(cmapOf(text)), settingsOf(cmap)];
+  const wanted = settingsOf(cmapOf(text));
+  const running = settingsOf(cmap);
   return [...new Set([...wanted.keys(), ...running.keys()])].filter((key) => {
-    const [should, is] = [wanted.get(key)?.value, running.get(key)?.value];
+    const should = wanted.get(key)?.value;
+    const is = running.get(key)?.value;
     // Without knet, Corosync generates a missing nodeid.
     if (!RELOADED.test(key) || (should === undefined && key.endsWith('.nodeid'))) return false;
     return should !== is && !isIgnored(key);

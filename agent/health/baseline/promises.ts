@@ -24,7 +24,8 @@ export const NO_PROMISES: Promises = {
 
 /** `before` is the configuration that runs, which may differ from the file on disk. */
 export function derivePromises(before: string, after: string, pausesHa = false): Promises {
-  const [old, next] = [model(parse(before)), model(parse(after))];
+  const old = model(parse(before));
+  const next = model(parse(after));
   const oldNodes = new Map(old.nodelist.map((node) => [node.nodeId, node]));
   const nextIds = new Set(next.nodelist.map(({ nodeId }) => nodeId));
   const newLinks = next.nodelist.flatMap(({ addresses, nodeId }) => {
