@@ -267,7 +267,11 @@ describe('a change of an adopted cluster', () => {
   const survey = (own: AdoptedFacts, present = conf) => {
     const status = asReport(own).engine;
     assert.ok(status !== null);
-    const nodes = NAMES.map((name, index) => ({ name, nodeId: index + 1, facts: own }));
+    const nodes = NAMES.map((name, index) => ({
+      name,
+      nodeId: index + 1,
+      facts: { ...own, addresses: facts(name).addresses },
+    }));
     return { manager: own.manager, nodes, status, present };
   };
   const wanted = (text: string) => ({ text, baseDigest: digest(conf), editedMs: null });
