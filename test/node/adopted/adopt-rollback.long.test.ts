@@ -76,9 +76,13 @@ describe('a change that costs an adopted cluster its quorum', { skip: whyNoCoros
   test('is rolled back within 40 s when the app has ended, and is in its history when it starts again', async (t) => {
     const text = on.onDisk('db1');
     await lossOfQuorum(await apply(toDeafPort));
-    on.app.close();
     const since = Date.now();
-    await until('the old file, and quorum', ROLLBACK_WITHIN_MS, isBack(text));
+    // Corosync stops on all nodes before it starts on any.
+    const runsAlone = async (name: string): Promise<boolean> =>
+      /^Quorate: +No$/m.test((await hosts.on(name, 'corosync-quorumtool -s')).stdout);
+    await until('the restart', 20_000, async () => (await Promise.all(MEMBERS.map(runsAlone))).every(Boolean));
+    on.app.close();
+    await until('the old file, and quorum', since + ROLLBACK_WITHIN_MS - Date.now(), isBack(text));
     t.diagnostic(`back after ${Date.now() - since} ms`);
     on.reopen();
     const last = await until('the second apply in the history', 40_000, async () => {
@@ -93,13 +97,14 @@ describe('a change that costs an adopted cluster its quorum', { skip: whyNoCoros
 
   test('is rolled back when all nodes lose power before it is confirmed', async () => {
     const text = on.onDisk('db1');
-    await apply(toDeafPort);
+    const operation = await apply(toDeafPort);
     await until('the new file on every disk', 40_000, () => MEMBERS.every((name) => on.onDisk(name) !== text));
     await hosts.cutPower(MEMBERS);
     assert.notEqual(on.onDisk('db1'), text);
     await hosts.boot(MEMBERS);
     assert.equal(on.onDisk('db1'), text);
     await until('the old file, and quorum', ROLLBACK_WITHIN_MS, isBack(text));
+    assert.equal((await on.ended(operation)).state, 'failed');
   });
 
   test('is rolled back on all nodes when one of them is reset before it is confirmed', async () => {

@@ -6,7 +6,7 @@ import {
   type PastApply,
   type Wanted,
 } from '../../../../agent/changes/edit-conf/plan.ts';
-import { whyNoReload } from '../../../../agent/changes/edit-conf/waiting-edits.ts';
+import { waitingEdits, whyNoReload } from '../../../../agent/changes/edit-conf/waiting-edits.ts';
 import { clusterConf, versionOf } from '../../../../agent/health/cluster/inspected.ts';
 import type { NodeFacts } from '../../../../agent/rollout/record.ts';
 import { model, parse, type Machine } from '../../../../agent/conf/index.ts';
@@ -14,6 +14,7 @@ import { listed, nameOrId } from '../../../../agent/conf/named-node.ts';
 import { startupSettings } from '../../../../agent/engine/startup-settings.ts';
 import type { EngineStatus } from '../../../../agent/engine/engine.ts';
 import { whyLastLinkLost } from '../../../../agent/rollout/links.ts';
+import { findDrift } from '../../../../agent/conf/running-conf.ts';
 import { pmxcfsVersionOf } from '../../../../agent/conf/pmxcfs-version.ts';
 import { err, ok, type Result } from '../../../../agent/result.ts';
 import type { AdoptedManager, ApplyPlan, ClusterState } from '../../api.ts';
@@ -62,7 +63,7 @@ export function planAdopted(
   if (refusal !== null) return err(refusal);
   const warnings = [
     ...planned.value.warnings,
-    ...(running === present ? [] : [FILE_IS_NOT_RUNNING]),
+    ...(running === present ? [] : [describeFileOnDisk(survey, facts)]),
     ...ofManager(manager, planned.value, nodes),
   ];
   const [oldName, newName] = [running, text].map((conf) => model(parse(conf)).totem.clusterName);
@@ -79,8 +80,19 @@ export function planAdopted(
   return ok({ ...planned.value, warnings, nodes: nodesOf });
 }
 
-const FILE_IS_NOT_RUNNING =
-  'corosync.conf on disk differs from the configuration that Corosync runs. This plan compares with the running configuration, and a rollback restores that. The file on disk is kept as corosync.conf.bak.';
+/** The warning for a file on disk that Corosync does not run. */
+function describeFileOnDisk({ nodes, present, status }: PlanSurvey, facts: ReadonlyMap<number, NodeFacts>): string {
+  const drift = findDrift(present, nodes[0]?.facts.cmap ?? new Map<string, string>());
+  const keys = drift.length > NAMED_KEYS ? [...drift.slice(0, NAMED_KEYS), `${drift.length - NAMED_KEYS} more`] : drift;
+  const waiting = waitingEdits(present, status.members, facts).nodes;
+  return [
+    `corosync.conf on disk differs from the configuration that Corosync runs${keys.length === 0 ? '' : `, in ${listed(keys)}`}.`,
+    ...(waiting.length === 0 ? [] : [`An earlier edit waits for a restart of Corosync on ${listed(waiting)}.`]),
+    'This plan compares with the running configuration, and a rollback restores that. The file on disk is kept as corosync.conf.bak.',
+  ].join(' ');
+}
+
+const NAMED_KEYS = 4;
 
 /** pmxcfs carries a file to members that the app does not reach, but nobody would restart them. */
 function whyNotRestarted({ nodes, status }: PlanSurvey): string | null {
