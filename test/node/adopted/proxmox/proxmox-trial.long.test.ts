@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { model, parse, removeNode, setConfigVersion, setValue } from '../../../../agent/conf/index.ts';
@@ -275,6 +275,8 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 600_00
     const text = rules('IN DROP -p tcp -dport 111');
     await onTrial(text);
     await hosts.cutPower(['pve3']);
+    // The stand-in keeps its files below the mount point. Until it is mounted again, they must not look like a working /etc/pve.
+    rmSync(hosts.path('pve3', 'etc/pve/.members'));
     await until('the ring of two', 30_000, () => on.ringOf(2));
     const isGone = (): boolean => on.app.snapshot().hosts.some(({ connection }) => connection.kind !== 'connected');
     await until('the lost connection', 60_000, isGone);
