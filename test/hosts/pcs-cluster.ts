@@ -34,13 +34,16 @@ rm -rf /dev/shm/qb-* /run/Dummy-*.state /run/Stateful-*.state /var/lib/pacemaker
 /** Debian's packages start an example cluster of one node, which is in the way of pcs. */
 const PREPARE = `${KILL_STACK}
 systemctl disable --quiet ${STACK}
-rm /etc/corosync/corosync.conf
-echo hacluster:${PASSWORD} | chpasswd
-timeout 180 bash -c 'until (: > /dev/tcp/127.0.0.1/2224) 2> /dev/null; do sleep 0.5; done'`;
+rm /etc/corosync/corosync.conf`;
+
+/** On a busy machine the start at boot can miss systemd's timeout of 90 s, and the unit does not restart by itself. */
+const START_PCSD = `echo hacluster:${PASSWORD} | chpasswd
+systemctl start pcsd || systemctl start pcsd || { journalctl -n 30 -u pcsd -u pcsd-ruby; exit 1; }
+timeout 60 bash -c 'until (: > /dev/tcp/127.0.0.1/2224) 2> /dev/null; do sleep 0.5; done'`;
 
 /** The CIB is written before the first start, so that the first DC is elected after 2 s instead of 20 s. */
 const setUp = (nodes: readonly Host[]): string => `set -e
-pcs host auth hp1 hp2 hp3 hp4 -u hacluster -p ${PASSWORD}
+pcs host auth hp1 hp2 hp3 -u hacluster -p ${PASSWORD}
 pcs cluster setup web ${nodes.map(({ name, address }) => `${name} addr=${address}`).join(' ')}
 cibadmin --empty > ${FIRST_CIB}
 pcs -f ${FIRST_CIB} property set dc-deadtime=2s
@@ -89,8 +92,8 @@ export class PcsCluster {
       const nodes = [hp1, hp2, hp3] as const;
       const cluster = new PcsCluster(lab, nodes, hp4, await PowerSwitch.install(nodes));
       await Promise.all([
-        ...nodes.map((host) => host.run(`systemctl disable --quiet --now corosync-qnetd\n${PREPARE}`)),
-        hp4.run(PREPARE),
+        ...nodes.map((host) => host.run(`systemctl disable --quiet --now corosync-qnetd\n${PREPARE}\n${START_PCSD}`)),
+        hp4.run(`systemctl stop pcsd pcsd-ruby\n${PREPARE}`),
       ]);
       await hp1.run(setUp(nodes));
       const cib = await hp1.run(`cat ${FIRST_CIB}`);
