@@ -183,7 +183,8 @@ class Replica:
                     'name': ''.join(re.findall(r'cluster_name:\s*(\S+)', conf)[:1]),
                     'version': local_conf.read_version(conf.encode()),
                     'nodes': len(nodes),
-                    'quorate': int(self.is_quorate),
+                    # Tests wait for this before they write, which also needs the process group.
+                    'quorate': int(self.is_quorate and bool(self.members)),
                 }
                 lines += [f'"cluster": {{ {json.dumps(cluster)[1:-1]} }}', '"nodelist": {\n' + ',\n'.join(nodes) + '\n  }']
             replace_file(MEMBERS, ('{\n' + ',\n'.join(lines) + '\n}\n').encode())
