@@ -8,7 +8,7 @@ import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
 import Button from '../ui/Button.vue';
 import { count } from '../words/time.ts';
-import { trialDecision, trialStory } from '../words/trial-words.ts';
+import { formerVersion, trialDecision, trialStory } from '../words/trial-words.ts';
 import TrialHealth from './TrialHealth.vue';
 import TrialOverrideDialog from './TrialOverrideDialog.vue';
 import TrialQuestion from './TrialQuestion.vue';
@@ -66,7 +66,8 @@ const rollBack = (): Promise<unknown> => backend.revertConf(cluster.id);
       Can you still reach everything you need?
     </template>
     <template v-if="decision.losses.length === 0" #otherwise>
-      Otherwise every node rolls back to version {{ trial.fromVersion }} by itself, even if this computer is down.
+      Otherwise every node rolls back to {{ formerVersion(trial.fromVersion) }} by itself, even if this computer is
+      down.
     </template>
     <template #warnings>
       <p v-if="decision.harm !== ''" role="alert" data-testid="trial-harm">{{ decision.harm }}</p>

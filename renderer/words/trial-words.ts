@@ -32,6 +32,9 @@ const LOADING: Readonly<Record<ConfTrial['method'], string>> = {
   'whole-restart': 'all nodes restart their engine',
 };
 
+/** pcs and crmsh write no config_version, which counts as 0. */
+export const formerVersion = (version: number): string => (version === 0 ? 'the previous file' : `version ${version}`);
+
 /** `name`: of the cluster, where the page shows several. */
 export function trialStory(cluster: Told, trial: ConfTrial, nowMs: number, name: string | null = null): TrialStory {
   const { brokenFromMs, fromVersion, method, phase, rollsBackAtMs } = trial;
@@ -39,7 +42,7 @@ export function trialStory(cluster: Told, trial: ConfTrial, nowMs: number, name:
   const leftS = rollsBackAtMs === null ? null : Math.max(0, Math.ceil((rollsBackAtMs - nowMs) / 1000));
   const isBack = phase === 'revert' || leftS === 0;
   const rollback = isBack
-    ? `Rolling back to version ${fromVersion} now`
+    ? `Rolling back to ${formerVersion(fromVersion)} now`
     : leftS === null
       ? null
       : `Rolling back in ${leftS} s`;

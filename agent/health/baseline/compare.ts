@@ -267,7 +267,9 @@ const checkFileSystem: Check = ({ baseline, now, pairs }) =>
 const checkHa: Check = ({ baseline, nameOf, now, promises }) => {
   if (baseline.ha === null) return null;
   const describe = (ha: ClusterSnapshot['ha']): string =>
-    ha === null ? 'unknown' : `${ha.online.length} online${ha.maintenance ? ', maintenance mode' : ''}`;
+    ha === null
+      ? 'unknown'
+      : `${ha.online.length} online${ha.maintenance && !promises.pausesHa ? ', maintenance mode' : ''}`;
   const row = { label: 'HA', before: describe(baseline.ha), after: describe(now.ha) };
   if (now.ha === null) return { ...row, losses: [loss('ha', 'The HA manager is not responding.')] };
   const { maintenance, online } = now.ha;
