@@ -24,6 +24,8 @@ const STRICTER = new Set([
   // Corosync accepts these, and then forms no ring or crashes (test/fixtures/corosync-rings.jsonl).
   ...['address-unreachable', 'address-broadcast', 'local-address-loopback', 'votes-none', 'quorum-out-of-reach'],
   ...['netmtu-range', 'knet-mtu', 'dotted-place'],
+  // Corosync 3.1.7 ignores ip_dscp. Version 3.1.10 reads it, and refuses an invalid value.
+  'dscp',
 ]);
 /** Corosync checks these only when it starts, not with -t. */
 const AT_START = new Set([
