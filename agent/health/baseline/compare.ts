@@ -146,7 +146,7 @@ const checkToken: Check = ({ pairs }) => {
   const missed = pairs.filter(
     ({ is, was }) => was.members.length > 0 && is.members.length > 0 && is.tokenSeen === false,
   );
-  const losses = lossOn(missed, 'token', (names) => `The token is not reaching ${names}.`, false);
+  const losses = lossOn(missed, 'token', (names) => `The token was not seen on ${names}.`, false);
   return losses.length === 0 ? null : { label: 'Token', before: 'circulating', after: 'stalled', losses };
 };
 

@@ -95,6 +95,6 @@ describe('the health of a pair with a QDevice during an apply', { skip: whyNoCor
     const { code, err } = lab.on('pve1', 'pvecm conf confirm');
     assert.match(lab.run('pve1', 'corosync-quorumtool -s'), /Nodes: +2/);
     assert.equal(code, 1);
-    assert.match(err, /The token is not reaching pve1 and pve2/);
+    assert.match(err, /The token was not seen on pve1 and pve2/);
   });
 });
