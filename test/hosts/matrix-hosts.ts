@@ -1,4 +1,4 @@
-/** What the targets of the apply matrix on systemd hosts have in common. */
+/** Code shared by the apply matrix targets that run on systemd hosts. */
 import type { TargetNode } from '../apply-matrix/target.ts';
 import type { HostLab } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';

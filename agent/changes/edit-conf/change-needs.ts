@@ -1,4 +1,4 @@
-/** What a change of corosync.conf needs beyond loading the file. The plan and the nodes share these rules. Pure. */
+/** The extra steps that a change of corosync.conf needs besides loading the file. The plan and the nodes share these rules. Pure. */
 import { methodOf } from '../../conf/effects.ts';
 import { dialectOfEngine, type EngineKind } from '../../conf/engines.ts';
 import { plannedChanges } from '../../conf/index.ts';

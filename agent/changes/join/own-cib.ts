@@ -17,7 +17,7 @@ async function listOwnCibs(): Promise<CibCopy[]> {
   return copies.value;
 }
 
-/** Rejects when the node has a CIB that the join must not delete. That of a cluster which has removed the node may go. */
+/** Rejects when the node has a CIB that the join must not delete. A CIB from a cluster that removed this node may be deleted. */
 export async function refuseOwnCib(node: Node): Promise<void> {
   if (node.leftCluster() !== null || !hasCibFiles()) return;
   const why = whyCibIsInUse(node.hostname, await listOwnCibs());

@@ -6,7 +6,7 @@ import { err, ok, type Result } from '../../result.ts';
 import { groupsBy } from '../cluster/inspected.ts';
 import { changesQDevice } from './promises.ts';
 
-/** What one node that takes part has found. A missing field was not observed. */
+/** The preflight results of one node. A missing field was not observed. */
 export interface PreflightFacts {
   /** Why Corosync could not start there with the new file and all that it reads beside it, such as uidgid.d and the authkey. */
   readonly newFileFault?: string | null | undefined;

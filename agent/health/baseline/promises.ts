@@ -1,4 +1,4 @@
-/** What a new corosync.conf promises to add to a cluster, and what it announces to take away. */
+/** Lists the nodes, links and QDevice that a new corosync.conf adds or removes. */
 import { cmapOf, linksOf, model, parse } from '../../conf/index.ts';
 
 export interface Promises {

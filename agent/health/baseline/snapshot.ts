@@ -1,5 +1,5 @@
 /**
- * What works in a cluster at one moment. The snapshot from before a change is its baseline. It is stored with the change, so a new
+ * The health of a cluster at one moment. The snapshot from before a change is its baseline. It is stored with the change, so a new
  * field must be optional. Null always means "not observed", and is never compared.
  */
 import * as z from 'zod/mini';

@@ -34,7 +34,7 @@ interface Entry {
   /** The open or the last trial, and its end. */
   trial: ConfTrial | null;
   endedMs: number | null;
-  /** What is being compared; null on an idle cluster. */
+  /** The trial or rollback being compared; null on an idle cluster. */
   subject: Subject | null;
   answer: { readonly result: Result<ApplyHealth | null, string>; readonly staleMs: number } | null;
   dueMs: number;

@@ -50,7 +50,7 @@ export interface TrialState {
   readonly why: string;
   /** The rollback timer's report on its rollback; '' until then. */
   readonly outcome: string;
-  /** What the rollback could not do on this node. */
+  /** The reason why the rollback is incomplete on this node. */
   readonly incomplete?: string;
 }
 

@@ -1,4 +1,4 @@
-/** What a node stops and starts when it rolls back a corosync.conf. */
+/** Tests which services a node stops and starts when it rolls back a corosync.conf. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ConfLoading } from '../../../agent/changes/edit-conf/conf-load.ts';

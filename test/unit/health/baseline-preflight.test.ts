@@ -1,4 +1,4 @@
-/** What is derived from the old and the new corosync.conf before a change: promises, timeouts and refusals. */
+/** Tests the promises, timeouts and refusals derived from the old and the new corosync.conf. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { newConf } from '../../../agent/conf/index.ts';

@@ -26,7 +26,7 @@ test('a rejected setting is named with the message of the log', () => {
   assert.deepEqual(findRejections('', totem(), totem('knet_mtu: 1400')), []);
 });
 
-test('a value that was rejected before the change is not held against it', () => {
+test('a value that was rejected before the change is not reported as a loss', () => {
   const before = totem('knet_mtu: 70000');
   const after = totem('knet_mtu: 70000', 'token: 5000');
   assert.equal(mayBeRejected(before, after), false);

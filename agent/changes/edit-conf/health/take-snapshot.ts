@@ -54,7 +54,7 @@ const LOCAL_HA_MS = 2_000;
 const listOnline = (status: EngineStatus | null): MemberStatus[] =>
   status === null || status.state.kind === 'down' ? [] : status.members.filter(({ state }) => state === 'member');
 
-/** All members of a ring share its membership and quorum. That is all we know of a node with an older agent. */
+/** All members of a ring share its membership and quorum. A node with an older agent reports nothing more. */
 function inferNode(
   status: EngineStatus,
   member: MemberStatus,

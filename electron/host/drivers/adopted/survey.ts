@@ -31,7 +31,7 @@ export interface Survey {
   readonly status: EngineStatus;
   /** The cluster's corosync.conf, of the first of them. */
   readonly present: string;
-  /** The configuration that its Corosync runs. That is `present`, unless the file has changed since Corosync read it. */
+  /** The configuration that its Corosync runs. It equals `present`, unless the file has changed since Corosync read it. */
   readonly running: string;
 }
 

@@ -1,5 +1,5 @@
 /**
- * What pmxcfs does with corosync.conf. The stand-in must pass the same checks as the real program, which runs here when
+ * Tests how pmxcfs handles corosync.conf. The stand-in must pass the same checks as the real program, which runs here when
  * RINGMASTER_TEST_PMXCFS names it.
  */
 import assert from 'node:assert/strict';

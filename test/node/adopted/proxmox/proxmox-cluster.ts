@@ -47,7 +47,7 @@ for unit in pve-cluster corosync; do
 done
 `;
 
-/** What the installer of Proxmox VE leaves behind, and pvecm relies on. */
+/** The setup by the Proxmox VE installer that pvecm relies on. */
 const PREPARE_FOR_PVECM = `set -e
 mkdir -p /var/log/pve/tasks /etc/cron.d
 ssh-keygen -q -t rsa -b 2048 -N '' -f /etc/ssh/ssh_host_rsa_key

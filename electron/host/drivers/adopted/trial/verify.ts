@@ -34,7 +34,7 @@ interface Wait {
   readonly stage: Stage;
   /** HA has been restarted or disarmed. */
   readonly isHaAffected: boolean;
-  /** The nodes, if they have just been inspected. */
+  /** Fresh inspection results, which save the first round its own inspection. */
   readonly inspected?: readonly SurveyedNode[];
 }
 
