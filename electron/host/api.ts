@@ -25,9 +25,7 @@ import type {
   LivePlan,
   LinkAddress,
   EngineMovePlan,
-  WitnessPlan,
   OpenApply,
-  RemovalPlan,
   DependentAnswer,
   PlainChange,
   Step,
@@ -59,6 +57,7 @@ import type {
   ReachQuestion,
 } from './api/clusters.ts';
 import type { HaCalls } from './api/ha.ts';
+import type { MembershipCalls, PlanAnswers, ProcedurePlan, RemovalPlan, WitnessPlan } from './api/membership.ts';
 import type { RollingCalls } from './api/rolling.ts';
 import type { ClusterCheckup, IncidentCalls, LinkHistory, LinkHistoryQuery, StopDetails } from './api/health.ts';
 import type {
@@ -79,6 +78,7 @@ export type * from './api/health.ts';
 export type * from './api/clusters.ts';
 export type * from './api/guests.ts';
 export type * from './api/ha.ts';
+export type * from './api/membership.ts';
 export type * from './api/rolling.ts';
 export type { GuestRequest } from '../../agent/rpc/api.ts';
 export type { ApplyPlan, Check, ConfFile, EndedApply, LinkStatus, OpenApply };
@@ -93,10 +93,8 @@ export type {
   LivePlan,
   EngineMovePlan,
   ForeignSoftware,
-  RemovalPlan,
   DependentAnswer,
   PlainChange,
-  WitnessPlan,
 };
 
 export interface FileHistory extends Omit<StoredHistory, 'rule'> {
@@ -144,6 +142,7 @@ export type OperationKind =
   | 'create'
   | 'join'
   | 'remove-node'
+  | 'separate-node'
   | 'stand-alone'
   | 'dissolve'
   | 'move-engine'
@@ -323,6 +322,8 @@ export interface JoinPreflight {
   readonly places: readonly { readonly nodeId: number; readonly addresses: readonly LinkAddress[] }[];
   /** Why several hosts can only join one after the other; null when they join together, and all or none of them. */
   readonly apart: string | null;
+  /** Set on clusters without our agent. */
+  readonly procedure?: ProcedurePlan;
 }
 
 export interface TerminalSize {
@@ -342,6 +343,7 @@ export interface ConsoleOutput {
 export interface BackendApi
   extends
     LeftoverCalls,
+    MembershipCalls,
     BridgeCalls,
     StorageCalls,
     GuestPageCalls,
@@ -421,8 +423,8 @@ export interface BackendApi
   /** Plans this host as the witness of the cluster, without changing anything. Rejects with the reason when it is impossible. */
   planWitness(clusterId: string, hostId: string): Promise<WitnessPlan>;
   /** Installs the witness on the host, and has the nodes ask it. */
-  addWitness(clusterId: string, hostId: string): Promise<{ operation: string }>;
-  removeWitness(clusterId: string): Promise<{ operation: string }>;
+  addWitness(clusterId: string, hostId: string, answers?: PlanAnswers): Promise<{ operation: string }>;
+  removeWitness(clusterId: string, answers?: PlanAnswers): Promise<{ operation: string }>;
   /** Plans another address, link or name without changing anything. Rejects with the reason when it is impossible. */
   planLiveChange(clusterId: string, request: LiveRequest): Promise<LivePlan>;
   /** Carries it out while the cluster runs. */
@@ -454,14 +456,19 @@ export interface BackendApi
 
   createCluster(hostId: string, request: CreateRequest): Promise<{ operation: string }>;
   preflightJoin(clusterId: string, hostIds: readonly string[]): Promise<JoinPreflight>;
-  join(clusterId: string, hostIds: readonly string[]): Promise<{ operation: string }>;
-  /** Says what removing these nodes together would do; null without our agent and Proxmox VE. Changes nothing. */
+  join(clusterId: string, hostIds: readonly string[], answers?: PlanAnswers): Promise<{ operation: string }>;
+  /** Says what removing these nodes together would do. Changes nothing. */
   planRemoval(clusterId: string, nodeIds: readonly number[]): Promise<RemovalPlan | null>;
   /**
    * Removes nodes from their cluster with one change. One that is reachable leaves in order. `isOff`: the user says that they are
    * switched off; needed only when the cluster has no quorum without them and something still answers at their addresses.
    */
-  removeNodes(clusterId: string, nodeIds: readonly number[], isOff: boolean): Promise<{ operation: string }>;
+  removeNodes(
+    clusterId: string,
+    nodeIds: readonly number[],
+    isOff: boolean,
+    answers?: PlanAnswers,
+  ): Promise<{ operation: string }>;
   /** Makes a host that was removed from its cluster while it was off a host of its own. */
   standAlone(hostId: string): Promise<{ operation: string }>;
   /** Ends the cluster: every node becomes a host of its own. */

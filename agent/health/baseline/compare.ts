@@ -213,9 +213,12 @@ function describeLink(states: ReadonlyMap<string, boolean>): string {
 const checkQDevice: Check = ({ baseline, now, pairs, promises }) => {
   const hadDevice = baseline.nodes.some(({ qdeviceVote }) => qdeviceVote !== null);
   if (!hadDevice && promises.qdevice === null) return null;
-  const without = pairs.filter(
-    ({ is, was }) => (was.qdeviceVote === true || promises.qdevice === 'added') && is.qdeviceVote !== true,
-  );
+  const isVoting = baseline.nodes.some(({ qdeviceVote }) => qdeviceVote === true);
+  const added = now.nodes.filter((node) => promises.addedNodes.some(({ nodeId }) => nodeId === node.nodeId));
+  const without = [
+    ...pairs.filter(({ was }) => was.qdeviceVote === true || promises.qdevice === 'added'),
+    ...added.flatMap((is) => (isVoting && !pairs.some((pair) => pair.is === is) ? { is } : [])),
+  ].filter(({ is }) => is.qdeviceVote !== true);
   const isRemoved = promises.qdevice === 'removed';
   return {
     label: 'QDevice vote',

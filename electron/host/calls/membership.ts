@@ -13,6 +13,19 @@ const hostIds = z.array(id).min(1).max(400);
 
 const nodeIds = z.array(nodeId).min(1).max(400);
 
+const answers = z
+  .object({
+    confirmed: z.array(z.string().max(1000)).max(1000),
+    passwords: z.record(
+      z.string().max(300),
+      z
+        .string()
+        .max(1024)
+        .regex(/^[^\0\n\r]*$/, 'A password cannot contain a line break.'),
+    ),
+  })
+  .optional();
+
 const newLink = z.object({
   link,
   address,
@@ -34,10 +47,12 @@ const createRequest = z.object({
 
 /** No real host enters a cluster of the demo, and no simulated host a real cluster. */
 const unmixed =
-  <Hosts extends string | readonly string[], Value>(method: Method<[Hosts], Value>): Method<[Hosts], Value> =>
-  (context, clusterId, hosts) => {
-    refuseMixing([clusterId, ...(typeof hosts === 'string' ? [hosts] : hosts)]);
-    return method(context, clusterId, hosts);
+  <Args extends readonly [string | readonly string[], ...unknown[]], Value>(
+    method: Method<Args, Value>,
+  ): Method<Args, Value> =>
+  (context, clusterId, ...args) => {
+    refuseMixing([clusterId, args[0]].flat());
+    return method(context, clusterId, ...args);
   };
 
 export const membershipCalls = {
@@ -46,13 +61,18 @@ export const membershipCalls = {
     permission: 'changes',
     run: starts(createCluster),
   },
+  planCreation: {
+    input: z.tuple([id, createRequest]),
+    permission: 'always',
+    run: () => null,
+  },
   preflightJoin: {
     input: z.tuple([id, hostIds]),
     permission: 'always',
     run: unmixed(byDriver((driver) => driver.preflightJoin)),
   },
   join: {
-    input: z.tuple([id, hostIds]),
+    input: z.tuple([id, hostIds, answers]),
     permission: 'changes-both',
     run: starts(unmixed(byDriver((driver) => driver.join))),
   },
@@ -62,9 +82,19 @@ export const membershipCalls = {
     run: byDriver((driver) => driver.planRemoval),
   },
   removeNodes: {
-    input: z.tuple([id, nodeIds, z.boolean()]),
+    input: z.tuple([id, nodeIds, z.boolean(), answers]),
     permission: 'changes',
     run: starts(byDriver((driver) => driver.removeNodes)),
+  },
+  planSeparation: {
+    input: z.tuple([id, nodeId]),
+    permission: 'always',
+    run: byDriver((driver) => driver.planSeparation),
+  },
+  separateNode: {
+    input: z.tuple([id, nodeId, answers]),
+    permission: 'changes',
+    run: starts(byDriver((driver) => driver.separateNode)),
   },
   leftovers: { input: z.tuple([id]), permission: 'always', run: byDriver((driver) => driver.leftovers) },
   cleanUp: {
@@ -93,12 +123,17 @@ export const membershipCalls = {
     run: unmixed(byDriver((driver) => driver.planWitness)),
   },
   addWitness: {
-    input: z.tuple([id, id]),
+    input: z.tuple([id, id, answers]),
     permission: 'changes-both',
     run: starts(unmixed(byDriver((driver) => driver.addWitness))),
   },
-  removeWitness: {
+  planQDeviceRemoval: {
     input: z.tuple([id]),
+    permission: 'always',
+    run: byDriver((driver) => driver.planQDeviceRemoval),
+  },
+  removeWitness: {
+    input: z.tuple([id, answers]),
     permission: 'changes',
     run: starts(byDriver((driver) => driver.removeWitness)),
   },

@@ -86,11 +86,14 @@ export interface ClusterDriver {
   readonly join: Starts<'join'>;
   readonly planRemoval: Answers<'planRemoval'>;
   readonly removeNodes: Starts<'removeNodes'>;
+  readonly planSeparation: Answers<'planSeparation'>;
+  readonly separateNode: Starts<'separateNode'>;
   readonly dissolve: Starts<'dissolve'>;
   readonly dependents: Answers<'dependents'>;
   readonly upgradeAgents: Starts<'upgradeAgents'>;
   readonly planWitness: Answers<'planWitness'>;
   readonly addWitness: Starts<'addWitness'>;
+  readonly planQDeviceRemoval: Answers<'planQDeviceRemoval'>;
   readonly removeWitness: Starts<'removeWitness'>;
   readonly askBeforeStop: Method<[node: ClusterMember], Promise<StopDetails>>;
 

@@ -96,6 +96,9 @@ export const adoptedDriver: Omit<ClusterDriver, Own> = {
   upgradeAgents: refused(engineIsNotOurs),
   planWitness: refused(engineIsNotOurs),
   addWitness: refused(engineIsNotOurs),
+  planSeparation: refused(engineIsNotOurs),
+  separateNode: refused(engineIsNotOurs),
+  planQDeviceRemoval: refused(engineIsNotOurs),
   removeWitness: refused(engineIsNotOurs),
 
   firewall: refused(firewallIsNotOurs),

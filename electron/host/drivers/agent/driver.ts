@@ -86,6 +86,9 @@ export const agentDriver: ClusterDriver = {
   upgradeAgents,
   planWitness,
   addWitness,
+  planSeparation: refused((cluster) => `Remove the node from ${cluster}: it then becomes standalone.`),
+  separateNode: refused((cluster) => `Remove the node from ${cluster}: it then becomes standalone.`),
+  planQDeviceRemoval: async () => null,
   removeWitness,
   askBeforeStop: async ({ fleet }, clusterId, node) => {
     const hosts = fleet.reachableMembers(clusterId);

@@ -48,14 +48,24 @@ export async function waitForBaseline(
   { inspected, isHaAffected, stage }: Wait,
   check: (nodes: readonly SurveyedNode[]) => void = () => undefined,
 ): Promise<HealthComparison> {
-  const { settleMs } = evidenceTimeouts(baseline.before, baseline.after);
   let known = inspected;
-  for (const started = performance.now(); ; await sleep(POLL_MS)) {
-    const elapsed = performance.now() - started;
+  const compare = async (): Promise<HealthComparison> => {
     const nodes = known ?? (await inspectNodes(links));
     known = undefined;
     check(nodes);
-    const comparison = await compareWithBaseline(nodes, baseline, stage, 'proof');
+    return compareWithBaseline(nodes, baseline, stage, 'proof');
+  };
+  return compareUntilSettled(compare, evidenceTimeouts(baseline.before, baseline.after).settleMs, isHaAffected);
+}
+
+export async function compareUntilSettled(
+  compare: () => Promise<HealthComparison>,
+  settleMs: number,
+  isHaAffected: boolean,
+): Promise<HealthComparison> {
+  for (const started = performance.now(); ; await sleep(POLL_MS)) {
+    const elapsed = performance.now() - started;
+    const comparison = await compare();
     const { losses } = comparison;
     const limit = settleMs + (isHaAffected && losses.some(waitsForHa) ? HA_SETTLE_MS : 0);
     // The token has had its whole timeout already.

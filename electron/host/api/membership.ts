@@ -1,0 +1,70 @@
+/** Types for procedures that change the membership of a cluster without our agent: join, removal, QDevice, creation, separation. */
+import type { Check, CreateRequest, RemovalPlan as AgentRemovalPlan } from '../../../agent/rpc/api.ts';
+import type { WitnessPlan as AgentWitnessPlan } from '../../../agent/rpc/api.ts';
+
+export type ClusterTool = 'pvecm' | 'pcs' | 'crm';
+
+export interface PlannedHostStep {
+  readonly id: string;
+  readonly title: string;
+  /** The name of the host that the step runs on. */
+  readonly where: string;
+  /** The command as it will run, or the one that does the same by hand; null where there is none. */
+  readonly command: string | null;
+}
+
+/** The procedure runs only when the administrator has agreed to this, for example to the installation of a package. */
+export interface Confirmation {
+  readonly id: string;
+  /** The label of a check box. */
+  readonly text: string;
+}
+
+export interface PasswordRequest {
+  readonly id: string;
+  readonly label: string;
+  /** What the password is used for. */
+  readonly hint: string;
+}
+
+export interface ProcedurePlan {
+  /** Null when the cluster has none of these tools, and the app edits the files itself. */
+  readonly tool: ClusterTool | null;
+  /** The procedure does not start while one has failed. */
+  readonly checks: readonly Check[];
+  readonly steps: readonly PlannedHostStep[];
+  /** A sentence for each thing that is lost or left behind. */
+  readonly losses: readonly string[];
+  /** The number of node failures that the cluster tolerates; null when that cannot be computed. */
+  readonly tolerance: { readonly before: number; readonly after: number } | null;
+  readonly confirmations: readonly Confirmation[];
+  readonly passwords: readonly PasswordRequest[];
+}
+
+/** The administrator's answers to a plan. The passwords are kept in memory only, and reach a host on standard input. */
+export interface PlanAnswers {
+  /** The ids of the confirmations. */
+  readonly confirmed: readonly string[];
+  /** By the id of the request. */
+  readonly passwords: Readonly<Record<string, string>>;
+}
+
+/** `procedure` is set on clusters without our agent. */
+export interface RemovalPlan extends AgentRemovalPlan {
+  readonly procedure?: ProcedurePlan;
+}
+
+/** `procedure` is set on clusters without our agent. */
+export interface WitnessPlan extends AgentWitnessPlan {
+  readonly procedure?: ProcedurePlan;
+}
+
+export interface MembershipCalls {
+  /** Plans a new cluster on a Proxmox VE host. Null for a host that gets our agent. Changes nothing. */
+  planCreation(hostId: string, request: CreateRequest): Promise<ProcedurePlan | null>;
+  /** Null for a cluster with our agent. Changes nothing. */
+  planQDeviceRemoval(clusterId: string): Promise<ProcedurePlan | null>;
+  /** Plans "Separate a Node Without Reinstalling" of pvecm(1). Changes nothing. */
+  planSeparation(clusterId: string, nodeId: number): Promise<ProcedurePlan>;
+  separateNode(clusterId: string, nodeId: number, answers?: PlanAnswers): Promise<{ operation: string }>;
+}

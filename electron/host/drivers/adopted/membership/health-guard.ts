@@ -1,0 +1,68 @@
+/** Records the health of a cluster before a membership change, and compares it afterwards by the rules of an apply. */
+import { compareHealth, describeLosses } from '../../../../../agent/health/baseline/compare.ts';
+import type { HealthComparison } from '../../../../../agent/health/baseline/compare.ts';
+import { derivePromises, NO_PROMISES, type Promises } from '../../../../../agent/health/baseline/promises.ts';
+import type { ClusterSnapshot } from '../../../../../agent/health/baseline/snapshot.ts';
+import { evidenceTimeouts } from '../../../../../agent/health/baseline/timeouts.ts';
+import { fullSentence } from '../../../../../agent/procedure.ts';
+import type { RemoteHost } from '../../../fleet/remote-host.ts';
+import { inspectNodes, type Survey, type SurveyedNode } from '../survey.ts';
+import { takeSnapshot } from '../trial/health.ts';
+import { compareUntilSettled } from '../trial/verify.ts';
+import type { HealthGuard } from './procedure.ts';
+
+interface Change {
+  /** corosync.conf as the tool will write it. Only its nodes, links, timeouts and QDevice matter. */
+  readonly after: string;
+  /** The hosts that join. */
+  readonly joining?: readonly RemoteHost[];
+}
+
+export function guardHealth({ nodes, running: before }: Survey, { after, joining = [] }: Change): HealthGuard {
+  const promises = derivePromises(before, after);
+  const members = nodes.map(({ link }) => link);
+  const staying = nodes.filter(({ nodeId }) => !promises.removedNodes.includes(nodeId));
+  const where = staying[0]?.name ?? '';
+  const snapshot = (of: readonly SurveyedNode[], depth: 'baseline' | 'proof'): Promise<ClusterSnapshot> =>
+    takeSnapshot(of, { depth, before, after, expected: null });
+  let baseline: ClusterSnapshot = { nodes: [], ha: null, workloads: null };
+  const compare = (links: readonly RemoteHost[], promised: Promises): Promise<HealthComparison> =>
+    compareUntilSettled(
+      async () => compareHealth(baseline, await snapshot(await inspectNodes(links), 'proof'), promised),
+      evidenceTimeouts(before, after).settleMs,
+      true,
+    );
+
+  return {
+    record: {
+      id: 'baseline',
+      title: 'Record the health of the cluster',
+      where,
+      command: null,
+      async run() {
+        baseline = await snapshot(nodes, 'baseline');
+        if (baseline.nodes.length === 0) throw new Error('No node is responding. Nothing was changed.');
+      },
+    },
+    compare: {
+      id: 'health',
+      title: 'Compare the health of the cluster with the record',
+      where,
+      command: null,
+      async run({ log }) {
+        const { losses, rows } = await compare([...staying.map(({ link }) => link), ...joining], promises);
+        for (const row of rows) log(`${row.label}: ${row.before} → ${row.after}`);
+        if (losses.length > 0)
+          throw new Error(`The change was made, but the cluster is worse than planned. ${describeLosses(losses)}`);
+      },
+    },
+    describeAfterUndo: () =>
+      compare(members, NO_PROMISES).then(
+        ({ losses }) =>
+          losses.length === 0
+            ? 'The cluster is as healthy as before.'
+            : `The cluster is worse than before. ${describeLosses(losses)}`,
+        (error: unknown) => `The health of the cluster could not be checked: ${fullSentence(error)}`,
+      ),
+  };
+}

@@ -1,0 +1,164 @@
+/** Turns the planners of one kind of cluster into driver methods. Each method plans again when it starts, and then runs that plan. */
+import { listed } from '../../../../../agent/conf/named-node.ts';
+import { hasOrHave } from '../../../../../agent/counted.ts';
+import type { JoinPreflight, OperationKind, PlanAnswers, ProcedurePlan } from '../../../api.ts';
+import type { RemovalPlan, WitnessPlan } from '../../../api.ts';
+import { author } from '../../../author.ts';
+import type { Fleet } from '../../../fleet/fleet.ts';
+import type { RemoteHost } from '../../../fleet/remote-host.ts';
+import type { DriverContext, Method } from '../../driver.ts';
+import { NO_ANSWERS, type PreparedProcedure } from './procedure.ts';
+
+// A planner changes nothing. It rejects when it cannot make a plan at all, and otherwise reports obstacles as failed checks.
+
+export interface PreparedJoin extends PreparedProcedure, Pick<JoinPreflight, 'apart' | 'places'> {}
+export type PlanJoin = (fleet: Fleet, clusterId: string, hosts: readonly RemoteHost[]) => Promise<PreparedJoin>;
+
+export interface PreparedRemoval extends PreparedProcedure {
+  readonly removal: Omit<RemovalPlan, 'procedure'>;
+}
+export type PlanRemoval = (fleet: Fleet, clusterId: string, nodeIds: readonly number[]) => Promise<PreparedRemoval>;
+
+export interface QDevicePlanners {
+  add(fleet: Fleet, clusterId: string, server: RemoteHost): Promise<PreparedProcedure>;
+  remove(fleet: Fleet, clusterId: string): Promise<PreparedProcedure>;
+}
+
+interface Operation {
+  readonly kind: OperationKind;
+  readonly title: string;
+  readonly result: string;
+  /** Missing where there is no cluster yet. */
+  readonly clusterId?: string;
+  readonly hostIds: readonly string[];
+}
+
+export function startProcedure(
+  context: DriverContext,
+  operation: Operation,
+  prepare: () => Promise<PreparedProcedure>,
+  answers: PlanAnswers = NO_ANSWERS,
+): string {
+  const { clusterId, hostIds } = operation;
+  const { fleet, operations } = context;
+  // A retry would keep the passwords in memory for as long as the operation is listed.
+  const canRetry = Object.keys(answers.passwords).length === 0;
+  return operations.start(
+    {
+      ...operation,
+      cancellable: true,
+      locks: clusterId === undefined ? hostIds : [clusterId, ...hostIds],
+      ...(canRetry && { again: () => startProcedure(context, operation, prepare, answers) }),
+    },
+    async ({ signal, step }) => {
+      const members = clusterId === undefined ? [] : fleet.adoptedMembers(clusterId);
+      const hosts = new Set([...members, ...hostIds.map((id) => fleet.host(id))]);
+      const { run } = await prepare();
+      try {
+        await run({ onStep: step, signal, author: author() }, answers);
+      } finally {
+        await Promise.allSettled([...hosts].map((host) => host.inspect()));
+      }
+    },
+  );
+}
+
+interface JoinMethods {
+  readonly preflightJoin: Method<[hostIds: readonly string[]], Promise<JoinPreflight>>;
+  readonly join: Method<[hostIds: readonly string[], answers?: PlanAnswers], string>;
+}
+
+export function joinWith(planJoin: PlanJoin): JoinMethods {
+  const prepare = (fleet: Fleet, clusterId: string, hostIds: readonly string[]): Promise<PreparedJoin> =>
+    planJoin(
+      fleet,
+      clusterId,
+      [...new Set(hostIds)].map((id) => fleet.host(id)),
+    );
+  return {
+    async preflightJoin({ fleet }, clusterId, hostIds) {
+      const { apart, places, plan } = await prepare(fleet, clusterId, hostIds);
+      return { checks: plan.checks, places, apart, procedure: plan };
+    },
+    join(context, clusterId, hostIds, answers) {
+      const { fleet } = context;
+      const { name } = fleet.cluster(clusterId);
+      const names = hostIds.map((id) => fleet.host(id).entry.name);
+      const title = `Join ${listed(names)} to ${name}`;
+      const result = `${listed(names)} ${hasOrHave(names)} joined ${name}.`;
+      const operation = { kind: 'join', title, result, clusterId, hostIds } as const;
+      return startProcedure(context, operation, () => prepare(fleet, clusterId, hostIds), answers);
+    },
+  };
+}
+
+interface RemovalMethods {
+  readonly planRemoval: Method<[nodeIds: readonly number[]], Promise<RemovalPlan>>;
+  readonly removeNodes: Method<[nodeIds: readonly number[], isOff: boolean, answers?: PlanAnswers], string>;
+}
+
+export const removeWith = (planRemoval: PlanRemoval): RemovalMethods => ({
+  async planRemoval({ fleet }, clusterId, nodeIds) {
+    const { plan, removal } = await planRemoval(fleet, clusterId, nodeIds);
+    return { ...removal, procedure: plan };
+  },
+  removeNodes(context, clusterId, nodeIds, isOff, answers) {
+    const { fleet } = context;
+    const { members, name } = fleet.cluster(clusterId);
+    const leaving = nodeIds.map((id) => members.find(({ nodeId }) => nodeId === id));
+    const names = leaving.map((member, index) => member?.name ?? `node ${nodeIds[index] ?? 0}`);
+    const title = `Remove ${listed(names)} from ${name}`;
+    const result = `${listed(names)} ${names.length === 1 ? 'was' : 'were'} removed from ${name}.`;
+    const hostIds = leaving.flatMap((member) => member?.hostId ?? []);
+    const prepare = async (): Promise<PreparedRemoval> => {
+      const prepared = await planRemoval(fleet, clusterId, nodeIds);
+      if (prepared.removal.regainsQuorum === true && !isOff)
+        throw new Error(
+          `${name} has no quorum. Confirm that ${listed(names)} cannot run: otherwise this causes split brain.`,
+        );
+      return prepared;
+    };
+    return startProcedure(context, { kind: 'remove-node', title, result, clusterId, hostIds }, prepare, answers);
+  },
+});
+
+interface QDeviceMethods {
+  readonly planWitness: Method<[hostId: string], Promise<WitnessPlan>>;
+  readonly addWitness: Method<[hostId: string, answers?: PlanAnswers], string>;
+  readonly planQDeviceRemoval: Method<[], Promise<ProcedurePlan>>;
+  readonly removeWitness: Method<[answers?: PlanAnswers], string>;
+}
+
+export const changeQDeviceWith = (planners: QDevicePlanners): QDeviceMethods => ({
+  async planWitness({ fleet }, clusterId, hostId) {
+    const server = fleet.host(hostId);
+    const { plan } = await planners.add(fleet, clusterId, server);
+    return {
+      host: server.entry.address,
+      clusterName: fleet.cluster(clusterId).name,
+      engine: 'corosync',
+      changes: true,
+      sentences: [],
+      steps: plan.steps,
+      procedure: plan,
+    };
+  },
+  addWitness(context, clusterId, hostId, answers) {
+    const { fleet } = context;
+    const { name } = fleet.cluster(clusterId);
+    const server = fleet.host(hostId);
+    const title = `Add a QDevice on ${server.entry.name} to ${name}`;
+    const result = `The QDevice on ${server.entry.name} votes for ${name}.`;
+    const operation = { kind: 'add-witness', title, result, clusterId, hostIds: [hostId] } as const;
+    return startProcedure(context, operation, () => planners.add(fleet, clusterId, server), answers);
+  },
+  planQDeviceRemoval: async ({ fleet }, clusterId) => (await planners.remove(fleet, clusterId)).plan,
+  removeWitness(context, clusterId, answers) {
+    const { fleet } = context;
+    const { name } = fleet.cluster(clusterId);
+    const title = `Remove the QDevice from ${name}`;
+    const result = `The QDevice was removed from ${name}.`;
+    const operation = { kind: 'remove-witness', title, result, clusterId, hostIds: [] } as const;
+    return startProcedure(context, operation, () => planners.remove(fleet, clusterId), answers);
+  },
+});

@@ -1,0 +1,157 @@
+/** Runs a membership change. One list of steps gives both the plan and the run, so the plan shows the commands that will run. */
+import { fullSentence, Procedure, type Say } from '../../../../../agent/procedure.ts';
+import { messageOf } from '../../../../../agent/result.ts';
+import type { PlanAnswers, PlannedHostStep, ProcedurePlan } from '../../../api.ts';
+import type { TrialHost } from '../trial/trial-host.ts';
+import type { Watch } from '../wait.ts';
+
+export interface StepContext {
+  /** Adds a line to the step's output. */
+  readonly log: Say;
+  /** By the id of the request. Pass them on standard input only. */
+  readonly passwords: PlanAnswers['passwords'];
+}
+
+export interface HostAction extends PlannedHostStep {
+  run(context: StepContext): Promise<unknown>;
+}
+
+export interface HostStep extends HostAction {
+  /** Runs when this step or a later one fails, so it must cope with a step that is half done. */
+  readonly undo?: HostAction;
+  /** Once this step is done, a failure undoes neither it nor any step before it. */
+  readonly commits?: boolean;
+}
+
+/** Compares the cluster with its state before the procedure. */
+export interface HealthGuard {
+  /** Runs before the first step. */
+  readonly record: HostStep;
+  /** Runs after the last step. */
+  readonly compare: HostStep;
+  /** Resolves to a sentence about the cluster after a failed procedure has been undone. */
+  describeAfterUndo(): Promise<string>;
+}
+
+export interface ProcedureParts extends Partial<Omit<ProcedurePlan, 'steps'>> {
+  readonly tool: ProcedurePlan['tool'];
+  readonly steps: readonly HostStep[];
+  /** Missing where there is no cluster yet. */
+  readonly health?: HealthGuard;
+}
+
+export interface PreparedProcedure {
+  readonly plan: ProcedurePlan;
+  /** Rejects with a message that says what failed and in which state the hosts are. */
+  run(watch: Watch, answers: PlanAnswers): Promise<void>;
+}
+
+export const NO_ANSWERS: PlanAnswers = { confirmed: [], passwords: {} };
+
+export function prepareProcedure({ health, steps: own, ...parts }: ProcedureParts): PreparedProcedure {
+  // The change is complete after its last step. A cluster that is worse then needs an administrator, not an automatic second change.
+  const change = own.map((step, index) => (index === own.length - 1 ? { ...step, commits: true } : step));
+  const steps = health === undefined ? change : [health.record, ...change, health.compare];
+  const plan: ProcedurePlan = {
+    checks: [],
+    losses: [],
+    tolerance: null,
+    confirmations: [],
+    passwords: [],
+    ...parts,
+    steps: steps.map(({ command, id, title, where }) => ({ id, title, where, command })),
+  };
+  const run: PreparedProcedure['run'] = async (watch, answers) => {
+    const refusal = findRefusal(plan, answers);
+    if (refusal !== null) throw new Error(refusal);
+    await runSteps(steps, health, watch, answers.passwords);
+  };
+  return { plan, run };
+}
+
+/** The plan is made again before it runs, and may then ask for something that the administrator has not seen. */
+export function findRefusal({ checks, confirmations, passwords }: ProcedurePlan, answers: PlanAnswers): string | null {
+  const reasons = [
+    ...checks.filter(({ state }) => state === 'fail').map(({ detail, title }) => `${title}: ${detail}`),
+    ...confirmations
+      .filter(({ id }) => !answers.confirmed.includes(id))
+      .map(({ text }) => `Confirm this first: ${fullSentence(text)}`),
+    ...passwords
+      .filter(({ id }) => (answers.passwords[id] ?? '') === '')
+      .map(({ label }) => `Enter this first: ${label}.`),
+  ];
+  return reasons.length === 0 ? null : reasons.join(' ');
+}
+
+async function runSteps(
+  steps: readonly HostStep[],
+  health: HealthGuard | undefined,
+  watch: Watch,
+  passwords: PlanAnswers['passwords'],
+): Promise<void> {
+  const hosts = new Map(steps.flatMap((step) => [step, step.undo ?? step]).map(({ id, where }) => [id, where]));
+  const procedure = new Procedure(steps, {
+    signal: watch.signal,
+    onStep: (step) => watch.onStep({ ...step, where: hosts.get(step.id) ?? '' }),
+  });
+  const perform = (action: HostAction) => (log: Say) => runRedacted(action, log, passwords);
+  let undos: HostAction[] = [];
+  let isCommitted = false;
+  try {
+    for (const step of steps) {
+      await procedure.step(step.id, (log) => {
+        if (step.undo !== undefined) undos.unshift(step.undo);
+        return perform(step)(log);
+      });
+      if (step.commits !== true) continue;
+      undos = [];
+      isCommitted = true;
+    }
+  } catch (error) {
+    procedure.end();
+    const sentences = [fullSentence(error)];
+    for (const undo of undos) {
+      await procedure.rollBack(undo, perform(undo)).catch((failure: unknown) => {
+        sentences.push(`The rollback step "${undo.title}" failed: ${fullSentence(failure)}`);
+      });
+    }
+    if (health !== undefined && undos.length > 0 && !isCommitted) sentences.push(await health.describeAfterUndo());
+    throw new Error(sentences.join(' '), { cause: error });
+  }
+}
+
+/** A tool may echo its input. Its output goes to the page and into the task log. */
+async function runRedacted(action: HostAction, log: Say, passwords: PlanAnswers['passwords']): Promise<void> {
+  const secrets = Object.values(passwords).filter((password) => password !== '');
+  const redact = (text: string): string => secrets.reduce((rest, secret) => rest.replaceAll(secret, '***'), text);
+  const failure = await action.run({ log: (line) => log(redact(line)), passwords }).then(
+    () => null,
+    (error: unknown) => ({ error }),
+  );
+  if (failure === null) return;
+  const message = messageOf(failure.error);
+  throw redact(message) === message ? failure.error : new Error(redact(message));
+}
+
+const COMMAND_MS = 120_000;
+
+interface Command {
+  readonly id: string;
+  readonly title: string;
+  readonly command: string;
+  readonly timeoutMs?: number;
+  /** The command's standard input. */
+  readonly input?: (context: StepContext) => string;
+}
+
+/** A step that runs exactly the command that the plan shows, and logs its output. It fails unless the command exits with 0. */
+export const commandStep = (host: TrialHost, { command, id, input, timeoutMs, title }: Command): HostAction => ({
+  id,
+  title,
+  command,
+  where: host.name,
+  async run(context) {
+    const output = await host.shell(`{\n${command}\n} 2>&1`, timeoutMs ?? COMMAND_MS, input?.(context));
+    for (const line of output.split('\n')) if (line.trim() !== '') context.log(line);
+  },
+});
