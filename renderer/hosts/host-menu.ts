@@ -35,7 +35,7 @@ export function hostEntries(host: HostView): MenuEntry[] {
             text: `Join ${cluster.name}…`,
             icon: LogIn,
             disabled: !isUsable || !mayJoin(host, cluster),
-            run: () => void useJoining().propose(cluster.id, [host.id]),
+            run: () => void useJoining().add(cluster.id, [host.id]),
           },
         ]
       : [];

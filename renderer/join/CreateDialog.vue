@@ -1,16 +1,19 @@
 <script setup lang="ts">
-import { computed, reactive, ref, watch } from 'vue';
+import { computed, reactive, ref, shallowRef, watch } from 'vue';
 import { BUNDLED } from '../../agent/conf/engines.ts';
-import type { EngineKind } from '../../electron/host/api.ts';
+import type { EngineKind, ProcedurePlan } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';
 import NetworkCheck from './NetworkCheck.vue';
+import { usePlanAnswers } from '../operation/plan-answers.ts';
+import ProcedureView from '../operation/ProcedureView.vue';
 import { useDrawer } from '../stores/drawer.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
 import Field from '../ui/Field.vue';
+import Loading from '../ui/Loading.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import TextField from '../ui/TextField.vue';
 
@@ -21,6 +24,8 @@ const fleet = useFleet();
 const drawer = useDrawer();
 const founder = computed(() => fleet.host(hostId));
 const hostName = computed(() => founder.value?.host.name ?? 'this host');
+/** Proxmox VE creates the cluster with its own pvecm, and always on Corosync. */
+const usesOwnTool = computed(() => (founder.value?.foreign ?? null) !== null);
 const form = reactive<{ clusterName: string; engine: EngineKind; link0: string; link1: string }>({
   clusterName: '',
   engine: BUNDLED,
@@ -67,13 +72,32 @@ function clusterNameProblem(typed: string): string | null {
   return null;
 }
 
+const request = computed(() => ({
+  clusterName: form.clusterName.trim(),
+  engine: usesOwnTool.value ? ('corosync' as const) : form.engine,
+  links: links.value,
+  linkMode: null,
+  nodeId: null,
+  votes: 1,
+}));
+const plan = shallowRef<ProcedurePlan | null>(null);
+const planning = useCall();
+const { form: planForm, isComplete } = usePlanAnswers(() => plan.value);
+watch(request, (asked) => {
+  if (!usesOwnTool.value) return;
+  if (problem.value !== null) plan.value = null;
+  else
+    void planning.runLatest(async () => {
+      const planned = await backend.planCreation(hostId, asked);
+      if (request.value === asked) plan.value = planned;
+    });
+});
+
 async function create(): Promise<void> {
   tried.value = true;
-  if (problem.value !== null) return;
+  if (problem.value !== null || !isComplete.value) return;
   await creating.run(async () => {
-    const clusterName = form.clusterName.trim();
-    const rest = { links: links.value, linkMode: null, nodeId: null, votes: 1 };
-    drawer.follow(await backend.createCluster(hostId, { clusterName, engine: form.engine, ...rest }));
+    drawer.follow(await backend.createCluster(hostId, request.value));
     emit('close');
   });
 }
@@ -91,7 +115,7 @@ async function create(): Promise<void> {
       <TextField
         v-model="form.clusterName"
         label="Cluster name"
-        hint="Up to 15 letters, digits and dashes. A change later needs a pause of seconds."
+        :hint="`Up to 15 letters, digits and dashes. ${usesOwnTool ? 'It cannot be changed later.' : 'Renaming it later pauses the cluster for some seconds.'}`"
         :error="tried ? problem : null"
         placeholder="prod"
         autofocus
@@ -112,6 +136,7 @@ async function create(): Promise<void> {
         <SelectInput :id="id" v-model="form.link1" :options="onLink1" :aria-describedby="describedBy" />
       </Field>
       <Field
+        v-if="!usesOwnTool"
         v-slot="{ id, describedBy }"
         label="Engine"
         hint="Handles membership and messages. All nodes of a cluster use the same engine."
@@ -119,11 +144,21 @@ async function create(): Promise<void> {
         <SelectInput :id="id" v-model="form.engine" :options="engines" :aria-describedby="describedBy" />
       </Field>
       <NetworkCheck :host-id="hostId" />
+      <Banner v-if="planning.error.value !== null" tone="bad">{{ planning.error.value }}</Banner>
+      <ProcedureView
+        v-else-if="plan !== null"
+        v-model:confirmed="planForm.confirmed"
+        v-model:passwords="planForm.passwords"
+        :plan="plan"
+      />
+      <Loading v-else-if="planning.busy.value" text="Checking the host" />
       <Banner v-if="creating.error.value !== null" tone="bad">{{ creating.error.value }}</Banner>
     </form>
     <template #actions>
       <Button @click="emit('close')">Cancel</Button>
-      <Button variant="primary" type="submit" form="create-cluster" :busy="creating.busy.value">Create</Button>
+      <Button variant="primary" type="submit" form="create-cluster" :disabled="!isComplete" :busy="creating.busy.value"
+        >Create</Button
+      >
     </template>
   </Dialog>
 </template>

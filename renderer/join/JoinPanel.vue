@@ -5,6 +5,8 @@ import type { ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import HostGuests from '../guests/HostGuests.vue';
 import CheckList from '../health/CheckList.vue';
+import { usePlanAnswers } from '../operation/plan-answers.ts';
+import ProcedureView from '../operation/ProcedureView.vue';
 import { stepLine } from '../operation/steps.ts';
 import { useDrawer } from '../stores/drawer.ts';
 import { useFleet } from '../stores/fleet.ts';
@@ -46,7 +48,11 @@ const having = (wanted: 'fail' | 'warn'): number =>
   proposed.preflight?.checks.filter(({ state }) => state === wanted).length ?? 0;
 const hasBegun = computed(() => proposed.operationId !== null);
 const isChecking = computed(() => proposed.preflight === null && proposed.error === null);
-const isReady = computed(() => proposed.preflight !== null && having('fail') === 0 && !hasBegun.value);
+const procedure = computed(() => proposed.preflight?.procedure);
+const { answers, form, isComplete } = usePlanAnswers(() => procedure.value);
+const isReady = computed(
+  () => proposed.preflight !== null && having('fail') === 0 && isComplete.value && !hasBegun.value,
+);
 const verdict = computed(() => {
   if (having('fail') > 0) return `Fix ${count(having('fail'), 'problem')} first.`;
   return having('warn') > 0 ? `Ready to join, with ${count(having('warn'), 'warning')}.` : 'Ready to join.';
@@ -83,7 +89,7 @@ async function join(): Promise<void> {
   if (!isReady.value || isStarting.value) return;
   isStarting.value = true;
   show();
-  await joining.confirm();
+  await joining.confirm(answers());
   isStarting.value = false;
 }
 function check(): void {
@@ -94,6 +100,13 @@ function check(): void {
   );
   if (left.length === 0) joining.close();
   else void joining.propose(proposed.clusterId, left);
+}
+function leaveOut(hostId: string): void {
+  show();
+  void joining.propose(
+    proposed.clusterId,
+    proposed.hostIds.filter((id) => id !== hostId),
+  );
 }
 const cancel = (): Promise<boolean> =>
   toasts.attempt('Could not cancel', () => backend.cancel(proposed.operationId ?? ''));
@@ -117,15 +130,22 @@ const cancel = (): Promise<boolean> =>
     </header>
 
     <template v-if="!hasBegun">
-      <div v-if="gain !== null" data-testid="join-gain">
+      <div v-if="gain !== null && !procedure?.tolerance" data-testid="join-gain">
         <p><strong>{{ gain.votes }}:</strong> {{ gain.survives }}.</p>
         <p v-if="gain.witness !== null" class="muted small-text">{{ gain.witness }}</p>
       </div>
-      <ul v-if="proposed.preflight?.places.length" class="places stack-1" aria-label="Hosts that join" tabindex="0">
+      <ul
+        v-if="!isOne || proposed.preflight?.places.length"
+        class="places stack-1"
+        aria-label="Hosts that join"
+        tabindex="0"
+      >
         <li v-for="{ id, name, place } in newcomers" :key="id" class="small-text">
-          <span class="row-2 spread"
-            ><Name class="name" :text="name" /><span class="id muted">Node id {{ place?.nodeId }}</span></span
-          >
+          <span class="row-2">
+            <Name class="name fills" :text="name" />
+            <span v-if="place !== undefined" class="id muted">Node id {{ place.nodeId }}</span>
+            <IconButton v-if="!isOne" :label="`Leave out ${name}`" :icon="X" @click="leaveOut(id)" />
+          </span>
           <span v-for="{ link, address } in place?.addresses" :key="link" class="row-2 spread muted">
             <span class="id">Link {{ link }}</span><span class="mono breaks">{{ address }}</span>
           </span>
@@ -135,7 +155,13 @@ const cancel = (): Promise<boolean> =>
       <Loading v-if="isChecking" text="Checking both sides. Nothing changes yet" />
       <template v-if="proposed.preflight !== null">
         <p class="verdict" :class="{ bad: having('fail') > 0 }" role="status">{{ verdict }}</p>
-        <CheckList :checks="proposed.preflight.checks" />
+        <ProcedureView
+          v-if="procedure !== undefined"
+          v-model:confirmed="form.confirmed"
+          v-model:passwords="form.passwords"
+          :plan="procedure"
+        />
+        <CheckList v-else :checks="proposed.preflight.checks" />
       </template>
       <template v-if="guestsStop">
         <HostGuests v-for="id in withAgent" :key="id" :host-id="id" @changed="check()" />

@@ -38,10 +38,10 @@ const look = (state: Ghost['state'], label: string, words = '', progress: number
 /** A node is named after its machine. */
 export const nodeNameOf = ({ host, report }: HostView): string => report?.hostname ?? host.name;
 
-/** A join that runs has its ghosts whoever began it. Hosts that are dragged take the place of those that were only proposed. */
+/** A join that runs has its ghosts whoever began it. Hosts that are dragged join those that are proposed. */
 export function ghostsOf({ cluster, draggedIds, hosts, operations, proposed }: Known): Ghost[] {
   const looks = new Map<string, (name: string) => Look>();
-  const own = proposed?.clusterId === cluster.id && draggedIds.length === 0 ? proposed : null;
+  const own = proposed?.clusterId === cluster.id ? proposed : null;
   const begun = operations.find(({ id }) => id === own?.operationId);
   const names = hosts.filter(({ id }) => own?.hostIds.includes(id)).map(nodeNameOf);
   for (const id of own?.hostIds ?? [])

@@ -1,14 +1,16 @@
 <script setup lang="ts">
+import type { PlannedHostStep } from '../../electron/host/api.ts';
+
 /** Lists the steps of an operation in their order, each with the command that does the same by hand. */
 defineProps<{
-  steps: readonly { readonly id: string; readonly title: string; readonly command: string | null }[];
+  steps: readonly (Omit<PlannedHostStep, 'where'> & { readonly where?: string })[];
 }>();
 </script>
 
 <template>
   <ol class="steps">
     <li v-for="step in steps" :key="step.id">
-      {{ step.title }}
+      <span v-if="step.where" class="where">{{ step.where }}: </span>{{ step.title }}
       <code v-if="step.command !== null" class="command mono">{{ step.command }}</code>
     </li>
   </ol>
@@ -26,8 +28,13 @@ defineProps<{
   margin-top: var(--gap-2);
 }
 
+.where {
+  font-weight: 600;
+}
+
 .command {
   display: block;
+  white-space: pre-wrap;
   overflow-wrap: anywhere;
   color: var(--text-faint);
 }

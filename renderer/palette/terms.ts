@@ -7,7 +7,7 @@ const split = (terms: string): string[] => terms.split(' ').filter((term) => ter
 const OF_SCREEN: Readonly<Record<Exclude<Screen, 'node'>, string>> = {
   overview: 'clusters datacenter dashboard summary',
   topology:
-    'nodes members membership ring quorum votes status health upgrade update abort agents leftovers former clean-up',
+    'nodes members membership ring quorum votes status health upgrade update abort agents leftovers former clean-up separate',
   guests:
     'vm vms virtual machines containers ct lxc qemu kvm qm pct templates snapshots rollback resize enlarge detach attach eject',
   storage: 'storages disks volumes nfs shared iso images templates pvesm remove',

@@ -18,6 +18,7 @@ import StandbyDialog from '../topology/StandbyDialog.vue';
 import MoveEngineDialog from '../topology/MoveEngineDialog.vue';
 import RemoveNodeDialog from '../topology/RemoveNodeDialog.vue';
 import RestartEngineDialog from '../topology/RestartEngineDialog.vue';
+import SeparateNodeDialog from '../topology/SeparateNodeDialog.vue';
 import AddWitnessDialog from '../witness/AddWitnessDialog.vue';
 import RemoveWitnessDialog from '../witness/RemoveWitnessDialog.vue';
 import { useDialogs } from '../stores/dialogs.ts';
@@ -45,6 +46,12 @@ const dialogs = useDialogs();
     />
     <RemoveNodeDialog
       v-else-if="dialogs.current.kind === 'remove-node'"
+      :cluster-id="dialogs.current.clusterId"
+      :node-id="dialogs.current.nodeId"
+      @close="dialogs.close()"
+    />
+    <SeparateNodeDialog
+      v-else-if="dialogs.current.kind === 'separate-node'"
       :cluster-id="dialogs.current.clusterId"
       :node-id="dialogs.current.nodeId"
       @close="dialogs.close()"

@@ -1,7 +1,7 @@
 /** The join that the user has proposed on this page, from its checks to its end. There is at most one. */
 import { defineStore } from 'pinia';
 import { computed, shallowRef, watch } from 'vue';
-import type { JoinPreflight } from '../../electron/host/api.ts';
+import type { JoinPreflight, PlanAnswers } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { asError } from '../connection/call.ts';
 import { goTo } from '../routing/route.ts';
@@ -19,6 +19,10 @@ export interface ProposedJoin {
   readonly operationId: string | null;
 }
 
+/** The hosts that are proposed for this cluster and have not begun to join. */
+const waitingHosts = (proposed: ProposedJoin | null, clusterId: string): readonly string[] =>
+  proposed?.clusterId === clusterId && proposed.operationId === null ? proposed.hostIds : [];
+
 export const useJoining = defineStore('joining', () => {
   const fleet = useFleet();
   const drawer = useDrawer();
@@ -35,10 +39,15 @@ export const useJoining = defineStore('joining', () => {
     proposed.value = answer instanceof Error ? { ...asked, error: answer.message } : { ...asked, preflight: answer };
   }
 
-  async function confirm(): Promise<void> {
+  /** Adds hosts to the open proposal of this cluster, or else proposes them. */
+  function add(clusterId: string, hostIds: readonly string[]): Promise<void> {
+    return propose(clusterId, [...new Set([...waitingHosts(proposed.value, clusterId), ...hostIds])]);
+  }
+
+  async function confirm(answers: PlanAnswers): Promise<void> {
     const asked = proposed.value;
     if (asked === null || asked.operationId !== null) return;
-    const begun = await backend.join(asked.clusterId, asked.hostIds).catch(asError);
+    const begun = await backend.join(asked.clusterId, asked.hostIds, answers).catch(asError);
     if (!(begun instanceof Error)) drawer.follow(begun);
     if (proposed.value !== asked) return;
     proposed.value =
@@ -72,5 +81,5 @@ export const useJoining = defineStore('joining', () => {
     },
   );
 
-  return { proposed, operation, propose, confirm, close };
+  return { proposed, operation, propose, add, confirm, close };
 });

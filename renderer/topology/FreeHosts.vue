@@ -68,7 +68,7 @@ function press(event: PointerEvent, host: HostView): void {
 
 function join(hosts: readonly HostView[]): void {
   if (cluster !== null)
-    void useJoining().propose(
+    void useJoining().add(
       cluster.id,
       hosts.map(({ id }) => id),
     );

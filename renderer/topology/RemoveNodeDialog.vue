@@ -1,9 +1,11 @@
 <script setup lang="ts">
-import { computed, onMounted, ref, shallowRef, watch } from 'vue';
+import { computed, ref, shallowRef, watch } from 'vue';
 import type { RemovalPlan } from '../../electron/host/api.ts';
 import DependentAnswers from '../apply/DependentAnswers.vue';
 import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';
+import { usePlanAnswers } from '../operation/plan-answers.ts';
+import ProcedureView from '../operation/ProcedureView.vue';
 import { useDrawer } from '../stores/drawer.ts';
 import { useFleet } from '../stores/fleet.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
@@ -12,6 +14,7 @@ import { useGuests } from '../stores/guests.ts';
 import Banner from '../ui/Banner.vue';
 import Loading from '../ui/Loading.vue';
 import RemovalVotes from '../apply/RemovalVotes.vue';
+import { listed } from '../../agent/conf/named-node.ts';
 import { lastSpread } from '../guests/request.ts';
 
 const { clusterId, nodeId } = defineProps<{ clusterId: string; nodeId: number }>();
@@ -24,6 +27,17 @@ const name = ref(member.value?.name ?? `node ${nodeId}`);
 const { removal = 'leaves', removeWithoutQuorum = true } = cluster.value?.capabilities ?? {};
 const plan = shallowRef<RemovalPlan | null>(null);
 const planning = useCall();
+const { answers: planAnswers, form, isComplete } = usePlanAnswers(() => plan.value?.procedure);
+/** Several offline nodes can be removed together. On Proxmox VE one that stays could not return after the removal. */
+const otherOffline = computed(() =>
+  member.value?.state === 'absent'
+    ? (cluster.value?.members.filter((other) => other.state === 'absent' && other.nodeId !== nodeId) ?? [])
+    : [],
+);
+const alsoRemoved = ref<number[]>([]);
+const others = computed(() => otherOffline.value.filter((other) => alsoRemoved.value.includes(other.nodeId)));
+const nodeIds = computed(() => [nodeId, ...others.value.map((other) => other.nodeId)]);
+const names = computed(() => listed([name.value, ...others.value.map((other) => other.name)]));
 /** Its vote and its guests are told by MayStop. */
 const isInRing = computed(() => member.value?.state === 'member');
 const warnings = computed(() => {
@@ -43,7 +57,13 @@ const isOff = ref(false);
 const isUnplanned = computed(() => {
   const absent = cluster.value?.members.filter(({ state }) => state === 'absent') ?? [];
   const isLacking = removeWithoutQuorum && cluster.value?.quorum.quorate === false;
-  return planning.error.value !== null && isLacking && absent.length === 1 && absent[0] === member.value;
+  return (
+    removal === 'leaves' &&
+    planning.error.value !== null &&
+    isLacking &&
+    absent.length === 1 &&
+    absent[0] === member.value
+  );
 });
 /** A cluster that goes on with too few votes is safe only when the node does not run. */
 const mustBeOff = computed(
@@ -51,33 +71,44 @@ const mustBeOff = computed(
 );
 /** Guests that have not arrived yet would leave with the node. */
 const isMigrating = computed(() => lastSpread(fleet.operations, clusterId, Infinity) !== null);
-const ready = computed(() =>
-  removal !== 'leaves'
-    ? !planning.busy.value && planning.error.value === null
-    : (plan.value !== null || isUnplanned.value) && (!mustBeOff.value || isOff.value),
+const ready = computed(
+  () => (plan.value !== null || isUnplanned.value) && isComplete.value && (!mustBeOff.value || isOff.value),
 );
 
-const look = (): void =>
-  void planning.run(async () => void (plan.value = await backend.planRemoval(clusterId, [nodeId])));
-onMounted(look);
+const loadPlan = (): void =>
+  void planning.runLatest(async () => {
+    const asked = nodeIds.value.join();
+    const planned = await backend.planRemoval(clusterId, nodeIds.value);
+    if (nodeIds.value.join() === asked) plan.value = planned;
+  });
+watch(
+  () => nodeIds.value.join(),
+  () => {
+    plan.value = null;
+    isOff.value = false;
+    loadPlan();
+  },
+  { immediate: true },
+);
 const guests = useGuests();
 watch(
   () => guests.on(name.value).length,
   (now, before) => {
     // The plan names them until they have migrated.
-    if (now < before) look();
+    if (now < before) loadPlan();
   },
 );
 
-const remove = async (): Promise<void> => drawer.follow(await backend.removeNodes(clusterId, [nodeId], isOff.value));
+const remove = async (): Promise<void> =>
+  drawer.follow(await backend.removeNodes(clusterId, nodeIds.value, isOff.value, planAnswers()));
 </script>
 
 <template>
   <ActionDialog
-    :title="`Remove ${name} from ${cluster?.name ?? 'the cluster'}?`"
+    :title="`Remove ${names} from ${cluster?.name ?? 'the cluster'}?`"
     :width="560"
     data-testid="remove-dialog"
-    :action="`Remove ${name}`"
+    :action="others.length === 0 ? `Remove ${name}` : `Remove ${nodeIds.length} nodes`"
     action-test-id="remove-confirm"
     variant="danger"
     :disabled="!ready || isMigrating"
@@ -85,12 +116,15 @@ const remove = async (): Promise<void> => drawer.follow(await backend.removeNode
     @close="emit('close')"
   >
     <p v-if="removal === 'must-be-off'">
-      Proxmox VE can only remove nodes that are off. Migrate the guests, power {{ name }} off, and never start it again
-      with its present configuration. Then pvecm removes it.
+      Proxmox VE can only remove nodes that are off. Never start a removed node again with its present configuration.
     </p>
-    <p v-else-if="removal === 'stops-corosync'">
-      Corosync and the cluster’s services stop on {{ name }}. Its file and key are kept as backups.
-    </p>
+    <div v-if="otherOffline.length > 0" class="row-3 wraps" role="group" aria-label="Also remove">
+      <span class="muted">Also remove:</span>
+      <label v-for="other in otherOffline" :key="other.nodeId" class="row-2">
+        <input v-model="alsoRemoved" type="checkbox" :value="other.nodeId" :data-testid="`also-${other.name}`" />
+        {{ other.name }}
+      </label>
+    </div>
     <MayStop
       v-if="isInRing"
       :cluster-id="clusterId"
@@ -99,12 +133,18 @@ const remove = async (): Promise<void> => drawer.follow(await backend.removeNode
     />
     <Loading v-if="planning.busy.value" text="Checking the cluster" />
     <template v-if="plan !== null">
-      <RemovalVotes v-if="!isInRing" :plan="plan" :names="name" />
+      <RemovalVotes v-if="!isInRing" :plan="plan" :names="names" />
       <Banner v-for="warning in warnings" :key="warning" tone="warn">{{ warning }}</Banner>
       <DependentAnswers :answers="answers" />
-      <ul class="effects">
+      <ul v-if="plan.sentences.length > 1" class="effects">
         <li v-for="sentence in plan.sentences.slice(1)" :key="sentence">{{ sentence }}</li>
       </ul>
+      <ProcedureView
+        v-if="plan.procedure !== undefined"
+        v-model:confirmed="form.confirmed"
+        v-model:passwords="form.passwords"
+        :plan="plan.procedure"
+      />
     </template>
     <template v-else-if="planning.error.value !== null">
       <Banner v-if="isUnplanned" tone="warn">
@@ -116,8 +156,8 @@ const remove = async (): Promise<void> => drawer.follow(await backend.removeNode
     <label v-if="mustBeOff" class="word">
       <input v-model="isOff" type="checkbox" data-testid="is-off" />
       <span
-        >{{ name }} is switched off. If it still ran, both parts could go on by themselves, and guests could run
-        twice.</span
+        >{{ names }} {{ others.length === 0 ? 'is' : 'are' }} powered off. Otherwise this causes split brain, and guests
+        could run twice.</span
       >
     </label>
   </ActionDialog>

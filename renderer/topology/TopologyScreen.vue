@@ -112,7 +112,7 @@ const left = useTemplateRef<HTMLElement>('left');
 const { drag, press } = useHostDrag(
   computed(() => ring.value?.stage ?? left.value),
   (hostIds) => {
-    if (cluster.value !== null) void joining.propose(cluster.value.id, hostIds);
+    if (cluster.value !== null) void joining.add(cluster.value.id, hostIds);
   },
 );
 const { ghosts, gain } = useArrivals(() => drag.value?.ids);

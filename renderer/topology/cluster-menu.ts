@@ -24,7 +24,7 @@ export function addNodeEntries(cluster: ClusterView): MenuEntry[] {
       text: `Join ${host.host.name}…`,
       icon: LogIn,
       note: host.host.address,
-      run: () => void useJoining().propose(cluster.id, [host.id]),
+      run: () => void useJoining().add(cluster.id, [host.id]),
     })),
     ...(free.length > 1 && cluster.capabilities.joinSeveral
       ? [

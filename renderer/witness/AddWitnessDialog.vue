@@ -4,6 +4,8 @@ import type { WitnessPlan } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';
 import { useDrawer } from '../stores/drawer.ts';
+import { usePlanAnswers } from '../operation/plan-answers.ts';
+import ProcedureView from '../operation/ProcedureView.vue';
 import PlannedSteps from '../operation/PlannedSteps.vue';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
@@ -39,6 +41,7 @@ watch(
 );
 const plan = shallowRef<WitnessPlan | null>(null);
 const planning = useCall();
+const { answers, form, isComplete } = usePlanAnswers(() => plan.value?.procedure);
 
 watch(
   hostId,
@@ -54,24 +57,24 @@ watch(
   { immediate: true },
 );
 
-const add = async (): Promise<void> => drawer.follow(await backend.addWitness(clusterId, hostId.value));
+const add = async (): Promise<void> => drawer.follow(await backend.addWitness(clusterId, hostId.value, answers()));
 </script>
 
 <template>
   <ActionDialog
-    :title="`Add a witness to ${name}`"
-    description="A host outside of the cluster. Its vote decides which half of the nodes goes on."
+    :title="`Add a QDevice to ${name}`"
+    description="An external host casts a vote, which decides which half of the nodes keeps quorum."
     :width="600"
     data-testid="witness-dialog"
     action="Add"
     action-test-id="witness-confirm"
-    :disabled="plan === null"
+    :disabled="plan === null || !isComplete"
     :act="add"
     @close="emit('close')"
   >
     <Banner v-if="options.length === 0" tone="quiet">
-      All connected hosts are nodes of {{ name }}. The witness needs a machine of its own, which may be small: it stores
-      no data.
+      All connected hosts are nodes of {{ name }}. The QDevice needs a separate host. A small one will do: it stores no
+      data.
       <template #action>
         <Button size="s" @click="dialogs.open({ kind: 'add-host' })">Add a host…</Button>
       </template>
@@ -80,12 +83,18 @@ const add = async (): Promise<void> => drawer.follow(await backend.addWitness(cl
       <Field
         v-slot="{ id, describedBy }"
         label="Host"
-        hint="Not a guest of this cluster: it would be lost together with its node."
+        hint="Do not use a guest of this cluster: it would fail together with its node."
       >
         <SelectInput :id="id" v-model="hostId" :options="options" :aria-describedby="describedBy" />
       </Field>
       <Banner v-if="planning.error.value !== null" tone="bad">{{ planning.error.value }}</Banner>
       <Loading v-else-if="plan === null" text="Checking the cluster" />
+      <ProcedureView
+        v-else-if="plan.procedure !== undefined"
+        v-model:confirmed="form.confirmed"
+        v-model:passwords="form.passwords"
+        :plan="plan.procedure"
+      />
       <template v-else>
         <div class="words stack-2" data-testid="witness-plan">
           <p v-for="sentence in plan.sentences" :key="sentence">{{ sentence }}</p>

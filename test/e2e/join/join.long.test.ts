@@ -1,7 +1,7 @@
 /** Tests how hosts come onto the ring: dragged or by keyboard, alone or together, and when they are turned away. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import type { Check, JoinPreflight, OperationView } from '../../../electron/host/api.ts';
+import type { Check, JoinPreflight, OperationView, PlanAnswers, ProcedurePlan } from '../../../electron/host/api.ts';
 import { openPage, type OpenPage } from '../app.ts';
 import { inventedSnapshot } from '../invented-clusters.ts';
 import { inventedOperations } from '../invented-operations.ts';
@@ -13,6 +13,8 @@ let view: OpenPage;
 const joined: (readonly string[])[] = [];
 let apart: string | null = null;
 let more: Check[] = [];
+let procedure: ProcedurePlan | undefined;
+let answered: PlanAnswers | undefined;
 const START = inventedSnapshot([{ name: 'prod', nodes: 3 }], 5);
 
 before(async () => {
@@ -28,9 +30,11 @@ before(async () => {
         addresses: [{ link: 0, address: `10.10.10.${201 + index}` }],
       })),
       apart,
+      ...(procedure !== undefined && { procedure }),
     }),
-    join: async (_cluster: string, hostIds: readonly string[]) => {
+    join: async (_cluster: string, hostIds: readonly string[], answers?: PlanAnswers) => {
       joined.push(hostIds);
+      answered = answers;
       return { operation: 'op1' };
     },
   });
@@ -171,5 +175,57 @@ test('the list of a large cluster takes a dragged host as a row', async () => {
   await page.keyboard.press('Escape');
   served.show(inventedSnapshot([{ name: 'prod', nodes: 3 }], 0));
   await page.getByText('Not in a cluster').waitFor({ state: 'detached' });
+  assert.deepEqual(view.complaints, []);
+});
+
+test('a second dragged host is added to the first, and either can be left out', async () => {
+  const { page } = view;
+  served.show(START);
+  const dialog = page.getByTestId('join-dialog');
+  for (const [host, title] of [
+    ['spare1', 'Join spare1 to prod'],
+    ['spare3', 'Join 2 hosts to prod'],
+  ] as const) {
+    await page.getByTestId(`host-${host}`).dragTo(page.getByTestId('ring'), { sourcePosition: { x: 80, y: 12 } });
+    await dialog.getByText(title).waitFor();
+    await ghost(host, 'ready').waitFor();
+  }
+  await ghost('spare1', 'ready').waitFor();
+  await dialog.getByRole('button', { name: 'Leave out spare1' }).click();
+  await dialog.getByText('Join spare3 to prod').waitFor();
+  await ghost('spare1', 'ready').waitFor({ state: 'detached' });
+  await page.keyboard.press('Escape');
+  await dialog.waitFor({ state: 'detached' });
+});
+
+test('a plan shows its losses and commands, and starts only with its password and confirmation', async () => {
+  const { page } = view;
+  procedure = {
+    tool: 'pcs',
+    checks: [],
+    steps: [{ id: 'add', title: 'Add spare1', where: 'pve1', command: 'pcs cluster node add spare1' }],
+    losses: ['The old CIB of spare1 is deleted.'],
+    tolerance: { before: 1, after: 1 },
+    confirmations: [{ id: 'install', text: 'Install pcs on spare1' }],
+    passwords: [{ id: 'hacluster', label: 'Password of hacluster', hint: 'For pcs host auth.' }],
+  };
+  await page.getByRole('button', { name: 'Join spare1 to prod…' }).click();
+  const dialog = page.getByTestId('join-dialog');
+  await dialog.getByText('The old CIB of spare1 is deleted.').waitFor();
+  assert.match(await dialog.getByTestId('plan-tolerance').innerText(), /1 → 1/);
+  await dialog.getByRole('button', { name: '1 step with pcs' }).click();
+  await dialog.getByText('pcs cluster node add spare1').waitFor();
+  const confirm = dialog.getByTestId('join-confirm');
+  await dialog.getByLabel('Password of hacluster').fill('only-for-tests');
+  assert.equal(await confirm.isDisabled(), true);
+  await dialog.getByLabel('Install pcs on spare1').check();
+  await dialog.getByLabel('Password of hacluster').fill('');
+  assert.equal(await confirm.isDisabled(), true);
+  await dialog.getByLabel('Password of hacluster').fill('only-for-tests');
+  await inAllLooks(view, 'join-plan');
+  await confirm.click();
+  await ghost('spare1', 'joining').waitFor();
+  assert.deepEqual(answered, { confirmed: ['install'], passwords: { hacluster: 'only-for-tests' } });
+  assert.doesNotMatch(await page.evaluate('JSON.stringify([localStorage, sessionStorage])'), /only-for-tests/);
   assert.deepEqual(view.complaints, []);
 });

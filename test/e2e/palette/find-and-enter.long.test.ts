@@ -54,7 +54,7 @@ const OPENED: Readonly<Record<string, readonly [query: string, title: RegExp]>> 
   'topology/RemoveNodeDialog': ['delnode pve3', /^Remove pve3/],
   'topology/RestartEngineDialog': ['restart corosync pve2', /^Restart the engine on pve2/],
   'topology/StandbyDialog': ['drain pve2', /^Put pve2 in standby/],
-  'witness/AddWitnessDialog': ['qdevice', /^Add a witness/],
+  'witness/AddWitnessDialog': ['qdevice', /^Add a QDevice/],
 };
 
 /** These dialogs need another state of the cluster, or a thing that is chosen on a page. The query lists that action or page. */
@@ -78,6 +78,7 @@ const LISTED: Readonly<Record<string, readonly [query: string, option: string]>>
   'rolling/RunPanel': ['abort', 'Topology'],
   'storage/StorageList': ['remove storage', 'Storage'],
   'timeline/LogAtLine': ['journal', 'Timeline'],
+  'topology/SeparateNodeDialog': ['separate', 'Topology'],
   'topology/Leftovers': ['leftovers', 'Topology'],
   'upgrade/UpgradePanel': ['upgrade', 'Topology'],
   // One entry adds the witness or removes it.
@@ -219,7 +220,8 @@ test('every dialog is found', async () => {
     .filter(
       (file) =>
         !file.startsWith('ui/') &&
-        /<(Action)?Dialog\b|role="dialog"/.test(readFileSync(join(project, 'renderer', file), 'utf8')),
+        file !== 'operation/ProcedureDialog.vue' &&
+        /<(Action|Procedure)?Dialog\b|role="dialog"/.test(readFileSync(join(project, 'renderer', file), 'utf8')),
     )
     .map((file) => file.replace(/\.vue$/, ''));
   assert.deepEqual([...Object.keys(OPENED), ...Object.keys(LISTED)].sort(), files.sort());

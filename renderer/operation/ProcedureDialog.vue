@@ -1,0 +1,55 @@
+<script setup lang="ts">
+import { RefreshCw } from '@lucide/vue';
+import { onMounted, shallowRef } from 'vue';
+import type { PlanAnswers, ProcedurePlan } from '../../electron/host/api.ts';
+import { useCall } from '../connection/call.ts';
+import { useDrawer } from '../stores/drawer.ts';
+import ActionDialog from '../ui/ActionDialog.vue';
+import Banner from '../ui/Banner.vue';
+import Button from '../ui/Button.vue';
+import Loading from '../ui/Loading.vue';
+import { usePlanAnswers } from './plan-answers.ts';
+import ProcedureView from './ProcedureView.vue';
+
+/** Shows the plan of a procedure that needs no choices, and starts it. The slot `unplanned` stands in for a plan that is null. */
+const { load, start } = defineProps<{
+  title: string;
+  action: string;
+  load: () => Promise<ProcedurePlan | null>;
+  start: (answers: PlanAnswers) => Promise<{ operation: string }>;
+}>();
+const emit = defineEmits<{ close: [] }>();
+const drawer = useDrawer();
+
+const plan = shallowRef<ProcedurePlan | null>();
+const planning = useCall();
+const { answers, form, isComplete } = usePlanAnswers(() => plan.value);
+
+async function check(): Promise<void> {
+  plan.value = undefined;
+  await planning.run(async () => void (plan.value = await load()));
+}
+onMounted(check);
+
+const act = async (): Promise<void> => drawer.follow(await start(answers()));
+</script>
+
+<template>
+  <ActionDialog
+    :title="title"
+    :action="action"
+    :width="600"
+    variant="danger"
+    :disabled="plan === undefined || !isComplete"
+    :act="act"
+    @close="emit('close')"
+  >
+    <Banner v-if="planning.error.value !== null" tone="bad">
+      {{ planning.error.value }}
+      <template #action><Button size="s" :icon="RefreshCw" @click="check()">Check again</Button></template>
+    </Banner>
+    <Loading v-else-if="plan === undefined" text="Checking the cluster" />
+    <slot v-else-if="plan === null" name="unplanned" />
+    <ProcedureView v-else v-model:confirmed="form.confirmed" v-model:passwords="form.passwords" :plan="plan" />
+  </ActionDialog>
+</template>

@@ -1,0 +1,23 @@
+<script setup lang="ts">
+import { backend } from '../connection/backend.ts';
+import ProcedureDialog from '../operation/ProcedureDialog.vue';
+import { useFleet } from '../stores/fleet.ts';
+
+const { clusterId, nodeId } = defineProps<{ clusterId: string; nodeId: number }>();
+const emit = defineEmits<{ close: [] }>();
+const cluster = useFleet().clusters.find(({ id }) => id === clusterId);
+const name = cluster?.members.find((member) => member.nodeId === nodeId)?.name ?? `node ${nodeId}`;
+</script>
+
+<template>
+  <ProcedureDialog
+    :title="`Separate ${name} from ${cluster?.name ?? 'the cluster'}?`"
+    :description="`${name} becomes a standalone host without a reinstall, and keeps its guests.`"
+    :action="`Separate ${name}`"
+    data-testid="separate-dialog"
+    action-test-id="separate-confirm"
+    :load="() => backend.planSeparation(clusterId, nodeId)"
+    :start="(answers) => backend.separateNode(clusterId, nodeId, answers)"
+    @close="emit('close')"
+  />
+</template>
