@@ -67,6 +67,3 @@ export type Output =
   | { readonly kind: 'exit'; readonly code: number | null };
 
 export const hostIsSimulated = (name: string): string => `${name} is simulated. This needs a real machine.`;
-
-export const clusterIsSimulated = (name: string): string =>
-  `The cluster ${name} is simulated. This needs real machines.`;

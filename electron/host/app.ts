@@ -12,6 +12,7 @@ import type { CallContext } from './calls/call.ts';
 import { unguardedApi, withoutChanges } from './calls/guarded-api.ts';
 import { Consoles } from './consoles.ts';
 import { noteEnded, releaseEnded } from './drivers/adopted/note-ended.ts';
+import { capabilitiesOf, requireFeature } from './drivers/capabilities.ts';
 import { driverOf } from './drivers/pick-driver.ts';
 import { emptyEventLog } from './event-log.ts';
 import { ApplyChecks } from './fleet/apply-checks.ts';
@@ -118,7 +119,7 @@ export class HostApp {
       event: (host, entry) => this.#event(host, entry),
       step: (host, operation, step) =>
         this.#operations.stepOfAgent(operation, { where: host.entry.name, hostId: host.id }, step),
-      capabilities: (cluster) => driverOf(cluster).capabilities,
+      capabilities: (cluster) => capabilitiesOf(driverOf(cluster)),
       changing: (hostId) => this.#operations.changing(hostId) ?? this.#rolling.changing(hostId),
       mustStay: (hostId) => this.#rolling.mustStay(hostId),
       treeChanged: (clusterId, path) => {
@@ -149,7 +150,13 @@ export class HostApp {
     this.#rolling = new RollingRuns({
       settingsDirectory: options.settingsDirectory,
       fleet: this.#fleet,
-      edgeOf: (id) => driverOf(this.#fleet.cluster(id)).rollingEdge(context, id),
+      edgeOf: (id) => {
+        const cluster = this.#fleet.cluster(id);
+        const rolling = requireFeature(driverOf(cluster), 'rolling', () => cluster.name);
+        if (rolling.ledBy === 'nodes')
+          throw new Error(`The nodes of ${cluster.name} lead a rolling update themselves.`);
+        return rolling.edge(context, id);
+      },
       whyLocked: (id) => this.#operations.whyLocked(id),
       noteTask: (task) => this.#ownTasks.note(task),
       changed,

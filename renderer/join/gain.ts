@@ -5,7 +5,7 @@ import type { ClusterView } from '../../electron/host/api.ts';
 import { count } from '../words/time.ts';
 
 type Joined = Pick<ClusterView, 'facts' | 'members' | 'quorum'> & {
-  readonly capabilities: Pick<ClusterView['capabilities'], 'changeWitness'>;
+  readonly capabilities: Pick<ClusterView['capabilities'], 'adjustsQDeviceVotes'>;
 };
 
 export interface Gain {
@@ -80,7 +80,7 @@ export function gainOf(cluster: Joined, hosts: number, hasWitnessJoining = false
  * algorithm lms has one vote less than there are nodes (corosync-qdevice(8)).
  */
 function witnessVotes({ capabilities }: Joined, now: number, forHalves: number, nodes: number): number {
-  if (capabilities.changeWitness && forHalves > 0) return forHalves;
+  if (capabilities.adjustsQDeviceVotes && forHalves > 0) return forHalves;
   if (now > 1) return nodes - 1;
-  return capabilities.changeWitness ? 0 : now;
+  return capabilities.adjustsQDeviceVotes ? 0 : now;
 }

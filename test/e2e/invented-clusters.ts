@@ -15,6 +15,7 @@ import type {
   Snapshot,
 } from '../../electron/host/api.ts';
 import { shownReport } from '../../electron/host/fleet/cluster-view.ts';
+import { capabilitiesOf } from '../../electron/host/drivers/capabilities.ts';
 import { driverOf } from '../../electron/host/drivers/pick-driver.ts';
 import { emptyClusters } from '../../electron/host/fleet/clusters.ts';
 
@@ -262,5 +263,5 @@ export function inventedSnapshot(clusters: readonly InventedCluster[], free = 1)
 
 export const withCapabilities = (cluster: ClusterState): ClusterView => ({
   ...cluster,
-  capabilities: driverOf(cluster).capabilities,
+  capabilities: capabilitiesOf(driverOf(cluster)),
 });

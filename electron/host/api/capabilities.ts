@@ -1,16 +1,56 @@
-/** A driver says here what its cluster can do. The page asks this, and never what kind of cluster it is. */
-export interface Capabilities {
+/** `pacemaker` has neither pcs nor crmsh. `corosync` has no Pacemaker either. */
+export type ClusterType = 'agent' | 'demo' | 'proxmox' | 'pcs' | 'crm' | 'pacemaker' | 'corosync';
+
+/** The rows of the table in drivers/procedures.ts. All but the first two are optional features of a driver. */
+export type ProcedureId =
+  | 'editConf'
+  | 'networkTest'
+  | 'creation'
+  | 'join'
+  | 'removal'
+  | 'separation'
+  | 'leftovers'
+  | 'qdevice'
+  | 'dissolution'
+  | 'liveChange'
+  | 'emergencyConf'
+  | 'bringBack'
+  | 'engine'
+  | 'agentUpgrade'
+  | 'rolling'
+  | 'firewall'
+  | 'bridges'
+  | 'guests'
+  | 'guestConsoles'
+  | 'guestEditing'
+  | 'backupJobs'
+  | 'storage'
+  | 'storageEditing'
+  | 'haControl'
+  | 'haSetup';
+
+export interface Unavailable {
+  /** One or more sentences. */
+  readonly reason: string;
+  /** The native command that does it instead. Words in capitals are placeholders. */
+  readonly command?: string;
+  /** The procedure has no purpose on this type of cluster, so the page does not mention it. */
+  readonly isNeedless?: true;
+}
+
+export interface Procedure {
+  /** An imperative, such as "Remove nodes". */
+  readonly title: string;
+  /** Missing when the app can do it. */
+  readonly unavailable?: Unavailable;
+}
+
+/** The facts that a driver states about its clusters, because they do not follow from its features. */
+export interface DriverTraits {
   /** HA, consoles, the screens of guests, new bridges and new images need real machines. Those of the demo are simulated. */
   readonly realMachines: boolean;
-  /** Addresses, links and names change while the cluster runs, without an edit of corosync.conf. */
-  readonly changeLive: boolean;
-  /** The engine can be exchanged, and restarted on one node. */
-  readonly changeEngine: boolean;
-  readonly changeWitness: boolean;
-  readonly dissolve: boolean;
-  readonly upgradeAgents: boolean;
-  /** Several hosts join with one order. */
-  readonly joinSeveral: boolean;
+  /** The votes of a QDevice are adjusted whenever a node joins or leaves. */
+  readonly adjustsQDeviceVotes: boolean;
   /** Hosts of Proxmox VE, which never get our agent, can join. */
   readonly joinProxmoxHosts: boolean;
   /** Dead nodes can be removed while the rest has no quorum. */
@@ -26,19 +66,36 @@ export interface Capabilities {
   readonly ackByMajority: boolean;
   /** corosync.conf must also follow the rules of Proxmox VE. */
   readonly proxmoxConfRules: boolean;
+  /** Each node lists its own guests, at little cost. Otherwise one node gives the whole list or none. */
+  readonly listGuestsByNode: boolean;
+  /** The name of the software that empties a node in standby; null when that is not known beforehand. */
+  readonly standbyBy: string | null;
+}
+
+/** The page decides by these, and never by the type of the cluster. drivers/capabilities.ts derives them from a driver. */
+export interface Capabilities extends DriverTraits {
+  readonly procedures: Readonly<Record<ProcedureId, Procedure>>;
+  /** Addresses, links and names change while the cluster runs, without an edit of corosync.conf. */
+  readonly changeLive: boolean;
+  /** The engine can be exchanged, and restarted on one node. */
+  readonly changeEngine: boolean;
+  /** A QDevice can be added and removed. */
+  readonly changeWitness: boolean;
+  /** A node can be made standalone without a reinstallation, by a procedure of its own. */
+  readonly separateNode: boolean;
+  readonly dissolve: boolean;
+  readonly upgradeAgents: boolean;
+  /** Several hosts join with one order. */
+  readonly joinSeveral: boolean;
   /** The program that carries out the firewall's files; null when there is none. */
   readonly firewall: 'agent' | 'pve-firewall' | null;
   /** Guests can be listed, started, stopped and migrated. */
   readonly listGuests: boolean;
-  /** Each node lists its own guests, at little cost. Otherwise one node gives the whole list or none. */
-  readonly listGuestsByNode: boolean;
   /** Guests can be created, changed, backed up, restored and destroyed. */
   readonly editGuests: boolean;
   readonly listStorages: boolean;
   /** Storages can be added, changed and removed, and images put on them. */
   readonly editStorages: boolean;
-  /** The name of the software that empties a node in standby; null when that is not known beforehand. */
-  readonly standbyBy: string | null;
   /** The leader of a rolling update or reboot. It is null where nothing tells what runs on a node. */
   readonly rollingBy: 'nodes' | 'app' | null;
 }

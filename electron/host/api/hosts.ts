@@ -1,6 +1,7 @@
 /** Types for hosts on the page: connection, agent, and clusters that run without our agent. */
 import type { BridgePlan, BridgeRequest, NodeReport } from '../../../agent/rpc/api.ts';
 import type { ForeignSoftware } from '../../../agent/os/foreign-software.ts';
+import type { ClusterTool } from './membership.ts';
 
 /** How to reach a host. Stored in the settings file, so it never holds a secret. */
 export interface HostAddress {
@@ -132,6 +133,8 @@ export interface AdoptedNode {
 /** A cluster without our agent. */
 export interface AdoptedCluster {
   readonly manager: AdoptedManager;
+  /** The tool that manages its membership. Missing or null when it has none. */
+  readonly tool?: ClusterTool | null;
   /** `Corosync 3.1.7`, or with mixed versions the lowest and the highest. */
   readonly versions: string;
   /** The dialect of its corosync.conf. */

@@ -2,7 +2,8 @@
 import type { z } from 'zod';
 import type { BackendApi, HostEvent, Snapshot } from '../api.ts';
 import type { Consoles } from '../consoles.ts';
-import type { ClusterDriver, DriverContext, Method } from '../drivers/driver.ts';
+import { requireFeature } from '../drivers/capabilities.ts';
+import type { ClusterDriver, DriverContext, Features, Method } from '../drivers/driver.ts';
 import { driverOf } from '../drivers/pick-driver.ts';
 import type { Checkups } from '../fleet/checkups.ts';
 import type { Screens } from '../guests/screens.ts';
@@ -52,6 +53,17 @@ export const byDriver =
   ): Method<Args, Value> =>
   (context, clusterId, ...args) =>
     method(driverOf(context.fleet.cluster(clusterId)))(context, clusterId, ...args);
+
+/** The same for a method of an optional feature. Without the feature, the call rejects with the reason and the native command. */
+export const byFeature =
+  <Id extends keyof Features, Args extends readonly unknown[], Value>(
+    id: Id,
+    method: (feature: Features[Id]) => Method<Args, Value>,
+  ): Method<Args, Value> =>
+  (context, clusterId, ...args) => {
+    const cluster = context.fleet.cluster(clusterId);
+    return method(requireFeature(driverOf(cluster), id, () => cluster.name))(context, clusterId, ...args);
+  };
 
 /** A handler that answers with the operation that `start` has started. */
 export const starts =

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { expectVotesOn } from '../drivers/agent/single-host.ts';
 import { driverOf } from '../drivers/pick-driver.ts';
 import { machinesOf } from '../fleet/machines.ts';
-import { byDriver, starts, type Calls } from './call.ts';
+import { byDriver, byFeature, starts, type Calls } from './call.ts';
 import {
   address,
   clusterName,
@@ -82,37 +82,37 @@ export const confCalls = {
   emergencyConf: {
     input: z.tuple([id, confText]),
     permission: 'changes',
-    run: starts(byDriver((driver) => driver.emergencyConf)),
+    run: starts(byFeature('emergencyConf', (feature) => feature.emergencyConf)),
   },
   planLiveChange: {
     input: z.tuple([id, liveRequest]),
     permission: 'always',
-    run: byDriver((driver) => driver.planLiveChange),
+    run: byFeature('liveChange', (feature) => feature.planLiveChange),
   },
   changeLive: {
     input: z.tuple([id, liveRequest]),
     permission: 'changes',
-    run: starts(byDriver((driver) => driver.changeLive)),
+    run: starts(byFeature('liveChange', (feature) => feature.changeLive)),
   },
   planMove: {
     input: z.tuple([id, engine]),
     permission: 'always',
-    run: byDriver((driver) => driver.planMove),
+    run: byFeature('engine', (feature) => feature.planMove),
   },
   moveEngine: {
     input: z.tuple([id, engine]),
     permission: 'changes',
-    run: starts(byDriver((driver) => driver.moveEngine)),
+    run: starts(byFeature('engine', (feature) => feature.moveEngine)),
   },
   restartEngine: {
     input: z.tuple([id, nodeId]),
     permission: 'changes',
-    run: starts(byDriver((driver) => driver.restartEngine)),
+    run: starts(byFeature('engine', (feature) => feature.restartEngine)),
   },
   bringBack: {
     input: z.tuple([id, nodeId]),
     permission: 'changes',
-    run: starts(byDriver((driver) => driver.bringBack)),
+    run: starts(byFeature('bringBack', (feature) => feature.bringBack)),
   },
   expectVotes: {
     input: z.tuple([id, z.number().int().min(1, 'At least one vote is expected.').max(1_000_000)]),

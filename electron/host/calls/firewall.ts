@@ -1,6 +1,6 @@
 /** The calls about the firewall of a cluster. */
 import * as z from 'zod';
-import { byDriver, starts, type Calls } from './call.ts';
+import { byFeature, starts, type Calls } from './call.ts';
 import { address, confText, id, presentName, seenFile, TOO_LONG, TOO_SHORT, treePath } from './schemas.ts';
 
 const firewallPath = treePath.regex(
@@ -14,7 +14,7 @@ export const firewallCalls = {
   firewall: {
     input: z.tuple([id]),
     permission: 'always',
-    run: byDriver((driver) => driver.firewall),
+    run: byFeature('firewall', (feature) => feature.firewall),
   },
   applyFirewall: {
     input: z.tuple([
@@ -28,17 +28,17 @@ export const firewallCalls = {
       }),
     ]),
     permission: 'changes',
-    run: starts(byDriver((driver) => driver.applyFirewall)),
+    run: starts(byFeature('firewall', (feature) => feature.applyFirewall)),
   },
   confirmFirewall: {
     input: z.tuple([id]),
     permission: 'changes',
-    run: byDriver((driver) => driver.confirmFirewall),
+    run: byFeature('firewall', (feature) => feature.confirmFirewall),
   },
   rollBackFirewall: {
     input: z.tuple([id]),
     permission: 'changes',
-    run: byDriver((driver) => driver.rollBackFirewall),
+    run: byFeature('firewall', (feature) => feature.rollBackFirewall),
   },
   reaches: {
     input: z.tuple([
@@ -54,6 +54,6 @@ export const firewallCalls = {
       }),
     ]),
     permission: 'always',
-    run: byDriver((driver) => driver.reaches),
+    run: byFeature('firewall', (feature) => feature.reaches),
   },
 } satisfies Partial<Calls>;

@@ -3,9 +3,10 @@ import * as z from 'zod';
 import { RESERVE } from '../../../agent/guests/storages/receive-script.ts';
 import { agentTooOldForStorage } from '../agent/client.ts';
 import { changeHostGuests, listHostGuests } from '../drivers/agent/single-host.ts';
-import type { Method } from '../drivers/driver.ts';
+import { requireFeature, unavailableMessage } from '../drivers/capabilities.ts';
+import type { DriverContext, Features, Method } from '../drivers/driver.ts';
 import { guestIn, labelOf, sshOfNode } from '../drivers/guest-operation.ts';
-import { guestDriverOf, type GuestDriver } from '../drivers/pick-driver.ts';
+import { guestDriverOf } from '../drivers/pick-driver.ts';
 import { publicKeys } from '../guests/public-keys.ts';
 import { starts, type Calls } from './call.ts';
 import { id, nodeName, optionName, presentName, secret, terminalSize, TOO_LONG, word } from './schemas.ts';
@@ -102,37 +103,48 @@ const guestsRequest = z.discriminatedUnion('kind', [
   }),
 ]);
 
+/** `place` is a cluster or a standalone host. Only the driver of a cluster can omit a feature. */
+const featureAt = <Id extends keyof Features>({ fleet }: DriverContext, place: string, feature: Id): Features[Id] =>
+  requireFeature(guestDriverOf(fleet, place), feature, () => fleet.cluster(place).name);
+
 /** A handler that leaves the call to the driver of the cluster, or of the host, in its first argument. */
-const byGuestDriver =
-  <Args extends readonly unknown[], Value>(method: (driver: GuestDriver) => Method<Args, Value>): Method<Args, Value> =>
+const byGuestFeature =
+  <Id extends keyof Features, Args extends readonly unknown[], Value>(
+    name: Id,
+    method: (feature: Features[Id]) => Method<Args, Value>,
+  ): Method<Args, Value> =>
   (context, place, ...args) =>
-    method(guestDriverOf(context.fleet, place))(context, place, ...args);
+    method(featureAt(context, place, name))(context, place, ...args);
 
 export const guestCalls = {
   guests: {
     input: z.tuple([id]),
     permission: 'always',
-    run: byGuestDriver((driver) => driver.guests),
+    run: (context, place) => {
+      const driver = guestDriverOf(context.fleet, place);
+      if (driver.guests !== undefined) return driver.guests.guests(context, place);
+      return { guests: [], missing: [unavailableMessage(driver, 'guests', context.fleet.cluster(place).name)] };
+    },
   },
   guestDetails: {
     input: z.tuple([id, namedGuest, z.boolean()]),
     permission: 'always',
-    run: byGuestDriver((driver) => driver.guestDetails),
+    run: byGuestFeature('guests', (feature) => feature.guestDetails),
   },
   guestBackups: {
     input: z.tuple([id, namedGuest]),
     permission: 'always',
-    run: byGuestDriver((driver) => driver.guestBackups),
+    run: byGuestFeature('guests', (feature) => feature.guestBackups),
   },
   backupJobs: {
     input: z.tuple([id]),
     permission: 'always',
-    run: byGuestDriver((driver) => driver.backupJobs),
+    run: byGuestFeature('backupJobs', (feature) => feature.backupJobs),
   },
   changeBackupJob: {
     input: z.tuple([id, backupJobChange]),
     permission: 'changes',
-    run: byGuestDriver((driver) => driver.changeBackupJob),
+    run: byGuestFeature('backupJobs', (feature) => feature.changeBackupJob),
   },
   publicKeys: {
     input: z.tuple([]),
@@ -152,31 +164,31 @@ export const guestCalls = {
   guestMaterial: {
     input: z.tuple([id, presentName]),
     permission: 'always',
-    run: byGuestDriver((driver) => driver.guestMaterial),
+    run: byGuestFeature('guestEditing', (feature) => feature.guestMaterial),
   },
   changeGuests: {
     input: z.tuple([id, guestsRequest]),
     permission: 'changes',
-    run: starts(byGuestDriver((driver) => driver.changeGuests)),
+    run: starts(byGuestFeature('guests', (feature) => feature.changeGuests)),
   },
   openGuestConsole: {
     input: z.tuple([id, vmid, terminalSize]),
     permission: 'always',
     run: async (context, clusterId, number, size) => {
-      const driver = guestDriverOf(context.fleet, clusterId);
-      const guest = guestIn(await driver.guests(context, clusterId), number);
-      return context.consoles.add(await driver.openGuestConsole(context, clusterId, guest, size));
+      const consoles = featureAt(context, clusterId, 'guestConsoles');
+      const guest = guestIn(await featureAt(context, clusterId, 'guests').guests(context, clusterId), number);
+      return context.consoles.add(await consoles.openGuestConsole(context, clusterId, guest, size));
     },
   },
   openGuestScreen: {
     input: z.tuple([id, vmid]),
     permission: 'always',
     run: async (context, clusterId, number) => {
-      const driver = guestDriverOf(context.fleet, clusterId);
-      const guest = guestIn(await driver.guests(context, clusterId), number);
+      const consoles = featureAt(context, clusterId, 'guestConsoles');
+      const guest = guestIn(await featureAt(context, clusterId, 'guests').guests(context, clusterId), number);
       if (guest.kind !== 'vm')
         throw new Error(`${labelOf(guest)} has no screen, because it is a container. Open its console.`);
-      const { command, password } = await driver.openGuestScreen(context, clusterId, guest);
+      const { command, password } = await consoles.openGuestScreen(context, clusterId, guest);
       return { id: context.screens.add(command), password };
     },
   },
@@ -214,7 +226,7 @@ export const guestCalls = {
     permission: 'changes',
     run: async (context, clusterId, node, image) => {
       const { fleet, uploads } = context;
-      const { storages } = await guestDriverOf(fleet, clusterId).guestMaterial(context, clusterId, node);
+      const { storages } = await featureAt(context, clusterId, 'guestEditing').guestMaterial(context, clusterId, node);
       const storage = storages.find((one) => one.id === image.storage);
       if (storage === undefined) throw new Error(`${node} has no storage ${image.storage}.`);
       const { content = 'iso' } = image;

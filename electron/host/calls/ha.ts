@@ -1,6 +1,6 @@
 /** The calls about high availability (HA). */
 import * as z from 'zod';
-import { byDriver, starts, type Calls } from './call.ts';
+import { byDriver, byFeature, starts, type Calls } from './call.ts';
 import { id, nodeName, optionName, presentName, secret } from './schemas.ts';
 
 const resourceName = z
@@ -44,36 +44,36 @@ export const haCalls = {
   planHa: {
     input: z.tuple([id, haRequest]),
     permission: 'always',
-    run: byDriver((driver) => driver.planHa),
+    run: byFeature('haSetup', (feature) => feature.planHa),
   },
   fenceParameters: {
     input: z.tuple([id, fenceAgent]),
     permission: 'always',
-    run: byDriver((driver) => driver.fenceParameters),
+    run: byFeature('haSetup', (feature) => feature.fenceParameters),
   },
   addToHa: {
     input: z.tuple([id, haRequest]),
     permission: 'changes',
-    run: starts(byDriver((driver) => driver.addToHa)),
+    run: starts(byFeature('haSetup', (feature) => feature.addToHa)),
   },
   removeFromHa: {
     input: z.tuple([id, z.array(resourceName).min(1).max(100)]),
     permission: 'changes',
-    run: starts(byDriver((driver) => driver.removeFromHa)),
+    run: starts(byFeature('haSetup', (feature) => feature.removeFromHa)),
   },
   setHaRule: {
     input: z.tuple([id, haRule, z.boolean()]),
     permission: 'changes',
-    run: byDriver((driver) => driver.setHaRule),
+    run: byFeature('haSetup', (feature) => feature.setHaRule),
   },
   clearHaError: {
     input: z.tuple([id, z.string().regex(/^\w[\w.@\\:-]{0,254}$/, 'is not the name of a resource')]),
     permission: 'changes',
-    run: byDriver((driver) => driver.clearHaError),
+    run: byFeature('haControl', (feature) => feature.clearHaError),
   },
   pauseHa: {
     input: z.tuple([id, z.boolean()]),
     permission: 'changes',
-    run: byDriver((driver) => driver.pauseHa),
+    run: byFeature('haControl', (feature) => feature.pauseHa),
   },
 } satisfies Partial<Calls>;

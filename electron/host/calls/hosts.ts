@@ -4,7 +4,7 @@ import { CLUSTER_COLOURS } from '../cluster-marks.ts';
 import { installAgent, uninstallAgent } from '../drivers/agent/single-host.ts';
 import { addOtherNodes, offerOtherNodes } from '../fleet/other-nodes/add-nodes.ts';
 import { configuredHosts, readUserConfig } from '../ssh/user-config.ts';
-import { byDriver, starts, type Calls } from './call.ts';
+import { byFeature, starts, type Calls } from './call.ts';
 import { address, id, isTooLong, nodeId, secret, TOO_MANY_NODES, word } from './schemas.ts';
 
 const hostAddress = z.object({
@@ -111,6 +111,6 @@ export const hostCalls = {
   upgradeAgents: {
     input: z.tuple([id]),
     permission: 'changes',
-    run: starts(byDriver((driver) => driver.upgradeAgents)),
+    run: starts(byFeature('agentUpgrade', (feature) => feature.upgradeAgents)),
   },
 } satisfies Partial<Calls>;

@@ -1,12 +1,13 @@
 /** The calls that create and dissolve clusters, add and remove members and witnesses, and put a node in standby. */
 import * as z from 'zod';
-import { createCluster, standAlone } from '../drivers/agent/single-host.ts';
+import { standAlone } from '../drivers/agent/single-host.ts';
+import { requireFeature } from '../drivers/capabilities.ts';
 import { refuseMixing } from '../fleet/demo-runs.ts';
-import type { Method } from '../drivers/driver.ts';
+import type { DriverContext, Features, Method } from '../drivers/driver.ts';
 import { withWork } from '../drivers/stop-work.ts';
-import { driverOf } from '../drivers/pick-driver.ts';
+import { driverOf, driverOfHost } from '../drivers/pick-driver.ts';
 import { noMemberReachable } from '../fleet/clusters.ts';
-import { byDriver, starts, type Calls } from './call.ts';
+import { byDriver, byFeature, starts, type Calls } from './call.ts';
 import { address, clusterName, engine, id, link, nodeId, priority } from './schemas.ts';
 
 const hostIds = z.array(id).min(1).max(400);
@@ -55,52 +56,59 @@ const unmixed =
     return method(context, clusterId, ...args);
   };
 
+const creationOn = ({ fleet }: DriverContext, hostId: string): Features['creation'] =>
+  requireFeature(driverOfHost(fleet, hostId), 'creation', () => fleet.host(hostId).entry.name);
+
 export const membershipCalls = {
   createCluster: {
     input: z.tuple([id, createRequest]),
     permission: 'changes',
-    run: starts(createCluster),
+    run: starts((context, hostId, ...args) => creationOn(context, hostId).createCluster(context, hostId, ...args)),
   },
   planCreation: {
     input: z.tuple([id, createRequest]),
     permission: 'always',
-    run: () => null,
+    run: (context, hostId, ...args) => creationOn(context, hostId).planCreation(context, hostId, ...args),
   },
   preflightJoin: {
     input: z.tuple([id, hostIds]),
     permission: 'always',
-    run: unmixed(byDriver((driver) => driver.preflightJoin)),
+    run: unmixed(byFeature('join', (feature) => feature.preflightJoin)),
   },
   join: {
     input: z.tuple([id, hostIds, answers]),
     permission: 'changes-both',
-    run: starts(unmixed(byDriver((driver) => driver.join))),
+    run: starts(unmixed(byFeature('join', (feature) => feature.join))),
   },
   planRemoval: {
     input: z.tuple([id, nodeIds]),
     permission: 'always',
-    run: byDriver((driver) => driver.planRemoval),
+    run: byFeature('removal', (feature) => feature.planRemoval),
   },
   removeNodes: {
     input: z.tuple([id, nodeIds, z.boolean(), answers]),
     permission: 'changes',
-    run: starts(byDriver((driver) => driver.removeNodes)),
+    run: starts(byFeature('removal', (feature) => feature.removeNodes)),
   },
   planSeparation: {
     input: z.tuple([id, nodeId]),
     permission: 'always',
-    run: byDriver((driver) => driver.planSeparation),
+    run: byFeature('separation', (feature) => feature.planSeparation),
   },
   separateNode: {
     input: z.tuple([id, nodeId, answers]),
     permission: 'changes',
-    run: starts(byDriver((driver) => driver.separateNode)),
+    run: starts(byFeature('separation', (feature) => feature.separateNode)),
   },
-  leftovers: { input: z.tuple([id]), permission: 'always', run: byDriver((driver) => driver.leftovers) },
+  leftovers: {
+    input: z.tuple([id]),
+    permission: 'always',
+    run: byDriver((driver) => driver.leftovers?.leftovers ?? (async () => [])),
+  },
   cleanUp: {
     input: z.tuple([id, z.string().min(1).max(255), z.array(z.string().max(1000)).min(1).max(1000)]),
     permission: 'changes',
-    run: starts(byDriver((driver) => driver.cleanUp)),
+    run: starts(byFeature('leftovers', (feature) => feature.cleanUp)),
   },
   standAlone: {
     input: z.tuple([id]),
@@ -110,32 +118,32 @@ export const membershipCalls = {
   dissolve: {
     input: z.tuple([id]),
     permission: 'changes',
-    run: starts(byDriver((driver) => driver.dissolve)),
+    run: starts(byFeature('dissolution', (feature) => feature.dissolve)),
   },
   dependents: {
     input: z.tuple([id, z.enum(['dissolve', 'upgrade'])]),
     permission: 'always',
-    run: byDriver((driver) => driver.dependents),
+    run: byFeature('dissolution', (feature) => feature.dependents),
   },
   planWitness: {
     input: z.tuple([id, id]),
     permission: 'always',
-    run: unmixed(byDriver((driver) => driver.planWitness)),
+    run: unmixed(byFeature('qdevice', (feature) => feature.planWitness)),
   },
   addWitness: {
     input: z.tuple([id, id, answers]),
     permission: 'changes-both',
-    run: starts(unmixed(byDriver((driver) => driver.addWitness))),
+    run: starts(unmixed(byFeature('qdevice', (feature) => feature.addWitness))),
   },
   planQDeviceRemoval: {
     input: z.tuple([id]),
     permission: 'always',
-    run: byDriver((driver) => driver.planQDeviceRemoval),
+    run: byFeature('qdevice', (feature) => feature.planQDeviceRemoval),
   },
   removeWitness: {
     input: z.tuple([id, answers]),
     permission: 'changes',
-    run: starts(byDriver((driver) => driver.removeWitness)),
+    run: starts(byFeature('qdevice', (feature) => feature.removeWitness)),
   },
 } satisfies Partial<Calls>;
 

@@ -1,7 +1,7 @@
 /** The calls about storages and the downloads of images. The agent checks the values, as it does for pvesm. */
 import * as z from 'zod';
 import { USABLE_KINDS } from '../../../agent/conf/storage-kinds.ts';
-import { byDriver, starts, type Calls } from './call.ts';
+import { byFeature, starts, type Calls } from './call.ts';
 import { id, presentName, TOO_LONG, word } from './schemas.ts';
 
 const storage = word('The name of the storage', 100);
@@ -32,21 +32,21 @@ export const storageCalls = {
   storages: {
     input: z.tuple([id]),
     permission: 'always',
-    run: byDriver((driver) => driver.storages),
+    run: byFeature('storage', (feature) => feature.storages),
   },
   storageContent: {
     input: z.tuple([id, presentName, storage]),
     permission: 'always',
-    run: byDriver((driver) => driver.storageContent),
+    run: byFeature('storage', (feature) => feature.storageContent),
   },
   proveShared: {
     input: z.tuple([id, presentName, storage]),
     permission: 'changes',
-    run: byDriver((driver) => driver.proveShared),
+    run: byFeature('storageEditing', (feature) => feature.proveShared),
   },
   changeStorage: {
     input: z.tuple([id, presentName, request]),
     permission: 'changes',
-    run: starts(byDriver((driver) => driver.changeStorage)),
+    run: starts(byFeature('storageEditing', (feature) => feature.changeStorage)),
   },
 } satisfies Partial<Calls>;

@@ -4,8 +4,9 @@ import type { FetchRuntime } from '../agent/bootstrap.ts';
 import type { AgentClient } from '../agent/client.ts';
 import type {
   BackendApi,
-  Capabilities,
   ClusterMember,
+  ClusterType,
+  DriverTraits,
   FileHistory,
   GuestView,
   StopDetails,
@@ -39,9 +40,9 @@ export type Method<Args extends readonly unknown[], Value> = (
 type ArgsOf<Name extends keyof BackendApi> =
   Parameters<BackendApi[Name]> extends [string, ...infer Rest] ? Rest : never;
 /** Answers the call of that name, which api.ts describes. */
-type Answers<Name extends keyof BackendApi> = Method<ArgsOf<Name>, ReturnType<BackendApi[Name]>>;
+export type Answers<Name extends keyof BackendApi> = Method<ArgsOf<Name>, ReturnType<BackendApi[Name]>>;
 /** Starts the operation of that call, and returns its id. */
-type Starts<Name extends keyof BackendApi> = Method<ArgsOf<Name>, string | Promise<string>>;
+export type Starts<Name extends keyof BackendApi> = Method<ArgsOf<Name>, string | Promise<string>>;
 
 export interface StandbyNode {
   readonly name: string;
@@ -55,9 +56,10 @@ interface OpenedScreen {
   readonly password: string | null;
 }
 
-/** A method that the capabilities rule out throws a sentence for the user, before it touches a host. */
-export interface ClusterDriver {
-  readonly capabilities: Capabilities;
+/** Every cluster has these methods. */
+interface DriverCore {
+  readonly type: ClusterType;
+  readonly traits: DriverTraits;
 
   readonly openConf: Answers<'openConf'>;
   readonly planConf: Answers<'planConf'>;
@@ -70,69 +72,99 @@ export interface ClusterDriver {
    */
   readonly applyHealth: (context: DriverContext, clusterId: string) => Promise<ApplyHealth | null>;
   readonly confHistory: Answers<'confHistory'>;
-  readonly emergencyConf: Starts<'emergencyConf'>;
-  readonly planLiveChange: Answers<'planLiveChange'>;
-  readonly changeLive: Starts<'changeLive'>;
-
-  readonly planMove: Answers<'planMove'>;
-  readonly moveEngine: Starts<'moveEngine'>;
-  readonly restartEngine: Starts<'restartEngine'>;
-  readonly bringBack: Starts<'bringBack'>;
-  readonly leftovers: Answers<'leftovers'>;
-  readonly cleanUp: Starts<'cleanUp'>;
   readonly expectVotes: Method<[hostId: string, votes: number], Promise<void>>;
 
-  readonly preflightJoin: Answers<'preflightJoin'>;
-  readonly join: Starts<'join'>;
-  readonly planRemoval: Answers<'planRemoval'>;
-  readonly removeNodes: Starts<'removeNodes'>;
-  readonly planSeparation: Answers<'planSeparation'>;
-  readonly separateNode: Starts<'separateNode'>;
-  readonly dissolve: Starts<'dissolve'>;
-  readonly dependents: Answers<'dependents'>;
-  readonly upgradeAgents: Starts<'upgradeAgents'>;
-  readonly planWitness: Answers<'planWitness'>;
-  readonly addWitness: Starts<'addWitness'>;
-  readonly planQDeviceRemoval: Answers<'planQDeviceRemoval'>;
-  readonly removeWitness: Starts<'removeWitness'>;
   readonly askBeforeStop: Method<[node: ClusterMember], Promise<StopDetails>>;
-
-  readonly firewall: Answers<'firewall'>;
-  readonly applyFirewall: Starts<'applyFirewall'>;
-  readonly confirmFirewall: Answers<'confirmFirewall'>;
-  readonly rollBackFirewall: Answers<'rollBackFirewall'>;
-  readonly reaches: Answers<'reaches'>;
-
-  readonly guests: Answers<'guests'>;
-  readonly guestDetails: Answers<'guestDetails'>;
-  readonly guestBackups: Answers<'guestBackups'>;
-  readonly guestMaterial: Answers<'guestMaterial'>;
-  readonly backupJobs: Answers<'backupJobs'>;
-  readonly changeBackupJob: Answers<'changeBackupJob'>;
-  readonly changeGuests: Starts<'changeGuests'>;
-  readonly openGuestConsole: Method<[guest: GuestView, size: TerminalSize], Promise<Terminal>>;
-  readonly openGuestScreen: Method<[guest: GuestView], Promise<OpenedScreen>>;
-
-  readonly planBridge: Answers<'planBridge'>;
-  readonly createBridge: Starts<'createBridge'>;
-  readonly storages: Answers<'storages'>;
-  readonly storageContent: Answers<'storageContent'>;
-  readonly proveShared: Answers<'proveShared'>;
-  readonly changeStorage: Starts<'changeStorage'>;
-
   readonly haState: Answers<'haState'>;
-  readonly planHa: Answers<'planHa'>;
-  readonly fenceParameters: Answers<'fenceParameters'>;
-  readonly addToHa: Starts<'addToHa'>;
-  readonly removeFromHa: Starts<'removeFromHa'>;
-  readonly setHaRule: Answers<'setHaRule'>;
-  readonly clearHaError: Answers<'clearHaError'>;
-  readonly pauseHa: Answers<'pauseHa'>;
   /** HA migrates what it runs on the node to others, or uses the node again. Resolves when HA shows the result. */
   readonly standby: Method<[node: StandbyNode, begins: boolean], Promise<void>>;
-  /** The app leads a rolling update or reboot through this. */
-  readonly rollingEdge: Method<[], RollingEdge>;
 }
+
+/** A driver has a feature with all its methods, or omits it. Each is a row of `procedures.ts`, which gives the reason for an omission. */
+export interface Features {
+  /** Its methods get the id of a standalone host in place of a cluster's. */
+  readonly creation: {
+    readonly planCreation: Answers<'planCreation'>;
+    readonly createCluster: Starts<'createCluster'>;
+  };
+  readonly join: {
+    readonly preflightJoin: Answers<'preflightJoin'>;
+    readonly join: Starts<'join'>;
+    readonly takesOneHost?: true;
+  };
+  readonly removal: { readonly planRemoval: Answers<'planRemoval'>; readonly removeNodes: Starts<'removeNodes'> };
+  readonly separation: {
+    readonly planSeparation: Answers<'planSeparation'>;
+    readonly separateNode: Starts<'separateNode'>;
+  };
+  readonly leftovers: { readonly leftovers: Answers<'leftovers'>; readonly cleanUp: Starts<'cleanUp'> };
+  readonly qdevice: {
+    readonly planWitness: Answers<'planWitness'>;
+    readonly addWitness: Starts<'addWitness'>;
+    readonly planQDeviceRemoval: Answers<'planQDeviceRemoval'>;
+    readonly removeWitness: Starts<'removeWitness'>;
+  };
+  readonly dissolution: { readonly dissolve: Starts<'dissolve'>; readonly dependents: Answers<'dependents'> };
+
+  readonly liveChange: {
+    readonly planLiveChange: Answers<'planLiveChange'>;
+    readonly changeLive: Starts<'changeLive'>;
+  };
+  readonly emergencyConf: { readonly emergencyConf: Starts<'emergencyConf'> };
+  readonly bringBack: { readonly bringBack: Starts<'bringBack'> };
+  readonly engine: {
+    readonly planMove: Answers<'planMove'>;
+    readonly moveEngine: Starts<'moveEngine'>;
+    readonly restartEngine: Starts<'restartEngine'>;
+  };
+  readonly agentUpgrade: { readonly upgradeAgents: Starts<'upgradeAgents'> };
+  /** A rolling update or reboot is led by the nodes, or by the app through `edge`. */
+  readonly rolling: { readonly ledBy: 'nodes' } | { readonly ledBy: 'app'; readonly edge: Method<[], RollingEdge> };
+
+  readonly firewall: {
+    readonly program: 'agent' | 'pve-firewall';
+    readonly firewall: Answers<'firewall'>;
+    readonly applyFirewall: Starts<'applyFirewall'>;
+    readonly confirmFirewall: Answers<'confirmFirewall'>;
+    readonly rollBackFirewall: Answers<'rollBackFirewall'>;
+    readonly reaches: Answers<'reaches'>;
+  };
+  readonly bridges: { readonly planBridge: Answers<'planBridge'>; readonly createBridge: Starts<'createBridge'> };
+
+  readonly guests: {
+    readonly guests: Answers<'guests'>;
+    readonly guestDetails: Answers<'guestDetails'>;
+    readonly guestBackups: Answers<'guestBackups'>;
+    readonly changeGuests: Starts<'changeGuests'>;
+  };
+  readonly guestConsoles: {
+    readonly openGuestConsole: Method<[guest: GuestView, size: TerminalSize], Promise<Terminal>>;
+    readonly openGuestScreen: Method<[guest: GuestView], Promise<OpenedScreen>>;
+  };
+  /** With this feature, `changeGuests` also creates, changes, backs up, restores and destroys guests. */
+  readonly guestEditing: { readonly guestMaterial: Answers<'guestMaterial'> };
+  readonly backupJobs: {
+    readonly backupJobs: Answers<'backupJobs'>;
+    readonly changeBackupJob: Answers<'changeBackupJob'>;
+  };
+
+  readonly storage: { readonly storages: Answers<'storages'>; readonly storageContent: Answers<'storageContent'> };
+  readonly storageEditing: {
+    readonly proveShared: Answers<'proveShared'>;
+    readonly changeStorage: Starts<'changeStorage'>;
+  };
+
+  readonly haControl: { readonly clearHaError: Answers<'clearHaError'>; readonly pauseHa: Answers<'pauseHa'> };
+  readonly haSetup: {
+    readonly planHa: Answers<'planHa'>;
+    readonly fenceParameters: Answers<'fenceParameters'>;
+    readonly addToHa: Starts<'addToHa'>;
+    readonly removeFromHa: Starts<'removeFromHa'>;
+    readonly setHaRule: Answers<'setHaRule'>;
+  };
+}
+
+export type ClusterDriver = DriverCore & Partial<Features>;
 
 /** The files of /etc/pve on one host, which need not be in a cluster. */
 export type HostFiles = Pick<
@@ -142,17 +174,6 @@ export type HostFiles = Pick<
   fileHistory(path: string): Promise<FileHistory>;
 };
 
-/** A method that the driver does not have. `why` gets the name of the cluster. */
-export const refused =
-  (why: (cluster: string) => string): Method<[], never> =>
-  ({ fleet }, clusterId) => {
-    throw new Error(why(fleet.cluster(clusterId).name));
-  };
-
-export const nothingToCleanUp = (cluster: string): string =>
-  `The app cleans up only after nodes of Proxmox VE, and ${cluster} has none.`;
-
-export const NOT_STRANDED = 'This node is not stranded with an old corosync.conf now. Nothing was changed.';
 export const NO_NODE_REACHABLE = 'No node of this cluster is reachable.';
 
 export const noSuchNode = (cluster: string, nodeId: number): string => `${cluster} has no node ${nodeId} any more.`;

@@ -1,7 +1,7 @@
 /** The one place that asks what kind a cluster is. */
-import type { ClusterState } from '../api.ts';
+import type { ClusterState, ClusterType } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';
-import { corosyncAloneDriver, pacemakerDriver } from './adopted/pacemaker/driver.ts';
+import { corosyncAloneDriver, crmDriver, pacemakerDriver, pcsDriver } from './adopted/pacemaker/driver.ts';
 import { proxmoxDriver } from './adopted/proxmox/driver.ts';
 import { proxmoxFiles } from './adopted/proxmox/host-files.ts';
 import { agentDriver, agentFiles } from './agent/driver.ts';
@@ -9,18 +9,32 @@ import { simulatedDriver } from './agent/simulated-driver.ts';
 import type { ClusterDriver, HostFiles } from './driver.ts';
 import { isHost, refuseMember } from './guest-operation.ts';
 
+export const DRIVERS: Readonly<Record<ClusterType, ClusterDriver>> = {
+  agent: agentDriver,
+  demo: simulatedDriver,
+  proxmox: proxmoxDriver,
+  pcs: pcsDriver,
+  crm: crmDriver,
+  pacemaker: pacemakerDriver,
+  corosync: corosyncAloneDriver,
+};
+
 export function driverOf({ adopted, simulated }: Pick<ClusterState, 'adopted' | 'simulated'>): ClusterDriver {
   switch (adopted?.manager) {
     case undefined:
-      return simulated === true ? simulatedDriver : agentDriver;
+      return simulated === true ? DRIVERS.demo : DRIVERS.agent;
     case 'proxmox':
-      return proxmoxDriver;
+      return DRIVERS.proxmox;
     case 'pacemaker':
-      return pacemakerDriver;
+      return adopted.tool === 'pcs' || adopted.tool === 'crm' ? DRIVERS[adopted.tool] : DRIVERS.pacemaker;
     case 'plain':
-      return corosyncAloneDriver;
+      return DRIVERS.corosync;
   }
 }
+
+/** The driver that creates a cluster on a standalone host. Every host but one of Proxmox VE gets our agent for that. */
+export const driverOfHost = (fleet: Fleet, hostId: string): ClusterDriver =>
+  fleet.host(hostId).filesOverSsh ? DRIVERS.proxmox : DRIVERS.agent;
 
 /** Throws an Error for the user when the host cannot be reached. */
 export function filesOn(fleet: Fleet, hostId: string): HostFiles {
@@ -28,21 +42,8 @@ export function filesOn(fleet: Fleet, hostId: string): HostFiles {
   return filesOverSsh && ssh !== null ? proxmoxFiles(fleet, hostId) : agentFiles(fleet, hostId);
 }
 
-export type GuestDriver = Pick<
-  ClusterDriver,
-  | 'guests'
-  | 'guestDetails'
-  | 'guestBackups'
-  | 'backupJobs'
-  | 'changeBackupJob'
-  | 'guestMaterial'
-  | 'changeGuests'
-  | 'openGuestConsole'
-  | 'openGuestScreen'
->;
-
 /** `id`: of a cluster, or of a host that is in none. Only our agent reaches the guests of such a host. */
-export function guestDriverOf(fleet: Fleet, id: string): GuestDriver {
+export function guestDriverOf(fleet: Fleet, id: string): ClusterDriver {
   if (!isHost(fleet, id)) return driverOf(fleet.cluster(id));
   refuseMember(fleet, id);
   return agentDriver;

@@ -2,59 +2,90 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { callsOf } from '../../../electron/host/agent/agent-calls.ts';
-import type { AdoptedManager, Capabilities, ClusterState } from '../../../electron/host/api.ts';
-import type { ClusterDriver, DriverContext } from '../../../electron/host/drivers/driver.ts';
+import type { BackendApi, ClusterState, ClusterType } from '../../../electron/host/api.ts';
+import type { CallContext } from '../../../electron/host/calls/call.ts';
+import { unguardedApi } from '../../../electron/host/calls/guarded-api.ts';
+import { capabilitiesOf } from '../../../electron/host/drivers/capabilities.ts';
+import type { Features } from '../../../electron/host/drivers/driver.ts';
 import { driverOf } from '../../../electron/host/drivers/pick-driver.ts';
 
-const METHODS: readonly (readonly [keyof Capabilities, readonly Exclude<keyof ClusterDriver, 'capabilities'>[]])[] = [
-  ['changeLive', ['planLiveChange', 'changeLive']],
-  ['changeEngine', ['planMove', 'moveEngine', 'restartEngine']],
-  ['changeWitness', ['planWitness', 'addWitness', 'removeWitness']],
-  ['dissolve', ['dissolve', 'dependents']],
-  ['upgradeAgents', ['upgradeAgents']],
-  ['firewall', ['firewall', 'applyFirewall', 'confirmFirewall', 'rollBackFirewall', 'reaches']],
-  ['editGuests', ['planBridge', 'createBridge', 'guestMaterial', 'backupJobs', 'changeBackupJob']],
-  ['listGuests', ['guestDetails', 'guestBackups', 'changeGuests', 'openGuestConsole', 'openGuestScreen']],
-  ['listStorages', ['storages', 'storageContent']],
-  ['editStorages', ['proveShared', 'changeStorage']],
-];
+/** Creation is a call on a host, and a rolling update is no call of a driver. */
+const CALLS: Record<Exclude<keyof Features, 'creation' | 'rolling'>, readonly (keyof BackendApi)[]> = {
+  join: ['preflightJoin', 'join'],
+  removal: ['planRemoval', 'removeNodes'],
+  separation: ['planSeparation', 'separateNode'],
+  leftovers: ['cleanUp'],
+  qdevice: ['planWitness', 'addWitness', 'planQDeviceRemoval', 'removeWitness'],
+  dissolution: ['dissolve', 'dependents'],
+  liveChange: ['planLiveChange', 'changeLive'],
+  emergencyConf: ['emergencyConf'],
+  bringBack: ['bringBack'],
+  engine: ['planMove', 'moveEngine', 'restartEngine'],
+  agentUpgrade: ['upgradeAgents'],
+  firewall: ['firewall', 'applyFirewall', 'confirmFirewall', 'rollBackFirewall', 'reaches'],
+  bridges: ['planBridge', 'createBridge'],
+  guests: ['guestDetails', 'guestBackups', 'changeGuests'],
+  guestConsoles: ['openGuestConsole', 'openGuestScreen'],
+  guestEditing: ['guestMaterial'],
+  backupJobs: ['backupJobs', 'changeBackupJob'],
+  storage: ['storages', 'storageContent'],
+  storageEditing: ['proveShared', 'changeStorage'],
+  haControl: ['clearHaError', 'pauseHa'],
+  haSetup: ['planHa', 'fenceParameters', 'addToHa', 'removeFromHa', 'setHaRule'],
+};
 
-/** These need `realMachines` too. */
-const OF_REAL_MACHINES = ['planBridge', 'createBridge', 'openGuestConsole', 'openGuestScreen'];
+type Kind = Pick<ClusterState, 'adopted' | 'simulated'>;
+const adopted = (found: Partial<NonNullable<Kind['adopted']>>): Kind => ({ adopted: found as Kind['adopted'] });
 
-/** A context that tells the name of the cluster, and notes when a driver wants more of it. */
-function watchedContext(): { readonly context: DriverContext; readonly wanted: Set<string | symbol> } {
-  const wanted = new Set<string | symbol>();
-  const only = <Whole extends object>(known: Partial<Whole>): Whole =>
-    new Proxy(known as Whole, {
-      get: (target, name) => (name in target ? Reflect.get(target, name) : void wanted.add(name)),
-    });
-  type Fleet = DriverContext['fleet'];
-  const cluster = () => only<ReturnType<Fleet['cluster']>>({ name: 'prod' });
-  return { context: only<DriverContext>({ fleet: only<Fleet>({ cluster }) }), wanted };
+const KINDS: Record<ClusterType, Kind> = {
+  agent: { adopted: null },
+  demo: { adopted: null, simulated: true },
+  proxmox: adopted({ manager: 'proxmox' }),
+  pcs: adopted({ manager: 'pacemaker', tool: 'pcs' }),
+  crm: adopted({ manager: 'pacemaker', tool: 'crm' }),
+  pacemaker: adopted({ manager: 'pacemaker' }),
+  corosync: adopted({ manager: 'plain' }),
+};
+
+/** The calls on a cluster "prod" that has no hosts: a call that tries to reach one fails with a TypeError. */
+function apiOf(kind: Kind): BackendApi {
+  type Fleet = CallContext['fleet'];
+  const cluster = { ...kind, id: 'prod', name: 'prod' } as ReturnType<Fleet['cluster']>;
+  const fleet: Partial<Fleet> = { cluster: () => cluster, clusters: () => [cluster], hosts: () => [] };
+  return unguardedApi({ fleet } as CallContext);
 }
 
-for (const manager of [null, 'demo', 'proxmox', 'pacemaker', 'plain'] satisfies (AdoptedManager | 'demo' | null)[]) {
-  test(`the driver for ${manager ?? 'our agent'} refuses what its capabilities rule out, and tries the rest`, async () => {
-    const driver = driverOf(
-      manager === 'demo'
-        ? { adopted: null, simulated: true }
-        : { adopted: manager === null ? null : ({ manager } as ClusterState['adopted']) },
-    );
-    for (const [capability, methods] of METHODS) {
-      for (const name of methods) {
-        const { context, wanted } = watchedContext();
-        const method = driver[name] as (context: DriverContext, ...args: unknown[]) => unknown;
-        const failure = await Promise.resolve()
-          .then(() => method(context, 'prod', {}, {}))
-          .then(() => '', String);
-        const isRefused = wanted.size === 0 && /^Error: .*prod.*\.$/.test(failure);
-        const lacksMachines = OF_REAL_MACHINES.includes(name) && !driver.capabilities.realMachines;
-        assert.equal(isRefused, !driver.capabilities[capability] || lacksMachines, `${name}: ${failure}`);
+for (const [type, kind] of Object.entries(KINDS)) {
+  test(`${type}: a call is rejected with the reason and the command exactly when its procedure is unavailable`, async () => {
+    assert.equal(driverOf(kind).type, type);
+    const { procedures } = capabilitiesOf(driverOf(kind));
+    const api = apiOf(kind);
+    for (const [id, names] of Object.entries(CALLS)) {
+      const { unavailable } = procedures[id as keyof typeof CALLS];
+      for (const name of names) {
+        const call = api[name] as (...args: unknown[]) => Promise<unknown>;
+        const failure = await call('prod', [], {}).then(() => '', String);
+        assert.equal(/^Error: Cannot .* on prod\. /.test(failure), unavailable !== undefined, `${name}: ${failure}`);
+        for (const part of [unavailable?.reason, unavailable?.command])
+          assert.ok(failure.includes(part ?? ''), `${name}: ${failure}`);
       }
     }
   });
 }
+
+test('an error names the procedure that was asked for, and the tool of that cluster', async () => {
+  await assert.rejects(apiOf(KINDS.crm).removeWitness('prod'), /QDevice on prod\..*crm cluster init qdevice/);
+  await assert.rejects(apiOf(KINDS.proxmox).removeFromHa('prod', ['vm:100']), /HA resources .*“ha-manager”/);
+  await assert.rejects(apiOf(KINDS.pcs).dissolve('prod'), /dissolve the cluster .*“pcs cluster destroy --all”/);
+});
+
+test('a cluster without leftovers or guests answers with empty lists', async () => {
+  const api = apiOf(KINDS.pcs);
+  assert.deepEqual(await api.leftovers('prod'), []);
+  const { guests, missing } = await api.guests('prod');
+  assert.deepEqual(guests, []);
+  assert.match(missing.join(), /only the guests of Proxmox VE/);
+});
 
 test('an agent answers the calls in its greeting, or else those of its release', () => {
   assert.deepEqual(callsOf({ calls: ['hello', 'tasks'] }, { guestsWaiting: null }), ['hello', 'tasks']);

@@ -19,7 +19,7 @@ function told(nodes: number, hosts: number, { off = [], quorum, isOurs = true, i
     ...cluster,
     facts,
     quorum: { ...cluster.quorum, ...quorum },
-    capabilities: { changeWitness: isOurs },
+    capabilities: { adjustsQDeviceVotes: isOurs },
   };
   const { survives, votes, witness } = gainOf(joined, hosts, isWitness);
   return `${votes}: ${survives}. ${witness ?? ''}`.trim();

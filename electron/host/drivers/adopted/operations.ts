@@ -3,7 +3,7 @@ import type { ApplyConfRequest, ClusterMember, ConfPlan } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
-import { noSuchNode, type ClusterDriver, type DriverContext } from '../driver.ts';
+import { noSuchNode, type ClusterDriver, type Features, type Starts, type DriverContext } from '../driver.ts';
 import { CONF_ON_TRIAL, followTrial } from '../follow-trial.ts';
 import { applyAdopted, planAdoptedConf } from './apply.ts';
 import type { PreparedJoin } from './new-node.ts';
@@ -55,7 +55,8 @@ function theOnlyHost(fleet: Fleet, clusterId: string, hostIds: readonly string[]
 /** Finds obstacles, and describes the node as it would be. Changes nothing. */
 type Prepare = (fleet: Fleet, clusterId: string, link: RemoteHost) => Promise<PreparedJoin>;
 
-export const joinThrough = (prepare: Prepare): Pick<ClusterDriver, 'join' | 'preflightJoin'> => ({
+export const joinThrough = (prepare: Prepare): Features['join'] => ({
+  takesOneHost: true,
   preflightJoin: async ({ fleet }, clusterId, hostIds) => {
     const { checks, nodeId, addresses } = await prepare(fleet, clusterId, theOnlyHost(fleet, clusterId, hostIds));
     return { checks, places: [{ nodeId, addresses }], apart: null };
@@ -90,7 +91,7 @@ function join(context: DriverContext, clusterId: string, hostIds: readonly strin
 type Remove = (fleet: Fleet, survey: Survey, member: ClusterMember, watch: Watch) => Promise<void>;
 
 export const removalThrough =
-  (remove: Remove): ClusterDriver['removeNodes'] =>
+  (remove: Remove): Starts<'removeNodes'> =>
   ({ fleet, operations }, clusterId, nodeIds) => {
     const { name, members } = fleet.cluster(clusterId);
     const [nodeId] = nodeIds;

@@ -4,7 +4,7 @@ import { editJob, shownJobs } from '../../../../agent/guests/conf/edit-jobs.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import { sanitized } from '../../agent/received.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import { NO_NODE_REACHABLE, type ClusterDriver } from '../driver.ts';
+import { NO_NODE_REACHABLE, type Answers } from '../driver.ts';
 import { hostsOf } from './guest-details.ts';
 
 const JOBS = 'jobs.cfg';
@@ -23,10 +23,10 @@ async function fileOf(agent: AgentClient, name: string): Promise<Buffer | null> 
   return isThere ? Buffer.from(await agent.read(name), 'base64') : null;
 }
 
-export const backupJobs: ClusterDriver['backupJobs'] = async ({ fleet }, id) =>
+export const backupJobs: Answers<'backupJobs'> = async ({ fleet }, id) =>
   sanitized(shownJobs((await fileOf(agentOf(fleet, id), JOBS))?.toString('utf8') ?? ''));
 
-export const changeBackupJob: ClusterDriver['changeBackupJob'] = async ({ fleet }, id, change) => {
+export const changeBackupJob: Answers<'changeBackupJob'> = async ({ fleet }, id, change) => {
   const older = hostsOf(fleet, id).find(({ client }) => client?.can('changeGuest') === false);
   if (older !== undefined && change.options !== null)
     throw new Error(`The agent on ${older.entry.name} is too old to run backup jobs. Nothing was changed. Upgrade it.`);

@@ -7,7 +7,7 @@ import { sanitized } from '../../agent/received.ts';
 import type { BridgeRequest } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import type { ClusterDriver } from '../driver.ts';
+import type { Answers, Starts } from '../driver.ts';
 import { agentsOf, cancellable, memberOf } from './members.ts';
 
 function leaderOf(fleet: Fleet, clusterId: string): AgentClient {
@@ -19,7 +19,7 @@ function leaderOf(fleet: Fleet, clusterId: string): AgentClient {
   return member;
 }
 
-export const planBridge: ClusterDriver['planBridge'] = async ({ fleet }, clusterId, request) =>
+export const planBridge: Answers<'planBridge'> = async ({ fleet }, clusterId, request) =>
   sanitized(await leaderOf(fleet, clusterId).planBridge(request));
 
 /** A member whose agent the app can ask now. */
@@ -48,7 +48,7 @@ export async function createInTurn(
 const bridgeCreated = (name: string, nodes: readonly string[]): string =>
   `${listed(nodes)} ${hasOrHave(nodes)} the bridge ${name}.`;
 
-export const createBridge: ClusterDriver['createBridge'] = ({ fleet, operations }, clusterId, order) => {
+export const createBridge: Starts<'createBridge'> = ({ fleet, operations }, clusterId, order) => {
   const leader = leaderOf(fleet, clusterId);
   const title = `Create the bridge ${order.bridge}`;
   const result = bridgeCreated(order.bridge, Object.keys(order.cards));

@@ -6,7 +6,7 @@ import { author } from '../../author.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { askForecast } from '../../inspect/ask-forecast.ts';
-import { NOT_STRANDED, nothingToCleanUp, refused, type HostFiles, type ClusterDriver } from '../driver.ts';
+import type { ClusterDriver, HostFiles } from '../driver.ts';
 import { hostOfNode } from '../guest-operation.ts';
 import { join, preflightJoin } from './add-nodes.ts';
 import { backupJobs, changeBackupJob } from './backup-jobs.ts';
@@ -22,20 +22,16 @@ import { listGuests } from './list-guests.ts';
 import { changeLive, planLiveChange } from './live-change.ts';
 import { agentOn, memberOf } from './members.ts';
 import { dissolve, planRemoval, removeNodes } from './removal.ts';
-import { expectVotesOn } from './single-host.ts';
+import { createCluster, expectVotesOn } from './single-host.ts';
 import { changeStorage, listStorages, storageAgent } from './storages.ts';
 import { upgradeAgents } from './upgrade-agents.ts';
 import { addWitness, planWitness, removeWitness } from './witness.ts';
 
 export const agentDriver: ClusterDriver = {
-  capabilities: {
+  type: 'agent',
+  traits: {
     realMachines: true,
-    changeLive: true,
-    changeEngine: true,
-    changeWitness: true,
-    dissolve: true,
-    upgradeAgents: true,
-    joinSeveral: true,
+    adjustsQDeviceVotes: true,
     joinProxmoxHosts: false,
     removeWithoutQuorum: true,
     removal: 'leaves',
@@ -44,14 +40,8 @@ export const agentDriver: ClusterDriver = {
     shareFiles: true,
     ackByMajority: true,
     proxmoxConfRules: false,
-    firewall: 'agent',
-    listGuests: true,
     listGuestsByNode: true,
-    editGuests: true,
-    listStorages: true,
-    editStorages: true,
     standbyBy: null,
-    rollingBy: 'nodes',
   },
 
   openConf,
@@ -61,35 +51,7 @@ export const agentDriver: ClusterDriver = {
   rollBackConf,
   applyHealth,
   confHistory: ({ fleet }, clusterId) => memberOf(fleet, clusterId).confHistory(),
-  emergencyConf: startEmergencyConf,
-  planLiveChange,
-  changeLive,
-
-  planMove,
-  moveEngine,
-  restartEngine,
-  // Our nodes fetch a file that they have missed by themselves.
-  bringBack: refused(() => NOT_STRANDED),
-  leftovers: () => Promise.resolve([]),
-  cleanUp: refused(nothingToCleanUp),
   expectVotes: ({ fleet }, _clusterId, hostId, votes) => expectVotesOn(fleet, hostId, votes),
-
-  preflightJoin,
-  join,
-  planRemoval,
-  removeNodes,
-  dissolve,
-  dependents: async ({ fleet }, clusterId, change) => {
-    const able = fleet.reachableMembers(clusterId).find(({ client }) => client?.can('dependents'));
-    return (await able?.client?.dependents(change)) ?? [];
-  },
-  upgradeAgents,
-  planWitness,
-  addWitness,
-  planSeparation: refused((cluster) => `Remove the node from ${cluster}: it then becomes standalone.`),
-  separateNode: refused((cluster) => `Remove the node from ${cluster}: it then becomes standalone.`),
-  planQDeviceRemoval: async () => null,
-  removeWitness,
   askBeforeStop: async ({ fleet }, clusterId, node) => {
     const hosts = fleet.reachableMembers(clusterId);
     const members = hosts.flatMap(({ entry, ssh }) => (ssh === null ? [] : [{ name: entry.name, ssh }]));
@@ -102,43 +64,60 @@ export const agentDriver: ClusterDriver = {
       ? details
       : { ...details, ...sanitized(measuredByPmxcfs(Buffer.from(rrd, 'base64').toString())) };
   },
-
-  firewall: firewallOf,
-  applyFirewall,
-  confirmFirewall,
-  rollBackFirewall,
-  reaches,
-
-  guests: listGuests,
-  guestDetails,
-  guestBackups,
-  guestMaterial: ({ fleet }, clusterId, node) =>
-    agentOn(fleet, hostOfNode(fleet, clusterId, node, node).id).guestMaterial(),
-  backupJobs,
-  changeBackupJob,
-  changeGuests,
-  openGuestConsole,
-  openGuestScreen,
-
-  storages: listStorages,
-  storageContent: ({ fleet }, clusterId, node, id) => storageAgent(fleet, clusterId, node).storageContent(id),
-  proveShared: ({ fleet }, clusterId, node, id) => storageAgent(fleet, clusterId, node).proveShared(id),
-  changeStorage,
-
   haState,
-  planBridge,
-  createBridge,
-  planHa,
-  fenceParameters,
-  addToHa,
-  removeFromHa,
-  clearHaError,
-  setHaRule: ({ fleet }, clusterId, rule, isWanted) =>
-    memberOf(fleet, clusterId).setHaRule({ rule, isWanted, author: author() }),
-  pauseHa: async ({ fleet }, clusterId, isPaused) =>
-    void (await memberOf(fleet, clusterId).pauseHa({ isPaused, author: author() })),
   standby,
-  rollingEdge: refused((cluster) => `The nodes of ${cluster} have the agent, and lead a rolling update themselves.`),
+
+  creation: { planCreation: async () => null, createCluster },
+  join: { preflightJoin, join },
+  removal: { planRemoval, removeNodes },
+  qdevice: { planWitness, addWitness, planQDeviceRemoval: async () => null, removeWitness },
+  dissolution: {
+    dissolve,
+    dependents: async ({ fleet }, clusterId, change) => {
+      const able = fleet.reachableMembers(clusterId).find(({ client }) => client?.can('dependents'));
+      return (await able?.client?.dependents(change)) ?? [];
+    },
+  },
+
+  liveChange: { planLiveChange, changeLive },
+  emergencyConf: { emergencyConf: startEmergencyConf },
+  engine: { planMove, moveEngine, restartEngine },
+  agentUpgrade: { upgradeAgents },
+  rolling: { ledBy: 'nodes' },
+
+  firewall: { program: 'agent', firewall: firewallOf, applyFirewall, confirmFirewall, rollBackFirewall, reaches },
+  bridges: { planBridge, createBridge },
+
+  guests: { guests: listGuests, guestDetails, guestBackups, changeGuests },
+  guestConsoles: { openGuestConsole, openGuestScreen },
+  guestEditing: {
+    guestMaterial: ({ fleet }, clusterId, node) =>
+      agentOn(fleet, hostOfNode(fleet, clusterId, node, node).id).guestMaterial(),
+  },
+  backupJobs: { backupJobs, changeBackupJob },
+
+  storage: {
+    storages: listStorages,
+    storageContent: ({ fleet }, clusterId, node, id) => storageAgent(fleet, clusterId, node).storageContent(id),
+  },
+  storageEditing: {
+    proveShared: ({ fleet }, clusterId, node, id) => storageAgent(fleet, clusterId, node).proveShared(id),
+    changeStorage,
+  },
+
+  haControl: {
+    clearHaError,
+    pauseHa: async ({ fleet }, clusterId, isPaused) =>
+      void (await memberOf(fleet, clusterId).pauseHa({ isPaused, author: author() })),
+  },
+  haSetup: {
+    planHa,
+    fenceParameters,
+    addToHa,
+    removeFromHa,
+    setHaRule: ({ fleet }, clusterId, rule, isWanted) =>
+      memberOf(fleet, clusterId).setHaRule({ rule, isWanted, author: author() }),
+  },
 };
 
 /**

@@ -4,7 +4,7 @@ import { AGENT_HOME } from '../../agent/bootstrap.ts';
 import type { GuestBackup } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
-import type { ClusterDriver } from '../driver.ts';
+import type { Answers, Features } from '../driver.ts';
 import { isHost, labelOf, sshOfNode } from '../guest-operation.ts';
 import { nodeOf } from './list-guests.ts';
 import { agentUnreachable } from './members.ts';
@@ -13,7 +13,7 @@ export const hostsOf = (fleet: Fleet, id: string): readonly RemoteHost[] =>
   isHost(fleet, id) ? [fleet.host(id)] : fleet.reachableMembers(id);
 
 /** Another node has the guest's file too, and answers when its own node cannot. */
-export const guestDetails: ClusterDriver['guestDetails'] = async ({ fleet }, id, { node, vmid }, triesSsh) => {
+export const guestDetails: Answers<'guestDetails'> = async ({ fleet }, id, { node, vmid }, triesSsh) => {
   const hosts = hostsOf(fleet, id);
   const own = hosts.find((host) => nodeOf(host) === node);
   const client = (own ?? hosts.find((host) => host.client?.can('guestDetails')))?.client ?? null;
@@ -24,7 +24,7 @@ export const guestDetails: ClusterDriver['guestDetails'] = async ({ fleet }, id,
 };
 
 /** Asks all nodes, because a backup on local storage stays behind when its guest migrates. */
-export const guestBackups: ClusterDriver['guestBackups'] = async ({ fleet }, id, { vmid }) => {
+export const guestBackups: Answers<'guestBackups'> = async ({ fleet }, id, { vmid }) => {
   const missing: string[] = [];
   const name = new RegExp(`/vzdump-[a-z]+-${vmid}-[^/]+$`);
   const found = await Promise.all(
@@ -48,12 +48,17 @@ export const guestBackups: ClusterDriver['guestBackups'] = async ({ fleet }, id,
 
 const AGENT = `${AGENT_HOME}/current/ringmaster-agent`;
 
-export const openGuestConsole: ClusterDriver['openGuestConsole'] = async ({ fleet }, clusterId, guest, size) => {
+export const openGuestConsole: Features['guestConsoles']['openGuestConsole'] = async (
+  { fleet },
+  clusterId,
+  guest,
+  size,
+) => {
   const command = `${AGENT} ${guest.kind === 'vm' ? 'guest console' : 'pct enter'} ${guest.vmid}`;
   return sshOfNode(fleet, clusterId, guest.node, labelOf(guest)).terminal(size, true, command);
 };
 
-export const openGuestScreen: ClusterDriver['openGuestScreen'] = async ({ fleet }, clusterId, guest) => {
+export const openGuestScreen: Features['guestConsoles']['openGuestScreen'] = async ({ fleet }, clusterId, guest) => {
   const ssh = sshOfNode(fleet, clusterId, guest.node, labelOf(guest));
   return { command: await ssh.open(`exec ${AGENT} guest screen ${guest.vmid}`), password: null };
 };

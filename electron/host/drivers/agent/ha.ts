@@ -5,7 +5,7 @@ import type { AgentClient } from '../../agent/client.ts';
 import { sanitized } from '../../agent/received.ts';
 import type { HaPlan, HaView } from '../../api.ts';
 import { author } from '../../author.ts';
-import type { ClusterDriver, DriverContext } from '../driver.ts';
+import type { Answers, ClusterDriver, Starts, DriverContext } from '../driver.ts';
 import { cancellable, memberOf } from './members.ts';
 
 // Agents of all releases word their checks for the command line. The window has fields in place of its flags.
@@ -31,17 +31,17 @@ export async function haState({ fleet }: DriverContext, clusterId: string): Prom
   return { ...state, checks: forTheWindow(state.checks), by: 'pacemaker', canChange: true };
 }
 
-export const planHa: ClusterDriver['planHa'] = async ({ fleet }, clusterId, request) => {
+export const planHa: Answers<'planHa'> = async ({ fleet }, clusterId, request) => {
   const plan = sanitized(await memberOf(fleet, clusterId).planHa(request));
   return { ...plan, checks: forTheWindow(plan.checks) };
 };
 
-export const fenceParameters: ClusterDriver['fenceParameters'] = async ({ fleet }, clusterId, agent) => {
+export const fenceParameters: Answers<'fenceParameters'> = async ({ fleet }, clusterId, agent) => {
   const member = memberOf(fleet, clusterId);
   return member.can('fenceParameters') ? sanitized(await member.fenceParameters(agent)) : null;
 };
 
-export const addToHa: ClusterDriver['addToHa'] = (context, clusterId, request) => {
+export const addToHa: Starts<'addToHa'> = (context, clusterId, request) => {
   const about =
     request.names.length === 0
       ? { title: 'Set up fencing', result: 'The cluster can fence each of its nodes.' }
@@ -54,7 +54,7 @@ export const addToHa: ClusterDriver['addToHa'] = (context, clusterId, request) =
   );
 };
 
-export const removeFromHa: ClusterDriver['removeFromHa'] = (context, clusterId, names) => {
+export const removeFromHa: Starts<'removeFromHa'> = (context, clusterId, names) => {
   const about = {
     title: `Remove ${names.join(', ')} from HA`,
     result: 'It goes on running, but is not started again when it or its node fails.',
@@ -62,7 +62,7 @@ export const removeFromHa: ClusterDriver['removeFromHa'] = (context, clusterId, 
   return start(context, clusterId, about, (agent, id) => agent.removeFromHa(id, { names, author: author() }));
 };
 
-export const clearHaError: ClusterDriver['clearHaError'] = async ({ fleet }, clusterId, name) => {
+export const clearHaError: Answers<'clearHaError'> = async ({ fleet }, clusterId, name) => {
   const able = fleet.reachableMembers(clusterId).find(({ client }) => client?.can('clearHaError'))?.client;
   const member = able ?? memberOf(fleet, clusterId);
   if (!member.can('clearHaError'))

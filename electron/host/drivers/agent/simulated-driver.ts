@@ -1,35 +1,19 @@
-/** The demo uses the driver of our agent, and refuses the calls that need a kernel, Corosync or Pacemaker. */
-import { clusterIsSimulated } from '../../../demo/plan.ts';
-import { refused, type ClusterDriver } from '../driver.ts';
+/** The demo uses the driver of our agent, without the features that need a kernel, Corosync or Pacemaker. */
+import type { ClusterDriver } from '../driver.ts';
 import { agentDriver } from './driver.ts';
 
-const needsMachines = refused(clusterIsSimulated);
+const {
+  agentUpgrade: _agentUpgrade,
+  bridges: _bridges,
+  engine: _engine,
+  guestConsoles: _guestConsoles,
+  haControl: _haControl,
+  haSetup: _haSetup,
+  ...simulated
+} = agentDriver;
 
 export const simulatedDriver: ClusterDriver = {
-  ...agentDriver,
-  capabilities: {
-    ...agentDriver.capabilities,
-    realMachines: false,
-    changeEngine: false,
-    upgradeAgents: false,
-  },
-
-  planMove: needsMachines,
-  moveEngine: needsMachines,
-  restartEngine: needsMachines,
-  upgradeAgents: needsMachines,
-
-  openGuestConsole: needsMachines,
-  openGuestScreen: needsMachines,
-
-  planBridge: needsMachines,
-  createBridge: needsMachines,
-
-  planHa: needsMachines,
-  fenceParameters: needsMachines,
-  addToHa: needsMachines,
-  removeFromHa: needsMachines,
-  setHaRule: needsMachines,
-  pauseHa: needsMachines,
-  clearHaError: needsMachines,
+  ...simulated,
+  type: 'demo',
+  traits: { ...agentDriver.traits, realMachines: false },
 };

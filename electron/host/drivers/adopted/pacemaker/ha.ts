@@ -6,7 +6,7 @@ import { sanitized } from '../../../agent/received.ts';
 import type { HaView } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { askMembers, runOn, type Member } from '../../../inspect/ask-members.ts';
-import type { ClusterDriver } from '../../driver.ts';
+import type { Answers } from '../../driver.ts';
 import { membersOf } from '../members.ts';
 import { NO_HA_RUNS, type HaAnswer } from '../maintenance-mode.ts';
 import { IDLE_MS, SEEN, untilSeen, working } from '../until-seen.ts';
@@ -46,7 +46,7 @@ export const askPacemakerHaOn = (members: readonly Member[]): Promise<HaAnswer |
 export const pacemakerHa = async (fleet: Fleet, clusterId: string): Promise<HaView> =>
   (await askPacemakerHa(fleet, clusterId))?.view ?? NO_HA;
 
-export const clearHaError: ClusterDriver['clearHaError'] = async ({ fleet }, clusterId, name) => {
+export const clearHaError: Answers<'clearHaError'> = async ({ fleet }, clusterId, name) => {
   const look = async () => {
     const answer = await askPacemakerHa(fleet, clusterId);
     if (answer === null) throw new Error(NO_HA_RUNS);

@@ -5,7 +5,7 @@ import { Procedure } from '../../../../../agent/procedure.ts';
 import { author } from '../../../author.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { LOCAL_CONF } from '../../../inspect/questions.ts';
-import { NOT_STRANDED, type DriverContext } from '../../driver.ts';
+import type { DriverContext } from '../../driver.ts';
 import { digestOf, surveyCluster, type SurveyedNode } from '../survey.ts';
 import { firstMissing, until, type Watch } from '../wait.ts';
 import { STACK_SHELL } from '../../../node-scripts/scripts.ts';
@@ -33,7 +33,8 @@ export function bringBack({ fleet, operations }: DriverContext, clusterId: strin
 async function giveConf(fleet: Fleet, clusterId: string, nodeId: number, watch: Watch): Promise<void> {
   const survey = await surveyCluster(fleet, clusterId);
   const found = strandedOf(survey.nodes).find((one) => one.nodeId === nodeId);
-  if (found === undefined) throw new Error(NOT_STRANDED);
+  if (found === undefined)
+    throw new Error('This node is not stranded with an old corosync.conf now. Nothing was changed.');
   const { node, source, text, version } = found;
   const { host, name } = node;
   const kept = `${LOCAL_CONF}.version-${version}`;

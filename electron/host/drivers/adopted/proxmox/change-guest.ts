@@ -6,7 +6,7 @@ import type { Fleet } from '../../../fleet/fleet.ts';
 import { notConnected } from '../../../fleet/remote-host.ts';
 import { askMembers } from '../../../inspect/ask-members.ts';
 import type { Running } from '../../../operations.ts';
-import type { ClusterDriver, DriverContext } from '../../driver.ts';
+import type { Features, DriverContext } from '../../driver.ts';
 import { hostOfNode, labelOf, sshOfNode, startGuestOperation } from '../../guest-operation.ts';
 import { membersOf } from '../members.ts';
 import { untilSeen, type Waiting } from '../until-seen.ts';
@@ -28,7 +28,7 @@ const LIST_TASKS = 'limited 20 pvesh get /cluster/tasks --output-format json';
 const isProxmoxRequest = (request: GuestsRequest): request is Extract<GuestsRequest, ProxmoxRequest> =>
   ['start', 'shut-down', 'stop', 'reboot', 'resume', 'move'].includes(request.kind);
 
-export const leftToProxmox = (cluster: string): string =>
+const leftToProxmox = (cluster: string): string =>
   `${cluster} belongs to Proxmox VE, where this app starts, stops, reboots and migrates guests only. Use the pages of Proxmox VE.`;
 
 export async function changeGuests(context: DriverContext, clusterId: string, request: GuestsRequest): Promise<string> {
@@ -107,12 +107,17 @@ async function runCommand(fleet: Fleet, { step }: Running, { guest, hostId, requ
 
 // Opens the console and the screen of a guest of Proxmox VE: qm(1) and pct(1).
 
-export const openGuestConsole: ClusterDriver['openGuestConsole'] = async ({ fleet }, clusterId, guest, size) => {
+export const openGuestConsole: Features['guestConsoles']['openGuestConsole'] = async (
+  { fleet },
+  clusterId,
+  guest,
+  size,
+) => {
   const command = guest.kind === 'vm' ? `/usr/sbin/qm terminal ${guest.vmid}` : `/usr/sbin/pct enter ${guest.vmid}`;
   return sshOfNode(fleet, clusterId, guest.node, labelOf(guest)).terminal(size, true, command);
 };
 
-export const openGuestScreen: ClusterDriver['openGuestScreen'] = async ({ fleet }, clusterId, guest) => {
+export const openGuestScreen: Features['guestConsoles']['openGuestScreen'] = async ({ fleet }, clusterId, guest) => {
   const { node, vmid } = guest;
   const ssh = sshOfNode(fleet, clusterId, node, labelOf(guest));
   // VNC takes eight characters. Proxmox VE sets the password for this connection, and forgets it after half a minute.

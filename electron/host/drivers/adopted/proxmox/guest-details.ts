@@ -11,7 +11,7 @@ import { quote } from '../../../../../agent/shell-word.ts';
 import { parseDetails, sanitized } from '../../../agent/received.ts';
 import type { GuestBackups, GuestDetails, NamedGuest } from '../../../api.ts';
 import { askMembers, runOn } from '../../../inspect/ask-members.ts';
-import type { ClusterDriver } from '../../driver.ts';
+import type { Answers } from '../../driver.ts';
 import { guestGone, guestName, sshOfNode } from '../../guest-operation.ts';
 import { membersOf } from '../members.ts';
 import { confOf, filesIn } from './guests.ts';
@@ -56,7 +56,7 @@ function reportedIn({ kind }: NamedGuest, printed: string): SeenAddress[] {
   }
 }
 
-export const guestDetails: ClusterDriver['guestDetails'] = async ({ fleet }, clusterId, guest) => {
+export const guestDetails: Answers<'guestDetails'> = async ({ fleet }, clusterId, guest) => {
   const isOwn = ({ name }: { readonly name: string }): number => Number(name === guest.node);
   const members = membersOf(fleet, clusterId).toSorted((a, b) => isOwn(b) - isOwn(a));
   return askMembers(members, detailsScript(guest), (printed) => readDetails(guest, printed));
@@ -88,7 +88,7 @@ export function readBackups(node: string, printed: string): GuestBackups {
   return sanitized({ backups, missing });
 }
 
-export const guestBackups: ClusterDriver['guestBackups'] = async ({ fleet }, clusterId, guest) => {
+export const guestBackups: Answers<'guestBackups'> = async ({ fleet }, clusterId, guest) => {
   const { node, vmid } = guest;
   const ssh = sshOfNode(fleet, clusterId, node, guestName(null, vmid));
   return readBackups(node, await runOn({ name: node, ssh }, backupsScript(guest), BACKUPS_WITHIN_MS));

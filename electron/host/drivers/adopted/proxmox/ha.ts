@@ -2,7 +2,7 @@
 import { quote } from '../../../../../agent/shell-word.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { askMembers, runOn } from '../../../inspect/ask-members.ts';
-import type { ClusterDriver } from '../../driver.ts';
+import type { Answers } from '../../driver.ts';
 import { membersOf, silentNodes } from '../members.ts';
 import { HA_IN_MAINTENANCE_MODE, HA_QUEUED, type HaAnswer } from '../maintenance-mode.ts';
 import { queued, SEEN, untilSeen } from '../until-seen.ts';
@@ -21,7 +21,7 @@ export const askProxmoxHa = (fleet: Fleet, clusterId: string): Promise<HaAnswer>
   }));
 
 /** Only the state `disabled` ends an error: "Error Recovery" in ha-manager(1), and next_state_error in src/PVE/HA/Manager.pm. */
-export const clearHaError: ClusterDriver['clearHaError'] = async ({ fleet }, clusterId, sid) => {
+export const clearHaError: Answers<'clearHaError'> = async ({ fleet }, clusterId, sid) => {
   const isInError = ({ view }: HaAnswer): boolean =>
     view.resources.some(({ id, state }) => id === sid && state === 'blocked');
   const before = await askProxmoxHa(fleet, clusterId);

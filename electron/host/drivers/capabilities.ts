@@ -1,0 +1,55 @@
+/** Derives the capabilities that the page reads, and the errors of calls, from the features of a driver. Pure. */
+import type { Capabilities, Procedure, ProcedureId } from '../api.ts';
+import type { ClusterDriver, Features } from './driver.ts';
+import { PROCEDURE_IDS, procedureTitle, whyUnavailable } from './procedures.ts';
+
+function isAvailable(driver: ClusterDriver, id: ProcedureId): boolean {
+  if (id === 'editConf') return true;
+  return id === 'networkTest' ? driver.traits.testNetwork : driver[id] !== undefined;
+}
+
+function describeProcedure(driver: ClusterDriver, id: ProcedureId): Procedure {
+  const title = procedureTitle(id);
+  return isAvailable(driver, id) ? { title } : { title, unavailable: whyUnavailable(id, driver.type) };
+}
+
+export function capabilitiesOf(driver: ClusterDriver): Capabilities {
+  const procedures = PROCEDURE_IDS.map((id) => [id, describeProcedure(driver, id)]);
+  return {
+    ...driver.traits,
+    procedures: Object.fromEntries(procedures) as Capabilities['procedures'],
+    changeLive: isAvailable(driver, 'liveChange'),
+    changeEngine: isAvailable(driver, 'engine'),
+    changeWitness: isAvailable(driver, 'qdevice'),
+    separateNode: isAvailable(driver, 'separation'),
+    dissolve: isAvailable(driver, 'dissolution'),
+    upgradeAgents: isAvailable(driver, 'agentUpgrade'),
+    joinSeveral: driver.join !== undefined && driver.join.takesOneHost !== true,
+    firewall: driver.firewall?.program ?? null,
+    listGuests: isAvailable(driver, 'guests'),
+    editGuests: isAvailable(driver, 'guestEditing'),
+    listStorages: isAvailable(driver, 'storage'),
+    editStorages: isAvailable(driver, 'storageEditing'),
+    rollingBy: driver.rolling?.ledBy ?? null,
+  };
+}
+
+/** The message for a call on a feature that the driver omits. `place` is the name of the cluster or host. */
+export function unavailableMessage({ type }: ClusterDriver, id: keyof Features, place: string): string {
+  const title = procedureTitle(id);
+  const { command, reason } = whyUnavailable(id, type);
+  const advice = command === undefined ? '' : ` Use “${command}”.`;
+  return `Cannot ${title.charAt(0).toLowerCase()}${title.slice(1)} on ${place}. ${reason}${advice}`;
+}
+
+/** Throws an Error for the user, before any host is touched, when the driver omits the feature. */
+export function requireFeature<Id extends keyof Features>(
+  driver: ClusterDriver,
+  id: Id,
+  place: () => string,
+): Features[Id] {
+  const features: Partial<Features> = driver;
+  const feature = features[id];
+  if (feature === undefined) throw new Error(unavailableMessage(driver, id, place()));
+  return feature;
+}

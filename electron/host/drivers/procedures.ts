@@ -1,0 +1,182 @@
+/**
+ * The procedures of the app, and for each the reason and the native command on the types of cluster whose driver omits it.
+ * The errors of calls, the page and the table in the manual all come from here. Pure.
+ */
+import type { ClusterType, ProcedureId, Unavailable } from '../api.ts';
+
+interface Row {
+  readonly title: string;
+  /** The reason on every type that has none in `reasons`. A procedure that every driver has needs none. */
+  readonly reason?: string;
+  readonly reasons?: Partial<Record<ClusterType, string>>;
+  readonly commands?: Partial<Record<ClusterType, string>>;
+  /** The types on which the procedure has no purpose. */
+  readonly needless?: readonly ClusterType[];
+}
+
+const AGENT = ['agent', 'demo'] as const;
+const PACEMAKER_OR_COROSYNC = ['pcs', 'crm', 'pacemaker', 'corosync'] as const;
+const ADOPTED = ['proxmox', ...PACEMAKER_OR_COROSYNC] as const;
+
+const onEach = (types: readonly ClusterType[], text: string): Partial<Record<ClusterType, string>> =>
+  Object.fromEntries(types.map((type) => [type, text]));
+
+const SIMULATED = 'The cluster is simulated. This needs real machines.';
+const NO_GUESTS = 'The app knows only the guests of Proxmox VE and of the Ringmaster agent.';
+const NO_STORAGE = 'Only Proxmox VE and the Ringmaster agent define storages for a whole cluster.';
+const NO_HA = 'Corosync runs without Pacemaker here, so there is no HA.';
+
+const ROWS: Readonly<Record<ProcedureId, Row>> = {
+  editConf: { title: 'Edit corosync.conf with automatic rollback' },
+  networkTest: { title: 'Test the network', commands: onEach(ADOPTED, 'corosync-cfgtool -n') },
+  creation: {
+    title: 'Create a cluster',
+    reason: 'The app creates only clusters of Proxmox VE and of the Ringmaster agent.',
+    commands: {
+      proxmox: 'pvecm create NAME',
+      pcs: 'pcs cluster setup NAME NODE…',
+      crm: 'crm cluster init',
+      ...onEach(['pacemaker', 'corosync'], 'corosync-keygen'),
+    },
+  },
+  join: { title: 'Join hosts' },
+  removal: { title: 'Remove nodes' },
+  separation: {
+    title: 'Separate a node without reinstalling',
+    reason: 'Remove the node instead: that leaves it standalone.',
+    needless: [...AGENT, ...PACEMAKER_OR_COROSYNC],
+  },
+  leftovers: {
+    title: 'Clean up after removed nodes',
+    reason: 'Only Proxmox VE needs a separate cleanup after a removal.',
+    needless: [...AGENT, ...PACEMAKER_OR_COROSYNC],
+  },
+  qdevice: {
+    title: 'Add or remove a QDevice',
+    reason: 'The app needs pcs or pvecm to set up the certificates of a QDevice.',
+    reasons: { crm: 'The app does not run the QDevice setup of crmsh.' },
+    commands: {
+      proxmox: 'pvecm qdevice setup ADDRESS',
+      pcs: 'pcs quorum device add model net host=HOST algorithm=ffsplit',
+      crm: 'crm cluster init qdevice --qnetd-hostname HOST',
+      ...onEach(['pacemaker', 'corosync'], 'corosync-qdevice-net-certutil -Q -n CLUSTER HOST NODE…'),
+    },
+  },
+  dissolution: {
+    title: 'Dissolve the cluster',
+    reason: 'The app does not delete the configuration of a cluster that other software manages.',
+    reasons: { proxmox: 'Proxmox VE has no such command. Separate or remove the nodes one at a time.' },
+    commands: {
+      proxmox: 'pvecm delnode NODE',
+      pcs: 'pcs cluster destroy --all',
+      crm: 'crm cluster remove NODE',
+      pacemaker: 'systemctl disable --now pacemaker corosync',
+      corosync: 'systemctl disable --now corosync',
+    },
+  },
+  liveChange: {
+    title: 'Change addresses and names in guided steps',
+    reason: 'The guided steps need the Ringmaster agent. Edit corosync.conf under Configuration instead.',
+    commands: { pcs: 'pcs cluster link update LINK NODE=ADDRESS', crm: 'crm corosync edit' },
+  },
+  emergencyConf: {
+    title: 'Force a corosync.conf onto nodes without quorum',
+    reason:
+      'This needs the Ringmaster agent. Copy the same file to /etc/corosync on every node, and restart Corosync on all of them.',
+    reasons: {
+      proxmox:
+        'This needs the Ringmaster agent. Correct the file in both /etc/corosync and /etc/pve, or pmxcfs restores the old one.',
+    },
+    commands: { proxmox: 'pmxcfs -l', pcs: 'pcs cluster sync', crm: 'crm corosync push' },
+  },
+  bringBack: {
+    title: 'Bring back a node that has an old corosync.conf',
+    reason: 'The app does this only on Proxmox VE. Copy the file from a current node, and start Corosync.',
+    reasons: onEach(AGENT, 'A node fetches the current file by itself.'),
+    commands: { pcs: 'pcs cluster sync', crm: 'crm corosync push NODE' },
+    needless: AGENT,
+  },
+  engine: {
+    title: 'Restart or replace the cluster engine',
+    reason: 'The app controls the Corosync service only through the Ringmaster agent.',
+    commands: {
+      ...onEach(['proxmox', 'pacemaker', 'corosync'], 'systemctl restart corosync'),
+      pcs: 'pcs cluster stop NODE && pcs cluster start NODE',
+      crm: 'crm cluster restart',
+    },
+  },
+  agentUpgrade: { title: 'Upgrade the agents', reason: 'The nodes have no Ringmaster agent.', needless: ADOPTED },
+  rolling: {
+    title: 'Update or reboot the nodes one at a time',
+    reason: 'Without Pacemaker or Proxmox VE, the app cannot tell what runs on a node, or drain it.',
+  },
+  firewall: {
+    title: 'Edit the firewall',
+    reason: 'The app edits only the firewalls of Proxmox VE and of the Ringmaster agent.',
+    commands: onEach(['pcs', 'crm'], 'firewall-cmd'),
+  },
+  bridges: {
+    title: 'Create a bridge for guests',
+    reason: 'The app changes network interfaces only through the Ringmaster agent.',
+    commands: { proxmox: 'pvesh create /nodes/NODE/network --type bridge --iface NAME' },
+    needless: PACEMAKER_OR_COROSYNC,
+  },
+  guests: {
+    title: 'List, start, stop or migrate guests',
+    reason: NO_GUESTS,
+    commands: { pcs: 'pcs resource', crm: 'crm resource', pacemaker: 'crm_resource' },
+  },
+  guestConsoles: { title: 'Open the console of a guest', reason: NO_GUESTS, needless: PACEMAKER_OR_COROSYNC },
+  guestEditing: {
+    title: 'Create, edit or back up guests',
+    reason: NO_GUESTS,
+    reasons: { proxmox: 'The app leaves the configuration of guests to Proxmox VE.' },
+    commands: { proxmox: 'qm, pct, vzdump' },
+    needless: PACEMAKER_OR_COROSYNC,
+  },
+  backupJobs: {
+    title: 'Edit backup jobs',
+    reason: NO_GUESTS,
+    reasons: { proxmox: 'The app leaves backup jobs to Proxmox VE.' },
+    commands: { proxmox: 'pvesh create /cluster/backup' },
+    needless: PACEMAKER_OR_COROSYNC,
+  },
+  storage: { title: 'List storages', reason: NO_STORAGE, needless: PACEMAKER_OR_COROSYNC },
+  storageEditing: {
+    title: 'Add, edit or remove storages',
+    reason: NO_STORAGE,
+    reasons: { proxmox: 'The app leaves the configuration of storages to Proxmox VE.' },
+    commands: { proxmox: 'pvesm' },
+    needless: PACEMAKER_OR_COROSYNC,
+  },
+  haControl: { title: 'Set HA maintenance mode or clear HA errors', reason: NO_HA, needless: ['corosync'] },
+  haSetup: {
+    title: 'Configure HA resources and fencing',
+    reason: 'The app does not edit resources and fence devices that other software manages.',
+    reasons: { corosync: NO_HA },
+    commands: {
+      proxmox: 'ha-manager',
+      pcs: 'pcs resource, pcs stonith',
+      crm: 'crm configure',
+      pacemaker: 'cibadmin',
+    },
+    needless: ['corosync'],
+  },
+};
+
+export const PROCEDURE_IDS = Object.keys(ROWS) as readonly ProcedureId[];
+
+export const procedureTitle = (id: ProcedureId): string => ROWS[id].title;
+
+/** Meaningful only for a procedure that the driver of that type omits. */
+export function whyUnavailable(id: ProcedureId, type: ClusterType): Unavailable {
+  const { commands, needless, reason = 'The app does not support this on this type of cluster.', reasons } = ROWS[id];
+  const isNeedless = needless?.includes(type) === true;
+  if (type === 'demo' && !isNeedless) return { reason: SIMULATED };
+  const command = commands?.[type];
+  return {
+    reason: reasons?.[type] ?? reason,
+    ...(command !== undefined && { command }),
+    ...(isNeedless && { isNeedless }),
+  };
+}
