@@ -7,7 +7,8 @@
  *
  * It has working fencing, the resource group `service` (`address`, `app`) and the promotable clone `db`. It runs on link 0 with
  * default timeouts; the hosts have two more networks (lab/host.ts). As pcs leaves it, it is not enabled at boot. hp4 runs
- * corosync-qnetd, which the cluster does not use at first.
+ * corosync-qnetd, which the cluster does not use at first. `up({ hasSpare: true })` adds hp5, a host to join. It has the packages and
+ * the fence agent, but is not in the fence device's `pcmk_host_list`.
  */
 import assert from 'node:assert/strict';
 import { until } from '../../agent/os/wait.ts';
@@ -21,6 +22,8 @@ const PACKAGES = [
 ];
 const PASSWORD = 'only-for-tests';
 const FIRST_CIB = '/root/first-cib.xml';
+const FIRST_KEYS = '/root/first-keys.tar';
+const EXAMPLE_CONF = '/root/example-corosync.conf';
 const STACK = 'pacemaker corosync-qdevice corosync';
 
 /** A clean stop of Pacemaker waits for a DC and for quorum, which a broken cluster may never have. */
@@ -34,7 +37,21 @@ rm -rf /dev/shm/qb-* /run/Dummy-*.state /run/Stateful-*.state /var/lib/pacemaker
 /** Debian's packages start an example cluster of one node, which is in the way of pcs. */
 const PREPARE = `${KILL_STACK}
 systemctl disable --quiet ${STACK}
-rm /etc/corosync/corosync.conf`;
+mv /etc/corosync/corosync.conf ${EXAMPLE_CONF}`;
+
+/** pcsd reads its files for each request, so it can keep running. */
+const FORGET_CLUSTER = `rm -rf /etc/corosync/authkey /etc/pacemaker/authkey /etc/corosync/qdevice/net/nssdb /var/lib/ringmaster-backups
+rm -f /var/lib/pcsd/known-hosts* /var/lib/pcsd/pcs_users.conf /var/lib/pcsd/pcs_settings.conf*`;
+
+const SAVE_KEYS = `cd / && tar -cf ${FIRST_KEYS} etc/corosync/authkey etc/pacemaker/authkey var/lib/pcsd/known-hosts var/lib/pcsd/pcs_users.conf`;
+
+const RESET_SPARE = `${KILL_STACK}
+${FORGET_CLUSTER}
+set -e
+usermod -p '!' hacluster
+cp ${EXAMPLE_CONF} /etc/corosync/corosync.conf
+systemctl disable --quiet corosync-qdevice
+systemctl enable --quiet --now corosync pacemaker`;
 
 /** On a busy machine the start at boot can miss systemd's timeout of 90 s, and the unit does not restart by itself. */
 const START_PCSD = `echo hacluster:${PASSWORD} | chpasswd
@@ -75,27 +92,38 @@ export class PcsCluster {
   readonly nodes: readonly [Host, Host, Host];
   readonly qnetd: Host;
   readonly power: PowerSwitch;
+  readonly #spare: Host | undefined;
 
   private constructor(lab: HostLab, nodes: readonly [Host, Host, Host], qnetd: Host, power: PowerSwitch) {
     this.lab = lab;
     this.nodes = nodes;
     this.qnetd = qnetd;
     this.power = power;
+    this.#spare = lab.hosts[4];
+  }
+
+  get spare(): Host {
+    assert.ok(this.#spare, 'the cluster was started without a spare host');
+    return this.#spare;
   }
 
   /** Resolves when all resources run. */
-  static async up(): Promise<PcsCluster> {
-    const lab = await HostLab.up(4, PACKAGES);
+  static async up({ hasSpare = false } = {}): Promise<PcsCluster> {
+    const lab = await HostLab.up(hasSpare ? 5 : 4, PACKAGES);
     try {
-      const [hp1, hp2, hp3, hp4] = lab.hosts;
+      const [hp1, hp2, hp3, hp4, ...spares] = lab.hosts;
       assert.ok(hp1 && hp2 && hp3 && hp4);
       const nodes = [hp1, hp2, hp3] as const;
-      const cluster = new PcsCluster(lab, nodes, hp4, await PowerSwitch.install(nodes));
+      const cluster = new PcsCluster(lab, nodes, hp4, await PowerSwitch.install([...nodes, ...spares]));
       await Promise.all([
         ...nodes.map((host) => host.run(`systemctl disable --quiet --now corosync-qnetd\n${PREPARE}\n${START_PCSD}`)),
         hp4.run(`systemctl stop pcsd pcsd-ruby\n${PREPARE}`),
+        ...spares.map((host) =>
+          host.run(`systemctl disable --quiet --now corosync-qnetd\ncp /etc/corosync/corosync.conf ${EXAMPLE_CONF}`),
+        ),
       ]);
       await hp1.run(setUp(nodes));
+      await Promise.all(nodes.map((host) => host.run(SAVE_KEYS)));
       const cib = await hp1.run(`cat ${FIRST_CIB}`);
       await Promise.all([hp2, hp3].map((host) => host.run(`cat > ${FIRST_CIB} <<'END'\n${cib}\nEND`)));
       await cluster.restart(await hp1.run('cat /etc/corosync/corosync.conf'));
@@ -107,13 +135,27 @@ export class PcsCluster {
     }
   }
 
-  /** Kills the cluster in any state, and starts it with this corosync.conf and its first CIB. Does not wait for the resources. */
+  /** Makes the spare a host on which the packages were just installed: it runs Debian's example cluster, and hacluster has no password. */
+  async resetSpare(): Promise<void> {
+    // The nodes would fence it if it has joined. `restart` enables the switch again.
+    this.power.isEnabled = false;
+    await this.power.waitForBoots();
+    await this.spare.start();
+    await this.spare.run(RESET_SPARE);
+  }
+
+  /**
+   * Kills the cluster in any state, and starts hp1 to hp3 with this corosync.conf, and their first CIB, keys and pcsd tokens. Does not
+   * wait for the resources. After a join, call `resetSpare` first.
+   */
   async restart(conf: string): Promise<void> {
     // The last node to be killed would fence the others.
     this.power.isEnabled = false;
     await this.power.waitForBoots();
     await Promise.all(this.nodes.map((host) => host.start()));
     const install = `${KILL_STACK}
+${FORGET_CLUSTER}
+tar -xf ${FIRST_KEYS} -C /
 install -o hacluster -g haclient -m 600 ${FIRST_CIB} /var/lib/pacemaker/cib/cib.xml
 cat > /etc/corosync/corosync.conf <<'END'\n${conf.trimEnd()}\nEND`;
     await Promise.all(this.nodes.map((host) => host.run(install)));
