@@ -13,6 +13,7 @@ export const HEALTH_SHELL = readScript('health.sh');
 export const HA_SHELL = readScript('ha.sh');
 export const FIREWALL_SHELL = readScript('firewall.sh');
 export const TIMER_SERVICE_SHELL = readScript('timer-service.sh');
+export const SSH_TRUST_SHELL = readScript('ssh-trust.sh');
 
 /** The files of the rollback timer, by their names in the trial's directory. Earlier apps also read `unit` and `init`. */
 export const TIMER_FILES: Readonly<Record<string, string>> = {

@@ -1,0 +1,193 @@
+/**
+ * Plans the steps that let root of one host log in at another by key, as pvecm and crm need it. The app is root on both hosts,
+ * so it needs no password, and it reads the host keys over its own authenticated connection.
+ */
+import { messageOf } from '../../../../../agent/result.ts';
+import { quote } from '../../../../../agent/shell-word.ts';
+import type { Check } from '../../../api.ts';
+import { SSH_TRUST_SHELL } from '../../../node-scripts/scripts.ts';
+import type { TrialHost } from '../trial/trial-host.ts';
+import type { HostAction, HostStep } from './procedure.ts';
+
+export interface Login {
+  readonly from: TrialHost;
+  readonly to: TrialHost;
+  /** The address or name of `to`, exactly as the tool passes it to ssh. */
+  readonly address: string;
+}
+
+export interface SshTrust {
+  /** Failed checks only. */
+  readonly checks: readonly Check[];
+  /** Only the missing parts, and then a test of each login. An undo removes only what its step has added. */
+  readonly steps: readonly HostStep[];
+  /** For temporary trust: these remove the keys that `steps` have authorized. A key that was authorized before stays. */
+  readonly revocations: readonly HostStep[];
+}
+
+/** pvecm uses this key, and ssh tries it without being told to. */
+const KEY_FILE = '/root/.ssh/id_rsa';
+const AUTHORIZED_KEYS = '/root/.ssh/authorized_keys';
+const KNOWN_HOSTS = '/root/.ssh/known_hosts';
+const STEP_MS = 60_000;
+
+const splitLines = (text: string): string[] => text.split('\n').filter((line) => line.trim() !== '');
+const joinLines = (lines: readonly string[]): string => lines.map((line) => `${line}\n`).join('');
+
+/** Every public key in base64 begins with the length of its type's name (RFC 4253, 6.6). */
+const findKey = (line: string): string => /(?<=\s)AAAA[\w+/=]{20,}/.exec(line)?.[0] ?? '';
+
+const runScript = (host: TrialHost, script: string, input: readonly string[] = []): Promise<string> =>
+  host.shell(`${SSH_TRUST_SHELL}\n${script}`, STEP_MS, joinLines(input));
+
+/** Null when root has no key yet. */
+async function readPublicKey(host: TrialHost): Promise<string | null> {
+  const unusable = `${KEY_FILE} has a passphrase or is damaged, so no program can use it unattended. Move it away, or remove its passphrase.`;
+  const script = `[ -e ${KEY_FILE} ] || exit 0\nread_public_key ${KEY_FILE} || { echo ${quote(unusable)}; exit 1; }`;
+  return (await runScript(host, script)) || null;
+}
+
+async function isAuthorized(host: TrialHost, publicKey: string): Promise<boolean> {
+  const lines = splitLines(await runScript(host, 'list_authorized_keys'));
+  return lines.map(findKey).includes(findKey(publicKey));
+}
+
+function createKeyStep(host: TrialHost): HostStep {
+  const command = `ssh-keygen -q -t rsa -b 4096 -N '' -f ${KEY_FILE}`;
+  const removal = `rm -f ${KEY_FILE} ${KEY_FILE}.pub`;
+  const where = host.name;
+  let isCreated = false;
+  return {
+    id: `ssh-key-${where}`,
+    title: 'Create an SSH key for root',
+    where,
+    command,
+    async run() {
+      if ((await readPublicKey(host)) !== null) return;
+      isCreated = true;
+      await host.shell(`mkdir -p -m 700 /root/.ssh && ${command} 2>&1 </dev/null`, 2 * STEP_MS);
+    },
+    undo: {
+      id: `undo-ssh-key-${where}`,
+      title: 'Remove the new SSH key',
+      where,
+      command: removal,
+      run: async () => isCreated && host.shell(removal, STEP_MS),
+    },
+  };
+}
+
+function authorizeKeyStep({ from, to }: Login): HostStep & { readonly undo: HostAction } {
+  const id = `authorize-${from.name}-${to.name}`;
+  let added: string[] = [];
+  return {
+    id,
+    title: `Authorize the SSH key of root@${from.name}`,
+    where: to.name,
+    command: `cat >> ${AUTHORIZED_KEYS}  # ${KEY_FILE}.pub of ${from.name}`,
+    async run({ log }) {
+      const publicKey = await readPublicKey(from);
+      if (publicKey === null) throw new Error(`${from.name} has no ${KEY_FILE}.`);
+      // The nodes of a Proxmox VE cluster share the file.
+      if (await isAuthorized(to, publicKey)) return log('The key is authorized already.');
+      added = [publicKey];
+      await runScript(to, `append_lines ${AUTHORIZED_KEYS}`, added);
+    },
+    undo: {
+      id: `undo-${id}`,
+      title: `Remove the SSH key of root@${from.name} from ${AUTHORIZED_KEYS}`,
+      where: to.name,
+      command: null,
+      async run() {
+        if (added.length > 0) await runScript(to, `remove_lines ${AUTHORIZED_KEYS}`, added);
+        added = [];
+      },
+    },
+  };
+}
+
+/** Null when known_hosts of `from` has every host key of `to` under this address, and no other key. */
+async function planHostKeys({ address, from, to }: Login): Promise<HostStep | null> {
+  const lookUp = `name=$(known_hosts_name ${quote(address)})
+[ -n "$name" ] || { echo 'ssh is not installed, or it rejects its configuration.'; exit 1; }
+echo "$name"; find_known_host "$name"`;
+  const [[name = address, ...known], hostKeys] = await Promise.all([
+    runScript(from, lookUp).then(splitLines),
+    runScript(to, 'list_host_keys').then(splitLines),
+  ]);
+  if (hostKeys.length === 0) throw new Error(`${to.name} has no public host key in /etc/ssh.`);
+  const stale = known.filter((line) => !hostKeys.map(findKey).includes(findKey(line)));
+  const missing = hostKeys.filter((key) => !known.map(findKey).includes(findKey(key))).map((key) => `${name} ${key}`);
+  if (stale.length === 0 && missing.length === 0) return null;
+  const replace = async (removed: readonly string[], added: readonly string[]): Promise<void> => {
+    if (removed.length > 0) await runScript(from, `remove_lines ${KNOWN_HOSTS}`, removed);
+    if (added.length > 0) await runScript(from, `append_lines ${KNOWN_HOSTS}`, added);
+  };
+  const id = `host-key-${from.name}-${address}`;
+  const append = `cat >> ${KNOWN_HOSTS}  # /etc/ssh/ssh_host_*_key.pub of ${to.name}`;
+  return {
+    id,
+    title: `${stale.length > 0 ? 'Replace the outdated' : 'Add the'} SSH host key of ${to.name} in known_hosts`,
+    where: from.name,
+    command: stale.length > 0 ? `ssh-keygen -R ${quote(name)}; ${append}` : append,
+    async run({ log }) {
+      for (const line of stale) log(`Removing: ${line}`);
+      await replace(stale, missing);
+    },
+    undo: {
+      id: `undo-${id}`,
+      title: `Restore the entries for ${address} in known_hosts`,
+      where: from.name,
+      command: null,
+      run: () => replace([...missing, ...stale], stale),
+    },
+  };
+}
+
+function testLoginStep({ address, from, to }: Login): HostStep {
+  const options = ['BatchMode=yes', 'StrictHostKeyChecking=yes', 'ConnectTimeout=15', 'ControlPath=none'];
+  const command = `ssh ${options.map((option) => `-o ${option}`).join(' ')} ${quote(`root@${address}`)} true`;
+  return {
+    id: `test-login-${from.name}-${address}`,
+    title: `Test the SSH login at ${to.name}`,
+    where: from.name,
+    command,
+    run: () =>
+      from.shell(`limited 40 ${command} 2>&1 </dev/null`, STEP_MS).catch((error: unknown) => {
+        const advice = `Check that sshd on ${to.name} is reachable at that address, and allows root to log in by key.`;
+        const reason = splitLines(messageOf(error)).at(-1) ?? '';
+        throw new Error(`root@${from.name} cannot log in at ${address} (${reason}). ${advice}`, { cause: error });
+      }),
+  };
+}
+
+async function planLogin(login: Login): Promise<SshTrust> {
+  const { address, from, to } = login;
+  try {
+    const [publicKey, hostKeys] = await Promise.all([readPublicKey(from), planHostKeys(login)]);
+    const authorize = publicKey !== null && (await isAuthorized(to, publicKey)) ? null : authorizeKeyStep(login);
+    const steps = [publicKey === null ? createKeyStep(from) : null, authorize, hostKeys, testLoginStep(login)];
+    return {
+      checks: [],
+      steps: steps.filter((step) => step !== null),
+      revocations: authorize === null ? [] : [{ ...authorize.undo, id: `revoke-${from.name}-${to.name}` }],
+    };
+  } catch (error) {
+    const title = `root@${from.name} can log in at ${to.name}`;
+    const check = { id: `ssh-${from.name}-${address}`, title, state: 'fail', detail: messageOf(error) } as const;
+    return { checks: [check], steps: [], revocations: [] };
+  }
+}
+
+const dropDuplicates = <Item extends { readonly id: string }>(items: readonly Item[]): Item[] =>
+  items.filter((item, index) => items.findIndex(({ id }) => id === item.id) === index);
+
+/** Changes nothing. Pass all logins of a procedure in one call, so that a step that they share appears once. */
+export async function planSshTrust(logins: readonly Login[]): Promise<SshTrust> {
+  const plans = await Promise.all(logins.map(planLogin));
+  return {
+    checks: dropDuplicates(plans.flatMap(({ checks }) => checks)),
+    steps: dropDuplicates(plans.flatMap(({ steps }) => steps)),
+    revocations: dropDuplicates(plans.flatMap(({ revocations }) => revocations)),
+  };
+}
