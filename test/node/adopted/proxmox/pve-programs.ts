@@ -11,7 +11,7 @@ export const whyNoStandIn = existsSync(PYTHON) ? false : `there is no ${PYTHON}`
 export interface PvePrograms {
   /** The path of the real pmxcfs; null for the stand-in. */
   readonly pmxcfs: string | null;
-  /** The path of the real pvecm. Its directory also holds its Perl modules: `PVE/` and `auto/`. */
+  /** The path of the real pvecm; null for the stand-in. Its directory also holds its Perl modules: `PVE/` and `auto/`. */
   readonly pvecm: string | null;
 }
 
@@ -24,9 +24,9 @@ export function readPvePrograms(): PvePrograms {
 }
 
 export function describePvePrograms({ pmxcfs, pvecm }: PvePrograms): string {
-  if (pmxcfs === null) return 'the stand-in for pmxcfs';
+  if (pmxcfs === null) return 'the stand-ins for pmxcfs and pvecm';
   return pvecm === null
-    ? `the real pmxcfs (${pmxcfs}), without pvecm`
+    ? `the real pmxcfs (${pmxcfs}) and the stand-in for pvecm`
     : `the real pmxcfs (${pmxcfs}) and pvecm (${pvecm})`;
 }
 
@@ -61,7 +61,12 @@ export function installPmxcfs(home: string, program: string | null): void {
   );
 }
 
-export function installPvecm(home: string, program: string): void {
+/** A null `program` installs the stand-in. */
+export function installPvecm(home: string, program: string | null): void {
+  if (program === null) {
+    cpSync(join(import.meta.dirname, 'pvecm-stand-in'), join(home, FOLDER, 'pvecm-stand-in'), { recursive: true });
+    return installScript(home, '/usr/local/bin/pvecm', `#!/bin/sh\nexec ${PYTHON} ${FOLDER}/pvecm-stand-in "$@"\n`);
+  }
   for (const entry of [basename(program), 'PVE', 'auto'])
     cpSync(join(dirname(program), entry), join(home, FOLDER, entry), { recursive: true, dereference: true });
   installScript(home, '/usr/local/bin/pvecm', `#!/bin/sh\nexec perl -I${FOLDER} ${FOLDER}/${basename(program)} "$@"\n`);

@@ -14,12 +14,15 @@ import socket
 import sqlite3
 import threading
 import time
+import uuid
 
 import corosync
 import local_conf
 
 FOLDER = '/var/lib/pve-cluster'
 MEMBERS = '.members'
+# Names the database that the files in the current directory belong to.
+OWNER = '/var/lib/pmxcfs-stand-in-owner'
 
 
 def apply_change(kind, path, *arguments):
@@ -72,19 +75,30 @@ class Replica:
     def __init__(self):
         os.makedirs(FOLDER, exist_ok=True)
         open(f'{FOLDER}/.pmxcfs.lockfile', 'w').close()
+        is_new = not os.path.exists(f'{FOLDER}/config.db')
+        if is_new and os.path.exists(OWNER):
+            import_files({})
         # A new database imports the local file. That is how a node enters a cluster.
-        if not os.path.exists(f'{FOLDER}/config.db') and os.path.exists(local_conf.LOCAL):
+        if is_new and os.path.exists(local_conf.LOCAL):
             shutil.copyfile(local_conf.LOCAL, local_conf.SHARED)
         self.database = sqlite3.connect(f'{FOLDER}/config.db', isolation_level=None, check_same_thread=False)
         self.database.executescript(
             'PRAGMA journal_mode=WAL; PRAGMA synchronous=OFF;'
             'CREATE TABLE IF NOT EXISTS tree (inode INTEGER PRIMARY KEY NOT NULL, version INTEGER NOT NULL);'
+            'CREATE TABLE IF NOT EXISTS stand_in (id TEXT NOT NULL, files BLOB);'
+            f"INSERT INTO stand_in SELECT '{uuid.uuid4()}', NULL WHERE NOT EXISTS (SELECT * FROM stand_in);"
             'INSERT OR IGNORE INTO tree VALUES (0, 0); PRAGMA wal_checkpoint'
         )
+        owner, files = self.database.execute('SELECT id, files FROM stand_in').fetchone()
+        if files is not None and local_conf.read(OWNER).decode() != owner:
+            import_files(pickle.loads(files))
+        with open(OWNER, 'w') as file:
+            file.write(owner)
         # The first version stays in the write-ahead log, as the latest changes of the real one do.
         self.set_version(max(1, self.database.execute('SELECT version FROM tree WHERE inode = 0').fetchone()[0]))
         self.is_clustered = os.path.exists(local_conf.SHARED)
         self.is_quorate = not self.is_clustered
+        self.store_files()
         self.members = []
         self.states = {}
         self.waiting = {}
@@ -111,7 +125,9 @@ class Replica:
     def submit(self, change):
         if not self.is_clustered:
             with self.lock:
-                return self.apply(change, is_own=True)
+                result = self.apply(change, is_own=True)
+                self.store_files()
+                return result
         if not self.is_quorate or not self.members:
             return errno.EACCES
         request = next(self.request_ids)
@@ -129,6 +145,10 @@ class Replica:
         if change[2 if change[0] == 'rename' else 1] == local_conf.SHARED:
             local_conf.install(reload=is_own)
         return 0
+
+    def store_files(self):
+        """A standalone host also keeps its files in the database, so that restoring config.db brings them back."""
+        self.database.execute('UPDATE stand_in SET files = ?', (None if self.is_clustered else pickle.dumps(export_files()),))
 
     def set_version(self, version):
         self.version = version

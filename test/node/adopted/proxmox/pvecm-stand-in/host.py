@@ -1,0 +1,68 @@
+"""Files, programs and the state of /etc/pve on this host."""
+import json
+import os
+import socket
+import subprocess
+import time
+
+NAME = socket.gethostname()
+SHARED_CONF = '/etc/pve/corosync.conf'
+LOCAL_CONF = '/etc/corosync/corosync.conf'
+AUTHKEY = '/etc/corosync/authkey'
+
+
+class Failure(Exception):
+    pass
+
+
+def read(path):
+    try:
+        with open(path) as file:
+            return file.read()
+    except FileNotFoundError:
+        return ''
+
+
+def write(path, text):
+    temporary = f'{path}.tmp.{NAME}.{os.getpid()}'
+    with open(temporary, 'w') as file:
+        file.write(text)
+    os.rename(temporary, path)
+
+
+def succeeds(*command, **options):
+    return subprocess.run(command, stdin=subprocess.DEVNULL, **options).returncode == 0
+
+
+def run(*command, failure=None, **options):
+    if not succeeds(*command, **options):
+        raise Failure(failure or f"command '{' '.join(command)}' failed")
+
+
+def read_members():
+    return json.loads(read('/etc/pve/.members') or '{}')
+
+
+def is_quorate():
+    members = read_members()
+    return bool(members) and members.get('cluster', {'quorate': 1})['quorate'] == 1
+
+
+def wait_for_quorum():
+    while not is_quorate():
+        time.sleep(0.2)
+
+
+def require_quorum():
+    if not is_quorate():
+        raise Failure('cluster not ready - no quorum?')
+
+
+def require_mount():
+    if not os.path.ismount('/etc/pve'):
+        raise Failure('pve configuration filesystem (pmxcfs) not mounted')
+
+
+def require_conf():
+    if not os.path.exists(SHARED_CONF):
+        raise Failure(f'{SHARED_CONF} does not exist')

@@ -1,0 +1,49 @@
+"""Root's SSH keys, and this node's folder in /etc/pve."""
+import os
+import socket
+import uuid
+
+from host import NAME, read, run, wait_for_quorum, write
+
+ROOT_KEY = '/root/.ssh/id_rsa'
+ROOT_AUTHORIZED_KEYS = '/root/.ssh/authorized_keys'
+SHARED_AUTHORIZED_KEYS = '/etc/pve/priv/authorized_keys'
+SHARED_KNOWN_HOSTS = '/etc/pve/priv/known_hosts'
+SYSTEM_KNOWN_HOSTS = '/etc/ssh/ssh_known_hosts'
+
+
+def create_folders(name):
+    for folder in ('lxc', 'openvz', 'priv', 'qemu-server'):
+        os.makedirs(f'/etc/pve/nodes/{name}/{folder}', exist_ok=True)
+
+
+def add_lines(path, lines):
+    write(path, ''.join(f'{line}\n' for line in dict.fromkeys(read(path).splitlines() + lines)))
+
+
+def share_root_keys():
+    if not os.path.exists(f'{ROOT_KEY}.pub'):
+        run('ssh-keygen', '-q', '-t', 'rsa', '-b', '2048', '-N', '', '-f', ROOT_KEY)
+    os.makedirs('/etc/pve/priv', exist_ok=True)
+    add_lines(SHARED_AUTHORIZED_KEYS, (read(ROOT_AUTHORIZED_KEYS) + read(f'{ROOT_KEY}.pub')).splitlines())
+    run('ln', '-sf', SHARED_AUTHORIZED_KEYS, ROOT_AUTHORIZED_KEYS)
+
+
+def read_host_key():
+    return ' '.join(read('/etc/ssh/ssh_host_rsa_key.pub').split()[:2])
+
+
+def share_known_hosts():
+    add_lines(SHARED_KNOWN_HOSTS, [f'{name} {read_host_key()}' for name in (NAME, socket.gethostbyname(NAME))])
+    run('ln', '-sf', SHARED_KNOWN_HOSTS, SYSTEM_KNOWN_HOSTS)
+
+
+def update(force=None, silent=None):
+    wait_for_quorum()
+    share_root_keys()
+    create_folders(NAME)
+    folder = f'/etc/pve/nodes/{NAME}'
+    for path in ('/etc/pve/pve-root-ca.pem', f'{folder}/pve-ssl.key', f'{folder}/pve-ssl.pem'):
+        if not os.path.exists(path) or (force and path.endswith('pve-ssl.pem')):
+            write(path, f'stand-in {uuid.uuid4()}\n')
+    write(f'{folder}/ssh_known_hosts', f'{NAME} {read_host_key()}')
