@@ -78,7 +78,7 @@ describe('the app', () => {
   const view = (count: number, witness?: object): ClusterView =>
     ({
       ...status(count),
-      capabilities: { adjustsQDeviceVotes: true },
+      capabilities: { changeWitness: true, shareFiles: true },
       reportedBy: 'a',
       quorum: { ...status(count).quorum, witness },
     }) as never;
