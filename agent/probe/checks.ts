@@ -5,7 +5,7 @@ import type { NetworkFinding } from '../health/network/rules.ts';
 import type { Check } from '../procedure.ts';
 
 /** With these a cluster would not form. Everything else is a warning, because a second proves little. */
-const STOPS: ReadonlySet<string> = new Set(['no-packets', 'engine-port', 'clock']);
+const STOPS: ReadonlySet<string> = new Set(['no-packets', 'engine-port', 'clock', 'unresolved']);
 
 const title = 'The network between the hosts';
 

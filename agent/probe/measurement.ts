@@ -6,7 +6,7 @@
 import type { KeyObject } from 'node:crypto';
 import { Arrivals } from './arrivals.ts';
 import { decodePacket, encodePacket, invitationTo, isComing, isInvitation, type Packet } from './packet.ts';
-import { lastsMs, packetsBy, packetsOf, pathsFrom, type ProbeHost, type ProbePlan } from './plan.ts';
+import { lastsMs, packetsBy, packetsOf, pathsFrom, SIZES, type ProbeHost, type ProbePlan } from './plan.ts';
 import type { HostFacts, HostReport } from './report.ts';
 import { RoundTrips } from './round-trips.ts';
 import { PublishedReports } from './published-reports.ts';
@@ -22,11 +22,6 @@ const ENGINE_PORT_FROM_MS = 400;
 /** Between two packets of a certain size, and how often each size is sent. */
 const SIZE_MS = 15;
 const SIZE_ROUNDS = 8;
-/**
- * Bytes of IP packets: jumbo frames, Ethernet, PPPoE, IP in IP, VXLAN, WireGuard over IPv4 and IPv6, a common choice for
- * tunnels, and the least of IPv6.
- */
-const SIZES = [9000, 1500, 1492, 1480, 1450, 1440, 1420, 1400, 1280];
 /** For packets that are under way. */
 const UNDER_WAY_MS = 300;
 /** A host that has every report goes on telling them for this time. */

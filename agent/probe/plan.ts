@@ -11,6 +11,12 @@ import { bundledLinks, bundledTransport, model, parse } from '../conf/index.ts';
  */
 export const TEST_PORT = 5411;
 
+/**
+ * Bytes of IP packets: jumbo frames, Ethernet, PPPoE, IP in IP, VXLAN, WireGuard over IPv4 and IPv6, a common choice for
+ * tunnels, and the least of IPv6.
+ */
+export const SIZES = [9000, 1500, 1492, 1480, 1450, 1440, 1420, 1400, 1280];
+
 /** Packets that a host sends in one second at most, to all others together. */
 const MAX_EACH_SECOND = 5_000;
 const MAX_PACKETS = 1_000_000;

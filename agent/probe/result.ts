@@ -127,7 +127,7 @@ function multicastOf({ multicast }: Heard, counted: number, lostHere: number): C
 }
 
 /** The median; the smaller of the two middle offsets, so that one wrong clock of three accuses no other. */
-function middle(offsets: readonly number[]): number {
+export function middle(offsets: readonly number[]): number {
   const sorted = offsets.toSorted((a, b) => a - b);
   const pair = [sorted[Math.floor((sorted.length - 1) / 2)] ?? 0, sorted[Math.floor(sorted.length / 2)] ?? 0];
   return pair.reduce((a, b) => (Math.abs(b) < Math.abs(a) ? b : a));

@@ -51,6 +51,15 @@ export interface Cell {
   readonly engineHears: boolean | null;
   /** On Corosync: the direct acks of `from` get no answer from `to`, although both agents have them. */
   readonly areAcksBlocked?: true;
+  /** The measurements that were left out for a known reason. Only a test without the agent has them. */
+  readonly gaps?: readonly Gap[];
+}
+
+export interface Gap {
+  /** Begins a sentence: `Latency`, `The Corosync port`. */
+  readonly subject: string;
+  readonly reason: string;
+  readonly remedy: string;
 }
 
 export type Worth =

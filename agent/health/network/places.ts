@@ -13,7 +13,8 @@ export interface Place {
 /** `all`: the cells that could have the fault. Both lists are of one link. */
 export function placesOf(faulty: readonly Cell[], all: readonly Cell[], nameOf: (host: number) => string): Place[] {
   const ids = [...new Set(all.flatMap(({ from, to }) => [from, to]))];
-  if (ids.length > 2 && faulty.length === all.length)
+  // A test before a join has only the paths from and to the new host.
+  if (ids.length > 2 && faulty.length === ids.length * (ids.length - 1))
     return [{ cells: faulty, words: 'between all hosts', hosts: ids, isOneWay: false }];
   const places: Place[] = [];
   let rest = faulty;

@@ -75,6 +75,7 @@ export function networkFindings(
     ...linksOf(plan).flatMap((link) => [
       ...CELL_RULES.flatMap((rule) => cellFindings(rule, plan, result, link)),
       ...unmeasured(plan, result, link),
+      ...describeGaps(plan, result, link),
       ...subnets(plan, result, link),
       ...storage(plan, result, link),
     ]),
@@ -297,7 +298,9 @@ function unmeasured(plan: TestedHosts, { cells, absent }: ProbeResult, link: num
   const isDoubtful = (cell: Cell): boolean =>
     CELL_RULES.some((rule) => !isProven(rule, cell) && rule.applies(cell, undefined));
   const isUnknown = (cell: Cell): boolean =>
-    cell.loss === null || cell.worth.kind === 'unfinished' || (cell.worth.kind === 'disturbed' && isDoubtful(cell));
+    cell.loss === null
+      ? cell.gaps === undefined
+      : cell.worth.kind === 'unfinished' || (cell.worth.kind === 'disturbed' && isDoubtful(cell));
   const findings = (faulty: readonly Cell[], what: (place: Place) => string, remedy: string): Found[] =>
     placesOf(faulty, all, on.name).map((place) => {
       const busy = new Set(place.cells.flatMap(({ worth }) => (worth.kind === 'whole' ? [] : worth.busy)));
@@ -328,6 +331,21 @@ function unmeasured(plan: TestedHosts, { cells, absent }: ProbeResult, link: num
       'All else was measured. Test again when there is less to do.',
     ),
   ];
+}
+
+function describeGaps(plan: TestedHosts, { cells }: ProbeResult, link: number): Found[] {
+  const all = cells.filter((cell) => cell.link === link);
+  const on = linkOf(plan, link);
+  const gaps = new Map(all.flatMap((cell) => cell.gaps ?? []).map((gap) => [gap.subject + gap.reason, gap]));
+  return [...gaps.values()].flatMap(({ subject, reason, remedy }) => {
+    const affected = all.filter(
+      (cell) => cell.gaps?.some((gap) => gap.subject === subject && gap.reason === reason) === true,
+    );
+    return placesOf(affected, all, on.name).map((place): Found => {
+      const message = `${subject} ${place.words}${on.words} was not measured: ${reason}.`;
+      return { id: 'not-measured', severity: 'warning', link, hosts: [], cells: place.cells, message, remedy };
+    });
+  });
 }
 
 function linkOf(plan: TestedHosts, number: number): Link {

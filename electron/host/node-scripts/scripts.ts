@@ -12,6 +12,9 @@ export const STACK_SHELL = readScript('stack.sh');
 export const HEALTH_SHELL = readScript('health.sh');
 export const HA_SHELL = readScript('ha.sh');
 export const FIREWALL_SHELL = readScript('firewall.sh');
+export const NETWORK_FACTS_SHELL = readScript('network-facts.sh');
+export const NETWORK_PROBE_PERL = readScript('network-probe.pl');
+export const NETWORK_PROBE_PYTHON = readScript('network-probe.py');
 export const TIMER_SERVICE_SHELL = readScript('timer-service.sh');
 export const SSH_TRUST_SHELL = readScript('ssh-trust.sh');
 

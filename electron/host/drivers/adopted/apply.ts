@@ -9,6 +9,7 @@ import type { ApplyConfRequest, ApplyPlan, ConfFile, NodeConf, OpenedConf } from
 import type { Fleet } from '../../fleet/fleet.ts';
 import { machinesOf } from '../../fleet/machines.ts';
 import type { TrialBaseline, TrialMeta } from '../../inspect/trial-state.ts';
+import { testChangedLinks } from '../../network/ssh-probe/changed-links.ts';
 import type { PlacedStep } from '../../operations.ts';
 import type { AdoptedHistory } from '../../task-log/adopted-history.ts';
 import type { DriverContext } from '../driver.ts';
@@ -68,6 +69,7 @@ export async function planAdoptedConf(
   history: AdoptedHistory,
   clusterId: string,
   wanted: { readonly text: string; readonly baseDigest: string },
+  { testsLinks = true } = {},
 ): Promise<{ survey: Survey; plan: ApplyPlan; fencing: Fencing | null }> {
   const survey = await surveyCluster(fleet, clusterId, [wanted.text]);
   const open = survey.view.apply;
@@ -82,11 +84,12 @@ export async function planAdoptedConf(
   ]);
   const plan = planAdopted({ ...survey, machines }, { ...wanted, editedMs: null }, records, digestOf);
   if (!plan.ok) throw new Error(plan.error);
-  const [sbd, fencing, preflight, leftTrials] = await Promise.all([
+  const [sbd, fencing, preflight, leftTrials, linkWarnings] = await Promise.all([
     askSbd(survey),
     askFencing(survey),
     preflightTrial(survey, plan.value),
     askOtherTrials(survey),
+    testsLinks ? testChangedLinks(survey.running, plan.value.text, survey.nodes) : [],
   ]);
   const { refusal, warnings } = await judgeFencing(survey, stepOf(survey, plan.value), sbd);
   if (refusal !== null) throw new Error(refusal);
@@ -96,7 +99,7 @@ export async function planAdoptedConf(
     survey,
     plan: {
       ...plan.value,
-      warnings: [...preflight.value, ...plan.value.warnings, ...warnings, ...blocked, ...leftTrials],
+      warnings: [...linkWarnings, ...preflight.value, ...plan.value.warnings, ...warnings, ...blocked, ...leftTrials],
     },
     fencing: withSbd(fencing, sbd),
   };
@@ -110,7 +113,8 @@ export async function applyAdopted(
   request: ApplyConfRequest & { readonly author: string },
   watch: { readonly onStep: (step: PlacedStep) => void; readonly signal: AbortSignal },
 ): Promise<void> {
-  const { survey, plan, fencing } = await planAdoptedConf(fleet, history, clusterId, request);
+  // The link test only warns, and the user has seen its result in the plan.
+  const { survey, plan, fencing } = await planAdoptedConf(fleet, history, clusterId, request, { testsLinks: false });
   if (plan.method !== request.method)
     throw new Error('The change now needs another method than planned. Review the plan again.');
   if (digestOf(survey.present) !== plan.baseDigest) throw new Error('corosync.conf has changed since it was planned.');

@@ -1,12 +1,17 @@
 /**
- * Finds out which hosts answer at the members' addresses, as a new host sees it. A ping alone does not tell whose answer it is, so the SSH
- * host keys are compared. Writes nothing anywhere.
+ * Checks the network between joining hosts and the members. A ping does not tell which host answers at an address, so the SSH host keys
+ * are compared too. Writes nothing anywhere.
  */
-import type { ConfNode } from '../../../../agent/conf/index.ts';
+import { model, parse, type ConfNode } from '../../../../agent/conf/index.ts';
+import { messageOf } from '../../../../agent/result.ts';
+import type { LinkAddress } from '../../../../agent/rpc/api.ts';
 import { quote } from '../../../../agent/shell-word.ts';
 import type { Check } from '../../api.ts';
+import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
+import { listSshHosts } from '../../network/ssh-probe/changed-links.ts';
+import { checkLinksOverSsh } from '../../network/ssh-probe/short-test.ts';
 import type { Survey } from './survey.ts';
-import type { TrialHost } from './trial/trial-host.ts';
+import { TrialHost } from './trial/trial-host.ts';
 
 export interface Expected {
   readonly address: string;
@@ -94,4 +99,49 @@ export function reachResult(cluster: string, output: string, expected: readonly 
   if (faults.length === 0) return { ...check, state: 'pass', detail: `Every address of ${cluster} answers.` };
   const isWrong = found.some(({ answering }) => answering === 'other');
   return { ...check, state: isWrong ? 'fail' : 'warn', detail: faults.join(' ') };
+}
+
+export interface JoiningHost {
+  readonly name: string;
+  readonly link: RemoteHost;
+  /** The IP address or the host name that it will have on each link. */
+  readonly addresses: readonly LinkAddress[];
+}
+
+async function checkHostKeys(survey: Survey, joining: readonly JoiningHost[]): Promise<Check[]> {
+  const expected = await expectedAt(survey, model(parse(survey.present)).nodelist);
+  return Promise.all(
+    joining.map(async ({ name, link: { ssh } }, index): Promise<Check> => {
+      const id = index === 0 ? 'network' : `network-${index + 1}`;
+      const title = `${joining.length === 1 ? 'It' : name} reaches the members`;
+      try {
+        if (ssh === null) throw new Error(notConnected(name));
+        return { ...(await reachCheck(survey.view.name, new TrialHost(name, 0, ssh), expected)), id, title };
+      } catch (error) {
+        return { id, title, state: 'warn', detail: `This could not be tested: ${messageOf(error)}` };
+      }
+    }),
+  );
+}
+
+/** Tests each link from and to the joining hosts, in about two seconds. Never rejects. */
+export async function checkJoinNetwork(
+  survey: Survey,
+  joining: readonly JoiningHost[],
+  signal?: AbortSignal,
+): Promise<Check[]> {
+  const members = listSshHosts(survey.present, survey.nodes);
+  const firstId = Math.max(0, ...members.map(({ id }) => id)) + 1;
+  const hosts = joining.map(({ name, link, addresses }, at) => ({ id: firstId + at, name, ssh: link.ssh, addresses }));
+  const checks = await Promise.all([
+    checkHostKeys(survey, joining),
+    checkLinksOverSsh({
+      hosts: [...members, ...hosts],
+      conf: survey.present,
+      running: survey.running,
+      isTested: ({ from, to }) => from >= firstId || to >= firstId,
+      signal,
+    }),
+  ]);
+  return checks.flat();
 }

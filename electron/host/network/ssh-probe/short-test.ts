@@ -1,0 +1,30 @@
+/** The short network test before a change of a cluster without the agent. */
+import type { NetworkFinding } from '../../../../agent/health/network/rules.ts';
+import { networkChecks, notTested, testedBeforeChange } from '../../../../agent/probe/checks.ts';
+import { messageOf } from '../../../../agent/result.ts';
+import type { Check } from '../../api.ts';
+import { measureOverSsh, type SshTest } from './measure-over-ssh.ts';
+
+/** One second of packets. */
+const COURSE = { packets: 200, intervalMs: 5, soakS: 0 };
+
+/** Corosync does not depend on the clocks, and neither pvecm nor pcs refuses a host for them. */
+const allowClockOffset = (found: NetworkFinding): NetworkFinding =>
+  found.id === 'clock' ? { ...found, severity: 'warning' } : found;
+
+/** Never rejects: a test that cannot run is a warning. A fault fails its check only when a second test confirms it. */
+export async function checkLinksOverSsh(test: SshTest): Promise<Check[]> {
+  let checks: Check[];
+  try {
+    const { result, findings } = await testedBeforeChange(async () => {
+      test.signal?.throwIfAborted();
+      const measured = await measureOverSsh(test, COURSE);
+      if (measured.result.cells.length === 0) throw new Error('the hosts have no link in common.');
+      return { ...measured, findings: measured.findings.map(allowClockOffset) };
+    });
+    checks = networkChecks(result, findings);
+  } catch (error) {
+    checks = [notTested(new Error(messageOf(error)))];
+  }
+  return checks.map((check, index) => ({ ...check, id: `links-${index + 1}` }));
+}
