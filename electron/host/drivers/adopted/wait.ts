@@ -10,9 +10,9 @@ import type { SurveyedNode } from './survey.ts';
 const POLL_MS = 400;
 
 /** Looks at all nodes at once; null, or the first thing that is missing. */
-export async function firstMissing(
-  nodes: readonly SurveyedNode[],
-  missing: (node: SurveyedNode, facts: AdoptedFacts, status: EngineStatus) => string | null,
+export async function firstMissing<Node extends Pick<SurveyedNode, 'link' | 'name'>>(
+  nodes: readonly Node[],
+  missing: (node: Node, facts: AdoptedFacts, status: EngineStatus) => string | null,
 ): Promise<string | null> {
   const found = await Promise.all(
     nodes.map(async (node) => {
@@ -25,7 +25,11 @@ export async function firstMissing(
 }
 
 /** Says what is still missing. Returns null when every given node has quorum and sees the named node in its ring. */
-export const notSeen = (nodes: readonly SurveyedNode[], nodeId: number, name: string): Promise<string | null> =>
+export const notSeen = (
+  nodes: readonly Pick<SurveyedNode, 'link' | 'name'>[],
+  nodeId: number,
+  name: string,
+): Promise<string | null> =>
   firstMissing(nodes, (node, { quorum }) => {
     if (quorum?.members.some((one) => one.nodeId === nodeId) !== true) return `${node.name} does not see ${name}`;
     return quorum.quorate ? null : `${node.name} has no quorum`;

@@ -107,7 +107,7 @@ function authorizeKeyStep({ from, to }: Login): HostStep & { readonly undo: Host
 }
 
 /** Null when known_hosts of `from` has every host key of `to` under this address, and no other key. */
-async function planHostKeys({ address, from, to }: Login): Promise<HostStep | null> {
+async function planHostKeys({ address, from, to }: Login, onlyIfStale = false): Promise<HostStep | null> {
   const lookUp = `name=$(known_hosts_name ${quote(address)})
 [ -n "$name" ] || { echo 'ssh is not installed, or it rejects its configuration.'; exit 1; }
 echo "$name"; find_known_host "$name"`;
@@ -118,7 +118,7 @@ echo "$name"; find_known_host "$name"`;
   if (hostKeys.length === 0) throw new Error(`${to.name} has no public host key in /etc/ssh.`);
   const stale = known.filter((line) => !hostKeys.map(findKey).includes(findKey(line)));
   const missing = hostKeys.filter((key) => !known.map(findKey).includes(findKey(key))).map((key) => `${name} ${key}`);
-  if (stale.length === 0 && missing.length === 0) return null;
+  if (stale.length === 0 && (onlyIfStale || missing.length === 0)) return null;
   const replace = async (removed: readonly string[], added: readonly string[]): Promise<void> => {
     if (removed.length > 0) await runScript(from, `remove_lines ${KNOWN_HOSTS}`, removed);
     if (added.length > 0) await runScript(from, `append_lines ${KNOWN_HOSTS}`, added);
@@ -190,4 +190,27 @@ export async function planSshTrust(logins: readonly Login[]): Promise<SshTrust> 
     steps: dropDuplicates(plans.flatMap(({ steps }) => steps)),
     revocations: dropDuplicates(plans.flatMap(({ revocations }) => revocations)),
   };
+}
+
+/** For a reinstalled host: replaces its former host keys wherever `from` has them, and adds none elsewhere. */
+export async function planHostKeyRenewal(logins: readonly Login[]): Promise<HostStep[]> {
+  const steps = await Promise.all(logins.map((login) => planHostKeys(login, true)));
+  return dropDuplicates(steps.filter((step) => step !== null));
+}
+
+/**
+ * Resolves to the first of these addresses at which `from` sees a host key of `to`, or null. The address that the app uses may be
+ * an alias, or lie behind a jump host.
+ */
+export async function findSshAddress(
+  from: TrialHost,
+  to: TrialHost,
+  addresses: readonly string[],
+): Promise<string | null> {
+  const hostKeys = splitLines(await runScript(to, 'list_host_keys')).map(findKey);
+  for (const address of new Set(addresses)) {
+    const seen = await from.shell(`limited 20 ssh-keyscan -T 8 -- ${quote(address)} 2>/dev/null; exit 0`, STEP_MS);
+    if (splitLines(seen).some((line) => hostKeys.includes(findKey(line)))) return address;
+  }
+  return null;
 }

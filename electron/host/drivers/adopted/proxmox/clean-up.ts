@@ -20,7 +20,7 @@ import { filesIn } from './guests.ts';
 
 const ASK_MS = 15_000;
 const CLEAN_MS = 120_000;
-const OWN_KEYS =
+export const OWN_KEYS =
   'for one in /root/.ssh/*.pub /etc/ssh/ssh_host_*.pub; do [ ! -e "$one" ] || cat "$one" || exit 1; done';
 /** The copy of a folder is what remains to show that its name was a node's. */
 const COPIES = `ls ${BACKUPS} 2>/dev/null; exit 0`;

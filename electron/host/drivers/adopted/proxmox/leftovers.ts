@@ -99,7 +99,7 @@ export function leftoversOf(node: FormerNode): FoundLeftover[] {
         `corosync.conf has no name for ${listed(unplaced)}, so ${name} may be a member. Add that host to this app, or give its entry its name. Until then nothing is offered.`,
       ),
     ];
-  const keys = wasNode ? [...rootKeys(node), ...hostKeys(node)] : [];
+  const keys = wasNode ? findFormerKeys(node) : [];
   const inCluster = [...keys, ...inLists(node), ...jobs(node), ...ceph(node), ...folder(node)];
   // The app cannot see the end of these two, so alone they would be shown for ever.
   const isNote = state === 'unknown' || state === 'separated';
@@ -153,9 +153,16 @@ function corosync({ corosync: state, name }: FormerNode): FoundLeftover[] {
 const fingerprintOf = (key: string): string =>
   `SHA256:${createHash('sha256').update(Buffer.from(key, 'base64')).digest('base64').replace(/=+$/, '')}`;
 
+type KeyOwner = Pick<FormerNode, 'files' | 'keysInUse' | 'members' | 'name' | 'ownKeys' | 'silent'> & {
+  readonly folder: { readonly hostKeys: string } | null;
+};
+
+/** The root keys and host keys that the cluster has for this name, and that no member uses. */
+export const findFormerKeys = (node: KeyOwner): FoundLeftover[] => [...rootKeys(node), ...hostKeys(node)];
+
 /** One leftover for each key, so that a person can keep one and remove another. */
 function keysOfNode(
-  { files, keysInUse, silent }: FormerNode,
+  { files, keysInUse, silent }: KeyOwner,
   path: string,
   isOfNode: (line: string, key: string) => boolean,
   about: (key: string) => Pick<Leftover, 'isCertain' | 'text'>,
@@ -183,7 +190,7 @@ function keysOfNode(
 /** ssh-keygen(1) writes user and host into the key's comment. Any other machine may have the same name. */
 const hostIn = (line: string): string => /\sroot@(\S+)\s*$/.exec(line)?.[1] ?? '';
 
-function rootKeys(node: FormerNode): FoundLeftover[] {
+function rootKeys(node: KeyOwner): FoundLeftover[] {
   const { keysInUse, members, name, ownKeys } = node;
   const own = keysIn(ownKeys);
   const domains = keysInUse
@@ -205,7 +212,7 @@ function rootKeys(node: FormerNode): FoundLeftover[] {
 }
 
 /** The lines for the node's address, and hashed ones, are found by their key. */
-function hostKeys(node: FormerNode): FoundLeftover[] {
+function hostKeys(node: KeyOwner): FoundLeftover[] {
   const ownFile = node.folder?.hostKeys ?? '';
   const keys = hostKeysOf(node.name, node.files.get(KNOWN_HOSTS) ?? '', ownFile);
   const own = keysIn(`${ownFile}\n${node.ownKeys}`);

@@ -1,0 +1,61 @@
+/** The parts that a join, its rollback and a removal have in common. */
+import { model, parse } from '../../../../../agent/conf/index.ts';
+import { proxmoxName } from '../../../../../agent/conf/named-node.ts';
+import { versionOf } from '../../../../../agent/health/cluster/inspected.ts';
+import { quote } from '../../../../../agent/shell-word.ts';
+import type { AdoptedFacts } from '../../../inspect/facts.ts';
+import type { StepContext } from '../membership/procedure.ts';
+import { treeUnread, type SurveyedNode } from '../survey.ts';
+import type { TrialHost } from '../trial/trial-host.ts';
+import { firstMissing, until } from '../wait.ts';
+
+const PVECM_S = 60;
+export const SETTLE_MS = 60_000;
+
+export type Member = Pick<SurveyedNode, 'host' | 'link' | 'name'>;
+
+/** pmxcfs learns of quorum up to some seconds after Corosync, and pvecm asks pmxcfs. */
+export const waitForWritable = (host: TrialHost): Promise<void> =>
+  until(SETTLE_MS, async () => {
+    const members = await host.shell('limited 5 cat /etc/pve/.members', 15_000);
+    return /"quorate": 1/.test(members) ? null : `/etc/pve on ${host.name} is read-only, because it has no quorum`;
+  });
+
+/** Null once the member `asked` runs a corosync.conf without the node. Until then its vote is still expected. */
+export function whyStillThere(
+  asked: string,
+  { cmap, treeConf }: Pick<AdoptedFacts, 'cmap' | 'treeConf'>,
+  name: string,
+): string | null {
+  if (treeConf === null || treeConf === '') return treeUnread(asked);
+  if (model(parse(treeConf)).nodelist.map(proxmoxName).includes(name)) return `the cluster still lists ${name}`;
+  return Number(cmap.get('totem.config_version')) === versionOf(treeConf)
+    ? null
+    : `Corosync on ${asked} does not run the new corosync.conf`;
+}
+
+export const deleteNodeCommand = (name: string): string => `pvecm delnode ${quote(name)}`;
+
+/** Runs "pvecm delnode" on `member`, and waits until Corosync on all of `members` has reloaded. */
+export async function deleteNode(
+  member: Member,
+  members: readonly Member[],
+  name: string,
+  log: StepContext['log'],
+): Promise<void> {
+  await waitForWritable(member.host);
+  const command = `limited ${PVECM_S} ${deleteNodeCommand(name)} </dev/null 2>&1`;
+  const output = await member.host.shell(command, (PVECM_S + 15) * 1000);
+  // pvecm tries to stop Corosync on the node, which fails when the node is off.
+  if (output !== '') log(/CS_ERR_NOT_EXIST/.test(output) ? `${name} was offline already.` : output);
+  await until(SETTLE_MS, () => firstMissing(members, (node, facts) => whyStillThere(node.name, facts, name)));
+}
+
+/** pvecm writes corosync.conf from its parsed form (write_conf in PVE/Corosync.pm). */
+export function describeLostComments(conf: string): string[] {
+  const count = conf.split('\n').filter((line) => line.includes('#')).length;
+  if (count === 0) return [];
+  return [
+    `pvecm rewrites corosync.conf without its ${count === 1 ? 'comment' : `${count} lines of comments`}. The file is backed up first.`,
+  ];
+}
