@@ -21,6 +21,8 @@ export interface HostStep extends HostAction {
   readonly undo?: HostAction;
   /** Once this step is done, a failure undoes neither it nor any step before it. */
   readonly commits?: boolean;
+  /** Runs although the administrator has cancelled, because it completes a change that is committed. */
+  readonly ignoresCancel?: boolean;
 }
 
 /** Compares the cluster with its state before the procedure. */
@@ -99,10 +101,11 @@ async function runSteps(
   let isCommitted = false;
   try {
     for (const step of steps) {
-      await procedure.step(step.id, (log) => {
+      const work = (log: Say): Promise<void> => {
         if (step.undo !== undefined) undos.unshift(step.undo);
         return perform(step)(log);
-      });
+      };
+      await (step.ignoresCancel === true ? procedure.rollBack(step, work) : procedure.step(step.id, work));
       if (step.commits !== true) continue;
       undos = [];
       isCommitted = true;
