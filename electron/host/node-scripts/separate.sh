@@ -1,0 +1,101 @@
+#!/bin/sh
+# Makes this Proxmox VE node standalone, as pvecm(1) describes in "Separate a Node Without Reinstalling". Needs node.sh and stack.sh.
+#
+# It runs detached from the SSH session: root's authorized_keys is in /etc/pve, so nobody could log in to continue it.
+# Usage: separate.sh DIRECTORY [drop-ha]. The directory gets backup.tar.gz and, last, "outcome": separated, restored or broken.
+directory=$1
+drops_ha=$2
+backup=$directory/backup.tar.gz
+database=/var/lib/pve-cluster/config.db
+trap '' HUP PIPE
+cd / || exit 1
+
+finish() {
+  echo "$1" > "$directory/outcome.new" && mv "$directory/outcome.new" "$directory/outcome"
+  durable "$directory"
+  exit
+}
+
+run() { echo "$*"; "$@" || { echo "Failed: $*"; return 1; }; }
+
+wait_until() {
+  end=$(( $(now) + $1 )); shift
+  until "$@"; do [ "$(now)" -lt "$end" ] || return 1; sleep 1; done
+}
+
+is_mounted() { limited 5 test -e /etc/pve/.members; }
+is_pmxcfs_stopped() { ! has_process pve-cluster; }
+# watchdog-mux keeps this directory while a daemon has armed the watchdog.
+is_watchdog_closed() { [ ! -e /run/watchdog-mux.active ]; }
+
+# systemd does not know a pmxcfs that was started by hand.
+stop_local_pmxcfs() {
+  is_pmxcfs_stopped && return
+  kill "$(cat /run/pve-cluster.pid)" && wait_until 30 is_pmxcfs_stopped
+}
+
+stop_ha() {
+  for unit in $ha_units; do run limited 120 systemctl stop "$unit" || return 1; done
+  wait_until 10 is_watchdog_closed || { echo 'The HA watchdog is armed, and would reset this node.'; return 1; }
+}
+
+start_ha() { for unit in $ha_units; do run start_service "$unit"; done; }
+
+# The database is consistent only while pmxcfs is stopped.
+save_files() {
+  set --
+  for path in /etc/corosync /var/lib/corosync "$database" "$database-wal"; do [ ! -e "$path" ] || set -- "$@" "${path#/}"; done
+  (umask 077 && tar -czf "$backup.new" "$@") && durable "$backup.new" && mv "$backup.new" "$backup"
+}
+
+# /etc/corosync/qnetd stays, because this host may be the QDevice of another cluster.
+delete_corosync_files() {
+  find /etc/corosync -maxdepth 1 ! -type d -delete && rm -rf /etc/corosync/qdevice/net/nssdb || return 1
+  [ ! -d /var/lib/corosync ] || find /var/lib/corosync -maxdepth 1 ! -type d -delete
+}
+
+# A standalone node has quorum. Its HA manager would take the other nodes for dead, and start their guests.
+delete_ha_files() {
+  [ -z "$drops_ha" ] || (cd /etc/pve && limited 30 rm -f ha/resources.cfg ha/manager_status ha/groups.cfg ha/rules.cfg ha/crm_commands)
+}
+
+is_standalone() { is_mounted && ! limited 5 grep -q '"cluster"' /etc/pve/.members && ! has_process corosync; }
+
+separate() {
+  stop_ha &&
+    run stop_service pve-cluster && run stop_service corosync-qdevice && run stop_service corosync &&
+    run save_files &&
+    run limited 60 pmxcfs -l && run wait_until 30 is_mounted &&
+    run limited 30 rm -f /etc/pve/corosync.conf && run delete_ha_files && run delete_corosync_files &&
+    run stop_local_pmxcfs && run start_service pve-cluster && run wait_until 30 is_standalone
+}
+
+# The database goes back too. The copy with the most writes wins in a cluster, and this one has lost its corosync.conf.
+restore_files() {
+  stop_local_pmxcfs && stop_service pve-cluster && rm -f "$database-wal" "$database-shm" && tar -xzf "$backup" -C /
+}
+
+restore() {
+  echo 'Restoring the node.'
+  [ ! -e "$backup" ] || run restore_files || { run start_service pve-cluster; return 1; }
+  failed=
+  for unit in pve-cluster $stack; do run start_service "$unit" || failed=yes; done
+  run wait_until 30 is_mounted && start_ha
+  [ -z "$failed" ] && is_mounted
+}
+
+stack=$(running_stack)
+ha_units=
+for unit in pve-ha-lrm pve-ha-crm; do
+  ! has_systemd || ! systemctl is-active --quiet "$unit" || ha_units="$ha_units $unit"
+done
+
+if separate; then
+  [ -z "$drops_ha" ] || systemctl disable corosync-qdevice >/dev/null 2>&1
+  # The clean-up after a removal masks Corosync, which would keep the node out after a new join.
+  [ "$(readlink /etc/systemd/system/corosync.service)" != /dev/null ] || run systemctl unmask corosync
+  start_ha
+  finish separated
+fi
+restore && finish restored
+finish broken
