@@ -57,7 +57,7 @@ export function installPmxcfs(home: string, program: string | null): void {
   installScript(
     home,
     '/usr/local/bin/pmxcfs',
-    `#!/bin/sh\nPYTHONHOME=/usr exec ${FOLDER}/pmxcfs -B ${FOLDER}/stand-in\n`,
+    `#!/bin/sh\nPYTHONHOME=/usr exec ${FOLDER}/pmxcfs -B ${FOLDER}/stand-in "$@"\n`,
   );
 }
 

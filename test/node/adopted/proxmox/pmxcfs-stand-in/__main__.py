@@ -16,7 +16,7 @@ MOUNT_POINT = '/etc/pve'
 
 syslog.openlog('pmxcfs')
 os.chdir(MOUNT_POINT)
-replica = Replica()
+replica = Replica(is_local='-l' in sys.argv)
 
 # Like the real one it forks after opening its database. SQLite's locks belonged to the parent, which ends, so other programs
 # cannot see that the database is in use.
@@ -26,7 +26,7 @@ if os.fork() != 0:
     os._exit(0 if os.read(reading, 1) == b'1' else 1)
 os.setsid()
 device = fuse.mount(MOUNT_POINT)
-signal.signal(signal.SIGTERM, lambda *_: (fuse.unmount(MOUNT_POINT), os._exit(0)))
+signal.signal(signal.SIGTERM, lambda *_: (fuse.unmount(MOUNT_POINT), replica.store_files(is_stopping=True), os._exit(0)))
 with open('/run/pve-cluster.pid', 'w') as file:
     print(os.getpid(), file=file)
 for number in (0, 1, 2):

@@ -72,7 +72,7 @@ def resolve(name):
 
 
 class Replica:
-    def __init__(self):
+    def __init__(self, is_local):
         os.makedirs(FOLDER, exist_ok=True)
         open(f'{FOLDER}/.pmxcfs.lockfile', 'w').close()
         is_new = not os.path.exists(f'{FOLDER}/config.db')
@@ -92,11 +92,15 @@ class Replica:
         owner, files = self.database.execute('SELECT id, files FROM stand_in').fetchone()
         if files is not None and local_conf.read(OWNER).decode() != owner:
             import_files(pickle.loads(files))
+        if is_local:
+            # A copy of the database from before now counts as another one.
+            owner = str(uuid.uuid4())
+            self.database.execute('UPDATE stand_in SET id = ?', (owner,))
         with open(OWNER, 'w') as file:
             file.write(owner)
         # The first version stays in the write-ahead log, as the latest changes of the real one do.
         self.set_version(max(1, self.database.execute('SELECT version FROM tree WHERE inode = 0').fetchone()[0]))
-        self.is_clustered = os.path.exists(local_conf.SHARED)
+        self.is_clustered = os.path.exists(local_conf.SHARED) and not is_local
         self.is_quorate = not self.is_clustered
         self.store_files()
         self.members = []
@@ -104,7 +108,8 @@ class Replica:
         self.waiting = {}
         self.request_ids = itertools.count()
         self.lock = threading.Lock()
-        local_conf.install(reload=True)
+        if not is_local:
+            local_conf.install(reload=True)
         self.write_members()
 
     def start(self):
@@ -146,9 +151,10 @@ class Replica:
             local_conf.install(reload=is_own)
         return 0
 
-    def store_files(self):
-        """A standalone host also keeps its files in the database, so that restoring config.db brings them back."""
-        self.database.execute('UPDATE stand_in SET files = ?', (None if self.is_clustered else pickle.dumps(export_files()),))
+    def store_files(self, is_stopping=False):
+        """A standalone or stopped host also keeps its files in the database, so that restoring config.db brings them back."""
+        files = pickle.dumps(export_files()) if is_stopping or not self.is_clustered else None
+        self.database.execute('UPDATE stand_in SET files = ?', (files,))
 
     def set_version(self, version):
         self.version = version

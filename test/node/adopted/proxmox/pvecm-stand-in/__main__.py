@@ -1,12 +1,13 @@
 """
 A stand-in for the pvecm of Proxmox VE. It changes the same files and services in the same order as pvecm 9.1.6, and the tests
-that use it also run on the real program. It creates no real TLS certificates, takes no locks, and joins over SSH only.
+that use it also run on the real program. It creates no real TLS certificates for the nodes, takes no locks, and joins over SSH only.
 """
 import os
 import sys
 
 import membership
 import node_files
+import qdevice
 from host import Failure, require_conf, require_mount
 
 
@@ -34,6 +35,7 @@ COMMANDS = {
     'delnode': membership.delete_node,
     'expected': lambda votes: run_quorumtool('-e', votes),
     'nodes': lambda: run_quorumtool('-l'),
+    'qdevice': lambda command, *arguments, **options: qdevice.COMMANDS[command](*arguments, **options),
     'status': lambda: run_quorumtool('-siH'),
     'updatecerts': node_files.update,
 }

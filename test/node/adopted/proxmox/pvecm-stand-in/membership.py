@@ -18,6 +18,11 @@ def read_addresses(links):
     return {f'ring{key[4:]}_addr': value.split(',')[0].removeprefix('address=') for key, value in links.items()}
 
 
+def describe_link(key, value):
+    priority = value.partition(',priority=')[2]
+    return {'linknumber': key[4:], **({} if priority in ('', '0') else {'knet_link_priority': priority})}
+
+
 def create(name, nodeid=1, votes=1, **links):
     if os.path.exists(SHARED_CONF):
         raise Failure(f"cluster config '{SHARED_CONF}' already exists")
@@ -25,7 +30,7 @@ def create(name, nodeid=1, votes=1, **links):
     if not os.path.exists(AUTHKEY):
         run('corosync-keygen', '-k', AUTHKEY)
     totem = {'cluster_name': name, 'config_version': 0, 'ip_version': 'ipv4-6', 'link_mode': 'passive', 'secauth': 'on'}
-    totem |= {'token_coefficient': 125, 'version': 2, 'interface': [{'linknumber': key[4:]} for key in sorted(links)]}
+    totem |= {'token_coefficient': 125, 'version': 2, 'interface': [describe_link(*link) for link in sorted(links.items())]}
     conf.save(
         {
             'logging': [{'debug': 'off', 'to_syslog': 'yes'}],
