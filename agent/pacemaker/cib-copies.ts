@@ -5,7 +5,7 @@
 import { err, ok, type Result } from '../result.ts';
 
 const CIB_DIRECTORY = '/var/lib/pacemaker/cib';
-const RUNNING = 'running';
+export const RUNNING_CIB = 'running';
 
 /**
  * Prints a line for each CIB of a host. The backups count, because Pacemaker loads one when cib.xml is missing or damaged
@@ -23,7 +23,7 @@ for file in ${CIB_DIRECTORY}/cib.xml ${CIB_DIRECTORY}/cib-*; do
   case $file in *.sig) continue ;; esac
   [ ! -f "$file" ] || describe_cib "$file" "$(cat "$file")"
 done
-if pidof pacemakerd >/dev/null; then describe_cib ${RUNNING} "$(timeout 20 cibadmin --query 2>/dev/null)"; fi
+if pidof pacemakerd >/dev/null; then describe_cib ${RUNNING_CIB} "$(timeout 20 cibadmin --query 2>/dev/null)"; fi
 echo end`;
 
 interface CibVersion {
@@ -55,13 +55,8 @@ export function readCibCopies(output: string): Result<CibCopy[], string> {
   );
 }
 
-/** num_updates is left out: it starts again at 0 with each epoch, so an equal epoch may win at any moment. */
-const compareVersions = (a: CibVersion, b: CibVersion): number => a.adminEpoch - b.adminEpoch || a.epoch - b.epoch;
-
-const formatVersion = ({ adminEpoch, epoch }: CibVersion): string => `admin_epoch ${adminEpoch}, epoch ${epoch}`;
-
 const describeCopy = ({ source }: CibCopy): string =>
-  source === RUNNING ? 'the CIB of its running Pacemaker' : `the CIB in ${source}`;
+  source === RUNNING_CIB ? 'the CIB of its running Pacemaker' : `the CIB in ${source}`;
 
 /** The glob also takes the backups and the signatures along. */
 export const moveCibAdvice = (host: string): string =>
@@ -76,33 +71,7 @@ export function whyCibIsInUse(host: string, copies: readonly CibCopy[]): string 
   return unread === undefined ? null : `${host} cannot read ${describeCopy(unread)}. ${moveCibAdvice(host)}`;
 }
 
-/**
- * Debian's package starts a cluster of one node. When that has elected itself, some 20 s later, its CIB has this epoch
- * (measured with 2.1.5). A lower one may still rise to it between the check and the join.
- */
-const EXAMPLE_EPOCH = 5;
-
-/** Why the host must not join; null when the cluster's CIB is sure to win. `ofMembers`: the copies of all members. */
-export function whyCibCouldWin(host: string, copies: readonly CibCopy[], ofMembers: readonly CibCopy[]): string | null {
-  const inUse = whyCibIsInUse(host, copies);
-  if (inUse !== null || copies.length === 0) return inUse;
-  const running = ofMembers.filter(({ source }) => source === RUNNING);
-  // Without a running Pacemaker, an empty CIB can only replace another empty one.
-  if (running.length === 0 && !isStoppedWithResources(ofMembers)) return null;
-  const [cluster] = running.flatMap(({ version }) => version ?? []).sort(compareVersions);
-  if (cluster === undefined)
-    return `Pacemaker is not responding on any member, so the CIB of ${host} cannot be compared with that of the cluster. Start Pacemaker on the members first.`;
-  const isRunning = copies.some(({ source }) => source === RUNNING);
-  for (const copy of copies) {
-    if (copy.version === null) continue;
-    const epoch = Math.max(copy.version.epoch, isRunning ? EXAMPLE_EPOCH : 0);
-    if (compareVersions({ ...copy.version, epoch }, cluster) >= 0)
-      return `${host} has no resources, but ${describeCopy(copy)} (${formatVersion(copy.version)}) could replace the CIB of the cluster (${formatVersion(cluster)}). ${moveCibAdvice(host)}`;
-  }
-  return null;
-}
-
 /** Pacemaker would start alone on the new node, and raise the epoch of its empty CIB, maybe above that of the stopped members. */
 export const isStoppedWithResources = (ofMembers: readonly CibCopy[]): boolean =>
-  !ofMembers.some(({ source }) => source === RUNNING) &&
+  !ofMembers.some(({ source }) => source === RUNNING_CIB) &&
   ofMembers.some(({ hasResources, source }) => hasResources && source.endsWith('/cib.xml'));

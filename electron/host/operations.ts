@@ -17,6 +17,8 @@ export interface Running {
   readonly signal: AbortSignal;
   /** Adds a step, or updates the one with the same `where` and `id`. */
   step(step: PlacedStep): void;
+  /** Appends a sentence to the result. */
+  addToResult(sentence: string): void;
 }
 
 interface OperationPlan {
@@ -128,7 +130,10 @@ export class Operations {
     this.#entries.set(id, entry);
     this.#forgetOld();
     this.#changed();
-    void work({ id, signal: entry.abort.signal, step: (step) => this.#step(entry, step) }).then(
+    const addToResult = (sentence: string): void => {
+      entry.view = { ...entry.view, result: `${entry.view.result} ${sentence}` };
+    };
+    void work({ id, signal: entry.abort.signal, step: (step) => this.#step(entry, step), addToResult }).then(
       () => this.#end(entry, null),
       (error: unknown) => this.#end(entry, messageOf(error)),
     );

@@ -1,6 +1,7 @@
 /** A cluster without our agent as the page shows it: what it is and what can be done. Pure. */
 import { createHash } from 'node:crypto';
 import type { AdoptedCluster, AdoptedManager, AdoptedNode, ClusterMember } from '../api.ts';
+import { chooseTool } from './cluster-tool.ts';
 import type { AdoptedFacts } from './facts.ts';
 import { dialectOf } from './read-versions.ts';
 
@@ -60,6 +61,10 @@ export function adoptedCluster(nodes: readonly Asked[], members: readonly Cluste
   const readOnly = whyReadOnly(current);
   return {
     manager,
+    tool: chooseTool(
+      manager,
+      current.map(({ facts }) => facts.toolSigns ?? []),
+    ),
     versions: versionWords(versions),
     dialect: current.some(({ facts }) => dialectOf(facts.major) === 'corosync2') ? 'corosync2' : 'corosync3',
     confDigest: createHash('sha256')

@@ -38,6 +38,8 @@ export interface Standing {
   readonly units: ReadonlyMap<string, string>;
   /** Programs that a trial with a rollback timer needs and that are not there. */
   readonly toolsMissing: readonly string[];
+  /** Signs that pcs or crmsh is installed and in use (cluster-tool.ts). */
+  readonly toolSigns?: readonly string[];
 }
 
 export interface AdoptedFacts extends Standing {
@@ -103,6 +105,7 @@ export function readStanding(answers: Answers): Standing {
     systemd: answers.get('units')?.kind === 'said' && textOf(answers, 'units') !== null,
     units,
     toolsMissing: (textOf(answers, 'trial-tools') ?? '').split(/\s+/).filter((word) => word !== ''),
+    toolSigns: (textOf(answers, 'tool-signs') ?? '').split(/\s+/).filter((word) => word !== ''),
   };
 }
 

@@ -2,6 +2,7 @@
 import { ADDRESSES, hangScript, KEY_DIGEST, LOAD_COUNTERS } from '../../../agent/health/readers/machine-questions.ts';
 import { SBD_SHELL } from '../../../agent/pacemaker/fencing/sbd.ts';
 import { TRIAL_DIRECTORY } from '../node-scripts/scripts.ts';
+import { TOOL_SIGNS } from './cluster-tool.ts';
 import { CIB_STANDBY } from './read-standby.ts';
 import type { Question } from '../../../agent/health/readers/sections.ts';
 
@@ -64,6 +65,7 @@ export const WHOLE: readonly Question[] = [
     command:
       '[ -d /run/systemd/system ] && systemctl show -p Id,LoadState,ActiveState,UnitFileState corosync.service pacemaker.service pve-cluster.service pcsd.service',
   },
+  { name: 'tool-signs', command: TOOL_SIGNS },
   {
     name: 'trial-tools',
     command: 'for one in setsid sha256sum corosync-cfgtool; do command -v $one >/dev/null || echo $one; done; exit 0',

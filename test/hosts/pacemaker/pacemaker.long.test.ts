@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { until } from '../../../agent/os/wait.ts';
-import { NODE_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
-import { forgetCommand } from '../../../electron/host/drivers/adopted/pacemaker/remove-node.ts';
-import { PACEMAKER_STOP_S, STOP_SHELL } from '../../../electron/host/drivers/adopted/pacemaker/stop-shell.ts';
+import { NODE_SHELL, STACK_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
+import { forgetCommand } from '../../../electron/host/drivers/adopted/pacemaker/membership/removal-guards.ts';
+import { PACEMAKER_STOP_S } from '../../../electron/host/drivers/adopted/pacemaker/stop-shell.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import { appOn } from '../app-on-host.ts';
@@ -181,13 +181,13 @@ describe('standby of a node with Pacemaker', { skip: whyNoHosts() }, () => {
   });
 
   test('a removal stops Corosync only after Pacemaker has ended', async () => {
-    const stop = `${NODE_SHELL}\n${STOP_SHELL}`;
+    const stop = `${NODE_SHELL}\n${STACK_SHELL}\nstop_stack`;
     // This systemd does not stop Pacemaker, as when its time is over.
     const stuck = await hp1.attempt(`mkdir -p /run/systemd/system/pacemaker.service.d
 printf '[Unit]\\nRefuseManualStop=yes\\n' > /run/systemd/system/pacemaker.service.d/stuck.conf
 systemctl daemon-reload
 ${stop}`);
-    assert.deepEqual([stuck.code, stuck.stdout], [81, 'Pacemaker does not stop\n']);
+    assert.deepEqual([stuck.code, stuck.stdout], [1, 'pacemaker does not stop\n']);
     await hp1.run('pidof corosync && rm -r /run/systemd/system/pacemaker.service.d && systemctl daemon-reload');
     assert.equal(await hp1.run('systemctl show --property=TimeoutStopUSec --value pacemaker'), '30min\n');
     assert.ok(PACEMAKER_STOP_S > 30 * 60);

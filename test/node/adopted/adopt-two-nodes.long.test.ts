@@ -30,15 +30,14 @@ describe('an adopted cluster of one node', { skip: whyNoCorosyncLab, timeout: 24
       'two',
       `mkdir -p /var/lib/pacemaker/cib; echo '<cib epoch="9"><primitive id="web"/></cib>' > ${cib}`,
     );
-    const refused = (await on.app.api.preflightJoin(on.cluster.id, [second])).checks.find(({ id }) => id === 'cib');
-    assert.equal(refused?.state, 'fail');
-    const [move = assert.fail(refused.detail)] = /mv .*$/.exec(refused.detail) ?? [];
-    await hosts.run('two', move);
-    const { checks } = await on.app.api.preflightJoin(on.cluster.id, [second]);
-    const change = checks.find(({ id }) => id === 'change');
-    assert.equal(change?.state, 'warn', JSON.stringify(checks, null, 1));
-    assert.match(change.detail, /no quorum for some seconds, until two is in the ring/);
+    const { checks, procedure } = await on.app.api.preflightJoin(on.cluster.id, [second]);
+    assert.match(procedure?.losses.join(' ') ?? '', /The old CIB of two, which has resources, is removed/);
+    const quorum = checks.find(({ id }) => id === 'quorum');
+    assert.equal(quorum?.state, 'warn', JSON.stringify(checks, null, 1));
+    assert.match(quorum.detail, /no quorum for some seconds, until two has started/);
     await on.succeeded(await on.app.api.join(on.cluster.id, [second]));
+    const saved = `test ! -e ${cib} && tar -xzOf /var/lib/ringmaster-backups/*-before-join.tar.gz ${cib.slice(1)}`;
+    assert.match(await hosts.run('two', saved), /epoch="9"/);
     await until('two votes', 30_000, () => on.quorate(2));
     assert.match(await hosts.run('one', 'corosync-quorumtool -s || true'), /Expected votes: +2/);
   });

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { setConfigVersion } from '../../../agent/conf/index.ts';
 import { nodeNamed } from '../../../agent/conf/named-node.ts';
 import { HA_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
-import { forgetCommand } from '../../../electron/host/drivers/adopted/pacemaker/remove-node.ts';
+import { forgetCommand } from '../../../electron/host/drivers/adopted/pacemaker/membership/removal-guards.ts';
 import { whyStillThere } from '../../../electron/host/drivers/adopted/proxmox/remove-node.ts';
 import { confOf } from '../ha/sbd-cluster.ts';
 

@@ -1,11 +1,11 @@
-/** Tests that no host joins whose CIB could replace the cluster's. The hosts are folders, on which the real script runs. */
+/** Tests that the plan of a join finds every old CIB of the host. The hosts are folders, on which the real script runs. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { checkCib } from '../../../electron/host/drivers/adopted/pacemaker/cib-check.ts';
+import { checkCib } from '../../../electron/host/drivers/adopted/pacemaker/membership/cib-check.ts';
 
 const cib = (epoch: number, resources = '', adminEpoch = 0): string =>
   `<cib crm_feature_set="3.16.2" admin_epoch="${adminEpoch}"\n  epoch="${epoch}" num_updates="0">\n<configuration><resources>${resources}</resources></configuration></cib>`;
@@ -31,8 +31,11 @@ const host = (name: string, files: Readonly<Record<string, string>>, running: st
 
 const member = host('hp1', { 'cib.xml': cib(12, WEB) }, cib(12, WEB));
 const check = async (newcomer: ReturnType<typeof host>, members = [member]): Promise<string> => {
-  const { state, detail } = await checkCib(newcomer, members, true);
-  return `${state}: ${detail}`;
+  const {
+    check: { state, detail },
+    losses,
+  } = await checkCib(newcomer, members);
+  return [`${state}: ${detail}`, ...losses].join(' ');
 };
 
 test('a host without a CIB passes, and so does a fresh Debian', async () => {
@@ -41,36 +44,29 @@ test('a host without a CIB passes, and so does a fresh Debian', async () => {
   assert.match(await check(host('hp4', files, cib(5))), /^pass/);
 });
 
-test('a CIB with resources fails at any epoch, with its path and the command that moves it', async () => {
+test('a CIB with resources is named as a loss at any epoch', async () => {
   for (const epoch of [3, 40])
     assert.match(
       await check(host('hp4', { 'cib.xml': cib(epoch, WEB) })),
-      /^fail: hp4 has resources in the CIB in \/var\/lib\/pacemaker\/cib\/cib\.xml.* mv \/var\/lib\/pacemaker\/cib\/\* /,
+      /^warn: .*The old CIB of hp4, which has resources, is removed .*A backup stays in \/var\/lib\/ringmaster-backups/,
     );
 });
 
-test('an empty CIB fails unless it is older than the cluster’s', async () => {
-  for (const text of [cib(12), cib(13), cib(1, '', 1)])
-    assert.match(await check(host('hp4', { 'cib.xml': text })), /^fail: .*could replace .*epoch 12/);
-  assert.match(await check(host('hp4', { 'cib.xml': cib(11) })), /^pass/);
-  assert.match(await check(host('hp4', { 'cib.xml': cib(99) }), [host('hp1', {}, cib(5, WEB, 1))]), /^pass/);
+test('an empty CIB is removed too, because its epoch could win', async () => {
+  assert.match(await check(host('hp4', { 'cib.xml': cib(13) })), /^pass: .*The old CIB of hp4 is removed/);
+  assert.doesNotMatch(await check(host('hp4', {})), /is removed/);
 });
 
-test('an example cluster that has only just started counts with the epoch that it will reach', async () => {
-  assert.match(await check(host('hp4', {}, cib(0)), [host('hp1', {}, cib(3, WEB))]), /^fail/);
-});
-
-test('deleting cib.xml is not enough: a backup and a running Pacemaker count too', async () => {
-  assert.match(await check(host('hp4', { 'cib-7.raw': cib(40, WEB) })), /^fail: .*cib-7\.raw/);
-  assert.match(await check(host('hp4', {}, cib(40, WEB))), /^fail: .*running Pacemaker/);
+test('a backup of cib.xml counts too, and a Pacemaker that manages resources is not stopped', async () => {
+  assert.match(await check(host('hp4', { 'cib-7.raw': cib(40, WEB) })), /^warn: .*which has resources/);
+  assert.match(await check(host('hp4', {}, cib(40, WEB))), /^fail: Pacemaker runs on hp4 and manages resources/);
 });
 
 test('no answer is not "no CIB"', async () => {
   assert.match(await check({ name: 'hp4', shell: () => Promise.reject(new Error('timeout')) }), /^fail: .*timeout/);
   assert.match(await check({ name: 'hp4', shell: async () => '' }), /^fail: .*incomplete/);
-  assert.match(await check(host('hp4', { 'cib.xml': 'damaged' })), /^fail: hp4 cannot read/);
-  assert.match(await check(host('hp4', {}, '')), /^fail: hp4 cannot read/);
-  assert.match(await check(host('hp4', { 'cib.xml': cib(5) }), [host('hp1', {}, '')]), /^fail: .*not responding/);
+  assert.match(await check(host('hp4', { 'cib.xml': 'damaged' })), /^warn: .*is removed/);
+  assert.match(await check(host('hp4', {}, '')), /^fail: Pacemaker runs on hp4 and is not responding/);
 });
 
 test('Pacemaker must run on the members if they have resources', async () => {

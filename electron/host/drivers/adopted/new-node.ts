@@ -1,60 +1,178 @@
-/** Describes a host as the node that it would be in an adopted cluster, with the checks that every kind of join needs. */
-import { chooseAddresses, offer, type LinkAddress } from '../../../../agent/changes/join/new-node.ts';
-import { model, parse } from '../../../../agent/conf/index.ts';
-import type { Check } from '../../api.ts';
+/** Describes hosts as the nodes that they would be in an adopted cluster, with the checks that every kind of join needs. */
+import type { LinkAddress } from '../../../../agent/changes/join/new-node.ts';
+import { machineScript, model, parse, readMachine, type ConfNode } from '../../../../agent/conf/index.ts';
+import { listed } from '../../../../agent/conf/named-node.ts';
+import { checkPlainName } from '../../../../agent/conf/valid-names.ts';
+import { quote } from '../../../../agent/shell-word.ts';
+import type { Check, JoinPreflight } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { newcomerFacts } from '../../fleet/newcomer-facts.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
 import { askHost } from '../../inspect/ask.ts';
 import { isConfigured, type AdoptedFacts } from '../../inspect/facts.ts';
-import { expectedAt, reachCheck } from './reach-members.ts';
+import {
+  chooseLinkAddresses,
+  findUnresolved,
+  listCandidateNames,
+  listHostNames,
+  resolveAddress,
+  type Resolved,
+} from './new-node-addresses.ts';
+import { checkJoinNetwork, expectedAt, reachCheck } from './reach-members.ts';
 import { surveyCluster, whyNotChanged, type Survey } from './survey.ts';
 import { TrialHost } from './trial/trial-host.ts';
 import type { Watch } from './wait.ts';
 
 export interface NewNode {
-  readonly survey: Survey;
+  readonly link: RemoteHost;
+  readonly host: TrialHost;
   readonly name: string;
   readonly nodeId: number;
+  /** For corosync.conf: host names where the members have names, and every node resolves the new one. */
   readonly addresses: readonly LinkAddress[];
+  readonly numericAddresses: readonly LinkAddress[];
   readonly facts: AdoptedFacts | null;
-  readonly host: TrialHost;
+}
+
+export interface NewNodes {
+  readonly survey: Survey;
+  readonly nodes: readonly NewNode[];
+  readonly places: JoinPreflight['places'];
   readonly checks: readonly Check[];
 }
 
-export interface PreparedJoin extends Pick<NewNode, 'addresses' | 'checks' | 'nodeId'> {
-  /** Only when no check has failed. Rejects with a sentence; the members and the newcomer are then as they were, or it says what is not. */
+interface Options {
+  /** A further reason why the members cannot take a node, or null. */
+  readonly whyNotNow?: (survey: Survey) => string | null;
+  /** The cluster's tool assigns the lowest free node id, and not the one after the highest. */
+  readonly reusesIds?: boolean;
+}
+
+const ASK_MS = 30_000;
+
+/** Changes nothing. */
+export async function describeNewNodes(
+  fleet: Fleet,
+  clusterId: string,
+  links: readonly RemoteHost[],
+  { reusesIds = false, whyNotNow = () => null }: Options = {},
+): Promise<NewNodes> {
+  if (links.length === 0) throw new Error('Select at least one host to join.');
+  const survey = await surveyCluster(fleet, clusterId);
+  const { nodelist } = model(parse(survey.present));
+  const ids = assignNodeIds(nodelist, links.length, reusesIds);
+  const hosts = await Promise.all(links.map((link, index) => inspectHost(link, ids[index] ?? 0)));
+  const names = [...listHostNames(nodelist), ...hosts.flatMap(({ name }) => listCandidateNames(nodelist, name))];
+  const resolveOn = (some: readonly { readonly host: TrialHost }[]): Promise<Resolved[]> =>
+    Promise.all(some.map(({ host }) => resolveNames(host, names)));
+  const [onMembers, onNewHosts] = await Promise.all([resolveOn(survey.nodes), resolveOn(hosts)]);
+  const peers = nodelist.flatMap(({ addresses }) =>
+    addresses.flatMap(({ address }) => resolveAddress(address, onMembers)),
+  );
+  const nodes: NewNode[] = [];
+  const addressed: NewNode[] = [];
+  const checks = [membersCheck(survey, whyNotChanged(survey) ?? whyNotNow(survey))];
+  for (const [index, { own, ...inspected }] of hosts.entries()) {
+    const { facts, host, link, name } = inspected;
+    const sshAddress = link.entry.address;
+    const taken = nodes.flatMap(({ numericAddresses }) => numericAddresses.map(({ address }) => address));
+    const joining = { name, own, sshAddress, sources: await findSources(host, peers) };
+    const choice = chooseLinkAddresses(nodelist, joining, { onMembers, onNewHosts }, taken);
+    const chosen = choice.ok ? choice.value : [{ link: 0, address: sshAddress, numeric: sshAddress }];
+    const node: NewNode = {
+      ...inspected,
+      addresses: chosen.map((entry) => ({ link: entry.link, address: entry.address })),
+      numericAddresses: chosen.map((entry) => ({ link: entry.link, address: entry.numeric })),
+    };
+    const ofHost = [
+      corosyncCheck(survey, facts, name),
+      freeCheck(facts, name),
+      ...checkName(name, [...nodelist, ...nodes]),
+      ...checkResolution(name, findUnresolved(nodelist, onMembers, onNewHosts[index] ?? new Map())),
+      ...(choice.ok ? [] : [failed('address', 'It has an address on every link', choice.error)]),
+    ];
+    checks.push(...labelChecks(ofHost, name, hosts.length));
+    nodes.push(node);
+    if (choice.ok) addressed.push(node);
+  }
+  if (addressed.length > 0) checks.push(...(await checkJoinNetwork(survey, addressed)));
+  return { survey, nodes, checks, places: nodes.map(({ addresses, nodeId }) => ({ nodeId, addresses })) };
+}
+
+/** Tells the checks of several hosts apart. */
+export const labelChecks = (checks: readonly Check[], name: string, hostCount: number): Check[] =>
+  checks.map((check) =>
+    hostCount === 1 ? check : { ...check, id: `${check.id}-${name}`, title: `${name}: ${check.title}` },
+  );
+
+export function assignNodeIds(
+  nodelist: readonly Pick<ConfNode, 'nodeId'>[],
+  count: number,
+  reusesIds: boolean,
+): number[] {
+  const used = nodelist.map(({ nodeId }) => nodeId ?? 0);
+  const ids: number[] = [];
+  for (let id = reusesIds ? 1 : Math.max(0, ...used) + 1; ids.length < count; id += 1)
+    if (!used.includes(id)) ids.push(id);
+  return ids;
+}
+
+async function inspectHost(link: RemoteHost, nodeId: number) {
+  const { ssh } = link;
+  if (ssh === null) throw new Error(notConnected(link.entry.name));
+  const [{ addresses: own, name }, facts] = await Promise.all([newcomerFacts(link), askHost(ssh, null)]);
+  return { link, name, nodeId, own, facts, host: new TrialHost(name, nodeId, ssh) };
+}
+
+async function resolveNames(host: TrialHost, names: readonly string[]): Promise<Resolved> {
+  if (names.length === 0) return new Map();
+  const { resolved = [] } = readMachine(await host.shell(machineScript([...new Set(names)]), ASK_MS));
+  return new Map(resolved.map(({ addresses, name }) => [name, addresses]));
+}
+
+/** "ip route get" sends no packet. */
+async function findSources(host: TrialHost, peers: readonly string[]): Promise<Map<string, string>> {
+  const script = peers.map((peer) => `echo ${quote(peer)} "$(ip -o route get ${quote(peer)} 2>/dev/null)"`).join('\n');
+  const found = (await host.shell(script, ASK_MS)).matchAll(/^(\S+) .* src (\S+)/gm);
+  return new Map([...found].map(([, peer = '', source = '']) => [peer, source]));
+}
+
+const failed = (id: string, title: string, detail: string): Check => ({ id, title, state: 'fail', detail });
+
+function checkName(name: string, others: readonly Pick<ConfNode, 'name'>[]): Check[] {
+  const title = 'Its host name can be a node name';
+  const valid = checkPlainName(name);
+  if (!valid.ok) return [failed('node-name', title, `${valid.error}.`)];
+  return others.some((other) => other.name?.toLowerCase() === name.toLowerCase())
+    ? [failed('node-name', title, `Another node has the name ${name}. Rename the host, or remove that node first.`)]
+    : [];
+}
+
+function checkResolution(name: string, unresolved: readonly string[]): Check[] {
+  if (unresolved.length === 0) return [];
+  const detail = `${name} does not resolve ${listed(unresolved)} to the same address as the members do. Correct /etc/hosts there, or DNS.`;
+  return [failed('resolve', 'It resolves the host names in corosync.conf', detail)];
+}
+
+export interface PreparedJoin extends Pick<NewNode, 'addresses' | 'nodeId'> {
+  readonly checks: readonly Check[];
+  /** Only when no check has failed. */
   run(watch: Watch): Promise<void>;
 }
 
-/** Changes nothing. `whyNotNow`: a further reason why the members cannot take a node, or null. */
 export async function describeNewNode(
   fleet: Fleet,
   clusterId: string,
   link: RemoteHost,
   whyNotNow: (survey: Survey) => string | null = () => null,
-): Promise<NewNode> {
-  if (link.ssh === null) throw new Error(notConnected(link.entry.name));
-  const survey = await surveyCluster(fleet, clusterId);
-  const [newcomer, facts] = await Promise.all([newcomerFacts(link), askHost(link.ssh, null)]);
-  const conf = model(parse(survey.present));
-  const nodeId = Math.max(0, ...conf.nodelist.map((node) => node.nodeId ?? 0)) + 1;
-  const offered = offer(link.entry.address, newcomer.addresses);
-  const addresses = chooseAddresses(conf, { name: newcomer.name, addresses: [], offered }, new Map());
-  const checks: Check[] = [
-    membersCheck(survey, whyNotChanged(survey) ?? whyNotNow(survey)),
-    corosyncCheck(survey, facts, newcomer.name),
-    freeCheck(facts, newcomer.name),
-    ...(addresses.ok
-      ? []
-      : [{ id: 'address', title: 'It has an address on every link', state: 'fail' as const, detail: addresses.error }]),
-  ];
-  const chosen = addresses.ok ? addresses.value : [{ link: 0, address: link.entry.address }];
-  const host = new TrialHost(newcomer.name, nodeId, link.ssh);
-  return { survey, name: newcomer.name, nodeId, addresses: chosen, facts, host, checks };
+): Promise<NewNode & Pick<NewNodes, 'checks' | 'survey'>> {
+  const { checks, nodes, survey } = await describeNewNodes(fleet, clusterId, [link], { whyNotNow });
+  const [node] = nodes;
+  if (node === undefined) throw new Error(notConnected(link.entry.name));
+  return { ...node, survey, checks: checks.filter(({ id }) => id !== 'network') };
 }
 
-export const reachesMembers = async ({ survey, host }: NewNode): Promise<Check> =>
+export const reachesMembers = async ({ survey, host }: NewNode & Pick<NewNodes, 'survey'>): Promise<Check> =>
   reachCheck(survey.view.name, host, await expectedAt(survey, model(parse(survey.present)).nodelist));
 
 function membersCheck(survey: Survey, why: string | null): Check {

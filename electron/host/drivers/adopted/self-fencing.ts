@@ -1,7 +1,6 @@
 /** Holds a change of an adopted cluster against the watchdogs of its nodes. */
 import { type ConfStep, quorumRisk, type Ring } from '../../../../agent/conf/watchdogs/quorum-risk.ts';
-import { readSbd, SBD_SHELL, secondsOf, type Sbd } from '../../../../agent/pacemaker/fencing/sbd.ts';
-import { whyNoNewcomer } from '../../../../agent/pacemaker/fencing/newcomer.ts';
+import { readSbd, SBD_SHELL, type Sbd } from '../../../../agent/pacemaker/fencing/sbd.ts';
 import {
   judgeProxmoxFencing,
   judgeSelfFencing,
@@ -10,7 +9,6 @@ import {
   type Verdict,
 } from '../../../../agent/conf/watchdogs/self-fencing.ts';
 import type { ApplyPlan, Check } from '../../api.ts';
-import { HA_SHELL } from '../../node-scripts/scripts.ts';
 import { askFencing } from './fencing.ts';
 import type { Survey } from './survey.ts';
 import { graceS } from './trial/timer-settings.ts';
@@ -46,36 +44,10 @@ export const stepOf = ({ running }: Survey, { method, text }: ApplyPlan): ConfSt
   restarts: method !== 'reload',
 });
 
-/** The checks of a join; none where no watchdog has a say. `startsPacemaker`: the join starts Pacemaker on the new node. */
-export async function selfFencingChecks(
-  survey: Survey,
-  step: ConfStep,
-  newcomer: { readonly host: TrialHost; readonly startsPacemaker: boolean },
-): Promise<Check[]> {
+/** The check of a join or a removal; none where no watchdog is affected. */
+export async function checkWatchdogs(survey: Survey, step: ConfStep): Promise<Check[]> {
   const { refusal, warnings } = await judgeFencing(survey, step);
   const check = { id: 'watchdog', title: 'No node fences itself' };
-  const why = refusal ?? (survey.manager === 'proxmox' ? null : await whyUnfit(survey, step, newcomer));
-  if (why !== null) return [{ ...check, state: 'fail', detail: why }];
+  if (refusal !== null) return [{ ...check, state: 'fail', detail: refusal }];
   return warnings.length === 0 ? [] : [{ ...check, state: 'warn', detail: warnings.join(' ') }];
-}
-
-async function whyUnfit(
-  { nodes }: Survey,
-  { after }: ConfStep,
-  { host, startsPacemaker }: Parameters<typeof selfFencingChecks>[2],
-): Promise<string | null> {
-  const member = startsPacemaker ? nodes.find(({ facts }) => facts.running.pacemaker) : undefined;
-  const wait = await member?.host.shell(
-    `${HA_SHELL}
-for name in fencing stonith; do
-  value=$(ask_pacemaker crm_attribute --type crm_config --name $name-watchdog-timeout --query --quiet) ||
-    { echo 'Pacemaker does not answer'; exit 1; }
-  [ -z "$value" ] || { echo "$value"; break; }
-done; exit 0`,
-    ASK_MS,
-  );
-  return whyNoNewcomer(
-    { name: host.name, sbd: await sbdOf(host), startsPacemaker },
-    { keeper: 'administrator', conf: after, waitS: secondsOf(wait) ?? 0 },
-  );
 }

@@ -59,4 +59,6 @@ export interface Watch {
   readonly onStep: (step: PlacedStep) => void;
   readonly signal: AbortSignal;
   readonly author: string;
+  /** Gets a sentence for the result of the operation. */
+  readonly onOutcome?: (sentence: string) => void;
 }

@@ -16,9 +16,14 @@ interface Change {
   readonly after: string;
   /** The hosts that join. */
   readonly joining?: readonly RemoteHost[];
+  /** The keys of the losses that the administrator has confirmed, such as `resource:web`. */
+  readonly accepted?: readonly string[];
 }
 
-export function guardHealth({ nodes, running: before }: Survey, { after, joining = [] }: Change): HealthGuard {
+export function guardHealth(
+  { nodes, running: before }: Survey,
+  { after, joining = [], accepted = [] }: Change,
+): HealthGuard {
   const promises = derivePromises(before, after);
   const members = nodes.map(({ link }) => link);
   const staying = nodes.filter(({ nodeId }) => !promises.removedNodes.includes(nodeId));
@@ -28,7 +33,10 @@ export function guardHealth({ nodes, running: before }: Survey, { after, joining
   let baseline: ClusterSnapshot = { nodes: [], ha: null, workloads: null };
   const compare = (links: readonly RemoteHost[], promised: Promises): Promise<HealthComparison> =>
     compareUntilSettled(
-      async () => compareHealth(baseline, await snapshot(await inspectNodes(links), 'proof'), promised),
+      async () => {
+        const { losses, rows } = compareHealth(baseline, await snapshot(await inspectNodes(links), 'proof'), promised);
+        return { rows, losses: losses.filter(({ key }) => promised === NO_PROMISES || !accepted.includes(key)) };
+      },
       evidenceTimeouts(before, after).settleMs,
       true,
     );

@@ -50,12 +50,12 @@ export function startProcedure(
       locks: clusterId === undefined ? hostIds : [clusterId, ...hostIds],
       ...(canRetry && { again: () => startProcedure(context, operation, prepare, answers) }),
     },
-    async ({ signal, step }) => {
+    async ({ addToResult, signal, step }) => {
       const members = clusterId === undefined ? [] : fleet.adoptedMembers(clusterId);
       const hosts = new Set([...members, ...hostIds.map((id) => fleet.host(id))]);
       const { run } = await prepare();
       try {
-        await run({ onStep: step, signal, author: author() }, answers);
+        await run({ onStep: step, signal, author: author(), onOutcome: addToResult }, answers);
       } finally {
         await Promise.allSettled([...hosts].map((host) => host.inspect()));
       }

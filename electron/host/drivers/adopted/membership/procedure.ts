@@ -23,6 +23,8 @@ export interface HostStep extends HostAction {
   readonly commits?: boolean;
   /** Runs although the administrator has cancelled, because it completes a change that is committed. */
   readonly ignoresCancel?: boolean;
+  /** Once the step is done: a sentence for the result of the operation, or null. */
+  readonly outcome?: () => string | null;
 }
 
 /** Compares the cluster with its state before the procedure. */
@@ -106,6 +108,8 @@ async function runSteps(
         return perform(step)(log);
       };
       await (step.ignoresCancel === true ? procedure.rollBack(step, work) : procedure.step(step.id, work));
+      const outcome = step.outcome?.() ?? null;
+      if (outcome !== null) watch.onOutcome?.(outcome);
       if (step.commits !== true) continue;
       undos = [];
       isCommitted = true;

@@ -3,13 +3,13 @@ import { askForecast } from '../../../inspect/ask-forecast.ts';
 import type { ClusterDriver } from '../../driver.ts';
 import { adoptedDriver } from '../driver.ts';
 import { membersOf } from '../members.ts';
-import { expectVotesThrough, joinThrough, removalThrough } from '../operations.ts';
+import { joinWith, removeWith } from '../membership/operations.ts';
+import { expectVotesThrough } from '../operations.ts';
 import { pauseHa } from '../maintenance-mode.ts';
 import { AdoptedEdge } from '../rolling/edge.ts';
 import { standbyThrough } from '../standby.ts';
-import { prepareCorosyncJoin } from './add-node.ts';
 import { askPacemakerHa, clearHaError, NO_HA, pacemakerHa } from './ha.ts';
-import { removeOnTrial } from './remove-node.ts';
+import { planJoinByTool, planRemovalByTool } from './membership/by-tool.ts';
 import { pacemakerWorkloads } from './rolling.ts';
 import { requestPacemakerStandby } from './standby.ts';
 
@@ -22,9 +22,9 @@ export const corosyncAloneDriver: ClusterDriver = {
   haState: async () => NO_HA,
   standby: standbyThrough(requestPacemakerStandby),
 
-  join: joinThrough(prepareCorosyncJoin),
+  join: joinWith(planJoinByTool),
 
-  removal: { planRemoval: async () => null, removeNodes: removalThrough(removeOnTrial) },
+  removal: removeWith(planRemovalByTool),
 };
 
 /** Pacemaker with neither pcs nor crmsh. */

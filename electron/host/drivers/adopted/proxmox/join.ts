@@ -16,7 +16,7 @@ import { nameUnknown } from '../../../ssh/login-failures.ts';
 import { describeNewNode, reachesMembers, type PreparedJoin } from '../new-node.ts';
 import { couldNotReturn } from '../../../../../agent/conf/refusals/adopted.ts';
 import { nobodyAt, refusesSsh } from '../reach-members.ts';
-import { selfFencingChecks } from '../self-fencing.ts';
+import { checkWatchdogs } from '../self-fencing.ts';
 import { checkNewcomer, checkVotes, lookAtNewcomer } from './join-rules.ts';
 
 const PVECM_MS = 180_000;
@@ -161,10 +161,7 @@ export async function prepareProxmoxJoin(fleet: Fleet, clusterId: string, link: 
   const added = checkPlainName(name).ok ? addNode(survey.present, { nodeId, name, votes: 1, addresses }) : null;
   if (added?.ok === true) {
     const step = { before: survey.present, after: added.value, restarts: false };
-    checks.push(
-      ...checkVotes(added.value),
-      ...(await selfFencingChecks(survey, step, { host, startsPacemaker: false })),
-    );
+    checks.push(...checkVotes(added.value), ...(await checkWatchdogs(survey, step)));
   }
   const run = (watch: Watch): Promise<void> => joinProxmox({ survey, name, nodeId, addresses, version }, host, watch);
   return { nodeId, addresses, checks, run };

@@ -1,0 +1,72 @@
+/** Decides whether Pacemaker can fence a node. Pure. */
+import { fenceDevices, fencingOption, isTrue, readConfiguration, watchdogWaitOf } from '../configuration.ts';
+import { allIn, readXml, valueOf } from '../xml.ts';
+
+export interface FenceTarget {
+  readonly name: string;
+  /** The output of "stonith_admin --list NAME" on the members. */
+  readonly fencerOutput: string;
+  /** sbd on the node; null where it does not run. */
+  readonly sbd: { readonly hasDisk: boolean } | null;
+}
+
+export type Fenceability =
+  | { readonly kind: 'disabled' }
+  | { readonly kind: 'fenceable'; readonly devices: readonly string[] }
+  /** `staticDevices`: those whose pcmk_host_list or pcmk_host_map lacks the node. */
+  | { readonly kind: 'no-device'; readonly staticDevices: readonly string[] }
+  /** The node has fencing levels, and each of them has a device that cannot fence it. */
+  | { readonly kind: 'no-level' };
+
+const SBD_AGENTS = ['fence_sbd', 'external/sbd'];
+const WATCHDOG = 'watchdog';
+
+export function judgeFenceability(cib: string, { fencerOutput, name, sbd }: FenceTarget): Fenceability {
+  const configuration = readConfiguration(cib);
+  if (!isTrue(fencingOption(configuration, 'enabled'), true)) return { kind: 'disabled' };
+  const words = fencerOutput.split('\n').map((line) => line.trim());
+  const all = fenceDevices(configuration);
+  const isStopped = (id: string): boolean =>
+    configuration.primitives.some(
+      (device) => device.id === id && /^stopped$/i.test(device.meta.get('target-role') ?? ''),
+    );
+  const capable = all.filter(({ agent, id, targets }) => {
+    if (agent === 'fence_watchdog') return false;
+    if (!SBD_AGENTS.includes(agent)) return words.includes(id);
+    // A node gets its slot on the disk when sbd starts there, and the fencer caches the list of slots for a minute.
+    return sbd?.hasDisk === true && !isStopped(id) && (targets.length === 0 || targets.includes(name));
+  });
+  const watchdogTargets = all.find(({ agent }) => agent === 'fence_watchdog')?.targets ?? [];
+  const hasWatchdog =
+    sbd !== null &&
+    watchdogWaitOf(configuration) !== 0 &&
+    (watchdogTargets.length === 0 || watchdogTargets.includes(name));
+  const devices = [...capable.map(({ id }) => id), ...(hasWatchdog ? [WATCHDOG] : [])];
+  if (devices.length === 0)
+    return {
+      kind: 'no-device',
+      staticDevices: all.flatMap(({ id, targets }) => (targets.length > 0 && !targets.includes(name) ? id : [])),
+    };
+  const levels = findLevels(cib, name);
+  return levels.length === 0 || levels.some((level) => level.every((id) => devices.includes(id)))
+    ? { kind: 'fenceable', devices }
+    : { kind: 'no-level' };
+}
+
+/** The devices of each fencing level of a node. Levels for its name win over those for a pattern. */
+function findLevels(cib: string, name: string): string[][] {
+  const levels = allIn(readXml(cib, 'The CIB'), 'fencing-level');
+  const named = levels.filter((level) => valueOf(level, 'target') === name);
+  const applying = named.length > 0 ? named : levels.filter((level) => matches(valueOf(level, 'target-pattern'), name));
+  return applying.map((level) => valueOf(level, 'devices').split(','));
+}
+
+/** A POSIX pattern that JavaScript cannot read counts as a match, which can only keep the node in standby. */
+function matches(pattern: string, name: string): boolean {
+  if (pattern === '') return false;
+  try {
+    return pattern.includes('[[:') || new RegExp(pattern).test(name);
+  } catch {
+    return true;
+  }
+}

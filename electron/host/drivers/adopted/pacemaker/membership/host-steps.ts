@@ -1,0 +1,109 @@
+/** The steps of a join that run on the new host, whichever tool adds it. */
+import { listed } from '../../../../../../agent/conf/named-node.ts';
+import { quote } from '../../../../../../agent/shell-word.ts';
+import { MEMBERSHIP_SHELL } from '../../../../node-scripts/scripts.ts';
+import { backupStep } from '../../membership/backup.ts';
+import type { HostAction, HostStep } from '../../membership/procedure.ts';
+import type { TrialHost } from '../../trial/trial-host.ts';
+import { PACEMAKER_STOP_S } from '../stop-shell.ts';
+
+export const STACK_UNITS = ['corosync', 'corosync-qdevice', 'pacemaker'] as const;
+export const CIB_DIRECTORY = '/var/lib/pacemaker/cib';
+export const QDEVICE_CERTIFICATES = '/etc/corosync/qdevice/net/nssdb';
+const COROSYNC_FILES = ['/etc/corosync/corosync.conf', '/etc/corosync/authkey'];
+const PACEMAKER_KEY = '/etc/pacemaker/authkey';
+/** The files that make a host a member, besides its CIB. */
+export const CLUSTER_FILES = [...COROSYNC_FILES, QDEVICE_CERTIFICATES, PACEMAKER_KEY];
+
+export const STOP_MS = (PACEMAKER_STOP_S + 240) * 1000;
+const STEP_MS = 180_000;
+
+interface Script {
+  readonly id: string;
+  readonly title: string;
+  /** The command that does the same by hand. */
+  readonly command: string | null;
+  /** It may call the functions of membership.sh. */
+  readonly script: string;
+  readonly timeoutMs?: number;
+}
+
+export const scriptStep = (host: TrialHost, { script, timeoutMs = STEP_MS, ...step }: Script): HostAction => ({
+  ...step,
+  where: host.name,
+  run: () => host.shell(`${MEMBERSHIP_SHELL}\n${script}`, timeoutMs),
+});
+
+export const stopStackStep = (host: TrialHost, id: string): HostAction =>
+  scriptStep(host, {
+    id,
+    title: `Stop the cluster services on ${host.name}`,
+    command: 'systemctl stop pacemaker corosync-qdevice corosync',
+    script: 'stop_stack',
+    timeoutMs: STOP_MS,
+  });
+
+const setBootScript = (enabled: readonly string[]): string =>
+  `set_boot disable ${STACK_UNITS.filter((unit) => !enabled.includes(unit)).join(' ')} && set_boot enable ${enabled.join(' ')}`;
+
+/** `enabled`: the units that start at boot there now. */
+export function clearHostSteps(host: TrialHost, enabled: readonly string[]): HostStep[] {
+  const { name } = host;
+  const backup = backupStep(host, 'before-join', [CIB_DIRECTORY, ...CLUSTER_FILES]);
+  const undo: HostAction = {
+    id: `restore-${name}`,
+    title: `Restore the files and boot settings of ${name}, and leave its cluster services stopped`,
+    where: name,
+    command: null,
+    async run({ log }) {
+      const archive = backup.archive();
+      const extract = archive === null ? ':' : `tar -xzpf ${quote(archive)} -C / 2>&1`;
+      const script = `stop_stack && remove_cib && rm -rf ${CLUSTER_FILES.join(' ')} && ${extract} && ${setBootScript(enabled)}`;
+      await host.shell(`${MEMBERSHIP_SHELL}\n${script}`, STOP_MS);
+      if (archive !== null) log(`Restored from ${archive}`);
+    },
+  };
+  const remove = scriptStep(host, {
+    id: `clear-${name}`,
+    title: `Remove the old CIB and Corosync files of ${name}`,
+    command: `rm -f ${CIB_DIRECTORY}/cib* ${COROSYNC_FILES.join(' ')}`,
+    script: `remove_cib && rm -f ${COROSYNC_FILES.join(' ')}`,
+  });
+  return [stopStackStep(host, `stop-own-${name}`), backup, { ...remove, undo }];
+}
+
+/** The key passes through the app's memory and the host's standard input only. */
+export const copyPacemakerKeyStep = (member: TrialHost, host: TrialHost): HostStep => ({
+  id: `pacemaker-key-${host.name}`,
+  title: `Copy ${PACEMAKER_KEY} to ${host.name}`,
+  where: host.name,
+  command: `scp -p ${member.name}:${PACEMAKER_KEY} ${PACEMAKER_KEY}`,
+  async run() {
+    const key = await member.shell(`base64 ${PACEMAKER_KEY}`, STEP_MS);
+    const script = `set -e
+umask 077
+[ -d /etc/pacemaker ] || install -d -m 750 -g haclient /etc/pacemaker
+base64 -d > ${PACEMAKER_KEY}.new
+chown hacluster:haclient ${PACEMAKER_KEY}.new
+chmod 400 ${PACEMAKER_KEY}.new
+mv -f ${PACEMAKER_KEY}.new ${PACEMAKER_KEY}`;
+    await host.shell(script, STEP_MS, `${key}\n`);
+  },
+});
+
+export const HAS_PACEMAKER_KEY = `[ ! -s ${PACEMAKER_KEY} ] || echo pacemaker-key`;
+
+/** `enabled`: the units that start at boot on the members. */
+export function setBootStep(host: TrialHost, enabled: readonly string[]): HostStep {
+  const disabled = ['corosync', 'pacemaker'].filter((unit) => !enabled.includes(unit));
+  const commands = [
+    ...(enabled.length === 0 ? [] : [`systemctl enable ${enabled.join(' ')}`]),
+    ...(disabled.length === 0 ? [] : [`systemctl disable ${disabled.join(' ')}`]),
+  ];
+  return scriptStep(host, {
+    id: `boot-${host.name}`,
+    title: `Start ${enabled.length === 0 ? 'no cluster service' : listed(enabled)} at boot, as on the members`,
+    command: commands.join(' && '),
+    script: setBootScript(enabled),
+  });
+}

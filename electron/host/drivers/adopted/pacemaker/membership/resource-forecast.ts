@@ -1,0 +1,91 @@
+/** Predicts which resources a removal would stop. Pure. */
+import { listed } from '../../../../../../agent/conf/named-node.ts';
+import { resourcesIn } from '../../../../../../agent/pacemaker/transition.ts';
+import { allIn, readXml, valueOf } from '../../../../../../agent/pacemaker/xml.ts';
+import type { Check, Confirmation } from '../../../../api.ts';
+
+interface Leaving {
+  readonly nodeId: number;
+  readonly name: string;
+}
+
+export interface ResourceForecast {
+  readonly checks: readonly Check[];
+  readonly confirmations: readonly Confirmation[];
+  /** The keys of the health comparison for the losses that the confirmations cover. */
+  readonly accepted: readonly string[];
+}
+
+const RESOURCES = { id: 'resources', title: 'The resources keep running' };
+
+export const unknownForecast = (reason: string): ResourceForecast => ({
+  checks: [
+    {
+      ...RESOURCES,
+      state: 'warn',
+      detail: `Pacemaker could not simulate the removal, so a resource may stop: ${reason}`,
+    },
+  ],
+  confirmations: [],
+  accepted: [],
+});
+
+/** `output`: that of simulate_without in membership.sh. Throws when it cannot be read. */
+export function forecastResources(output: string, leaving: readonly Leaving[]): ResourceForecast {
+  const [first = '', second = ''] = output.split('\f');
+  const present = readXml(first, 'the answer of crm_simulate');
+  const now = resourcesIn(present, 'revised_cluster_status');
+  const then = resourcesIn(readXml(second, 'the answer of crm_simulate'), 'revised_cluster_status');
+  const findLost = (role: 'nodes' | 'promotedOn'): string[] =>
+    [...now].flatMap(([id, resource]) =>
+      resource[role].length > 0 && (then.get(id)?.[role].length ?? 0) === 0 ? id : [],
+    );
+  const stopped = findLost('nodes');
+  const demoted = findLost('promotedOn').filter((id) => !stopped.includes(id));
+  const lost = [...stopped, ...demoted.map((id) => `the promoted role of ${id}`)];
+  const entries = allIn(present, 'node').filter(
+    (node) => node.hasAttribute('unclean') && leaving.some(({ nodeId }) => valueOf(node, 'id') === String(nodeId)),
+  );
+  const nameThose = (flag: string): string[] => [
+    ...new Set(entries.flatMap((node) => (valueOf(node, flag) === 'true' ? valueOf(node, 'name') : []))),
+  ];
+  const unclean = nameThose('unclean');
+  const names = entries.map((node) => valueOf(node, 'name'));
+  const unmanaged = allIn(present, 'resource').flatMap((resource) =>
+    valueOf(resource, 'managed') === 'false' &&
+    allIn(resource, 'node').some((node) => names.includes(valueOf(node, 'name')))
+      ? valueOf(resource, 'id')
+      : [],
+  );
+  const checks: Check[] = [
+    lost.length === 0
+      ? { ...RESOURCES, state: 'pass', detail: 'The remaining nodes can run every resource that runs now.' }
+      : {
+          ...RESOURCES,
+          state: 'warn',
+          detail: `No remaining node can run ${listed(lost)}. Check the constraints and the nodes in standby.`,
+        },
+  ];
+  if (unmanaged.length > 0) {
+    const detail = `Pacemaker does not manage ${listed([...new Set(unmanaged)])} now, and would not stop what runs on ${listed([...new Set(names)])}. It could then run twice. End maintenance mode, or manage the resources again.`;
+    checks.push({ id: 'unmanaged', title: 'Pacemaker can move the resources', state: 'fail', detail });
+  }
+  return {
+    checks,
+    confirmations: [
+      ...(lost.length === 0
+        ? []
+        : [
+            {
+              id: `stop-${[...stopped, ...demoted].join('-')}`,
+              text: `Stop ${listed(lost)}, which no remaining node can run`,
+            },
+          ]),
+      ...unclean.map((name) => ({
+        id: `is-off-${name}`,
+        text: `${name} is powered off. It has not been fenced, and other nodes will start its resources`,
+      })),
+    ],
+    accepted: [...stopped.map((id) => `resource:${id}`), ...[...stopped, ...demoted].map((id) => `promoted:${id}`)],
+  };
+}

@@ -1,0 +1,134 @@
+/** Keeps resources off a new node until it can be fenced. */
+import { listed } from '../../../../../../agent/conf/named-node.ts';
+import {
+  judgeFenceability,
+  type Fenceability,
+  type FenceTarget,
+} from '../../../../../../agent/pacemaker/fencing/can-fence.ts';
+import { readSbd, SBD_SHELL } from '../../../../../../agent/pacemaker/fencing/sbd.ts';
+import { messageOf } from '../../../../../../agent/result.ts';
+import { quote } from '../../../../../../agent/shell-word.ts';
+import type { Check } from '../../../../api.ts';
+import { MEMBERSHIP_SHELL } from '../../../../node-scripts/scripts.ts';
+import type { HostStep } from '../../membership/procedure.ts';
+import type { TrialHost } from '../../trial/trial-host.ts';
+import { until } from '../../wait.ts';
+import { scriptStep } from './host-steps.ts';
+import type { PacemakerTool } from './member-facts.ts';
+
+const ASK_MS = 90_000;
+
+/** The members on which Pacemaker runs. The first one changes the CIB. */
+export type PacemakerMembers = readonly [TrialHost, ...TrialHost[]];
+
+function formatUnstandby(tool: PacemakerTool | null, name: string): string {
+  if (tool === 'pcs') return `pcs node unstandby ${quote(name)}`;
+  return tool === 'crm'
+    ? `crm node online ${quote(name)}`
+    : `crm_attribute --node ${quote(name)} --name standby --delete`;
+}
+
+/** Null when the node may run resources. */
+export function describeStandby(name: string, verdict: Fenceability, tool: PacemakerTool | null): string | null {
+  const then = `Then run: ${formatUnstandby(tool, name)}`;
+  if (verdict.kind === 'no-level')
+    return `${name} stays in standby, because each of its fencing levels has a device that cannot fence it. Correct the levels. ${then}`;
+  if (verdict.kind !== 'no-device') return null;
+  const { staticDevices } = verdict;
+  const fix =
+    staticDevices.length === 0
+      ? 'Create one.'
+      : `Create one, or add ${name} to pcmk_host_list or pcmk_host_map of ${listed(staticDevices)}.`;
+  return `${name} stays in standby, because no fence device can fence it. ${fix} ${then}`;
+}
+
+export function checkFencing(name: string, verdict: Fenceability, tool: PacemakerTool | null): Check {
+  const check = { id: 'fencing', title: 'It can be fenced' };
+  if (verdict.kind === 'fenceable')
+    return { ...check, state: 'pass', detail: `${listed(verdict.devices)} can fence ${name}.` };
+  const disabled = `Fencing is disabled (stonith-enabled=false). Like the other nodes, ${name} will run resources and cannot be fenced.`;
+  return { ...check, state: 'warn', detail: describeStandby(name, verdict, tool) ?? disabled };
+}
+
+/** A fencer knows only the devices that may run on its own node, so all members are asked. One that fails to answer offers none. */
+export async function askFenceability(
+  members: PacemakerMembers,
+  cib: string,
+  target: Omit<FenceTarget, 'fencerOutput'>,
+): Promise<Fenceability> {
+  const script = `limited 40 stonith_admin --list ${quote(target.name)} --timeout 30 2>/dev/null`;
+  const outputs = await Promise.all(members.map((member) => member.shell(script, ASK_MS).catch(() => '')));
+  return judgeFenceability(cib, { ...target, fencerOutput: outputs.join('\n') });
+}
+
+export const queryCib = (member: TrialHost): Promise<string> => member.shell('limited 30 cibadmin --query', ASK_MS);
+
+export function holdStep([member]: PacemakerMembers, { name, nodeId }: TrialHost): HostStep {
+  const word = quote(name);
+  return {
+    ...scriptStep(member, {
+      id: `hold-${name}`,
+      title: `Add ${name} to the CIB in standby, with the temporary constraint ringmaster-join-${name}`,
+      command: `cibadmin --modify --allow-create --scope nodes --xml-text '<node id="${nodeId}" uname="${name}"/>' && crm_attribute --node ${word} --name standby --update on`,
+      script: `hold_node ${nodeId} ${word}`,
+    }),
+    undo: scriptStep(member, {
+      id: `unhold-${name}`,
+      title: `Remove ${name} and the constraint ringmaster-join-${name} from the CIB`,
+      command: `crm_node -R ${word} --force && cibadmin --delete --xml-text '<rsc_location id="ringmaster-join-${name}"/>'`,
+      script: `drop_held_node ${word}`,
+    }),
+  };
+}
+
+/** Pacemaker may exit at once on the new node although its start has succeeded. */
+export const waitOnlineStep = ([member]: PacemakerMembers, names: readonly string[], timeoutMs: number): HostStep => ({
+  id: 'pacemaker-online',
+  title: `Wait until Pacemaker lists ${listed(names)} as online`,
+  where: member.name,
+  command: 'crm_mon -1',
+  commits: true,
+  run: () =>
+    until(timeoutMs, async () => {
+      const script = `for name in ${names.map(quote).join(' ')}; do is_online_in_pacemaker "$name" || echo "$name"; done`;
+      const missing = await member.shell(`${MEMBERSHIP_SHELL}\n${script}`, ASK_MS);
+      return missing === ''
+        ? null
+        : `Pacemaker does not list ${listed(missing.split('\n'))} as online. See "journalctl -u pacemaker" there`;
+    }),
+});
+
+export function releaseStep(members: PacemakerMembers, host: TrialHost, tool: PacemakerTool | null): HostStep {
+  const [member] = members;
+  const { name } = host;
+  const word = quote(name);
+  let outcome: string | null = null;
+  const release = async (): Promise<Check> => {
+    const sbd = readSbd(await host.shell(SBD_SHELL, ASK_MS));
+    const verdict = await askFenceability(members, await queryCib(member), {
+      name,
+      sbd: sbd?.runs === true ? sbd : null,
+    });
+    outcome = describeStandby(name, verdict, tool);
+    // The standby is set again, because Pacemaker drops the prepared entry when the node has got another id.
+    const standby = `limited 30 crm_attribute --node ${word} --name standby ${outcome === null ? '--delete' : '--update on'} 2>&1`;
+    await member.shell(`${MEMBERSHIP_SHELL}\n${standby} && lift_ban ${word}`, ASK_MS);
+    return checkFencing(name, verdict, tool);
+  };
+  return {
+    id: `release-${name}`,
+    title: `End the standby of ${name} if it can be fenced`,
+    where: member.name,
+    command: `stonith_admin --list ${word}`,
+    outcome: () => outcome,
+    async run({ log }) {
+      const { detail } = await release().catch((error: unknown) => {
+        throw new Error(
+          `${name} has joined, but runs no resources (${messageOf(error)}). When it can be fenced, delete the constraint ringmaster-join-${name} and run: ${formatUnstandby(tool, name)}`,
+          { cause: error },
+        );
+      });
+      log(detail);
+    },
+  };
+}

@@ -1,0 +1,24 @@
+/** Decides which tool manages the membership of a cluster. Pure. */
+import type { AdoptedManager, ClusterTool } from '../api.ts';
+
+/** Prints a word for each sign of pcs and crmsh. pcsd writes known-hosts at "pcs host auth", and crmsh the other files at "crm cluster init". */
+export const TOOL_SIGNS = `for tool in pcs crm; do ! command -v $tool >/dev/null || echo $tool; done
+! grep -qs '"token"' /var/lib/pcsd/known-hosts || echo pcs-known-hosts
+! grep -qs '^[[:space:]]*cluster_uuid:' /etc/corosync/corosync.conf || echo pcs-uuid
+[ ! -s /etc/csync2/key_hagroup ] || echo crm-csync2
+! grep -qs '^hosts *=' /etc/crm/crm.conf /root/.config/crm/crm.conf || echo crm-hosts`;
+
+const TOOLS = ['pcs', 'crm'] as const;
+
+/** `signs`: the words of TOOL_SIGNS, for each node. Null when the app has to edit the files itself. */
+export function chooseTool(manager: AdoptedManager, signs: readonly (readonly string[])[]): ClusterTool | null {
+  if (manager === 'proxmox') return 'pvecm';
+  if (manager === 'plain') return null;
+  const candidates = TOOLS.flatMap((tool) => {
+    const having = signs.filter((words) => words.includes(tool));
+    const uses = having.flat().filter((word) => word.startsWith(`${tool}-`)).length;
+    // An unused tool on some of the nodes was installed to look at the cluster, and cannot change its membership.
+    return uses > 0 || (having.length > 0 && having.length === signs.length) ? { tool, uses } : [];
+  });
+  return candidates.toSorted((a, b) => b.uses - a.uses)[0]?.tool ?? null;
+}

@@ -1,0 +1,91 @@
+#!/bin/sh
+# Changes the Pacemaker side of a cluster's membership. Needs node.sh and stack.sh.
+
+# set_boot enable|disable UNIT...: skips units that are not installed.
+set_boot() {
+  has_systemd || return 0
+  action=$1; shift
+  for unit; do
+    ! systemctl cat "$unit.service" >/dev/null 2>&1 || limited 60 systemctl --quiet "$action" "$unit" 2>&1 || return 1
+  done
+}
+
+# start_and_check UNIT SECONDS: sbd may hold up the start for longer than start_service waits (SBD_DELAY_START).
+start_and_check() {
+  if has_systemd; then
+    systemctl reset-failed "$1" 2>/dev/null
+    limited "$2" systemctl start "$1" 2>&1
+  else start_service "$1"; fi
+  has_process "$1" || { echo "$1 did not start. Its log says why."; return 1; }
+}
+
+# The backups go too, because Pacemaker loads one when cib.xml is missing. A running Pacemaker would write it again.
+remove_cib() {
+  if has_process pacemaker; then echo 'Pacemaker is still running, so its CIB cannot be removed.'; return 1; fi
+  rm -f /var/lib/pacemaker/cib/cib*
+}
+
+put_in_cib() { limited 30 cibadmin --modify --allow-create --scope "$1" --xml-text "$2" 2>&1; }
+delete_from_cib() { limited 30 cibadmin --delete --scope "$1" --xml-text "$2" 2>&1; }
+
+# hold_node ID NAME: keeps all resources off a node that has not started yet.
+hold_node() {
+  # The ban goes by name, so it also holds if the node gets another id. It defers the probes, whose failure could need fencing.
+  put_in_cib constraints "<rsc_location id='ringmaster-join-$2' rsc-pattern='.*' node='$2' score='-INFINITY' resource-discovery='never'/>" &&
+    # Pacemaker fences a configured node that has no recorded state (startup-fencing).
+    put_in_cib status "<node_state id='$1' uname='$2' in_ccm='false' crmd='offline' join='down' expected='down'/>" &&
+    put_in_cib nodes "<node id='$1' uname='$2'><instance_attributes id='nodes-$1'>
+      <nvpair id='nodes-$1-standby' name='standby' value='on'/></instance_attributes></node>"
+}
+
+lift_ban() { delete_from_cib constraints "<rsc_location id='ringmaster-join-$1'/>"; }
+
+is_online_in_pacemaker() {
+  limited 10 cibadmin --query --no-children --xpath "//node_state[@uname='$1'][@join='member']" >/dev/null 2>&1
+}
+
+# wait_until_left NAME: Corosync notices a dead node only after the token and consensus timeouts.
+wait_until_left() {
+  end=$(( $(now) + 60 ))
+  while :; do
+    partition=$(limited 10 crm_node --partition 2>&1) || { echo "Pacemaker is not responding: $partition"; return 1; }
+    case " $partition " in *" $1 "*) ;; *) return 0 ;; esac
+    [ "$(now)" -lt "$end" ] || { echo "$1 is still a member. Stop Pacemaker and Corosync there."; return 1; }
+    sleep 1
+  done
+}
+
+# drop_held_node NAME: the configuration goes before the state, or Pacemaker would fence the node.
+drop_held_node() {
+  wait_until_left "$1" && delete_from_cib nodes "<node uname='$1'/>" || return 1
+  # This fails for a node that never started. crm_node takes a name of digits for a node id.
+  case $1 in *[!0-9]*) limited 30 crm_node --remove "$1" --force >/dev/null 2>&1 ;; esac
+  delete_from_cib status "<node_state uname='$1'/>" && lift_ban "$1"
+}
+
+# forget_node ID NAME-OR-ID: crm_node only sends the request, so the result is read back.
+forget_node() {
+  output=$(limited 30 crm_node -R "$2" --force 2>&1)
+  for _ in 1 2 3 4 5 6 7 8 9 10; do
+    nodes=$(limited 10 cibadmin --query --scope nodes) && ! echo "$nodes" | grep -q "<node.* id=\"$1\"" && return 0
+    sleep 1
+  done
+  echo "${output:-it is still in the configuration}"
+  return 1
+}
+
+# simulate_without ID...: prints the scheduler's answer for the present CIB, a form feed, and its answer with these nodes
+# in standby. The copy has the passwords of fence devices, so only root can read it.
+simulate_without() (
+  folder=$(mktemp -d -p /run) || exit
+  trap 'rm -rf "$folder"' EXIT
+  limited 20 cibadmin --query > "$folder/cib" || exit
+  export CIB_file="$folder/cib"
+  limited 30 crm_simulate --xml-file "$CIB_file" --simulate --output-as=xml || exit
+  printf '\f'
+  for id; do
+    put_in_cib nodes "<node id='$id'><instance_attributes id='ringmaster-forecast-$id' score='INFINITY'>
+      <nvpair id='ringmaster-forecast-$id-standby' name='standby' value='on'/></instance_attributes></node>" >/dev/null
+  done
+  limited 30 crm_simulate --xml-file "$CIB_file" --simulate --output-as=xml
+)
