@@ -75,7 +75,12 @@ const title = computed(() =>
         <template #action><Button size="s" @click="look()">Try again</Button></template>
       </Banner>
       <Banner v-if="refusal !== null" tone="bad" data-testid="refused-while-armed">{{ refusal }}</Banner>
-      <PlanView v-if="plan !== null" v-model:disarm-ha="disarmHa" :plan="plan" />
+      <PlanView
+        v-if="plan !== null"
+        v-model:disarm-ha="disarmHa"
+        :plan="plan"
+        :has-files="cluster.capabilities.shareFiles"
+      />
       <Banner v-if="starting.error.value !== null" tone="bad" data-testid="operation-failed">
         Nothing was changed. {{ starting.error.value }}
       </Banner>

@@ -10,7 +10,7 @@ import Banner from '../ui/Banner.vue';
 import Fold from '../ui/Fold.vue';
 
 /** Shows the changes of an apply, and its effect on each node. */
-const { plan } = defineProps<{ plan: ConfPlan }>();
+const { plan, hasFiles } = defineProps<{ plan: ConfPlan; hasFiles: boolean }>();
 /** Whether to disarm high availability during the trial, where the plan offers it. */
 const disarmHa = defineModel<boolean>('disarmHa', { required: true });
 const warnings = computed(() => plan.warnings.filter((one) => !plan.dependents?.some(({ detail }) => detail === one)));
@@ -35,8 +35,7 @@ const METHODS = {
   'whole-restart': {
     tone: 'bad',
     name: 'Restart of all nodes',
-    words:
-      'All nodes restart their engine at once. Until the ring has formed again there is no quorum, and /etc/pve is read-only.',
+    words: 'All nodes restart their engine at once. Until the ring has formed again there is no quorum.',
   },
 } as const;
 </script>
@@ -53,7 +52,12 @@ const METHODS = {
     </Banner>
     <p class="method">
       <Badge :tone="METHODS[plan.method].tone">{{ METHODS[plan.method].name }}</Badge>
-      <span>{{ METHODS[plan.method].words }}</span>
+      <span>
+        {{ METHODS[plan.method].words }}
+        <template v-if="hasFiles && plan.method === 'whole-restart'"
+          >/etc/pve is read-only in that time.</template
+        ></span
+      >
     </p>
     <Banner v-if="plan.merged" tone="accent">
       Somebody else has changed the file since you opened it. This plan contains both changes.

@@ -25,6 +25,7 @@ import FileHistoryDialog from './FileHistoryDialog.vue';
 import { servesFiles, useListings, type FileNode } from './listings.ts';
 import NameDialog from './NameDialog.vue';
 import UploadDialog from './UploadDialog.vue';
+import { whyUnavailable } from '../words/procedure-words.ts';
 
 const fleet = useFleet();
 const drafts = useDrafts();
@@ -255,6 +256,9 @@ const nameOf = (writer: number | undefined): string | null =>
       <template v-if="fleet.cluster === null">
         The nodes of a cluster share the files in /etc/pve. Create a cluster, or add a host that belongs to one.
       </template>
+      <template v-else-if="!fleet.cluster.capabilities.shareFiles">{{
+        whyUnavailable(fleet.cluster, 'files')
+      }}</template>
       <template v-else>No node of {{ fleet.cluster.name }} is reachable now, so its files cannot be read.</template>
       <template #action><NextStep /></template>
     </EmptyState>

@@ -6,6 +6,7 @@ import { useFleet } from '../stores/fleet.ts';
 import NextStep from '../ui/NextStep.vue';
 import EmptyState from '../ui/EmptyState.vue';
 import ScreenFrame from '../ui/ScreenFrame.vue';
+import { whyUnavailable } from '../words/procedure-words.ts';
 import FirewallPage from './FirewallPage.vue';
 
 const fleet = useFleet();
@@ -29,7 +30,7 @@ const hostId = computed(() => {
     <EmptyState :icon="BrickWallShield" title="No firewall to show">
       <template v-if="cluster === null">The nodes of a cluster share one firewall. There is no cluster yet.</template>
       <template v-else-if="cluster.capabilities.firewall === null">
-        {{ cluster.name }} runs without the agent of Ringmaster, which has the firewall.
+        {{ whyUnavailable(cluster, 'firewall') }}
       </template>
       <template v-else>No node of {{ cluster.name }} shows its files now.</template>
       <template v-if="cluster === null" #action><NextStep /></template>

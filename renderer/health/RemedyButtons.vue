@@ -52,13 +52,18 @@ function offerFor(action: Action): Offer | null {
       };
     case 'add-witness':
       if (!capabilities.changeWitness) return null;
-      return { text: 'Add a witness…', changes: true, run: () => dialogs.open({ kind: 'add-witness', clusterId }) };
+      return { text: 'Add a QDevice…', changes: true, run: () => dialogs.open({ kind: 'add-witness', clusterId }) };
     case 'edit-conf':
       return editConf;
   }
 }
 
 const offer = computed(() => (remedy?.action === undefined ? null : offerFor(remedy.action)));
+/** Where the app cannot add a QDevice, the native command takes the place of the button. */
+const command = computed(() => {
+  const { unavailable } = cluster.capabilities.procedures.qdevice;
+  return remedy?.command ?? (remedy?.action?.kind === 'add-witness' ? unavailable?.command : undefined);
+});
 const mayChange = computed(
   () =>
     fleet.whyReadOnly === null &&
@@ -72,9 +77,9 @@ function choose({ run }: Offer): unknown {
 </script>
 
 <template>
-  <p v-if="remedy?.command" class="command row-1 small-text">
-    <code class="mono breaks">{{ remedy.command }}</code>
-    <CopyButton :text="remedy.command" label="Copy the command" />
+  <p v-if="command" class="command row-1 small-text">
+    <code class="mono breaks">{{ command }}</code>
+    <CopyButton :text="command" label="Copy the command" />
   </p>
   <Button
     v-if="offer !== null"

@@ -22,8 +22,7 @@ const remove = (): Promise<void> => backend.removeHost(hostId);
     @close="emit('close')"
   >
     <p class="muted">
-      Ringmaster no longer connects to it. Nothing changes on the host itself: its agent and its cluster membership
-      stay.
+      Ringmaster no longer connects to it. Nothing changes on the host itself, and it stays in its cluster.
     </p>
   </ActionDialog>
 </template>

@@ -11,7 +11,9 @@ import { useFleet } from '../stores/fleet.ts';
 import { useJoining } from '../stores/joining.ts';
 import { useToasts } from '../stores/toasts.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
-import { isAdopted, mayJoin } from '../words/cluster-words.ts';
+import { disabledBecause } from '../ui/procedure-entry.ts';
+import { isAdopted } from '../words/cluster-words.ts';
+import { whyNotCreate, whyNotJoin } from '../words/procedure-words.ts';
 
 /** Installs the agent and shows how that goes. */
 export const installAgent = ({ id }: HostView): Promise<boolean> =>
@@ -27,6 +29,8 @@ export function hostEntries(host: HostView): MenuEntry[] {
   const isConnected = host.connection.kind === 'connected';
   const isUsable = isConnected && host.agent.kind !== 'installing';
   const isFree = host.clusterId === null;
+  // Such a host has its own cluster software, with which our agent would conflict.
+  const isForeign = isAdopted(host) || host.foreign !== null;
   const joinIt: MenuEntry[] =
     isFree && cluster !== null && cluster.simulated === host.simulated
       ? [
@@ -34,7 +38,8 @@ export function hostEntries(host: HostView): MenuEntry[] {
             kind: 'item',
             text: `Join ${cluster.name}…`,
             icon: LogIn,
-            disabled: !isUsable || !mayJoin(host, cluster),
+            disabled: !isUsable,
+            ...disabledBecause(whyNotJoin(host, cluster)),
             run: () => void useJoining().add(cluster.id, [host.id]),
           },
         ]
@@ -45,7 +50,8 @@ export function hostEntries(host: HostView): MenuEntry[] {
           kind: 'item',
           text: 'Create a cluster here…',
           icon: Rotate3d,
-          disabled: !isUsable || !mayJoin(host, null),
+          disabled: !isUsable,
+          ...disabledBecause(whyNotCreate(host)),
           run: () => dialogs.open({ kind: 'create', hostId: host.id }),
         },
         { kind: 'line' },
@@ -56,8 +62,7 @@ export function hostEntries(host: HostView): MenuEntry[] {
       kind: 'item',
       text: host.agent.kind === 'running' ? 'Reinstall the agent' : 'Install the agent',
       icon: Download,
-      // The host runs an engine of its own, and a second one would conflict with it.
-      disabled: !isUsable || isAdopted(host) || host.foreign !== null,
+      disabled: !isUsable || isForeign,
       run: () => void installAgent(host),
     },
     {
@@ -109,7 +114,7 @@ export function hostEntries(host: HostView): MenuEntry[] {
     },
     ...forgetSecrets,
     { kind: 'line' },
-    ...(host.simulated === true ? [] : ofAgent),
+    ...(host.simulated === true || (isForeign && host.agent.kind !== 'running') ? [] : ofAgent),
     {
       kind: 'item',
       text: 'Remove from the list…',

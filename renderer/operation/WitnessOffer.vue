@@ -4,6 +4,7 @@ import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
+import { acceptsChanges } from '../words/procedure-words.ts';
 import { whyWitness } from '../words/witness-words.ts';
 
 /** Offered when a join has made the number of nodes even. */
@@ -18,7 +19,8 @@ const dialogs = useDialogs();
 const why = computed(() => {
   const cluster = fleet.clusters.find(({ id }) => id === clusterId);
   if (
-    cluster?.writability !== 'writable' ||
+    cluster === undefined ||
+    !acceptsChanges(cluster) ||
     cluster.trial !== undefined ||
     fleet.operation(operationId)?.state !== 'done'
   )
@@ -35,12 +37,12 @@ const why = computed(() => {
     data-testid="witness-offer"
     @click="dialogs.open({ kind: 'add-witness', clusterId })"
   >
-    Add a witness…
+    Add a QDevice…
   </Button>
   <Banner v-else-if="why !== null" tone="accent" class="offer" data-testid="witness-offer">
     {{ why }}
     <template #action>
-      <Button size="s" @click="dialogs.open({ kind: 'add-witness', clusterId })">Add a witness…</Button>
+      <Button size="s" @click="dialogs.open({ kind: 'add-witness', clusterId })">Add a QDevice…</Button>
     </template>
   </Banner>
 </template>

@@ -30,6 +30,8 @@ import { askPage, goTo, type PageAction, type Screen } from '../routing/route.ts
 import { SCREEN_LABELS } from '../routing/screens.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
+import { procedureEntries, type MenuItem } from '../ui/procedure-entry.ts';
+import { acceptsChanges } from '../words/procedure-words.ts';
 import { isOnTrial } from '../words/trial-words.ts';
 
 interface Part {
@@ -57,7 +59,9 @@ export function partsOfPages(cluster: ClusterView | null): Part[] {
     part('Links over time', ChartLine, 'network'),
     part('History of corosync.conf', History, 'configuration', '', { history: 'yes' }),
     file,
-    { ...part('Former and deleted files', History, 'files'), run: () => askPage('files', 'file-history') },
+    ...(cluster.capabilities.shareFiles
+      ? [{ ...part('Former and deleted files', History, 'files'), run: () => askPage('files', 'file-history') }]
+      : []),
     manual,
   ];
 }
@@ -86,7 +90,7 @@ export function actionsOfGuestPage(cluster: ClusterView, guest: GuestView): Menu
 export function actionsOfPages(cluster: ClusterView, hasEdit: boolean): MenuEntry[] {
   const { capabilities, id: clusterId, members, reportedBy, writability } = cluster;
   const dialogs = useDialogs();
-  const item = (text: string, icon: Component, run: () => void, disabled = writability !== 'writable'): MenuEntry => ({
+  const item = (text: string, icon: Component, run: () => void, disabled = !acceptsChanges(cluster)): MenuItem => ({
     kind: 'item',
     text,
     icon,
@@ -102,41 +106,52 @@ export function actionsOfPages(cluster: ClusterView, hasEdit: boolean): MenuEntr
   };
   const when = (isThere: boolean, ...entries: MenuEntry[]): MenuEntry[] => (isThere ? entries : []);
   return [
-    ...when(
-      capabilities.editGuests,
+    ...procedureEntries(
+      cluster,
+      'guestEditing',
       item('Create a guest…', Plus, guests('create')),
       item('Restore a backup…', ArchiveRestore, guests('restore')),
+    ),
+    ...procedureEntries(
+      cluster,
+      'backupJobs',
       item('Add a backup job…', CalendarClock, () =>
         dialogs.open({ kind: 'guests', clusterId, ask: { kind: 'backup-job', job: null } }),
       ),
     ),
-    ...when(
-      capabilities.editGuests && capabilities.realMachines,
+    ...procedureEntries(
+      cluster,
+      'haSetup',
       item('Add a guest to HA…', HeartPulse, ha('add')),
       item('Set up fencing…', ShieldAlert, ha('fencing')),
+    ),
+    ...procedureEntries(
+      cluster,
+      'bridges',
       item('Create the bridge vmbr0…', Cable, () => dialogs.open({ kind: 'bridge', clusterId })),
     ),
-    ...when(capabilities.realMachines, item('Put HA into maintenance mode…', Pause, ha('pause'))),
-    ...when(
-      capabilities.editStorages,
+    ...procedureEntries(cluster, 'haControl', item('Put HA into maintenance mode…', Pause, ha('pause'))),
+    ...procedureEntries(
+      cluster,
+      'storageEditing',
       item('Add a storage…', Plus, on('storage', 'add-storage')),
-      ...when(capabilities.realMachines, item('Add an image…', Download, on('storage', 'add-image'))),
+      ...(capabilities.realMachines ? [item('Add an image…', Download, on('storage', 'add-image'))] : []),
     ),
-    ...when(
-      capabilities.shareFiles,
+    ...procedureEntries(
+      cluster,
+      'files',
       item('New file…', FilePlus, on('files', 'new-file')),
       item('New folder…', FolderPlus, on('files', 'new-folder')),
       item('Upload files…', Upload, on('files', 'upload')),
     ),
-    item(
-      'Apply the edit of corosync.conf…',
-      Send,
-      on('configuration', 'apply'),
-      !hasEdit || writability !== 'writable',
-    ),
+    item('Apply the edit of corosync.conf…', Send, on('configuration', 'apply'), !hasEdit || !acceptsChanges(cluster)),
     ...when(
       !isOnTrial(cluster),
-      item('Break glass…', Siren, on('configuration', 'break-glass'), writability !== 'read-only'),
+      ...procedureEntries(
+        cluster,
+        'emergencyConf',
+        item('Break glass…', Siren, on('configuration', 'break-glass'), writability !== 'read-only'),
+      ),
     ),
     ...when(
       members.some(({ hostId }) => hostId === null),

@@ -5,6 +5,7 @@ import type { RollingPlan, RollingRequest } from '../../agent/rolling/plan.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { goTo } from '../routing/route.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
+import { procedureEntries } from '../ui/procedure-entry.ts';
 
 export interface Planning {
   readonly clusterId: string;
@@ -39,14 +40,13 @@ export function beginPlanning({ capabilities, id, members }: ClusterView, only?:
 }
 
 export function rollingEntries(cluster: ClusterView, only?: string): MenuEntry[] {
-  if (cluster.capabilities.rollingBy === null || cluster.members.length < 2) return [];
-  return [
-    {
-      kind: 'item',
-      text: `Update or reboot ${only === undefined ? 'all nodes' : 'it'}…`,
-      icon: RefreshCw,
-      disabled: cluster.rolling?.run.outcome === null || cluster.adopted?.readOnly !== undefined,
-      run: () => beginPlanning(cluster, only),
-    },
-  ];
+  // The menu of the cluster gives the reason once, instead of that of every node.
+  if (cluster.members.length < 2 || (only !== undefined && cluster.capabilities.rollingBy === null)) return [];
+  return procedureEntries(cluster, 'rolling', {
+    kind: 'item',
+    text: `Update or reboot ${only === undefined ? 'all nodes' : 'it'}…`,
+    icon: RefreshCw,
+    disabled: cluster.rolling?.run.outcome === null || cluster.adopted?.readOnly !== undefined,
+    run: () => beginPlanning(cluster, only),
+  });
 }

@@ -3,6 +3,7 @@ import { HardDrive } from '@lucide/vue';
 import { useFleet } from '../stores/fleet.ts';
 import EmptyState from '../ui/EmptyState.vue';
 import ScreenFrame from '../ui/ScreenFrame.vue';
+import { whyUnavailable } from '../words/procedure-words.ts';
 import StorageList from './StorageList.vue';
 
 const fleet = useFleet();
@@ -16,7 +17,7 @@ const fleet = useFleet();
       :title="fleet.cluster === null ? 'There is no cluster yet' : 'This cluster has no list of storages'"
     >
       <template v-if="fleet.cluster === null">The nodes of a cluster share one list of storages.</template>
-      <template v-else>The app shows the storages of its own clusters and of Proxmox VE.</template>
+      <template v-else>{{ whyUnavailable(fleet.cluster, 'storage') }}</template>
     </EmptyState>
   </ScreenFrame>
 </template>

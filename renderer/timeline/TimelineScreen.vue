@@ -65,7 +65,7 @@ function save(): void {
 const SUBTITLES = {
   incidents: 'What went wrong and why, from the logs of the nodes',
   log: 'Everything that was done, by whom, and how it ended',
-  events: 'What the agents of all hosts report, as it happens',
+  events: 'Events of all hosts, as they happen',
   lines: 'The logs of the nodes on one clock, the newest line first',
   files: 'What went wrong and why, from saved logs',
 };

@@ -10,6 +10,13 @@ import Leftovers from './Leftovers.vue';
 /** The side panel of a cluster without our agent: its software, and what can be changed from here. */
 const { cluster, adopted } = defineProps<{ cluster: ClusterView; adopted: AdoptedCluster }>();
 const quiet = computed(() => cluster.reportedBy === null);
+const hasLeftovers = computed(() => cluster.capabilities.procedures.leftovers.unavailable === undefined);
+const procedures = computed(() =>
+  Object.entries(cluster.capabilities.procedures)
+    .map(([id, procedure]) => ({ id, ...procedure }))
+    .filter(({ unavailable }) => unavailable?.isNeedless !== true)
+    .sort((a, b) => Number(a.unavailable !== undefined) - Number(b.unavailable !== undefined)),
+);
 </script>
 
 <template>
@@ -22,16 +29,22 @@ const quiet = computed(() => cluster.reportedBy === null);
       </p>
     </header>
     <Banner v-if="quiet" tone="quiet">No node is reachable. Showing the last known state.</Banner>
-    <Leftovers v-else-if="cluster.capabilities.removal === 'must-be-off'" :key="cluster.id" :cluster="cluster" />
+    <Leftovers v-else-if="hasLeftovers" :key="cluster.id" :cluster="cluster" />
     <p v-if="cluster.findings.length === 0 && !quiet" class="fine" data-testid="adopted-fine">
       Files and versions match on every node.
     </p>
-    <details>
+    <details data-testid="procedures">
       <summary>What can be done from here</summary>
-      <ul class="words">
-        <li v-for="one in adopted.can" :key="one"><Check class="icon good" aria-label="Can:" />{{ one }}</li>
-        <li v-for="one in adopted.cannot" :key="one" class="muted">
-          <Minus class="icon" aria-label="Cannot:" />{{ one }}
+      <p v-if="adopted.readOnly !== undefined" class="words">{{ adopted.readOnly }}</p>
+      <ul v-else class="words">
+        <li v-for="{ id, title, unavailable } in procedures" :key="id" :data-testid="`procedure-${id}`">
+          <Check v-if="unavailable === undefined" class="icon good" aria-label="Available:" />
+          <Minus v-else class="icon" aria-label="Unavailable:" />
+          <div>
+            {{ title }}
+            <p v-if="unavailable !== undefined" class="muted">{{ unavailable.reason }}</p>
+            <code v-if="unavailable?.command !== undefined" class="mono breaks">{{ unavailable.command }}</code>
+          </div>
         </li>
       </ul>
     </details>

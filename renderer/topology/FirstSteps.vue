@@ -9,7 +9,7 @@ import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
 import EmptyState from '../ui/EmptyState.vue';
 import Loading from '../ui/Loading.vue';
-import { mayJoin } from '../words/cluster-words.ts';
+import { whyNotCreate } from '../words/procedure-words.ts';
 import NextStep from '../ui/NextStep.vue';
 import FirstRing from './FirstRing.vue';
 
@@ -23,7 +23,7 @@ const looking = computed(() =>
   ),
 );
 const ready = computed(
-  () => fleet.freeHosts.find((host) => host.connection.kind === 'connected' && mayJoin(host, null)) ?? null,
+  () => fleet.freeHosts.find((host) => host.connection.kind === 'connected' && whyNotCreate(host) === null) ?? null,
 );
 /** A connected host that cannot take a cluster of ours. */
 const foreign = computed(() => fleet.freeHosts.find((host) => host.connection.kind === 'connected') ?? null);
@@ -93,8 +93,7 @@ function startingWords(host: HostView): string {
       None of your hosts is in a cluster. Create one on {{ ready.host.name }}, then let the other hosts join it.
     </template>
     <template v-else-if="foreign !== null">
-      {{ foreign.host.name }} belongs to {{ foreign.foreign?.owner }}. Create a cluster with Proxmox VE, and it appears
-      here. To create a cluster with Ringmaster, add another host.
+      No cluster can be created on {{ foreign.host.name }}. {{ whyNotCreate(foreign) }}
     </template>
     <template v-else>None of your hosts is connected yet. The panel on the right shows why.</template>
     <template #action><NextStep /><TryDemo /></template>

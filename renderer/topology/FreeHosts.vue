@@ -15,8 +15,10 @@ import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
 import Menu, { type MenuEntry } from '../ui/Menu.vue';
 import Name from '../ui/Name.vue';
+import { disabledBecause } from '../ui/procedure-entry.ts';
 import RowMenuButton from '../ui/RowMenuButton.vue';
-import { isOutdated, mayJoin, removedWords } from '../words/cluster-words.ts';
+import { isOutdated, removedWords } from '../words/cluster-words.ts';
+import { whyNotCreate, whyNotJoin } from '../words/procedure-words.ts';
 import { hostAddress, hostWords } from '../words/host-words.ts';
 import { witnessedCluster } from '../words/witness-words.ts';
 
@@ -38,7 +40,7 @@ const usable = (host: HostView): boolean =>
   host.agent.kind !== 'installing' &&
   !isOutdated(host) &&
   fleet.operationOn(host.id) === null;
-const joinable = (host: HostView): boolean => cluster !== null && usable(host) && mayJoin(host, cluster);
+const joinable = (host: HostView): boolean => cluster !== null && usable(host) && whyNotJoin(host, cluster) === null;
 /** A host that is joining stands on the ring. */
 const shown = computed(() => fleet.freeHosts.filter(({ id }) => fleet.operationOn(id)?.kind !== 'join'));
 const ready = computed(() => fleet.freeHosts.filter(joinable));
@@ -79,7 +81,8 @@ function entries(host: HostView): MenuEntry[] {
     kind: 'item',
     text: 'Create a cluster here…',
     icon: Rotate3d,
-    disabled: !usable(host) || !mayJoin(host, null),
+    disabled: !usable(host),
+    ...disabledBecause(whyNotCreate(host)),
     run: () => dialogs.open({ kind: 'create', hostId: host.id }),
   };
   const show: MenuEntry = {
@@ -97,7 +100,8 @@ function entries(host: HostView): MenuEntry[] {
     kind: 'item',
     text: `Join ${cluster.name}…`,
     icon: LogIn,
-    disabled: !joinable(host),
+    disabled: !usable(host),
+    ...disabledBecause(whyNotJoin(host, cluster)),
     run: () => join([host]),
   };
   return [joinIt, create, ...own, ...hostGuestsEntries(host), show];
@@ -181,7 +185,7 @@ async function standAlone(host: HostView): Promise<void> {
           </Menu>
           <template v-if="witnessedCluster(host, fleet.clusters) !== null">
             <span class="line-end"></span>
-            <Badge class="state" tone="accent">Witness of {{ witnessedCluster(host, fleet.clusters) ?? '' }}</Badge>
+            <Badge class="state" tone="accent">QDevice of {{ witnessedCluster(host, fleet.clusters) ?? '' }}</Badge>
           </template>
           <div v-if="removedWords(host) !== null" class="removed" data-testid="removed-host">
             <p>{{ removedWords(host) }}</p>

@@ -297,6 +297,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
           </Menu>
           <FindingsPanel v-if="!trial" :cluster="cluster" />
           <FailurePanel v-if="whatIf === null && !trial" :cluster="cluster" :broken="broken" />
+          <WitnessPanel v-if="cluster.adopted !== null && cluster.quorum.witness !== undefined" :cluster="cluster" />
           <AdoptedPanel v-if="cluster.adopted !== null" :cluster="cluster" :adopted="cluster.adopted" />
         </template>
         <StartingPanel v-else-if="fleet.startingDemo !== null" />
@@ -312,7 +313,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
           @toggle="showsSettings = ($event.target as HTMLDetailsElement).open"
         >
           <summary data-testid="cluster-settings">
-            <ChevronRight class="chevron" aria-hidden="true" />Engine, witness, name and links
+            <ChevronRight class="chevron" aria-hidden="true" />Engine, QDevice, name and links
           </summary>
           <template v-if="showsSettings">
             <EnginePanel :cluster="cluster" />

@@ -9,10 +9,12 @@ import { useFleet } from '../stores/fleet.ts';
 import { useJoining } from '../stores/joining.ts';
 import { reportEntry } from '../support-report/report-entry.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
-import { mayJoin, otherEngine, theEngine } from '../words/cluster-words.ts';
+import { disabledBecause, procedureEntries } from '../ui/procedure-entry.ts';
+import { otherEngine, theEngine } from '../words/cluster-words.ts';
+import { whyNotJoin, whyNotReconfigure } from '../words/procedure-words.ts';
 
 const canJoin = (host: HostView, cluster: ClusterView): boolean =>
-  host.connection.kind === 'connected' && host.agent.kind !== 'installing' && mayJoin(host, cluster);
+  host.connection.kind === 'connected' && host.agent.kind !== 'installing' && whyNotJoin(host, cluster) === null;
 
 /** The free hosts that can join, and the way to add another. */
 export function addNodeEntries(cluster: ClusterView): MenuEntry[] {
@@ -48,16 +50,16 @@ export function addNodeEntries(cluster: ClusterView): MenuEntry[] {
 export function clusterEntries(cluster: ClusterView): MenuEntry[] {
   const dialogs = useDialogs();
   const clusterId = cluster.id;
-  const disabled = cluster.writability !== 'writable' || cluster.apply !== null;
+  const blocked = disabledBecause(whyNotReconfigure(cluster));
   const other = otherEngine(cluster.engine);
-  const witnessed = cluster.quorum.witness !== undefined;
+  const hasQDevice = cluster.quorum.witness !== undefined;
   const test: MenuEntry = {
     kind: 'item',
     text: 'Test the network',
     icon: Cable,
     run: () => goTo({ screen: 'network', rest: '', cluster: clusterId }),
   };
-  const { changeEngine, changeLive, changeWitness, dissolve } = cluster.capabilities;
+  const { changeEngine, changeLive } = cluster.capabilities;
   const when = (isPossible: boolean, ...entries: MenuEntry[]): MenuEntry[] => (isPossible ? entries : []);
   return [
     { kind: 'label', text: cluster.name },
@@ -68,42 +70,39 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
       kind: 'item',
       text: 'Add a link…',
       icon: Plus,
-      disabled,
+      ...blocked,
       run: () => dialogs.open({ kind: 'addresses', clusterId, link: null }),
     }),
-    ...when(changeWitness, {
+    ...procedureEntries(cluster, 'qdevice', {
       kind: 'item',
-      text: witnessed ? 'Remove the witness…' : 'Add a witness…',
+      text: hasQDevice ? 'Remove the QDevice…' : 'Add a QDevice…',
       icon: Scale,
-      disabled,
-      run: () => dialogs.open({ kind: witnessed ? 'remove-witness' : 'add-witness', clusterId }),
+      ...blocked,
+      run: () => dialogs.open({ kind: hasQDevice ? 'remove-witness' : 'add-witness', clusterId }),
     }),
     ...when(changeLive, {
       kind: 'item',
       text: 'Rename the cluster…',
       icon: PencilLine,
-      disabled,
+      ...blocked,
       run: () => dialogs.open({ kind: 'rename', clusterId, nodeId: null }),
     }),
     ...when(changeEngine, {
       kind: 'item',
       icon: Rotate3d,
-      disabled,
+      ...blocked,
       text: `Move to ${theEngine(other)}…`,
       run: () => dialogs.open({ kind: 'move-engine', clusterId, to: other }),
     }),
-    ...when(
-      dissolve,
-      { kind: 'line' },
-      {
-        kind: 'item',
-        text: `Dissolve ${cluster.name}…`,
-        icon: Unplug,
-        danger: true,
-        disabled,
-        testId: 'dissolve',
-        run: () => dialogs.open({ kind: 'dissolve', clusterId }),
-      },
-    ),
+    { kind: 'line' },
+    ...procedureEntries(cluster, 'dissolution', {
+      kind: 'item',
+      text: `Dissolve ${cluster.name}…`,
+      icon: Unplug,
+      danger: true,
+      ...blocked,
+      testId: 'dissolve',
+      run: () => dialogs.open({ kind: 'dissolve', clusterId }),
+    }),
   ];
 }

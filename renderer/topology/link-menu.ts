@@ -5,6 +5,8 @@ import { goTo } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useToasts } from '../stores/toasts.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
+import { disabledBecause, procedureEntries } from '../ui/procedure-entry.ts';
+import { whyNotReconfigure } from '../words/procedure-words.ts';
 import { failLink, whatIf } from './what-if.ts';
 
 export function linkEntries(cluster: ClusterView, link: number): MenuEntry[] {
@@ -45,16 +47,12 @@ export function linkEntries(cluster: ClusterView, link: number): MenuEntry[] {
       icon: Cable,
       run: () => goTo({ screen: 'network', rest: '', cluster: cluster.id }),
     },
-    ...(!cluster.capabilities.changeLive
-      ? []
-      : [
-          {
-            kind: 'item' as const,
-            text: `Change or remove link ${link}…`,
-            icon: PencilLine,
-            disabled: cluster.writability !== 'writable' || cluster.apply !== null,
-            run: () => dialogs.open({ kind: 'addresses', clusterId: cluster.id, link }),
-          },
-        ]),
+    ...procedureEntries(cluster, 'liveChange', {
+      kind: 'item',
+      text: `Change or remove link ${link}…`,
+      icon: PencilLine,
+      ...disabledBecause(whyNotReconfigure(cluster)),
+      run: () => dialogs.open({ kind: 'addresses', clusterId: cluster.id, link }),
+    }),
   ];
 }

@@ -1,5 +1,5 @@
 /** The actions for a node: its menu on the ring and in the list, and the palette's. */
-import { Copy, Gauge, PencilLine, Power, RotateCw, ScrollText, Skull, Unplug, Wrench } from '@lucide/vue';
+import { Copy, Gauge, PencilLine, Power, RotateCw, ScrollText, Skull, Split, Unplug, Wrench } from '@lucide/vue';
 import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { consoleEntries } from '../console/console-menu.ts';
@@ -10,6 +10,7 @@ import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
+import { disabledBecause, procedureEntries } from '../ui/procedure-entry.ts';
 import { canRemove } from '../words/cluster-words.ts';
 import { toggleFailed, whatIf } from './what-if.ts';
 
@@ -116,6 +117,15 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
     ...standby,
     ...rollingEntries(cluster, name),
     ...ofAgent,
+    ...procedureEntries(cluster, 'separation', {
+      kind: 'item',
+      text: `Separate ${name} without reinstalling…`,
+      icon: Split,
+      danger: true,
+      ...disabledBecause(cluster.adopted?.readOnly ?? (isConnected ? null : `${name} is not connected.`)),
+      testId: 'menu-separate-node',
+      run: () => dialogs.open({ kind: 'separate-node', clusterId: cluster.id, nodeId }),
+    }),
     {
       kind: 'item',
       text: `Remove ${name} from ${cluster.name}…`,

@@ -5,13 +5,13 @@ import { goTo } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Button from './Button.vue';
-import { mayJoin } from '../words/cluster-words.ts';
+import { whyNotCreate } from '../words/procedure-words.ts';
 
 /** The buttons of an empty page: to a first cluster, or to the hosts when their cluster is unreachable. */
 const fleet = useFleet();
 const dialogs = useDialogs();
 const ready = computed(
-  () => fleet.freeHosts.find((host) => host.connection.kind === 'connected' && mayJoin(host, null)) ?? null,
+  () => fleet.freeHosts.find((host) => host.connection.kind === 'connected' && whyNotCreate(host) === null) ?? null,
 );
 </script>
 

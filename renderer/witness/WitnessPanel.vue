@@ -6,20 +6,21 @@ import { useFleet } from '../stores/fleet.ts';
 import Badge from '../ui/Badge.vue';
 import Button from '../ui/Button.vue';
 import Name from '../ui/Name.vue';
+import { whyNotReconfigure } from '../words/procedure-words.ts';
 import { whyWitness, witnessWords } from '../words/witness-words.ts';
 
-/** The witness of the cluster, or the offer of one. */
+/** The QDevice of the cluster, or the offer of one. */
 const { cluster } = defineProps<{ cluster: ClusterView }>();
 const fleet = useFleet();
 const dialogs = useDialogs();
 const words = computed(() => witnessWords(cluster, fleet.hosts));
 const why = computed(() => whyWitness(cluster));
-const blocked = computed(() => cluster.writability !== 'writable' || cluster.apply !== null);
+const blocked = computed(() => whyNotReconfigure(cluster) !== null);
 </script>
 
 <template>
-  <section v-if="words !== null || why !== null" class="side-section" aria-label="Witness" data-testid="witness-panel">
-    <h3 class="heading">Witness</h3>
+  <section v-if="words !== null || why !== null" class="side-section" aria-label="QDevice" data-testid="witness-panel">
+    <h3 class="heading">QDevice</h3>
     <template v-if="words !== null">
       <p class="line">
         <Name class="name" :text="words.name" />
@@ -47,7 +48,7 @@ const blocked = computed(() => cluster.writability !== 'writable' || cluster.app
         data-testid="add-witness"
         @click="dialogs.open({ kind: 'add-witness', clusterId: cluster.id })"
       >
-        Add a witness…
+        Add a QDevice…
       </Button>
     </template>
   </section>

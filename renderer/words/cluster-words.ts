@@ -75,14 +75,14 @@ export function withoutSilentNodes(
 
 /** The consequences if one member failed now. */
 export function ifItFailedWords(
-  { quorum }: ClusterView,
+  { capabilities, quorum }: ClusterView,
   { votes, quorate }: { readonly votes: number; readonly quorate: boolean },
 ): string {
   const rest = `${votes} of ${counted(quorum.expectedVotes, 'vote')} would remain`;
   if (!quorum.quorate) return `${rest}. The cluster has no quorum now either.`;
   return quorate
     ? `${rest}: the cluster would stay quorate.`
-    : `${rest}: the cluster would lose quorum and become read-only.`;
+    : `${rest}: the cluster would lose quorum${capabilities.shareFiles ? ' and become read-only' : ''}.`;
 }
 
 const MANAGERS: Readonly<Record<AdoptedManager, string>> = {
@@ -108,13 +108,6 @@ export const programWords = ({ corosync, programs }: AdoptedNode): string =>
 
 /** Is the host in a cluster that runs without our agent? */
 export const isAdopted = ({ adopted, clusterId }: HostView): boolean => adopted !== null && clusterId !== null;
-
-/**
- * Can the host join this cluster, or with null: can a new cluster be created on it? Proxmox VE hosts never get our
- * agent; they join only Proxmox VE clusters, with their own tools.
- */
-export const mayJoin = ({ foreign }: HostView, cluster: ClusterView | null): boolean =>
-  cluster?.adopted?.readOnly === undefined && (foreign === null || cluster?.capabilities.joinProxmoxHosts === true);
 
 /** Every node can be removed except the last one. */
 export const canRemove = ({ adopted, members }: ClusterView): boolean =>

@@ -54,9 +54,14 @@ export function witnessWords(
 /** Why this cluster should have a witness; null when it has one, or an odd number of nodes. */
 export function whyWitness({ capabilities, members, quorum }: ClusterView): string | null {
   if (!capabilities.changeWitness || quorum.witness !== undefined || members.length % 2 === 1) return null;
+  if (!capabilities.ackByMajority && quorum.flags.includes('2Node'))
+    return 'With two_node, both nodes keep quorum when the network between them fails. Only fencing prevents split brain.';
+  const [one, many] = capabilities.shareFiles
+    ? ['becomes read-only', 'become read-only']
+    : ['loses quorum', 'lose quorum'];
   return members.length === 2
-    ? 'When one of the two nodes fails, the other becomes read-only.'
-    : `When half of the ${members.length} nodes fail, the others become read-only.`;
+    ? `When one of the two nodes fails, the other ${one}.`
+    : `When half of the ${members.length} nodes fail, the others ${many}.`;
 }
 
 /** The name of the cluster that this host is the witness of; null for others. */

@@ -1,10 +1,11 @@
 /** `pacemaker` has neither pcs nor crmsh. `corosync` has no Pacemaker either. */
 export type ClusterType = 'agent' | 'demo' | 'proxmox' | 'pcs' | 'crm' | 'pacemaker' | 'corosync';
 
-/** The rows of the table in drivers/procedures.ts. All but the first two are optional features of a driver. */
+/** The rows of the table in drivers/procedures.ts. All but the first three are optional features of a driver. */
 export type ProcedureId =
   | 'editConf'
   | 'networkTest'
+  | 'files'
   | 'creation'
   | 'join'
   | 'removal'

@@ -143,9 +143,6 @@ export interface AdoptedCluster {
   readonly confDigest?: string;
   /** Why the app changes nothing on this cluster, and what to use instead. Missing when it can be changed. */
   readonly readOnly?: string;
-  /** A sentence for each thing that can or cannot be changed from here. */
-  readonly can: readonly string[];
-  readonly cannot: readonly string[];
   /**
    * Nodes of the cluster that are not in the host list. The user can add them; they are never connected to
    * automatically.

@@ -5,6 +5,7 @@ import { PROCEDURE_IDS, procedureTitle, whyUnavailable } from './procedures.ts';
 
 function isAvailable(driver: ClusterDriver, id: ProcedureId): boolean {
   if (id === 'editConf') return true;
+  if (id === 'files') return driver.traits.shareFiles;
   return id === 'networkTest' ? driver.traits.testNetwork : driver[id] !== undefined;
 }
 

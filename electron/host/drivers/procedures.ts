@@ -141,6 +141,11 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
     commands: { proxmox: 'pvesh create /cluster/backup' },
     needless: PACEMAKER_OR_COROSYNC,
   },
+  files: {
+    title: 'Edit files in /etc/pve',
+    reason: 'This cluster has no cluster file system.',
+    needless: PACEMAKER_OR_COROSYNC,
+  },
   storage: { title: 'List storages', reason: NO_STORAGE, needless: PACEMAKER_OR_COROSYNC },
   storageEditing: {
     title: 'Add, edit or remove storages',

@@ -1,4 +1,4 @@
-/** A cluster without our agent as the page shows it: what it is and what can be done. Pure. */
+/** A cluster without our agent as the page shows it. Pure. */
 import { createHash } from 'node:crypto';
 import type { AdoptedCluster, AdoptedManager, AdoptedNode, ClusterMember } from '../api.ts';
 import { chooseTool } from './cluster-tool.ts';
@@ -71,7 +71,6 @@ export function adoptedCluster(nodes: readonly Asked[], members: readonly Cluste
       .update(JSON.stringify(nodes.map(({ facts }) => [facts.conf, facts.treeConf])))
       .digest('hex'),
     ...(readOnly !== null && { readOnly }),
-    ...abilities(manager, readOnly),
     offers: members.flatMap(({ nodeId, name, hostId, addresses }) => {
       const address = addresses[0]?.address;
       return hostId !== null || address === undefined ? [] : [{ nodeId, name, address }];
@@ -107,33 +106,4 @@ export function whyReadOnly(nodes: readonly AskedNode[]): string | null {
   const tools =
     managerOf(nodes) === 'proxmox' ? 'the tools of Proxmox VE' : 'pcs or crmsh, or edit corosync.conf on each node';
   return `This cluster runs Corosync 2, so it is read-only here: changes can be verified and rolled back only on Corosync 3. Use ${tools}.`;
-}
-
-const OFFERS_LOCAL_FILE = 'Edit /etc/corosync/corosync.conf on trial, on every node at once.';
-
-function abilities(manager: AdoptedManager, readOnly: string | null): Pick<AdoptedCluster, 'can' | 'cannot'> {
-  const isProxmox = manager === 'proxmox';
-  const cannot: string[] = [
-    isProxmox
-      ? 'Follow events: that needs the agent on the nodes.'
-      : 'Browse /etc/pve under Files, and follow events: both need the agent on the nodes.',
-  ];
-  const files = isProxmox
-    ? ['Read and change the other files in /etc/pve under Files. Proxmox VE keeps no history of them.']
-    : [];
-  if (readOnly !== null) return { can: ['See its nodes, votes and links.'], cannot: [readOnly, ...cannot] };
-  const can = {
-    proxmox: [
-      'Edit /etc/pve/corosync.conf on trial; pmxcfs copies it to every node, as always.',
-      'Add and remove nodes with pvecm of Proxmox VE.',
-    ],
-    pacemaker: [OFFERS_LOCAL_FILE, 'Add and remove nodes; Pacemaker is started and stopped with Corosync.'],
-    plain: [OFFERS_LOCAL_FILE, 'Add and remove nodes that have Corosync installed.'],
-  }[manager];
-  if (isProxmox)
-    cannot.unshift(
-      'Change /etc/corosync/corosync.conf, which belongs to pmxcfs, except to roll back a change that cost the quorum.',
-    );
-  if (manager === 'pacemaker') cannot.unshift('Change resources: use pcs or crm.');
-  return { can: ['See its nodes, votes, links and drift.', ...can, ...files], cannot };
 }

@@ -150,7 +150,7 @@ const nameOfNode = ({ name, nodeId }: ConfNode): string => name ?? `node ${nodeI
 
 function twoNodeWords({ conf: { nodelist, quorum }, dialect }: Situation): string {
   if (nodelist.length !== 2) return `Only for clusters of exactly two nodes. This one has ${nodelist.length}.`;
-  if (!quorum.twoNode) return 'Off: if one of the two nodes fails, the other is read-only.';
+  if (!quorum.twoNode) return 'Off: if one of the two nodes fails, the other loses quorum.';
   const [first = '', second = ''] = nodelist.toSorted((a, b) => (a.nodeId ?? 0) - (b.nodeId ?? 0)).map(nameOfNode);
   return dialect === 'bundled'
     ? `${first} goes on without ${second}. ${second} goes on alone only after ${first} was shut down properly.`
@@ -160,7 +160,7 @@ function twoNodeWords({ conf: { nodelist, quorum }, dialect }: Situation): strin
 function waitForAllWords({ conf: { nodelist, quorum } }: Situation): string {
   const all = nodelist.length === 2 ? 'both nodes' : `all ${nodelist.length} nodes`;
   return quorum.waitForAll
-    ? `After a start of the whole cluster, it is read-only until ${all} have met.`
+    ? `After a start of the whole cluster, it has no quorum until ${all} have met.`
     : 'After a start of the whole cluster, a majority of the votes is enough.';
 }
 

@@ -81,8 +81,8 @@ const LISTED: Readonly<Record<string, readonly [query: string, option: string]>>
   'topology/SeparateNodeDialog': ['separate', 'Topology'],
   'topology/Leftovers': ['leftovers', 'Topology'],
   'upgrade/UpgradePanel': ['upgrade', 'Topology'],
-  // One entry adds the witness or removes it.
-  'witness/RemoveWitnessDialog': ['qnetd', 'Add a witness…'],
+  // One entry adds the QDevice or removes it.
+  'witness/RemoveWitnessDialog': ['qnetd', 'Add a QDevice…'],
 };
 
 /** A word of the field, and the first entry that it finds. */
@@ -97,7 +97,7 @@ const FIRST: Readonly<Record<string, string>> = {
   fencing: 'Set up fencing…',
   maintenance: 'Put HA into maintenance mode…',
   'maintenance pve2': 'Put in standby…',
-  qdevice: 'Add a witness…',
+  qdevice: 'Add a QDevice…',
   vm: 'Guests',
   lxc: 'Guests',
   vzdump: 'Backup jobs',

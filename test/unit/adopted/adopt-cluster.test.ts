@@ -182,7 +182,7 @@ describe('what is said of an adopted cluster', () => {
     assert.match(FINDINGS(near)[0] ?? '', /same Corosync: 3\.1\.7 on db1 and db2 and 3\.1\.8 on db3/);
     const far = three((name) => facts(name, name === 'db3' ? { 'corosync-version': version('2.4.5') } : {}));
     assert.match(FINDINGS(far)[0] ?? '', /releases are incompatible/);
-    assert.match(adopted(far).cluster.cannot[0] ?? '', /different releases/);
+    assert.match(adopted(far).cluster.readOnly ?? '', /different releases/);
   });
   test('nodes that are in the nodelist and no host are offered', () => {
     const { cluster } = adopted([{ name: 'db1', facts: facts('db1') }]);
@@ -204,7 +204,7 @@ describe('what is said of an adopted cluster', () => {
       const own = facts('db1', more);
       const { cluster, view } = adopted([{ name: 'db1', facts: own }]);
       assert.match(cluster.readOnly ?? '', /runs Corosync 2, so it is read-only.* Use pcs or crmsh/);
-      assert.deepEqual([cluster.dialect, cluster.can], ['corosync2', ['See its nodes, votes and links.']]);
+      assert.equal(cluster.dialect, 'corosync2');
       // An apply, a join and a removal all begin with this.
       const survey = { view, manager: own.manager, status: asReport(own).engine, nodes: [{ name: 'db1', facts: own }] };
       assert.equal(whyNotChanged(survey as unknown as Survey), cluster.readOnly);
@@ -222,7 +222,7 @@ describe('what is said of an adopted cluster', () => {
     const old = facts('db1', { 'corosync-version': said("Corosync Cluster Engine, version '1.4.8'") });
     const { cluster } = adopted([{ name: 'db1', facts: old }]);
     assert.equal(cluster.dialect, 'corosync2');
-    assert.match(cluster.cannot[0] ?? '', /shown but cannot be changed/);
+    assert.match(cluster.readOnly ?? '', /shown but cannot be changed/);
   });
 });
 
@@ -239,8 +239,6 @@ describe('a node of Proxmox VE', () => {
     assert.deepEqual([view.facts.hasFiles, view.facts.deciding], [true, 'corosync']);
     assert.equal(adopted([{ name: 'db1', facts: facts('db1') }]).view.facts.hasFiles, false);
     assert.equal(cluster.manager, 'proxmox');
-    assert.match(cluster.can.join(' '), /pmxcfs copies it to every node/);
-    assert.match(cluster.cannot.join(' '), /belongs to pmxcfs/);
   });
   test('whose pve-cluster has stopped is loud, with how to start it', () => {
     const own = facts('db1', { ...PVE, 'tree-mount': said('', 1), 'tree-conf': said('', 1) });

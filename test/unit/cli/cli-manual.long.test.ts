@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { Command } from 'commander';
 import { fullName } from '../../../agent/cli/manual/add-help.ts';
-import { commandsOf, generatedParts, withGenerated } from '../../../agent/cli/manual/generated.ts';
+import { commandsOf, withGenerated } from '../../../agent/cli/manual/generated.ts';
 import { helpTexts } from '../../../agent/cli/manual/help-texts.ts';
 import { manPage } from '../../../agent/cli/manual/man-page.ts';
 import { allSections, Manual, readSources } from '../../../agent/cli/manual/manual.ts';
@@ -15,6 +15,7 @@ import { readPage } from '../../../agent/cli/manual/sections.ts';
 import { allPrograms } from '../../../agent/cli/manual/programs.ts';
 import { sharedFiles } from '../../../agent/cli/manual/shared-files.ts';
 import { isManualPage } from '../../../agent/conf/index.ts';
+import { manualParts } from '../../../build/manual-parts.ts';
 import { SCREENS } from '../../../renderer/routing/address.ts';
 import { spansIn, wrongCommands } from '../project/named-commands.ts';
 
@@ -35,7 +36,7 @@ describe('the manual', () => {
       .filter((span) => span.kind === 'link');
 
   test('has the tables and figures that the code has now', () => {
-    const parts = generatedParts(programs);
+    const parts = manualParts();
     const stale = [...sources].flatMap(([page, text]) => (withGenerated(text, parts) === text ? [] : [page]));
     assert.deepEqual(stale, [], `${stale.join(', ')}: run "npm run manual"`);
   });

@@ -30,8 +30,6 @@ function withStrandedNode(): Snapshot {
     manager: 'proxmox',
     versions: 'Corosync 3.1.9',
     dialect: 'corosync3',
-    can: [],
-    cannot: [],
     offers: [],
   };
   return {

@@ -1,0 +1,41 @@
+/** Whether a procedure can be used on a cluster, and the reason when it cannot. Pure. */
+import type { ClusterView, HostView, ProcedureId } from '../../electron/host/api.ts';
+
+/** The reason and the native command; null when this type of cluster has the procedure. */
+export function whyUnavailable({ capabilities }: ClusterView, id: ProcedureId): string | null {
+  const { unavailable } = capabilities.procedures[id];
+  if (unavailable === undefined) return null;
+  return unavailable.command === undefined ? unavailable.reason : `${unavailable.reason} Use “${unavailable.command}”.`;
+}
+
+/** Only our agent reports whether /etc/pve is writable. On other clusters the quorum decides. */
+export const acceptsChanges = ({ adopted, quorum, reportedBy, writability }: ClusterView): boolean =>
+  adopted === null
+    ? writability === 'writable'
+    : adopted.readOnly === undefined && reportedBy !== null && quorum.quorate;
+
+/** Why corosync.conf cannot be changed by a procedure now; null when it can. */
+export function whyNotReconfigure(cluster: ClusterView): string | null {
+  const { adopted, apply, quorum, reportedBy } = cluster;
+  if (adopted?.readOnly !== undefined) return adopted.readOnly;
+  if (apply !== null) return 'A change of corosync.conf is in progress.';
+  if (acceptsChanges(cluster)) return null;
+  if (reportedBy === null) return 'No node is reachable.';
+  return quorum.quorate ? '/etc/pve is not writable.' : 'The cluster has no quorum.';
+}
+
+/** Why no cluster can be created on a standalone host; null when one can. Proxmox VE creates it with pvecm. */
+export function whyNotCreate({ filesOverSsh, foreign }: HostView): string | null {
+  if (foreign === null || filesOverSsh === true) return null;
+  return foreign.remainsOnly
+    ? `Data of ${foreign.owner} is left on this host, so the Ringmaster agent cannot be installed.`
+    : `/etc/pve on this host belongs to ${foreign.owner}, so the Ringmaster agent cannot be installed.`;
+}
+
+/** Why a standalone host cannot join this cluster; null when the preflight may decide. */
+export function whyNotJoin({ foreign }: HostView, { adopted, capabilities }: ClusterView): string | null {
+  if (adopted?.readOnly !== undefined) return adopted.readOnly;
+  return foreign === null || capabilities.joinProxmoxHosts
+    ? null
+    : `This host belongs to ${foreign.owner}, and can join only a cluster of Proxmox VE.`;
+}
