@@ -13,6 +13,7 @@ import { partAfter } from '../../../agent/quorum/part-after.ts';
 import type { NodeReport, HealthProblem, Standby } from '../../../agent/rpc/api.ts';
 import type { CheckupState, ClusterIsland, ClusterMember, ClusterState, ConnectionState, ShownReport } from '../api.ts';
 import { confTrial } from './conf-trial.ts';
+import { withoutFormerNodes } from './former-nodes.ts';
 import { resetOf, whyDown } from './health.ts';
 import { memberLinks } from './member-links.ts';
 import { mostCredibleFirst } from './report-ranking.ts';
@@ -114,7 +115,7 @@ export function clusterView(
   previous: ClusterState | null,
   nowMs: number,
 ): ClusterState | null {
-  const seen = reports.filter(hasEngine).map(withBackedQuorum);
+  const seen = withoutFormerNodes(reports.filter(hasEngine).map(withBackedQuorum));
   const reachable = seen.filter((one) => one.reachable);
   const [best] = mostCredibleFirst(reachable.length > 0 ? reachable : seen);
   if (best === undefined) return null;
@@ -168,6 +169,7 @@ export function clusterView(
               left: one.left === undefined ? null : byOwnClock(one.left, best),
               connection: host?.connection ?? null,
               agentFailed: host?.agentFailed === true,
+              isAdopted: !hasFiles,
               engine: answering?.engine ?? null,
               trouble: own === undefined || answering === null || isMistaken ? null : foundHealthProblem(own),
             })

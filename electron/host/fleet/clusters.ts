@@ -4,6 +4,7 @@
  */
 import { clusterView, type KnownHost, type HostReport } from './cluster-view.ts';
 import type { ClusterState } from '../api.ts';
+import { listsAtOldAddress, withoutFormerNodes } from './former-nodes.ts';
 import { contradictEachOther } from './report-ranking.ts';
 
 /** How long a worse view that other nodes contradict is held back, in milliseconds. */
@@ -67,6 +68,8 @@ export function emptyClusters(): Clusters {
   /** Name and nodes of each cluster at the last update, to recognise it. */
   let identities = new Map<string, { key: string; nodes: Set<string> }>();
   let clusterIds = new Map<string, string>();
+  /** As `clusterIds`, but not from groups that a report without members may have merged by name alone. */
+  let certainIds = new Map<string, string>();
 
   const idFor = (group: ReportGroup, taken: ReadonlySet<string>): string => {
     for (const [id, known] of identities) {
@@ -82,20 +85,31 @@ export function emptyClusters(): Clusters {
       const nextIdentities: typeof identities = new Map();
       const nextClusterIds = new Map<string, string>();
       const lastName = (hostId: string): string => views.get(clusterIds.get(hostId) ?? '')?.view.name ?? '';
-      for (const group of groupByCluster(reports, lastName)) {
+      const nextCertainIds = new Map<string, string>();
+      const wereTogether = (a: string, b: string): boolean =>
+        certainIds.has(a) && certainIds.get(a) === certainIds.get(b);
+      for (const group of groupByCluster(reports, lastName, wereTogether)) {
         const id = idFor(group, new Set(nextViews.keys()));
         const before = views.get(id) ?? null;
         const newest = clusterView(id, group.name, group.reports, hosts, before?.view ?? null, nowMs);
         if (newest === null) continue;
-        const answering = group.reports.filter(({ reachable, heardMs }) => reachable && nowMs - heardMs < ANSWER_MS);
+        const answering = withoutFormerNodes(group.reports).filter(
+          ({ reachable, heardMs }) => reachable && nowMs - heardMs < ANSWER_MS,
+        );
         nextViews.set(id, settle(before, newest, contradictEachOther(answering), nowMs));
         const nodes = group.nodes.size > 0 ? group.nodes : (identities.get(id)?.nodes ?? group.nodes);
         nextIdentities.set(id, { key: group.key, nodes });
-        for (const { hostId } of group.reports) nextClusterIds.set(hostId, id);
+        const isCertain = group.reports.every(({ report }) => report.engine?.members.length !== 0);
+        for (const { hostId } of group.reports) {
+          nextClusterIds.set(hostId, id);
+          const certainId = isCertain ? id : certainIds.get(hostId);
+          if (certainId !== undefined) nextCertainIds.set(hostId, certainId);
+        }
       }
       views = nextViews;
       identities = nextIdentities;
       clusterIds = nextClusterIds;
+      certainIds = nextCertainIds;
       return [...views.values()]
         .map(({ view }) => view)
         .sort((a, b) => a.name.localeCompare(b.name) || a.id.localeCompare(b.id));
@@ -110,7 +124,15 @@ export function emptyClusters(): Clusters {
   };
 }
 
-function groupByCluster(reports: readonly ClusterReport[], lastName: (hostId: string) => string): ReportGroup[] {
+function groupByCluster(
+  reports: readonly ClusterReport[],
+  lastName: (hostId: string) => string,
+  wereTogether: (a: string, b: string) => boolean,
+): ReportGroup[] {
+  const isReaddressed = (a: ClusterReport, b: ClusterReport): boolean => {
+    const isKnown = wereTogether(a.hostId, b.hostId);
+    return listsAtOldAddress(a, b, isKnown) || listsAtOldAddress(b, a, isKnown);
+  };
   const found: ReportGroup[] = [];
   for (const one of reports) {
     const { engine } = one.report;
@@ -129,7 +151,8 @@ function groupByCluster(reports: readonly ClusterReport[], lastName: (hostId: st
     for (let index = found.length - 1; index >= 0; index -= 1) {
       const other = found[index];
       if (other === undefined || other.key !== merged.key) continue;
-      if (!sameCluster(other.nodes, merged.nodes)) continue;
+      if (!sameCluster(other.nodes, merged.nodes) && !other.reports.some((report) => isReaddressed(report, one)))
+        continue;
       for (const node of other.nodes) merged.nodes.add(node);
       merged.reports.unshift(...other.reports);
       found.splice(index, 1);

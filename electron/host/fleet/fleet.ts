@@ -244,7 +244,7 @@ export class Fleet {
 
   /** Adds what is known of a cluster in which no host has an agent. */
   #withAdopted(view: ClusterState): ClusterState {
-    const hosts = this.#ofCluster(view.id);
+    const hosts = this.#ofCluster(view.id).filter(({ id }) => !wasRemoved(id, view));
     if (hosts.some(({ client }) => client !== null)) return view;
     const asked = hosts.flatMap(({ id, report, adopted, adoptedLive }) =>
       adopted === null ? [] : [{ hostId: id, name: report?.hostname ?? id, facts: adopted, live: adoptedLive }],

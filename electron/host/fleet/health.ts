@@ -37,6 +37,8 @@ interface AbsentMember {
   /** The app's own connection to it; null when the host is not in the list. */
   readonly connection: ConnectionState | null;
   readonly agentFailed: boolean;
+  /** The cluster runs without our agent, so that its absence on the host explains nothing. */
+  readonly isAdopted?: boolean;
   /** The report of its own agent, while it is connected. */
   readonly engine: NonNullable<NodeReport['engine']> | null;
   /** The fault that its agent has found, by this computer's clock; null when it has found nothing, or is older. */
@@ -54,7 +56,7 @@ export function whyDown(member: AbsentMember): MemberDown {
 const whyUnheard = (port: number | null): string =>
   `SSH answers, and the other nodes do not hear it${port === null ? '' : ` on UDP port ${port}`}`;
 
-function reasonOf({ left, connection, agentFailed, engine, trouble }: AbsentMember): string {
+function reasonOf({ left, connection, agentFailed, isAdopted = false, engine, trouble }: AbsentMember): string {
   // Trouble with its /etc/pve or its machine does not explain why a node is absent from the ring.
   if (trouble?.part === 'engine' || trouble?.part === 'ring') return trouble.reason;
   switch (engine?.state.kind) {
@@ -68,6 +70,7 @@ function reasonOf({ left, connection, agentFailed, engine, trouble }: AbsentMemb
     case undefined:
   }
   if (connection?.kind === 'unreachable') return connection.refused === true ? 'SSH refused' : 'no answer to SSH';
-  if (connection?.kind === 'connected' && agentFailed) return 'SSH answers, its agent does not';
+  if (connection?.kind === 'connected' && agentFailed)
+    return isAdopted ? 'SSH works, but the host does not report this cluster' : 'SSH answers, its agent does not';
   return left?.reason ?? 'the other nodes do not hear it';
 }
