@@ -368,6 +368,11 @@ export interface BackendApi
   /** Stores the verified key in known_hosts and connects. */
   approveKey(id: string, fingerprint: string): Promise<void>;
   /**
+   * Replaces the changed key of a host in the app's known_hosts by the verified one, and connects. `backup` is the path of the
+   * former file. It is null when the old key is recorded elsewhere, for example in ~/.ssh/known_hosts, which the app never changes.
+   */
+  replaceKey(id: string, fingerprint: string): Promise<{ backup: string | null }>;
+  /**
    * Answers the question in the host's connection state. The secret is kept in memory, and with `remember` in the system's
    * keychain. A one-time code is sent once, and is not kept.
    */

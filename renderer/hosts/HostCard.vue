@@ -89,12 +89,15 @@ const retry = (): Promise<boolean> => connectNow(host);
       />
     </div>
     <div v-else-if="host.connection.kind === 'changed-key'" class="next">
+      <!-- The confirmation is for one key only. -->
       <HostKey
+        :key="host.connection.fingerprint"
         :host-id="host.id"
         :server="host.connection.server"
         :key-type="host.connection.keyType"
         :fingerprint="host.connection.fingerprint"
         :known-hosts-line="host.connection.knownHostsLine"
+        :known-key="host.connection.knownKey ?? null"
       />
     </div>
     <div v-else-if="host.connection.kind === 'needs-credentials'" class="next">

@@ -1,6 +1,9 @@
 <script setup lang="ts">
+import { ref } from 'vue';
+import type { KnownKey } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';
+import { useToasts } from '../stores/toasts.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import CopyButton from '../ui/CopyButton.vue';
@@ -12,6 +15,7 @@ const {
   keyType,
   fingerprint,
   knownHostsLine = null,
+  knownKey = null,
 } = defineProps<{
   hostId: string;
   /** The server that presents the key. It may be a jump host. */
@@ -20,6 +24,8 @@ const {
   fingerprint: string;
   /** The known_hosts line with the other key; null on the first connection. */
   knownHostsLine?: string | null;
+  /** The key on that line; null when it cannot be replaced. */
+  knownKey?: KnownKey | null;
 }>();
 const approving = useCall();
 const retrying = useCall();
@@ -28,6 +34,20 @@ const keyFile = (): string => {
   const kind = /ed25519|ecdsa|rsa|dsa/.exec(keyType)?.[0] ?? '*';
   return `/etc/ssh/ssh_host_${kind}_key.pub`;
 };
+const toasts = useToasts();
+const isVerified = ref(false);
+
+async function replaceKey(): Promise<void> {
+  const oldEntry = knownHostsLine;
+  const { backup } = await backend.replaceKey(hostId, fingerprint);
+  toasts.show(
+    'good',
+    `The new host key of ${server} is trusted`,
+    backup === null
+      ? `The old key is still in ${oldEntry}, which Ringmaster does not change. Remove it with ssh-keygen -R.`
+      : `The previous known_hosts is saved as ${backup}.`,
+  );
+}
 </script>
 
 <template>
@@ -56,15 +76,35 @@ const keyFile = (): string => {
         The host key of {{ server }} has changed. The host may have been reinstalled, or someone may be intercepting the
         connection. Ringmaster does not connect until this is resolved.
       </p>
-      <p class="row-2 wraps">
-        <span class="muted">{{ keyType }}</span> <code class="hash">{{ fingerprint }}</code>
+      <p v-if="knownKey !== null" class="row-2 wraps" data-testid="old-key">
+        <span class="muted">Old key, {{ knownKey.keyType }}</span> <code class="hash">{{ knownKey.fingerprint }}</code>
+      </p>
+      <p class="row-2 wraps" data-testid="new-key">
+        <span class="muted">New key, {{ keyType }}</span> <code class="hash">{{ fingerprint }}</code>
         <CopyButton :text="fingerprint" label="Copy fingerprint" />
       </p>
-      <p>
-        If the new key is correct, remove the old one from known_hosts (<code>{{ knownHostsLine }}</code>) and try
-        again.
-      </p>
-      <div>
+      <template v-if="knownKey !== null">
+        <p>
+          The old key is recorded in <code>{{ knownHostsLine }}</code>. Compare the new fingerprint with the one the
+          host prints on its own console:
+          <code>ssh-keygen -lf {{ keyFile() }}</code>
+        </p>
+        <label class="row-2">
+          <input v-model="isVerified" type="checkbox" data-testid="key-verified" />
+          The new fingerprint matches the one on the host’s console
+        </label>
+      </template>
+      <p v-else>This key is marked as revoked in <code>{{ knownHostsLine }}</code>. Generate new keys on the host.</p>
+      <div class="row-2 wraps">
+        <Button
+          v-if="knownKey !== null"
+          variant="danger"
+          :disabled="!isVerified"
+          :busy="approving.busy.value"
+          @click="approving.run(replaceKey)"
+        >
+          Replace the host key
+        </Button>
         <Button :busy="retrying.busy.value" @click="retrying.run(() => backend.reconnect(hostId))">Try again</Button>
       </div>
     </template>

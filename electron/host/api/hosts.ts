@@ -3,6 +3,11 @@ import type { BridgePlan, BridgeRequest, NodeReport } from '../../../agent/rpc/a
 import type { ForeignSoftware } from '../../../agent/os/foreign-software.ts';
 import type { ClusterTool } from './membership.ts';
 
+export interface KnownKey {
+  readonly keyType: string;
+  readonly fingerprint: string;
+}
+
 /** How to reach a host. Stored in the settings file, so it never holds a secret. */
 export interface HostAddress {
   /** The name that the user typed; empty when the host goes by the name of its node. A HostView has the name to show. */
@@ -72,6 +77,8 @@ export type ConnectionState =
       readonly keyType: string;
       readonly fingerprint: string;
       readonly knownHostsLine: string;
+      /** The key on that line. Missing when the presented key is revoked, and so cannot be trusted. */
+      readonly knownKey?: KnownKey;
     }
   /**
    * The server accepts none of the offered keys, and no passwords. `attended`: the account, when its login needs the user and is

@@ -30,6 +30,8 @@ const secretQuestion = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('code'), target, prompt: z.string().max(20_000), echo: z.boolean() }),
 ]);
 
+const keyFingerprint = z.string().regex(/^SHA256:[A-Za-z0-9+/]{43}$/, 'This is not a fingerprint.');
+
 export const hostCalls = {
   addHost: {
     input: z.tuple([hostAddress]),
@@ -67,9 +69,14 @@ export const hostCalls = {
     run: ({ fleet }, hostId) => fleet.host(hostId).reconnect(),
   },
   approveKey: {
-    input: z.tuple([id, z.string().regex(/^SHA256:[A-Za-z0-9+/]{43}$/, 'This is not a fingerprint.')]),
+    input: z.tuple([id, keyFingerprint]),
     permission: 'always',
     run: ({ fleet }, hostId, fingerprint) => fleet.host(hostId).approveKey(fingerprint),
+  },
+  replaceKey: {
+    input: z.tuple([id, keyFingerprint]),
+    permission: 'always',
+    run: ({ fleet }, hostId, fingerprint) => ({ backup: fleet.host(hostId).replaceKey(fingerprint) }),
   },
   giveSecret: {
     input: z.tuple([id, secretQuestion, secret, z.boolean()]),

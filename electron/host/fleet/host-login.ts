@@ -4,6 +4,9 @@ import { saveLine } from '../saving.ts';
 import type { Attendant } from '../ssh/authentication.ts';
 import type { ConnectFailure } from '../ssh/connection.ts';
 import { Secrets, sameQuestion } from '../ssh/credentials.ts';
+import { replaceHostKey, type KeyReplacement } from '../ssh/replace-host-key.ts';
+
+const KEY_DIFFERS = 'The host has another key now. Compare the fingerprint again.';
 
 export class HostLogin {
   readonly secrets = new Secrets();
@@ -11,6 +14,7 @@ export class HostLogin {
   readonly #forget: (question: SecretQuestion) => void;
   /** The host key that the user must verify. */
   #unknownKey: { fingerprint: string; line: string } | null = null;
+  #changedKey: { fingerprint: string; replacement: KeyReplacement } | null = null;
   #open: { readonly question: SecretQuestion; readonly answer: (value: string | null) => void } | null = null;
   /** A code that came after its login had given up. Only the next attempt gets it. */
   #lateCode: { readonly question: SecretQuestion; readonly value: string } | null = null;
@@ -68,10 +72,17 @@ export class HostLogin {
 
   approveKey(fingerprint: string, knownHostsFile: string): void {
     if (this.#unknownKey?.fingerprint !== fingerprint) {
-      throw new Error('The host has another key now. Compare the fingerprint again.');
+      throw new Error(KEY_DIFFERS);
     }
     saveLine(knownHostsFile, this.#unknownKey.line);
     this.#unknownKey = null;
+  }
+
+  replaceKey(fingerprint: string, knownHostsFile: string): string | null {
+    if (this.#changedKey?.fingerprint !== fingerprint) throw new Error(KEY_DIFFERS);
+    const backup = replaceHostKey(knownHostsFile, this.#changedKey.replacement);
+    this.#changedKey = null;
+    return backup;
   }
 
   stop(): void {
@@ -82,6 +93,7 @@ export class HostLogin {
   /** Forgets a secret that was refused, and returns the state of the connection after this failure. */
   failed(failure: ConnectFailure, before: ConnectionState): ConnectionState {
     this.#unknownKey = null;
+    this.#changedKey = null;
     switch (failure.kind) {
       case 'unreachable':
         return { ...failure, sinceMs: before.kind === 'unreachable' ? before.sinceMs : Date.now() };
@@ -90,7 +102,11 @@ export class HostLogin {
         this.#unknownKey = { fingerprint: shown.fingerprint, line };
         return shown;
       }
-      case 'changed-key':
+      case 'changed-key': {
+        const { replacement, ...shown } = failure;
+        if (replacement !== undefined) this.#changedKey = { fingerprint: shown.fingerprint, replacement };
+        return shown;
+      }
       case 'login-refused':
       case 'sudo-refused':
         return failure;

@@ -218,6 +218,13 @@ export class RemoteHost {
     this.reconnect();
   }
 
+  /** Returns the path of the backup of known_hosts, if one was needed. */
+  replaceKey(fingerprint: string): string | null {
+    const backup = this.#login.replaceKey(fingerprint, this.#options.labKnownHosts ?? this.#options.appKnownHosts);
+    this.reconnect();
+    return backup;
+  }
+
   /** Installs or upgrades the agent, and waits until it answers. Resolves to its notes on the host. Rejects with the reason. */
   async install(onProgress: (doing: string, fraction: number) => void = () => undefined): Promise<readonly string[]> {
     let notes: readonly string[] = [];

@@ -24,6 +24,7 @@ import { resolveWithSsh } from './ssh-program.ts';
 import { nameUnsafeForShells, type ResolvedTarget, type SshTarget } from './target.ts';
 import { resolveTarget } from './user-config.ts';
 import { extendLogin } from './wire.ts';
+import { planKeyReplacement } from './replace-host-key.ts';
 
 /** sshd closes a login after two minutes (sshd_config(5), LoginGraceTime). */
 const USER_ACTS_WITHIN_MS = 110_000;
@@ -234,10 +235,15 @@ function logIn(
 
   const verifyKey = async (key: Buffer): Promise<boolean> => {
     // Read again: the key may have been added while the connection waited for the host to start.
-    const verdict = await judgeKey(knownHostsFor(target, options), label, key, routeLabel(target));
+    const files = knownHostsFor(target, options);
+    const route = routeLabel(target);
+    const verdict = await judgeKey(files, label, key, route);
     const shown = { server: label, keyType: keyTypeOf(key), fingerprint: fingerprintOf(key) };
     if (verdict.kind === 'unknown') keyFailure = { kind: 'unknown-key', ...shown, line: knownHostsLine(label, key) };
-    if (verdict.kind === 'changed') keyFailure = { kind: 'changed-key', ...shown, knownHostsLine: verdict.line };
+    if (verdict.kind === 'changed') {
+      const planned = await planKeyReplacement(files, route === null ? [label] : [label, route], verdict.line, key);
+      keyFailure = { kind: 'changed-key', ...shown, knownHostsLine: verdict.line, ...planned };
+    }
     return verdict.kind === 'known';
   };
   const authHandler = (_methods: unknown, _isPartial: unknown, next: NextAuthHandler): void => {

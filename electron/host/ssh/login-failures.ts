@@ -1,6 +1,7 @@
 /** Explains why a connection to an SSH server failed, and what to do. */
 import type { ConnectionState, SecretQuestion } from '../api.ts';
 import { accountOf, type Credentials, type ReadSecret } from './credentials.ts';
+import type { KeyReplacement } from './replace-host-key.ts';
 import type { ResolvedTarget } from './target.ts';
 
 /** Why a connection failed. Corresponds to ConnectionState. */
@@ -22,7 +23,9 @@ export type ConnectFailure =
       readonly refused: boolean;
       readonly reason: string;
     }
-  | Extract<ConnectionState, { kind: 'changed-key' | 'login-refused' | 'sudo-refused' }>;
+  /** `replacement` is carried out once the user has verified the key. */
+  | (Extract<ConnectionState, { kind: 'changed-key' }> & { readonly replacement?: KeyReplacement })
+  | Extract<ConnectionState, { kind: 'login-refused' | 'sudo-refused' }>;
 
 const refusedLogin = (address: string, user: string, offered: string): string =>
   `${address} refused the login of ${user} (offered: ${offered === '' ? 'nothing' : offered}).`;

@@ -12,6 +12,7 @@ import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { openConnection } from '../../../electron/host/ssh/connection.ts';
 import type { ConnectOptions, SshConnection } from '../../../electron/host/ssh/connection.ts';
+import { replaceHostKey } from '../../../electron/host/ssh/replace-host-key.ts';
 import { saveLine } from '../../../electron/host/saving.ts';
 
 const SSHD = '/usr/sbin/sshd';
@@ -156,11 +157,13 @@ describe('an SSH connection to a real sshd', { skip: missing }, () => {
     (await connected()).close();
   });
 
-  test('a changed host key stops the connection, and the error names the line in known_hosts', async () => {
+  test('a changed host key stops the connection until it is replaced, and the error names the line in known_hosts', async () => {
     recordHostKey('other_ed25519');
     const opened = await openConnection(target(), options());
     assert.ok(!opened.ok && opened.error.kind === 'changed-key');
     assert.equal(opened.error.knownHostsLine, `${at('known_hosts')}:1`);
+    replaceHostKey(at('known_hosts'), opened.error.replacement ?? assert.fail('no replacement is offered'));
+    (await connected()).close();
   });
 
   test('a key without a passphrase logs in, and a command returns its output, its errors and its exit code', async () => {
