@@ -213,7 +213,9 @@ const placeOf = ({ place = '' }: Entry): string => (about.value === null ? place
               <Name class="text" :text="row.entry.text" :hits="row.ranges" />
               <span class="detail">
                 <Name v-if="placeOf(row.entry) !== ''" :text="placeOf(row.entry)" />
-                <span class="truncate">{{ row.entry.detail }}</span>
+                <span class="truncate" :title="row.entry.disabled ? row.entry.detail : undefined">{{
+                  row.entry.detail
+                }}</span>
               </span>
               <span v-if="row.entry.keys !== undefined" class="keys">
                 <kbd v-for="key in keyCaps(row.entry.keys)" :key="key">{{ key }}</kbd>

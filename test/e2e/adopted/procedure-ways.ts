@@ -1,0 +1,112 @@
+/** The way through the page to each procedure of the manual's table. */
+import type { Locator, Page } from 'playwright-core';
+import { finding } from '../../../agent/health/finding.ts';
+import type { ProcedureId, Snapshot } from '../../../electron/host/api.ts';
+import { snapshotOfType, type RealType } from '../invented-types.ts';
+
+type Find = (page: Page) => Locator;
+
+export interface Way {
+  /** The state in which the procedure is offered, where a healthy cluster is not enough. */
+  readonly state?: (type: RealType) => Snapshot;
+  /** Opens the menu or the palette, and returns the entry. */
+  readonly entry: (page: Page) => Promise<Locator>;
+  /** Visible after a click on the entry. */
+  readonly reached: Find;
+  /** Where the procedure is unavailable, the entry is disabled with the reason, or leads to a page that has it. */
+  readonly reasonOn?: 'entry' | 'page';
+}
+
+const inMenu =
+  (open: (page: Page) => Promise<void>) =>
+  (name: RegExp): Way['entry'] =>
+  async (page) => {
+    await open(page);
+    await page.getByRole('menu').waitFor();
+    return page.getByRole('menuitem', { name });
+  };
+const inClusterMenu = inMenu((page) => page.getByTestId('cluster-menu').click());
+const inAddMenu = inMenu((page) => page.getByTestId('add-node').click());
+const inNodeMenu = inMenu((page) => page.locator('[data-node="3"]').first().click({ button: 'right' }));
+const inHostMenu = inMenu((page) => page.getByRole('button', { name: 'Actions for spare1' }).click());
+
+const inPalette =
+  (text: string): Way['entry'] =>
+  async (page) => {
+    await page.getByTestId('open-palette').click();
+    await page.getByRole('combobox', { name: 'Find or do' }).fill(text);
+    return page.getByRole('option').filter({ hasText: text }).first();
+  };
+
+const button =
+  (name: string): Way['entry'] =>
+  async (page) =>
+    page.getByRole('button', { name });
+
+const inSidebar =
+  (name: string): Way['entry'] =>
+  async (page) =>
+    page.getByRole('link', { name: new RegExp(`^${name}`) }).first();
+
+const dialog =
+  (name: RegExp): Find =>
+  (page) =>
+    page.getByRole('dialog', { name });
+
+const testId =
+  (id: string): Find =>
+  (page) =>
+    page.getByTestId(id).first();
+
+const action = (entry: Way['entry'], reached: Find): Way => ({ entry, reached, reasonOn: 'entry' });
+
+function withStrandedNode(type: RealType): Snapshot {
+  const snapshot = snapshotOfType(type, { off: [3] });
+  const stranded = finding('stranded', 'error', 'pve3 has an old corosync.conf.', {
+    evidence: [{ node: 'pve3', text: '/etc/corosync/corosync.conf has config_version 3.' }],
+    remedy: { text: 'It needs the file of the cluster.', action: { kind: 'bring-back', nodeId: 3, name: 'pve3' } },
+  });
+  return { ...snapshot, clusters: snapshot.clusters.map((cluster) => ({ ...cluster, findings: [stranded] })) };
+}
+
+function withOlderAgents(type: RealType): Snapshot {
+  const snapshot = snapshotOfType(type);
+  const agent = { kind: 'running', version: '0.0.9', upgrade: '0.1.0' } as const;
+  return { ...snapshot, hosts: snapshot.hosts.map((host) => ({ ...host, agent })) };
+}
+
+/** The message of the calls that a button makes without a dialog. The page shows it. */
+export const CALLED = 'The call has reached the back end.';
+const called: Find = (page) => page.getByText(CALLED).first();
+
+export const WAYS: Readonly<Record<ProcedureId, Way>> = {
+  editConf: { entry: inSidebar('Configuration'), reached: testId('apply') },
+  networkTest: { entry: inClusterMenu(/^Test the network/), reached: testId('network-start') },
+  creation: { entry: inHostMenu(/^Create a cluster/), reached: dialog(/^Create a cluster on spare1/) },
+  join: action(inAddMenu(/^Join spare1/), dialog(/^Join spare1/)),
+  removal: action(inNodeMenu(/^Remove pve3/), dialog(/^Remove pve3/)),
+  separation: action(inNodeMenu(/^Separate pve3/), dialog(/^Separate pve3/)),
+  leftovers: { entry: button('Clean up…'), reached: testId('leftovers-dialog') },
+  qdevice: action(inClusterMenu(/^Add a QDevice/), dialog(/^Add a QDevice/)),
+  dissolution: action(inClusterMenu(/^Dissolve prod/), dialog(/^Dissolve/)),
+  liveChange: action(inPalette('Change or remove link 1'), dialog(/link 1/i)),
+  emergencyConf: {
+    ...action(inPalette('Break glass'), dialog(/has no quorum/)),
+    state: (type) => snapshotOfType(type, { off: [2, 3] }),
+  },
+  bringBack: { state: withStrandedNode, entry: button('Bring pve3 back'), reached: called },
+  engine: { entry: inNodeMenu(/^Restart its engine/), reached: dialog(/^Restart the engine on pve3/) },
+  agentUpgrade: { state: withOlderAgents, entry: button('Upgrade all nodes…'), reached: dialog(/^Upgrade/) },
+  rolling: action(inClusterMenu(/^Update or reboot all nodes/), testId('rolling-plan')),
+  firewall: { entry: inSidebar('Firewall'), reached: testId('firewall-file'), reasonOn: 'page' },
+  bridges: action(inPalette('Create the bridge'), dialog(/^Create the bridge/)),
+  guests: { entry: inSidebar('Guests'), reached: testId('guests') },
+  guestConsoles: { entry: inPalette('Open its console'), reached: called },
+  guestEditing: action(inPalette('Create a guest'), dialog(/^Create a guest/)),
+  backupJobs: action(inPalette('Add a backup job'), dialog(/^Add a backup job/)),
+  files: { entry: inSidebar('Files'), reached: testId('files'), reasonOn: 'page' },
+  storage: { entry: inSidebar('Storage'), reached: (page) => page.getByText('tank').first(), reasonOn: 'page' },
+  storageEditing: action(inPalette('Add a storage'), dialog(/^Add a storage/)),
+  haControl: action(inPalette('Put HA into maintenance mode'), dialog(/^Put HA into/)),
+  haSetup: action(inPalette('Set up fencing'), dialog(/^Set up fencing/)),
+};
