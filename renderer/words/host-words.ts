@@ -52,8 +52,11 @@ export function hostWords({ connection, agent, report, adopted, clusterId, forei
     case 'unknown':
       return { tone: 'quiet', label: 'Checking for the agent' };
     case 'absent':
-      if (adopted === null || clusterId === null)
-        return { tone: 'quiet', label: foreign === null ? 'No agent yet' : `Belongs to ${foreign.owner}` };
+      if (adopted === null || clusterId === null) {
+        if (foreign !== null) return { tone: 'quiet', label: `Belongs to ${foreign.owner}` };
+        // A host with Corosync may be meant for a cluster that never gets our agent.
+        return { tone: 'quiet', label: adopted === null ? 'No agent yet' : 'Standalone' };
+      }
       return adopted.running ? { tone: 'good', label: 'Read over SSH' } : { tone: 'bad', label: 'Corosync is stopped' };
     case 'installing':
       return { tone: 'accent', label: 'Installing the agent' };

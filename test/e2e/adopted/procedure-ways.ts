@@ -77,7 +77,7 @@ function withOlderAgents(type: RealType): Snapshot {
 
 /** The message of the calls that a button makes without a dialog. The page shows it. */
 export const CALLED = 'The call has reached the back end.';
-const called: Find = (page) => page.getByText(CALLED).first();
+const called: Find = (page) => page.getByText(CALLED).filter({ visible: true }).first();
 
 export const WAYS: Readonly<Record<ProcedureId, Way>> = {
   editConf: { entry: inSidebar('Configuration'), reached: testId('apply') },
