@@ -150,8 +150,8 @@ const retry = (): Promise<boolean> => connectNow(host);
       data-testid="foreign-host"
     >
       <p>
-        This host belongs to {{ host.foreign.owner }}, so Ringmaster installs nothing here. Once it is in a Proxmox VE
-        cluster, that cluster appears here.
+        This host belongs to {{ host.foreign.owner }}, so it never gets the Ringmaster agent.
+        <template v-if="host.filesOverSsh">Create a cluster on it, or join it to a Proxmox VE cluster.</template>
       </p>
       <p class="muted">Found: {{ host.foreign.found.join(', ') }}.</p>
     </div>

@@ -73,7 +73,7 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
       ...blocked,
       run: () => dialogs.open({ kind: 'addresses', clusterId, link: null }),
     }),
-    ...procedureEntries(cluster, 'qdevice', {
+    ...procedureEntries(cluster, hasQDevice ? 'qdeviceRemoval' : 'qdevice', {
       kind: 'item',
       text: hasQDevice ? 'Remove the QDevice…' : 'Add a QDevice…',
       icon: Scale,

@@ -1,7 +1,7 @@
 /** `pacemaker` has neither pcs nor crmsh. `corosync` has no Pacemaker either. */
 export type ClusterType = 'agent' | 'demo' | 'proxmox' | 'pcs' | 'crm' | 'pacemaker' | 'corosync';
 
-/** The rows of the table in drivers/procedures.ts. All but the first three are optional features of a driver. */
+/** The rows of the table in drivers/procedures.ts. Most are an optional feature of a driver, by the same name. */
 export type ProcedureId =
   | 'editConf'
   | 'networkTest'
@@ -12,6 +12,7 @@ export type ProcedureId =
   | 'separation'
   | 'leftovers'
   | 'qdevice'
+  | 'qdeviceRemoval'
   | 'dissolution'
   | 'liveChange'
   | 'emergencyConf'

@@ -1,6 +1,6 @@
 /** Defines a call of the page. Even a compromised page can do no more than its calls allow (guarded-api.ts). */
 import type { z } from 'zod';
-import type { BackendApi, HostEvent, Snapshot } from '../api.ts';
+import type { BackendApi, HostEvent, ProcedureId, Snapshot } from '../api.ts';
 import type { Consoles } from '../consoles.ts';
 import { requireFeature } from '../drivers/capabilities.ts';
 import type { ClusterDriver, DriverContext, Features, Method } from '../drivers/driver.ts';
@@ -59,10 +59,11 @@ export const byFeature =
   <Id extends keyof Features, Args extends readonly unknown[], Value>(
     id: Id,
     method: (feature: Features[Id]) => Method<Args, Value>,
+    procedure: ProcedureId = id,
   ): Method<Args, Value> =>
   (context, clusterId, ...args) => {
     const cluster = context.fleet.cluster(clusterId);
-    return method(requireFeature(driverOf(cluster), id, () => cluster.name))(context, clusterId, ...args);
+    return method(requireFeature(driverOf(cluster), id, () => cluster.name, procedure))(context, clusterId, ...args);
   };
 
 /** A handler that answers with the operation that `start` has started. */

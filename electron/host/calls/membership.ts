@@ -138,12 +138,12 @@ export const membershipCalls = {
   planQDeviceRemoval: {
     input: z.tuple([id]),
     permission: 'always',
-    run: byFeature('qdevice', (feature) => feature.planQDeviceRemoval),
+    run: byFeature('qdevice', (feature) => feature.planQDeviceRemoval, 'qdeviceRemoval'),
   },
   removeWitness: {
     input: z.tuple([id, answers]),
     permission: 'changes',
-    run: starts(byFeature('qdevice', (feature) => feature.removeWitness)),
+    run: starts(byFeature('qdevice', (feature) => feature.removeWitness, 'qdeviceRemoval')),
   },
 } satisfies Partial<Calls>;
 

@@ -5,6 +5,7 @@ import { PROCEDURE_IDS, procedureTitle, whyUnavailable } from './procedures.ts';
 
 function isAvailable(driver: ClusterDriver, id: ProcedureId): boolean {
   if (id === 'editConf') return true;
+  if (id === 'qdeviceRemoval') return driver.qdevice !== undefined;
   if (id === 'files') return driver.traits.shareFiles;
   return id === 'networkTest' ? driver.traits.testNetwork : driver[id] !== undefined;
 }
@@ -36,21 +37,22 @@ export function capabilitiesOf(driver: ClusterDriver): Capabilities {
 }
 
 /** The message for a call on a feature that the driver omits. `place` is the name of the cluster or host. */
-export function unavailableMessage({ type }: ClusterDriver, id: keyof Features, place: string): string {
+export function unavailableMessage({ type }: ClusterDriver, id: ProcedureId, place: string): string {
   const title = procedureTitle(id);
   const { command, reason } = whyUnavailable(id, type);
   const advice = command === undefined ? '' : ` Use “${command}”.`;
   return `Cannot ${title.charAt(0).toLowerCase()}${title.slice(1)} on ${place}. ${reason}${advice}`;
 }
 
-/** Throws an Error for the user, before any host is touched, when the driver omits the feature. */
+/** Throws an Error for the user, before any host is touched, when the driver omits the feature. `procedure` gives its reason. */
 export function requireFeature<Id extends keyof Features>(
   driver: ClusterDriver,
   id: Id,
   place: () => string,
+  procedure: ProcedureId = id,
 ): Features[Id] {
   const features: Partial<Features> = driver;
   const feature = features[id];
-  if (feature === undefined) throw new Error(unavailableMessage(driver, id, place()));
+  if (feature === undefined) throw new Error(unavailableMessage(driver, procedure, place()));
   return feature;
 }

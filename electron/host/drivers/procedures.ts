@@ -52,7 +52,7 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
     needless: [...AGENT, ...PACEMAKER_OR_COROSYNC],
   },
   qdevice: {
-    title: 'Add or remove a QDevice',
+    title: 'Add a QDevice',
     reason: 'The app needs pcs or pvecm to set up the certificates of a QDevice.',
     reasons: { crm: 'The app does not run the QDevice setup of crmsh.' },
     commands: {
@@ -60,6 +60,18 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
       pcs: 'pcs quorum device add model net host=HOST algorithm=ffsplit',
       crm: 'crm cluster init qdevice --qnetd-hostname HOST',
       ...onEach(['pacemaker', 'corosync'], 'corosync-qdevice-net-certutil -Q -n CLUSTER HOST NODE…'),
+    },
+  },
+  qdeviceRemoval: {
+    title: 'Remove the QDevice',
+    reason:
+      'The app needs pcs or pvecm for this. Remove the device section from corosync.conf, and stop the client on every node.',
+    reasons: { crm: 'The app does not run the QDevice removal of crmsh.' },
+    commands: {
+      proxmox: 'pvecm qdevice remove',
+      pcs: 'pcs quorum device remove',
+      crm: 'crm cluster remove --qdevice',
+      ...onEach(['pacemaker', 'corosync'], 'systemctl disable --now corosync-qdevice'),
     },
   },
   dissolution: {

@@ -69,6 +69,13 @@ function withStrandedNode(type: RealType): Snapshot {
   return { ...snapshot, clusters: snapshot.clusters.map((cluster) => ({ ...cluster, findings: [stranded] })) };
 }
 
+function withQDevice(type: RealType): Snapshot {
+  const snapshot = snapshotOfType(type, { nodes: 2 });
+  const witness = { host: 'qnetd.example', votes: 1, members: [] };
+  const clusters = snapshot.clusters.map((cluster) => ({ ...cluster, quorum: { ...cluster.quorum, witness } }));
+  return { ...snapshot, clusters };
+}
+
 function withOlderAgents(type: RealType): Snapshot {
   const snapshot = snapshotOfType(type);
   const agent = { kind: 'running', version: '0.0.9', upgrade: '0.1.0' } as const;
@@ -81,13 +88,20 @@ const called: Find = (page) => page.getByText(CALLED).filter({ visible: true }).
 
 export const WAYS: Readonly<Record<ProcedureId, Way>> = {
   editConf: { entry: inSidebar('Configuration'), reached: testId('apply') },
-  networkTest: { entry: inClusterMenu(/^Test the network/), reached: testId('network-start') },
+  networkTest: {
+    entry: inClusterMenu(/^Test the network/),
+    reached: (page) => testId('network-start')(page).and(page.locator(':enabled')),
+  },
   creation: { entry: inHostMenu(/^Create a cluster/), reached: dialog(/^Create a cluster on spare1/) },
   join: action(inAddMenu(/^Join spare1/), dialog(/^Join spare1/)),
   removal: action(inNodeMenu(/^Remove pve3/), dialog(/^Remove pve3/)),
   separation: action(inNodeMenu(/^Separate pve3/), dialog(/^Separate pve3/)),
   leftovers: { entry: button('Clean up…'), reached: testId('leftovers-dialog') },
   qdevice: action(inClusterMenu(/^Add a QDevice/), dialog(/^Add a QDevice/)),
+  qdeviceRemoval: {
+    ...action(inClusterMenu(/^Remove the QDevice/), dialog(/^Remove the QDevice/)),
+    state: withQDevice,
+  },
   dissolution: action(inClusterMenu(/^Dissolve prod/), dialog(/^Dissolve/)),
   liveChange: action(inPalette('Change or remove link 1'), dialog(/link 1/i)),
   emergencyConf: {

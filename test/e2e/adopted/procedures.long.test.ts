@@ -49,7 +49,8 @@ after(async () => {
 
 async function load(snapshot: Snapshot, screen = 'topology'): Promise<void> {
   served.show(snapshot);
-  await view.page.evaluate(`location.hash = '#/${screen}'`);
+  // The page would restore the console of an earlier step, with its message.
+  await view.page.evaluate(`sessionStorage.clear(); localStorage.clear(); location.hash = '#/${screen}'`);
   await view.page.reload();
   await view.page.getByTestId(screen === 'topology' ? 'cluster-menu' : 'open-palette').waitFor();
 }
@@ -103,7 +104,7 @@ for (const { heading, type } of TABLE_COLUMNS) {
         assertExplains(await page.getByTestId(`procedure-${id}`).textContent(), unavailable);
       const way = WAYS[id];
       if (unavailable !== undefined && way.reasonOn === undefined) continue;
-      const state = unavailable === undefined ? way.state?.(type) : undefined;
+      const state = way.state?.(type);
       if (state !== undefined) await load(state);
       const failure = await walk(way, unavailable).then(() => null, String);
       if (failure !== null) failures.push(`${id}: ${failure}`);
@@ -112,23 +113,6 @@ for (const { heading, type } of TABLE_COLUMNS) {
     assert.deepEqual(failures, []);
   });
 }
-
-test('a QDevice is removed where it can be added, and its panel is shown on every type without our agent', async () => {
-  const witness = { host: 'qnetd.example', votes: 1, members: [] };
-  for (const { type } of TABLE_COLUMNS) {
-    const snapshot = snapshotOfType(type, { nodes: 2 });
-    const clusters = snapshot.clusters.map((cluster) => ({ ...cluster, quorum: { ...cluster.quorum, witness } }));
-    await load({ ...snapshot, clusters });
-    if (type !== 'agent') await view.page.getByTestId('witness-panel').waitFor();
-    await view.page.getByTestId('cluster-menu').click();
-    const entry = view.page.getByRole('menuitem', { name: /^Remove the QDevice/ });
-    if (DRIVERS[type].qdevice === undefined) assert.equal(await entry.getAttribute('aria-disabled'), 'true');
-    else {
-      await entry.click();
-      await view.page.getByRole('dialog', { name: /^Remove the QDevice/ }).waitFor();
-    }
-  }
-});
 
 test('a Pacemaker cluster without quorum is told nothing about /etc/pve or an agent', async () => {
   for (const off of [[3], [2, 3]]) {

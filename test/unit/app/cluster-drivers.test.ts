@@ -10,29 +10,31 @@ import type { Features } from '../../../electron/host/drivers/driver.ts';
 import { driverOf } from '../../../electron/host/drivers/pick-driver.ts';
 
 /** Creation is a call on a host, and a rolling update is no call of a driver. */
-const CALLS: Record<Exclude<keyof Features, 'creation' | 'rolling'>, readonly (keyof BackendApi)[]> = {
-  join: ['preflightJoin', 'join'],
-  removal: ['planRemoval', 'removeNodes'],
-  separation: ['planSeparation', 'separateNode'],
-  leftovers: ['cleanUp'],
-  qdevice: ['planWitness', 'addWitness', 'planQDeviceRemoval', 'removeWitness'],
-  dissolution: ['dissolve', 'dependents'],
-  liveChange: ['planLiveChange', 'changeLive'],
-  emergencyConf: ['emergencyConf'],
-  bringBack: ['bringBack'],
-  engine: ['planMove', 'moveEngine', 'restartEngine'],
-  agentUpgrade: ['upgradeAgents'],
-  firewall: ['firewall', 'applyFirewall', 'confirmFirewall', 'rollBackFirewall', 'reaches'],
-  bridges: ['planBridge', 'createBridge'],
-  guests: ['guestDetails', 'guestBackups', 'changeGuests'],
-  guestConsoles: ['openGuestConsole', 'openGuestScreen'],
-  guestEditing: ['guestMaterial'],
-  backupJobs: ['backupJobs', 'changeBackupJob'],
-  storage: ['storages', 'storageContent'],
-  storageEditing: ['proveShared', 'changeStorage'],
-  haControl: ['clearHaError', 'pauseHa'],
-  haSetup: ['planHa', 'fenceParameters', 'addToHa', 'removeFromHa', 'setHaRule'],
-};
+const CALLS: Record<Exclude<keyof Features, 'creation' | 'rolling'> | 'qdeviceRemoval', readonly (keyof BackendApi)[]> =
+  {
+    join: ['preflightJoin', 'join'],
+    removal: ['planRemoval', 'removeNodes'],
+    separation: ['planSeparation', 'separateNode'],
+    leftovers: ['cleanUp'],
+    qdevice: ['planWitness', 'addWitness'],
+    qdeviceRemoval: ['planQDeviceRemoval', 'removeWitness'],
+    dissolution: ['dissolve', 'dependents'],
+    liveChange: ['planLiveChange', 'changeLive'],
+    emergencyConf: ['emergencyConf'],
+    bringBack: ['bringBack'],
+    engine: ['planMove', 'moveEngine', 'restartEngine'],
+    agentUpgrade: ['upgradeAgents'],
+    firewall: ['firewall', 'applyFirewall', 'confirmFirewall', 'rollBackFirewall', 'reaches'],
+    bridges: ['planBridge', 'createBridge'],
+    guests: ['guestDetails', 'guestBackups', 'changeGuests'],
+    guestConsoles: ['openGuestConsole', 'openGuestScreen'],
+    guestEditing: ['guestMaterial'],
+    backupJobs: ['backupJobs', 'changeBackupJob'],
+    storage: ['storages', 'storageContent'],
+    storageEditing: ['proveShared', 'changeStorage'],
+    haControl: ['clearHaError', 'pauseHa'],
+    haSetup: ['planHa', 'fenceParameters', 'addToHa', 'removeFromHa', 'setHaRule'],
+  };
 
 type Kind = Pick<ClusterState, 'adopted' | 'simulated'>;
 const adopted = (found: Partial<NonNullable<Kind['adopted']>>): Kind => ({ adopted: found as Kind['adopted'] });
@@ -74,7 +76,7 @@ for (const [type, kind] of Object.entries(KINDS)) {
 }
 
 test('an error names the procedure that was asked for, and the tool of that cluster', async () => {
-  await assert.rejects(apiOf(KINDS.crm).removeWitness('prod'), /QDevice on prod\..*crm cluster init qdevice/);
+  await assert.rejects(apiOf(KINDS.crm).removeWitness('prod'), /QDevice on prod\..*crm cluster remove --qdevice/);
   await assert.rejects(apiOf(KINDS.proxmox).removeFromHa('prod', ['vm:100']), /HA resources .*“ha-manager”/);
   await assert.rejects(apiOf(KINDS.pcs).dissolve('prod'), /dissolve the cluster .*“pcs cluster destroy --all”/);
 });
