@@ -99,6 +99,9 @@ async function runSteps(
     onStep: (step) => watch.onStep({ ...step, where: hosts.get(step.id) ?? '' }),
   });
   const perform = (action: HostAction) => (log: Say) => runRedacted(action, log, passwords);
+  // The step goes to the page, and Electron cannot send its functions.
+  const runUncancelled = ({ command, id, title }: HostAction, work: (log: Say) => Promise<void>): Promise<void> =>
+    procedure.rollBack({ id, title, command }, work);
   let undos: HostAction[] = [];
   let isCommitted = false;
   try {
@@ -107,7 +110,7 @@ async function runSteps(
         if (step.undo !== undefined) undos.unshift(step.undo);
         return perform(step)(log);
       };
-      await (step.ignoresCancel === true ? procedure.rollBack(step, work) : procedure.step(step.id, work));
+      await (step.ignoresCancel === true ? runUncancelled(step, work) : procedure.step(step.id, work));
       const outcome = step.outcome?.() ?? null;
       if (outcome !== null) watch.onOutcome?.(outcome);
       if (step.commits !== true) continue;
@@ -118,7 +121,7 @@ async function runSteps(
     procedure.end();
     const sentences = [fullSentence(error)];
     for (const undo of undos) {
-      await procedure.rollBack(undo, perform(undo)).catch((failure: unknown) => {
+      await runUncancelled(undo, perform(undo)).catch((failure: unknown) => {
         sentences.push(`The rollback step "${undo.title}" failed: ${fullSentence(failure)}`);
       });
     }
