@@ -14,11 +14,17 @@ export const SETTLE_MS = 60_000;
 
 export type Member = Pick<SurveyedNode, 'host' | 'link' | 'name'>;
 
-/** pmxcfs learns of quorum up to some seconds after Corosync, and pvecm asks pmxcfs. */
+/**
+ * pmxcfs learns of quorum up to some seconds after Corosync. pvecm reads it from the mode of /etc/pve/local, which the kernel caches
+ * for another second (check_cfs_quorum in PVE/Cluster.pm).
+ */
 export const waitForWritable = (host: TrialHost): Promise<void> =>
   until(SETTLE_MS, async () => {
-    const members = await host.shell('limited 5 cat /etc/pve/.members', 15_000);
-    return /"quorate": 1/.test(members) ? null : `/etc/pve on ${host.name} is read-only, because it has no quorum`;
+    const script = 'limited 5 stat -c %A /etc/pve/local 2>/dev/null; limited 5 cat /etc/pve/.members';
+    const state = await host.shell(script, 15_000);
+    return /"quorate": 1/.test(state) && !/^l.-/.test(state)
+      ? null
+      : `/etc/pve on ${host.name} is read-only, because it has no quorum`;
   });
 
 /** Null once the member `asked` runs a corosync.conf without the node. Until then its vote is still expected. */
