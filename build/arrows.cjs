@@ -5,7 +5,7 @@
 
 /** The pure folders of the agent. Each may import those after it, and none beside it. */
 const pureFloors = [
-  'rolling|support-report',
+  'repair|rolling|support-report',
   'may-stop|incidents',
   'ceph|updates',
   'health|firewall',
@@ -182,7 +182,7 @@ module.exports = {
       {
         path: '^agent/',
         pathNot: [
-          '^agent/(ceph|conf|firewall|health|incidents|may-stop|quorum|rolling|support-report|updates)/',
+          '^agent/(ceph|conf|firewall|health|incidents|may-stop|quorum|repair|rolling|support-report|updates)/',
           '^agent/totem/ids\\.ts$',
           '^agent/rpc/api\\.ts$',
           // The rules by which clusters without our agent are changed too: plans of an apply, new nodes, and the lead of a join.
@@ -257,7 +257,7 @@ module.exports = {
           '^agent/guests/conf/(calendar-event|properties|tables/checks)\\.ts$',
           // The help follows the links of the manual.
           '^agent/cli/manual/links\\.ts$',
-          '^agent/(conf|firewall|health|incidents|may-stop|quorum|rolling|support-report|updates)/',
+          '^agent/(conf|firewall|health|incidents|may-stop|quorum|repair|rolling|support-report|updates)/',
           '^agent/(counted|result|secret-path|shell-word|visible-text)\\.ts$',
         ],
       },

@@ -58,6 +58,7 @@ import type {
 } from './api/clusters.ts';
 import type { HaCalls } from './api/ha.ts';
 import type { MembershipCalls, PlanAnswers, ProcedurePlan, RemovalPlan, WitnessPlan } from './api/membership.ts';
+import type { RepairCalls } from './api/repair.ts';
 import type { RollingCalls } from './api/rolling.ts';
 import type { ClusterCheckup, IncidentCalls, LinkHistory, LinkHistoryQuery, StopDetails } from './api/health.ts';
 import type {
@@ -79,6 +80,7 @@ export type * from './api/clusters.ts';
 export type * from './api/guests.ts';
 export type * from './api/ha.ts';
 export type * from './api/membership.ts';
+export type * from './api/repair.ts';
 export type * from './api/rolling.ts';
 export type { GuestRequest } from '../../agent/rpc/api.ts';
 export type { ApplyPlan, Check, ConfFile, EndedApply, LinkStatus, OpenApply };
@@ -153,6 +155,7 @@ export type OperationKind =
   | 'create-bridge'
   | 'apply-conf'
   | 'emergency-conf'
+  | 'repair'
   | 'apply-firewall'
   | 'test-network'
   | 'change-guests'
@@ -350,6 +353,7 @@ export interface BackendApi
     OtherNodesCalls,
     HaCalls,
     IncidentCalls,
+    RepairCalls,
     RollingCalls {
   /** Returns the present state, and subscribes to `snapshot` and `event`. A page calls it again when it is hidden or shown. */
   watch(visibility?: 'visible' | 'hidden'): Promise<Snapshot>;

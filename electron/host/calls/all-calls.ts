@@ -11,6 +11,7 @@ import { checkupCalls, incidentCalls } from './incidents.ts';
 import { demoCalls, labCalls } from './lab.ts';
 import { membershipCalls, standbyCalls } from './membership.ts';
 import { bridgeCalls, networkCalls } from './network.ts';
+import { repairCalls } from './repair.ts';
 import { rollingCalls } from './rolling.ts';
 import { operationCalls, stateCalls } from './state.ts';
 import { storageCalls } from './storage.ts';
@@ -22,6 +23,7 @@ export const calls: Calls = {
   ...membershipCalls,
   ...bridgeCalls,
   ...confCalls,
+  ...repairCalls,
   ...checkupCalls,
   ...standbyCalls,
   ...fileCalls,

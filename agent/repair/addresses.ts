@@ -1,0 +1,140 @@
+/** Finds nodes that no longer have their address in corosync.conf, proposes the new one, and names stale entries of /etc/hosts. */
+import { familyOf, isInSubnet, networkOf, plainAddress, specialOf } from '../conf/address.ts';
+import { linksOf, setNodeKey } from '../conf/index.ts';
+import { listed } from '../conf/named-node.ts';
+import type { NodeEvidence } from './evidence.ts';
+import { matchNodes, namesOf, ownsAddress, shortName, type Member } from './members.ts';
+import type { Findings, RepairCause } from './plan-types.ts';
+
+type Address = NodeEvidence['addresses'][number];
+
+const addressOn = ({ entry }: Member, link: number): string | undefined =>
+  entry.addresses.find((address) => address.link === link)?.address;
+
+/** A host name must also lead to the node from every other node. */
+const isReachedAt = (member: Member, address: string, members: readonly Member[]): boolean =>
+  members.every(({ node }) =>
+    ownsAddress(member.node, familyOf(address) === null ? (node.resolved.get(address) ?? '') : address),
+  );
+
+const hasWorkingLink = (member: Member, members: readonly Member[]): boolean =>
+  member.entry.addresses.some(({ address }) => isReachedAt(member, address, members));
+
+const subnetOf = ({ address, prefix }: Address): string => networkOf(address, prefix);
+
+/** Leaves out the subnets of the other links, because a link that moves there is no longer redundant. */
+function listSpareAddresses({ entry, node }: Member, link: number): Address[] {
+  const taken = entry.addresses.flatMap((other) =>
+    other.link === link ? [] : (node.resolved.get(other.address) ?? other.address),
+  );
+  return node.addresses.filter(
+    ({ address, isFloating, prefix }) => !isFloating && !taken.some((other) => isInSubnet(other, address, prefix)),
+  );
+}
+
+function findNewAddress(member: Member, link: number, members: readonly Member[]): string | null {
+  const { name, node } = member;
+  const old = addressOn(member, link) ?? '';
+  const oldAddress = node.resolved.get(old) ?? old;
+  if (ownsAddress(node, old)) return oldAddress;
+  const family = familyOf(oldAddress);
+  const spare = listSpareAddresses(member, link).filter(
+    ({ address }) => family === null || familyOf(address) === family,
+  );
+  const settled = members.flatMap((other) => {
+    const address = addressOn(other, link) ?? '';
+    return ownsAddress(other.node, address) ? (other.node.resolved.get(address) ?? address) : [];
+  });
+  const sharesSubnet = (others: readonly string[]): Address[] =>
+    spare.filter(({ address, prefix }) => others.some((other) => isInSubnet(other, address, prefix)));
+  // A bridge for containers has the same address on every node.
+  const common = spare.filter((own) =>
+    members.every(
+      (other) =>
+        other === member ||
+        other.node.addresses.some((theirs) => subnetOf(theirs) === subnetOf(own) && theirs.address !== own.address),
+    ),
+  );
+  const guesses = hasWorkingLink(member, members)
+    ? []
+    : [
+        ...(settled.length === 0 ? [common, common.filter(({ address }) => address === node.resolved.get(name))] : []),
+        spare,
+      ];
+  const choices = [sharesSubnet(settled), sharesSubnet([oldAddress]), ...guesses];
+  return choices.find((found) => found.length === 1)?.[0]?.address ?? null;
+}
+
+function listWrongAddresses(members: readonly Member[]): { member: Member; link: number; address: string }[] {
+  return members.flatMap((member) =>
+    member.entry.addresses.flatMap(({ address, link }) =>
+      // The nodes of a test cluster on one machine use the loopback network.
+      isReachedAt(member, address, members) || (familyOf(address) !== null && specialOf(address) === 'loopback')
+        ? []
+        : { member, link, address },
+    ),
+  );
+}
+
+const describeOwnAddresses = ({ node }: Member): string =>
+  listed(node.addresses.map(({ address }) => address)) || 'none';
+
+export function fixAddresses(text: string, hosts: readonly NodeEvidence[]): { text: string; causes: RepairCause[] } {
+  const { members } = matchNodes(text, hosts);
+  let fixed = text;
+  const moved = new Set<Member>();
+  const details: string[] = [];
+  for (const { address, link, member } of listWrongAddresses(members)) {
+    const { entry, name, nodeId } = member;
+    const found = findNewAddress(member, link, members);
+    if (found === null && hasWorkingLink(member, members)) continue;
+    moved.add(member);
+    const fault = familyOf(address) === null ? 'does not resolve to it on every node' : 'is not one of its addresses';
+    details.push(`ring${link}_addr ${address} of ${name} ${fault}. It has ${describeOwnAddresses(member)}.`);
+    if (found === null) continue;
+    // Without a name, ring0_addr is the name of the node.
+    const keys = { ...(entry.name === null && link === 0 && { name }), [`ring${link}_addr`]: found };
+    for (const [key, value] of Object.entries(keys)) {
+      const changed = setNodeKey(fixed, nodeId, key, value);
+      if (changed.ok) fixed = changed.value;
+    }
+  }
+  if (moved.size === 0) return { text, causes: [] };
+  const nodes = namesOf([...moved]);
+  const title = `corosync.conf has a wrong address for ${listed(nodes)}`;
+  return { text: fixed, causes: [{ kind: 'address-changed', nodes, title, details, advice: null }] };
+}
+
+/** Checks the file that is about to be installed. */
+export function checkAddresses(text: string, members: readonly Member[]): Findings {
+  const wrong = listWrongAddresses(members).map(({ address, link, member }) => ({
+    isFatal: !hasWorkingLink(member, members),
+    text: `${member.name} cannot be reached at ring${link}_addr ${address}. It has ${describeOwnAddresses(member)}.`,
+  }));
+  const hasSpareLink = linksOf(text).length > 1;
+  return {
+    blockers: wrong.flatMap((found) => (found.isFatal ? `${found.text} Enter the right address in the file.` : [])),
+    warnings: [
+      ...wrong.flatMap((found) => (found.isFatal || !hasSpareLink ? [] : `${found.text} That link stays down.`)),
+      ...members.flatMap((member) => findStaleHosts(member, members)),
+    ],
+  };
+}
+
+function findStaleHosts({ name: where, node }: Member, members: readonly Member[]): string[] {
+  return node.hostsFile.split('\n').flatMap((line) => {
+    const [address = '', ...names] = line.replace(/#.*/, '').trim().split(/\s+/);
+    const named = members.find(({ name }) => names.some((alias) => shortName(alias) === shortName(name)));
+    if (named === undefined || familyOf(address) === null || specialOf(address) !== null) return [];
+    if (ownsAddress(named.node, address)) return [];
+    return `/etc/hosts on ${where} maps ${named.name} to ${address}, which ${named.name} does not have. Correct that line.`;
+  });
+}
+
+/** The name in its entry resolves to another address than when its Corosync started. */
+export const isBoundToOldAddress = ({ entry, node }: Member): boolean =>
+  entry.addresses.some(({ address }) => familyOf(address) === null) &&
+  entry.addresses.every(({ address }) => ownsAddress(node, address)) &&
+  (node.ring?.boundAddresses ?? []).some(
+    (bound) => !node.addresses.some(({ address }) => plainAddress(address) === plainAddress(bound)),
+  );

@@ -1,0 +1,124 @@
+/** Chooses the corosync.conf that a repair starts from, and gives the final file its config_version. */
+import { configVersionOf, model, parse, setConfigVersion, setValue } from '../conf/index.ts';
+import { neutralizeVersionComments, pmxcfsVersionOf } from '../conf/pmxcfs-version.ts';
+import { findErrors, fixSyntax, haveSameSettings, isCopyOf, isValid, listChanges } from './conf-files.ts';
+import { hasSharedConf, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
+import { shortName, type Partition } from './members.ts';
+
+export interface BaseConf {
+  readonly text: string;
+  readonly source: string;
+  /** All nodes are online and have this file on disk, so settings that wait for a restart are no fault. */
+  readonly isAgreed: boolean;
+}
+
+interface Candidate {
+  readonly text: string;
+  readonly source: string;
+  readonly node: NodeEvidence;
+}
+
+export function chooseConf(
+  evidence: ClusterEvidence,
+  running: ReadonlyMap<NodeEvidence, string>,
+  [first, second]: readonly Partition[],
+): BaseConf {
+  const collect = (nodes: readonly NodeEvidence[], what: string, read: (node: NodeEvidence) => string | null) =>
+    nodes.flatMap((node): Candidate[] => {
+      const text = read(node);
+      return text === null || text.trim() === ''
+        ? []
+        : [{ node, text, source: `${what} on ${shortName(node.hostname)}` }];
+    });
+  const loaded = (nodes: readonly NodeEvidence[]): Candidate[] =>
+    collect(nodes, 'The running configuration', (node) => running.get(node) ?? null);
+  const best = (candidates: readonly Candidate[]): Candidate | undefined =>
+    rank(candidates.filter(({ text }) => isValid(text, evidence)));
+
+  const { nodes } = evidence;
+  const files = [
+    ...collect(nodes, '/etc/corosync/corosync.conf', ({ diskConf }) => diskConf),
+    ...collect(nodes, '/etc/pve/corosync.conf', ({ sharedConf }) => sharedConf),
+  ];
+  const fixed = files.flatMap((file) =>
+    isValid(file.text, evidence)
+      ? []
+      : { ...file, text: fixSyntax(file.text, evidence.dialect), source: `${file.source}, with its syntax corrected` },
+  );
+  // Two partitions may both have a majority by their own files, after a node was edited to stand alone.
+  const isLeading = first?.hasMajority === true && (second?.hasMajority !== true || first.memberIds.length > 1);
+  const proven = isLeading ? best(loaded(first.nodes)) : undefined;
+  const [disk] = files;
+  if (
+    proven !== undefined &&
+    disk !== undefined &&
+    first !== undefined &&
+    isAgreed(disk.text, proven.text, first, evidence)
+  )
+    return { text: disk.text, source: `${disk.source}.`, isAgreed: true };
+
+  const newest = best([...loaded(nodes), ...files, ...fixed]);
+  // A newer file with an error that has no quick fix may hold changes that no older file has, unless Corosync never loaded them.
+  const broken = rank(fixed);
+  const isOutdated = running.size === 0 && versionOf(broken) > versionOf(newest);
+  const chosen =
+    proven ??
+    (isOutdated ? undefined : newest) ??
+    broken ??
+    best(collect(nodes, '/etc/corosync/corosync.conf.bak', ({ backupConf }) => backupConf));
+  if (chosen === undefined) return { text: '', source: 'No node has a corosync.conf.', isAgreed: false };
+  return { text: chosen.text, source: `${chosen.source}.`, isAgreed: false };
+}
+
+const versionOf = (candidate: Candidate | undefined): number => configVersionOf(candidate?.text ?? '') ?? 0;
+
+/** The highest version wins. Files of pcs have none, and then the settings that most nodes have win. */
+function rank(candidates: readonly Candidate[]): Candidate | undefined {
+  const countNodes = ({ text }: Candidate): number =>
+    new Set(candidates.filter((other) => haveSameSettings(other.text, text)).map(({ node }) => node)).size;
+  return candidates
+    .map((candidate) => ({ candidate, version: versionOf(candidate), count: countNodes(candidate) }))
+    .sort((a, b) => b.version - a.version || b.count - a.count)[0]?.candidate;
+}
+
+function isAgreed(disk: string, loaded: string, { memberIds }: Partition, evidence: ClusterEvidence): boolean {
+  return (
+    isValid(disk, evidence) &&
+    memberIds.length === model(parse(loaded)).nodelist.length &&
+    evidence.nodes.every(({ diskConf }) => isCopyOf(diskConf, disk, evidence)) &&
+    listChanges(loaded, disk).every(({ kind }) => kind === 'value')
+  );
+}
+
+/** corosync-qdevice exits unless ffsplit has exactly one vote. */
+export function fixQDeviceVotes(text: string): string {
+  const { device } = model(parse(text)).quorum;
+  return device?.algorithm === 'ffsplit' && device.votes !== 1 ? setValue(text, 'quorum.device', 'votes', '1') : text;
+}
+
+/**
+ * pmxcfs installs its copy when the version is higher or equal, so the file must be above every different copy in /etc/pve. Corosync
+ * exits when it joins nodes with a higher version. A cluster without config_version gets none.
+ */
+export function fitVersion(
+  text: string,
+  base: string,
+  evidence: ClusterEvidence,
+  hosts: readonly NodeEvidence[],
+): string {
+  const own = configVersionOf(text) ?? 0;
+  const readVersion = (copy: string | null): number =>
+    Math.max(configVersionOf(copy ?? '') ?? 0, (hasSharedConf(evidence) ? pmxcfsVersionOf(copy ?? '') : 0) ?? 0);
+  const floors = hosts.flatMap(({ diskConf, ring, sharedConf }) => [
+    isCopyOf(diskConf, text, evidence) ? 0 : readVersion(diskConf),
+    ring?.version ?? 0,
+    sharedConf === null || isCopyOf(sharedConf, text, evidence) ? 0 : readVersion(sharedConf) + 1,
+  ]);
+  const previous = configVersionOf(base) ?? 0;
+  const isChanged = !haveSameSettings(base, text) && (previous > 0 || hasSharedConf(evidence));
+  const needed = Math.max(...floors, isChanged ? previous + 1 : 0);
+  if (needed <= own || findErrors(text, evidence).length > 0) return text;
+  const highest = Math.max(needed - 1, ...hosts.map(({ diskConf }) => readVersion(diskConf)));
+  const raised = setConfigVersion(text, Math.max(needed, highest + 1));
+  return hasSharedConf(evidence) ? neutralizeVersionComments(raised) : raised;
+}

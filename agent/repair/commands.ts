@@ -1,0 +1,176 @@
+/**
+ * The shell command of each repair action. Every command can run twice. Those for our agent use only what the demo's simulated shell
+ * has, which rules out `set -e`, here-documents and `cp -p`.
+ */
+import { evidenceTimeouts } from '../health/baseline/timeouts.ts';
+import { quote, quoteAll } from '../shell-word.ts';
+import { findKeyFile } from './authkey.ts';
+import type { ClusterEvidence, NodeEvidence, ServiceName } from './evidence.ts';
+import { DISK_FILE, SHARED_FILE } from './file-causes.ts';
+import type { RepairAction } from './plan-types.ts';
+
+export interface CommandContext {
+  readonly evidence: ClusterEvidence;
+  readonly text: string;
+  readonly backupDirectory: string;
+}
+
+export const PVE_DATABASE = '/var/lib/pve-cluster/config.db';
+export const CIB_FILE = '/var/lib/pacemaker/cib/cib.xml';
+const AGENT_DATABASE = '/var/lib/ringmaster/tree/config.db';
+
+export const UNITS: Readonly<Record<ServiceName, string>> = {
+  corosync: 'corosync',
+  pmxcfs: 'pve-cluster',
+  qdevice: 'corosync-qdevice',
+  pacemaker: 'pacemaker',
+};
+
+/** Pacemaker elects a DC after dc-deadtime, 20 s by default. */
+const WAIT_S = 90;
+
+function controlUnit(verb: 'start' | 'stop', unit: string, hasSystemd: boolean): string {
+  if (!hasSystemd)
+    return `service ${unit} ${verb} </dev/null >/dev/null 2>&1 || { echo '${unit} did not ${verb}.'; exit 1; }`;
+  if (verb === 'stop') return `systemctl stop ${unit}`;
+  return `systemctl reset-failed ${unit} 2>/dev/null
+systemctl start ${unit} || { journalctl -n 10 -o cat --no-pager -u ${unit}; exit 1; }`;
+}
+
+export const formatQnetdCommand = (hasSystemd: boolean): string =>
+  `${hasSystemd ? 'systemctl unmask corosync-qnetd && systemctl enable corosync-qnetd || exit\n' : ''}${controlUnit('start', 'corosync-qnetd', hasSystemd)}`;
+
+export const formatReadKeyCommand = ({ root }: NodeEvidence, text: string): string =>
+  `base64 < ${quote(root + findKeyFile(text))}`;
+
+function formatBackup({ root }: NodeEvidence, { backupDirectory, evidence: { kind }, text }: CommandContext): string {
+  const files = [
+    ['corosync.conf', DISK_FILE],
+    ['authkey', findKeyFile(text)],
+    ...(kind === 'proxmox' || kind === 'agent' ? [['pve-corosync.conf', SHARED_FILE]] : []),
+    ...(kind === 'pacemaker' ? [['cib.xml', CIB_FILE]] : []),
+    ...(kind === 'agent'
+      ? [
+          ['config.db', AGENT_DATABASE],
+          ['config.db-wal', `${AGENT_DATABASE}-wal`],
+        ]
+      : []),
+  ];
+  // pmxcfs holds no lock on its database, so sqlite3 would delete the live write-ahead log if it opened the original.
+  const database = `for _ in 1 2 3; do
+  [ ! -e config.db ] && [ -e ${PVE_DATABASE} ] || break
+  rm -f copy.db copy.db-wal copy.db-shm
+  cat ${PVE_DATABASE} > copy.db || exit
+  [ ! -e ${PVE_DATABASE}-wal ] || cat ${PVE_DATABASE}-wal > copy.db-wal
+  [ "$(sqlite3 copy.db 'PRAGMA quick_check')" != ok ] || { sync copy.db && mv copy.db config.db; }
+done
+[ -e config.db ] || [ ! -e ${PVE_DATABASE} ] || { echo 'config.db could not be copied intact.'; exit 1; }
+`;
+  const directory = quote(root + backupDirectory);
+  return `umask 077
+mkdir -p ${directory} && cd ${directory} || exit
+save() { [ ! -e "$2" ] || [ -e "$1" ] || { cat "$2" > partial && sync partial && mv partial "$1"; }; }
+${files.map(([name = '', path = '']) => `save ${name} ${quote(root + path)} || exit\n`).join('')}${kind === 'proxmox' ? database : ''}echo Saved in ${directory}`;
+}
+
+export function formatCommand(action: RepairAction, node: NodeEvidence, context: CommandContext): string {
+  const { evidence, text } = context;
+  const { root } = node;
+  const isAgent = evidence.kind === 'agent';
+  const agent = quote(root + evidence.agentProgram);
+  const file = quote(root + DISK_FILE);
+  const staged = quote(`${root}${DISK_FILE}.repair`);
+  const key = quote(root + findKeyFile(text));
+  const stagedKey = quote(`${root}${findKeyFile(text)}.repair`);
+  const status = isAgent ? `${agent} pvecm status` : 'corosync-quorumtool -s -i';
+  const seconds = WAIT_S + Math.ceil(evidenceTimeouts(text).membershipMs / 1000);
+  const waitUntil = (condition: string, failure: string): string => `for _ in $(seq ${seconds}); do
+  ${condition} && exit 0
+  sleep 1
+done
+echo ${quote(failure)}; exit 1`;
+  const editCib = (command: string): string => `pidof pacemakerd >/dev/null || export CIB_file=${CIB_FILE}\n${command}`;
+
+  switch (action.kind) {
+    case 'back-up':
+      return formatBackup(node, context);
+    case 'create-key':
+      return `rm -f ${stagedKey} && corosync-keygen -k ${stagedKey} && sync ${stagedKey} && mv -f ${stagedKey} ${key}`;
+    case 'copy-key': {
+      const isIntact =
+        action.digest === null ? `[ -s ${stagedKey} ]` : `sha256sum < ${stagedKey} | grep -q ^${quote(action.digest)}`;
+      return `umask 377
+rm -f ${stagedKey} && base64 -d > ${stagedKey} || exit
+${isIntact} || { rm -f ${stagedKey}; echo 'The authkey did not arrive intact.'; exit 1; }
+sync ${stagedKey} && mv -f ${stagedKey} ${key}`;
+    }
+    case 'check-file': {
+      const isUnchanged =
+        node.diskDigest === null ? `[ ! -e ${file} ]` : `sha256sum < ${file} | grep -q ^${quote(node.diskDigest)}`;
+      return `umask 022
+printf %s ${quote(text)} > ${staged} || exit
+${isUnchanged} || [ "$(cat ${file})" = "$(cat ${staged})" ] ||
+  { echo 'corosync.conf has changed since the repair was planned.'; exit 1; }${evidence.dialect === 'corosync3' ? `\ncorosync -t -c ${staged}` : ''}`;
+    }
+    case 'install-file':
+      return `sync ${staged} && mv -f ${staged} ${file} && sync ${quote(`${root}/etc/corosync`)}`;
+    case 'reload':
+      return isAgent ? `${agent} service reload engine` : 'corosync-cfgtool -R';
+    case 'publish-file': {
+      // Only one node writes, under a name of its own: writers that share a temporary file can leave it empty.
+      const temporary = quote(`${root}${SHARED_FILE}.repair`);
+      return waitUntil(
+        `{ cat ${file} > ${temporary} && mv -f ${temporary} ${quote(root + SHARED_FILE)}; } 2>/dev/null`,
+        '/etc/pve did not become writable.',
+      );
+    }
+    case 'unmask':
+      return `systemctl unmask ${UNITS[action.service]} && systemctl unmask --runtime ${UNITS[action.service]}`;
+    case 'enable':
+      return `systemctl enable ${UNITS[action.service]}`;
+    case 'start':
+    case 'stop':
+      return isAgent
+        ? `${agent} service ${action.kind} ${action.service === 'corosync' ? 'engine' : action.service}`
+        : controlUnit(action.kind, UNITS[action.service], node.hasSystemd);
+    case 'start-qnetd':
+      return formatQnetdCommand(node.hasSystemd);
+    case 'prefer-data':
+      if (evidence.kind !== 'proxmox')
+        return editCib(`cibadmin --modify --xml-text '<cib admin_epoch="${action.count}"/>'`);
+      // One command, because root's authorized_keys is in /etc/pve: nobody can log in by key while pve-cluster is stopped.
+      return `trap '' HUP PIPE
+${controlUnit('stop', 'pve-cluster', node.hasSystemd)}
+for _ in $(seq 30); do pidof pmxcfs >/dev/null || break; sleep 1; done
+! pidof pmxcfs >/dev/null && sqlite3 ${PVE_DATABASE} 'UPDATE tree SET version = max(version, ${action.count}) WHERE inode = 0'
+result=$?
+${controlUnit('start', 'pve-cluster', node.hasSystemd)}
+exit "$result"`;
+    case 'expect-votes':
+      return isAgent ? `${agent} pvecm expected ${action.count}` : `corosync-quorumtool -e ${action.count}`;
+    case 'remove-nodes':
+      if (isAgent) return `${agent} pvecm delnode --yes ${quoteAll(action.names)}`;
+      return `for name in ${quoteAll(action.names)}; do
+  if pidof pacemakerd >/dev/null; then crm_node --force --remove "$name"
+  else CIB_file=${CIB_FILE} cibadmin --delete-all --force --xpath "//node[@uname='$name'] | //node_state[@uname='$name']"
+  fi || exit
+done`;
+    case 'wait-for-members':
+      return waitUntil(
+        `count=$(${status} 2>/dev/null | sed -n 's/^Nodes: *//p')\n  [ "\${count:-0}" -ge ${action.count} ]`,
+        `Fewer than ${action.count} nodes are online. Check the network and the firewall.`,
+      );
+    case 'wait-for-quorum':
+      return waitUntil(`${status} 2>/dev/null | grep -q '^Quorate: *Yes'`, 'The cluster has no quorum.');
+    case 'wait-for-qdevice':
+      return waitUntil(
+        `${status} 2>/dev/null | grep -q ' A,V,.*(local)'`,
+        'The QDevice does not vote. See "corosync-qdevice-tool -sv" and the log of corosync-qdevice.',
+      );
+    case 'wait-for-pacemaker':
+      return waitUntil(
+        `timeout 10 cibadmin --query --xpath "//node_state[@uname='$(timeout 10 crm_node --name 2>/dev/null)'][@join='member']" >/dev/null 2>&1`,
+        'Pacemaker has not joined the cluster.',
+      );
+  }
+}

@@ -1,0 +1,77 @@
+/** Validates, fixes and compares the copies of corosync.conf that a repair finds. */
+import { changesBetween } from '../conf/difference.ts';
+import { applyEdits, configVersionOf, diagnose, parse, plannedChanges } from '../conf/index.ts';
+import { syntaxErrorOf, type Diagnostic, type Dialect } from '../conf/index.ts';
+import { recoverRunningConf } from '../conf/running-conf.ts';
+import type { ClusterEvidence, NodeEvidence } from './evidence.ts';
+
+export const HIDDEN_KEY = '(hidden)';
+
+/** totem.key holds the cluster key itself. The pattern also matches a line whose colon is missing or that is commented out. */
+export const hideInlineKey = (text: string): string =>
+  text.replace(/^([ \t#]*(?:totem\.)?key(?:[ \t]*[:=][ \t]*|[ \t]+(?=\S{32})))\S.*$/gm, `$1${HIDDEN_KEY}`);
+
+const listErrors = (text: string, dialect: Dialect): Diagnostic[] =>
+  diagnose(text, { dialect, hasTree: false }).filter(({ severity }) => severity === 'error');
+
+/** Some of our rules are stricter than Corosync, so a file that `corosync -t` has accepted on a node has no errors. */
+export function findErrors(text: string, { dialect, nodes }: ClusterEvidence): Diagnostic[] {
+  const isAccepted = nodes.some(
+    ({ diskConf, startCheck }) =>
+      startCheck?.isAccepted === true && diskConf !== null && haveSameSettings(diskConf, text),
+  );
+  const errors = listErrors(text, dialect);
+  if (isAccepted && syntaxErrorOf(errors) === null) return [];
+  return errors.filter(({ line }) => text.split('\n')[line - 1]?.endsWith(HIDDEN_KEY) !== true);
+}
+
+export const isValid = (text: string | null, evidence: ClusterEvidence): text is string =>
+  text !== null && text.trim() !== '' && findErrors(text, evidence).length === 0;
+
+const MAX_FIXES = 10;
+
+/** Applies the editor's quick fixes for syntax errors. Other fixes change settings, which is the administrator's decision. */
+export function fixSyntax(text: string, dialect: Dialect = 'corosync3'): string {
+  let fixed = text;
+  for (let round = 0; round < MAX_FIXES; round++) {
+    const fix = syntaxErrorOf(listErrors(fixed, dialect))?.fix ?? null;
+    if (fix === null) break;
+    fixed = applyEdits(fixed, fix.edits);
+  }
+  return fixed;
+}
+
+export const listChanges = (before: string, after: string): ReturnType<typeof changesBetween> =>
+  changesBetween(parse(before), parse(after)).filter(
+    (change) => !(change.kind === 'value' && change.name === 'config_version'),
+  );
+
+/** Ignores comments, layout and config_version. */
+export const haveSameSettings = (a: string, b: string): boolean => a === b || listChanges(a, b).length === 0;
+
+/** The copy is valid, and has the settings and the version of `text`. */
+export const isCopyOf = (copy: string | null, text: string, evidence: ClusterEvidence): boolean =>
+  copy === text ||
+  (isValid(copy, evidence) && haveSameSettings(copy, text) && configVersionOf(copy) === configVersionOf(text));
+
+export const describeChanges = (before: string, after: string, dialect: Dialect): string[] =>
+  plannedChanges(before, after, dialect).flatMap(({ sentence }) =>
+    sentence.includes('config_version') ? [] : sentence,
+  );
+
+/** The configuration that each running node has loaded. A node of the bundled engine is missing when no file has its version. */
+export function recoverRunningConfs(evidence: ClusterEvidence): ReadonlyMap<NodeEvidence, string> {
+  const filesOf = (node: NodeEvidence): string[] => [node.diskConf ?? [], node.sharedConf ?? []].flat();
+  const all = evidence.nodes.flatMap(filesOf);
+  return new Map(
+    evidence.nodes.flatMap((node): [NodeEvidence, string][] => {
+      const { ring } = node;
+      if (ring === null) return [];
+      const texts = [...new Set([...filesOf(node), ...all])].filter((text) => text.trim() !== '');
+      const fixed = texts.map((text) => fixSyntax(text, evidence.dialect));
+      if (ring.cmap !== null) return [[node, recoverRunningConf(ring.cmap, [...new Set([...texts, ...fixed])])]];
+      const found = texts.find((text) => isValid(text, evidence) && configVersionOf(text) === ring.version);
+      return found === undefined ? [] : [[node, found]];
+    }),
+  );
+}

@@ -1,0 +1,135 @@
+/** The input of the repair planner: what each reachable host reports about itself. It holds no key, only digests. */
+import type { Dialect } from '../conf/index.ts';
+import type { InterfaceAddress } from '../health/readers/machine-questions.ts';
+
+/** `plain` is Corosync without Pacemaker. */
+export type ClusterKind = 'agent' | 'proxmox' | 'pacemaker' | 'plain';
+
+/** `corosync` also stands for the bundled engine, and `pmxcfs` for pve-cluster. */
+export type ServiceName = 'corosync' | 'pmxcfs' | 'qdevice' | 'pacemaker';
+
+export interface ServiceEvidence {
+  readonly isRunning: boolean;
+  /** Null without systemd, and where our agent decides what starts at boot. */
+  readonly boot: 'enabled' | 'disabled' | 'masked' | null;
+}
+
+/** The membership as one node sees it. */
+export interface RingEvidence {
+  readonly nodeId: number;
+  /** In ascending order. */
+  readonly members: readonly number[];
+  readonly isQuorate: boolean;
+  readonly totalVotes: number;
+  readonly expectedVotes: number;
+  readonly hasQDeviceVote: boolean;
+  /** The nodes that knet reaches. They need not be members. */
+  readonly connectedPeers: readonly number[];
+  /** The addresses that this node's entry resolved to when Corosync started. */
+  readonly boundAddresses: readonly string[];
+  /** Null when the file has no config_version. */
+  readonly version: number | null;
+  /** Null for the bundled engine. */
+  readonly cmap: ReadonlyMap<string, string> | null;
+}
+
+export interface KeyEvidence {
+  readonly digest: string;
+  readonly bytes: number;
+  /** Seconds since 1970. */
+  readonly changedAt: number;
+  /** The running Corosync may still use the previous key. */
+  readonly isNewerThanProcess: boolean;
+}
+
+export interface StoreEntry {
+  /** Equal for equal contents. */
+  readonly stamp: string;
+  /** Seconds since 1970; null in a CIB. */
+  readonly changedAt: number | null;
+}
+
+/** config.db of Proxmox VE, or the CIB. */
+export interface StoreEvidence {
+  /** The admin_epoch of a CIB; 0 for config.db. */
+  readonly generation: number;
+  /** The write counter of config.db, or the epoch of a CIB. */
+  readonly counter: number;
+  /** By the path below /etc/pve, or by a name such as `resource web`. */
+  readonly entries: ReadonlyMap<string, StoreEntry>;
+}
+
+export interface HaEvidence {
+  /** `nodes`: where Pacemaker runs the resource now, or the node to which Proxmox VE has assigned it. */
+  readonly resources: readonly { readonly id: string; readonly nodes: readonly string[] }[];
+  readonly hasFencing: boolean;
+  /** The HA of Proxmox VE resets this node 60 s after it has lost quorum. */
+  readonly isWatchdogArmed: boolean;
+}
+
+export interface HostLogin {
+  readonly hostId: string;
+  /** The arguments with which ssh(1) reaches the host. */
+  readonly sshArguments: readonly string[];
+  readonly needsSudo: boolean;
+  readonly hasSystemd: boolean;
+}
+
+export interface NodeEvidence extends HostLogin {
+  readonly hostname: string;
+  /** The prefix of all paths. Empty except on a lab node without root. */
+  readonly root: string;
+  /** /etc/corosync/corosync.conf; null when it does not exist. */
+  readonly diskConf: string | null;
+  readonly diskDigest: string | null;
+  /** /etc/pve/corosync.conf, read from config.db when /etc/pve is not mounted; null when it does not exist. */
+  readonly sharedConf: string | null;
+  /** /etc/corosync/corosync.conf.bak. */
+  readonly backupConf: string | null;
+  /** The result of `corosync -t`; null when it did not run. */
+  readonly startCheck: { readonly isAccepted: boolean; readonly message: string } | null;
+  /** Null while Corosync is not running. */
+  readonly ring: RingEvidence | null;
+  /** `isFloating`: a secondary address or a host route, such as that of a service. */
+  readonly addresses: readonly (InterfaceAddress & { readonly isFloating: boolean })[];
+  /** The host names of the nodelist that resolve on this node. */
+  readonly resolved: ReadonlyMap<string, string>;
+  readonly hostsFile: string;
+  /** Null when the file does not exist. */
+  readonly key: KeyEvidence | null;
+  /** A service that is not installed is missing. */
+  readonly services: Readonly<Partial<Record<ServiceName, ServiceEvidence>>>;
+  /** pmxcfs runs without a cluster, as after `pmxcfs -l`. */
+  readonly isLocalMode: boolean;
+  readonly hasDlm: boolean;
+  /** The TCP port of the QDevice server accepts connections from this node; null when that is not known. */
+  readonly reachesQnetd: boolean | null;
+  /** The addresses of unreachable nodes that respond to this node. */
+  readonly respondingAddresses: readonly string[];
+  readonly store: StoreEvidence | null;
+  readonly ha: HaEvidence | null;
+  readonly log: readonly string[];
+  /** The facts that could not be read. Nothing is planned while there are any. */
+  readonly gaps: readonly string[];
+}
+
+export interface ClusterEvidence {
+  readonly kind: ClusterKind;
+  readonly name: string;
+  readonly dialect: Dialect;
+  /** The path of our agent's program on the nodes. */
+  readonly agentProgram: string;
+  readonly nodes: readonly NodeEvidence[];
+  /** The ids of nodes whose host responds to the app, although the app cannot log in. */
+  readonly respondingNodes: readonly number[];
+  /** The QDevice server, if it is in the host list. */
+  readonly qnetd: (HostLogin & { readonly hostname: string; readonly service: ServiceEvidence }) | null;
+  /** A change of corosync.conf waits for its confirmation, or is being rolled back. */
+  readonly hasOpenTrial: boolean;
+}
+
+export const hasSharedConf = ({ kind }: Pick<ClusterEvidence, 'kind'>): boolean =>
+  kind === 'proxmox' || kind === 'agent';
+
+export const isRunning = (node: NodeEvidence, service: ServiceName): boolean =>
+  node.services[service]?.isRunning === true;

@@ -1,0 +1,70 @@
+/** Reports the copies of corosync.conf that are invalid or differ from the cluster's. */
+import { configVersionOf } from '../conf/index.ts';
+import { listed } from '../conf/named-node.ts';
+import type { BaseConf } from './choose-conf.ts';
+import { describeChanges, findErrors, isCopyOf, isValid } from './conf-files.ts';
+import { hasSharedConf, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
+import type { RepairCause } from './plan-types.ts';
+
+export const DISK_FILE = '/etc/corosync/corosync.conf';
+export const SHARED_FILE = '/etc/pve/corosync.conf';
+
+interface Fault {
+  readonly name: string;
+  readonly subject: string;
+  readonly text: string;
+}
+
+export function findFileCauses(
+  base: BaseConf,
+  members: readonly { readonly name: string; readonly node: NodeEvidence }[],
+  running: ReadonlyMap<NodeEvidence, string>,
+  evidence: ClusterEvidence,
+): RepairCause[] {
+  const invalid: Fault[] = [];
+  const different: Fault[] = [];
+  const isBaseValid = isValid(base.text, evidence);
+  const compare = (name: string, subject: string, copy: string): void => {
+    if (!isBaseValid || isCopyOf(copy, base.text, evidence)) return;
+    const [version, wanted] = [configVersionOf(copy), configVersionOf(base.text)];
+    const text =
+      version === wanted
+        ? `differs from the cluster's configuration. To match it: ${describeChanges(copy, base.text, evidence.dialect).join(' ')}`
+        : `has config_version ${version ?? 'unset'}, and the cluster has ${wanted ?? 'none'}.`;
+    different.push({ name, subject, text });
+  };
+  for (const { name, node } of members) {
+    // Our agent's database cannot be read while pmxcfs is stopped.
+    const hasShared = hasSharedConf(evidence) && (node.sharedConf !== null || node.services.pmxcfs?.isRunning === true);
+    const copies = [
+      [DISK_FILE, node.diskConf] as const,
+      ...(hasShared ? [[SHARED_FILE, node.sharedConf] as const] : []),
+    ];
+    for (const [subject, copy] of copies) {
+      if (isValid(copy, evidence)) compare(name, subject, copy);
+      else invalid.push({ name, subject, text: describeInvalid(copy, evidence) });
+    }
+    const loaded = running.get(node);
+    if (loaded !== undefined && !(base.isAgreed && configVersionOf(loaded) === configVersionOf(base.text)))
+      compare(name, 'The running configuration', loaded);
+  }
+  return [
+    ...summarize('invalid-file', 'corosync.conf is invalid, empty or missing', invalid),
+    ...summarize('files-differ', 'corosync.conf is outdated or different', different),
+  ];
+}
+
+function describeInvalid(copy: string | null, evidence: ClusterEvidence): string {
+  if (copy === null) return 'does not exist.';
+  const [error] = copy.trim() === '' ? [] : findErrors(copy, evidence);
+  return error === undefined ? 'is empty.' : `has an error in line ${error.line}: ${error.message}`;
+}
+
+function summarize(kind: RepairCause['kind'], title: string, faults: readonly Fault[]): RepairCause[] {
+  if (faults.length === 0) return [];
+  const nodes = [...new Set(faults.map(({ name }) => name))];
+  const details = [...Map.groupBy(faults, ({ subject, text }) => `${subject}\n${text}`).values()].map(
+    (same) => `${same[0]?.subject} on ${listed(same.map(({ name }) => name))} ${same[0]?.text}`,
+  );
+  return [{ kind, nodes, title: `${title} on ${listed(nodes)}`, details, advice: null }];
+}

@@ -1,0 +1,158 @@
+/** Decides whether the reachable nodes can have quorum, and guards every way of getting it with fewer votes. */
+import { plainAddress } from '../conf/address.ts';
+import { changesVotes } from '../conf/difference.ts';
+import { fitVotes, model, parse, removeKey, removeNode, setValue, withoutDevice } from '../conf/index.ts';
+import { listed } from '../conf/named-node.ts';
+import { couldHaveQuorum, twoQuorumsOf } from '../conf/two-quorums.ts';
+import { counted, isOrAre } from '../counted.ts';
+import { listChanges } from './conf-files.ts';
+import type { ClusterEvidence } from './evidence.ts';
+import { namesOf, ownsAddress, type ListedNode, type Roster } from './members.ts';
+import type { Findings, MissingNodesChoice, RepairCause } from './plan-types.ts';
+import type { Restarts } from './restarts.ts';
+
+const presentOf = ({ members, remote }: Roster): ListedNode[] => [...members, ...remote];
+
+/** The nodes that are present would have quorum after a start with this file. */
+export function reachesMajority(text: string, roster: Roster, hasQDeviceVote: boolean): boolean {
+  const conf = model(parse(text));
+  const { device, expectedVotes, provider } = conf.quorum;
+  if (provider === null) return true;
+  const all = conf.nodelist.reduce((sum, { votes }) => sum + votes, device?.votes ?? 0);
+  const counting = hasQDeviceVote ? conf.quorum : { ...conf.quorum, device: null, expectedVotes: expectedVotes ?? all };
+  return couldHaveQuorum({ ...conf, quorum: counting }, new Set(presentOf(roster).map(({ nodeId }) => nodeId)));
+}
+
+/** Like pcs, it sets two_node for a Pacemaker pair without a QDevice. */
+export function removeNodes(text: string, nodes: readonly ListedNode[], { kind }: ClusterEvidence): string {
+  const rest = nodes.reduce((before, { nodeId }) => {
+    const removed = removeNode(before, nodeId);
+    return removed.ok ? removed.value : before;
+  }, text);
+  const count = model(parse(rest)).nodelist.length;
+  if (count === 1) return fitVotes(removeKey(withoutDevice(rest), 'quorum', 'two_node'));
+  const fitted = fitVotes(rest);
+  const { autoTieBreaker, device } = model(parse(fitted)).quorum;
+  const isPair = kind === 'pacemaker' && count === 2 && device === null && !autoTieBreaker;
+  return isPair ? setValue(fitted, 'quorum', 'two_node', '1') : fitted;
+}
+
+/** Returns how the node was seen, or null. No response does not prove that it is off. */
+function findSignOfLife({ entry, nodeId }: ListedNode, evidence: ClusterEvidence): string | null {
+  if (evidence.respondingNodes.includes(nodeId)) return 'its host responds to the app';
+  const peer = evidence.nodes.find(({ ring }) => ring?.connectedPeers.includes(nodeId) === true);
+  if (peer !== undefined) return `${peer.hostname} has a working link to it`;
+  const responding = new Set(evidence.nodes.flatMap((node) => node.respondingAddresses.map(plainAddress)));
+  const found = entry.addresses.find(
+    ({ address }) =>
+      responding.has(plainAddress(address)) && !evidence.nodes.some((node) => ownsAddress(node, address)),
+  );
+  return found === undefined ? null : `${found.address} responds`;
+}
+
+export interface Majority extends Findings {
+  /** The cluster has quorum once the steps are done. */
+  readonly willBeQuorate: boolean;
+  /** The number to lower the expected votes to; null when they stay. */
+  readonly expectedVotes: number | null;
+}
+
+interface Situation {
+  readonly evidence: ClusterEvidence;
+  readonly choice: MissingNodesChoice;
+  /** The cluster's file, and its nodes. */
+  readonly base: string;
+  readonly before: Roster;
+  /** The file that is installed, and its nodes. */
+  readonly text: string;
+  readonly roster: Roster;
+  readonly restarts: Restarts;
+  readonly hasQDeviceVote: boolean;
+}
+
+export function planMajority(situation: Situation): Majority {
+  const { base, before, choice, evidence, hasQDeviceVote, restarts, roster, text } = situation;
+  const staysQuorate = restarts.anchor?.isQuorate === true;
+  const hasVotes = staysQuorate || reachesMajority(text, roster, hasQDeviceVote);
+  const lowers = !hasVotes && choice !== 'wait' && roster.missing.length > 0;
+  const deviceVotes = hasQDeviceVote ? (model(parse(text)).quorum.device?.votes ?? 0) : 0;
+  const votes = presentOf(roster).reduce((sum, { entry }) => sum + entry.votes, deviceVotes);
+  const rewrites = listChanges(base, text).some(changesVotes);
+  // A QDevice that gets its one vote takes nothing from the missing nodes that they could use.
+  const excluded = lowers || (rewrites && choice !== 'wait') || gainsWeight(situation) ? before.missing : [];
+  const names = namesOf(before.missing);
+  const isLost = !staysQuorate && !reachesMajority(base, before, hasQDeviceVote) && names.length > 0;
+  const split = rewrites ? twoQuorumsOf(model(parse(text)), evidence.dialect) : null;
+  const dropped = presentOf(before).filter(({ name }) => !namesOf(presentOf(roster)).includes(name));
+  const isGone = (name: string): boolean => choice === 'permanent' || !namesOf(roster.missing).includes(name);
+  const isForced = staysQuorate && restarts.anchor?.hasMajority === false && choice !== 'permanent';
+  return {
+    willBeQuorate: hasVotes || lowers,
+    expectedVotes: lowers ? votes : null,
+    causes: names.length === 0 ? [] : [describeMissing(before.missing, isLost, choice, evidence)],
+    blockers: [
+      ...excluded.flatMap((node) => {
+        const sign = findSignOfLife(node, evidence);
+        return sign === null
+          ? []
+          : `${node.name} is running: ${sign}. Going on without its vote could cause split brain. Power it off, or add it as a host so that it can be repaired.`;
+      }),
+      ...dropped.map(
+        ({ name }) =>
+          `The file no longer lists ${name}, which is running. Repair the cluster first, then remove the node.`,
+      ),
+      ...(split === null ? [] : [`The file allows split brain: ${split.clause}. ${split.remedy}`]),
+    ],
+    confirmations: excluded.map(({ name }) => ({
+      id: `powered-off:${name}`,
+      text: isGone(name)
+        ? `${name} is powered off, and will never start again with its old cluster configuration.`
+        : `${name} is powered off, and stays off until it can reach the other nodes.`,
+    })),
+    warnings: [
+      ...((lowers && choice === 'temporary') || (isForced && names.length > 0)
+        ? [
+            `The lowered expected votes last only until Corosync restarts or ${listed(names)} ${isOrAre(names)} back. After a reboot, the cluster has no quorum again.`,
+          ]
+        : []),
+      ...(hasVotes || lowers ? [] : ['The cluster will still have no quorum after these steps.']),
+    ],
+  };
+}
+
+/** The edited file changes votes in such a way that the present nodes no longer need the missing ones, or drops one of those. */
+function gainsWeight({ base, before, hasQDeviceVote, roster, text }: Situation): boolean {
+  const changes = listChanges(base, text).filter(changesVotes);
+  if (changes.some((change) => change.kind !== 'value' || change.section !== 'quorum.device')) return true;
+  return changes.length > 0 && !reachesMajority(base, before, true) && reachesMajority(text, roster, hasQDeviceVote);
+}
+
+function describeMissing(
+  missing: readonly ListedNode[],
+  isLost: boolean,
+  choice: MissingNodesChoice,
+  evidence: ClusterEvidence,
+): RepairCause {
+  const nodes = namesOf(missing);
+  const details = missing.map((node) => {
+    const sign = findSignOfLife(node, evidence);
+    return sign === null
+      ? `${node.name} is not responding. It may be off, or only cut off from the network.`
+      : `${node.name} is running (${sign}), but it is not in the cluster and the app cannot read its state.`;
+  });
+  const start = `Start ${listed(nodes)}, and make sure that the app can log in.`;
+  const votes = counted(
+    missing.reduce((sum, { entry }) => sum + entry.votes, 0),
+    'vote',
+  );
+  const unreachable = `${listed(nodes)} ${isOrAre(nodes)} unreachable`;
+  return isLost
+    ? {
+        kind: 'no-majority',
+        nodes,
+        title: `No majority: ${unreachable}`,
+        details: [...details, `Without ${votes}, the other nodes cannot have quorum.`],
+        advice: choice === 'wait' ? `${start} If that is not possible, choose how to go on without them.` : null,
+      }
+    : { kind: 'unreachable', nodes, title: unreachable, details, advice: choice === 'permanent' ? null : start };
+}

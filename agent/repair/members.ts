@@ -1,0 +1,131 @@
+/** Matches the reachable hosts with the nodes of a corosync.conf, and finds the partitions that they form. */
+import { model, parse, plainAddress, type ConfNode } from '../conf/index.ts';
+import { proxmoxName } from '../conf/named-node.ts';
+import { fixSyntax } from './conf-files.ts';
+import type { ClusterEvidence, NodeEvidence } from './evidence.ts';
+
+export interface ListedNode {
+  readonly name: string;
+  readonly nodeId: number;
+  readonly entry: ConfNode;
+}
+
+export interface Member extends ListedNode {
+  readonly node: NodeEvidence;
+}
+
+export interface Roster {
+  readonly members: readonly Member[];
+  /** Nodes that the app cannot log in to, and that a reachable node sees as members. */
+  readonly remote: readonly ListedNode[];
+  /** All other nodes of the file. */
+  readonly missing: readonly ListedNode[];
+}
+
+export interface Partition {
+  readonly nodes: readonly NodeEvidence[];
+  readonly memberIds: readonly number[];
+  readonly isQuorate: boolean;
+  /** It has quorum by the votes of its configuration, and not only because the expected votes were lowered. */
+  readonly hasMajority: boolean;
+}
+
+export const shortName = (name: string): string => (/^[\d.]+$/.test(name) ? name : name.replace(/\..*/, ''));
+
+export const namesOf = (nodes: readonly { readonly name: string }[]): string[] => nodes.map(({ name }) => name);
+
+/** `address` may be a host name. */
+export const ownsAddress = (node: NodeEvidence, address: string): boolean =>
+  node.addresses.some((own) => plainAddress(own.address) === plainAddress(node.resolved.get(address) ?? address));
+
+/**
+ * A host that was reinstalled or separated may still have the name and the address of a node. It must join again: a copied file would
+ * let its own config.db or CIB compete with the cluster's.
+ */
+export function selectClusterHosts({ dialect, name, nodes }: ClusterEvidence): NodeEvidence[] {
+  const namesCluster = (text: string | null): boolean =>
+    text !== null &&
+    text.trim() !== '' &&
+    ((model(parse(fixSyntax(text, dialect))).totem.clusterName ?? 'corosync') === name ||
+      text.split('\n').some((line) => line.trim() === `cluster_name: ${name}`));
+  const known = nodes.filter(
+    ({ diskConf, ring, sharedConf }) =>
+      namesCluster(diskConf) || namesCluster(sharedConf) || ring?.cmap?.get('totem.cluster_name') === name,
+  );
+  return nodes.filter(
+    (node) => known.includes(node) || known.some(({ key }) => key !== null && key.digest === node.key?.digest),
+  );
+}
+
+export function listNodes(text: string): ListedNode[] {
+  return model(parse(text)).nodelist.map((entry, index) => ({
+    name: proxmoxName(entry) ?? `node ${entry.nodeId ?? index + 1}`,
+    nodeId: entry.nodeId ?? -1 - index,
+    entry,
+  }));
+}
+
+/** The name decides first, because addresses may have changed. A node id alone proves nothing: it may have been reused. */
+const MATCHES: readonly ((listed: ListedNode, node: NodeEvidence) => boolean)[] = [
+  ({ name }, { hostname }) => name === hostname,
+  ({ name }, { hostname }) => shortName(name) === shortName(hostname),
+  ({ entry, name }, node) =>
+    ownsAddress(node, name) || entry.addresses.some(({ address }) => ownsAddress(node, address)),
+  ({ name, nodeId }, { ring }) =>
+    ring?.nodeId === nodeId &&
+    ring.cmap?.get(`nodelist.node.${ring.cmap.get('nodelist.local_node_pos')}.name`) === name,
+];
+
+export function matchNodes(text: string, hosts: readonly NodeEvidence[]): Roster {
+  const listed = listNodes(text);
+  const found = new Map<ListedNode, NodeEvidence>();
+  for (const matches of MATCHES) {
+    for (const entry of listed.filter((candidate) => !found.has(candidate))) {
+      const node = hosts.find((host) => ![...found.values()].includes(host) && matches(entry, host));
+      if (node !== undefined) found.set(entry, node);
+    }
+  }
+  const others = listed.filter((entry) => !found.has(entry));
+  const isSeen = ({ nodeId }: ListedNode): boolean =>
+    [...found.values()].some(({ ring }) => ring?.members.includes(nodeId) === true);
+  return {
+    members: listed.flatMap((entry) => {
+      const node = found.get(entry);
+      return node === undefined ? [] : { ...entry, node };
+    }),
+    remote: others.filter(isSeen),
+    missing: others.filter((entry) => !isSeen(entry)),
+  };
+}
+
+/** Those with a majority come first, then those with quorum, then the larger ones. */
+export function findPartitions(
+  hosts: readonly NodeEvidence[],
+  running: ReadonlyMap<NodeEvidence, string>,
+): Partition[] {
+  const groups = Map.groupBy(
+    hosts.filter(({ ring }) => ring !== null),
+    ({ ring }) => ring?.members.join(),
+  );
+  return [...groups.values()]
+    .map((nodes) => ({
+      nodes,
+      memberIds: nodes[0]?.ring?.members ?? [],
+      isQuorate: nodes.some(({ ring }) => ring?.isQuorate),
+      hasMajority: nodes.some((node) => hasMajority(node, running.get(node))),
+    }))
+    .sort(comparePartitions);
+}
+
+const comparePartitions = (a: Partition, b: Partition): number =>
+  Number(b.hasMajority) - Number(a.hasMajority) ||
+  Number(b.isQuorate) - Number(a.isQuorate) ||
+  b.memberIds.length - a.memberIds.length;
+
+function hasMajority({ ring }: NodeEvidence, text: string | undefined): boolean {
+  if (ring?.isQuorate !== true) return false;
+  if (text === undefined) return ring.members.length > 1;
+  const { nodelist, quorum } = model(parse(text));
+  const all = nodelist.reduce((sum, { votes }) => sum + votes, quorum.device?.votes ?? 0);
+  return ring.totalVotes * 2 > all || ring.expectedVotes >= all;
+}

@@ -1,0 +1,128 @@
+/**
+ * Says whose config.db or CIB survives when nodes come together. Neither asks for a majority: pmxcfs keeps the copy with the most
+ * writes (dcdb_select_leader in its dcdb.c), and Pacemaker the one with the highest admin_epoch and epoch.
+ */
+import { listed } from '../conf/named-node.ts';
+import { isRunning, type ClusterEvidence, type StoreEvidence } from './evidence.ts';
+import { namesOf, type Member, type Partition } from './members.ts';
+import type { DataChoice, Findings } from './plan-types.ts';
+import type { Restarts } from './restarts.ts';
+
+export interface Merge extends Findings {
+  /** The node whose data is kept; null when nothing merges. It starts before the others. */
+  readonly keeper: Member | null;
+  /** The write counter or admin_epoch with which the keeper wins; null when it wins anyway. */
+  readonly raiseTo: number | null;
+  readonly choice: DataChoice | null;
+}
+
+interface Copy {
+  readonly members: readonly Member[];
+  readonly holder: Member;
+  readonly store: StoreEvidence;
+  readonly partition: Partition | undefined;
+}
+
+/** A quorate partition goes on writing between the plan and the merge. Rounding keeps the command the same from plan to plan. */
+const COUNTER_STEP = 100_000;
+const MAX_NAMED = 12;
+
+/** The services rewrite these by themselves. corosync.conf has its own steps. */
+const VOLATILE =
+  /^(corosync\.conf|ha\/(manager_status|crm_commands)$|nodes\/[^/]+\/lrm_status|priv\/lock\/|(priv\/)?authkey\.)/;
+
+const compareStores = (a: StoreEvidence, b: StoreEvidence): number =>
+  a.generation - b.generation || a.counter - b.counter;
+
+export const describeVersion = ({ counter, generation }: StoreEvidence, { kind }: ClusterEvidence): string =>
+  kind === 'proxmox' ? `${counter} writes` : `admin_epoch ${generation}, epoch ${counter}`;
+
+export function planMerge(
+  { staying, starting }: Restarts,
+  partitions: readonly Partition[],
+  wanted: string | undefined,
+  evidence: ClusterEvidence,
+): Merge {
+  const none = { keeper: null, raiseTo: null, choice: null };
+  const members = [...staying, ...starting];
+  if (evidence.kind === 'agent') {
+    const split = partitions.filter(({ isQuorate }) => isQuorate).length > 1;
+    const text =
+      'Two partitions have quorum. When they merge, the changes of one of them in /etc/pve are set aside, and the log of its nodes names the file.';
+    return split ? { ...none, confirmations: [{ id: 'merge', text }] } : none;
+  }
+  const service = evidence.kind === 'proxmox' ? 'pmxcfs' : 'pacemaker';
+  const subject = evidence.kind === 'proxmox' ? 'config.db' : 'CIB';
+  const partitionOf = ({ node }: Member): Partition | undefined =>
+    isRunning(node, service) ? partitions.find(({ nodes }) => nodes.includes(node)) : undefined;
+  const groups = Map.groupBy(members, (member) => partitionOf(member) ?? member);
+  const copies = [...groups.values()]
+    .flatMap((group): Copy[] => {
+      const holder = group.find(({ node }) => node.store !== null);
+      const store = holder?.node.store ?? null;
+      return holder === undefined || store === null
+        ? []
+        : [{ members: group, holder, store, partition: partitionOf(holder) }];
+    })
+    .sort((a, b) => compareStores(b.store, a.store));
+  const [highest] = copies;
+  if (highest === undefined || copies.length === 1) return none;
+  const chosen = copies.find((copy) => namesOf(copy.members).includes(wanted ?? ''));
+  if (wanted !== undefined && chosen === undefined)
+    return { ...none, blockers: [`${wanted} has no ${subject} to keep.`] };
+  // A partition with quorum is in production, whatever the counters say.
+  const inUse = partitions.flatMap((partition) =>
+    copies.filter((copy) => copy.partition === partition && partition.isQuorate),
+  );
+  const kept = chosen ?? inUse[0] ?? highest;
+  const others = copies.filter((copy) => copy !== kept);
+  const isContested = (copy: Copy): boolean =>
+    compareStores(copy.store, kept.store) >= 0 || copy.partition?.isQuorate === true;
+  const differing = others.filter(
+    (copy) => listLosses(copy.store, kept.store, true).length + listLosses(kept.store, copy.store, true).length > 0,
+  );
+  const losses = differing
+    .map((copy) => ({ copy, lost: listLosses(copy.store, kept.store, isContested(copy)) }))
+    .filter(({ lost }) => lost.length > 0);
+  const raised =
+    evidence.kind === 'proxmox'
+      ? (Math.floor(highest.store.counter / COUNTER_STEP) + 2) * COUNTER_STEP
+      : highest.store.generation + 1;
+  const label = (copy: Copy): string => listed(namesOf(copy.members));
+  const raiseTo = differing.some(isContested) ? raised : null;
+  const winner = `The ${subject} of ${label(kept)} is kept, and replaces that of ${listed(others.flatMap((copy) => namesOf(copy.members)))}.`;
+  const versions = copies.map((copy) => ({
+    node: copy.holder.name,
+    label: `${label(copy)} (${describeVersion(copy.store, evidence)})`,
+  }));
+  return {
+    keeper: kept.holder,
+    raiseTo,
+    choice: losses.length === 0 && raiseTo === null ? null : { selected: kept.holder.name, options: versions },
+    warnings: [
+      differing.length === 0
+        ? `All copies of the ${subject} have the same contents, so nothing is lost when they merge.`
+        : `${winner}${raiseTo === null ? '' : ' It might not win by itself, so the repair raises its version first.'}`,
+    ],
+    confirmations: losses.map(({ copy, lost }) => ({
+      id: `discard:${copy.holder.name}`,
+      text: `Discard what only the ${subject} of ${label(copy)} has: ${abbreviate(lost)}. It remains in the backup.`,
+    })),
+  };
+}
+
+/** An entry that only an outdated copy has may have been deleted since, or created there. The two cannot be told apart. */
+function listLosses(loser: StoreEvidence, winner: StoreEvidence, isContested: boolean): string[] {
+  return [...loser.entries]
+    .flatMap(([name, { changedAt, stamp }]) => {
+      const other = winner.entries.get(name);
+      if (VOLATILE.test(name) || other?.stamp === stamp) return [];
+      if (other === undefined) return name;
+      const isNewer = changedAt === null || other.changedAt === null ? isContested : changedAt >= other.changedAt;
+      return isNewer ? `its version of ${name}` : isContested ? `its older version of ${name}` : [];
+    })
+    .sort();
+}
+
+const abbreviate = (names: readonly string[]): string =>
+  listed(names.length <= MAX_NAMED ? names : [...names.slice(0, MAX_NAMED), `${names.length - MAX_NAMED} more`]);

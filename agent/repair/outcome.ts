@@ -1,0 +1,42 @@
+/** Checks a cluster after its repair. */
+import type { Workload } from '../health/baseline/snapshot.ts';
+import { describeStoppedResource, findStopped, listWorkloads } from '../health/baseline/workloads.ts';
+import type { ClusterEvidence } from './evidence.ts';
+import type { RepairPlan } from './plan-types.ts';
+import { planRepair } from './plan.ts';
+
+/** A node without quorum does not know what runs elsewhere. */
+function listRunning({ kind, nodes }: ClusterEvidence): Workload[] {
+  const ha =
+    kind === 'pacemaker'
+      ? nodes.find(
+          (node) => node.ring?.isQuorate === true && node.ha?.resources.some((resource) => resource.nodes.length > 0),
+        )?.ha
+      : null;
+  return listWorkloads(
+    [],
+    (ha?.resources ?? []).map((resource) => ({ ...resource, vmid: null })),
+  );
+}
+
+/** Returns a sentence for each fault that the plan did not announce as remaining. */
+export function findRemainingFaults(plan: RepairPlan, before: ClusterEvidence, now: ClusterEvidence): string[] {
+  const after = planRepair(now, {}, plan.backupDirectory);
+  const wasAbsent = (name: string): boolean =>
+    plan.causes.some(({ kind, nodes }) => (kind === 'unreachable' || kind === 'no-majority') && nodes.includes(name));
+  const causes = after.causes.filter(({ kind, nodes }) =>
+    kind === 'unreachable'
+      ? !nodes.every(wasAbsent)
+      : !plan.causes.some((cause) => cause.kind === kind && cause.advice !== null),
+  );
+  // Without quorum /etc/pve cannot be written, and the plan has said so.
+  const staysInquorate = plan.causes.some(({ advice, kind }) => kind === 'no-majority' && advice !== null);
+  const configured = new Set(now.nodes.flatMap(({ ha }) => (ha?.resources ?? []).map(({ id }) => id)));
+  const expected = listRunning(before).filter(({ id }) => configured.has(id));
+  const away = plan.nodes.flatMap(({ name, state }) => (state === 'unreachable' ? name : []));
+  return [
+    ...now.nodes.flatMap(({ gaps, hostname }) => gaps.map((gap) => `${hostname}: ${gap}`)),
+    ...(staysInquorate && after.steps.length === 0 ? [] : causes.map(({ title }) => `${title}.`)),
+    ...findStopped(expected, listRunning(now), away).map(({ item, nodes }) => describeStoppedResource(item, nodes)),
+  ];
+}

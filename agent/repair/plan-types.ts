@@ -1,0 +1,131 @@
+/** The output of the repair planner. The page shows it as it is. */
+import type { Diagnostic } from '../conf/index.ts';
+import type { ServiceName } from './evidence.ts';
+
+/**
+ * How to treat nodes that are needed for quorum and unreachable. `wait` leaves the votes alone, `temporary` lowers the expected
+ * votes until Corosync restarts, and `permanent` removes the nodes from the cluster.
+ */
+export type MissingNodesChoice = 'wait' | 'temporary' | 'permanent';
+
+export interface RepairRequest {
+  /** Replaces the proposed corosync.conf. */
+  readonly text?: string | undefined;
+  /** The default is `wait`. */
+  readonly missingNodes?: MissingNodesChoice | undefined;
+  /** The name of the node whose config.db or CIB is kept. */
+  readonly keepDataOf?: string | undefined;
+}
+
+export type CauseKind =
+  | 'invalid-file'
+  | 'files-differ'
+  | 'address-changed'
+  | 'authkey'
+  | 'service-stopped'
+  | 'service-masked'
+  | 'no-majority'
+  | 'qdevice'
+  | 'unreachable'
+  | 'unknown';
+
+export interface RepairCause {
+  readonly kind: CauseKind;
+  readonly nodes: readonly string[];
+  readonly title: string;
+  /** The evidence, as sentences or log lines. */
+  readonly details: readonly string[];
+  /** Set when the steps do not fix this cause: what the administrator can do. */
+  readonly advice: string | null;
+}
+
+export interface FileComparison {
+  /** `same` and `different` compare the settings with the proposed file, without its config_version. */
+  readonly state: 'same' | 'different' | 'invalid' | 'empty' | 'missing';
+  readonly text: string | null;
+  readonly version: number | null;
+  /** The errors of an invalid file, or else what the proposed file changes in it. */
+  readonly differences: readonly string[];
+}
+
+export interface NodeComparison {
+  readonly name: string;
+  /** Null for a node that the app cannot log in to. */
+  readonly hostId: string | null;
+  /** `not-a-member`: the host is reachable, and the repair leaves it alone. */
+  readonly state: 'quorate' | 'no-quorum' | 'stopped' | 'unreachable' | 'not-a-member';
+  /** Each is null where it does not apply: on an unreachable node, without /etc/pve, or while Corosync is not running. */
+  readonly disk: FileComparison | null;
+  readonly shared: FileComparison | null;
+  readonly running: FileComparison | null;
+  /** Addresses, authkey, services, members, votes, and the version of config.db or the CIB. */
+  readonly facts: readonly { readonly label: string; readonly value: string }[];
+  readonly log: readonly string[];
+}
+
+/** The meaning of a step. commands.ts turns it into shell. */
+export type RepairAction =
+  | { readonly kind: 'back-up' | 'create-key' | 'check-file' | 'install-file' | 'reload' | 'publish-file' }
+  | { readonly kind: 'wait-for-quorum' | 'wait-for-qdevice' | 'wait-for-pacemaker' | 'start-qnetd' }
+  | { readonly kind: 'copy-key'; readonly digest: string | null }
+  | { readonly kind: 'unmask' | 'enable' | 'stop' | 'start'; readonly service: ServiceName }
+  | { readonly kind: 'wait-for-members' | 'expect-votes' | 'prefer-data'; readonly count: number }
+  | { readonly kind: 'remove-nodes'; readonly names: readonly string[] };
+
+export interface RepairStep {
+  readonly id: string;
+  readonly title: string;
+  /** The name of the node. */
+  readonly where: string;
+  readonly hostId: string;
+  /** POSIX shell, run as root exactly as it stands here. */
+  readonly command: string;
+  /** A command on another node whose output is this step's standard input. The authkey travels this way, and is never shown. */
+  readonly input: { readonly where: string; readonly hostId: string; readonly command: string } | null;
+  readonly action: RepairAction;
+}
+
+export interface ProposedConf {
+  readonly text: string;
+  /** A sentence that says where the text comes from. */
+  readonly source: string;
+  /** The errors that keep it from being installed. */
+  readonly problems: readonly Diagnostic[];
+}
+
+export interface RepairConfirmation {
+  readonly id: string;
+  /** The label of a check box. */
+  readonly text: string;
+}
+
+export interface DataChoice {
+  readonly selected: string;
+  /** One for each copy that differs. `label` names its nodes and its version. */
+  readonly options: readonly { readonly node: string; readonly label: string }[];
+}
+
+export interface RepairPlan {
+  /** Empty for a healthy cluster. */
+  readonly causes: readonly RepairCause[];
+  readonly nodes: readonly NodeComparison[];
+  readonly conf: ProposedConf;
+  /** Null unless unreachable nodes are needed for a majority. */
+  readonly missingNodes: { readonly names: readonly string[]; readonly selected: MissingNodesChoice } | null;
+  /** Null unless copies of config.db or the CIB with different contents are about to merge. */
+  readonly keepData: DataChoice | null;
+  /** The reasons why the repair is refused. There are no steps while there are any. */
+  readonly blockers: readonly string[];
+  readonly warnings: readonly string[];
+  /** The repair runs only with all of them. */
+  readonly confirmations: readonly RepairConfirmation[];
+  /** They run in this order, and the first failure ends the repair. */
+  readonly steps: readonly RepairStep[];
+  /** The same steps for a machine that can log in to the nodes. Empty without steps. */
+  readonly script: string;
+  /** The directory on each node that gets the backups. */
+  readonly backupDirectory: string;
+}
+
+/** The part of a plan that each of its subjects contributes. */
+export type Findings = Partial<Pick<RepairPlan, 'blockers' | 'causes' | 'confirmations' | 'warnings'>>;

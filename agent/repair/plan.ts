@@ -1,0 +1,237 @@
+/** Plans the repair of a broken cluster from the evidence of its nodes. The same plan serves our agent, Proxmox VE and Pacemaker. */
+import { diagnose } from '../conf/index.ts';
+import { listed } from '../conf/named-node.ts';
+import { checkAddresses, fixAddresses } from './addresses.ts';
+import { planKey } from './authkey.ts';
+import { chooseConf, fitVersion, fixQDeviceVotes, type BaseConf } from './choose-conf.ts';
+import { compareNodes } from './compare-nodes.ts';
+import { findErrors, haveSameSettings, HIDDEN_KEY, isCopyOf, isValid, recoverRunningConfs } from './conf-files.ts';
+import { isRunning, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
+import { findFileCauses } from './file-causes.ts';
+import { forecastHa } from './ha-forecast.ts';
+import { planMajority, reachesMajority, removeNodes } from './majority.ts';
+import { findPartitions, matchNodes, namesOf, selectClusterHosts, shortName, type Member } from './members.ts';
+import { planMerge } from './merge.ts';
+import type { Findings, RepairCause, RepairPlan, RepairRequest } from './plan-types.ts';
+import { planQDevice } from './qdevice.ts';
+import { planRestarts } from './restarts.ts';
+import { formatScript } from './script.ts';
+import { checkServices, listNeededServices } from './services.ts';
+import { listSteps } from './steps.ts';
+
+interface Survey {
+  /** Has every reachable host. */
+  readonly all: ClusterEvidence;
+  /** Has only the hosts that are configured for this cluster. */
+  readonly evidence: ClusterEvidence;
+  readonly running: ReadonlyMap<NodeEvidence, string>;
+  readonly base: BaseConf;
+  readonly backupDirectory: string;
+}
+
+const NOTHING_TO_DO = { steps: [], confirmations: [], script: '' } as const;
+
+export function planRepair(all: ClusterEvidence, request: RepairRequest, backupDirectory: string): RepairPlan {
+  const evidence = { ...all, nodes: selectClusterHosts(all) };
+  const running = recoverRunningConfs(evidence);
+  const base = chooseConf(evidence, running, findPartitions(evidence.nodes, running));
+  const survey = { all, evidence, running, base, backupDirectory };
+  const proposed = planWith(survey, { ...request, text: undefined });
+  if (request.text === undefined || request.text === proposed.conf.text) return proposed;
+  const edited = { ...planWith(survey, request), causes: proposed.causes };
+  if (proposed.causes.some(({ kind }) => kind !== 'unreachable')) return edited;
+  const blocker =
+    'The cluster needs no repair. Apply this change under Configuration, where it is rolled back if it fails.';
+  return { ...edited, ...NOTHING_TO_DO, blockers: [blocker] };
+}
+
+function planWith(survey: Survey, request: RepairRequest): RepairPlan {
+  const { all, backupDirectory, base, evidence, running } = survey;
+  const draft = request.text ?? base.text;
+  if (!isValid(draft, evidence) || matchNodes(draft, evidence.nodes).members.length === 0)
+    return refuseFile(survey, draft);
+  const original = isValid(base.text, evidence) ? base.text : draft;
+  const before = matchNodes(original, evidence.nodes);
+  const moved =
+    request.text === undefined ? fixAddresses(fixQDeviceVotes(draft), evidence.nodes) : { text: draft, causes: [] };
+  const needsChoice = before.missing.length > 0 && !reachesMajority(original, before, false);
+  const choice = needsChoice ? (request.missingNodes ?? 'wait') : 'wait';
+  const removed = choice === 'permanent' ? before.missing : [];
+  // Our agent removes nodes with its own command, which also revokes their keys.
+  const reduced =
+    removed.length === 0 || evidence.kind === 'agent' ? moved.text : removeNodes(moved.text, removed, evidence);
+  const hosts = matchNodes(reduced, evidence.nodes).members.map(({ node }) => node);
+  const text = fitVersion(reduced, original, evidence, hosts);
+  const roster = matchNodes(text, evidence.nodes);
+  const { members } = roster;
+  const partitions = findPartitions(hosts, running);
+
+  const key = planKey(text, members, partitions[0]);
+  const agreed = base.isAgreed ? base.text : null;
+  const restarts = planRestarts({ evidence, text, agreed, roster, running, partitions, key });
+  const qdevice = planQDevice(original, text, restarts, evidence);
+  const majority = planMajority({
+    evidence,
+    choice,
+    base: original,
+    before,
+    text,
+    roster,
+    restarts,
+    hasQDeviceVote: qdevice.willVote,
+  });
+  const merge = planMerge(restarts, partitions, request.keepDataOf, evidence);
+  const services = listNeededServices(text, evidence);
+  const known = [...findFileCauses(base, members, running, evidence), ...moved.causes, ...(key.causes ?? [])];
+  const isExplained = ({ name }: Member): boolean => known.some(({ nodes }) => nodes.includes(name));
+  const refused = members.filter((member) => isRefusedByCorosync(member, text) && !isExplained(member));
+  const decisions = { evidence, text, backupDirectory, members, services, key, restarts, qdevice, majority, merge };
+  const steps = listSteps({ ...decisions, removed: namesOf(removed) });
+
+  const wakesHa =
+    majority.willBeQuorate &&
+    (restarts.anchor?.isQuorate !== true ||
+      (services.includes('pacemaker') && !hosts.some((node) => isRunning(node, 'pacemaker'))));
+  const ha = (merge.keeper ?? members.find(({ node }) => node.ha !== null))?.node.ha ?? null;
+  const installs = steps.some(({ action }) => action.kind === 'install-file');
+  const found = combine([
+    { causes: [...describeRefusals(refused), ...known] },
+    checkAddresses(text, members),
+    restarts,
+    checkServices(services, members, evidence, (member) => isExplained(member) || refused.includes(member)),
+    qdevice,
+    majority,
+    checkPreconditions(survey, members, installs ? text : null),
+    {
+      causes:
+        restarts.starting.length === 0 &&
+        restarts.anchor?.isQuorate === false &&
+        majority.willBeQuorate &&
+        steps.length === 0
+          ? [describeNoQuorum(members)]
+          : [],
+    },
+    steps.length === 0 ? {} : merge,
+    {
+      warnings:
+        steps.length > 0 && wakesHa
+          ? forecastHa(
+              { ha, absent: roster.missing.filter(({ name }) => !namesOf(removed).includes(name)), removed },
+              evidence,
+            )
+          : [],
+    },
+    {
+      warnings:
+        roster.missing.length > removed.length && (key.isNew || !isCopyOf(original, text, evidence))
+          ? [
+              `${listed(namesOf(roster.missing))} will miss this change. Run the repair again for a node that comes back.`,
+            ]
+          : [],
+    },
+  ]);
+  const isFixed = !haveSameSettings(draft, text);
+  const plan = {
+    ...found,
+    nodes: compareNodes(text, before, running, all),
+    conf: {
+      text,
+      source:
+        request.text === undefined
+          ? `${base.source}${isFixed ? ' The repair has changed its settings.' : ''}`
+          : 'Your edit.',
+      problems: [],
+    },
+    missingNodes: needsChoice ? { names: namesOf(before.missing), selected: choice } : null,
+    keepData: merge.choice,
+    backupDirectory,
+    steps,
+  };
+  if (found.blockers.length > 0 || steps.length === 0 || found.causes.some(({ kind }) => kind === 'unknown'))
+    return { ...plan, ...NOTHING_TO_DO };
+  return {
+    ...plan,
+    script: formatScript(evidence.name, plan, [
+      ...evidence.nodes,
+      ...(evidence.qnetd === null ? [] : [evidence.qnetd]),
+    ]),
+  };
+}
+
+const combine = (parts: readonly Findings[]): Required<Findings> => ({
+  causes: parts.flatMap(({ causes = [] }) => causes),
+  blockers: parts.flatMap(({ blockers = [] }) => blockers),
+  warnings: parts.flatMap(({ warnings = [] }) => warnings),
+  confirmations: parts.flatMap(({ confirmations = [] }) => confirmations),
+});
+
+function refuseFile({ all, backupDirectory, base, evidence, running }: Survey, text: string): RepairPlan {
+  const problems = text.trim() === '' ? [] : findErrors(text, evidence);
+  const [first] = problems;
+  const reason = first === undefined ? 'It lists none of the reachable nodes.' : `Line ${first.line}: ${first.message}`;
+  const named = evidence.nodes.map((node) => ({ name: shortName(node.hostname), node }));
+  const roster = matchNodes(isValid(base.text, evidence) ? base.text : '', evidence.nodes);
+  return {
+    ...NOTHING_TO_DO,
+    causes: findFileCauses(base, named, running, evidence),
+    nodes: compareNodes(text, roster, running, all),
+    conf: { text, source: text === base.text ? base.source : 'Your edit.', problems },
+    missingNodes: null,
+    keepData: null,
+    blockers: [`Correct the proposed corosync.conf first. ${reason}`],
+    warnings: [],
+    backupDirectory,
+  };
+}
+
+/** `installed`: the file that the steps install, or null. */
+function checkPreconditions({ all, evidence }: Survey, members: readonly Member[], installed: string | null): Findings {
+  const others = all.nodes.filter((host) => !members.some(({ node }) => node === host));
+  const proxmoxErrors =
+    installed === null || evidence.kind !== 'proxmox'
+      ? []
+      : diagnose(installed, { proxmox: true }).filter(
+          ({ rule, severity }) => severity === 'error' && rule.startsWith('proxmox-'),
+        );
+  return {
+    blockers: [
+      ...(evidence.hasOpenTrial
+        ? ['A change of corosync.conf is still on trial. Keep it or wait for its rollback first.']
+        : []),
+      ...all.nodes.flatMap(({ gaps, hostname }) => gaps.map((gap) => `${shortName(hostname)}: ${gap}`)),
+      ...(installed?.includes(HIDDEN_KEY) === true
+        ? [
+            'corosync.conf holds the cluster key in totem.key, and a repair never shows or copies that. Copy the file by hand.',
+          ]
+        : []),
+    ],
+    warnings: [
+      ...proxmoxErrors.map(({ line, message }) => `Line ${line}: ${message}`),
+      ...others.map(
+        ({ hostname }) =>
+          `${shortName(hostname)} is not a member of this cluster, and is left alone. A host that was removed or reinstalled must join again.`,
+      ),
+    ],
+  };
+}
+
+const isRefusedByCorosync = ({ node }: Member, text: string): boolean =>
+  node.startCheck?.isAccepted === false && node.diskConf !== null && haveSameSettings(node.diskConf, text);
+
+function describeRefusals(members: readonly Member[]): RepairCause[] {
+  const nodes = namesOf(members);
+  const details = members.map(({ name, node }) => `${name}: ${node.startCheck?.message}`);
+  const advice = 'Fix what the message names, until "corosync -t" succeeds on the node.';
+  const title = `No known cause found: Corosync refuses to start on ${listed(nodes)}`;
+  return nodes.length === 0 ? [] : [{ kind: 'unknown', nodes, title, details, advice }];
+}
+
+const describeNoQuorum = (members: readonly Member[]): RepairCause => ({
+  kind: 'unknown',
+  nodes: namesOf(members),
+  title: 'No known cause found for the missing quorum',
+  details: members.map(
+    ({ name, node: { ring } }) => `${name} has ${ring?.totalVotes} of ${ring?.expectedVotes} expected votes.`,
+  ),
+  advice: 'The online nodes have enough votes by corosync.conf. Check whether the expected votes were raised by hand.',
+});

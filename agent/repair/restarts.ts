@@ -1,0 +1,151 @@
+/** Decides which nodes keep running, which reload and which restart, and finds the nodes whose state no known cause explains. */
+import { changesVotes } from '../conf/difference.ts';
+import { methodOf } from '../conf/effects.ts';
+import { configVersionOf, plannedChanges } from '../conf/index.ts';
+import { listed } from '../conf/named-node.ts';
+import { isBoundToOldAddress } from './addresses.ts';
+import type { KeyRepair } from './authkey.ts';
+import { haveSameSettings, listChanges } from './conf-files.ts';
+import { isRunning, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
+import { namesOf, type Member, type Partition, type Roster } from './members.ts';
+import type { Findings, RepairCause } from './plan-types.ts';
+
+export interface Restarts extends Findings {
+  /** The one partition that keeps running; null when Corosync starts on every node. */
+  readonly anchor: Partition | null;
+  readonly staying: readonly Member[];
+  /** Every other member. Those that run are all stopped before the first one starts. */
+  readonly starting: readonly Member[];
+  readonly needsReload: boolean;
+}
+
+interface Situation {
+  readonly evidence: ClusterEvidence;
+  readonly text: string;
+  /** The file on every disk, if its settings may wait for the next restart. */
+  readonly agreed: string | null;
+  readonly roster: Roster;
+  readonly running: ReadonlyMap<NodeEvidence, string>;
+  readonly partitions: readonly Partition[];
+  readonly key: KeyRepair;
+}
+
+export function planRestarts(situation: Situation): Restarts {
+  const { evidence, key, partitions, roster, running, text } = situation;
+  const { members } = roster;
+  const membersOf = (partition: Partition): Member[] => members.filter(({ node }) => partition.nodes.includes(node));
+  const isOutdated = ({ node }: Member): boolean => {
+    const loaded = running.get(node);
+    if (loaded === undefined) return node.ring?.version !== configVersionOf(text);
+    return (
+      configVersionOf(loaded) !== configVersionOf(text) ||
+      (situation.agreed !== text && !haveSameSettings(loaded, text))
+    );
+  };
+  const hasWrongKey = (partition: Partition): boolean =>
+    key.isNew || (!partition.hasMajority && membersOf(partition).every((member) => key.receivers.includes(member)));
+  const mayHaveOldKey = (partition: Partition): boolean =>
+    key.source !== null && partition.nodes.every((node) => node.key?.isNewerThanProcess === true);
+  const rebound = members.filter(isBoundToOldAddress);
+  const mustRestart = (partition: Partition): boolean =>
+    rebound.length > 0 ||
+    hasWrongKey(partition) ||
+    partition.nodes.some((node) => needsRestart(node, partition, situation));
+
+  const candidates = partitions.filter((partition) => !mustRestart(partition));
+  const [first] = partitions;
+  // A quorate partition that restarts must not be replaced by a smaller one that has different data.
+  const anchor =
+    first?.isQuorate === true
+      ? (candidates.find((partition) => partition === first) ?? null)
+      : (candidates.find((partition) => !mayHaveOldKey(partition)) ?? candidates[0] ?? null);
+  const staying = anchor === null ? [] : membersOf(anchor);
+  const others = partitions.filter((partition) => partition !== anchor);
+  const unexplained = others.filter(
+    (partition) =>
+      anchor !== null && !mustRestart(partition) && ![...staying, ...membersOf(partition)].some(isOutdated),
+  );
+  const oldKey = unexplained.filter(
+    (partition) => mayHaveOldKey(partition) || membersOf(partition).every((member) => key.receivers.includes(member)),
+  );
+  const isolated = unexplained.filter((partition) => !oldKey.includes(partition)).flatMap(membersOf);
+  const starting = members.filter((member) => !staying.includes(member));
+  const notReloaded = oldKey.flatMap(membersOf).filter((member) => !key.receivers.includes(member));
+  const causes = [
+    ...describe('address-changed', rebound, 'Corosync still uses an old address on', []),
+    ...describe('authkey', notReloaded, 'The authkey was replaced after Corosync had started on', []),
+    ...describeIsolated(isolated, staying),
+  ];
+  const needsReload = staying.some(isOutdated);
+  const changesRemote = roster.remote.filter(
+    ({ nodeId }) => needsReload || anchor?.memberIds.includes(nodeId) !== true,
+  );
+  const blockers = [
+    ...changesRemote.map(
+      ({ name }) =>
+        `${name} is online, but the app cannot log in to it, and it needs the same change. Add it as a host first.`,
+    ),
+    ...starting.flatMap((member) => findStopObstacles(member, evidence)),
+  ];
+  const interrupted = starting.filter(
+    ({ name, node }) => isRunning(node, 'pacemaker') && listResources(name, node).length > 0,
+  );
+  const confirmations = interrupted.map(({ name, node }) => ({
+    id: `stop-resources:${name}`,
+    text: `Pacemaker restarts on ${name}, which stops ${listed(listResources(name, node))} there until the cluster is back.`,
+  }));
+  const warnings =
+    first?.isQuorate === true && anchor === null
+      ? ['Corosync restarts on all nodes, so the cluster has no quorum for some seconds.']
+      : [];
+  return { anchor, staying, starting, needsReload, causes, blockers, confirmations, warnings };
+}
+
+function needsRestart(
+  node: NodeEvidence,
+  { isQuorate }: Partition,
+  { agreed, evidence, running, text }: Situation,
+): boolean {
+  const loaded = running.get(node);
+  if (agreed !== null && haveSameSettings(agreed, text)) return false;
+  if (loaded === undefined) return !isQuorate && node.ring?.version !== configVersionOf(text);
+  // A reload does not end wait_for_all, and the bundled engine does not take new votes without quorum.
+  if (!isQuorate && listChanges(loaded, text).some(changesVotes)) return true;
+  return methodOf(plannedChanges(loaded, text, evidence.dialect)) !== 'reload';
+}
+
+const listResources = (name: string, { ha }: NodeEvidence): string[] =>
+  (ha?.resources ?? []).flatMap(({ id, nodes }) => (nodes.includes(name) ? id : []));
+
+function findStopObstacles({ name, node }: Member, { kind }: ClusterEvidence): string[] {
+  if (!isRunning(node, 'corosync')) return [];
+  const subject = `Corosync must restart on ${name}`;
+  if (node.hasDlm) return [`${subject}, where DLM is running. Unmount its cluster file systems and stop DLM first.`];
+  if (kind === 'agent' && isRunning(node, 'pacemaker'))
+    return [`${subject}, where Pacemaker is running. Stop Pacemaker there first, and start it after the repair.`];
+  if (node.ha?.isWatchdogArmed === true && node.ring?.isQuorate === true)
+    return [
+      `${subject}, whose HA watchdog resets it after 60 s without quorum. First run "systemctl stop pve-ha-lrm" on every node, then "systemctl stop pve-ha-crm". The guests keep running. Start both services after the repair.`,
+    ];
+  return [];
+}
+
+function describe(
+  kind: RepairCause['kind'],
+  members: readonly Member[],
+  title: string,
+  details: string[],
+): RepairCause[] {
+  const nodes = namesOf(members);
+  return nodes.length === 0 ? [] : [{ kind, nodes, title: `${title} ${listed(nodes)}`, details, advice: null }];
+}
+
+function describeIsolated(isolated: readonly Member[], staying: readonly Member[]): RepairCause[] {
+  const details = [
+    `${listed(namesOf(isolated))} cannot reach ${listed(namesOf(staying))}, although the configuration, the authkey and the addresses match.`,
+    ...isolated.flatMap(({ name, node }) => node.log.slice(-3).map((line) => `${name}: ${line}`)),
+  ];
+  const advice =
+    'Check the network between the nodes: cables, switches, MTU, and firewall rules for the UDP ports of Corosync.';
+  return describe('unknown', isolated, 'No known cause found for', details).map((cause) => ({ ...cause, advice }));
+}

@@ -1,0 +1,51 @@
+/** Writes the steps of a repair as one shell script, for a machine that can log in to the nodes. */
+import { quote, quoteAll } from '../shell-word.ts';
+import type { HostLogin } from './evidence.ts';
+import type { RepairPlan, RepairStep } from './plan-types.ts';
+
+/** Precedes every command, in the app and in the script. */
+export const COMMAND_PREAMBLE = 'export PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin" LC_ALL=C';
+
+const comment = (text: string): string => `# ${text.replace(/\s+/g, ' ')}`;
+
+function formatStep({ command, input, title, where }: RepairStep, index: number): string {
+  const heading = `echo ${quote(`${index + 1}. ${where}: ${title}`)}`;
+  if (input !== null)
+    return `${heading}\non ${quote(input.where)} ${quote(input.command)} </dev/null | on ${quote(where)} ${quote(command)}`;
+  let end = 'END';
+  while (command.includes(end)) end += '_';
+  return `${heading}\nrun ${quote(where)} <<'${end}'\n${command}\n${end}`;
+}
+
+/** The parentheses keep a failure from closing the terminal that the script was pasted into. */
+export function formatScript(
+  clusterName: string,
+  { confirmations, steps, warnings }: Pick<RepairPlan, 'confirmations' | 'steps' | 'warnings'>,
+  logins: readonly HostLogin[],
+): string {
+  if (steps.length === 0) return '';
+  const hosts = new Map(
+    steps.flatMap((step) => [step, step.input ?? step]).map(({ hostId, where }) => [where, hostId]),
+  );
+  const cases = [...hosts].flatMap(([name, hostId]) => {
+    const login = logins.find((candidate) => candidate.hostId === hostId);
+    if (login === undefined) return [];
+    return `    ${quote(name)}) \${SSH:-ssh} ${quoteAll(login.sshArguments)} "${login.needsSudo ? 'sudo ' : ''}sh -c '$quoted'" ;;`;
+  });
+  const confirm = `confirm() { printf '%s\\nType yes to confirm: ' "$1"; read -r answer; [ "$answer" = yes ]; }
+${confirmations.map(({ text }) => `confirm ${quote(text)}\n`).join('')}`;
+  return `${[`Repairs the cluster ${clusterName}. Run it on a machine that can log in to the nodes. It stops at the first failure.`, ...warnings].map(comment).join('\n')}
+(
+set -e
+on() {
+  quoted=$(printf '%s\\n%s' ${quote(COMMAND_PREAMBLE)} "$2" | sed "s/'/'\\\\\\\\''/g")
+  case $1 in
+${cases.join('\n')}
+  esac
+}
+run() { script=$(cat); on "$1" "$script" </dev/null; }
+${confirmations.length === 0 ? '' : confirm}
+${steps.map(formatStep).join('\n\n')}
+)
+`;
+}

@@ -1,0 +1,93 @@
+/** Finds the services that a node needs and that are stopped, masked or not enabled. */
+import { model, parse } from '../conf/index.ts';
+import { listed } from '../conf/named-node.ts';
+import { hasSharedConf, isRunning, type ClusterEvidence, type ServiceName } from './evidence.ts';
+import { namesOf, type Member } from './members.ts';
+import type { Findings, RepairCause } from './plan-types.ts';
+
+export function describeService(service: ServiceName, { dialect, kind }: ClusterEvidence): string {
+  if (service === 'corosync') return dialect === 'bundled' ? 'the cluster engine' : 'Corosync';
+  if (service === 'pmxcfs') return kind === 'proxmox' ? 'pve-cluster' : 'pmxcfs';
+  return service === 'qdevice' ? 'the QDevice client' : 'Pacemaker';
+}
+
+export const capitalize = (text: string): string =>
+  /^(pve-cluster|pmxcfs)/.test(text) ? text : text.charAt(0).toUpperCase() + text.slice(1);
+
+export function listNeededServices(text: string, evidence: ClusterEvidence): ServiceName[] {
+  // The package alone does not mean that the cluster uses Pacemaker.
+  const usesPacemaker =
+    evidence.kind === 'pacemaker' &&
+    evidence.nodes.some((node) => isRunning(node, 'pacemaker') || (node.ha?.resources.length ?? 0) > 0);
+  const usesQDevice = model(parse(text)).quorum.device !== null && evidence.dialect !== 'bundled';
+  return [
+    ...(hasSharedConf(evidence) ? (['pmxcfs'] as const) : []),
+    'corosync',
+    ...(usesQDevice ? (['qdevice'] as const) : []),
+    ...(usesPacemaker ? (['pacemaker'] as const) : []),
+  ];
+}
+
+/** pcs leaves a cluster disabled at boot on purpose, so a service is enabled only where the other nodes have it enabled. */
+export function shouldEnable(
+  { node }: Member,
+  service: ServiceName,
+  members: readonly Member[],
+  { kind }: ClusterEvidence,
+): boolean {
+  const { boot = null, isRunning: isUp = false } = node.services[service] ?? {};
+  if (boot === null || boot === 'enabled' || (boot === 'disabled' && isUp)) return false;
+  return kind === 'proxmox' || members.some((other) => other.node.services[service]?.boot === 'enabled');
+}
+
+/** `isExplained`: another cause says why the node's Corosync is not running. */
+export function checkServices(
+  needed: readonly ServiceName[],
+  members: readonly Member[],
+  evidence: ClusterEvidence,
+  isExplained: (member: Member) => boolean,
+): Findings {
+  const causes = needed.flatMap((service): RepairCause[] => {
+    const label = describeService(service, evidence);
+    const masked = members.filter(({ node }) => node.services[service]?.boot === 'masked');
+    const stopped = members.filter((member) => {
+      const { node } = member;
+      if (isRunning(node, service) || masked.includes(member)) return false;
+      if (service === 'corosync') return !isExplained(member);
+      return service === 'pmxcfs' || isRunning(node, 'corosync');
+    });
+    const describe = (kind: RepairCause['kind'], some: readonly Member[], state: string): RepairCause[] => {
+      const nodes = namesOf(some);
+      const title = `${capitalize(label)} is ${state} on ${listed(nodes)}`;
+      return some.length === 0 ? [] : [{ kind, nodes, title, details: [], advice: null }];
+    };
+    return [
+      ...describe('service-masked', masked, 'masked'),
+      ...describe(service === 'qdevice' ? 'qdevice' : 'service-stopped', stopped, 'not running'),
+    ];
+  });
+  const blockers = members.flatMap(({ name, node }) => [
+    ...needed.flatMap((service) =>
+      node.services[service] === undefined
+        ? `${capitalize(describeService(service, evidence))} is not installed on ${name}. Install it first.`
+        : [],
+    ),
+    ...(node.isLocalMode
+      ? [`pmxcfs runs in local mode on ${name}. End that process and start the service pve-cluster, then plan again.`]
+      : []),
+    ...(evidence.kind === 'proxmox' && node.sharedConf === null && !isRunning(node, 'pmxcfs')
+      ? [
+          `config.db on ${name} has no corosync.conf, so pve-cluster would start there without the cluster. Join ${name} again.`,
+        ]
+      : []),
+  ]);
+  const disabled = members.filter(
+    (member) =>
+      member.node.services.corosync?.boot === 'disabled' && !shouldEnable(member, 'corosync', members, evidence),
+  );
+  const warnings =
+    disabled.length === 0
+      ? []
+      : [`The cluster does not start at boot on ${listed(namesOf(disabled))}. The repair does not change that.`];
+  return { causes, blockers, warnings };
+}

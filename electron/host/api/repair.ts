@@ -1,0 +1,23 @@
+/** Types for the repair of a broken cluster. */
+import type { RepairPlan, RepairRequest } from '../../../agent/repair/plan-types.ts';
+
+export type * from '../../../agent/repair/plan-types.ts';
+
+export interface ReviewedRepair extends RepairPlan {
+  /** Identifies these steps and confirmations. */
+  readonly id: string;
+}
+
+export interface RepairApproval {
+  /** The id of the plan that the administrator has seen. */
+  readonly planId: string;
+  /** The ids of its confirmations. */
+  readonly confirmed: readonly string[];
+}
+
+export interface RepairCalls {
+  /** Reads every reachable node over SSH, and needs neither quorum nor Corosync. Changes nothing. */
+  planRepair(clusterId: string, request: RepairRequest): Promise<ReviewedRepair>;
+  /** Plans again with the same request. The operation fails without a change unless that gives the approved plan. */
+  repair(clusterId: string, request: RepairRequest, approval: RepairApproval): Promise<{ operation: string }>;
+}

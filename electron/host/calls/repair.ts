@@ -1,0 +1,29 @@
+/** The calls that repair a broken cluster. One planner serves every kind of cluster, so they need no driver. */
+import * as z from 'zod';
+import { reviewRepair, startRepair } from '../drivers/repair/run-repair.ts';
+import { starts, type Calls } from './call.ts';
+import { confText, id } from './schemas.ts';
+
+const request = z.object({
+  text: confText.optional(),
+  missingNodes: z.enum(['wait', 'temporary', 'permanent']).optional(),
+  keepDataOf: z.string().max(255).optional(),
+});
+
+const approval = z.object({
+  planId: z.string().regex(/^\d{8}-\d{6}-[0-9a-f]{16}$/, 'This is not the id of a repair plan.'),
+  confirmed: z.array(z.string().max(1000)).max(1000),
+});
+
+export const repairCalls = {
+  planRepair: {
+    input: z.tuple([id, request]),
+    permission: 'always',
+    run: reviewRepair,
+  },
+  repair: {
+    input: z.tuple([id, request, approval]),
+    permission: 'changes',
+    run: starts(startRepair),
+  },
+} satisfies Partial<Calls>;

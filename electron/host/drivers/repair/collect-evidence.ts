@@ -1,0 +1,148 @@
+/** Collects the evidence for a repair from every host of a cluster that the app can log in to. */
+import { randomBytes } from 'node:crypto';
+import { familyOf } from '../../../../agent/conf/address.ts';
+import { isHostName, model, parse } from '../../../../agent/conf/index.ts';
+import { askScript, readSections, textOf, type Question } from '../../../../agent/health/readers/sections.ts';
+import { AGENT_PROGRAM } from '../../../../agent/os/engine-preference.ts';
+import { withinOr } from '../../../../agent/os/wait.ts';
+import { findKeyFile } from '../../../../agent/repair/authkey.ts';
+import { fixSyntax, recoverRunningConfs } from '../../../../agent/repair/conf-files.ts';
+import type { ClusterEvidence, HostLogin } from '../../../../agent/repair/evidence.ts';
+import { matchNodes, shortName } from '../../../../agent/repair/members.ts';
+import type { ClusterView, ConnectionState } from '../../api.ts';
+import { noMemberReachable } from '../../fleet/clusters.ts';
+import type { Fleet } from '../../fleet/fleet.ts';
+import type { RemoteHost } from '../../fleet/remote-host.ts';
+import { dialectOf } from '../../inspect/read-versions.ts';
+import { listLookupQuestions, listStateQuestions, SERVICES_SCRIPT, type Lookups } from './questions.ts';
+import { hasSystemd, readEvidence, readService, type Answers } from './read-evidence.ts';
+
+const QUESTION_S = 20;
+const ALL_MS = 120_000;
+/** The connection to a host that has lost power looks open until its keepalive fails. */
+const PROBE_MS = 10_000;
+
+async function ask({ ssh }: RemoteHost, questions: readonly Question[]): Promise<Answers> {
+  const mark = `=${randomBytes(12).toString('hex')}=`;
+  const asking = ssh?.exec(askScript(questions, mark, QUESTION_S)).catch(() => null) ?? Promise.resolve(null);
+  return readSections((await withinOr(asking, ALL_MS, null))?.stdout ?? '', mark);
+}
+
+async function responds({ ssh }: RemoteHost): Promise<boolean> {
+  const probing = ssh?.exec('true').catch(() => null) ?? Promise.resolve(null);
+  return (await withinOr(probing, PROBE_MS, null)) !== null;
+}
+
+function describeLogin({ entry, id, ssh }: RemoteHost): Omit<HostLogin, 'hasSystemd'> {
+  const { address, identityFile, jump = '', port, user } = entry;
+  const sshArguments = [
+    ...(port === 22 ? [] : ['-p', `${port}`]),
+    ...(identityFile === null ? [] : ['-i', identityFile]),
+    ...(jump === '' ? [] : ['-J', jump]),
+    user === '' ? address : `${user}@${address}`,
+  ];
+  return { hostId: id, sshArguments, needsSudo: ssh?.usesSudo === true };
+}
+
+/** A host whose file is empty or missing belongs to no cluster by its own report, so it is also found by its name. */
+function findHosts(fleet: Fleet, { id, members }: ClusterView): RemoteHost[] {
+  const names = new Set(members.map(({ name }) => shortName(name)));
+  return fleet
+    .hosts()
+    .filter(
+      (host) =>
+        host.clusterId === id ||
+        members.some(({ hostId }) => hostId === host.id) ||
+        (host.clusterId === null && names.has(shortName(host.report?.hostname ?? ''))),
+    )
+    .map((host) => fleet.host(host.id));
+}
+
+const isHostUp = (connection: ConnectionState): boolean =>
+  connection.kind === 'unreachable'
+    ? connection.refused === true
+    : ['unknown-key', 'changed-key', 'needs-credentials', 'sudo-refused'].includes(connection.kind);
+
+function listLookups(evidence: ClusterEvidence, draft: string | undefined): Lookups {
+  const files = evidence.nodes.flatMap(({ diskConf, sharedConf }) => [diskConf ?? [], sharedConf ?? []].flat());
+  const texts = [...new Set([draft ?? [], [...recoverRunningConfs(evidence).values()], files].flat())]
+    .filter((text) => text.trim() !== '')
+    .map((text) => fixSyntax(text, evidence.dialect));
+  const confs = texts.map((text) => model(parse(text)));
+  const isAddress = (word: string): boolean => familyOf(word) !== null || isHostName(word);
+  const words = confs.flatMap(({ nodelist }) =>
+    nodelist.flatMap(({ addresses, name }) => [name ?? '', ...addresses.map(({ address }) => address)]),
+  );
+  const silent = texts.flatMap((text) =>
+    matchNodes(text, evidence.nodes).missing.flatMap(({ entry }) => entry.addresses.map(({ address }) => address)),
+  );
+  return {
+    keyFile: findKeyFile(texts[0] ?? ''),
+    names: [...new Set(words)].filter((word) => familyOf(word) === null && isHostName(word)),
+    silentAddresses: [...new Set(silent)].filter(isAddress),
+    qnetd: confs.map(({ quorum }) => quorum.device).find((device) => device !== null && isAddress(device.host)) ?? null,
+  };
+}
+
+async function inspectQnetd(fleet: Fleet, address: string | undefined): Promise<ClusterEvidence['qnetd']> {
+  const view = fleet
+    .hosts()
+    .find(
+      ({ host, report }) =>
+        host.address === address || report?.addresses.some((own) => own.address === address) === true,
+    );
+  const host = view === undefined ? null : fleet.host(view.id);
+  if (host === null || !(await responds(host))) return null;
+  const output = textOf(await ask(host, [{ name: 'services', command: SERVICES_SCRIPT }]), 'services') ?? '';
+  const service = readService(output, 'corosync-qnetd');
+  if (service === undefined) return null;
+  return { ...describeLogin(host), hasSystemd: hasSystemd(output), hostname: host.entry.name, service };
+}
+
+/** `draft`: the administrator's edit, whose host names are resolved too. */
+export async function collectEvidence(fleet: Fleet, clusterId: string, draft?: string): Promise<ClusterEvidence> {
+  const view = fleet.cluster(clusterId);
+  const known = findHosts(fleet, view);
+  const kind = view.adopted?.manager ?? 'agent';
+  const major = known.find(({ adopted }) => adopted !== null)?.adopted?.major ?? null;
+  const dialect = view.engine === 'corosync' ? dialectOf(major) : 'bundled';
+  const questions = listStateQuestions({ kind, dialect });
+  const probed = await Promise.all(known.map(async (host) => ((await responds(host)) ? [host] : [])));
+  // Only the agent knows the state of its engine.
+  const hosts = probed.flat().filter((host) => kind !== 'agent' || host.reachable);
+  if (hosts.length === 0) throw new Error(noMemberReachable(view.name));
+  const read = (host: RemoteHost, answers: Answers, asked: readonly Question[]) =>
+    readEvidence(
+      describeLogin(host),
+      answers,
+      asked.map(({ name }) => name),
+      kind === 'agent' ? host.report : null,
+    );
+
+  const states = await Promise.all(hosts.map(async (host) => ({ host, answers: await ask(host, questions) })));
+  const isUp = (host: RemoteHost): boolean =>
+    !hosts.includes(host) && (probed.flat().includes(host) || isHostUp(host.connection));
+  const partial: ClusterEvidence = {
+    kind,
+    dialect,
+    name: view.name,
+    agentProgram: AGENT_PROGRAM,
+    nodes: states.map(({ answers, host }) => read(host, answers, questions)),
+    respondingNodes: view.members.flatMap(({ hostId, nodeId }) =>
+      hostId !== null && isUp(fleet.host(hostId)) ? nodeId : [],
+    ),
+    qnetd: null,
+    hasOpenTrial: view.apply !== null && view.trial?.phase !== 'stalled',
+  };
+  const lookups = listLookups(partial, draft);
+  const more = listLookupQuestions(lookups);
+  const [qnetd, nodes] = await Promise.all([
+    kind === 'agent' || lookups.qnetd === null ? null : inspectQnetd(fleet, lookups.qnetd.host),
+    Promise.all(
+      states.map(async ({ answers, host }) =>
+        read(host, new Map([...answers, ...(await ask(host, more))]), [...questions, ...more]),
+      ),
+    ),
+  ]);
+  return { ...partial, nodes, qnetd };
+}

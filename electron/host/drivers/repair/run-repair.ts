@@ -1,0 +1,129 @@
+/** Plans a repair from fresh evidence, runs the approved plan as an operation, and checks the result. */
+import { hash } from 'node:crypto';
+import { within } from '../../../../agent/os/wait.ts';
+import type { Say } from '../../../../agent/procedure.ts';
+import { findRemainingFaults } from '../../../../agent/repair/outcome.ts';
+import { planRepair } from '../../../../agent/repair/plan.ts';
+import type { ClusterEvidence } from '../../../../agent/repair/evidence.ts';
+import { COMMAND_PREAMBLE } from '../../../../agent/repair/script.ts';
+import { messageOf } from '../../../../agent/result.ts';
+import type { RepairApproval, RepairRequest, RepairStep, ReviewedRepair } from '../../api.ts';
+import { author } from '../../author.ts';
+import type { Fleet } from '../../fleet/fleet.ts';
+import type { Executed } from '../../ssh/command.ts';
+import { BACKUP_DIRECTORY } from '../adopted/membership/backup.ts';
+import { prepareProcedure, type HostStep } from '../adopted/membership/procedure.ts';
+import { until } from '../adopted/wait.ts';
+import type { DriverContext } from '../driver.ts';
+import { collectEvidence } from './collect-evidence.ts';
+
+/** The commands limit their own waits. Stopping Pacemaker may take the 30 minutes that its unit allows. */
+const STEP_MS = 15 * 60_000;
+const STOP_MS = 31 * 60_000;
+const SETTLE_MS = 90_000;
+const STAMP_LENGTH = 'YYYYMMDD-hhmmss'.length;
+
+/** `stamp` names the backup directory, and is part of the id, so that planning again gives the same commands. */
+function review(evidence: ClusterEvidence, request: RepairRequest, stamp: string): ReviewedRepair {
+  const plan = planRepair(evidence, request, `${BACKUP_DIRECTORY}/${stamp}-repair`);
+  const digest = hash('sha256', JSON.stringify([plan.steps, plan.confirmations]));
+  return { ...plan, id: `${stamp}-${digest.slice(0, 16)}` };
+}
+
+export async function reviewRepair(
+  { fleet }: DriverContext,
+  clusterId: string,
+  request: RepairRequest,
+): Promise<ReviewedRepair> {
+  const stamp = new Date().toISOString().replace(/[-:]/g, '').replace('T', '-').slice(0, STAMP_LENGTH);
+  return review(await collectEvidence(fleet, clusterId, request.text), request, stamp);
+}
+
+export function startRepair(
+  { fleet, operations }: DriverContext,
+  clusterId: string,
+  request: RepairRequest,
+  { confirmed, planId }: RepairApproval,
+): string {
+  const { name } = fleet.cluster(clusterId);
+  const stamp = planId.slice(0, STAMP_LENGTH);
+  return operations.start(
+    {
+      kind: 'repair',
+      title: `Repair ${name}`,
+      result: `The repair of ${name} is complete. Each node has its backups in ${BACKUP_DIRECTORY}/${stamp}-repair.`,
+      cancellable: true,
+      locks: [clusterId],
+      clusterId,
+    },
+    async ({ signal, step }) => {
+      const before = await collectEvidence(fleet, clusterId, request.text);
+      const plan = review(before, request, stamp);
+      if (plan.blockers.length > 0) throw new Error(`${plan.blockers.join(' ')} Nothing was changed.`);
+      if (plan.id !== planId)
+        throw new Error(
+          'The cluster has changed since this repair was planned. Nothing was changed. Review the new plan.',
+        );
+      const [first] = plan.steps;
+      if (first === undefined) throw new Error('This plan has no steps. Nothing was changed.');
+      const check: HostStep = {
+        id: 'health',
+        title: 'Check the health of the cluster',
+        where: first.where,
+        command: null,
+        run: () =>
+          until(SETTLE_MS, async () => {
+            const faults = findRemainingFaults(plan, before, await collectEvidence(fleet, clusterId));
+            return faults.length === 0
+              ? null
+              : `All steps are done, but the cluster is not healthy. ${faults.join(' ')}`;
+          }),
+      };
+      const steps = plan.steps.map((planned): HostStep => ({
+        ...planned,
+        run: ({ log }) => runStep(fleet, planned, log),
+      }));
+      const { run } = prepareProcedure({ tool: null, confirmations: plan.confirmations, steps: [...steps, check] });
+      try {
+        await run({ onStep: step, signal, author: author() }, { confirmed, passwords: {} });
+      } finally {
+        for (const { hostId } of before.nodes) fleet.host(hostId).refresh();
+      }
+    },
+  );
+}
+
+async function execute(
+  fleet: Fleet,
+  hostId: string,
+  command: string,
+  timeoutMs: number,
+  input = '',
+): Promise<Executed> {
+  const { ssh } = fleet.host(hostId);
+  if (ssh === null) throw new Error('The SSH connection is lost.');
+  return within(ssh.exec(`${COMMAND_PREAMBLE}\n${command}`, Buffer.from(input)), timeoutMs, 'The command timed out.');
+}
+
+async function runStep(
+  fleet: Fleet,
+  { action, command, hostId, input, title, where }: RepairStep,
+  log: Say,
+): Promise<void> {
+  try {
+    const source = input === null ? null : await execute(fleet, input.hostId, input.command, STEP_MS);
+    // Its standard output is the key.
+    if (source !== null && source.code !== 0) throw new Error(`${input?.where}: ${source.stderr.trim()}`);
+    const timeoutMs = action.kind === 'stop' ? STOP_MS : STEP_MS;
+    const { code, stderr, stdout } = await execute(fleet, hostId, command, timeoutMs, source?.stdout);
+    const lines = `${stderr}\n${stdout}`.split('\n').filter((line) => line.trim() !== '');
+    for (const line of lines) log(line);
+    if (code !== 0) throw new Error(lines.slice(-2).join(' ') || `The command exited with ${code}.`);
+  } catch (error) {
+    const reason = messageOf(error).replace(/\.?$/, '.');
+    throw new Error(
+      `"${title}" failed on ${where}: ${reason} The earlier steps stay in effect. Plan the repair again to continue.`,
+      { cause: error },
+    );
+  }
+}

@@ -1,0 +1,271 @@
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { test } from 'node:test';
+import { withDevice } from '../../../agent/conf/index.ts';
+import { hideInlineKey } from '../../../agent/repair/conf-files.ts';
+import type { NodeEvidence } from '../../../agent/repair/evidence.ts';
+import type { RepairPlan } from '../../../agent/repair/plan-types.ts';
+import { formatScript } from '../../../agent/repair/script.ts';
+import { FAULTS, SimulatedCluster, withTypo } from './simulated-cluster.ts';
+
+const kindsOf = ({ causes }: RepairPlan): string[] => causes.map(({ kind }) => kind);
+const changesOf = ({ steps }: RepairPlan): string[] =>
+  steps.flatMap(({ action, where }) =>
+    /^(wait-|back-up|check-)/.test(action.kind)
+      ? []
+      : `${where} ${action.kind}${'service' in action ? ` ${action.service}` : ''}`,
+  );
+
+function deadPeer(kind: 'pacemaker' | 'proxmox' | 'agent'): SimulatedCluster {
+  const cluster = new SimulatedCluster(kind, 2);
+  cluster.powerOff(cluster.node(1));
+  return cluster;
+}
+
+test('a typo while Corosync runs is replaced by the running configuration, without a restart', () => {
+  const cluster = new SimulatedCluster('proxmox', 2);
+  FAULTS['typo while running'](cluster);
+  const plan = cluster.plan();
+  assert.deepEqual(kindsOf(plan), ['invalid-file']);
+  assert.equal(plan.conf.text, cluster.conf.replace('config_version: 5', 'config_version: 7'));
+  assert.deepEqual(changesOf(plan), ['n1 install-file', 'n2 install-file', 'n1 reload', 'n1 publish-file']);
+  assert.deepEqual(plan.nodes.map(({ disk, running, shared }) => [disk?.state, shared?.state, running?.state])[0], [
+    'invalid',
+    'invalid',
+    'same',
+  ]);
+});
+
+test('an error without a quick fix blocks the repair until the file is edited, and an older file does not replace it', () => {
+  const cluster = new SimulatedCluster('proxmox', 3);
+  cluster.stop(cluster.node(2));
+  const newer = cluster.conf.replace('config_version: 5', 'config_version: 6').replace('3000', '4000');
+  cluster.write(cluster.node(0), newer.replace('quorum {', 'oops\nquorum {'));
+  cluster.reboot(cluster.nodes.slice(0, 2));
+  const blocked = cluster.plan();
+  assert.match(blocked.blockers.join(), /Correct the proposed corosync.conf first. Line \d+/);
+  assert.deepEqual([blocked.steps, blocked.conf.problems.length], [[], 1]);
+  const edited = cluster.plan({ text: newer });
+  assert.match(edited.conf.text, /config_version: 7\n.*token: 4000/s);
+  assert.ok(changesOf(edited).includes('n3 start corosync'));
+});
+
+test('an edit of a healthy cluster is left to the apply, and no edit drops a running node', () => {
+  const cluster = new SimulatedCluster('pacemaker', 3);
+  assert.match(cluster.plan({ text: cluster.conf.replace('3000', '4000') }).blockers.join(), /needs no repair/);
+  cluster.stop(cluster.node(0));
+  const text = cluster.conf.replace(/ {2}node \{\n {4}name: n3[^}]*\}\n/, '');
+  assert.match(cluster.plan({ text }).blockers.join(), /no longer lists n3, which is running/);
+});
+
+test('a changed address is proposed, a service address is not, and stale lines of /etc/hosts are named', () => {
+  const cluster = new SimulatedCluster('proxmox', 3);
+  FAULTS['one address'](cluster, cluster.node(2));
+  const floating = { interface: 'eth0', address: '192.0.2.200', prefix: 24, isFloating: true };
+  const evidence = cluster.evidence(({ addresses, hostname }) => ({
+    addresses: [...addresses, floating],
+    hostsFile: hostname === 'n1' ? '127.0.1.1 n1\n192.0.2.2 n2\n192.0.2.3 n3.example n3\n' : '',
+  }));
+  const plan = cluster.plan({}, evidence);
+  assert.match(plan.conf.text, /ring0_addr: 192\.0\.2\.103\n/);
+  assert.deepEqual(
+    plan.warnings.filter((text) => text.includes('/etc/hosts')),
+    ['/etc/hosts on n1 maps n3 to 192.0.2.3, which n3 does not have. Correct that line.'],
+  );
+  const armed = cluster.evidence(() => ({ ha: { resources: [], hasFencing: true, isWatchdogArmed: true } }));
+  assert.match(cluster.plan({}, armed).blockers.join(), /must restart on n1, whose HA watchdog/);
+  assert.match(
+    cluster
+      .plan(
+        {},
+        cluster.evidence(() => ({ hasDlm: true })),
+      )
+      .blockers.join(),
+    /DLM is running/,
+  );
+});
+
+test('a split that nothing explains is reported with the log, and gets no step', () => {
+  const cluster = new SimulatedCluster('pacemaker', 3);
+  cluster.node(2).network = 1;
+  cluster.node(0).masked.add('pacemaker');
+  const plan = cluster.plan();
+  assert.deepEqual([kindsOf(plan), plan.steps, plan.script], [['unknown', 'service-masked'], [], '']);
+  assert.ok(plan.causes[0]?.details.includes('n3: last line of n3'));
+});
+
+test('a refusal by Corosync that nothing explains gets no step', () => {
+  const cluster = new SimulatedCluster('plain', 1);
+  cluster.stop(cluster.node(0));
+  const plan = cluster.plan(
+    {},
+    cluster.evidence(() => ({ startCheck: { isAccepted: false, message: 'bad uidgid' } })),
+  );
+  assert.deepEqual([plan.causes.map(({ details }) => details), plan.steps], [[['n1: bad uidgid']], []]);
+});
+
+test('votes are not lowered while the missing node is seen running, in any of three ways', () => {
+  const cluster = deadPeer('proxmox');
+  const signs = [
+    { ...cluster.evidence(), respondingNodes: [2] },
+    cluster.evidence(() => ({ respondingAddresses: ['192.0.2.2'] })),
+    cluster.evidence(({ ring }) => ({ ring: ring && { ...ring, connectedPeers: [2] } })),
+  ];
+  const alone = cluster.plan({ missingNodes: 'permanent' }).conf.text;
+  for (const request of [{ missingNodes: 'temporary' }, { missingNodes: 'permanent' }, { text: alone }] as const) {
+    assert.deepEqual(
+      cluster.plan(request).confirmations.map(({ id }) => id),
+      ['powered-off:n2'],
+    );
+    for (const evidence of signs) {
+      const { blockers, steps } = cluster.plan(request, evidence);
+      assert.match(blockers.join(), /^n2 is running/);
+      assert.deepEqual(steps, []);
+    }
+  }
+  assert.deepEqual([kindsOf(cluster.plan()), cluster.plan().steps], [['no-majority'], []]);
+});
+
+test('the plan says what HA will fence and start', () => {
+  assert.match(
+    deadPeer('pacemaker').plan({ missingNodes: 'temporary' }).warnings.join(),
+    /Pacemaker fences n2.*Pacemaker starts web/,
+  );
+  const cluster = deadPeer('proxmox');
+  const ha = { resources: [{ id: 'vm:100', nodes: ['n2'] }], hasFencing: true, isWatchdogArmed: false };
+  const { warnings } = cluster.plan(
+    { missingNodes: 'temporary' },
+    cluster.evidence(() => ({ ha })),
+  );
+  assert.match(warnings.join(), /considers n2 fenced and starts vm:100/);
+});
+
+test('each kind of cluster gets only its own commands', () => {
+  const scriptOf = (kind: 'pacemaker' | 'proxmox' | 'agent'): string =>
+    deadPeer(kind).plan({ missingNodes: 'permanent' }).script;
+  assert.doesNotMatch(scriptOf('pacemaker'), /pvecm|\/etc\/pve|\/opt\/agent/);
+  assert.doesNotMatch(scriptOf('proxmox'), /cibadmin|crm_node|\/opt\/agent/);
+  assert.doesNotMatch(scriptOf('agent'), /systemctl|corosync-quorumtool|cibadmin/);
+  assert.match(scriptOf('agent'), /pvecm expected 1\n.*pvecm delnode --yes n2\n/s);
+});
+
+for (const kind of ['proxmox', 'pacemaker'] as const)
+  test(`on ${kind} the data of the quorate partition wins against a higher version, unless the other is chosen`, () => {
+    for (const [keepDataOf, kept, lost] of [
+      [undefined, 'ours', 'theirs'],
+      ['n3', 'theirs', 'ours'],
+    ] as const) {
+      const cluster = new SimulatedCluster(kind, 3);
+      cluster.stop(cluster.node(2));
+      for (const { nodeId, store } of cluster.nodes) {
+        store.files.set(nodeId === 3 ? 'theirs' : 'ours', 'a');
+        store.counter += nodeId === 3 ? 8 : 1;
+      }
+      const plan = cluster.plan({ keepDataOf });
+      assert.match(plan.confirmations.map(({ text }) => text).join(), new RegExp(`^Discard [^,]*: ${lost}\\. `));
+      assert.deepEqual(
+        plan.keepData?.options.map(({ node }) => node),
+        ['n3', 'n1'],
+      );
+      for (const step of plan.steps) assert.ok(cluster.apply(step, plan));
+      for (const { store } of cluster.nodes) assert.deepEqual([...store.files.keys()], ['resource web', kept]);
+    }
+  });
+
+test('a removed or reinstalled host is left alone', () => {
+  const cluster = new SimulatedCluster('proxmox', 3);
+  const host = cluster.node(2);
+  cluster.stop(host);
+  Object.assign(host, { disk: null, shared: null, key: null });
+  assert.deepEqual([cluster.plan().steps, cluster.plan().nodes.at(-1)?.state], [[], 'not-a-member']);
+  Object.assign(host, { disk: cluster.conf, shared: cluster.conf, key: 'first key' });
+  cluster.write(
+    cluster.node(0),
+    cluster.conf.replace(/ {2}node \{\n {4}name: n3[^}]*\}\n/, '').replace('version: 5', 'version: 6'),
+  );
+  cluster.reboot(cluster.nodes.slice(0, 2));
+  assert.deepEqual([cluster.plan().steps, cluster.plan().causes], [[], []]);
+});
+
+test('an open trial, an unread fact, and a member that the app cannot change block the repair', () => {
+  const cluster = new SimulatedCluster('proxmox', 3);
+  FAULTS['typo while running'](cluster);
+  const evidence = cluster.evidence();
+  for (const [changed, reason] of [
+    [{ ...evidence, hasOpenTrial: true }, /on trial/],
+    [cluster.evidence(() => ({ gaps: ['Could not read config.db.'] })), /^n1: Could not read/],
+    [{ ...evidence, nodes: evidence.nodes.slice(1) }, /^n1 is online, but the app cannot log in/],
+  ] as const) {
+    const { blockers, steps } = cluster.plan({}, changed);
+    assert.match(blockers.join(), reason);
+    assert.deepEqual(steps, []);
+  }
+});
+
+test('a QDevice that does not vote gets its client started, its votes corrected, or advice', () => {
+  const planWith = (edit: (text: string) => string, isRunning: boolean, reachesQnetd: boolean): RepairPlan => {
+    const cluster = new SimulatedCluster('plain', 2);
+    cluster.write(cluster.node(0), edit(withDevice(cluster.conf, '192.0.2.9')));
+    cluster.reboot();
+    const change = ({ services }: NodeEvidence): Partial<NodeEvidence> => ({
+      reachesQnetd,
+      services: { ...services, qdevice: { isRunning, boot: 'enabled' } },
+    });
+    return cluster.plan({}, cluster.evidence(change));
+  };
+  assert.deepEqual(changesOf(planWith(String, false, true)), ['n1 start qdevice', 'n2 start qdevice']);
+  assert.match(planWith((text) => text.replace('votes: 1', 'votes: 2'), false, true).conf.text, /votes: 1\n/);
+  const closed = planWith(String, true, false);
+  assert.deepEqual(
+    [closed.steps, closed.causes[0]?.details],
+    [[], ['192.0.2.9 does not accept connections on TCP port 5403.']],
+  );
+});
+
+test('a key inside corosync.conf is hidden, and the placeholder is never installed', () => {
+  const secret = 'c2VjcmV0'.repeat(30);
+  for (const line of [`key: ${secret}`, `key ${secret}`, `# key = ${secret}`])
+    assert.doesNotMatch(hideInlineKey(`totem {\n  ${line}\n}\n`), /c2Vj/);
+  const cluster = new SimulatedCluster('plain', 2);
+  cluster.write(
+    cluster.node(0),
+    hideInlineKey(withTypo(cluster.conf).replace('secauth: on', `secauth: on\n  key: ${secret}`)),
+  );
+  cluster.reboot();
+  assert.match(cluster.plan().blockers.join(), /holds the cluster key/);
+});
+
+test(
+  'the script passes each command to the node unchanged, and stops at a failure or a missing confirmation',
+  { skip: process.platform === 'win32' && 'it needs a POSIX shell' },
+  () => {
+    const text = `it's "$HOME" \\n \`x\`\nEND\n`;
+    const step = (command: string, input: string | null = null) => ({
+      id: '',
+      title: "it's",
+      where: 'n 1',
+      hostId: 'a',
+      command,
+      action: { kind: 'reload' } as const,
+      input: input === null ? null : { where: 'n 1', hostId: 'a', command: input },
+    });
+    const steps = [
+      step(`printf %s '${text.replaceAll("'", `'\\''`)}'`),
+      step('tr a b', "echo 'aa'"),
+      step('false'),
+      step('echo late'),
+    ];
+    const script = formatScript(
+      'a\nexit',
+      { steps, warnings: ['one\nexit'], confirmations: [{ id: '', text: "It's off." }] },
+      [{ hostId: 'a', sshArguments: ['-c'], needsSudo: false, hasSystemd: false }],
+    );
+    // "sh -c" stands in for ssh, which also hands its last argument to a shell.
+    const run = (input: string) =>
+      spawnSync('sh', ['-c', script], { input, env: { ...process.env, SSH: 'sh' }, encoding: 'utf8' });
+    const prompt = "It's off.\nType yes to confirm: ";
+    const { status, stdout } = run('yes\n');
+    assert.deepEqual([status, stdout], [1, `${prompt}1. n 1: it's\n${text}2. n 1: it's\nbb\n3. n 1: it's\n`]);
+    assert.equal(run('no\n').stdout, prompt);
+  },
+);

@@ -1,0 +1,326 @@
+/** A model of a cluster for the repair planner: it can be broken, gives evidence, and carries out the actions of a plan. */
+import assert from 'node:assert/strict';
+import { hash } from 'node:crypto';
+import { cmapOf, configVersionOf, diagnose, model, parse, syntaxErrorOf } from '../../../agent/conf/index.ts';
+import { methodOf, plannedChanges } from '../../../agent/conf/effects.ts';
+import { pmxcfsVersionOf } from '../../../agent/conf/pmxcfs-version.ts';
+import type { ClusterEvidence, ClusterKind, NodeEvidence, ServiceName } from '../../../agent/repair/evidence.ts';
+import type { RepairPlan, RepairRequest, RepairStep } from '../../../agent/repair/plan-types.ts';
+import { planRepair } from '../../../agent/repair/plan.ts';
+
+interface Store {
+  generation: number;
+  counter: number;
+  files: Map<string, string>;
+}
+
+export interface SimulatedNode {
+  readonly name: string;
+  readonly nodeId: number;
+  address: string;
+  isOn: boolean;
+  /** Nodes with different numbers cannot reach each other. */
+  network: number;
+  disk: string | null;
+  shared: string | null;
+  key: string | null;
+  /** The state of the running Corosync. */
+  loaded: { text: string; readonly key: string; expected: number | null } | null;
+  readonly running: Set<ServiceName>;
+  readonly masked: Set<ServiceName>;
+  store: Store;
+}
+
+const isParsable = (text: string | null): text is string =>
+  text !== null && text !== '' && syntaxErrorOf(diagnose(text)) === null;
+const versionOf = (text: string | null): number => pmxcfsVersionOf(text ?? '') ?? 0;
+const nodelistOf = (text: string) => model(parse(text)).nodelist;
+
+export class SimulatedCluster {
+  readonly kind: ClusterKind;
+  readonly nodes: readonly SimulatedNode[];
+  readonly conf: string;
+  readonly #services: readonly ServiceName[];
+
+  constructor(kind: ClusterKind, size: number) {
+    this.kind = kind;
+    const ids = Array.from({ length: size }, (_, index) => index + 1);
+    const hasShared = kind === 'proxmox' || kind === 'agent';
+    const entries = ids.map(
+      (id) => `  node {\n    name: n${id}\n    nodeid: ${id}\n    ring0_addr: 192.0.2.${id}\n  }\n`,
+    );
+    this.conf = `nodelist {\n${entries.join('')}}\n\nquorum {\n  provider: corosync_votequorum\n}\n
+totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  interface {\n    linknumber: 0\n  }\n  secauth: on\n  token: 3000\n  version: 2\n}\n`;
+    this.#services = hasShared
+      ? ['pmxcfs', 'corosync']
+      : kind === 'pacemaker'
+        ? ['corosync', 'pacemaker']
+        : ['corosync'];
+    this.nodes = ids.map((nodeId) => ({
+      name: `n${nodeId}`,
+      nodeId,
+      address: `192.0.2.${nodeId}`,
+      isOn: true,
+      network: 0,
+      disk: this.conf,
+      shared: hasShared ? this.conf : null,
+      key: 'first key',
+      loaded: { text: this.conf, key: 'first key', expected: null },
+      running: new Set(this.#services),
+      masked: new Set(),
+      store: { generation: 0, counter: 10, files: new Map([['resource web', 'a']]) },
+    }));
+  }
+
+  node(index: number): SimulatedNode {
+    return this.nodes[index % this.nodes.length] ?? assert.fail();
+  }
+
+  #reaches(from: SimulatedNode, to: SimulatedNode): boolean {
+    if (from.loaded === null || to.loaded === null) return false;
+    const lists = (text: string): boolean =>
+      [from, to].every(({ address, name }) =>
+        nodelistOf(text).some((entry) => entry.name === name && entry.addresses[0]?.address === address),
+      );
+    return (
+      from === to ||
+      (from.network === to.network &&
+        from.loaded.key === to.loaded.key &&
+        lists(from.loaded.text) &&
+        lists(to.loaded.text))
+    );
+  }
+
+  membersOf(node: SimulatedNode): SimulatedNode[] {
+    const found = new Set(node.loaded === null ? [] : [node]);
+    for (const member of found) for (const other of this.nodes) if (this.#reaches(member, other)) found.add(other);
+    return this.nodes.filter((other) => found.has(other));
+  }
+
+  #expectedVotes(node: SimulatedNode): number {
+    const members = this.membersOf(node);
+    const forced = members.flatMap(({ loaded }) => loaded?.expected ?? []);
+    const listed = members.map(({ loaded }) => nodelistOf(loaded?.text ?? '').length);
+    return Math.max(members.length, ...(forced.length === members.length ? forced : listed));
+  }
+
+  isQuorate(node: SimulatedNode): boolean {
+    return this.membersOf(node).length * 2 > this.#expectedVotes(node);
+  }
+
+  countQuoratePartitions(): number {
+    return new Set(this.nodes.filter((node) => this.isQuorate(node)).map((node) => this.membersOf(node)[0])).size;
+  }
+
+  stop(node: SimulatedNode): void {
+    node.loaded = null;
+    node.running.delete('corosync');
+    node.running.delete('pacemaker');
+  }
+
+  start(node: SimulatedNode, service: ServiceName): void {
+    if (!node.isOn || node.masked.has(service) || node.running.has(service)) return;
+    if (service === 'corosync') {
+      if (!isParsable(node.disk) || node.key === null) return;
+      node.loaded = { text: node.disk, key: node.key, expected: null };
+      if (this.membersOf(node).some(({ loaded }) => versionOf(loaded?.text ?? null) > versionOf(node.disk)))
+        return this.stop(node);
+    }
+    if (service === 'pacemaker' && node.loaded === null) return;
+    node.running.add(service);
+    if (service === 'pmxcfs') this.#installShared(node);
+    this.#merge(node);
+  }
+
+  reboot(nodes = this.nodes): void {
+    for (const node of nodes) {
+      this.stop(node);
+      node.running.clear();
+    }
+    for (const service of this.#services) for (const node of nodes) this.start(node, service);
+  }
+
+  powerOff(node: SimulatedNode): void {
+    this.stop(node);
+    node.running.clear();
+    node.isOn = false;
+  }
+
+  /** Writes the file as an administrator would: once in /etc/pve, or on each online node. */
+  write(from: SimulatedNode, text: string): void {
+    for (const node of this.membersOf(from)) {
+      if (node.shared === null) node.disk = text;
+      else if (node.running.has('pmxcfs')) {
+        node.shared = text;
+        node.store.counter++;
+        this.#installShared(node);
+      }
+    }
+  }
+
+  reload(from: SimulatedNode): void {
+    for (const { disk, loaded } of this.membersOf(from))
+      if (loaded !== null && isParsable(disk) && methodOf(plannedChanges(loaded.text, disk)) === 'reload')
+        loaded.text = disk;
+  }
+
+  #installShared(node: SimulatedNode): void {
+    if (node.shared !== null && node.shared !== '' && versionOf(node.shared) >= versionOf(node.disk))
+      node.disk = node.shared;
+  }
+
+  #merge(from: SimulatedNode): void {
+    const sharing = this.membersOf(from).filter(({ running }) => running.has('pmxcfs') || running.has('pacemaker'));
+    const [winner] = sharing.toSorted(
+      (a, b) => b.store.generation - a.store.generation || b.store.counter - a.store.counter,
+    );
+    for (const node of sharing.filter((other) => other !== winner)) {
+      node.store = structuredClone(winner?.store ?? node.store);
+      node.shared = winner?.shared ?? null;
+      this.#installShared(node);
+    }
+  }
+
+  #describe(node: SimulatedNode): NodeEvidence {
+    const { disk, key, loaded, store } = node;
+    const members = this.membersOf(node).map(({ nodeId }) => nodeId);
+    const entries = new Map([...store.files].map(([name, stamp]) => [name, { stamp, changedAt: null }]));
+    const hasStore = this.kind === 'proxmox' || this.kind === 'pacemaker';
+    return {
+      hostId: `host-${node.name}`,
+      sshArguments: [`root@${node.address}`],
+      needsSudo: false,
+      hasSystemd: true,
+      hostname: node.name,
+      root: '',
+      diskConf: disk,
+      diskDigest: disk === null ? null : hash('sha256', disk),
+      sharedConf: node.shared,
+      backupConf: null,
+      startCheck: { isAccepted: isParsable(disk) && key !== null, message: 'parse error in config' },
+      ring: loaded && {
+        nodeId: node.nodeId,
+        members,
+        isQuorate: this.isQuorate(node),
+        totalVotes: members.length,
+        expectedVotes: this.#expectedVotes(node),
+        hasQDeviceVote: false,
+        connectedPeers: members,
+        boundAddresses: [],
+        version: configVersionOf(loaded.text),
+        cmap: cmapOf(loaded.text),
+      },
+      addresses: [{ interface: 'eth0', address: node.address, prefix: 24, isFloating: false }],
+      resolved: new Map(),
+      hostsFile: '',
+      key:
+        key === null
+          ? null
+          : {
+              digest: hash('sha256', key).slice(0, 12),
+              bytes: 256,
+              changedAt: key === 'first key' ? 1 : 2,
+              isNewerThanProcess: loaded !== null && loaded.key !== key,
+            },
+      services: Object.fromEntries(
+        this.#services.map((name) => [
+          name,
+          { isRunning: node.running.has(name), boot: node.masked.has(name) ? 'masked' : 'enabled' },
+        ]),
+      ),
+      isLocalMode: false,
+      hasDlm: false,
+      reachesQnetd: null,
+      respondingAddresses: [],
+      store: hasStore ? { generation: store.generation, counter: store.counter, entries } : null,
+      ha:
+        this.kind === 'pacemaker'
+          ? { resources: [{ id: 'web', nodes: [] }], hasFencing: true, isWatchdogArmed: false }
+          : null,
+      log: [`last line of ${node.name}`],
+      gaps: [],
+    };
+  }
+
+  /** `change` replaces facts that the model does not have. */
+  evidence(change: (node: NodeEvidence) => Partial<NodeEvidence> = () => ({})): ClusterEvidence {
+    const nodes = this.nodes.filter(({ isOn }) => isOn).map((node) => this.#describe(node));
+    return {
+      kind: this.kind,
+      name: 'demo',
+      dialect: 'corosync3',
+      agentProgram: '/opt/agent',
+      nodes: nodes.map((node) => ({ ...node, ...change(node) })),
+      respondingNodes: [],
+      qnetd: null,
+      hasOpenTrial: false,
+    };
+  }
+
+  plan(request: RepairRequest = {}, evidence = this.evidence()): RepairPlan {
+    return planRepair(evidence, request, '/backups');
+  }
+
+  /** Returns false when the step fails. */
+  apply({ action, input, where }: RepairStep, { conf: { text } }: RepairPlan): boolean {
+    const find = (name: string | undefined): SimulatedNode =>
+      this.nodes.find((node) => node.name === name) ?? assert.fail();
+    const node = find(where);
+    const { kind } = action;
+    if (kind === 'create-key') node.key = 'new key';
+    if (kind === 'copy-key') node.key = find(input?.where).key;
+    if (kind === 'install-file') node.disk = text;
+    if (kind === 'reload') this.reload(node);
+    if (kind === 'unmask') node.masked.delete(action.service);
+    if (kind === 'start') this.start(node, action.service);
+    if (kind === 'stop' && action.service === 'corosync') this.stop(node);
+    if (kind === 'stop') node.running.delete(action.service);
+    if (kind === 'prefer-data') node.store[this.kind === 'proxmox' ? 'counter' : 'generation'] = action.count;
+    if (kind === 'prefer-data') this.#merge(node);
+    if (kind === 'expect-votes')
+      for (const { loaded } of this.membersOf(node)) if (loaded !== null) loaded.expected = action.count;
+    if (kind === 'publish-file' && this.isQuorate(node)) this.write(node, node.disk ?? '');
+    if (kind === 'wait-for-members') return this.membersOf(node).length >= action.count;
+    if (kind === 'wait-for-quorum' || kind === 'publish-file') return this.isQuorate(node);
+    return kind !== 'start' || node.running.has(action.service);
+  }
+}
+
+const raiseVersion = (text: string): string =>
+  text.replace(/(?<=config_version: )\d+/, (version) => `${Number(version) + 1}`);
+export const withTypo = (text: string): string => raiseVersion(text).replace('}\n\nquorum', '\nquorum');
+
+/** Each breaks the cluster at the given node, as an administrator or an accident would. */
+export const FAULTS = {
+  'typo while running': (cluster) => cluster.write(cluster.node(0), withTypo(cluster.conf)),
+  'typo and reboot': (cluster) => {
+    cluster.write(cluster.node(0), withTypo(cluster.conf));
+    cluster.reboot();
+  },
+  'empty shared file': (cluster) => void (cluster.node(0).shared !== null && cluster.write(cluster.node(0), '')),
+  'missing file': (cluster, node) => {
+    node.disk = null;
+    cluster.stop(node);
+  },
+  'off during a change': (cluster, node) => {
+    const other = cluster.node(node.nodeId);
+    cluster.stop(node);
+    if (!cluster.isQuorate(other)) return;
+    cluster.write(other, raiseVersion(other.loaded?.text ?? '').replace('token: 3000', 'token: 4000'));
+    cluster.reload(other);
+    cluster.start(node, 'corosync');
+  },
+  'one address': (_cluster, node) => void (node.address = node.address.replace(/\d+$/, `${100 + node.nodeId}`)),
+  'all addresses': ({ nodes }) => nodes.forEach((node) => (node.address = `198.51.100.${node.nodeId}`)),
+  'other key': (cluster, node) => {
+    node.key = `key of ${node.name}`;
+    cluster.reboot([node]);
+  },
+  'missing key': (_cluster, node) => void (node.key = null),
+  masked: (cluster, node) => {
+    node.masked.add('corosync');
+    cluster.stop(node);
+  },
+  'stopped service': (cluster, node) => void node.running.delete(cluster.kind === 'pacemaker' ? 'pacemaker' : 'pmxcfs'),
+  'powered off': (cluster, node) => void (node.nodeId > 1 && cluster.powerOff(node)),
+} satisfies Record<string, (cluster: SimulatedCluster, node: SimulatedNode) => void>;
