@@ -1,4 +1,5 @@
 /** Refuses names that no command would give, and new names that the things around the cluster would not follow. */
+import { cmapOf } from '../cmap.ts';
 import { deviceOf, restingHost } from '../device.ts';
 import { isKeyOf, type Change } from '../difference.ts';
 import { print } from '../syntax.ts';
@@ -22,6 +23,17 @@ export const guestsStayWords = (from: string, to: string): string =>
 /** corosync-qnetd compares the name with the client's certificate, and the bundled witness finds its key by it. */
 export const witnessKnowsNameWords = (host: string): string =>
   `The witness ${host} knows the cluster by its name. Remove it ("pvecm qdevice remove"), rename the cluster, and set it up again.`;
+
+/** Without our agent nothing renews the certificate. A QDevice with "tls: off" has none. */
+export const outdatesQDeviceCertificate: RefusalRule = ({ before, after, changes, facts }) => {
+  const causes = changes.filter(renamesCluster);
+  if (causes.length === 0 || (facts.hasTree && facts.proxmox !== true)) return null;
+  const host = deviceOf(print(after))?.host;
+  if (host === undefined || deviceOf(print(before)) === null) return null;
+  if (/^(?:off|no|0)$/i.test(cmapOf(after).get('quorum.device.net.tls') ?? '')) return null;
+  const reason = `The certificate for the QDevice on ${host} carries the cluster's name, so the QDevice would stop voting. Remove the QDevice, rename the cluster, and add the QDevice again.`;
+  return { rule: 'qdevice-certificate', reason, causes };
+};
 
 /** In the apply the dependents of the cluster answer this (changes/dependents/list.ts). */
 export const strandsDependent: RefusalRule = ({ before, changes, facts: { hasTree, ring } }) => {

@@ -9,7 +9,7 @@ import { parse, placeOfKey, print } from '../syntax.ts';
 import { judgeProxmoxFencing, judgeSelfFencing } from '../watchdogs/self-fencing.ts';
 import { changesProxmoxWitness, locksAbsentNodeOut, renamesProxmoxNode } from './adopted.ts';
 import { leavesMemberBehind } from './links.ts';
-import { hasStrangeName, strandsDependent } from './names.ts';
+import { hasStrangeName, outdatesQDeviceCertificate, strandsDependent } from './names.ts';
 import type { Proposal, RefusalRule } from './refusal.ts';
 import { allowsTwoQuorums, costsQuorum, cutsMemberOff } from './ring.ts';
 
@@ -28,7 +28,7 @@ const firesWatchdog: RefusalRule = ({ before, after, changes, restarts, facts: {
 
 const OF_THE_PLAN: readonly RefusalRule[] = [
   ...[hasStrangeName, cutsMemberOff, costsQuorum, allowsTwoQuorums],
-  ...[locksAbsentNodeOut, changesProxmoxWitness, renamesProxmoxNode],
+  ...[locksAbsentNodeOut, changesProxmoxWitness, renamesProxmoxNode, outdatesQDeviceCertificate],
 ];
 /** The apply asks the nodes themselves for these. The editor judges by their last reports. */
 const OF_THE_NODES: readonly RefusalRule[] = [strandsDependent, firesWatchdog, leavesMemberBehind];

@@ -7,9 +7,6 @@ import {
   applyEdits,
   diagnose,
   editProblems,
-  model,
-  newConf,
-  parse,
   removeLink,
   removeNode,
   setValue,
@@ -19,52 +16,11 @@ import {
 } from '../../../agent/conf/index.ts';
 import { formatPlan } from '../../../agent/cli/pvecm-output.ts';
 import type { EngineStatus } from '../../../agent/engine/engine.ts';
-import type { Result } from '../../../agent/result.ts';
 import { whyLastLinkLost } from '../../../agent/rollout/links.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
+import { confOf, made, nodeOf, statusOf } from './numbered-nodes.ts';
 
-const nodeOf = (id: number) => ({
-  nodeId: id,
-  name: `n${id}`,
-  votes: 1,
-  addresses: [{ link: 0, address: `10.0.0.${id}` }],
-});
-const confOf = (count: number): string =>
-  newConf({
-    clusterName: 'c',
-    transport: 'knet',
-    secauth: 'on',
-    nodes: Array.from({ length: count }, (_, index) => nodeOf(index + 1)),
-  });
 const THREE = confOf(3);
-
-function made(result: Result<string, string>): string {
-  assert.ok(result.ok);
-  return result.value;
-}
-
-function statusOf(running: string, away: readonly number[] = []): EngineStatus {
-  const members = model(parse(running)).nodelist.map((node) => ({
-    ...node,
-    nodeId: nodeId(node.nodeId ?? 0),
-    local: node.nodeId === 1,
-    state: away.includes(node.nodeId ?? 0) ? ('absent' as const) : ('member' as const),
-  }));
-  const expectedVotes = members.length;
-  const votes = { expectedVotes, highestExpected: expectedVotes, totalVotes: expectedVotes - away.length };
-  return {
-    engine: 'corosync',
-    state: { kind: 'operational' },
-    clusterName: 'c',
-    configVersion: 1,
-    transport: 'knet',
-    localNode: nodeId(1),
-    ringId: null,
-    members,
-    links: [],
-    quorum: { ...votes, quorate: true, quorum: Math.floor(expectedVotes / 2) + 1, flags: [] },
-  } as const;
-}
 
 const factsOf = (running: string, more: Partial<ConfFacts> = {}): ConfFacts => ({
   running,
@@ -112,6 +68,30 @@ test('the editor and the plan refuse the same drafts in the same words', () => {
     const plan = planApply(known, { text, baseDigest: present, editedMs: null });
     assert.ok(!plan.ok && plan.error.toLowerCase().startsWith(message.toLowerCase().slice(0, -1)), rule);
   }
+});
+
+test('a cluster without our agent is not renamed while the certificate for its QDevice carries the name', () => {
+  const present = withDevice(confOf(2), 'w');
+  const rename = (text: string): string => setValue(text, 'totem', 'cluster_name', 'other');
+  const plan = (from: string, text: string, proxmox: boolean) => {
+    const known = {
+      status: statusOf(from, []),
+      present: from,
+      proxmox,
+      hasTree: proxmox,
+      facts: new Map(),
+      history: [],
+    };
+    return planApply({ ...known, digest: (conf: string) => conf }, { text, baseDigest: from, editedMs: null });
+  };
+  refused(rename(present), factsOf(present, { hasTree: false }), 'qdevice-certificate', 'cluster_name: other');
+  for (const proxmox of [false, true]) {
+    const planned = plan(present, rename(present), proxmox);
+    assert.match(planned.ok ? '' : planned.error, /certificate for the QDevice on w carries the cluster's name/);
+  }
+  const withoutTls = present.replace('tls: on', 'tls: off');
+  assert.deepEqual(errorsOf(rename(withoutTls), factsOf(withoutTls, { hasTree: false })), []);
+  assert.ok(plan(confOf(2), rename(confOf(2)), false).ok);
 });
 
 test('an absent node may be removed, but Proxmox VE takes no edit without it', () => {
