@@ -16,7 +16,10 @@ start_and_check() {
     systemctl reset-failed "$1" 2>/dev/null
     limited "$2" systemctl start "$1" 2>&1
   else start_service "$1"; fi
-  has_process "$1" || { echo "$1 did not start. Its log says why."; return 1; }
+  # systemd reports a simple service as started before its program runs.
+  for _ in 1 2 3 4 5 6 7 8 9 10; do ! has_process "$1" || return 0; sleep 0.5; done
+  echo "$1 did not start. See \"journalctl -u $1\" there."
+  return 1
 }
 
 # The backups go too, because Pacemaker loads one when cib.xml is missing. A running Pacemaker would write it again.

@@ -73,7 +73,10 @@ export async function prepareJoinGuards(
           members.map((member) => member.host),
         ),
       ]);
-      const checks = [...checkManager(node, pacemaker !== null && !startsPacemaker), oldCib.check];
+      const checks = [
+        ...checkManager(node, stack.runsPacemakerRemote, pacemaker !== null && !startsPacemaker),
+        oldCib.check,
+      ];
       if (tool === null)
         checks.push(...checkHostSbd(name, stack.sbd, { cluster: clusterSbd, after, waitS, startsPacemaker }));
       if (pacemaker !== null && cib !== null && startsPacemaker)
@@ -142,7 +145,11 @@ export async function prepareJoinGuards(
   };
 }
 
-function checkManager({ facts, name }: NewNode, lacksPacemaker: boolean): Check[] {
+function checkManager({ facts, name }: NewNode, isRemoteNode: boolean, lacksPacemaker: boolean): Check[] {
+  if (isRemoteNode) {
+    const detail = `Pacemaker Remote runs on ${name}. Remove it as a remote node first, and run there: systemctl disable --now pacemaker_remote`;
+    return [{ id: 'foreign', title: 'It is not a remote node', state: 'fail', detail }];
+  }
   if (facts?.manager === 'proxmox') {
     const detail = `${name} belongs to Proxmox VE, and joins clusters of Proxmox VE only.`;
     return [{ id: 'foreign', title: 'It belongs to no other software', state: 'fail', detail }];

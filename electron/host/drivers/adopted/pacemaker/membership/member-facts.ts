@@ -15,11 +15,12 @@ export interface StackFacts {
   readonly sbd: Sbd | null;
   readonly sbdDelayS: number;
   readonly hasPacemakerKey: boolean;
+  readonly runsPacemakerRemote: boolean;
 }
 
 export async function askStack(host: TrialHost): Promise<StackFacts> {
   const output = await host.shell(
-    `${STACK_SHELL}${HEALTH_SHELL}\nprint_services\n${SBD_SHELL}\n${HAS_PACEMAKER_KEY}`,
+    `${STACK_SHELL}${HEALTH_SHELL}\nprint_services\n${SBD_SHELL}\n${HAS_PACEMAKER_KEY}\n! has_process pacemaker-remoted || echo remote`,
     60_000,
   );
   const services = readServices(output);
@@ -29,6 +30,7 @@ export async function askStack(host: TrialHost): Promise<StackFacts> {
     sbd: readSbd(output),
     sbdDelayS: readStartDelay(output),
     hasPacemakerKey: output.split('\n').includes('pacemaker-key'),
+    runsPacemakerRemote: output.split('\n').includes('remote'),
   };
 }
 

@@ -55,9 +55,10 @@ export const planOwnRemoval: PlanRemoval = async (fleet, clusterId, nodeIds) => 
       waitGoneStep(guards),
       trial.install,
       trial.confirm,
-      ...steps.forget,
-      ...reachable.map(clearNodeStep),
-      ...steps.clear,
+      ...[...steps.forget, ...reachable.map(clearNodeStep), ...steps.clear].map((step) => ({
+        ...step,
+        ignoresCancel: true,
+      })),
     ],
   });
   return { ...procedure, removal: guards.removal };

@@ -120,6 +120,7 @@ export function releaseStep(members: PacemakerMembers, host: TrialHost, tool: Pa
     title: `End the standby of ${name} if it can be fenced`,
     where: member.name,
     command: `stonith_admin --list ${word}`,
+    ignoresCancel: true,
     outcome: () => outcome,
     async run({ log }) {
       const { detail } = await release().catch((error: unknown) => {
