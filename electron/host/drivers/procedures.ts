@@ -130,7 +130,8 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
   bridges: {
     title: 'Create a bridge for guests',
     reason: 'The app changes network interfaces only through the Ringmaster agent.',
-    commands: { proxmox: 'pvesh create /nodes/NODE/network --type bridge --iface NAME' },
+    reasons: { proxmox: 'The app leaves network interfaces to Proxmox VE, whose API has them at /nodes/NODE/network.' },
+    commands: { proxmox: 'pvesh' },
     needless: PACEMAKER_OR_COROSYNC,
   },
   guests: {
@@ -149,8 +150,8 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
   backupJobs: {
     title: 'Edit backup jobs',
     reason: NO_GUESTS,
-    reasons: { proxmox: 'The app leaves backup jobs to Proxmox VE.' },
-    commands: { proxmox: 'pvesh create /cluster/backup' },
+    reasons: { proxmox: 'The app leaves backup jobs to Proxmox VE, whose API has them at /cluster/backup.' },
+    commands: { proxmox: 'pvesh' },
     needless: PACEMAKER_OR_COROSYNC,
   },
   files: {

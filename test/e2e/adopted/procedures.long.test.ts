@@ -50,7 +50,7 @@ after(async () => {
 async function load(snapshot: Snapshot, screen = 'topology'): Promise<void> {
   served.show(snapshot);
   // The page would restore the console of an earlier step, with its message.
-  await view.page.evaluate(`sessionStorage.clear(); localStorage.clear(); location.hash = '#/${screen}'`);
+  await view.page.evaluate(`sessionStorage.clear(); location.hash = '#/${screen}'`);
   await view.page.reload();
   await view.page.getByTestId(screen === 'topology' ? 'cluster-menu' : 'open-palette').waitFor();
 }
