@@ -184,7 +184,9 @@ const dropDuplicates = <Item extends { readonly id: string }>(items: readonly It
 
 /** Changes nothing. Pass all logins of a procedure in one call, so that a step that they share appears once. */
 export async function planSshTrust(logins: readonly Login[]): Promise<SshTrust> {
-  const plans = await Promise.all(logins.map(planLogin));
+  // One after the other, because sshd allows only ten commands at a time on a connection (MaxSessions).
+  const plans: SshTrust[] = [];
+  for (const login of logins) plans.push(await planLogin(login));
   return {
     checks: dropDuplicates(plans.flatMap(({ checks }) => checks)),
     steps: dropDuplicates(plans.flatMap(({ steps }) => steps)),
