@@ -1,5 +1,5 @@
 /** Finds nodes that no longer have their address in corosync.conf, proposes the new one, and names stale entries of /etc/hosts. */
-import { familyOf, isInSubnet, networkOf, plainAddress, specialOf } from '../conf/address.ts';
+import { familyOf, isInSubnet, isLinkLocalIpv6, networkOf, plainAddress, specialOf } from '../conf/address.ts';
 import { linksOf, setNodeKey } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
 import type { NodeEvidence } from './evidence.ts';
@@ -11,11 +11,18 @@ type Address = NodeEvidence['addresses'][number];
 const addressOn = ({ entry }: Member, link: number): string | undefined =>
   entry.addresses.find((address) => address.link === link)?.address;
 
-/** A host name must also lead to the node from every other node. */
-const isReachedAt = (member: Member, address: string, members: readonly Member[]): boolean =>
-  members.every(({ node }) =>
-    ownsAddress(member.node, familyOf(address) === null ? (node.resolved.get(address) ?? '') : address),
+/** The evidence has neither loopback nor link-local addresses, so those are taken on trust. */
+function isReachedAt(member: Member, address: string, members: readonly Member[]): boolean {
+  if (familyOf(address) !== null)
+    return ownsAddress(member.node, address) || specialOf(address) === 'loopback' || isLinkLocalIpv6(address);
+  // A name with several records may resolve differently for Corosync, so one that works is left alone.
+  const { ring } = member.node;
+  const isInUse = [...(ring?.cmap ?? [])].some(([key, value]) => key.endsWith('_addr') && value === address);
+  const seesAll = members.length > 1 && members.every(({ nodeId }) => ring?.members.includes(nodeId));
+  return (
+    (isInUse && seesAll) || members.every(({ node }) => ownsAddress(member.node, node.resolved.get(address) ?? ''))
   );
+}
 
 const hasWorkingLink = (member: Member, members: readonly Member[]): boolean =>
   member.entry.addresses.some(({ address }) => isReachedAt(member, address, members));
@@ -68,10 +75,7 @@ function findNewAddress(member: Member, link: number, members: readonly Member[]
 function listWrongAddresses(members: readonly Member[]): { member: Member; link: number; address: string }[] {
   return members.flatMap((member) =>
     member.entry.addresses.flatMap(({ address, link }) =>
-      // The nodes of a test cluster on one machine use the loopback network.
-      isReachedAt(member, address, members) || (familyOf(address) !== null && specialOf(address) === 'loopback')
-        ? []
-        : { member, link, address },
+      isReachedAt(member, address, members) ? [] : { member, link, address },
     ),
   );
 }
@@ -90,7 +94,9 @@ export function fixAddresses(text: string, hosts: readonly NodeEvidence[]): { te
     if (found === null && hasWorkingLink(member, members)) continue;
     moved.add(member);
     const fault = familyOf(address) === null ? 'does not resolve to it on every node' : 'is not one of its addresses';
-    details.push(`ring${link}_addr ${address} of ${name} ${fault}. It has ${describeOwnAddresses(member)}.`);
+    details.push(
+      `ring${link}_addr ${address} of ${name} ${fault}. It has ${describeOwnAddresses(member)}.${found === null ? '' : ` The proposed file uses ${found}.`}`,
+    );
     if (found === null) continue;
     // Without a name, ring0_addr is the name of the node.
     const keys = { ...(entry.name === null && link === 0 && { name }), [`ring${link}_addr`]: found };

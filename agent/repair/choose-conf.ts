@@ -65,7 +65,14 @@ export function chooseConf(
     proven ??
     (isOutdated ? undefined : newest) ??
     broken ??
-    best(collect(nodes, '/etc/corosync/corosync.conf.bak', ({ backupConf }) => backupConf));
+    best(collect(nodes, '/etc/corosync/corosync.conf.bak', ({ backupConf }) => backupConf)) ??
+    best(
+      collect(
+        nodes,
+        'Default settings, without further links or a QDevice, for the nodes in the CIB',
+        ({ draftedConf }) => draftedConf,
+      ),
+    );
   if (chosen === undefined) return { text: '', source: 'No node has a corosync.conf.', isAgreed: false };
   return { text: chosen.text, source: `${chosen.source}.`, isAgreed: false };
 }

@@ -99,10 +99,10 @@ echo ${quote(failure)}; exit 1`;
     case 'copy-key': {
       const isIntact =
         action.digest === null ? `[ -s ${stagedKey} ]` : `sha256sum < ${stagedKey} | grep -q ^${quote(action.digest)}`;
-      return `umask 377
+      return `umask 077
 rm -f ${stagedKey} && base64 -d > ${stagedKey} || exit
 ${isIntact} || { rm -f ${stagedKey}; echo 'The authkey did not arrive intact.'; exit 1; }
-sync ${stagedKey} && mv -f ${stagedKey} ${key}`;
+chmod 400 ${stagedKey} && sync ${stagedKey} && mv -f ${stagedKey} ${key}`;
     }
     case 'check-file': {
       const isUnchanged =

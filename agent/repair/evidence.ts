@@ -86,6 +86,8 @@ export interface NodeEvidence extends HostLogin {
   readonly sharedConf: string | null;
   /** /etc/corosync/corosync.conf.bak. */
   readonly backupConf: string | null;
+  /** A file drafted from the CIB; null unless the file on disk is empty. */
+  readonly draftedConf: string | null;
   /** The result of `corosync -t`; null when it did not run. */
   readonly startCheck: { readonly isAccepted: boolean; readonly message: string } | null;
   /** Null while Corosync is not running. */

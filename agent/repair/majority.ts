@@ -5,9 +5,9 @@ import { fitVotes, model, parse, removeKey, removeNode, setValue, withoutDevice 
 import { listed } from '../conf/named-node.ts';
 import { couldHaveQuorum, twoQuorumsOf } from '../conf/two-quorums.ts';
 import { counted, isOrAre } from '../counted.ts';
-import { listChanges } from './conf-files.ts';
+import { isValid, listChanges } from './conf-files.ts';
 import type { ClusterEvidence } from './evidence.ts';
-import { namesOf, ownsAddress, type ListedNode, type Roster } from './members.ts';
+import { listNodes, matchNodes, namesOf, ownsAddress, shortName, type ListedNode, type Roster } from './members.ts';
 import type { Findings, MissingNodesChoice, RepairCause } from './plan-types.ts';
 import type { Restarts } from './restarts.ts';
 
@@ -38,7 +38,9 @@ export function removeNodes(text: string, nodes: readonly ListedNode[], { kind }
 }
 
 /** Returns how the node was seen, or null. No response does not prove that it is off. */
-function findSignOfLife({ entry, nodeId }: ListedNode, evidence: ClusterEvidence): string | null {
+function findSignOfLife({ entry, name, nodeId }: ListedNode, evidence: ClusterEvidence): string | null {
+  if (evidence.nodes.some(({ hostname, ring }) => ring !== null && shortName(hostname) === shortName(name)))
+    return 'Corosync is running there';
   if (evidence.respondingNodes.includes(nodeId)) return 'its host responds to the app';
   const peer = evidence.nodes.find(({ ring }) => ring?.connectedPeers.includes(nodeId) === true);
   if (peer !== undefined) return `${peer.hostname} has a working link to it`;
@@ -85,13 +87,18 @@ export function planMajority(situation: Situation): Majority {
   const split = rewrites ? twoQuorumsOf(model(parse(text)), evidence.dialect) : null;
   const dropped = presentOf(before).filter(({ name }) => !namesOf(presentOf(roster)).includes(name));
   const isGone = (name: string): boolean => choice === 'permanent' || !namesOf(roster.missing).includes(name);
+  const omitted = staysQuorate ? [] : findOmitted(situation);
+  const losesQuorum = !hasVotes && !lowers && roster.members.some(({ node }) => node.ring?.isQuorate);
   const isForced = staysQuorate && restarts.anchor?.hasMajority === false && choice !== 'permanent';
   return {
     willBeQuorate: hasVotes || lowers,
     expectedVotes: lowers ? votes : null,
     causes: names.length === 0 ? [] : [describeMissing(before.missing, isLost, choice, evidence)],
     blockers: [
-      ...excluded.flatMap((node) => {
+      ...(losesQuorum
+        ? [`Corosync must restart, and would not regain quorum without ${listed(names) || 'the QDevice'}.`]
+        : []),
+      ...[...excluded, ...omitted].flatMap((node) => {
         const sign = findSignOfLife(node, evidence);
         return sign === null
           ? []
@@ -103,10 +110,10 @@ export function planMajority(situation: Situation): Majority {
       ),
       ...(split === null ? [] : [`The file allows split brain: ${split.clause}. ${split.remedy}`]),
     ],
-    confirmations: excluded.map(({ name }) => ({
+    confirmations: [...excluded, ...omitted].map(({ name }) => ({
       id: `powered-off:${name}`,
       text: isGone(name)
-        ? `${name} is powered off, and will never start again with its old cluster configuration.`
+        ? `${name} is powered off or has left the cluster, and will never start again with its old cluster configuration.`
         : `${name} is powered off, and stays off until it can reach the other nodes.`,
     })),
     warnings: [
@@ -118,6 +125,22 @@ export function planMajority(situation: Situation): Majority {
       ...(hasVotes || lowers ? [] : ['The cluster will still have no quorum after these steps.']),
     ],
   };
+}
+
+/**
+ * Finds the nodes that another copy of corosync.conf lists and needs for a majority. Somebody may have deleted them from one file by
+ * hand, and starting with that file is no safer than lowering the votes.
+ */
+function findOmitted({ before, evidence, hasQDeviceVote }: Situation): ListedNode[] {
+  const known = namesOf([...presentOf(before), ...before.missing]);
+  const hosts = before.members.map(({ node }) => node);
+  const omitted = evidence.nodes
+    .flatMap(({ diskConf, sharedConf }) => [diskConf, sharedConf])
+    .filter((copy) => isValid(copy, evidence))
+    .filter((copy) => !reachesMajority(copy, matchNodes(copy, hosts), hasQDeviceVote))
+    .flatMap(listNodes)
+    .filter(({ name }) => !known.includes(name));
+  return [...new Map(omitted.map((node) => [node.name, node])).values()];
 }
 
 /** The edited file changes votes in such a way that the present nodes no longer need the missing ones, or drops one of those. */

@@ -49,8 +49,8 @@ export function selectClusterHosts({ dialect, name, nodes }: ClusterEvidence): N
     ((model(parse(fixSyntax(text, dialect))).totem.clusterName ?? 'corosync') === name ||
       text.split('\n').some((line) => line.trim() === `cluster_name: ${name}`));
   const known = nodes.filter(
-    ({ diskConf, ring, sharedConf }) =>
-      namesCluster(diskConf) || namesCluster(sharedConf) || ring?.cmap?.get('totem.cluster_name') === name,
+    ({ diskConf, draftedConf, ring, sharedConf }) =>
+      [diskConf, sharedConf, draftedConf].some(namesCluster) || ring?.cmap?.get('totem.cluster_name') === name,
   );
   return nodes.filter(
     (node) => known.includes(node) || known.some(({ key }) => key !== null && key.digest === node.key?.digest),

@@ -89,7 +89,8 @@ export function planMerge(
       ? (Math.floor(highest.store.counter / COUNTER_STEP) + 2) * COUNTER_STEP
       : highest.store.generation + 1;
   const label = (copy: Copy): string => listed(namesOf(copy.members));
-  const raiseTo = differing.some(isContested) ? raised : null;
+  // Without quorum of its own, the kept copy may be overtaken by two other nodes that connect a few seconds before it.
+  const raiseTo = differing.some((copy) => isContested(copy) || kept.partition?.isQuorate !== true) ? raised : null;
   const winner = `The ${subject} of ${label(kept)} is kept, and replaces that of ${listed(others.flatMap((copy) => namesOf(copy.members)))}.`;
   const versions = copies.map((copy) => ({
     node: copy.holder.name,

@@ -72,7 +72,9 @@ function listServiceTasks(decisions: Decisions): Task[] {
       )
       .sort((a, b) => Number(b === merge.keeper) - Number(a === merge.keeper));
   const online = anchor?.memberIds.length ?? 0;
-  const sharedCopy = (merge.keeper ?? leader[0])?.node.sharedConf ?? null;
+  // A write on another node could come before the merge, and be lost in it.
+  const publisher = merge.keeper === null ? leader : [merge.keeper];
+  const sharedCopy = publisher[0]?.node.sharedConf ?? null;
   const needsPublishing = hasSharedConf(evidence) && majority.willBeQuorate && !isCopyOf(sharedCopy, text, evidence);
   const regainsQuorum = majority.willBeQuorate && (anchor?.isQuorate !== true || starting.length > 0);
   const voters = qdevice.startsServer ? members : starts('qdevice');
@@ -99,7 +101,7 @@ function listServiceTasks(decisions: Decisions): Task[] {
     ...when(qdevice.willVote && services.includes('qdevice'), on(voters, { kind: 'wait-for-qdevice' })),
     ...(majority.expectedVotes === null ? [] : on(leader, { kind: 'expect-votes', count: majority.expectedVotes })),
     ...when(regainsQuorum, on(leader, { kind: 'wait-for-quorum' })),
-    ...when(needsPublishing, on(leader, { kind: 'publish-file' })),
+    ...when(needsPublishing, on(publisher, { kind: 'publish-file' })),
     ...when(
       removed.length > 0,
       on(evidence.kind === 'agent' ? leader : evidence.kind === 'pacemaker' ? removers : [], {

@@ -204,7 +204,11 @@ export const TEXT_TOOLS: Readonly<Record<string, Program>> = {
     lines.map((line) => line.split(value('d') ?? '\t')[Number(value('f')) - 1] ?? ''),
   ),
   uniq: filter('', (lines) => lines.filter((line, index) => line !== lines[index - 1])),
-  base64: async (call) => printLines(call, [(await call.stdin.all()).toString('base64')]),
+  base64: async (call) => {
+    const input = await call.stdin.all();
+    if (call.args.includes('-d')) return call.stdout(Buffer.from(input.toString(), 'base64'));
+    printLines(call, [input.toString('base64')]);
+  },
   sha256sum: async (call) => printLines(call, [`${hash('sha256', await call.stdin.all())}  -`]),
   gzip: async ({ stdin, stdout }) => stdout(gzipSync(await stdin.all(), { level: 1 })),
 };

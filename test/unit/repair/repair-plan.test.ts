@@ -126,6 +126,26 @@ test('votes are not lowered while the missing node is seen running, in any of th
   assert.deepEqual([kindsOf(cluster.plan()), cluster.plan().steps], [['no-majority'], []]);
 });
 
+test('a file from which the other nodes were deleted by hand needs the same confirmations', () => {
+  const cluster = deadPeer('proxmox');
+  cluster.stop(cluster.node(0));
+  cluster.node(0).disk = cluster.plan({ missingNodes: 'permanent' }).conf.text;
+  assert.deepEqual(
+    cluster.plan().confirmations.map(({ id }) => id),
+    ['powered-off:n2'],
+  );
+  const responding = cluster.evidence(() => ({ respondingAddresses: ['192.0.2.2'] }));
+  assert.match(cluster.plan({}, responding).blockers.join(), /^n2 is running/);
+});
+
+test('a restart that would lose a quorum of lowered votes is refused unless they are lowered again', () => {
+  const cluster = deadPeer('pacemaker');
+  Object.assign(cluster.node(0).loaded ?? {}, { expected: 1 });
+  FAULTS['one address'](cluster, cluster.node(0));
+  assert.match(cluster.plan().blockers.join(), /would not regain quorum without n2/);
+  assert.ok(changesOf(cluster.plan({ missingNodes: 'temporary' })).includes('n1 expect-votes'));
+});
+
 test('the plan says what HA will fence and start', () => {
   assert.match(
     deadPeer('pacemaker').plan({ missingNodes: 'temporary' }).warnings.join(),

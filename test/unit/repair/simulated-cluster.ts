@@ -197,6 +197,7 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
       diskDigest: disk === null ? null : hash('sha256', disk),
       sharedConf: node.shared,
       backupConf: null,
+      draftedConf: null,
       startCheck: { isAccepted: isParsable(disk) && key !== null, message: 'parse error in config' },
       ring: loaded && {
         nodeId: node.nodeId,

@@ -64,7 +64,9 @@ const isHostUp = (connection: ConnectionState): boolean =>
     : ['unknown-key', 'changed-key', 'needs-credentials', 'sudo-refused'].includes(connection.kind);
 
 function listLookups(evidence: ClusterEvidence, draft: string | undefined): Lookups {
-  const files = evidence.nodes.flatMap(({ diskConf, sharedConf }) => [diskConf ?? [], sharedConf ?? []].flat());
+  const files = evidence.nodes.flatMap(({ backupConf, diskConf, draftedConf, sharedConf }) =>
+    [diskConf, sharedConf, draftedConf, diskConf?.trim() ? null : backupConf].filter((text) => text !== null),
+  );
   const texts = [...new Set([draft ?? [], [...recoverRunningConfs(evidence).values()], files].flat())]
     .filter((text) => text.trim() !== '')
     .map((text) => fixSyntax(text, evidence.dialect));

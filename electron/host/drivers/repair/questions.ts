@@ -72,7 +72,7 @@ export function listStateQuestions({ dialect, kind }: Pick<ClusterEvidence, 'dia
     log: dialect === 'bundled' ? 'tail -n 20 "$RINGMASTER_ROOT/var/log/ringmaster/supervisor.log"' : LOG_SCRIPT,
     shared: kind === 'agent' && readFile(SHARED_FILE),
     services: kind !== 'agent' && SERVICES_SCRIPT,
-    addresses: kind !== 'agent' && 'ip -o addr show scope global',
+    addresses: kind !== 'agent' && 'ip -o addr show',
     quorum: kind !== 'agent' && 'corosync-quorumtool -s -i',
     stats: kind !== 'agent' && 'corosync-cmapctl -m stats',
     cmap: dialect !== 'bundled' && 'corosync-cmapctl',

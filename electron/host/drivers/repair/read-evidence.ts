@@ -4,6 +4,7 @@ import { knetLinks, readCmap, runtimeMembers } from '../../../../agent/health/re
 import { textOf, type Answer } from '../../../../agent/health/readers/sections.ts';
 import { UNITS } from '../../../../agent/repair/commands.ts';
 import { hideInlineKey } from '../../../../agent/repair/conf-files.ts';
+import { draftConfFromCib } from '../../../../agent/repair/conf-from-cib.ts';
 import type { HostLogin, NodeEvidence, RingEvidence, ServiceEvidence } from '../../../../agent/repair/evidence.ts';
 import { shortName } from '../../../../agent/repair/members.ts';
 import type { NodeReport } from '../../../../agent/rpc/api.ts';
@@ -83,14 +84,16 @@ function readState(answers: Answers, cmap: ReadonlyMap<string, string>): State {
     hasDlm: readService(output, 'dlm')?.isRunning === true,
     services: Object.fromEntries(services),
     ring: readRing(answers, cmap),
-    addresses: linesOf(outputOf(answers, 'addresses')).flatMap((line) =>
-      // A point-to-point address has its prefix after that of the peer.
-      readAddresses(line.replace(/ peer [^/]+\//, '/')).map((address) => ({
-        ...address,
-        isFloating:
-          / (secondary|temporary) /.test(line) || address.prefix === (address.address.includes(':') ? 128 : 32),
-      })),
-    ),
+    addresses: linesOf(outputOf(answers, 'addresses'))
+      .filter((line) => !/ scope host | inet6 fe80:/.test(line))
+      .flatMap((line) =>
+        // A point-to-point address has its prefix after that of the peer.
+        readAddresses(line.replace(/ peer [^/]+\//, '/')).map((address) => ({
+          ...address,
+          isFloating:
+            / (secondary|temporary) /.test(line) || address.prefix === (address.address.includes(':') ? 128 : 32),
+        })),
+      ),
   };
 }
 
@@ -186,6 +189,7 @@ export function readEvidence(
     diskDigest: /^[0-9a-f]{64}/.exec(textOf(answers, 'digest') ?? '')?.[0] ?? null,
     sharedConf: hide(pve?.sharedConf ?? textOf(answers, 'shared')),
     backupConf: hide(textOf(answers, 'backup')),
+    draftedConf: textOf(answers, 'conf')?.trim() === '' ? draftConfFromCib(textOf(answers, 'cib') ?? '') : null,
     startCheck:
       check?.kind === 'said'
         ? {

@@ -1,0 +1,112 @@
+import assert from 'node:assert/strict';
+import { text } from 'node:stream/consumers';
+import { test } from 'node:test';
+import { askScript, readSections, type Answer } from '../../../agent/health/readers/sections.ts';
+import { COMMAND_PREAMBLE } from '../../../agent/repair/script.ts';
+import { nodeId } from '../../../agent/totem/ids.ts';
+import { listLookupQuestions, listStateQuestions, NO_FILE } from '../../../electron/host/drivers/repair/questions.ts';
+import { readEvidence } from '../../../electron/host/drivers/repair/read-evidence.ts';
+import { readCib, readPveStore } from '../../../electron/host/drivers/repair/read-stores.ts';
+import { Cabling } from '../../../electron/simulator/cabling.ts';
+import { Machine } from '../../../electron/simulator/machine/machine.ts';
+import { SimulatedCluster } from './simulated-cluster.ts';
+
+const LOGIN = { hostId: 'a', sshArguments: [], needsSudo: false };
+
+test('an answer that did not come is a gap, and a missing file is none', () => {
+  const answers = new Map<string, Answer>([
+    ['conf', { kind: 'said', code: NO_FILE, text: '' }],
+    ['key', { kind: 'late' }],
+    ['services', { kind: 'said', code: 0, text: 'systemd\ncorosync yes yes masked-runtime\npacemaker no no \n' }],
+  ]);
+  const { diskConf, gaps, services } = readEvidence(LOGIN, answers, ['conf', 'key', 'services', 'cib'], null);
+  assert.deepEqual([diskConf, services], [null, { corosync: { isRunning: true, boot: 'masked' } }]);
+  assert.match(
+    gaps.join('\n'),
+    /^Could not read the authkey \(timeout\).*\nCould not read the CIB .*\nCorosync is running, but not responding/,
+  );
+});
+
+test('a CIB is compared by resources, constraints and properties, without their values', () => {
+  const cib = (password: string, version: string): string => `<cib epoch="7" admin_epoch="2"><configuration>
+<crm_config><cluster_property_set id="o"><nvpair id="v" name="dc-version" value="${version}"/><nvpair id="s" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
+<resources><primitive id="power" class="stonith"><instance_attributes id="i"><nvpair id="p" name="password" value="${password}"/></instance_attributes></primitive>
+<group id="g"><primitive id="web" class="ocf"/></group></resources>
+<constraints><rsc_location id="near" rsc="web"/></constraints></configuration><status/></cib>`;
+  const [first, second] = [readCib(cib('secret', '2'), ''), readCib(cib('other', '3'), '')];
+  assert.ok(first && second);
+  const { counter, entries, generation } = first.store;
+  assert.deepEqual(
+    [generation, counter, first.ha.hasFencing, first.ha.resources],
+    [2, 7, false, [{ id: 'web', nodes: [] }]],
+  );
+  assert.deepEqual(
+    [...entries.keys()],
+    ['property stonith-enabled', 'resource power', 'resource g', 'resource web', 'constraint near'],
+  );
+  assert.deepEqual(
+    [...entries].flatMap(([name, { stamp }]) => (second.store.entries.get(name)?.stamp === stamp ? [] : name)),
+    ['resource power'],
+  );
+  assert.doesNotMatch(JSON.stringify([...entries]), /secret/);
+});
+
+test('the HA resources of Proxmox VE are read with their nodes', () => {
+  const file = (path: string, content: string): string => `text ${path} ${Buffer.from(content).toString('base64')}\n`;
+  const status = JSON.stringify({ service_status: { 'vm:100': { node: 'n2', state: 'started' } } });
+  const output = `counter 940\n${file('ha/resources.cfg', 'vm: 100\n\tstate started\n\nct: 101\n\tstate disabled\n')}${file('ha/manager_status', status)}`;
+  assert.deepEqual(readPveStore(output, 'n2')?.ha, {
+    resources: [{ id: 'vm:100', nodes: ['n2'] }],
+    hasFencing: true,
+    isWatchdogArmed: true,
+  });
+  assert.equal(readPveStore(output, 'n1')?.ha.isWatchdogArmed, false);
+});
+
+test('the simulated shell of the demo answers the questions, and runs the steps that replace files', async () => {
+  const machine = new Machine(new Cabling(() => true), {
+    id: nodeId(1),
+    hostname: 'n2',
+    addresses: ['192.0.2.2'],
+    cards: ['eth0'],
+    agentVersion: '1',
+    files: {},
+    agent: async () => undefined,
+  });
+  machine.boot();
+  const run = async (script: string, input = ''): Promise<string> => {
+    const started = machine.start(['sh', '-c', `${COMMAND_PREAMBLE}\n${script}`], {}) ?? assert.fail();
+    started.stdin.end(input);
+    const [stdout, stderr] = await Promise.all([text(started.stdout), text(started.stderr)]);
+    assert.deepEqual([(await started.ended).code, stderr], [0, ''], `${script}\n${stdout}`);
+    return stdout;
+  };
+  const cluster = new SimulatedCluster('agent', 2);
+  const key = 'k'.repeat(256);
+  cluster.node(0).key = key;
+  Object.assign(cluster.node(1), { key: null, disk: 'broken' });
+  await run('mkdir -p /etc/corosync && printf broken > /etc/corosync/corosync.conf');
+  const { steps } = cluster.plan({}, { ...cluster.evidence(), dialect: 'bundled' });
+  for (const { action, command, where } of steps)
+    if (where === 'n2' && /^(back-up|copy-key|check-file|install-file)$/.test(action.kind))
+      await run(command, Buffer.from(key).toString('base64'));
+  assert.equal(await run('cat /backups/corosync.conf /etc/corosync/authkey'), `broken${key}`);
+
+  const questions = [
+    ...listStateQuestions({ kind: 'agent', dialect: 'bundled' }),
+    ...listLookupQuestions({
+      keyFile: '/etc/corosync/authkey',
+      names: ['n1'],
+      silentAddresses: ['192.0.2.1'],
+      qnetd: null,
+    }),
+  ];
+  const answers = readSections(await run(askScript(questions, '=mark=', 20)), '=mark=');
+  const read = readEvidence(
+    LOGIN,
+    answers,
+    questions.map(({ name }) => name),
+    null,
+  );
+  assert.deepEqual([read.gaps, read.diskConf, read.key?.bytes, read.respondingAddresses], [[], cluster.conf, 256, []]);
+});
