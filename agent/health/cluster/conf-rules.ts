@@ -1,5 +1,5 @@
 /** Rules for corosync.conf: copies that differ, a file that differs from what runs, an old dialect. */
-import { isOldDialect } from '../../conf/index.ts';
+import { diagnose, isOldDialect, remembered, syntaxErrorOf } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
 import { visibleLine } from '../../visible-text.ts';
 import { finding, type Finding, type Rule } from '../finding.ts';
@@ -13,6 +13,33 @@ function notStranded(facts: Facts): InspectedHost[] {
   const lost = strandedOf(answering(facts)).map(({ node }) => node.name);
   return inspected(facts).filter(({ name }) => !lost.includes(name));
 }
+
+const describeSyntaxError = remembered((text): string | null => {
+  if (text.trim() === '') return 'is empty.';
+  const error = syntaxErrorOf(diagnose(text));
+  return error && `has a syntax error in line ${error.line}: ${error.message}`;
+});
+
+/** A running Corosync keeps its configuration, so nothing else shows the error before the next start. */
+const invalidFile: Rule<Facts> = (facts) => {
+  const faults = answering(facts).flatMap(({ name, facts: { conf, major, treeConf } }) => {
+    const copies = { '/etc/corosync/corosync.conf': conf, '/etc/pve/corosync.conf': treeConf };
+    // Corosync 2 has a more tolerant parser.
+    return Object.entries(major === 3 ? copies : {}).flatMap(([path, text]) => {
+      const fault = typeof text === 'string' ? describeSyntaxError(text) : null;
+      return fault === null ? [] : { name, path, fault };
+    });
+  });
+  return [...Map.groupBy(faults, ({ fault }) => fault)].map(([fault, found]) => {
+    const nodes = [...new Set(found.map(({ name }) => name))];
+    return finding('invalid-conf', 'error', `corosync.conf on ${listed(nodes)} ${fault}`, {
+      nodes,
+      summary: `corosync.conf is invalid on ${listed(nodes)}`,
+      evidence: found.map(({ name, path }) => ({ node: name, text: `${path} ${fault}` })),
+      remedy: 'Corosync cannot start with this file. Repair the cluster before a node restarts.',
+    });
+  });
+};
 
 const localCopyDiffers: Rule<Facts> = (facts) =>
   notStranded(facts).flatMap(({ name, facts: { conf, manager, treeConf } }) => {
@@ -108,4 +135,4 @@ const oldDialect: Rule<Facts> = (facts) => {
   return [finding('old-dialect', 'info', 'This cluster uses the redundant rings of Corosync 2.', { remedy })];
 };
 
-export const CONF_RULES = [keysDiffer, localCopyDiffers, filesDiffer, notLoaded, oldDialect];
+export const CONF_RULES = [invalidFile, keysDiffer, localCopyDiffers, filesDiffer, notLoaded, oldDialect];

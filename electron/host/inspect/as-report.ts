@@ -9,12 +9,12 @@ import type {
   QuorumStatus,
 } from '../../../agent/engine/engine.ts';
 import type { ArmedWatchdog } from '../../../agent/health/cluster/facts.ts';
-import { clusterConf, versionOf } from '../../../agent/health/cluster/inspected.ts';
+import { versionOf } from '../../../agent/health/cluster/inspected.ts';
 import { fault } from '../../../agent/health/node/fault.ts';
 import { watchdogOfSbd } from '../../../agent/conf/watchdogs/self-fencing.ts';
 import type { NodeReport, OpenApply, OpenFirewallChange } from '../../../agent/rpc/api.ts';
 import { nodeId, type NodeId } from '../../../agent/totem/ids.ts';
-import { isConfigured, localNode, type AdoptedFacts } from './facts.ts';
+import { isConfigured, localNode, readableConf, type AdoptedFacts } from './facts.ts';
 import { pacemakerStandby, proxmoxStandby, proxmoxWatchdog } from './read-standby.ts';
 
 const TREE_HANGS = 'requests to /etc/pve get no answer: see "journalctl -u pve-cluster"';
@@ -70,7 +70,7 @@ export const lacksTree = ({ manager, running, treeConf }: AdoptedFacts): boolean
 
 function engineStatus(facts: AdoptedFacts): EngineStatus {
   const { cmap, quorum } = facts;
-  const text = clusterConf(facts);
+  const text = readableConf(facts);
   const conf = model(parse(text ?? ''));
   const local = quorum?.localNode ?? localNode(cmap) ?? listedAs(conf, facts) ?? 1;
   return {

@@ -1,5 +1,5 @@
 /** Turns the answers of a host without an agent into facts, and missing answers into sentences. Pure. */
-import { model, parse } from '../../../agent/conf/index.ts';
+import { model, parse, remembered } from '../../../agent/conf/index.ts';
 import { clusterConf } from '../../../agent/health/cluster/inspected.ts';
 import type { RetransmitCount } from '../../../agent/health/cluster/retransmits.ts';
 import {
@@ -11,6 +11,8 @@ import {
   type MachineLoad,
 } from '../../../agent/health/readers/machine-questions.ts';
 import { readSbd, type Sbd } from '../../../agent/pacemaker/fencing/sbd.ts';
+import { fixSyntax } from '../../../agent/repair/conf-files.ts';
+import { draftConfFromCib } from '../../../agent/repair/conf-from-cib.ts';
 import type { AdoptedManager } from '../api.ts';
 import {
   knetLinks,
@@ -58,6 +60,8 @@ export interface AdoptedFacts extends Standing {
   /** /etc/corosync/corosync.conf, and on Proxmox VE /etc/pve/corosync.conf. */
   readonly conf: string | null;
   readonly treeConf: string | null;
+  /** A file drafted from the CIB; null unless the file on disk is empty. */
+  readonly draftedConf?: string | null;
   readonly cmap: ReadonlyMap<string, string>;
   readonly quorum: QuorumTool | null;
   readonly runtime: readonly RuntimeMember[];
@@ -143,6 +147,7 @@ export function readFacts(answers: Answers, standing: Standing): AdoptedFacts | 
     treeHangs: textOf(answers, 'tree-hangs')?.trim() === 'yes',
     conf,
     treeConf: manager === 'proxmox' ? treeConf : null,
+    draftedConf: draftConfFromCib(textOf(answers, 'cib-nodes') ?? ''),
     cmap,
     quorum,
     runtime: runtimeMembers(cmap),
@@ -233,12 +238,20 @@ function lastLine(text: string): string {
   return line === '' ? 'it cannot be read.' : /[.!?]$/.test(line) ? line : `${line}.`;
 }
 
+const withFixedSyntax = remembered((text) => fixSyntax(text));
+
+/** The text that names the host's cluster and its nodes, also when the file is empty or a lost brace has moved its sections. */
+export function readableConf(facts: AdoptedFacts): string | null {
+  const text = clusterConf(facts);
+  return text === '' ? (facts.draftedConf ?? text) : text && withFixedSyntax(text);
+}
+
 /**
  * Is it a cluster that the file speaks of? Debian's package comes with a file of one node at 127.0.0.1, and starts
  * Corosync on it: such a host is free.
  */
 export function isConfigured(facts: AdoptedFacts): boolean {
-  const text = clusterConf(facts);
+  const text = readableConf(facts);
   if (text === null || text.trim() === '') return facts.cmap.size > 0;
   const { nodelist, totem } = model(parse(text));
   const addresses = nodelist.flatMap(({ addresses: all }) => all.map(({ address }) => address));

@@ -42,6 +42,10 @@ export const BRIEF: readonly Question[] = [
     command: 'pidof -s pacemakerd >/dev/null && cibadmin --query --xpath //lrm_rsc_op 2>/dev/null | cksum',
   },
   { name: 'ha-resources', command: "grep -q '<primitive ' /var/lib/pacemaker/cib/cib.xml 2>/dev/null && echo yes" },
+  {
+    name: 'cib-nodes',
+    command: `[ -e ${LOCAL_CONF} ] && [ ! -s ${LOCAL_CONF} ] && grep -e '<node ' -e 'name="cluster-name"' /var/lib/pacemaker/cib/cib.xml`,
+  },
   { name: 'sbd', command: SBD_SHELL },
   {
     name: 'trial',
