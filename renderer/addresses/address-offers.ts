@@ -1,5 +1,6 @@
 /** The addresses that a node can have on a link. Pure. */
 import { model, networkOf, parse, plainAddress, type ConfNode } from '../../agent/conf/index.ts';
+import { listStableAddresses } from '../../agent/conf/stable-addresses.ts';
 import type { ClusterView, HostView, ShownReport } from '../../electron/host/api.ts';
 
 export interface Offer {
@@ -18,10 +19,15 @@ export interface Machine {
   readonly old: boolean;
 }
 
-const offersOf = ({ addresses }: ShownReport): Offer[] =>
-  addresses
+/** An address that the node uses already stays in the list, whatever kind it is. */
+function offersOf({ addresses }: ShownReport, node: ConfNode): Offer[] {
+  const stable = listStableAddresses(addresses);
+  const used = node.addresses.map(({ address }) => plainAddress(address));
+  return addresses
+    .filter((entry) => stable.includes(entry) || used.includes(plainAddress(entry.address)))
     .filter(({ address }) => !/^(127\.|169\.254\.|fe80:|::1$)/.test(address))
     .map((one) => ({ address: one.address, interface: one.interface, network: networkOf(one.address, one.prefix) }));
+}
 
 /** The nodes of the file, in its order. Hosts are found by node id, and by name for new nodes. */
 export const machinesOf = (text: string, cluster: ClusterView | null, hosts: readonly HostView[]): Machine[] =>
@@ -36,7 +42,7 @@ export function machineOf(node: ConfNode, cluster: ClusterView | null, hosts: re
   return {
     node,
     name: node.name ?? `node ${node.nodeId ?? '?'}`,
-    addresses: report === null ? null : offersOf(report),
+    addresses: report === null ? null : offersOf(report, node),
     old: host?.connection.kind !== 'connected',
   };
 }

@@ -1,5 +1,6 @@
 <script setup lang="ts">
 import { computed, reactive, ref, shallowRef, watch } from 'vue';
+import { listStableAddresses } from '../../agent/conf/stable-addresses.ts';
 import { BUNDLED } from '../../agent/conf/engines.ts';
 import type { EngineKind, ProcedurePlan } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
@@ -37,7 +38,7 @@ const creating = useCall();
 
 const problem = computed(() => clusterNameProblem(form.clusterName));
 const addresses = computed(() =>
-  (founder.value?.report?.addresses ?? [])
+  listStableAddresses(founder.value?.report?.addresses ?? [])
     .filter(({ address }) => !address.startsWith('127.') && address !== '::1' && !address.startsWith('fe80:'))
     .map(({ address, interface: device }) => ({ value: address, text: `${address} (${device})` })),
 );

@@ -1,6 +1,7 @@
 /** Decides how a node enters the nodelist: with which id, and with which address on each link that the members use. Pure. */
 import { isInSubnet, specialOf } from '../../conf/address.ts';
 import type { CorosyncConf } from '../../conf/index.ts';
+import { dropTransientAddresses, listStableAddresses } from '../../conf/stable-addresses.ts';
 import type { OwnAddress } from '../../os/network-addresses.ts';
 import { err, ok, type Result } from '../../result.ts';
 import { checkNodeAddress, checkNodeId, checkNodeName, checkVotes, isLoopback } from '../../conf/valid-names.ts';
@@ -105,7 +106,12 @@ const LOOPBACK_PREFIX = 8;
 
 /** The addresses that a node offers for its links: `preferred` first, if it is an address of that node. */
 export function offer(preferred: string | null, own: readonly OwnAddress[]): OwnAddress[] {
-  const usable = own.filter(({ address }) => specialOf(address) === null && !address.startsWith('fe80:'));
+  const isUsable = ({ address }: OwnAddress): boolean => specialOf(address) === null && !address.startsWith('fe80:');
+  const stable = listStableAddresses(own).filter(isUsable);
+  // Some clouds give a host only a /32 address. So one stays when the host is reached by it, or has no other.
+  const usable = dropTransientAddresses(own).filter(
+    (entry) => isUsable(entry) && (stable.includes(entry) || stable.length === 0 || entry.address === preferred),
+  );
   if (preferred === null) return usable;
   if (isLoopback(preferred)) return [{ address: preferred, prefix: LOOPBACK_PREFIX }, ...usable];
   const isPreferred = ({ address }: OwnAddress): boolean => address === preferred;

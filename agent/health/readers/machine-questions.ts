@@ -1,4 +1,5 @@
 /** Shell commands that both the live view and the check-up put to a node, and the readers of their answers. */
+import { plainAddress } from '../../conf/address.ts';
 
 /**
  * pmxcfs reads from memory, but a write waits for all members, and may hang while reads work. The kernel counts the requests that
@@ -30,17 +31,29 @@ export interface InterfaceAddress {
   readonly interface: string;
   readonly address: string;
   readonly prefix: number;
+  /** A secondary or temporary address, or one that Pacemaker manages. */
+  readonly isTransient?: true;
 }
 
 export const ADDRESSES = 'ip -o addr show up scope global';
 
-export const readAddresses = (output: string): InterfaceAddress[] =>
-  output.split('\n').flatMap((line) => {
-    const found = /^\d+:\s+(\S+)\s+inet6?\s+([0-9a-f.:]+)\/(\d+)/.exec(line);
-    return found === null
-      ? []
-      : [{ interface: found[1] ?? '', address: found[2] ?? '', prefix: Number(found[3] ?? '0') }];
+/** Adds a line for each address resource in the CIB on the disk. Fence devices have a parameter `ip` too. */
+export const ADDRESSES_AND_SERVICE_IPS = `${ADDRESSES} && {
+  tr '<\\n' '\\n ' < /var/lib/pacemaker/cib/cib.xml |
+    sed -nE '/^primitive .*type="IP(addr2?|v6addr)"(.*[^/])?>/,/^\\/primitive/ { /^nvpair .*name="ip(v6addr)?"/ s/.* value="([^"/]*).*/service-ip \\1/p }'
+  true
+} 2>/dev/null`;
+
+export function readAddresses(output: string): InterfaceAddress[] {
+  const serviceIps = [...output.matchAll(/^service-ip (\S+)$/gm)].map(([, address = '']) => plainAddress(address));
+  return output.split('\n').flatMap((line) => {
+    const [, name = '', address, prefix, flags = ''] =
+      /^\d+:\s+(\S+)\s+inet6?\s+([0-9a-f.:]+)\/(\d+)(.*)/.exec(line) ?? [];
+    if (address === undefined) return [];
+    const isTransient = / (secondary|temporary) /.test(flags) || serviceIps.includes(plainAddress(address));
+    return [{ interface: name, address, prefix: Number(prefix), ...(isTransient && { isTransient }) }];
   });
+}
 
 export const LOAD_COUNTERS = "head -n 1 /proc/stat && grep '^Mem' /proc/meminfo";
 

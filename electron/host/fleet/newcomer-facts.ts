@@ -1,4 +1,5 @@
 /** The name and the addresses of a host that is to join, with our agent or without it. */
+import { ADDRESSES_AND_SERVICE_IPS, readAddresses } from '../../../agent/health/readers/machine-questions.ts';
 import type { OwnAddress } from '../../../agent/rpc/api.ts';
 import { notConnected, type RemoteHost } from './remote-host.ts';
 
@@ -13,11 +14,8 @@ export async function newcomerFacts(host: RemoteHost): Promise<HostFacts> {
     return { name: host.report.hostname, addresses: host.report.addresses };
   }
   if (host.ssh === null) throw new Error(notConnected(host.entry.name));
-  const { stdout } = await host.ssh.exec('uname -n; ip -o addr show scope global 2>/dev/null; exit 0');
-  const [name = '', ...lines] = stdout.split('\n');
-  const addresses = lines.flatMap((line) => {
-    const [, address, prefix] = / inet6? ([0-9a-f.:]+)\/([0-9]+)/.exec(line) ?? [];
-    return address === undefined ? [] : [{ address, prefix: Number(prefix) }];
-  });
+  const { stdout } = await host.ssh.exec(`PATH=$PATH:/usr/sbin:/sbin; uname -n; ${ADDRESSES_AND_SERVICE_IPS}; exit 0`);
+  const [name = ''] = stdout.split('\n');
+  const addresses = readAddresses(stdout);
   return { name: name.trim() === '' ? host.entry.name : name.trim(), addresses };
 }

@@ -7,6 +7,7 @@ import {
   readAddresses,
   readKeyDigest,
   readLoadCounters,
+  type InterfaceAddress,
   type LoadCounters,
   type MachineLoad,
 } from '../../../agent/health/readers/machine-questions.ts';
@@ -33,7 +34,7 @@ import { readTrialState, type TrialState } from './trial-state.ts';
 export interface Standing {
   readonly hostname: string;
   readonly os: string;
-  readonly addresses: readonly { readonly interface: string; readonly address: string; readonly prefix: number }[];
+  readonly addresses: readonly InterfaceAddress[];
   readonly versions: Versions;
   readonly systemd: boolean;
   /** Units that systemd knows, by name without `.service`, and their state (`active`, `failed`, ...). */

@@ -1,5 +1,10 @@
 /** The questions for a host without an agent: files, Corosync's own tools, versions. Nothing on it is changed. Pure. */
-import { ADDRESSES, hangScript, KEY_DIGEST, LOAD_COUNTERS } from '../../../agent/health/readers/machine-questions.ts';
+import {
+  ADDRESSES_AND_SERVICE_IPS,
+  hangScript,
+  KEY_DIGEST,
+  LOAD_COUNTERS,
+} from '../../../agent/health/readers/machine-questions.ts';
 import { SBD_SHELL } from '../../../agent/pacemaker/fencing/sbd.ts';
 import { TRIAL_DIRECTORY } from '../node-scripts/scripts.ts';
 import { TOOL_SIGNS } from './cluster-tool.ts';
@@ -25,7 +30,7 @@ export const BRIEF: readonly Question[] = [
     name: 'running',
     command: 'for one in corosync pacemakerd pmxcfs pcsd; do pidof -s $one >/dev/null && echo $one; done; exit 0',
   },
-  { name: 'addresses', command: ADDRESSES },
+  { name: 'addresses', command: ADDRESSES_AND_SERVICE_IPS },
   { name: 'key', command: KEY_DIGEST },
   { name: 'runs-for', command: 'ps -o etimes= -C corosync' },
   { name: 'cmap', command: 'corosync-cmapctl' },

@@ -43,6 +43,22 @@ describe('addresses in the form', () => {
     );
   });
 
+  test('exclude a floating address, unless the node uses it already', () => {
+    const marked = hosts(['10.0.0', '10.1.0']).map(({ report, ...host }) => ({
+      ...host,
+      report: report && {
+        ...report,
+        addresses: report.addresses.map((entry) => ({ ...entry, isTransient: true as const })),
+      },
+    }));
+    const [first = assert.fail()] = machinesOf(CONF, null, marked);
+    assert.deepEqual(offersFor(first, null), []);
+    assert.deepEqual(
+      offersFor(first, 0).map(({ address }) => address),
+      ['10.0.0.1'],
+    );
+  });
+
   test('are chosen for a new link where all nodes share exactly one network that is not in use', () => {
     const two = ['10.0.0', '10.1.0'];
     assert.deepEqual(chosen(two, two, two), ['10.1.0.1', '10.1.0.2', '10.1.0.3']);
