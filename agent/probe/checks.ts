@@ -87,6 +87,7 @@ export function networkChecks({ cells }: ProbeResult, findings: readonly Network
     }));
   }
   const slowest = Math.max(0, ...cells.map(({ latency }) => latency?.median ?? 0));
-  const detail = `every packet arrived, and a round trip takes ${(slowest / 1000).toFixed(1)} ms`;
+  const time = slowest < 100 ? 'less than 0.1' : (slowest / 1000).toFixed(1);
+  const detail = `every packet arrived, and a round trip takes ${time} ms`;
   return [{ id: 'network', title, state: 'pass', detail }];
 }

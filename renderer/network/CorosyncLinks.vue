@@ -48,6 +48,7 @@ const RING_HEADS = ['Node', 'Messages sent', 'Retransmits', 'Tokens lost', 'Ring
 
 <template>
   <div class="page stack" data-testid="corosync-links">
+    <h2 class="title-l">Corosync statistics</h2>
     <FindingList v-if="findings.length > 0 && !isOnTrial(cluster)" :findings="findings" label="Problems" />
     <Banner v-else-if="isWhole" tone="good">All links are up.</Banner>
     <Banner v-else-if="rows.length === 0">No node reports a link to another one.</Banner>

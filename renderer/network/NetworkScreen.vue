@@ -33,9 +33,8 @@ const chosenCell = ref<string | null>(null);
 const started = ref<string | null>(null);
 
 const cluster = computed(() => fleet.cluster);
-const free = computed(() =>
-  fleet.freeHosts.filter(({ agent, connection }) => agent.kind === 'running' && connection.kind === 'connected'),
-);
+const isAdopted = computed(() => (cluster.value?.adopted ?? null) !== null);
+const free = computed(() => fleet.freeHosts.filter(({ connection }) => connection.kind === 'connected'));
 /** Null until the user has chosen: then all free hosts take part, unless there is a cluster. */
 const chosenHosts = ref<readonly string[] | null>(null);
 const freeHostIds = computed<readonly string[]>({
@@ -72,8 +71,6 @@ const cell = computed(
 );
 const subtitle = computed(() => {
   const { value } = test;
-  const can = cluster.value?.capabilities;
-  if (can?.testNetwork === false) return 'What Corosync itself measures on each node';
   if (value === null || isBeginning.value) return 'Loss, latency, packet size, ports and clocks between all hosts';
   const about = `${count(value.hosts.length, 'host')}, ${amount(value.packets)} packets each way`;
   return value.endedMs === null
@@ -120,23 +117,21 @@ async function cancel(): Promise<void> {
 
 <template>
   <ScreenFrame title="Network" :subtitle="subtitle">
-    <template v-if="cluster?.capabilities.testNetwork ?? true" #actions>
+    <template #actions>
       <SelectInput v-if="links.length > 1" v-model="link" :options="links" aria-label="Link" />
       <Button v-if="isRunning" data-testid="network-cancel" @click="cancel()">Cancel</Button>
       <Button
-        v-else-if="test !== null"
+        v-else-if="test !== null || isAdopted"
         variant="primary"
         :busy="starting.busy.value"
         :disabled="!isPossible"
         data-testid="network-start"
         @click="start()"
       >
-        Test now
+        {{ test === null ? 'Test the network' : 'Test now' }}
       </Button>
     </template>
-    <LinksOverTime v-if="cluster !== null && !cluster.capabilities.testNetwork" :cluster="cluster" />
-    <CorosyncLinks v-if="cluster !== null && !cluster.capabilities.testNetwork" :cluster="cluster" />
-    <div v-else class="stack-0 full-height">
+    <div class="stack-0" :class="{ 'full-height': !isAdopted }">
       <LinksOverTime v-if="cluster !== null" :cluster="cluster" />
       <TestOptions
         v-model:length="length"
@@ -157,11 +152,11 @@ async function cancel(): Promise<void> {
         <Banner tone="bad" data-testid="network-failed">{{ starting.error.value ?? failure }}</Banner>
       </div>
       <Loading v-if="isBeginning" text="The hosts find each other" />
-      <EmptyState v-else-if="test === null" :icon="Activity" title="Is this network fit for a cluster?">
+      <EmptyState v-else-if="test === null && !isAdopted" :icon="Activity" title="Is this network fit for a cluster?">
         The test finds loss, delay and blocked ports between all hosts{{
           cluster === null ? '' : ' while the cluster runs'
         }}.
-        <template v-if="!isPossible"> This needs two connected hosts with the agent.</template>
+        <template v-if="!isPossible"> This needs two connected hosts.</template>
         <template #action>
           <Button
             variant="primary"
@@ -175,7 +170,7 @@ async function cancel(): Promise<void> {
           <Button v-if="!isPossible" :icon="Server" @click="goTo({ screen: 'hosts', rest: '' })">Show hosts</Button>
         </template>
       </EmptyState>
-      <div v-else class="result">
+      <div v-else-if="test !== null" class="result">
         <div class="main">
           <FindingList
             v-if="test.findings.length > 0"
@@ -196,6 +191,10 @@ async function cancel(): Promise<void> {
           <CellDetails :test="test" :cell="cell" @close="chosenCell = null" />
         </aside>
       </div>
+      <div v-else-if="!isPossible" class="notice">
+        <Banner>The network test needs two connected hosts. Add the other nodes under Hosts.</Banner>
+      </div>
+      <CorosyncLinks v-if="cluster !== null && isAdopted" :class="{ below: test !== null }" :cluster="cluster" />
     </div>
   </ScreenFrame>
 </template>
@@ -222,6 +221,10 @@ async function cancel(): Promise<void> {
   flex: 1;
   /* In a low window the graphs scroll away, and leave the result its room. */
   min-height: 280px;
+}
+
+.below {
+  border-top: 1px solid var(--line);
 }
 
 .main {

@@ -59,7 +59,6 @@ export interface DriverTraits {
   readonly removeWithoutQuorum: boolean;
   /** When a running node is removed, it leaves in order, the app stops its Corosync, or the user switches it off first. */
   readonly removal: 'leaves' | 'stops-corosync' | 'must-be-off';
-  readonly testNetwork: boolean;
   /** The nodes keep a log of tasks. Otherwise the app records what it does with them. */
   readonly keepTaskLog: boolean;
   /** The nodes share /etc/pve, which is read-only without quorum. */

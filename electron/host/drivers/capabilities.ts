@@ -4,10 +4,10 @@ import type { ClusterDriver, Features } from './driver.ts';
 import { PROCEDURE_IDS, procedureTitle, whyUnavailable } from './procedures.ts';
 
 function isAvailable(driver: ClusterDriver, id: ProcedureId): boolean {
-  if (id === 'editConf') return true;
+  if (id === 'editConf' || id === 'networkTest') return true;
   if (id === 'qdeviceRemoval') return driver.qdevice !== undefined;
   if (id === 'files') return driver.traits.shareFiles;
-  return id === 'networkTest' ? driver.traits.testNetwork : driver[id] !== undefined;
+  return driver[id] !== undefined;
 }
 
 function describeProcedure(driver: ClusterDriver, id: ProcedureId): Procedure {

@@ -28,7 +28,7 @@ const NO_HA = 'Corosync runs without Pacemaker here, so there is no HA.';
 
 const ROWS: Readonly<Record<ProcedureId, Row>> = {
   editConf: { title: 'Edit corosync.conf with automatic rollback' },
-  networkTest: { title: 'Test the network', commands: onEach(ADOPTED, 'corosync-cfgtool -n') },
+  networkTest: { title: 'Test the network' },
   creation: {
     title: 'Create a cluster',
     reason: 'The app creates only clusters of Proxmox VE and of the Ringmaster agent.',

@@ -2,13 +2,17 @@
 import { findingText } from '../../../agent/health/finding.ts';
 import { resultOf, progressOf } from '../../../agent/probe/result.ts';
 import { enginePorts } from '../../../agent/probe/plan.ts';
-import { linksOf, networkFindings } from '../../../agent/health/network/rules.ts';
+import { linksOf, networkFindings, type NetworkFinding } from '../../../agent/health/network/rules.ts';
 import type { AgentClient } from '../agent/client.ts';
 import type { NetworkTest, NetworkTestRequest } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { Operations } from '../operations.ts';
 import { measure, type Measured } from './measure.ts';
 import { clusterParticipants, freeParticipants, type Participant } from './participants.ts';
+import { needsSsh, prepareSshTest } from './ssh-probe/fleet-test.ts';
+import { measureOverSsh, type SshMeasured } from './ssh-probe/measure-over-ssh.ts';
+
+const NEEDS_END: ReadonlySet<string> = new Set(['absent', 'unmeasured', 'not-measured']);
 
 export class NetworkTests {
   readonly #fleet: Fleet;
@@ -42,9 +46,12 @@ export class NetworkTests {
         again: () => this.start(request),
       },
       async ({ id, signal, step }) => {
-        const participants = await this.#participants(request);
+        const overSsh = needsSsh(this.#fleet, request) ? await prepareSshTest(this.#fleet, request) : null;
+        const participants = overSsh?.hosts ?? (await this.#participants(request));
         const startedMs = Date.now();
-        const show = (measured: Measured, progress: number, endedMs: number | null): void => {
+        const show = (measured: Measured | SshMeasured, progress: number, endedMs: number | null): void => {
+          // The missing packets of a running test may still come.
+          const isShown = ({ id: rule }: NetworkFinding): boolean => endedMs !== null || !NEEDS_END.has(rule);
           this.#tests.set(clusterId, {
             operation: id,
             clusterId,
@@ -52,28 +59,31 @@ export class NetworkTests {
             endedMs,
             progress,
             links: linksOf(measured.plan),
-            packets,
+            packets: 'course' in measured.plan ? measured.plan.course.packets : packets,
             cells: measured.result.cells,
-            findings: measured.findings,
+            findings: measured.findings.filter(isShown),
             hosts: participants.map(({ id: host, name: called, hostId }) => ({ id: host, name: called, hostId })),
           });
           this.#changed();
         };
         const shown = { id: 'measure', title: 'Send packets between all hosts', command: null, where: name };
         step({ ...shown, state: 'running', output: [] });
-        const measured = await measure({
-          participants,
-          operation: id,
-          signal,
-          clientOf: (one) => this.#clientOf(one),
-          course: { packets, intervalMs, soakS, multicast: this.#hasMulticast(request) },
-          onReports: (plan, reports) => {
-            const result = resultOf(plan, reports);
-            // The missing packets may still come.
-            const findings = networkFindings(plan, result).filter(({ id }) => id !== 'absent' && id !== 'unmeasured');
-            show({ plan, result, findings }, progressOf(plan, reports), null);
-          },
-        });
+        const course = { packets, intervalMs, soakS, multicast: this.#hasMulticast(request) };
+        const measured = await (overSsh === null
+          ? measure({
+              participants,
+              operation: id,
+              signal,
+              clientOf: (one) => this.#clientOf(one),
+              course,
+              onReports: (plan, reports) => {
+                const result = resultOf(plan, reports);
+                show({ plan, result, findings: networkFindings(plan, result) }, progressOf(plan, reports), null);
+              },
+            })
+          : measureOverSsh({ ...overSsh, multicast: course.multicast, signal }, course, (partial, progress) =>
+              show(partial, progress, null),
+            ));
         show(measured, 1, Date.now());
         const output = measured.findings.map(findingText);
         step({ ...shown, state: 'done', output: output.length === 0 ? ['No problems found.'] : output });
@@ -90,10 +100,7 @@ export class NetworkTests {
     const hosts = this.#fleet.hosts();
     const free = hosts.filter(({ id, clusterId: of }) => freeHostIds.includes(id) && of === null);
     if (clusterId === null) return freeParticipants(free, enginePorts(null));
-    const cluster = this.#fleet.cluster(clusterId);
-    if (!cluster.capabilities.testNetwork)
-      throw new Error(`${cluster.name} runs without the agent, which a network test needs.`);
-    return clusterParticipants(cluster, hosts, free, enginePorts(await this.#confOf(clusterId)));
+    return clusterParticipants(this.#fleet.cluster(clusterId), hosts, free, enginePorts(await this.#confOf(clusterId)));
   }
 
   /** Multicast is tested when the cluster uses it. */

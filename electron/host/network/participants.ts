@@ -1,7 +1,8 @@
 /** The participants of a network test, and their addresses. Pure. */
-import { networkOf } from '../../../agent/conf/index.ts';
+import { networkOf, plainAddress } from '../../../agent/conf/index.ts';
+import { listStableAddresses } from '../../../agent/conf/stable-addresses.ts';
 import { TEST_PORT, type ProbeAddress, type ProbeHost } from '../../../agent/probe/plan.ts';
-import type { NodeReport } from '../../../agent/rpc/api.ts';
+import type { OwnAddress } from '../../../agent/rpc/api.ts';
 import type { ClusterMember, HostView } from '../api.ts';
 
 export interface Participant extends ProbeHost {
@@ -13,7 +14,7 @@ export interface Participant extends ProbeHost {
 
 /** The parts of a host and of a member that matter here. */
 export interface Host extends Pick<HostView, 'id' | 'host' | 'connection' | 'agent' | 'foreign'> {
-  readonly report: Pick<NodeReport, 'hostname' | 'addresses'> | null;
+  readonly report: { readonly hostname: string; readonly addresses: readonly OwnAddress[] } | null;
 }
 type Member = Pick<ClusterMember, 'nodeId' | 'name' | 'hostId' | 'addresses'>;
 
@@ -29,6 +30,8 @@ export function clusterParticipants(
   hosts: readonly Host[],
   free: readonly Host[],
   portOf: Ports,
+  /** The IP addresses of the host names in corosync.conf. */
+  resolve: (name: string) => readonly string[] = () => [],
 ): Participant[] {
   const reportOf = (hostId: string | null): Host['report'] => hosts.find(({ id }) => id === hostId)?.report ?? null;
   const members = cluster.members.map(({ nodeId, name, hostId, addresses }): Participant => {
@@ -49,7 +52,8 @@ export function clusterParticipants(
   const networks = new Map<number, Set<string>>();
   for (const member of cluster.members) {
     for (const { link, address } of member.addresses) {
-      const found = reportOf(member.hostId)?.addresses.find((one) => one.address === address);
+      const candidates = [address, ...resolve(address)].map(plainAddress);
+      const found = reportOf(member.hostId)?.addresses.find((own) => candidates.includes(plainAddress(own.address)));
       if (found !== undefined)
         networks.set(link, (networks.get(link) ?? new Set()).add(networkOf(found.address, found.prefix)));
     }
@@ -60,7 +64,9 @@ export function clusterParticipants(
     hostId: host.id,
     whyNot: whyNot(host),
     addresses: [...networks].flatMap(([link, among]): ProbeAddress[] => {
-      const own = host.report?.addresses.find(({ address, prefix }) => among.has(networkOf(address, prefix)));
+      const own = listStableAddresses(host.report?.addresses ?? []).find(({ address, prefix }) =>
+        among.has(networkOf(address, prefix)),
+      );
       return own === undefined ? [] : [{ link, address: own.address, port: portOf(link), enginePort: null }];
     }),
   }));
@@ -71,7 +77,7 @@ export function clusterParticipants(
 export function freeParticipants(hosts: readonly Host[], portOf: Ports): Participant[] {
   const networks = new Map<string, Map<string, string>>();
   for (const { id, report } of hosts) {
-    for (const { address, prefix } of report?.addresses ?? []) {
+    for (const { address, prefix } of listStableAddresses(report?.addresses ?? [])) {
       const network = networkOf(address, prefix);
       networks.set(network, (networks.get(network) ?? new Map<string, string>()).set(id, address));
     }

@@ -10,5 +10,11 @@ elif has_perl; then echo 'interpreter perl-base'
 fi
 
 if grep -qsx corosync /proc/[0-9]*/comm; then echo "corosync $(limited 5 corosync -v 2>/dev/null | head -n 1)"; fi
-if limited 3 grep -Eqsi '^enable:[[:space:]]*([1-9]|on|yes|true)' /etc/pve/firewall/cluster.fw; then echo 'firewall proxmox'; fi
+
+is_set() { limited 3 grep -Eqsi "^$1:[[:space:]]*([1-9]|on|yes|true)" "$2"; }
+if is_set enable /etc/pve/firewall/cluster.fw; then
+  # The agent's firewall has the same files, and no Perl module.
+  if [ -e /usr/share/perl5/PVE/Firewall.pm ] && ! is_set nftables /etc/pve/local/host.fw; then echo 'firewall iptables'
+  else echo 'firewall nftables'; fi
+fi
 ip -o addr show 2>/dev/null

@@ -15,7 +15,6 @@ export const adoptedDriver: Omit<ClusterDriver, 'askBeforeStop' | 'expectVotes' 
     joinProxmoxHosts: false,
     removeWithoutQuorum: false,
     removal: 'stops-corosync',
-    testNetwork: false,
     keepTaskLog: false,
     shareFiles: false,
     ackByMajority: false,

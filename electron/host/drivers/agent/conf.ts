@@ -8,6 +8,7 @@ import type { ApplyConfRequest, ConfPlan, EndedApply, NodeConf, OpenedConf } fro
 import { author } from '../../author.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { machinesOf } from '../../fleet/machines.ts';
+import { testChangedLinks } from '../../network/ssh-probe/changed-links.ts';
 import type { DriverContext } from '../driver.ts';
 import { CONF_ON_TRIAL, followTrial, isApplyingConf } from '../follow-trial.ts';
 import { emergencyConf } from './emergency-conf.ts';
@@ -65,7 +66,7 @@ export async function openConf(context: DriverContext, clusterId: string): Promi
 const copyOf = (file: { digest: string; configVersion: number | null } | null | undefined): NodeConf['tree'] =>
   file === null || file === undefined ? null : { digest: file.digest, configVersion: file.configVersion };
 
-export async function planConf(
+async function planOnMember(
   { fleet }: DriverContext,
   clusterId: string,
   text: string,
@@ -91,6 +92,24 @@ export async function planConf(
   );
   if (!held.ok) throw new Error(held.error);
   return held.value;
+}
+
+/** Plans the change, and tests the links that it adds or changes. */
+export async function planConf(
+  context: DriverContext,
+  clusterId: string,
+  text: string,
+  baseDigest: string,
+): Promise<ConfPlan> {
+  const { fleet } = context;
+  const plan = await planOnMember(context, clusterId, text, baseDigest);
+  const { members, simulated } = fleet.cluster(clusterId);
+  if (simulated === true) return plan;
+  const running = (await verifyingMember(fleet, clusterId).readConf()).tree?.text ?? plan.text;
+  const nodes = members.flatMap(({ nodeId, hostId }) =>
+    hostId === null ? [] : [{ nodeId, link: fleet.host(hostId) }],
+  );
+  return { ...plan, warnings: [...(await testChangedLinks(running, plan.text, nodes)), ...plan.warnings] };
 }
 
 export function applyConf(context: DriverContext, clusterId: string, request: ApplyConfRequest): string {

@@ -35,7 +35,6 @@ export const agentDriver: ClusterDriver = {
     joinProxmoxHosts: false,
     removeWithoutQuorum: true,
     removal: 'leaves',
-    testNetwork: true,
     keepTaskLog: true,
     shareFiles: true,
     ackByMajority: true,

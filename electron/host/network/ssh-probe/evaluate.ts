@@ -23,9 +23,9 @@ export interface Observations {
 /** Fewer packets than this, in a cancelled test, prove nothing. */
 const MIN_COUNTED = 25;
 
-const PROXMOX_FIREWALL_GAP = createGap(
+const CLUSTER_FIREWALL_GAP = createGap(
   'The network',
-  'no packet arrives, and the Proxmox VE firewall allows Corosync only between the addresses in corosync.conf',
+  'no packet arrives, and the cluster firewall allows Corosync only between the addresses in corosync.conf',
   'It allows the new addresses once the file lists them. Check that nothing else blocks them.',
 );
 
@@ -97,7 +97,7 @@ function evaluatePath(plan: PathPlan, path: Path, seen: Observations, timing: Ti
     receiver.hasReceivedEmpty(flow) || (isConclusive(flow) ? false : null);
   const reachesEngine = flows.port === null ? isLinkUp === true || null : probePort(flows.port);
   const isCut = arrived.length === 0;
-  if (path.mayOpenLater && isCut && reachesEngine !== true) return skip([PROXMOX_FIREWALL_GAP]);
+  if (path.mayOpenLater && isCut && reachesEngine !== true) return skip([CLUSTER_FIREWALL_GAP]);
   // Only the test port may be closed.
   if (isCut && reachesEngine === null) return skip(path.gaps);
 
@@ -105,7 +105,7 @@ function evaluatePath(plan: PathPlan, path: Path, seen: Observations, timing: Ti
     Math.max(0, ...flows.sizes.filter(isCounted).map(({ size }) => size));
   const largest = { sent: findLargest(isConclusive), arrived: findLargest(({ id }) => receiver.received.has(id)) };
   const isPortUndecided = path.mayOpenLater && reachesEngine === false;
-  const gaps = [...path.gaps, ...(isPortUndecided ? [{ ...PROXMOX_FIREWALL_GAP, subject: 'The Corosync port' }] : [])];
+  const gaps = [...path.gaps, ...(isPortUndecided ? [{ ...CLUSTER_FIREWALL_GAP, subject: 'The Corosync port' }] : [])];
   return {
     ...unknown,
     counted,

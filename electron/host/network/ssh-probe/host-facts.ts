@@ -10,7 +10,8 @@ export interface HostFacts {
   readonly interpreter: Interpreter | null;
   /** A Corosync runs that is not known to be version 3 or later. */
   readonly runsOldCorosync: boolean;
-  readonly hasProxmoxFirewall: boolean;
+  /** The kind of firewall that /etc/pve/firewall/cluster.fw enables. */
+  readonly clusterFirewall: 'iptables' | 'nftables' | null;
   readonly addresses: readonly OwnAddress[];
   /** An empty list for a name that does not exist. A name is missing when the resolver did not answer. */
   readonly resolved: ReadonlyMap<string, readonly string[]>;
@@ -25,7 +26,8 @@ export function parseHostFacts(output: string): HostFacts {
   return {
     interpreter: isInterpreter(interpreter) ? interpreter : null,
     runsOldCorosync: corosync !== undefined && Number(/version '(\d+)\./.exec(corosync)?.[1] ?? 0) < 3,
-    hasProxmoxFirewall: /^firewall proxmox$/m.test(output),
+    clusterFirewall:
+      (['iptables', 'nftables'] as const).find((kind) => output.split('\n').includes(`firewall ${kind}`)) ?? null,
     addresses: readAddresses(output),
     resolved: new Map(readMachine(output).resolved?.map(({ name, addresses }) => [name, addresses])),
   };

@@ -66,7 +66,7 @@ async function collectFacts(
 function startProbes(
   hosts: readonly SshHost[],
   facts: ReadonlyMap<number, HostFacts>,
-  { paths, testPort, course }: PathPlan,
+  { paths, course }: PathPlan,
 ): Map<number, ProbeSession> {
   const token = randomBytes(8).toString('hex');
   const sessions = new Map<number, ProbeSession>();
@@ -79,6 +79,7 @@ function startProbes(
       inbound.map(({ target }) => target),
       outbound,
     );
+    const testPort = inbound.find(({ bytes }) => bytes > 0)?.port ?? 0;
     const packets = inbound.reduce((sum, { count }) => sum + count, 0);
     sessions.set(id, new ProbeSession(ssh, formatCommand(interpreter, token, testPort, course), job, packets));
   }

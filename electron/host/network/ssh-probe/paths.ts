@@ -44,14 +44,13 @@ export interface Path extends PathKey {
     /** Empty datagrams to the Corosync port. */
     readonly port: Flow | null;
   } | null;
-  /** A Proxmox VE firewall may block the path only because corosync.conf does not list it yet. */
+  /** The cluster firewall may block the path only because corosync.conf does not list it yet. */
   readonly mayOpenLater: boolean;
   readonly gaps: readonly Gap[];
 }
 
 export interface PathPlan extends TestedHosts {
   readonly course: Course;
-  readonly testPort: number;
   readonly paths: readonly Path[];
 }
 
@@ -60,6 +59,8 @@ const MIN_INTERVAL_MS = 5;
 const MAX_PER_SECOND = 1_000;
 const MIN_PACKETS = 50;
 const MAX_PACKETS = 10_000;
+/** pve-firewall allows only UDP 5404 and 5405 between the nodes. */
+const PVE_FIREWALL_TEST_PORT = 5404;
 const STREAM_BYTES = 64;
 /** How often each size is sent, and how many datagrams go to the Corosync port. */
 const REPEATS = 8;
@@ -72,14 +73,14 @@ function limitCourse({ packets, intervalMs, soakS }: Course, pathsPerHost: numbe
 }
 
 /** The test port must not be one of Corosync's. The transport udp also uses the port below `mcastport`. */
-function chooseTestPort(confs: readonly (string | null)[]): number {
+function chooseTestPort(confs: readonly (string | null)[], facts: HostFacts | undefined): number {
   const used = confs.flatMap((conf) => {
     const { nodelist, totem } = model(parse(conf ?? ''));
     const links = nodelist.flatMap(({ addresses }) => addresses.map(({ link }) => link));
     const ports = [...links.map(enginePorts(conf)), ...totem.interfaces.flatMap(({ mcastport }) => mcastport ?? [])];
     return (totem.transport ?? 'udp') === 'udp' ? ports.flatMap((port) => [port, port - 1]) : ports;
   });
-  let port = TEST_PORT;
+  let port = facts?.clusterFirewall === 'iptables' ? PVE_FIREWALL_TEST_PORT : TEST_PORT;
   while (used.includes(port)) port -= 1;
   return port;
 }
@@ -96,6 +97,7 @@ interface End {
   readonly word: string;
   readonly address: string | null;
   readonly facts: HostFacts | undefined;
+  readonly testPort: number;
 }
 
 export const createGap = (subject: string, reason: string, remedy: string): Gap => ({ subject, reason, remedy });
@@ -127,14 +129,13 @@ export function planPaths(
   requested: Course,
 ): PathPlan {
   const getPort = enginePorts(conf);
-  const testPort = chooseTestPort([conf, running]);
   const ipVersion = getIpVersion(conf);
   const ends = hosts.flatMap((host) =>
     host.addresses.map(({ link, address: word }): End => {
       const own = facts.get(host.id);
       const views = own === undefined ? [] : [own, ...facts.values()];
       const [address = null] = views.flatMap((view) => resolveAddress(word, view, ipVersion) ?? []);
-      return { host, link, word, address, facts: own };
+      return { host, link, word, address, facts: own, testPort: chooseTestPort([conf, running], own) };
     }),
   );
   const pairs = ends.flatMap((source) =>
@@ -150,7 +151,7 @@ export function planPaths(
     listed.some((entry) => entry.link === link && plainAddress(entry.address) === plainAddress(word));
   const paths = pairs.map(({ key, source, target }, index): Path => {
     const both = [source, target];
-    const mayOpenLater = both.some((end) => end.facts?.hasProxmoxFirewall === true) && !both.every(isListed);
+    const mayOpenLater = both.some((end) => (end.facts?.clusterFirewall ?? null) !== null) && !both.every(isListed);
     const path = { ...key, isLinkUp: isLinkUp(key), mayOpenLater };
     const obstacles = both.flatMap((end) => findObstacle(end) ?? []);
     if (obstacles.length > 0 || source.address === null || target.address === null)
@@ -162,7 +163,12 @@ export function planPaths(
     // Corosync has already shown that its port is open on a link that is up.
     const portGap = path.isLinkUp === true ? null : findPortGap(target, conf);
     const port = path.isLinkUp === true || portGap !== null ? null : getPort(key.link);
-    const flows = planFlows(index, { source: source.address, target: target.address, port: testPort }, port, course);
+    const flows = planFlows(
+      index,
+      { source: source.address, target: target.address, port: target.testPort },
+      port,
+      course,
+    );
     return { ...path, flows, gaps: [...(portGap === null ? [] : [portGap]), ...(multicast ? [MULTICAST_GAP] : [])] };
   });
   const tested = hosts.map(({ id, name }) => ({
@@ -170,14 +176,14 @@ export function planPaths(
     name,
     addresses: ends
       .filter(({ host }) => host.id === id)
-      .map(({ link, word, address }) => ({
+      .map(({ link, word, address, testPort }) => ({
         link,
         address: address ?? word,
         port: testPort,
         enginePort: getPort(link),
       })),
   }));
-  return { hosts: tested, leader: null, course, testPort, paths };
+  return { hosts: tested, leader: null, course, paths };
 }
 
 function planFlows(
