@@ -3,11 +3,11 @@
 #
 # It runs detached from the SSH session: root's authorized_keys is in /etc/pve, so nobody could log in to continue it.
 # Usage: separate.sh DIRECTORY [drop-ha]. The directory gets backup.tar.gz and, last, "outcome": separated, restored or broken.
+# shellcheck disable=SC2317 # run and wait_until call the functions.
 directory=$1
 drops_ha=$2
 backup=$directory/backup.tar.gz
 database=/var/lib/pve-cluster/config.db
-trap '' HUP PIPE
 cd / || exit 1
 
 finish() {
@@ -16,7 +16,12 @@ finish() {
   exit
 }
 
-run() { echo "$*"; "$@" || { echo "Failed: $*"; return 1; }; }
+# run TITLE COMMAND...
+run() {
+  title=$1; shift
+  echo "$title"
+  "$@" || { echo "Failed: $title"; return 1; }
+}
 
 wait_until() {
   end=$(( $(now) + $1 )); shift
@@ -35,11 +40,11 @@ stop_local_pmxcfs() {
 }
 
 stop_ha() {
-  for unit in $ha_units; do run limited 120 systemctl stop "$unit" || return 1; done
-  wait_until 10 is_watchdog_closed || { echo 'The HA watchdog is armed, and would reset this node.'; return 1; }
+  for unit in $ha_units; do run "Stop $unit" limited 120 systemctl stop "$unit" || return 1; done
+  run 'Check that the HA watchdog is not armed' wait_until 10 is_watchdog_closed
 }
 
-start_ha() { for unit in $ha_units; do run start_service "$unit"; done; }
+start_ha() { for unit in $ha_units; do run "Start $unit" start_service "$unit"; done; }
 
 # The database is consistent only while pmxcfs is stopped.
 save_files() {
@@ -56,31 +61,41 @@ delete_corosync_files() {
 
 # A standalone node has quorum. Its HA manager would take the other nodes for dead, and start their guests.
 delete_ha_files() {
-  [ -z "$drops_ha" ] || (cd /etc/pve && limited 30 rm -f ha/resources.cfg ha/manager_status ha/groups.cfg ha/rules.cfg ha/crm_commands)
+  (cd /etc/pve && limited 30 rm -f ha/resources.cfg ha/manager_status ha/groups.cfg ha/rules.cfg ha/crm_commands)
 }
 
 is_standalone() { is_mounted && ! limited 5 grep -q '"cluster"' /etc/pve/.members && ! has_process corosync; }
 
 separate() {
-  stop_ha &&
-    run stop_service pve-cluster && run stop_service corosync-qdevice && run stop_service corosync &&
-    run save_files &&
-    run limited 60 pmxcfs -l && run wait_until 30 is_mounted &&
-    run limited 30 rm -f /etc/pve/corosync.conf && run delete_ha_files && run delete_corosync_files &&
-    run stop_local_pmxcfs && run start_service pve-cluster && run wait_until 30 is_standalone
+  stop_ha || return 1
+  for unit in pve-cluster corosync-qdevice corosync; do run "Stop $unit" stop_service "$unit" || return 1; done
+  run 'Back up the Corosync files and config.db' save_files &&
+    run 'Start pmxcfs in local mode' limited 60 pmxcfs -l &&
+    run 'Wait for /etc/pve' wait_until 30 is_mounted &&
+    run 'Delete /etc/pve/corosync.conf' limited 30 rm -f /etc/pve/corosync.conf &&
+    { [ -z "$drops_ha" ] || run 'Delete the copy of the HA configuration' delete_ha_files; } &&
+    run 'Delete the Corosync files' delete_corosync_files &&
+    run 'Stop pmxcfs' stop_local_pmxcfs &&
+    run 'Start pve-cluster' start_service pve-cluster &&
+    run 'Check that the node is standalone' wait_until 30 is_standalone
 }
 
 # The database goes back too. The copy with the most writes wins in a cluster, and this one has lost its corosync.conf.
+# The unit is stopped even without a process, because systemd would otherwise retry a failed start meanwhile.
 restore_files() {
-  stop_local_pmxcfs && stop_service pve-cluster && rm -f "$database-wal" "$database-shm" && tar -xzf "$backup" -C /
+  limited 90 systemctl stop pve-cluster
+  stop_local_pmxcfs && stop_service corosync && rm -f "$database-wal" "$database-shm" && tar -xzf "$backup" -C /
 }
 
 restore() {
-  echo 'Restoring the node.'
-  [ ! -e "$backup" ] || run restore_files || { run start_service pve-cluster; return 1; }
+  if [ -e "$backup" ] && ! run 'Restore the backup' restore_files; then
+    # Root needs /etc/pve to log in. Corosync must not bring a half-changed database into the cluster.
+    has_process pve-cluster || run 'Start pmxcfs in local mode' limited 60 pmxcfs -l
+    return 1
+  fi
   failed=
-  for unit in pve-cluster $stack; do run start_service "$unit" || failed=yes; done
-  run wait_until 30 is_mounted && start_ha
+  for unit in pve-cluster $stack; do run "Start $unit" start_service "$unit" || failed=yes; done
+  run 'Wait for /etc/pve' wait_until 30 is_mounted && start_ha
   [ -z "$failed" ] && is_mounted
 }
 
@@ -91,9 +106,9 @@ for unit in pve-ha-lrm pve-ha-crm; do
 done
 
 if separate; then
-  [ -z "$drops_ha" ] || systemctl disable corosync-qdevice >/dev/null 2>&1
+  systemctl disable corosync-qdevice >/dev/null 2>&1
   # The clean-up after a removal masks Corosync, which would keep the node out after a new join.
-  [ "$(readlink /etc/systemd/system/corosync.service)" != /dev/null ] || run systemctl unmask corosync
+  [ "$(readlink /etc/systemd/system/corosync.service)" != /dev/null ] || run 'Unmask Corosync' systemctl unmask corosync
   start_ha
   finish separated
 fi

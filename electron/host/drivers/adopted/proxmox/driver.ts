@@ -3,6 +3,7 @@ import { sanitized } from '../../../agent/received.ts';
 import { author } from '../../../author.ts';
 import type { ClusterDriver } from '../../driver.ts';
 import { adoptedDriver } from '../driver.ts';
+import { changeQDeviceWith } from '../membership/operations.ts';
 import { expectVotesThrough, joinThrough, removalThrough } from '../operations.ts';
 import { pauseHa } from '../maintenance-mode.ts';
 import { AdoptedEdge } from '../rolling/edge.ts';
@@ -10,6 +11,7 @@ import { standbyThrough } from '../standby.ts';
 import { bringBack } from './bring-back.ts';
 import { changeGuests, openGuestConsole, openGuestScreen } from './change-guest.ts';
 import { cleanUp, removedNodes } from './clean-up.ts';
+import { proxmoxCreation } from './creation.ts';
 import { applyProxmoxFirewall } from './firewall-operation.ts';
 import { confirmFirewallTrial, rollBackFirewall } from './firewall-trial-end.ts';
 import { firewallState, reaches } from './firewall.ts';
@@ -19,7 +21,9 @@ import { askProxmoxHa, clearHaError } from './ha.ts';
 import { prepareProxmoxJoin } from './join.ts';
 import { askProxmox } from './may-stop.ts';
 import { planRemoval, removeProxmox } from './remove-node.ts';
+import { proxmoxQDevice } from './qdevice.ts';
 import { proxmoxWorkloads } from './rolling.ts';
+import { proxmoxSeparation } from './separation.ts';
 import { requestProxmoxStandby } from './standby.ts';
 import { contentOnProxmox, storagesOnProxmox } from './storages.ts';
 
@@ -48,6 +52,9 @@ export const proxmoxDriver: ClusterDriver = {
     ),
   },
   leftovers: { leftovers: ({ fleet }, clusterId) => removedNodes(fleet, clusterId), cleanUp },
+  creation: proxmoxCreation,
+  separation: proxmoxSeparation,
+  qdevice: changeQDeviceWith(proxmoxQDevice),
 
   bringBack: { bringBack },
   rolling: {

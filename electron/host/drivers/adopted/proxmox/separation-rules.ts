@@ -1,0 +1,164 @@
+/** The checks and the losses of "Separate a Node Without Reinstalling" in pvecm(1). Pure. */
+import { listed } from '../../../../../agent/conf/named-node.ts';
+import { readSections } from '../../../../../agent/guests/conf/sections.ts';
+import { readStorages } from '../../../../../agent/guests/conf/storage-conf.ts';
+import type { Check, Confirmation } from '../../../api.ts';
+import { failIf, passOrFail } from './checks.ts';
+
+export interface SeparationFacts {
+  /** The name of the node's directory in /etc/pve/nodes. */
+  readonly name: string;
+  /** The nodes that stay in the cluster. */
+  readonly others: readonly string[];
+  /** From the copy of /etc/pve on the node. */
+  readonly guests: readonly { readonly id: string; readonly node: string }[];
+  /** From the cluster's /etc/pve. The copy on a node that is offline or removed may be older. */
+  readonly clusterGuests: SeparationFacts['guests'];
+  readonly storageCfg: string;
+  readonly replicationCfg: string;
+  readonly haResourcesCfg: string;
+  /** The Ceph services that have their data on the node, such as `osd.3`. */
+  readonly cephServices: readonly string[];
+  readonly isWatchdogArmed: boolean;
+  /** HA is active in the cluster, and the remaining nodes lose quorum until the node is deleted. */
+  readonly wouldFenceOthers: boolean;
+}
+
+export const SEPARATION_QUESTIONS = `limited 5 test -e /etc/pve/.members || { echo '/etc/pve is not mounted. Start pve-cluster first.'; exit 1; }
+echo guests
+for file in /etc/pve/nodes/*/qemu-server/*.conf /etc/pve/nodes/*/lxc/*.conf; do [ ! -e "$file" ] || echo "$file"; done
+for file in storage.cfg replication.cfg ha/resources.cfg; do
+  printf '\\f'
+  [ ! -e /etc/pve/$file ] || limited 5 cat /etc/pve/$file || exit 1
+done
+printf '\\f'
+for kind in mon mgr mds osd; do
+  for path in /var/lib/ceph/$kind/*-*; do [ ! -e "$path/keyring" ] || echo "$kind.\${path#*-}"; done
+done
+printf '\\f'
+[ ! -e /run/watchdog-mux.active ] || echo armed
+echo end`;
+
+export function readSeparationAnswers(
+  output: string,
+): Omit<SeparationFacts, 'name' | 'others' | 'clusterGuests' | 'wouldFenceOthers'> {
+  const [files = '', storageCfg = '', replicationCfg = '', haResourcesCfg = '', ceph = '', watchdog = ''] =
+    output.split('\f');
+  const guests = [...files.matchAll(/^\/etc\/pve\/nodes\/([^/]+)\/[^/]+\/(\d+)\.conf$/gm)];
+  return {
+    guests: guests.map(([, node = '', id = '']) => ({ id, node })),
+    storageCfg,
+    replicationCfg,
+    haResourcesCfg,
+    cephServices: ceph.split('\n').filter((line) => line !== ''),
+    isWatchdogArmed: watchdog.includes('armed'),
+  };
+}
+
+const listGuests = ({ guests, name }: SeparationFacts, isOwn: boolean): string[] =>
+  guests
+    .filter(({ node }) => (node === name) === isOwn)
+    .map(({ id }) => id)
+    .sort((a, b) => Number(a) - Number(b));
+
+const listHaResources = ({ haResourcesCfg }: SeparationFacts): string[] =>
+  readSections(haResourcesCfg).sections.map(({ id }) => id);
+
+function whyNotWithHa(facts: SeparationFacts): string | null {
+  const { isWatchdogArmed, name, wouldFenceOthers } = facts;
+  const own = listGuests(facts, true).filter((id) => listHaResources(facts).includes(id));
+  if (own.length > 0)
+    return `HA manages ${describeGuests(own)} on ${name}, and the cluster would start a second copy. Migrate each guest, or remove it from HA.`;
+  if (isWatchdogArmed)
+    return `HA has armed the watchdog of ${name}, which would reset it 60 s after it leaves. Run "systemctl stop pve-ha-lrm pve-ha-crm" there first.`;
+  return wouldFenceOthers
+    ? 'The remaining nodes lose quorum for a moment, and HA would reset them if that lasted 60 s. Stop pve-ha-lrm and then pve-ha-crm on every node first.'
+    : null;
+}
+
+const describeGuests = (ids: readonly string[]): string => `${ids.length === 1 ? 'guest' : 'guests'} ${listed(ids)}`;
+
+export function checkSeparation(facts: SeparationFacts): Check[] {
+  const { cephServices, clusterGuests, name, replicationCfg } = facts;
+  const own = listGuests(facts, true);
+  const moved = own.filter((id) => clusterGuests.some((guest) => guest.id === id && guest.node !== name));
+  const jobs = readSections(replicationCfg)
+    .sections.filter(({ id, options }) => options.get('target') === name || own.includes(id.split('-')[0] ?? ''))
+    .map(({ id }) => id);
+  return [
+    passOrFail(
+      'ha',
+      'High availability',
+      whyNotWithHa(facts),
+      `HA manages no guest on ${name}, and its watchdog is not armed.`,
+    ),
+    ...failIf(
+      'moved-guests',
+      'Guests',
+      moved.length === 0
+        ? null
+        : `The cluster has ${describeGuests(moved)} on another node now. ${name} has not learned that, and may start a second copy as soon as it is standalone. Bring ${name} back into the cluster first, or reinstall it.`,
+    ),
+    ...failIf(
+      'ceph',
+      'Ceph',
+      cephServices.length === 0
+        ? null
+        : `${name} has the Ceph services ${listed(cephServices)}, which would stay in the Ceph cluster. Destroy them first, as pveceph(1) describes.`,
+    ),
+    ...failIf(
+      'replication',
+      'Replication',
+      jobs.length === 0
+        ? null
+        : `These replication jobs copy from or to ${name}: ${listed(jobs)}. Remove them first, and wait until they are gone.`,
+    ),
+  ];
+}
+
+/** The node keeps its copy of storage.cfg. */
+function listSharedStorages({ name, others, storageCfg }: SeparationFacts): string[] {
+  return readStorages(storageCfg)
+    .filter(({ isDisabled, isShared, nodes }) => {
+      const has = (node: string): boolean => nodes.length === 0 || nodes.includes(node);
+      return isShared && !isDisabled && has(name) && others.some(has);
+    })
+    .map(({ id }) => id);
+}
+
+export function confirmSharedStorages(facts: SeparationFacts): Confirmation[] {
+  const storages = listSharedStorages(facts);
+  const text = `Separate ${facts.name} although it shares ${listed(storages)} with the cluster. Storage locks do not work between the two, and equal VMIDs overwrite each other's disks and backups`;
+  return storages.length === 0 ? [] : [{ id: `shared-storages-${storages.join('-')}`.slice(0, 1000), text }];
+}
+
+export function describeSeparationLosses(facts: SeparationFacts): string[] {
+  const { name, others } = facts;
+  const [own, foreign, storages] = [listGuests(facts, true), listGuests(facts, false), listSharedStorages(facts)];
+  const removal =
+    'Delete those files by hand, and never with "qm destroy" or "pct destroy", which delete the disks too.';
+  const when = (condition: boolean, sentence: string): string[] => (condition ? [sentence] : []);
+  const files = `The Corosync configuration and key on ${name} are backed up and deleted.`;
+  if (others.length === 0) return [`${name} is the last node, so the cluster ends with it.`, files];
+  return [
+    ...when(
+      storages.length > 0,
+      `${name} and the cluster can both still write to ${listed(storages)}. Restrict each storage to one side first.`,
+    ),
+    ...when(
+      own.length > 0,
+      `${name} keeps ${describeGuests(own)}, which the cluster still lists in /etc/pve/nodes/${name}. ${removal}`,
+    ),
+    ...when(
+      foreign.length > 0,
+      `${name} keeps a copy of the configuration of the cluster's ${describeGuests(foreign)} in /etc/pve/nodes, and can join no cluster until it is gone. ${removal}`,
+    ),
+    `root can still log in by SSH key in both directions between ${name} and ${listed(others)}. Remove the keys of the other side from /etc/pve/priv/authorized_keys on both sides.`,
+    `${name} keeps a copy of the cluster's users, API tokens, backup jobs, storage passwords and CA key.`,
+    ...when(
+      listHaResources(facts).length > 0,
+      `The copy of the HA configuration on ${name} is backed up and deleted, because ${name} would otherwise start the cluster's HA guests.`,
+    ),
+    files,
+  ];
+}
