@@ -34,13 +34,13 @@ const waitOnAll = (nodes: readonly TrialHost[], condition: string, failure: stri
     return late.length === 0 ? null : `${failure} on ${namesOf(late)}`;
   });
 
-const HAS_DEVICE = '[ -n "$(cmap_value -g quorum.device.model)" ]';
+const DEVICE_MODEL = '"$(cmap_value -g quorum.device.model)"';
 
 const waitForVote = (nodes: readonly TrialHost[]): Promise<void> =>
   waitOnAll(nodes, 'has_qdevice_vote', 'The QDevice casts no vote');
 
 const waitForRemoval = (nodes: readonly TrialHost[]): Promise<void> =>
-  waitOnAll(nodes, `! ${HAS_DEVICE} && ! has_process corosync-qdevice`, 'The QDevice is still in use');
+  waitOnAll(nodes, `[ -z ${DEVICE_MODEL} ] && ! has_process corosync-qdevice`, 'The QDevice is still in use');
 
 /** pmxcfs needs a moment after a join or a removal. */
 const waitForMembers = ({ nodes, runner }: QDeviceNodes): Promise<void> =>
@@ -160,10 +160,10 @@ function undoRemoval({ nodes, runner }: QDeviceNodes, backups: readonly Backup[]
         // The other nodes must get the file now: one that misses a version cannot rejoin.
         await waitForMembers({ nodes, runner });
         const next = `${TREE_CONF}.ringmaster.$$`;
-        const script = `cat > ${next} && mv -f ${next} ${TREE_CONF} || { rm -f ${next}; exit 1; }`;
+        const script = `cat > ${next} && mv -f ${next} ${TREE_CONF} && exit 0; rm -f ${next}; exit 1`;
         await runner.shell(script, SETTLE_MS, restoreDeviceSection(current, before));
       }
-      await waitOnAll(nodes, HAS_DEVICE, 'Corosync has not loaded the QDevice');
+      await waitOnAll(nodes, `[ -n ${DEVICE_MODEL} ]`, 'Corosync has not loaded the QDevice');
       const start = 'start_service corosync-qdevice 2>&1 && systemctl enable corosync-qdevice 2>&1';
       await Promise.all(nodes.map((node) => runQDeviceShell(node, start)));
       await waitForVote(nodes);

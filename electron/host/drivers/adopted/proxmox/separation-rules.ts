@@ -33,7 +33,7 @@ for file in storage.cfg replication.cfg ha/resources.cfg; do
 done
 printf '\\f'
 for kind in mon mgr mds osd; do
-  for path in /var/lib/ceph/$kind/*-*; do [ ! -e "$path/keyring" ] || echo "$kind.\${path#*-}"; done
+  for path in /var/lib/ceph/"$kind"/*-*; do [ ! -e "$path/keyring" ] || echo "$kind.\${path#*-}"; done
 done
 printf '\\f'
 [ ! -e /run/watchdog-mux.active ] || echo armed
@@ -134,7 +134,9 @@ export function confirmSharedStorages(facts: SeparationFacts): Confirmation[] {
 
 export function describeSeparationLosses(facts: SeparationFacts): string[] {
   const { name, others } = facts;
-  const [own, foreign, storages] = [listGuests(facts, true), listGuests(facts, false), listSharedStorages(facts)];
+  const own = listGuests(facts, true);
+  const foreign = listGuests(facts, false);
+  const storages = listSharedStorages(facts);
   const removal =
     'Delete those files by hand, and never with "qm destroy" or "pct destroy", which delete the disks too.';
   const when = (condition: boolean, sentence: string): string[] => (condition ? [sentence] : []);
