@@ -16,6 +16,7 @@ export const FIREWALL_SHELL = readScript('firewall.sh');
 export const NETWORK_FACTS_SHELL = readScript('network-facts.sh');
 export const NETWORK_PROBE_PERL = readScript('network-probe.pl');
 export const NETWORK_PROBE_PYTHON = readScript('network-probe.py');
+export const PCS_SHELL = readScript('pcs.sh');
 export const TIMER_SERVICE_SHELL = readScript('timer-service.sh');
 export const SSH_TRUST_SHELL = readScript('ssh-trust.sh');
 export const PROXMOX_DATABASE_SHELL = readScript('proxmox-database.sh');

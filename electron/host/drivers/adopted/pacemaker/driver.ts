@@ -3,13 +3,14 @@ import { askForecast } from '../../../inspect/ask-forecast.ts';
 import type { ClusterDriver } from '../../driver.ts';
 import { adoptedDriver } from '../driver.ts';
 import { membersOf } from '../members.ts';
-import { joinWith, removeWith } from '../membership/operations.ts';
+import { changeQDeviceWith, joinWith, removeWith } from '../membership/operations.ts';
 import { expectVotesThrough } from '../operations.ts';
 import { pauseHa } from '../maintenance-mode.ts';
 import { AdoptedEdge } from '../rolling/edge.ts';
 import { standbyThrough } from '../standby.ts';
 import { askPacemakerHa, clearHaError, NO_HA, pacemakerHa } from './ha.ts';
 import { planJoinByTool, planRemovalByTool } from './membership/by-tool.ts';
+import { pcsQDevicePlanners } from './pcs/qdevice.ts';
 import { pacemakerWorkloads } from './rolling.ts';
 import { requestPacemakerStandby } from './standby.ts';
 
@@ -47,6 +48,7 @@ export const pacemakerDriver: ClusterDriver = {
 export const pcsDriver: ClusterDriver = {
   ...pacemakerDriver,
   type: 'pcs',
+  qdevice: changeQDeviceWith(pcsQDevicePlanners),
 };
 
 export const crmDriver: ClusterDriver = {

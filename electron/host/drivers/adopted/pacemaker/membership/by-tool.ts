@@ -3,6 +3,8 @@ import type { Fleet } from '../../../../fleet/fleet.ts';
 import { askHost } from '../../../../inspect/ask.ts';
 import { chooseTool } from '../../../../inspect/cluster-tool.ts';
 import type { PlanJoin, PlanRemoval } from '../../membership/operations.ts';
+import { planPcsJoin } from '../pcs/join.ts';
+import { planPcsRemoval } from '../pcs/remove.ts';
 import type { PacemakerTool } from './member-facts.ts';
 import { planOwnJoin } from './own-join.ts';
 import { planOwnRemoval } from './own-removal.ts';
@@ -14,7 +16,9 @@ interface Planners {
 
 const OWN_PLANNERS: Planners = { join: planOwnJoin, remove: planOwnRemoval };
 
-const PLANNERS: Partial<Record<PacemakerTool, Planners>> = {};
+const PLANNERS: Partial<Record<PacemakerTool, Planners>> = {
+  pcs: { join: planPcsJoin, remove: planPcsRemoval },
+};
 
 /** Asks the members again, because the periodic inspection notices a newly installed tool only after a while. */
 export async function toolOf(fleet: Fleet, clusterId: string): Promise<PacemakerTool | null> {
