@@ -61,6 +61,7 @@ const OPENED: Readonly<Record<string, readonly [query: string, title: RegExp]>> 
 const LISTED: Readonly<Record<string, readonly [query: string, option: string]>> = {
   'apply/ApplyDialog': ['apply', 'Apply the edit of corosync.conf…'],
   'apply/EmergencyDialog': ['expected votes', 'Break glass…'],
+  'apply/TrialOverrideDialog': ['trial', 'Apply the edit of corosync.conf…'],
   'configuration/AddLinkDialog': ['add link', 'Add a link…'],
   'configuration/LocalConf': ['without a cluster', 'Edit a corosync.conf without a cluster'],
   'drafts/EarlierDraft': ['draft', 'Configuration'],
