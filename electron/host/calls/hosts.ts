@@ -71,12 +71,21 @@ export const hostCalls = {
   approveKey: {
     input: z.tuple([id, keyFingerprint]),
     permission: 'always',
-    run: ({ fleet }, hostId, fingerprint) => fleet.host(hostId).approveKey(fingerprint),
+    run: ({ fleet }, hostId, fingerprint) => {
+      const host = fleet.host(hostId);
+      host.trustKey('unknown', fingerprint);
+      host.reconnect();
+    },
   },
   replaceKey: {
     input: z.tuple([id, keyFingerprint]),
     permission: 'always',
-    run: ({ fleet }, hostId, fingerprint) => ({ backup: fleet.host(hostId).replaceKey(fingerprint) }),
+    run: ({ fleet }, hostId, fingerprint) => {
+      const host = fleet.host(hostId);
+      const backup = host.trustKey('changed', fingerprint);
+      host.reconnect();
+      return { backup };
+    },
   },
   giveSecret: {
     input: z.tuple([id, secretQuestion, secret, z.boolean()]),

@@ -6,15 +6,17 @@ import type { ConnectFailure } from '../ssh/connection.ts';
 import { Secrets, sameQuestion } from '../ssh/credentials.ts';
 import { replaceHostKey, type KeyReplacement } from '../ssh/replace-host-key.ts';
 
-const KEY_DIFFERS = 'The host has another key now. Compare the fingerprint again.';
+type PresentedKey = { readonly fingerprint: string } & (
+  | { readonly kind: 'unknown'; readonly line: string }
+  | ({ readonly kind: 'changed' } & KeyReplacement)
+);
 
 export class HostLogin {
   readonly secrets = new Secrets();
   /** Removes a refused secret from the keychain. */
   readonly #forget: (question: SecretQuestion) => void;
   /** The host key that the user must verify. */
-  #unknownKey: { fingerprint: string; line: string } | null = null;
-  #changedKey: { fingerprint: string; replacement: KeyReplacement } | null = null;
+  #presentedKey: PresentedKey | null = null;
   #open: { readonly question: SecretQuestion; readonly answer: (value: string | null) => void } | null = null;
   /** A code that came after its login had given up. Only the next attempt gets it. */
   #lateCode: { readonly question: SecretQuestion; readonly value: string } | null = null;
@@ -70,18 +72,15 @@ export class HostLogin {
     return false;
   }
 
-  approveKey(fingerprint: string, knownHostsFile: string): void {
-    if (this.#unknownKey?.fingerprint !== fingerprint) {
-      throw new Error(KEY_DIFFERS);
-    }
-    saveLine(knownHostsFile, this.#unknownKey.line);
-    this.#unknownKey = null;
-  }
-
-  replaceKey(fingerprint: string, knownHostsFile: string): string | null {
-    if (this.#changedKey?.fingerprint !== fingerprint) throw new Error(KEY_DIFFERS);
-    const backup = replaceHostKey(knownHostsFile, this.#changedKey.replacement);
-    this.#changedKey = null;
+  /** The approval of a first key never replaces a recorded one. Returns the path of the backup that a replacement has made. */
+  trustKey(kind: 'unknown' | 'changed', fingerprint: string, knownHostsFile: string): string | null {
+    const presented = this.#presentedKey;
+    if (presented?.kind !== kind || presented.fingerprint !== fingerprint)
+      throw new Error('The host has another key now. Compare the fingerprint again.');
+    let backup: string | null = null;
+    if (presented.kind === 'unknown') saveLine(knownHostsFile, presented.line);
+    else backup = replaceHostKey(knownHostsFile, presented);
+    this.#presentedKey = null;
     return backup;
   }
 
@@ -92,19 +91,19 @@ export class HostLogin {
 
   /** Forgets a secret that was refused, and returns the state of the connection after this failure. */
   failed(failure: ConnectFailure, before: ConnectionState): ConnectionState {
-    this.#unknownKey = null;
-    this.#changedKey = null;
+    this.#presentedKey = null;
     switch (failure.kind) {
       case 'unreachable':
         return { ...failure, sinceMs: before.kind === 'unreachable' ? before.sinceMs : Date.now() };
       case 'unknown-key': {
         const { line, ...shown } = failure;
-        this.#unknownKey = { fingerprint: shown.fingerprint, line };
+        this.#presentedKey = { kind: 'unknown', fingerprint: shown.fingerprint, line };
         return shown;
       }
       case 'changed-key': {
         const { replacement, ...shown } = failure;
-        if (replacement !== undefined) this.#changedKey = { fingerprint: shown.fingerprint, replacement };
+        if (replacement !== undefined)
+          this.#presentedKey = { kind: 'changed', fingerprint: shown.fingerprint, ...replacement };
         return shown;
       }
       case 'login-refused':

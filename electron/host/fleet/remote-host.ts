@@ -213,16 +213,9 @@ export class RemoteHost {
     if (!this.#login.answer(question, value)) this.reconnect();
   }
 
-  approveKey(fingerprint: string): void {
-    this.#login.approveKey(fingerprint, this.#options.appKnownHosts);
-    this.reconnect();
-  }
-
-  /** Returns the path of the backup of known_hosts, if one was needed. */
-  replaceKey(fingerprint: string): string | null {
-    const backup = this.#login.replaceKey(fingerprint, this.#options.labKnownHosts ?? this.#options.appKnownHosts);
-    this.reconnect();
-    return backup;
+  /** Records a verified host key, for the next attempt to connect. Returns the path of the backup of known_hosts, if one was made. */
+  trustKey(kind: 'unknown' | 'changed', fingerprint: string): string | null {
+    return this.#login.trustKey(kind, fingerprint, this.#options.labKnownHosts ?? this.#options.appKnownHosts);
   }
 
   /** Installs or upgrades the agent, and waits until it answers. Resolves to its notes on the host. Rejects with the reason. */

@@ -125,7 +125,8 @@ test('a Pacemaker cluster without quorum is told nothing about /etc/pve or an ag
 
 test('the key of a reinstalled host is replaced only after the new fingerprint is confirmed', async () => {
   const { page } = view;
-  const [before, now] = [`SHA256:${'A'.repeat(43)}`, `SHA256:${'B'.repeat(43)}`];
+  const old = `SHA256:${'A'.repeat(43)}`;
+  const now = `SHA256:${'B'.repeat(43)}`;
   const keyType = 'ssh-ed25519';
   const connection = {
     kind: 'changed-key',
@@ -133,12 +134,12 @@ test('the key of a reinstalled host is replaced only after the new fingerprint i
     keyType,
     fingerprint: now,
     knownHostsLine: 'known_hosts:4',
-    knownKey: { keyType, fingerprint: before },
+    knownKey: { keyType, fingerprint: old },
   } as const;
   const snapshot = snapshotOfType('proxmox');
   const hosts = snapshot.hosts.map((host) => (host.clusterId === null ? { ...host, connection } : host));
   await load({ ...snapshot, hosts }, 'hosts');
-  await page.getByTestId('old-key').getByText(before).waitFor();
+  await page.getByTestId('old-key').getByText(old).waitFor();
   await page.getByTestId('new-key').getByText(now).waitFor();
   const replace = page.getByRole('button', { name: 'Replace the host key' });
   assert.equal(await replace.isDisabled(), true);

@@ -2,100 +2,11 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
-import type { EngineStatus } from '../../../agent/engine/engine.ts';
-import type { QuorumFlag } from '../../../agent/quorum/quorum.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import type { HostReport } from '../../../electron/host/fleet/cluster-view.ts';
 import { emptyClusters, wasRemoved } from '../../../electron/host/fleet/clusters.ts';
 import { newsIn } from '../../../electron/host/fleet/pace.ts';
-
-interface Scene {
-  readonly local: number;
-  readonly nodes?: number;
-  readonly ring?: readonly number[];
-  readonly name?: string;
-  readonly state?: EngineStatus['state'];
-  readonly version?: number;
-  readonly net?: string;
-  readonly flags?: readonly QuorumFlag[];
-  /** Grows with each ring. */
-  readonly sequence?: number;
-  /** False: pmxcfs is dead. */
-  readonly files?: boolean;
-}
-
-/** A node's report in a cluster of `nodes` nodes of one vote, seeing the `ring`. */
-function report(scene: Scene): NodeReport {
-  const { local, nodes = 3, name = 'demo', version = 3, net = '10.0.0', flags = [], files = true } = scene;
-  const ring = scene.ring ?? Array.from({ length: nodes }, (_, index) => index + 1);
-  const quorum = Math.floor(nodes / 2) + 1;
-  const quorate = ring.length >= quorum;
-  return {
-    hostname: `pve${local}`,
-    agentVersion: '1',
-    os: 'Debian',
-    supervision: 'self',
-    clockMs: 0,
-    addresses: [{ interface: 'eth0', address: `${net}.${local}`, prefix: 24, family: 4 }],
-    services: [{ name: 'pmxcfs', state: files ? 'running' : 'failed', pid: null, restarts: 0, reason: 'it crashed' }],
-    localConfigVersion: version,
-    leftCluster: null,
-    rejectedConf: null,
-    apply: null,
-    engine: {
-      engine: 'totem',
-      state: scene.state ?? { kind: 'operational' },
-      clusterName: name,
-      configVersion: version,
-      transport: 'udpu',
-      localNode: nodeId(local),
-      ringId: { representative: nodeId(ring[0] ?? local), sequence: scene.sequence ?? 0x20 },
-      members: Array.from({ length: nodes }, (_, index) => ({
-        nodeId: nodeId(index + 1),
-        name: `pve${index + 1}`,
-        votes: 1,
-        addresses: [{ link: 0, address: `${net}.${index + 1}` }],
-        state: ring.includes(index + 1) ? ('member' as const) : ('absent' as const),
-        local: index + 1 === local,
-      })),
-      links: [],
-      quorum: {
-        quorate,
-        expectedVotes: nodes,
-        highestExpected: nodes,
-        totalVotes: ring.length,
-        quorum,
-        flags,
-      },
-    },
-    fileSystem: !files
-      ? null
-      : {
-          mode: 'cluster',
-          pid: 1,
-          mount: { kind: 'none', reason: '' },
-          writability: quorate ? { kind: 'writable' } : { kind: 'read-only', reason: 'no quorum' },
-          synced: true,
-          version: { epoch: 1, index: 1 },
-          entries: 1,
-          bytes: 1,
-          limits: { entries: 1, bytes: 1 },
-        },
-  };
-}
-
-const witness = (scene: Scene, reachable = true): HostReport => ({
-  hostId: `h${scene.local}`,
-  reachable,
-  reportedMs: 1000,
-  heardMs: 1000,
-  report: report(scene),
-});
-const view = (...witnesses: HostReport[]): NonNullable<ReturnType<typeof clusterView>> => {
-  const found = clusterView('demo', 'demo', witnesses, [], null, 1000);
-  assert.ok(found !== null);
-  return found;
-};
+import { report, view, witness, type Scene } from './node-reports.ts';
 
 describe('the picture of a cluster', () => {
   test('takes no removed host for the new node that got its id', () => {
@@ -402,66 +313,6 @@ describe('a host that the cluster has taken out of its node list', () => {
     assert.ok(!wasRemoved('h3', view(removed)));
     assert.ok(!wasRemoved('h3', view(witness({ local: 1, nodes: 2, ring: [1], version: 4 }), removed)));
   });
-});
-
-describe('a removed node that still runs with the old corosync.conf', () => {
-  const removed = { ...witness({ local: 3, ring: [3] }), lab: false };
-  /** pve1 and pve2 after the removal, and after a change to addresses that do not work. `has`: the network of their NICs. */
-  const readdressed = (has: string) =>
-    [1, 2].map((local) => {
-      const host = witness({ local, nodes: 2, ring: [local], version: 5, net: '10.7.7' });
-      return { ...host, lab: false, report: { ...host.report, addresses: report({ local, net: has }).addresses } };
-    });
-  const shown = (views: readonly ReturnType<typeof view>[]) =>
-    views.map(({ configVersion, id, members }) => [id, configVersion, members.length]);
-
-  test('is no part without quorum of the healthy cluster, also without a config_version', () => {
-    for (const version of [3, 4]) {
-      const seen = view(removed, ...[1, 2].map((local) => witness({ local, nodes: 2, version })));
-      assert.deepEqual([seen.quorum.quorate, seen.islands], [true, []]);
-    }
-  });
-  test('is not believed over members that have lost quorum or are unreachable', () => {
-    const pair = { ...witness({ local: 3, nodes: 5, ring: [3, 4] }), lab: false };
-    const other = { ...witness({ local: 4, nodes: 5, ring: [3, 4] }), lab: false };
-    for (const reachable of [true, false]) {
-      const member = witness({ local: 1, nodes: 2, ring: [1], version: 6 }, reachable);
-      assert.deepEqual(shown([view(pair, other, member)]), [['demo', 6, 2]]);
-    }
-  });
-  test('is still shown while it has quorum, because that is split brain', () => {
-    const alone = witness({ local: 1, nodes: 1, version: 6 });
-    const seen = view(alone, ...[2, 3].map((local) => witness({ local, ring: [2, 3] })));
-    assert.deepEqual(
-      seen.islands.map(({ quorate }) => quorate),
-      [true, true],
-    );
-  });
-  test('is not confused with a node that joined after another was switched off', () => {
-    const off = witness({ local: 1, nodes: 2, version: 2 }, false);
-    assert.equal(view(off, removed).reportedBy, 'h3');
-  });
-  test('does not show the cluster twice when the members have other addresses now', () => {
-    assert.deepEqual(shown(emptyClusters().update([removed, ...readdressed('10.0.0')], [], 1000)), [['demo', 5, 2]]);
-  });
-  test('stays with its cluster when the members no longer have the old addresses at all', () => {
-    const clusters = emptyClusters();
-    const before = [1, 2].map((local) => ({ ...witness({ local, nodes: 2, ring: [local], version: 4 }), lab: false }));
-    clusters.update([removed, ...before], [], 1000);
-    for (const nowMs of [2000, 3000])
-      assert.deepEqual(shown(clusters.update([removed, ...readdressed('10.7.7')], [], nowMs)), [['demo', 5, 2]]);
-  });
-});
-
-test('the agent is blamed for an absent node only in a cluster that has one', () => {
-  const hosts = [{ id: 'h3', address: '10.0.0.3', connection: { kind: 'connected' }, agentFailed: true }] as const;
-  const why = (agentVersion: string): string | undefined => {
-    const host = witness({ local: 1, ring: [1, 2] });
-    const reports = [{ ...host, report: { ...host.report, agentVersion } }];
-    return clusterView('demo', 'demo', reports, hosts, null, 1000)?.members[2]?.down?.why;
-  };
-  assert.equal(why('1'), 'SSH answers, its agent does not');
-  assert.equal(why(''), 'SSH works, but the host does not report this cluster');
 });
 
 describe('a cluster with a node that is cut off', () => {

@@ -13,13 +13,16 @@ after(() => rmSync(root, { recursive: true }));
 
 const keyOf = (seed: number): Buffer =>
   Buffer.concat([Buffer.from('\0\0\0\x0bssh-ed25519\0\0\0\x20', 'latin1'), Buffer.alloc(32, seed)]);
-const [OLD, NEW, OTHER] = [keyOf(1), keyOf(2), keyOf(3)];
+const OLD = keyOf(1);
+const NEW = keyOf(2);
+const OTHER = keyOf(3);
 const HOST = '10.0.0.2';
 
 /** A login that was shown the key NEW. `own` is the app's file, and `users` that of the user. */
 async function refusedLogin(own: readonly string[], users: readonly string[] = [], route: string | null = null) {
   const folder = mkdtempSync(join(root, 'case-'));
-  const [file, usersFile] = [join(folder, 'known_hosts'), join(folder, 'users')];
+  const file = join(folder, 'known_hosts');
+  const usersFile = join(folder, 'users');
   if (own.length > 0) writeFileSync(file, own.join('\n'));
   writeFileSync(usersFile, users.join('\n'));
   const files = () => readKnownHosts([file, usersFile]);
@@ -33,7 +36,8 @@ async function refusedLogin(own: readonly string[], users: readonly string[] = [
     file,
     usersFile,
     knownKey: planned?.knownKey,
-    replace: (key = NEW) => login.replaceKey(fingerprintOf(key), file),
+    replace: (key = NEW) => login.trustKey('changed', fingerprintOf(key), file),
+    approve: () => login.trustKey('unknown', fingerprintOf(NEW), file),
     judge: async (key: Buffer, through = route) => (await judgeKey(files(), HOST, key, through)).kind,
   };
 }
@@ -56,6 +60,7 @@ test('only the entries of that host are replaced, and the previous file is kept'
 test('a key that the user has not seen changes nothing, and neither does a revoked one', async () => {
   const changed = await refusedLogin([knownHostsLine(HOST, OLD)]);
   assert.throws(() => changed.replace(OTHER), /another key/);
+  assert.throws(changed.approve, /another key/, 'the approval of a first key replaces none');
   assert.equal(await changed.judge(OLD), 'known');
 
   const revoked = await refusedLogin([], [knownHostsLine(HOST, OLD), `@revoked ${knownHostsLine(HOST, NEW)}`]);
