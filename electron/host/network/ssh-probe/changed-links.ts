@@ -35,7 +35,8 @@ export async function testChangedLinks(
   conf: string,
   connected: readonly ConnectedNode[],
 ): Promise<string[]> {
-  const [before, after] = [mapEndpoints(running), mapEndpoints(conf)];
+  const before = mapEndpoints(running);
+  const after = mapEndpoints(conf);
   const isChanged = (id: number, link: number): boolean => before.get(`${id} ${link}`) !== after.get(`${id} ${link}`);
   const hosts = listSshHosts(conf, connected);
   const hasChange = ({ id, ssh, addresses }: SshHost): boolean =>

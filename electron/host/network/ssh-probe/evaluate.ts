@@ -80,7 +80,8 @@ function evaluatePath(plan: PathPlan, path: Path, seen: Observations, timing: Ti
   const skip = (gaps: readonly Gap[]): Cell => (gaps.length === 0 ? unknown : { ...unknown, gaps });
   if (flows === null) return skip(path.gaps);
   const failures = findFailures(plan, path, flows.stream, seen);
-  const [sender, receiver] = [seen.outputs.get(from), seen.outputs.get(to)];
+  const sender = seen.outputs.get(from);
+  const receiver = seen.outputs.get(to);
   if (failures.length > 0 || sender === undefined || receiver === undefined) return skip(failures);
 
   const isFinal = sender.phase === 'end' && receiver.phase === 'end';

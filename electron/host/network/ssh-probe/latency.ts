@@ -21,7 +21,8 @@ export function computeTiming(outbound: readonly Arrival[], inbound: readonly Ar
     if (back === undefined || back.sentUs - receivedUs > MAX_HOLD_US) continue;
     // Each packet is used once, so that one delayed packet does not count as many.
     next += 1;
-    const [there, home] = [receivedUs - sentUs, back.receivedUs - back.sentUs];
+    const there = receivedUs - sentUs;
+    const home = back.receivedUs - back.sentUs;
     samples.push({ roundTripUs: Math.max(0, there + home), offsetUs: (there - home) / 2 });
   }
   const sorted = samples.toSorted((a, b) => a.roundTripUs - b.roundTripUs);
