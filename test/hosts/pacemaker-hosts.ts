@@ -5,7 +5,7 @@ import type { HostApp } from '../../electron/host/app.ts';
 import { HostLab } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';
 
-const PACKAGES = ['corosync', 'pacemaker', 'pacemaker-cli-utils', 'pacemaker-resource-agents'];
+export const PACEMAKER_PACKAGES = ['corosync', 'pacemaker', 'pacemaker-cli-utils', 'pacemaker-resource-agents'];
 
 const conf = (hosts: readonly Host[]): string => `totem {
   version: 2
@@ -35,7 +35,7 @@ chown hacluster:haclient cib.xml
 systemctl start corosync pacemaker`;
 
 export async function pacemakerHosts(morePackages: readonly string[] = []): Promise<HostLab> {
-  const lab = await HostLab.up(2, [...PACKAGES, ...morePackages]);
+  const lab = await HostLab.up(2, [...PACEMAKER_PACKAGES, ...morePackages]);
   try {
     await Promise.all(lab.hosts.map((host) => host.run(form(lab.hosts))));
     const monitor = async (): Promise<string> =>

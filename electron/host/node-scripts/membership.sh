@@ -31,16 +31,6 @@ remove_cib() {
 put_in_cib() { limited 30 cibadmin --modify --allow-create --scope "$1" --xml-text "$2" 2>&1; }
 delete_from_cib() { limited 30 cibadmin --delete --scope "$1" --xml-text "$2" 2>&1; }
 
-# hold_node ID NAME: keeps all resources off a node that has not started yet.
-hold_node() {
-  # The ban goes by name, so it also holds if the node gets another id. It defers the probes, whose failure could need fencing.
-  put_in_cib constraints "<rsc_location id='ringmaster-join-$2' rsc-pattern='.*' node='$2' score='-INFINITY' resource-discovery='never'/>" &&
-    # Pacemaker fences a configured node that has no recorded state (startup-fencing).
-    put_in_cib status "<node_state id='$1' uname='$2' in_ccm='false' crmd='offline' join='down' expected='down'/>" &&
-    put_in_cib nodes "<node id='$1' uname='$2'><instance_attributes id='nodes-$1'>
-      <nvpair id='nodes-$1-standby' name='standby' value='on'/></instance_attributes></node>"
-}
-
 lift_ban() { delete_from_cib constraints "<rsc_location id='ringmaster-join-$1'/>"; }
 
 is_online_in_pacemaker() {

@@ -53,6 +53,7 @@ export function forecastResources(output: string, leaving: readonly Leaving[]): 
   const names = entries.map((node) => valueOf(node, 'name'));
   const unmanaged = allIn(present, 'resource').flatMap((resource) =>
     valueOf(resource, 'managed') === 'false' &&
+    !valueOf(resource, 'resource_agent').startsWith('stonith:') &&
     allIn(resource, 'node').some((node) => names.includes(valueOf(node, 'name')))
       ? valueOf(resource, 'id')
       : [],

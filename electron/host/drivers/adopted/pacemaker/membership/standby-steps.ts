@@ -6,11 +6,12 @@ import {
   type FenceTarget,
 } from '../../../../../../agent/pacemaker/fencing/can-fence.ts';
 import { readSbd, SBD_SHELL } from '../../../../../../agent/pacemaker/fencing/sbd.ts';
+import { escaped } from '../../../../../../agent/pacemaker/xml.ts';
 import { messageOf } from '../../../../../../agent/result.ts';
 import { quote } from '../../../../../../agent/shell-word.ts';
 import type { Check } from '../../../../api.ts';
 import { MEMBERSHIP_SHELL } from '../../../../node-scripts/scripts.ts';
-import type { HostStep } from '../../membership/procedure.ts';
+import { commandStep, type HostStep } from '../../membership/procedure.ts';
 import type { TrialHost } from '../../trial/trial-host.ts';
 import { until } from '../../wait.ts';
 import { scriptStep } from './host-steps.ts';
@@ -63,14 +64,27 @@ export async function askFenceability(
 
 export const queryCib = (member: TrialHost): Promise<string> => member.shell('limited 30 cibadmin --query', ASK_MS);
 
+export function formatHold(name: string, nodeId: number): string {
+  const node = `id="${nodeId}" uname="${escaped(name)}"`;
+  const entries = {
+    // The ban goes by name, so it also holds if the node gets another id. It defers the probes, whose failure could need fencing.
+    constraints: `<rsc_location id="ringmaster-join-${escaped(name)}" rsc-pattern=".*" node="${escaped(name)}" score="-INFINITY" resource-discovery="never"/>`,
+    // Pacemaker fences a configured node that has no recorded state (startup-fencing).
+    status: `<node_state ${node} in_ccm="false" crmd="offline" join="down" expected="down"/>`,
+    nodes: `<node ${node}><instance_attributes id="nodes-${nodeId}"><nvpair id="nodes-${nodeId}-standby" name="standby" value="on"/></instance_attributes></node>`,
+  };
+  return Object.entries(entries)
+    .map(([scope, xml]) => `cibadmin --modify --allow-create --scope ${scope} --xml-text ${quote(xml)}`)
+    .join(' &&\n');
+}
+
 export function holdStep([member]: PacemakerMembers, { name, nodeId }: TrialHost): HostStep {
   const word = quote(name);
   return {
-    ...scriptStep(member, {
+    ...commandStep(member, {
       id: `hold-${name}`,
       title: `Add ${name} to the CIB in standby, with the temporary constraint ringmaster-join-${name}`,
-      command: `cibadmin --modify --allow-create --scope nodes --xml-text '<node id="${nodeId}" uname="${name}"/>' && crm_attribute --node ${word} --name standby --update on`,
-      script: `hold_node ${nodeId} ${word}`,
+      command: formatHold(name, nodeId),
     }),
     undo: scriptStep(member, {
       id: `unhold-${name}`,
