@@ -88,7 +88,7 @@ export function rejectedByPam({ user, address }: ResolvedTarget, said: string): 
 export const nobodyThere = (at: string): string =>
   `Nothing answers at ${at}. Check the address, and whether the host is on.`;
 
-export const nameUnknown = (address: string): string => `The name ${address} cannot be resolved.`;
+const nameUnknown = (address: string): string => `The name ${address} cannot be resolved.`;
 
 export const closedConnection = (at: string): string => `${at} closed the connection.`;
 

@@ -11,7 +11,7 @@ import { readFacts, readStanding, withRetransmits } from '../../../electron/host
 import type { AdoptedFacts } from '../../../electron/host/inspect/facts.ts';
 import { planAdopted } from '../../../electron/host/drivers/adopted/plan.ts';
 import { whyNotChanged, type Survey } from '../../../electron/host/drivers/adopted/survey.ts';
-import { whyNotRemoved } from '../../../electron/host/drivers/adopted/proxmox/remove-node.ts';
+import { whyNotRemoved } from '../../../electron/host/drivers/adopted/proxmox/removal-rules.ts';
 import type { Answer } from '../../../agent/health/readers/sections.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 
@@ -426,14 +426,15 @@ describe('a node of Proxmox VE that is off', () => {
   });
 
   test('keeps another node from being removed', () => {
-    const refusal = (absent: string): string | null => {
+    const refusal = (absent: string, nodeIds = [3]): string | null => {
       const status = asReport(facts('db1', { ...proxmox(conf), quorum: without(absent) })).engine ?? assert.fail();
-      return whyNotRemoved({ nodes: [], status, present: conf }, 3, 'db3');
+      return whyNotRemoved({ nodes: [], status, present: conf }, nodeIds);
     };
     assert.equal(refusal('3'), null);
-    assert.match(refusal('23') ?? '', /^db2 is not in the ring either.*pvecm delnode db3; pvecm delnode db2$/);
+    assert.match(refusal('23') ?? '', /^db2 is offline too.*remove the others together\.$/);
+    assert.equal(refusal('23', [2, 3]), null);
     const status = asReport(facts('db1', { ...proxmox(conf), quorum: without('23') })).engine ?? assert.fail();
-    const whileOn = whyNotRemoved({ nodes: [{ nodeId: 2 }], status, present: conf }, 3, 'db3');
+    const whileOn = whyNotRemoved({ nodes: [{ nodeId: 2 }], status, present: conf }, [3]);
     assert.match(whileOn ?? '', /Not all of them are off: [^:]*$/);
   });
 });

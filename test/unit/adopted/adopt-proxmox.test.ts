@@ -1,20 +1,15 @@
 /** Tests that the app refuses a join that the tools of Proxmox VE would refuse. */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { newConf } from '../../../agent/conf/index.ts';
-import { loginResult, loginScript, refusalOf } from '../../../electron/host/drivers/adopted/proxmox/join.ts';
-import { NODE_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
 import {
-  checkNewcomer,
-  type Newcomer,
+  checkJoiningHost,
+  type JoiningHost,
   whyLinksRefused,
 } from '../../../electron/host/drivers/adopted/proxmox/join-rules.ts';
+import { findPvecmError } from '../../../electron/host/drivers/adopted/proxmox/pvecm-output.ts';
+import { describeGuestsLeft } from '../../../electron/host/drivers/adopted/proxmox/removal-rules.ts';
 import { reachResult } from '../../../electron/host/drivers/adopted/reach-members.ts';
-import { guestsLeft, readGuests } from '../../../electron/host/drivers/adopted/proxmox/remove-node.ts';
 
 const nodes = [1, 2, 3].map((id) => {
   return { name: `pve${id}`, nodeId: id, votes: 1, addresses: [{ link: 0, address: `10.0.0.${id}` }] };
@@ -22,19 +17,27 @@ const nodes = [1, 2, 3].map((id) => {
 const conf = newConf({ clusterName: 'virt', transport: 'knet', nodes, secauth: 'on' });
 
 describe('a host that is to join a cluster of Proxmox VE', () => {
-  const fresh: Newcomer = { name: 'pve4', version: '8.2.4', runsCorosync: false, guests: 0, hasKey: false };
-  const failed = (text: string, more: Partial<Newcomer> = {}): string[] =>
-    checkNewcomer(text, { ...fresh, ...more }).flatMap(({ id, state }) => (state === 'fail' ? [id] : []));
-  const device = 'quorum {\n  device {\n    model: net\n    net {\n      host: 10.0.0.9\n    }\n  }\n';
-  const witnessed = conf.replace('quorum {\n', device);
+  const fresh: JoiningHost = {
+    name: 'pve4',
+    version: '8.2.4',
+    runsCorosync: false,
+    isMounted: true,
+    paths: [],
+    hasAuthkey: false,
+  };
+  const failed = (text: string, more: Partial<JoiningHost> = {}): string[] =>
+    checkJoiningHost(text, { ...fresh, ...more }).flatMap(({ id, state }) => (state === 'fail' ? [id] : []));
 
   test('is refused for what pvecm refuses', () => {
     assert.deepEqual(failed(conf), []);
     assert.deepEqual(failed(conf, { version: null }), ['proxmox']);
-    assert.deepEqual(failed(conf, { guests: 2 }), ['guests']);
-    assert.deepEqual(failed(conf, { hasKey: true }), ['key']);
+    assert.deepEqual(failed(conf, { paths: ['nodes/former-name/lxc/100.conf'] }), ['guests']);
+    assert.deepEqual(failed(conf, { hasAuthkey: true }), ['key']);
     assert.deepEqual(failed(conf, { runsCorosync: true }), ['running']);
-    assert.deepEqual(failed(witnessed), ['qdevice']);
+  });
+  test('is refused while its database is unknown, or could replace that of the cluster', () => {
+    assert.deepEqual(failed(conf, { isMounted: false }), ['proxmox']);
+    assert.deepEqual(failed(conf, { paths: ['corosync.conf'] }), ['database']);
   });
   test('does not take the place of a node that has its name', () => {
     assert.deepEqual(failed(conf, { name: 'pve2' }), ['name']);
@@ -47,59 +50,12 @@ describe('a host that is to join a cluster of Proxmox VE', () => {
     assert.match(whyLinksRefused(section) ?? '', /pve1 has no address on link 1/);
     assert.match(whyLinksRefused(section.replace('linknumber: 1', 'linknumber: 0')) ?? 'good', /good/);
   });
-  test('learns that pvecm sets up no QDevice for an odd number of nodes', () => {
-    const [found] = checkNewcomer(witnessed.replace(/ {2}node \{\n {4}name: pve3[^}]*\}\n/, ''), fresh).filter(
-      ({ id }) => id === 'qdevice',
-    );
-    assert.match(found?.detail ?? '', /With 3 nodes pvecm sets up none again/);
-  });
   test('is told the reason of pvecm, which ends with 0 also when it refuses', () => {
     const said =
       'detected the following error(s):\n* this host already contains virtual guests\nCheck if node may join a cluster failed!\n';
-    assert.equal(refusalOf(said), 'this host already contains virtual guests');
-    assert.equal(refusalOf("waiting for quorum...OK\nsuccessfully added node 'pve4' to cluster.\n"), null);
+    assert.equal(findPvecmError(said), 'this host already contains virtual guests');
+    assert.equal(findPvecmError("waiting for quorum...OK\nsuccessfully added node 'pve4' to cluster.\n"), null);
   });
-});
-
-describe('the check whether root can log in at a member', () => {
-  /** Runs the check with an ssh that answers `said`, and writes to known_hosts where its options allow that. */
-  function check(answer: string): { readonly said: string; readonly files: readonly string[] } {
-    const home = mkdtempSync(join(tmpdir(), 'ringmaster-home-'));
-    try {
-      mkdirSync(join(home, '.ssh'));
-      mkdirSync(join(home, 'bin'));
-      const ssh = `#!/bin/sh
-case "$*" in *StrictHostKeyChecking=yes*) ;; *UserKnownHostsFile=/dev/null*) exit 0 ;; *) echo key > "$HOME/.ssh/known_hosts"; exit 0 ;; esac
-${answer}`;
-      writeFileSync(join(home, 'bin/ssh'), ssh, { mode: 0o755 });
-      const env = { ...process.env, HOME: home, PATH: `${join(home, 'bin')}:${process.env['PATH'] ?? ''}` };
-      const script = `${NODE_SHELL}\n${loginScript('10.0.0.1')}`;
-      return {
-        said: execFileSync('sh', ['-c', script], { encoding: 'utf8', env }).trim(),
-        files: existsSync(join(home, '.ssh')) ? readdirSync(join(home, '.ssh')) : [],
-      };
-    } finally {
-      rmSync(home, { recursive: true });
-    }
-  }
-  test('adds no host key', () => {
-    assert.deepEqual(check("echo 'Host key verification failed.' >&2; exit 255"), { said: 'ok', files: [] });
-  });
-  for (const [what, answer, words] of [
-    [
-      'a refusal',
-      'ssh: connect to host 10.0.0.1 port 22: Connection refused',
-      /answers at 10\.0\.0\.1 and refuses SSH/,
-    ],
-    ['silence', 'ssh: connect to host 10.0.0.1 port 22: Connection timed out', /^Nothing answers at 10\.0\.0\.1\.$/],
-    ['another host', 'WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED!', /another host answers at this address/],
-    ['a missing key', 'root@10.0.0.1: Permission denied (publickey).', /cannot log in at 10\.0\.0\.1 with a key/],
-  ] as const) {
-    test(`tells ${what} apart`, () => {
-      const { said } = check(`echo '${answer}' >&2; exit 255`);
-      assert.match(loginResult(said, 'pve4', '10.0.0.1').detail, words);
-    });
-  }
 });
 
 describe('the members’ addresses, as a new host sees them', () => {
@@ -126,8 +82,10 @@ describe('the members’ addresses, as a new host sees them', () => {
 });
 
 test('the plan of a removal names the guests that stay, and prints no command while the node is a member', () => {
-  const words = guestsLeft(readGuests('qemu-server/100.conf\nlxc/101.conf\n'), 'pve3') ?? '';
+  const paths = ['nodes/pve3/qemu-server/100.conf', 'nodes/pve3/lxc/101.conf', 'nodes/pve1/lxc/102.conf'];
+  const contents = { isMounted: true, paths, texts: new Map() };
+  const words = describeGuestsLeft(contents, 'pve3').join();
   assert.match(words, /guests 100 and 101 stays in \/etc\/pve\/nodes\/pve3/);
   assert.doesNotMatch(words, /\b(mv|rm) /);
-  assert.equal(guestsLeft([], 'pve3'), null);
+  assert.deepEqual(describeGuestsLeft(contents, 'pve2'), []);
 });

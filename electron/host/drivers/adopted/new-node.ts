@@ -21,7 +21,6 @@ import {
 import { checkJoinNetwork, expectedAt, reachCheck } from './reach-members.ts';
 import { surveyCluster, whyNotChanged, type Survey } from './survey.ts';
 import { TrialHost } from './trial/trial-host.ts';
-import type { Watch } from './wait.ts';
 
 export interface NewNode {
   readonly link: RemoteHost;
@@ -153,27 +152,6 @@ function checkResolution(name: string, unresolved: readonly string[]): Check[] {
   const detail = `${name} does not resolve ${listed(unresolved)} to the same address as the members do. Correct /etc/hosts there, or DNS.`;
   return [failed('resolve', 'It resolves the host names in corosync.conf', detail)];
 }
-
-export interface PreparedJoin extends Pick<NewNode, 'addresses' | 'nodeId'> {
-  readonly checks: readonly Check[];
-  /** Only when no check has failed. */
-  run(watch: Watch): Promise<void>;
-}
-
-export async function describeNewNode(
-  fleet: Fleet,
-  clusterId: string,
-  link: RemoteHost,
-  whyNotNow: (survey: Survey) => string | null = () => null,
-): Promise<NewNode & Pick<NewNodes, 'checks' | 'survey'>> {
-  const { checks, nodes, survey } = await describeNewNodes(fleet, clusterId, [link], { whyNotNow });
-  const [node] = nodes;
-  if (node === undefined) throw new Error(notConnected(link.entry.name));
-  return { ...node, survey, checks: checks.filter(({ id }) => id !== 'network') };
-}
-
-export const reachesMembers = async ({ survey, host }: NewNode & Pick<NewNodes, 'survey'>): Promise<Check> =>
-  reachCheck(survey.view.name, host, await expectedAt(survey, model(parse(survey.present)).nodelist));
 
 function membersCheck(survey: Survey, why: string | null): Check {
   const check = { id: 'members', title: `${survey.view.name} can be changed` };

@@ -82,13 +82,13 @@ export async function reachCheck(cluster: string, host: TrialHost, expected: rea
   return reachResult(cluster, await host.shell(knockScript(addresses), 60_000), expected);
 }
 
-export const nobodyAt = (address: string, name = ''): string =>
+const nobodyAt = (address: string, name = ''): string =>
   `Nothing answers at ${address}${name === '' ? '' : `, the address of ${name}`}.`;
 
 const otherHostAt = (address: string, name: string): string =>
   `Another host answers at ${address}: it does not have the SSH host key of ${name}. Correct the address, or the host that uses it too.`;
 
-export const refusesSsh = (address: string, name = ''): string =>
+const refusesSsh = (address: string, name = ''): string =>
   `A host answers at ${address}${name === '' ? '' : `, the address of ${name},`} and refuses SSH.`;
 
 export function reachResult(cluster: string, output: string, expected: readonly Expected[]): Check {

@@ -115,8 +115,9 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
       ['pvecm', PVECM],
     ] as const)
       writeFileSync(hosts.path('pve4', `usr/local/bin/${file}`), text, { mode: 0o755 });
+    installPmxcfs(hosts.path('pve4', ''), null);
     await hosts.startCorosync(NAMES, conf);
-    for (const name of NAMES) await hosts.run(name, 'service pve-cluster start');
+    for (const name of [...NAMES, 'pve4']) await hosts.run(name, 'service pve-cluster start');
     await waitForPmxcfs();
     on = new AppOnCluster(hosts, 'virt');
     for (const name of NAMES) await on.app.api.addHost(hosts.host(name));
@@ -234,9 +235,10 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
       [],
     );
     assert.equal(await files(), before);
-    const join = await on.ended((await on.app.api.join(on.cluster.id, [newcomer])).operation, 30_000);
-    assert.match(join.error ?? '', /pvecm refuses: this host already contains virtual guests/);
-    assert.match(read('pve4', 'root/.ssh/known_hosts'), /^(\|1\||10\.)/);
+    const join = await on.ended((await on.app.api.join(on.cluster.id, [newcomer])).operation);
+    assert.match(join.error ?? '', /pvecm could not join pve4: this host already contains virtual guests/);
+    assert.equal(join.steps.find(({ id }) => id.startsWith('test-login-'))?.state, 'done');
+    assert.equal(read('pve4', 'root/.ssh/known_hosts'), '');
   });
 
   test('an apply writes corosync.conf in /etc/pve only, and keeps the old file there as corosync.conf.bak', async () => {

@@ -3,8 +3,8 @@ import { sanitized } from '../../../agent/received.ts';
 import { author } from '../../../author.ts';
 import type { ClusterDriver } from '../../driver.ts';
 import { adoptedDriver } from '../driver.ts';
-import { changeQDeviceWith } from '../membership/operations.ts';
-import { expectVotesThrough, joinThrough, removalThrough } from '../operations.ts';
+import { changeQDeviceWith, joinWith, removeWith } from '../membership/operations.ts';
+import { expectVotesThrough } from '../operations.ts';
 import { pauseHa } from '../maintenance-mode.ts';
 import { AdoptedEdge } from '../rolling/edge.ts';
 import { standbyThrough } from '../standby.ts';
@@ -18,10 +18,10 @@ import { firewallState, reaches } from './firewall.ts';
 import { guestBackups, guestDetails } from './guest-details.ts';
 import { guestsOnProxmox } from './guests.ts';
 import { askProxmoxHa, clearHaError } from './ha.ts';
-import { prepareProxmoxJoin } from './join.ts';
+import { planProxmoxJoin } from './join.ts';
 import { askProxmox } from './may-stop.ts';
-import { planRemoval, removeProxmox } from './remove-node.ts';
 import { proxmoxQDevice } from './qdevice.ts';
+import { planProxmoxRemoval } from './remove-node.ts';
 import { proxmoxWorkloads } from './rolling.ts';
 import { proxmoxSeparation } from './separation.ts';
 import { requestProxmoxStandby } from './standby.ts';
@@ -44,13 +44,8 @@ export const proxmoxDriver: ClusterDriver = {
   haState: async ({ fleet }, clusterId) => (await askProxmoxHa(fleet, clusterId)).view,
   standby: standbyThrough(requestProxmoxStandby),
 
-  join: joinThrough(prepareProxmoxJoin),
-  removal: {
-    planRemoval,
-    removeNodes: removalThrough((fleet, survey, { name, nodeId }, watch) =>
-      removeProxmox(fleet, survey, nodeId, name, watch),
-    ),
-  },
+  join: joinWith(planProxmoxJoin),
+  removal: removeWith(planProxmoxRemoval),
   leftovers: { leftovers: ({ fleet }, clusterId) => removedNodes(fleet, clusterId), cleanUp },
   creation: proxmoxCreation,
   separation: proxmoxSeparation,

@@ -4,7 +4,7 @@ import type { Check } from '../../../api.ts';
 import { SSH_TRUST_SHELL } from '../../../node-scripts/scripts.ts';
 import type { HostStep } from '../membership/procedure.ts';
 import type { TrialHost } from '../trial/trial-host.ts';
-import { hasFolder, listGuests, type PveContents } from './join-facts.ts';
+import { hasFolder, listGuests, type PveContents } from './pve-contents.ts';
 import { findFormerKeys, KEYS, KNOWN_HOSTS } from './leftovers.ts';
 
 export interface KeysInUse {
@@ -22,9 +22,11 @@ interface Rejoin {
   readonly steps: readonly HostStep[];
 }
 
+type Member = Pick<TrialHost, 'name' | 'shell'>;
+
 const STEP_MS = 30_000;
 
-function removeLinesStep(member: TrialHost, name: string, path: string, lines: readonly string[]): HostStep {
+function removeLinesStep(member: Member, name: string, path: string, lines: readonly string[]): HostStep {
   const file = `/etc/pve/${path}`;
   const id = `former-keys-${name}-${path}`;
   const runScript = (script: string): Promise<string> =>
@@ -50,7 +52,7 @@ function removeLinesStep(member: TrialHost, name: string, path: string, lines: r
 }
 
 /** Changes nothing. Without the folder, a key's comment is too little evidence that it belonged to a node. */
-export function planRejoin(member: TrialHost, name: string, cluster: PveContents, inUse: KeysInUse): Rejoin {
+export function planRejoin(member: Member, name: string, cluster: PveContents, inUse: KeysInUse): Rejoin {
   if (!hasFolder(cluster, name)) return { checks: [], losses: [], steps: [] };
   const folder = { hostKeys: cluster.texts.get(`nodes/${name}/ssh_known_hosts`) ?? '' };
   const former = findFormerKeys({ ...inUse, name, folder, files: cluster.texts, ownKeys: '' });

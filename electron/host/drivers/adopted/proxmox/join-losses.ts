@@ -3,7 +3,7 @@ import { listed } from '../../../../../agent/conf/named-node.ts';
 import { readSections, type Section } from '../../../../../agent/guests/conf/sections.ts';
 import { BACKUP_DIRECTORY } from '../membership/backup.ts';
 import { keysIn } from './former-nodes.ts';
-import type { HostState, PveContents } from './join-facts.ts';
+import type { HostState, PveContents } from './pve-contents.ts';
 import { KEYS } from './leftovers.ts';
 
 /** Status files, files that every installation generates, and files whose entries are named one by one. */

@@ -1,89 +1,69 @@
 /**
  * Checks the rules that Proxmox VE applies before its cluster gets a node: `assert_joinable` in PVE/Cluster/Setup.pm, `addnode`
- * in PVE/API2/ClusterConfig.pm, `verify_conf` in PVE/Corosync.pm, `qdevice` in PVE/CLI/pvecm.pm, and pvecm(1).
+ * in PVE/API2/ClusterConfig.pm, `verify_conf` in PVE/Corosync.pm, and pvecm(1). Pure.
  */
-import { twoQuorumsOf } from '../../../../../agent/conf/two-quorums.ts';
 import { model, parse } from '../../../../../agent/conf/index.ts';
-import { proxmoxName } from '../../../../../agent/conf/named-node.ts';
-import { quote } from '../../../../../agent/shell-word.ts';
+import { listed, proxmoxName } from '../../../../../agent/conf/named-node.ts';
+import { twoQuorumsOf } from '../../../../../agent/conf/two-quorums.ts';
 import type { Check } from '../../../api.ts';
-import type { TrialHost } from '../trial/trial-host.ts';
+import { failIf, passOrFail } from './checks.ts';
+import { listGuests, type HostState } from './pve-contents.ts';
 
-/** Facts about a host that is to join. */
-export interface Newcomer {
+export interface JoiningHost extends Pick<HostState, 'hasAuthkey' | 'isMounted' | 'paths'> {
   readonly name: string;
   /** Null where it has no Proxmox VE. */
   readonly version: string | null;
   readonly runsCorosync: boolean;
-  /** The number of guests on the host. A join replaces its /etc/pve, and with it their configuration. */
-  readonly guests: number;
-  /** /etc/corosync/authkey is there. */
-  readonly hasKey: boolean;
 }
 
-/** Counts the guests in the folders of all nodes, because a host that was renamed has two folders. */
-export async function lookAtNewcomer(host: TrialHost): Promise<Pick<Newcomer, 'guests' | 'hasKey'>> {
-  const script = `for one in /etc/pve/nodes/*/qemu-server/*.conf /etc/pve/nodes/*/lxc/*.conf; do [ ! -e "$one" ] || echo guest; done
-[ ! -e /etc/corosync/authkey ] || echo key`;
-  const lines = (await host.shell(script, 10_000)).split('\n');
-  return { guests: lines.filter((line) => line === 'guest').length, hasKey: lines.includes('key') };
+function whyGuestsRefused(host: JoiningHost): string | null {
+  const guests = listGuests(host).map(String);
+  if (guests.length === 0) return null;
+  return `${host.name} has ${guests.length === 1 ? 'guest' : 'guests'} ${listed(guests)}. Joining replaces its /etc/pve, and their configuration would be lost. Back them up, remove them, and restore them under free IDs after the join.`;
 }
 
-const mustNotHaveGuests = (name: string, guests: number): string =>
-  `${name} has ${guests === 1 ? 'a guest' : `${guests} guests`}. Joining replaces its /etc/pve, and their configuration would be lost. Back them up, remove them, and restore them under free ids after the join.`;
-
-/** `word`: the same host, quoted for a shell. */
-const removeQdeviceFirst = (host: string, word: string, nodes: number): string =>
-  `The cluster has a QDevice on ${host}. Proxmox VE wants it removed before a node joins: run "pvecm qdevice remove" on any node while all are on. ${
-    nodes % 2 === 0
-      ? `Afterwards "pvecm qdevice setup ${word}" sets it up again.`
-      : `With ${nodes} nodes pvecm sets up none again: it takes an even number of nodes.`
-  }`;
-
-export function checkNewcomer(conf: string, { name, version, runsCorosync, guests, hasKey }: Newcomer): Check[] {
-  const made = (id: string, title: string, fault: string | null, good: string): Check =>
-    fault === null ? { id, title, state: 'pass', detail: good } : { id, title, state: 'fail', detail: fault };
-  const failed = (id: string, title: string, fault: string | null): Check[] =>
-    fault === null ? [] : [{ id, title, state: 'fail', detail: fault }];
-  if (version === null)
-    return failed('proxmox', 'It is a node of Proxmox VE', `${name} has no Proxmox VE: install it there first.`);
-  const { nodelist, quorum } = model(parse(conf));
-  const { device } = quorum;
+export function checkJoiningHost(conf: string, host: JoiningHost): Check[] {
+  const { hasAuthkey, isMounted, name, paths, runsCorosync, version } = host;
+  const title = 'It is a node of Proxmox VE';
+  if (version === null) return failIf('proxmox', title, `${name} has no Proxmox VE: install it there first.`);
+  if (!isMounted)
+    return failIf(
+      'proxmox',
+      title,
+      `/etc/pve is not mounted on ${name}, so its guests and settings are unknown. Start it there: systemctl start pve-cluster`,
+    );
   return [
-    made('proxmox', 'It is a node of Proxmox VE', null, `Proxmox VE ${version}.`),
-    made(
-      'guests',
-      'It has no guests',
-      guests === 0 ? null : mustNotHaveGuests(name, guests),
-      'It has neither virtual machines nor containers.',
-    ),
-    // Over SSH, pvecm runs with --force: the new host would then take the place of a node with the same name.
-    ...failed(
+    passOrFail('proxmox', title, null, `Proxmox VE ${version}.`),
+    passOrFail('guests', 'It has no guests', whyGuestsRefused(host), 'It has neither virtual machines nor containers.'),
+    // Over SSH, pvecm calls addnode with --force: the new host would then take the place of a node with the same name.
+    ...failIf(
       'name',
       'The cluster has no node of its name',
-      nodelist.map(proxmoxName).includes(name)
+      model(parse(conf)).nodelist.map(proxmoxName).includes(name)
         ? `The cluster has a node ${name} already, whose place this host would take. Remove that node first, or install this host under another name.`
         : null,
     ),
-    ...failed(
-      'key',
-      'It has no key of another cluster',
-      hasKey
-        ? `${name} has /etc/corosync/authkey, and pvecm refuses such a host. If it has left its old cluster for good, remove that file.`
+    // pmxcfs connects to a cluster only with this file in its database, and then the database with more writes wins.
+    ...failIf(
+      'database',
+      'Its database belongs to no cluster',
+      paths.includes('corosync.conf')
+        ? `${name} has /etc/pve/corosync.conf, so its database could replace that of the cluster. Reinstall it, or separate it as pvecm(1) describes.`
         : null,
     ),
-    ...failed(
+    ...failIf(
+      'key',
+      'It has no key of another cluster',
+      hasAuthkey
+        ? `${name} has /etc/corosync/authkey from a former cluster or an unfinished join, and pvecm refuses such a host. If it belongs to no cluster, remove that file.`
+        : null,
+    ),
+    ...failIf(
       'running',
       'Corosync does not run there yet',
       runsCorosync
         ? `Corosync runs on ${name}, and pvecm refuses such a host. Stop it there: systemctl stop corosync.`
         : null,
-    ),
-    ...failed('links', 'Every member has an address on every link', whyLinksRefused(conf)),
-    ...failed(
-      'qdevice',
-      'The cluster has no QDevice',
-      device === null ? null : removeQdeviceFirst(device.host, quote(device.host), nodelist.length + 1),
     ),
   ];
 }

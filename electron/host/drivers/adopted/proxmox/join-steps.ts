@@ -180,6 +180,7 @@ export function planHostJoin(join: HostJoin): HostStep[] {
     title: `Check that every member sees ${name}`,
     where: member.name,
     command: 'pvecm nodes',
+    ignoresCancel: true,
     async run() {
       if (failure !== null)
         throw new Error(

@@ -1,174 +1,179 @@
-/** Joins a host to a cluster of Proxmox VE: runs its own pvecm on the host, which logs in at a member over SSH. */
-import { Procedure } from '../../../../../agent/procedure.ts';
-import { addNode, model, parse } from '../../../../../agent/conf/index.ts';
-import { quote } from '../../../../../agent/shell-word.ts';
-import type { LinkAddress } from '../../../../../agent/changes/join/new-node.ts';
-import { checkPlainName } from '../../../../../agent/conf/valid-names.ts';
-import type { Check } from '../../../api.ts';
-import { absentOf, treeUnread, type Survey, type SurveyedNode } from '../survey.ts';
-import type { TrialHost } from '../trial/trial-host.ts';
-import { until, firstMissing, notSeen, type Watch } from '../wait.ts';
-import { messageOf } from '../../../../../agent/result.ts';
-import type { Fleet } from '../../../fleet/fleet.ts';
-import type { RemoteHost } from '../../../fleet/remote-host.ts';
-import { TREE_CONF } from '../../../inspect/questions.ts';
-import { nameUnknown } from '../../../ssh/login-failures.ts';
-import { describeNewNode, reachesMembers, type PreparedJoin } from '../new-node.ts';
+/** Plans the join of standalone hosts to a Proxmox VE cluster. Each host runs "pvecm add", which logs in at a member over SSH. */
+import { model, parse } from '../../../../../agent/conf/index.ts';
+import { listed } from '../../../../../agent/conf/named-node.ts';
 import { couldNotReturn } from '../../../../../agent/conf/refusals/adopted.ts';
-import { nobodyAt, refusesSsh } from '../reach-members.ts';
+import type { Check } from '../../../api.ts';
+import { TREE_CONF } from '../../../inspect/questions.ts';
+import { backupStep } from '../membership/backup.ts';
+import { guardHealth } from '../membership/health-guard.ts';
+import type { PlanJoin } from '../membership/operations.ts';
+import { prepareProcedure } from '../membership/procedure.ts';
+import { findSshAddress, planHostKeyRenewal, planSshTrust } from '../membership/ssh-trust.ts';
+import { compareTolerance } from '../membership/tolerance.ts';
+import { describeNewNodes, labelChecks, type NewNode } from '../new-node.ts';
 import { checkWatchdogs } from '../self-fencing.ts';
-import { checkNewcomer, checkVotes, lookAtNewcomer } from './join-rules.ts';
+import { absentOf, type Survey, type SurveyedNode } from '../survey.ts';
+import { describeLostComments, failIf, refuse } from './checks.ts';
+import { OWN_KEYS } from './clean-up.ts';
+import { hasFolder, readHostState, type HostState } from './pve-contents.ts';
+import { predictConf, predictJoins } from './join-forecast.ts';
+import { planRejoin, type KeysInUse } from './join-former-node.ts';
+import { describeHostLosses, findLostKeys } from './join-losses.ts';
+import { reportProgress } from './join-progress.ts';
+import { checkJoiningHost, checkVotes, whyLinksRefused } from './join-rules.ts';
+import { planHostJoin } from './join-steps.ts';
+import { KEYS, KNOWN_HOSTS } from './leftovers.ts';
+import { planQDeviceRenewal } from './qdevice-renewal.ts';
 
-const PVECM_MS = 180_000;
-/** /etc/pve lists the new node, and the ring has it, at most this long after pvecm has ended. Milliseconds. */
-const LISTED_MS = 45_000;
-
-/** ssh(1) must neither add a member's other keys to known_hosts (UpdateHostKeys) nor leave a master process behind. */
-const SSH = 'ssh -o BatchMode=yes -o ConnectTimeout=5 -o UpdateHostKeys=no -o ControlMaster=no -o ControlPath=none';
-
-const memberOf = ({ nodes }: Pick<Survey, 'nodes'>): string => nodes[0]?.link.entry.address ?? '';
-
-/**
- * Checks whether root can log in at a member. Otherwise pvecm would ask for a password, and nobody is at its terminal. The
- * member's host key may be unknown here: the join adds it, and not this check.
- */
-async function loginCheck(survey: Pick<Survey, 'nodes'>, host: TrialHost): Promise<Check> {
-  const member = memberOf(survey);
-  return loginResult(await host.shell(loginScript(member), 30_000), host.name, member);
+interface JoiningNode extends NewNode {
+  readonly state: HostState;
 }
 
-/** An account without ~/.ssh has no key to log in with, and older versions of ssh(1) would make the folder. */
-export const loginScript = (member: string): string => `[ -d ~/.ssh ] || { echo 'no key'; exit 0; }
-log_in() { limited 12 ${SSH} "$@" root@${quote(member)} true 2>&1 </dev/null; }
-if said=$(log_in -o StrictHostKeyChecking=yes); then echo ok; exit 0; fi
-case $said in
-  *'HAS CHANGED'*) echo changed; exit 0 ;;
-  *'Host key verification failed'*) if said=$(log_in -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null); then echo ok; exit 0; fi ;;
-esac
-echo "$said" | tail -n 1`;
-
-export function loginResult(said: string, name: string, member: string): Check {
-  const check = { id: 'ssh', title: 'pvecm can log in at a member' };
-  if (said === 'ok') return { ...check, state: 'pass', detail: `root of ${name} can log in at ${member}.` };
-  const detail =
-    said === 'changed'
-      ? `${name} knows another SSH host key for ${member}: another host answers at this address, or it was installed anew. Compare the keys, then run on ${name}: ssh-keygen -R ${member}.`
-      : /refused/i.test(said)
-        ? refusesSsh(member)
-        : /timed out|no route|unreachable/i.test(said)
-          ? nobodyAt(member)
-          : /not resolve|not known/i.test(said)
-            ? nameUnknown(member)
-            : `root of ${name} cannot log in at ${member} with a key. Add its public key to authorized_keys there, or run "pvecm add ${quote(member)}" on its console, which asks for the password.`;
-  return { ...check, state: 'fail', detail };
-}
-
-interface ProxmoxAddition {
+interface Cluster {
   readonly survey: Survey;
-  readonly name: string;
-  /** Given explicitly, because pvecm would take the lowest free number, which may have been that of a removed node. */
-  readonly nodeId: number;
-  readonly addresses: readonly LinkAddress[];
-  /** Version of Proxmox VE on the new host. */
-  readonly version: string | null;
+  /** The member at which pvecm logs in. */
+  readonly member: SurveyedNode;
+  readonly contents: HostState;
+  readonly keys: KeysInUse;
 }
 
-/** pvecm(1): run on the new node. Since Proxmox VE 6 a link is `--link0`, before it was `-ring0_addr`. */
-async function joinProxmox(addition: ProxmoxAddition, host: TrialHost, watch: Watch): Promise<void> {
-  const { survey, name, nodeId, addresses, version } = addition;
-  const member = memberOf(survey);
-  const old = Number.parseInt(version ?? '6', 10) < 6;
-  const links = addresses.map(({ link, address }) =>
-    old ? `-ring${link}_addr ${quote(address)}` : `--link${link} ${quote(address)}`,
-  );
-  const command = ['pvecm add', quote(member), `--nodeid ${nodeId}`, ...links, '--use_ssh 1'].join(' ');
-  const trust = `${SSH} -o StrictHostKeyChecking=accept-new root@${quote(member)} true`;
-  const where = survey.nodes[0]?.name ?? '';
-  const procedure = new Procedure(
-    [
-      {
-        id: 'trust',
-        title: `Add the host key of ${member} to known_hosts on ${name}`,
-        command: `ssh ${quote(`root@${member}`)} true`,
-      },
-      { id: 'pvecm', title: `Add ${name} with pvecm`, command },
-      { id: 'verify', title: `Check that every member sees ${name}`, command: 'pvecm nodes' },
-    ],
-    { signal: watch.signal, onStep: (step) => watch.onStep({ ...step, where: step.id === 'verify' ? where : name }) },
-  );
-  try {
-    await procedure.step('trust', () => host.shell(`${trust} 2>&1 </dev/null`, 20_000));
-    await procedure.step('pvecm', async (say) => {
-      const said = await host.shell(`${command} </dev/null 2>&1`, PVECM_MS);
-      for (const line of said.split('\n')) say(line);
-      const refusal = refusalOf(said);
-      if (refusal !== null) throw new Error(`pvecm refuses: ${refusal}`);
-    });
-    await procedure.step('verify', async () => {
-      const ring = survey.nodes.filter(({ facts }) => facts.quorum?.quorate === true);
-      await until(LISTED_MS, () => notListed(ring, name));
-      // pvecm writes the file before the new node starts Corosync, so the file alone shows no join.
-      await until(LISTED_MS, async () => (await notSeen(ring, nodeId, name)) ?? notInTree(host)).catch(
-        (error: unknown) => {
-          const why = `pvecm has added ${name}, but it does not take part: ${messageOf(error)}. Look at "journalctl -u corosync -u pve-cluster" there. To take it out again, make sure that it is switched off, and run on a member: pvecm delnode ${quote(name)}`;
-          throw new Error(why, { cause: error });
-        },
-      );
-    });
-  } catch (error) {
-    procedure.end();
-    throw error;
-  }
-}
+const ASK_MS = 20_000;
+const ONE_BY_ONE = 'pvecm adds one node at a time';
 
-/**
- * Finds the error in the output of pvecm. It starts a worker for `add`, and ends with 0 even when that has failed (seen;
- * PVE/CLI/pvecm.pm). Returns null when the output names no failure.
- */
-export function refusalOf(said: string): string | null {
-  if (/successfully added node/.test(said)) return null;
-  const reasons = said.split('\n').flatMap((line) => /^\* (.+)$/.exec(line)?.[1] ?? []);
-  if (reasons.length > 0) return reasons.join('; ');
-  return /^(?:.*\b(?:failed|aborted)!|unable to .*|can't .*|error: .*|TASK ERROR: .*)$/m.exec(said)?.[0] ?? null;
-}
-
-const notListed = (ring: readonly SurveyedNode[], name: string): Promise<string | null> =>
-  firstMissing(ring, (_node, { treeConf }) =>
-    model(parse(treeConf ?? '')).nodelist.some((node) => node.name === name)
-      ? null
-      : `/etc/pve/corosync.conf does not list ${name}`,
-  );
-
-/** A host has no corosync.conf in /etc/pve until it has got the tree of the cluster. */
-async function notInTree(host: TrialHost): Promise<string | null> {
-  const said = await host.shell(`limited 5 test -s ${TREE_CONF} && echo there; exit 0`, 15_000);
-  return said === 'there' ? null : treeUnread(host.name);
-}
-
-/** Takes a host into a cluster of Proxmox VE, whose own pvecm writes corosync.conf (join.ts). */
-export async function prepareProxmoxJoin(fleet: Fleet, clusterId: string, link: RemoteHost): Promise<PreparedJoin> {
-  const node = await describeNewNode(fleet, clusterId, link, whyNotWithAbsent);
-  const { addresses, facts, survey, host, name, nodeId } = node;
-  const version = facts?.versions.proxmox ?? null;
-  const runsCorosync = facts?.running.corosync ?? false;
-  const checks = [
-    ...node.checks,
-    ...checkNewcomer(survey.present, { name, version, runsCorosync, ...(await lookAtNewcomer(host)) }),
-    await reachesMembers(node),
-    await loginCheck(survey, host),
-  ];
-  // The file that pvecm will write, as far as the votes and the timeouts go.
-  const added = checkPlainName(name).ok ? addNode(survey.present, { nodeId, name, votes: 1, addresses }) : null;
-  if (added?.ok === true) {
-    const step = { before: survey.present, after: added.value, restarts: false };
-    checks.push(...checkVotes(added.value), ...(await checkWatchdogs(survey, step)));
-  }
-  const run = (watch: Watch): Promise<void> => joinProxmox({ survey, name, nodeId, addresses, version }, host, watch);
-  return { nodeId, addresses, checks, run };
-}
-
-/** pvecm raises config_version, and asks nobody who is off. */
+/** pvecm raises config_version, and Corosync then exits on a node that has missed the change. */
 function whyNotWithAbsent(survey: Survey): string | null {
   const away = absentOf(survey).map(({ name }) => name);
   return away.length > 0 ? couldNotReturn(away.join(', '), away.length) : null;
 }
+
+/** Reports the first join that is refused, or else the last one, which has the longest timeouts. */
+async function checkSelfFencing(survey: Survey, nodes: readonly NewNode[]): Promise<Check[]> {
+  let checks: Check[] = [];
+  for (const { status, step } of predictJoins(survey, nodes)) {
+    checks = await checkWatchdogs({ ...survey, status }, step);
+    if (checks.some(({ state }) => state === 'fail')) break;
+  }
+  return checks;
+}
+
+async function readKeysInUse({ nodes, status }: Survey, joining: readonly JoiningNode[]): Promise<KeysInUse> {
+  const members = await Promise.all(
+    status.members.map(async ({ name, nodeId }) => {
+      const host = nodes.find((node) => node.nodeId === nodeId)?.host;
+      return { name: name ?? `node ${nodeId}`, keys: await host?.shell(OWN_KEYS, ASK_MS).catch(() => undefined) };
+    }),
+  );
+  return {
+    members: members.map(({ name }) => name),
+    keysInUse: [...members.map(({ keys }) => keys ?? ''), ...joining.map(({ state }) => state.publicKeys)].join('\n'),
+    silent: members.flatMap(({ keys, name }) => (keys === undefined ? name : [])),
+  };
+}
+
+function checkAccess({ name, state }: JoiningNode, { contents }: Cluster): Check[] {
+  if (findLostKeys(state, contents).length === 0) return [];
+  const detail = `Only the cluster's SSH keys can log in as root on ${name} after the join. If this app uses another key there, add that key to /etc/pve/${KEYS} of the cluster first.`;
+  return [{ id: 'access', title: 'Its SSH keys stay authorized', state: 'warn', detail }];
+}
+
+async function planHost(cluster: Cluster, node: JoiningNode, earlier: readonly JoiningNode[]) {
+  const { contents, keys, member, survey } = cluster;
+  const { addresses, facts, host, name, nodeId, state } = node;
+  const entry = model(parse(survey.present)).nodelist.find((listedNode) => listedNode.nodeId === member.nodeId);
+  const candidates = [member.link.entry.address, ...(entry?.addresses ?? []).map(({ address }) => address)];
+  const found = await findSshAddress(host, member.host, candidates);
+  const memberAddress = found ?? member.link.entry.address;
+  const trust = await planSshTrust([{ from: host, to: member.host, address: memberAddress }]);
+  const rejoin = planRejoin(member.host, name, contents, keys);
+  const isRejoin = hasFolder(contents, name);
+  const knownAs = isRejoin ? [...new Set([name, ...addresses.map(({ address }) => address)])] : [];
+  const hostKeys = await planHostKeyRenewal(
+    survey.nodes.flatMap((from) => knownAs.map((address) => ({ from: from.host, to: host, address }))),
+  );
+  const login: Check = {
+    id: 'ssh',
+    title: 'pvecm can log in at a member',
+    state: found === null ? 'warn' : 'pass',
+    detail:
+      found === null
+        ? `${name} does not reach the SSH server of ${member.name} on port 22 at ${listed([...new Set(candidates)])}. The join tests the login before it changes the cluster's nodes.`
+        : `${name} reaches the SSH server of ${member.name} at ${found}.`,
+  };
+  return {
+    checks: [login, ...trust.checks, ...checkAccess(node, cluster), ...rejoin.checks],
+    losses: [...describeHostLosses(name, state, contents), ...rejoin.losses],
+    steps: planHostJoin({
+      host,
+      nodeId,
+      addresses,
+      version: facts?.versions.proxmox ?? null,
+      isCorosyncMasked: state.isCorosyncMasked,
+      hasFolder: isRejoin,
+      member,
+      memberAddress,
+      members: [...survey.nodes, ...earlier],
+      preparation: [...trust.steps, ...rejoin.steps, ...hostKeys],
+    }),
+  };
+}
+
+export const planProxmoxJoin: PlanJoin = async (fleet, clusterId, links) => {
+  const described = await describeNewNodes(fleet, clusterId, links, { whyNotNow: whyNotWithAbsent });
+  const { places, survey } = described;
+  const { present } = survey;
+  const outline = { places, apart: links.length > 1 ? ONE_BY_ONE : null };
+  const nodes = await Promise.all(
+    described.nodes.map(async (node) => ({ ...node, state: await readHostState(node.host) })),
+  );
+  const checks = [
+    ...described.checks,
+    ...nodes.flatMap(({ facts, name, state }) => {
+      const host = {
+        ...state,
+        name,
+        version: facts?.versions.proxmox ?? null,
+        runsCorosync: facts?.running.corosync ?? false,
+      };
+      return labelChecks(checkJoiningHost(present, host), name, nodes.length);
+    }),
+    ...failIf('links', 'Every member has an address on every link', whyLinksRefused(present)),
+  ];
+  const [member] = survey.nodes;
+  if (member === undefined || checks.some(({ state }) => state === 'fail')) return { ...outline, ...refuse(checks) };
+
+  const [contents, keys] = await Promise.all([readHostState(member.host), readKeysInUse(survey, nodes)]);
+  const cluster = { survey, member, contents, keys };
+  const parts = await Promise.all(
+    nodes.map(async (node, index) => ({ name: node.name, ...(await planHost(cluster, node, nodes.slice(0, index))) })),
+  );
+  const qdevice = await planQDeviceRenewal(fleet, survey, {
+    after: predictConf(present, nodes),
+    staying: survey.nodes,
+    joining: nodes.map(({ host }) => host),
+  });
+  const { after } = qdevice;
+  const folders = nodes.flatMap(({ name }) => (hasFolder(contents, name) ? `/etc/pve/nodes/${name}` : []));
+  const backup = backupStep(member.host, 'before-join', [
+    TREE_CONF,
+    `/etc/pve/${KEYS}`,
+    `/etc/pve/${KNOWN_HOSTS}`,
+    ...folders,
+  ]);
+  const progress = reportProgress(parts, qdevice.remove.length > 0);
+  const procedure = prepareProcedure({
+    tool: 'pvecm',
+    checks: [
+      ...checks,
+      ...parts.flatMap((part) => labelChecks(part.checks, part.name, parts.length)),
+      ...qdevice.checks,
+      ...checkVotes(after),
+      ...(await checkSelfFencing(survey, nodes)),
+    ],
+    confirmations: qdevice.confirmations,
+    losses: [...parts.flatMap(({ losses }) => losses), ...describeLostComments(present), ...qdevice.losses],
+    tolerance: compareTolerance(present, after),
+    health: guardHealth(survey, { after, joining: links }),
+    steps: [backup, ...qdevice.prepare, ...qdevice.remove, ...progress.steps, ...qdevice.setUp],
+  });
+  return { ...outline, ...progress.wrap(procedure) };
+};

@@ -56,12 +56,3 @@ export async function deleteNode(
   if (output !== '') log(/CS_ERR_NOT_EXIST/.test(output) ? `${name} was offline already.` : output);
   await until(SETTLE_MS, () => firstMissing(members, (node, facts) => whyStillThere(node.name, facts, name)));
 }
-
-/** pvecm writes corosync.conf from its parsed form (write_conf in PVE/Corosync.pm). */
-export function describeLostComments(conf: string): string[] {
-  const count = conf.split('\n').filter((line) => line.includes('#')).length;
-  if (count === 0) return [];
-  return [
-    `pvecm rewrites corosync.conf without its ${count === 1 ? 'comment' : `${count} lines of comments`}. The file is backed up first.`,
-  ];
-}

@@ -1,193 +1,168 @@
-/**
- * Removes a node from a cluster of Proxmox VE with its own pvecm. The node must be off (pvecm(1), "Remove a Cluster Node"). The
- * configuration of its guests stays in /etc/pve: the plan names these guests, and leftovers.ts says afterwards what can be done
- * with them.
- */
+/** Plans the removal of dead nodes from a Proxmox VE cluster with "pvecm delnode". leftovers.ts covers what stays of them. */
 import { model, parse } from '../../../../../agent/conf/index.ts';
-import { listed, proxmoxName } from '../../../../../agent/conf/named-node.ts';
-import { isOrAre } from '../../../../../agent/counted.ts';
-import { Procedure } from '../../../../../agent/procedure.ts';
+import { listed } from '../../../../../agent/conf/named-node.ts';
+import { fullSentence } from '../../../../../agent/procedure.ts';
+import { mayGoOnElsewhere } from '../../../../../agent/quorum/absent-votes.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
-import type { RemovalPlan } from '../../../api.ts';
-import type { Fleet } from '../../../fleet/fleet.ts';
-import { NO_NODE_REACHABLE, noSuchNode, type DriverContext } from '../../driver.ts';
-import { absentOf, surveyCluster, treeUnread, whyNotChanged, type Survey, type SurveyedNode } from '../survey.ts';
-import { until, firstMissing, type Watch } from '../wait.ts';
+import type { Check } from '../../../api.ts';
+import { TREE_CONF } from '../../../inspect/questions.ts';
+import { askFencing } from '../fencing.ts';
+import { backupStep } from '../membership/backup.ts';
+import { guardHealth } from '../membership/health-guard.ts';
+import type { PlanRemoval } from '../membership/operations.ts';
+import { commandStep, prepareProcedure, type HostStep } from '../membership/procedure.ts';
+import { describeRemoval, findLeaving } from '../membership/removal-plan.ts';
+import { compareTolerance } from '../membership/tolerance.ts';
+import { NO_QUORUM_FOR_TREE, surveyCluster, whyNotChanged, type Survey, type SurveyedNode } from '../survey.ts';
+import { describeLostComments, failIf, passOrFail, refuse } from './checks.ts';
 import { leftoverWords } from './clean-up.ts';
-import { versionOf } from '../../../../../agent/health/cluster/inspected.ts';
-import type { AdoptedFacts } from '../../../inspect/facts.ts';
+import { listGuests, readHostState } from './pve-contents.ts';
+import { deleteNode, deleteNodeCommand } from './pvecm-steps.ts';
+import { planQDeviceRenewal } from './qdevice-renewal.ts';
+import {
+  describeGuestsLeft,
+  describeLeftBehind,
+  describeStaleVotes,
+  planDeletions,
+  whyNotRemoved,
+} from './removal-rules.ts';
 
-const PVECM_MS = 60_000;
-const GONE_MS = 30_000;
+type Deletions = ReturnType<typeof planDeletions>['deletions'];
 
-/** The parts of a guest's path below the folder of its node. */
-interface Guest {
-  readonly kind: 'qemu-server' | 'lxc';
-  readonly id: number;
-}
+const PING_MS = 30_000;
 
-/** `commands`: null where one of these nodes answers. */
-const wouldStrand = (names: readonly string[], commands: string | null): string =>
-  `${listed(names)} ${isOrAre(names)} not in the ring either, and could not return after this removal: Corosync ends where its corosync.conf is older than that of the others. ${
-    commands === null
-      ? 'Not all of them are off: bring those that answer back into the ring first.'
-      : `Start what is to stay first. If all of them are switched off for good, run this on a node: ${commands}`
-  }`;
-
-/** Why this node cannot be removed now; null when it can. */
-export function whyNotRemoved(
-  {
-    nodes,
-    status,
-    present,
-  }: Pick<Survey, 'status' | 'present'> & { readonly nodes: readonly Pick<SurveyedNode, 'nodeId'>[] },
-  nodeId: number,
-  name: string,
-): string | null {
-  const seen = status.members.find((one) => one.nodeId === nodeId);
-  if (seen?.state === 'member')
-    return `First migrate the guests of ${name} away, power it off, and make sure that it never starts again as it is: Proxmox VE removes only nodes that are off.`;
-  if (nodes.some((node) => node.nodeId === nodeId))
-    return `${name} is not in the ring, but it answers over SSH: it is not off. Power it off, and make sure that it never starts again as it is.`;
-  const { nodelist, quorum } = model(parse(present));
-  const away = absentOf({ status }).filter((one) => one.nodeId !== nodeId);
-  const others = away.map(
-    (one) => nodelist.filter((node) => node.nodeId === one.nodeId).map(proxmoxName)[0] ?? one.name,
+/** A reply does not prove that the node runs: a reinstalled host may have its address. */
+async function checkAddresses({ present }: Survey, member: SurveyedNode, nodeIds: readonly number[]): Promise<Check[]> {
+  const addresses = model(parse(present)).nodelist.flatMap((node) =>
+    nodeIds.includes(node.nodeId ?? 0) ? node.addresses.map(({ address }) => address) : [],
   );
-  if (others.length > 0) {
-    const isAnyOn = away.some((one) => nodes.some((node) => node.nodeId === one.nodeId));
-    const commands = [name, ...others].map((one) => `pvecm delnode ${quote(one)}`);
-    return wouldStrand(others, isAnyOn ? null : commands.join('; '));
-  }
-  const { device } = quorum;
-  // `pvecm qdevice remove` refuses while a node is off (PVE/CLI/pvecm.pm).
-  return device === null
-    ? null
-    : `The cluster has a QDevice on ${device.host}, which Proxmox VE wants removed first, while all nodes are on. Start ${name}, run "pvecm qdevice remove", power ${name} off, and remove it then. If ${name} is off and can never start again, run "pvecm delnode ${quote(name)}" on another node, and "pvecm qdevice remove" after it.`;
+  const pings = addresses
+    .map(quote)
+    .map((word) => `{ limited 5 ping -c 1 -W 1 -- ${word} >/dev/null 2>&1 && echo ${word}; } &`);
+  const replying = (await member.host.shell(`${pings.join('\n')}\nwait`, PING_MS))
+    .split('\n')
+    .filter((line) => line !== '');
+  if (replying.length === 0) return [];
+  const detail = `A host replies to ping at ${listed(replying.sort())}. Make sure that it is not the node that you are removing, still running as it was.`;
+  return [{ id: 'ping', title: 'No host uses its addresses', state: 'warn', detail }];
 }
 
-async function guestsOf({ host }: SurveyedNode, name: string): Promise<Guest[]> {
-  const script = `limited 5 ls /etc/pve/corosync.conf >/dev/null || { echo '/etc/pve does not answer'; exit 1; }
-cd /etc/pve/nodes/${quote(name)} 2>/dev/null || exit 0
-for one in qemu-server/*.conf lxc/*.conf; do [ ! -e "$one" ] || echo "$one"; done`;
-  return readGuests(await host.shell(script, 10_000));
+async function checkSelfFencing(survey: Survey, deletions: Deletions): Promise<Check[]> {
+  const votes = deletions.slice(1).find(({ expectedVotes }) => expectedVotes !== null)?.expectedVotes ?? null;
+  if (votes === null || (await askFencing(survey)) === null) return [];
+  const reason = `The cluster loses quorum again between two removals, and HA fences a node 60 s after it lost quorum. If the nodes are off for good, run "pvecm expected ${votes}", put HA into maintenance mode, and remove them then.`;
+  return failIf('watchdog', 'No node fences itself', reason);
 }
 
-export const readGuests = (output: string): Guest[] =>
-  output.split('\n').flatMap((line) => {
-    const [, kind, id] = /^(qemu-server|lxc)\/(\d+)\.conf$/.exec(line) ?? [];
-    return kind === 'qemu-server' || kind === 'lxc' ? [{ kind, id: Number(id) }] : [];
+function planSteps({ nodes }: Survey, member: SurveyedNode, deletions: Deletions): HostStep[] {
+  return deletions.flatMap(({ expectedVotes, name }, index) => {
+    const removed = deletions.slice(0, index).map((deletion) => deletion.name);
+    const state = [
+      ...(removed.length === 0 ? [] : [`The removal of ${listed(removed)} is complete.`]),
+      ...(expectedVotes === null
+        ? []
+        : [`The expected votes stay at ${expectedVotes} until Corosync restarts: keep ${name} off.`]),
+    ];
+    const deletion: HostStep = {
+      id: `pvecm-${name}`,
+      title: `Remove ${name} with pvecm`,
+      where: member.name,
+      command: deleteNodeCommand(name),
+      commits: true,
+      // The cluster must not keep lowered votes, or a node that is listed and cannot return.
+      ignoresCancel: index > 0 || expectedVotes !== null,
+      run: ({ log }) =>
+        deleteNode(member, nodes, name, log).catch((error: unknown) => {
+          throw new Error([`Removing ${name} failed: ${fullSentence(error)}`, ...state].join(' '), { cause: error });
+        }),
+    };
+    if (expectedVotes === null) return deletion;
+    const command = `pvecm expected ${expectedVotes}`;
+    const lowering = commandStep(member.host, { id: `expected-${name}`, title: 'Regain quorum', command });
+    return [{ ...lowering, ignoresCancel: index > 0 }, deletion];
   });
-
-const guestsStayBehind = (name: string, guests: readonly string[]): string =>
-  `The configuration of ${guests.length === 1 ? 'guest' : 'guests'} ${listed(guests)} stays in /etc/pve/nodes/${name}. After the removal, Topology says which guest another node can take, and how.`;
-
-/** Names the guests that stay behind. Null when there are none. */
-export function guestsLeft(guests: readonly Guest[], name: string): string | null {
-  if (guests.length === 0) return null;
-  const ids = guests
-    .map(({ id }) => id)
-    .sort((a, b) => a - b)
-    .map(String);
-  return guestsStayBehind(name, ids);
 }
 
-/** Says what the removal would do. Rejects with why it cannot be done. Changes nothing. */
-async function planProxmoxRemoval(survey: Survey, nodeId: number, name: string): Promise<RemovalPlan> {
-  const why = whyNotRemoved(survey, nodeId, name);
-  if (why !== null) throw new Error(why);
-  const [first] = survey.nodes;
-  if (first === undefined) throw new Error(NO_NODE_REACHABLE);
-  const guests = await guestsOf(first, name);
-  const { totalVotes, expectedVotes, quorum } = survey.status.quorum;
-  const votes = survey.status.members.find((one) => one.nodeId === nodeId)?.votes ?? 0;
-  // pvecm leaves expected_votes as it is (delnode in PVE/API2/ClusterConfig.pm).
-  const given = model(parse(survey.present)).quorum.expectedVotes;
-  const expected = Math.max(given ?? 0, expectedVotes - votes);
-  const stale =
-    expected > expectedVotes - votes
-      ? [
-          `corosync.conf keeps "expected_votes: ${expected}", so the vote of ${name} stays expected. Remove that line afterwards.`,
-        ]
-      : [];
-  const left = guestsLeft(guests, name);
-  return {
-    nodeId,
-    name,
-    state: 'absent',
-    nodes: [{ nodeId, name, state: 'absent' }],
-    isLocal: false,
-    before: { present: totalVotes, expected: expectedVotes, quorum },
-    after: { present: totalVotes, expected, quorum: Math.floor(expected / 2) + 1 },
-    guests: guests.map(({ id }) => id),
-    sentences: [],
-    warnings: [...stale, ...(left === null ? [] : [left])],
-  };
-}
+const afterDeletions = (step: HostStep): HostStep => ({
+  ...step,
+  ignoresCancel: true,
+  run: (context) =>
+    step.run(context).catch((error: unknown) => {
+      const message = `The nodes were removed, but the QDevice could not be: ${fullSentence(error)} Fix the cause, and remove the QDevice. Add it again if the number of nodes is even.`;
+      throw new Error(message, { cause: error });
+    }),
+});
 
-/** Null once the member `asked` runs a corosync.conf without the node. Until then its vote is still expected. */
-export function whyStillThere(
-  asked: string,
-  { cmap, treeConf }: Pick<AdoptedFacts, 'cmap' | 'treeConf'>,
-  name: string,
-): string | null {
-  if (treeConf === null || treeConf === '') return treeUnread(asked);
-  if (model(parse(treeConf)).nodelist.map(proxmoxName).includes(name)) return `the cluster still lists ${name}`;
-  return Number(cmap.get('totem.config_version')) === versionOf(treeConf)
-    ? null
-    : `Corosync on ${asked} does not run the new corosync.conf`;
-}
-
-export async function removeProxmox(
-  fleet: Fleet,
-  survey: Survey,
-  nodeId: number,
-  name: string,
-  watch: Watch,
-): Promise<void> {
-  const why = whyNotRemoved(survey, nodeId, name);
-  if (why !== null) throw new Error(why);
-  const [first] = survey.nodes;
-  if (first === undefined) throw new Error(NO_NODE_REACHABLE);
-  const command = `pvecm delnode ${quote(name)}`;
-  const procedure = new Procedure(
-    [
-      { id: 'pvecm', title: `Remove ${name} with pvecm`, command },
-      { id: 'verify', title: `Check that the cluster no longer lists ${name}`, command: 'pvecm nodes' },
-      { id: 'left', title: `Look for what is left of ${name}`, command: null },
-    ],
-    { signal: watch.signal, onStep: (step) => watch.onStep({ ...step, where: first.name }) },
-  );
-  try {
-    await procedure.step('pvecm', async (say) => {
-      const said = await first.host.shell(`${command} </dev/null 2>&1`, PVECM_MS);
-      // pvecm tries to stop Corosync on the node, which fails when the node is off.
-      if (said !== '') say(/CS_ERR_NOT_EXIST/.test(said) ? `${name} was off already` : said);
-    });
-    const ring = survey.nodes.filter(({ facts }) => facts.quorum?.quorate === true);
-    await procedure.step('verify', () =>
-      until(GONE_MS, () => firstMissing(ring, (node, facts) => whyStillThere(node.name, facts, name))),
-    );
-    await procedure.step('left', async (say) => {
-      for (const sentence of await leftoverWords(fleet, survey.view.id, name)) say(sentence);
-    });
-  } catch (error) {
-    procedure.end();
-    throw error;
-  }
-}
-
-/** Rejects with the reason when the node cannot be removed. */
-export async function planRemoval(
-  { fleet }: DriverContext,
-  clusterId: string,
-  nodeIds: readonly number[],
-): Promise<RemovalPlan> {
-  const [nodeId = 0] = nodeIds;
+export const planProxmoxRemoval: PlanRemoval = async (fleet, clusterId, wanted) => {
   const survey = await surveyCluster(fleet, clusterId);
-  const why = whyNotChanged(survey);
-  if (why !== null) throw new Error(why);
-  const member = survey.view.members.find((one) => one.nodeId === nodeId);
-  if (member === undefined) throw new Error(noSuchNode(survey.view.name, nodeId));
-  return planProxmoxRemoval(survey, nodeId, member.name);
-}
+  const { nodes, present, status } = survey;
+  const nodeIds = findLeaving(survey, wanted).map(({ nodeId }) => nodeId);
+  const { after: withoutNodes, deletions } = planDeletions(survey, nodeIds);
+  const names = deletions.map(({ name }) => name);
+  const obstacle = whyNotChanged(survey);
+  const checks = [
+    ...failIf('members', `${survey.view.name} can be changed`, obstacle === NO_QUORUM_FOR_TREE ? null : obstacle),
+    passOrFail(
+      'off',
+      'The nodes to remove are off',
+      whyNotRemoved(survey, nodeIds),
+      `No member sees ${listed(names)}.`,
+    ),
+  ];
+  const [member] = nodes;
+  if (member === undefined || checks.some(({ state }) => state === 'fail'))
+    return { ...refuse(checks), removal: describeRemoval(survey, nodeIds, withoutNodes) };
+
+  const [contents, qdevice, pingChecks, fencingChecks] = await Promise.all([
+    readHostState(member.host),
+    planQDeviceRenewal(fleet, survey, { after: withoutNodes, staying: nodes }),
+    checkAddresses(survey, member, nodeIds),
+    checkSelfFencing(survey, deletions),
+  ]);
+  const { after } = qdevice;
+  const listLeftovers: HostStep = {
+    id: 'left',
+    title: `Look for what is left of ${listed(names)}`,
+    where: member.name,
+    command: null,
+    ignoresCancel: true,
+    async run({ log }) {
+      for (const name of names) for (const sentence of await leftoverWords(fleet, clusterId, name)) log(sentence);
+    },
+  };
+  const procedure = prepareProcedure({
+    tool: 'pvecm',
+    checks: [...checks, ...pingChecks, ...fencingChecks, ...qdevice.checks],
+    confirmations: qdevice.confirmations,
+    losses: [
+      ...names.flatMap((name) => describeLeftBehind(contents, name)),
+      ...describeLostComments(present),
+      ...qdevice.losses,
+    ],
+    tolerance: compareTolerance(present, after, nodeIds),
+    health: guardHealth(survey, { after }),
+    steps: [
+      backupStep(member.host, 'before-removal', [TREE_CONF]),
+      ...qdevice.prepare,
+      ...planSteps(survey, member, deletions),
+      // "pvecm qdevice remove" refuses while a listed node is offline.
+      ...qdevice.remove.map(afterDeletions),
+      ...qdevice.setUp,
+      listLeftovers,
+    ],
+  });
+  const regainsQuorum = deletions.some(({ expectedVotes }) => expectedVotes !== null);
+  const splitBrain = `The removal lowers the expected votes. If ${listed(names)} can still run, this causes split brain: two nodes may run the same guest.`;
+  const removal = {
+    ...describeRemoval(survey, nodeIds, after),
+    guests: names.flatMap((name) => listGuests(contents, name)),
+    regainsQuorum,
+    mayGoOnElsewhere: regainsQuorum && mayGoOnElsewhere(status),
+    warnings: [
+      ...describeStaleVotes(after),
+      ...names.flatMap((name) => describeGuestsLeft(contents, name)),
+      ...(regainsQuorum ? [splitBrain] : []),
+    ],
+  };
+  return { ...procedure, removal };
+};

@@ -149,6 +149,8 @@ class Replica:
             return error.errno
         if change[2 if change[0] == 'rename' else 1] == local_conf.SHARED:
             local_conf.install(reload=is_own)
+            if self.is_clustered:
+                self.write_members()
         return 0
 
     def store_files(self, is_stopping=False):

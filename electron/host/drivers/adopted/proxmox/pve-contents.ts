@@ -1,15 +1,15 @@
-/** Reads the /etc/pve of a host that is to join a Proxmox VE cluster, and that of the cluster. Changes nothing. */
+/** Reads the /etc/pve of a host before a join or a removal. Changes nothing. */
 import type { TrialHost } from '../trial/trial-host.ts';
 import { OWN_KEYS } from './clean-up.ts';
 import { filesIn } from './guests.ts';
-import { KEYS, KNOWN_HOSTS } from './leftovers.ts';
+import { NAMING_FILES } from './leftovers.ts';
 
 export interface PveContents {
   /** False when pve-cluster does not run. The other fields are then empty. */
   readonly isMounted: boolean;
   /** The paths of all files and directories below /etc/pve. Those of directories end with a slash. */
   readonly paths: readonly string[];
-  /** The texts of storage.cfg, user.cfg, vzdump.cron and the files with SSH keys, by their paths. */
+  /** The texts of user.cfg, of the files that may name a node, and of each node's ssh_known_hosts, by their paths. */
   readonly texts: ReadonlyMap<string, string>;
 }
 
@@ -25,7 +25,7 @@ const ASK_MS = 45_000;
 const READ_CONTENTS = String.raw`echo start
 if limited 5 test -e /etc/pve/.members && cd /etc/pve; then
   printf '\fpaths\n' && limited 20 find . -mindepth 1 -type d -printf '%P/\n' -o -type f -printf '%P\n' || exit
-  for file in storage.cfg user.cfg vzdump.cron ${KEYS} ${KNOWN_HOSTS} nodes/*/ssh_known_hosts; do
+  for file in user.cfg ${NAMING_FILES.join(' ')} nodes/*/ssh_known_hosts; do
     [ ! -f "$file" ] || { printf '\f%s\n' "$file" && limited 5 cat "$file"; } || exit
   done
 fi`;
