@@ -52,9 +52,9 @@ export async function prepareJoinGuards(
   const cib = pacemaker === null ? null : await queryCib(pacemaker[0]);
   const predicted = predictJoin(survey.present, nodes, { setsTwoNode: tool !== null || pacemaker !== null });
   const after = predicted.ok ? predicted.value : survey.present;
-  // crmsh adds and starts one node after the other.
-  const together = tool === 'crm' ? nodes.slice(0, 1) : nodes;
-  const firstConf = tool === 'crm' ? predictJoin(survey.present, together) : predicted;
+  // With pcs and crmsh the join adds and starts one node after the other.
+  const together = tool === null ? nodes : nodes.slice(0, 1);
+  const firstConf = tool === null ? predicted : predictJoin(survey.present, together);
   const quorumChecks = firstConf.ok ? checkJoinQuorum(survey, together, firstConf.value, pacemaker !== null) : [];
   const clusterSbd = findClusterSbd(members.map(({ sbd }) => sbd));
   const waitS = cib === null ? 0 : watchdogWaitOf(readConfiguration(cib));
