@@ -97,7 +97,8 @@ test('a node can be fenced when the fencer lists a device, and one of its fencin
 });
 
 test('sbd fences a node only when it runs there', () => {
-  const [disk, diskless] = [{ sbd: { hasDisk: true } }, { sbd: { hasDisk: false } }];
+  const disk = { sbd: { hasDisk: true } };
+  const diskless = { sbd: { hasDisk: false } };
   const shared = cibOf(device('sbd', 'fence_sbd'));
   assert.deepEqual(
     [disk, diskless, { fencerOutput: 'sbd' }].map((target) => judge(shared, target).kind),

@@ -4,7 +4,7 @@ import { familyOf, isInSubnet } from '../../../../agent/conf/address.ts';
 import type { ConfNode } from '../../../../agent/conf/index.ts';
 import { listed } from '../../../../agent/conf/named-node.ts';
 import { isLoopback } from '../../../../agent/conf/valid-names.ts';
-import type { OwnAddress } from '../../../../agent/os/network-addresses.ts';
+import type { OwnAddress } from '../../../../agent/rpc/api.ts';
 import { err, ok, type Result } from '../../../../agent/result.ts';
 
 /** The IP addresses of host names, as one host resolves them. */
@@ -24,7 +24,7 @@ export interface Lookups {
   readonly onNewHosts: readonly Resolved[];
 }
 
-export interface ChosenAddress extends LinkAddress {
+interface ChosenAddress extends LinkAddress {
   /** The IP address, also where `address` is a host name. */
   readonly numeric: string;
 }

@@ -18,7 +18,7 @@ import {
   resolveAddress,
   type Resolved,
 } from './new-node-addresses.ts';
-import { checkJoinNetwork, expectedAt, reachCheck } from './reach-members.ts';
+import { checkJoinNetwork } from './reach-members.ts';
 import { surveyCluster, whyNotChanged, type Survey } from './survey.ts';
 import { TrialHost } from './trial/trial-host.ts';
 

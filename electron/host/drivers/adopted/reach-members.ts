@@ -68,7 +68,7 @@ async function keysOf(host: TrialHost): Promise<string[]> {
 }
 
 /** Adds the host keys of each node that can be asked to its addresses. */
-export async function expectedAt({ nodes }: Pick<Survey, 'nodes'>, listed: readonly ConfNode[]): Promise<Expected[]> {
+async function expectedAt({ nodes }: Pick<Survey, 'nodes'>, listed: readonly ConfNode[]): Promise<Expected[]> {
   const keys = new Map(await Promise.all(nodes.map(async (node) => [node.nodeId, await keysOf(node.host)] as const)));
   return listed.flatMap(({ nodeId, name, addresses }) =>
     addresses.map(({ address }) => {
@@ -77,7 +77,7 @@ export async function expectedAt({ nodes }: Pick<Survey, 'nodes'>, listed: reado
   );
 }
 
-export async function reachCheck(cluster: string, host: TrialHost, expected: readonly Expected[]): Promise<Check> {
+async function reachCheck(cluster: string, host: TrialHost, expected: readonly Expected[]): Promise<Check> {
   const addresses = expected.map(({ address }) => address);
   return reachResult(cluster, await host.shell(knockScript(addresses), 60_000), expected);
 }

@@ -8,7 +8,7 @@ import { HAS_PACEMAKER_KEY, STACK_UNITS } from './host-steps.ts';
 
 export type PacemakerTool = Exclude<ClusterTool, 'pvecm'>;
 
-export interface StackFacts {
+interface StackFacts {
   readonly host: TrialHost;
   /** The cluster services that start at boot. */
   readonly enabled: readonly string[];

@@ -9,7 +9,7 @@ interface Leaving {
   readonly name: string;
 }
 
-export interface ResourceForecast {
+interface ResourceForecast {
   readonly checks: readonly Check[];
   readonly confirmations: readonly Confirmation[];
   /** The keys of the health comparison for the losses that the confirmations cover. */
