@@ -38,7 +38,8 @@ read_public_key() {
 append_lines() (
   umask 077
   mkdir -p "${1%/*}" || exit
-  { [ ! -s "$1" ] || [ -z "$(tail -c 1 "$1")" ] || echo; cat; } >> "$1"
+  last=$(tail -c 1 "$1" 2>/dev/null)
+  { [ -z "$last" ] || echo; cat; } >> "$1"
 )
 
 # remove_lines FILE: removes the lines that standard input lists. The rename keeps a link, and never leaves half a file.

@@ -35,7 +35,9 @@ restart() {
 
 change() {
   case $verb in
-    start | stop | restart) "$verb" "$1" ;;
+    start) start "$1" ;;
+    stop) stop "$1" ;;
+    restart) restart "$1" ;;
     enable) ln -sf "../init.d/$1" "/etc/rc2.d/S03$1" && { [ -z "$now" ] || start "$1"; } ;;
     disable) rm -f /etc/rc2.d/S??"$1" && { [ -z "$now" ] || stop "$1"; } ;;
     mask) mkdir -p /etc/systemd/system && ln -sf /dev/null "/etc/systemd/system/$1.service" && { [ -z "$now" ] || stop "$1"; } ;;

@@ -9,14 +9,14 @@ import { SSH_TRUST_SHELL } from '../../../node-scripts/scripts.ts';
 import type { TrialHost } from '../trial/trial-host.ts';
 import type { HostAction, HostStep } from './procedure.ts';
 
-export interface Login {
+interface Login {
   readonly from: TrialHost;
   readonly to: TrialHost;
   /** The address or name of `to`, exactly as the tool passes it to ssh. */
   readonly address: string;
 }
 
-export interface SshTrust {
+interface SshTrust {
   /** Failed checks only. */
   readonly checks: readonly Check[];
   /** Only the missing parts, and then a test of each login. An undo removes only what its step has added. */

@@ -15,7 +15,7 @@ import { backupDatabaseStep } from './database-backup.ts';
 import { findPvecmError } from './pvecm-output.ts';
 import { deleteNode, deleteNodeCommand, SETTLE_MS, waitForWritable, type Member } from './pvecm-steps.ts';
 
-export interface HostJoin {
+interface HostJoin {
   readonly host: TrialHost;
   /** Given explicitly, because pvecm would take the lowest free number, which may have been that of a removed node. */
   readonly nodeId: number;
