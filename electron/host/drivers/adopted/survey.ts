@@ -49,7 +49,10 @@ export async function inspectNodes(links: readonly RemoteHost[]): Promise<Survey
       return { name, nodeId: status.localNode, link, facts, host: new TrialHost(name, status.localNode, link.ssh) };
     }),
   );
-  return looked.filter((node) => node !== null).sort((a, b) => knows(b) - knows(a));
+  const nodes = looked.filter((node) => node !== null).sort((a, b) => knows(b) - knows(a));
+  // A removed host may keep a corosync.conf that no longer lists it. It then reports itself as node 1.
+  const runningIds = nodes.flatMap(({ facts, nodeId }) => (facts.running.corosync ? nodeId : []));
+  return nodes.filter(({ facts, nodeId }) => facts.running.corosync || !runningIds.includes(nodeId));
 }
 
 /** `drafts`: further texts whose comments and layout the running configuration may take when the files on disk are broken. */
