@@ -9,11 +9,13 @@ import { SSH_TRUST_SHELL } from '../../../node-scripts/scripts.ts';
 import type { TrialHost } from '../trial/trial-host.ts';
 import type { HostAction, HostStep } from './procedure.ts';
 
-interface Login {
+export interface Login {
   readonly from: TrialHost;
   readonly to: TrialHost;
   /** The address or name of `to`, exactly as the tool passes it to ssh. */
   readonly address: string;
+  /** An existing key of `from` that ssh tries by default. Without it, id_rsa is used or created. */
+  readonly keyFile?: string | undefined;
 }
 
 interface SshTrust {
@@ -41,9 +43,9 @@ const runScript = (host: TrialHost, script: string, input: readonly string[] = [
   host.shell(`${SSH_TRUST_SHELL}\n${script}`, STEP_MS, joinLines(input));
 
 /** Null when root has no key yet. */
-async function readPublicKey(host: TrialHost): Promise<string | null> {
-  const unusable = `${KEY_FILE} has a passphrase or is damaged, so no program can use it unattended. Move it away, or remove its passphrase.`;
-  const script = `[ -e ${KEY_FILE} ] || exit 0\nread_public_key ${KEY_FILE} || { echo ${quote(unusable)}; exit 1; }`;
+async function readPublicKey(host: TrialHost, keyFile = KEY_FILE): Promise<string | null> {
+  const unusable = `${keyFile} has a passphrase or is damaged, so no program can use it unattended. Move it away, or remove its passphrase.`;
+  const script = `[ -e ${keyFile} ] || exit 0\nread_public_key ${keyFile} || { echo ${quote(unusable)}; exit 1; }`;
   return (await runScript(host, script)) || null;
 }
 
@@ -77,17 +79,17 @@ function createKeyStep(host: TrialHost): HostStep {
   };
 }
 
-function authorizeKeyStep({ from, to }: Login): HostStep & { readonly undo: HostAction } {
+function authorizeKeyStep({ from, keyFile = KEY_FILE, to }: Login): HostStep & { readonly undo: HostAction } {
   const id = `authorize-${from.name}-${to.name}`;
   let added: string[] = [];
   return {
     id,
     title: `Authorize the SSH key of root@${from.name}`,
     where: to.name,
-    command: `cat >> ${AUTHORIZED_KEYS}  # ${KEY_FILE}.pub of ${from.name}`,
+    command: `cat >> ${AUTHORIZED_KEYS}  # ${keyFile}.pub of ${from.name}`,
     async run({ log }) {
-      const publicKey = await readPublicKey(from);
-      if (publicKey === null) throw new Error(`${from.name} has no ${KEY_FILE}.`);
+      const publicKey = await readPublicKey(from, keyFile);
+      if (publicKey === null) throw new Error(`${from.name} has no ${keyFile}.`);
       // The nodes of a Proxmox VE cluster share the file.
       if (await isAuthorized(to, publicKey)) return log('The key is authorized already.');
       added = [publicKey];
@@ -164,7 +166,7 @@ function testLoginStep({ address, from, to }: Login): HostStep {
 async function planLogin(login: Login): Promise<SshTrust> {
   const { address, from, to } = login;
   try {
-    const [publicKey, hostKeys] = await Promise.all([readPublicKey(from), planHostKeys(login)]);
+    const [publicKey, hostKeys] = await Promise.all([readPublicKey(from, login.keyFile), planHostKeys(login)]);
     const authorize = publicKey !== null && (await isAuthorized(to, publicKey)) ? null : authorizeKeyStep(login);
     const steps = [publicKey === null ? createKeyStep(from) : null, authorize, hostKeys, testLoginStep(login)];
     return {
