@@ -35,7 +35,7 @@ systemctl reset-failed
 rm -rf /dev/shm/qb-* /run/Dummy-*.state /run/Stateful-*.state /var/lib/pacemaker/cib/*`;
 
 /** Debian's packages start an example cluster of one node, which is in the way of pcs. */
-const PREPARE = `${KILL_STACK}
+export const PREPARE = `${KILL_STACK}
 systemctl disable --quiet ${STACK}
 mv /etc/corosync/corosync.conf ${EXAMPLE_CONF}`;
 

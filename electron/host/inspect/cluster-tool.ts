@@ -6,7 +6,11 @@ export const TOOL_SIGNS = `for tool in pcs crm; do ! command -v $tool >/dev/null
 ! grep -qs '"token"' /var/lib/pcsd/known-hosts || echo pcs-known-hosts
 ! grep -qs '^[[:space:]]*cluster_uuid:' /etc/corosync/corosync.conf || echo pcs-uuid
 [ ! -s /etc/csync2/key_hagroup ] || echo crm-csync2
-! grep -qs '^hosts *=' /etc/crm/crm.conf /root/.config/crm/crm.conf || echo crm-hosts`;
+! grep -qs '^hosts *=' /etc/crm/crm.conf /root/.config/crm/crm.conf || echo crm-hosts
+! grep -qs 'Cluster [Ii]nternal on' /var/lib/pacemaker/.ssh/id_*.pub ~hacluster/.ssh/id_*.pub || echo crm-key
+if command -v crm >/dev/null && ! grep -qs '^[[:space:]]*transport:[[:space:]]*udpu' /etc/corosync/corosync.conf; then
+  ! crm --version 2>/dev/null | grep -q '^[^0-9]*[1-4][.]' || echo too-old-crm
+fi`;
 
 const TOOLS = ['pcs', 'crm'] as const;
 
@@ -17,6 +21,9 @@ export function chooseTool(manager: AdoptedManager, signs: readonly (readonly st
   const candidates = TOOLS.flatMap((tool) => {
     const having = signs.filter((words) => words.includes(tool));
     const uses = having.flat().filter((word) => word.startsWith(`${tool}-`)).length;
+    // crmsh is often only a shell for the CIB. Its join would open SSH between the nodes, and change cluster properties.
+    // Before version 5 it adds a node to corosync.conf only with the udpu transport.
+    if (tool === 'crm' && (uses === 0 || having.flat().includes('too-old-crm'))) return [];
     // An unused tool on some of the nodes was installed to look at the cluster, and cannot change its membership.
     return uses > 0 || (having.length > 0 && having.length === signs.length) ? { tool, uses } : [];
   });

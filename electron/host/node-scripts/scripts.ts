@@ -12,6 +12,7 @@ export const STACK_SHELL = readScript('stack.sh');
 export const HEALTH_SHELL = readScript('health.sh');
 export const HA_SHELL = readScript('ha.sh');
 export const MEMBERSHIP_SHELL = `${STACK_SHELL}${readScript('membership.sh')}`;
+export const CRM_FACTS_SHELL = readScript('crm-facts.sh');
 export const FIREWALL_SHELL = readScript('firewall.sh');
 export const NETWORK_FACTS_SHELL = readScript('network-facts.sh');
 export const NETWORK_PROBE_PERL = readScript('network-probe.pl');

@@ -40,7 +40,13 @@ test('the tool in use wins over one that is only installed', () => {
   const both = ['pcs', 'crm'];
   assert.equal(chooseTool('pacemaker', [both, [...both, 'crm-csync2']]), 'crm');
   assert.equal(chooseTool('pacemaker', [[...both, 'pcs-known-hosts'], both]), 'pcs');
-  assert.equal(chooseTool('pacemaker', [['crm'], ['crm', 'pcs-uuid']]), 'crm');
+  assert.equal(
+    chooseTool('pacemaker', [
+      ['crm', 'crm-hosts'],
+      ['crm', 'pcs-uuid'],
+    ]),
+    'crm',
+  );
   assert.equal(chooseTool('pacemaker', [['pcs'], []]), null);
   assert.equal(chooseTool('pacemaker', [['pcs', 'pcs-known-hosts'], []]), 'pcs');
   assert.deepEqual([chooseTool('plain', [both]), chooseTool('proxmox', [both])], [null, 'pvecm']);

@@ -5,6 +5,8 @@ import { chooseTool } from '../../../../inspect/cluster-tool.ts';
 import type { PlanJoin, PlanRemoval } from '../../membership/operations.ts';
 import { planPcsJoin } from '../pcs/join.ts';
 import { planPcsRemoval } from '../pcs/remove.ts';
+import { planCrmJoin } from '../crm/join.ts';
+import { planCrmRemoval } from '../crm/remove.ts';
 import type { PacemakerTool } from './member-facts.ts';
 import { planOwnJoin } from './own-join.ts';
 import { planOwnRemoval } from './own-removal.ts';
@@ -16,8 +18,9 @@ interface Planners {
 
 const OWN_PLANNERS: Planners = { join: planOwnJoin, remove: planOwnRemoval };
 
-const PLANNERS: Partial<Record<PacemakerTool, Planners>> = {
+const PLANNERS: Record<PacemakerTool, Planners> = {
   pcs: { join: planPcsJoin, remove: planPcsRemoval },
+  crm: { join: planCrmJoin, remove: planCrmRemoval },
 };
 
 /** Asks the members again, because the periodic inspection notices a newly installed tool only after a while. */
@@ -35,7 +38,7 @@ export async function toolOf(fleet: Fleet, clusterId: string): Promise<Pacemaker
 
 async function choosePlanners(fleet: Fleet, clusterId: string): Promise<Planners> {
   const tool = await toolOf(fleet, clusterId);
-  return (tool === null ? undefined : PLANNERS[tool]) ?? OWN_PLANNERS;
+  return tool === null ? OWN_PLANNERS : PLANNERS[tool];
 }
 
 export const planJoinByTool: PlanJoin = async (fleet, clusterId, hosts) =>

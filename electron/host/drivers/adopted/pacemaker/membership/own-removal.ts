@@ -5,9 +5,10 @@
 import { listed } from '../../../../../../agent/conf/named-node.ts';
 import { err, type Result } from '../../../../../../agent/result.ts';
 import type { ApplyPlan } from '../../../../api.ts';
+import type { Fleet } from '../../../../fleet/fleet.ts';
 import { MEMBERSHIP_SHELL } from '../../../../node-scripts/scripts.ts';
 import type { PlanRemoval } from '../../membership/operations.ts';
-import { prepareProcedure, type HostStep } from '../../membership/procedure.ts';
+import { prepareProcedure, type HostStep, type ProcedureParts } from '../../membership/procedure.ts';
 import { planAdopted, whyNoReloadAdopted } from '../../plan.ts';
 import { absentOf, digestOf, surveyCluster, type Survey } from '../../survey.ts';
 import type { TrialHost } from '../../trial/trial-host.ts';
@@ -23,6 +24,10 @@ const START_MS = 400_000;
 
 export const planOwnRemoval: PlanRemoval = async (fleet, clusterId, nodeIds) => {
   const guards = await prepareRemovalGuards(fleet, clusterId, nodeIds, null);
+  return { ...prepareProcedure(await planOwnRemovalParts(fleet, guards)), removal: guards.removal };
+};
+
+export async function planOwnRemovalParts(fleet: Fleet, guards: RemovalGuards): Promise<ProcedureParts> {
   const { leaving, staying, steps, survey } = guards;
   const without = leaving.map(({ nodeId }) => nodeId);
   const reachable = leaving.flatMap(({ node }) => node?.host ?? []);
@@ -30,13 +35,13 @@ export const planOwnRemoval: PlanRemoval = async (fleet, clusterId, nodeIds) => 
   const planned = waiting === null ? planConf(survey, without) : err(waiting);
   const isRefused = guards.checks.some(({ state }) => state === 'fail');
   const trial = planConfTrial(staying[0]?.name ?? '', async () => {
-    const now = await surveyCluster(fleet, clusterId);
+    const now = await surveyCluster(fleet, survey.view.id);
     const plan = planConf(now, without);
     if (!plan.ok) throw new Error(plan.error);
     return { survey: now, plan: plan.value, without };
   });
   const offline = absentOf(survey).filter(({ nodeId }) => !without.includes(nodeId));
-  const procedure = prepareProcedure({
+  return {
     tool: null,
     checks: [...guards.checks, ...(isRefused ? [] : await checkConfChange(survey, planned, without))],
     confirmations: guards.confirmations,
@@ -60,9 +65,8 @@ export const planOwnRemoval: PlanRemoval = async (fleet, clusterId, nodeIds) => 
         ignoresCancel: true,
       })),
     ],
-  });
-  return { ...procedure, removal: guards.removal };
-};
+  };
+}
 
 /** Plans as if the nodes had stopped already. */
 function planConf(survey: Survey, nodeIds: readonly number[]): Result<ApplyPlan, string> {

@@ -64,7 +64,7 @@ export async function askFenceability(
 
 export const queryCib = (member: TrialHost): Promise<string> => member.shell('limited 30 cibadmin --query', ASK_MS);
 
-export function formatHold(name: string, nodeId: number): string {
+export function formatHold(name: string, nodeId: number, scopes = ['constraints', 'status', 'nodes']): string {
   const node = `id="${nodeId}" uname="${escaped(name)}"`;
   const entries = {
     // The ban goes by name, so it also holds if the node gets another id. It defers the probes, whose failure could need fencing.
@@ -74,6 +74,7 @@ export function formatHold(name: string, nodeId: number): string {
     nodes: `<node ${node}><instance_attributes id="nodes-${nodeId}"><nvpair id="nodes-${nodeId}-standby" name="standby" value="on"/></instance_attributes></node>`,
   };
   return Object.entries(entries)
+    .filter(([scope]) => scopes.includes(scope))
     .map(([scope, xml]) => `cibadmin --modify --allow-create --scope ${scope} --xml-text ${quote(xml)}`)
     .join(' &&\n');
 }
