@@ -6,7 +6,7 @@ has_python() { limited 10 "$1" -I -S -B -c 'import array, fcntl, re, socket' >/d
 if has_perl -MTime::HiRes; then echo 'interpreter perl'
 elif has_python python3; then echo 'interpreter python3'
 elif has_python /usr/libexec/platform-python; then echo 'interpreter platform-python'
-elif has_perl; then echo 'interpreter perl-base'
+elif has_perl; then echo 'interpreter perl'
 fi
 
 if grep -qsx corosync /proc/[0-9]*/comm; then echo "corosync $(limited 5 corosync -v 2>/dev/null | head -n 1)"; fi

@@ -1,6 +1,7 @@
 # One host's part in a network test without the agent. It needs only the modules of perl-base. network-probe.py is the same program in
 # Python: change both together. network/ssh-probe/protocol.ts describes the input and the output.
 use strict;
+use Config;
 use Errno;
 use IO::Handle;
 use Socket qw(:all);
@@ -8,7 +9,14 @@ use Socket qw(:all);
 my ($token, $test_port, $rounds, $interval_ms, $slow_rounds, $limit_s) = @ARGV;
 alarm $limit_s;
 my ($SO_ATTACH_FILTER, $SO_RCVBUFFORCE, $SIOCGSTAMP, $PMTUDISC_PROBE) = (26, 33, 0x8906, 3);
-my $now = eval { require Time::HiRes; \&Time::HiRes::time } || sub { 0 };
+# perl-base lacks Time::HiRes, so the probe calls gettimeofday(2) by its number where it knows that.
+my $gettimeofday = { 'x86_64-linux-gnu' => 96, 'aarch64-linux-gnu' => 169 }->{ $Config{archname} =~ s/-thread.*//r };
+my $now = eval { require Time::HiRes; \&Time::HiRes::time } || sub {
+  my $time = "\0" x 16;
+  return 0 if !$gettimeofday || syscall($gettimeofday, $time, 0) != 0;
+  my ($seconds, $microseconds) = unpack 'l!l!', $time;
+  return $seconds + $microseconds / 1e6;
+};
 my (@listeners, @flows, %senders, %seen);
 
 sub get_family { $_[0] =~ /:/ ? AF_INET6 : AF_INET }
@@ -99,6 +107,7 @@ while (my $line = <STDIN>) {
     }
   } or print "failed $address $@";
 }
+print "no-clock\n" if !$now->();
 STDOUT->printflush("ready\n");
 exit if read_command(undef) ne 'g';
 

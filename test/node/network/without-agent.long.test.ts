@@ -83,6 +83,11 @@ describe('the network test without the agent', { skip: whyNoCorosyncLab, timeout
       await hosts.run(name, `ip -6 addr add ${getIpv6(name)}/64 dev eth0 nodad; echo '${entries}' >> /etc/hosts`);
       await hide(name, ['one', 'spare'].includes(name) ? 'python3' : 'perl');
     }
+    // Like a minimal Debian, this host has only perl-base.
+    await hosts.run(
+      'spare',
+      `mkdir -p /etc/perl/Time; echo 'die;' > /etc/perl/Time/HiRes.pm; ! perl -MTime::HiRes -e 1`,
+    );
     let conf = hosts.conf('net', MEMBERS, 10_000);
     for (const name of MEMBERS) conf = conf.replace(hosts.address(name), `${name}-ring`);
     conf = setValue(setValue(conf, 'logging', 'to_logfile', 'yes'), 'logging', 'logfile', LOG);

@@ -45,7 +45,7 @@ function run({ second = PERL, isDropped, delayUs = 100, offsetUs = 0, lines = []
   const plan = planPaths(createHosts(2), facts, { conf: createConf(2), ...scope }, COURSE);
   const outputs = new Map([1, 2].map((id) => [id, new ProbeOutput()]));
   const readClock = (id: number, us: number): number =>
-    id === 1 ? 1e15 + us : second.includes('perl-base') ? 0 : 1e15 + us + offsetUs;
+    id === 1 ? 1e15 + us : lines.includes('no-clock') ? 0 : 1e15 + us + offsetUs;
   for (const path of plan.paths) {
     for (const flow of listFlows(path).filter(({ bytes }) => bytes <= 1472)) {
       outputs.get(path.from)?.addLine(`sent ${flow.id} ${flow.count} 0`);
@@ -198,7 +198,7 @@ describe('the result of a test without the agent', () => {
       /^The Corosync port .* the link uses SCTP/,
     ],
     ['no interpreter', { second: '' }, /n2 has neither Perl nor Python 3/],
-    ['Perl without a clock', { second: 'interpreter perl-base' }, /^Latency .* Perl on n2 lacks Time::HiRes/],
+    ['Perl without a clock', { lines: ['no-clock'] }, /^Latency .* Perl lacks Time::HiRes/],
     [
       'a missing address',
       { lines: ['failed 10.0.0.2 Cannot assign requested address'] },

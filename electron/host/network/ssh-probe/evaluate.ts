@@ -55,11 +55,10 @@ function findFailures(plan: PathPlan, { from, to }: Path, { source, target }: Fl
   });
 }
 
-function findLatencyGap(plan: PathPlan, { from, to }: Path, { facts }: Observations): Gap {
-  const id = [from, to].find((host) => facts.get(host)?.interpreter === 'perl-base');
-  return id === undefined
-    ? createGap('Latency', 'the hosts were too busy', 'Test again under less load.')
-    : createGap('Latency', `Perl on ${getName(plan, id)} lacks Time::HiRes`, 'Install the package perl or python3.');
+function findLatencyGap({ from, to }: Path, { outputs }: Observations): Gap {
+  return [from, to].some((host) => outputs.get(host)?.hasClock === false)
+    ? createGap('Latency', 'Perl lacks Time::HiRes', 'Install the package perl or python3 on these hosts.')
+    : createGap('Latency', 'the hosts were too busy', 'Test again under less load.');
 }
 
 function evaluatePath(plan: PathPlan, path: Path, seen: Observations, timing: Timing | null): Cell {
@@ -128,7 +127,7 @@ function computeResult(plan: PathPlan, seen: Observations): ProbeResult {
     const timing = computeTiming(listTimedArrivals(path, seen), listTimedArrivals(back, seen));
     const cell = evaluatePath(plan, path, seen, timing);
     const lacksLatency = timing === null && cell.loss !== null && hasArrivals(path) && hasArrivals(back);
-    const gaps = lacksLatency ? { gaps: [...(cell.gaps ?? []), findLatencyGap(plan, path, seen)] } : {};
+    const gaps = lacksLatency ? { gaps: [...(cell.gaps ?? []), findLatencyGap(path, seen)] } : {};
     return { timing, cell: { ...cell, ...gaps } };
   });
   return {

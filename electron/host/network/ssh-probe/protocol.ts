@@ -37,8 +37,6 @@ export interface Arrival {
 
 const INTERPRETERS = {
   perl: `perl -e ${quote(NETWORK_PROBE_PERL)}`,
-  /** Perl without Time::HiRes. */
-  'perl-base': `perl -e ${quote(NETWORK_PROBE_PERL)}`,
   python3: `python3 -I -S -B -c ${quote(NETWORK_PROBE_PYTHON)}`,
   'platform-python': `/usr/libexec/platform-python -I -S -B -c ${quote(NETWORK_PROBE_PYTHON)}`,
 };
@@ -73,6 +71,7 @@ const formatEmptyKey = (source: string, target: string, port: number | string): 
 export class ProbeOutput {
   phase: 'starting' | 'ready' | 'done' | 'end' = 'starting';
   round = 0;
+  hasClock = true;
   /** Packets for which the host's own socket had no room. */
   dropped = 0;
   /** The error for each local address on which no socket could be opened. */
@@ -89,6 +88,7 @@ export class ProbeOutput {
     const [first = 0, second = 0, third = 0, fourth = 0] = words.map(Number);
     const [address = '', target = '', port = ''] = words;
     if (kind === 'ready' || kind === 'done' || kind === 'end') this.phase = kind;
+    if (kind === 'no-clock') this.hasClock = false;
     if (kind === 'failed') this.failures.set(address, words.slice(1).join(' '));
     if (kind === 'empty') this.#empty.add(formatEmptyKey(address, target, port));
     if (!words.every((word) => /^\d+$/.test(word))) return;
