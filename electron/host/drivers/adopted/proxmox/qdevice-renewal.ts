@@ -29,7 +29,7 @@ interface MembershipChange {
 }
 
 /** All lists are empty for a cluster without a QDevice. */
-export interface QDeviceRenewal extends Omit<Preparation, 'steps'> {
+interface QDeviceRenewal extends Omit<Preparation, 'steps'> {
   /** Changes nothing in the cluster, and runs first. */
   readonly prepare: readonly HostStep[];
   /** Needs every node of corosync.conf online, so it runs before a join, and after the removal of a dead node. */

@@ -9,7 +9,7 @@ import { failIf, passOrFail } from './checks.ts';
 export const QNETD_PORT = 5403;
 
 /** pvecm picks the algorithm by the number of nodes, and lms only with --force. */
-export const hasOddNodeCount = (conf: string): boolean => model(parse(conf)).nodelist.length % 2 === 1;
+const hasOddNodeCount = (conf: string): boolean => model(parse(conf)).nodelist.length % 2 === 1;
 
 /** Corosync disables the QDevice, or no longer starts, with one of these (votequorum_readconfig in exec/votequorum.c). */
 const EXCLUDED_OPTIONS = ['two_node', 'last_man_standing', 'auto_tie_breaker', 'allow_downscale', 'expected_votes'];

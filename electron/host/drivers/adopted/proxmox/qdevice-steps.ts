@@ -15,7 +15,7 @@ import { NODE_CERTIFICATES, probeQnetdPort, runQDeviceShell } from './qdevice-fa
 import { checkQnetdPort, QNETD_PORT } from './qdevice-rules.ts';
 
 /** `runner` runs pvecm. `nodes` are all nodes of the cluster at that moment, and include it. */
-export interface QDeviceNodes {
+interface QDeviceNodes {
   readonly runner: TrialHost;
   readonly nodes: readonly TrialHost[];
 }
