@@ -153,6 +153,13 @@ describe('a removal', () => {
     assert.deepEqual(listExpected(clusterOf(2, 4, { hasQDevice: true }), [3, 4]), [null, null]);
   });
 
+  test('releases the lock of pvecm only after one of its own deletions has cost the quorum', () => {
+    const listStale = (online: number, total: number): boolean[] =>
+      planDeletions(clusterOf(online, total), [total - 1, total]).deletions.map(({ hasStaleLock }) => hasStaleLock);
+    assert.deepEqual(listStale(1, 3), [false, true]);
+    assert.deepEqual(listStale(2, 4), [false, false]);
+  });
+
   test('warns of an expected_votes that pvecm leaves too high', () => {
     const { present } = clusterOf(2, 2);
     assert.deepEqual(describeStaleVotes(setValue(present, 'quorum', 'expected_votes', '2')), []);

@@ -44,6 +44,8 @@ interface Deletion {
   readonly name: string;
   /** The argument of "pvecm expected" that gives quorum before this deletion; null when there is quorum. */
   readonly expectedVotes: number | null;
+  /** The deletion before this one has cost the quorum while it held the lock on corosync.conf, and could not release it. */
+  readonly hasStaleLock: boolean;
 }
 
 /**
@@ -69,7 +71,11 @@ export function planDeletions(
     const removed = removeNode(after, nodeId);
     if (!removed.ok) throw new Error(`corosync.conf cannot be changed: ${removed.error}.`);
     after = removed.value;
-    return { name: findNodeName(present, nodeId), expectedVotes: isQuorate ? null : votes };
+    return {
+      name: findNodeName(present, nodeId),
+      expectedVotes: isQuorate ? null : votes,
+      hasStaleLock: index > 0 && !isQuorate,
+    };
   });
   return { deletions, after };
 }

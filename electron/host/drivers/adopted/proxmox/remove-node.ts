@@ -17,7 +17,7 @@ import { NO_QUORUM_FOR_TREE, surveyCluster, whyNotChanged, type Survey, type Sur
 import { describeLostComments, failIf, passOrFail, refuse } from './checks.ts';
 import { leftoverWords } from './clean-up.ts';
 import { listGuests, readHostState } from './pve-contents.ts';
-import { deleteNode, deleteNodeCommand } from './pvecm-steps.ts';
+import { deleteNode, deleteNodeCommand, waitForWritable } from './pvecm-steps.ts';
 import { planQDeviceRenewal } from './qdevice-renewal.ts';
 import {
   describeGuestsLeft,
@@ -54,8 +54,16 @@ async function checkSelfFencing(survey: Survey, deletions: Deletions): Promise<C
   return failIf('watchdog', 'No node fences itself', reason);
 }
 
+/** The lock would expire only after 120 s, and pvecm waits 10 s for it (seen with 9.1.6). */
+function releaseLockStep({ host }: SurveyedNode, name: string): HostStep {
+  const lock = '/etc/pve/priv/lock/file-corosync_conf';
+  const title = 'Release the lock that the previous pvecm delnode has left';
+  const step = commandStep(host, { id: `unlock-${name}`, title, command: `[ ! -d ${lock} ] || rmdir ${lock}` });
+  return { ...step, ignoresCancel: true, run: (context) => waitForWritable(host).then(() => step.run(context)) };
+}
+
 function planSteps({ nodes }: Survey, member: SurveyedNode, deletions: Deletions): HostStep[] {
-  return deletions.flatMap(({ expectedVotes, name }, index) => {
+  return deletions.flatMap(({ expectedVotes, hasStaleLock, name }, index) => {
     const removed = deletions.slice(0, index).map((deletion) => deletion.name);
     const state = [
       ...(removed.length === 0 ? [] : [`The removal of ${listed(removed)} is complete.`]),
@@ -79,7 +87,11 @@ function planSteps({ nodes }: Survey, member: SurveyedNode, deletions: Deletions
     if (expectedVotes === null) return deletion;
     const command = `pvecm expected ${expectedVotes}`;
     const lowering = commandStep(member.host, { id: `expected-${name}`, title: 'Regain quorum', command });
-    return [{ ...lowering, ignoresCancel: index > 0 }, deletion];
+    return [
+      { ...lowering, ignoresCancel: index > 0 },
+      ...(hasStaleLock ? [releaseLockStep(member, name)] : []),
+      deletion,
+    ];
   });
 }
 
