@@ -15,6 +15,7 @@ import {
   describeLeftBehind,
   describeStaleVotes,
   planDeletions,
+  whyNotWithHa,
 } from '../../../electron/host/drivers/adopted/proxmox/removal-rules.ts';
 
 const toNode = (id: number) => ({
@@ -158,6 +159,15 @@ describe('a removal', () => {
       planDeletions(clusterOf(online, total), [total - 1, total]).deletions.map(({ hasStaleLock }) => hasStaleLock);
     assert.deepEqual(listStale(1, 3), [false, true]);
     assert.deepEqual(listStale(2, 4), [false, false]);
+  });
+
+  test('is refused with armed HA where it passes through a state without quorum', () => {
+    const judge = (cluster: ReturnType<typeof clusterOf>, ids: readonly number[]): string | null =>
+      whyNotWithHa(planDeletions(cluster, ids));
+    assert.match(judge(clusterOf(1, 3), [2, 3]) ?? '', /between two removals/);
+    assert.match(judge(clusterOf(1, 2, { hasQDevice: true }), [2]) ?? '', /while its QDevice is removed/);
+    assert.equal(judge(clusterOf(1, 2), [2]), null);
+    assert.equal(judge(clusterOf(2, 4, { hasQDevice: true }), [3, 4]), null);
   });
 
   test('warns of an expected_votes that pvecm leaves too high', () => {

@@ -22,7 +22,8 @@ export function reportProgress(
     })),
   );
   const explain = (error: unknown): never => {
-    if (joined.length === 0 || verified.length === parts.length) throw error;
+    const isObvious = parts.length === 1 && !hadQDevice;
+    if (isObvious || joined.length === 0 || verified.length === parts.length) throw error;
     const qdevice = hadQDevice ? ' The QDevice was removed for the join, and is not set up again.' : '';
     throw new Error(`${fullSentence(error)} ${listed(joined)} ${hasOrHave(joined)} joined the cluster.${qdevice}`, {
       cause: error,

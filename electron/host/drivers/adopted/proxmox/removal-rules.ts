@@ -80,6 +80,19 @@ export function planDeletions(
   return { deletions, after };
 }
 
+/** The reason for refusing this removal while HA is armed; null when the cluster keeps the quorum that it has or regains. */
+export function whyNotWithHa({ after, deletions }: ReturnType<typeof planDeletions>): string | null {
+  const fencing = 'and HA fences a node 60 s after it lost quorum';
+  const votes = deletions.slice(1).find(({ expectedVotes }) => expectedVotes !== null)?.expectedVotes ?? null;
+  if (votes !== null)
+    return `The cluster loses quorum again between two removals, ${fencing}. If the nodes are off for good, run "pvecm expected ${votes}", put HA into maintenance mode, and remove them then.`;
+  const { nodelist, quorum } = model(parse(after));
+  // Seen with pvecm 9.1.6 and Corosync 3.1.7.
+  return nodelist.length === 1 && (quorum.device?.votes ?? 0) > 0
+    ? `The last node loses quorum for a moment while its QDevice is removed, ${fencing}. Put HA into maintenance mode first, and end that mode afterwards.`
+    : null;
+}
+
 /** pvecm leaves expected_votes as it is (delnode in PVE/API2/ClusterConfig.pm). */
 export function describeStaleVotes(after: string): string[] {
   const { nodelist, quorum } = model(parse(after));

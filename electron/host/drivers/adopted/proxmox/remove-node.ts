@@ -25,6 +25,7 @@ import {
   describeStaleVotes,
   planDeletions,
   whyNotRemoved,
+  whyNotWithHa,
 } from './removal-rules.ts';
 
 type Deletions = ReturnType<typeof planDeletions>['deletions'];
@@ -47,11 +48,10 @@ async function checkAddresses({ present }: Survey, member: SurveyedNode, nodeIds
   return [{ id: 'ping', title: 'No host uses its addresses', state: 'warn', detail }];
 }
 
-async function checkSelfFencing(survey: Survey, deletions: Deletions): Promise<Check[]> {
-  const votes = deletions.slice(1).find(({ expectedVotes }) => expectedVotes !== null)?.expectedVotes ?? null;
-  if (votes === null || (await askFencing(survey)) === null) return [];
-  const reason = `The cluster loses quorum again between two removals, and HA fences a node 60 s after it lost quorum. If the nodes are off for good, run "pvecm expected ${votes}", put HA into maintenance mode, and remove them then.`;
-  return failIf('watchdog', 'No node fences itself', reason);
+async function checkSelfFencing(survey: Survey, reason: string | null): Promise<Check[]> {
+  return reason === null || (await askFencing(survey)) === null
+    ? []
+    : failIf('watchdog', 'No node fences itself', reason);
 }
 
 /** The lock would expire only after 120 s, and pvecm waits 10 s for it (seen with 9.1.6). */
@@ -129,7 +129,7 @@ export const planProxmoxRemoval: PlanRemoval = async (fleet, clusterId, wanted) 
     readHostState(member.host),
     planQDeviceRenewal(fleet, survey, { after: withoutNodes, staying: nodes }),
     checkAddresses(survey, member, nodeIds),
-    checkSelfFencing(survey, deletions),
+    checkSelfFencing(survey, whyNotWithHa({ after: withoutNodes, deletions })),
   ]);
   const { after } = qdevice;
   const listLeftovers: HostStep = {
