@@ -82,8 +82,6 @@ export interface Capabilities extends DriverTraits {
   readonly changeEngine: boolean;
   /** A QDevice can be added and removed. */
   readonly changeWitness: boolean;
-  /** A node can be made standalone without a reinstallation, by a procedure of its own. */
-  readonly separateNode: boolean;
   readonly dissolve: boolean;
   readonly upgradeAgents: boolean;
   /** Several hosts join with one order. */

@@ -23,7 +23,6 @@ export function capabilitiesOf(driver: ClusterDriver): Capabilities {
     changeLive: isAvailable(driver, 'liveChange'),
     changeEngine: isAvailable(driver, 'engine'),
     changeWitness: isAvailable(driver, 'qdevice'),
-    separateNode: isAvailable(driver, 'separation'),
     dissolve: isAvailable(driver, 'dissolution'),
     upgradeAgents: isAvailable(driver, 'agentUpgrade'),
     joinSeveral: driver.join !== undefined && driver.join.takesOneHost !== true,

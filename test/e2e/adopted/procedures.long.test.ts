@@ -39,6 +39,8 @@ let view: OpenPage;
 before(async () => {
   served = await serveInvented(snapshotOfType('agent'), {}, { 'storage.cfg': '' });
   Object.assign(served.api, guests.calls, inventedHaCalls().calls, ownCalls);
+  const { planConf } = served.api;
+  served.api.planConf = async (...args) => ({ ...(await planConf(...args)), method: 'whole-restart' });
   view = await openPage(served.address());
   view.page.setDefaultTimeout(20_000);
 });
@@ -120,6 +122,21 @@ test('a Pacemaker cluster without quorum is told nothing about /etc/pve or an ag
     await view.page.locator('[data-node="1"]').first().click();
     await view.page.getByText(/would remain/).waitFor();
     assert.doesNotMatch(await view.page.locator('body').innerText(), /\/etc\/pve|read-only|agent/i);
+  }
+});
+
+test('the plan of a restart of all nodes names /etc/pve only where there is one', async () => {
+  const { page } = view;
+  for (const type of ['pcs', 'proxmox'] as const) {
+    await load(snapshotOfType(type, { name: type }), 'configuration');
+    await page.getByTestId('form-tab').click();
+    await page.getByTestId('form-token').fill('4321');
+    await page.getByTestId('form-token').press('Tab');
+    await page.getByTestId('apply').click();
+    await page.getByText('Restart of all nodes').waitFor();
+    const text = await page.getByTestId('apply-plan').innerText();
+    assert.equal(text.includes('/etc/pve is read-only'), type === 'proxmox', text);
+    await page.keyboard.press('Escape');
   }
 });
 
