@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
-import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import type { HostReport } from '../../../electron/host/fleet/cluster-view.ts';
 import { emptyClusters, wasRemoved } from '../../../electron/host/fleet/clusters.ts';
 import { newsIn } from '../../../electron/host/fleet/pace.ts';
