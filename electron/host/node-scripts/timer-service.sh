@@ -10,7 +10,10 @@ timer_init=/etc/init.d/ringmaster-trial
 start_rollback_timer() {
   if [ -d /run/systemd/system ]; then
     cp "$timer_dir/unit" "$timer_unit" && chmod 644 "$timer_unit" &&
-      systemctl --quiet --no-reload enable ringmaster-trial.service && systemctl restart --no-block ringmaster-trial.service
+      systemctl --quiet --no-reload enable ringmaster-trial.service || return 1
+    # While the timer of the previous trial is still exiting, systemd loads the new unit only with a reload.
+    systemctl restart --no-block ringmaster-trial.service ||
+      { systemctl daemon-reload && systemctl restart --no-block ringmaster-trial.service; }
   else
     cp "$timer_dir/init" "$timer_init" && chmod 755 "$timer_init" || return 1
     for level in 2 3 4 5; do

@@ -8,6 +8,7 @@ import { until } from '../../../agent/os/wait.ts';
 import type { OperationView, ProcedurePlan } from '../../../electron/host/api.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
 import { formatHold } from '../../../electron/host/drivers/adopted/pacemaker/membership/standby-steps.ts';
+import { NODE_SHELL, TIMER_FILES, TIMER_SERVICE_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
 import { appOn } from '../app-on-host.ts';
 import { HostLab, whyNoHosts } from '../lab/host-lab.ts';
 import type { Host } from '../lab/host.ts';
@@ -182,6 +183,19 @@ cibadmin --create --scope status --xml-text '<node_state id="8" uname="hp9" in_c
 crm_simulate --xml-file $CIB_file --simulate`);
     assert.match(await simulate(''), /Resource action: .* on hp9/);
     assert.doesNotMatch(await simulate(formatHold('hp9', 9)), /Resource action: .* on hp9/);
+  });
+
+  test('a rollback timer starts while that of the previous change is still exiting', async () => {
+    const output = await hp4.run(`${NODE_SHELL}${TIMER_SERVICE_SHELL}
+for round in 1 2; do
+  leave_no_trace
+  mkdir $timer_dir
+  cat > $timer_dir/unit <<'END'\n${TIMER_FILES['unit']}END
+  echo '[ "$2" = boot ] || { touch /run/timer-'$round'; exec sleep 60; }' > $timer_dir/rollback-timer.sh
+  start_rollback_timer && timeout 30 sh -c "until [ -e /run/timer-$round ]; do sleep 0.1; done" && echo "started $round"
+done
+systemctl stop ringmaster-trial; leave_no_trace`);
+    assert.equal(output, 'started 1\nstarted 2\n');
   });
 
   test('a removal names what mentions the node, asks before it stops a resource for good, and can be rolled back', async () => {
