@@ -16,6 +16,7 @@ import {
   type Lines,
   type Reason,
 } from './episode.ts';
+import { findFailover } from './failover.ts';
 import { cardsDown, cutReason, type Cut } from './paths.ts';
 import * as reasons from './reasons.ts';
 
@@ -55,6 +56,20 @@ function downReason(timeline: Timeline, run: readonly Symptom[], lines: Lines, i
     .find('ring', first.node, first.timeMs - 5_000, untilMs + 5_000)
     .filter(({ sign }) => sign.left.length + sign.joined.length > 0);
   const silence = timeline.coverage.silence(first.node, 'engine', first.timeMs, untilMs, changes);
+  const silences = silence === null ? [] : [silence];
+  const failover = first.sign.kind === 'link' ? findFailover(timeline, first as Entry<'link'>) : null;
+  if (failover !== null && first.sign.kind === 'link') {
+    const evidence: Lines = [...lines, failover.choice, ...(failover.back === undefined ? [] : [failover.back])];
+    return {
+      ...reasons.failedOver(
+        first.sign.link,
+        failover,
+        run.every(({ endMs }) => endMs < Infinity) && failover.back !== undefined,
+        evidence,
+      ),
+      silences,
+    };
+  }
   if (!isLoggedAtBothEnds && (silence === null || (untilMs > timeline.endMs && timeline.links < 2)))
     return reasons.linkSilent(
       [...new Set(run.flatMap(({ pair }) => (pair?.[0] === first.node ? (pair[1] ?? []) : [])))],
@@ -62,7 +77,7 @@ function downReason(timeline: Timeline, run: readonly Symptom[], lines: Lines, i
       lines,
     );
   const text = 'the network did not carry its packets in one direction or both';
-  return { ...reasons.cutSomehow(lines), text, plural: text, silences: silence === null ? [] : [silence] };
+  return { ...reasons.cutSomehow(lines), text, plural: text, silences };
 }
 
 /** Links that were down while the ring held: over another link, through another node, or because the cut was short. */

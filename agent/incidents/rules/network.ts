@@ -20,6 +20,7 @@ import {
   type Episode,
   type Reason,
 } from './episode.ts';
+import { findFailover } from './failover.ts';
 import { faultyRings, FLAP_MS, GAP_MS, inOne, isMutual, linkEpisodes, type Symptom } from './links.ts';
 import { cardsDown, cutReason, pathFinder, type Path } from './paths.ts';
 import * as reasons from './reasons.ts';
@@ -61,6 +62,12 @@ function lasting<Kind extends 'link' | 'loss' | 'mtu'>(
   }
   for (const [{ pair }, entry] of open) close(entry, pair, Infinity);
   return found;
+}
+
+/** An excerpt may lack the line that says that a link is up. A link that becomes active again is up too. */
+function endAtFailback(timeline: Timeline, down: Symptom): Symptom {
+  if (down.endMs < Infinity || down.entry.sign.kind !== 'link') return down;
+  return { ...down, endMs: findFailover(timeline, down.entry as Entry<'link'>)?.back?.timeMs ?? Infinity };
 }
 
 const at = (entry: Symptom['entry']): Symptom => ({ beginMs: entry.timeMs, endMs: lastMsOf(entry), entry, pair: null });
@@ -307,7 +314,9 @@ export function withNetworkFaults(timeline: Timeline, rings: Rings, episodes: re
   const byFresh = coveredBy(
     episodes.map(({ nodes, beginMs, endMs }) => ({ nodes, beginMs, endMs: Math.min(endMs, beginMs + 30_000) })),
   );
-  const downs = lasting(timeline, 'link', ({ sign }) => sign.isUp).filter(isFree(byNode));
+  const downs = lasting(timeline, 'link', ({ sign }) => sign.isUp)
+    .filter(isFree(byNode))
+    .map((down) => endAtFailback(timeline, down));
   const tokens = [...timeline.all('token'), ...timeline.all('ring').filter(({ sign }) => sign.isTokenLost === true)]
     .map(at)
     .filter(isFree(byFresh));

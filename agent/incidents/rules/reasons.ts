@@ -5,6 +5,7 @@
 import type { Entry } from '../log-file.ts';
 import type { Silence } from '../timeline/coverage.ts';
 import { duration, listed, type Lines, type Reason } from './episode.ts';
+import type { Failover } from './failover.ts';
 
 const seconds = (ms: number): string => (ms < 119_500 ? `${(ms / 1000).toFixed(1)} s` : duration(ms));
 
@@ -87,7 +88,10 @@ function startRemedy(why: string): string {
     return 'Move the files out of /etc/pve while pmxcfs is stopped, and check that nothing is mounted there.';
   if (OF_DATABASE.test(why))
     return 'Check the disk and its free space, and keep a copy of /var/lib/pve-cluster before you repair config.db.';
-  return 'Run pvecm conf check on /etc/corosync/corosync.conf of that node, and check that its authkey exists.';
+  if (/authkey|Could (?:only read|not open|not read)|key is too/.test(why))
+    return 'Copy the key file (/etc/corosync/authkey, unless corosync.conf names another) from a working node, and start Corosync.';
+  if (why.includes('logfile')) return 'Create the directory of that log file, or correct logfile in corosync.conf.';
+  return 'Run corosync -t on that node: it checks corosync.conf and the authkey. "Repair…" in the app can correct the file on all nodes. On Proxmox VE it must also be corrected in /etc/pve, with a higher config_version.';
 }
 
 export const badConfig = (daemon: string, evidence: Lines<'bad-config'>): Reason => ({
@@ -307,6 +311,11 @@ export const linkSilent = (peers: readonly string[], isBrief: boolean, evidence:
   causes: isBrief ? ['packet-loss', 'link-down', 'unknown'] : ['link-down', 'unknown'],
   needs: peers.slice(0, 1),
 });
+
+export const failedOver = (link: number, { choice, wasActive }: Failover, isBack: boolean, evidence: Lines): Reason => {
+  const text = `the network did not carry its packets in one direction or both, so link ${choice.sign.link} ${wasActive ? 'stayed active' : 'took over'}${isBack && !wasActive ? ` until link ${link} returned` : ''}`;
+  return { ...cutSomehow(evidence), text, plural: text };
+};
 
 export const deadSwitch = (link: number, evidence: Lines): Reason => ({
   causes: ['link-down', 'switch'],

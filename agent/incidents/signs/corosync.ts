@@ -20,6 +20,10 @@ export const COROSYNC: readonly Pattern[] = [
     /host: (\d+) link: (\d+) is (up|down)/,
     (peer, link, state) => ({ kind: 'link', peer: Number(peer), link: Number(link), isUp: state === 'up' }),
   ],
+  [
+    /host: (\d+) \(passive\) best link: (\d+)/,
+    (peer, link) => ({ kind: 'best-link', peer: Number(peer), link: Number(link) }),
+  ],
   [/^\[(?:QB|SERV|WD) *\] (?!Unloading)|best link|Resetting MTU/, mark('routine')],
   [/Completed service synchronization/, mark('ring-routine')],
   [
@@ -76,7 +80,7 @@ export const COROSYNC: readonly Pattern[] = [
     (usual, odd) => ({ kind: 'version', peer: null, odd: Number(odd), usual: Number(usual) }),
   ],
   [
-    /((?:parse error in config|parser error|Can't read file|Could not open \S*authkey|configuration error|Configuration is not valid|No valid name found for local host|Nodes? for link \d+ have different IP families).{0,120})/,
+    /((?:parse error in config|parser error|Can't read file|Could not (?:open|read) (?:\S*authkey|\/\S+:)|Could only read \d+ bits|key is too (?:short|long)|Can't open logfile|Knet requires an explicit nodeid|configuration error|Configuration is not valid|No valid name found for local host|Nodes? for link \d+ have different IP families).{0,120})/,
     (why) => ({ kind: 'bad-config', daemon: 'engine', why: why.replace(/[.'\s]+$/, '') }),
   ],
   [/Cluster Engine exiting with status (7|8|18)\b/, refusalOf],

@@ -55,6 +55,8 @@ export type Sign =
   | { kind: 'token'; isLost: boolean; ms: number | null }
   /** `arrives`: whether the peer's packets still come. `card`: this node's own card, which is down. */
   | { kind: 'link'; peer: Peer; link: number; isUp: boolean; silentMs?: number; arrives?: boolean; card?: string }
+  /** knet has chosen the link that carries the traffic to a peer. */
+  | { kind: 'best-link'; peer: Peer; link: number }
   /** `head`: the oldest message that some node lacks. */
   | { kind: 'retransmit'; head: string }
   /** `ms`: for how long the loss has lasted, or has been over. */

@@ -44,6 +44,50 @@ test('a decisive line is an incident by itself', async () => {
     assert.deepEqual(verdicts(await explained(pasted(line))), [wanted], line);
 });
 
+test('the reason why Corosync exits is named, and not only its exit status', async () => {
+  const exit = 'corosync[1]: [MAIN  ] Corosync Cluster Engine exiting with status 8 at main.c:1445.';
+  // The messages are those in the program of Corosync 3.1.7.
+  for (const [why, remedy] of [
+    ['Could only read 96 bits of minimum 1024 bits from /etc/corosync/authkey', /^Copy the key file/],
+    ['Could not open /srv/ring.key: No such file or directory', /^Copy the key file/],
+    ['Could not read /etc/corosync/authkey: Is a directory', /^Copy the key file/],
+    ["Can't open logfile '/var/log/ha/ring.log' for reason: No such file or directory (2)", /^Create the directory/],
+    ['parse error in config: No multicast address specified', /^Run corosync -t/],
+  ] as const) {
+    const [incident] = (await explained(pasted(`corosync[1]: [MAIN  ] ${why}.`, exit))).incidents;
+    assert.ok(incident?.summary.includes(why), incident?.summary);
+    assert.match(incident?.remedy ?? '', remedy);
+    assert.doesNotMatch(incident?.remedy ?? '', /pvecm/);
+  }
+});
+
+test('a link failover is no silent node, unless the other link fails too', async () => {
+  const down = (link: number): string => `link: host: 3 link: ${link} is down`;
+  const best = (link: number): string => `host: host: 3 (passive) best link: ${link} (pri: 1)`;
+  const summarize = async (...lines: readonly (readonly [second: number, message: string])[]): Promise<string> => {
+    const text = lines.map(
+      ([second, message]) => `2026-03-10T04:00:${second}+00:00 ash corosync[1]: [KNET  ] ${message}\n`,
+    );
+    return (await explained({ 'ash.log': text.join('') })).incidents.map((incident) => incident.summary).join('\n');
+  };
+  const later = [50, 'pmtud: Global data MTU changed to: 1397'] as const;
+  assert.match(
+    await summarize([10, down(0)], [10, best(1)], [40, best(0)]),
+    /^Link 0 between ash and node 3 failed for 30 s: .* link 1 took over until link 0 returned\.$/,
+  );
+  assert.match(await summarize([10, down(0)], [10, best(1)], later), /link 1 took over\.$/);
+  assert.match(await summarize([10, down(1)], [10, best(0)], later), /link 0 stayed active\.$/);
+  for (const lines of [
+    [[10, down(0)], [10, best(1)], [11, down(1)], [11, best(1)], later],
+    [[10, down(0)], [10, best(0)], later],
+    [
+      [10, down(0)],
+      [10, best(1)],
+    ],
+  ] as const)
+    assert.match(await summarize(...lines), /node 3 did not answer/);
+});
+
 test('a lesser line is passed over only where the log shows that nothing followed', async () => {
   const late = (): Logs => new Logs().say(1, 100, 'corosync', '  [TOTEM ] Token has not been received in 2737 ms');
   assert.deepEqual(await found(late()), ['pve1: packet-loss, stall, unknown']);
