@@ -11,6 +11,8 @@ interface Peer {
   /** `Established`, `Off`, `SyncSource` and the like. */
   readonly replication: string;
   readonly disk: string;
+  /** It is configured with a disk, and has none now: DRBD detaches a disk after an I/O error. */
+  readonly hasLostDisk?: boolean;
   readonly outOfSyncKib: number;
 }
 
@@ -42,6 +44,7 @@ function readVolumes(printed: string): Volume[] {
         name: (fields.get('conn-name') ?? 'peer').replace(/^peer$/, 'its peer'),
         replication: fields.get('replication') ?? 'Off',
         disk: fields.get('peer-disk') ?? 'DUnknown',
+        hasLostDisk: fields.get('peer-disk') === 'Diskless' && fields.get('peer-client') === 'no',
         outOfSyncKib: Number(fields.get('out-of-sync') ?? 0),
       })),
     }));
@@ -58,14 +61,21 @@ function judgeVolume({ name, peers }: Volume, node: string): GateFinding[] {
     const finding = prevents('drbd', 'DRBD resynchronizes', message, 'Wait until both copies are up to date.');
     return [{ ...finding, ends: 'itself', progress: -leftKib }];
   }
-  const stateOf = (peer: Peer): string => `${peer.name} is ${isSteady(peer) ? peer.disk : 'not connected'}`;
+  const stateOf = (peer: Peer): string =>
+    !isSteady(peer)
+      ? `${peer.name} is not connected`
+      : peer.hasLostDisk === true
+        ? `${peer.name} has lost its disk`
+        : `${peer.name} is ${peer.disk}`;
   const remedy = `See "drbdadm status" on ${node}.`;
   if (!peers.some((peer) => isSteady(peer) && peer.disk === 'UpToDate')) {
     const message = `No other node has a whole copy of DRBD's ${name}: ${listed(peers.map(stateOf)) || 'it has no peer'}.`;
     return [{ ...prevents('drbd', 'DRBD has no other copy', message, remedy), key: `drbd-alone:${name}@${node}` }];
   }
-  // A peer without a disk may be the tiebreaker of DRBD's quorum.
-  const weak = peers.filter((peer) => !isSteady(peer) || !/^(UpToDate|Diskless)$/.test(peer.disk));
+  // A peer that is configured without a disk may be the tiebreaker of DRBD's quorum.
+  const weak = peers.filter(
+    (peer) => !isSteady(peer) || peer.hasLostDisk === true || !/^(UpToDate|Diskless)$/.test(peer.disk),
+  );
   const message = `DRBD's ${name} may lose its quorum without ${node}: ${listed(weak.map(stateOf))}.`;
   return weak.length === 0
     ? []

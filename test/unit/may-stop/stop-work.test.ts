@@ -205,6 +205,11 @@ test('DRBD says no unless a connected peer is up to date', async (context) => {
   node.write('proc/drbd', 'version: 9.2.13\n');
   const whole = ['pve2', 'Established', 'UpToDate'] as const;
   assert.equal(await answer(whole, ['pve3', 'Established', 'Diskless']), 'Yes.\n');
+  assert.equal(await answer(whole, ['pve3', 'Established', 'Diskless peer-client:yes']), 'Yes.\n');
+  assert.match(
+    await answer(whole, ['pve3', 'Established', 'Diskless peer-client:no']),
+    /^Yes, but DRBD lacks a peer[^]*pve3 has lost its disk/,
+  );
   assert.match(
     await answer(['pve2', 'SyncSource', 'Inconsistent']),
     /^No: DRBD resync.*\n.*r0 between pve1 and pve2: 3 MiB are left/,
