@@ -1,4 +1,5 @@
 /** The witness of a cluster in words. Pure. */
+import { BUNDLED } from '../../agent/conf/engines.ts';
 import type { ClusterView, HostView } from '../../electron/host/api.ts';
 import type { Tone } from './host-words.ts';
 
@@ -13,7 +14,7 @@ export interface WitnessWords {
 
 /** Null when the cluster has no witness, or its state is unknown. */
 export function witnessWords(
-  { members, quorum, reportedBy }: ClusterView,
+  { engine, members, quorum, reportedBy }: ClusterView,
   hosts: readonly HostView[],
 ): WitnessWords | null {
   const { witness } = quorum;
@@ -38,17 +39,28 @@ export function witnessWords(
           : 'If half of the nodes fail, the others go on.';
     return { name, tone: 'good', label: 'Votes', sentence };
   }
-  return present < members.length
-    ? { name, tone: 'warn', label: 'No vote', sentence: 'It is unreachable, or votes for the other nodes.' }
-    : {
-        name,
-        tone: 'warn',
-        label: 'Unreachable',
-        sentence:
-          members.length === 2
-            ? 'Both nodes go on. If one of them fails too, the other stops.'
-            : 'All nodes go on. If half of them fail too, the others stop.',
-      };
+  const risk =
+    present < members.length
+      ? ''
+      : members.length === 2
+        ? ' Both nodes go on. If one of them fails too, the other stops.'
+        : ' All nodes go on. If half of them fail too, the others stop.';
+  const warn = (label: string, observed: string): WitnessWords => ({
+    name,
+    tone: 'warn',
+    label,
+    sentence: observed + risk,
+  });
+  if (witness.members.length > 0 && witness.members.every(({ client }) => client === 'none'))
+    return warn(
+      'No client',
+      'No node has a QDevice client registered: corosync-qdevice is stopped, or rejects its configuration.',
+    );
+  if (present < members.length) return warn('No vote', 'It is unreachable, or votes for the other nodes.');
+  // Only the bundled engine reports whether the server responds. Corosync knows only its local client.
+  return engine === BUNDLED && witness.members.every(({ client }) => client === 'silent')
+    ? warn('Unreachable', 'It is not responding.')
+    : warn('No vote', 'The QDevice clients cast no vote. The server may be unreachable, or may refuse them.');
 }
 
 /** Why this cluster should have a witness; null when it has one, or an odd number of nodes. */

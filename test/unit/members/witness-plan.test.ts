@@ -6,6 +6,7 @@ import type { EngineStatus } from '../../../agent/engine/engine.ts';
 import { withWitness } from '../../../agent/changes/witness/plan.ts';
 import { couldBothHaveQuorum } from '../../../agent/conf/two-quorums.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
+import { BUNDLED, type EngineKind } from '../../../agent/conf/engines.ts';
 import { whyWitness, witnessWords } from '../../../renderer/words/witness-words.ts';
 
 const conf = (count: number): string =>
@@ -90,10 +91,18 @@ describe('the app', () => {
   });
 
   test('says whether it votes, is away, or rests', () => {
-    const label = (count: number, votes: number, members: readonly object[]): string | undefined =>
-      witnessWords(view(count, { host: 'w', votes, members }), [])?.label;
+    const label = (
+      count: number,
+      votes: number,
+      members: readonly object[],
+      engine: EngineKind = 'corosync',
+    ): string | undefined => witnessWords({ ...view(count, { host: 'w', votes, members }), engine }, [])?.label;
     assert.equal(label(2, 1, [{ votes: true }, { votes: false }]), 'Votes');
-    assert.equal(label(2, 1, [{ votes: false }, { votes: false }]), 'Unreachable');
+    const both = (client: string): object[] => [1, 2].map(() => ({ client, votes: false }));
+    assert.equal(label(2, 1, both('silent'), BUNDLED), 'Unreachable');
+    assert.equal(label(2, 1, both('silent')), 'No vote');
+    assert.equal(label(2, 1, both('answers')), 'No vote');
+    assert.equal(label(2, 1, both('none')), 'No client');
     assert.equal(label(3, 0, []), 'Resting');
   });
 });
