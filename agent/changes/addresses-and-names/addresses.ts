@@ -160,7 +160,7 @@ function whyNotNow({ status }: Known, { kind }: AddressRequest): string | null {
   if (away.length > 0 && kind !== 'remove-link') {
     return (
       `${namesOf(away)} is not in the ring: nobody could say whether the new address is its own, and it would not find the ` +
-      'others when it returns. Start it first, or remove it from the cluster.'
+      'others when it returns. Power it on, or remove it from the cluster. If its address has already changed, choose "Repair…" in the app.'
     );
   }
   return status.engine === 'corosync' && status.transport !== 'knet'

@@ -3,18 +3,30 @@ import { quote } from '../../shell-word.ts';
 import { isKeyOf } from '../difference.ts';
 import { model } from '../model.ts';
 import { proxmoxName } from '../named-node.ts';
+import { CHANGE_ADDRESS_ON_PROXMOX, USE_REPAIR } from '../repair-advice.ts';
 import type { RefusalRule } from './refusal.ts';
 
 export const couldNotReturn = (names: string, count: number): string =>
-  `${names} ${count === 1 ? 'is' : 'are'} not in the ring, and could not return after this change: Corosync ends where its corosync.conf is older than that of the others. Start ${count === 1 ? 'it' : 'them'} first, or remove what never comes back from the cluster.`;
+  `${names} ${count === 1 ? 'is' : 'are'} not in the ring, and could not return after this change: Corosync ends where its corosync.conf is older than that of the others. Power on a node that is off, or remove it from the cluster. For a node that is running but cannot join, choose "Repair…" in the app.`;
 
 /** Corosync ends on a node whose file is older than that of the others (seen with 3.1.7). */
-export const locksAbsentNodeOut: RefusalRule = ({ facts: { proxmox, ring } }) => {
+export const locksAbsentNodeOut: RefusalRule = ({ before, after, facts: { proxmox, ring } }) => {
   const away = ring?.members.filter(({ state }) => state === 'absent') ?? [];
-  const names = away.map(({ name, nodeId }) => name ?? `node ${nodeId}`).join(', ');
-  return proxmox === true && away.length > 0
-    ? { rule: 'proxmox-node-away', reason: couldNotReturn(names, away.length), causes: [] }
-    : null;
+  if (proxmox !== true || away.length === 0) return null;
+  const findAddresses = (conf: typeof before, id: number) =>
+    model(conf).nodelist.find(({ nodeId }) => nodeId === id)?.addresses ?? [];
+  const moved = away.filter(({ nodeId }) =>
+    findAddresses(before, nodeId).some((old) =>
+      findAddresses(after, nodeId).some(({ link, address }) => link === old.link && address !== old.address),
+    ),
+  );
+  const listNames = (nodes: typeof away): string =>
+    nodes.map(({ name, nodeId }) => name ?? `node ${nodeId}`).join(', ');
+  const reason =
+    moved.length === 0
+      ? couldNotReturn(listNames(away), away.length)
+      : `An apply cannot change the address of an offline node (${listNames(moved)}): the new file would not reach it. ${USE_REPAIR} By hand: ${CHANGE_ADDRESS_ON_PROXMOX}`;
+  return { rule: 'proxmox-node-away', reason, causes: [] };
 };
 
 /** `qdevice setup` and `qdevice remove` of Proxmox VE do more than change the file (PVE/CLI/pvecm.pm). */

@@ -6,19 +6,21 @@ import { changesVotes } from '../difference.ts';
 import type { KnownRing } from '../facts.ts';
 import { model } from '../model.ts';
 import { listed, nameOrId } from '../named-node.ts';
+import { describeQuorumRecovery } from '../repair-advice.ts';
 import type { RefusalRule } from './refusal.ts';
 
-export const cutsMemberOff: RefusalRule = ({ changes, facts: { ring } }) => {
+export const cutsMemberOff: RefusalRule = ({ changes, facts: { hasTree, proxmox, ring } }) => {
   for (const change of changes) {
     if (change.kind !== 'node-removed' && change.kind !== 'node-renumbered') continue;
     const { nodeId } = 'before' in change ? change.before : change.node;
     const member = ring?.members.find((one) => one.nodeId === nodeId && one.state === 'member');
     if (member === undefined) continue;
     const name = member.name ?? `node ${member.nodeId}`;
+    const command = hasTree || proxmox === true ? `, or run "pvecm delnode ${quote(nameOrId(member))}"` : '';
     return change.kind === 'node-removed'
       ? {
           rule: 'member-removed',
-          reason: `${name} is in the ring: it would be cut off. Choose "Remove from the cluster" for it, or run "pvecm delnode ${quote(nameOrId(member))}".`,
+          reason: `${name} is in the ring: it would be cut off. Choose "Remove from the cluster" for it${command}.`,
           causes: [change],
         }
       : {
@@ -30,7 +32,7 @@ export const cutsMemberOff: RefusalRule = ({ changes, facts: { ring } }) => {
   return null;
 };
 
-export const costsQuorum: RefusalRule = ({ after, changes, facts: { ring, hasTree }, joining, restarts }) => {
+export const costsQuorum: RefusalRule = ({ after, changes, facts: { ring, hasTree, proxmox }, joining, restarts }) => {
   if (ring === undefined) return null;
   const { nodelist, quorum: keys } = model(after);
   const { device } = keys;
@@ -55,9 +57,10 @@ export const costsQuorum: RefusalRule = ({ after, changes, facts: { ring, hasTre
   const lowered = hasTree && !restarts ? loweredVotes(ring) : null;
   if (lowered !== null && present * 2 > lowered) return null;
   const missing = quorum.quorate ? 'would lose quorum' : 'has no quorum, and would have none afterwards';
+  const advice = hasTree ? wayOut(ring) : quorum.quorate ? '' : `. ${describeQuorumRecovery(proxmox === true)}`;
   return {
     rule: 'quorum-lost',
-    reason: `the cluster ${missing}: ${needed} votes would be needed, and the nodes in the ring have ${present}${hasTree ? wayOut(ring) : ''}`,
+    reason: `the cluster ${missing}: ${needed} votes would be needed, and the nodes in the ring have ${present}${advice}`,
     causes: changes.filter(changesVotes),
   };
 };

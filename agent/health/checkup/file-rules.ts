@@ -39,7 +39,9 @@ const filesDiffer: CheckupRule = (facts) => {
 
 /** The live view finds a file with another config_version. This finds an edit that has kept the version. */
 const notRunning: CheckupRule = (facts) => {
-  const nodes = settled(facts).filter(({ name, notRunning: own }) => own.length > 0 && !isKnown(facts, name, 'stale'));
+  const nodes = settled(facts).filter(
+    ({ name, notRunning: own }) => own.length > 0 && !isKnown(facts, name, 'stale', 'invalid-conf'),
+  );
   if (nodes.length === 0) return [];
   const names = nodes.map(({ name }) => name);
   const message = `${listed(names)} ${verbFor(names, 'runs', 'run')} with other settings than corosync.conf has there. The next restart changes them.`;

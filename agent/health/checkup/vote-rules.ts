@@ -2,12 +2,13 @@
 import { BUNDLED } from '../../conf/engines.ts';
 import { model, parse } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
+import { describeQuorumRecovery } from '../../conf/repair-advice.ts';
 import { twoQuorumsOf } from '../../conf/two-quorums.ts';
 import { finding, type Finding } from '../finding.ts';
 import { nameIn, verbFor, type CheckupFacts, type CheckupRule } from './facts.ts';
 
 /** The live view has these in its headline, so they are no findings there. */
-export function memberFindings({ cluster: { nodes, quorum }, examined }: CheckupFacts): Finding[] {
+export function memberFindings({ cluster: { hasFiles, nodes, quorum }, examined }: CheckupFacts): Finding[] {
   const node = nodes.find(({ hasReported, state }) => hasReported === true && state !== 'away')?.name;
   const text = `The ring has ${quorum.totalVotes} of ${quorum.expectedVotes} votes, and quorum needs ${quorum.quorum}.`;
   const evidence = [{ node: node ?? examined[0]?.name ?? nodes[0]?.name ?? '', text }];
@@ -15,8 +16,7 @@ export function memberFindings({ cluster: { nodes, quorum }, examined }: Checkup
   const names = away.map(({ name }) => name);
   const found: Finding[] = [];
   if (!quorum.quorate) {
-    const remedy =
-      'Bring the absent nodes back. Lower the expected votes only when you are sure that they are switched off.';
+    const remedy = describeQuorumRecovery(hasFiles);
     found.push(finding('no-quorum', 'error', 'The cluster has no quorum.', { evidence, remedy }));
   }
   if (away.length > 0) {
@@ -54,7 +54,7 @@ const twoNodes: CheckupRule = ({ examined, members }) => {
 };
 
 const CLIENT_WORDS: Readonly<Record<string, string>> = {
-  none: 'No client of the witness runs.',
+  none: 'No QDevice client is registered with Corosync.',
   silent: 'The client of the witness does not answer the engine.',
 };
 
@@ -65,6 +65,8 @@ const witnessWithoutVote: CheckupRule = (facts) => {
   const names = lacking.map(({ nodeId }) => nameIn(facts, nodeId));
   const whom = lacking.length === witness.members.length ? '' : ` for ${listed(names)}`;
   const isOurs = examined.some(({ hasAgent }) => hasAgent);
+  // corosync-qdevice-tool needs a running client.
+  const isClientMissing = !isOurs && lacking.some(({ client }) => client === 'none');
   return [
     finding('witness-no-vote', 'warning', `The witness ${witness.host} does not vote${whom}.`, {
       nodes: whom === '' ? [] : names,
@@ -72,10 +74,15 @@ const witnessWithoutVote: CheckupRule = (facts) => {
         node: nameIn(facts, nodeId),
         text: CLIENT_WORDS[client] ?? 'The client of the witness runs, and gets no vote from it.',
       })),
-      remedy: {
-        text: `Check that the witness runs, and that the nodes reach its TCP port${isOurs ? '' : ' and run corosync-qdevice'}.`,
-        command: isOurs ? 'pvecm qdevice status' : 'corosync-qdevice-tool -s',
-      },
+      remedy: isClientMissing
+        ? {
+            text: 'corosync-qdevice is stopped, or has exited because it rejects its configuration. Its log says which. Fix that, and then start it.',
+            command: 'journalctl -b -u corosync-qdevice -n 20',
+          }
+        : {
+            text: `Check that the witness runs, and that the nodes reach its TCP port${isOurs ? '' : ' and run corosync-qdevice'}.`,
+            command: isOurs ? 'pvecm qdevice status' : 'corosync-qdevice-tool -s',
+          },
     }),
   ];
 };

@@ -1,8 +1,10 @@
 /** Rules for corosync.conf: copies that differ, a file that differs from what runs, an old dialect. */
-import { diagnose, isOldDialect, remembered, syntaxErrorOf } from '../../conf/index.ts';
+import { isOldDialect } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
+import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { visibleLine } from '../../visible-text.ts';
 import { finding, type Finding, type Rule } from '../finding.ts';
+import { canApply, describeCorrection, findOutdatedNodes, hasInvalidCopy, listInvalidCopies } from './conf-faults.ts';
 import type { Facts } from './facts.ts';
 import { answering, clusterConf, inspected, versionOf, type InspectedHost } from './inspected.ts';
 import { differingKeys } from './keys.ts';
@@ -14,35 +16,33 @@ function notStranded(facts: Facts): InspectedHost[] {
   return inspected(facts).filter(({ name }) => !lost.includes(name));
 }
 
-const describeSyntaxError = remembered((text): string | null => {
-  if (text.trim() === '') return 'is empty.';
-  const error = syntaxErrorOf(diagnose(text));
-  return error && `has a syntax error in line ${error.line}: ${error.message}`;
-});
-
 /** A running Corosync keeps its configuration, so nothing else shows the error before the next start. */
 const invalidFile: Rule<Facts> = (facts) => {
-  const faults = answering(facts).flatMap(({ name, facts: { conf, major, treeConf } }) => {
-    const copies = { '/etc/corosync/corosync.conf': conf, '/etc/pve/corosync.conf': treeConf };
-    // Corosync 2 has a more tolerant parser.
-    return Object.entries(major === 3 ? copies : {}).flatMap(([path, text]) => {
-      const fault = typeof text === 'string' ? describeSyntaxError(text) : null;
-      return fault === null ? [] : { name, path, fault };
-    });
-  });
-  return [...Map.groupBy(faults, ({ fault }) => fault)].map(([fault, found]) => {
-    const nodes = [...new Set(found.map(({ name }) => name))];
+  const faults = answering(facts).flatMap((host) => listInvalidCopies(host.facts).map((copy) => ({ host, ...copy })));
+  return [...Map.groupBy(faults, ({ fault }) => fault)].flatMap(([fault, found]) => {
+    const [first] = found;
+    if (first === undefined) return [];
+    const nodes = [...new Set(found.map(({ host }) => host.name))];
+    const risk = found.some(({ host }) => host.facts.running.corosync)
+      ? ' Do not restart it or reboot before the file is fixed.'
+      : '';
     return finding('invalid-conf', 'error', `corosync.conf on ${listed(nodes)} ${fault}`, {
       nodes,
       summary: `corosync.conf is invalid on ${listed(nodes)}`,
-      evidence: found.map(({ name, path }) => ({ node: name, text: `${path} ${fault}` })),
-      remedy: 'Corosync cannot start with this file. Repair the cluster before a node restarts.',
+      evidence: found.map(({ host, path }) => ({ node: host.name, text: `${path} ${fault}` })),
+      remedy: `Corosync cannot start with this file.${risk} ${describeCorrection(facts, first.host)}`,
     });
   });
 };
 
+/** An invalid file has its own finding. Advice to apply or load it would spread the error. */
+const listComparable = (facts: Facts): InspectedHost[] =>
+  notStranded(facts).filter((host) => !host.isLive || !hasInvalidCopy(host.facts));
+
+const NO_APPLY = `An apply is not possible while the cluster is in this state. ${USE_REPAIR}`;
+
 const localCopyDiffers: Rule<Facts> = (facts) =>
-  notStranded(facts).flatMap(({ name, facts: { conf, manager, treeConf } }) => {
+  listComparable(facts).flatMap(({ name, facts: { conf, manager, treeConf } }) => {
     if (manager !== 'proxmox' || treeConf === null || conf === null || treeConf === conf) return [];
     const tree = versionOf(treeConf) ?? 0;
     const local = versionOf(conf) ?? 0;
@@ -56,12 +56,18 @@ const localCopyDiffers: Rule<Facts> = (facts) =>
       remedy:
         tree > local
           ? 'pmxcfs installs it by itself once the node is in the quorate part. If it does not, look at "journalctl -u pve-cluster" there.'
-          : 'Apply the file again under Configuration: its version is raised, and pmxcfs installs it on every node.',
+          : canApply(facts)
+            ? 'Apply the file again under Configuration: its version is raised, and pmxcfs installs it on every node.'
+            : NO_APPLY,
     });
   });
 
-const filesDiffer: Rule<Facts> = (facts) =>
-  differingFiles(notStranded(facts).map(({ name, facts: own }) => ({ name, text: clusterConf(own) })));
+const filesDiffer: Rule<Facts> = (facts) => {
+  const found = differingFiles(listComparable(facts).map(({ name, facts: own }) => ({ name, text: clusterConf(own) })));
+  if (found.length === 0) return [];
+  const text = findOutdatedNodes(facts)?.remedy ?? (canApply(facts) ? null : NO_APPLY);
+  return text === null ? found : found.map((drift) => ({ ...drift, remedy: { text } }));
+};
 
 export function differingFiles(files: readonly { readonly name: string; readonly text: string | null }[]): Finding[] {
   const [most, ...others] = [...Map.groupBy(files, ({ text }) => text)]
@@ -106,19 +112,22 @@ export function firstLineNotIn(text: string, other: string): string {
 }
 
 /** A file that was changed and never loaded comes into effect at the next restart, when nobody thinks of it. */
-const notLoaded: Rule<Facts> = ({ cluster, hosts }) =>
+const notLoaded: Rule<Facts> = (facts) =>
   // A change that is under way installs the file before it loads it.
-  (cluster.underWay.length > 0 ? [] : hosts).flatMap(({ diskVersion, inspection, isLive, name, runningVersion }) => {
-    if (!isLive || runningVersion === null || diskVersion === null || runningVersion === diskVersion) return [];
-    const message = `${inspection === null ? 'The engine' : 'Corosync'} on ${name} runs version ${runningVersion}, but its disk has version ${diskVersion}.`;
-    const remedy = 'Apply the file under Configuration: every node loads it, and Ringmaster checks what they run.';
-    const text = `/etc/corosync/corosync.conf has config_version ${diskVersion}, and the engine reports ${runningVersion}.`;
-    return finding('stale', 'warning', message, {
-      nodes: [name],
-      evidence: [{ node: name, text }],
-      remedy: { text: remedy, action: { kind: 'edit-conf' } },
-    });
-  });
+  (facts.cluster.underWay.length > 0 ? [] : facts.hosts).flatMap(
+    ({ diskVersion, inspection, isLive, name, runningVersion }) => {
+      if (!isLive || runningVersion === null || diskVersion === null || runningVersion === diskVersion) return [];
+      if (inspection !== null && hasInvalidCopy(inspection)) return [];
+      const message = `${inspection === null ? 'The engine' : 'Corosync'} on ${name} runs version ${runningVersion}, but its disk has version ${diskVersion}.`;
+      const remedy = 'Apply the file under Configuration: every node loads it, and Ringmaster checks what they run.';
+      const text = `/etc/corosync/corosync.conf has config_version ${diskVersion}, and the engine reports ${runningVersion}.`;
+      return finding('stale', 'warning', message, {
+        nodes: [name],
+        evidence: [{ node: name, text }],
+        remedy: inspection === null || canApply(facts) ? { text: remedy, action: { kind: 'edit-conf' } } : NO_APPLY,
+      });
+    },
+  );
 
 const oldDialect: Rule<Facts> = (facts) => {
   const old = inspected(facts).find((one) => isOldDialect(clusterConf(one.facts) ?? ''));

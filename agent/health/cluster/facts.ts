@@ -86,6 +86,8 @@ export interface Inspection {
   readonly isRunningUnknown?: true;
   /** The CIB on its disk has resources. */
   readonly hasHaResources?: boolean;
+  /** The signs that pcs or crmsh is installed and in use (electron/host/inspect/cluster-tool.ts). */
+  readonly toolSigns?: readonly string[];
   readonly treeMounted: boolean;
   /** /etc/corosync/corosync.conf, and on Proxmox VE /etc/pve/corosync.conf. */
   readonly conf: string | null;

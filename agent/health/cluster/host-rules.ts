@@ -1,25 +1,46 @@
 /** Rules for hosts on which a program does not run, and for those of which something is unknown. */
 import { listed } from '../../conf/named-node.ts';
+import { USE_REPAIR } from '../../conf/repair-advice.ts';
 import { finding, type Rule } from '../finding.ts';
+import { describeCorrection, describeFirstError, findOutdatedNodes, hasInvalidCopy } from './conf-faults.ts';
 import type { Facts } from './facts.ts';
-import { answering, inspected } from './inspected.ts';
+import { answering, inspected, type InspectedHost } from './inspected.ts';
 import { strandedOf } from './stranded.ts';
 
 const stranded: Rule<Facts> = (facts) =>
-  strandedOf(answering(facts)).map(({ node: { name }, nodeId, source, version, clusterVersion }) => {
+  strandedOf(answering(facts)).map(({ node: { name }, nodeId, source, version, hasMoved, clusterVersion }) => {
     const message = `${name} cannot return to the ring: it has version ${version} of corosync.conf, and the cluster has version ${clusterVersion}.`;
+    const loaded = source.facts.cmap.get('totem.config_version');
+    // A reload fails where an address has changed. A restart of this node alone then does not bring it back.
+    const canRejoin = !hasMoved || loaded === undefined || Number(loaded) >= clusterVersion;
     return finding('stranded', 'error', message, {
       nodes: [name],
       evidence: [
         { node: name, text: `/etc/corosync/corosync.conf has config_version ${version}.` },
         { node: source.name, text: `It has quorum, and /etc/pve/corosync.conf has config_version ${clusterVersion}.` },
       ],
-      remedy: {
-        text: 'It needs the file of the cluster and a restart of Corosync. Then it starts its guests that start at boot.',
-        action: { kind: 'bring-back', nodeId, name },
-      },
+      remedy: canRejoin
+        ? {
+            text: 'It needs the file of the cluster and a restart of Corosync. Then it starts its guests that start at boot.',
+            action: { kind: 'bring-back', nodeId, name },
+          }
+        : `Corosync on ${source.name} still uses the old address of ${name}. ${USE_REPAIR} By hand: copy /etc/pve/corosync.conf from ${source.name} to /etc/corosync/corosync.conf on ${name}, and run "systemctl restart corosync" there and then on every other node. If HA is in use, disarm it first.`,
     });
   });
+
+/** Advises a plain start only where nothing is known to prevent it. */
+function describeStart(facts: Facts, host: InspectedHost): string {
+  const { conf, major, systemd } = host.facts;
+  const outdated = findOutdatedNodes(facts);
+  if (outdated?.names.includes(host.name) === true)
+    return `Its corosync.conf is not that of the cluster. ${outdated.remedy}`;
+  if (hasInvalidCopy(host.facts)) return `Its corosync.conf is invalid. ${describeCorrection(facts, host)}`;
+  const error = major === 3 && conf !== null ? describeFirstError(conf) : null;
+  if (error !== null) return `Its corosync.conf has an error in ${error} ${describeCorrection(facts, host)}`;
+  return systemd
+    ? 'Look at "journalctl -b -u corosync" there, then start it: systemctl start corosync.'
+    : 'Start it there: service corosync start.';
+}
 
 const corosyncStopped: Rule<Facts> = (facts) => {
   const hosts = answering(facts).filter((one) => !one.facts.running.corosync);
@@ -27,13 +48,11 @@ const corosyncStopped: Rule<Facts> = (facts) => {
   const lost = hosts.length === 0 ? [] : strandedOf(answering(facts)).map(({ node }) => node.name);
   return hosts
     .filter(({ name }) => !lost.includes(name))
-    .map(({ name, facts: { systemd } }) =>
-      finding('stopped', 'error', `Corosync does not run on ${name}.`, {
-        nodes: [name],
-        evidence: [{ node: name, text: 'No process is called corosync.' }],
-        remedy: systemd
-          ? 'Look at "journalctl -b -u corosync" there, then start it: systemctl start corosync.'
-          : 'Start it there: service corosync start.',
+    .map((host) =>
+      finding('stopped', 'error', `Corosync does not run on ${host.name}.`, {
+        nodes: [host.name],
+        evidence: [{ node: host.name, text: 'No process is called corosync.' }],
+        remedy: describeStart(facts, host),
       }),
     );
 };

@@ -1,5 +1,6 @@
 /** Rules for the links between the nodes. */
 import { listed } from '../../conf/named-node.ts';
+import { CHANGE_ADDRESS_ON_PROXMOX, REPLACE_CONF_ON_PROXMOX, USE_REPAIR } from '../../conf/repair-advice.ts';
 import { finding, type Rule } from '../finding.ts';
 import type { Facts } from './facts.ts';
 import { flappingLinks } from './flaps.ts';
@@ -24,10 +25,24 @@ const isExplained = (strange: readonly StrangeAddress[], link: number, ends: rea
 const nameIn = ({ cluster }: Facts, id: number): string =>
   cluster.nodes.find(({ nodeId }) => nodeId === id)?.name ?? `node ${id}`;
 
+/** An apply reaches only the online nodes, and needs quorum. */
+function describeAddressFix(facts: Facts, nodeId: number): string {
+  const { nodes, quorum } = facts.cluster;
+  const hosts = answering(facts).map((host) => host.facts);
+  const isOnline = quorum.quorate && nodes.some((node) => node.nodeId === nodeId && node.state !== 'away');
+  if (isOnline || hosts.some(({ major }) => major !== 3)) return 'Otherwise correct corosync.conf.';
+  const byHand = hosts.some(({ manager }) => manager === 'proxmox')
+    ? quorum.quorate
+      ? CHANGE_ADDRESS_ON_PROXMOX
+      : REPLACE_CONF_ON_PROXMOX
+    : 'correct /etc/corosync/corosync.conf on every node, and restart Corosync on all of them. If Pacemaker runs, put it into maintenance mode first.';
+  return `Otherwise corosync.conf needs the new address. ${USE_REPAIR} By hand: ${byHand}`;
+}
+
 const wrongAddresses: Rule<Facts> = (facts) =>
-  strangeOf(facts).map(({ name, link, address, own }) => {
+  strangeOf(facts).map(({ name, nodeId, link, address, own }) => {
     const message = `corosync.conf gives ${name} the address ${address} on link ${link}, and ${name} does not have it.`;
-    const remedy = `${name} has ${listed(own)}. Correct corosync.conf, or give the address to an interface of ${name}.`;
+    const remedy = `${name} has ${listed(own)}. If it should keep ${address}, give that address to one of its interfaces. ${describeAddressFix(facts, nodeId)}`;
     const evidence = [{ node: name, text: `"ip address" lists ${listed(own)}.` }];
     return finding('address', 'error', message, { nodes: [name], evidence, remedy });
   });

@@ -4,6 +4,7 @@
  */
 import { model, parse } from '../../conf/index.ts';
 import { proxmoxName } from '../../conf/named-node.ts';
+import { listInvalidCopies } from './conf-faults.ts';
 import type { Inspection } from './facts.ts';
 import { versionOf } from './inspected.ts';
 
@@ -16,6 +17,8 @@ export interface Stranded<T extends Sighting> {
   /** Its id in the cluster's file. */
   readonly nodeId: number;
   readonly version: number;
+  /** The cluster's file gives it another address on one of its links. */
+  readonly hasMoved: boolean;
   /** A node that has quorum, its file, and the version of that. */
   readonly source: T;
   readonly text: string;
@@ -31,6 +34,8 @@ export function strandedOf<T extends Sighting>(nodes: readonly T[]): Stranded<T>
   const text = source?.facts.treeConf ?? null;
   // A file on trial may not stay.
   if (source === undefined || text === null || nodes.some(isInConfTrial)) return [];
+  // Bringing a node back would give it a file with which it cannot start.
+  if (listInvalidCopies(source.facts).some(({ path }) => path.startsWith('/etc/pve/'))) return [];
   const { nodelist, totem } = model(parse(text));
   const clusterVersion = versionIn(source);
   return nodes.flatMap((node) => {
@@ -47,7 +52,13 @@ export function strandedOf<T extends Sighting>(nodes: readonly T[]): Stranded<T>
     // A removed node must never come back (pvecm(1), "Remove a Cluster Node").
     if (nodeId === null || !isSameNode || version >= clusterVersion) return [];
     if (source.facts.quorum?.members.some((one) => one.nodeId === nodeId) === true) return [];
-    return [{ node, nodeId, version, source, text, clusterVersion }];
+    const [old = [], next = []] = [own.nodelist, nodelist].map(
+      (list) => list.find((entry) => entry.nodeId === nodeId)?.addresses ?? [],
+    );
+    const hasMoved = old.some(({ link, address }) =>
+      next.some((other) => other.link === link && other.address !== address),
+    );
+    return [{ node, nodeId, version, hasMoved, source, text, clusterVersion }];
   });
 }
 

@@ -2,6 +2,7 @@
  * The procedures of the app, and for each the reason and the native command on the types of cluster whose driver omits it.
  * The errors of calls, the page and the table in the manual all come from here. Pure.
  */
+import { REPLACE_CONF_ON_PROXMOX, USE_REPAIR } from '../../../agent/conf/repair-advice.ts';
 import type { ClusterType, ProcedureId, Unavailable } from '../api.ts';
 
 interface Row {
@@ -93,17 +94,15 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
   },
   emergencyConf: {
     title: 'Force a corosync.conf onto nodes without quorum',
-    reason:
-      'This needs the Ringmaster agent. Copy the same file to /etc/corosync on every node, and restart Corosync on all of them.',
+    reason: `This needs the Ringmaster agent. ${USE_REPAIR} By hand: copy the same file to /etc/corosync on every node, and restart Corosync on all of them.`,
     reasons: {
-      proxmox:
-        'This needs the Ringmaster agent. Correct the file in both /etc/corosync and /etc/pve, or pmxcfs restores the old one.',
+      proxmox: `This needs the Ringmaster agent. ${USE_REPAIR} By hand: ${REPLACE_CONF_ON_PROXMOX}`,
     },
-    commands: { proxmox: 'pmxcfs -l', pcs: 'pcs cluster sync', crm: 'crm corosync push' },
+    commands: { pcs: 'pcs cluster sync', crm: 'crm corosync push' },
   },
   bringBack: {
     title: 'Bring back a node that has an old corosync.conf',
-    reason: 'The app does this only on Proxmox VE. Copy the file from a current node, and start Corosync.',
+    reason: `${USE_REPAIR} By hand: copy the file from a current node, and start Corosync.`,
     reasons: onEach(AGENT, 'A node fetches the current file by itself.'),
     commands: { pcs: 'pcs cluster sync', crm: 'crm corosync push NODE' },
     needless: AGENT,

@@ -73,7 +73,8 @@ export function planAdopted(
     node.state === 'absent' && manager !== 'proxmox'
       ? {
           ...node,
-          effect: 'is not in the ring and keeps its old file. Install the new one there before Corosync starts on it.',
+          effect:
+            'is not in the ring and keeps its old file. When it is on again, choose "Repair…", or copy the new file there before Corosync starts.',
         }
       : node,
   );

@@ -1,6 +1,7 @@
 /** The cluster that a procedure works on: its nodes as they are now, and whether it can be changed from here. */
 import { createHash } from 'node:crypto';
 import { listed } from '../../../../agent/conf/named-node.ts';
+import { describeQuorumRecovery, USE_REPAIR } from '../../../../agent/conf/repair-advice.ts';
 import { recoverRunningConf } from '../../../../agent/conf/running-conf.ts';
 import { isOrAre } from '../../../../agent/counted.ts';
 import type { EngineStatus } from '../../../../agent/engine/engine.ts';
@@ -94,8 +95,7 @@ export const absentOf = ({ status }: Pick<Survey, 'status'>): { nodeId: number; 
     state === 'absent' ? [{ nodeId, name: name ?? `node ${nodeId}` }] : [],
   );
 
-export const NO_QUORUM_FOR_TREE =
-  'The cluster has no quorum, so /etc/pve is read-only. Bring nodes back, or read "Write Configuration When Not Quorate" in the manual of Proxmox VE.';
+export const NO_QUORUM_FOR_TREE = `The cluster has no quorum, so /etc/pve is read-only. ${describeQuorumRecovery(true)}`;
 
 const unreachableInRing = (names: readonly string[]): string =>
   `${listed(names)} ${isOrAre(names)} in the ring but unreachable from here. Add every node as a host first: each needs the same file.`;
@@ -116,13 +116,14 @@ export function whyNotChanged({ nodes, status, manager }: Survey): string | null
   }
   const slow = nodes.find(({ facts }) => facts.isRunningUnknown === true);
   if (slow !== undefined) return `${slow.name} does not answer.`;
-  if (status.state.kind === 'down') return `Corosync does not answer: ${status.state.reason}.`;
+  if (status.state.kind === 'down') return `Corosync does not answer: ${status.state.reason}. ${USE_REPAIR}`;
   const withoutTree = nodes.find(({ facts }) => lacksTree(facts));
   if (withoutTree !== undefined) return `${treeNotMounted(withoutTree.name)} ${START_PVE_CLUSTER}`;
   if (manager === 'proxmox' && !status.quorum.quorate) {
     return NO_QUORUM_FOR_TREE;
   }
-  if (!status.quorum.quorate) return 'The cluster has no quorum. Bring nodes back first: a change now could split it.';
+  if (!status.quorum.quorate)
+    return `The cluster has no quorum, and a change now could split it. ${describeQuorumRecovery(false)}`;
   const known = new Set(nodes.map(({ nodeId }) => nodeId));
   const strangers = status.members.filter(({ nodeId, state }) => state === 'member' && !known.has(nodeId));
   // pmxcfs carries the file to nodes that we do not reach; elsewhere nobody would.

@@ -35,7 +35,7 @@ export function whyNotRemoved(
   if (others.length === 0) return null;
   const names = others.map((id) => findNodeName(present, id));
   const advice = others.some(responds)
-    ? 'Not all of them are off: bring those that respond back into the cluster first.'
+    ? 'Not all of them are off: bring those that respond back into the cluster first, with "Repair…".'
     : 'Start the nodes that are to stay first, and remove the others together.';
   return `${listed(names)} ${isOrAre(names)} offline too, and could not return after this removal: Corosync exits where its corosync.conf is older than that of the others. ${advice}`;
 }

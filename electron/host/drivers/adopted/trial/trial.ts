@@ -88,7 +88,7 @@ const DISARM_STEP = {
   proxmox: { title: 'Disarm HA until the trial is over', command: 'ha-manager crm-command disarm-ha freeze' },
   pacemaker: {
     title: 'Put Pacemaker into maintenance mode until the trial is over',
-    command: 'pcs property set maintenance-mode=true',
+    command: 'crm_attribute --type crm_config --name maintenance-mode --update true',
   },
 } as const;
 

@@ -1,0 +1,14 @@
+/** The manual procedures that findings and refusals name beside the app's repair, for clusters without our agent. */
+
+export const USE_REPAIR = 'Choose "Repair…" in the app.';
+
+/** pmxcfs installs the file in /etc/pve at its own start, unless the local one has a higher config_version. */
+export const REPLACE_CONF_ON_PROXMOX =
+  'install one corrected file with a higher config_version as /etc/corosync/corosync.conf on every node, and run "systemctl restart corosync" on all of them. When quorum is back, copy that file to /etc/pve/corosync.conf on one node. Otherwise pmxcfs can restore the old file at the next boot.';
+
+/** A reload cannot change the address of an existing link, so the other nodes keep the old one until they restart. */
+export const CHANGE_ADDRESS_ON_PROXMOX =
+  'correct /etc/pve/corosync.conf on a node with quorum and raise its config_version, copy it to /etc/corosync/corosync.conf on the moved node, and run "systemctl restart corosync" there and then on every other node. If HA is in use, disarm it first.';
+
+export const describeQuorumRecovery = (hasPvecm: boolean): string =>
+  `Bring the offline nodes back, or choose "Repair…" in the app. Only if they are powered off, "${hasPvecm ? 'pvecm expected' : 'corosync-quorumtool -e'} VOTES" with the votes of the online nodes restores quorum.`;

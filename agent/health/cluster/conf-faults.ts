@@ -1,0 +1,90 @@
+/** Finds the copies of corosync.conf with which a host without our agent cannot start or rejoin, and the remedy for them. */
+import { diagnose, remembered, syntaxErrorOf } from '../../conf/index.ts';
+import { listed } from '../../conf/named-node.ts';
+import { REPLACE_CONF_ON_PROXMOX, USE_REPAIR } from '../../conf/repair-advice.ts';
+import { quote } from '../../shell-word.ts';
+import type { Facts, Inspection } from './facts.ts';
+import { answering, versionOf, type InspectedHost } from './inspected.ts';
+
+const LOCAL_CONF = '/etc/corosync/corosync.conf';
+const SHARED_CONF = '/etc/pve/corosync.conf';
+
+const describeSyntaxError = remembered((text): string | null => {
+  if (text.trim() === '') return 'is empty.';
+  const error = syntaxErrorOf(diagnose(text));
+  return error && `has a syntax error in line ${error.line}: ${error.message}`;
+});
+
+/** Some of our rules are stricter than Corosync, so such an error is only a likely reason for a failed start. */
+export const describeFirstError = remembered((text): string | null => {
+  const error = diagnose(text, { hasTree: false }).find(({ severity }) => severity === 'error');
+  return error === undefined ? null : `line ${error.line}: ${error.message}`;
+});
+
+export function listInvalidCopies({ conf, major, treeConf }: Inspection): { path: string; fault: string }[] {
+  // Corosync 2 has a more tolerant parser.
+  return Object.entries(major === 3 ? { [LOCAL_CONF]: conf, [SHARED_CONF]: treeConf } : {}).flatMap(([path, text]) => {
+    const fault = typeof text === 'string' ? describeSyntaxError(text) : null;
+    return fault === null ? [] : { path, fault };
+  });
+}
+
+export const hasInvalidCopy = (host: Inspection): boolean => listInvalidCopies(host).length > 0;
+
+/** pcs copies files through pcsd, and crmsh through SSH. Neither works on a cluster that it has not set up. */
+function findCopyCommand({ toolSigns = [] }: Inspection, targets: readonly string[]): string | null {
+  if (toolSigns.includes('pcs') && toolSigns.includes('pcs-known-hosts')) return 'pcs cluster sync';
+  const usesCrm = toolSigns.includes('crm') && toolSigns.some((sign) => sign.startsWith('crm-'));
+  return usesCrm ? ['crm corosync push', ...targets.map(quote)].join(' ') : null;
+}
+
+/** The remedy for hosts whose file Corosync cannot load, or may not. */
+export function describeCorrection(facts: Facts, { facts: host, name }: InspectedHost): string {
+  const outdated = findOutdatedNodes(facts);
+  if (outdated?.names.includes(name) === true) return outdated.remedy;
+  const byHand = `${USE_REPAIR} By hand:`;
+  if (host.manager !== 'proxmox') {
+    const command = findCopyCommand(host, []);
+    return `${byHand} correct ${LOCAL_CONF}, check it with "corosync -t", and copy it to the other nodes${command === null ? '' : ` with "${command}"`}. Then start Corosync where it is not running.`;
+  }
+  // /etc/pve is read-only without quorum.
+  if (!facts.cluster.quorum.quorate) return `${byHand} ${REPLACE_CONF_ON_PROXMOX}`;
+  return `${byHand} correct ${SHARED_CONF} on a node with quorum, and raise its config_version. pmxcfs installs it on the online nodes. On an offline node, copy it to ${LOCAL_CONF} and then restart Corosync.`;
+}
+
+interface OutdatedNodes {
+  readonly names: readonly string[];
+  readonly remedy: string;
+}
+
+/** Outside Proxmox VE, the offline nodes that lack the file of the quorate nodes. An apply reaches only the online ones. */
+export function findOutdatedNodes(facts: Facts): OutdatedNodes | null {
+  const hosts = answering(facts).filter((host) => host.facts.manager !== 'proxmox' && host.facts.conf !== null);
+  const quorate = hosts.filter((host) => host.facts.running.corosync && host.facts.quorum?.quorate === true);
+  const [source] = quorate;
+  if (source === undefined || hasInvalidCopy(source.facts)) return null;
+  const { conf, quorum } = source.facts;
+  if (quorate.some((host) => host.facts.conf !== conf)) return null;
+  const names = hosts
+    .filter(({ nodeId }) => nodeId !== null && quorum?.members.some((member) => member.nodeId === nodeId) !== true)
+    // A removed node must not come back, and a newer file may be the right one.
+    .filter(({ nodeId }) => facts.cluster.nodes.some((node) => node.nodeId === nodeId))
+    .filter((host) => host.facts.conf !== conf && (versionOf(host.facts.conf) ?? 0) <= (versionOf(conf) ?? 0))
+    .map(({ name }) => name);
+  if (names.length === 0) return null;
+  const command = findCopyCommand(source.facts, names);
+  const copy =
+    command === null
+      ? `copy ${LOCAL_CONF} from ${source.name} to ${listed(names)}`
+      : `run "${command}" on ${source.name}`;
+  const services = source.facts.running.pacemaker ? 'Corosync and Pacemaker' : 'Corosync';
+  const repair = source.facts.major === 3 ? `${USE_REPAIR} By hand:` : 'To fix this,';
+  return { names, remedy: `${repair} ${copy}, and then restart ${services} on ${listed(names)}.` };
+}
+
+/** An apply needs quorum, and on Proxmox VE all nodes. */
+export function canApply(facts: Facts): boolean {
+  const { nodes, quorum } = facts.cluster;
+  const isProxmox = answering(facts).some((host) => host.facts.manager === 'proxmox');
+  return quorum.quorate && !(isProxmox && nodes.some(({ state }) => state === 'away'));
+}

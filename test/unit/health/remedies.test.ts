@@ -1,0 +1,232 @@
+/** Tests that the advice for a broken cluster works in its state, and names only commands that its type of cluster has. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { newConf, removeNode, setConfigVersion } from '../../../agent/conf/index.ts';
+import { refusalErrors } from '../../../agent/conf/refusals/refusals.ts';
+import { checkUp } from '../../../agent/health/checkup/checkup.ts';
+import type { Finding } from '../../../agent/health/finding.ts';
+import type { Answer } from '../../../agent/health/readers/sections.ts';
+import { questionsFor } from '../../../agent/inspect/checkup/questions.ts';
+import { readExamination } from '../../../agent/inspect/checkup/read-answers.ts';
+import { NO_QUORUM_FOR_TREE } from '../../../electron/host/drivers/adopted/survey.ts';
+import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
+import { asReport } from '../../../electron/host/inspect/as-report.ts';
+import { readFacts, readStanding, type AdoptedFacts } from '../../../electron/host/inspect/facts.ts';
+
+const recorded = (name: string): string =>
+  readFileSync(join(import.meta.dirname, '../../fixtures/adopt', `${name}.txt`), 'utf8');
+
+const IDS = [1, 2, 3];
+const NODES = IDS.map((nodeId) => ({
+  nodeId,
+  name: `db${nodeId}`,
+  votes: 1,
+  addresses: [{ link: 0, address: `10.243.114.${nodeId}` }],
+}));
+const CONF = newConf({ clusterName: 'payroll', transport: 'knet', nodes: NODES, secauth: 'on' });
+const NEWER = setConfigVersion(CONF, 2);
+const TYPO = NEWER.replace('cluster_name:', 'cluster_name');
+const MOVED = NEWER.replace('10.243.114.3', '10.243.114.33');
+
+const PACEMAKER = /\b(?:crm_mon|crm_resource|crm_attribute|stonith_admin)\b/;
+const PROXMOX = /\b(?:pvecm|ha-manager|pvenode|qm|pve-cluster|pmxcfs)\b|\/etc\/pve/;
+const PCS = /\bpcs\b/;
+const CRM = /\bcrm /;
+/** The subcommands that the pvecm of Proxmox VE lacks, and the files of our agent. */
+const AGENT =
+  /\bpvecm (?!add\b|addnode|create|delnode|expected|nodes|status|updatecerts|qdevice (?:setup|remove))|ringmaster/;
+
+const TYPES = {
+  proxmox: { packages: 'pve-cluster', signs: '', lacks: [AGENT, PCS, CRM, PACEMAKER] },
+  pcs: { packages: 'pacemaker', signs: 'pcs pcs-known-hosts', lacks: [AGENT, PROXMOX, CRM] },
+  crm: { packages: 'pacemaker', signs: 'crm crm-key', lacks: [AGENT, PROXMOX, PCS] },
+  pacemaker: { packages: 'pacemaker', signs: '', lacks: [AGENT, PROXMOX, PCS, CRM] },
+  corosync: { packages: 'corosync', signs: '', lacks: [AGENT, PROXMOX, PCS, CRM, PACEMAKER] },
+} as const;
+type ClusterType = keyof typeof TYPES;
+const ALL_TYPES = ['proxmox', 'pcs', 'crm', 'pacemaker', 'corosync'] as const;
+
+interface NodeState {
+  /** The members that it sees. Empty when its Corosync is stopped. */
+  readonly members: readonly number[];
+  readonly conf?: string;
+  readonly address?: string;
+  readonly key?: string;
+}
+
+function inspect(type: ClusterType, id: number, { members, conf = CONF, address, key }: NodeState): AdoptedFacts {
+  const isRunning = members.length > 0;
+  const quorum = recorded('knet.quorum-s')
+    .replace(/Node ID: +1/, `Node ID: ${id}`)
+    .replace(/Total votes: +3/, `Total votes: ${members.length}`)
+    .replace(/Quorate: +Yes/, `Quorate: ${members.length > 1 ? 'Yes' : 'No'}`)
+    .replace(/^ +(\d) +1 .*\n/gm, (row, member: string) => (members.includes(Number(member)) ? row : ''));
+  const texts = {
+    now: '1700000000\n1000.5 3\n',
+    hostname: `db${id}\n`,
+    addresses: `2: eth0    inet ${address ?? `10.243.114.${id}`}/24 scope global eth0\n`,
+    'corosync-version': "Corosync Cluster Engine, version '3.1.7'\n",
+    packages: `${TYPES[type].packages} 3.1.7 install ok installed\n`,
+    'tool-signs': TYPES[type].signs,
+    units: 'Id=corosync.service\nLoadState=loaded\nActiveState=active\n',
+    running: isRunning ? `corosync\n${TYPES[type].packages === 'pacemaker' ? 'pacemakerd\n' : ''}` : '',
+    key: (key ?? 'a').repeat(16),
+    conf,
+    ...(type === 'proxmox' && { 'tree-mount': '/dev/fuse /etc/pve fuse rw 0 0\n', 'tree-conf': conf }),
+    ...(isRunning && { cmap: recorded('knet.cmap'), quorum }),
+  };
+  const answers = new Map(
+    Object.entries(texts).map(([name, text]): [string, Answer] => [name, { kind: 'said', code: 0, text }]),
+  );
+  return readFacts(answers, readStanding(answers)) ?? assert.fail();
+}
+
+const STATES = {
+  'a typo on disk': () => ({ members: IDS, conf: TYPO }),
+  'down after a typo': () => ({ members: [], conf: TYPO }),
+  'down after a wrong value': () => ({ members: [], conf: NEWER.replace('transport: knet', 'transport: kent') }),
+  stopped: () => ({ members: [] }),
+  'off during an apply': (id) => (id === 3 ? { members: [] } : { members: [1, 2], conf: NEWER }),
+  'a changed address': (id) => (id === 3 ? { members: [3], address: '10.243.114.33' } : { members: [1, 2] }),
+  'a changed address, corrected on the others': (id) =>
+    id === 3 ? { members: [3], address: '10.243.114.33' } : { members: [1, 2], conf: MOVED },
+  'every node alone': (id) => ({ members: [id], address: `10.9.0.${id}`, conf: id === 3 ? NEWER : CONF }),
+  'another key': (id) => (id === 3 ? { members: [3], key: 'b' } : { members: [1, 2] }),
+} satisfies Record<string, (id: number) => NodeState>;
+
+/** The findings of the live view and of the health check. The QDevice has no client. */
+function findAll(type: ClusterType, state: (id: number) => NodeState): readonly Finding[] {
+  const reports = IDS.map((id) => {
+    const inspection = inspect(type, id, state(id));
+    return {
+      hostId: `host-${id}`,
+      reachable: true,
+      report: asReport(inspection),
+      inspection,
+      reportedMs: 0,
+      heardMs: 0,
+    };
+  });
+  const view = clusterView('payroll', 'payroll', reports, [], null, 0) ?? assert.fail();
+  const examined = NODES.map((node) => {
+    const subject = { node, members: NODES, hasAgent: false, usesCorosync: true };
+    const texts: Record<string, string> = {
+      conf: state(node.nodeId).conf ?? CONF,
+      corosync: recorded('knet.cmap'),
+      proxmox: type === 'proxmox' ? 'proxmox\n' : '',
+    };
+    const answers = new Map(
+      questionsFor(subject).map(({ name }): [string, Answer] => [
+        name,
+        { kind: 'said', code: 0, text: texts[name] ?? '' },
+      ]),
+    );
+    return readExamination(subject, { answers, nowMs: 0, clock: null }, null);
+  });
+  const witness = { host: 'q', votes: 1, members: IDS.map((nodeId) => ({ nodeId, client: 'none', votes: false })) };
+  return checkUp({ cluster: view.facts, members: NODES, witness, live: view.findings, examined, silent: [] }).findings;
+}
+
+const adviceOf = ({ remedy }: Finding): string => `${remedy?.text ?? ''} ${remedy?.command ?? ''}`;
+
+function findAdvice(type: ClusterType, state: keyof typeof STATES, id: string): string {
+  const found = findAll(type, STATES[state]).filter((finding) => finding.id === id);
+  assert.ok(found.length > 0, `${type}, ${state}: no finding ${id}`);
+  return found.map(adviceOf).join('\n');
+}
+
+function listRefusals(type: ClusterType, draft: string, members: readonly number[]): string[] {
+  const ring = asReport(inspect(type, 1, { members })).engine ?? assert.fail();
+  const facts = { running: CONF, dialect: 'corosync3', hasTree: false, proxmox: type === 'proxmox', ring } as const;
+  return refusalErrors(CONF, draft, facts).map(({ message, why }) => `${message} ${why}`);
+}
+
+test('no finding and no refusal names a command that the type of cluster lacks', () => {
+  const removed = removeNode(CONF, 3);
+  assert.ok(removed.ok);
+  const drafts = [removed.value, MOVED, CONF.replace('payroll', 'wages'), CONF.replace('name: db3', 'name: db4')];
+  for (const type of ALL_TYPES) {
+    const findings = Object.values(STATES).flatMap((state) => findAll(type, state));
+    const ids = new Set(findings.map(({ id }) => id));
+    for (const id of [
+      'invalid-conf',
+      'stopped',
+      'drift',
+      'stale',
+      'address',
+      'keys-differ',
+      'no-quorum',
+      'node-absent',
+    ])
+      assert.ok(ids.has(id), `${type} has no finding ${id}`);
+    const refusals = drafts.flatMap((draft) => [IDS, [1, 2], [1]].flatMap((ring) => listRefusals(type, draft, ring)));
+    assert.match(refusals.join(), /would be cut off/);
+    for (const text of [...findings.map(adviceOf), ...refusals])
+      for (const command of TYPES[type].lacks) assert.doesNotMatch(text, command, `${type}: ${text}`);
+  }
+});
+
+test('a typo on disk is reported with its line, and nothing advises loading it', () => {
+  const line = TYPO.split('\n').findIndex((text) => text.includes('cluster_name')) + 1;
+  for (const type of ALL_TYPES) {
+    const findings = findAll(type, STATES['a typo on disk']);
+    assert.match(findings[0]?.message ?? '', new RegExp(`has a syntax error in line ${line}:`));
+    assert.deepEqual(
+      findings.filter(({ id }) => /stale|drift/.test(id)),
+      [],
+    );
+    assert.match(findAdvice(type, 'a typo on disk', 'invalid-conf'), /Do not restart.*"Repair…"/);
+  }
+  assert.match(findAdvice('proxmox', 'a typo on disk', 'invalid-conf'), /correct \/etc\/pve\/corosync.conf.*raise/);
+});
+
+test('a start of Corosync is advised only where its file can work', () => {
+  for (const type of ALL_TYPES) {
+    assert.match(findAdvice(type, 'stopped', 'stopped'), /systemctl start corosync/);
+    for (const state of ['down after a typo', 'down after a wrong value'] as const) {
+      assert.match(findAdvice(type, state, 'stopped'), /"Repair…"/);
+      assert.doesNotMatch(findAdvice(type, state, 'stopped'), /systemctl start/);
+    }
+  }
+  assert.match(
+    findAdvice('proxmox', 'down after a typo', 'stopped'),
+    /higher config_version as \/etc\/corosync\/corosync.conf on every node.* to \/etc\/pve\/corosync.conf on one node/,
+  );
+});
+
+test('a node that was off during an apply gets the file by the tool of its cluster', () => {
+  for (const [type, step] of [
+    ['pcs', /run "pcs cluster sync" on db1, and then restart Corosync and Pacemaker on db3/],
+    ['crm', /run "crm corosync push db3" on db1/],
+    ['corosync', /copy \/etc\/corosync\/corosync.conf from db1 to db3, and then restart Corosync on db3/],
+  ] as const)
+    for (const id of ['drift', 'stopped']) {
+      const advice = findAdvice(type, 'off during an apply', id);
+      assert.match(advice, step);
+      assert.doesNotMatch(advice, /\bapply|systemctl start/i);
+    }
+});
+
+test('a changed address leads to the repair, and not to a start of the node', () => {
+  assert.match(findAdvice('proxmox', 'a changed address', 'address'), /"Repair…".*then on every other node/);
+  assert.match(findAdvice('pcs', 'a changed address', 'address'), /"Repair…".*restart Corosync on all/);
+  assert.match(listRefusals('proxmox', MOVED, [1, 2]).join(), /address of an offline node \(db3\).*"Repair…"/);
+  const stranded = findAll('proxmox', STATES['a changed address, corrected on the others']).find(
+    ({ id }) => id === 'stranded',
+  );
+  assert.match(stranded?.remedy?.text ?? '', /still uses the old address of db3/);
+  assert.equal(stranded?.remedy?.action, undefined);
+});
+
+test('lost quorum leads to the repair, and names the native command with its condition', () => {
+  assert.match(NO_QUORUM_FOR_TREE, /"Repair…".*Only if they are powered off, "pvecm expected/);
+  assert.match(findAdvice('pcs', 'every node alone', 'no-quorum'), /"Repair…".*"corosync-quorumtool -e/);
+  assert.match(listRefusals('pcs', MOVED, [1]).join(), /"Repair…".*"corosync-quorumtool -e/);
+  assert.match(findAdvice('pcs', 'every node alone', 'drift'), /^An apply is not possible/);
+});
+
+test('a QDevice without a client is not blamed on the network', () => {
+  assert.match(findAdvice('proxmox', 'stopped', 'witness-no-vote'), /rejects its configuration.*-u corosync-qdevice/);
+});
