@@ -50,10 +50,18 @@ wait_until_left() {
 
 # drop_held_node NAME: the configuration goes before the state, or Pacemaker would fence the node.
 drop_held_node() {
-  wait_until_left "$1" && delete_from_cib nodes "<node uname='$1'/>" || return 1
-  # This fails for a node that never started. crm_node takes a name of digits for a node id.
-  case $1 in *[!0-9]*) limited 30 crm_node --remove "$1" --force >/dev/null 2>&1 ;; esac
-  delete_from_cib status "<node_state uname='$1'/>" && lift_ban "$1"
+  wait_until_left "$1" || return 1
+  for _ in 1 2 3; do
+    # This goes first, because the controller answers a deletion by adding every node in its cache again. It fails for a node that
+    # never started. crm_node takes a name of digits for a node id.
+    case $1 in *[!0-9]*) limited 30 crm_node --remove "$1" --force >/dev/null 2>&1 ;; esac
+    delete_from_cib nodes "<node uname='$1'/>" && delete_from_cib status "<node_state uname='$1'/>" || return 1
+    sleep 2
+    nodes=$(limited 10 cibadmin --query --scope nodes) || return 1
+    echo "$nodes" | grep -qF "uname=\"$1\"" || { lift_ban "$1"; return; }
+  done
+  echo "Pacemaker keeps adding $1 to the CIB again."
+  return 1
 }
 
 # forget_node ID NAME-OR-ID: crm_node only sends the request, so the result is read back.
