@@ -20,7 +20,7 @@ const PACKAGES = [
   ...['pcs', 'pacemaker', 'pacemaker-cli-utils', 'pacemaker-resource-agents'],
   ...['corosync', 'corosync-qdevice', 'corosync-qnetd'],
 ];
-const PASSWORD = 'only-for-tests';
+export const PASSWORD = 'only-for-tests';
 const FIRST_CIB = '/root/first-cib.xml';
 const FIRST_KEYS = '/root/first-keys.tar';
 const EXAMPLE_CONF = '/root/example-corosync.conf';

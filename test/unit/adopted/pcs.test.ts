@@ -146,7 +146,8 @@ test('an old pcs needs the password, which is set only where there is none', asy
 });
 
 test('pcs must not spread or load a file that the administrator has not applied', () => {
-  const [conf, edited] = [confOf(3), setValue(confOf(3), 'totem', 'token', '9000')];
+  const conf = confOf(3);
+  const edited = setValue(conf, 'totem', 'token', '9000');
   const check = (present: string, running = present, other = present): string =>
     summarize(checkConf({ present, running, nodes: [{ name: 'n2', facts: { conf: other } }] }));
   assert.equal(check(conf, conf, `# A comment\n${conf}`), '');

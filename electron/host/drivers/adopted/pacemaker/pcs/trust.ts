@@ -14,7 +14,7 @@ import { commandOnEach, PCS_MS, scriptOnEach, withAdvice } from './steps.ts';
 
 const DEFAULT_PORT = 2224;
 
-export interface TrustRequest {
+interface TrustRequest {
   /** The reachable nodes that stay. The first one runs the commands of the procedure. */
   readonly members: readonly [PcsHost, ...PcsHost[]];
   readonly joining?: readonly PcsHost[];
