@@ -15,11 +15,15 @@ function straysIn(run: Run, { guests }: SeenCluster): (Stray & { readonly node: 
   });
 }
 
+const isOffline = ({ cluster }: SeenCluster, node: string): boolean =>
+  cluster.nodes.some(({ name, state }) => name === node && state === 'away');
+
 /** A turn ends only with current replicas, unless the person has accepted an old one or has aborted. */
 function oldReplicas({ abort, known, nodes }: Run, inquiry: Inquiry): Fault[] {
   if (abort === null && !known.some((key) => key.startsWith('replica:'))) return [];
   return nodes.flatMap(({ name: node, state }) => {
-    const work = state === 'done' ? inquiry.ask({ kind: 'work', node }) : null;
+    // A question to a dead node would hold up the end of the run until it times out.
+    const work = state === 'done' && !isOffline(inquiry.seen, node) ? inquiry.ask({ kind: 'work', node }) : null;
     const found = work?.ok === true ? findingsOf(inquiry.seen, node, work.value) : [];
     return found.flatMap(({ id, key, message }) => (id === 'replica' && key ? { key, text: message } : []));
   });
@@ -44,6 +48,7 @@ export function differences(run: Run, inquiry: Inquiry): Pick<Run, 'ledger' | 'n
     ...run.notes,
     ...lost.map(({ text }) => text),
     ...moved,
+    ...run.nodes.flatMap(({ name, state }) => (state === 'done' && isOffline(seen, name) ? `${name} is offline.` : [])),
     ...ignoredByHa(run, seen).map(({ command, name }) => `HA ignores ${name}. Run "${command.join(' ')}".`),
     ...(ceph?.ok === false ? [`It is unknown whether all daemons of Ceph run. ${ceph.error}`] : []),
   ];

@@ -71,7 +71,9 @@ export function stateWords({ abort, doing, outcome, pause, turn, waitsFor }: Run
   const aborting = abort === null ? '' : 'The run is being aborted. ';
   if (waitsFor !== null) return `${aborting}Waiting: ${waitsFor}`;
   if (doing !== null) return `${aborting}${doing} ...`;
-  return aborting.trim() || (turn === null ? 'The run goes on.' : `${turn.node} ${PHASES[turn.phase]}.`);
+  if (abort !== null)
+    return `${aborting}${turn === null ? 'Checking the nodes for the result' : `Checking what to restore on ${turn.node}`} ...`;
+  return turn === null ? 'The run goes on.' : `${turn.node} ${PHASES[turn.phase]}.`;
 }
 
 /** The news that a run has paused or ended, for somebody who does not look at it. */
@@ -98,11 +100,25 @@ function choiceLines({ abort, pause, turn }: Run): string[] {
   return rows.map(([command, effect]) => `  pvecm rolling ${command.padEnd(width)}   ${effect}`);
 }
 
-export const lacksGuests = (run: Run, node: string): boolean => ledgerOf(run).strays.some(({ home }) => home === node);
+const lacksGuests = (run: Run, node: string): boolean => ledgerOf(run).strays.some(({ home }) => home === node);
+
+type RunNode = Run['nodes'][number];
+
+/** The icon of a node. `offline`: the names of the nodes that are offline now. */
+export function chooseMark(
+  run: Run,
+  { name, state }: RunNode,
+  offline: readonly string[],
+): RunNode['state'] | 'now' | 'paused' | 'lacking' {
+  if (run.turn?.node === name) return run.pause === null ? 'now' : 'paused';
+  return state !== 'waiting' && (lacksGuests(run, name) || offline.includes(name)) ? 'lacking' : state;
+}
 
 /** These words are shown after the node's name. */
-export function nodeWords(run: Run, { name, state }: Run['nodes'][number]): string {
+export function nodeWords(run: Run, { name, state }: RunNode, offline: readonly string[] = []): string {
   const { abort, outcome, pause, turn } = run;
+  if (offline.includes(name) && turn?.node !== name && state !== 'waiting') return `${state}, and is offline now`;
+  if (turn?.node === name && offline.includes(name) && abort !== null && pause === null) return 'is offline';
   if (turn?.node === name) return pause === null ? PHASES[abort === null ? turn.phase : 'home'] : 'is paused';
   if (state !== 'waiting') return lacksGuests(run, name) ? `${state}, and lacks a guest` : state;
   return outcome === null && abort === null ? 'waits' : 'not begun';

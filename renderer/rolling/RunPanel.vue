@@ -6,7 +6,7 @@ import { lostIn } from '../../agent/rolling/ledger.ts';
 import { updateId } from '../../agent/rolling/next-step.ts';
 import { ALL } from '../../agent/rolling/placement.ts';
 import { choicesOf, type Choice } from '../../agent/rolling/run.ts';
-import { lacksGuests, nodeWords, stateWords } from '../../agent/rolling/words.ts';
+import { chooseMark, nodeWords, stateWords } from '../../agent/rolling/words.ts';
 import { listed } from '../../agent/conf/named-node.ts';
 import type { ClusterView, RollingView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
@@ -17,7 +17,7 @@ import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
 import { momentWords } from '../words/time.ts';
-import { closeRun } from './run-state.ts';
+import { closeRun, listOffline } from './run-state.ts';
 import MendGuest from './MendGuest.vue';
 import MendLost from './MendLost.vue';
 import RunResult from './RunResult.vue';
@@ -38,17 +38,14 @@ const ICONS = {
   skipped: Minus,
   lacking: TriangleAlert,
 } as const;
-const rows = computed(() =>
-  run.value.nodes.map((node) => {
-    const inTurn = run.value.pause === null ? ('now' as const) : ('paused' as const);
-    const ended = node.state !== 'waiting' && lacksGuests(run.value, node.name) ? ('lacking' as const) : node.state;
-    return {
-      ...node,
-      state: node.name === run.value.turn?.node ? inTurn : ended,
-      words: nodeWords(run.value, node),
-    };
-  }),
-);
+const rows = computed(() => {
+  const offline = listOffline(cluster);
+  return run.value.nodes.map((node) => ({
+    name: node.name,
+    state: chooseMark(run.value, node, offline),
+    words: nodeWords(run.value, node, offline),
+  }));
+});
 const updated = computed(() => {
   const { turn } = run.value;
   const hostId = cluster.members.find(({ name }) => name === turn?.node)?.hostId ?? null;

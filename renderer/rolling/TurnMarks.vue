@@ -2,17 +2,18 @@
 import { Check, Minus, TriangleAlert } from '@lucide/vue';
 import { computed } from 'vue';
 import type { Run } from '../../agent/rolling/run.ts';
-import { lacksGuests, nodeWords } from '../../agent/rolling/words.ts';
+import { chooseMark, nodeWords } from '../../agent/rolling/words.ts';
 import type { Size } from '../ring/geometry.ts';
 import { arrowBetween, type Card } from './arrows.ts';
 import type { Planning } from './planning.ts';
 
 /** Draws a plan or a run over the ring: the order of the nodes, and the moves of one turn. The panel says the same in words. */
-const { cards, planned, run, size } = defineProps<{
+const { cards, offline, planned, run, size } = defineProps<{
   cards: ReadonlyMap<string, Card>;
   size: Size;
   planned: Planning | null;
   run: Run | null;
+  offline: readonly string[];
 }>();
 
 /** An arrow shows at most this many names. With more guests it names the first, and counts the rest. */
@@ -25,15 +26,11 @@ const turns = computed(() => {
       state: name === planned?.shown ? 'now' : 'waiting',
       words: '',
     }));
-  return run.nodes.map((node) =>
-    node.name === run.turn?.node
-      ? {
-          name: node.name,
-          state: run.pause === null ? 'now' : 'paused',
-          words: nodeWords(run, node),
-        }
-      : { ...node, words: '', ...(node.state !== 'waiting' && lacksGuests(run, node.name) && { state: 'lacking' }) },
-  );
+  return run.nodes.map((node) => ({
+    name: node.name,
+    state: chooseMark(run, node, offline),
+    words: node.name === run.turn?.node ? nodeWords(run, node, offline) : '',
+  }));
 });
 const marks = computed(() =>
   turns.value.flatMap((turn, index) => {

@@ -8,6 +8,9 @@ import type { ClusterView, RollingView } from '../../electron/host/api.ts';
 export const isAsPlanned = ({ health, rolling }: Pick<ClusterView, 'health' | 'rolling'>): boolean =>
   isUnderWay(rolling?.run ?? null) && (rolling?.isSettling === true || !isWorse(health.level, 'notice'));
 
+export const listOffline = ({ members }: Pick<ClusterView, 'members'>): string[] =>
+  members.flatMap(({ name, state }) => (state === 'absent' ? name : []));
+
 /** The result of a run that ended in the night is still there in the morning. The log of tasks keeps it for longer. */
 const SHOWN_MS = 24 * 3_600_000;
 const KEY = 'ringmaster.rolling.closed';

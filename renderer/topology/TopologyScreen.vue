@@ -14,7 +14,7 @@ import type { Ghost } from '../join/ghosts.ts';
 import JoinPanel from '../join/JoinPanel.vue';
 import PlanPanel from '../rolling/PlanPanel.vue';
 import { beginPlanning, planning } from '../rolling/planning.ts';
-import { shownRun } from '../rolling/run-state.ts';
+import { listOffline, shownRun } from '../rolling/run-state.ts';
 import RunPanel from '../rolling/RunPanel.vue';
 import TurnMarks from '../rolling/TurnMarks.vue';
 import { goTo, route } from '../routing/route.ts';
@@ -239,7 +239,14 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
             @more="openMenu"
           >
             <template #default="{ cards, size }">
-              <TurnMarks v-if="planned || run" :cards="cards" :size="size" :planned="planned" :run="run?.run ?? null" />
+              <TurnMarks
+                v-if="planned || run"
+                :cards="cards"
+                :size="size"
+                :planned="planned"
+                :run="run?.run ?? null"
+                :offline="cluster ? listOffline(cluster) : []"
+              />
             </template>
           </RingStage>
           <NodeList v-else :nodes="listed" :selected="selectedId" :failing="failing" @select="click" @more="openMenu">

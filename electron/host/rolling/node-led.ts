@@ -1,7 +1,9 @@
 /** Follows the rolling updates and reboots of clusters with our agent, whose nodes lead them. */
+import { listed } from '../../../agent/conf/named-node.ts';
+import { isOrAre } from '../../../agent/counted.ts';
 import { RUN_FILE } from '../../../agent/node/rolling-run.ts';
 import type { RollingPlan, RollingRequest } from '../../../agent/rolling/plan.ts';
-import type { Resumption, Run } from '../../../agent/rolling/run.ts';
+import { isUnderWay, type Resumption, type Run } from '../../../agent/rolling/run.ts';
 import { readStoredRun } from '../../../agent/rolling/stored.ts';
 import type { AgentClient } from '../agent/client.ts';
 import type { ClusterView, RollingView } from '../api.ts';
@@ -18,6 +20,17 @@ interface Entry {
   reading: Promise<void>;
 }
 
+/** The leader records each step in /etc/pve, so without quorum it can neither go on nor record why it waits. */
+export function whyNoLeader({
+  members,
+  quorum,
+  reportedBy,
+}: Pick<ClusterView, 'members' | 'quorum' | 'reportedBy'>): string | null {
+  const offline = members.flatMap(({ name, state }) => (state === 'absent' ? name : []));
+  if (reportedBy === null || quorum.quorate || offline.length === 0) return null;
+  return `The cluster has no quorum while ${listed(offline)} ${isOrAre(offline)} offline. The run continues when quorum is back.`;
+}
+
 export class NodeLedRuns {
   readonly #fleet: Fleet;
   readonly #changed: () => void;
@@ -28,12 +41,13 @@ export class NodeLedRuns {
     this.#changed = changed;
   }
 
-  viewOf({ id, reportedBy, ringId, writability }: ClusterView): RollingView | null {
+  viewOf(cluster: ClusterView): RollingView | null {
+    const { id, reportedBy, ringId, writability } = cluster;
     const entry = this.#entryOf(id);
     const state = `${reportedBy} ${ringId} ${writability}`;
     if (entry.readIn !== state) void this.#read(id);
     entry.readIn = state;
-    return entry.run && { run: entry.run, trouble: null };
+    return entry.run && { run: entry.run, trouble: isUnderWay(entry.run) ? whyNoLeader(cluster) : null };
   }
 
   faultOf({ id }: Pick<ClusterView, 'id'>): string | null {

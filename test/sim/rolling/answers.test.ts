@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ok } from '../../../agent/result.ts';
 import type { SeenCluster } from '../../../agent/rolling/facts.ts';
-import { lostIn } from '../../../agent/rolling/ledger.ts';
+import { ledgerOf, lostIn } from '../../../agent/rolling/ledger.ts';
 import { expectedAway, type Run } from '../../../agent/rolling/run.ts';
-import { planText, runText } from '../../../agent/rolling/words.ts';
+import { chooseMark, nodeWords, planText, runText } from '../../../agent/rolling/words.ts';
 import { planOf, SimulatedRun } from './runs.ts';
 import { World, type Shape } from './world.ts';
 
@@ -344,6 +344,29 @@ describe('a node that dies at any step', () => {
           );
         }
       });
+
+  test('after its turn is asked nothing by an abort, which names it and takes its check mark away', async () => {
+    const world = cluster();
+    const sim = await SimulatedRun.begin(world, { nodes: ['pve1', 'pve2'] });
+    once(
+      sim,
+      () => sim.run.turn?.node === 'pve2',
+      () => world.crash(world.node('pve1')),
+    );
+    assert.match(await reasonOf(sim.lead()), /^pve1 has left the ring/);
+    const asked: string[] = [];
+    sim.killLeader();
+    // A question to a dead node takes as long as the timeouts of SSH.
+    sim.defect = ({ ask }) => ({ ask: (question) => (asked.push(question.node), ask(question)) });
+    assert.match(runText(sim.abort().run), /The run is being aborted\. Checking what to restore on pve2/);
+    const run = await sim.lead();
+    assert.deepEqual([run.outcome?.kind, asked.includes('pve1')], ['aborted', false]);
+    assert.ok(run.notes.includes('pve1 is offline.'), runText(run));
+    const done = run.nodes[0] ?? assert.fail();
+    const bare = { ...run, ledger: { ...ledgerOf(run), strays: [] } };
+    assert.deepEqual([chooseMark(bare, done, []), chooseMark(bare, done, ['pve1'])], ['done', 'lacking']);
+    assert.equal(nodeWords(bare, done, ['pve1']), 'done, and is offline now');
+  });
 
   test('holds up no abort, whose result names the guest that it has taken with it', async () => {
     const world = cluster();

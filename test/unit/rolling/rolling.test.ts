@@ -26,6 +26,8 @@ import type { Rollout } from '../../../agent/rollout/record.ts';
 import { beginRollout, changeUnderWay } from '../../../agent/rollout/store.ts';
 import { withClusterLock } from '../../../agent/rollout/wait-turn.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
+import { whyNoLeader } from '../../../electron/host/rolling/node-led.ts';
+import { inventedSnapshot } from '../../e2e/invented-clusters.ts';
 import { memoryNode } from '../members/memory-node.ts';
 
 /** The first program with this format has written it, in a simulated cluster whose node has not come back. */
@@ -39,6 +41,12 @@ function nodeWith(run: Run) {
   node.tree?.set(RUN_FILE, storedText(run));
   return node;
 }
+
+test('a run that has lost quorum says which nodes it waits for', () => {
+  const viewWith = (off: number[]) => inventedSnapshot([{ name: 'prod', nodes: 3, off }]).clusters[0] ?? assert.fail();
+  assert.equal(whyNoLeader(viewWith([3])), null);
+  assert.match(whyNoLeader(viewWith([2, 3])) ?? '', /no quorum while pve2 and pve3 are offline/);
+});
 
 describe('the record', () => {
   test('of format 1 is read whole', () => {
