@@ -63,7 +63,13 @@ const isHostUp = (connection: ConnectionState): boolean =>
     ? connection.refused === true
     : ['unknown-key', 'changed-key', 'needs-credentials', 'sudo-refused'].includes(connection.kind);
 
-function listLookups(evidence: ClusterEvidence, draft: string | undefined): Lookups {
+/** The lab knows which of its nodes are off. Their addresses belong to this machine, and keep responding. */
+function listStoppedLabNodes(fleet: Fleet, { members }: ClusterView): number[] {
+  const stopped = fleet.lab()?.nodes.filter(({ state }) => state === 'stopped') ?? [];
+  return members.flatMap(({ hostId, nodeId }) => (stopped.some((node) => node.hostId === hostId) ? nodeId : []));
+}
+
+function listLookups(evidence: ClusterEvidence, draft: string | undefined, stopped: readonly number[]): Lookups {
   const files = evidence.nodes.flatMap(({ backupConf, diskConf, draftedConf, sharedConf }) =>
     [diskConf, sharedConf, draftedConf, diskConf?.trim() ? null : backupConf].filter((text) => text !== null),
   );
@@ -76,7 +82,9 @@ function listLookups(evidence: ClusterEvidence, draft: string | undefined): Look
     nodelist.flatMap(({ addresses, name }) => [name ?? '', ...addresses.map(({ address }) => address)]),
   );
   const silent = texts.flatMap((text) =>
-    matchNodes(text, evidence.nodes).missing.flatMap(({ entry }) => entry.addresses.map(({ address }) => address)),
+    matchNodes(text, evidence.nodes).missing.flatMap(({ entry, nodeId }) =>
+      stopped.includes(nodeId) ? [] : entry.addresses.map(({ address }) => address),
+    ),
   );
   return {
     keyFile: findKeyFile(texts[0] ?? ''),
@@ -122,6 +130,7 @@ export async function collectEvidence(fleet: Fleet, clusterId: string, draft?: s
     );
 
   const states = await Promise.all(hosts.map(async (host) => ({ host, answers: await ask(host, questions) })));
+  const stopped = listStoppedLabNodes(fleet, view);
   const isUp = (host: RemoteHost): boolean =>
     !hosts.includes(host) && (probed.flat().includes(host) || isHostUp(host.connection));
   const partial: ClusterEvidence = {
@@ -131,12 +140,12 @@ export async function collectEvidence(fleet: Fleet, clusterId: string, draft?: s
     agentProgram: AGENT_PROGRAM,
     nodes: states.map(({ answers, host }) => read(host, answers, questions)),
     respondingNodes: view.members.flatMap(({ hostId, nodeId }) =>
-      hostId !== null && isUp(fleet.host(hostId)) ? nodeId : [],
+      hostId !== null && !stopped.includes(nodeId) && isUp(fleet.host(hostId)) ? nodeId : [],
     ),
     qnetd: null,
     hasOpenTrial: view.apply !== null && view.trial?.phase !== 'stalled',
   };
-  const lookups = listLookups(partial, draft);
+  const lookups = listLookups(partial, draft, stopped);
   const more = listLookupQuestions(lookups);
   const [qnetd, nodes] = await Promise.all([
     kind === 'agent' || lookups.qnetd === null ? null : inspectQnetd(fleet, lookups.qnetd.host),
