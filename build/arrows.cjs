@@ -45,7 +45,7 @@ const pageFloors = [
   'palette',
   'node',
   'topology',
-  'overview|rolling|timeline|upgrade',
+  'overview|repair|rolling|timeline|upgrade',
   'configuration',
   'hosts|join|may-stop|ring|storage',
   'guests',

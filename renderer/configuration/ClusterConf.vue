@@ -20,6 +20,7 @@ import { rollbackCause, whyVersionSkips } from '../apply/last-rollback.ts';
 import EarlierDraft from '../drafts/EarlierDraft.vue';
 import { goTo, onAsked, route } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
+import { canRepair, openRepair } from '../stores/repair-offer.ts';
 import Badge from '../ui/Badge.vue';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
@@ -209,6 +210,9 @@ watch(
       tone="bad"
     >
       {{ store.failure }} The app keeps trying.
+      <template v-if="canRepair(cluster)" #action>
+        <Button variant="primary" data-testid="conf-repair" @click="openRepair(cluster.id)">Repair…</Button>
+      </template>
     </EmptyState>
     <DropArea
       v-else

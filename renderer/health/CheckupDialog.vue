@@ -44,8 +44,8 @@ const again = (): void => void backend.checkUp(cluster.id).catch(() => undefined
         >Every check has passed.</Banner
       >
       <FindingList :findings="checkup.findings">
-        <template #remedy="{ finding: { remedy } }">
-          <RemedyButtons :cluster="cluster" :remedy="remedy" @chosen="emit('close')" />
+        <template #remedy="{ finding }">
+          <RemedyButtons :cluster="cluster" :finding="finding" @chosen="emit('close')" />
         </template>
       </FindingList>
       <Fold v-if="gaps.length > 0" :icon="CircleQuestionMark" :text="`Not checked: ${gaps.length}`">

@@ -19,8 +19,8 @@ const shown = computed(() => (showsAll.value ? findings.value : findings.value.s
   <section v-if="shown.length > 0" class="stack-3 side-section" aria-labelledby="findings-title" data-testid="findings">
     <h2 id="findings-title">Findings</h2>
     <FindingList :findings="shown">
-      <template #remedy="{ finding: { remedy } }">
-        <RemedyButtons :cluster="cluster" :remedy="remedy" />
+      <template #remedy="{ finding }">
+        <RemedyButtons :cluster="cluster" :finding="finding" />
       </template>
     </FindingList>
     <Button v-if="shown.length < findings.length" size="s" variant="ghost" @click="showsAll = true">

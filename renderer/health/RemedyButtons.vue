@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed } from 'vue';
-import type { Action, Remedy } from '../../agent/health/finding.ts';
+import type { Action, Finding } from '../../agent/health/finding.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { newLink } from '../addresses/choices.ts';
 import { backend } from '../connection/backend.ts';
@@ -8,12 +8,13 @@ import { useDrawer } from '../stores/drawer.ts';
 import { goTo } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
+import { canRepair, isRepairable, openRepair } from '../stores/repair-offer.ts';
 import { useToasts } from '../stores/toasts.ts';
 import Button from '../ui/Button.vue';
 import CopyButton from '../ui/CopyButton.vue';
 
 /** The button and the command of a remedy, where it has them and the cluster can use them. */
-const { cluster, remedy } = defineProps<{ cluster: ClusterView; remedy: Remedy | null }>();
+const { cluster, finding } = defineProps<{ cluster: ClusterView; finding: Finding }>();
 const emit = defineEmits<{ chosen: [] }>();
 const fleet = useFleet();
 const drawer = useDrawer();
@@ -58,9 +59,15 @@ function offerFor(action: Action): Offer | null {
   }
 }
 
-const offer = computed(() => (remedy?.action === undefined ? null : offerFor(remedy.action)));
+const offer = computed((): Offer | null => {
+  const action = finding.remedy?.action;
+  if (isRepairable(finding) && canRepair(cluster) && action?.kind !== 'bring-back')
+    return { text: 'Repair…', changes: false, run: () => openRepair(cluster.id) };
+  return action === undefined ? null : offerFor(action);
+});
 /** Where the app cannot add a QDevice, the native command takes the place of the button. */
 const command = computed(() => {
+  const { remedy } = finding;
   const { unavailable } = cluster.capabilities.procedures.qdevice;
   return remedy?.command ?? (remedy?.action?.kind === 'add-witness' ? unavailable?.command : undefined);
 });
@@ -86,7 +93,7 @@ function choose({ run }: Offer): unknown {
     class="button"
     size="s"
     :disabled="offer.changes && !mayChange"
-    :data-testid="remedy?.action?.kind === 'bring-back' ? 'bring-back' : 'remedy'"
+    :data-testid="finding.remedy?.action?.kind === 'bring-back' ? 'bring-back' : 'remedy'"
     @click="choose(offer)"
   >
     {{ offer.text }}

@@ -17,6 +17,7 @@ import WitnessOffer from './WitnessOffer.vue';
 import { clockTime, count, duration } from '../words/time.ts';
 import { useDrawer } from '../stores/drawer.ts';
 import OperationIcon from './OperationIcon.vue';
+import PlanRepairAgain from './PlanRepairAgain.vue';
 import { runbook } from './runbook.ts';
 import { remediesOf, shownSteps } from './steps.ts';
 import StepLine from './StepLine.vue';
@@ -108,6 +109,7 @@ const dismiss = (): void =>
         :cluster-id="operation.clusterId"
         :operation-id="operation.id"
       />
+      <PlanRepairAgain :operation="operation" class="again" />
       <div v-if="operation.canRetry || remedies.length > 0" class="remedies">
         <Button
           v-if="operation.canRetry"
@@ -221,6 +223,11 @@ const dismiss = (): void =>
   flex-wrap: wrap;
   gap: var(--gap-2);
   padding: var(--gap-2) 0;
+}
+
+.again {
+  align-self: flex-start;
+  margin: var(--gap-2) 0;
 }
 
 .folded {

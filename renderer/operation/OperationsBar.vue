@@ -8,6 +8,7 @@ import { count } from '../words/time.ts';
 import { useDrawer } from '../stores/drawer.ts';
 import OperationIcon from './OperationIcon.vue';
 import OperationsDrawer from './OperationsDrawer.vue';
+import PlanRepairAgain from './PlanRepairAgain.vue';
 import { stepLine } from './steps.ts';
 
 /** The one place for operations. It is always there and never grows, so that no operation moves or covers the page. */
@@ -54,6 +55,7 @@ const progress = computed(() => {
           :operation-id="first.id"
           brief
         />
+        <PlanRepairAgain :operation="first" class="fixed" />
         <Button v-if="first.state !== 'done'" size="s" class="fixed" @click="drawer.show(first.id)">Details</Button>
         <span class="fills"></span>
         <span v-if="drawer.current.length > 1" class="muted fixed"

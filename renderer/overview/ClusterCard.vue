@@ -5,7 +5,9 @@ import { fragmentOf } from '../routing/address.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { brokenIn } from '../words/member-links.ts';
 import { nodeFacts } from '../ring/node-facts.ts';
+import { needsRepair, openRepair } from '../stores/repair-offer.ts';
 import Badge from '../ui/Badge.vue';
+import Button from '../ui/Button.vue';
 import Name from '../ui/Name.vue';
 import { softwareWords, votesWords } from '../words/cluster-words.ts';
 import { verdictTone } from '../words/health-words.ts';
@@ -21,6 +23,7 @@ const guests = computed(() => {
   const known = cluster.members.flatMap((member) => member.guests ?? []);
   return known.length === 0 ? null : known.reduce((sum, one) => sum + one, 0);
 });
+const offersRepair = computed(() => !cluster.health.isSound && needsRepair(cluster));
 const about = computed(() =>
   [
     cluster.simulated === true ? 'Simulated' : softwareWords(cluster),
@@ -31,31 +34,57 @@ const about = computed(() =>
 </script>
 
 <template>
-  <a class="card" :class="tone" :href="address" :data-testid="`cluster-${cluster.name}`">
-    <span class="row-2 spread">
-      <Name class="name title-l" :text="cluster.name" />
-      <Badge v-if="cluster.health.isSound" :tone="tone" dot>{{ cluster.health.label }}</Badge>
-    </span>
-    <span class="about truncate">{{ about }}</span>
-    <span class="marks">
-      <span
-        v-for="node in nodes"
-        :key="node.nodeId"
-        class="mark"
-        :class="node.tone"
-        :title="`${node.name}: ${node.words}`"
-      ></span>
-    </span>
-    <span class="votes"
-      >{{ cluster.reportedBy === null ? 'Last known: ' : '' }}{{ votesWords(cluster) }},
-      {{ cluster.quorum.quorum }} needed</span
+  <div class="place">
+    <a class="card" :class="tone" :href="address" :data-testid="`cluster-${cluster.name}`">
+      <span class="row-2 spread">
+        <Name class="name title-l" :text="cluster.name" />
+        <Badge v-if="cluster.health.isSound" :tone="tone" dot>{{ cluster.health.label }}</Badge>
+      </span>
+      <span class="about truncate">{{ about }}</span>
+      <span class="marks">
+        <span
+          v-for="node in nodes"
+          :key="node.nodeId"
+          class="mark"
+          :class="node.tone"
+          :title="`${node.name}: ${node.words}`"
+        ></span>
+      </span>
+      <span class="votes"
+        >{{ cluster.reportedBy === null ? 'Last known: ' : '' }}{{ votesWords(cluster) }},
+        {{ cluster.quorum.quorum }} needed</span
+      >
+      <span v-if="isOnTrial(cluster)" class="headline">Version {{ cluster.trial?.version }} is on trial.</span>
+      <span v-else-if="!cluster.health.isSound" class="headline">{{ cluster.health.headline }}</span>
+    </a>
+    <Button
+      v-if="offersRepair"
+      size="s"
+      class="repair"
+      :data-testid="`repair-${cluster.name}`"
+      @click="openRepair(cluster.id)"
+      >Repair…</Button
     >
-    <span v-if="isOnTrial(cluster)" class="headline">Version {{ cluster.trial?.version }} is on trial.</span>
-    <span v-else-if="!cluster.health.isSound" class="headline">{{ cluster.health.headline }}</span>
-  </a>
+  </div>
 </template>
 
 <style scoped>
+/* A link must not contain a button, so the button lies on top of the card. */
+.place {
+  position: relative;
+  height: 100%;
+}
+
+.place > .repair {
+  position: absolute;
+  top: var(--gap-4);
+  right: var(--gap-4);
+}
+
+.card:has(+ .repair) .name {
+  margin-right: 88px;
+}
+
 .card {
   display: flex;
   flex-direction: column;

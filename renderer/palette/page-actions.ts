@@ -20,6 +20,7 @@ import {
   Siren,
   Stethoscope,
   Upload,
+  Wrench,
 } from '@lucide/vue';
 import type { Component } from 'vue';
 import type { ClusterView, GuestView } from '../../electron/host/api.ts';
@@ -29,6 +30,7 @@ import { LOCAL_FILE } from '../configuration/local-file.ts';
 import { askPage, goTo, type PageAction, type Screen } from '../routing/route.ts';
 import { SCREEN_LABELS } from '../routing/screens.ts';
 import { useDialogs } from '../stores/dialogs.ts';
+import { canRepair, openRepair } from '../stores/repair-offer.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { procedureEntries, type MenuItem } from '../ui/procedure-entry.ts';
 import { acceptsChanges } from '../words/procedure-words.ts';
@@ -147,6 +149,7 @@ export function actionsOfPages(cluster: ClusterView, hasEdit: boolean): MenuEntr
     item('Apply the edit of corosync.conf…', Send, on('configuration', 'apply'), !hasEdit || !acceptsChanges(cluster)),
     ...when(
       !isOnTrial(cluster),
+      item('Repair the cluster…', Wrench, () => openRepair(clusterId), !canRepair(cluster)),
       ...procedureEntries(
         cluster,
         'emergencyConf',

@@ -1,4 +1,5 @@
 <script setup lang="ts">
+import { defineAsyncComponent } from 'vue';
 import AddressesDialog from '../addresses/AddressesDialog.vue';
 import RenameDialog from '../addresses/RenameDialog.vue';
 import BridgeDialog from '../bridge/BridgeDialog.vue';
@@ -22,6 +23,8 @@ import SeparateNodeDialog from '../topology/SeparateNodeDialog.vue';
 import AddWitnessDialog from '../witness/AddWitnessDialog.vue';
 import RemoveWitnessDialog from '../witness/RemoveWitnessDialog.vue';
 import { useDialogs } from '../stores/dialogs.ts';
+
+const RepairDialog = defineAsyncComponent(() => import('../repair/RepairDialog.vue'));
 
 const dialogs = useDialogs();
 </script>
@@ -54,6 +57,11 @@ const dialogs = useDialogs();
       v-else-if="dialogs.current.kind === 'separate-node'"
       :cluster-id="dialogs.current.clusterId"
       :node-id="dialogs.current.nodeId"
+      @close="dialogs.close()"
+    />
+    <RepairDialog
+      v-else-if="dialogs.current.kind === 'repair'"
+      :cluster-id="dialogs.current.clusterId"
       @close="dialogs.close()"
     />
     <BridgeDialog

@@ -8,6 +8,7 @@ import CheckupDialog from '../health/CheckupDialog.vue';
 import { isAsPlanned } from '../rolling/run-state.ts';
 import { goTo, route } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
+import { needsRepair, openRepair } from '../stores/repair-offer.ts';
 import Button from '../ui/Button.vue';
 import {
   countdownWords,
@@ -96,6 +97,7 @@ const trouble = computed<Strip | null>(() => {
     why: asOfMs === null ? `${culpritWords(cluster)} ${age}`.trim() : `Showing the state of ${clockTime(asOfMs)}.`,
     more: healthProblemWords(cluster, hosts),
     actions: [
+      ...(needsRepair(cluster) ? [{ text: 'Repair…', run: () => openRepair(cluster.id) }] : []),
       ...(node === null || (screen === 'topology' && rest === node.name)
         ? []
         : [

@@ -65,6 +65,7 @@ type OpenDialog =
   | { readonly kind: 'add-host'; readonly known?: Partial<HostForm> }
   | { readonly kind: 'remove-node'; readonly clusterId: string; readonly nodeId: number }
   | { readonly kind: 'separate-node'; readonly clusterId: string; readonly nodeId: number }
+  | { readonly kind: 'repair'; readonly clusterId: string }
   | { readonly kind: 'bridge'; readonly clusterId: string }
   | { readonly kind: 'dissolve'; readonly clusterId: string }
   | { readonly kind: 'move-engine'; readonly clusterId: string; readonly to: EngineKind }

@@ -45,6 +45,7 @@ const OPENED: Readonly<Record<string, readonly [query: string, title: RegExp]>> 
   'marks/MarkDialog': ['color', /^Protect/],
   'may-stop/MayStopDialog': ['may-stop pve2', /^May pve2/],
   'palette/ShortcutsDialog': ['shortcuts', /^Keyboard/],
+  'repair/RepairDialog': ['repair', /^Repair prod/],
   'storage/ImageDialog': ['download iso', /^Add an image/],
   'storage/StorageDialog': ['add nfs', /^Add a storage/],
   'support-report/ReportDialog': ['sosreport', /^A report/],

@@ -1,0 +1,21 @@
+<script setup lang="ts">
+import type { OperationView } from '../../electron/host/api.ts';
+import { openRepair } from '../stores/repair-offer.ts';
+import Button from '../ui/Button.vue';
+
+/** A repair that has failed or was cancelled is not retried: it has changed the cluster, so it needs a new plan. */
+const { operation } = defineProps<{ operation: OperationView }>();
+</script>
+
+<template>
+  <Button
+    v-if="
+      operation.kind === 'repair' && operation.clusterId !== null && ['failed', 'cancelled'].includes(operation.state)
+    "
+    size="s"
+    data-testid="repair-again"
+    @click="openRepair(operation.clusterId)"
+  >
+    Plan again…
+  </Button>
+</template>

@@ -1,0 +1,199 @@
+<script setup lang="ts">
+import { ClipboardCopy, RefreshCw } from '@lucide/vue';
+import { computed, defineAsyncComponent, ref } from 'vue';
+import { announced } from '../configuration/edit-state.ts';
+import { useConfEditor } from '../configuration/store.ts';
+import { backend } from '../connection/backend.ts';
+import { useCall } from '../connection/call.ts';
+import { useDrafts } from '../drafts/store.ts';
+import { useDrawer } from '../stores/drawer.ts';
+import { useFleet } from '../stores/fleet.ts';
+import { useToasts } from '../stores/toasts.ts';
+import Banner from '../ui/Banner.vue';
+import Button from '../ui/Button.vue';
+import Dialog from '../ui/Dialog.vue';
+import IconButton from '../ui/IconButton.vue';
+import Loading from '../ui/Loading.vue';
+import Tabs from '../ui/Tabs.vue';
+import RepairNodes from './RepairNodes.vue';
+import RepairSteps from './RepairSteps.vue';
+import { useRepairPlan } from './repair-plan.ts';
+
+const EditorPane = defineAsyncComponent({
+  loader: () => import('../editor/EditorPane.vue'),
+  loadingComponent: Loading,
+});
+
+const { clusterId } = defineProps<{ clusterId: string }>();
+const emit = defineEmits<{ close: [] }>();
+const fleet = useFleet();
+const drawer = useDrawer();
+const toasts = useToasts();
+const name = fleet.clusters.find(({ id }) => id === clusterId)?.name ?? 'the cluster';
+
+const { choose, confirmed, isEdited, plan, planning, request, startOver, text } = useRepairPlan(clusterId);
+
+const editor = useDrafts().hasConfEdit && fleet.cluster?.id === clusterId ? useConfEditor() : null;
+/** The unapplied edit under Configuration. An edit of an outdated file would undo somebody else's change. */
+const draft = computed(() => {
+  const view = editor?.view ?? null;
+  return view !== null && view.isChanged && !view.isOvertaken ? announced(view).text : null;
+});
+const hasOwnFile = computed(() => request.value.text !== undefined);
+
+const tab = ref<'steps' | 'nodes' | 'file'>('steps');
+const tabs = [
+  { value: 'steps', text: 'Cause and steps', testId: 'repair-steps-tab' },
+  { value: 'nodes', text: 'Nodes', testId: 'repair-nodes-tab' },
+  { value: 'file', text: 'Proposed corosync.conf', testId: 'repair-file-tab' },
+] as const;
+
+const isCurrent = computed(() => !planning.busy.value && planning.error.value === null && !isEdited.value);
+const hasSteps = computed(() => isCurrent.value && (plan.value?.steps.length ?? 0) > 0);
+const isApproved = computed(
+  () => hasSteps.value && plan.value?.confirmations.every(({ id }) => confirmed.value.includes(id)) === true,
+);
+
+const starting = useCall();
+async function repair(): Promise<void> {
+  const planId = plan.value?.id;
+  if (planId === undefined || !isApproved.value) return;
+  await starting.run(async () => {
+    drawer.follow(await backend.repair(clusterId, request.value, { planId, confirmed: [...confirmed.value] }));
+    emit('close');
+  });
+}
+
+const copyScript = (): Promise<boolean> =>
+  toasts.attempt('Could not copy the commands', async () => {
+    await navigator.clipboard.writeText(plan.value?.script ?? '');
+    toasts.show('good', 'The commands were copied');
+  });
+
+async function planWithEdit(): Promise<void> {
+  await choose({ text: text.value });
+  if (isCurrent.value && plan.value?.conf.problems.length === 0) tab.value = 'steps';
+}
+</script>
+
+<template>
+  <Dialog :title="`Repair ${name}`" :width="780" data-testid="repair-dialog" @close="emit('close')">
+    <div class="stack-3">
+      <Banner v-if="starting.error.value !== null" tone="bad">{{ starting.error.value }}</Banner>
+      <Banner v-if="planning.error.value !== null" tone="bad">{{ planning.error.value }}</Banner>
+      <Loading v-else-if="plan === null" text="Reading the nodes. Nothing changes yet" />
+      <Tabs
+        v-if="plan !== null"
+        v-model="tab"
+        :tabs="tabs"
+        label="Repair"
+        :keep="['steps']"
+        class="views"
+        :aria-busy="planning.busy.value"
+      >
+        <template #steps>
+          <div class="pane stack">
+            <Banner v-if="hasOwnFile" data-testid="repair-own-file">
+              This plan installs your edit of corosync.conf.
+              <template #action><Button size="s" @click="startOver()">Plan without it</Button></template>
+            </Banner>
+            <Banner v-else-if="draft !== null">
+              Configuration has an edit that is not applied.
+              <template #action>
+                <Button size="s" data-testid="repair-take-draft" @click="startOver(draft)">Plan with it</Button>
+              </template>
+            </Banner>
+            <RepairSteps v-model:confirmed="confirmed" :plan="plan" :is-current="isCurrent" @choose="choose" />
+          </div>
+        </template>
+        <template #nodes><RepairNodes :nodes="plan.nodes" class="pane" /></template>
+        <template #file>
+          <div class="file stack-2">
+            <div class="row-2">
+              <p class="muted fills">Source: {{ plan.conf.source }}</p>
+              <Button size="s" variant="ghost" :disabled="!isEdited && !hasOwnFile" @click="startOver()">
+                Discard changes
+              </Button>
+            </div>
+            <!-- Escape in the editor must not close the dialog with the edit. -->
+            <div class="frame fills-down" @keydown.esc.stop>
+              <EditorPane
+                v-model="text"
+                :file-key="`repair-${clusterId}`"
+                :problems="isEdited ? [] : plan.conf.problems"
+                :origin="plan.conf.text"
+                :address-of="null"
+              />
+            </div>
+            <Banner v-if="!isEdited && plan.conf.problems[0] !== undefined" tone="bad" data-testid="repair-file-error">
+              Line {{ plan.conf.problems[0].line }}: {{ plan.conf.problems[0].message }}
+            </Banner>
+          </div>
+        </template>
+      </Tabs>
+    </div>
+    <template #actions>
+      <IconButton
+        data-testid="repair-refresh"
+        label="Read the nodes again"
+        :icon="RefreshCw"
+        :disabled="planning.busy.value"
+        @click="choose({})"
+      />
+      <Button
+        variant="ghost"
+        :icon="ClipboardCopy"
+        :disabled="!hasSteps"
+        data-testid="repair-copy"
+        @click="copyScript()"
+      >
+        Copy as shell commands
+      </Button>
+      <span class="fills"></span>
+      <Button @click="emit('close')">Cancel</Button>
+      <Button
+        v-if="isEdited"
+        variant="primary"
+        :busy="planning.busy.value"
+        data-testid="repair-replan"
+        @click="planWithEdit()"
+      >
+        Plan with this file
+      </Button>
+      <Button
+        v-else
+        variant="danger"
+        :disabled="!isApproved || fleet.whyReadOnly !== null"
+        :title="fleet.whyReadOnly ?? undefined"
+        :busy="starting.busy.value || (planning.busy.value && plan !== null)"
+        data-testid="repair-confirm"
+        @click="repair()"
+      >
+        Repair
+      </Button>
+    </template>
+  </Dialog>
+</template>
+
+<style scoped>
+/* The height is fixed, so that the tabs stay in place. */
+.stack-3 > .views {
+  height: min(500px, 100vh - 220px);
+}
+
+.pane,
+.file {
+  height: 100%;
+  padding-top: var(--gap-3);
+}
+
+.pane {
+  overflow-y: auto;
+}
+
+.frame {
+  overflow: hidden;
+  border: 1px solid var(--line);
+  border-radius: var(--radius-2);
+}
+</style>

@@ -1,0 +1,53 @@
+/** Decides where the page offers the repair of a cluster. */
+import type { Finding } from '../../agent/health/finding.ts';
+import type { ClusterView } from '../../electron/host/api.ts';
+import { isOnTrial } from '../words/trial-words.ts';
+import { useDialogs } from './dialogs.ts';
+import { useFleet } from './fleet.ts';
+
+/** The findings have no action for the repair, because an app of an older release could not show it. */
+const REPAIRABLE = new Set([
+  'address',
+  'drift',
+  'invalid-conf',
+  'keys-differ',
+  'no-quorum',
+  'no-tree',
+  'pacemaker-stopped',
+  'stale',
+  'stopped',
+  'stranded',
+  'tree-drift',
+  'witness-no-vote',
+]);
+
+export const isRepairable = ({ id }: Finding): boolean => REPAIRABLE.has(id);
+
+/** A trial rolls back by itself, and Corosync 2 is read-only. */
+export function canRepair(cluster: ClusterView): boolean {
+  const { hosts, operations } = useFleet();
+  const isRepairing = operations.some(
+    ({ clusterId, kind, state }) => clusterId === cluster.id && kind === 'repair' && state === 'running',
+  );
+  const isReachable = hosts.some(
+    ({ clusterId, connection, id }) =>
+      connection.kind === 'connected' &&
+      (clusterId === cluster.id || cluster.members.some(({ hostId }) => hostId === id)),
+  );
+  return isReachable && !isRepairing && !isOnTrial(cluster) && cluster.adopted?.readOnly === undefined;
+}
+
+/** False for the alarms that a repair cannot clear, such as a failed link or missing fencing. */
+export function needsRepair(cluster: ClusterView): boolean {
+  const { checkup, findings, members, quorum, writability } = cluster;
+  const lacksQDeviceVote = quorum.witness !== undefined && !quorum.witness.members.some(({ votes }) => votes);
+  const isBroken =
+    !quorum.quorate ||
+    writability === 'read-only' ||
+    lacksQDeviceVote ||
+    members.some(({ down }) => down !== null) ||
+    [...findings, ...(checkup.last?.news ?? [])].some(isRepairable);
+  return isBroken && canRepair(cluster);
+}
+
+export const openRepair = (clusterId: string): void => useDialogs().open({ kind: 'repair', clusterId });

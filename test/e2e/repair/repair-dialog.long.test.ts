@@ -1,0 +1,197 @@
+/** The repair dialog and the ways to it, with the real planner on a simulated cluster. */
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import type { Locator } from 'playwright-core';
+import type {
+  ClusterView,
+  OperationView,
+  RepairApproval,
+  RepairRequest,
+  Snapshot,
+} from '../../../electron/host/api.ts';
+import { FAULTS, SimulatedCluster } from '../../unit/repair/simulated-cluster.ts';
+import { accessibilityProblems } from '../accessibility.ts';
+import { openPage, type OpenPage } from '../app.ts';
+import { inventedSnapshot } from '../invented-clusters.ts';
+import { snapshotOfType } from '../invented-types.ts';
+import { inAllLooks } from '../looks.ts';
+import { serveInvented } from '../serve-invented.ts';
+
+const noQuorum = snapshotOfType('proxmox', { off: [2, 3] });
+const started: [RepairRequest, RepairApproval][] = [];
+let simulated = new SimulatedCluster('proxmox', 3);
+let respondingNodes: number[] = [];
+let served: Awaited<ReturnType<typeof serveInvented>>;
+let view: OpenPage;
+
+before(async () => {
+  served = await serveInvented(noQuorum);
+  served.api.planRepair = async (_, request) => ({
+    ...simulated.plan(request, { ...simulated.evidence(), respondingNodes }),
+    id: '20260101-120000-0123456789abcdef',
+  });
+  served.api.repair = async (_, request, approval) => {
+    started.push([request, approval]);
+    return { operation: 'repair' };
+  };
+  view = await openPage(served.address());
+});
+after(async () => {
+  await view?.close();
+  await served?.close();
+});
+
+const at = (id: string): Locator => view.page.getByTestId(id);
+const onAlarm = (): Locator => at('cluster-trouble').getByRole('button', { name: 'Repair…' });
+const planned = (): Promise<void> => at('repair-dialog').locator('.views[aria-busy="false"]').waitFor();
+const withCluster = (snapshot: Snapshot, change: (cluster: ClusterView) => Partial<ClusterView>): Snapshot => ({
+  ...snapshot,
+  clusters: snapshot.clusters.map((cluster) => ({ ...cluster, ...change(cluster) })),
+});
+
+async function load(snapshot: Snapshot, screen = 'topology'): Promise<void> {
+  served.show(snapshot);
+  await view.page.evaluate(`location.hash = '#/${screen}'`);
+  await view.page.reload();
+  await at('open-palette').waitFor();
+}
+
+test('two causes are shown with their steps and the state of each node, and the steps can be copied', async () => {
+  FAULTS['typo while running'](simulated);
+  FAULTS['other key'](simulated, simulated.node(2));
+  await load(snapshotOfType('proxmox', { apart: [3] }));
+  await inAllLooks(view, 'repair-alarm');
+  await onAlarm().click();
+  await at('cause-authkey').waitFor();
+  await at('cause-invalid-file').first().waitFor();
+  await inAllLooks(view, 'repair-causes');
+  assert.deepEqual(await accessibilityProblems(view.page), []);
+  await view.page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+  await at('repair-copy').click();
+  await view.page.getByText('The commands were copied').first().waitFor({ state: 'attached' });
+  assert.equal(await view.page.evaluate('navigator.clipboard.readText()'), simulated.plan().script);
+  await at('repair-steps').getByText('Copy the authkey from n1').click();
+  await at('repair-steps').getByText('base64 -d').waitFor();
+  await inAllLooks(view, 'repair-steps');
+  await at('repair-nodes-tab').click();
+  assert.match(await at('repair-node-n1').innerText(), /Quorate\s+Invalid\s+Invalid\s+As proposed/);
+  assert.match(await at('repair-differences').innerText(), /On disk: n1, n2, n3 · In \/etc\/pve: .*Line 17: /s);
+  await inAllLooks(view, 'repair-nodes');
+  assert.deepEqual(await accessibilityProblems(view.page), []);
+});
+
+test('an edit of the proposed file must be planned, and is refused while it has an error', async () => {
+  const { keyboard } = view.page;
+  await at('repair-file-tab').click();
+  await at('repair-dialog').locator('.view-line').first().click();
+  await keyboard.press('Control+End');
+  await keyboard.insertText('typo');
+  for (let presses = 0; presses < 2; presses++) await keyboard.press('Escape');
+  await at('repair-confirm').waitFor({ state: 'detached' });
+  assert.ok(await at('repair-copy').isDisabled());
+  await at('repair-replan').click();
+  await at('repair-file-error').waitFor();
+  assert.ok(await at('repair-confirm').isDisabled());
+  await inAllLooks(view, 'repair-file');
+  await at('repair-dialog').locator('.view-line').getByText('typo').click();
+  await keyboard.press('Home');
+  await keyboard.insertText('# no ');
+  await at('repair-replan').click();
+  await at('repair-own-file').waitFor();
+  await at('repair-confirm').click();
+  await at('repair-dialog').waitFor({ state: 'detached' });
+  assert.match(started.pop()?.[0].text ?? '', /^# no typo/m);
+});
+
+test('fewer votes need a confirmation for each node, and are refused while one of them runs', async () => {
+  simulated = new SimulatedCluster('proxmox', 3);
+  for (const index of [1, 2]) simulated.powerOff(simulated.node(index));
+  respondingNodes = [2];
+  await load(noQuorum);
+  await onAlarm().click();
+  await planned();
+  assert.ok(await at('repair-confirm').isDisabled());
+  await at('missing-temporary').click();
+  assert.match(await at('repair-blocker').innerText(), /n2 is running.*split brain/);
+  await inAllLooks(view, 'repair-refused');
+  assert.ok(await at('repair-confirm').isDisabled());
+  respondingNodes = [];
+  await at('repair-refresh').click();
+  const boxes = at('repair-confirmation');
+  await boxes.first().check();
+  assert.ok(await at('repair-confirm').isDisabled());
+  await boxes.last().check();
+  await inAllLooks(view, 'repair-votes');
+  await at('missing-permanent').click();
+  await planned();
+  assert.ok(await at('repair-confirm').isDisabled(), 'another plan needs new confirmations');
+  for (const box of await boxes.all()) await box.check();
+  await at('repair-confirm').click();
+  await at('repair-dialog').waitFor({ state: 'detached' });
+  assert.deepEqual(
+    started.map(([request, { confirmed }]) => [request, confirmed]),
+    [[{ missingNodes: 'permanent' }, ['powered-off:n2', 'powered-off:n3']]],
+  );
+});
+
+test('the card on the overview opens the repair of its cluster', async () => {
+  const clusters = [
+    { name: 'prod', nodes: 3 },
+    { name: 'branch', nodes: 3, off: [2, 3] },
+  ];
+  await load(inventedSnapshot(clusters), 'overview');
+  await at('repair-branch').waitFor();
+  assert.equal(await at('repair-prod').count(), 0);
+  await inAllLooks(view, 'repair-overview');
+  await at('repair-branch').click();
+  await view.page.getByRole('dialog', { name: 'Repair branch' }).waitFor();
+});
+
+test('a running repair hides the button, and a failed one offers to plan again', async () => {
+  const running: OperationView = {
+    id: 'repair',
+    kind: 'repair',
+    title: 'Repair prod',
+    clusterId: noQuorum.clusters[0]?.id ?? null,
+    hostIds: [],
+    state: 'running',
+    startedMs: Date.now(),
+    endedMs: null,
+    steps: [],
+    result: '',
+    error: null,
+    cancellable: true,
+    canRetry: false,
+  };
+  await load({ ...noQuorum, operations: [running] });
+  await at('cluster-trouble').waitFor();
+  assert.equal(await onAlarm().count(), 0);
+  const error = 'The cluster has changed since this repair was planned.';
+  served.show({ ...noQuorum, operations: [{ ...running, state: 'failed', endedMs: Date.now(), error }] });
+  await at('repair-again').waitFor();
+  await at('operations-open').click();
+  await inAllLooks(view, 'repair-failed');
+  await at('repair-again').click();
+  await planned();
+});
+
+test('a cluster of Corosync 2 is offered no repair', async () => {
+  const readOnly = 'Corosync 2 is read-only.';
+  await load(
+    withCluster(noQuorum, ({ adopted }) => ({ adopted: adopted && { ...adopted, readOnly } })),
+    'configuration',
+  );
+  await at('cluster-trouble').waitFor();
+  await at('apply').waitFor();
+  assert.equal(await view.page.getByRole('button', { name: 'Repair…' }).count(), 0);
+});
+
+test('Configuration offers the repair when the file cannot be opened', async () => {
+  served.api.openConf = () => Promise.reject(new Error('corosync.conf is empty.'));
+  await load(noQuorum, 'configuration');
+  await view.page.getByText('corosync.conf could not be opened').waitFor();
+  await inAllLooks(view, 'repair-unopened');
+  await at('conf-repair').click();
+  await planned();
+  assert.deepEqual(view.complaints, []);
+});
