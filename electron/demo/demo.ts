@@ -1,10 +1,12 @@
 /** The demo: a lab of simulated machines in a thread of this process. It uses no file, port or program of this computer. */
+import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough, Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import { BUNDLED } from '../../agent/conf/engines.ts';
+import { AGENT_PROGRAM } from '../../agent/os/engine-preference.ts';
 import { err, messageOf, ok, type Result } from '../../agent/result.ts';
 import type { NodeReport } from '../../agent/rpc/api.ts';
 import { AGENT_SESSION } from '../host/agent/client.ts';
@@ -111,6 +113,14 @@ export class Demo implements Lab {
     this.#change([name], ({ cutLinks }) => ({
       cutLinks: LINKS.filter((one) => one === link || cutLinks.includes(one)),
     }));
+  }
+
+  async replaceKey(name: string): Promise<void> {
+    const connected = await this.connect(name);
+    if (!connected.ok) throw new Error(`Cannot log in to ${name}.`);
+    const command = `printf %s ${randomBytes(128).toString('hex')} > /etc/corosync/authkey && ${AGENT_PROGRAM} service restart engine`;
+    const { code, stderr } = await connected.value.exec(command).finally(() => connected.value.close());
+    if (code !== 0) throw new Error(`The authkey of ${name} was not replaced: ${stderr.trim()}`);
   }
 
   async heal(): Promise<void> {

@@ -203,7 +203,7 @@ export interface OperationView {
 }
 
 /** The things to try in the demo. */
-export type DemoStep = 'change' | 'grow' | 'break' | 'heal' | 'migrate' | 'firewall' | 'network' | 'rolling';
+export type DemoStep = 'change' | 'grow' | 'break' | 'heal' | 'migrate' | 'firewall' | 'network' | 'rolling' | 'repair';
 
 export interface LabView {
   /** Its nodes are being booted and joined: leave them alone until then. */
@@ -552,6 +552,8 @@ export interface BackendApi
   labHeal(): Promise<void>;
   /** Pulls the cable of one link on one node of the demo. */
   labCutLink(name: string, link: number): Promise<void>;
+  /** Gives one node of the demo another authkey, which only a repair undoes. */
+  labReplaceKey(name: string): Promise<void>;
   /** Starts the demo, or starts it anew. */
   startDemo(): Promise<void>;
   leaveDemo(): Promise<void>;

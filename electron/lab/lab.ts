@@ -45,6 +45,7 @@ export interface Lab {
   start(...names: readonly string[]): Promise<void>;
   cut(names: readonly string[]): Promise<void>;
   cutLink?(name: string, link: number): Promise<void>;
+  replaceKey?(name: string): Promise<void>;
   heal(): Promise<void>;
 }
 

@@ -38,6 +38,12 @@ const STEPS: readonly { step: DemoStep; title: string; how: string; screen: Scre
     screen: 'topology',
   },
   { step: 'network', title: 'Test the network', how: 'On Network, begin a test.', screen: 'network' },
+  {
+    step: 'repair',
+    title: 'Repair it',
+    how: 'In the Lab menu, give a node a wrong authkey. Then press Repair on the alarm.',
+    screen: 'topology',
+  },
 ];
 
 const open = ref(false);

@@ -1,5 +1,15 @@
 <script setup lang="ts">
-import { Cable, ChevronDown, FlaskConical, HeartPulse, LoaderCircle, Play, Power, Scissors } from '@lucide/vue';
+import {
+  Cable,
+  ChevronDown,
+  FlaskConical,
+  HeartPulse,
+  KeyRound,
+  LoaderCircle,
+  Play,
+  Power,
+  Scissors,
+} from '@lucide/vue';
 import { computed, ref } from 'vue';
 import type { LabView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
@@ -65,6 +75,24 @@ function linkEntries(): MenuEntry[] {
   return entries.length === 0 ? [] : [{ kind: 'line' }, { kind: 'label', text: 'Cut one link' }, ...entries];
 }
 
+/** One failure that does not heal by itself, on the last node that is online. */
+function repairEntries(): MenuEntry[] {
+  const online = fleet.cluster?.members.filter(({ state }) => state === 'member') ?? [];
+  const node = lab.nodes.findLast(({ hostId }) => online.some((member) => member.hostId === hostId));
+  if (!lab.demo || node === undefined || online.length < 2) return [];
+  return [
+    { kind: 'line' },
+    { kind: 'label', text: 'A failure to repair' },
+    {
+      kind: 'item',
+      text: `Give ${shownName(node)} a wrong authkey`,
+      icon: KeyRound,
+      testId: 'lab-wrong-key',
+      run: () => void attempt('Could not replace the authkey', () => backend.labReplaceKey(node.name)),
+    },
+  ];
+}
+
 function networkEntries(): MenuEntry[] {
   const whole = lab.nodes.filter(({ state, cut }) => state === 'running' && !cut);
   const cut = lab.nodes.filter((node) => node.cut);
@@ -97,6 +125,7 @@ function networkEntries(): MenuEntry[] {
 const entries = computed<MenuEntry[]>(() => [
   { kind: 'label', text: lab.demo ? 'Simulated nodes of the demo' : 'Lab on this machine' },
   ...lab.nodes.map(powerEntry),
+  ...repairEntries(),
   ...(lab.canCut ? networkEntries() : []),
   ...linkEntries(),
 ]);

@@ -45,4 +45,10 @@ export const demoCalls = {
     run: ({ fleet }, name, number) =>
       fleet.withLab((lab) => lab.cutLink?.(name, number) ?? Promise.reject(new Error('The demo does not run.'))),
   },
+  labReplaceKey: {
+    input: z.tuple([nodeName]),
+    permission: 'always',
+    run: ({ fleet }, name) =>
+      fleet.withLab((lab) => lab.replaceKey?.(name) ?? Promise.reject(new Error('The demo does not run.'))),
+  },
 } satisfies Partial<Calls>;

@@ -112,5 +112,6 @@ function stepOf({ guests, isKept, kind }: OperationView): DemoStep | null {
   if (kind === 'apply-conf' && isKept === true) return 'change';
   if (kind === 'apply-firewall' && isKept === true) return 'firewall';
   if (guests?.doing === 'move' || guests?.doing === 'spread') return 'migrate';
+  if (kind === 'repair') return 'repair';
   return kind === 'join' ? 'grow' : kind === 'test-network' ? 'network' : null;
 }

@@ -185,7 +185,7 @@ test('the things to try are ticked off by what has happened, and lead to the nex
   await page.getByTestId('try-network').click();
   await page.getByTestId('network-start').click();
   await page.getByText(/packets each way, tested at/).waitFor();
-  await page.getByTestId('things-to-try').getByText('5 of 8').waitFor();
+  await page.getByTestId('things-to-try').getByText('5 of 9').waitFor();
   await inBothThemes('demo-7-network');
 });
 
