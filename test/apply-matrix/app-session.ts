@@ -4,7 +4,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { until } from '../../agent/os/wait.ts';
-import type { ClusterView, ConfPlan, OperationView } from '../../electron/host/api.ts';
+import { messageOf } from '../../agent/result.ts';
+import type { ClusterView, ConfPlan, HostAddress, OperationView, Step } from '../../electron/host/api.ts';
 import { HostApp } from '../../electron/host/app.ts';
 import type { Target } from './target.ts';
 
@@ -30,16 +31,21 @@ export class AppSession {
   }
 
   /** Adds the hosts, and resolves when the app shows their cluster. */
-  async connect(): Promise<void> {
-    for (const { login } of this.#target.nodes) await this.#app.api.addHost(login);
+  async connect(freeHosts: readonly HostAddress[] = []): Promise<void> {
+    for (const login of [...this.#target.nodes.map((node) => node.login), ...freeHosts])
+      await this.#app.api.addHost(login);
+    await this.#findCluster();
+  }
+
+  async #findCluster(): Promise<void> {
     const find = (): ClusterView | undefined =>
       this.#app.snapshot().clusters.find(({ members, quorum }) => {
         const known = members.filter(({ hostId, state }) => hostId !== null && state === 'member');
-        return quorum.quorate && known.length === 3;
+        return quorum.quorate && known.length >= 3;
       });
     const hasAgents = (): boolean =>
       this.#target.bundleDirectory === null ||
-      this.#app.snapshot().hosts.every(({ agent }) => agent.kind === 'running');
+      this.#app.snapshot().hosts.every(({ agent }, index) => index > 2 || agent.kind === 'running');
     const isFound = await until(() => hasAgents() && find() !== undefined, 90_000, 100);
     assert.ok(isFound, `the app does not show the cluster: ${JSON.stringify(this.#app.snapshot().hosts)}`);
     this.#clusterId = find()?.id ?? '';
@@ -55,6 +61,54 @@ export class AppSession {
   async apply({ baseDigest, method, text, version }: ConfPlan, confirmWithinMs: number): Promise<string> {
     const request = { text, baseDigest, method, version, confirmWithinMs, disarmHa: true };
     return (await this.#app.api.applyConf(this.#clusterId, request)).operation;
+  }
+
+  #cluster(): ClusterView {
+    return this.#app.snapshot().clusters.find(({ id }) => id === this.#clusterId) ?? assert.fail('the cluster is gone');
+  }
+
+  removesOnlyOfflineNodes(): boolean {
+    return this.#cluster().capabilities.removal === 'must-be-off';
+  }
+
+  /** Runs the preflight as the page does, and resolves to the id of the join. */
+  async join(name: string): Promise<string> {
+    const find = () => this.#app.snapshot().hosts.find(({ host, report }) => host.name === name && report !== null);
+    await until(() => find() !== undefined, 60_000, 100);
+    const hostIds = [find()?.id ?? assert.fail(`the app has no report of ${name}`)];
+    const { checks } = await this.#app.api.preflightJoin(this.#clusterId, hostIds);
+    assert.deepEqual(
+      checks.filter(({ state }) => state === 'fail'),
+      [],
+    );
+    return (await this.#app.api.join(this.#clusterId, hostIds)).operation;
+  }
+
+  /** Plans again, as a person would, until the cluster has noticed the state of the node. Resolves to the id of the removal. */
+  async remove(name: string, timeoutMs: number): Promise<string> {
+    let obstacle = '';
+    const findIds = (): number[] => this.#cluster().members.flatMap((node) => (node.name === name ? node.nodeId : []));
+    const canRemove = async (): Promise<boolean> => {
+      obstacle = await this.#app.api
+        .planRemoval(this.#clusterId, findIds())
+        .then((plan) => plan?.procedure?.checks.find(({ state }) => state === 'fail')?.detail ?? '', messageOf);
+      return obstacle === '';
+    };
+    assert.ok(await until(canRemove, timeoutMs / 2, 2000), `the removal is refused: ${obstacle}`);
+    const plan = await this.#app.api.planRemoval(this.#clusterId, findIds());
+    const answers = { confirmed: plan?.procedure?.confirmations.map(({ id }) => id) ?? [], passwords: {} };
+    return (await this.#app.api.removeNodes(this.#clusterId, findIds(), false, answers)).operation;
+  }
+
+  hasBegun(operation: string): boolean {
+    const view = this.#app.snapshot().operations.find(({ id }) => id === operation);
+    // Our agent installs itself and checks both sides in its first steps.
+    const isChanging = ({ id, state }: Step): boolean => state !== 'waiting' && !/install|check|network/.test(id);
+    return view?.state !== 'running' || view.steps.some(isChanging);
+  }
+
+  cancel(operation: string): Promise<void> {
+    return this.#app.api.cancel(operation);
   }
 
   /** Null while the operation runs. */
@@ -84,6 +138,12 @@ export class AppSession {
   /** Starts a killed app again with its settings. */
   restart(): void {
     this.#app = this.#start();
+  }
+
+  /** Starts a killed app again, and resolves when it shows the cluster. */
+  async reconnect(): Promise<void> {
+    this.restart();
+    await this.#findCluster();
   }
 
   close(): void {

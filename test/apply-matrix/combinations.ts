@@ -16,17 +16,40 @@ export interface Combination {
   readonly state: (typeof STATES)[number];
 }
 
-export const formatCombination = ({ change, fault, state }: Combination): string => `${change}/${fault}/${state}`;
+const MEMBERSHIP_CHANGES = ['join', 'remove-node'] as const;
+/** The last two hit the joining host, so a removal has only the others. */
+const MEMBERSHIP_FAULTS = ['none', 'cancelled', 'app-killed', 'node-rebooted', 'port-blocked'] as const;
+/** The dedicated tests of each tool cover a QDevice and a broken file. */
+const MEMBERSHIP_STATES = ['plain', 'no-config-version', 'host-names', 'not-enabled', 'token-30000'] as const;
+
+export interface MembershipCombination {
+  readonly change: (typeof MEMBERSHIP_CHANGES)[number];
+  readonly fault: (typeof MEMBERSHIP_FAULTS)[number];
+  readonly state: (typeof MEMBERSHIP_STATES)[number];
+}
+
+export type AnyCombination = Combination | MembershipCombination;
+
+export const isMembership = (combination: AnyCombination): combination is MembershipCombination =>
+  MEMBERSHIP_CHANGES.some((change) => change === combination.change);
+
+export const formatCombination = ({ change, fault, state }: AnyCombination): string => `${change}/${fault}/${state}`;
+
+const faultsOf = (change: MembershipCombination['change']): readonly MembershipCombination['fault'][] =>
+  change === 'join' ? MEMBERSHIP_FAULTS : MEMBERSHIP_FAULTS.slice(0, 3);
 
 /** Throws when the text is not CHANGE/FAULT/STATE. */
-export function parseCombination(text: string): Combination {
+export function parseCombination(text: string): AnyCombination {
   const parts = text.split('/');
   const pick = <T extends string>(values: readonly T[], index: number): T => {
     const value = values.find((candidate) => candidate === parts[index]);
     if (value !== undefined && parts.length === 3) return value;
     throw new Error(`"${text}" is not CHANGE/FAULT/STATE. Part ${index + 1} is one of: ${values.join(', ')}`);
   };
-  return { change: pick(CHANGES, 0), fault: pick(FAULTS, 1), state: pick(STATES, 2) };
+  const change = pick([...CHANGES, ...MEMBERSHIP_CHANGES], 0);
+  if (change === 'join' || change === 'remove-node')
+    return { change, fault: pick(faultsOf(change), 1), state: pick(MEMBERSHIP_STATES, 2) };
+  return { change, fault: pick(FAULTS, 1), state: pick(STATES, 2) };
 }
 
 function shuffle<T>(values: readonly T[], chance: Chance): T[] {
@@ -57,4 +80,30 @@ export function chooseCombinations(seed: number, count: number, allowsNoConfigVe
     chosen.set(formatCombination(next), next);
   }
   return [...chosen.values()];
+}
+
+/** The first eight have each pair of change and fault once. */
+export function chooseMemberships(
+  seed: number,
+  count: number,
+  allowsNoConfigVersion: boolean,
+): MembershipCombination[] {
+  const chance = seeded(seed);
+  const pairs = MEMBERSHIP_CHANGES.flatMap((change) => faultsOf(change).map((fault) => ({ change, fault })));
+  const fastStates = MEMBERSHIP_STATES.filter(
+    (state) => state !== 'token-30000' && (allowsNoConfigVersion || state !== 'no-config-version'),
+  );
+  const pairDeck = deal(() => shuffle(pairs, chance));
+  const stateDeck = deal(() => [...shuffle(fastStates, chance), 'token-30000'] as const);
+  return Array.from({ length: count }, () => ({ ...pairDeck.next().value, state: stateDeck.next().value }));
+}
+
+/** Every fourth combination is a join or removal. The seed decides which, so that half of the runs of two have one. */
+export function chooseRun(seed: number, count: number, allowsNoConfigVersion: boolean): AnyCombination[] {
+  const edits = chooseCombinations(seed, count, allowsNoConfigVersion);
+  const memberships = chooseMemberships(seed, count, allowsNoConfigVersion);
+  return Array.from(
+    { length: count },
+    (_, index) => (index % 4 === seed % 4 ? memberships : edits).shift() ?? [],
+  ).flat();
 }

@@ -5,6 +5,11 @@ import { MARKER } from './scenario.ts';
 /** `refused`: the new file was never seen on a node, and the app reported an error. */
 export type Outcome = 'kept' | 'rolled back' | 'refused';
 
+export interface Report {
+  readonly outcome: Outcome;
+  readonly violations: readonly string[];
+}
+
 export interface Expectation {
   readonly before: readonly NodeState[];
   readonly outcome: Outcome;
@@ -53,6 +58,44 @@ export function findViolations(nodes: readonly NodeState[], expectation: Expecta
   if (outcome !== 'refused' && new Set(texts).size > 1) violations.push('the copies of corosync.conf differ');
   return violations;
 }
+
+/** These facts change with the number of nodes. */
+const COUNTS_NODES = /^(members|votes|expected votes|QDevice votes|tie_breaker|token|link \d|online |resource db)/;
+
+function findFileFaults(nodes: readonly NodeState[]): string[] {
+  const files = nodes.flatMap(({ files: own, name }) => own.map((file) => ({ ...file, name })));
+  return [
+    ...files.filter(({ isValid }) => !isValid).map(({ name, path }) => `${name}: ${path} is rejected by corosync -t`),
+    ...(new Set(files.map(({ text }) => text)).size > 1 ? ['the copies of corosync.conf differ'] : []),
+  ];
+}
+
+/**
+ * Returns one line for each harm that a join or removal has done to the three nodes, whether it succeeded or not.
+ * `hasSpare`: whether the app has reported a fourth member; null after a failure.
+ */
+export function findDisturbances(
+  nodes: readonly NodeState[],
+  before: readonly NodeState[],
+  hasSpare: boolean | null,
+): string[] {
+  const members = hasSpare === null ? /^1 2 3( 4)?$/ : hasSpare ? /^1 2 3 4$/ : /^1 2 3$/;
+  const facts = nodes.flatMap((node, index) => {
+    const unchanged = Object.entries(before[index]?.facts ?? {}).filter(([fact]) => !COUNTS_NODES.test(fact));
+    const seen = node.facts['members'] ?? '';
+    return [
+      ...compareFacts(node, Object.fromEntries(unchanged)),
+      ...(members.test(seen) ? [] : [`${node.name}: the members are "${seen}"`]),
+    ];
+  });
+  return [...facts, ...findFileFaults(nodes)];
+}
+
+/** The tools rewrite corosync.conf in their own layout, so the facts are compared and not the text. */
+export const findRoundTripChanges = (nodes: readonly NodeState[], before: readonly NodeState[]): string[] => [
+  ...nodes.flatMap((node, index) => compareFacts(node, before[index]?.facts ?? {})),
+  ...findFileFaults(nodes),
+];
 
 /** `allowed`: the nodes on which Corosync may have restarted. */
 export const findRestarts = (

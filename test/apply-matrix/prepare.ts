@@ -38,6 +38,8 @@ rm -rf ${TRIAL_FILES}`;
 /** Resolves to the state of the nodes once the cluster is ready and has stopped changing. */
 export async function resetTarget(target: Target, { deadPort, ready, start }: Scenario): Promise<NodeState[]> {
   await Promise.all(target.nodes.map((node) => node.attempt(CLEAN_UP)));
+  await target.spare?.reset();
+  await target.spare?.node.attempt('nft delete table inet matrix');
   await target.reset(start);
   if (deadPort !== null) await blockPorts(target.nodes, 'dead', String(deadPort));
   const expected = {

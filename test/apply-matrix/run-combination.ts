@@ -4,8 +4,9 @@ import { until } from '../../agent/os/wait.ts';
 import { messageOf } from '../../agent/result.ts';
 import { AppSession } from './app-session.ts';
 import type { Combination } from './combinations.ts';
-import { findLeftovers, findRestarts, findStalledNodes, findViolations, type Outcome } from './invariant.ts';
+import { findLeftovers, findRestarts, findViolations, type Outcome, type Report } from './invariant.ts';
 import { LOCAL_CONF, readNodes, type NodeState } from './node-state.ts';
+import { waitUntilClean } from './wait-until-clean.ts';
 import { blockPorts, breakFile, resetTarget, unblockPorts } from './prepare.ts';
 import { buildScenario, MARKER, type Scenario } from './scenario.ts';
 import type { Target } from './target.ts';
@@ -23,13 +24,6 @@ const COUNTDOWN_MS: Readonly<Record<Combination['fault'], number>> = {
 const BLOCK_MS = 15_000;
 /** After its cluster has recovered, a rollback timer keeps its report for some seconds. */
 const LEFTOVERS_MS = 60_000;
-/** With `token: 30000`, an idle ring passes the token every 6 s. */
-const TOKEN_MS = 15_000;
-
-export interface Report {
-  readonly outcome: Outcome;
-  readonly violations: readonly string[];
-}
 
 interface Run {
   readonly target: Target;
@@ -141,26 +135,6 @@ async function applyEdit(run: Run): Promise<Outcome> {
   if (!isInstalled) return refuse();
   if (!isHarmful) violations.push('a harmless change failed before any fault');
   return 'rolled back';
-}
-
-/** Resolves to nothing once `find` has found nothing twice in a row and the token has arrived since; else to its last findings. */
-async function waitUntilClean(
-  target: Target,
-  timeoutMs: number,
-  find: (nodes: readonly NodeState[]) => string[],
-): Promise<string[]> {
-  let firstClean = null as NodeState[] | null;
-  let found: string[] = [];
-  const isClean = async (): Promise<boolean> => {
-    const nodes = await readNodes(target);
-    found = find(nodes);
-    firstClean = found.length > 0 ? null : (firstClean ?? nodes);
-    if (firstClean !== null) found = findStalledNodes(nodes, firstClean);
-    return found.length === 0;
-  };
-  // The proof that the token arrives needs a second reading, also when the first clean one was the last in time.
-  if (!(await until(isClean, timeoutMs, 1500)) && firstClean !== null) await until(isClean, TOKEN_MS, 1500);
-  return found;
 }
 
 async function checkInvariant(run: Run, before: readonly NodeState[], outcome: Outcome): Promise<void> {

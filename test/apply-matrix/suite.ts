@@ -5,8 +5,10 @@ import { after, before, describe, test } from 'node:test';
 import { COMMIT } from '../../build/test-run/environment.ts';
 import { lotOf } from '../../build/test-run/turns.ts';
 import { messageOf } from '../../agent/result.ts';
-import { chooseCombinations, formatCombination, parseCombination, type Combination } from './combinations.ts';
+import { chooseMemberships, chooseRun, formatCombination, isMembership, parseCombination } from './combinations.ts';
+import type { AnyCombination } from './combinations.ts';
 import { runCombination } from './run-combination.ts';
+import { runMembership } from './run-membership.ts';
 import type { Target, TargetDefinition } from './target.ts';
 
 const DEFAULT_COUNT = 2;
@@ -19,12 +21,13 @@ function readNumber(name: string, defaultValue: number): number {
   return text === '' ? defaultValue : Number(text);
 }
 
-function selectCombinations({ allowsNoConfigVersion, name }: TargetDefinition): [string, Combination[]] {
+function selectCombinations({ allowsNoConfigVersion, name }: TargetDefinition): [string, AnyCombination[]] {
   const only = process.env['APPLY_MATRIX_ONLY'] ?? '';
-  if (only === '') {
+  if (only === '' || only === 'membership') {
     const seed = readNumber('APPLY_MATRIX_SEED', lotOf(process.env[COMMIT] ?? '', name) % 100_000);
     const count = readNumber('APPLY_MATRIX_COUNT', DEFAULT_COUNT);
-    return [`seed ${seed}`, chooseCombinations(seed, count, allowsNoConfigVersion)];
+    const choose = only === '' ? chooseRun : chooseMemberships;
+    return [`seed ${seed}`, choose(seed, count, allowsNoConfigVersion)];
   }
   const combinations = only.split(',').map(parseCombination);
   if (!allowsNoConfigVersion && combinations.some(({ state }) => state === 'no-config-version'))
@@ -44,7 +47,7 @@ export function describeApplyMatrix(definition: TargetDefinition): void {
     const counts = { kept: 0, 'rolled back': 0, refused: 0, failed: 0 };
 
     before(async () => {
-      target = await definition.open();
+      target = await definition.open(combinations.some(isMembership));
     });
     after(async () => {
       const summary = Object.entries(counts).map(([result, count]) => `${count} ${result}`);
@@ -62,12 +65,14 @@ export function describeApplyMatrix(definition: TargetDefinition): void {
           steps.push(`${elapsed().padStart(7)}  ${line}`);
           if (process.env['APPLY_MATRIX_VERBOSE']) console.log(steps.at(-1));
         };
-        const { outcome, violations } = await runCombination(
-          target,
-          combination,
-          (index + 1) * VERSION_STEP,
-          log,
-        ).catch((error: unknown) => ({ outcome: 'failed' as const, violations: [messageOf(error)] }));
+        const version = (index + 1) * VERSION_STEP;
+        const running = isMembership(combination)
+          ? runMembership(target, combination, version, log)
+          : runCombination(target, combination, version, log);
+        const { outcome, violations } = await running.catch((error: unknown) => ({
+          outcome: 'failed' as const,
+          violations: [messageOf(error)],
+        }));
         const hasPassed = violations.length === 0;
         counts[hasPassed ? outcome : 'failed'] += 1;
         console.log(`${hasPassed ? 'ok' : 'FAILED'} ${name}: ${outcome}, ${elapsed()}`);

@@ -30,8 +30,18 @@ export interface StartingPoint {
   readonly isEnabledAtBoot: boolean;
 }
 
+/** A host that can join, as after a fresh installation. */
+export interface Spare {
+  readonly node: TargetNode;
+  /** Makes it fresh again from any state, also when it is off. */
+  reset(): Promise<void>;
+  cutPower(): Promise<void>;
+}
+
 export interface Target {
   readonly nodes: readonly [TargetNode, TargetNode, TargetNode];
+  /** Present when the target was opened with one. */
+  readonly spare?: Spare;
   readonly knownHostsFile: string;
   /** The agent's bundle for the app; null when the cluster has no agent. */
   readonly bundleDirectory: string | null;
@@ -74,5 +84,5 @@ export interface TargetDefinition {
   readonly skip: string | false;
   /** False where every file has a config_version. The matrix then leaves out the state without one. */
   readonly allowsNoConfigVersion: boolean;
-  open(): Promise<Target>;
+  open(hasSpare: boolean): Promise<Target>;
 }

@@ -4,7 +4,7 @@ import type { StartingPoint, Target } from '../apply-matrix/target.ts';
 import { connect, installAgent, presentAgent } from './app-on-host.ts';
 import { HostLab } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';
-import { setEnabled, toTargetNodes, unitFacts, unitLogs } from './matrix-hosts.ts';
+import { setEnabled, toTargetNode, toTargetNodes, unitFacts, unitLogs } from './matrix-hosts.ts';
 
 const STACK = 'ringmaster-pmxcfs corosync-qdevice corosync';
 const HOME = '/var/lib/ringmaster';
@@ -25,6 +25,13 @@ cat > /etc/corosync/corosync.conf <<'END'\n${conf.trimEnd()}\nEND
 ${setEnabled('corosync', isEnabledAtBoot)}
 ${setEnabled('corosync-qdevice', isEnabledAtBoot && hasQDevice)}`;
 
+const RESET_SPARE = `set -e
+systemctl stop ${STACK}
+systemctl reset-failed
+${setEnabled('corosync corosync-qdevice', false)}
+rm -rf ${HOME}/tree ${HOME}/*.json /etc/corosync/corosync.conf* /etc/corosync/authkey
+systemctl start ringmaster-pmxcfs`;
+
 const WRITE_SHARED_CONF = `timeout 90 sh -c 'until corosync-quorumtool -s | grep -q "^Nodes: *3" &&
   cp /root/start.conf ${SHARED_CONF}.new && mv ${SHARED_CONF}.new ${SHARED_CONF}; do sleep 0.5; done'`;
 
@@ -39,7 +46,7 @@ async function createCluster(lab: HostLab, nodes: readonly [Host, Host, Host], q
     await installAgent(connection.value, bundle);
     connection.value.close();
   };
-  await Promise.all([...nodes.map(install), qnetd.run(STOP_EXAMPLE)]);
+  await Promise.all([...lab.hosts.filter((host) => host !== qnetd).map(install), qnetd.run(STOP_EXAMPLE)]);
   await first.run(`pvecm create lab --engine corosync --link0 ${first.address}`);
   for (const host of others) {
     await lab.allowLogin(host, first);
@@ -53,15 +60,25 @@ async function createCluster(lab: HostLab, nodes: readonly [Host, Host, Host], q
   return conf;
 }
 
-export async function openAgentTarget(): Promise<Target> {
-  const lab = await HostLab.up(4, ['corosync', 'corosync-qdevice', 'corosync-qnetd']);
+export async function openAgentTarget(hasSpare = false): Promise<Target> {
+  const lab = await HostLab.up(hasSpare ? 5 : 4, ['corosync', 'corosync-qdevice', 'corosync-qnetd']);
   try {
-    const [hp1, hp2, hp3, qnetd] = lab.hosts;
+    const [hp1, hp2, hp3, qnetd, spare] = lab.hosts;
     assert.ok(hp1 && hp2 && hp3 && qnetd);
     const nodes = [hp1, hp2, hp3] as const;
     return {
       conf: await createCluster(lab, nodes, qnetd),
       nodes: toTargetNodes(lab, nodes),
+      ...(spare !== undefined && {
+        spare: {
+          node: toTargetNode(lab, spare),
+          async reset() {
+            await spare.start();
+            await spare.run(RESET_SPARE);
+          },
+          cutPower: () => spare.cutPower(),
+        },
+      }),
       knownHostsFile: lab.knownHostsFile,
       bundleDirectory: await presentAgent(),
       qnetd: { host: qnetd.address, tls: 'on' },

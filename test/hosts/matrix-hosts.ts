@@ -4,19 +4,22 @@ import type { HostLab } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';
 import { PRIVATE_NETWORKS } from './lab/rack.ts';
 
-export function toTargetNodes(
-  { identityFile }: HostLab,
+export const toTargetNode = ({ identityFile }: HostLab, host: Host): TargetNode => ({
+  name: host.name,
+  addresses: [host.address, `${PRIVATE_NETWORKS.net10}.${host.number}`],
+  login: { name: host.name, address: host.address, port: 22, user: 'root', identityFile },
+  attempt: (script) => host.attempt(script),
+  reboot: () => host.reboot(),
+});
+
+export const toTargetNodes = (
+  lab: HostLab,
   [first, second, third]: readonly [Host, Host, Host],
-): [TargetNode, TargetNode, TargetNode] {
-  const convert = (host: Host): TargetNode => ({
-    name: host.name,
-    addresses: [host.address, `${PRIVATE_NETWORKS.net10}.${host.number}`],
-    login: { name: host.name, address: host.address, port: 22, user: 'root', identityFile },
-    attempt: (script) => host.attempt(script),
-    reboot: () => host.reboot(),
-  });
-  return [convert(first), convert(second), convert(third)];
-}
+): [TargetNode, TargetNode, TargetNode] => [
+  toTargetNode(lab, first),
+  toTargetNode(lab, second),
+  toTargetNode(lab, third),
+];
 
 /** A script that prints two facts for each unit: whether it runs, and whether it is enabled. */
 export const unitFacts = (units: string): string => `

@@ -8,5 +8,5 @@ describeApplyMatrix({
   name: 'pcs',
   skip: whyNoHosts(),
   allowsNoConfigVersion: true,
-  open: async () => toPcsTarget(await PcsCluster.up()),
+  open: async (hasSpare) => toPcsTarget(await PcsCluster.up({ hasSpare }), hasSpare),
 });

@@ -2,7 +2,14 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { CHANGES, chooseCombinations, FAULTS, STATES } from '../../apply-matrix/combinations.ts';
-import { formatCombination, parseCombination } from '../../apply-matrix/combinations.ts';
+import {
+  chooseMemberships,
+  chooseRun,
+  formatCombination,
+  isMembership,
+  parseCombination,
+} from '../../apply-matrix/combinations.ts';
+import { findDisturbances, findRoundTripChanges } from '../../apply-matrix/invariant.ts';
 import { findRestarts, findStalledNodes, findViolations, type Expectation } from '../../apply-matrix/invariant.ts';
 import type { NodeState } from '../../apply-matrix/node-state.ts';
 import { MARKER } from '../../apply-matrix/scenario.ts';
@@ -22,6 +29,15 @@ describe('the combinations of the apply matrix', () => {
     const all = chooseCombinations(1, 1000, false);
     assert.equal(all.length, CHANGES.length * FAULTS.length * (STATES.length - 1));
     assert.ok(all.every(({ state }) => state !== 'no-config-version'));
+  });
+
+  test('every fourth combination of a run is a join or removal, and eight of these have every fault', () => {
+    for (let seed = 0; seed < 50; seed += 1) {
+      assert.equal(chooseRun(seed, 20, true).filter(isMembership).length, 5);
+      const chosen = chooseMemberships(seed, 8, true);
+      assert.equal(new Set(chosen.map(({ change, fault }) => `${change}/${fault}`)).size, 8);
+      assert.deepEqual(chosen.map(formatCombination).map(parseCombination), chosen);
+    }
   });
 
   test('a name is read back, and a wrong one lists the values', () => {
@@ -69,6 +85,15 @@ describe('the invariant of the apply matrix', () => {
     const broken = file('typo', false);
     assert.equal(check(broken, { before: [node(broken)], outcome: 'refused' }), '');
     assert.match(check(broken, { before: [node(broken)] }), /rejected by corosync -t/);
+  });
+
+  test('a join may add a member and change nothing else, and a round trip changes nothing', () => {
+    const before = [node({ facts: { members: '1 2 3', quorate: 'Yes' } })];
+    const joined = [node({ facts: { members: '1 2 3 4', quorate: 'Yes' } })];
+    assert.deepEqual(findDisturbances(joined, before, true), []);
+    assert.deepEqual(findDisturbances(before, before, true), ['n1: the members are "1 2 3"']);
+    assert.match(findDisturbances([node({ facts: { members: '1 2 3' } })], before, null).join(), /quorate is ""/);
+    assert.match(findRoundTripChanges(joined, before).join(), /members is "1 2 3 4"/);
   });
 
   test('a restart must be announced, and the token must arrive', () => {
