@@ -144,7 +144,6 @@ export type OperationKind =
   | 'create'
   | 'join'
   | 'remove-node'
-  | 'separate-node'
   | 'stand-alone'
   | 'dissolve'
   | 'move-engine'

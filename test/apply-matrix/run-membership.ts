@@ -75,7 +75,10 @@ async function changeMembership(trip: Trip, isJoin: boolean, fault: Fault): Prom
   const isDone = ended?.state === 'done';
   if (fault === 'none' && !isDone) violations.push(`the ${what} failed without a fault`);
   if (fault === 'port-blocked' && isDone) violations.push('a join through a closed port was reported as done');
-  const hasSpare = isDone ? isJoin : null;
+  // A cancel either comes in time and is rolled back, or comes too late and is ignored.
+  const hasSpare = isDone ? isJoin : ended?.state === 'cancelled' ? !isJoin && !app.removesOnlyOfflineNodes() : null;
+  if (ended?.state === 'cancelled' && (await isListed(trip)) === isJoin)
+    violations.push(`the ${what} was reported as cancelled, but is in effect`);
   const found = await waitUntilClean(target, timeoutMs, (nodes) => findDisturbances(nodes, before, hasSpare));
   violations.push(...found.map((line) => `after the ${what}: ${line}`));
   if (ended === null) await app.reconnect();

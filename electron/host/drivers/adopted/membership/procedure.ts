@@ -1,5 +1,5 @@
 /** Runs a membership change. One list of steps gives both the plan and the run, so the plan shows the commands that will run. */
-import { fullSentence, Procedure, type Say } from '../../../../../agent/procedure.ts';
+import { Cancelled, fullSentence, Procedure, type Say } from '../../../../../agent/procedure.ts';
 import { messageOf } from '../../../../../agent/result.ts';
 import type { PlanAnswers, PlannedHostStep, ProcedurePlan } from '../../../api.ts';
 import type { TrialHost } from '../trial/trial-host.ts';
@@ -55,7 +55,11 @@ export const NO_ANSWERS: PlanAnswers = { confirmed: [], passwords: {} };
 export function prepareProcedure({ health, steps: own, ...parts }: ProcedureParts): PreparedProcedure {
   // The change is complete after its last step. A cluster that is worse then needs an administrator, not an automatic second change.
   const change = own.map((step, index) => (index === own.length - 1 ? { ...step, commits: true } : step));
-  const steps = health === undefined ? change : [health.record, ...change, health.compare];
+  const all = health === undefined ? change : [health.record, ...change, health.compare];
+  // A cancel cannot take back a committed change. It would only skip the rest, and report a finished change as cancelled.
+  const lastCommit = own.findLast(({ commits }) => commits === true) ?? own.at(-1);
+  const pointOfNoReturn = all.findIndex(({ id }) => id === lastCommit?.id);
+  const steps = all.map((step, index) => (index > pointOfNoReturn ? { ...step, ignoresCancel: true } : step));
   const plan: ProcedurePlan = {
     checks: [],
     losses: [],
@@ -125,6 +129,7 @@ async function runSteps(
         sentences.push(`The rollback step "${undo.title}" failed: ${fullSentence(failure)}`);
       });
     }
+    if (isCommitted && error instanceof Cancelled) sentences.push('The steps that are done stay in effect.');
     if (health !== undefined && undos.length > 0 && !isCommitted) sentences.push(await health.describeAfterUndo());
     throw new Error(sentences.join(' '), { cause: error });
   }
