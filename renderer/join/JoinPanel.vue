@@ -1,5 +1,5 @@
 <script setup lang="ts">
-import { LogIn, RefreshCw, X } from '@lucide/vue';
+import { CircleMinus, LogIn, RefreshCw, X } from '@lucide/vue';
 import { computed, onBeforeUnmount, ref, useTemplateRef, watch } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
@@ -55,6 +55,7 @@ const isReady = computed(
 );
 const verdict = computed(() => {
   if (having('fail') > 0) return `Fix ${count(having('fail'), 'problem')} first.`;
+  if (!isComplete.value) return 'Review the plan, and complete the fields below.';
   return having('warn') > 0 ? `Ready to join, with ${count(having('warn'), 'warning')}.` : 'Ready to join.';
 });
 const hasFailed = computed(() => joining.operation?.state === 'failed');
@@ -144,7 +145,7 @@ const cancel = (): Promise<boolean> =>
           <span class="row-2">
             <Name class="name fills" :text="name" />
             <span v-if="place !== undefined" class="id muted">Node id {{ place.nodeId }}</span>
-            <IconButton v-if="!isOne" :label="`Leave out ${name}`" :icon="X" @click="leaveOut(id)" />
+            <IconButton v-if="!isOne" :label="`Leave out ${name}`" :icon="CircleMinus" @click="leaveOut(id)" />
           </span>
           <span v-for="{ link, address } in place?.addresses" :key="link" class="row-2 spread muted">
             <span class="id">Link {{ link }}</span><span class="mono breaks">{{ address }}</span>

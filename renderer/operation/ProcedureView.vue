@@ -32,13 +32,10 @@ const stepsLabel = computed(
       </p>
       <section v-if="plan.losses.length > 0" class="stack-1" data-testid="plan-losses">
         <h3 class="heading">Lost or left behind</h3>
-        <ul class="losses stack-1 muted breaks">
+        <ul class="losses stack-1 muted breaks small-text">
           <li v-for="loss in plan.losses" :key="loss">{{ loss }}</li>
         </ul>
       </section>
-      <Fold :text="stepsLabel" :icon="ListOrdered" data-testid="plan-steps">
-        <PlannedSteps :steps="plan.steps" aria-label="Steps" />
-      </Fold>
       <TextField
         v-for="{ id, label, hint } in plan.passwords"
         :key="id"
@@ -53,6 +50,9 @@ const stepsLabel = computed(
         <input v-model="confirmed" type="checkbox" :value="id" data-testid="plan-confirmation" />
         <span class="breaks">{{ text }}</span>
       </label>
+      <Fold :text="stepsLabel" :icon="ListOrdered" data-testid="plan-steps">
+        <PlannedSteps :steps="plan.steps" aria-label="Steps" />
+      </Fold>
     </template>
   </div>
 </template>

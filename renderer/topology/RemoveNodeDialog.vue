@@ -139,12 +139,6 @@ const remove = async (): Promise<void> =>
       <ul v-if="plan.sentences.length > 1" class="effects">
         <li v-for="sentence in plan.sentences.slice(1)" :key="sentence">{{ sentence }}</li>
       </ul>
-      <ProcedureView
-        v-if="plan.procedure !== undefined"
-        v-model:confirmed="form.confirmed"
-        v-model:passwords="form.passwords"
-        :plan="plan.procedure"
-      />
     </template>
     <template v-else-if="planning.error.value !== null">
       <Banner v-if="isUnplanned" tone="warn">
@@ -160,6 +154,12 @@ const remove = async (): Promise<void> =>
         could run twice.</span
       >
     </label>
+    <ProcedureView
+      v-if="plan?.procedure !== undefined"
+      v-model:confirmed="form.confirmed"
+      v-model:passwords="form.passwords"
+      :plan="plan.procedure"
+    />
   </ActionDialog>
 </template>
 

@@ -63,7 +63,7 @@ const add = async (): Promise<void> => drawer.follow(await backend.addWitness(cl
 <template>
   <ActionDialog
     :title="`Add a QDevice to ${name}`"
-    description="An external host casts a vote, which decides which half of the nodes keeps quorum."
+    description="An external host breaks ties between the nodes."
     :width="600"
     data-testid="witness-dialog"
     action="Add"

@@ -10,13 +10,20 @@ import { must } from '../../../../electron/lab/run.ts';
 import { CorosyncHosts } from '../../corosync-hosts.ts';
 import { until, whyNoCorosyncLab } from '../../lab-nodes.ts';
 import { installProxmox, reinstallProxmox, startStandalone } from './pve-installation.ts';
-import { whyNoStandIn, type PvePrograms } from './pve-programs.ts';
+import { installScript, whyNoStandIn, type PvePrograms } from './pve-programs.ts';
 
 export const NODES = ['pve1', 'pve2', 'pve3'] as const;
 export const CLUSTER_NAME = 'virt';
 export const SHARED_CONF = '/etc/pve/corosync.conf';
 export const LOCAL_CONF = '/etc/corosync/corosync.conf';
 const QNETD = 'qnetd';
+const QNETD_INIT = `#!/bin/sh
+case $1 in
+  start) mkdir -p /run/corosync-qnetd && corosync-qnetd </dev/null ;;
+  stop) corosync-qnetd-tool -H ;;
+esac
+`;
+
 const START_MS = 90_000;
 
 export const whyNoProxmoxCluster = whyNoCorosyncLab || whyNoStandIn;
@@ -99,6 +106,12 @@ export class ProxmoxCluster {
   /** corosync-qnetd runs there without TLS. */
   get qnetdAddress(): string {
     return this.hosts.address(QNETD);
+  }
+
+  /** Stops corosync-qnetd, and gives it a service that starts it with TLS. */
+  async resetQnetd(): Promise<void> {
+    installScript(this.hosts.path(QNETD, ''), '/etc/init.d/corosync-qnetd', QNETD_INIT);
+    await this.hosts.run(QNETD, 'service corosync-qnetd stop');
   }
 
   /** The node's address on eth1. The QDevice host is not on that network, and `hosts.cut` does not affect it. */

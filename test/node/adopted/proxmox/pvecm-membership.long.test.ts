@@ -193,7 +193,7 @@ describe(
     });
 
     test('two dead nodes of five are removed together', async () => {
-      assert.match(listFailures((await planRemoval(['pve5'])).procedure), /pve5 is running/);
+      await assert.rejects(planRemoval(['pve5']), /pve5 is running/);
       await run(
         'pve1',
         String.raw`printf '\tnodes pve1,pve5\n' >> /etc/pve/storage.cfg; echo > /etc/pve/nodes/pve4/lxc/100.conf`,

@@ -19,13 +19,6 @@ const programs = readPvePrograms();
 const WAIT_MS = 90_000;
 const OPERATION_MS = 400_000;
 
-const QNETD_INIT = `#!/bin/sh
-case $1 in
-  start) mkdir -p /run/corosync-qnetd && corosync-qnetd </dev/null ;;
-  stop) corosync-qnetd-tool -H ;;
-esac
-`;
-
 /** The service fails once at this action after a test has created the marker file. */
 const failOnce = (service: string): string => `! rm "/run/fail-${service}-$1" 2>/dev/null || exit 1\n`;
 
@@ -109,8 +102,7 @@ describe(
     before(async () => {
       rig = await ProxmoxCluster.create(programs, { nodes: [], standalone: NODES });
       on = new AppOnCluster(rig.hosts, CLUSTER_NAME);
-      installScript(rig.hosts.path('qnetd', ''), '/etc/init.d/corosync-qnetd', QNETD_INIT);
-      await run('qnetd', 'service corosync-qnetd stop');
+      await rig.resetQnetd();
       for (const name of NODES) {
         for (const service of ['corosync', 'corosync-qdevice'])
           appendFileSync(rig.hosts.path(name, `etc/default/${service}`), failOnce(service));

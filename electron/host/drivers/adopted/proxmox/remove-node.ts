@@ -14,7 +14,7 @@ import { commandStep, prepareProcedure, type HostStep } from '../membership/proc
 import { describeRemoval, findLeaving } from '../membership/removal-plan.ts';
 import { compareTolerance } from '../membership/tolerance.ts';
 import { NO_QUORUM_FOR_TREE, surveyCluster, whyNotChanged, type Survey, type SurveyedNode } from '../survey.ts';
-import { describeLostComments, failIf, passOrFail, refuse } from './checks.ts';
+import { describeLostComments, failIf, passOrFail } from './checks.ts';
 import { leftoverWords } from './clean-up.ts';
 import { listGuests, readHostState } from './pve-contents.ts';
 import { deleteNode, deleteNodeCommand, waitForWritable } from './pvecm-steps.ts';
@@ -45,7 +45,7 @@ async function checkAddresses({ present }: Survey, member: SurveyedNode, nodeIds
     .filter((line) => line !== '');
   if (replying.length === 0) return [];
   const detail = `A host replies to ping at ${listed(replying.sort())}. Make sure that it is not the node that you are removing, still running as it was.`;
-  return [{ id: 'ping', title: 'No host uses its addresses', state: 'warn', detail }];
+  return [{ id: 'ping', title: 'An address is still in use', state: 'warn', detail }];
 }
 
 async function checkSelfFencing(survey: Survey, reason: string | null): Promise<Check[]> {
@@ -116,14 +116,15 @@ export const planProxmoxRemoval: PlanRemoval = async (fleet, clusterId, wanted) 
     ...failIf('members', `${survey.view.name} can be changed`, obstacle === NO_QUORUM_FOR_TREE ? null : obstacle),
     passOrFail(
       'off',
-      'The nodes to remove are off',
+      'The nodes to remove are offline',
       whyNotRemoved(survey, nodeIds),
       `No member sees ${listed(names)}.`,
     ),
   ];
   const [member] = nodes;
-  if (member === undefined || checks.some(({ state }) => state === 'fail'))
-    return { ...refuse(checks), removal: describeRemoval(survey, nodeIds, withoutNodes) };
+  const refusals = checks.filter(({ state }) => state === 'fail').map(({ detail }) => detail);
+  // Callers of planRemoval take a plan as the answer that the nodes are off.
+  if (member === undefined || refusals.length > 0) throw new Error(refusals.join(' '));
 
   const [contents, qdevice, pingChecks, fencingChecks] = await Promise.all([
     readHostState(member.host),

@@ -1,0 +1,129 @@
+/** The life of a Proxmox VE cluster through the page: from standalone hosts to three nodes, and back to one. */
+import assert from 'node:assert/strict';
+import { after, before, describe, test } from 'node:test';
+import type { Locator, Page } from 'playwright-core';
+import { buildPage } from '../../../../build/page.ts';
+import type { OperationKind } from '../../../../electron/host/api.ts';
+import { serveBrowser, type BrowserServer } from '../../../../electron/host/web/server.ts';
+import { NODES, ProxmoxCluster, whyNoProxmoxCluster } from '../../../node/adopted/proxmox/proxmox-cluster.ts';
+import { describePvePrograms, readPvePrograms } from '../../../node/adopted/proxmox/pve-programs.ts';
+import { AppOnCluster } from '../../../node/app-on-cluster.ts';
+import { until } from '../../../node/lab-nodes.ts';
+import { openPage, project, type OpenPage } from '../../app.ts';
+import { inAllLooks } from '../../looks.ts';
+
+const programs = readPvePrograms();
+const WAIT_MS = 90_000;
+const OPERATION_MS = 400_000;
+
+describe(`membership through the page, with ${describePvePrograms(programs)}`, { skip: whyNoProxmoxCluster }, () => {
+  let rig: ProxmoxCluster;
+  let on: AppOnCluster;
+  let server: BrowserServer;
+  let view: OpenPage;
+  let page: Page;
+
+  const at = (id: string): Locator => page.getByTestId(id);
+  const choose = (name: RegExp): Promise<void> => page.getByRole('menuitem', { name }).click();
+  const openNodeMenu = (name: string): Promise<void> => at(`node-${name}`).click({ button: 'right' });
+
+  /** Presses the button, and waits until its operation is done. */
+  async function start(button: Locator, kind: OperationKind): Promise<void> {
+    const known = on.app.snapshot().operations.map(({ id }) => id);
+    await button.click();
+    const find = () => on.app.snapshot().operations.find(({ id }) => !known.includes(id));
+    const { id } = await until('the operation', WAIT_MS, () => find() ?? false);
+    const ended = await on.ended(id, OPERATION_MS);
+    assert.deepEqual([ended.kind, ended.state, ended.error], [kind, 'done', null]);
+    await page.getByText(ended.result).first().waitFor();
+    await page.keyboard.press('Escape');
+  }
+
+  async function assertVotes(votes: number): Promise<void> {
+    const pattern = new RegExp(`Quorate: +Yes.*Expected votes: +${votes}\\n.*Total votes: +${votes}\\n`, 's');
+    assert.match(await rig.hosts.run('pve1', 'pvecm status'), pattern);
+  }
+
+  before(async () => {
+    const staticDirectory = await buildPage(project);
+    rig = await ProxmoxCluster.create(programs, { nodes: [], standalone: NODES });
+    await rig.resetQnetd();
+    on = new AppOnCluster(rig.hosts, 'virt');
+    for (const name of NODES) await on.app.api.addHost(rig.hosts.host(name));
+    await until('the hosts', WAIT_MS, () => on.app.snapshot().hosts.every(({ adopted }) => adopted !== null));
+    server = await serveBrowser(on.app, { staticDirectory });
+    view = await openPage(server.address());
+    page = view.page;
+    page.setDefaultTimeout(WAIT_MS);
+  });
+  after(async () => {
+    await view?.close();
+    await server?.close();
+    await (on === undefined ? rig?.remove() : on.remove());
+  });
+
+  test('a cluster is created on a standalone host', async () => {
+    await page.getByRole('button', { name: 'Actions for pve1' }).click();
+    await choose(/^Create a cluster/);
+    const dialog = at('create-dialog');
+    await dialog.getByLabel('Cluster name').fill('virt');
+    await dialog.getByLabel('Address on link 0').selectOption(rig.hosts.address('pve1'));
+    await dialog.getByRole('button', { name: /steps with pvecm/ }).click();
+    await dialog.getByText(`pvecm create virt --link0 ${rig.hosts.address('pve1')}`).waitFor();
+    await inAllLooks(view, 'pvecm-create');
+    await start(dialog.getByRole('button', { name: 'Create', exact: true }), 'create');
+    await assertVotes(1);
+  });
+
+  test('two freshly installed hosts are dragged in', async () => {
+    for (const name of ['pve2', 'pve3']) {
+      await at(`host-${name}`).dragTo(at('ring'), { sourcePosition: { x: 80, y: 12 } });
+      await at(`ghost-${name}`).and(page.locator('[data-state="ready"]')).waitFor();
+    }
+    assert.match(await at('plan-losses').innerText(), /pve2.*storage/s);
+    assert.match(await at('plan-tolerance').innerText(), /0 → 1/);
+    await inAllLooks(view, 'pvecm-join');
+    await start(at('join-confirm'), 'join');
+    await assertVotes(3);
+  });
+
+  test('a node is separated', async () => {
+    await openNodeMenu('pve3');
+    await choose(/^Separate pve3/);
+    assert.match(await at('plan-tolerance').innerText(), /1 → 0/);
+    await inAllLooks(view, 'pvecm-separate');
+    await start(at('separate-confirm'), 'remove-node');
+    await assertVotes(2);
+    await at('host-pve3').waitFor();
+  });
+
+  test('a QDevice is added and removed', async () => {
+    const { id } = await on.app.api.addHost(rig.hosts.host('qnetd'));
+    await at('cluster-menu').click();
+    await choose(/^Add a QDevice/);
+    await at('witness-dialog').getByLabel('Host', { exact: true }).selectOption(id);
+    await at('plan-steps').getByRole('button').click();
+    await at('witness-dialog').getByText(`pvecm qdevice setup ${rig.qnetdAddress}`).waitFor();
+    await inAllLooks(view, 'pvecm-qdevice');
+    await start(at('witness-confirm'), 'add-witness');
+    await assertVotes(3);
+    await at('cluster-menu').click();
+    await choose(/^Remove the QDevice/);
+    await start(at('remove-witness-confirm'), 'remove-witness');
+    await assertVotes(2);
+  });
+
+  test('the dead node of a pair is removed, after the confirmation that it is off', async () => {
+    await rig.hosts.cutPower(['pve2']);
+    await until('the loss of quorum', WAIT_MS, () => !on.cluster.quorum.quorate);
+    await openNodeMenu('pve2');
+    await choose(/^Remove pve2/);
+    await at('is-off').waitFor();
+    assert.ok(await at('remove-confirm').isDisabled());
+    await at('is-off').check();
+    await inAllLooks(view, 'pvecm-remove');
+    await start(at('remove-confirm'), 'remove-node');
+    await assertVotes(1);
+    assert.deepEqual(view.complaints, []);
+  });
+});
