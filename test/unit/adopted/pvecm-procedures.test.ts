@@ -45,7 +45,7 @@ describe('a QDevice', () => {
 
   test('needs a confirmation only with an odd node count', () => {
     assert.deepEqual(qdevice.confirmOddNodeCount(confOf(4)), []);
-    assert.match(qdevice.confirmOddNodeCount(confOf(5))[0]?.text ?? '', /it gets 4 votes/);
+    assert.match(qdevice.confirmOddNodeCount(confOf(5))[0]?.text ?? '', /It gets 4 votes/);
   });
 
   test('shares its host with other clusters, but not with one of the same name', () => {
@@ -229,7 +229,11 @@ describe('a separation', () => {
       command: null,
       run: () => Promise.resolve(cancel.abort(ran.push(id))),
     });
-    const steps = [{ ...step('separate'), commits: true }, { ...step('delnode'), ignoresCancel: true }, step('more')];
+    const steps = [
+      { ...step('separate'), commits: true },
+      { ...step('delnode'), ignoresCancel: true },
+      { ...step('more'), commits: true },
+    ];
     const watch = { onStep: (shown: object) => void structuredClone(shown), signal: cancel.signal, author: '' };
     await assert.rejects(prepareProcedure({ tool: 'pvecm', steps }).run(watch, NO_ANSWERS), /cancelled/);
     assert.deepEqual(ran, ['separate', 'delnode']);

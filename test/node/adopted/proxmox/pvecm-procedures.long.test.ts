@@ -221,7 +221,7 @@ describe(
       assert.deepEqual(listCommands(plan), [`pvecm qdevice setup ${rig.qnetdAddress} --force`]);
       assert.deepEqual(plan?.tolerance, { before: 1, after: 2 });
       const { error } = await finish(on.app.api.addWitness(on.cluster.id, hostOf('qnetd').id), 'failed');
-      assert.match(error ?? '', /^Confirm this first: Use --force and the lms algorithm/);
+      assert.match(error ?? '', /^Confirm this first: Add the QDevice although the node count is odd/);
       await finish(on.app.api.addWitness(on.cluster.id, hostOf('qnetd').id, agreeTo(plan)), 'done');
       await assertQDevice(NODES, 'lms', 5);
     });

@@ -52,7 +52,7 @@ export function checkQDeviceConf(conf: string): Check[] {
 export function confirmOddNodeCount(conf: string): Confirmation[] {
   const count = model(parse(conf)).nodelist.length;
   if (count === 1 || !hasOddNodeCount(conf)) return [];
-  const text = `Use --force and the lms algorithm. Proxmox VE does not support a QDevice with an odd node count: it gets ${counted(count - 1, 'vote')}, so while it is down, the failure of any one node costs quorum`;
+  const text = `Add the QDevice although the node count is odd, which Proxmox VE does not support. It gets ${counted(count - 1, 'vote')} with the lms algorithm, so while it is down, the failure of any one node costs quorum`;
   return [{ id: 'qdevice-odd-node-count', text }];
 }
 

@@ -138,7 +138,7 @@ export function describeSeparationLosses(facts: SeparationFacts): string[] {
   const foreign = listGuests(facts, false);
   const storages = listSharedStorages(facts);
   const removal =
-    'Delete those files by hand, and never with "qm destroy" or "pct destroy", which delete the disks too.';
+    'Delete only those files. Do not destroy the guests there: that would delete their disks too.';
   const when = (condition: boolean, sentence: string): string[] => (condition ? [sentence] : []);
   const files = `The Corosync configuration and key on ${name} are backed up and deleted.`;
   if (others.length === 0) return [`${name} is the last node, so the cluster ends with it.`, files];
