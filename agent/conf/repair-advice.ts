@@ -7,6 +7,7 @@ export const REPLACE_CONF_ON_PROXMOX =
   'install one corrected file with a higher config_version as /etc/corosync/corosync.conf on every node, and run "systemctl restart corosync" on all of them. When quorum is back, copy that file to /etc/pve/corosync.conf on one node. Otherwise pmxcfs can restore the old file at the next boot.';
 
 /** A reload cannot change the address of an existing link, so the other nodes keep the old one until they restart. */
+// shellcheck skip: This is the second half of a sentence.
 export const CHANGE_ADDRESS_ON_PROXMOX =
   'correct /etc/pve/corosync.conf on a node with quorum and raise its config_version, copy it to /etc/corosync/corosync.conf on the moved node, and run "systemctl restart corosync" there and then on every other node. If HA is in use, disarm it first.';
 

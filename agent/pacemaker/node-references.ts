@@ -4,10 +4,6 @@ import { listed } from '../conf/named-node.ts';
 import { fenceDevices, readConfiguration } from './configuration.ts';
 import { allIn, childOf, readXml, valueOf } from './xml.ts';
 
-/** Pacemaker uses the host name where corosync.conf has no name. */
-export const findNodeName = (cib: string, nodeId: number): string | null =>
-  findNode(readXml(cib, 'The CIB'), nodeId)?.getAttribute('uname') ?? null;
-
 const findNode = (root: Element, nodeId: number): Element | undefined =>
   allIn(root, 'node').find((node) => valueOf(node, 'id') === String(nodeId));
 

@@ -69,7 +69,7 @@ function idFor(conf: CorosyncConf, wanted: number | null, used: readonly number[
 }
 
 /** One address for every link on which members have one. */
-export function chooseAddresses(
+function chooseAddresses(
   conf: Pick<CorosyncConf, 'nodelist'>,
   { name, addresses: given, offered }: Pick<AddNodeRequest, 'name' | 'addresses' | 'offered'>,
   resolved: KnownNodes['resolved'],

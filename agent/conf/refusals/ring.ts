@@ -16,11 +16,11 @@ export const cutsMemberOff: RefusalRule = ({ changes, facts: { hasTree, proxmox,
     const member = ring?.members.find((one) => one.nodeId === nodeId && one.state === 'member');
     if (member === undefined) continue;
     const name = member.name ?? `node ${member.nodeId}`;
-    const command = hasTree || proxmox === true ? `, or run "pvecm delnode ${quote(nameOrId(member))}"` : '';
+    const alternative = hasTree || proxmox === true ? `, or run "pvecm delnode ${quote(nameOrId(member))}"` : '';
     return change.kind === 'node-removed'
       ? {
           rule: 'member-removed',
-          reason: `${name} is in the ring: it would be cut off. Choose "Remove from the cluster" for it${command}.`,
+          reason: `${name} is in the ring: it would be cut off. Choose "Remove from the cluster" for it${alternative}.`,
           causes: [change],
         }
       : {

@@ -11,7 +11,7 @@ import { NO_ANSWERS, type PreparedProcedure } from './procedure.ts';
 
 // A planner changes nothing. It rejects when it cannot make a plan at all, and otherwise reports obstacles as failed checks.
 
-export interface PreparedJoin extends PreparedProcedure, Pick<JoinPreflight, 'apart' | 'places'> {}
+interface PreparedJoin extends PreparedProcedure, Pick<JoinPreflight, 'apart' | 'places'> {}
 export type PlanJoin = (fleet: Fleet, clusterId: string, hosts: readonly RemoteHost[]) => Promise<PreparedJoin>;
 
 export interface PreparedRemoval extends PreparedProcedure {

@@ -67,7 +67,7 @@ function createKeyStep(host: TrialHost): HostStep {
     async run() {
       if ((await readPublicKey(host)) !== null) return;
       isCreated = true;
-      await host.shell(`mkdir -p -m 700 /root/.ssh && ${command} 2>&1 </dev/null`, 2 * STEP_MS);
+      await host.shell(`(umask 077 && mkdir -p /root/.ssh) && ${command} 2>&1 </dev/null`, 2 * STEP_MS);
     },
     undo: {
       id: `undo-ssh-key-${where}`,

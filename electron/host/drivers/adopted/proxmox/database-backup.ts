@@ -7,7 +7,7 @@ const BACKUP_MS = 120_000;
 
 /** `label`: part of the archive's name. With pve-cluster stopped, `tar -xzf ARCHIVE -C /` restores the database. */
 export function backupDatabaseStep(host: TrialHost, label: string): Backup {
-  const name = `${BACKUP_DIRECTORY}/$(date +%Y%m%d-%H%M%S)-${label}-database.tar.gz`;
+  const name = `${BACKUP_DIRECTORY}/"$(date +%Y%m%d-%H%M%S)"-${label}-database.tar.gz`;
   let archive: string | null = null;
   return {
     id: `backup-database-${label}-${host.name}`,

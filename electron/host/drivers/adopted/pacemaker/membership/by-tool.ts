@@ -24,7 +24,7 @@ const PLANNERS: Record<PacemakerTool, Planners> = {
 };
 
 /** Asks the members again, because the periodic inspection notices a newly installed tool only after a while. */
-export async function toolOf(fleet: Fleet, clusterId: string): Promise<PacemakerTool | null> {
+async function toolOf(fleet: Fleet, clusterId: string): Promise<PacemakerTool | null> {
   const { adopted } = fleet.cluster(clusterId);
   const members = await Promise.all(
     fleet
