@@ -39,7 +39,8 @@ cd "$work" && cat ${PVE_DATABASE} > db || exit 1
 [ ! -e ${PVE_DATABASE}-wal ] || cat ${PVE_DATABASE}-wal > db-wal
 sqlite3 db "SELECT 'counter ' || version FROM tree WHERE inode = 0" || exit 1
 if [ -e /etc/pve/.members ] && pidof pmxcfs >/dev/null; then
-  grep -q '"cluster"' /etc/pve/.members || echo local-mode
+  ! ps -o args= -C pmxcfs | grep -qE ' (-[a-z]*l|--local)' || echo local-mode
+  [ -e /etc/pve/corosync.conf ] || grep -q '"cluster"' /etc/pve/.members || echo local-mode
 else
   sqlite3 db "WITH RECURSIVE paths(inode, path) AS (SELECT 0, 'files' UNION ALL
     SELECT tree.inode, path || '/' || name FROM tree JOIN paths ON parent = paths.inode WHERE tree.inode != 0)
