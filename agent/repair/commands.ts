@@ -58,7 +58,7 @@ function formatBackup({ root }: NodeEvidence, { backupDirectory, evidence: { kin
   ];
   // pmxcfs holds no lock on its database, so sqlite3 would delete the live write-ahead log if it opened the original.
   const database = `for _ in 1 2 3; do
-  [ ! -e config.db ] && [ -e ${PVE_DATABASE} ] || break
+  if [ -e config.db ] || [ ! -e ${PVE_DATABASE} ]; then break; fi
   rm -f copy.db copy.db-wal copy.db-shm
   cat ${PVE_DATABASE} > copy.db || exit
   [ ! -e ${PVE_DATABASE}-wal ] || cat ${PVE_DATABASE}-wal > copy.db-wal

@@ -8,7 +8,8 @@ const readName = (tag: string, attribute: string): string | undefined =>
 export function draftConfFromCib(xml: string): string | null {
   const clusterName = readName(/<nvpair [^>]*name="cluster-name"[^>]*>/.exec(xml)?.[0] ?? '', 'value');
   const nodes = (xml.match(/<node [^>]*>/g) ?? []).flatMap((tag) => {
-    const [name, nodeId] = [readName(tag, 'uname'), Number(readName(tag, 'id'))];
+    const name = readName(tag, 'uname');
+    const nodeId = Number(readName(tag, 'id'));
     const isMember = name !== undefined && Number.isInteger(nodeId) && readName(tag, 'type') !== 'remote';
     return isMember ? { name, nodeId, votes: 1, addresses: [{ link: 0, address: name }] } : [];
   });

@@ -33,7 +33,7 @@ export interface RingEvidence {
   readonly cmap: ReadonlyMap<string, string> | null;
 }
 
-export interface KeyEvidence {
+interface KeyEvidence {
   readonly digest: string;
   readonly bytes: number;
   /** Seconds since 1970. */

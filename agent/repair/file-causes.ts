@@ -26,7 +26,8 @@ export function findFileCauses(
   const isBaseValid = isValid(base.text, evidence);
   const compare = (name: string, subject: string, copy: string): void => {
     if (!isBaseValid || isCopyOf(copy, base.text, evidence)) return;
-    const [version, wanted] = [configVersionOf(copy), configVersionOf(base.text)];
+    const version = configVersionOf(copy);
+    const wanted = configVersionOf(base.text);
     const text =
       version === wanted
         ? `differs from the cluster's configuration. To match it: ${describeChanges(copy, base.text, evidence.dialect).join(' ')}`

@@ -89,12 +89,21 @@ export function planMajority(situation: Situation): Majority {
   const isGone = (name: string): boolean => choice === 'permanent' || !namesOf(roster.missing).includes(name);
   const omitted = staysQuorate ? [] : findOmitted(situation);
   const losesQuorum = !hasVotes && !lowers && roster.members.some(({ node }) => node.ring?.isQuorate);
+  // Corosync keeps the expected votes at or above the votes present plus those of the QDevice, also when that casts none (measured).
+  const { device } = model(parse(text)).quorum;
+  const isHeldByQDevice =
+    lowers && !hasQDeviceVote && evidence.dialect !== 'bundled' && device !== null && device.votes >= votes;
   const isForced = staysQuorate && restarts.anchor?.hasMajority === false && choice !== 'permanent';
   return {
     willBeQuorate: hasVotes || lowers,
     expectedVotes: lowers ? votes : null,
     causes: names.length === 0 ? [] : [describeMissing(before.missing, isLost, choice, evidence)],
     blockers: [
+      ...(isHeldByQDevice
+        ? [
+            'Lower expected votes cannot give quorum while the QDevice is configured and does not vote. Bring the QDevice back, or remove the missing nodes for good.',
+          ]
+        : []),
       ...(losesQuorum
         ? [`Corosync must restart, and would not regain quorum without ${listed(names) || 'the QDevice'}.`]
         : []),

@@ -18,6 +18,7 @@ function formatStep({ command, input, title, where }: RepairStep, index: number)
 }
 
 /** The parentheses keep a failure from closing the terminal that the script was pasted into. */
+// shellcheck skip: Its case items exist only at run time. repair-plan.test.ts runs the script.
 export function formatScript(
   clusterName: string,
   { confirmations, steps, warnings }: Pick<RepairPlan, 'confirmations' | 'steps' | 'warnings'>,

@@ -17,7 +17,7 @@ import type { QDeviceRepair } from './qdevice.ts';
 import type { Restarts } from './restarts.ts';
 import { describeService, shouldEnable } from './services.ts';
 
-export interface Decisions extends CommandContext {
+interface Decisions extends CommandContext {
   readonly members: readonly Member[];
   readonly services: readonly ServiceName[];
   readonly key: KeyRepair;

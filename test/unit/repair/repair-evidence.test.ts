@@ -33,7 +33,8 @@ test('a CIB is compared by resources, constraints and properties, without their 
 <resources><primitive id="power" class="stonith"><instance_attributes id="i"><nvpair id="p" name="password" value="${password}"/></instance_attributes></primitive>
 <group id="g"><primitive id="web" class="ocf"/></group></resources>
 <constraints><rsc_location id="near" rsc="web"/></constraints></configuration><status/></cib>`;
-  const [first, second] = [readCib(cib('secret', '2'), ''), readCib(cib('other', '3'), '')];
+  const first = readCib(cib('secret', '2'), '');
+  const second = readCib(cib('other', '3'), '');
   assert.ok(first && second);
   const { counter, entries, generation } = first.store;
   assert.deepEqual(

@@ -242,6 +242,24 @@ test('a QDevice that does not vote gets its client started, its votes corrected,
   );
 });
 
+test('votes are not lowered beside a QDevice that cannot vote, and the last node drops the QDevice', () => {
+  const cluster = new SimulatedCluster('plain', 2);
+  cluster.write(cluster.node(0), withDevice(cluster.conf, '192.0.2.9'));
+  cluster.reboot();
+  cluster.powerOff(cluster.node(1));
+  const evidence = cluster.evidence(({ services }) => ({
+    reachesQnetd: false,
+    services: { ...services, qdevice: { isRunning: true, boot: 'enabled' } },
+  }));
+  assert.match(
+    cluster.plan({ missingNodes: 'temporary' }, evidence).blockers.join(),
+    /while the QDevice is configured/,
+  );
+  const plan = cluster.plan({ missingNodes: 'permanent' }, evidence);
+  assert.deepEqual(changesOf(plan), ['n1 install-file', 'n1 stop qdevice', 'n1 stop corosync', 'n1 start corosync']);
+  assert.doesNotMatch(plan.conf.text, /device/);
+});
+
 test('a key inside corosync.conf is hidden, and the placeholder is never installed', () => {
   const secret = 'c2VjcmV0'.repeat(30);
   for (const line of [`key: ${secret}`, `key ${secret}`, `# key = ${secret}`])

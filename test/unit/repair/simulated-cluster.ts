@@ -14,7 +14,7 @@ interface Store {
   files: Map<string, string>;
 }
 
-export interface SimulatedNode {
+interface SimulatedNode {
   readonly name: string;
   readonly nodeId: number;
   address: string;

@@ -9,7 +9,7 @@ import { quote, quoteAll } from '../../../../agent/shell-word.ts';
 export const NO_FILE = 44;
 
 const ifExists = (path: string, command: string): string =>
-  `file=$RINGMASTER_ROOT${quote(path)}; [ -e "$file" ] || exit ${NO_FILE}; ${command}`;
+  `file="$RINGMASTER_ROOT"${quote(path)}; [ -e "$file" ] || exit ${NO_FILE}; ${command}`;
 
 const readFile = (path: string): string => ifExists(path, 'cat "$file"');
 
@@ -39,7 +39,7 @@ cd "$work" && cat ${PVE_DATABASE} > db || exit 1
 [ ! -e ${PVE_DATABASE}-wal ] || cat ${PVE_DATABASE}-wal > db-wal
 sqlite3 db "SELECT 'counter ' || version FROM tree WHERE inode = 0" || exit 1
 if [ -e /etc/pve/.members ] && pidof pmxcfs >/dev/null; then
-  ! ps -o args= -C pmxcfs | grep -qE ' (-[a-z]*l|--local)' || echo local-mode
+  ! pgrep -f '^[^ ]*pmxcfs .*(-[a-z]*l|--local)' >/dev/null || echo local-mode
   [ -e /etc/pve/corosync.conf ] || grep -q '"cluster"' /etc/pve/.members || echo local-mode
 else
   sqlite3 db "WITH RECURSIVE paths(inode, path) AS (SELECT 0, 'files' UNION ALL
@@ -95,7 +95,6 @@ export interface Lookups {
   readonly qnetd: { readonly host: string; readonly port: number } | null;
 }
 
-// shellcheck allow SC2016: bash expands its own arguments.
 const CONNECT = `connect() { timeout 3 bash -c ': > "/dev/tcp/$0/$1"' "$1" "$2" 2>&1; }`;
 
 /** These depend on what the files of all nodes say. */

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import type { HaEvidence, StoreEntry, StoreEvidence } from '../../../../agent/repair/evidence.ts';
 import { proxmoxWatchdog } from '../../inspect/read-standby.ts';
 
-export interface ReadStore {
+interface ReadStore {
   readonly store: StoreEvidence;
   readonly ha: HaEvidence;
 }
