@@ -1,0 +1,17 @@
+/** The calls of the repair on the demo's simulated hosts. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { RepairThroughApp } from '../../node/repair/repair-through-app.ts';
+import { DemoApp } from '../serve-demo.ts';
+
+test('the demo regains quorum without two lost nodes, and is healthy when they are back', async (context) => {
+  const demo = await DemoApp.start();
+  context.after(() => demo.close());
+  const app = new RepairThroughApp(demo.app, 'demo');
+  assert.deepEqual((await app.plan([])).steps, []);
+  for (const name of ['demo2', 'demo3']) await demo.api.labKill(name);
+  await app.repair(['no-majority'], { missingNodes: 'temporary' });
+  await demo.waitFor('a writable /etc/pve', () => demo.cluster().writability === 'writable');
+  for (const name of ['demo2', 'demo3']) await demo.api.labStart(name);
+  assert.deepEqual((await app.plan([])).steps, []);
+});
