@@ -8,13 +8,11 @@ import {
   syntaxErrorOf,
   withoutVersion,
   type ConfFacts,
-  type Diagnostic,
   type Machine,
 } from '../../agent/conf/index.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import ApplyDialog from '../apply/ApplyDialog.vue';
 import ConfHistoryDialog from '../apply/ConfHistoryDialog.vue';
-import EmergencyDialog from '../apply/EmergencyDialog.vue';
 import { knownFactsOf } from '../apply/known-facts.ts';
 import { rollbackCause, whyVersionSkips } from '../apply/last-rollback.ts';
 import EarlierDraft from '../drafts/EarlierDraft.vue';
@@ -77,12 +75,7 @@ const rollback = computed(() =>
     : null,
 );
 const problems = computed(() => [...(rollback.value?.diagnostics ?? []), ...ofDraft.value]);
-const errorsIn = (found: readonly Diagnostic[]): number => found.filter(({ severity }) => severity === 'error').length;
-const errors = computed(() => errorsIn(problems.value));
-/** An apply refuses what would harm the running ring, its guests or its watchdog. Break glass is the way past those refusals. */
-const emergencyErrors = computed(() =>
-  errorsIn(editProblems(text.value, { ...facts.value, ring: undefined, watchdog: null, machines: machines.value })),
-);
+const errors = computed(() => problems.value.filter(({ severity }) => severity === 'error').length);
 /** Undo must not bring back the settings of another file. */
 const undoKey = computed(() => withoutVersion(origin.value));
 
@@ -95,7 +88,6 @@ const showHistory = computed({
     goTo({ ...route.value, query: shown ? { ...query, history: 'yes' } : query }, true);
   },
 });
-const showEmergency = ref(false);
 const editor = useTemplateRef('editor');
 
 const version = computed(() => opened.value?.file.configVersion ?? null);
@@ -105,8 +97,8 @@ const versionStep = steady(() => {
   return { from: version.value, to: raised.value.version, why };
 });
 const readOnly = computed(() => cluster.writability === 'read-only');
-/** During a trial the nodes mend the ring by themselves. */
-const mayBreakGlass = computed(() => readOnly.value && !onTrial.value && cluster.adopted?.readOnly === undefined);
+/** During a trial the nodes regain quorum by themselves. */
+const isStuck = computed(() => readOnly.value && !onTrial.value && cluster.adopted?.readOnly === undefined);
 const whyNotApply = computed(() => {
   if (cluster.adopted?.readOnly !== undefined) return cluster.adopted.readOnly;
   if (view.value?.isSent === true) return 'Your edit is being applied.';
@@ -122,7 +114,7 @@ const rejectedConf = computed(() => (onTrial.value ? null : cluster.rejectedConf
 /** Without quorum each node rolls back by its own clock, and /etc/pve keeps the file of the trial. */
 const runsInstead = computed(() => {
   const running = cluster.members.flatMap(({ runningVersion }) => runningVersion ?? []);
-  const isUnexplained = mayBreakGlass.value && rejectedConf.value === null && cluster.apply === null;
+  const isUnexplained = isStuck.value && rejectedConf.value === null && cluster.apply === null;
   return isUnexplained && version.value !== null && !running.includes(version.value) ? (running[0] ?? null) : null;
 });
 /** The line of the error; null unless the editor shows the rejected file. */
@@ -153,11 +145,6 @@ function apply(): void {
   showApply.value = true;
 }
 onAsked('apply', apply, () => whyNotApply.value === null);
-onAsked(
-  'break-glass',
-  () => (showEmergency.value = true),
-  () => mayBreakGlass.value && opened.value !== null,
-);
 // The banner then says what has happened.
 watch([() => store.overtaken !== null, () => cluster.id], () => (showApply.value = false));
 
@@ -220,10 +207,10 @@ watch(
       @take="(other) => (text = asUnixText(other))"
     >
       <OldDialect v-if="!keepsRings" v-model="text" :engine="cluster.engine" class="banner" />
-      <Banner v-if="mayBreakGlass" tone="quiet" class="banner" data-testid="emergency-banner">
-        Start the absent nodes to apply changes. Break the glass only if they are gone for good.
-        <template #action>
-          <Button size="s" data-testid="break-glass" @click="showEmergency = true">Break glass</Button>
+      <Banner v-if="isStuck" tone="quiet" class="banner" data-testid="conf-no-quorum">
+        Applying a change needs quorum. A repair can install your edit without it.
+        <template v-if="canRepair(cluster)" #action>
+          <Button size="s" data-testid="conf-repair" @click="openRepair(cluster.id)">Repair…</Button>
         </template>
       </Banner>
       <Banner v-if="runsInstead !== null" tone="warn" class="banner" data-testid="conf-not-in-effect">
@@ -302,14 +289,6 @@ watch(
       :is-kept-by-nodes="cluster.capabilities.keepTaskLog"
       @take="loadVersion"
       @close="showHistory = false"
-    />
-    <EmergencyDialog
-      v-if="showEmergency"
-      :cluster="cluster"
-      :text="raised.text"
-      :changed="changed"
-      :errors="emergencyErrors"
-      @close="showEmergency = false"
     />
   </ScreenFrame>
 </template>

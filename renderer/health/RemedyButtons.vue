@@ -3,13 +3,10 @@ import { computed } from 'vue';
 import type { Action, Finding } from '../../agent/health/finding.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { newLink } from '../addresses/choices.ts';
-import { backend } from '../connection/backend.ts';
-import { useDrawer } from '../stores/drawer.ts';
 import { goTo } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { canRepair, isRepairable, openRepair } from '../stores/repair-offer.ts';
-import { useToasts } from '../stores/toasts.ts';
 import Button from '../ui/Button.vue';
 import CopyButton from '../ui/CopyButton.vue';
 
@@ -17,15 +14,16 @@ import CopyButton from '../ui/CopyButton.vue';
 const { cluster, finding } = defineProps<{ cluster: ClusterView; finding: Finding }>();
 const emit = defineEmits<{ chosen: [] }>();
 const fleet = useFleet();
-const drawer = useDrawer();
 const dialogs = useDialogs();
-const toasts = useToasts();
 
 interface Offer {
   readonly text: string;
   readonly changes: boolean;
   run(): unknown;
 }
+
+const offerRepair = (): Offer | null =>
+  canRepair(cluster) ? { text: 'Repair…', changes: false, run: () => openRepair(cluster.id) } : null;
 
 function offerFor(action: Action): Offer | null {
   const { capabilities, id: clusterId } = cluster;
@@ -35,14 +33,8 @@ function offerFor(action: Action): Offer | null {
     run: () => goTo({ screen: 'configuration', rest: '' }),
   };
   switch (action.kind) {
-    case 'bring-back': {
-      const bringBack = async (): Promise<void> => drawer.follow(await backend.bringBack(clusterId, action.nodeId));
-      return {
-        text: `Bring ${action.name} back`,
-        changes: true,
-        run: () => toasts.attempt('The node could not be brought back', bringBack),
-      };
-    }
+    case 'bring-back':
+      return offerRepair();
     case 'add-link':
       if (newLink(cluster) === null) return null;
       if (!capabilities.changeLive) return editConf;
@@ -61,9 +53,8 @@ function offerFor(action: Action): Offer | null {
 
 const offer = computed((): Offer | null => {
   const action = finding.remedy?.action;
-  if (isRepairable(finding) && canRepair(cluster) && action?.kind !== 'bring-back')
-    return { text: 'Repair…', changes: false, run: () => openRepair(cluster.id) };
-  return action === undefined ? null : offerFor(action);
+  if (action !== undefined) return offerFor(action);
+  return isRepairable(finding) ? offerRepair() : null;
 });
 /** Where the app cannot add a QDevice, the native command takes the place of the button. */
 const command = computed(() => {
@@ -93,7 +84,7 @@ function choose({ run }: Offer): unknown {
     class="button"
     size="s"
     :disabled="offer.changes && !mayChange"
-    :data-testid="finding.remedy?.action?.kind === 'bring-back' ? 'bring-back' : 'remedy'"
+    data-testid="remedy"
     @click="choose(offer)"
   >
     {{ offer.text }}

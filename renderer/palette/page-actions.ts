@@ -17,7 +17,6 @@ import {
   Plus,
   Send,
   ShieldAlert,
-  Siren,
   Stethoscope,
   Upload,
   Wrench,
@@ -90,7 +89,7 @@ export function actionsOfGuestPage(cluster: ClusterView, guest: GuestView): Menu
 
 /** `hasEdit`: corosync.conf has an edit that is not applied. */
 export function actionsOfPages(cluster: ClusterView, hasEdit: boolean): MenuEntry[] {
-  const { capabilities, id: clusterId, members, reportedBy, writability } = cluster;
+  const { capabilities, id: clusterId, members, reportedBy } = cluster;
   const dialogs = useDialogs();
   const item = (text: string, icon: Component, run: () => void, disabled = !acceptsChanges(cluster)): MenuItem => ({
     kind: 'item',
@@ -150,11 +149,6 @@ export function actionsOfPages(cluster: ClusterView, hasEdit: boolean): MenuEntr
     ...when(
       !isOnTrial(cluster),
       item('Repair the cluster…', Wrench, () => openRepair(clusterId), !canRepair(cluster)),
-      ...procedureEntries(
-        cluster,
-        'emergencyConf',
-        item('Break glass…', Siren, on('configuration', 'break-glass'), writability !== 'read-only'),
-      ),
     ),
     ...when(
       members.some(({ hostId }) => hostId === null),

@@ -53,7 +53,7 @@ const BY_TEXT: readonly (readonly [RegExp, string])[] = [
   [/^Rename…$/, 'hostname node'],
   [/^Move to /, 'engine corosync bundled switch'],
   [/^Restart its engine/, 'corosync service'],
-  [/^Break glass/, 'emergency expected votes quorum force recovery'],
+  [/^Repair the cluster/, 'break glass bring back emergency expected votes quorum force recovery fix authkey'],
   [/^Apply the edit/, 'configuration trial'],
   [/^Test the network/, 'omping ping latency mtu bandwidth'],
   [/^Save a report/, 'support bundle sosreport pvereport crm_report'],

@@ -1,5 +1,5 @@
 <script setup lang="ts">
-import { ClipboardCopy, RefreshCw } from '@lucide/vue';
+import { Check, ClipboardCopy, RefreshCw } from '@lucide/vue';
 import { computed, defineAsyncComponent, ref } from 'vue';
 import { announced } from '../configuration/edit-state.ts';
 import { useConfEditor } from '../configuration/store.ts';
@@ -64,10 +64,14 @@ async function repair(): Promise<void> {
   });
 }
 
+/** The button itself confirms the copy, because a toast would cover the other buttons in a small window. */
+const copiedScript = ref<string | null>(null);
+const isCopied = computed(() => hasSteps.value && copiedScript.value === plan.value?.script);
 const copyScript = (): Promise<boolean> =>
   toasts.attempt('Could not copy the commands', async () => {
-    await navigator.clipboard.writeText(plan.value?.script ?? '');
-    toasts.show('good', 'The commands were copied');
+    const script = plan.value?.script ?? '';
+    await navigator.clipboard.writeText(script);
+    copiedScript.value = script;
   });
 
 async function planWithEdit(): Promise<void> {
@@ -142,12 +146,12 @@ async function planWithEdit(): Promise<void> {
       />
       <Button
         variant="ghost"
-        :icon="ClipboardCopy"
+        :icon="isCopied ? Check : ClipboardCopy"
         :disabled="!hasSteps"
         data-testid="repair-copy"
         @click="copyScript()"
       >
-        Copy as shell commands
+        {{ isCopied ? 'Copied' : 'Copy as shell commands' }}
       </Button>
       <span class="fills"></span>
       <Button @click="emit('close')">Cancel</Button>
@@ -164,7 +168,7 @@ async function planWithEdit(): Promise<void> {
         v-else
         variant="danger"
         :disabled="!isApproved || fleet.whyReadOnly !== null"
-        :title="fleet.whyReadOnly ?? undefined"
+        :title="fleet.whyReadOnly ?? (hasSteps && !isApproved ? 'Tick the confirmations first.' : undefined)"
         :busy="starting.busy.value || (planning.busy.value && plan !== null)"
         data-testid="repair-confirm"
         @click="repair()"
@@ -176,15 +180,16 @@ async function planWithEdit(): Promise<void> {
 </template>
 
 <style scoped>
-/* The height is fixed, so that the tabs stay in place. */
+/* The height is fixed, so that the tabs stay in place. A long pane scrolls down to the footer. */
 .stack-3 > .views {
-  height: min(500px, 100vh - 220px);
+  height: min(600px, 100vh - 196px);
+  margin-bottom: calc(-1 * var(--gap-6));
 }
 
 .pane,
 .file {
   height: 100%;
-  padding-top: var(--gap-3);
+  padding-block: var(--gap-3) var(--gap-4);
 }
 
 .pane {

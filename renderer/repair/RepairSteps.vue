@@ -16,7 +16,7 @@ const emit = defineEmits<{ choose: [choices: RepairRequest] }>();
 
 const MISSING_CHOICES: readonly { value: MissingNodesChoice; text: string; hint: string }[] = [
   { value: 'wait', text: 'Wait', hint: 'The votes stay as they are.' },
-  { value: 'temporary', text: 'Lower the expected votes', hint: 'Quorum returns until Corosync restarts.' },
+  { value: 'temporary', text: 'Lower the expected votes', hint: 'For nodes that will return.' },
   { value: 'permanent', text: 'Remove from the cluster', hint: 'For nodes that will never return.' },
 ];
 
@@ -36,7 +36,7 @@ const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.star
     </section>
 
     <fieldset v-if="plan.missingNodes !== null" class="choices stack-2">
-      <legend class="heading">Unreachable and needed for quorum: {{ listed(plan.missingNodes.names) }}</legend>
+      <legend class="heading">Quorum without {{ listed(plan.missingNodes.names) }}</legend>
       <label v-for="{ value, text, hint } in MISSING_CHOICES" :key="value" class="choice">
         <input
           type="radio"

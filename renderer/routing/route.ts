@@ -55,7 +55,6 @@ export type PageAction =
   | 'add-image'
   | 'add-storage'
   | 'apply'
-  | 'break-glass'
   | 'check-up'
   | 'file-history'
   | 'new-file'

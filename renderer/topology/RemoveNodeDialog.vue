@@ -13,7 +13,7 @@ import MayStop from '../may-stop/MayStop.vue';
 import { useGuests } from '../stores/guests.ts';
 import Banner from '../ui/Banner.vue';
 import Loading from '../ui/Loading.vue';
-import RemovalVotes from '../apply/RemovalVotes.vue';
+import RemovalVotes from './RemovalVotes.vue';
 import { listed } from '../../agent/conf/named-node.ts';
 import { lastSpread } from '../guests/request.ts';
 

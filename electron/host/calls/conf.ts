@@ -1,6 +1,7 @@
 /** The calls about corosync.conf, the engine and the votes of a cluster. */
 import * as z from 'zod';
 import { expectVotesOn } from '../drivers/agent/single-host.ts';
+import type { DriverContext } from '../drivers/driver.ts';
 import { driverOf } from '../drivers/pick-driver.ts';
 import { machinesOf } from '../fleet/machines.ts';
 import { byDriver, byFeature, starts, type Calls } from './call.ts';
@@ -20,6 +21,12 @@ import {
   TOO_MANY_NODES,
   TOO_SHORT,
 } from './schemas.ts';
+
+const adviseRepair =
+  (action: string) =>
+  ({ fleet }: DriverContext, clusterId: string): never => {
+    throw new Error(`Cannot ${action} on ${fleet.cluster(clusterId).name}. Use Repair instead.`);
+  };
 
 const nodeAddresses = z
   .record(presentName, address)
@@ -82,7 +89,7 @@ export const confCalls = {
   emergencyConf: {
     input: z.tuple([id, confText]),
     permission: 'changes',
-    run: starts(byFeature('emergencyConf', (feature) => feature.emergencyConf)),
+    run: starts(byDriver((driver) => driver.emergencyConf ?? adviseRepair('force a corosync.conf'))),
   },
   planLiveChange: {
     input: z.tuple([id, liveRequest]),
@@ -112,7 +119,7 @@ export const confCalls = {
   bringBack: {
     input: z.tuple([id, nodeId]),
     permission: 'changes',
-    run: starts(byFeature('bringBack', (feature) => feature.bringBack)),
+    run: starts(byDriver((driver) => driver.bringBack ?? adviseRepair('bring back a node'))),
   },
   expectVotes: {
     input: z.tuple([id, z.number().int().min(1, 'At least one vote is expected.').max(1_000_000)]),

@@ -110,8 +110,6 @@ export interface Features {
     readonly planLiveChange: Answers<'planLiveChange'>;
     readonly changeLive: Starts<'changeLive'>;
   };
-  readonly emergencyConf: { readonly emergencyConf: Starts<'emergencyConf'> };
-  readonly bringBack: { readonly bringBack: Starts<'bringBack'> };
   readonly engine: {
     readonly planMove: Answers<'planMove'>;
     readonly moveEngine: Starts<'moveEngine'>;
@@ -164,7 +162,13 @@ export interface Features {
   };
 }
 
-export type ClusterDriver = DriverCore & Partial<Features>;
+/** The page uses the repair instead. These calls stay for the drivers that had them. */
+interface FormerRepairs {
+  readonly emergencyConf?: Starts<'emergencyConf'>;
+  readonly bringBack?: Starts<'bringBack'>;
+}
+
+export type ClusterDriver = DriverCore & Partial<Features> & FormerRepairs;
 
 /** The files of /etc/pve on one host, which need not be in a cluster. */
 export type HostFiles = Pick<

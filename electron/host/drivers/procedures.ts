@@ -2,7 +2,6 @@
  * The procedures of the app, and for each the reason and the native command on the types of cluster whose driver omits it.
  * The errors of calls, the page and the table in the manual all come from here. Pure.
  */
-import { REPLACE_CONF_ON_PROXMOX, USE_REPAIR } from '../../../agent/conf/repair-advice.ts';
 import type { ClusterType, ProcedureId, Unavailable } from '../api.ts';
 
 interface Row {
@@ -92,21 +91,7 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
     reason: 'The guided steps need the Ringmaster agent. Edit corosync.conf under Configuration instead.',
     commands: { pcs: 'pcs cluster link update LINK NODE=ADDRESS', crm: 'crm corosync edit' },
   },
-  emergencyConf: {
-    title: 'Force a corosync.conf onto nodes without quorum',
-    reason: `This needs the Ringmaster agent. ${USE_REPAIR} By hand: copy the same file to /etc/corosync on every node, and restart Corosync on all of them.`,
-    reasons: {
-      proxmox: `This needs the Ringmaster agent. ${USE_REPAIR} By hand: ${REPLACE_CONF_ON_PROXMOX}`,
-    },
-    commands: { pcs: 'pcs cluster sync', crm: 'crm corosync push' },
-  },
-  bringBack: {
-    title: 'Bring back a node that has an old corosync.conf',
-    reason: `${USE_REPAIR} By hand: copy the file from a current node, and start Corosync.`,
-    reasons: onEach(AGENT, 'A node fetches the current file by itself.'),
-    commands: { pcs: 'pcs cluster sync', crm: 'crm corosync push NODE' },
-    needless: AGENT,
-  },
+  repair: { title: 'Repair a broken cluster' },
   engine: {
     title: 'Restart or replace the cluster engine',
     reason: 'The app controls the Corosync service only through the Ringmaster agent.',

@@ -1,6 +1,5 @@
 /** The way through the page to each procedure of the manual's table. */
 import type { Locator, Page } from 'playwright-core';
-import { finding } from '../../../agent/health/finding.ts';
 import type { ProcedureId, Snapshot } from '../../../electron/host/api.ts';
 import { snapshotOfType, type RealType } from '../invented-types.ts';
 
@@ -60,15 +59,6 @@ const testId =
 
 const action = (entry: Way['entry'], reached: Find): Way => ({ entry, reached, reasonOn: 'entry' });
 
-function withStrandedNode(type: RealType): Snapshot {
-  const snapshot = snapshotOfType(type, { off: [3] });
-  const stranded = finding('stranded', 'error', 'pve3 has an old corosync.conf.', {
-    evidence: [{ node: 'pve3', text: '/etc/corosync/corosync.conf has config_version 3.' }],
-    remedy: { text: 'It needs the file of the cluster.', action: { kind: 'bring-back', nodeId: 3, name: 'pve3' } },
-  });
-  return { ...snapshot, clusters: snapshot.clusters.map((cluster) => ({ ...cluster, findings: [stranded] })) };
-}
-
 function withQDevice(type: RealType): Snapshot {
   const snapshot = snapshotOfType(type, { nodes: 2 });
   const witness = { host: 'qnetd.example', votes: 1, members: [] };
@@ -104,11 +94,11 @@ export const WAYS: Readonly<Record<ProcedureId, Way>> = {
   },
   dissolution: action(inClusterMenu(/^Dissolve prod/), dialog(/^Dissolve/)),
   liveChange: action(inPalette('Change or remove link 1'), dialog(/link 1/i)),
-  emergencyConf: {
-    ...action(inPalette('Break glass'), dialog(/has no quorum/)),
+  repair: {
     state: (type) => snapshotOfType(type, { off: [2, 3] }),
+    entry: button('Repair…'),
+    reached: dialog(/^Repair prod/),
   },
-  bringBack: { state: withStrandedNode, entry: button('Bring pve3 back'), reached: called },
   engine: { entry: inNodeMenu(/^Restart its engine/), reached: dialog(/^Restart the engine on pve3/) },
   agentUpgrade: { state: withOlderAgents, entry: button('Upgrade all nodes…'), reached: dialog(/^Upgrade/) },
   rolling: action(inClusterMenu(/^Update or reboot all nodes/), testId('rolling-plan')),

@@ -20,7 +20,6 @@ guests.shown = { guests: [inventedGuest(101, { name: 'web1' })], missing: [] };
 const tank = { id: 'tank', type: 'dir', state: 'active', why: null, isShared: false, options: {} } as const;
 const replaced: string[] = [];
 const ownCalls: Partial<BackendApi> = {
-  bringBack: () => Promise.reject(new Error(CALLED)),
   openGuestConsole: () => Promise.reject(new Error(CALLED)),
   leftovers: async () => [{ name: 'pve4', leftovers: leftoversOf(FORMER_NODE) }],
   storages: async () => ({

@@ -8,7 +8,7 @@ import { openPage, runOnNode, startApp, type OpenPage, type RunningApp } from '.
 import { inAllLooks } from '../looks.ts';
 import { DemoApp } from '../serve-demo.ts';
 
-const ADVICE = ['cluster-trouble', 'conf-in-the-way', 'findings', 'attention', 'break-glass', 'node-trouble'];
+const ADVICE = ['cluster-trouble', 'conf-in-the-way', 'findings', 'attention', 'conf-no-quorum', 'node-trouble'];
 
 /** From now on the page notes each new headline of the trial, and each piece of advice, also one that only flashes. */
 const NOTE_ALL = `(() => {
@@ -49,7 +49,7 @@ async function toldToItsEnd(page: Page): Promise<string[]> {
   );
   const all = noted.join('\n');
   assert.doesNotMatch(told.join('\n'), /no bar|ADVICE|question/, all);
-  assert.doesNotMatch(all, /ADVICE (cluster-trouble|break-glass)/, all);
+  assert.doesNotMatch(all, /ADVICE (cluster-trouble|conf-no-quorum)/, all);
   assert.match(told.at(-1) ?? '', /broke the ring\. Rolling back to version \d+ now\./, all);
   return told;
 }
@@ -108,7 +108,7 @@ describe('on the demo', () => {
     assert.deepEqual(await accessibilityProblems(page), []);
     await page.keyboard.press('Control+k');
     await page.getByRole('combobox', { name: 'Find or do' }).fill('break glass');
-    assert.equal(await page.getByRole('option', { name: /Break glass/ }).count(), 0);
+    assert.equal(await page.getByRole('option', { name: /Repair the cluster/ }).count(), 0);
     await page.keyboard.press('Escape');
     for (const screen of ['guests', 'node/demo2', 'topology/demo2', 'topology']) {
       await show(screen);

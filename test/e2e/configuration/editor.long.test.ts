@@ -316,23 +316,33 @@ describe('the editor of corosync.conf', () => {
     await page.getByTestId('trial-bar').waitFor({ state: 'detached', ...seconds(20) });
   });
 
-  test('two of three are lost for good: the glass is broken, and the one that is left runs the file without them', async () => {
+  async function confirmRepairWithout(names: readonly string[]): Promise<void> {
+    for (const name of names) {
+      assert.ok(await page.getByTestId('repair-confirm').isDisabled());
+      await page.getByRole('checkbox', { name: new RegExp(`^${name} is powered off .* never start again`) }).check();
+    }
+    await page.getByTestId('repair-confirm').click();
+    const operation = page.getByTestId('operation-repair');
+    await page.getByTestId('running-line').filter({ has: operation }).waitFor();
+    await page.getByTestId('ended-line').filter({ has: operation }).waitFor(seconds(150));
+    assert.equal(await operation.getAttribute('data-state'), 'done', await operation.innerText());
+  }
+
+  test('two of three are lost for good: a repair installs the edit without them', async () => {
     for (const name of ['demo2', 'demo3']) await app.api.labKill(name);
-    await page.getByTestId('emergency-banner').waitFor(seconds(30));
+    await page.getByTestId('conf-no-quorum').waitFor(seconds(30));
     await page.getByTestId('form-tab').click();
     for (const name of ['demo2', 'demo3']) {
       await page.getByRole('button', { name: `Remove ${name}` }).click();
     }
     assert.ok(await page.getByTestId('apply').isDisabled());
-    await page.getByTestId('break-glass').click();
-    await page.getByTestId('emergency-name').fill('demo');
-    assert.ok(await page.getByTestId('emergency-file').isChecked());
-    await view.screenshot('e6-break-glass');
-    await page.getByTestId('emergency-go').click();
-    await page.getByTestId('operation-done').waitFor(seconds(60));
-    await view.screenshot('e7-glass-broken');
-    await page.keyboard.press('Escape');
-    await page.getByTestId('emergency-banner').waitFor({ state: 'detached', ...seconds(30) });
+    await page.getByTestId('conf-repair').click();
+    await page.getByTestId('repair-take-draft').click();
+    await page.getByTestId('repair-own-file').waitFor();
+    await view.screenshot('e6-repair-with-edit');
+    await confirmRepairWithout(['demo2', 'demo3']);
+    await view.screenshot('e7-repaired');
+    await page.getByTestId('conf-no-quorum').waitFor({ state: 'detached', ...seconds(30) });
     const { demo1: disk = '' } = await app.confsOnDisk();
     assert.match(disk, /name: demo1/);
     assert.doesNotMatch(disk, /name: demo[23]/);
@@ -340,7 +350,7 @@ describe('the editor of corosync.conf', () => {
     assert.equal(await app.read('demo1', 'corosync.conf'), disk);
   });
 
-  test('they join again and are lost again: the glass is broken, and the one that is left removes them', async () => {
+  test('they join again and are lost again: a repair removes them', async () => {
     const dead = ['demo2', 'demo3'];
     // They start one after the other, because together they would have a quorum of their own.
     for (const name of dead) {
@@ -352,24 +362,13 @@ describe('the editor of corosync.conf', () => {
       await app.done(app.api.join(app.cluster().id, [hostId]));
     }
     for (const name of dead) await app.api.labKill(name);
-    await page.getByTestId('break-glass').click(seconds(40));
-    await page.getByTestId('emergency-nodes').check();
-    const votes = page.getByTestId('removal-votes');
-    await votes.waitFor(seconds(10));
-    assert.match(await votes.innerText(), /Votes present\s+1 of 3\s+1 of 1\s+Votes needed\s+2\s+1/);
+    await page.getByTestId('conf-repair').click(seconds(40));
+    await page.getByTestId('missing-permanent').click();
+    await page.getByTestId('repair-steps').getByText('Lower the expected votes to 1').waitFor();
+    await page.getByTestId('repair-steps').getByText('Remove demo2 and demo3 from the cluster').waitFor();
     await view.screenshot('e8-nodes-that-never-come-back');
-    // The dialog must refuse to keep one of the nodes: the cluster would have one of two votes.
-    await page.getByTestId('gone-demo3').uncheck();
-    await page.getByTestId('gone-refused').waitFor(seconds(10));
-    await page.getByTestId('emergency-name').fill('demo');
-    assert.ok(await page.getByTestId('emergency-go').isDisabled());
-    await page.getByTestId('gone-demo3').check();
-    await page.getByTestId('emergency-go').click(seconds(10));
-    await page
-      .getByTestId('operation-remove-node')
-      .getByText('demo2 and demo3 were removed from demo.')
-      .waitFor(seconds(60));
-    await page.getByTestId('emergency-banner').waitFor({ state: 'detached', ...seconds(30) });
+    await confirmRepairWithout(dead);
+    await page.getByTestId('conf-no-quorum').waitFor({ state: 'detached', ...seconds(30) });
     const conf = await app.read('demo1', 'corosync.conf');
     assert.doesNotMatch(conf, /name: demo[23]/);
   });

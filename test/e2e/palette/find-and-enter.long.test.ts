@@ -61,7 +61,6 @@ const OPENED: Readonly<Record<string, readonly [query: string, title: RegExp]>> 
 /** These dialogs need another state of the cluster, or a thing that is chosen on a page. The query lists that action or page. */
 const LISTED: Readonly<Record<string, readonly [query: string, option: string]>> = {
   'apply/ApplyDialog': ['apply', 'Apply the edit of corosync.conf…'],
-  'apply/EmergencyDialog': ['expected votes', 'Break glass…'],
   'apply/TrialOverrideDialog': ['trial', 'Apply the edit of corosync.conf…'],
   'configuration/AddLinkDialog': ['add link', 'Add a link…'],
   'configuration/LocalConf': ['without a cluster', 'Edit a corosync.conf without a cluster'],
@@ -111,6 +110,9 @@ const FIRST: Readonly<Record<string, string>> = {
   web1: 'web1',
   pve2: 'pve2',
   'token timeout': 'Token timeout',
+  'break glass': 'Repair the cluster…',
+  'bring back': 'Repair the cluster…',
+  'expected votes': 'Repair the cluster…',
 };
 
 const FILES = { 'storage.cfg': '', 'ringmaster/tasks/0a1b.json': '{}', 'notes/own.json': '{}' };
@@ -202,7 +204,7 @@ test('the field’s words find their entry first, and the agents’ own files ar
     await search(query);
     await screenshot(`palette-${query}`);
   }
-  await search('break glass');
+  await search('apply the edit');
   assert.deepEqual(await accessibilityProblems(page), []);
   await page.keyboard.press('Enter');
   assert.equal(await page.getByTestId('palette').count(), 1, 'an action that is not possible is not run');

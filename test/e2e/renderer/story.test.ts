@@ -247,19 +247,22 @@ describe('the main job', () => {
     if (runsAsRoot) assert.throws(() => onNode('pve1', 'touch', '/etc/pve/must-fail'), /Permission denied/);
   });
 
-  test('without quorum the glass can be broken, and only on purpose', async () => {
+  test('without quorum a repair lowers the votes, and only with a confirmation for each lost node', async () => {
     await goTo('Configuration');
-    await page.getByTestId('break-glass').click(seconds(20));
-    const dialog = page.getByTestId('emergency-dialog');
-    await dialog.waitFor(seconds(10));
+    await page.getByTestId('conf-repair').click(seconds(20));
+    const dialog = page.getByTestId('repair-dialog');
+    await dialog.getByTestId('cause-no-majority').waitFor(seconds(60));
+    assert.ok(await page.getByTestId('repair-confirm').isDisabled());
+    await page.getByTestId('missing-temporary').click();
+    await dialog.locator('.views[aria-busy="false"]').waitFor(seconds(60));
     assert.match(await dialog.innerText(), /two nodes may run the same guest/);
-    assert.ok(await page.getByTestId('emergency-go').isDisabled());
-    await page.getByTestId('emergency-votes').check();
-    await page.getByTestId('emergency-name').fill('lab');
-    await view.screenshot('10b-break-glass');
-    await page.getByTestId('emergency-go').click();
-    await page.getByTestId('emergency-done').waitFor(seconds(30));
-    await page.keyboard.press('Escape');
+    for (const name of ['pve3', 'spare1']) {
+      assert.ok(await page.getByTestId('repair-confirm').isDisabled());
+      await dialog.getByRole('checkbox', { name: `${name} is powered off` }).check(seconds(10));
+    }
+    await view.screenshot('10b-repair');
+    await page.getByTestId('repair-confirm').click();
+    await page.getByTestId('operation-repair').getByTestId('operation-done').waitFor(seconds(90));
     await goTo('Topology');
     await readOnly().waitFor({ state: 'detached', ...seconds(30) });
     if (runsAsRoot) onNode('pve1', 'sh', '-c', 'echo alone > /etc/pve/alone');

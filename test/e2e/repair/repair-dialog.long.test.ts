@@ -68,7 +68,7 @@ test('two causes are shown with their steps and the state of each node, and the 
   assert.deepEqual(await accessibilityProblems(view.page), []);
   await view.page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
   await at('repair-copy').click();
-  await view.page.getByText('The commands were copied').first().waitFor({ state: 'attached' });
+  await at('repair-copy').getByText('Copied').waitFor();
   assert.equal(await view.page.evaluate('navigator.clipboard.readText()'), simulated.plan().script);
   await at('repair-steps').getByText('Copy the authkey from n1').click();
   await at('repair-steps').getByText('base64 -d').waitFor();

@@ -79,7 +79,7 @@ export const agentDriver: ClusterDriver = {
   },
 
   liveChange: { planLiveChange, changeLive },
-  emergencyConf: { emergencyConf: startEmergencyConf },
+  emergencyConf: startEmergencyConf,
   engine: { planMove, moveEngine, restartEngine },
   agentUpgrade: { upgradeAgents },
   rolling: { ledBy: 'nodes' },

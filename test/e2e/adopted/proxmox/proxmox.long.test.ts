@@ -5,6 +5,7 @@ import { finding } from '../../../../agent/health/finding.ts';
 import type { AdoptedCluster, Snapshot } from '../../../../electron/host/api.ts';
 import { leftoversOf } from '../../../../electron/host/drivers/adopted/proxmox/leftovers.ts';
 import { FORMER_NODE, keyOf } from '../../../unit/adopted/former-node.ts';
+import { SimulatedCluster } from '../../../unit/repair/simulated-cluster.ts';
 import { openPage, type OpenPage } from '../../app.ts';
 import { inventedSnapshot, withCapabilities } from '../../invented-clusters.ts';
 import { examined } from '../../invented-checkup.ts';
@@ -51,15 +52,15 @@ const clock = finding('clock', 'warning', 'The clock of pve2 is 1.2 s ahead of t
 let hasMoreFaults = false;
 let served: Awaited<ReturnType<typeof serveInvented>>;
 let view: OpenPage;
-/** The node that the page has asked to bring back. */
-const asked = Promise.withResolvers<number>();
+/** The cluster for which the page has asked for a repair plan. */
+const asked = Promise.withResolvers<string>();
 const cleaned = Promise.withResolvers<string[]>();
 let hasFormerNode = false;
 before(async () => {
   served = await serveInvented(withStrandedNode());
-  served.api.bringBack = async (_, nodeId) => {
-    asked.resolve(nodeId);
-    return { operation: 'bring-back' };
+  served.api.planRepair = async (clusterId) => {
+    asked.resolve(clusterId);
+    return { ...new SimulatedCluster('proxmox', 3).plan(), id: 'plan' };
   };
   served.api.leftovers = async () => (hasFormerNode ? [{ name: 'pve4', leftovers: leftoversOf(FORMER_NODE) }] : []);
   served.api.fileHistory = async () => ({ rule: 'proxmox', versions: [] });
@@ -99,12 +100,13 @@ after(async () => {
   await served?.close();
 });
 
-test('a stranded node has a button that brings it back', { timeout: 60_000 }, async () => {
-  const button = view.page.getByRole('button', { name: 'Bring pve3 back' });
+test('a stranded node has a button that opens the repair', { timeout: 60_000 }, async () => {
+  const button = view.page.getByTestId('finding-stranded').getByRole('button', { name: 'Repair…' });
   await button.waitFor();
   await view.screenshot('proxmox-stranded');
   await button.click();
-  assert.equal(await asked.promise, 3);
+  assert.equal(await asked.promise, withStrandedNode().clusters[0]?.id);
+  await view.page.getByTestId('repair-dialog').getByRole('button', { name: 'Cancel' }).click();
 });
 
 test('the check-up has run by itself, and a second one shows its evidence, commands and gaps', async () => {
@@ -199,18 +201,4 @@ test('the question before a deletion says where the copy stays', async () => {
   await page.getByText('A copy of each file stays in /var/lib/pve-cluster/backup').waitFor();
   await view.screenshot('proxmox-delete-file');
   await page.keyboard.press('Escape');
-});
-
-test('fewer votes are not offered while an engine runs outside the ring', async () => {
-  const { page } = view;
-  served.show(inventedSnapshot([{ name: 'virt', nodes: 2, apart: [2] }], 0));
-  await page.evaluate("location.hash = '#/configuration'");
-  await page.getByTestId('break-glass').click();
-  await page.getByTestId('emergency-name').fill('virt');
-  await page.getByText('both parts could get quorum').waitFor();
-  await view.screenshot('break-glass-apart');
-  assert.ok(await page.getByTestId('emergency-go').isDisabled());
-  served.show(inventedSnapshot([{ name: 'virt', nodes: 2, off: [2] }], 0));
-  await page.getByText('Runs "pvecm expected 1" on pve1.').waitFor();
-  assert.ok(await page.getByTestId('emergency-go').isEnabled());
 });

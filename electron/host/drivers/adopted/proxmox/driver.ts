@@ -51,7 +51,7 @@ export const proxmoxDriver: ClusterDriver = {
   separation: proxmoxSeparation,
   qdevice: changeQDeviceWith(proxmoxQDevice),
 
-  bringBack: { bringBack },
+  bringBack,
   rolling: {
     ledBy: 'app',
     edge: ({ fleet }, clusterId) => new AdoptedEdge(fleet, clusterId, proxmoxWorkloads(fleet, clusterId)),
