@@ -38,7 +38,12 @@ export function planRepair(all: ClusterEvidence, request: RepairRequest, backupD
   const survey = { all, evidence, running, base, backupDirectory };
   const proposed = planWith(survey, { ...request, text: undefined });
   if (request.text === undefined || request.text === proposed.conf.text) return proposed;
-  const edited = { ...planWith(survey, request), causes: proposed.causes };
+  const planned = planWith(survey, request);
+  const regainsMajority = planned.missingNodes === null && planned.steps.length > 0;
+  const causes = proposed.causes.map((cause) =>
+    cause.kind === 'no-majority' && regainsMajority ? { ...cause, advice: null } : cause,
+  );
+  const edited = { ...planned, causes };
   if (proposed.causes.some(({ kind }) => kind !== 'unreachable')) return edited;
   const blocker =
     'The cluster needs no repair. Apply this change under Configuration, where it is rolled back if it fails.';
@@ -130,6 +135,7 @@ function planWith(survey: Survey, request: RepairRequest): RepairPlan {
           : [],
     },
   ]);
+  const isDecidedByEdit = request.text !== undefined && choice === 'wait' && reachesMajority(text, roster, false);
   const isFixed = !haveSameSettings(draft, text);
   const plan = {
     ...found,
@@ -142,7 +148,7 @@ function planWith(survey: Survey, request: RepairRequest): RepairPlan {
           : 'Your edit.',
       problems: [],
     },
-    missingNodes: needsChoice ? { names: namesOf(before.missing), selected: choice } : null,
+    missingNodes: needsChoice && !isDecidedByEdit ? { names: namesOf(before.missing), selected: choice } : null,
     keepData: merge.choice,
     backupDirectory,
     steps,

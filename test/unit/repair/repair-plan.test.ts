@@ -307,3 +307,14 @@ test(
     assert.equal(run('no\n').stdout, prompt);
   },
 );
+
+test('an edit that drops the lost nodes leaves no choice about them, and still needs their confirmations', () => {
+  const cluster = new SimulatedCluster('agent', 3);
+  for (const index of [1, 2]) cluster.powerOff(cluster.node(index));
+  const text = cluster.conf.replace(/ {2}node \{\n {4}name: n[23]\n[^}]*\}\n/g, '');
+  const { causes, confirmations, missingNodes } = cluster.plan({ text });
+  assert.deepEqual(
+    [missingNodes, causes.map(({ advice }) => advice), confirmations.map(({ id }) => id)],
+    [null, [null], ['powered-off:n2', 'powered-off:n3']],
+  );
+});

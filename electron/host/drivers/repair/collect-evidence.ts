@@ -6,8 +6,8 @@ import { askScript, readSections, textOf, type Question } from '../../../../agen
 import { AGENT_PROGRAM } from '../../../../agent/os/engine-preference.ts';
 import { withinOr } from '../../../../agent/os/wait.ts';
 import { findKeyFile } from '../../../../agent/repair/authkey.ts';
-import { fixSyntax, recoverRunningConfs } from '../../../../agent/repair/conf-files.ts';
-import type { ClusterEvidence, HostLogin } from '../../../../agent/repair/evidence.ts';
+import { fixSyntax, hideInlineKey, recoverRunningConfs } from '../../../../agent/repair/conf-files.ts';
+import type { ClusterEvidence, HostLogin, NodeEvidence } from '../../../../agent/repair/evidence.ts';
 import { matchNodes, shortName } from '../../../../agent/repair/members.ts';
 import type { ClusterView, ConnectionState } from '../../api.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
@@ -31,6 +31,14 @@ async function ask({ ssh }: RemoteHost, questions: readonly Question[]): Promise
 async function responds({ ssh }: RemoteHost): Promise<boolean> {
   const probing = ssh?.exec('true').catch(() => null) ?? Promise.resolve(null);
   return (await withinOr(probing, PROBE_MS, null)) !== null;
+}
+
+/** A lab without root has no mount at /etc/pve, but our agent can still read the file. */
+async function addSharedConf(node: NodeEvidence, { client }: RemoteHost): Promise<NodeEvidence> {
+  if (node.sharedConf !== null || client === null) return node;
+  const reading = client.readConf().catch(() => null);
+  const text = (await withinOr(reading, PROBE_MS, null))?.tree?.text;
+  return text === undefined ? node : { ...node, sharedConf: hideInlineKey(text) };
 }
 
 function describeLogin({ entry, id, ssh }: RemoteHost): Omit<HostLogin, 'hasSystemd'> {
@@ -151,7 +159,7 @@ export async function collectEvidence(fleet: Fleet, clusterId: string, draft?: s
     kind === 'agent' || lookups.qnetd === null ? null : inspectQnetd(fleet, lookups.qnetd.host),
     Promise.all(
       states.map(async ({ answers, host }) =>
-        read(host, new Map([...answers, ...(await ask(host, more))]), [...questions, ...more]),
+        addSharedConf(read(host, new Map([...answers, ...(await ask(host, more))]), [...questions, ...more]), host),
       ),
     ),
   ]);

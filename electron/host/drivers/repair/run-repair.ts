@@ -1,5 +1,5 @@
 /** Plans a repair from fresh evidence, runs the approved plan as an operation, and checks the result. */
-import { hash } from 'node:crypto';
+import { hash, randomUUID } from 'node:crypto';
 import { within } from '../../../../agent/os/wait.ts';
 import type { Say } from '../../../../agent/procedure.ts';
 import { findRemainingFaults } from '../../../../agent/repair/outcome.ts';
@@ -111,6 +111,9 @@ async function runStep(
   log: Say,
 ): Promise<void> {
   try {
+    // Our agent records the change in its history, and needs no mount, which the demo and a lab without root lack.
+    const { client } = fleet.host(hostId);
+    if (action.kind === 'publish-file' && client !== null) return await client.publishLocalConf(randomUUID());
     const source = input === null ? null : await execute(fleet, input.hostId, input.command, STEP_MS);
     // Its standard output is the key.
     if (source !== null && source.code !== 0) throw new Error(`${input?.where}: ${source.stderr.trim()}`);
