@@ -1,7 +1,8 @@
 /** Repairs a cluster in the page, from its alarm. */
 import assert from 'node:assert/strict';
-import type { Locator, Page } from 'playwright-core';
+import type { Locator } from 'playwright-core';
 import type { CauseKind, MissingNodesChoice } from '../../../electron/host/api.ts';
+import type { OpenPage } from '../app.ts';
 
 const MAX_CLICKS = 5;
 const PLAN = { timeout: 90_000 };
@@ -9,7 +10,7 @@ const REPAIR = { timeout: 400_000 };
 
 /** Prints the clicks, and the seconds from the first click to the end of the repair's health check. */
 export async function repairByClicks(
-  page: Page,
+  { page, screenshot }: OpenPage,
   causes: readonly CauseKind[],
   missingNodes?: MissingNodesChoice,
 ): Promise<void> {
@@ -30,6 +31,7 @@ export async function repairByClicks(
     await planned.waitFor(PLAN);
   }
   for (const box of await dialog.getByTestId('repair-confirmation').all()) await click(box);
+  await screenshot(`repair-${causes.join('-')}`);
   assert.ok(await dialog.getByTestId('repair-confirm').isEnabled(), await dialog.innerText());
   await click(dialog.getByTestId('repair-confirm'));
   const operation = page.getByTestId('operation-repair');

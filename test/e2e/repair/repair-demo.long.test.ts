@@ -17,7 +17,7 @@ test('a node of the demo gets a wrong authkey, and is repaired from the alarm', 
   await page.getByRole('menuitem', { name: 'Give demo3 a wrong authkey' }).click();
   await page.locator('[data-testid="node-demo3"][data-state="absent"]').waitFor();
   await inAllLooks(view, 'repair-demo-alarm');
-  await repairByClicks(page, ['authkey']);
+  await repairByClicks(view, ['authkey']);
   await page.locator('[data-testid="node-demo3"][data-state="member"]').waitFor();
   await page.getByTestId('cluster-trouble').waitFor({ state: 'detached' });
   await page.getByTestId('things-to-try').click();

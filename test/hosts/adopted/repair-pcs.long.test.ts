@@ -77,7 +77,7 @@ describe('the repair of a pcs cluster', { skip: whyNoHosts() }, () => {
     await hp3.run(`rm ${CONF}`);
     await powerCycle(cluster.nodes);
     await connect();
-    const { backupDirectory, conf } = await app.repair(['invalid-file', 'service-masked']);
+    const { backupDirectory, conf } = await app.repairInPage(['invalid-file', 'service-masked']);
     await cluster.waitForResources();
     await checkAfterReboot(conf.text);
     assert.match(await hp3.run(`cat ${backupDirectory}/cib.xml`), /<primitive [^>]*id="app"/);

@@ -1,8 +1,20 @@
-/** Repairs a cluster through the calls of the page. */
+/** Repairs a cluster through the calls of the page, or by clicks in the page itself. */
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { until } from '../../../agent/os/wait.ts';
-import type { CauseKind, OperationView, RepairRequest, ReviewedRepair } from '../../../electron/host/api.ts';
+import { buildPage } from '../../../build/page.ts';
+import type {
+  CauseKind,
+  MissingNodesChoice,
+  OperationView,
+  RepairRequest,
+  ReviewedRepair,
+} from '../../../electron/host/api.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
+import { serveBrowser } from '../../../electron/host/web/server.ts';
+import { fragmentOf } from '../../../renderer/routing/address.ts';
+import { openPage, project, type OpenPage } from '../../e2e/app.ts';
+import { repairByClicks } from '../../e2e/repair/repair-by-clicks.ts';
 
 const PLAN_MS = 60_000;
 const REPAIR_MS = 400_000;
@@ -89,5 +101,26 @@ export class RepairThroughApp {
     const plan = await this.plan(causes, request);
     await this.run(plan, request);
     return plan;
+  }
+
+  /** Returns the plan that the page has run. The browser is open only for this repair. */
+  async repairInPage(causes: readonly CauseKind[], missingNodes?: MissingNodesChoice): Promise<ReviewedRepair> {
+    const staticDirectory = await buildPage(project);
+    await this.plan(causes, { missingNodes });
+    const planning = mock.method(this.#app.api, 'planRepair');
+    const server = await serveBrowser(this.#app, { staticDirectory });
+    let view: OpenPage | undefined;
+    try {
+      view = await openPage(server.address());
+      const fragment = fragmentOf({ screen: 'topology', rest: '', cluster: this.#clusterId, query: {} });
+      await view.page.evaluate(`location.hash = ${JSON.stringify(fragment)}`);
+      await repairByClicks(view, causes, missingNodes);
+      assert.deepEqual(view.complaints, []);
+      return (await planning.mock.calls.at(-1)?.result) ?? assert.fail('the page has asked for no plan');
+    } finally {
+      planning.mock.restore();
+      await view?.close();
+      await server.close();
+    }
   }
 }

@@ -102,7 +102,7 @@ describe('the repair of a Proxmox VE cluster', { skip: whyNoProxmoxCluster }, ()
     for (const name of NODES) await waitFor(name, `cmp ${LOCAL_CONF} ${SHARED_CONF} && ! corosync -t`);
     await reboot();
     await connect();
-    const { backupDirectory, conf } = await app.repair(['invalid-file']);
+    const { backupDirectory, conf } = await app.repairInPage(['invalid-file']);
     await checkAfterReboot(conf.text);
     assert.equal(await run('pve2', `cat ${backupDirectory}/corosync.conf`), typo);
     assert.match(
