@@ -96,7 +96,7 @@ export const WAYS: Readonly<Record<ProcedureId, Way>> = {
   liveChange: action(inPalette('Change or remove link 1'), dialog(/link 1/i)),
   repair: {
     state: (type) => snapshotOfType(type, { off: [2, 3] }),
-    entry: button('Repair…'),
+    entry: async (page) => page.getByTestId('cluster-trouble').getByRole('button', { name: 'Repair…' }),
     reached: dialog(/^Repair prod/),
   },
   engine: { entry: inNodeMenu(/^Restart its engine/), reached: dialog(/^Restart the engine on pve3/) },
