@@ -17,7 +17,7 @@ export type Action =
   /** These open the dialog or the page for it. */
   | { readonly kind: 'add-link' | 'add-witness' | 'edit-conf' };
 
-export interface Remedy {
+interface Remedy {
   /** Whole sentences. */
   readonly text: string;
   readonly action?: Action;

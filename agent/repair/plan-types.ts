@@ -85,7 +85,7 @@ export interface RepairStep {
   readonly action: RepairAction;
 }
 
-export interface ProposedConf {
+interface ProposedConf {
   readonly text: string;
   /** A sentence that says where the text comes from. */
   readonly source: string;
@@ -93,7 +93,7 @@ export interface ProposedConf {
   readonly problems: readonly Diagnostic[];
 }
 
-export interface RepairConfirmation {
+interface RepairConfirmation {
   readonly id: string;
   /** The label of a check box. */
   readonly text: string;

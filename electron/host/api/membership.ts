@@ -23,7 +23,7 @@ export interface Confirmation {
 export interface PasswordRequest {
   readonly id: string;
   readonly label: string;
-  /** What the password is used for. */
+  /** Says why the password is needed. */
   readonly hint: string;
 }
 

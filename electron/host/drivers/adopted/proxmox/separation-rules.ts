@@ -137,8 +137,7 @@ export function describeSeparationLosses(facts: SeparationFacts): string[] {
   const own = listGuests(facts, true);
   const foreign = listGuests(facts, false);
   const storages = listSharedStorages(facts);
-  const removal =
-    'Delete only those files. Do not destroy the guests there: that would delete their disks too.';
+  const removal = 'Delete only those files. Do not destroy the guests there: that would delete their disks too.';
   const when = (condition: boolean, sentence: string): string[] => (condition ? [sentence] : []);
   const files = `The Corosync configuration and key on ${name} are backed up and deleted.`;
   if (others.length === 0) return [`${name} is the last node, so the cluster ends with it.`, files];
