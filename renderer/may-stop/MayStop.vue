@@ -13,10 +13,13 @@ const {
   clusterId,
   nodeId,
   kind = 'off',
+  onlyObjections = false,
 } = defineProps<{
   clusterId: string;
   nodeId: number;
   kind?: StopKind;
+  /** Hides a plain yes, which would contradict a plan that has checks of its own. */
+  onlyObjections?: boolean;
 }>();
 
 const { answer, error, facts } = useStopAnswer(clusterId, nodeId, kind);
@@ -26,7 +29,12 @@ const TONES = { yes: 'good', 'yes-but': 'warn', no: 'bad' } as const;
 
 <template>
   <Loading v-if="answer === null || facts === null" text="Asking the nodes" />
-  <Banner v-else :tone="TONES[answer.answer]" data-testid="may-stop" :data-answer="answer.answer">
+  <Banner
+    v-else-if="!onlyObjections || answer.answer !== 'yes' || error !== null"
+    :tone="TONES[answer.answer]"
+    data-testid="may-stop"
+    :data-answer="answer.answer"
+  >
     <div class="answer">
       <p class="headline" data-testid="may-stop-headline">{{ answer.headline }}</p>
       <FindingList v-if="isExplained" :findings="answer.findings" plain />

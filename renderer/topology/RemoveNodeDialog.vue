@@ -130,6 +130,7 @@ const remove = async (): Promise<void> =>
       :cluster-id="clusterId"
       :node-id="nodeId"
       :kind="removal === 'must-be-off' ? 'off' : 'leave'"
+      :only-objections="removal === 'stops-corosync'"
     />
     <Loading v-if="planning.busy.value" text="Checking the cluster" />
     <template v-if="plan !== null">
