@@ -7,6 +7,7 @@ import { until } from '../../agent/os/wait.ts';
 import { messageOf } from '../../agent/result.ts';
 import type { ClusterView, ConfPlan, HostAddress, OperationView, Step } from '../../electron/host/api.ts';
 import { HostApp } from '../../electron/host/app.ts';
+import { hasReported } from '../hosts/app-on-host.ts';
 import type { Target } from './target.ts';
 
 export class AppSession {
@@ -40,7 +41,7 @@ export class AppSession {
   async #findCluster(): Promise<void> {
     const find = (): ClusterView | undefined =>
       this.#app.snapshot().clusters.find(({ members, quorum }) => {
-        const known = members.filter(({ hostId, state }) => hostId !== null && state === 'member');
+        const known = members.filter(({ hostId, state }) => hasReported(this.#app, hostId) && state === 'member');
         return quorum.quorate && known.length >= 3;
       });
     const hasAgents = (): boolean =>

@@ -54,3 +54,7 @@ export async function appOn(lab: HostLab, settings: string, bundleDirectory = se
     await app.api.addHost({ name, address, port: 22, user: 'root', identityFile });
   return app;
 }
+
+/** The app matches a member to a host by its address, before it has connected. A change needs the host's own report. */
+export const hasReported = (app: HostApp, hostId: string | null): boolean =>
+  app.snapshot().hosts.some(({ clusterId, id }) => id === hostId && clusterId !== null);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { until } from '../../agent/os/wait.ts';
 import type { HostApp } from '../../electron/host/app.ts';
+import { hasReported } from './app-on-host.ts';
 import { HostLab } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';
 
@@ -56,7 +57,8 @@ export async function findsPacemaker(app: HostApp): Promise<string> {
     app
       .snapshot()
       .clusters.find(
-        ({ adopted, members }) => adopted?.manager === 'pacemaker' && members.every(({ hostId }) => hostId !== null),
+        ({ adopted, members }) =>
+          adopted?.manager === 'pacemaker' && members.every(({ hostId }) => hasReported(app, hostId)),
       );
   assert.ok(await until(() => found() !== undefined, 60_000, 200), JSON.stringify(app.snapshot().hosts));
   return found()?.id ?? '';

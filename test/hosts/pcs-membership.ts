@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { until } from '../../agent/os/wait.ts';
 import type { OperationView, PlanAnswers, ProcedurePlan } from '../../electron/host/api.ts';
 import type { HostApp } from '../../electron/host/app.ts';
-import { appOn } from './app-on-host.ts';
+import { appOn, hasReported } from './app-on-host.ts';
 import type { HostLab } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';
 
@@ -33,7 +33,7 @@ export class PcsApp {
     const find = () =>
       this.app.snapshot().clusters.find(({ adopted, members, name }) => {
         const names = members.flatMap((member) =>
-          member.state === 'member' && member.hostId !== null ? member.name : [],
+          member.state === 'member' && hasReported(this.app, member.hostId) ? member.name : [],
         );
         return name === 'web' && adopted?.tool === 'pcs' && names.sort().join() === wanted.join();
       });
