@@ -91,7 +91,10 @@ sha256sum /etc/corosync/authkey /etc/pacemaker/authkey
 ls /var/lib/pacemaker/cib | grep -x cib.xml
 certutil -L -d /etc/corosync/qdevice/net/nssdb | grep , | grep -v SSL | sort -u
 certutil -L -d /etc/corosync/qdevice/net/nssdb -n 'Cluster Cert' | grep -E 'Subject:|Issuer:' | sort -u
-for unit in corosync corosync-qdevice pacemaker pcsd; do echo "$unit $(systemctl is-enabled $unit) $(systemctl is-active $unit)"; done
+# corosync-qdevice 3.0.3 exits with 1 at some of the stops that pcs orders, and its unit is then "failed" instead of "inactive".
+for unit in corosync corosync-qdevice pacemaker pcsd; do
+  echo "$unit $(systemctl is-enabled $unit) $(systemctl is-active $unit)"
+done | sed '/^corosync-qdevice /s/failed$/inactive/'
 corosync-quorumtool -s | grep -E '^(Quorate|Expected votes|Total votes|Quorum|Flags):'
 corosync-qdevice-tool -sv | grep -E '^(State|TLS active|Algorithm):'
 if [ -e /etc/corosync/corosync.conf ]; then
