@@ -64,11 +64,11 @@ export const GENERATED = 'test/node/guests/gate/guest-meetings.long.test.ts';
 const FORMER_ROOMS: Readonly<Record<string, string>> = {
   engine: 'totem quorum move-engine lab changes',
   'file-system': 'pmxcfs replica files',
-  configuration: 'conf edit-conf rollout last-good addresses-and-names replace-key apply',
+  configuration: 'conf edit-conf rollout last-good addresses-and-names replace-key apply repair',
   members: 'join remove witness changes',
   guests: 'rolling bridge storage',
   ha: 'pacemaker gate container changes',
-  health: 'probe metrics incidents may-stop ceph link-history',
+  health: 'probe network metrics incidents may-stop ceph link-history',
   adopted: 'pacemaker',
   app: 'e2e ssh lab web host',
   installation: 'build updates cli test-run os',

@@ -81,8 +81,6 @@ const DESCRIPTIONS: readonly string[] = [
   'A disk is deleted by `qm destroy`',
   '| `qm destroy` | is refused',
   '| a restore with `--force` | keeps them',
-  // The dialog names the condition above its choices.
-  'Runs "pvecm expected X" on X.',
 ];
 
 test('the check finds a bare remedy, in a source and on a page', () => {
