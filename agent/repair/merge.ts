@@ -11,7 +11,7 @@ import type { Restarts } from './restarts.ts';
 export interface Merge extends Findings {
   /** The node whose data is kept; null when nothing merges. It starts before the others. */
   readonly keeper: Member | null;
-  /** The write counter or admin_epoch with which the keeper wins; null when it wins anyway. */
+  /** The repair raises the kept copy's write counter or admin_epoch to this value. Null when that copy wins the merge anyway. */
   readonly raiseTo: number | null;
   readonly choice: DataChoice | null;
 }

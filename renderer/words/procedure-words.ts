@@ -1,4 +1,4 @@
-/** Whether a procedure can be used on a cluster, and the reason when it cannot. Pure. */
+/** Decides whether a procedure can be used on a cluster, and gives the reason when it cannot. Pure. */
 import type { ClusterView, HostView, ProcedureId } from '../../electron/host/api.ts';
 
 /** The reason and the native command; null when this type of cluster has the procedure. */

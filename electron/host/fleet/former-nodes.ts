@@ -46,7 +46,7 @@ export function withoutFormerNodes<R extends Reported>(reports: readonly R[]): r
 }
 
 /**
- * Whether `stale` lists the host `other` at addresses that the cluster has given up since. The names of a cluster and of its nodes
+ * Checks whether `stale` lists the host `other` at addresses that the cluster has given up since. The names of a cluster and of its nodes
  * may be the same elsewhere, so there must be more evidence: the host still has the old address, or `wereTogether`.
  */
 export function listsAtOldAddress(stale: Reported, other: Reported, wereTogether: boolean): boolean {

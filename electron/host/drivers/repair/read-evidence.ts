@@ -164,7 +164,7 @@ function listGaps(answers: Answers, asked: readonly string[]): string[] {
   });
 }
 
-/** `asked`: the names of the questions. `report`: that of our agent, or null on a host without it. */
+/** Turns a host's answers into evidence. `asked` names the questions that were sent. `report` is null on a host without our agent. */
 export function readEvidence(
   login: Omit<HostLogin, 'hasSystemd'>,
   answers: Answers,

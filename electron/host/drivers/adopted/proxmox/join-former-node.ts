@@ -51,7 +51,10 @@ function removeLinesStep(member: Member, name: string, path: string, lines: read
   };
 }
 
-/** Changes nothing. Without the folder, a key's comment is too little evidence that it belonged to a node. */
+/**
+ * Plans the revocation of the SSH keys of a former node with this name. It does so only if /etc/pve/nodes/NAME exists, because a
+ * key's comment alone does not prove that the key belonged to a node.
+ */
 export function planRejoin(member: Member, name: string, cluster: PveContents, inUse: KeysInUse): Rejoin {
   if (!hasFolder(cluster, name)) return { checks: [], losses: [], steps: [] };
   const folder = { hostKeys: cluster.texts.get(`nodes/${name}/ssh_known_hosts`) ?? '' };

@@ -75,7 +75,7 @@ interface SkippedNodes {
   readonly losses: readonly string[];
 }
 
-/** `nodes`: those that stay in the cluster and are unreachable now. */
+/** Plans the --skip-offline option of pcs for `nodes`, which stay in the cluster but are unreachable now. */
 export function skipOffline(present: string, nodes: readonly NamedNode[]): SkippedNodes {
   const names = nodes.map(({ name }) => name);
   if (names.length === 0) return { flags: [], confirmations: [], losses: [] };
