@@ -25,7 +25,9 @@ import { sentence } from '../words/health-words.ts';
 import { isOnTrial } from '../words/trial-words.ts';
 import AddLinkDialog from './AddLinkDialog.vue';
 import FormPane from './form/FormPane.vue';
+import DiagramTools from './picture/DiagramTools.vue';
 import { draftRing, partsAt, type RingPart } from './picture/draft-ring.ts';
+import HostDropZone from './picture/HostDropZone.vue';
 import { findLinkFaults } from './picture/live-links.ts';
 import RingPicture from './picture/RingPicture.vue';
 import { versionNotes, type VersionStep } from './version-note.ts';
@@ -251,6 +253,7 @@ function press(event: KeyboardEvent): void {
         class="ring"
         :ring="ring"
         :facts="facts"
+        :cluster="cluster"
         :problems="problems"
         :syntax-error="undrawable"
         :machines="nodeMachines"
@@ -263,6 +266,17 @@ function press(event: KeyboardEvent): void {
         @key="press"
       >
         <template #status><slot name="status" /></template>
+        <template #tools="{ disabled }">
+          <DiagramTools
+            :ring="ring"
+            :facts="facts"
+            :cluster="cluster"
+            :machines="nodeMachines"
+            :disabled="disabled"
+            @edit="(made) => (text = made)"
+          />
+        </template>
+        <template #overlay><HostDropZone :cluster="cluster" /></template>
         <template #link="shown"><slot name="link" v-bind="shown" /></template>
       </RingPicture>
       <section class="panel outlook stack-1" aria-label="Consequences" tabindex="0">

@@ -6,6 +6,7 @@ import { parse, type Dialect } from '../../../agent/conf/index.ts';
 import { withoutLink } from '../../../agent/conf/link-edits.ts';
 import { linkSetting, nodeSetting, withTyped } from '../../../agent/conf/setting-edits.ts';
 import type { Result } from '../../../agent/result.ts';
+import type { ClusterView } from '../../../electron/host/api.ts';
 import { offersFor, type Machine } from '../../addresses/address-offers.ts';
 import AddressField from '../../addresses/AddressField.vue';
 import Button from '../../ui/Button.vue';
@@ -18,6 +19,8 @@ const { ring, part, machines, dialect } = defineProps<{
   ring: DraftRing;
   /** The key of the part. */
   part: string;
+  /** Null for a file that belongs to no cluster. */
+  cluster: ClusterView | null;
   /** In the order of the nodelist. */
   machines: readonly Machine[];
   dialect: Dialect;

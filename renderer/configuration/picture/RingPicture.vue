@@ -14,6 +14,7 @@ import {
 } from 'vue';
 import type { ConfFacts, Diagnostic } from '../../../agent/conf/index.ts';
 import { nodeSetting, withSetting } from '../../../agent/conf/setting-edits.ts';
+import type { ClusterView } from '../../../electron/host/api.ts';
 import type { Machine } from '../../addresses/address-offers.ts';
 import { layOut, voteBars, type Size } from '../../ring/geometry.ts';
 import RingLines from '../../ring/RingLines.vue';
@@ -34,6 +35,8 @@ import { votesWithout } from './what-if.ts';
 const { ring, facts, syntaxError, lit } = defineProps<{
   ring: DraftRing;
   facts: ConfFacts;
+  /** Null for a file that belongs to no cluster. */
+  cluster: ClusterView | null;
   problems: readonly Diagnostic[];
   /** While there is one, `ring` is that of the last text that parsed. */
   syntaxError: Diagnostic | null;
@@ -52,7 +55,13 @@ const emit = defineEmits<{
   /** A key was pressed in the fields, which are outside of this component in the DOM. */
   key: [event: KeyboardEvent];
 }>();
-defineSlots<{ status(): unknown; link(shown: { link: number; close(): void }): unknown }>();
+defineSlots<{
+  status(): unknown;
+  tools(state: { disabled: boolean }): unknown;
+  /** Lies over the stage, which is its positioned parent. */
+  overlay(): unknown;
+  link(shown: { link: number; close(): void }): unknown;
+}>();
 
 /** Half the size of the votes in the centre. */
 const MIDDLE: Size = { width: 56, height: 36 };
@@ -215,6 +224,7 @@ watch(
       </button>
       <p v-else-if="failed !== null" class="fills truncate muted small-text" role="status">{{ whatIfWords }}</p>
       <div v-else class="fills"><slot name="status" /></div>
+      <slot name="tools" :disabled="syntaxError !== null || failed !== null" />
       <Button
         v-if="syntaxError === null && ring.nodes.length > 0"
         size="s"
@@ -298,6 +308,7 @@ watch(
           @votes="setVotes"
         />
       </template>
+      <slot name="overlay" />
     </div>
     <LinkChips
       :class="{ old: syntaxError !== null }"
@@ -331,6 +342,7 @@ watch(
           <PartEditor
             :ring="ring"
             :part="openPart.key"
+            :cluster="cluster"
             :machines="machines"
             :dialect="facts.dialect"
             @edit="(text) => emit('edit', text)"
