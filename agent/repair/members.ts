@@ -98,6 +98,17 @@ export function matchNodes(text: string, hosts: readonly NodeEvidence[]): Roster
   };
 }
 
+/** A node still lists a member that reports another membership, or whose Corosync has stopped. That ends with the token timeout. */
+export const isMembershipChanging = (members: readonly Pick<Member, 'node' | 'nodeId'>[]): boolean =>
+  members.some(({ node: { ring } }) =>
+    members.some(
+      ({ node, nodeId }) =>
+        node.gaps.length === 0 &&
+        ring?.members.includes(nodeId) === true &&
+        node.ring?.members.join() !== ring.members.join(),
+    ),
+  );
+
 /** Those with a majority come first, then those with quorum, then the larger ones. */
 export function findPartitions(
   hosts: readonly NodeEvidence[],

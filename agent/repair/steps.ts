@@ -71,7 +71,8 @@ function listServiceTasks(decisions: Decisions): Task[] {
           (!isRunning(member.node, service) || (service !== 'pmxcfs' && stops(service).includes(member))),
       )
       .sort((a, b) => Number(b === merge.keeper) - Number(a === merge.keeper));
-  const online = anchor?.memberIds.length ?? 0;
+  // Until the token timeout has passed, the partition still lists a node that has left it.
+  const online = anchor?.memberIds.filter((id) => !starting.some(({ nodeId }) => nodeId === id)).length ?? 0;
   // A write on another node could come before the merge, and be lost in it.
   const publisher = merge.keeper === null ? leader : [merge.keeper];
   const sharedCopy = publisher[0]?.node.sharedConf ?? null;

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { withDevice } from '../../../agent/conf/index.ts';
 import { hideInlineKey } from '../../../agent/repair/conf-files.ts';
 import type { NodeEvidence } from '../../../agent/repair/evidence.ts';
+import { isMembershipChanging, matchNodes } from '../../../agent/repair/members.ts';
 import type { RepairPlan } from '../../../agent/repair/plan-types.ts';
 import { formatScript } from '../../../agent/repair/script.ts';
 import { FAULTS, SimulatedCluster, withTypo } from './simulated-cluster.ts';
@@ -34,6 +35,21 @@ test('a typo while Corosync runs is replaced by the running configuration, witho
     'invalid',
     'same',
   ]);
+});
+
+test('a node that has just stopped, and that the others still list, is not counted twice', () => {
+  const cluster = new SimulatedCluster('proxmox', 3);
+  cluster.stop(cluster.node(1));
+  cluster.stop(cluster.node(2));
+  const settled = cluster.evidence();
+  const changing = cluster.evidence(({ ring }) => ({ ring: ring && { ...ring, members: [1, 2] } }));
+  for (const evidence of [settled, changing]) {
+    const counts = cluster
+      .plan({}, evidence)
+      .steps.flatMap(({ action }) => (action.kind === 'wait-for-members' ? action.count : []));
+    assert.deepEqual(counts, [2, 3]);
+    assert.equal(isMembershipChanging(matchNodes(cluster.conf, evidence.nodes).members), evidence === changing);
+  }
 });
 
 test('an error without a quick fix blocks the repair until the file is edited, and an older file does not replace it', () => {

@@ -4,11 +4,11 @@ import { familyOf } from '../../../../agent/conf/address.ts';
 import { isHostName, model, parse } from '../../../../agent/conf/index.ts';
 import { askScript, readSections, textOf, type Question } from '../../../../agent/health/readers/sections.ts';
 import { AGENT_PROGRAM } from '../../../../agent/os/engine-preference.ts';
-import { withinOr } from '../../../../agent/os/wait.ts';
+import { until, withinOr } from '../../../../agent/os/wait.ts';
 import { findKeyFile } from '../../../../agent/repair/authkey.ts';
 import { fixSyntax, hideInlineKey, recoverRunningConfs } from '../../../../agent/repair/conf-files.ts';
 import type { ClusterEvidence, HostLogin, NodeEvidence } from '../../../../agent/repair/evidence.ts';
-import { matchNodes, shortName } from '../../../../agent/repair/members.ts';
+import { isMembershipChanging, matchNodes, shortName } from '../../../../agent/repair/members.ts';
 import type { ClusterView, ConnectionState } from '../../api.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
@@ -21,6 +21,8 @@ const QUESTION_S = 20;
 const ALL_MS = 120_000;
 /** The connection to a host that has lost power looks open until its keepalive fails. */
 const PROBE_MS = 10_000;
+/** Twice the time that Corosync takes by default to drop a node. */
+const MEMBERSHIP_MS = 15_000;
 
 async function ask({ ssh }: RemoteHost, questions: readonly Question[]): Promise<Answers> {
   const mark = `=${randomBytes(12).toString('hex')}=`;
@@ -137,7 +139,18 @@ export async function collectEvidence(fleet: Fleet, clusterId: string, draft?: s
       kind === 'agent' ? host.report : null,
     );
 
-  const states = await Promise.all(hosts.map(async (host) => ({ host, answers: await ask(host, questions) })));
+  let states: { readonly host: RemoteHost; readonly answers: Answers }[] = [];
+  // A plan for a membership that is about to change would be outdated before it is approved.
+  const isSettled = async (): Promise<boolean> => {
+    states = await Promise.all(hosts.map(async (host) => ({ host, answers: await ask(host, questions) })));
+    return !isMembershipChanging(
+      states.flatMap(({ answers, host }) => {
+        const member = view.members.find(({ hostId }) => hostId === host.id);
+        return member === undefined ? [] : { nodeId: member.nodeId, node: read(host, answers, questions) };
+      }),
+    );
+  };
+  await until(isSettled, MEMBERSHIP_MS, 1000);
   const stopped = listStoppedLabNodes(fleet, view);
   const isUp = (host: RemoteHost): boolean =>
     !hosts.includes(host) && (probed.flat().includes(host) || isHostUp(host.connection));
