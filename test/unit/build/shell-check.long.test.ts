@@ -121,7 +121,7 @@ describe('the check sees the text that the running program has', () => {
       assert.equal(text, exported[name], name);
       compared.push(name);
     }
-    assert.ok(compared.includes('TOOL_SIGNS') && compared.length > 15, compared.join(' '));
+    assert.ok(compared.includes('FENCE_AGENT') && compared.length > 15, compared.join(' '));
   });
 
   test('of the update, which quotes scripts in scripts', () => {
