@@ -22,13 +22,15 @@ export interface KnownMember {
   }[];
 }
 
-/** The ring as it is now. The status of an engine is one. */
+/** The current membership. The status of an engine fits this type. */
 export interface KnownRing {
   /** Every node of the running file. */
   readonly members: readonly KnownMember[];
   readonly quorum: Votes & { readonly witness?: { readonly host: string } };
   /** The node that has counted these votes. */
   readonly localNode: number;
+  /** The links of that node to its peers. An engine reports these in place of the links of each member. */
+  readonly links?: readonly { readonly link: number; readonly peer: number; readonly state: string }[];
 }
 
 export interface ConfFacts {

@@ -1,5 +1,7 @@
 /** The language of corosync.conf. Pure: the same code runs on a node, in the app and in the page. */
 export { networkOf, plainAddress } from './address.ts';
+export type { Advice } from './advice/advice.ts';
+export { reviewDesign } from './advice/review-design.ts';
 export { cmapOf, multicastGroup } from './cmap.ts';
 export {
   ACK_PORT,

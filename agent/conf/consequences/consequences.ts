@@ -5,13 +5,13 @@ import { collector, parses } from '../diagnose.ts';
 import { editOf, placeOfChange, type Edit } from '../difference.ts';
 import { methodOf, methodOn, plannedChanges } from '../effects.ts';
 import type { ConfFacts } from '../facts.ts';
-import { linksOf, model } from '../model.ts';
-import { listed } from '../named-node.ts';
+import { model } from '../model.ts';
 import { perDocument } from '../remembered.ts';
 import { causeAmong } from '../restore.ts';
 import type { Diagnostic, Mistake } from '../rules/report.ts';
 import { lineRange, parse, print, type ConfDocument } from '../syntax.ts';
 import { unjoinedNodes } from './absent-nodes.ts';
+import { findDownLinks } from './link-faults.ts';
 import { LINKS, SECURITY } from './network.ts';
 import { OUTAGE } from './outage.ts';
 import { NODES, VOTES } from './quorum.ts';
@@ -19,7 +19,7 @@ import type { Judgement, Topic } from './topic.ts';
 
 export interface Consequence {
   readonly topic: 'nodes' | 'links' | 'votes' | 'outage' | 'security' | 'restart';
-  /** A short label that `before` and `after` complete. */
+  /** The label of the row. */
   readonly title: string;
   /** Null for a file alone, and for the restart. */
   readonly before: string | null;
@@ -29,6 +29,10 @@ export interface Consequence {
   readonly trend: 'same' | 'better' | 'worse' | 'changed';
   /** The line of the draft that decides it. */
   readonly line: number | null;
+  /** Present when one failure would stop the cluster or cut off a node. Such a row is never `better`. */
+  readonly isSinglePointOfFailure?: true;
+  /** Present when `after` includes a fault that the cluster has now. */
+  readonly isDegraded?: true;
 }
 
 interface Consequences {
@@ -45,14 +49,15 @@ interface Compared {
   readonly warning: Mistake | null;
 }
 
-/** The editor asks twice at each key: for the problems, and for the rows. */
+/** The editor asks twice at each keystroke: for the problems, and for the rows. */
 const known = perDocument((_draft: ConfDocument) => new Map<string, Consequences>());
 
 /** Never throws. */
 export function consequencesOf(text: string, facts: ConfFacts): Consequences {
   const { dialect, hasTree, joining, proxmox, ring, running, watchdog } = facts;
   const votes = ring?.members.map(({ state, votes: own }) => (state === 'member' ? own : null));
-  const key = `${JSON.stringify([dialect, hasTree, joining, proxmox, watchdog, votes, ring?.quorum])}${running}`;
+  const live = [votes, ring?.quorum, findDownLinks(ring)];
+  const key = `${JSON.stringify([dialect, hasTree, joining, proxmox, watchdog, live])}${running}`;
   const document = parse(text);
   const answers = known(document);
   const found = answers.get(key) ?? consequencesIn(document, facts);
@@ -66,7 +71,7 @@ function consequencesIn(after: ConfDocument, facts: ConfFacts): Consequences {
   const before = facts.running === null ? null : parse(facts.running);
   const edit = before === null || !parses(before, facts.dialect) ? null : editOf(before, after);
   const of = <Judged extends Judgement>(topic: Topic<Judged>): Compared => compared(topic, after, edit, facts);
-  const all = [of(NODES), untilConnected(of(LINKS), edit), of(VOTES), of(OUTAGE), of(SECURITY)];
+  const all = [of(NODES), of(LINKS), of(VOTES), of(OUTAGE), of(SECURITY)];
   const { found, report } = collector();
   for (const { warning } of all) if (warning !== null) report.warn(warning);
   for (const warning of edit === null ? [] : unjoinedWarnings(edit, facts)) report.warn(warning);
@@ -85,14 +90,29 @@ function compared<Judged extends Judgement>(
 ): Compared {
   const next = topic.judge(document, facts);
   const { detail, line } = next;
-  const row = { topic: topic.topic, title: topic.title, before: null, after: visibleText(next.words), detail, line };
+  const row = {
+    topic: topic.topic,
+    title: topic.title,
+    before: null,
+    after: visibleText(
+      next.now === undefined ? next.words : `${next.words} (${next.now.words} now: ${next.now.cause})`,
+    ),
+    detail: detail === null ? null : visibleText(detail),
+    line,
+    ...(next.isSinglePointOfFailure === true && { isSinglePointOfFailure: true as const }),
+    ...(next.now !== undefined && { isDegraded: true as const }),
+  };
   if (edit === null) return { row: { ...row, trend: 'same' }, warning: null };
   const old = topic.judge(edit.before, facts);
-  const both = { ...row, before: visibleText(old.words) };
+  const isSame = old.words === next.words && old.now?.words === next.now?.words;
+  const before = old.now === undefined ? old.words : `${old.words} (${old.now.words} now)`;
+  const both = { ...row, before: isSame ? row.after : visibleText(before) };
   const causes = edit.changes.filter((change) => topic.concerns(change));
   const harm = topic.harm(old, next);
   if (harm === null) {
-    const trend = topic.harm(next, old) !== null ? 'better' : old.words === next.words ? 'same' : 'changed';
+    const isImproved = topic.harm(next, old) !== null;
+    const isSafe = next.isSinglePointOfFailure !== true && next.isUnsafe !== true;
+    const trend = isImproved && isSafe ? 'better' : isSame && !isImproved ? 'same' : 'changed';
     const cause = trend === 'same' ? undefined : causes[0];
     return { row: { ...both, trend, line: cause?.at.line ?? line }, warning: null };
   }
@@ -105,14 +125,6 @@ function compared<Judged extends Judgement>(
     row: { ...both, trend: 'worse', line: at.line },
     warning: { rule: `worse-${topic.topic}`, at, ...harm, fix: cause?.fix ?? null },
   };
-}
-
-/** A link in the file is no redundancy before it has connected. */
-function untilConnected({ row, warning }: Compared, edit: Edit | null): Compared {
-  const added = edit === null ? [] : linksOf(edit.after).filter((link) => !linksOf(edit.before).includes(link));
-  if (row.trend !== 'better' || added.length === 0) return { row, warning };
-  const links = added.length === 1 ? `link ${added.join()} connects` : `links ${listed(added.map(String))} connect`;
-  return { row: { ...row, after: `${row.after}, if ${links}`, trend: 'changed' }, warning };
 }
 
 function unjoinedWarnings({ after, changes }: Edit, facts: ConfFacts): Mistake[] {
@@ -129,11 +141,7 @@ function unjoinedWarnings({ after, changes }: Edit, facts: ConfFacts): Mistake[]
   );
 }
 
-const RESTARTS = {
-  reload: 'nothing',
-  'rolling-restart': 'one engine after the other',
-  'whole-restart': 'all engines at once',
-} as const;
+const RESTARTED = { 'rolling-restart': 'one node at a time', 'whole-restart': 'all nodes' } as const;
 
 function restartOf({ before, after }: Edit, facts: ConfFacts): Consequence {
   const changes = plannedChanges(print(before), print(after), facts.dialect);
@@ -141,15 +149,16 @@ function restartOf({ before, after }: Edit, facts: ConfFacts): Consequence {
   const { ring: nodes, quorum } = votingOf(model(before), facts);
   const method = methodOn(
     wanted,
-    facts.ring ?? { quorum, members: nodes.map((one) => ({ ...one, name: null, state: 'member' })) },
+    facts.ring ?? { quorum, members: nodes.map((node) => ({ ...node, name: null, state: 'member' })) },
   );
+  const program = facts.dialect === 'bundled' ? 'cluster engine' : 'Corosync';
   const meanwhile = facts.hasTree || facts.proxmox === true ? '/etc/pve is read-only' : 'There is no quorum';
   return {
     topic: 'restart',
-    title: 'The apply restarts',
+    title: 'Restart required',
     before: null,
-    after: RESTARTS[method],
-    detail: method === 'whole-restart' ? `${meanwhile} until the ring has formed again.` : null,
+    after: method === 'reload' ? 'no' : `${program}, ${RESTARTED[method]}`,
+    detail: method === 'whole-restart' ? `${meanwhile} until the nodes have rejoined.` : null,
     trend: method === 'reload' ? 'same' : 'changed',
     line: changes.find(({ effect }) => effect === wanted)?.at.line ?? null,
   };

@@ -1,4 +1,4 @@
-/** The topic of time: how long a dead node stops the ring, and whether a watchdog fires first. */
+/** The recovery time after a node failure, and whether a watchdog fires first. */
 import { effectiveTimers, timersOf } from '../defaults.ts';
 import { changesNodelist, isKeyOf } from '../difference.ts';
 import type { ArmedWatchdog } from '../facts.ts';
@@ -25,7 +25,7 @@ const outlasts = (ms: number, { by, timeoutS }: ArmedWatchdog): boolean =>
 
 export const OUTAGE: Topic<Outage> = {
   topic: 'outage',
-  title: 'A dead node stops the ring for',
+  title: 'Recovery time after a node failure',
   concerns: (change) => isKeyOf(change, 'totem', ...KEYS) || changesNodelist(change),
   judge(document, { dialect, proxmox, watchdog = null }) {
     const { token, consensus } = dialect === 'bundled' ? timersOf(document) : effectiveTimers(document, dialect);
@@ -36,9 +36,9 @@ export const OUTAGE: Topic<Outage> = {
     const detail =
       watchdog === null
         ? proxmox === true && ms > PROXMOX_RING_S * 1000
-          ? 'With HA, the watchdog of Proxmox VE (60 s) may reset healthy nodes first.'
+          ? 'With HA, the Proxmox VE watchdog (60 s) may reset healthy nodes first.'
           : null
-        : `The watchdog of ${watchdog.by} (${watchdog.timeoutS} s) ${outlastsWatchdog ? 'may reset healthy nodes first' : 'waits longer'}.`;
+        : `The ${watchdog.by} watchdog (${watchdog.timeoutS} s) ${outlastsWatchdog ? 'may reset healthy nodes first' : 'allows for that'}.`;
     const given = [totem.token, totem.consensus, totem.tokenCoefficient].join();
     return { words: seconds(ms), detail, line: place?.line ?? null, ms, given, outlastsWatchdog };
   },
@@ -46,8 +46,8 @@ export const OUTAGE: Topic<Outage> = {
     // Each node lengthens the token timeout a little (token_coefficient). That alone is no loss.
     if (after.ms <= before.ms || (after.given === before.given && !after.outlastsWatchdog)) return null;
     return {
-      message: `A dead node would stop the ring for ${after.words} instead of ${before.words}.`,
-      why: (after.outlastsWatchdog ? after.detail : null) ?? 'Nothing is written or recovered meanwhile.',
+      message: `Recovery after a node failure would take ${after.words} instead of ${before.words}.`,
+      why: (after.outlastsWatchdog ? after.detail : null) ?? 'Writes and failovers are blocked during that time.',
     };
   },
 };

@@ -6,6 +6,12 @@ import type { ConfDocument } from '../syntax.ts';
 export interface Judgement {
   /** A few words. */
   readonly words: string;
+  /** The value with the faults that the cluster has now; missing when they make no difference. */
+  readonly now?: { readonly words: string; readonly cause: string } | undefined;
+  /** One failure would stop the cluster or cut off a node, by design or because of the present faults. */
+  readonly isSinglePointOfFailure?: boolean;
+  /** The value has a catch that `detail` names, so it never counts as an improvement. */
+  readonly isUnsafe?: boolean;
   /** One more sentence. */
   readonly detail: string | null;
   /** The line that decides it, where no change of the draft does. */

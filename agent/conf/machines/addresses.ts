@@ -33,8 +33,12 @@ function ownOf(machine: Machine | null, addresses: readonly string[] | null): Ma
   return machine?.addresses.find(({ address }) => plain.has(plainAddress(address)));
 }
 
+/** The address of a machine that a `ringX_addr` value stands for. */
+export const findOwnAddress = (machine: Machine | null, word: string): MachineAddress | undefined =>
+  machine === null ? undefined : ownOf(machine, resolvedOn(machine, word));
+
 /** An address with the longest prefix is routed by itself, and is in no subnet. */
-const subnetOf = ({ address, prefix }: MachineAddress): string | null =>
+export const subnetOf = ({ address, prefix }: MachineAddress): string | null =>
   prefix === 0 || prefix >= (familyOf(address) === 6 ? 128 : 32) ? null : networkOf(address, prefix);
 
 const isIn = (address: string, subnet: string): boolean =>

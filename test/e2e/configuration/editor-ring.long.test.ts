@@ -95,7 +95,7 @@ test('the empty app takes a file by drop, as Windows saves it, and by paste', as
     `new ClipboardEvent('paste', { clipboardData: data, bubbles: true })`,
   );
   await says('draft-quorum', /3 votes\s*2 needed/);
-  await says('consequence-nodes', 'any one node');
+  await says('consequence-nodes', /tolerated\s*1\s*$/);
 });
 
 test('the cursor lights its node and its link, and a click on a node selects its block', async () => {
@@ -109,7 +109,7 @@ test('the cursor lights its node and its link, and a click on a node selects its
   // The selection is the whole block, so one key removes the node.
   await page.keyboard.press('Delete');
   await at('draft-node-pve3').getByText('removed').waitFor();
-  await says('consequence-nodes', /any one node.*no node/s);
+  await says('consequence-nodes', /tolerated\s*1\s*0\s*$/);
   await isSaved(THREE.replace(/ {2}node \{\n {4}name: pve3[^}]*\}/, ''));
   await look('removed');
   await discard();

@@ -14,29 +14,30 @@ const skip =
   missing() || (!existsSync('/usr/bin/corosync-qnetd') && "Debian's package corosync-qnetd is not installed");
 const READER = { running: null, dialect: 'corosync3', hasTree: false } as const;
 
-/** The witness runs in the network of node 1, which stays when that node's Corosync is killed. */
+/** qnetd has its own address in the network namespace of node 1, which stays when that node's Corosync is killed. */
+const QNETD = '10.99.0.100';
 const witness = (algorithm: string, ...more: string[]): string[] => [
   ...['device {', 'model: net', 'timeout: 3000', 'sync_timeout: 6000', ...more],
-  ...['net {', 'host: 10.99.0.1', 'tls: off', `algorithm: ${algorithm}`, '}', '}'],
+  ...['net {', `host: ${QNETD}`, 'tls: off', `algorithm: ${algorithm}`, '}', '}'],
 ];
 const TIE = 'auto_tie_breaker: 1';
 
 /** The votes of the nodes, the section quorum, the claim, and the sets of nodes that are killed to test it: `12` is nodes 1 and 2. */
 const FILES: readonly (readonly [readonly number[], readonly string[], string, string])[] = [
-  [[1, 1, 1], [], 'any one node', '1 23'],
-  [[5, 1, 1], [], 'any node but n1', '1 23'],
-  [[2, 1, 1, 1], [], 'any one node', '1 12 23'],
-  [[1, 1, 0], [], 'only n3', '1 3'],
-  [[1, 1], ['two_node: 1'], 'any one node', '1 2'],
-  [[1, 1, 1], ['two_node: 1'], 'any 2 nodes', '12'],
-  [[1, 1], [TIE], 'only n2', '1 2'],
-  [[1, 1, 1, 1], [TIE, 'auto_tie_breaker_node: highest'], 'any one node', '12 34'],
-  [[1, 1, 1, 1], [TIE, 'auto_tie_breaker_node: 3 1'], 'any one node', '12 23'],
-  [[1, 1, 3], [TIE, 'wait_for_all: 1'], 'any one node', '3 13'],
-  [[1, 1, 1], ['expected_votes: 5'], 'no node', '3'],
-  [[1, 1, 1, 1], ['expected_votes: 3'], 'any one node', '4 34'],
-  [[1, 1], witness('ffsplit', 'votes: 1'), 'any one node', '1 2'],
-  [[1, 1, 1], witness('lms'), 'any 2 nodes', '23'],
+  [[1, 1, 1], [], '1', '1 23'],
+  [[5, 1, 1], [], '0. Quorum depends on n1.', '1 23'],
+  [[2, 1, 1, 1], [], '1', '1 12 23'],
+  [[1, 1, 0], [], '0. Quorum depends on n1 and n2.', '1 3'],
+  [[1, 1], ['two_node: 1'], '1', '1 2'],
+  [[1, 1, 1], ['two_node: 1'], '2', '12'],
+  [[1, 1], [TIE], '0. Quorum depends on n1.', '1 2'],
+  [[1, 1, 1, 1], [TIE, 'auto_tie_breaker_node: highest'], '1', '12 34'],
+  [[1, 1, 1, 1], [TIE, 'auto_tie_breaker_node: 3 1'], '1', '12 23'],
+  [[1, 1, 3], [TIE, 'wait_for_all: 1'], '1', '3 13'],
+  [[1, 1, 1], ['expected_votes: 5'], '0', '3'],
+  [[1, 1, 1, 1], ['expected_votes: 3'], '1', '4 34'],
+  [[1, 1], witness('ffsplit', 'votes: 1'), '1', '1 2'],
+  [[1, 1, 1], witness('lms'), '2', '23'],
 ];
 
 class Ring {
@@ -57,6 +58,7 @@ class Ring {
     for (const node of this.all) this.lab.start(node);
     if (model(parse(this.text)).quorum.device !== null) {
       for (const node of this.all) await this.shows(node, { members: this.all });
+      await this.lab.on(1, 'ip', 'address', 'replace', `${QNETD}/24`, 'dev', 'eth0');
       await this.#daemon(0, 'corosync-qnetd -f -s off');
       for (const node of this.all) await this.#daemon(node, 'corosync-qdevice -f');
     }
@@ -125,9 +127,9 @@ function onRing(
 describe('the quorum of a file, as Corosync counts it', { skip, concurrency: 4, timeout: 600_000 }, () => {
   for (const [votes, quorum, claim, sets] of FILES) {
     const keys = quorum.filter((line) => /^(two|auto|wait|expected|algorithm)/.test(line));
-    onRing(`votes ${[votes.join(' '), ...keys].join(', ')}: survives losing ${claim}`, votes, quorum, async (ring) => {
+    onRing(`votes ${[votes.join(' '), ...keys].join(', ')}: tolerates ${claim}`, votes, quorum, async (ring) => {
       const { rows, criticalNodes } = consequencesOf(ring.text, READER);
-      assert.equal(rows[0]?.after, claim);
+      assert.equal(claim.includes('.') ? `${rows[0]?.after}. ${rows[0]?.detail}` : rows[0]?.after, claim);
       for (const failed of sets.split(' ').map((set) => Array.from(set, Number))) {
         await ring.whole();
         await ring.shows(1, { quorum: quorumWithout(ring.text, [], READER).needed });
@@ -147,7 +149,7 @@ describe('the quorum of a file, as Corosync counts it', { skip, concurrency: 4, 
     lastMan,
     async (ring) => {
       const [row] = consequencesOf(ring.text, READER).rows;
-      assert.deepEqual([row?.after, row?.detail], ['any one node', 'One after the other, 2 nodes may fail.']);
+      assert.deepEqual([row?.after, row?.detail], ['1', 'Up to 2 if they fail one at a time.']);
       await ring.whole();
       await ring.kill([3, 4]);
       await ring.countsAsClaimed([3, 4]);

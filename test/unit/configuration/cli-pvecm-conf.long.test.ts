@@ -48,11 +48,11 @@ const GOOD = newConf({
 });
 const good = file('good.conf', GOOD);
 
-const CONSEQUENCES = `  Survives losing: no node
-  Survives losing: no link
+const CONSEQUENCES = `  Node failures tolerated: 0
+  Link failures tolerated: 0
   Votes needed: 2 of 2
-  A dead node stops the ring for: 6.6 s
-  Packets: encrypted. Only holders of the key can read or forge them.
+  Recovery time after a node failure: 6.6 s
+  Cluster traffic: encrypted
 `;
 
 describe('pvecm conf check', () => {

@@ -49,7 +49,7 @@ test('a file alone has its consequences, and no warning', () => {
   const { rows, warnings, criticalNodes } = consequencesOf(THREE, factsOf(null));
   assert.deepEqual(
     rows.map(({ before, after }) => [before, after]),
-    ['any one node', 'no link', '2 of 3', '8 s', 'encrypted'].map((after) => [null, after]),
+    ['1', '0', '2 of 3', '8 s', 'encrypted'].map((after) => [null, after]),
   );
   assert.deepEqual([warnings, criticalNodes], [[], []]);
 });
@@ -68,7 +68,7 @@ test('each draft that is worse is warned of on its line, and the fix restores th
     [twoLinks, twoLinks.replaceAll(/ *ring1_addr.*\n/g, ''), 'node {', /depend on one link/],
     [two, confOf([1, 1]), 'quorum {', /when any one node fails/],
     [withDevice(confOf([1, 1]), 'w'), confOf([1, 1]), 'quorum {', /when any one node fails/],
-    [confOf([1, 1, 1, 1, 1]), confOf([1, 1, 2, 1, 1]), 'quorum_votes: 2', /survive losing only 1 node/],
+    [confOf([1, 1, 1, 1, 1]), confOf([1, 1, 2, 1, 1]), 'quorum_votes: 2', /tolerate only 1 node failure/],
   ] as const;
   for (const [running, draft, line, message] of cases) {
     const facts = factsOf(running);
@@ -98,23 +98,23 @@ test('a node more is no loss, unless the ring then stands still longer than the 
   const outage = rowOf('outage', four, factsOf(THREE, { watchdog: { by: 'sbd', timeoutS: 9 } }));
   assert.deepEqual(
     [outage.trend, outage.after, outage.detail],
-    ['worse', '9.5 s', 'The watchdog of sbd (9 s) may reset healthy nodes first.'],
+    ['worse', '9.5 s', 'The sbd watchdog (9 s) may reset healthy nodes first.'],
   );
 });
 
 test('the restart is that of the apply', () => {
   const restart = (running: string, name: string, value: string): string =>
     rowOf('restart', setValue(running, 'quorum', name, value), factsOf(running)).after;
-  assert.equal(restart(THREE, 'expected_votes', '3'), 'nothing');
-  assert.equal(restart(THREE, 'last_man_standing', '1'), 'one engine after the other');
-  assert.equal(restart(confOf([1, 1]), 'last_man_standing', '1'), 'all engines at once');
+  assert.equal(restart(THREE, 'expected_votes', '3'), 'no');
+  assert.equal(restart(THREE, 'last_man_standing', '1'), 'Corosync, one node at a time');
+  assert.equal(restart(confOf([1, 1]), 'last_man_standing', '1'), 'Corosync, all nodes');
 });
 
 test('Corosync 2 encrypts by default, and needs no nodelist', () => {
   const old = 'totem {\nversion: 2\n}\nquorum {\nprovider: corosync_votequorum\nexpected_votes: 5\n}\n';
   const facts = factsOf(null, { dialect: 'corosync2' });
   assert.equal(rowOf('security', old, facts).after, 'encrypted');
-  assert.equal(rowOf('nodes', old, facts).after, 'any 2 nodes');
+  assert.equal(rowOf('nodes', old, facts).after, '2');
 });
 
 test('the rules of the reader decide who goes on', () => {
@@ -132,7 +132,7 @@ test('the words stay short with 32 nodes and 8 links', () => {
   const { rows } = consequencesOf(withQuorum(confOf(votes, 8), { expected_votes: '62' }), factsOf(confOf(votes, 8)));
   assert.deepEqual(
     rows.slice(0, 3).map(({ before, after }) => `${before} > ${after}`),
-    ['any 15 nodes > no node', 'any 7 of 8 links > any 7 of 8 links', '17 of 32 > 32 of 32'],
+    ['15 > 0', '7 > 7', '17 of 32 > 32 of 32'],
   );
 });
 
@@ -173,11 +173,11 @@ test('a typed node that has not joined gets a warning, and counts as absent', ()
   const live = factsOf(THREE, { ring: RING });
   const four = confOf([1, 1, 1, 1]);
   const { after, detail, trend } = rowOf('nodes', four, live);
-  assert.deepEqual([after, detail, trend], ['no node', 'That is without n4, which has not joined.', 'worse']);
+  assert.deepEqual([after, detail, trend], ['0', 'Not counting n4, which has not joined.', 'worse']);
   const problems = editProblems(four, live);
   assert.deepEqual(problems.map(({ rule }) => rule).sort(), ['node-not-joined', 'worse-nodes']);
   for (const { line } of problems) assert.equal(lineAt(four, line), 'node {');
-  assert.equal(rowOf('nodes', confOf([1, 1, 1, 1, 1]), live).after, 'no node');
+  assert.equal(rowOf('nodes', confOf([1, 1, 1, 1, 1]), live).after, '0');
   // Without a vote it costs no tolerance, but it is still missing.
   const rules = consequencesOf(confOf([1, 1, 1, 0]), live).warnings.map(({ rule }) => rule);
   assert.deepEqual(rules, ['node-not-joined']);
@@ -185,13 +185,13 @@ test('a typed node that has not joined gets a warning, and counts as absent', ()
 
 test('a node that a join adds counts as present', () => {
   const joining = factsOf(THREE, { ring: RING, joining: [4] });
-  assert.equal(rowOf('nodes', confOf([1, 1, 1, 1]), joining).after, 'any one node');
+  assert.equal(rowOf('nodes', confOf([1, 1, 1, 1]), joining).after, '1');
   assert.deepEqual(consequencesOf(confOf([1, 1, 1, 1]), joining).warnings, []);
 });
 
 test('a new link is not called better before it has connected', () => {
   const { after, trend } = rowOf('links', confOf([1, 1, 1], 2), factsOf(THREE, { ring: RING }));
-  assert.deepEqual([after, trend], ['either link, if link 1 connects', 'changed']);
+  assert.deepEqual([after, trend], ['1, if link 1 connects', 'changed']);
 });
 
 test('a link-local address gets one warning for its link, with or without a zone', () => {

@@ -181,7 +181,7 @@ test('the plan repeats the consequences and their warnings', () => {
   const plan = planApply(known, { text, baseDigest: THREE, editedMs: null });
   assert.ok(plan.ok);
   assert.match(plan.value.warnings.join(), /^Line \d+: The cluster would lose quorum when n1 fails\.$/);
-  assert.equal(plan.value.consequences?.[0]?.after, 'any node but n1');
+  assert.equal(plan.value.consequences?.[0]?.detail, 'Quorum depends on n1.');
 });
 
 test('the plan warns of a node that has not joined, unless it is the plan of its join', () => {

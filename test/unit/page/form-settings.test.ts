@@ -41,13 +41,13 @@ describe('the form of corosync.conf', () => {
   });
 
   test('says how many nodes may fail', () => {
-    assert.deepEqual(survives(conf(3)).slice(0, 2), ['any one node', 'either link']);
-    assert.equal(survives(conf(5))[0], 'any 2 nodes');
-    assert.equal(survives(conf(2))[0], 'no node');
-    assert.equal(survives(conf(3, 3))[0], 'any node but n1');
+    assert.deepEqual(survives(conf(3)).slice(0, 2), ['1', '1']);
+    assert.equal(survives(conf(5))[0], '2');
+    assert.equal(survives(conf(2))[0], '0');
+    assert.equal(survives(conf(3, 3))[0], '0');
     const two = setValue(conf(2), 'quorum', 'two_node', '1');
-    assert.equal(survives(two)[0], 'any one node');
-    assert.equal(survives(two, 'bundled')[0], 'only n2');
+    assert.equal(survives(two)[0], '1');
+    assert.equal(survives(two, 'bundled')[0], '0');
   });
 
   test('says why a setting has its value', () => {
