@@ -24,6 +24,7 @@ import Tabs from '../ui/Tabs.vue';
 import { sentence } from '../words/health-words.ts';
 import { isOnTrial } from '../words/trial-words.ts';
 import AddLinkDialog from './AddLinkDialog.vue';
+import EditorPanes from './EditorPanes.vue';
 import FormPane from './form/FormPane.vue';
 import DiagramTools from './picture/DiagramTools.vue';
 import { draftRing, partsAt, type RingPart } from './picture/draft-ring.ts';
@@ -196,8 +197,8 @@ function press(event: KeyboardEvent): void {
 </script>
 
 <template>
-  <div class="work" :class="`shows-${tab}`" @keydown="press">
-    <div class="left stack-0">
+  <EditorPanes :view="tab" :has-problems-pane="problems.length > 0 || !isBreaking" @keydown="press">
+    <template #source>
       <Tabs v-model="tab" :tabs="tabs" :keep="['edit']" label="View" class="views">
         <template #edit>
           <EditorPane
@@ -232,25 +233,18 @@ function press(event: KeyboardEvent): void {
         </template>
         <template #review><slot name="compare" /></template>
       </Tabs>
-      <!-- A panel may have nothing to focus, and the keyboard must be able to scroll it. -->
-      <section
-        v-if="problems.length > 0 || !isBreaking"
-        class="panel remarks stack-2"
-        aria-label="Problems and changes"
-        tabindex="0"
-      >
-        <h2>Problems</h2>
-        <ProblemList :problems="problems" :brief="tab === 'form'" @reveal="reveal" @fix="fix" />
-        <template v-if="differences !== null && canApply">
-          <h2 class="later">What changes</h2>
-          <ChangeList :differences="differences" />
-        </template>
-      </section>
-    </div>
-    <div v-show="tab !== 'review'" class="right stack-0">
+    </template>
+    <template #problems>
+      <h2>Problems</h2>
+      <ProblemList :problems="problems" :brief="tab === 'form'" @reveal="reveal" @fix="fix" />
+      <template v-if="differences !== null && canApply">
+        <h2 class="later">What changes</h2>
+        <ChangeList :differences="differences" />
+      </template>
+    </template>
+    <template #diagram>
       <RingPicture
         ref="picture"
-        class="ring"
         :ring="ring"
         :facts="facts"
         :cluster="cluster"
@@ -279,84 +273,34 @@ function press(event: KeyboardEvent): void {
         <template #overlay><HostDropZone :cluster="cluster" /></template>
         <template #link="shown"><slot name="link" v-bind="shown" /></template>
       </RingPicture>
-      <section class="panel outlook stack-1" aria-label="Consequences" tabindex="0">
-        <h2>
-          Consequences
-          <span v-if="undrawable !== null && consequences.length > 0" class="faint">of the last text that parsed</span>
-          <span v-else-if="absent > 0" class="faint" data-testid="consequences-condition">
-            once all nodes run; {{ absent === 1 ? 'one is' : `${absent} are` }} not in the ring now
-          </span>
-          <span v-else-if="faults.links.length > 0" class="faint" data-testid="consequences-condition">
-            once all links are up
-          </span>
-        </h2>
-        <ConsequenceList :rows="shownConsequences" @reveal="(line) => revealLine(line)" />
-      </section>
-    </div>
-    <AddLinkDialog
-      v-if="adding !== null"
-      :text="text"
-      :link="adding"
-      :machines="nodeMachines"
-      @add="linkAdded"
-      @close="adding = null"
-    />
-  </div>
+    </template>
+    <template #consequences>
+      <h2>
+        Consequences
+        <span v-if="undrawable !== null && consequences.length > 0" class="faint">of the last text that parsed</span>
+        <span v-else-if="absent > 0" class="faint" data-testid="consequences-condition">
+          once all nodes run; {{ absent === 1 ? 'one is' : `${absent} are` }} not in the ring now
+        </span>
+        <span v-else-if="faults.links.length > 0" class="faint" data-testid="consequences-condition">
+          once all links are up
+        </span>
+      </h2>
+      <ConsequenceList :rows="shownConsequences" @reveal="(line) => revealLine(line)" />
+    </template>
+  </EditorPanes>
+  <AddLinkDialog
+    v-if="adding !== null"
+    :text="text"
+    :link="adding"
+    :machines="nodeMachines"
+    @add="linkAdded"
+    @close="adding = null"
+  />
 </template>
 
 <style scoped>
-.work {
-  display: flex;
-  flex: 1;
-  min-height: 0;
-}
-
-.work:not(:first-child) {
-  margin-top: var(--gap-2);
-  border-top: 1px solid var(--line);
-}
-
-.left {
-  flex: 45;
-  min-width: 0;
-}
-
-.right {
-  flex: 55;
-  min-width: 0;
-  border-left: 1px solid var(--line);
-}
-
-.shows-form .left {
-  flex: 70;
-}
-
-.views,
-.ring {
-  flex: 1 1 0;
-}
-
 .views :deep(> [role='tablist']) {
   padding: 0 var(--gap-6);
-}
-
-.panel {
-  flex: none;
-  padding: var(--gap-3) var(--gap-5);
-  overflow-y: auto;
-  border-top: 1px solid var(--line);
-  background: var(--surface);
-  outline-offset: -2px;
-}
-
-.remarks {
-  max-height: 36%;
-  padding-left: var(--gap-6);
-}
-
-/* Its height is fixed, so that the ring does not move while one types. */
-.outlook {
-  height: clamp(150px, 34%, 240px);
 }
 
 h2 {
@@ -371,29 +315,5 @@ h2 span {
 
 .later {
   margin-top: var(--gap-2);
-}
-
-/* A small window, or a large one at 200 %: one column that scrolls, with the problems below their text. */
-@media (max-width: 900px) {
-  .work {
-    display: block;
-    overflow-y: auto;
-  }
-
-  .right {
-    border-left: 0;
-  }
-
-  .views,
-  .ring {
-    flex: none;
-    height: 380px;
-  }
-
-  .panel {
-    height: auto;
-    max-height: none;
-    overflow: visible;
-  }
 }
 </style>
