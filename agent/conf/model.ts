@@ -1,7 +1,7 @@
 /** The values of a file. A missing value, and text in place of a number, is null. */
 import type { QuorumKeys } from '../quorum/settings.ts';
 import { perDocument } from './remembered.ts';
-import { entryAt, parse, sectionsAt, type ConfDocument, type Section } from './syntax.ts';
+import { allSections, entryAt, parse, sectionsAt, type ConfDocument, type Section } from './syntax.ts';
 
 export interface ConfAddress {
   readonly link: number;
@@ -32,9 +32,9 @@ interface ConfInterface {
   readonly pongCount: number | null;
 }
 
-/** The cluster's witness: a host outside of it that votes for one part of a divided cluster (corosync-qdevice(8)). */
+/** The QDevice: a host outside the cluster that votes for one partition (corosync-qdevice(8)). */
 export interface QuorumDevice {
-  /** Name or address of the witness. */
+  /** Name or address of the corosync-qnetd host. */
   readonly host: string;
   /** Its TCP port. */
   readonly port: number;
@@ -45,7 +45,7 @@ export interface QuorumDevice {
 }
 
 /** TCP port of corosync-qnetd(8). */
-const WITNESS_PORT = 5403;
+const QNETD_PORT = 5403;
 
 export interface CorosyncConf {
   readonly totem: {
@@ -77,6 +77,8 @@ export interface CorosyncConf {
   };
   readonly nodelist: readonly ConfNode[];
   readonly quorum: QuorumKeys & { readonly provider: string | null; readonly device: QuorumDevice | null };
+  /** All settings below `quorum.device` as text, by their full key: `quorum.device.net.tls`. */
+  readonly deviceKeys: ReadonlyMap<string, string>;
   readonly logging: { readonly debug: string | null; readonly toSyslog: string | null };
 }
 
@@ -117,6 +119,16 @@ export function linksOf(source: string | ConfDocument): number[] {
   const document = typeof source === 'string' ? parse(source) : source;
   const entries = sectionsAt(document, 'nodelist.node').flatMap((node) => node.entries);
   return [...new Set(entries.flatMap(({ name }) => linkOfKey(name) ?? []))].sort((a, b) => a - b);
+}
+
+function readDeviceKeys(document: ConfDocument): Map<string, string> {
+  const sections = sectionsAt(document, 'quorum').flatMap((quorum) => [quorum, ...allSections(quorum)]);
+  const entries = [document.root, ...sections]
+    .flatMap(({ entries: own, path }) =>
+      own.map(({ line, name, value }) => ({ line, key: path === '' ? name : `${path}.${name}`, value })),
+    )
+    .filter(({ key }) => key.startsWith('quorum.device.'));
+  return new Map(entries.sort((a, b) => a.line - b.line).map(({ key, value }) => [key, value]));
 }
 
 export const model = perDocument(modelOf);
@@ -181,17 +193,19 @@ function modelOf(document: ConfDocument): CorosyncConf {
       allowDownscale: flag('allow_downscale'),
       expectedVotesTracking: flag('expected_votes_tracking'),
       device:
-        text('quorum.device', 'model') === null
+        // Corosync takes an empty model for no device (votequorum_qdevice_is_configured).
+        (text('quorum.device', 'model') ?? '') === ''
           ? null
           : {
               host: text('quorum.device.net', 'host') ?? '',
-              port: number('quorum.device.net', 'port') ?? WITNESS_PORT,
+              port: number('quorum.device.net', 'port') ?? QNETD_PORT,
               // QDEVICE_NET_DEFAULT_ALGORITHM (qdevices/qnet-config.h of corosync-qdevice).
               algorithm: text('quorum.device.net', 'algorithm') ?? 'ffsplit',
               // votequorum_readconfig (exec/votequorum.c): one less than there are nodes, when the file does not say.
               votes: number('quorum.device', 'votes') ?? Math.max(0, nodelist.length - 1),
             },
     },
+    deviceKeys: readDeviceKeys(document),
     logging: { debug: text('logging', 'debug'), toSyslog: text('logging', 'to_syslog') },
   };
 }

@@ -39,13 +39,7 @@ export const DEVICE: readonly Row[] = [
 export const DEVICE_NET: readonly Row[] = [
   ['host', text, 'live', null, 'Host of the quorum device daemon (corosync-qnetd).'],
   ['port', number(U16, 1), 'live', '5403', 'Its TCP port.'],
-  [
-    'algorithm',
-    choice('ffsplit', 'lms', 'test', '2nodelms'),
-    'live',
-    'ffsplit',
-    'Which part of a split cluster it votes for.',
-  ],
+  ['algorithm', choice('ffsplit', 'lms', '2nodelms'), 'live', 'ffsplit', 'Which part of a split cluster it votes for.'],
   ['tie_breaker', text, 'live', 'lowest', 'Of equal parts, the one with this node: lowest, highest or a node id.'],
   ['tls', choice('on', 'off', 'required'), 'live', 'on', 'Encrypts the connection to it.'],
   ['connect_timeout', number(120_000, 1000), 'live', '0.8 * timeout', 'Milliseconds to connect.'],

@@ -1,6 +1,7 @@
 /** The votes of the cluster that a corosync.conf makes, when all its nodes have met. */
 import { BUNDLED } from './engines.ts';
 import { model, type CorosyncConf } from './model.ts';
+import { findQDeviceFaults } from './qdevice-faults.ts';
 import { MAX_NODES } from './rules/limits.ts';
 import type { Dialect } from './rules/report.ts';
 import { parse } from './syntax.ts';
@@ -19,13 +20,14 @@ export interface Voting {
   readonly ring: readonly Voter[];
   readonly quorum: Votes;
   readonly deciding: Deciding;
-  /** The votes of the witness, which `quorum.totalVotes` includes. */
+  /** The votes that the QDevice casts, which `quorum.totalVotes` includes. 0 if corosync-qdevice rejects the file. */
   readonly witness: number;
   /** False when Corosync has no quorum provider: then every part goes on. */
   readonly isCounted: boolean;
 }
 
-export function votingOf({ nodelist, quorum: keys }: CorosyncConf, { dialect, hasTree }: Reader): Voting {
+export function votingOf(conf: CorosyncConf, { dialect, hasTree }: Reader): Voting {
+  const { nodelist, quorum: keys } = conf;
   // Corosync 2 needs no nodelist: each node then has one vote.
   const unlisted = nodelist.length > 0 ? 0 : (keys.expectedVotes ?? 0) - (keys.device?.votes ?? 0);
   const nodes = [
@@ -35,10 +37,12 @@ export function votingOf({ nodelist, quorum: keys }: CorosyncConf, { dialect, ha
   const ring = nodes.map(({ nodeId, votes }, index) => ({ nodeId: nodeId ?? -1 - index, votes }));
   const rules = rulesOf(quorumSettingsOf(new Map(ring.map(({ nodeId, votes }) => [nodeId as NodeId, votes])), keys));
   const deciding = dialect === 'bundled' ? BUNDLED : decidingOn('corosync', hasTree);
-  const witness = deciding === BUNDLED ? rules.witness : (keys.device?.votes ?? 0);
+  const configured = deciding === BUNDLED ? rules.witness : (keys.device?.votes ?? 0);
+  const witness = deciding === BUNDLED || findQDeviceFaults(conf).length === 0 ? configured : 0;
   const totalVotes = rules.allVotes + witness;
-  // Corosync raises a lower expected_votes to the votes that it has seen (recalculate_quorum in exec/votequorum.c).
-  const expectedVotes = Math.max(keys.expectedVotes ?? 0, totalVotes);
+  // Corosync raises a lower expected_votes to the votes that it has seen, and counts a QDevice that does not vote
+  // (recalculate_quorum in exec/votequorum.c).
+  const expectedVotes = Math.max(keys.expectedVotes ?? 0, rules.allVotes + configured);
   const twoNode = deciding === 'corosync' ? keys.twoNode && !keys.autoTieBreaker : rules.twoNode;
   const tieBreaker = twoNode ? null : rules.tieBreaker;
   const needed = twoNode && ring.length <= 2 ? 1 : Math.floor(expectedVotes / 2) + 1;
@@ -66,7 +70,7 @@ function tieOrderOf(breaker: TieBreaker, ring: readonly Voter[]): readonly numbe
   return breaker === 'lowest' ? ascending : ascending.reverse();
 }
 
-/** The quorum after these nodes have failed at the same moment. The witness, if the file has one, still answers. */
+/** The quorum after these nodes have failed at the same moment. The QDevice, if the file has one, is still reachable. */
 export function quorumWithout(
   text: string,
   failed: readonly number[],

@@ -80,10 +80,13 @@ test('fault tolerance counts two_node, a QDevice and the nodes that are offline'
       { length: count },
       (_, id) => `node {\nnodeid: ${id + 1}\nring0_addr: 192.0.2.${id + 1}\n}\n`,
     );
-    return `nodelist {\n${nodes.join('')}}\nquorum {\nprovider: corosync_votequorum\n${quorum}\n}\n`;
+    return `totem {\ncluster_name: c\n}\nnodelist {\n${nodes.join('')}}\nquorum {\nprovider: corosync_votequorum\n${quorum}\n}\n`;
   };
   assert.deepEqual(compareTolerance(conf(3), conf(2)), { before: 1, after: 0 });
   assert.deepEqual(compareTolerance(conf(3), conf(2, 'two_node: 1')), { before: 1, after: 1 });
-  assert.deepEqual(compareTolerance(conf(2), conf(2, 'device {\nmodel: net\nvotes: 1\n}')), { before: 0, after: 1 });
+  assert.deepEqual(compareTolerance(conf(2), conf(2, 'device {\nmodel: net\nvotes: 1\nnet {\nhost: q\n}\n}')), {
+    before: 0,
+    after: 1,
+  });
   assert.deepEqual(compareTolerance(conf(5), conf(3), [4, 5]), { before: 0, after: 1 });
 });
