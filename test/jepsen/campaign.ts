@@ -10,6 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineKind } from '../../agent/conf/engines.ts';
 import type { ClientSettings } from './client/main.ts';
 import { operationsOf, type Event, type FaultEvent, type Final, type History, type NetworkEvent } from './history.ts';
+import { tooFew } from './judge.ts';
 import { Nemesis, now } from './nemesis.ts';
 import { Nodes } from './nodes.ts';
 
@@ -33,6 +34,8 @@ export interface Campaign {
 }
 
 const REGISTERS = 6;
+/** The faults go on for up to this share of the time longer, until the clients have done enough. */
+const MAX_EXTENSION = 0.5;
 /** Longest pause between two actions of one process. Milliseconds. */
 const REST_MS = 80;
 /** How long a client may take to finish its last action: longer than any operation waits. */
@@ -50,7 +53,7 @@ export async function campaign(options: CampaignOptions): Promise<Campaign> {
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, interrupted);
   try {
     if (options.rules !== undefined) await nodes.setRules(options.rules);
-    return await onNodes(nodes, options, Math.ceil(minutes * 4 + 2) * 3);
+    return await onNodes(nodes, options, Math.ceil(minutes * (1 + MAX_EXTENSION) * 4 + 2) * 3);
   } catch (error) {
     for (const name of nodes.names) say(`${name}: ${nodes.events(name, 12).join('\n      ')}`);
     throw error;
@@ -92,6 +95,10 @@ async function onNodes(nodes: Nodes, options: CampaignOptions, guests: number): 
   );
   await nemesis.begin();
   await Promise.race([sleep(minutes * 60_000), nemesis.failed]);
+  // The number of operations per minute depends on the load of the machine.
+  const latest = start + minutes * (1 + MAX_EXTENSION) * 60_000;
+  while (now() < latest && tooFew({ operations: operationsOf(events) }, minutes).length > 0)
+    await Promise.race([sleep(5000), nemesis.failed]);
   await nemesis.end();
   const healing = now();
   await clients.finish();
