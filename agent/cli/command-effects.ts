@@ -87,7 +87,7 @@ export const COMMAND_EFFECTS: Readonly<Record<string, Declared>> = {
   'pvecm conf confirm': RECORDS_ITSELF,
   'pvecm conf revert': ([version]) => (version === undefined ? RECORDS_ITSELF : ROLLOUT),
   'pvecm conf history': READS,
-  'pvecm conf diff': ([file]) => (file === undefined ? READS : PLANS),
+  'pvecm conf diff': ([file, newFile]) => (file === undefined || newFile !== undefined ? READS : PLANS),
   'pvecm firewall status': READS,
   'pvecm firewall rules': READS,
   'pvecm firewall check': READS,

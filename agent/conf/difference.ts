@@ -117,6 +117,21 @@ function paired(before: readonly PlacedNode[], after: readonly PlacedNode[]): Ma
   return pairs;
 }
 
+/** The nodes of the new file, and then those that were removed. */
+export function pairNodes(
+  before: ConfDocument,
+  after: ConfDocument,
+): { readonly before: ConfNode | null; readonly after: ConfNode | null }[] {
+  const olds = nodesOf(before);
+  const news = nodesOf(after);
+  const pairs = paired(olds, news);
+  const kept = new Set(pairs.values());
+  return [
+    ...news.map((placed) => ({ before: pairs.get(placed)?.node ?? null, after: placed.node })),
+    ...olds.filter((old) => !kept.has(old)).map(({ node }) => ({ before: node, after: null })),
+  ];
+}
+
 function nodeChanges(before: ConfDocument, after: ConfDocument): Change[] {
   const olds = nodesOf(before);
   const news = nodesOf(after);
@@ -248,6 +263,9 @@ function valueSentence(
   dialect: Dialect,
   transport: string,
 ): string {
+  // The sentence goes into plans, logs and exports.
+  if (section === 'totem' && name === 'key')
+    return `The cluster key in totem.key is ${before === null ? 'set' : after === null ? 'removed' : 'replaced'}.`;
   const unit = section === 'totem' && MILLISECONDS.has(name) ? ' ms' : '';
   const label = SPOKEN[`${where}.${name}`] ?? `${where}: ${name}`;
   const fact = keyFact(section, name);

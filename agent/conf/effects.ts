@@ -7,11 +7,12 @@ import { afterFailures, type Votes } from '../quorum/failures.ts';
 import { bundledTransport, derivedValues, standardOf } from './defaults.ts';
 import { cmapOf } from './cmap.ts';
 import { type Change, editOf, isKeyOf, sentenceOf } from './difference.ts';
-import type { KnownMember, KnownRing } from './facts.ts';
+import type { ConfFacts, KnownMember, KnownRing } from './facts.ts';
 import { BUNDLED_KEYS, isBundledKey, keyFact, WHOLE_RESTART_KEYS } from './keys.ts';
 import { linksOf, model, wholeNumber } from './model.ts';
 import type { Diagnostic, Dialect } from './rules/report.ts';
 import { type ConfDocument, type Range, entryAt, parse } from './syntax.ts';
+import { votingOf } from './voting.ts';
 
 export type Effect = 'none' | 'live' | 'rolling-restart' | 'whole-restart';
 
@@ -45,7 +46,7 @@ const ROLLING: Outcome = { effect: 'rolling-restart', reload: 'ignores' };
 const WHOLE: Outcome = { effect: 'whole-restart', reload: 'ignores' };
 const QDEVICE: Outcome = {
   ...LIVE,
-  advice: 'corosync-qdevice reads it at its start, so the apply restarts that service on every node.',
+  advice: 'corosync-qdevice reads this setting only at startup, so the apply restarts that service on every node.',
 };
 
 /** The changes from the running file to a new one. */
@@ -88,6 +89,15 @@ export function methodOn(
   return ring.length > 1 && ring.every(canSpare) ? wanted : 'whole-restart';
 }
 
+/** Without the live state, all nodes of the old file count as online. */
+export function methodOfChange(before: string, after: string, facts: ConfFacts): Method {
+  const { ring: nodes, quorum } = votingOf(model(parse(before)), facts);
+  return methodOn(
+    methodOf(plannedChanges(before, after, facts.dialect)),
+    facts.ring ?? { quorum, members: nodes.map((node) => ({ ...node, name: null, state: 'member' })) },
+  );
+}
+
 /** Does a reload report success and ignore the change? */
 export const isSilent = ({ reload }: PlannedChange): boolean => reload === 'ignores';
 
@@ -97,16 +107,16 @@ interface Documents {
 }
 
 const TWO_STEPS =
-  'Without a restart in two steps: give every node an address on a free link, apply, then take the old link out.';
+  'To avoid the restart, add a new link with the new addresses and apply. Then remove the old link.';
 
 function outcomeOf(change: Change, documents: Documents): Outcome {
   switch (change.kind) {
     case 'node-added':
-      return { ...LIVE, advice: 'Start it after the others have loaded the file.' };
+      return { ...LIVE, advice: 'Start it after the other nodes have loaded the file.' };
     case 'node-removed':
-      return { ...LIVE, advice: 'Stop it first: one that runs stays up alone, without quorum.' };
+      return { ...LIVE, advice: 'Stop it first. Otherwise it keeps running on its own, without quorum.' };
     case 'node-renamed':
-      return { ...LIVE, advice: 'Its host name has to follow, or it may not find itself at its next start.' };
+      return { ...LIVE, advice: 'Change its host name too, or Corosync may not find its own entry at the next start.' };
     case 'votes':
       return LIVE;
     case 'node-renumbered':
@@ -116,7 +126,7 @@ function outcomeOf(change: Change, documents: Documents): Outcome {
       return {
         effect: 'whole-restart',
         reload: 'destroys',
-        advice: 'A reload cuts the node off at once. Remove the node and add it again under its new number.',
+        advice: 'A reload disconnects the node immediately. Remove the node and add it again with the new node ID.',
       };
     case 'address':
       return addressOutcome(change, documents);
@@ -136,7 +146,7 @@ function addressOutcome(
     const advice =
       others.length === 0
         ? TWO_STEPS
-        : `Without a restart in two steps: take link ${link} out, apply, then put it in with the new addresses.`;
+        : `To avoid the restart, remove link ${link} and apply. Then add it again with the new addresses.`;
     return { effect: 'whole-restart', reload: 'refuses', advice };
   }
   // Corosync treats a node without addresses as missing (measured: "missing-addr").
@@ -158,7 +168,7 @@ function interfaceOutcome(change: ValueChange, { before, after }: Documents): Ou
       return {
         effect: 'whole-restart',
         reload: 'refuses',
-        advice: `Without a restart in two steps: take link ${link} out, apply, then put it in with the new protocol.`,
+        advice: `To avoid the restart, remove link ${link} and apply. Then add it again with the new protocol.`,
       };
     case 'mcastport':
       // The log and cmap show the new port, but the socket keeps the old one (seen with ss).
@@ -283,8 +293,8 @@ const BUNDLED_DEFAULTS: Readonly<Record<string, string>> = {
 const WHO_RESTARTS: Readonly<Record<Effect, string>> = {
   none: '',
   live: '',
-  'rolling-restart': 'every node has restarted its engine, one after the other',
-  'whole-restart': 'all nodes have restarted their engine together',
+  'rolling-restart': 'the cluster engine is restarted on every node, one at a time',
+  'whole-restart': 'the cluster engine is restarted on all nodes at once',
 };
 
 /**
@@ -311,20 +321,20 @@ export function reloadFindings(running: string, text: string, dialect: Dialect =
         return [
           made(
             'needs-restart',
-            `${sentence} A reload does not bring it into effect.`,
-            `A reload reports success and ignores it until ${WHO_RESTARTS[effect]}.`,
+            `${sentence} This requires a restart.`,
+            `A reload reports success, but the change has no effect until ${WHO_RESTARTS[effect]}.`,
           ),
         ];
       case 'refuses':
         return [
           made(
             'reload-refused',
-            `${sentence} A running cluster refuses it.`,
-            `The reload fails, and with it every other change in this file, until ${WHO_RESTARTS[effect]}.`,
+            `${sentence} A running cluster rejects this change.`,
+            `The reload fails, so no change in this file takes effect until ${WHO_RESTARTS[effect]}.`,
           ),
         ];
       case 'destroys':
-        return [made('reload-destroys', sentence, 'A reload accepts it and cuts the node off.')];
+        return [made('reload-destroys', sentence, 'A reload accepts the change and disconnects the node.')];
     }
   });
 }

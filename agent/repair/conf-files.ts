@@ -2,14 +2,9 @@
 import { changesBetween } from '../conf/difference.ts';
 import { applyEdits, configVersionOf, diagnose, parse, plannedChanges } from '../conf/index.ts';
 import { syntaxErrorOf, type Diagnostic, type Dialect } from '../conf/index.ts';
+import { HIDDEN_KEY } from '../conf/inline-key.ts';
 import { recoverRunningConf } from '../conf/running-conf.ts';
 import type { ClusterEvidence, NodeEvidence } from './evidence.ts';
-
-export const HIDDEN_KEY = '(hidden)';
-
-/** totem.key holds the cluster key itself. The pattern also matches a line whose colon is missing or that is commented out. */
-export const hideInlineKey = (text: string): string =>
-  text.replace(/^([ \t#]*(?:totem\.)?key(?:[ \t]*[:=][ \t]*|[ \t]+(?=\S{32})))\S.*$/gm, `$1${HIDDEN_KEY}`);
 
 const listErrors = (text: string, dialect: Dialect): Diagnostic[] =>
   diagnose(text, { dialect, hasTree: false }).filter(({ severity }) => severity === 'error');

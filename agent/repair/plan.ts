@@ -1,11 +1,12 @@
 /** Plans the repair of a broken cluster from the evidence of its nodes. The same plan serves our agent, Proxmox VE and Pacemaker. */
 import { diagnose } from '../conf/index.ts';
+import { HIDDEN_KEY } from '../conf/inline-key.ts';
 import { listed } from '../conf/named-node.ts';
 import { checkAddresses, fixAddresses } from './addresses.ts';
 import { planKey } from './authkey.ts';
 import { chooseConf, fitVersion, fixQDeviceVotes, type BaseConf } from './choose-conf.ts';
 import { compareNodes } from './compare-nodes.ts';
-import { findErrors, haveSameSettings, HIDDEN_KEY, isCopyOf, isValid, recoverRunningConfs } from './conf-files.ts';
+import { findErrors, haveSameSettings, isCopyOf, isValid, recoverRunningConfs } from './conf-files.ts';
 import { isRunning, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
 import { findFileCauses } from './file-causes.ts';
 import { forecastHa } from './ha-forecast.ts';

@@ -1,5 +1,6 @@
 <script setup lang="ts">
 import { computed, ref, shallowRef, watch } from 'vue';
+import type { ProposedChange } from '../../agent/conf/change-report/change-report.ts';
 import type { ClusterView, ConfPlan } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';
@@ -8,14 +9,17 @@ import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
 import Loading from '../ui/Loading.vue';
+import ExportPlanMenu from './ExportPlanMenu.vue';
+import { knownFactsOf } from './known-facts.ts';
 import PlanView from './PlanView.vue';
 import TrialTime from './TrialTime.vue';
 
 /** Shows the plan and starts the apply. Its steps are then in the drawer, and every page asks for a confirmation. */
-const { cluster, text, digest } = defineProps<{
+const { cluster, text, current, digest } = defineProps<{
   cluster: ClusterView;
   text: string;
-  /** Digest of the file that the text was made from. */
+  /** The file that the text was made from, and its digest. */
+  current: string;
   digest: string;
 }>();
 const emit = defineEmits<{ close: []; started: [planned: string] }>();
@@ -55,6 +59,19 @@ const refusal = computed(() => {
   return ha === null || (ha.canDisarm && disarmHa.value) ? null : (ha.refusalWhileArmed ?? null);
 });
 
+const describeChange = ({ ha, method, nodes, text: after, warnings }: ConfPlan): ProposedChange => ({
+  before: current,
+  after,
+  names: ['the current file', 'the new file'],
+  facts: knownFactsOf(cluster),
+  live: {
+    method,
+    nodes,
+    warnings: ha === null ? warnings : [[ha.sentence, ha.advice ?? ''].join(' ').trim(), ...warnings],
+    confirmWithinS: Number(within.value),
+  },
+});
+
 const title = computed(() =>
   plan.value === null ? `Apply to ${cluster.name}` : `Apply version ${plan.value.version} to ${cluster.name}`,
 );
@@ -63,13 +80,13 @@ const title = computed(() =>
 <template>
   <Dialog
     :title="title"
-    description="Every node rolls back to the old file by itself unless you confirm the new one."
+    description="Every node rolls back automatically unless you keep the change."
     :width="660"
     data-testid="apply-dialog"
     @close="emit('close')"
   >
     <div class="stack">
-      <Loading v-if="planning.busy.value" text="Checking every node" />
+      <Loading v-if="planning.busy.value" text="Checking the nodes" />
       <Banner v-if="planning.error.value !== null" tone="bad" data-testid="apply-refused">
         Nothing was changed. {{ planning.error.value }}
         <template #action><Button size="s" @click="look()">Try again</Button></template>
@@ -80,7 +97,12 @@ const title = computed(() =>
         v-model:disarm-ha="disarmHa"
         :plan="plan"
         :has-files="cluster.capabilities.shareFiles"
-      />
+      >
+        <!-- A merged plan starts from a newer file than the editor has. -->
+        <template v-if="!plan.merged" #export="{ shown }"
+          ><ExportPlanMenu :describe="() => describeChange(shown)"
+        /></template>
+      </PlanView>
       <Banner v-if="starting.error.value !== null" tone="bad" data-testid="operation-failed">
         Nothing was changed. {{ starting.error.value }}
       </Banner>

@@ -1,4 +1,5 @@
 <script setup lang="ts">
+import { EFFECT_TAGS } from '../../agent/conf/change-report/outline.ts';
 import type { Effect } from '../../agent/conf/index.ts';
 import Badge from '../ui/Badge.vue';
 
@@ -13,13 +14,6 @@ const {
   /** Null where the version is shown elsewhere. */
   toVersion?: number | null;
 }>();
-
-const EFFECT = {
-  live: { tone: 'good', words: 'applies live' },
-  'rolling-restart': { tone: 'warn', words: 'restart, node by node' },
-  'whole-restart': { tone: 'bad', words: 'restart of all at once' },
-  none: { tone: 'quiet', words: 'no effect' },
-} as const;
 </script>
 
 <template>
@@ -29,7 +23,7 @@ const EFFECT = {
         {{ one.sentence }}
         <span v-if="one.advice !== null" class="muted">{{ one.advice }}</span>
       </span>
-      <Badge :tone="EFFECT[one.effect].tone">{{ EFFECT[one.effect].words }}</Badge>
+      <Badge :tone="EFFECT_TAGS[one.effect].tone">{{ EFFECT_TAGS[one.effect].text }}</Badge>
     </li>
     <li v-if="differences.length === 0" class="change">
       <span class="sentence">Only comments, order or spacing change.</span>

@@ -13,6 +13,7 @@ import Fold from '../ui/Fold.vue';
 const { plan, hasFiles } = defineProps<{ plan: ConfPlan; hasFiles: boolean }>();
 /** Whether to disarm high availability during the trial, where the plan offers it. */
 const disarmHa = defineModel<boolean>('disarmHa', { required: true });
+defineSlots<{ export(props: { shown: ConfPlan }): unknown }>();
 const warnings = computed(() => plan.warnings.filter((one) => !plan.dependents?.some(({ detail }) => detail === one)));
 /** The line of the method tells of the restart. */
 const consequences = computed(
@@ -26,16 +27,16 @@ const usual = computed(() => {
 });
 const exceptions = computed(() => plan.nodes.filter((node) => !usual.value.includes(node)));
 const METHODS = {
-  reload: { tone: 'good', name: 'No restart', words: 'Every node loads the file.' },
+  reload: { tone: 'good', name: 'No restart', words: 'All nodes reload the configuration.' },
   'rolling-restart': {
     tone: 'warn',
     name: 'Rolling restart',
-    words: 'The nodes restart their engine one after the other. The cluster keeps quorum.',
+    words: 'The cluster engine restarts on one node at a time. The cluster keeps quorum.',
   },
   'whole-restart': {
     tone: 'bad',
     name: 'Restart of all nodes',
-    words: 'All nodes restart their engine at once. Until the ring has formed again there is no quorum.',
+    words: 'The cluster engine restarts on all nodes at once. There is no quorum until they have rejoined.',
   },
 } as const;
 </script>
@@ -47,31 +48,32 @@ const METHODS = {
       <p v-if="plan.ha.advice !== null">{{ plan.ha.advice }}</p>
       <label v-if="plan.ha.canDisarm" class="disarm">
         <input v-model="disarmHa" type="checkbox" data-testid="disarm-ha" />
-        Disarm HA during the trial. The nodes arm it again by themselves.
+        Disarm HA during the trial. It is armed again automatically.
       </label>
     </Banner>
     <p class="method">
       <Badge :tone="METHODS[plan.method].tone">{{ METHODS[plan.method].name }}</Badge>
-      <span>
+      <span class="fills">
         {{ METHODS[plan.method].words }}
         <template v-if="hasFiles && plan.method === 'whole-restart'"
-          >/etc/pve is read-only in that time.</template
+          >/etc/pve is read-only during that time.</template
         ></span
       >
+      <slot name="export" :shown="plan" />
     </p>
     <Banner v-if="plan.merged" tone="accent">
-      Somebody else has changed the file since you opened it. This plan contains both changes.
+      The file was changed on the cluster after you opened it. This plan includes both changes.
     </Banner>
     <section>
-      <h3>What changes</h3>
+      <h3>Changes</h3>
       <ChangeList :differences="plan.changes" :from-version="plan.fromVersion" :to-version="plan.version" />
     </section>
     <section v-if="consequences.length > 0">
-      <h3>What it means</h3>
+      <h3>Consequences</h3>
       <ConsequenceList :rows="consequences" />
     </section>
     <section v-if="exceptions.length > 0">
-      <h3>What happens on {{ usual.length === 0 ? 'each node' : 'some nodes' }}</h3>
+      <h3>Actions on {{ usual.length === 0 ? 'each node' : 'some nodes' }}</h3>
       <ul class="stack-1">
         <li v-for="node in exceptions" :key="node.nodeId" :data-testid="`plan-node-${node.name}`">
           <strong>{{ node.name }}</strong> {{ node.effect }}
@@ -81,7 +83,7 @@ const METHODS = {
     </section>
     <Fold
       v-if="usual.length > 0"
-      :text="exceptions.length === 0 ? 'What happens on each node' : 'What happens on the other nodes'"
+      :text="exceptions.length === 0 ? 'Actions on each node' : 'Actions on the other nodes'"
       :icon="Server"
       data-testid="plan-nodes"
     >
@@ -92,7 +94,7 @@ const METHODS = {
       </ul>
     </Fold>
     <section v-if="plan.dependents?.some(({ verdict }) => verdict === 'warns' || verdict === 'follows')">
-      <h3>What depends on it</h3>
+      <h3>Affected services</h3>
       <DependentAnswers :answers="plan.dependents" />
     </section>
     <section v-if="warnings.length > 0">

@@ -278,6 +278,7 @@ watch(
       v-if="showApply && opened !== null"
       :cluster="cluster"
       :text="raised.text"
+      :current="opened.file.text"
       :digest="opened.file.digest"
       @started="started"
       @close="showApply = false"

@@ -1,5 +1,6 @@
 <script setup lang="ts">
 import { computed, nextTick, ref, shallowRef, useTemplateRef, watch } from 'vue';
+import type { ProposedChange } from '../../agent/conf/change-report/change-report.ts';
 import {
   applyEdits,
   consequencesOf,
@@ -15,6 +16,7 @@ import type { ClusterView } from '../../electron/host/api.ts';
 import { machinesOf } from '../addresses/address-offers.ts';
 import ChangeList from '../apply/ChangeList.vue';
 import ConsequenceList from '../apply/ConsequenceList.vue';
+import ExportPlanMenu from '../apply/ExportPlanMenu.vue';
 import EditorPane from '../editor/EditorPane.vue';
 import ProblemList from '../editor/ProblemList.vue';
 import { useFleet } from '../stores/fleet.ts';
@@ -119,6 +121,13 @@ const tabs = computed(() => [
     ...(differences.value === null ? {} : { note: String(differences.value.length || 1) }),
   },
 ]);
+
+const describeChange = (): ProposedChange => ({
+  before: origin,
+  after: version === null ? text.value : setConfigVersion(text.value, version.to),
+  names: [cluster === null ? 'the saved file' : 'the current file', 'the draft'],
+  facts: { ...facts, machines },
+});
 
 const cursorLine = ref(0);
 const lit = steady(() =>
@@ -231,6 +240,7 @@ function press(event: KeyboardEvent): void {
             @redo="editor?.redo()"
           />
         </template>
+        <template v-if="isChanged" #tools><ExportPlanMenu :describe="describeChange" /></template>
         <template #review><slot name="compare" /></template>
       </Tabs>
     </template>

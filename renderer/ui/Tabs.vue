@@ -22,6 +22,7 @@ const chosen = defineModel<Value>({ required: true });
         {{ tab.text }}<span v-if="tab.note !== undefined" class="faint small-text">{{ tab.note }}</span>
       </TabsTrigger>
     </TabsList>
+    <div v-if="$slots['tools'] !== undefined" class="tools"><slot name="tools" /></div>
     <TabsContent
       v-for="tab in tabs"
       :key="tab.value"
@@ -36,6 +37,7 @@ const chosen = defineModel<Value>({ required: true });
 
 <style scoped>
 .tabs {
+  position: relative;
   display: flex;
   flex-direction: column;
   min-height: 0;
@@ -47,6 +49,16 @@ const chosen = defineModel<Value>({ required: true });
   flex: none;
   gap: var(--gap-5);
   border-bottom: 1px solid var(--line);
+}
+
+/* A tab list may contain only tabs, so the tools lie over its right end. */
+.tools {
+  position: absolute;
+  top: 0;
+  right: var(--gap-3);
+  display: flex;
+  align-items: center;
+  height: 36px;
 }
 
 .tab {

@@ -2,23 +2,39 @@
 import { closeSync, openSync, readSync } from 'node:fs';
 import { confTextOf, MAX_CONF_BYTES } from '../../conf/index.ts';
 
+export const STDIN = '-';
+
+export const displayName = (file: string): string => (file === STDIN ? '<stdin>' : file);
+
+/** Standard input may be a non-blocking pipe or terminal that has no data yet. */
+function readWhenReady(descriptor: number, bytes: Uint8Array, offset: number): number {
+  for (;;) {
+    try {
+      return readSync(descriptor, bytes, offset, bytes.length - offset, null);
+    } catch (error) {
+      if (!(error instanceof Error && 'code' in error && error.code === 'EAGAIN')) throw error;
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+    }
+  }
+}
+
 /** Stops one byte beyond the largest file, because the name may be that of a huge log or an endless pipe. */
 export function firstBytesOf(file: string): Uint8Array {
   const bytes = new Uint8Array(MAX_CONF_BYTES + 1);
-  const descriptor = openSync(file, 'r');
+  const descriptor = file === STDIN ? 0 : openSync(file, 'r');
   try {
     let length = 0;
     for (let read = 1; read > 0 && length < bytes.length; length += read)
-      read = readSync(descriptor, bytes, length, bytes.length - length, null);
+      read = readWhenReady(descriptor, bytes, length);
     return bytes.subarray(0, length);
   } finally {
-    closeSync(descriptor);
+    if (file !== STDIN) closeSync(descriptor);
   }
 }
 
 /** Throws a sentence when the file cannot be read, or holds no text. */
 export function readConfFile(file: string): string {
   const text = confTextOf(firstBytesOf(file));
-  if (!text.ok) throw new Error(`${file} ${text.error}`);
+  if (!text.ok) throw new Error(`${displayName(file)} ${text.error}`);
   return text.value;
 }

@@ -19,11 +19,13 @@ import { allFacts, unreadRecords } from '../../rollout/store.ts';
 import { readTreeConf, versionOf } from '../../node/conf-write.ts';
 import { authorOf, type Node } from '../../node/node.ts';
 import type { ApplyPlan, PlanRequest } from '../../rpc/api.ts';
-import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
+import { answer, EXIT_USAGE, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
 import { formatHealth, formatHistory, formatOpen, formatPlan } from '../pvecm-output.ts';
 import { agreed, complain, print } from '../terminal.ts';
-import { readConfFile } from './conf-file.ts';
+import { readConfFile, STDIN } from './conf-file.ts';
+import { dialectOption } from './conf-target.ts';
 import { addCheck } from './pvecm-conf-check.ts';
+import { compareFiles, formatOption, type CompareOptions } from './pvecm-conf-compare.ts';
 
 const SECOND = 1000;
 const DEFAULT_CONFIRM_S = 60;
@@ -40,14 +42,14 @@ interface ApplyOptions extends KeepOptions {
 
 export function addConfCommands(program: Command, context: PvecmContext): void {
   const { node } = context;
-  const conf = program.command('conf').description('corosync.conf: check it, apply it safely, roll it back');
+  const conf = program.command('conf').description('validate, compare, apply and roll back corosync.conf');
   const within = new Option(
     '--confirm-within <seconds>',
-    `roll back on every node unless confirmed in this time; ${DEFAULT_CONFIRM_S} when not given`,
+    `roll back on every node unless the change is confirmed within this time (default: ${DEFAULT_CONFIRM_S})`,
   ).argParser(wholeNumberFrom(5, 3600));
   const yes = new Option(
     '--yes',
-    'ask nothing; without --confirm-within, confirm if the cluster is as healthy as planned',
+    'do not prompt; without --confirm-within, keep the change if the health check passes',
   );
   const acceptLoss = new Option(
     '--accept-loss <key>',
@@ -62,13 +64,13 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
     .addOption(within)
     .addOption(yes)
     .addOption(acceptLoss)
-    .option('--dry-run', 'say what would be done, and do nothing')
+    .option('--dry-run', 'show the plan without changing anything')
     .addOption(jsonOption)
     .action(async (file: string, options: ApplyOptions) => apply(context, requestFrom(file), options));
 
   conf
     .command('confirm')
-    .description('keep what was applied, if the cluster is as healthy as planned')
+    .description('keep the pending change if the health check passes')
     .addOption(acceptLoss)
     .addOption(jsonOption)
     .action(async (options: KeepOptions) => {
@@ -81,7 +83,7 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
 
   conf
     .command('revert [version]')
-    .description('roll back what is not confirmed yet; with a version, apply the file that had it')
+    .description('roll back the pending change; with a version, restore that version of the file')
     .addOption(within)
     .addOption(yes)
     .addOption(acceptLoss)
@@ -95,7 +97,7 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
 
   conf
     .command('history')
-    .description('list what was applied, by whom, and how it ended')
+    .description('list the applied changes with their author and result')
     .addOption(jsonOption)
     .action(async (options: JsonOption) => {
       await context.clusterStatus();
@@ -107,10 +109,20 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
     });
 
   conf
-    .command('diff [file]')
-    .description('show which node has and runs which version; with a file, what applying it would do')
+    .command('diff [file] [new-file]')
+    .description(
+      "compare the nodes' versions; with one file, show the plan for applying it; with two, compare them without a cluster (- for standard input)",
+    )
+    .addOption(formatOption)
+    .addOption(dialectOption)
     .addOption(jsonOption)
-    .action(async (file: string | undefined, options: JsonOption) => {
+    .action(async (file: string | undefined, newFile: string | undefined, options: CompareOptions, command: Command) => {
+      if (file !== undefined && newFile !== undefined) {
+        context.exitCode = compareFiles(file, newFile, options, node);
+        return;
+      }
+      if (options.format !== undefined || options.dialect !== undefined)
+        command.error('error: --format and --dialect require two files', { exitCode: EXIT_USAGE });
       if (file === undefined) return compareNodes(context, options);
       await context.clusterStatus();
       const plan = await planConf(node, requestFrom(file));
@@ -121,7 +133,7 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
 const requestFrom = (file: string): PlanRequest => ({
   text: readConfFile(file),
   baseDigest: null,
-  editedMs: statSync(file).mtimeMs,
+  editedMs: file === STDIN ? null : statSync(file).mtimeMs,
 });
 
 /** Shows the plan, asks, applies, and asks for the confirmation. */

@@ -1,11 +1,9 @@
 /** Says what a corosync.conf means for its cluster, and what an edit changes about that. The editor, the apply and the commands show it. */
-import { votingOf } from '../voting.ts';
 import { visibleText } from '../../visible-text.ts';
 import { collector, parses } from '../diagnose.ts';
 import { editOf, placeOfChange, type Edit } from '../difference.ts';
-import { methodOf, methodOn, plannedChanges } from '../effects.ts';
+import { methodOf, methodOfChange, plannedChanges } from '../effects.ts';
 import type { ConfFacts } from '../facts.ts';
-import { model } from '../model.ts';
 import { perDocument } from '../remembered.ts';
 import { causeAmong } from '../restore.ts';
 import type { Diagnostic, Mistake } from '../rules/report.ts';
@@ -146,11 +144,7 @@ const RESTARTED = { 'rolling-restart': 'one node at a time', 'whole-restart': 'a
 function restartOf({ before, after }: Edit, facts: ConfFacts): Consequence {
   const changes = plannedChanges(print(before), print(after), facts.dialect);
   const wanted = methodOf(changes);
-  const { ring: nodes, quorum } = votingOf(model(before), facts);
-  const method = methodOn(
-    wanted,
-    facts.ring ?? { quorum, members: nodes.map((node) => ({ ...node, name: null, state: 'member' })) },
-  );
+  const method = methodOfChange(print(before), print(after), facts);
   const program = facts.dialect === 'bundled' ? 'cluster engine' : 'Corosync';
   const meanwhile = facts.hasTree || facts.proxmox === true ? '/etc/pve is read-only' : 'There is no quorum';
   return {

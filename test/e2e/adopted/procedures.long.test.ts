@@ -132,7 +132,7 @@ test('the plan of a restart of all nodes names /etc/pve only where there is one'
     await page.getByTestId('form-token').fill('4321');
     await page.getByTestId('form-token').press('Tab');
     await page.getByTestId('apply').click();
-    await page.getByText('Restart of all nodes').waitFor();
+    await page.getByText('Restart of all nodes', { exact: true }).waitFor();
     const text = await page.getByTestId('apply-plan').innerText();
     assert.equal(text.includes('/etc/pve is read-only'), type === 'proxmox', text);
     await page.keyboard.press('Escape');

@@ -1,4 +1,4 @@
-/** `pvecm conf check`: exit codes, the report in JSON, and the checks for a certain machine. */
+/** `pvecm conf check` and `diff A B`: exit codes, the report in JSON, and the checks for a certain machine. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
@@ -15,12 +15,14 @@ const file = (name: string, text: string | Uint8Array): string => {
   writeFileSync(join(directory, name), text);
   return join(directory, name);
 };
-const check = (...args: string[]) => {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [entry, 'pvecm', 'conf', 'check', ...args], {
+const conf = (args: readonly string[], input = '') => {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [entry, 'pvecm', 'conf', ...args], {
     encoding: 'utf8',
+    input,
   });
   return { status, stdout, stderr };
 };
+const check = (...args: string[]) => conf(['check', ...args]);
 interface Report {
   readonly file: string;
   readonly errors: { readonly rule: string; readonly line: number; readonly fix?: { readonly title: string } }[];
@@ -61,7 +63,7 @@ describe('pvecm conf check', () => {
     const [found] = report(check(open, '--against', good, '--json').stdout);
     assert.deepEqual(
       found?.warnings.map(({ rule }) => rule),
-      ['worse-security'],
+      ['config-version-not-raised', 'worse-security'],
     );
     assert.deepEqual(
       found.consequences.flatMap(({ topic, trend }) => (trend === 'same' ? [] : topic)),
@@ -89,11 +91,17 @@ describe('pvecm conf check', () => {
   });
 
   test('exits with 0 for a good file, and for one with warnings only', () => {
-    assert.deepEqual(check(good), {
-      status: 0,
-      stdout: `${good}: no problems found\n${good}: checked for Corosync 3, because it has linknumber\n${CONSEQUENCES}`,
-      stderr: '',
-    });
+    const result = check(good);
+    const [verdict, advice = ''] = result.stdout.split('Design advice:\n');
+    assert.deepEqual(
+      { ...result, stdout: verdict },
+      {
+        status: 0,
+        stdout: `${good}: no problems found\n${good}: checked for Corosync 3, because it has linknumber\n${CONSEQUENCES}`,
+        stderr: '',
+      },
+    );
+    assert.match(advice, /QDevice/);
     const odd = file('odd.conf', GOOD.replace('link_mode', 'link_node'));
     const { status, stdout } = check(odd);
     assert.equal(status, 0);
@@ -197,5 +205,43 @@ describe('pvecm conf check', () => {
     assert.equal(check('--dialect', 'bundled', rings).status, 1);
     assert.deepEqual(check('--dialect', 'ringmaster', rings).stdout, check('--dialect', 'bundled', rings).stdout);
     assert.equal(check('--dialect', 'latin', good).status, 2);
+  });
+});
+
+describe('standard input and two files', () => {
+  const slower = GOOD.replace('secauth: on', '$&\n  token: 5000');
+
+  test('check reads - once', () => {
+    const { status, stdout } = conf(['check', '-', '--against', good], slower);
+    assert.equal(status, 0);
+    assert.match(stdout, /^<stdin>:\d+:3: warning: The file has changed, but config_version is still 1\./m);
+    assert.equal(conf(['check', '-', '--against', '-'], slower).status, 2);
+  });
+
+  test('diff compares two files without a cluster, in each format', () => {
+    const { status, stdout } = conf(['diff', good, '-'], slower);
+    assert.equal(status, 0);
+    assert.match(
+      stdout,
+      /Token timeout is set to 5000 ms[^]*No restart[^]*still 1[^]*Rollback:[^]*^\+ {2}token: 5000$/m,
+    );
+    assert.match(conf(['diff', '-', good, '--json'], slower).stdout, /^\{"dialect":"corosync3".*"method":"reload"/);
+    assert.match(conf(['diff', good, '-', '--format', 'html'], slower).stdout, /^<!doctype html>[^]*<svg/);
+    assert.match(
+      conf(['diff', good, '-', '--format', 'markdown', '--dialect', 'proxmox'], slower).stdout,
+      /^# .*[^]*\/etc\/pve/,
+    );
+  });
+
+  test('diff exits with 1 for errors in the new file, and with 2 for bad input', () => {
+    assert.equal(conf(['diff', good, '-'], `${GOOD}}\n`).status, 1);
+    for (const args of [
+      ['-', '-'],
+      [good, directory],
+      [good, '--format', 'html'],
+    ]) {
+      const { status, stderr } = conf(['diff', ...args]);
+      assert.deepEqual([status, stderr === ''], [2, false], args.join(' '));
+    }
   });
 });

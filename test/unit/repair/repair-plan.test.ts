@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { withDevice } from '../../../agent/conf/index.ts';
-import { hideInlineKey } from '../../../agent/repair/conf-files.ts';
+import { hideInlineKey } from '../../../agent/conf/inline-key.ts';
 import type { NodeEvidence } from '../../../agent/repair/evidence.ts';
 import { isMembershipChanging, matchNodes } from '../../../agent/repair/members.ts';
 import type { RepairPlan } from '../../../agent/repair/plan-types.ts';

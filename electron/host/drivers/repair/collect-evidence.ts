@@ -2,11 +2,12 @@
 import { randomBytes } from 'node:crypto';
 import { familyOf } from '../../../../agent/conf/address.ts';
 import { isHostName, model, parse } from '../../../../agent/conf/index.ts';
+import { hideInlineKey } from '../../../../agent/conf/inline-key.ts';
 import { askScript, readSections, textOf, type Question } from '../../../../agent/health/readers/sections.ts';
 import { AGENT_PROGRAM } from '../../../../agent/os/engine-preference.ts';
 import { until, withinOr } from '../../../../agent/os/wait.ts';
 import { findKeyFile } from '../../../../agent/repair/authkey.ts';
-import { fixSyntax, hideInlineKey, recoverRunningConfs } from '../../../../agent/repair/conf-files.ts';
+import { fixSyntax, recoverRunningConfs } from '../../../../agent/repair/conf-files.ts';
 import type { ClusterEvidence, HostLogin, NodeEvidence } from '../../../../agent/repair/evidence.ts';
 import { isMembershipChanging, matchNodes, shortName } from '../../../../agent/repair/members.ts';
 import type { ClusterView, ConnectionState } from '../../api.ts';

@@ -3,7 +3,7 @@ import { readAddresses } from '../../../../agent/health/readers/machine-question
 import { knetLinks, readCmap, runtimeMembers } from '../../../../agent/health/readers/read-cmap.ts';
 import { textOf, type Answer } from '../../../../agent/health/readers/sections.ts';
 import { UNITS } from '../../../../agent/repair/commands.ts';
-import { hideInlineKey } from '../../../../agent/repair/conf-files.ts';
+import { hideInlineKey } from '../../../../agent/conf/inline-key.ts';
 import { draftConfFromCib } from '../../../../agent/repair/conf-from-cib.ts';
 import type { HostLogin, NodeEvidence, RingEvidence, ServiceEvidence } from '../../../../agent/repair/evidence.ts';
 import { shortName } from '../../../../agent/repair/members.ts';

@@ -1,0 +1,63 @@
+/** Decides for which program a corosync.conf is validated. */
+import { realpathSync } from 'node:fs';
+import { join } from 'node:path';
+import { Option } from 'commander';
+import { dialectOfEngine } from '../../conf/engines.ts';
+import { recogniseDialect, type Dialect } from '../../conf/index.ts';
+import type { Node } from '../../node/node.ts';
+
+export interface DialectOption {
+  /** Earlier releases call the bundled engine `ringmaster` here. */
+  readonly dialect?: Dialect | 'proxmox' | 'ringmaster';
+}
+
+export const dialectOption = new Option(
+  '--dialect <dialect>',
+  "program to validate for; ringmaster is an alias of bundled (default: this node's engine for its own files, otherwise detected from the file)",
+).choices(['corosync3', 'corosync2', 'proxmox', 'bundled', 'ringmaster'] satisfies DialectOption['dialect'][]);
+
+export interface Target {
+  readonly dialect: Dialect;
+  readonly proxmox: boolean;
+  readonly hasTree: boolean;
+  readonly isInferred: boolean;
+  /** The program, and why it was chosen. */
+  readonly description: string;
+}
+
+const PROGRAMS: Readonly<Record<Dialect, string>> = {
+  corosync3: 'Corosync 3',
+  corosync2: 'Corosync 2',
+  bundled: 'the bundled engine',
+};
+
+/** `text`: the running file if one is given, because a reload does not change the program. */
+export function chooseTarget(file: string, text: string, options: DialectOption, { engine, files, paths }: Node): Target {
+  const target = (dialect: Dialect, why: string, isInferred = false, proxmox = false): Target => ({
+    dialect,
+    proxmox,
+    hasTree: dialect === 'bundled' || (dialect === 'corosync3' && !proxmox && files.hasTree()),
+    isInferred,
+    description: `${proxmox ? 'Proxmox VE' : PROGRAMS[dialect]}, ${why}`,
+  });
+  if (options.dialect === 'proxmox') return target('corosync3', 'as --dialect says', false, true);
+  if (options.dialect !== undefined)
+    return target(options.dialect === 'ringmaster' ? 'bundled' : options.dialect, 'as --dialect says');
+  // The nodes of Proxmox VE and Pacemaker have their file at the same path.
+  const isOwn =
+    files.hasTree() &&
+    [paths.conf, join(paths.mount, 'corosync.conf')].some(
+      (own) => isSameFile(file, own) || isSameFile(file, `${own}.new`),
+    );
+  if (isOwn) return target(dialectOfEngine(engine.choice()), 'which this node runs');
+  const { dialect, why } = recogniseDialect(text);
+  return target(dialect, why, true);
+}
+
+function isSameFile(path: string, other: string): boolean {
+  try {
+    return realpathSync(path) === realpathSync(other);
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,118 @@
+/** Collects the facts of a change of corosync.conf for a change ticket. The app's export and `pvecm conf diff A B` both show these. */
+import { visibleLine, visibleText } from '../../visible-text.ts';
+import type { Advice, DesignFacts } from '../advice/advice.ts';
+import { reviewDesign } from '../advice/review-design.ts';
+import { consequencesOf, type Consequence } from '../consequences/consequences.ts';
+import { diagnose, syntaxErrorOf } from '../diagnose.ts';
+import { editProblems } from '../edit-problems.ts';
+import { configVersionOf } from '../edits.ts';
+import { isSilent, methodOfChange, plannedChanges, type Effect, type Method } from '../effects.ts';
+import { createKeyFilter } from '../inline-key.ts';
+import { model } from '../model.ts';
+import type { Diagnostic } from '../rules/report.ts';
+import { parse } from '../syntax.ts';
+import { checkVersionStep } from '../version-step.ts';
+import { buildDiagram, type Diagram } from './diagram.ts';
+import { describeRestarts, describeRollback } from './procedure.ts';
+import { unifiedDiff } from './unified-diff.ts';
+
+/** The part of a plan that only the nodes can tell. */
+export interface LivePlan {
+  readonly method: Method;
+  readonly nodes: readonly { readonly name: string; readonly effect: string }[];
+  readonly warnings: readonly string[];
+  readonly confirmWithinS: number;
+}
+
+export interface ProposedChange {
+  readonly before: string;
+  readonly after: string;
+  readonly names: readonly [before: string, after: string];
+  readonly facts: Omit<DesignFacts, 'running'>;
+  readonly live?: LivePlan | undefined;
+}
+
+export type ReportedAdvice = Omit<Advice, 'actions' | 'fix'>;
+
+/** Leaves out what only the editor can use. */
+export const toReportedAdvice = ({ actions: _actions, fix: _fix, ...advice }: Advice): ReportedAdvice => advice;
+
+export interface ChangeReport {
+  readonly clusterName: string | null;
+  readonly names: readonly [before: string, after: string];
+  readonly fromVersion: number | null;
+  readonly version: number | null;
+  /** Null when one of the files cannot be parsed. Then there are no changes, consequences or diagram either. */
+  readonly method: Method | null;
+  readonly changes: readonly {
+    readonly sentence: string;
+    readonly effect: Effect;
+    readonly silent: boolean;
+    readonly advice: string | null;
+  }[];
+  readonly consequences: readonly Consequence[];
+  readonly findings: readonly Pick<Diagnostic, 'rule' | 'severity' | 'line' | 'message' | 'why'>[];
+  /** Warnings of the preflight on the nodes. */
+  readonly warnings: readonly string[];
+  readonly advice: readonly ReportedAdvice[];
+  readonly restarts: readonly string[];
+  readonly rollback: readonly string[];
+  readonly diagram: Diagram | null;
+  readonly diff: readonly string[];
+  /** The lines of the file that a rollback restores. */
+  readonly previous: readonly string[];
+}
+
+function isComparable(text: string, { dialect }: ProposedChange['facts']): boolean {
+  const found = diagnose(text, { dialect });
+  return syntaxErrorOf(found) === null && !found.some(({ rule }) => rule === 'too-many-nodes');
+}
+
+function mapStrings<T>(data: T, change: (text: string) => string): T {
+  return JSON.parse(JSON.stringify(data), (_key, value: unknown) =>
+    typeof value === 'string' ? change(value) : value,
+  ) as T;
+}
+
+/** No string of the result has a key or a control character. Only the lines of the files keep their tabs. */
+export function buildChangeReport({ after, before, facts: known, live, names }: ProposedChange): ChangeReport {
+  const canCompare = isComparable(before, known) && isComparable(after, known);
+  const facts = { ...known, running: canCompare ? before : null };
+  const fromVersion = configVersionOf(before);
+  const version = configVersionOf(after);
+  const method = canCompare ? (live?.method ?? methodOfChange(before, after, facts)) : null;
+  const findings = [...editProblems(after, facts), ...(canCompare ? checkVersionStep(before, after) : [])];
+  const rollback = { fromVersion, toVersion: version, confirmWithinS: live?.confirmWithinS ?? null };
+  const hideKeys = createKeyFilter(before, after);
+  const showLine = (line: string): string => visibleText(hideKeys(line));
+  const summary = {
+    clusterName: model(parse(after)).totem.clusterName ?? model(parse(before)).totem.clusterName,
+    names,
+    fromVersion,
+    version,
+    method,
+    changes: (canCompare ? plannedChanges(before, after, facts.dialect) : [])
+      .filter(({ sentence }) => !sentence.startsWith('totem: config_version '))
+      .map((change) => ({
+        sentence: change.sentence,
+        effect: change.effect,
+        silent: isSilent(change),
+        advice: change.advice,
+      })),
+    consequences: canCompare ? consequencesOf(after, facts).rows : [],
+    findings: findings.map(({ line, message, rule, severity, why }) => ({ rule, severity, line, message, why })),
+    warnings: live?.warnings.filter((warning) => !findings.some(({ message }) => warning.includes(message))) ?? [],
+    advice: isComparable(after, known) ? reviewDesign(after, facts).map(toReportedAdvice) : [],
+    restarts:
+      method === null
+        ? []
+        : [describeRestarts(method, facts), ...(live?.nodes.map(({ effect, name }) => `${name} ${effect}`) ?? [])],
+    rollback: canCompare ? describeRollback({ ...rollback, method: methodOfChange(after, before, facts) }, facts) : [],
+    diagram: canCompare ? buildDiagram(parse(before), parse(after)) : null,
+  };
+  return {
+    ...mapStrings(summary, (text) => visibleLine(hideKeys(text))),
+    diff: unifiedDiff(before, after, showLine),
+    previous: before.trimEnd().split(/\r?\n/).map(showLine),
+  };
+}
