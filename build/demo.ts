@@ -3,7 +3,7 @@
  * and the timers as arguments, so that simulated machines can run it.
  */
 import { once } from 'node:events';
-import { globSync, mkdirSync, statSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
@@ -11,12 +11,18 @@ import type { BuildOptions, Plugin } from 'esbuild';
 import { replaceFile } from '../agent/os/durable-file.ts';
 import { DEMO_PROGRAM, FIRST_REPORTS, ONLY_FORM } from '../electron/demo/plan.ts';
 import { asAscii, WITHOUT_TEMPLATES } from './ascii.ts';
+import { isBuildCurrent, recordBuild, type Build } from './build-record.ts';
 import { filesOf, type Bundled } from './notices/libraries.ts';
 import { isCheckout, project } from './project.ts';
 
 export const demoDirectory = join(project, 'dist', 'demo');
 
-const SOURCES = ['{agent,electron/simulator,electron/demo}/**/*.ts', 'build/{ascii,demo}.ts', 'package-lock.json'];
+const DEMO_BUILD: Build = {
+  root: project,
+  recordFile: 'dist/demo-record.json',
+  outputs: [`dist/demo/${DEMO_PROGRAM}`, `dist/demo/${FIRST_REPORTS}`],
+  extraInputs: ['build/{ascii,demo}.ts'],
+};
 const TIMERS = 'performance, setTimeout, clearTimeout, setInterval, clearInterval, setImmediate, AbortSignal';
 const GLOBALS = `nodeModule, process, console, ${TIMERS}, fetch, WebSocket`;
 /** These libraries use nothing of a machine and keep no state of a process, so all simulated processes share one copy. */
@@ -24,17 +30,15 @@ const SHARED_LIBRARIES = ['zod', 'zod/mini', '@xmldom/xmldom'];
 /** These exports are whole namespaces, which would bring all translations of zod. The build fails if the agent uses one. */
 const LEFT_OUT = ['default', 'module.exports', 'z', 'core', 'locales'];
 
-/** Builds it when it is missing or older than its sources. Resolves to the folder. */
+/** Builds it when it is missing or one of its sources has changed. Resolves to the folder. */
 export async function buildDemo(): Promise<string> {
-  if (!isCheckout) return demoDirectory;
-  const file = join(demoDirectory, DEMO_PROGRAM);
-  const built = statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
-  if (globSync(SOURCES, { cwd: project }).every((one) => statSync(join(project, one)).mtimeMs < built))
-    return demoDirectory;
+  if (!isCheckout || isBuildCurrent(DEMO_BUILD)) return demoDirectory;
+  const startedMs = Date.now();
   mkdirSync(demoDirectory, { recursive: true });
-  const { code } = await bundledDemo();
+  const { code, files } = await bundledDemo();
   replaceFile(join(demoDirectory, FIRST_REPORTS), JSON.stringify(await reportsOfFirstRing(code)));
-  replaceFile(file, code);
+  replaceFile(join(demoDirectory, DEMO_PROGRAM), code);
+  recordBuild(DEMO_BUILD, files, startedMs);
   return demoDirectory;
 }
 

@@ -1,29 +1,36 @@
-/** Builds the page into dist/renderer when it is missing or older than its sources. */
+/** Builds the page into dist/renderer when it is missing or one of its sources has changed. */
 import { spawn } from 'node:child_process';
-import { existsSync, globSync, statSync, utimesSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { isBuildCurrent, recordBuild, type Build } from './build-record.ts';
 import { isCheckout } from './project.ts';
 
-const SOURCES = [
-  'renderer/**/*',
-  'agent/{ceph,conf,firewall,health,incidents,manual,may-stop,quorum,rolling,support-report,updates}/**/*',
-  'electron/host/api.ts',
-  'package-lock.json',
-];
+const describeBuild = (root: string): Build => ({
+  root,
+  recordFile: 'dist/renderer-record.json',
+  outputs: ['dist/renderer/index.html'],
+  extraInputs: [
+    // import.meta.glob() finds new files here, and plugins read some without importing them.
+    '{renderer,agent/manual}/**/*',
+    // Vue compiles the types of props into code.
+    'electron/host/api.ts',
+    'electron/host/api/**/*',
+    'tsconfig*.json',
+  ],
+});
 
 /** Resolves to the directory. Rejects with the output of vite. */
 export async function buildPage(project: string): Promise<string> {
   const directory = join(project, 'dist', 'renderer');
-  if (!isCheckout) return directory;
-  const built = statSync(join(directory, 'index.html'), { throwIfNoEntry: false })?.mtimeMs ?? 0;
-  const changed = globSync(SOURCES, { cwd: project }).some((file) => statSync(join(project, file)).mtimeMs > built);
-  if (!changed && built > 0) return directory;
+  const build = describeBuild(project);
+  if (!isCheckout || isBuildCurrent(build)) return directory;
   const vite = join(project, 'node_modules', 'vite', 'bin', 'vite.js');
   if (!existsSync(vite)) throw new Error('vite is not installed: run npm install');
-  const begun = new Date();
+  const startedMs = Date.now();
   await new Promise<void>((resolve, reject) => {
     const child = spawn(process.execPath, [vite, 'build', 'renderer', '--logLevel', 'warn'], {
       cwd: project,
+      env: { ...process.env, RINGMASTER_LIST_SOURCES: '1' },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     let words = '';
@@ -35,7 +42,14 @@ export async function buildPage(project: string): Promise<string> {
       else reject(new Error(`the page could not be built:\n${words.trim()}`));
     });
   });
-  // A source that was saved during the build must count as newer than the page.
-  utimesSync(join(directory, 'index.html'), begun, begun);
+  // The list has absolute paths, which must not reach a package.
+  const list = join(directory, 'sources.json');
+  const modules = JSON.parse(readFileSync(list, 'utf8')) as string[];
+  rmSync(list);
+  recordBuild(
+    build,
+    modules.map((file) => relative(project, file).replaceAll('\\', '/')),
+    startedMs,
+  );
   return directory;
 }

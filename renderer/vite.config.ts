@@ -1,13 +1,14 @@
 /** Builds the page into dist/renderer. Paths are relative: Electron serves it under its own scheme. */
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { env } from 'node:process';
 import vue from '@vitejs/plugin-vue';
 import { defineConfig } from 'vite';
 import { bundledFiles } from './bundled-files-plugin.ts';
 import { manualAsHtml } from './help/manual-plugin.ts';
 
 const here = dirname(fileURLToPath(import.meta.url));
-const { ofPage, ofWorker } = bundledFiles();
+const { ofPage, ofWorker } = bundledFiles(env['RINGMASTER_LIST_SOURCES'] === '1');
 
 export default defineConfig({
   root: here,

@@ -10,6 +10,8 @@ export interface RendererChannel {
   on(receive: (line: string) => void): void;
   /** True while too much unsent data is buffered; snapshots are then delayed. */
   busy?(): boolean;
+  /** Drops the connection. The page then reconnects. */
+  close?(): void;
 }
 
 interface Page {

@@ -47,6 +47,14 @@ interface PublicEntrance {
   readonly logins: Logins;
 }
 
+/** Vite, which serves the page from its sources in `npm run dev`. It gets only requests that have a session. */
+export interface DevServer {
+  /** The path of its WebSocket for hot reload. */
+  readonly socketPath: string;
+  serve(request: IncomingMessage, response: ServerResponse): void;
+  upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void;
+}
+
 /** How long a login lasts. */
 const SESSION_MS = 12 * 60 * 60_000;
 /** A longer login form is refused, in bytes. */
@@ -69,8 +77,7 @@ const BACKLOG = 4 * 1024 * 1024;
 /** Listens on 127.0.0.1 only, or with `entrance` on all addresses. `port` 0 or undefined uses a free port. Rejects when the port is taken. */
 export async function serveBrowser(
   app: ServedApp,
-  options: {
-    readonly staticDirectory: string;
+  options: ({ readonly staticDirectory: string } | { readonly devServer: DevServer }) & {
     readonly port?: number | undefined;
     readonly entrance?: PublicEntrance | undefined;
   },
@@ -159,6 +166,7 @@ export async function serveBrowser(
       for (const [socket, owner] of owners) if (owner === session) socket.terminate();
       return page(response, 200, signInPage('You are logged out.'), SIGN_IN_POLICY);
     }
+    if ('devServer' in options) return options.devServer.serve(request, response);
     const file = await staticFile(options.staticDirectory, path);
     if (file === null) {
       return page(response, 404, messagePage('Not found', 'There is nothing at this address.'));
@@ -193,7 +201,10 @@ export async function serveBrowser(
   server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     socket.on('error', () => socket.destroy());
     const session = sessionOf(request);
-    if (session === undefined || request.url !== '/rpc' || !isAllowedOrigin(request) || !holdsKey(request)) {
+    const isAllowed = session !== undefined && isAllowedOrigin(request);
+    if (isAllowed && 'devServer' in options && request.url?.split('?')[0] === options.devServer.socketPath)
+      return options.devServer.upgrade(request, socket, head);
+    if (!isAllowed || request.url !== '/rpc' || !holdsKey(request)) {
       socket.end('HTTP/1.1 403 Forbidden\r\nConnection: close\r\nContent-Length: 0\r\n\r\n');
       return;
     }
@@ -264,6 +275,7 @@ function serve(app: ServedApp, socket: WebSocket, account: string | null): void 
       });
     },
     busy: () => socket.bufferedAmount > BACKLOG,
+    close: () => socket.terminate(),
   });
   socket.on('error', () => socket.terminate());
   socket.on('close', () => {
