@@ -283,7 +283,7 @@ async function create(): Promise<void> {
         />
         <Fold text="More" :icon="Settings2" data-testid="guest-more">
           <MoreSettings
-            v-model="more"
+            :model-value="more"
             :nodes="nodes"
             :storages="storages"
             :bridges="material?.bridges ?? []"
