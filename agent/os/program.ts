@@ -19,13 +19,13 @@ export function ownCommand(...args: string[]): string[] {
 
 let known: string | null = null;
 
-/** `0.1.0-` and eight hexadecimal digits; `source` when run from a checkout. */
+/** The version of package.json and eight hexadecimal digits, such as `0.2.0-9c1eee81`; `source` when run from a checkout. */
 export function agentVersion(): string {
   known ??= readVersion();
   return known;
 }
 
-/** The version for people. A checkout names the release that it belongs to: `0.1.0-source`. */
+/** The version for people. A checkout names the release that it belongs to: `0.2.0-source`. */
 export function shownVersion(): string {
   const packageFile = join(programFolder(), '..', '..', 'package.json');
   if (agentVersion() !== 'source' || !existsSync(packageFile)) return agentVersion();

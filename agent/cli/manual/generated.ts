@@ -66,15 +66,15 @@ const facts = (): Record<string, string> => ({
   'warning about shared storage': blocks(SHARED_STORAGE_WARNING),
   'warnings about a restore': blocks(RESTORE_IN_CLUSTER, RESTORE_FROM_CLUSTER),
   'formats of a node': blocks(
-    table('On a node', 'Number', [
-      ['database of the tree', `${DATABASE_FORMAT}`],
-      ['generation of replicas', `${GENERATION.newest}`],
-      ['packets of the ring', `${PACKET_FORMAT}`],
+    table('Format', 'Version', [
+      ['cluster file system database', `${DATABASE_FORMAT}`],
+      ['replication protocol (generation)', `${GENERATION.newest}`],
+      ['packets of the bundled engine', `${PACKET_FORMAT}`],
       ['protocol between app and agent', `${AGENT_PROTOCOL}`],
-      ['record of a change', `${ROLLOUT_FORMAT}`],
-      ['record of a rolling update', `${RUN_FORMAT}`],
-      ['log of tasks', `${TASK_FORMAT}`],
-      ['last check-up', `${CHECKUP_FORMAT}`],
+      ['configuration change record', `${ROLLOUT_FORMAT}`],
+      ['rolling update record', `${RUN_FORMAT}`],
+      ['task log', `${TASK_FORMAT}`],
+      ['last health check', `${CHECKUP_FORMAT}`],
     ]),
   ),
 });

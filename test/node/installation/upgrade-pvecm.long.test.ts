@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import type { EndedApply } from '../../../agent/rpc/api.ts';
+import { project, versionOf } from '../../../build/project.ts';
 import { inTurn } from '../../turns.ts';
 import { brokenAgent, otherAgent } from './broken-agent.ts';
 import { until, whyNoLab } from '../lab-nodes.ts';
@@ -89,6 +90,7 @@ function upgradeTests(release: string): void {
     assert.equal(code, 0, out + err);
     assert.match(out, /^pve2, pve3 now have agent /);
     assert.equal(new Set(NODES.map((node) => lab.versionOn(node))).size, 1);
+    assert.equal(lab.run('pve3', 'pvecm --version').split('-')[0], `pvecm (Ringmaster) ${versionOf(project)}`);
     for (const line of writers.check(0, ['pve2', 'pve3'])) context.diagnostic(line);
   });
 

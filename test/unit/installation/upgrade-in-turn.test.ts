@@ -122,6 +122,8 @@ test('an upgrade explains the absence of the node that it is at, and of no other
 
 test('the agent of an older release is no upgrade', () => {
   assert.equal(isUpgrade('0.1.0-aa', '0.1.0-bb'), true);
+  assert.equal(isUpgrade('0.1.0-ffffffff', '0.2.0-00000000'), true);
+  assert.equal(isUpgrade('0.2.0-00000000', '0.1.0-ffffffff'), false);
   assert.equal(isUpgrade('0.9.0-aa', '0.10.0-bb'), true);
   assert.equal(isUpgrade('0.10.0-aa', '0.9.0-bb'), false);
   assert.equal(isUpgrade('0.1.0-aa', '0.1.0-aa'), false);
