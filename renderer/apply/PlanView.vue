@@ -132,6 +132,10 @@ const METHODS = {
   gap: var(--gap-3);
 }
 
+.method :deep(button) {
+  margin: -4px 0;
+}
+
 h3 {
   margin-bottom: var(--gap-2);
   color: var(--text-muted);

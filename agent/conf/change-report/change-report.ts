@@ -68,6 +68,10 @@ function isComparable(text: string, { dialect }: ProposedChange['facts']): boole
   return syntaxErrorOf(found) === null && !found.some(({ rule }) => rule === 'too-many-nodes');
 }
 
+/** The sentence on the restarts covers the nodes if they all do the same. */
+const listExceptions = (nodes: LivePlan['nodes']): string[] =>
+  new Set(nodes.map(({ effect }) => effect)).size > 1 ? nodes.map(({ effect, name }) => `${name} ${effect}`) : [];
+
 function mapStrings<T>(data: T, change: (text: string) => string): T {
   return JSON.parse(JSON.stringify(data), (_key, value: unknown) =>
     typeof value === 'string' ? change(value) : value,
@@ -103,10 +107,7 @@ export function buildChangeReport({ after, before, facts: known, live, names }: 
     findings: findings.map(({ line, message, rule, severity, why }) => ({ rule, severity, line, message, why })),
     warnings: live?.warnings.filter((warning) => !findings.some(({ message }) => warning.includes(message))) ?? [],
     advice: isComparable(after, known) ? reviewDesign(after, facts).map(toReportedAdvice) : [],
-    restarts:
-      method === null
-        ? []
-        : [describeRestarts(method, facts), ...(live?.nodes.map(({ effect, name }) => `${name} ${effect}`) ?? [])],
+    restarts: method === null ? [] : [describeRestarts(method, facts), ...listExceptions(live?.nodes ?? [])],
     rollback: canCompare ? describeRollback({ ...rollback, method: methodOfChange(after, before, facts) }, facts) : [],
     diagram: canCompare ? buildDiagram(parse(before), parse(after)) : null,
   };

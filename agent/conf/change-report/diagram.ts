@@ -36,10 +36,18 @@ function describeNode(node: ConfNode | null): string | null {
   return `${node.name ?? node.addresses[0]?.address ?? 'Node'}${facts.length === 0 ? '' : ` (${facts.join(', ')})`}`;
 }
 
-function describeLink(document: ConfDocument, link: number): string | null {
-  if (!linksOf(document).includes(link)) return null;
-  const priority = model(document).totem.interfaces.findLast(({ linkNumber }) => linkNumber === link)?.priority ?? null;
-  return `Link ${link}${priority === null ? '' : `, priority ${priority}`}`;
+function describeLink(before: ConfDocument, after: ConfDocument, link: number): DiagramLabel | null {
+  const [was, is] = [before, after].map((document) =>
+    linksOf(document).includes(link)
+      ? String(
+          model(document).totem.interfaces.findLast(({ linkNumber }) => linkNumber === link)?.priority ?? 'default',
+        )
+      : null,
+  );
+  const priority = compare(was ?? null, is ?? null);
+  return (
+    priority && { ...priority, text: `Link ${link}${priority.text === 'default' ? '' : `, priority ${priority.text}`}` }
+  );
 }
 
 const describeQDevice = ({ quorum: { device } }: CorosyncConf): string | null =>
@@ -48,7 +56,7 @@ const describeQDevice = ({ quorum: { device } }: CorosyncConf): string | null =>
 export function buildDiagram(before: ConfDocument, after: ConfDocument): Diagram {
   const links = [...new Set([...linksOf(before), ...linksOf(after)])].sort((a, b) => a - b);
   return {
-    links: links.flatMap((link) => compare(describeLink(before, link), describeLink(after, link)) ?? []),
+    links: links.flatMap((link) => describeLink(before, after, link) ?? []),
     nodes: pairNodes(before, after).flatMap((pair) => {
       const label = compare(describeNode(pair.before), describeNode(pair.after));
       const addresses = links.map((link) => compare(addressOf(pair.before, link), addressOf(pair.after, link)));

@@ -72,7 +72,8 @@ test('the plan is saved as Markdown and as one HTML file', async () => {
     'Previous file',
   ]);
   const shown = await page.locator('main').innerText();
-  for (const part of [`+${COMMENT}`, 'within 60 s', 'demo3 ', 'priority 20']) assert.ok(shown.includes(part), part);
+  for (const part of [`+${COMMENT}`, 'within 60 s', 'demo3 ', 'priority default → 20'])
+    assert.ok(shown.includes(part), part);
   assert.deepEqual(requests, []);
   await inAllLooks(view, 'export-html');
 });
