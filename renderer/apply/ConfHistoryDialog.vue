@@ -54,21 +54,21 @@ const OUTCOME = {
     :title="`History of ${clusterName}`"
     :description="
       isKeptByNodes
-        ? 'Every version of corosync.conf, newest first: applied, moved in by hand, or written by a join.'
-        : 'Edits of corosync.conf applied with this app, newest first. Joins, removals and changes made with other tools are not listed.'
+        ? 'All versions of corosync.conf, newest first, including manual edits and node joins.'
+        : 'Changes to corosync.conf applied with this app, newest first. Joins, removals and changes made with other tools are not listed.'
     "
     :width="860"
     data-testid="history-dialog"
     @close="emit('close')"
   >
-    <Loading v-if="entries === null && loading.error.value === null" text="Reading the history" />
+    <Loading v-if="entries === null && loading.error.value === null" text="Loading the history" />
     <Banner v-if="loading.error.value !== null" tone="bad">
       {{ loading.error.value }}
       <template #action><Button size="s" @click="load()">Try again</Button></template>
     </Banner>
     <EmptyState v-if="entries !== null && entries.length === 0" :icon="History" title="Nothing applied yet">
       Changes that {{ isKeptByNodes ? 'you or others apply' : 'you apply here' }} are listed here, with the file before
-      and after.
+      and after each change.
     </EmptyState>
     <ul v-else-if="entries !== null" class="list stack-0">
       <li v-for="entry in entries" :key="entry.id" class="entry">
@@ -81,7 +81,7 @@ const OUTCOME = {
           <FoldMark :open="chosen === entry.id" />
           <span class="version">{{ entry.fromVersion }} → {{ entry.version }}</span>
           <span class="stack-0 fills breaks">
-            {{ entry.changes[0] ?? 'Only comments, order or spacing change.' }}
+            {{ entry.changes[0] ?? 'Only comments, order or whitespace changed.' }}
             <template v-if="entry.changes.length > 1">And {{ entry.changes.length - 1 }} more.</template>
             <span class="faint">{{ entry.author }} on {{ entry.leader }}, {{ shortDate(entry.startedMs) }}</span>
           </span>
@@ -104,15 +104,15 @@ const OUTCOME = {
           </div>
           <div class="tools">
             <Button size="s" data-testid="history-take" @click="emit('take', entry.before)">
-              Edit the old version
+              Restore version {{ entry.fromVersion }}…
             </Button>
-            <Button size="s" @click="emit('take', entry.after)">Edit the new version</Button>
+            <Button size="s" @click="emit('take', entry.after)">Restore version {{ entry.version }}…</Button>
           </div>
         </div>
       </li>
     </ul>
     <template #actions>
-      <Button variant="ghost" data-testid="history-log" @click="showLog()">Open the log</Button>
+      <Button variant="ghost" data-testid="history-log" @click="showLog()">Open task log</Button>
       <Button @click="emit('close')">Close</Button>
     </template>
   </Dialog>

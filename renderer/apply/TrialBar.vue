@@ -55,19 +55,19 @@ const rollBack = (): Promise<unknown> => backend.revertConf(cluster.id);
     @override="overridden = decision.losses"
   >
     <template v-if="decision.losses.length > 0" #question>
-      Version {{ trial.version }} leaves {{ cluster.name }} worse than planned.
-      {{ decision.keeping === 'never' ? 'It cannot be kept.' : 'It rolls back unless you keep it.' }}
+      With version {{ trial.version }}, {{ cluster.name }} is in a worse state than planned.
+      {{ decision.keeping === 'never' ? 'This version cannot be kept.' : 'It will be rolled back unless you keep it.' }}
     </template>
     <template v-else #question>
       <template v-if="trial.lost.length === 0"
-        >Every node of {{ cluster.name }} runs version {{ trial.version }}.</template
+        >All nodes of {{ cluster.name }} are running version {{ trial.version }}.</template
       >
       <template v-else>{{ story.headline }}</template>
       Can you still reach everything you need?
     </template>
     <template v-if="decision.losses.length === 0" #otherwise>
-      Otherwise every node rolls back to {{ formerVersion(trial.fromVersion) }} by itself, even if this computer is
-      down.
+      Otherwise all nodes roll back to {{ formerVersion(trial.fromVersion) }} automatically, even if this computer is
+      offline.
     </template>
     <template #warnings>
       <p v-if="decision.harm !== ''" role="alert" data-testid="trial-harm">{{ decision.harm }}</p>

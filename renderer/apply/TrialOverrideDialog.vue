@@ -22,13 +22,13 @@ async function keep(): Promise<void> {
 <template>
   <ActionDialog
     :title="`Keep version ${version} anyway?`"
-    :action="losses.length === 1 ? 'Accept the loss and keep' : `Accept ${losses.length} losses and keep`"
+    :action="losses.length === 1 ? 'Accept the problem and keep' : `Accept ${losses.length} problems and keep`"
     action-test-id="trial-accept"
     variant="danger"
     :act="keep"
     @close="emit('close')"
   >
-    <p>The cluster stays in this state until you repair it:</p>
+    <p>These problems will remain until you fix them:</p>
     <ul class="losses stack-1 breaks" data-testid="trial-losses">
       <li v-for="{ key, text } in losses" :key="key">{{ text }}</li>
     </ul>

@@ -70,7 +70,7 @@ async function end(how: 'keep' | 'roll-back'): Promise<void> {
     data-testid="trial-bar"
   >
     <p v-if="confirms && isOver" class="words fills" role="status">
-      The trial has ended without a confirmation. Every node rolls back.
+      The change was not confirmed in time. All nodes are rolling back.
     </p>
     <template v-else-if="confirms">
       <p class="clock" role="timer" aria-live="off" data-testid="trial-countdown">

@@ -40,7 +40,7 @@ export function rollbackCause(history: readonly Ended[], draft: string, isRestor
   const said = `${ended}: ${reason.replace(/\.$/, '')}.`;
   if (BY_PERSON.test(reason)) return { version, sentence: isRestored ? said : `${ended}.`, diagnostics: [] };
   if (UNCONFIRMED.test(reason))
-    return { version, sentence: `${ended}, because nobody confirmed it in time.`, diagnostics: [] };
+    return { version, sentence: `${ended} because it was not confirmed in time.`, diagnostics: [] };
 
   const [, ours, corosyncs] = LINE.exec(reason) ?? [];
   const named = ours ?? corosyncs;
@@ -56,11 +56,11 @@ export function rollbackCause(history: readonly Ended[], draft: string, isRestor
   // A suspect is chosen among all changes that were tried: mending the likely one does not make another likely.
   const suspects = new Set(suspectsAmong(changesOf(last.before, last.after), reason).map(wordsOf));
   const message = isRing
-    ? `This change may have broken the ring in version ${version}.`
-    : `This change may have kept version ${version} from running.`;
+    ? `This change may have broken cluster communication in version ${version}.`
+    : `This change may have prevented version ${version} from taking effect.`;
   return {
     version,
-    sentence: isRing ? `Version ${version} broke the ring and was ${undone}.` : said,
+    sentence: isRing ? `Version ${version} broke cluster communication and was ${undone}.` : said,
     diagnostics: kept
       .filter((change) => suspects.has(wordsOf(change)))
       .map((change) => warning('rollback-suspect', change.at, message, `${wordsOf(change)} ${hintOf(change)}`.trim())),
@@ -120,11 +120,11 @@ function suspectsAmong(changes: readonly Change[], reason: string): readonly Cha
 
 function hintOf(change: Change): string {
   if (change.kind === 'address' && change.after !== null)
-    return `Check that the other nodes reach ${change.after} over UDP.`;
+    return `Check that the other nodes can reach ${change.after} over UDP.`;
   if (change.kind !== 'value' || change.after === null) return '';
-  if (change.name === 'mcastport') return `Check that the network and the firewalls pass UDP port ${change.after}.`;
+  if (change.name === 'mcastport') return `Check that the network and all firewalls allow UDP port ${change.after}.`;
   return change.name === 'mcastaddr' || (change.name === 'transport' && change.after === 'udp')
-    ? 'Check that the switches pass multicast.'
+    ? 'Check that the switches forward multicast traffic.'
     : '';
 }
 
@@ -149,5 +149,5 @@ export function whyVersionSkips(
     return [`${subject} ${outcome === 'refused' ? 'refused' : 'rolled back'}.`];
   });
   const isExplained = skipped.some(({ outcome, version }) => version === next - 1 && outcome !== 'confirmed');
-  return [...sentences, ...(isExplained ? [] : [`Version ${next - 1} has been used already.`])].join(' ');
+  return [...sentences, ...(isExplained ? [] : [`Version ${next - 1} has already been used.`])].join(' ');
 }

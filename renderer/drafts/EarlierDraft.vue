@@ -26,22 +26,22 @@ function end(how: 'take' | 'discard'): void {
 
 <template>
   <Banner tone="accent" data-testid="earlier-draft">
-    You have an unfinished edit from {{ shortDate(draft.savedMs) }}.
-    {{ draft.baseText === present ? '' : 'The file has changed since.' }}
+    You have a draft from {{ shortDate(draft.savedMs) }}.
+    {{ draft.baseText === present ? '' : 'The file has changed since then.' }}
     <template #action>
       <Button size="s" data-testid="compare-draft" @click="comparing = true">Compare…</Button>
     </template>
   </Banner>
   <Dialog
     v-if="comparing"
-    title="Your unfinished edit"
-    :description="`Left: the file now. Right: your edit from ${shortDate(draft.savedMs)}.`"
+    title="Your draft"
+    :description="`Left: the current file. Right: your draft from ${shortDate(draft.savedMs)}.`"
     :width="1080"
     @close="comparing = false"
   >
     <div class="diff-frame"><DiffPane :before="present" :after="draft.text" /></div>
     <template #actions>
-      <Button variant="ghost" data-testid="discard-draft" @click="end('discard')">Delete the edit</Button>
+      <Button variant="ghost" data-testid="discard-draft" @click="end('discard')">Delete draft</Button>
       <Button variant="primary" data-testid="take-draft" @click="end('take')">Continue editing</Button>
     </template>
   </Dialog>

@@ -27,9 +27,9 @@ export interface TrialStory {
 type Told = Pick<ClusterView, 'adopted' | 'members' | 'quorum' | 'reportedBy'>;
 
 const LOADING: Readonly<Record<ConfTrial['method'], string>> = {
-  reload: 'the nodes load it',
-  'rolling-restart': 'the nodes restart their engine one after the other',
-  'whole-restart': 'all nodes restart their engine',
+  reload: 'the nodes are reloading it',
+  'rolling-restart': 'the nodes are restarting the cluster engine one at a time',
+  'whole-restart': 'all nodes are restarting the cluster engine',
 };
 
 /** pcs and crmsh write no config_version, which counts as 0. */
@@ -55,8 +55,8 @@ export function trialStory(cluster: Told, trial: ConfTrial, nowMs: number, name:
   });
 
   if (cluster.reportedBy === null) {
-    const next = `Each node rolls back by its own clock${isBack || leftS === null ? '' : `, in ${leftS} s`}`;
-    return story('warn', `${version} was on trial when the nodes last answered.`, next);
+    const next = `Each node rolls back on its own timer${isBack || leftS === null ? '' : `, in ${leftS} s`}`;
+    return story('warn', `${version} was on trial when the nodes last responded.`, next);
   }
   if (phase === 'stalled') return story('warn', `${version} was not kept.`, stalledWords(cluster));
   if (phase === 'prepare') return story('quiet', `${version} is being checked on every node.`, null);
@@ -65,15 +65,15 @@ export function trialStory(cluster: Told, trial: ConfTrial, nowMs: number, name:
   // Our agents agree on the end of a trial through /etc/pve. A rollback timer is told over SSH.
   const canEnd = phase === 'confirm' && !isBack && (cluster.quorum.quorate || cluster.adopted !== null);
   if (brokenFromMs !== null && brokenFromMs <= nowMs) {
-    const did = trial.lost.length > 0 || isBack ? 'broke the ring' : 'cost the quorum';
+    const did = trial.lost.length > 0 || isBack ? 'broke cluster communication' : 'caused a loss of quorum';
     return { ...story('bad', `${version} ${did}.`, rollback, harm), offers: canEnd ? 'roll-back' : 'nothing' };
   }
-  if (isBack) return story('warn', `${version} is not kept.`, rollback, harm);
+  if (isBack) return story('warn', `${version} will not be kept.`, rollback, harm);
   if (phase === 'confirm') {
     const told = story('warn', `${version} is on trial.`, rollback, harm);
     return { ...told, offers: !canEnd ? 'nothing' : cluster.quorum.quorate ? 'keep-or-roll-back' : 'roll-back' };
   }
-  const doing = phase === 'install' ? 'every node installs it' : LOADING[method];
+  const doing = phase === 'install' ? 'all nodes are installing it' : LOADING[method];
   // Engines that restart leave the ring on purpose.
   const silent = harmWords(cluster, { lost: trial.lost.filter((id) => !answers(cluster, id)), linksLost: [] });
   const next = rollback === null ? null : `${rollback} if this step fails`;
@@ -120,13 +120,17 @@ export function trialEndWords(
   { brokenFromMs, phase, version }: ConfTrial,
 ): string | null {
   if (reportedBy === null || configVersion === version || phase === 'prepare') return null;
-  if (!quorum.quorate) return `Version ${version} was not kept. The nodes that answer run version ${configVersion}.`;
+  if (!quorum.quorate)
+    return `Version ${version} was not kept. The reachable nodes are running version ${configVersion}.`;
   if (applyCheck !== undefined) {
     const { comparison } = applyCheck;
-    const state = comparison === null ? 'is not verified yet.' : `is incomplete: ${summarizeLosses(comparison.losses)}`;
+    const state =
+      comparison === null ? 'has not been verified yet.' : `is incomplete: ${summarizeLosses(comparison.losses)}`;
     return `Version ${version} was not kept, and its rollback ${state}`;
   }
-  return phase === 'revert' && brokenFromMs !== null ? `Version ${version} broke the ring and was rolled back.` : null;
+  return phase === 'revert' && brokenFromMs !== null
+    ? `Version ${version} broke cluster communication and was rolled back.`
+    : null;
 }
 
 const answers = ({ members }: Told, id: number): boolean =>
@@ -139,15 +143,15 @@ function harmWords(cluster: Told, { linksLost, lost }: Pick<ConfTrial, 'linksLos
   return [
     ...(apart.length === 0
       ? []
-      : [`${nameList(apart)} ${apart.length === 1 ? 'is' : 'are'} switched on, but outside the ring.`]),
-    ...(silent.length === 0 ? [] : [`${nameList(silent)} left the ring, and the app has no contact.`]),
+      : [`${nameList(apart)} ${apart.length === 1 ? 'is' : 'are'} running, but no longer in the cluster.`]),
+    ...(silent.length === 0 ? [] : [`${nameList(silent)} left the cluster and cannot be reached.`]),
     ...(linksLost.length === 0 ? [] : [sentence(`${linkNames(linksLost)} went down during the trial`)]),
-    ...(gone.length > 0 && !cluster.quorum.quorate ? ['There is no quorum.'] : []),
+    ...(gone.length > 0 && !cluster.quorum.quorate ? ['The cluster has no quorum.'] : []),
   ].join(' ');
 }
 
 function stalledWords({ members }: Told): string {
   const running = [...new Set(members.flatMap(({ runningVersion }) => runningVersion ?? []))];
-  const runs = running.length === 1 ? `The nodes that answer run version ${running.join()}. ` : '';
-  return `${runs}The trial ends when the cluster has quorum again`;
+  const runs = running.length === 1 ? `The reachable nodes are running version ${running.join()}. ` : '';
+  return `${runs}The trial ends when the cluster regains quorum`;
 }

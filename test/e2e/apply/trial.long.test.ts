@@ -24,7 +24,8 @@ const NOTE_ALL = `(() => {
   window.noting.observe(document.body, { subtree: true, childList: true, characterData: true });
 })()`;
 
-const broke = (page: Page) => page.getByTestId('trial-story').getByText(/broke the ring\. Rolling back in \d+ s\./);
+const broke = (page: Page) =>
+  page.getByTestId('trial-story').getByText(/broke cluster communication\. Rolling back in \d+ s\./);
 
 const primaryButtons = (page: Page): Promise<string[]> =>
   page.getByTestId('trial-bar').locator('button.primary').allInnerTexts();
@@ -38,7 +39,7 @@ async function assertRollbackIsPrimary(page: Page): Promise<void> {
 async function toldToItsEnd(page: Page): Promise<string[]> {
   await page.getByTestId('trial-bar').waitFor({ state: 'detached' });
   await page
-    .getByText(/^Version \d+ broke the ring and was rolled back\.$/)
+    .getByText(/^Version \d+ broke cluster communication and was rolled back\.$/)
     .first()
     .waitFor();
   await page.getByTestId('quorum-summary').getByText('3 of 3 votes').waitFor();
@@ -50,7 +51,7 @@ async function toldToItsEnd(page: Page): Promise<string[]> {
   const all = noted.join('\n');
   assert.doesNotMatch(told.join('\n'), /no bar|ADVICE|question/, all);
   assert.doesNotMatch(all, /ADVICE (cluster-trouble|conf-no-quorum)/, all);
-  assert.match(told.at(-1) ?? '', /broke the ring\. Rolling back to version \d+ now\./, all);
+  assert.match(told.at(-1) ?? '', /broke cluster communication\. Rolling back to version \d+ now\./, all);
   return told;
 }
 
@@ -72,7 +73,7 @@ describe('on the demo', () => {
     await demo?.close();
   });
 
-  test('the page says that the version broke the ring and when the nodes roll back, and offers nothing else', async (t) => {
+  test('the page says that the version broke cluster communication and when the nodes roll back, and offers nothing else', async (t) => {
     const { file } = await demo.api.openConf(demo.cluster().id);
     const buffer = Buffer.from(file.text.replaceAll(/linknumber: (\d)/g, '$&\n    mcastport: 600$1'));
     await show('configuration');
@@ -90,8 +91,13 @@ describe('on the demo', () => {
 
   test('afterwards the draft is there, with the suspects on their lines', async () => {
     await show('configuration');
-    await page.getByTestId('conf-rolled-back').getByText('Version 2 broke the ring and was rolled back.').waitFor();
-    const suspects = page.getByTestId('problems').getByText('This change may have broken the ring in version 2.');
+    await page
+      .getByTestId('conf-rolled-back')
+      .getByText('Version 2 broke cluster communication and was rolled back.')
+      .waitFor();
+    const suspects = page
+      .getByTestId('problems')
+      .getByText('This change may have broken cluster communication in version 2.');
     assert.equal(await suspects.count(), 2);
     await inAllLooks(view, 'trial-afterwards');
     await show('topology');
@@ -194,7 +200,7 @@ describe('on the demo', () => {
       .getByTestId('trial-story')
       .getByText(/is on trial\. Rolling back in \d+ s\./)
       .waitFor();
-    await page.getByTestId('trial-harm').getByText('demo2 and demo3 left the ring').waitFor();
+    await page.getByTestId('trial-harm').getByText('demo2 and demo3 left the cluster').waitFor();
     assert.deepEqual(await page.getByTestId('cluster-trouble').allInnerTexts(), []);
     await view.screenshot('trial-nodes-died');
     await page.getByTestId('cluster-trouble').waitFor({ timeout: 40_000 });

@@ -61,9 +61,9 @@ describe('a change that costs an adopted cluster its quorum', { skip: whyNoCoros
     // The timers give a broken ring 14 s, and not the rest of the trial.
     assert.match(
       told,
-      /broke the ring\. Rolling back in [1-9] s\.\n(.*\n)*.*broke the ring\. Rolling back to version 1 now/,
+      /broke cluster communication\. Rolling back in [1-9] s\.\n(.*\n)*.*broke cluster communication\. Rolling back to version 1 now/,
     );
-    assert.doesNotMatch(told, /ADVICE|broke the ring\. Rolling back in ([2-9]\d|\d{3}) s/);
+    assert.doesNotMatch(told, /ADVICE|broke cluster communication\. Rolling back in ([2-9]\d|\d{3}) s/);
     assert.ok(on.ringOf(3));
     const [last] = await until('the end in the history', 20_000, async () => {
       const history = await on.app.api.confHistory(on.cluster.id);

@@ -49,7 +49,7 @@ test('a broken ring makes the port a suspect, in the words of our agent and of t
     'pve1 does not see pve2. The old file is back, and the ring is whole.',
   ]) {
     const cause = rollbackCause(ended(reason), DRAFT);
-    assert.equal(cause?.sentence, 'Version 5 broke the ring and was rolled back.');
+    assert.equal(cause?.sentence, 'Version 5 broke cluster communication and was rolled back.');
     assert.deepEqual(blamed(ended(reason), DRAFT), ['mcastport: 6000']);
     assert.match(`${cause.diagnostics[0]?.message} ${cause.diagnostics[0]?.why}`, /may have .* UDP port 6000\.$/);
   }
@@ -102,7 +102,7 @@ test('a skipped config_version is explained by the applies that used it', () => 
   assert.equal(whyVersionSkips(history, 4, 5), null);
   assert.equal(whyVersionSkips(history.slice(2), 1, 3), 'Version 2 was rolled back.');
   assert.equal(whyVersionSkips(history, 1, 5), 'Versions 2 and 3 were rolled back. Version 4 was refused.');
-  assert.equal(whyVersionSkips([], 1, 8), 'Version 7 has been used already.');
+  assert.equal(whyVersionSkips([], 1, 8), 'Version 7 has already been used.');
 });
 
 test('a rollback that is not verified is not called one', () => {
@@ -113,7 +113,7 @@ test('a rollback that is not verified is not called one', () => {
   );
   assert.deepEqual(sentences, [
     'Version 5 was not kept.',
-    'Version 5 was not kept, because nobody confirmed it in time.',
-    'Version 5 broke the ring and was not kept.',
+    'Version 5 was not kept because it was not confirmed in time.',
+    'Version 5 broke cluster communication and was not kept.',
   ]);
 });

@@ -64,29 +64,32 @@ function watching() {
 test('a ring that is still forming is not called broken, and one that stays apart is', () => {
   const { at, view } = watching();
   assert.equal(at(0, { apply: ['prepare', null] }), 'Version 14 is being checked on every node. [nothing]');
-  assert.match(at(1, { apply: ['effect', 24], apart: [3] }), /^Version 14 is on trial: all nodes restart/);
+  assert.match(at(1, { apply: ['effect', 24], apart: [3] }), /^Version 14 is on trial: all nodes are restarting/);
   assert.equal(
     at(6, { apply: ['effect', 24], apart: [3] }),
-    'Version 14 broke the ring. Rolling back in 18 s. pve3 is switched on, but outside the ring. [nothing]',
+    'Version 14 broke cluster communication. Rolling back in 18 s. pve3 is running, but no longer in the cluster. [nothing]',
   );
-  assert.match(at(24, { apply: ['effect', 24], apart: [3] }), /broke the ring\. Rolling back to version 13 now\./);
+  assert.match(
+    at(24, { apply: ['effect', 24], apart: [3] }),
+    /broke cluster communication\. Rolling back to version 13 now\./,
+  );
   // The record has ended, and the third node is not back yet.
-  assert.match(at(26, { apart: [3], behind: ALL }), /broke the ring\. Rolling back to version 13 now\./);
+  assert.match(at(26, { apart: [3], behind: ALL }), /broke cluster communication\. Rolling back to version 13 now\./);
   const last = view().trial ?? assert.fail();
   assert.equal(at(28, { behind: ALL }), 'no trial');
-  assert.equal(trialEndWords(view(), last), 'Version 14 broke the ring and was rolled back.');
+  assert.equal(trialEndWords(view(), last), 'Version 14 broke cluster communication and was rolled back.');
   const endWith = (applyCheck: ApplyCheck) => trialEndWords({ ...view(), applyCheck }, last);
   assert.equal(
     endWith(compared('rollback', LINK)),
     'Version 14 was not kept, and its rollback is incomplete: Link 0 is down.',
   );
-  assert.equal(endWith(UNKNOWN), 'Version 14 was not kept, and its rollback is not verified yet.');
+  assert.equal(endWith(UNKNOWN), 'Version 14 was not kept, and its rollback has not been verified yet.');
 });
 
 test('a ring that forms late takes the blame off the version', () => {
   const { at } = watching();
   at(0, { apply: ['effect', 20], apart: [3] });
-  assert.match(at(9, { apply: ['effect', 20], apart: [3] }), /broke the ring/);
+  assert.match(at(9, { apply: ['effect', 20], apart: [3] }), /broke cluster communication/);
   assert.equal(at(10, { apply: ['confirm', 70] }), 'Version 14 is on trial. Rolling back in 60 s. [keep-or-roll-back]');
   assert.equal(at(11, {}), 'no trial');
 });
@@ -102,7 +105,10 @@ test('a node that dies is not blamed on the version, and a lost link is told bef
   at(0, { apply: ['confirm', 60] });
   assert.match(at(10, { apply: ['confirm', 60], brokenLink: [2] }), /Link 1 went down during the trial\. \[keep/);
   at(11, { apply: ['confirm', 60], off: [3] });
-  assert.match(at(30, { apply: ['confirm', 60], off: [3] }), /^Version 14 is on trial\..* pve3 left the ring.* \[keep/);
+  assert.match(
+    at(30, { apply: ['confirm', 60], off: [3] }),
+    /^Version 14 is on trial\..* pve3 left the cluster.* \[keep/,
+  );
   assert.equal(at(31, { off: [3] }), 'no trial');
 });
 
@@ -118,8 +124,11 @@ test('a node and a link that were down before do not count', () => {
 test('the advice returns when the rollback does not bring the quorum back', () => {
   const dead = watching();
   dead.at(0, { apply: ['effect', 20] });
-  assert.match(dead.at(5, { apply: ['effect', 20], off: [2, 3] }), /There is no quorum\. \[nothing\]$/);
-  assert.match(dead.at(21, { apply: ['effect', null], off: [2, 3], behind: ALL }), /run version 13\..*\[advice\]$/);
+  assert.match(dead.at(5, { apply: ['effect', 20], off: [2, 3] }), /The cluster has no quorum\. \[nothing\]$/);
+  assert.match(
+    dead.at(21, { apply: ['effect', null], off: [2, 3], behind: ALL }),
+    /are running version 13\..*\[advice\]$/,
+  );
 
   const cut = watching();
   const apart = { apply: ['effect', null], off: [2], apart: [3], behind: ALL } as const;
@@ -157,7 +166,7 @@ test('a long token timeout gives the nodes more time to form a membership, and t
   const slow = { apply: ['effect', 100], apart: [3], membershipMs: 72_430 } as const;
   at(0, slow);
   assert.doesNotMatch(at(40, slow), /broke/);
-  assert.match(at(60, slow), /broke the ring/);
+  assert.match(at(60, slow), /broke cluster communication/);
   // No node reports the apply and its timeouts any more.
   const apart = { apart: [3], behind: ALL };
   at(101, apart);
