@@ -58,18 +58,18 @@ const links = computed(() =>
   [form.link0, form.link1].flatMap((address, link) => (address === '' ? [] : [{ link, address, priority: null }])),
 );
 const engines: readonly { value: EngineKind; text: string }[] = [
-  { value: BUNDLED, text: 'Bundled engine (comes with the agent)' },
+  { value: BUNDLED, text: 'Bundled engine (included with the agent)' },
   { value: 'corosync', text: 'Corosync (installed if missing)' },
 ];
 
 function clusterNameProblem(typed: string): string | null {
   const name = typed.trim();
   if (name === '') return 'Enter a name.';
-  if (name.length > 15) return 'The name is longer than 15 characters.';
+  if (name.length > 15) return 'The name must not be longer than 15 characters.';
   if (!/^[A-Za-z0-9-]+$/.test(name)) return 'Only letters, digits and dashes are allowed.';
   if (name.startsWith('-') || name.endsWith('-')) return 'The name must start and end with a letter or a digit.';
   // Packets of two clusters with one name could not be told apart, nor could their pages.
-  if (fleet.clusters.some((cluster) => cluster.name === name)) return `There is a cluster ${name} already.`;
+  if (fleet.clusters.some((cluster) => cluster.name === name)) return `A cluster named ${name} already exists.`;
   return null;
 }
 
@@ -116,7 +116,7 @@ async function create(): Promise<void> {
       <TextField
         v-model="form.clusterName"
         label="Cluster name"
-        :hint="`Up to 15 letters, digits and dashes. ${usesOwnTool ? 'It cannot be changed later.' : 'Renaming it later pauses the cluster for some seconds.'}`"
+        :hint="`Up to 15 letters, digits and dashes. ${usesOwnTool ? 'It cannot be changed later.' : 'Renaming it later pauses the cluster for a few seconds.'}`"
         :error="tried ? problem : null"
         placeholder="prod"
         autofocus
@@ -124,7 +124,7 @@ async function create(): Promise<void> {
       <Field
         v-slot="{ id, describedBy }"
         label="Address on link 0"
-        hint="The network for the traffic between the nodes."
+        hint="The network for cluster traffic between the nodes."
       >
         <SelectInput :id="id" v-model="form.link0" :options="onLink0" :aria-describedby="describedBy" />
       </Field>
@@ -132,7 +132,7 @@ async function create(): Promise<void> {
         v-if="form.link0 !== '' && onLink1.length > 1"
         v-slot="{ id, describedBy }"
         label="Address on link 1"
-        hint="A second network keeps the cluster together when the first one fails. Every node needs an address there."
+        hint="A redundant link keeps the cluster running if link 0 fails. Every node needs an address on this network."
       >
         <SelectInput :id="id" v-model="form.link1" :options="onLink1" :aria-describedby="describedBy" />
       </Field>
@@ -140,7 +140,7 @@ async function create(): Promise<void> {
         v-if="!usesOwnTool"
         v-slot="{ id, describedBy }"
         label="Engine"
-        hint="Handles membership and messages. All nodes of a cluster use the same engine."
+        hint="Provides cluster membership and messaging. All nodes of a cluster use the same engine."
       >
         <SelectInput :id="id" v-model="form.engine" :options="engines" :aria-describedby="describedBy" />
       </Field>

@@ -41,8 +41,8 @@ const rule = computed(() => {
   if (isOne.value || proposed.preflight === null) return null;
   const { apart } = proposed.preflight;
   return apart === null
-    ? 'They join together. If one of them does not come, none joins, and every host is what it was before.'
-    : `They join one after the other, because ${apart}. If one fails, those before it stay.`;
+    ? 'The hosts join together. If one of them fails to join, all of them are rolled back.'
+    : `The hosts join one at a time, because ${apart}. If one fails, those that have already joined stay in the cluster.`;
 });
 const having = (wanted: 'fail' | 'warn'): number =>
   proposed.preflight?.checks.filter(({ state }) => state === wanted).length ?? 0;
@@ -55,7 +55,7 @@ const isReady = computed(
 );
 const verdict = computed(() => {
   if (having('fail') > 0) return `Fix ${count(having('fail'), 'problem')} first.`;
-  if (!isComplete.value) return 'Review the plan, and complete the fields below.';
+  if (!isComplete.value) return 'Review the plan and complete the fields below.';
   return having('warn') > 0 ? `Ready to join, with ${count(having('warn'), 'warning')}.` : 'Ready to join.';
 });
 const hasFailed = computed(() => joining.operation?.state === 'failed');
@@ -138,14 +138,14 @@ const cancel = (): Promise<boolean> =>
       <ul
         v-if="!isOne || proposed.preflight?.places.length"
         class="places stack-1"
-        aria-label="Hosts that join"
+        aria-label="Joining hosts"
         tabindex="0"
       >
         <li v-for="{ id, name, place } in newcomers" :key="id" class="small-text">
           <span class="row-2">
             <Name class="name fills" :text="name" />
-            <span v-if="place !== undefined" class="id muted">Node id {{ place.nodeId }}</span>
-            <IconButton v-if="!isOne" :label="`Leave out ${name}`" :icon="CircleMinus" @click="leaveOut(id)" />
+            <span v-if="place !== undefined" class="id muted">Node ID {{ place.nodeId }}</span>
+            <IconButton v-if="!isOne" :label="`Exclude ${name}`" :icon="CircleMinus" @click="leaveOut(id)" />
           </span>
           <span v-for="{ link, address } in place?.addresses" :key="link" class="row-2 spread muted">
             <span class="id">Link {{ link }}</span><span class="mono breaks">{{ address }}</span>
@@ -153,7 +153,7 @@ const cancel = (): Promise<boolean> =>
         </li>
       </ul>
       <p v-if="rule !== null" class="muted small-text" data-testid="join-rule">{{ rule }}</p>
-      <Loading v-if="isChecking" text="Checking both sides. Nothing changes yet" />
+      <Loading v-if="isChecking" text="Running preflight checks. Nothing is changed yet" />
       <template v-if="proposed.preflight !== null">
         <p class="verdict" :class="{ bad: having('fail') > 0 }" role="status">{{ verdict }}</p>
         <ProcedureView
@@ -168,18 +168,18 @@ const cancel = (): Promise<boolean> =>
         <HostGuests v-for="id in withAgent" :key="id" :host-id="id" @changed="check()" />
       </template>
       <Banner v-if="proposed.error !== null" tone="bad">
-        {{ proposed.preflight === null ? 'The checks failed to run.' : '' }} {{ proposed.error }}
+        {{ proposed.preflight === null ? 'The checks could not be run.' : '' }} {{ proposed.error }}
       </Banner>
     </template>
     <Banner v-else-if="hasFailed" tone="bad" data-testid="join-failed">{{ joining.operation?.error }}</Banner>
     <Loading v-else :text="joining.operation === null ? 'Starting' : stepLine(joining.operation)" />
 
     <footer class="actions row-2 spread">
-      <Button v-if="hasBegun" variant="ghost" @click="drawer.show(proposed.operationId)">All steps</Button>
+      <Button v-if="hasBegun" variant="ghost" @click="drawer.show(proposed.operationId)">Show all steps</Button>
       <Button v-if="!hasBegun || hasFailed" :icon="RefreshCw" :disabled="isChecking" @click="check()"
         >Check again</Button
       >
-      <Button v-else-if="joining.operation?.cancellable" @click="cancel()">Cancel the join</Button>
+      <Button v-else-if="joining.operation?.cancellable" @click="cancel()">Cancel join</Button>
       <Button
         v-if="!hasBegun"
         variant="primary"

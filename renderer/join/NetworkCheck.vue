@@ -15,6 +15,6 @@ onMounted(() => checking.run(async () => void (checks.value = await backend.chec
 </script>
 
 <template>
-  <Loading v-if="checking.busy.value" text="Testing the network to the other free hosts" />
+  <Loading v-if="checking.busy.value" text="Testing the network to the other standalone hosts" />
   <CheckList v-else-if="checks.length > 0" :checks="checks" />
 </template>

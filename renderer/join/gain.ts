@@ -22,7 +22,7 @@ export interface Gain {
 }
 
 const failures = (amount: number): string =>
-  `${['no', 'one', 'two', 'three', 'four', 'five', 'six', 'seven', 'eight', 'nine'][amount] ?? amount} ${amount > 1 ? 'failures' : 'failure'}`;
+  `${['no', 'one', 'two', 'three', 'four', 'five', 'six', 'seven', 'eight', 'nine'][amount] ?? amount} ${amount === 1 ? 'failure' : 'failures'}`;
 
 /** Each host brings one vote. `hasWitnessJoining`: one of them is the cluster's witness, and stops being that. */
 export function gainOf(cluster: Joined, hosts: number, hasWitnessJoining = false): Gain {
@@ -60,17 +60,17 @@ export function gainOf(cluster: Joined, hosts: number, hasWitnessJoining = false
     votes: `${count(votes.expected, 'vote')}, ${votes.needed} needed`,
     survives:
       survived === before
-        ? `still survives ${failures(survived)}`
-        : `survives ${failures(survived)} instead of ${before === 0 ? 'none' : failures(before).split(' ')[0]}`,
+        ? `still tolerates ${failures(survived)}`
+        : `tolerates ${failures(survived)} instead of ${before === 0 ? 'none' : failures(before).split(' ')[0]}`,
     witness:
       witness === undefined
         ? helped > survived
-          ? `With a witness it would survive ${failures(helped)}.`
+          ? `With a QDevice, the cluster would tolerate ${failures(helped)}.`
           : null
         : given === 0 && witness.votes > 0
-          ? 'The witness rests afterwards, because the votes are odd.'
+          ? 'The QDevice will stop voting, because the nodes will have an odd number of votes.'
           : given > 0 && witness.votes === 0
-            ? 'The witness votes again afterwards.'
+            ? 'The QDevice will vote again after the join.'
             : null,
   };
 }

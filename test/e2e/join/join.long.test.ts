@@ -55,7 +55,10 @@ test('all free hosts join with one press, and the dialog says that all come or n
   await page.getByTestId('join-chosen').click();
   const dialog = page.getByTestId('join-dialog');
   await dialog.getByText('Join 5 hosts to prod').waitFor();
-  assert.match((await dialog.getByTestId('join-rule').textContent()) ?? '', /If one of them does not come, none joins/);
+  assert.match(
+    (await dialog.getByTestId('join-rule').textContent()) ?? '',
+    /If one of them fails to join, all of them are rolled back/,
+  );
   assert.equal(await page.locator('[data-testid^="ghost-"][data-state="ready"]').count(), 5);
   await inAllLooks(view, 'join-several');
   await page.getByTestId('join-confirm').click();
@@ -81,7 +84,7 @@ test('chosen hosts are dragged onto the ring together, and any other alone', asy
     await page.mouse.up();
     const dialog = page.getByTestId('join-dialog');
     await dialog.getByText(title).waitFor();
-    if (from === 'spare4') await dialog.getByText(/one after the other, because pve2 has another version/).waitFor();
+    if (from === 'spare4') await dialog.getByText(/one at a time, because pve2 has another version/).waitFor();
     await page.keyboard.press('Escape');
     await dialog.waitFor({ state: 'detached' });
   }
@@ -98,12 +101,12 @@ test('a dragged host stays on the ring through its checks and its join, and beco
   await page.mouse.down();
   await page.mouse.move(600, 300, { steps: 3 });
   await ghost('spare1', 'dragged').waitFor();
-  assert.match(await page.getByTestId('ring-gain').innerText(), /4 votes, 3 needed\s+still survives one failure/);
+  assert.match(await page.getByTestId('ring-gain').innerText(), /4 votes, 3 needed\s+still tolerates one failure/);
   await inAllLooks(view, 'join-dragged');
   await page.mouse.move(600, 300);
   await page.mouse.up();
   await ghost('spare1', 'ready').getByText('1 check passed').waitFor();
-  await page.getByTestId('join-gain').getByText('With a witness it would survive two failures.').waitFor();
+  await page.getByTestId('join-gain').getByText('With a QDevice, the cluster would tolerate two failures.').waitFor();
   await inAllLooks(view, 'join-ready');
 
   await page.getByTestId('join-confirm').click();
@@ -170,7 +173,7 @@ test('the list of a large cluster takes a dragged host as a row', async () => {
   served.show(inventedSnapshot([{ name: 'prod', nodes: 31 }], 1));
   await page.getByTestId('host-spare1').dragTo(page.getByTestId('node-list'), { targetPosition: { x: 200, y: 80 } });
   await ghost('spare1', 'ready').waitFor();
-  await page.getByTestId('join-gain').getByText('32 votes, 17 needed: still survives 15 failures.').waitFor();
+  await page.getByTestId('join-gain').getByText('32 votes, 17 needed: still tolerates 15 failures.').waitFor();
   await inAllLooks(view, 'join-list');
   await page.keyboard.press('Escape');
   served.show(inventedSnapshot([{ name: 'prod', nodes: 3 }], 0));
@@ -191,7 +194,7 @@ test('a second dragged host is added to the first, and either can be left out', 
     await ghost(host, 'ready').waitFor();
   }
   await ghost('spare1', 'ready').waitFor();
-  await dialog.getByRole('button', { name: 'Leave out spare1' }).click();
+  await dialog.getByRole('button', { name: 'Exclude spare1' }).click();
   await dialog.getByText('Join spare3 to prod').waitFor();
   await ghost('spare1', 'ready').waitFor({ state: 'detached' });
   await page.keyboard.press('Escape');

@@ -35,40 +35,40 @@ const withWitness = (nodes: number, votes: number): Partial<QuorumStatus> => ({
 test('an even number of nodes gains nothing without a witness, and an odd one does', () => {
   assert.equal(
     told(1, 1),
-    '2 votes, 2 needed: still survives no failure. With a witness it would survive one failure.',
+    '2 votes, 2 needed: still tolerates no failures. With a QDevice, the cluster would tolerate one failure.',
   );
-  assert.equal(told(2, 1), '3 votes, 2 needed: survives one failure instead of none.');
+  assert.equal(told(2, 1), '3 votes, 2 needed: tolerates one failure instead of none.');
   assert.equal(
     told(3, 1),
-    '4 votes, 3 needed: still survives one failure. With a witness it would survive two failures.',
+    '4 votes, 3 needed: still tolerates one failure. With a QDevice, the cluster would tolerate two failures.',
   );
-  assert.equal(told(3, 2), '5 votes, 3 needed: survives two failures instead of one.');
+  assert.equal(told(3, 2), '5 votes, 3 needed: tolerates two failures instead of one.');
 });
 
 test('a node that is down is not counted on', () => {
-  assert.match(told(3, 1, { off: [3] }), /^4 votes, 3 needed: still survives no failure\./);
+  assert.match(told(3, 1, { off: [3] }), /^4 votes, 3 needed: still tolerates no failures\./);
 });
 
 test('two_node ends with the third node', () => {
   const quorum = { flags: ['2Node'], quorum: 1 } as const;
-  assert.equal(told(2, 1, { quorum, isOurs: false }), '3 votes, 2 needed: still survives one failure.');
+  assert.equal(told(2, 1, { quorum, isOurs: false }), '3 votes, 2 needed: still tolerates one failure.');
 });
 
 test('our witness rests and wakes with the number of votes, and ends when it joins', () => {
   assert.equal(
     told(2, 1, { quorum: withWitness(2, 1) }),
-    '3 votes, 2 needed: still survives one failure. The witness rests afterwards, because the votes are odd.',
+    '3 votes, 2 needed: still tolerates one failure. The QDevice will stop voting, because the nodes will have an odd number of votes.',
   );
   assert.equal(
     told(3, 1, { quorum: withWitness(3, 0) }),
-    '5 votes, 3 needed: survives two failures instead of one. The witness votes again afterwards.',
+    '5 votes, 3 needed: tolerates two failures instead of one. The QDevice will vote again after the join.',
   );
-  assert.match(told(3, 1, { quorum: withWitness(3, 0), isWitness: true }), /^4 votes, 3 needed: still survives one/);
+  assert.match(told(3, 1, { quorum: withWitness(3, 0), isWitness: true }), /^4 votes, 3 needed: still tolerates one/);
 });
 
 test('the witness of an adopted cluster keeps its vote', () => {
   assert.equal(
     told(2, 1, { quorum: withWitness(2, 1), isOurs: false }),
-    '4 votes, 3 needed: still survives one failure.',
+    '4 votes, 3 needed: still tolerates one failure.',
   );
 });
