@@ -31,8 +31,8 @@ const title = computed(() =>
 );
 const about =
   link === null
-    ? 'Another network between the nodes. When one link fails, the other carries the ring.'
-    : 'The old addresses stay in use until every node has met every other at the new ones.';
+    ? 'A redundant network between the nodes. If one link fails, the cluster fails over to another.'
+    : 'The old addresses stay in use until all nodes can reach each other at the new ones.';
 function chooseNetwork(network: string): void {
   for (const [nodeId, address] of networks.value.get(network) ?? []) chosen.set(nodeId, address);
 }
@@ -64,7 +64,7 @@ watch(
     </div>
     <div v-else class="stack">
       <div v-if="networks.size > 0" class="row-2 wraps">
-        <span class="muted">{{ link === null ? 'Use network' : 'Move every node to' }}</span>
+        <span class="muted">{{ link === null ? 'Use network' : 'Move all nodes to' }}</span>
         <button
           v-for="network in networks.keys()"
           :key="network"
@@ -81,7 +81,7 @@ watch(
         <thead>
           <tr>
             <th scope="col">Node</th>
-            <th v-if="link !== null" scope="col">Now</th>
+            <th v-if="link !== null" scope="col">Current</th>
             <th scope="col">{{ link === null ? 'Address' : 'New' }}</th>
           </tr>
         </thead>
@@ -94,7 +94,7 @@ watch(
                 :value="chosen.get(row.nodeId) ?? row.now ?? ''"
                 :offers="row.offers"
                 :label="`New address of ${row.name}`"
-                placeholder="choose an address"
+                placeholder="select an address"
                 @set="(address) => chosen.set(row.nodeId, address)"
               />
               <span v-if="row.hint !== null" class="hint">{{ row.hint }}</span>

@@ -30,7 +30,7 @@ const links = computed(() =>
     <p class="line">
       <span class="about">
         <Name :text="cluster.name" />
-        <span class="muted words">Name of the cluster</span>
+        <span class="muted words">Cluster name</span>
       </span>
       <Button
         size="s"

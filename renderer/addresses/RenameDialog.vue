@@ -28,7 +28,7 @@ function review(): void {
 
 <template>
   <Dialog
-    :title="`Rename ${nodeId === null ? 'the cluster' : 'the node'} ${from}`"
+    :title="`Rename ${nodeId === null ? 'cluster' : 'node'} ${from}`"
     :width="560"
     data-testid="rename-dialog"
     @close="emit('close')"

@@ -20,9 +20,9 @@ export const rowsFor = (cluster: ClusterView, hosts: readonly HostView[], link: 
     const machine = machineOf(member, cluster, hosts);
     const hint =
       machine.addresses === null
-        ? 'Not connected: its interfaces are unknown.'
+        ? 'Not connected: interfaces unknown.'
         : machine.old
-          ? 'Unreachable: last known.'
+          ? 'Unreachable: showing last known interfaces.'
           : null;
     return {
       nodeId: member.nodeId,

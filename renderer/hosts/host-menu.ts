@@ -79,9 +79,10 @@ export function hostEntries(host: HostView): MenuEntry[] {
       ? [
           {
             kind: 'item',
-            text: 'Forget its saved passwords',
+            text: 'Forget saved passwords',
             icon: KeyRound,
-            run: () => void toasts.attempt('Could not forget them', () => backend.forgetSecrets(host.id)),
+            run: () =>
+              void toasts.attempt('Could not delete the saved passwords', () => backend.forgetSecrets(host.id)),
           },
         ]
       : [];
@@ -92,7 +93,7 @@ export function hostEntries(host: HostView): MenuEntry[] {
       : [
           {
             kind: 'item',
-            text: 'Open its page',
+            text: 'Open node page',
             icon: Gauge,
             run: () => goTo({ screen: 'node', rest: member.name, cluster: host.clusterId }),
           },
@@ -106,7 +107,7 @@ export function hostEntries(host: HostView): MenuEntry[] {
     { kind: 'item', text: 'Connect now', icon: RefreshCw, disabled: isConnected, run: () => void connectNow(host) },
     {
       kind: 'item',
-      text: 'Change address and login…',
+      text: 'Edit connection…',
       icon: Pencil,
       disabled: host.lab,
       testId: 'change-host',

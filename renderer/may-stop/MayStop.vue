@@ -28,7 +28,7 @@ const TONES = { yes: 'good', 'yes-but': 'warn', no: 'bad' } as const;
 </script>
 
 <template>
-  <Loading v-if="answer === null || facts === null" text="Asking the nodes" />
+  <Loading v-if="answer === null || facts === null" text="Checking the nodes" />
   <Banner
     v-else-if="!onlyObjections || answer.answer !== 'yes' || error !== null"
     :tone="TONES[answer.answer]"
@@ -38,7 +38,7 @@ const TONES = { yes: 'good', 'yes-but': 'warn', no: 'bad' } as const;
     <div class="answer">
       <p class="headline" data-testid="may-stop-headline">{{ answer.headline }}</p>
       <FindingList v-if="isExplained" :findings="answer.findings" plain />
-      <p v-if="error !== null">The nodes did not answer all questions: {{ error }}</p>
+      <p v-if="error !== null">Some checks could not be completed: {{ error }}</p>
       <MigrateAway v-if="kind !== 'pause' && answer.answer !== 'no'" :cluster-id="clusterId" :facts="facts" />
     </div>
     <template #action>

@@ -19,7 +19,7 @@ const canBegin = computed(() => (member.value?.hostId ?? null) !== null && membe
 
 <template>
   <Dialog
-    :title="`May ${member?.name ?? ''} be switched off now?`"
+    :title="`Is it safe to shut down ${member?.name ?? ''}?`"
     :width="520"
     data-testid="may-stop-dialog"
     @close="emit('close')"

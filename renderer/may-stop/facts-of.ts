@@ -19,7 +19,7 @@ const HARMLESS: readonly OperationView['kind'][] = [
 export function factsOf({ cluster, details, guests, operations }: Known, nodeId: number, kind: StopKind): StopFacts {
   const own = operations
     .filter((one) => one.state === 'running' && one.clusterId === cluster.id && !HARMLESS.includes(one.kind))
-    .map(({ title }) => `This app is at work: ${title}. Wait for its end.`);
+    .map(({ title }) => `An operation is in progress: ${title}. Wait for it to finish.`);
   const underWay = own.length > 0 ? own : cluster.facts.underWay;
   return stopFacts({ cluster: { ...cluster.facts, underWay }, verdict: cluster.health, details, guests }, nodeId, kind);
 }

@@ -15,8 +15,8 @@ const shown = computed(() => store.on(member.name).map((guest) => ({ guest, stat
 const chosen = ref<ReadonlySet<number>>(new Set());
 const selected = computed(() => shown.value.flatMap(({ guest }) => (chosen.value.has(guest.vmid) ? [guest] : [])));
 const remark = computed(() => {
-  if (store.error !== null) return `The guests cannot be read now. ${store.error}`;
-  if (store.guests === null) return 'Asking the nodes for their guests';
+  if (store.error !== null) return `Could not load the guests. ${store.error}`;
+  if (store.guests === null) return 'Loading the guests';
   const missing = store.missing.find((sentence) => sentence.split(/[\s,:]+|\.(?: |$)/).includes(member.name));
   return missing ?? (shown.value.length === 0 ? 'This node has no guests.' : null);
 });

@@ -46,10 +46,10 @@ const { error, look, software } = useSoftware(
 /** Why the software is unknown or old; null when it is not. */
 const gap = computed(() => {
   if (!isReal.value) return null;
-  const absent = host.value === null ? 'This node is not in the list of hosts.' : 'The host is not connected.';
+  const absent = host.value === null ? 'This node has not been added as a host.' : 'The host is not connected.';
   const why = askedId.value === null ? absent : error.value;
   if (why === null || software.value === null) return why;
-  return `${why} This is what it told ${momentWords(software.value.seenMs)}.`;
+  return `${why} Showing data collected ${momentWords(software.value.seenMs)}.`;
 });
 
 const versions = computed(() => {
@@ -91,8 +91,8 @@ const versions = computed(() => {
         <strong>{{ member.name }} needs a reboot.</strong> {{ software.rebootReason }}
       </Banner>
 
-      <Part :title="cluster.members.length > 1 ? 'Load and links over time' : 'Load over time'">
-        <template #action><SelectInput v-model="span" :options="SPAN_CHOICES" aria-label="Time" /></template>
+      <Part :title="cluster.members.length > 1 ? 'Load and link history' : 'Load history'">
+        <template #action><SelectInput v-model="span" :options="SPAN_CHOICES" aria-label="Time range" /></template>
         <LinkGraphs
           :cluster-id="cluster.id"
           :node="member.nodeId"

@@ -29,8 +29,8 @@ watch([member, () => cluster.value?.id], ([now, clusterId], [before, formerId]) 
     :member="member"
   />
   <ScreenFrame v-else title="Node">
-    <EmptyState :icon="ServerOff" :title="route.rest === '' ? 'No node is chosen' : `There is no node ${route.rest}`">
-      {{ route.rest === '' ? 'Choose one on Topology.' : 'It was removed, or it belongs to another cluster.' }}
+    <EmptyState :icon="ServerOff" :title="route.rest === '' ? 'No node selected' : `Node ${route.rest} not found`">
+      {{ route.rest === '' ? 'Select a node under Topology.' : 'It was removed, or it belongs to another cluster.' }}
       <template #action><Button @click="goTo({ screen: 'topology', rest: '' })">Show all nodes</Button></template>
     </EmptyState>
   </ScreenFrame>

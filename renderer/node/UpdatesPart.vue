@@ -26,7 +26,7 @@ const { hostId, look, software } = defineProps<{
 const FIRST = 12;
 const ENDINGS: Readonly<Record<Upgrade['state'], string>> = {
   'not-begun': 'has not run',
-  running: 'still runs',
+  running: 'is still running',
   done: 'succeeded',
   refused: 'was refused',
   failed: 'failed',
@@ -41,14 +41,14 @@ const summary = computed(() => {
   const { length } = waiting.value.updates;
   const ageMs = (software.listsAgeS ?? 0) * 1000 + Math.max(0, now.value - software.seenMs);
   const fetched = ageMs < 60_000 ? 'just now' : `${duration(ageMs - (ageMs % 60_000))} ago`;
-  return `${length === 0 ? 'No update waits' : count(length, 'update waits', 'updates wait')}. The package lists were fetched ${fetched}.`;
+  return `${length === 0 ? 'No updates available' : count(length, 'update available', 'updates available')}. The package lists were refreshed ${fetched}.`;
 });
 const notes = computed(() => {
   if (waiting.value === null) return [];
   const { keptBack, removals, restarts, updates } = waiting.value;
   return [
     removals.length > 0 && `The update removes ${listed(removals)}.`,
-    restarts.length > 0 && `It restarts ${listed(restarts)}.`,
+    restarts.length > 0 && `The update restarts ${listed(restarts)}.`,
     keptBack.length > 0 && `apt keeps back ${listed(keptBack)}: a package is held, or a dependency is missing.`,
     updates.length > 0 && software?.byHand,
   ].filter((note) => typeof note === 'string');
@@ -76,21 +76,26 @@ async function refresh(): Promise<void> {
         data-testid="refresh-lists"
         @click="refresh"
       >
-        Refresh the lists
+        Refresh package lists
       </Button>
     </template>
-    <p v-if="gap !== null" class="muted breaks">{{ software === null ? 'The updates are unknown. ' : '' }}{{ gap }}</p>
-    <p v-else-if="software === null" class="muted" role="status">Asking the node for its packages</p>
+    <p v-if="gap !== null" class="muted breaks">
+      {{ software === null ? 'Available updates are unknown. ' : '' }}{{ gap }}
+    </p>
+    <p v-else-if="software === null" class="muted" role="status">Loading the package list</p>
     <Banner v-for="problem in problems" :key="problem" tone="warn">{{ problem }}</Banner>
     <p v-if="software !== null && !software.waiting.ok" class="muted breaks">{{ software.waiting.error }}</p>
     <template v-if="waiting !== null">
-      <Banner v-if="waiting.refusal !== null" tone="warn">This update is not offered. {{ waiting.refusal }}</Banner>
+      <Banner v-if="waiting.refusal !== null" tone="warn"
+        >This update cannot be installed from here. {{ waiting.refusal }}</Banner
+      >
       <Banner v-if="waiting.unfinished.length > 0" tone="warn">
-        dpkg has not finished {{ listed(waiting.unfinished) }}: an installation runs, or was interrupted.
+        dpkg has not finished installing {{ listed(waiting.unfinished) }}: an installation is in progress or was
+        interrupted.
       </Banner>
       <p>{{ summary }}</p>
       <p v-for="note in notes" :key="note" class="muted breaks">{{ note }}</p>
-      <table v-if="waiting.updates.length > 0" class="full-table updates" aria-label="Waiting updates">
+      <table v-if="waiting.updates.length > 0" class="full-table updates" aria-label="Available updates">
         <thead>
           <tr class="faint small-text">
             <th scope="col">Package</th>
@@ -118,11 +123,9 @@ async function refresh(): Promise<void> {
     <template v-if="software?.lastUpdate">
       <Fold
         :icon="ScrollText"
-        :text="`The last update began ${momentWords(software.lastUpdate.begunMs)}, and ${ENDINGS[software.lastUpdate.state]}`"
+        :text="`The last update started ${momentWords(software.lastUpdate.begunMs)} and ${ENDINGS[software.lastUpdate.state]}`"
       >
-        <pre class="output mono" tabindex="0">{{
-          software.lastUpdate.lines.join('\n') || 'It has printed nothing.'
-        }}</pre>
+        <pre class="output mono" tabindex="0">{{ software.lastUpdate.lines.join('\n') || 'No output.' }}</pre>
       </Fold>
       <p v-if="software.lastUpdate.reason !== null" class="muted breaks">{{ software.lastUpdate.reason }}</p>
     </template>

@@ -104,7 +104,7 @@ export function presentEntries(): Entry[] {
       hostEntry(host),
       // Its node has the entry for the page already.
       ...actions(
-        hostEntries(host).filter((one) => one.kind !== 'item' || one.text !== 'Open its page'),
+        hostEntries(host).filter((one) => one.kind !== 'item' || one.text !== 'Open node page'),
         `host:${host.id}`,
         host.host.name,
         host.host.address,
@@ -210,7 +210,7 @@ function clusterEntry(cluster: ClusterView, shown: ClusterView | null): Entry {
     icon: Network,
     bonus: BONUS.Clusters,
     also: 'cluster',
-    detail: `${quorumWords(cluster)}${cluster === shown ? ' · shown now' : ''}`,
+    detail: `${quorumWords(cluster)}${cluster === shown ? ' · current' : ''}`,
     run: () => goTo({ screen: 'topology', rest: '', cluster: cluster.id }),
   };
 }
@@ -258,7 +258,7 @@ function actions(menu: readonly MenuEntry[], of: string, name = '', also = ''): 
         terms: termsOf(text),
         bonus: disabled ? DISABLED : danger ? DANGER : name === '' ? BONUS.Actions : OF_THING,
         also: `${name} ${also}`,
-        detail: disabled ? (why ?? (note || 'Not possible now')) : note,
+        detail: disabled ? (why ?? (note || 'Currently unavailable')) : note,
         place: text.includes(name) ? '' : name,
         ...(danger && { tone: 'bad' }),
       },
@@ -286,7 +286,7 @@ export const addressEntry = (query: string): Entry | null =>
     ? {
         id: 'address',
         group: 'Pages',
-        text: 'Open this address',
+        text: 'Open this link',
         icon: Link,
         detail: query,
         run: () => goTo(parseAddress(query)),

@@ -10,10 +10,10 @@ const nameOf = (id: number): string => members.find(({ nodeId }) => nodeId === i
 const links = computed(() =>
   adopted.links.map(({ link, peer, connected, latencyUs, latencyMaxUs, mtu, downs }) => {
     const measured = latencyUs === null ? null : latency(latencyUs);
-    const most = latencyMaxUs === null ? null : `at most ${latency(latencyMaxUs)}`;
+    const most = latencyMaxUs === null ? null : `max. ${latency(latencyMaxUs)}`;
     const room = mtu === null ? null : `MTU ${mtu}`;
     const falls = downs === 0 ? null : `down ${count(downs, 'time')}`;
-    const words = [connected ? measured : 'no answer', connected ? most : null, connected ? room : null, falls];
+    const words = [connected ? measured : 'no response', connected ? most : null, connected ? room : null, falls];
     return {
       key: `${peer}-${link}`,
       to: nameOf(peer),
@@ -40,7 +40,7 @@ const links = computed(() =>
       </tbody>
     </table>
     <p v-if="adopted.statistics !== null" class="statistics">
-      Since start: {{ count(adopted.statistics.ringsFormed, 'ring') }} formed, token lost
+      Since Corosync started: {{ count(adopted.statistics.ringsFormed, 'ring') }} formed, token lost
       {{ count(adopted.statistics.tokenLost, 'time') }},
       {{ count(adopted.statistics.retransmits, 'message') }} retransmitted.
     </p>

@@ -22,7 +22,7 @@ const procedures = computed(() =>
 <template>
   <section class="stack-3 side-section" aria-labelledby="adopted-title" data-testid="adopted">
     <header>
-      <h2 id="adopted-title">Read over SSH</h2>
+      <h2 id="adopted-title">Managed over SSH</h2>
       <p class="badges">
         <Badge tone="accent" data-testid="adopted-badge">Nothing installed</Badge>
         <Badge>{{ adoptedWords(adopted) }}</Badge>
@@ -34,7 +34,7 @@ const procedures = computed(() =>
       Files and versions match on every node.
     </p>
     <details data-testid="procedures">
-      <summary>What can be done from here</summary>
+      <summary>Supported operations</summary>
       <p v-if="adopted.readOnly !== undefined" class="words">{{ adopted.readOnly }}</p>
       <ul v-else class="words">
         <li v-for="{ id, title, unavailable } in procedures" :key="id" :data-testid="`procedure-${id}`">

@@ -45,24 +45,24 @@ const dissolve = async (): Promise<void> => drawer.follow(await backend.dissolve
     @close="emit('close')"
   >
     <p>
-      Every node leaves the cluster and becomes a host of its own, with its own files and guests. Each keeps a copy of
-      the whole configuration tree.
+      Every node leaves the cluster and becomes a standalone host. Each one keeps its own guests and a full copy of
+      /etc/pve.
     </p>
-    <p data-testid="dissolve-nodes">Its nodes: {{ nodes }}</p>
+    <p data-testid="dissolve-nodes">Nodes: {{ nodes }}</p>
     <AskedDependents :cluster-id="clusterId" change="dissolve" @consent="hasConsent = true">
       <Banner tone="warn">
-        The hosts keep their access to shared storage. From then on nothing keeps two of them from using the same disk:
-        take that access away first.
+        The hosts keep their access to shared storage, and nothing will stop two of them from using the same disk.
+        Revoke that access first.
       </Banner>
       <Banner v-if="guarded.length > 0" tone="warn" data-testid="dissolve-firewall">
-        The firewall ends with the cluster: all ports of {{ guarded.join(', ') }} are open afterwards. Set up another
-        firewall there first.
+        Dissolving the cluster disables its firewall: all ports on {{ guarded.join(', ') }} will be open. Set up another
+        firewall on these hosts first.
       </Banner>
     </AskedDependents>
     <TextField
       v-model="typed"
       :label="`Type ${name} to confirm`"
-      hint="The name of the cluster, so that this does not happen by accident."
+      hint="Entering the cluster name prevents dissolving it by accident."
       data-testid="dissolve-name"
       autofocus
     />

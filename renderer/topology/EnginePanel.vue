@@ -44,7 +44,7 @@ const entries = computed<MenuEntry[]>(() => [
         data-testid="move-engine"
         @click="dialogs.open({ kind: 'move-engine', clusterId: cluster.id, to: other })"
       >
-        Move to {{ theEngine(other) }}
+        Switch to {{ theEngine(other) }}
       </Button>
     </p>
   </section>

@@ -33,17 +33,17 @@ const outcome = computed(() => {
 <template>
   <section v-if="whatIf !== null" class="panel asked" aria-labelledby="what-if-title" data-testid="what-if">
     <header class="head">
-      <h2 id="what-if-title">What if these failed?</h2>
+      <h2 id="what-if-title">Failure simulation</h2>
       <IconButton label="Close" :icon="X" @click="whatIf = null" />
     </header>
-    <p class="muted small-text">Click nodes or a link. Nothing is changed.</p>
+    <p class="muted small-text">Select the nodes or the link that fail. The cluster is not changed.</p>
     <p class="chips">
       <button
         v-for="{ nodeId, name } in chosen"
         :key="nodeId"
         type="button"
         class="chip on"
-        :aria-label="`Leave ${name} out`"
+        :aria-label="`Deselect ${name}`"
         @click="toggleFailed(nodeId)"
       >
         <Name :text="name" /><X class="icon-12" aria-hidden="true" />
@@ -71,7 +71,7 @@ const outcome = computed(() => {
         >
       </p>
       <template v-if="outcome.stops.length > 0">
-        <h3>Stops</h3>
+        <h3>Affected</h3>
         <ul>
           <li v-for="words in outcome.stops" :key="words">{{ words }}</li>
           <li v-if="stopping.length > 0" data-testid="what-if-guests">{{ namesOf(stopping, 10) }}</li>
@@ -81,7 +81,7 @@ const outcome = computed(() => {
   </section>
   <section v-else-if="survives.length > 0" class="panel" aria-labelledby="survives-title" data-testid="survives">
     <header class="head">
-      <h2 id="survives-title">Survives losing</h2>
+      <h2 id="survives-title">Failure tolerance</h2>
       <Button
         size="s"
         variant="ghost"
@@ -96,7 +96,7 @@ const outcome = computed(() => {
       <div v-for="{ answer, text } in survives" :key="text" class="row">
         <dt>
           {{ text }}
-          <span v-if="answer === 'quorum only'" class="note small-text">HA may not recover.</span>
+          <span v-if="answer === 'quorum only'" class="note small-text">HA recovery may fail.</span>
         </dt>
         <dd class="row-1" :class="answer === 'yes' ? 'survives' : 'falls'">
           {{ answer }}<component :is="answer === 'yes' ? Check : X" class="icon-14" aria-hidden="true" />

@@ -32,12 +32,12 @@ const STEPS = [
   {
     title: 'Add a host',
     words:
-      'A host is a Linux server that Ringmaster reaches over SSH. Nothing is installed until you say so. If it belongs to a cluster, that cluster appears here.',
+      'A host is a Linux server that Ringmaster connects to over SSH. Nothing is installed without your approval. If the host is in a cluster, that cluster appears here.',
   },
-  { title: 'Create a cluster on it', words: 'One host is enough to begin with.' },
+  { title: 'Create a cluster on it', words: 'One host is enough to get started.' },
   {
     title: 'Drag other hosts onto the ring',
-    words: 'With three or more, the cluster keeps working when one of them fails.',
+    words: 'With three or more nodes, the cluster keeps running when one of them fails.',
   },
 ] as const;
 
@@ -59,7 +59,7 @@ function startingWords(host: HostView): string {
   </EmptyState>
   <FirstRing v-else-if="fleet.lab?.demo?.firstRing" :cluster="fleet.lab.demo.firstRing" />
   <EmptyState v-else-if="fleet.lab?.starting === true" :icon="FlaskConical" title="The lab is starting">
-    Its nodes boot and form a cluster on this machine. That takes a few seconds.
+    The lab nodes are booting and forming a cluster on this computer. This takes a few seconds.
     <ul class="nodes">
       <li v-for="host in labHosts" :key="host.id">
         <component
@@ -90,10 +90,10 @@ function startingWords(host: HostView): string {
   <Loading v-else-if="looking" text="Checking your hosts" />
   <EmptyState v-else :icon="Rotate3d" title="No cluster yet">
     <template v-if="ready !== null">
-      None of your hosts is in a cluster. Create one on {{ ready.host.name }}, then let the other hosts join it.
+      None of your hosts is in a cluster. Create one on {{ ready.host.name }}, then join the other hosts to it.
     </template>
     <template v-else-if="foreign !== null">
-      No cluster can be created on {{ foreign.host.name }}. {{ whyNotCreate(foreign) }}
+      Cannot create a cluster on {{ foreign.host.name }}. {{ whyNotCreate(foreign) }}
     </template>
     <template v-else>None of your hosts is connected yet. The panel on the right shows why.</template>
     <template #action><NextStep /><TryDemo /></template>

@@ -48,8 +48,8 @@ const several = computed(() => cluster?.capabilities.joinSeveral === true && rea
 const ticked = ref<readonly string[]>([]);
 const chosen = computed(() => (several.value ? ready.value.filter(({ id }) => ticked.value.includes(id)) : []));
 const hint = computed(() => {
-  if (cluster === null) return 'Create a cluster on one of these.';
-  return several.value ? 'Drag hosts onto the ring to join them.' : 'Drag a host onto the ring to join it.';
+  if (cluster === null) return 'Create a cluster on one of these hosts.';
+  return several.value ? 'Drag hosts onto the ring to add them.' : 'Drag a host onto the ring to add it.';
 });
 
 function chooseAll(): void {
@@ -60,7 +60,7 @@ function chooseAll(): void {
 function actionLabel({ connection }: HostView): string | null {
   if (connection.kind === 'unknown-key') return 'Verify…';
   if (['changed-key', 'login-refused', 'sudo-refused'].includes(connection.kind)) return 'Details…';
-  return connection.kind === 'needs-credentials' ? 'Sign in…' : null;
+  return connection.kind === 'needs-credentials' ? 'Log in…' : null;
 }
 
 function press(event: PointerEvent, host: HostView): void {
@@ -94,7 +94,7 @@ function entries(host: HostView): MenuEntry[] {
   const own: MenuEntry[] =
     removedWords(host) === null || !usable(host)
       ? []
-      : [{ kind: 'item', text: 'Make it a host of its own', icon: HousePlug, run: () => void standAlone(host) }];
+      : [{ kind: 'item', text: 'Convert to standalone', icon: HousePlug, run: () => void standAlone(host) }];
   if (cluster === null) return [create, ...own, ...hostGuestsEntries(host), show];
   const joinIt: MenuEntry = {
     kind: 'item',
@@ -108,7 +108,7 @@ function entries(host: HostView): MenuEntry[] {
 }
 
 async function standAlone(host: HostView): Promise<void> {
-  await toasts.attempt(`Could not separate ${host.host.name}`, async () =>
+  await toasts.attempt(`Could not convert ${host.host.name} to a standalone host`, async () =>
     drawer.follow(await backend.standAlone(host.id)),
   );
 }
@@ -150,7 +150,7 @@ async function standAlone(host: HostView): Promise<void> {
               v-model="ticked"
               type="checkbox"
               :value="host.id"
-              :aria-label="`Choose ${host.host.name}`"
+              :aria-label="`Select ${host.host.name}`"
               :data-testid="`choose-${host.host.name}`"
             />
           </label>
@@ -190,7 +190,7 @@ async function standAlone(host: HostView): Promise<void> {
           <div v-if="removedWords(host) !== null" class="removed" data-testid="removed-host">
             <p>{{ removedWords(host) }}</p>
             <Button v-if="usable(host)" size="s" :icon="HousePlug" @click="standAlone(host)">
-              Make it a host of its own
+              Convert to standalone
             </Button>
           </div>
           <span v-if="!joinable(host) || hostWords(host).tone !== 'good'" class="line-end"></span>
@@ -200,7 +200,7 @@ async function standAlone(host: HostView): Promise<void> {
         </li>
       </Menu>
     </ul>
-    <p v-else class="muted small-text">The hosts of the lab appear once it has started.</p>
+    <p v-else class="muted small-text">The lab hosts appear once the lab has started.</p>
   </section>
 </template>
 

@@ -66,13 +66,15 @@ function linkEntries(): MenuEntry[] {
       .filter((link) => node.state === 'running' && !node.cut && node.cutLinks?.includes(link) !== true)
       .map((link): MenuEntry => ({
         kind: 'item',
-        text: `Cut link ${link} of ${shownName(node)}`,
+        text: `Disconnect link ${link} of ${shownName(node)}`,
         icon: Cable,
         testId: `lab-cut-${node.name}-link-${link}`,
-        run: () => void attempt('Could not cut the link', () => backend.labCutLink(node.name, link)),
+        run: () => void attempt('Could not disconnect the link', () => backend.labCutLink(node.name, link)),
       })),
   );
-  return entries.length === 0 ? [] : [{ kind: 'line' }, { kind: 'label', text: 'Cut one link' }, ...entries];
+  return entries.length === 0
+    ? []
+    : [{ kind: 'line' }, { kind: 'label', text: 'Disconnect a single link' }, ...entries];
 }
 
 /** One failure that does not heal by itself, on the last node that is online. */
@@ -82,7 +84,7 @@ function repairEntries(): MenuEntry[] {
   if (!lab.demo || node === undefined || online.length < 2) return [];
   return [
     { kind: 'line' },
-    { kind: 'label', text: 'A failure to repair' },
+    { kind: 'label', text: 'Configuration fault' },
     {
       kind: 'item',
       text: `Give ${shownName(node)} a wrong authkey`,
@@ -99,11 +101,11 @@ function networkEntries(): MenuEntry[] {
   const links = lab.nodes.flatMap(({ cutLinks = [] }) => cutLinks);
   const heal: MenuEntry = {
     kind: 'item',
-    text: 'Heal the network',
-    note: `${[...cut.map(shownName), ...(links.length > 0 ? [count(links.length, 'link')] : [])].join(', ')} cut off`,
+    text: 'Restore the network',
+    note: `${[...cut.map(shownName), ...(links.length > 0 ? [count(links.length, 'link')] : [])].join(', ')} disconnected`,
     icon: HeartPulse,
     testId: 'lab-heal',
-    run: () => void attempt('Could not heal the network', () => backend.labHeal()),
+    run: () => void attempt('Could not restore the network', () => backend.labHeal()),
   };
   return [
     { kind: 'line' },
@@ -111,11 +113,11 @@ function networkEntries(): MenuEntry[] {
     ...(cut.length + links.length > 0 ? [heal] : []),
     ...whole.map((node): MenuEntry => ({
       kind: 'item',
-      text: `Cut ${shownName(node)} off`,
+      text: `Isolate ${shownName(node)}`,
       icon: Scissors,
       testId: `lab-cut-${node.name}`,
       run: () =>
-        void attempt(`Could not cut ${shownName(node)} off`, () =>
+        void attempt(`Could not isolate ${shownName(node)}`, () =>
           backend.labCut([...cut, node].map(({ name }) => name)),
         ),
     })),
@@ -123,7 +125,7 @@ function networkEntries(): MenuEntry[] {
 }
 
 const entries = computed<MenuEntry[]>(() => [
-  { kind: 'label', text: lab.demo ? 'Simulated nodes of the demo' : 'Lab on this machine' },
+  { kind: 'label', text: lab.demo ? 'Simulated demo nodes' : 'Lab on this computer' },
   ...lab.nodes.map(powerEntry),
   ...repairEntries(),
   ...(lab.canCut ? networkEntries() : []),

@@ -51,11 +51,11 @@ const cleanUp = async (name: string): Promise<void> =>
 
 <template>
   <Banner v-for="{ name } in removed" :key="name" tone="warn" data-testid="leftovers">
-    <p>{{ name }} is not a member, but traces of it are left.</p>
+    <p>{{ name }} is no longer a member, but the cluster still has entries for it.</p>
     <Button class="open" size="s" :busy="looking.busy.value" @click="open(name)">Clean up…</Button>
   </Banner>
   <p v-if="looking.error.value !== null" class="muted small-text">
-    It is not known whether former nodes have left something behind. {{ looking.error.value }}
+    Could not check for leftovers from removed nodes. {{ looking.error.value }}
   </p>
   <ActionDialog
     v-if="shown !== null"
@@ -70,8 +70,9 @@ const cleanUp = async (name: string): Promise<void> =>
     @close="shown = null"
   >
     <p class="muted">
-      Proxmox VE takes a removed node out of corosync.conf only. No guest's file or disk is deleted here. Each file is
-      first copied to /var/lib/pve-cluster/backup. Only what certainly belongs to {{ shown.name }} is ticked.
+      Proxmox VE deletes a removed node only from corosync.conf. This cleanup deletes no guest configuration or disk,
+      and first backs up each file to /var/lib/pve-cluster/backup. Only items that definitely belong to
+      {{ shown.name }} are preselected.
     </p>
     <label v-for="{ cleaning, command, goes, id, text } in offered" :key="id" class="choice">
       <input v-model="ticked" type="checkbox" :value="id" />
@@ -82,7 +83,7 @@ const cleanUp = async (name: string): Promise<void> =>
         <code v-if="command !== null" class="line mono muted breaks">{{ command }}</code>
       </span>
     </label>
-    <h3 v-if="byHand.length > 0">For you to decide</h3>
+    <h3 v-if="byHand.length > 0">Manual cleanup</h3>
     <div v-for="{ command, id, text } in byHand" :key="id">
       <p class="breaks">{{ text }}</p>
       <p v-if="command !== null" class="row-1 small-text">

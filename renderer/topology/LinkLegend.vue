@@ -35,7 +35,7 @@ const rows = computed(() =>
       <button
         type="button"
         class="link"
-        :title="`From ${network ?? ''}. Click for actions.`"
+        :title="`First node address: ${network ?? ''}. Click for actions.`"
         :data-testid="`legend-link-${link}`"
       >
         <LinkSample :second="second" :down="fault !== null" :quiet="quiet" />

@@ -35,7 +35,7 @@ const versions = computed(() => {
   const differs = runningVersion !== null && runningVersion !== cluster.configVersion;
   const running = runningVersion === null ? 'not running' : `${runningVersion}`;
   const disk = diskVersion === runningVersion ? '' : `, ${diskVersion ?? 'none'} on disk`;
-  return `${running}${disk}${differs ? `, the others ${cluster.configVersion}` : ''}`;
+  return `${running}${disk}${differs ? `, other nodes: ${cluster.configVersion}` : ''}`;
 });
 /** The node's present report. */
 const report = computed(() => fleet.reportOf(member.hostId));
@@ -45,10 +45,10 @@ const report = computed(() => fleet.reportOf(member.hostId));
   <dl class="facts">
     <template v-if="member.maintenanceMs !== null">
       <dt>Standby</dt>
-      <dd v-if="member.standby?.by === null">Set in the cluster’s HA</dd>
+      <dd v-if="member.standby?.by === null">Set in the HA manager</dd>
       <dd v-else>
         Since {{ sinceWords(member.maintenanceMs)
-        }}<span class="sub">{{ member.standby ? `By ${member.standby.by}` : 'Only this app knows it.' }}</span>
+        }}<span class="sub">{{ member.standby ? `By ${member.standby.by}` : 'Recorded in this app only.' }}</span>
       </dd>
     </template>
     <template v-if="member.down !== null">
@@ -58,11 +58,11 @@ const report = computed(() => fleet.reportOf(member.hostId));
       </template>
       <!-- A finding above says it with its remedy. -->
       <template v-if="!member.findings?.some(({ severity }) => severity === 'error')">
-        <dt>Why</dt>
+        <dt>Reason</dt>
         <dd>
           {{ member.down.why
           }}<span v-if="member.left && member.left.reason !== member.down.why" class="sub"
-            >The ring says: {{ member.left.reason }}</span
+            >Reported by the cluster: {{ member.left.reason }}</span
           >
         </dd></template
       >
@@ -85,9 +85,9 @@ const report = computed(() => fleet.reportOf(member.hostId));
         </span>
       </dd>
     </template>
-    <dt>Configuration</dt>
+    <dt>Config version</dt>
     <dd>{{ versions }}</dd>
-    <dt>Node id</dt>
+    <dt>Node ID</dt>
     <dd>{{ member.nodeId }}<template v-if="member.votes !== 1">, {{ count(member.votes, 'vote') }}</template></dd>
     <template v-if="host === null || host.host.name !== member.name || !isConnected">
       <dt>Host</dt>

@@ -27,10 +27,10 @@ const move = async (): Promise<void> => drawer.follow(await backend.moveEngine(c
 
 <template>
   <ActionDialog
-    :title="`Move ${name} to ${theEngine(to)}?`"
+    :title="`Switch ${name} to ${theEngine(to)}?`"
     :width="560"
     data-testid="move-dialog"
-    action="Move now"
+    action="Switch now"
     :disabled="plan === null"
     :act="move"
     @close="emit('close')"
@@ -38,10 +38,10 @@ const move = async (): Promise<void> => drawer.follow(await backend.moveEngine(c
     <Banner v-if="planning.error.value !== null" tone="bad">{{ planning.error.value }}</Banner>
     <Loading v-else-if="plan === null" text="Checking the cluster" />
     <div v-else class="words stack-3" data-testid="move-plan">
-      <p v-if="to === 'corosync'">On nodes without Corosync, the package of their distribution is installed first.</p>
+      <p v-if="to === 'corosync'">On nodes without Corosync, the distribution’s package is installed first.</p>
       <p v-for="sentence in plan.sentences" :key="sentence">{{ sentence }}</p>
       <template v-if="plan.notes.length > 0">
-        <p class="muted">corosync.conf becomes version {{ plan.version }}:</p>
+        <p class="muted">Changes in version {{ plan.version }} of corosync.conf:</p>
         <ul>
           <li v-for="note in plan.notes" :key="note">{{ note }}</li>
         </ul>

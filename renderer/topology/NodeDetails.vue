@@ -59,7 +59,7 @@ const state = computed(() => ringStateOf(member));
 
     <div class="actions">
       <Button size="s" :icon="Gauge" data-testid="open-node-page" @click="goTo({ screen: 'node', rest: member.name })">
-        Open its page
+        Open node page
       </Button>
       <Button
         v-if="host !== null"
@@ -104,7 +104,7 @@ const state = computed(() => ringStateOf(member));
       v-if="member.ifItFailed !== null && !isOnTrial(cluster)"
       :tone="!cluster.quorum.quorate || member.ifItFailed.quorate ? 'quiet' : 'warn'"
     >
-      <h3>If {{ member.name }} failed</h3>
+      <h3>If {{ member.name }} fails</h3>
       <p class="muted">{{ ifItFailedWords(cluster, member.ifItFailed) }}</p>
       <p v-if="running.length > 0" class="muted">These guests would stop: {{ namesOf(running, 6) }}.</p>
     </Banner>

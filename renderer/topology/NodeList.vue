@@ -44,7 +44,7 @@ const shown = computed(() => sorted(matching(nodes, search.value), order.value.k
     <SearchField
       v-model="search"
       class="search"
-      label="Search the nodes"
+      label="Search nodes"
       placeholder="Name, address, state…"
       :found="shown.length"
       :all="nodes.length"

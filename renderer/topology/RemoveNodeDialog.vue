@@ -116,7 +116,8 @@ const remove = async (): Promise<void> =>
     @close="emit('close')"
   >
     <p v-if="removal === 'must-be-off'">
-      Proxmox VE can only remove nodes that are off. Never start a removed node again with its present configuration.
+      Proxmox VE can only remove nodes that are powered off. Never start a removed node again with its current
+      configuration.
     </p>
     <div v-if="otherOffline.length > 0" class="row-3 wraps" role="group" aria-label="Also remove">
       <span class="muted">Also remove:</span>
@@ -143,16 +144,15 @@ const remove = async (): Promise<void> =>
     </template>
     <template v-else-if="planning.error.value !== null">
       <Banner v-if="isUnplanned" tone="warn">
-        The vote of {{ name }} is missing, so the cluster has no quorum and is read-only. Removing {{ name }} restores
-        the quorum.
+        Without the vote of {{ name }}, the cluster has no quorum and is read-only. Removing {{ name }} restores quorum.
       </Banner>
       <Banner v-else tone="bad">{{ planning.error.value }}</Banner>
     </template>
     <label v-if="mustBeOff" class="word">
       <input v-model="isOff" type="checkbox" data-testid="is-off" />
       <span
-        >{{ names }} {{ others.length === 0 ? 'is' : 'are' }} powered off. Otherwise this causes split brain, and guests
-        could run twice.</span
+        >{{ names }} {{ others.length === 0 ? 'is' : 'are' }} powered off. Removing a running node causes split brain,
+        and guests could run twice.</span
       >
     </label>
     <ProcedureView

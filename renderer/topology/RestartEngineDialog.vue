@@ -22,7 +22,7 @@ const restart = async (): Promise<void> => drawer.follow(await backend.restartEn
 
 <template>
   <ActionDialog
-    :title="`Restart the engine on ${name}?`"
+    :title="`Restart the cluster engine on ${name}?`"
     :width="520"
     data-testid="restart-dialog"
     action="Restart engine"
@@ -32,7 +32,7 @@ const restart = async (): Promise<void> => drawer.follow(await backend.restartEn
     @close="emit('close')"
   >
     <p>
-      {{ name }} leaves the ring for a few seconds while
+      {{ name }} leaves the cluster for a few seconds while
       {{ cluster === null ? 'the engine' : ENGINE_WORDS[cluster.engine] }} restarts. Its guests keep running.
     </p>
     <MayStop :cluster-id="clusterId" :node-id="nodeId" kind="pause" />

@@ -142,7 +142,7 @@ const links = computed(() => linksOf(cluster));
     :class="{ settled }"
     data-testid="ring"
     role="group"
-    :aria-label="`The ring of ${cluster.name}: ${cluster.summary}`"
+    :aria-label="`Topology of ${cluster.name}: ${cluster.summary}`"
   >
     <template v-if="size.width > 0">
       <template v-for="part in parts" :key="part.nodeIds.join()">

@@ -12,7 +12,7 @@ const name = cluster?.members.find((member) => member.nodeId === nodeId)?.name ?
 <template>
   <ProcedureDialog
     :title="`Separate ${name} from ${cluster?.name ?? 'the cluster'}?`"
-    :description="`${name} becomes a standalone host without a reinstall, and keeps its guests.`"
+    :description="`${name} becomes a standalone host without being reinstalled, and keeps its guests.`"
     :action="`Separate ${name}`"
     data-testid="separate-dialog"
     action-test-id="separate-confirm"

@@ -27,11 +27,13 @@ const begin = (): Promise<void> => backend.setStandby(clusterId, nodeId, true);
     :act="begin"
     @close="emit('close')"
   >
-    <p>Ringmaster gives no alarm while {{ name }} is down. The node goes on until you restart it or switch it off.</p>
-    <p v-if="manager !== null">
-      {{ manager }} now moves what it manages on {{ name }} to other nodes. It may return when the standby ends.
+    <p>
+      Ringmaster raises no alerts while {{ name }} is down. The node keeps running until you reboot it or shut it down.
     </p>
-    <h3>May {{ name }} be switched off now?</h3>
+    <p v-if="manager !== null">
+      {{ manager }} now moves its resources from {{ name }} to other nodes. They may move back when standby ends.
+    </p>
+    <h3>Is it safe to shut down {{ name }}?</h3>
     <MayStop :cluster-id="clusterId" :node-id="nodeId" />
   </ActionDialog>
 </template>

@@ -8,8 +8,10 @@ import { LoaderCircle } from '@lucide/vue';
       <h2 class="fills">The demo is starting</h2>
       <span class="spinner"><LoaderCircle class="icon-16" aria-hidden="true" /></span>
     </header>
-    <p class="muted">The nodes first simulate a day, so that you find guests, backups and a power cut to look at.</p>
-    <p class="muted">You can use the cluster in a few seconds.</p>
+    <p class="muted">
+      The nodes first simulate one day, so that there are guests, backups and a power outage to explore.
+    </p>
+    <p class="muted">The cluster will be ready in a few seconds.</p>
   </section>
 </template>
 

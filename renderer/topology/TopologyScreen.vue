@@ -103,7 +103,7 @@ const subtitle = computed(() => {
   const engine = softwareWords(shown);
   return [
     `${count(shown.members.length, 'node')}${links > 1 ? ` on ${links} links` : ''}`,
-    ...[engine, `configuration ${shown.configVersion}`],
+    ...[engine, `config version ${shown.configVersion}`],
   ].join(' · ');
 });
 
@@ -192,7 +192,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
   <ScreenFrame :title="titled?.name ?? 'Topology'" :subtitle="subtitle">
     <template #actions>
       <template v-if="cluster !== null">
-        <Views :model-value="view" :views="VIEWS" label="Show the nodes as" @update:model-value="choose" />
+        <Views :model-value="view" :views="VIEWS" label="Node view" @update:model-value="choose" />
         <LabMenu v-if="fleet.lab !== null" :lab="fleet.lab" />
         <Button
           v-if="cluster.capabilities.rollingBy !== null && cluster.members.length > 1"

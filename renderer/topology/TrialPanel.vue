@@ -26,7 +26,7 @@ const versions = computed(() =>
     </ul>
     <dl class="small-text">
       <template v-for="[version, members] in versions" :key="version ?? 'none'">
-        <dt class="muted">{{ version === null ? 'No report' : `Version ${version}` }}</dt>
+        <dt class="muted">{{ version === null ? 'Unknown version' : `Version ${version}` }}</dt>
         <dd class="breaks">{{ nameList(members) }}</dd>
       </template>
     </dl>

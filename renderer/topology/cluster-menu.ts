@@ -91,7 +91,7 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
       kind: 'item',
       icon: Rotate3d,
       ...blocked,
-      text: `Move to ${theEngine(other)}…`,
+      text: `Switch to ${theEngine(other)}…`,
       run: () => dialogs.open({ kind: 'move-engine', clusterId, to: other }),
     }),
     { kind: 'line' },

@@ -35,7 +35,7 @@ export function partsOf({ members, islands, quorum, reportedBy, engineState }: C
       live,
       quorate: island.quorate,
       votes: index === 0 ? votes : own.reduce((sum, one) => sum + one.votes, 0),
-      between: index === 0 ? null : (why ?? 'the other nodes do not hear it'),
+      between: index === 0 ? null : (why ?? 'the other nodes cannot reach it'),
     };
   });
 }

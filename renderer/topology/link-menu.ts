@@ -20,14 +20,14 @@ export function linkEntries(cluster: ClusterView, link: number): MenuEntry[] {
     { kind: 'label', text: `Link ${link}` },
     {
       kind: 'item',
-      text: `Copy the addresses of link ${link}`,
+      text: `Copy link ${link} addresses`,
       icon: Copy,
       run: () =>
         void toasts.attempt('Could not copy the addresses', () => navigator.clipboard.writeText(addresses.join('\n'))),
     },
     {
       kind: 'item',
-      text: `What if link ${link} failed?`,
+      text: `Simulate failure of link ${link}`,
       icon: Unplug,
       chosen: isFailing,
       run: () => {
@@ -37,7 +37,7 @@ export function linkEntries(cluster: ClusterView, link: number): MenuEntry[] {
     },
     {
       kind: 'item',
-      text: `Show link ${link} over time`,
+      text: `Show link ${link} history`,
       icon: ChartLine,
       run: () => goTo({ screen: 'network', rest: '', cluster: cluster.id, query: { link: String(link) } }),
     },

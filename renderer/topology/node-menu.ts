@@ -29,7 +29,7 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
           ...(isConnected ? consoleEntries(host) : []),
           {
             kind: 'item',
-            text: 'Show its events',
+            text: 'Show events',
             icon: ScrollText,
             run: () =>
               goTo({ screen: 'timeline', rest: 'events', cluster: cluster.id, query: { node: host.host.name } }),
@@ -40,14 +40,14 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
       ? [
           {
             kind: 'item',
-            text: 'May I switch it off now?',
+            text: 'Check shutdown safety…',
             icon: Power,
             testId: 'menu-may-stop',
             run: () => dialogs.open({ kind: 'may-stop', clusterId: cluster.id, nodeId }),
           },
           {
             kind: 'item',
-            text: `What if ${name} failed?`,
+            text: `Simulate failure of ${name}`,
             icon: Skull,
             chosen: isFailing,
             run: () => {
@@ -63,7 +63,7 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
       : [
           {
             kind: 'item',
-            text: 'Restart its engine…',
+            text: 'Restart cluster engine…',
             icon: RotateCw,
             testId: 'menu-restart-engine',
             disabled: cluster.apply !== null,
@@ -91,14 +91,14 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
             run: () =>
               maintenanceMs === null
                 ? dialogs.open({ kind: 'standby', clusterId: cluster.id, nodeId })
-                : void toasts.attempt('Could not end the standby', () => backend.setStandby(cluster.id, nodeId, false)),
+                : void toasts.attempt('Could not end standby', () => backend.setStandby(cluster.id, nodeId, false)),
           },
         ];
   return [
     { kind: 'label', text: name },
     {
       kind: 'item',
-      text: 'Open its page',
+      text: 'Open node page',
       icon: Gauge,
       testId: 'menu-node-page',
       run: () => goTo({ screen: 'node', rest: name, cluster: cluster.id }),

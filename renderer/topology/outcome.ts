@@ -31,12 +31,11 @@ export function survivals(cluster: ClusterView, broken: readonly BrokenPair[]): 
   const { haGaps, survives } = health;
   const links = linksOf(cluster, null);
   const isWhole = members.every(({ down }) => down === null);
-  const nodes =
-    survives > 1 ? `Any ${survives} nodes, one after the other` : isWhole ? 'Any one node' : 'One more node';
+  const nodes = survives > 1 ? `Any ${survives} nodes, one at a time` : isWhole ? 'Any one node' : 'One more node';
   return [
     { text: nodes, answer: survives === 0 ? 'no' : haGaps.length > 0 ? 'quorum only' : 'yes' },
     ...links.map((link): Survival => ({
-      text: links.length === 1 ? 'Its only link' : `Link ${link}`,
+      text: links.length === 1 ? 'The only link' : `Link ${link}`,
       answer: outcomeOf(cluster, broken, { nodeIds: [], link }).quorate ? 'yes' : 'no',
     })),
   ];
@@ -61,11 +60,13 @@ export function outcomeOf(cluster: ClusterView, broken: readonly BrokenPair[], {
   const cut = ring.filter(({ nodeId }) => !nodeIds.includes(nodeId)).length - left.nodeIds.length;
   const stops = [
     ...(guests > 0 ? [`${count(guests, 'guest')} on ${lost.length === 1 ? 'this node' : 'these nodes'}.`] : []),
-    ...(quorate && lost.length > 0 ? health.haGaps.slice(0, 1).map(({ message }) => `Perhaps HA too: ${message}`) : []),
-    ...(quorate && cut > 0 ? [`Changes on ${count(cut, 'node')} that the others no longer hear.`] : []),
+    ...(quorate && lost.length > 0
+      ? health.haGaps.slice(0, 1).map(({ message }) => `Possibly HA as well: ${message}`)
+      : []),
+    ...(quorate && cut > 0 ? [`Changes on ${count(cut, 'node')} isolated from the rest of the cluster.`] : []),
     ...(quorate
       ? []
-      : [hasFiles ? 'Changes in /etc/pve, and starting or migrating guests.' : 'Services that need quorum.']),
+      : [hasFiles ? 'Changes to /etc/pve, and starting or migrating guests.' : 'Services that require quorum.']),
   ];
   return { votes, quorate, stops };
 }

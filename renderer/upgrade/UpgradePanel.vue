@@ -47,12 +47,15 @@ const upgrade = async (): Promise<void> => drawer.follow(await backend.upgradeAg
 <template>
   <section v-if="older.length > 0" class="panel" aria-label="Upgrade" data-testid="upgrade">
     <h3 class="title-m">Upgrade</h3>
-    <p>This app has a newer agent for {{ older.map(({ name }) => name).join(', ') }}.</p>
+    <p>An agent upgrade is available for {{ older.map(({ name }) => name).join(', ') }}.</p>
     <p v-if="hasFirstRelease" class="muted">
-      Until then the log of tasks lacks these nodes, and nodes can only be removed one by one.
+      Until these nodes are upgraded, their tasks are missing from the task log, and nodes can only be removed one at a
+      time.
     </p>
     <template v-if="obstacle !== undefined && !isRunning">
-      <p>The upgrade would end at {{ obstacle.name }}, because its engine may not restart now.</p>
+      <p>
+        The upgrade would stop at {{ obstacle.name }}, because its cluster engine cannot be restarted safely right now.
+      </p>
       <MayStop :key="obstacle.nodeId" :cluster-id="cluster.id" :node-id="obstacle.nodeId" kind="pause" />
     </template>
     <Button size="s" :busy="isRunning" data-testid="upgrade-all" @click="isAsking = true">Upgrade all nodes…</Button>
@@ -65,8 +68,8 @@ const upgrade = async (): Promise<void> => drawer.follow(await backend.upgradeAg
       @close="isAsking = false"
     >
       <p>
-        One node after the other gets the new agent, and leaves the ring for some seconds. Its guests keep running, and
-        /etc/pve stays writable on the others.
+        The agent is upgraded on one node at a time. Each node leaves the cluster for a few seconds. Its guests keep
+        running, and /etc/pve stays writable on the other nodes.
       </p>
       <AskedDependents :cluster-id="cluster.id" change="upgrade" />
     </ActionDialog>

@@ -63,7 +63,7 @@ const add = async (): Promise<void> => drawer.follow(await backend.addWitness(cl
 <template>
   <ActionDialog
     :title="`Add a QDevice to ${name}`"
-    description="An external host breaks ties between the nodes."
+    description="An external host that provides a tie-breaking vote."
     :width="600"
     data-testid="witness-dialog"
     action="Add"
@@ -73,8 +73,8 @@ const add = async (): Promise<void> => drawer.follow(await backend.addWitness(cl
     @close="emit('close')"
   >
     <Banner v-if="options.length === 0" tone="quiet">
-      All connected hosts are nodes of {{ name }}. The QDevice needs a separate host. A small one will do: it stores no
-      data.
+      All connected hosts are nodes of {{ name }}. The QDevice needs a separate host. A small one is enough, because it
+      stores no data.
       <template #action>
         <Button size="s" @click="dialogs.open({ kind: 'add-host' })">Add a host…</Button>
       </template>

@@ -11,8 +11,9 @@ const cluster = computed(() => fleet.clusters.find(({ id }) => id === clusterId)
 const name = computed(() => cluster.value?.name ?? 'the cluster');
 const effect = computed(() => {
   const nodes = cluster.value?.members.length ?? 0;
-  if (nodes % 2 === 1) return 'The nodes decide without it, so nothing changes now.';
-  return `Then ${nodes === 2 ? 'both nodes stop when one of them does' : 'all nodes stop when half of them do'}.`;
+  if (nodes % 2 === 1)
+    return 'The cluster has an odd number of nodes and does not need the QDevice, so quorum is not affected.';
+  return `Without the QDevice, the cluster loses quorum when ${nodes === 2 ? 'one of the two nodes fails' : 'half of the nodes fail'}.`;
 });
 </script>
 

@@ -29,7 +29,7 @@ export function quorumWords(cluster: ClusterView): string {
   const { quorum, reportedBy, engineState } = cluster;
   if (reportedBy === null) return 'Unreachable';
   if (engineState.kind === 'down') return 'Engine down';
-  if (engineState.kind === 'forming') return 'Forming a ring';
+  if (engineState.kind === 'forming') return 'Forming membership';
   if (engineState.kind === 'outdated') return 'Waiting for a newer corosync.conf';
   return quorum.quorate ? 'Quorate' : 'No quorum';
 }
@@ -43,14 +43,14 @@ export function readOnlyWords(cluster: ClusterView): string | null {
   const { quorum, reportedBy, writability } = cluster;
   const readOnly = writability === 'read-only' || (writability === 'unknown' && reportedBy !== null && !quorum.quorate);
   if (!readOnly) return null;
-  const lacking = `it has no quorum (${votesWords(cluster)}, ${quorum.quorum} needed)`;
+  const lacking = `the cluster has no quorum (${votesWords(cluster)}, ${quorum.quorum} needed)`;
   if (cluster.adopted !== null && cluster.adopted.manager !== 'proxmox') {
-    return `Services that need quorum are paused: ${lacking}.`;
+    return `Services that require quorum are paused: ${lacking}.`;
   }
-  const files = 'Files in /etc/pve can be read but not changed.';
+
   return quorum.quorate
-    ? `This cluster is read-only while /etc/pve is synchronized. ${files}`
-    : `This cluster is read-only: ${lacking}. ${files}`;
+    ? 'This cluster is read-only while /etc/pve is synchronizing.'
+    : `Files in /etc/pve are read-only: ${lacking}.`;
 }
 
 /** The list of guests is older than the state of the cluster. Nobody knows what runs on a node that has fallen silent since. */
@@ -68,7 +68,14 @@ export function withoutSilentNodes(
   if (silent.length === 0) return guests;
   return guests.map((guest) =>
     silent.includes(guest.node) && guest.state !== 'unknown'
-      ? { ...guest, state: 'unknown', detail: `${guest.node} does not answer`, cpu: null, memoryUsed: null, upMs: null }
+      ? {
+          ...guest,
+          state: 'unknown',
+          detail: `${guest.node} is not responding`,
+          cpu: null,
+          memoryUsed: null,
+          upMs: null,
+        }
       : guest,
   );
 }
@@ -79,7 +86,7 @@ export function ifItFailedWords(
   { votes, quorate }: { readonly votes: number; readonly quorate: boolean },
 ): string {
   const rest = `${votes} of ${counted(quorum.expectedVotes, 'vote')} would remain`;
-  if (!quorum.quorate) return `${rest}. The cluster has no quorum now either.`;
+  if (!quorum.quorate) return `${rest}. The cluster already has no quorum.`;
   return quorate
     ? `${rest}: the cluster would stay quorate.`
     : `${rest}: the cluster would lose quorum${capabilities.shareFiles ? ' and become read-only' : ''}.`;
@@ -88,7 +95,7 @@ export function ifItFailedWords(
 const MANAGERS: Readonly<Record<AdoptedManager, string>> = {
   proxmox: 'Proxmox VE',
   pacemaker: 'Pacemaker',
-  plain: 'Corosync alone',
+  plain: 'Corosync only',
 };
 
 /** `Corosync 3.1.7 · Pacemaker`. */
@@ -120,8 +127,8 @@ export const isOutdated = ({ clusterId, leftCluster }: HostView): boolean => clu
 export function removedWords(host: HostView): string | null {
   const left = host.report?.leftCluster ?? null;
   if (isOutdated(host) && host.adopted !== null)
-    return 'No longer a node of its cluster. It never learns that, and keeps the old corosync.conf.';
+    return 'No longer a cluster member. This host is not notified of its removal and keeps the old corosync.conf.';
   if (left?.state !== 'removed')
-    return isOutdated(host) ? 'No longer a node of its cluster. It learns that within half a minute.' : null;
-  return `Removed from ${left.clusterName} by ${left.by} on ${shortDate(left.atMs)}. It neither votes nor writes.`;
+    return isOutdated(host) ? 'No longer a cluster member. This host will detect its removal within 30 seconds.' : null;
+  return `Removed from ${left.clusterName} by ${left.by} on ${shortDate(left.atMs)}. This host can no longer vote or write to the cluster.`;
 }

@@ -15,7 +15,7 @@ export function countdownWords({ members }: ClusterView, hosts: readonly HostVie
   const times = members.flatMap(({ resetsAtMs }) => resetsAtMs ?? []);
   if (times.length > 0) {
     const leftS = Math.ceil((Math.min(...times) - nowMs) / 1000);
-    return leftS > 0 ? `About ${leftS} s left.` : 'It is due now.';
+    return leftS > 0 ? `About ${leftS} s left.` : 'The reset is imminent.';
   }
   // This app has not seen these lose their quorum.
   const armed = members.flatMap(({ hostId, name }) => {
@@ -25,7 +25,7 @@ export function countdownWords({ members }: ClusterView, hosts: readonly HostVie
   const [first] = armed;
   if (first === undefined) return '';
   const names = listed(armed.map(({ name }) => name));
-  return `${first.by} resets ${names} ${first.timeoutS} s after a loss of quorum, if there was quorum since the boot.`;
+  return `${first.by} resets ${names} ${first.timeoutS} s after quorum is lost, if quorum was reached since the last boot.`;
 }
 
 /** Nodes named one by one; more are counted. */
@@ -39,7 +39,7 @@ export function healthProblemWords(cluster: ClusterView, hosts: readonly HostVie
       clusterId === cluster.id && connection.kind === 'unreachable' ? [connection] : [],
     );
     if (lost.length === 0) return '';
-    return lost.every(({ refused }) => refused === true) ? 'SSH refused.' : 'No answer to SSH.';
+    return lost.every(({ refused }) => refused === true) ? 'SSH connection refused.' : 'SSH is not responding.';
   }
   const down = members.filter((member) => member.down !== null && member.changing === undefined);
   const deadFiles = members.filter(({ trouble }) => trouble?.part === 'files');
@@ -47,7 +47,7 @@ export function healthProblemWords(cluster: ClusterView, hosts: readonly HostVie
     ...(down.length > MAX_NAMED ? [`${nameList(down)} are down.`] : joined(down).map(downWords)),
     ...deadFiles
       .slice(0, 1)
-      .map(({ trouble }) => `/etc/pve does not work on ${nameList(deadFiles)}: ${trouble?.reason}`),
+      .map(({ trouble }) => `/etc/pve is unavailable on ${nameList(deadFiles)}: ${trouble?.reason}`),
     ...brokenLinkWords(cluster),
     ...members
       .flatMap(({ machineFault, name }) => (machineFault === undefined ? [] : `${name}: ${machineFault}.`))
@@ -75,10 +75,10 @@ export function culpritWords(cluster: ClusterView): string {
       'down',
     ),
     ...are(apart, 'cut off'),
-    ...(deadFiles.length === 0 ? [] : [`/etc/pve does not work on ${nameList(deadFiles)}.`]),
+    ...(deadFiles.length === 0 ? [] : [`/etc/pve is unavailable on ${nameList(deadFiles)}.`]),
   ];
   if (ofNodes.length > 0) return ofNodes.join(' ');
-  return [...brokenLinkWords(cluster), ...(faulty.length === 0 ? [] : [`Look at ${nameList(faulty)}.`])].join(' ');
+  return [...brokenLinkWords(cluster), ...(faulty.length === 0 ? [] : [`Check ${nameList(faulty)}.`])].join(' ');
 }
 
 /** Why guests have not started, in the words of their nodes. */
@@ -120,7 +120,7 @@ function joined(down: readonly ClusterMember[]): readonly Pick<ClusterMember, 'n
 
 function downWords({ name, down }: Pick<ClusterMember, 'name' | 'down'>): string {
   if (down === null) return '';
-  const what = down.ssh ? 'left the ring' : 'went down';
+  const what = down.ssh ? 'left the cluster' : 'went down';
   const when = down.sinceMs === null ? `Down: ${name}.` : `${name} ${what} ${momentWords(down.sinceMs)}.`;
   return `${when} ${sentence(down.why)}`;
 }
@@ -141,7 +141,7 @@ export function rejectedConfWords({ nodes, version, runs, reason, line }: NonNul
   const where = line === null ? '' : `, line ${line}`;
   return {
     headline: `Version ${version ?? '?'} of corosync.conf cannot be used: ${reason}${where}.`,
-    why: `${listed(nodes)} ${nodes.length === 1 ? 'runs' : 'run'} version ${runs ?? '?'}.`,
+    why: `${listed(nodes)} ${nodes.length === 1 ? 'is running' : 'are running'} version ${runs ?? '?'}.`,
   };
 }
 

@@ -104,8 +104,8 @@ export function linkWords({ peers, sum }: MemberLink, members: readonly ClusterM
 }
 
 function statusWords({ state, since, latencyUs, mtu, failures }: PeerLink): string {
-  if (state === 'untested') return 'no answer yet';
-  if (state === 'down') return since ? `down since ${clockTime(since)}` : 'no answer';
+  if (state === 'untested') return 'no response yet';
+  if (state === 'down') return since ? `down since ${clockTime(since)}` : 'no response';
   const parts = [latencyUs === null ? 'up' : latency(latencyUs)];
   // Older agents do not report it.
   if (mtu) parts.push(`MTU ${mtu}`);

@@ -18,7 +18,7 @@ export const acceptsChanges = ({ adopted, quorum, reportedBy, writability }: Clu
 export function whyNotReconfigure(cluster: ClusterView): string | null {
   const { adopted, apply, quorum, reportedBy } = cluster;
   if (adopted?.readOnly !== undefined) return adopted.readOnly;
-  if (apply !== null) return 'A change of corosync.conf is in progress.';
+  if (apply !== null) return 'A change to corosync.conf is in progress.';
   if (acceptsChanges(cluster)) return null;
   if (reportedBy === null) return 'No node is reachable.';
   return quorum.quorate ? '/etc/pve is not writable.' : 'The cluster has no quorum.';
@@ -28,8 +28,8 @@ export function whyNotReconfigure(cluster: ClusterView): string | null {
 export function whyNotCreate({ filesOverSsh, foreign }: HostView): string | null {
   if (foreign === null || filesOverSsh === true) return null;
   return foreign.remainsOnly
-    ? `Data of ${foreign.owner} is left on this host, so the Ringmaster agent cannot be installed.`
-    : `/etc/pve on this host belongs to ${foreign.owner}, so the Ringmaster agent cannot be installed.`;
+    ? `This host has leftover ${foreign.owner} data, so the Ringmaster agent cannot be installed.`
+    : `/etc/pve on this host is managed by ${foreign.owner}, so the Ringmaster agent cannot be installed.`;
 }
 
 /** Why a standalone host cannot join this cluster; null when the preflight may decide. */
@@ -37,5 +37,5 @@ export function whyNotJoin({ foreign }: HostView, { adopted, capabilities }: Clu
   if (adopted?.readOnly !== undefined) return adopted.readOnly;
   return foreign === null || capabilities.joinProxmoxHosts
     ? null
-    : `This host belongs to ${foreign.owner}, and can join only a cluster of Proxmox VE.`;
+    : `This host is managed by ${foreign.owner} and can only join a Proxmox VE cluster.`;
 }

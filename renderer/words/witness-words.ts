@@ -25,26 +25,26 @@ export function witnessWords(
     return {
       name,
       tone: 'quiet',
-      label: 'Resting',
-      sentence: `${members.length} nodes decide without it. It votes again when their number is even.`,
+      label: 'Inactive',
+      sentence: `With ${members.length} nodes, the QDevice is not needed. It votes again when the number of nodes is even.`,
     };
   }
   const present = members.filter(({ state }) => state === 'member').length;
   if (witness.members.some(({ votes }) => votes)) {
     const sentence =
       present < members.length
-        ? 'Its vote keeps the nodes that are left quorate.'
+        ? 'The QDevice vote keeps the remaining nodes quorate.'
         : members.length === 2
-          ? 'If one node fails, the other goes on.'
-          : 'If half of the nodes fail, the others go on.';
-    return { name, tone: 'good', label: 'Votes', sentence };
+          ? 'If one node fails, the other keeps quorum.'
+          : 'If half of the nodes fail, the others keep quorum.';
+    return { name, tone: 'good', label: 'Voting', sentence };
   }
   const risk =
     present < members.length
       ? ''
       : members.length === 2
-        ? ' Both nodes go on. If one of them fails too, the other stops.'
-        : ' All nodes go on. If half of them fail too, the others stop.';
+        ? ' Both nodes are still online. If one of them fails, the other loses quorum.'
+        : ' All nodes are still online. If half of them fail, the others lose quorum.';
   const warn = (label: string, observed: string): WitnessWords => ({
     name,
     tone: 'warn',
@@ -56,11 +56,11 @@ export function witnessWords(
       'No client',
       'No node has a QDevice client registered: corosync-qdevice is stopped, or rejects its configuration.',
     );
-  if (present < members.length) return warn('No vote', 'It is unreachable, or votes for the other nodes.');
+  if (present < members.length) return warn('No vote', 'The QDevice is unreachable, or is voting for the other nodes.');
   // Only the bundled engine reports whether the server responds. Corosync knows only its local client.
   return engine === BUNDLED && witness.members.every(({ client }) => client === 'silent')
-    ? warn('Unreachable', 'It is not responding.')
-    : warn('No vote', 'The QDevice clients cast no vote. The server may be unreachable, or may refuse them.');
+    ? warn('Unreachable', 'The QDevice is not responding.')
+    : warn('No vote', 'The QDevice clients are not voting. The server may be unreachable, or may be rejecting them.');
 }
 
 /** Why this cluster should have a witness; null when it has one, or an odd number of nodes. */
@@ -72,8 +72,8 @@ export function whyWitness({ capabilities, members, quorum }: ClusterView): stri
     ? ['becomes read-only', 'become read-only']
     : ['loses quorum', 'lose quorum'];
   return members.length === 2
-    ? `When one of the two nodes fails, the other ${one}.`
-    : `When half of the ${members.length} nodes fail, the others ${many}.`;
+    ? `If one of the two nodes fails, the other ${one}.`
+    : `If half of the ${members.length} nodes fail, the others ${many}.`;
 }
 
 /** The name of the cluster that this host is the witness of; null for others. */

@@ -99,7 +99,7 @@ export const WAYS: Readonly<Record<ProcedureId, Way>> = {
     entry: async (page) => page.getByTestId('cluster-trouble').getByRole('button', { name: 'Repair…' }),
     reached: dialog(/^Repair prod/),
   },
-  engine: { entry: inNodeMenu(/^Restart its engine/), reached: dialog(/^Restart the engine on pve3/) },
+  engine: { entry: inNodeMenu(/^Restart cluster engine/), reached: dialog(/^Restart the cluster engine on pve3/) },
   agentUpgrade: { state: withOlderAgents, entry: button('Upgrade all nodes…'), reached: dialog(/^Upgrade/) },
   rolling: action(inClusterMenu(/^Update or reboot all nodes/), testId('rolling-plan')),
   firewall: { entry: inSidebar('Firewall'), reached: testId('firewall-file'), reasonOn: 'page' },

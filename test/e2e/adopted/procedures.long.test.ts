@@ -94,7 +94,7 @@ for (const { heading, type } of TABLE_COLUMNS) {
     const failures: string[] = [];
     await load(healthy);
     if (type !== 'agent') {
-      await page.getByText('What can be done from here').click();
+      await page.getByText('Supported operations').click();
       await page.getByTestId('cluster-menu').click();
       await view.screenshot(`procedures-${type}`);
       await returnToTopology();

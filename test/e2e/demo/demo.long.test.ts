@@ -55,7 +55,7 @@ test('the empty app offers the demo, which shows a ring of three and a spare', a
   await page.getByTestId('try-demo').click();
   await demo.ready();
   await page.getByTestId('host-spare1').waitFor();
-  assert.match(await page.evaluate('window.firstRing'), /^The ring of demo: Quorate: 3 of 3 votes/);
+  assert.match(await page.evaluate('window.firstRing'), /^Topology of demo: Quorate: 3 of 3 votes/);
   assert.equal(await page.evaluate('layout()'), await page.evaluate('window.firstLayout'));
   for (const name of ['demo1', 'demo2', 'demo3']) await node(name, 'member').waitFor();
   await view.screenshot('demo-1-topology');

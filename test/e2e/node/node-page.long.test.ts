@@ -72,7 +72,7 @@ test('the page shows what waits, refreshes only by its button, and marks as old 
   const updates = page.getByTestId('node-updates');
 
   await page.getByTestId('node-pve2').dblclick();
-  await updates.getByText('No update waits. The package lists were fetched 3 days ago.').waitFor();
+  await updates.getByText('No updates available. The package lists were refreshed 3 days ago.').waitFor();
   await page.getByTestId('needs-reboot').getByText(NEXT).waitFor();
   assert.deepEqual([/#\/node\/pve2/.test(page.url()), refreshes], [true, 0]);
   await page.getByTestId('refresh-lists').click();
@@ -83,11 +83,11 @@ test('the page shows what waits, refreshes only by its button, and marks as old 
   await look(view, 'healthy');
 
   served.show(inventedSnapshot([{ name: 'prod', nodes: 3, off: [2] }]));
-  await updates.getByText('The host is not connected. This is what it told').waitFor();
+  await updates.getByText('The host is not connected. Showing data collected').waitFor();
   assert.ok(await page.getByTestId('refresh-lists').isDisabled());
   await look(view, 'dead');
   await page.evaluate("location.hash = '#/node/pve9'");
-  await page.getByText('There is no node pve9').waitFor();
+  await page.getByText('Node pve9 not found').waitFor();
   assert.deepEqual(complaints, []);
 });
 
@@ -100,7 +100,7 @@ test('the demo has the page, without the parts that need packages', async (t) =>
   await page.getByTestId('node-demo3').waitFor();
   await page.getByTestId('open-palette').click();
   await page.keyboard.type('demo3 kernel');
-  await page.getByRole('option', { name: /Open its page/ }).click();
+  await page.getByRole('option', { name: /Open node page/ }).click();
   await page.getByRole('heading', { name: 'demo3', level: 1 }).waitFor();
   await page.getByTestId('graph-cpu').locator('canvas').waitFor();
   await page.getByTestId('node-incidents').getByText('demo3 dropped out').waitFor();

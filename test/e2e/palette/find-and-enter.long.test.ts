@@ -15,7 +15,7 @@ import { serveInvented } from '../serve-invented.ts';
 /** For each file that has a dialog: a query, and the title of the dialog that Enter then opens. */
 const OPENED: Readonly<Record<string, readonly [query: string, title: RegExp]>> = {
   'addresses/AddressesDialog': ['redundant link', /^Add link 2/],
-  'addresses/RenameDialog': ['hostname pve2', /^Rename the node pve2/],
+  'addresses/RenameDialog': ['hostname pve2', /^Rename node pve2/],
   'apply/ConfHistoryDialog': ['history corosync', /^History of prod/],
   'bridge/BridgeDialog': ['bridge', /^Create the bridge/],
   'files/FileHistoryDialog': ['deleted files', /^Former versions/],
@@ -43,7 +43,7 @@ const OPENED: Readonly<Record<string, readonly [query: string, title: RegExp]>> 
   'join/CreateDialog': ['new cluster', /^Create a cluster/],
   'join/JoinPanel': ['addnode', /^Join spare1/],
   'marks/MarkDialog': ['color', /^Protect/],
-  'may-stop/MayStopDialog': ['may-stop pve2', /^May pve2/],
+  'may-stop/MayStopDialog': ['may-stop pve2', /^Is it safe to shut down pve2/],
   'palette/ShortcutsDialog': ['shortcuts', /^Keyboard/],
   'repair/RepairDialog': ['repair', /^Repair prod/],
   'storage/ImageDialog': ['download iso', /^Add an image/],
@@ -51,9 +51,9 @@ const OPENED: Readonly<Record<string, readonly [query: string, title: RegExp]>> 
   'support-report/ReportDialog': ['sosreport', /^A report/],
   'timeline/PasteLogs': ['pasted', /^Explain pasted/],
   'topology/DissolveDialog': ['dissolve', /^Dissolve/],
-  'topology/MoveEngineDialog': ['switch engine', /^Move prod/],
+  'topology/MoveEngineDialog': ['switch engine', /^Switch prod/],
   'topology/RemoveNodeDialog': ['delnode pve3', /^Remove pve3/],
-  'topology/RestartEngineDialog': ['restart corosync pve2', /^Restart the engine on pve2/],
+  'topology/RestartEngineDialog': ['restart corosync pve2', /^Restart the cluster engine on pve2/],
   'topology/StandbyDialog': ['drain pve2', /^Put pve2 in standby/],
   'witness/AddWitnessDialog': ['qdevice', /^Add a QDevice/],
 };

@@ -291,7 +291,7 @@ describe('the main job', () => {
     async () => {
       onNode('pve1', 'sh', '-c', 'echo kept > /etc/pve/kept');
       await page.getByTestId('cluster-settings').click();
-      await page.getByRole('button', { name: 'Move to Corosync' }).click();
+      await page.getByRole('button', { name: 'Switch to Corosync' }).click();
       const plan = page.getByTestId('move-plan');
       await plan.waitFor(seconds(20));
       assert.match(
@@ -299,11 +299,11 @@ describe('the main job', () => {
         /Writes to the tree pause for about \d+ s[\s\S]*rolls back by its own clock/,
       );
       await view.screenshot('11a-move-plan');
-      await page.getByRole('button', { name: 'Move now' }).click();
+      await page.getByRole('button', { name: 'Switch now' }).click();
       await page.getByTestId('operation-move-engine').getByText('lab runs on Corosync').waitFor(seconds(90));
       await view.screenshot('11b-moved');
       await page.getByTestId('operations-fold').click();
-      await page.getByRole('button', { name: 'Move to the bundled engine' }).waitFor(seconds(20));
+      await page.getByRole('button', { name: 'Switch to the bundled engine' }).waitFor(seconds(20));
       assert.match(onNode('pve2', 'corosync-quorumtool', '-s'), /Quorate: +Yes/);
       assert.equal(onNode('spare1', 'cat', '/etc/pve/kept'), 'kept\n');
     },

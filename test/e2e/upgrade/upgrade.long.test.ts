@@ -27,8 +27,8 @@ test('the page offers the upgrade of older agents, and nothing once all have the
     await view.page.getByRole('navigation').waitFor();
     await view.page.evaluate("location.hash = '#/topology'");
     const panel = view.page.getByTestId('upgrade');
-    await panel.getByText('This app has a newer agent for pve1, pve3.').waitFor();
-    await panel.getByText('Until then the log of tasks lacks these nodes').waitFor();
+    await panel.getByText('An agent upgrade is available for pve1, pve3.').waitFor();
+    await panel.getByText('their tasks are missing from the task log').waitFor();
     await panel.getByRole('button', { name: 'Upgrade all nodes' }).click();
     await view.page.getByRole('dialog', { name: 'Upgrade the nodes of prod?' }).waitFor();
     await view.page.getByTestId('dependent-answers').getByText('It was asked about the upgrade.').waitFor();

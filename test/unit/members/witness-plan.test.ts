@@ -85,7 +85,7 @@ describe('the app', () => {
     }) as never;
 
   test('offers a witness to an even number of nodes that have none', () => {
-    assert.equal(whyWitness(view(2)), 'When one of the two nodes fails, the other becomes read-only.');
+    assert.equal(whyWitness(view(2)), 'If one of the two nodes fails, the other becomes read-only.');
     assert.equal(whyWitness(view(3)), null);
     assert.equal(whyWitness(view(2, { host: 'w', votes: 1, members: [] })), null);
   });
@@ -97,12 +97,12 @@ describe('the app', () => {
       members: readonly object[],
       engine: EngineKind = 'corosync',
     ): string | undefined => witnessWords({ ...view(count, { host: 'w', votes, members }), engine }, [])?.label;
-    assert.equal(label(2, 1, [{ votes: true }, { votes: false }]), 'Votes');
+    assert.equal(label(2, 1, [{ votes: true }, { votes: false }]), 'Voting');
     const both = (client: string): object[] => [1, 2].map(() => ({ client, votes: false }));
     assert.equal(label(2, 1, both('silent'), BUNDLED), 'Unreachable');
     assert.equal(label(2, 1, both('silent')), 'No vote');
     assert.equal(label(2, 1, both('answers')), 'No vote');
     assert.equal(label(2, 1, both('none')), 'No client');
-    assert.equal(label(3, 0, []), 'Resting');
+    assert.equal(label(3, 0, []), 'Inactive');
   });
 });

@@ -48,7 +48,7 @@ test('a cluster with our agent', () => {
   const ofCluster = operations.map((one) => ({ ...one, clusterId: id ?? '' }));
   assert.equal(
     answer({ operations: ofCluster }),
-    `No: a change of the cluster is under way.\n  This app is at work: Join spare1 to prod. Wait for its end.\n${QUORUM}${FRAGILE}`,
+    `No: a change of the cluster is under way.\n  An operation is in progress: Join spare1 to prod. Wait for it to finish.\n${QUORUM}${FRAGILE}`,
   );
 });
 

@@ -95,7 +95,7 @@ describe('a link in words', () => {
 
   test('of two sides that differ the worse one is shown', () => {
     const all = members(3, [seen(1, 2, 1), seen(2, 1, 1, DOWN)]);
-    assert.deepEqual(wordsFor(1, 1, all), [{ peer: 'pve2', words: 'no answer', broken: true }]);
+    assert.deepEqual(wordsFor(1, 1, all), [{ peer: 'pve2', words: 'no response', broken: true }]);
   });
 
   test('in a large cluster the sum is shown, and what is broken', () => {
@@ -106,7 +106,7 @@ describe('a link in words', () => {
     );
     assert.deepEqual(wordsFor(1, 0, all), [
       { peer: '7 of 8 nodes', words: '200 µs to 900 µs · MTU 1500', broken: false },
-      { peer: 'pve4', words: 'no answer', broken: true },
+      { peer: 'pve4', words: 'no response', broken: true },
     ]);
   });
 });
