@@ -120,10 +120,10 @@ const retry = (): Promise<boolean> => connectNow(host);
       <p class="fills breaks">
         {{ host.connection.reason }}
         <span v-if="host.connection.attended === undefined" class="muted"
-          >Ringmaster tries again within five minutes.</span
+          >Ringmaster will retry within five minutes.</span
         >
       </p>
-      <Button size="s" :icon="RefreshCw" @click="retry()">Try now</Button>
+      <Button size="s" :icon="RefreshCw" @click="retry()">Retry now</Button>
     </div>
     <div v-else-if="host.connection.kind === 'sudo-refused'" class="next row-3">
       <p class="fills breaks">{{ host.connection.reason }}</p>
@@ -132,16 +132,17 @@ const retry = (): Promise<boolean> => connectNow(host);
     <div v-else-if="host.connection.kind === 'unreachable'" class="next row-3">
       <p class="fills breaks">
         {{ host.connection.reason }}
-        <span class="muted">Ringmaster has been trying for {{ duration(now - host.connection.sinceMs) }}.</span>
+        <span class="muted">Ringmaster has been retrying for {{ duration(now - host.connection.sinceMs) }}.</span>
       </p>
-      <Button size="s" :icon="RefreshCw" @click="retry()">Try now</Button>
+      <Button size="s" :icon="RefreshCw" @click="retry()">Retry now</Button>
     </div>
     <div v-else-if="connected && host.agent.kind === 'refused'" class="next">
       <p>{{ host.agent.reason }}</p>
     </div>
     <div v-else-if="connected && isAdopted(host)" class="next row-3" data-testid="adopted-host">
       <p class="fills breaks">
-        Ringmaster reads this host’s own Corosync and installs nothing here. Topology shows what you can change.
+        Ringmaster uses the existing Corosync on this host and installs nothing. Topology lists the supported
+        operations.
       </p>
     </div>
     <div
@@ -150,13 +151,13 @@ const retry = (): Promise<boolean> => connectNow(host);
       data-testid="foreign-host"
     >
       <p>
-        This host belongs to {{ host.foreign.owner }}, so it never gets the Ringmaster agent.
+        This host is managed by {{ host.foreign.owner }}, so the Ringmaster agent is never installed on it.
         <template v-if="host.filesOverSsh">Create a cluster on it, or join it to a Proxmox VE cluster.</template>
       </p>
-      <p class="muted">Found: {{ host.foreign.found.join(', ') }}.</p>
+      <p class="muted">Detected: {{ host.foreign.found.join(', ') }}.</p>
     </div>
     <div v-else-if="connected && host.agent.kind === 'absent'" class="next row-3">
-      <p class="fills breaks">The agent takes about 60 MB and needs no other package.</p>
+      <p class="fills breaks">The agent uses about 60 MB of disk space and needs no other packages.</p>
       <Button size="s" variant="primary" :icon="Download" data-testid="install-agent" @click="install()">
         Install the agent
       </Button>

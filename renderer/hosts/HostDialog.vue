@@ -45,8 +45,8 @@ async function save(): Promise<void> {
 
 <template>
   <Dialog
-    :title="changed === null ? 'Add a host' : `Change ${changed.host.name}`"
-    description="A Linux server that you reach over SSH. Ringmaster uses your ~/.ssh/config and SSH agent."
+    :title="changed === null ? 'Add a host' : `Edit ${changed.host.name}`"
+    description="A Linux server that you can reach over SSH. Ringmaster uses your ~/.ssh/config and SSH agent."
     :width="520"
     data-testid="add-host-dialog"
     @close="emit('close')"
@@ -66,7 +66,7 @@ async function save(): Promise<void> {
       <TextField
         v-model="form.user"
         label="User"
-        hint="root, or a user with sudo rights"
+        hint="root, or a user with sudo privileges"
         :error="problems.user ?? null"
       />
       <TextField
@@ -79,12 +79,12 @@ async function save(): Promise<void> {
       <TextField
         v-model="form.jump"
         label="Jump hosts (optional)"
-        hint="The nearest first, separated by commas. Leave empty to use those in ~/.ssh/config."
+        hint="Comma-separated, in connection order. Leave empty to use the ones in ~/.ssh/config."
         :error="problems.jump ?? null"
         mono
         placeholder="admin@gate.example.org"
       />
-      <TextField v-model="form.name" label="Display name (optional)" placeholder="The name of the node" />
+      <TextField v-model="form.name" label="Display name (optional)" placeholder="Defaults to the node name" />
       <Banner v-if="saving.error.value !== null" tone="bad">{{ saving.error.value }}</Banner>
     </form>
     <template #actions>

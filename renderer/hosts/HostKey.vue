@@ -67,14 +67,14 @@ async function replaceKey(): Promise<void> {
           :busy="approving.busy.value"
           @click="approving.run(() => backend.approveKey(hostId, fingerprint))"
         >
-          Fingerprint matches: trust host
+          Trust this host key
         </Button>
       </div>
     </template>
     <template v-else>
       <p>
         The host key of {{ server }} has changed. The host may have been reinstalled, or someone may be intercepting the
-        connection. Ringmaster does not connect until this is resolved.
+        connection. Ringmaster will not connect until this is resolved.
       </p>
       <p v-if="knownKey !== null" class="row-2 wraps" data-testid="old-key">
         <span class="muted">Old key, {{ knownKey.keyType }}</span> <code class="hash">{{ knownKey.fingerprint }}</code>

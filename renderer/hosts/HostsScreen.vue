@@ -55,7 +55,7 @@ const subtitle = computed(() => {
   const connected = fleet.hosts.filter(({ connection }) => connection.kind === 'connected').length;
   const waiting = fleet.waiting.length;
   const words = `${connected} of ${count(fleet.hosts.length, 'host')} connected`;
-  return waiting === 0 ? words : `${words}, ${waiting} waiting for you`;
+  return waiting === 0 ? words : `${words}, ${waiting} waiting for input`;
 });
 </script>
 
@@ -69,8 +69,8 @@ const subtitle = computed(() => {
       </Button>
     </template>
     <EmptyState v-if="fleet.hosts.length === 0" :icon="Server" title="Add your first host">
-      A host is a Linux server that Ringmaster reaches over SSH. You verify its host key first, and nothing is installed
-      until you say so.
+      A host is a Linux server that Ringmaster connects to over SSH. You verify its host key first, and nothing is
+      installed without your approval.
       <template #action>
         <Button variant="primary" :icon="Plus" data-testid="add-host" @click="dialogs.open({ kind: 'add-host' })">
           Add a host
@@ -80,7 +80,7 @@ const subtitle = computed(() => {
     </EmptyState>
     <template v-else>
       <div v-if="fleet.hosts.length >= SEARCH_FROM" class="search">
-        <TextInput v-model="search" type="search" placeholder="Name, address, cluster…" aria-label="Search the hosts" />
+        <TextInput v-model="search" type="search" placeholder="Name, address, cluster…" aria-label="Search hosts" />
       </div>
       <ul
         v-if="hosts.length > 0"

@@ -58,7 +58,7 @@ onMounted(() =>
 <template>
   <Dialog
     title="Import hosts from ~/.ssh/config"
-    description="Ringmaster reaches them as ssh does, and follows later changes of the file."
+    description="Ringmaster connects to these hosts the same way ssh does, and picks up later changes to the file."
     :width="640"
     data-testid="import-dialog"
     @close="emit('close')"
@@ -66,7 +66,7 @@ onMounted(() =>
     <Loading v-if="loading.busy.value" />
     <Banner v-else-if="loading.error.value !== null" tone="bad">{{ loading.error.value }}</Banner>
     <p v-else-if="hosts === null || hosts.length === 0" class="muted">
-      The file names no hosts, or there is none on the computer that runs Ringmaster. Patterns such as
+      The file lists no hosts, or does not exist on the computer that runs Ringmaster. Patterns such as
       <code>*.example.org</code> cannot be imported.
     </p>
     <form v-else id="import" class="stack-3" @submit.prevent="add()">
@@ -75,7 +75,7 @@ onMounted(() =>
         v-model="search"
         type="search"
         placeholder="Search"
-        aria-label="Search the hosts"
+        aria-label="Search hosts"
         autofocus
       />
       <label v-if="free.length > 1" class="host all">
@@ -88,12 +88,12 @@ onMounted(() =>
             <input v-model="chosen" type="checkbox" :value="host.name" :disabled="isListed(host)" />
             <Name class="name" :text="host.name" />
             <span class="way truncate" :title="host.leadsTo">{{
-              isListed(host) ? 'Already in the list' : host.leadsTo
+              isListed(host) ? 'Already added' : host.leadsTo
             }}</span>
           </label>
         </li>
       </ul>
-      <p v-if="shown.length === 0" class="muted">No host matches.</p>
+      <p v-if="shown.length === 0" class="muted">No matching hosts.</p>
       <Banner v-if="adding.error.value !== null" tone="bad">{{ adding.error.value }}</Banner>
     </form>
     <template #actions>

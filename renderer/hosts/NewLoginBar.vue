@@ -20,7 +20,9 @@ const logins = computed(() =>
   <section v-for="{ id, name, state } in logins" :key="id" class="login" aria-label="New login" data-testid="new-login">
     <KeyRound class="icon icon-16 sign" aria-hidden="true" />
     <div class="stack-2 fills">
-      <p class="why" role="alert">Ringmaster logs in to {{ name }} again, to prove that the new rules let you in.</p>
+      <p class="why" role="alert">
+        Ringmaster is logging in to {{ name }} again to verify that the new rules allow your SSH access.
+      </p>
       <SecretPrompt
         v-if="state.kind === 'needs-credentials'"
         :key="JSON.stringify(state.question)"

@@ -60,15 +60,15 @@ const byHand = (node: OfferedNode): void =>
     :title="`Add the other nodes of ${name}`"
     :description="
       offer === null
-        ? 'Nothing is installed or changed on them.'
-        : `Ringmaster logs in as it does on ${offer.first.name}. Nothing is installed or changed on them.`
+        ? 'Nothing is installed or changed on these nodes.'
+        : `Ringmaster uses the same login as on ${offer.first.name}. Nothing is installed or changed on these nodes.`
     "
     :width="680"
     data-testid="other-nodes"
     @close="emit('close')"
   >
     <div class="stack-3">
-      <Loading v-if="looking.busy.value" text="Looking for the nodes and their host keys…" />
+      <Loading v-if="looking.busy.value" text="Discovering the nodes and their host keys…" />
       <Banner v-else-if="looking.error.value !== null" tone="bad">{{ looking.error.value }}</Banner>
       <ul v-else-if="offer !== null" class="stack-3">
         <li v-for="node in offer.nodes" :key="node.nodeId" class="stack-1" :data-testid="`other-node-${node.name}`">
@@ -81,20 +81,21 @@ const byHand = (node: OfferedNode): void =>
             <Badge :tone="KEYS[node.key.kind].tone">{{ KEYS[node.key.kind].text }}</Badge>
           </label>
           <Banner v-if="node.key.kind === 'differs'" tone="bad" class="below">
-            {{ node.name }} is not added: its host key differs from {{ node.key.source }} on {{ offer.first.name }}. It
-            may have been reinstalled, or someone may be intercepting the connection. It presents
+            {{ node.name }} cannot be added: its host key differs from {{ node.key.source }} on {{ offer.first.name }}.
+            It may have been reinstalled, or someone may be intercepting the connection. Received key:
             <code class="breaks">{{ node.key.fingerprint }}</code>
           </Banner>
           <p v-else-if="node.key.kind === 'unreachable'" class="below row-3">
             <span class="muted fills breaks">{{ node.key.reason }}</span>
-            <Button size="s" @click="byHand(node)">Enter its address…</Button>
+            <Button size="s" @click="byHand(node)">Enter address…</Button>
           </p>
           <p v-else class="below muted breaks small">
             <template v-if="node.key.kind === 'confirmed'">
-              {{ node.key.fingerprint }}, as in {{ node.key.source }}
+              {{ node.key.fingerprint }}, matches {{ node.key.source }}
             </template>
             <template v-else>
-              Unless you have verified its key before, you compare it under Hosts. No password is sent until then.
+              If you have not verified this key before, you will be asked to under Hosts. No password is sent until
+              then.
             </template>
           </p>
         </li>

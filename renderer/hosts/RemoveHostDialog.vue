@@ -22,7 +22,7 @@ const remove = (): Promise<void> => backend.removeHost(hostId);
     @close="emit('close')"
   >
     <p class="muted">
-      Ringmaster no longer connects to it. Nothing changes on the host itself, and it stays in its cluster.
+      Ringmaster will no longer connect to this host. The host itself is not changed and stays in its cluster.
     </p>
   </ActionDialog>
 </template>

@@ -30,17 +30,18 @@ const remember = ref(false);
 const giving = useCall();
 /** Names the account, because a jump host may ask too. */
 const label = computed(() => {
-  if (question.kind === 'code') return question.prompt === '' ? `Code of ${question.target}` : question.prompt;
-  const words = { password: 'Password of', passphrase: 'Passphrase of the key', sudo: 'sudo password of' };
+  if (question.kind === 'code')
+    return question.prompt === '' ? `Verification code for ${question.target}` : question.prompt;
+  const words = { password: 'Password for', passphrase: 'Passphrase for key', sudo: 'sudo password for' };
   return `${words[question.kind]} ${question.target}`;
 });
 const mayRemember = computed(() => question.kind !== 'code' && fleet.snapshot?.canRemember === true);
 const hint = computed(() => {
-  if (question.kind === 'code') return 'Sent once, and not kept.';
+  if (question.kind === 'code') return 'Used once and not stored.';
   if (remember.value) return '';
   const lacksKeychain = fleet.snapshot?.shell === 'electron' && !mayRemember.value;
   return lacksKeychain
-    ? 'Kept in memory only: the system offers no keychain.'
+    ? 'Kept in memory only: no system keychain is available.'
     : 'Kept in memory until Ringmaster is closed.';
 });
 
@@ -82,7 +83,7 @@ async function give(): Promise<void> {
     </div>
     <label v-if="mayRemember" class="remember">
       <input v-model="remember" type="checkbox" />
-      Remember in the system’s keychain
+      Save in the system keychain
     </label>
   </form>
 </template>

@@ -41,7 +41,7 @@ const shown = (names: readonly string[]): string =>
   );
 
 const knownThroughOthers = (nodes: number): string =>
-  `It shows only what the cluster says about ${nodes === 1 ? 'it' : 'them'}.`;
+  `Only what the other nodes report about ${nodes === 1 ? 'it' : 'them'} is shown.`;
 
 const addButtonText = (nodes: number): string => (nodes === 1 ? 'Add this node…' : 'Add these nodes…');
 </script>
@@ -49,7 +49,7 @@ const addButtonText = (nodes: number): string => (nodes === 1 ? 'Add this node�
 <template>
   <div v-for="{ cluster, names } in strips" :key="cluster.id" class="unasked row-3" role="status" data-testid="unasked">
     <p class="fills breaks">
-      <strong>Ringmaster has not asked {{ shown(names) }} of {{ cluster.name }}.</strong>
+      <strong>Ringmaster is not connected to {{ shown(names) }} in {{ cluster.name }}.</strong>
       <span class="muted why">{{ knownThroughOthers(names.length) }}</span>
     </p>
     <Button

@@ -24,7 +24,7 @@ const uninstall = async (): Promise<void> => drawer.follow(await backend.uninsta
     @close="emit('close')"
   >
     <p class="muted">
-      This stops its services, unmounts /etc/pve, and deletes everything that Ringmaster installed on the host,
+      This stops the agent’s services, unmounts /etc/pve, and deletes everything that Ringmaster installed on the host,
       including the contents of /etc/pve.
     </p>
   </ActionDialog>

@@ -36,13 +36,13 @@ export function hostProblems({ address, port, user, jump }: HostForm): HostProbl
   else if (typed.startsWith('-')) problems.address = 'An address cannot start with a dash.';
   else if (!/^[A-Za-z0-9._:%[\]-]+$/.test(typed)) {
     problems.address = typed.includes('@')
-      ? 'Enter the user in its own field, and only the address here.'
+      ? 'Enter only the address here. The user name has its own field.'
       : 'A host name or an IP address cannot contain spaces or special characters.';
   }
   const number = Number(port.trim());
   if (!/^\d+$/.test(port.trim()) || number < 1 || number > 65535) problems.port = 'Enter a number from 1 to 65535.';
   if (!/^(?:[A-Za-z0-9_][A-Za-z0-9._\\@-]*)?$/.test(user.trim())) {
-    problems.user = 'A user name cannot contain this character.';
+    problems.user = 'The user name contains an invalid character.';
   }
   if (!/^(?:(?:[^\s,:]+@)?(?:[A-Za-z0-9._-]+|\[[0-9a-fA-F:]+\])(?::\d+)?(?:\s*,\s*(?=.)|$))*$/.test(jump.trim())) {
     problems.jump = 'Enter hosts such as admin@gate:22, separated by commas.';

@@ -21,9 +21,9 @@ const NEEDED: Record<SecretQuestion['kind'], string> = {
 };
 
 const REFUSED: Record<SudoRefusal, string> = {
-  'no-sudo': 'sudo is missing',
-  'not-allowed': 'User may not use sudo',
-  'needs-terminal': 'sudo needs a terminal',
+  'no-sudo': 'sudo not installed',
+  'not-allowed': 'sudo not permitted',
+  'needs-terminal': 'sudo requires a terminal',
   failed: 'sudo failed',
 };
 
@@ -31,7 +31,7 @@ const REFUSED: Record<SudoRefusal, string> = {
 export function hostWords({ connection, agent, report, adopted, clusterId, foreign }: HostView): HostWords {
   switch (connection.kind) {
     case 'connecting':
-      if (connection.hardwareKey !== undefined) return { tone: 'warn', label: 'Touch your key' };
+      if (connection.hardwareKey !== undefined) return { tone: 'warn', label: 'Touch hardware key' };
       return { tone: 'quiet', label: 'Connecting' };
     case 'unreachable':
       return { tone: 'bad', label: 'Unreachable' };
@@ -53,11 +53,13 @@ export function hostWords({ connection, agent, report, adopted, clusterId, forei
       return { tone: 'quiet', label: 'Checking for the agent' };
     case 'absent':
       if (adopted === null || clusterId === null) {
-        if (foreign !== null) return { tone: 'quiet', label: `Belongs to ${foreign.owner}` };
+        if (foreign !== null) return { tone: 'quiet', label: `Managed by ${foreign.owner}` };
         // A host with Corosync may be meant for a cluster that never gets our agent.
-        return { tone: 'quiet', label: adopted === null ? 'No agent yet' : 'Standalone' };
+        return { tone: 'quiet', label: adopted === null ? 'Agent not installed' : 'Standalone' };
       }
-      return adopted.running ? { tone: 'good', label: 'Read over SSH' } : { tone: 'bad', label: 'Corosync is stopped' };
+      return adopted.running
+        ? { tone: 'good', label: 'Managed over SSH' }
+        : { tone: 'bad', label: 'Corosync is stopped' };
     case 'installing':
       return { tone: 'accent', label: 'Installing the agent' };
     case 'failed':
@@ -66,7 +68,7 @@ export function hostWords({ connection, agent, report, adopted, clusterId, forei
       return { tone: 'bad', label: 'Report rejected' };
     case 'running': {
       const failed = report?.services.some(({ state }) => state === 'failed') === true;
-      return failed ? { tone: 'warn', label: 'A service failed' } : { tone: 'good', label: 'Connected' };
+      return failed ? { tone: 'warn', label: 'Service failed' } : { tone: 'good', label: 'Connected' };
     }
   }
 }

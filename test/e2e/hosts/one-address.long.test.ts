@@ -92,7 +92,7 @@ describe('one address gives the whole cluster', { skip: whyNoLab }, () => {
   test('the pages say which nodes were not asked, and the upgrade does not advise to remove them', async () => {
     for (const name of ['Timeline', 'Hosts', 'Topology']) {
       await goTo(name);
-      await view.page.getByTestId('unasked').getByText('has not asked pve2 and pve3').waitFor(WAIT);
+      await view.page.getByTestId('unasked').getByText('is not connected to pve2 and pve3').waitFor(WAIT);
       assert.doesNotMatch(await view.page.locator('main').innerText(), /from all nodes/);
     }
     await view.screenshot('o1-unasked');

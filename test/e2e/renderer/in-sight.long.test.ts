@@ -255,10 +255,10 @@ test('a host keeps its place in the list while somebody types a password there',
   });
   served.show(asking('prod-3'));
   await page.evaluate("location.hash = '#/hosts'");
-  const field = page.getByLabel('Password of root@10.10.10.3');
+  const field = page.getByLabel('Password for root@10.10.10.3');
   await field.pressSequentially('sec');
   served.show(asking('prod-1', 'prod-3'));
-  await page.getByLabel('Password of root@10.10.10.1').waitFor();
+  await page.getByLabel('Password for root@10.10.10.1').waitFor();
   await page.keyboard.type('ret');
   assert.equal(await field.inputValue(), 'secret');
   assert.equal(
@@ -292,7 +292,7 @@ test('no host moves away under the pointer, and a new one appears on top and sta
   await show({ 'prod-2': refused('Two.'), 'prod-3': refused('Three.') }, 'Three.');
   assert.match(await names(), /^pve2,pve3,pve1/);
 
-  await page.getByTestId('host-pve3').getByRole('button', { name: 'Try now' }).hover();
+  await page.getByTestId('host-pve3').getByRole('button', { name: 'Retry now' }).hover();
   await show({ 'prod-2': unreachable, 'prod-3': refused('Three.') }, 'No route.');
   assert.match(await names(), /^pve2,pve3,pve1/);
   await show({ 'prod-2': unreachable, 'prod-3': refused('Three.'), added: { kind: 'connecting' } }, 'added');
