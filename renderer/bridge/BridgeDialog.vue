@@ -51,7 +51,7 @@ async function create(): Promise<void> {
 <template>
   <ActionDialog
     :title="`Create the bridge ${bridge}`"
-    description="The addresses of the card move to the bridge, on one node after the other. A node that is not reached afterwards rolls back within a minute."
+    description="The addresses of the interface move to the bridge, one node at a time. A node that becomes unreachable rolls back within a minute."
     :width="560"
     data-testid="bridge-dialog"
     action="Create"
@@ -61,13 +61,13 @@ async function create(): Promise<void> {
     @close="emit('close')"
   >
     <Banner v-if="planning.error.value !== null" tone="bad">{{ planning.error.value }}</Banner>
-    <Loading v-else-if="plan === null" text="Reading the network cards" />
+    <Loading v-else-if="plan === null" text="Reading the network interfaces" />
     <template v-if="plan !== null">
       <Banner v-if="plan.refusal !== null" tone="bad">{{ plan.refusal }}</Banner>
       <Banner v-for="warning in plan.warnings" :key="warning" tone="warn">{{ warning }}</Banner>
       <template v-for="one in plan.nodes" :key="one.node">
-        <p v-if="one.state === 'present'" class="muted">{{ one.node }} has this bridge.</p>
-        <Banner v-else-if="one.state === 'refused'" tone="warn">{{ one.node }} is left out: {{ one.reason }}.</Banner>
+        <p v-if="one.state === 'present'" class="muted">{{ one.node }} already has this bridge.</p>
+        <Banner v-else-if="one.state === 'refused'" tone="warn">{{ one.node }} is skipped: {{ one.reason }}.</Banner>
         <Field
           v-else
           v-slot="{ id, describedBy }"
@@ -82,13 +82,13 @@ async function create(): Promise<void> {
             @update:model-value="(card) => choose(one.node, card)"
           />
         </Field>
-        <Fold v-if="one.state === 'by-hand'" text="Files to write by hand" :icon="FileText">
+        <Fold v-if="one.state === 'by-hand'" text="Files to create manually" :icon="FileText">
           <BridgeFiles :plan="one" />
-          <p class="note muted">Add the name servers and other settings of the card.</p>
+          <p class="note muted">Add the DNS servers and any other settings of the interface.</p>
         </Fold>
       </template>
       <DependentAnswers :answers="plan.dependents" />
-      <Fold v-if="possible.length > 0" text="The new files" :icon="FileText">
+      <Fold v-if="possible.length > 0" text="New files" :icon="FileText">
         <BridgeFiles v-for="one in possible" :key="one.node" :plan="one" />
       </Fold>
     </template>

@@ -92,14 +92,14 @@ const note = computed(() => {
   if (failure.value !== null || history.value === null) return failure.value ?? '';
   const { isFromPeers, isOfApp, load, silent } = history.value;
   const notes = [
-    isEmpty.value && 'Nothing has been measured in this time.',
+    isEmpty.value && 'No data for this time range.',
     isFromPeers &&
-      `This node does not answer. The other nodes have measured ${shows === 'links' ? 'this' : 'its links'}.`,
+      `This node is not responding. Showing ${shows === 'links' ? 'the links' : 'its links'} as measured by the other nodes.`,
     silent.length > 0 &&
-      `Without ${silent.length > 3 ? `${silent.slice(0, 3).join(', ')}, …` : silent.join(', ')}: no answer.`,
+      `No data from ${silent.length > 3 ? `${silent.slice(0, 3).join(', ')}, …` : silent.join(', ')} (not responding).`,
     isOfApp && 'Recorded only while the app is open.',
-    !isOfApp && load?.isOfApp === true && 'The load is recorded only while the app is open.',
-    shows !== 'links' && load === undefined && !isEmpty.value && 'No load is recorded.',
+    !isOfApp && load?.isOfApp === true && 'Load is recorded only while the app is open.',
+    shows !== 'links' && load === undefined && !isEmpty.value && 'No load data is available.',
     marks.value === null && 'Incidents are not marked: the logs could not be read.',
   ];
   return notes.filter((one) => one !== false).join(' ');

@@ -55,13 +55,13 @@ const numberOf = (value: string): number | null => (value === ALL ? null : Numbe
 </script>
 
 <template>
-  <section v-if="cluster.members.length > 1" class="stack-3 over-time" aria-label="Links over time">
+  <section v-if="cluster.members.length > 1" class="stack-3 over-time" aria-label="Link history">
     <div class="row-2 wraps">
-      <h2 class="title-m fills">Links over time</h2>
+      <h2 class="title-m fills">Link history</h2>
       <SelectInput v-model="from" :options="froms" aria-label="From" />
       <SelectInput v-model="to" :options="tos" aria-label="To" />
       <SelectInput v-if="links.length > 2" v-model="link" :options="links" aria-label="Link" />
-      <SelectInput v-model="span" :options="SPAN_CHOICES" aria-label="Time" />
+      <SelectInput v-model="span" :options="SPAN_CHOICES" aria-label="Time range" />
     </div>
     <LinkGraphs
       :cluster-id="cluster.id"

@@ -132,13 +132,13 @@ export function graphsOf({ endMs, load, pointMs, series }: LinkHistory, withLink
       roundTrip,
     ),
     graph(
-      { id: 'loss', title: 'Loss', line: loss, shade: loss, leastTop: 0.05, tickOf: percent },
+      { id: 'loss', title: 'Packet loss', line: loss, shade: loss, leastTop: 0.05, tickOf: percent },
       (top) => `up to ${percent(top)}`,
       percent,
     ),
     graph(
       { id: 'retransmits', title: 'Retransmits', line: retransmits, shade: retransmits, leastTop: 10, tickOf: amount },
-      () => `${amount(known(retransmits).reduce((sum, one) => sum + one, 0))} in all`,
+      () => `${amount(known(retransmits).reduce((sum, one) => sum + one, 0))} total`,
       amount,
     ),
   ];

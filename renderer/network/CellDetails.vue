@@ -44,14 +44,14 @@ const lossFact = (name: string, way: NetworkCell | undefined): Fact => {
 const facts = computed((): Fact[] => {
   const { latency: times, largest, multicast, reachesEngine } = cell;
   return [
-    lossFact('Loss', cell),
-    lossFact('Loss on the way back', back.value),
+    lossFact('Packet loss', cell),
+    lossFact('Packet loss, return path', back.value),
     ...(times === null
       ? []
       : [
           { name: 'Round trip, median', value: latency(times.median), isBad: false },
-          { name: '99 of 100 within', value: latency(times.p99), isBad: false },
-          { name: 'Slowest', value: latency(times.max), isBad: false },
+          { name: '99th percentile', value: latency(times.p99), isBad: false },
+          { name: 'Maximum', value: latency(times.max), isBad: false },
           { name: 'Jitter', value: latency(times.jitter), isBad: false },
         ]),
     ...(largest === null || largest.arrived === 0
@@ -62,7 +62,7 @@ const facts = computed((): Fact[] => {
       : [{ name: 'Multicast loss', value: lossWords(multicast.loss), isBad: multicast.loss >= 0.01 }]),
     ...(reachesEngine === null
       ? []
-      : [{ name: 'Port of the cluster', value: reachesEngine ? 'open' : 'blocked', isBad: !reachesEngine }]),
+      : [{ name: 'Cluster port', value: reachesEngine ? 'open' : 'blocked', isBad: !reachesEngine }]),
   ];
 });
 </script>

@@ -41,8 +41,8 @@ const isWhole = computed(() => rows.value.length > 0 && rows.value.every(({ stat
 const time = (us: number | null = null): string => (us === null ? '–' : latency(us));
 const number = (value: number | null = null): string => (value === null ? '–' : amount(value));
 
-const LINK_HEADS = ['From', 'To', 'Link', 'State', 'Latency', 'At most', 'MTU', 'Times down', 'Send errors'];
-const LINK_STATE_WORDS = { up: 'up', down: 'down', absent: 'node absent' };
+const LINK_HEADS = ['From', 'To', 'Link', 'State', 'Latency', 'Max. latency', 'MTU', 'Down count', 'Send errors'];
+const LINK_STATE_WORDS = { up: 'up', down: 'down', absent: 'node offline' };
 const RING_HEADS = ['Node', 'Messages sent', 'Retransmits', 'Tokens lost', 'Rings formed'];
 </script>
 
@@ -51,7 +51,7 @@ const RING_HEADS = ['Node', 'Messages sent', 'Retransmits', 'Tokens lost', 'Ring
     <h2 class="title-l">Corosync statistics</h2>
     <FindingList v-if="findings.length > 0 && !isOnTrial(cluster)" :findings="findings" label="Problems" />
     <Banner v-else-if="isWhole" tone="good">All links are up.</Banner>
-    <Banner v-else-if="rows.length === 0">No node reports a link to another one.</Banner>
+    <Banner v-else-if="rows.length === 0">No node reports any links to other nodes.</Banner>
     <table v-if="rows.length > 0" class="full-table">
       <caption>
         Links
@@ -101,11 +101,11 @@ const RING_HEADS = ['Node', 'Messages sent', 'Retransmits', 'Tokens lost', 'Ring
       </tbody>
     </table>
     <p class="muted small-text">
-      Corosync counts since its start, also when a node restarts. The MTU excludes headers.
+      Counters are totals since Corosync started, and include events caused by node restarts. The MTU excludes headers.
       <template v-if="rows.some(({ measured }) => measured === null)"
-        >Only the transport knet measures links.
+        >Link statistics are only available with the knet transport.
       </template>
-      <template v-if="unread.length > 0">No statistics come from {{ unread.join(', ') }}.</template>
+      <template v-if="unread.length > 0">No statistics are available from {{ unread.join(', ') }}.</template>
     </p>
   </div>
 </template>

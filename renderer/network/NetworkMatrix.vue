@@ -32,10 +32,10 @@ const rows = computed(() => {
 <template>
   <table class="matrix" :class="{ compact: isCompact }" data-testid="network-matrix">
     <caption class="caption">
-      From the row to the column{{
+      Rows are senders, columns are receivers{{
         isCompact
-          ? '. Choose a cell for details.'
-          : ': median round trip, 99th percentile and loss. Choose a cell for more.'
+          ? '. Select a cell for details.'
+          : '. Cells show the median round trip, 99th percentile and packet loss. Select a cell for details.'
       }}
     </caption>
     <thead>

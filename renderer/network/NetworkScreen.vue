@@ -71,7 +71,7 @@ const cell = computed(
 );
 const subtitle = computed(() => {
   const { value } = test;
-  if (value === null || isBeginning.value) return 'Loss, latency, packet size, ports and clocks between all hosts';
+  if (value === null || isBeginning.value) return 'Packet loss, latency, MTU, ports and clocks between all hosts';
   const about = `${count(value.hosts.length, 'host')}, ${amount(value.packets)} packets each way`;
   return value.endedMs === null
     ? `${about}, ${Math.floor(value.progress * 100)} % done`
@@ -151,12 +151,16 @@ async function cancel(): Promise<void> {
       <div v-if="starting.error.value !== null || failure !== null" class="notice">
         <Banner tone="bad" data-testid="network-failed">{{ starting.error.value ?? failure }}</Banner>
       </div>
-      <Loading v-if="isBeginning" text="The hosts find each other" />
-      <EmptyState v-else-if="test === null && !isAdopted" :icon="Activity" title="Is this network fit for a cluster?">
-        The test finds loss, delay and blocked ports between all hosts{{
-          cluster === null ? '' : ' while the cluster runs'
+      <Loading v-if="isBeginning" text="Connecting the hosts" />
+      <EmptyState
+        v-else-if="test === null && !isAdopted"
+        :icon="Activity"
+        title="Is this network suitable for a cluster?"
+      >
+        The test checks for packet loss, latency and blocked ports between all hosts{{
+          cluster === null ? '' : ' while the cluster is running'
         }}.
-        <template v-if="!isPossible"> This needs two connected hosts.</template>
+        <template v-if="!isPossible"> It requires at least two connected hosts.</template>
         <template #action>
           <Button
             variant="primary"
@@ -183,7 +187,7 @@ async function cancel(): Promise<void> {
             </template>
           </FindingList>
           <Banner v-else-if="test.endedMs !== null" tone="good" data-testid="network-good">
-            No problems found. This network is fit for a cluster.
+            No problems found. This network is suitable for a cluster.
           </Banner>
           <div class="scroll"><NetworkMatrix v-model="chosenCell" :test="test" :link="shownLink" /></div>
         </div>
@@ -192,7 +196,7 @@ async function cancel(): Promise<void> {
         </aside>
       </div>
       <div v-else-if="!isPossible" class="notice">
-        <Banner>The network test needs two connected hosts. Add the other nodes under Hosts.</Banner>
+        <Banner>The network test requires at least two connected hosts. Add the other nodes under Hosts.</Banner>
       </div>
       <CorosyncLinks v-if="cluster !== null && isAdopted" :class="{ below: test !== null }" :cluster="cluster" />
     </div>

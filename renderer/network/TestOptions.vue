@@ -24,15 +24,15 @@ function toggle(id: string): void {
 
 <template>
   <fieldset class="options" :disabled="disabled">
-    <legend class="unseen">Options of the test</legend>
-    <SelectInput v-model="length" :options="lengths" aria-label="Length of the test" data-testid="network-length" />
+    <legend class="unseen">Test options</legend>
+    <SelectInput v-model="length" :options="lengths" aria-label="Test duration" data-testid="network-length" />
     <label class="option">
       <input v-model="multicast" type="checkbox" data-testid="network-multicast" />
       Multicast
     </label>
     <template v-if="free.length > 0">
       <span class="line" aria-hidden="true"></span>
-      <span class="muted">Free hosts</span>
+      <span class="muted">Standalone hosts</span>
       <label v-for="{ id, host } in free" :key="id" class="option">
         <input
           type="checkbox"

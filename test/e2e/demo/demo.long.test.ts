@@ -73,7 +73,7 @@ test('every screen says that it is simulated and has something to show, and offe
   const contents = {
     Storage: page.getByTestId('storage-nas').getByText('Shared, proven'),
     Firewall: page.getByTestId('first-firewall'),
-    Network: page.getByText('Is this network fit for a cluster?'),
+    Network: page.getByText('Is this network suitable for a cluster?'),
     Files: page.getByText('jobs.cfg').first(),
     Timeline: page.getByTestId('incident').filter({ hasText: 'demo3 dropped out for 4 min' }),
     Hosts: page.getByRole('button', { name: 'Actions for demo1' }),

@@ -116,7 +116,7 @@ test('a missing bridge is offered, and made on the chosen cards of the nodes tha
   await page.getByTestId('bridge-offer').getByRole('button').click();
   const dialog = page.getByTestId('bridge-dialog');
   await dialog.getByLabel('pve2').selectOption('eno2');
-  await dialog.getByRole('button', { name: 'Files to write by hand' }).click();
+  await dialog.getByRole('button', { name: 'Files to create manually' }).click();
   await dialog.getByText('pve3: /etc/netplan/90-vmbr0.yaml').waitFor();
   for (const colorScheme of ['light', 'dark'] as const) {
     await page.emulateMedia({ colorScheme });

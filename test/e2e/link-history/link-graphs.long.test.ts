@@ -55,7 +55,7 @@ test('the page Network has the graphs of any two nodes, which a keyboard reads',
   assert.equal(asked.length, 0);
   await page.evaluate("location.hash = '#/network'");
   await page.getByTestId('graph-round-trip').getByText('420 µs, up to 6.00 ms').waitFor();
-  await page.getByTestId('graph-retransmits').getByText('42 in all').waitFor();
+  await page.getByTestId('graph-retransmits').getByText('42 total').waitFor();
   await page.getByTestId('graph-loss').locator('canvas').waitFor();
   await page.getByTestId('graph-marks').getByText('1 incident').waitFor();
   for (const colorScheme of ['light', 'dark'] as const) {
@@ -64,7 +64,7 @@ test('the page Network has the graphs of any two nodes, which a keyboard reads',
   }
   assert.deepEqual(await accessibilityProblems(page), []);
 
-  const loss = page.getByRole('slider', { name: /^Loss: up to 25 %, worst / });
+  const loss = page.getByRole('slider', { name: /^Packet loss: up to 25 %, worst / });
   await loss.press('Home');
   await page
     .getByTestId('graph-round-trip')

@@ -133,7 +133,7 @@ test('the page Network shows what Corosync measures, and blames no link for an a
   await view.page.evaluate("location.hash = '#/network'");
   const links = view.page.getByTestId('corosync-links');
   await links.getByRole('row', { name: /^pve1 pve2 0 up 438 µs/ }).waitFor();
-  await links.getByRole('row', { name: /^pve1 pve3 0 node absent/ }).waitFor();
+  await links.getByRole('row', { name: /^pve1 pve3 0 node offline/ }).waitFor();
   await view.screenshot('proxmox-network');
 });
 
