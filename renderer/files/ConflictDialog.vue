@@ -23,19 +23,19 @@ const DiffPane = defineAsyncComponent({
 <template>
   <Dialog
     :title="present === null ? `${name} was deleted` : `${name} was changed by someone else`"
-    description="Nothing is overwritten before you have seen it."
+    description="Review the differences first. Nothing has been overwritten."
     :width="1080"
     data-testid="conflict-dialog"
     @close="emit('close')"
   >
     <div class="sides">
-      <span>{{ present === null ? 'Deleted' : 'The file now' }}</span>
-      <span>Your edit</span>
+      <span>{{ present === null ? 'Deleted' : 'Current file' }}</span>
+      <span>Your changes</span>
     </div>
     <div class="diff-frame"><DiffPane :before="present ?? ''" :after="edit" :language="language" /></div>
     <template #actions>
-      <Button variant="ghost" data-testid="conflict-discard" @click="emit('discard')">Discard my edit</Button>
-      <Button variant="primary" data-testid="conflict-keep" @click="emit('keep')">Continue with my edit</Button>
+      <Button variant="ghost" data-testid="conflict-discard" @click="emit('discard')">Discard my changes</Button>
+      <Button variant="primary" data-testid="conflict-keep" @click="emit('keep')">Keep my changes</Button>
     </template>
   </Dialog>
 </template>

@@ -65,7 +65,7 @@ const look = (): void =>
         if (entry.kind === 'directory') folders.push(below);
         else files.push(await seenFile(below));
         if (files.length > MAX_FILES) {
-          throw new Error(`${path} has more than ${MAX_FILES} files. Delete the folders in it one by one.`);
+          throw new Error(`${path} contains more than ${MAX_FILES} files. Delete its subfolders one at a time.`);
         }
       }
     }
@@ -78,7 +78,7 @@ function check(outcome: FileOutcome, what: string): void {
   if (outcome.kind === 'refused' && outcome.errno !== 'ENOENT')
     throw new Error(`${what} was not deleted. ${errnoWords(outcome.errno)}`);
   if (outcome.kind === 'changed' && outcome.contents !== null) {
-    throw new Error(`${what} was not deleted, because someone changed it at this moment. Look at it again.`);
+    throw new Error(`${what} was not deleted, because someone else just changed it. Review it and try again.`);
   }
 }
 
@@ -96,11 +96,15 @@ const remove = (): Promise<boolean> =>
 <template>
   <Dialog :title="`Delete ${name}?`" :width="520" data-testid="file-delete-dialog" @close="emit('close')">
     <Banner v-if="looking.error.value !== null" tone="bad">{{ looking.error.value }}</Banner>
-    <Loading v-else-if="loss === null" text="Looking at what would be lost" />
+    <Loading v-else-if="loss === null" text="Checking what will be deleted" />
     <div v-else class="stack-3">
       <p v-if="isEmpty">The folder is empty.</p>
       <template v-else>
-        <p>{{ isFolder ? `${count(loss.files.length, 'file')} in this folder:` : 'On every node of the cluster:' }}</p>
+        <p>
+          {{
+            isFolder ? `${count(loss.files.length, 'file')} in this folder:` : 'This file will be deleted on all nodes:'
+          }}
+        </p>
         <ul class="stack-1">
           <li v-for="file in loss.files.slice(0, SHOWN)" :key="file.path" class="file">
             <span class="mono truncate">{{ file.path }}</span>
@@ -111,16 +115,17 @@ const remove = (): Promise<boolean> =>
         <Banner v-if="guests.length > 0" tone="warn">
           {{ guests.length === 1 ? 'Guest' : 'Guests' }} {{ guests.slice(0, SHOWN).join(', ') }}
           <template v-if="guests.length > SHOWN">and {{ guests.length - SHOWN }} more</template>
-          cannot start without {{ guests.length === 1 ? 'its' : 'their' }} configuration. The disks stay.
+          cannot start without {{ guests.length === 1 ? 'its' : 'their' }} configuration. The disks are not deleted.
         </Banner>
         <p v-if="loss.noHistory === NO_HISTORY.proxmox" class="muted">
-          {{ loss.noHistory }} A copy of each file stays in /var/lib/pve-cluster/backup on the node that deletes it.
+          {{ loss.noHistory }} A copy of each file is saved in /var/lib/pve-cluster/backup on the node that deletes it.
         </p>
-        <Banner v-else-if="loss.noHistory !== null" tone="warn">{{ loss.noHistory }} It cannot be brought back.</Banner>
+        <Banner v-else-if="loss.noHistory !== null" tone="warn">{{ loss.noHistory }} This cannot be undone.</Banner>
         <Banner v-else-if="secrets.length > 0" tone="warn">
-          {{ count(secrets.length, 'file') }} with keys or passwords cannot be brought back: no history is kept of them.
+          {{ count(secrets.length, 'file') }} with keys or passwords cannot be restored, because no history is kept for
+          such files.
         </Banner>
-        <p v-else class="muted">The history can bring {{ loss.files.length === 1 ? 'it' : 'them' }} back.</p>
+        <p v-else class="muted">You can restore {{ loss.files.length === 1 ? 'it' : 'them' }} from the file history.</p>
       </template>
     </div>
     <Banner v-if="deleting.error.value !== null" tone="bad" class="error">{{ deleting.error.value }}</Banner>

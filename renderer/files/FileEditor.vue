@@ -119,7 +119,7 @@ function end(how: 'keep' | 'discard'): void {
       <div class="about fills">
         <h2 class="path truncate mono">/etc/pve/{{ place.path }}</h2>
         <p v-if="entry !== null" class="truncate muted small-text">
-          {{ bytesWords(entry.size) }} · changed {{ shortDate(entry.mtimeMs) }}
+          {{ bytesWords(entry.size) }} · modified {{ shortDate(entry.mtimeMs) }}
           <template v-if="writer !== null">by {{ writer }}</template> ·
           <span class="mono">{{ modeWords(entry.mode) }}</span>
         </p>
@@ -143,22 +143,26 @@ function end(how: 'keep' | 'discard'): void {
     </header>
     <div v-if="saving.error.value !== null || staleBecause !== null || overtaken || ownPage !== null" class="notices">
       <Banner v-if="saving.error.value !== null" tone="bad" data-testid="file-not-saved">
-        {{ saving.error.value }} {{ changed ? 'Your edit is kept.' : '' }}
+        {{ saving.error.value }} {{ changed ? 'Your changes are still in the editor.' : '' }}
       </Banner>
       <Banner v-if="staleBecause !== null" tone="warn">
-        The file may have changed, because it could not be read again. {{ staleBecause }}
+        Could not reload the file, so this copy may be outdated. {{ staleBecause }}
       </Banner>
       <Banner v-if="overtaken" tone="warn" data-testid="file-overtaken">
-        {{ present?.digest === null ? 'Someone deleted' : 'Someone changed' }} this file since you began to edit it.
+        {{ present?.digest === null ? 'Someone has deleted' : 'Someone has changed' }} this file since you started
+        editing it.
         <template #action>
           <Button size="s" data-testid="file-compare" @click="comparing = true">Compare…</Button>
         </template>
       </Banner>
       <Banner v-if="ownPage !== null" tone="accent">
         <template v-if="ownPage.screen === 'firewall'">
-          The page Firewall edits this file. It says who gets in, and new rules are tried before they stay.
+          Edit this file on the Firewall page, which shows what the rules allow and applies them with automatic
+          rollback.
         </template>
-        <template v-else>This file has an editor of its own, which checks it and rolls back what goes wrong.</template>
+        <template v-else
+          >This file has its own editor, which validates changes and rolls them back if they fail.</template
+        >
         <template #action>
           <Button size="s" data-testid="open-conf-editor" @click="goTo(ownPage)">Open the editor</Button>
         </template>
@@ -166,13 +170,13 @@ function end(how: 'keep' | 'discard'): void {
     </div>
     <div class="body">
       <EmptyState v-if="isLink" :icon="CornerDownRight" title="Symbolic link">
-        It points to <code>{{ entry?.target }}</code>.
+        This link points to <code>{{ entry?.target }}</code>.
         <template v-if="entry?.target !== undefined" #action>
           <Button @click="emit('follow', entry.target)">Open target</Button>
         </template>
       </EmptyState>
       <EmptyState v-else-if="hidden" :icon="EyeOff" title="This file contains a secret">
-        Keys and passwords stay hidden until you ask for them. No history is kept of them.
+        Keys and passwords are hidden by default. No history is kept for them.
         <template #action>
           <Button data-testid="file-reveal" @click="revealed = true">Show contents</Button>
         </template>
@@ -180,7 +184,7 @@ function end(how: 'keep' | 'discard'): void {
       <EmptyState
         v-else-if="failure !== null && present === null"
         :icon="FileX"
-        :title="`${name} could not be read`"
+        :title="`Could not read ${name}`"
         tone="bad"
       >
         {{ failure }}
@@ -206,7 +210,7 @@ function end(how: 'keep' | 'discard'): void {
         @review="save()"
       />
       <template v-else>
-        <p class="note">This is not text. Its first bytes:</p>
+        <p class="note">This is a binary file. First bytes:</p>
         <pre class="dump" tabindex="0">{{ present.contents.dump }}</pre>
       </template>
     </div>

@@ -57,7 +57,7 @@ const rows = computed((): HistoryRow[] =>
     : historyRows(versions.value),
 );
 const noHistory = computed(() => (history.value === null ? null : NO_HISTORY[history.value.rule]));
-const title = computed(() => (path === '' ? 'Former versions of all files' : `History of ${path}`));
+const title = computed(() => (path === '' ? 'File history' : `History of ${path}`));
 
 const load = (): void =>
   void loading.run(async () => {
@@ -108,8 +108,8 @@ const left = computed(() => shown(compared.value?.version ?? ''));
 const comparison = computed(() => (following.value === undefined ? 'now' : against.value));
 const right = computed(() => shown((comparison.value === 'now' ? compared.value?.now : compared.value?.next) ?? ''));
 const options = computed(() => [
-  { value: 'now' as const, text: compared.value?.now === null ? 'Now (deleted)' : 'Now' },
-  ...(following.value === undefined ? [] : [{ value: 'next' as const, text: 'The version after it' }]),
+  { value: 'now' as const, text: compared.value?.now === null ? 'Current (deleted)' : 'Current' },
+  ...(following.value === undefined ? [] : [{ value: 'next' as const, text: 'Next version' }]),
 ]);
 const isPresent = computed(() => compared.value !== null && compared.value.now === compared.value.version);
 
@@ -124,9 +124,9 @@ async function restore(): Promise<void> {
     if (outcome.kind === 'refused') throw new Error(errnoWords(outcome.errno));
     if (outcome.kind === 'changed') {
       compared.value = { ...read, now: outcome.contents };
-      throw new Error('Someone changed the file at this moment. Look at the difference again.');
+      throw new Error('Someone else just changed the file. Review the differences again.');
     }
-    toasts.show('good', `${to} restored`, `It has the contents from ${moment(version.writtenMs)} again.`);
+    toasts.show('good', `${to} restored`, `Restored the version from ${moment(version.writtenMs)}.`);
     emit('restored', to);
   });
 }
@@ -138,24 +138,24 @@ async function restore(): Promise<void> {
     :description="
       history === null || history.rule === 'proxmox'
         ? ''
-        : 'Every node keeps the versions it has seen. Restoring one is a new change, which can be undone here too.'
+        : 'Each node keeps the versions it has seen. Restoring a version is a new change, which you can also undo here.'
     "
     :width="1120"
     data-testid="file-history"
     @close="emit('close')"
   >
-    <Loading v-if="history === null && loading.error.value === null" text="Reading the history" />
+    <Loading v-if="history === null && loading.error.value === null" text="Loading the history" />
     <Banner v-else-if="loading.error.value !== null" tone="bad">
       {{ loading.error.value }}
       <template #action><Button size="s" @click="load()">Try again</Button></template>
     </Banner>
-    <EmptyState v-else-if="versions.length === 0" :icon="History" title="No former versions">
-      {{ noHistory ?? 'When someone changes or deletes a file, what it had before is listed here.' }}
+    <EmptyState v-else-if="versions.length === 0" :icon="History" title="No previous versions">
+      {{ noHistory ?? 'When a file is changed or deleted, its previous versions are listed here.' }}
     </EmptyState>
     <div v-else class="history">
       <ol class="rows" :aria-label="title">
         <li v-if="entry !== null && !isFolder" class="row now">
-          <span class="when">Now</span>
+          <span class="when">Current</span>
           <span class="who">
             {{ moment(entry.mtimeMs) }}<template v-if="writer !== null"> · {{ writer }}</template>
           </span>
@@ -183,7 +183,7 @@ async function restore(): Promise<void> {
           </li>
         </template>
       </ol>
-      <section v-if="chosen !== null" class="version-text" aria-label="The chosen version">
+      <section v-if="chosen !== null" class="version-text" aria-label="Selected version">
         <div class="row-2 spread">
           <span>{{ moment(chosen.writtenMs) }}</span>
           <label class="row-2">
@@ -210,7 +210,7 @@ async function restore(): Promise<void> {
         data-testid="file-restore"
         @click="restore()"
       >
-        {{ isPresent ? 'Same as now' : 'Restore this version' }}
+        {{ isPresent ? 'Same as current' : 'Restore this version' }}
       </Button>
     </template>
   </Dialog>

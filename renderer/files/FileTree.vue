@@ -203,7 +203,7 @@ function aim({ target }: Event): void {
             v-if="row.path !== null && edited.has(row.path)"
             class="edited"
             role="img"
-            aria-label="has an edit that is not saved"
+            aria-label="has unsaved changes"
           ></span>
         </div>
       </div>

@@ -28,8 +28,8 @@ const asked = ref(false);
 const saving = useCall();
 const target = computed(() => typed.value.trim().replace(/^\/?etc\/pve\//, ''));
 const fault = computed(() => {
-  if (target.value === 'corosync.conf') return 'corosync.conf is changed on the Configuration page.';
-  if (kind === 'rename' && target.value === path) return 'Enter another name.';
+  if (target.value === 'corosync.conf') return 'Edit corosync.conf on the Configuration page.';
+  if (kind === 'rename' && target.value === path) return 'Enter a different name.';
   return nameFault(target.value);
 });
 
@@ -59,7 +59,7 @@ async function submit(): Promise<void> {
       <TextField
         v-model="typed"
         label="Path in /etc/pve"
-        hint="For instance nodes/pve1/notes.cfg. Missing folders are made."
+        hint="For example, nodes/pve1/notes.cfg. Missing folders are created."
         :error="saving.error.value ?? (asked ? fault : null)"
         mono
         autofocus

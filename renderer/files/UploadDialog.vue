@@ -40,7 +40,8 @@ void looking.run(async () => {
       const path = folder === '' ? file.name : `${folder}/${file.name}`;
       const present = await entryAt(hostId, path);
       const upload = { file, path, seen: null };
-      if (path === 'corosync.conf') return { ...upload, fault: 'Open it on the Configuration page instead.' };
+      if (path === 'corosync.conf')
+        return { ...upload, fault: 'Open corosync.conf on the Configuration page instead.' };
       if (file.size > MAX_FILE_SIZE) return { ...upload, fault: errnoWords('EFBIG') };
       if (present === null) return { ...upload, fault: null };
       if (present.kind !== 'file') return { ...upload, fault: errnoWords('EEXIST') };
@@ -56,7 +57,7 @@ const send = (): Promise<boolean> =>
       const outcome = await backend.writeFile(hostId, path, contents, seen);
       if (outcome.kind === 'refused') throw new Error(`${path} was not uploaded. ${errnoWords(outcome.errno)}`);
       if (outcome.kind === 'changed') {
-        throw new Error(`${path} was not uploaded, because someone changed it at this moment. Look at it first.`);
+        throw new Error(`${path} was not uploaded, because someone else just changed it. Review it and try again.`);
       }
       uploads.value = uploads.value?.filter((one) => one.file !== file) ?? null;
       emit('done', path);
@@ -81,8 +82,8 @@ const send = (): Promise<boolean> =>
         <span v-if="fault !== null" class="fault">{{ fault }}</span>
         <span v-else-if="seen !== null" class="replaces">{{
           keepsHistory
-            ? 'Replaces the present file, which stays in its history.'
-            : 'Replaces the present file. Proxmox VE keeps no history, so download that one first if you need it.'
+            ? 'Replaces the existing file, which is kept in the history.'
+            : 'Replaces the existing file. Proxmox VE keeps no history, so download it first if you need it.'
         }}</span>
       </li>
     </ul>

@@ -5,23 +5,24 @@ import { count, moment } from './time.ts';
 export const MAX_FILE_SIZE = 1024 * 1024;
 
 const ERRORS: Readonly<Record<string, string>> = {
-  EACCES: 'The cluster is read-only now, or this entry cannot be changed. Nothing was written.',
-  EBUSY: 'Another program is changing this file now. Nothing was written. Try again in a moment.',
-  EEXIST: 'Something has this name already. A guest has its number only once in the whole cluster.',
-  EFBIG: 'A file in /etc/pve has at most 1 MiB.',
-  EINVAL: 'A folder cannot move into itself.',
-  EIO: 'The connection between the nodes broke at this moment. Look at the file before you repeat the change.',
+  EACCES: 'The cluster is currently read-only, or this entry cannot be changed. Nothing was written.',
+  EBUSY: 'Another program is changing this file. Nothing was written. Try again in a moment.',
+  EEXIST: 'This name already exists. Guest IDs must be unique across the cluster.',
+  EFBIG: 'Files in /etc/pve cannot be larger than 1 MiB.',
+  EINVAL: 'A folder cannot be moved into itself.',
+  EIO: 'The connection between the nodes was interrupted. Check the file before you repeat the change.',
   EISDIR: 'This is a folder.',
-  ENAMETOOLONG: 'A name has at most 255 bytes.',
-  ENOENT: 'It does not exist, or the folder above it does not.',
-  ENOSPC: '/etc/pve is full: all files together have at most 128 MiB. Delete something first.',
+  ENAMETOOLONG: 'Names cannot be longer than 255 bytes.',
+  ENOENT: 'The file or its parent folder does not exist.',
+  ENOSPC: '/etc/pve is full: its total size is limited to 128 MiB. Delete some files first.',
   ENOTDIR: 'A part of this path is a file, not a folder.',
-  ENOTEMPTY: 'The folder has new contents. Look at them first.',
+  ENOTEMPTY: 'The folder contains new files. Review them first.',
   EROFS: 'The cluster has no quorum, so /etc/pve is read-only. Nothing was written.',
-  EPERM: 'No node would accept this file.',
+  EPERM: 'This file is invalid: no node would accept it.',
 };
 
-export const errnoWords = (errno: string): string => ERRORS[errno] ?? `The file system refused it (${errno}).`;
+export const errnoWords = (errno: string): string =>
+  ERRORS[errno] ?? `The file system rejected the operation (${errno}).`;
 
 /** The message of a failed read: it begins with the errno when the file system refused it. */
 export function readErrorWords(message: string): string {
@@ -34,10 +35,10 @@ export const errnoOf = (message: string): string | null => /^(E[A-Z]+)\b/.exec(m
 /** Why a file has no history; null when it has one. */
 export const NO_HISTORY: Readonly<Record<FileHistory['rule'], string | null>> = {
   kept: null,
-  proxmox: 'Proxmox VE keeps no history of files.',
-  secret: 'No history is kept of files with keys and passwords.',
-  applies: 'corosync.conf has a history of its own on the Configuration page.',
-  volatile: 'No history is kept of locks, status files and temporary files.',
+  proxmox: 'Proxmox VE does not keep a file history.',
+  secret: 'No history is kept for files that contain keys or passwords.',
+  applies: 'The history of corosync.conf is on the Configuration page.',
+  volatile: 'No history is kept for locks, status files and temporary files.',
 };
 
 /** The number of the guest whose configuration it is; null for other files. */
@@ -48,7 +49,8 @@ export const guestOf = (path: string): string | null =>
 export function nameFault(path: string): string | null {
   const names = path.split('/');
   if (path.trim() === '') return 'Enter a name.';
-  if (names.some((name) => name === '' || name === '.' || name === '..')) return 'A part of the path has no name.';
+  if (names.some((name) => name === '' || name === '.' || name === '..'))
+    return 'The path must not contain an empty name, “.” or “..”.';
   return names.some((name) => new TextEncoder().encode(name).length > 255) ? errnoWords('ENAMETOOLONG') : null;
 }
 
@@ -75,7 +77,7 @@ export function endWords({ end, endedMs, endedBy, renamedTo }: HistoryEntry): st
     changed: 'Changed',
     removed: 'Deleted',
     renamed: `Renamed to ${renamedTo ?? 'another name'}`,
-    replaced: 'Replaced while the node was away',
+    replaced: 'Replaced while the node was offline',
   }[end];
   return `${how}${endedBy === null ? '' : ` by ${endedBy}`}, ${moment(endedMs)}`;
 }
@@ -85,7 +87,7 @@ function endNotes(version: HistoryEntry): string[] {
   const left = leftOut === 0 ? [] : [`${count(leftOut, 'version')} not kept: the file changed too often`];
   if (end === 'removed' || end === 'renamed') return [endWords(version), ...left];
   return end === 'replaced'
-    ? [`The node was away until ${moment(endedMs)}: versions may be missing here`, ...left]
+    ? [`The node was offline until ${moment(endedMs)}: some versions may be missing`, ...left]
     : left;
 }
 

@@ -198,7 +198,7 @@ test('the question before a deletion says where the copy stays', async () => {
   await page.getByTestId('file-note').click();
   await page.getByRole('button', { name: 'More actions' }).click();
   await page.getByRole('menuitem', { name: 'Delete…' }).click();
-  await page.getByText('A copy of each file stays in /var/lib/pve-cluster/backup').waitFor();
+  await page.getByText('A copy of each file is saved in /var/lib/pve-cluster/backup').waitFor();
   await view.screenshot('proxmox-delete-file');
   await page.keyboard.press('Escape');
 });
