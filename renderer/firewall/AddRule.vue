@@ -19,8 +19,8 @@ const emit = defineEmits<{ add: [line: string] }>();
 type Choice<Value extends string> = { readonly value: Value; readonly text: string };
 const ACTIONS: readonly Choice<NewRule['action']>[] = [
   { value: 'ACCEPT', text: 'Allow' },
-  { value: 'DROP', text: 'Refuse' },
-  { value: 'REJECT', text: 'Refuse and tell' },
+  { value: 'DROP', text: 'Block (drop)' },
+  { value: 'REJECT', text: 'Block (reject)' },
 ];
 const DIRECTIONS: readonly Choice<NewRule['direction']>[] = [
   { value: 'IN', text: 'incoming' },
@@ -55,7 +55,7 @@ const names = computed(() => {
 /** Shown once somebody has tried to add it. */
 const tried = ref(false);
 const mistake = computed(() => {
-  if (isPort(rule.service) && rule.ports.trim() === '') return 'Enter a port, like 443 or 80, 443.';
+  if (isPort(rule.service) && rule.ports.trim() === '') return 'Enter one or more ports, such as 443 or 80, 443.';
   // A group is read with the names of the cluster, and has no rule before it that decides.
   const alone = `[group new]\n${line.value}`;
   const found = diagnoseFirewall(`${alone}\n${cluster}`, { file: 'cluster.fw', cluster: '' });
@@ -73,9 +73,9 @@ function add(): void {
 </script>
 
 <template>
-  <form class="stack-2" aria-label="Add the rule" data-testid="add-rule" @submit.prevent="add()">
+  <form class="stack-2" aria-label="New rule" data-testid="add-rule" @submit.prevent="add()">
     <div class="words row-2 wraps">
-      <SelectInput v-model="rule.action" :options="ACTIONS" aria-label="What happens" data-testid="rule-action" />
+      <SelectInput v-model="rule.action" :options="ACTIONS" aria-label="Action" data-testid="rule-action" />
       <SelectInput v-model="rule.direction" :options="DIRECTIONS" aria-label="Direction" data-testid="rule-direction" />
       <SelectInput v-model="rule.service" :options="SERVICES" aria-label="Service" data-testid="rule-service" />
       <TextInput
@@ -93,7 +93,7 @@ function add(): void {
         v-model="rule.peer"
         class="peer"
         placeholder="anywhere"
-        aria-label="An address, a network or a name"
+        aria-label="Address, network, alias or IP set"
         :aria-invalid="tried && mistake !== null"
         :aria-describedby="note"
         :list="`${note}-names`"
@@ -102,10 +102,10 @@ function add(): void {
       <datalist :id="`${note}-names`">
         <option v-for="name in names" :key="name" :value="name"></option>
       </datalist>
-      <Button type="submit" :icon="Plus" :disabled="disabled" data-testid="rule-add">Add the rule</Button>
+      <Button type="submit" :icon="Plus" :disabled="disabled" data-testid="rule-add">Add rule</Button>
     </div>
     <p v-if="tried && mistake !== null" :id="note" class="bad muted breaks small-text" role="alert">{{ mistake }}</p>
-    <p v-else :id="note" class="muted breaks small-text">This writes <code>{{ line }}</code></p>
+    <p v-else :id="note" class="muted breaks small-text">Resulting rule: <code>{{ line }}</code></p>
   </form>
 </template>
 

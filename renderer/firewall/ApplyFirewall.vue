@@ -34,16 +34,16 @@ const go = (): Promise<boolean> =>
 
 const nameOf = (path: string): string => {
   const vmid = guestOfFile(path);
-  if (vmid !== null) return `Rules of guest ${vmid}`;
+  if (vmid !== null) return `Rules for guest ${vmid}`;
   const node = nodeOfFile(path);
-  return node === null ? 'Rules of all nodes' : `Rules of ${node} only`;
+  return node === null ? 'Rules for all nodes' : `Rules for ${node} only`;
 };
 </script>
 
 <template>
   <Dialog
-    :title="`Apply the firewall to ${cluster.name}`"
-    description="Every node loads the new rules, and rolls back to the old ones by itself unless you keep them."
+    :title="`Apply firewall rules to ${cluster.name}`"
+    description="All nodes load the new rules, and roll back automatically unless you keep them."
     :width="860"
     data-testid="firewall-dialog"
     @close="emit('close')"
@@ -51,8 +51,9 @@ const nameOf = (path: string): string => {
     <div class="stack">
       <Banner tone="accent">
         <template v-if="onProxmox">
-          Proxmox VE loads the rules within about ten seconds. Then this computer logs in to every node anew, and the
-          nodes begin new flows to each other and to their storages. If one of them fails, the old rules return at once.
+          Proxmox VE loads the rules within about ten seconds. This computer then logs in to each node again, and the
+          nodes open new connections to each other and to their storage. If any of these fails, the old rules are
+          restored immediately.
         </template>
         <template v-else>{{ ALWAYS_LET_THROUGH }}</template>
       </Banner>
@@ -60,7 +61,7 @@ const nameOf = (path: string): string => {
       <section v-for="{ before, path, text } in edits" :key="path">
         <h3>{{ nameOf(path) }} <code>{{ path }}</code></h3>
         <div class="difference">
-          <DiffPane :before="before" :after="text ?? ''" language="cluster.fw" :names="['Now', 'Your edit']" />
+          <DiffPane :before="before" :after="text ?? ''" language="cluster.fw" :names="['Current', 'Your changes']" />
         </div>
       </section>
       <Banner v-if="starting.error.value !== null" tone="bad" data-testid="operation-failed">

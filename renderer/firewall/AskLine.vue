@@ -69,14 +69,14 @@ const icon = computed(() => ({ quiet: CircleQuestionMark, good: CircleCheck, bad
 </script>
 
 <template>
-  <section class="ask" :class="tone" aria-label="Who reaches what" data-testid="firewall-question">
+  <section class="ask" :class="tone" aria-label="Connection check" data-testid="firewall-question">
     <div class="row-2 wraps">
-      <span>Would</span>
+      <span>Can</span>
       <TextInput
         v-model="question.source"
         mono
         class="source"
-        aria-label="Address of the sender"
+        aria-label="Source address"
         placeholder="192.168.1.7"
         data-testid="ask-source"
       />
@@ -96,7 +96,7 @@ const icon = computed(() => ({ quiet: CircleQuestionMark, good: CircleCheck, bad
     <p class="answer" role="status" data-testid="firewall-answer">
       <component :is="icon" class="icon" aria-hidden="true" />
       <template v-if="!isComplete">Enter an address and a port.</template>
-      <template v-else-if="answer === null">{{ asking.error.value ?? 'Looking…' }}</template>
+      <template v-else-if="answer === null">{{ asking.error.value ?? 'Checking…' }}</template>
       <template v-else>
         <span>{{ answer.sentence }}</span>
         <button
@@ -106,7 +106,7 @@ const icon = computed(() => ({ quiet: CircleQuestionMark, good: CircleCheck, bad
           data-testid="show-deciding-line"
           @click="emit('reveal', answer.by.path, answer.by.line)"
         >
-          Show the line
+          Go to line
         </button>
       </template>
     </p>

@@ -282,7 +282,7 @@ const faulty = computed(
       ),
     )?.path ?? null,
 );
-const changedByOthers = (path: string): string => `Somebody else has changed ${path} since you began.`;
+const changedByOthers = (path: string): string => `Someone else has changed ${path} since you started editing it.`;
 const whyNotApply = computed(() => {
   if (readOnly.value !== null) return readOnly.value;
   if (toApply.value.length === 0) return 'There are no changes to apply';
@@ -309,10 +309,10 @@ function compareTheirs(): void {
 </script>
 
 <template>
-  <ScreenFrame title="Firewall" :subtitle="`One firewall for all nodes of ${cluster.name}`">
+  <ScreenFrame title="Firewall" :subtitle="`Cluster-wide firewall of ${cluster.name}`">
     <template #actions>
       <label class="of">
-        <span class="muted">Rules of</span>
+        <span class="muted">Rules for</span>
         <SelectInput v-model="shownNode" :options="places" data-testid="firewall-file" />
       </label>
       <Button
@@ -328,7 +328,7 @@ function compareTheirs(): void {
         variant="primary"
         :icon="Send"
         :disabled="whyNotApply !== null"
-        :title="whyNotApply ?? 'You see the difference before anything happens'"
+        :title="whyNotApply ?? 'Review the changes before they are applied'"
         data-testid="firewall-apply"
         @click="applying = true"
       >
@@ -338,10 +338,9 @@ function compareTheirs(): void {
 
     <Loading v-if="clusterFile.present.value === null && clusterFile.failure.value === null" />
     <EmptyState v-else-if="isEmpty" :icon="BrickWallShield" title="No firewall yet">
-      Start with rules that refuse everything that comes in except
-      {{ onProxmox ? 'SSH, ping and the page of Proxmox VE' : 'SSH and ping' }}. Nothing changes on the nodes before you
-      apply them.
-      {{ onProxmox ? '' : ALWAYS_LET_THROUGH }}
+      Start with rules that block all incoming traffic except
+      {{ onProxmox ? 'SSH, ping and the Proxmox VE web interface' : 'SSH and ping' }}. Nothing changes on the nodes
+      until you apply them. {{ onProxmox ? '' : ALWAYS_LET_THROUGH }}
       <template #action>
         <Button
           variant="primary"
@@ -350,12 +349,12 @@ function compareTheirs(): void {
           data-testid="first-firewall"
           @click="text = firstFile(onProxmox)"
         >
-          Write the first rules
+          Create initial rules
         </Button>
         <Button variant="ghost" @click="((writesAlone = true), (tab = 'text'))">Start with an empty file</Button>
       </template>
     </EmptyState>
-    <EditorLayout v-else side-label="About this firewall">
+    <EditorLayout v-else side-label="Firewall status">
       <AskLine
         :about="path === CLUSTER_FILE ? null : shownNode"
         :guests="guestNumbers.map(String)"
@@ -365,11 +364,11 @@ function compareTheirs(): void {
         @reveal="reveal"
       />
       <Banner v-if="onProxmox" class="banner">
-        The firewall of Proxmox VE carries these files out. Ringmaster changes them on trial.
+        The Proxmox VE firewall enforces these rules. Ringmaster applies changes with automatic rollback.
       </Banner>
       <Banner v-if="held.length > 0" tone="warn" class="banner" data-testid="firewall-held">
-        The rules of {{ held.map((vmid) => guestWords(vmid)).join(', ') }} are not in force. They are from before an
-        upgrade, and the earlier agent ignored them. Check them, then apply them.
+        The rules of {{ held.map((vmid) => guestWords(vmid)).join(', ') }} are not active. They predate an upgrade, and
+        the previous agent ignored them. Review them, then apply them.
         <template v-if="guest === null || !held.includes(guest)" #action>
           <Button size="s" @click="shownNode = String(held[0])">Show guest {{ held[0] }}</Button>
         </template>
@@ -379,12 +378,12 @@ function compareTheirs(): void {
         <template #action><Button size="s" @click="compareTheirs()">Compare…</Button></template>
       </Banner>
       <Loading v-if="file.present.value === null && file.failure.value === null" />
-      <EmptyState v-else-if="file.present.value === null" :icon="FileX" title="The file could not be read" tone="bad">
+      <EmptyState v-else-if="file.present.value === null" :icon="FileX" title="Could not read the file" tone="bad">
         {{ file.failure.value }}
         <template #action><Button :icon="RefreshCw" @click="file.load()">Try again</Button></template>
       </EmptyState>
-      <EmptyState v-else-if="!isText" :icon="FileX" title="The file could not be read" tone="bad">
-        /etc/pve/{{ path }} is no text.
+      <EmptyState v-else-if="!isText" :icon="FileX" title="Could not read the file" tone="bad">
+        /etc/pve/{{ path }} is not a text file.
       </EmptyState>
       <Tabs v-else v-model="tab" :tabs="tabs" :keep="['text']" label="View" class="tabs">
         <template #rules>
@@ -418,7 +417,7 @@ function compareTheirs(): void {
           />
         </template>
         <template #compare>
-          <DiffPane :before="before" :after="text" :language="kindOf(path)" :names="['Now', 'Your edit']" />
+          <DiffPane :before="before" :after="text" :language="kindOf(path)" :names="['Current', 'Your changes']" />
         </template>
       </Tabs>
       <template #side>
@@ -433,7 +432,7 @@ function compareTheirs(): void {
         <section>
           <h2>Nodes</h2>
           <NodeStates v-if="state !== null" :nodes="state.nodes" :on-proxmox="onProxmox" @reveal="reveal" />
-          <p v-else class="muted">{{ looking.error.value ?? 'Looking…' }}</p>
+          <p v-else class="muted">{{ looking.error.value ?? 'Checking…' }}</p>
         </section>
         <section v-if="guestStates.length > 0">
           <h2>Guests</h2>

@@ -27,12 +27,14 @@ const hostId = computed(() => {
     :on-proxmox="cluster.capabilities.firewall === 'pve-firewall'"
   />
   <ScreenFrame v-else title="Firewall">
-    <EmptyState :icon="BrickWallShield" title="No firewall to show">
-      <template v-if="cluster === null">The nodes of a cluster share one firewall. There is no cluster yet.</template>
+    <EmptyState :icon="BrickWallShield" title="Firewall unavailable">
+      <template v-if="cluster === null"
+        >The nodes of a cluster share one firewall configuration. There is no cluster yet.</template
+      >
       <template v-else-if="cluster.capabilities.firewall === null">
         {{ whyUnavailable(cluster, 'firewall') }}
       </template>
-      <template v-else>No node of {{ cluster.name }} shows its files now.</template>
+      <template v-else>The firewall files cannot be read from any node of {{ cluster.name }} right now.</template>
       <template v-if="cluster === null" #action><NextStep /></template>
     </EmptyState>
   </ScreenFrame>

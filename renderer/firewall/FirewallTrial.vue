@@ -7,33 +7,33 @@ import { backend } from '../connection/backend.ts';
 const { cluster, open } = defineProps<{ cluster: ClusterView; open: NonNullable<ClusterView['firewallChange']> }>();
 
 const PHASES = {
-  check: 'is being checked on every node',
-  load: 'is being loaded on every node',
-  undo: 'is being rolled back on every node',
+  check: 'are being checked on all nodes',
+  load: 'are being loaded on all nodes',
+  undo: 'are being rolled back on all nodes',
 } as const;
 </script>
 
 <template>
   <TrialQuestion
     :confirms="open.phase === 'confirm'"
-    label="Trial of the firewall"
+    label="Firewall trial"
     :rolls-back-at-ms="open.remainingMs === null ? null : open.atMs + open.remainingMs"
     :keep="() => backend.confirmFirewall(cluster.id)"
     :roll-back="() => backend.rollBackFirewall(cluster.id)"
   >
     <template #question>
-      Every node of {{ cluster.name }} has the new firewall rules. Can you still reach everything you need?
+      All nodes of {{ cluster.name }} have loaded the new firewall rules. Can you still reach everything you need?
     </template>
     <template #otherwise>
-      Otherwise every node rolls back to its old rules by itself, even if this computer is down.
+      Otherwise all nodes restore the old rules automatically, even if this computer is offline.
     </template>
     <template v-if="open.warnings?.length" #warnings>
-      <ul class="warnings" tabindex="0" aria-label="Trial of the firewall" data-testid="trial-warnings">
+      <ul class="warnings" tabindex="0" aria-label="Firewall trial" data-testid="trial-warnings">
         <li v-for="warning in open.warnings" :key="warning">{{ warning }}</li>
       </ul>
     </template>
     <template v-if="open.phase !== 'confirm'" #progress>
-      The new firewall of {{ cluster.name }} {{ PHASES[open.phase] }}.
+      The new firewall rules of {{ cluster.name }} {{ PHASES[open.phase] }}.
       <span class="muted">Started by {{ open.author }} on {{ open.leader }}.</span>
     </template>
   </TrialQuestion>

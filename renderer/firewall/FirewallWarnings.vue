@@ -22,5 +22,7 @@ const shown = computed(() => warnings.toSorted((a, b) => rankOf(b.problem) - ran
       <Button size="s" :icon="Wrench" @click="emit('fix', path, problem)">{{ problem.fix.title }}</Button>
     </template>
   </Banner>
-  <p v-if="warnings.length > shown.length" class="muted">The page lists {{ warnings.length - shown.length }} more.</p>
+  <p v-if="warnings.length > shown.length" class="muted">
+    The Firewall page lists {{ warnings.length - shown.length }} more.
+  </p>
 </template>

@@ -24,7 +24,7 @@ const STATES = {
       <NameWithState
         v-if="refusal !== null"
         :name="node"
-        :state="isHeld ? 'Not in force' : onProxmox ? 'Skips a line' : 'Has its old rules'"
+        :state="isHeld ? 'Not active' : onProxmox ? 'Rule skipped' : 'Using old rules'"
         tone="bad"
       />
       <NameWithState v-else :name="node" :state="STATES[state].words" :tone="STATES[state].tone" />
@@ -36,7 +36,7 @@ const STATES = {
           class="show"
           @click="emit('reveal', refusal.path, refusal.line)"
         >
-          Show the line
+          Go to line
         </button>
       </p>
     </li>

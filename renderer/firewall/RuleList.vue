@@ -78,16 +78,16 @@ function entriesOf(rule: Rule, index: number): readonly MenuEntry[] {
     },
   });
   return [
-    move(rules[index - 1], 'Ask earlier', ArrowUp),
-    move(rules[index + 1], 'Ask later', ArrowDown),
+    move(rules[index - 1], 'Move up', ArrowUp),
+    move(rules[index + 1], 'Move down', ArrowDown),
     {
       kind: 'item',
-      text: rule.isOn ? 'Switch off' : 'Switch on',
+      text: rule.isOn ? 'Disable' : 'Enable',
       icon: Power,
       disabled,
       run: () => (text.value = switchRule(text.value, rule.line)),
     },
-    { kind: 'item', text: 'Show in the text', icon: TextCursorInput, run: () => emit('reveal', rule.line) },
+    { kind: 'item', text: 'Show in text editor', icon: TextCursorInput, run: () => emit('reveal', rule.line) },
     { kind: 'line' },
     {
       kind: 'item',
@@ -118,14 +118,14 @@ function entriesOf(rule: Rule, index: number): readonly MenuEntry[] {
         </p>
         <p v-if="remark !== null" class="problem" :class="remark.severity">{{ remark.message }}</p>
       </div>
-      <Badge v-if="rule === null">Given</Badge>
+      <Badge v-if="rule === null">Built-in</Badge>
       <template v-else>
-        <Badge v-if="isOff">Off</Badge>
-        <button type="button" class="line" title="Show in the text" @click="emit('reveal', rule.line)">
+        <Badge v-if="isOff">Disabled</Badge>
+        <button type="button" class="line" title="Show in text editor" @click="emit('reveal', rule.line)">
           line {{ rule.line }}
         </button>
         <Menu :entries="entriesOf(rule, index)">
-          <IconButton label="Change this rule" :icon="EllipsisVertical" :data-testid="`rule-menu-${rule.line}`" />
+          <IconButton label="Rule actions" :icon="EllipsisVertical" :data-testid="`rule-menu-${rule.line}`" />
         </Menu>
       </template>
     </li>

@@ -53,17 +53,17 @@ const isAllowed = (name: string): boolean => optionIn(file.value, name) !== '0';
 
 const REST: readonly { readonly value: Action; readonly text: string }[] = [
   { value: 'ACCEPT', text: 'is allowed' },
-  { value: 'DROP', text: 'is refused' },
-  { value: 'REJECT', text: 'is refused, and the sender is told' },
+  { value: 'DROP', text: 'is blocked (drop)' },
+  { value: 'REJECT', text: 'is blocked (reject)' },
 ];
 const POLICIES: readonly { readonly name: Policy; readonly words: string }[] = [
-  { name: 'policy_in', words: 'Everything else that comes in' },
-  { name: 'policy_out', words: 'Everything else that goes out' },
+  { name: 'policy_in', words: 'All other incoming traffic' },
+  { name: 'policy_out', words: 'All other outgoing traffic' },
 ];
 const setPolicy = (name: Policy, action: Action): void => void (text.value = setOption(text.value, name, action));
 
 const givenToGuest = (dhcp: boolean, ndp: boolean): string =>
-  `Let through before these rules: ${['answers', 'ARP', ...(dhcp ? ['DHCP'] : []), ...(ndp ? ['IPv6 neighbour discovery'] : [])].join(', ')}.`;
+  `Always allowed before these rules: ${['replies', 'ARP', ...(dhcp ? ['DHCP'] : []), ...(ndp ? ['IPv6 neighbor discovery'] : [])].join(', ')}.`;
 </script>
 
 <template>
@@ -71,14 +71,14 @@ const givenToGuest = (dhcp: boolean, ndp: boolean): string =>
     <label class="switch">
       <Switch v-model="on" :disabled="disabled" data-testid="firewall-switch" />
       <strong data-testid="firewall-switch-words">{{ shown.words }}</strong>
-      <span v-if="shown.isClusterOff" class="muted">The firewall of all nodes is off, so this one is too.</span>
+      <span v-if="shown.isClusterOff" class="muted">The cluster firewall is off, so this firewall is off too.</span>
       <span v-else-if="guest?.isHeld || (shown.isPending && isEdited)" class="muted"
-        >This holds once you apply the rules.</span
+        >This takes effect when you apply the rules.</span
       >
-      <span v-else-if="shown.isPending" class="muted">This is not in force yet.</span>
+      <span v-else-if="shown.isPending" class="muted">This has not taken effect yet.</span>
     </label>
     <Banner v-if="openCards.length > 0" tone="warn" data-testid="open-cards">
-      These rules do not hold on {{ openCards.join(', ') }}. Add firewall=1 to the network card in the guest's
+      These rules do not apply to {{ openCards.join(', ') }}. Set firewall=1 on the network interface in the guest
       configuration.
     </Banner>
     <AddRule
@@ -92,17 +92,17 @@ const givenToGuest = (dhcp: boolean, ndp: boolean): string =>
         :icon="LockOpen"
         :text="
           onProxmox
-            ? `${given.first.length} given rules of Proxmox VE come first.`
-            : `${given.first.length} given rules come first. They always let through the cluster, and SSH from where you have logged in.`
+            ? `${given.first.length} built-in Proxmox VE rules are evaluated first.`
+            : `${given.first.length} built-in rules are evaluated first. They always allow cluster traffic, and SSH from the addresses you have logged in from.`
         "
         class="first"
         data-testid="given-first"
       >
         <p class="whose">
           <template v-if="given.node === null">
-            No node tells its addresses and ports now. These are the usual ones, without networks and logins.
+            No node is reporting its addresses and ports. These are the defaults, without networks and login addresses.
           </template>
-          <template v-else>The addresses and ports are those of {{ given.node }}.</template>
+          <template v-else>Showing the addresses and ports of {{ given.node }}.</template>
         </p>
         <RuleList :given="given.first" data-testid="given-list" />
       </Fold>
@@ -117,7 +117,7 @@ const givenToGuest = (dhcp: boolean, ndp: boolean): string =>
         :disabled="disabled"
         @reveal="(line) => emit('reveal', line)"
       />
-      <p v-if="node !== null" class="rest muted">Then the rules of all nodes are asked.</p>
+      <p v-if="node !== null" class="rest muted">The rules for all nodes are evaluated next.</p>
       <RuleList v-if="given !== null" :given="given.last" data-testid="given-last" />
       <template v-if="node === null">
         <label v-for="{ name, words } in POLICIES" :key="name" class="rest">

@@ -9,7 +9,7 @@ policy_in: DROP
 [RULES]
 IN SSH(ACCEPT)
 IN Ping(ACCEPT)
-${onProxmox ? 'IN ACCEPT -p tcp -dport 8006 # the page of Proxmox VE\n' : ''}`;
+${onProxmox ? 'IN ACCEPT -p tcp -dport 8006 # Proxmox VE web interface\n' : ''}`;
 
 const endOf = (text: string): string => (text.includes('\r\n') ? '\r\n' : '\n');
 

@@ -29,7 +29,7 @@ export function useFirewallFiles(clusterId: string, hostId: () => string): Firew
         () => true,
       ),
     );
-    if (file === undefined) throw new Error('the page of the firewall is closed');
+    if (file === undefined) throw new Error('the Firewall page is closed');
     files.set(path, file);
     void file.load();
     return file;

@@ -44,16 +44,16 @@ export function ruleWords({ action, direction, group, macro, options }: Rule): R
   const written = action?.text.toUpperCase() ?? '';
   const known = macro === null ? null : macroTraffic(macro.text);
   return {
-    verb: written === 'ACCEPT' ? 'Allow' : written === 'DROP' || written === 'REJECT' ? 'Refuse' : written,
+    verb: written === 'ACCEPT' ? 'Allow' : written === 'DROP' || written === 'REJECT' ? 'Block' : written,
     rest: `${kind} ${trafficWords(known === null ? (macro?.text ?? null) : nameOf(known.name), said)}${where}`,
-    note: [known === null ? '' : aboutMacro(known.name), written === 'REJECT' ? 'the sender is told' : '']
+    note: [known === null ? '' : aboutMacro(known.name), written === 'REJECT' ? 'the sender is notified' : '']
       .filter((part) => part !== '')
       .join('; '),
   };
 }
 
 export const givenWords = ({ action, direction, packets }: RuleInForce): Omit<RuleWords, 'note'> => ({
-  verb: action === 'ACCEPT' ? 'Allow' : 'Refuse',
+  verb: action === 'ACCEPT' ? 'Allow' : 'Block',
   rest: `${DIRECTIONS[direction] ?? direction} ${packets.replace(/^all /, '')}`,
 });
 
@@ -88,7 +88,7 @@ function trafficWords(macro: string | null, said: (name: 'proto' | 'dport' | 'sp
 const portWords = (ports: string): string => ports.replaceAll(',', ', ').replaceAll(':', ' to ');
 
 export const ALWAYS_LET_THROUGH =
-  'The traffic of the cluster, and SSH from where you have logged in, are always let through.';
+  'Cluster traffic, and SSH from the addresses you have logged in from, are always allowed.';
 
 export const guestWords = (vmid: number | string, name: string | null = null): string =>
   `guest ${vmid}${name === null ? '' : ` (${name})`}`;

@@ -42,7 +42,7 @@ test('a person gives a guest its rules, and asks who reaches it', async () => {
   await at('rule-add').click();
   await answered(/^Yes: line 5 of 102\.fw/);
   await at('firewall-apply').click();
-  await at('firewall-dialog').getByText('Rules of guest 102').waitFor();
+  await at('firewall-dialog').getByText('Rules for guest 102').waitFor();
   await at('firewall-go').click();
   await at('trial-keep').click();
   await at('firewall-guests').getByText('On').waitFor();
@@ -58,7 +58,7 @@ test('a file from before an upgrade is named, and is applied as it is', async ()
   const at = (id: string) => page.getByTestId(id);
   isHeld = true;
   await at('firewall-file').selectOption({ label: 'all nodes' });
-  await at('firewall-guests').getByText('Not in force').waitFor();
+  await at('firewall-guests').getByText('Not active').waitFor();
   assert.equal(await at('firewall-apply').isDisabled(), true);
   await at('firewall-held').getByRole('button', { name: 'Show guest 102' }).click();
   await at('rule-list').getByText('MySQL').waitFor();
@@ -66,7 +66,7 @@ test('a file from before an upgrade is named, and is applied as it is', async ()
   await page.emulateMedia({ colorScheme: 'dark' });
   await view.screenshot('firewall-guest-held');
   await at('firewall-apply').click();
-  await at('firewall-dialog').getByText('Rules of guest 102').waitFor();
+  await at('firewall-dialog').getByText('Rules for guest 102').waitFor();
   await at('firewall-go').click();
   await at('trial-keep').click();
   await at('trial-bar').waitFor({ state: 'detached' });

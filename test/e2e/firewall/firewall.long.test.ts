@@ -53,7 +53,7 @@ test('a person writes the first rules, asks who gets in, and applies them', asyn
   await at('problems').getByText('No problems found').waitFor();
 
   await at('firewall-apply').click();
-  await at('firewall-dialog').getByText('SSH from where you have logged in').waitFor();
+  await at('firewall-dialog').getByText('SSH from the addresses you have logged in from').waitFor();
   await at('firewall-go').click();
   await at('trial-back').click();
   await at('trial-bar').waitFor({ state: 'detached' });

@@ -84,8 +84,8 @@ test('rules read as sentences', () => {
     return `${verb} ${rest}${note === '' ? '' : ` (${note})`}`;
   };
   assert.equal(said('IN SSH(ACCEPT) -source +dc/office'), 'Allow incoming SSH from office');
-  assert.equal(said('IN DROP'), 'Refuse incoming traffic');
-  assert.equal(said('in web(reject) -i eth0'), 'Refuse incoming Web on eth0 (HTTP and HTTPS; the sender is told)');
+  assert.equal(said('IN DROP'), 'Block incoming traffic');
+  assert.equal(said('in web(reject) -i eth0'), 'Block incoming Web on eth0 (HTTP and HTTPS; the sender is notified)');
   assert.equal(
     said('OUT ACCEPT -p tcp -dport 80,5900:5999 -dest 10.0.0.1 -log info'),
     'Allow outgoing TCP port 80, 5900 to 5999 to 10.0.0.1, and log it',

@@ -151,7 +151,7 @@ test('the page Firewall writes no file itself, but starts a trial', async () => 
   await view.screenshot('proxmox-firewall-light');
   await page.emulateMedia({ colorScheme: 'dark' });
   await page.getByTestId('firewall-apply').click();
-  await page.getByTestId('firewall-dialog').getByText('logs in to every node anew').waitFor();
+  await page.getByTestId('firewall-dialog').getByText('logs in to each node again').waitFor();
   await view.screenshot('proxmox-firewall-dialog');
   await page.getByTestId('firewall-go').click();
   await page.getByTestId('trial-keep').waitFor();
