@@ -29,7 +29,7 @@ useShortcuts([
   {
     keys: 'Mod+`',
     group: 'Everywhere',
-    text: 'Show or hide the consoles',
+    text: 'Show or hide consoles',
     run: () => (consoles.shown ? void hide() : (consoles.shown = true)),
   },
 ]);
@@ -70,7 +70,7 @@ const entries = computed<MenuEntry[]>(() =>
       class="edge"
       role="separator"
       aria-orientation="horizontal"
-      aria-label="Height of the consoles"
+      aria-label="Console panel height"
       tabindex="0"
       :aria-valuenow="consoles.height"
       :aria-valuemin="MIN_HEIGHT"
@@ -112,7 +112,7 @@ const entries = computed<MenuEntry[]>(() =>
       </Menu>
       <span class="space"></span>
       <IconButton
-        :label="consoles.shown ? 'Hide the consoles (Ctrl+`)' : 'Show the consoles (Ctrl+`)'"
+        :label="consoles.shown ? 'Hide consoles (Ctrl+`)' : 'Show consoles (Ctrl+`)'"
         :icon="consoles.shown ? ChevronDown : ChevronUp"
         data-testid="console-toggle"
         @click="consoles.shown = !consoles.shown"

@@ -189,7 +189,7 @@ watch(
     <div ref="place" class="screen"></div>
     <div v-if="ended !== null" class="ended" role="status">
       <p class="muted fills">{{ ended }}</p>
-      <Button size="s" :icon="RotateCw" data-testid="console-again" @click="again()">Open again</Button>
+      <Button size="s" :icon="RotateCw" data-testid="console-again" @click="again()">Reconnect</Button>
     </div>
   </div>
 </template>

@@ -49,9 +49,9 @@ const backUp = (): Promise<boolean> =>
         <SelectInput :id="id" v-model="to" :options="options" autofocus />
       </Field>
       <Banner v-else-if="faults.length === 0" tone="warn">
-        No storage of this node takes backups. Add one on the page Storage.
+        No storage on this node accepts backups. Add one on the Storage page.
       </Banner>
-      <Field v-if="guests.some(runs)" v-slot="{ id }" label="How">
+      <Field v-if="guests.some(runs)" v-slot="{ id }" label="Mode">
         <SelectInput :id="id" v-model="mode" :options="MODES" />
       </Field>
       <Banner v-if="error !== null" tone="bad">{{ error }}</Banner>

@@ -45,13 +45,14 @@ const clone = (): Promise<void> =>
     <Field v-if="nodes.length > 1" v-slot="{ id }" label="Node">
       <SelectInput :id="id" v-model="target" :options="nodes.map((node) => ({ value: node, text: node }))" />
     </Field>
-    <label v-if="canLink" class="row-2"><Switch v-model="full" />Make a full clone</label>
+    <label v-if="canLink" class="row-2"><Switch v-model="full" />Full clone</label>
     <p class="muted">
       <template v-if="full">
-        The clone gets a copy of each disk, and its own MAC addresses. It does not start yet.
+        The clone gets a copy of each disk and new MAC addresses. It is not started automatically.
       </template>
       <template v-else>
-        A linked clone stores only what differs from the template, and needs it. It does not start yet.
+        A linked clone stores only its differences from the template, and depends on it. It is not started
+        automatically.
       </template>
     </p>
   </ActionDialog>

@@ -22,22 +22,22 @@ const names = namesOf(guests, 8);
 const words = {
   'shut-down': {
     title: `Shut down ${names}?`,
-    why: 'The system in the guest is asked to shut down, and gets three minutes for that.',
+    why: 'The guest OS is asked to shut down, with a timeout of three minutes.',
     verb: 'Shut down',
   },
   reboot: {
     title: `Reboot ${names}?`,
-    why: 'The system in the guest is asked to shut down, and gets three minutes for that. The guest then starts again, with all changes that wait for a restart.',
+    why: 'The guest OS is asked to shut down, with a timeout of three minutes. The guest then starts again with all pending changes applied.',
     verb: 'Reboot',
   },
   stop: {
-    title: `Stop ${names} at once?`,
-    why: 'This is like pulling the plug: what the guest has not written to its disks is lost.',
+    title: `Force stop ${names}?`,
+    why: 'This is like pulling the power cord: data that the guest has not written to disk is lost.',
     verb: 'Stop',
   },
   destroy: {
     title: `Destroy ${names}?`,
-    why: 'The disks are deleted, and nothing brings them back except a backup. Backups stay.',
+    why: 'The disks are permanently deleted and can only be restored from a backup. Existing backups are kept.',
     verb: 'Destroy',
   },
 }[change];

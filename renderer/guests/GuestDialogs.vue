@@ -71,7 +71,7 @@ async function confirmed(): Promise<void> {
     :act="confirmed"
     @close="emit('close')"
   >
-    <p>The job makes no more backups. Those that it has made stay.</p>
+    <p>The job will no longer run. Existing backups are kept.</p>
   </ActionDialog>
   <MigrateDialog
     v-else-if="ask.kind === 'move'"
@@ -115,7 +115,7 @@ async function confirmed(): Promise<void> {
     :act="confirmed"
     @close="emit('close')"
   >
-    <p>The machine keeps its present data, and can no longer be rolled back to this snapshot.</p>
+    <p>The VM keeps its current data, but can no longer be rolled back to this snapshot.</p>
   </ActionDialog>
   <ActionDialog
     v-else-if="ask.kind === 'template'"
@@ -125,7 +125,7 @@ async function confirmed(): Promise<void> {
     :act="confirmed"
     @close="emit('close')"
   >
-    <p>A template never starts again: new guests are cloned from it. This cannot be undone.</p>
+    <p>A template cannot be started, only cloned. This cannot be undone.</p>
   </ActionDialog>
   <ConfirmDialog
     v-else-if="'guests' in ask"

@@ -41,12 +41,12 @@ const memory = computed(() => {
 const ha = computed(() => {
   if (!isInHa(guest))
     return canEdit && guest.isInHa === undefined
-      ? { text: '?', title: `The agent on ${guest.node} is too old to say. Upgrade it.` }
-      : { text: '–', title: 'It is not in HA.' };
+      ? { text: '?', title: `The agent on ${guest.node} is too old to report the HA state. Upgrade it.` }
+      : { text: '–', title: 'Not managed by HA.' };
   if (guest.haState === 'error') return { text: 'Error', title: guest.haNote, icon: HeartCrack, isBad: true };
   if (guest.haState === 'unknown')
-    return { text: '?', title: 'It is in HA, which gives no answer now.', icon: HeartPulse };
-  return { text: 'Yes', title: 'It is in HA.', icon: HeartPulse };
+    return { text: '?', title: 'Managed by HA, which is not responding.', icon: HeartPulse };
+  return { text: 'Yes', title: 'Managed by HA.', icon: HeartPulse };
 });
 /** A stop loses data, so it stays in the menu. */
 const buttons = computed(() =>
@@ -107,7 +107,9 @@ function open(event: MouseEvent): void {
       class="address truncate"
       :class="{ faint: !guest.address || guest.address.source === 'settings' }"
       :title="
-        guest.address?.source === 'settings' ? `${guest.address.address}, from its settings` : guest.address?.address
+        guest.address?.source === 'settings'
+          ? `${guest.address.address}, from the guest configuration`
+          : guest.address?.address
       "
       >{{ guest.address?.address ?? '–' }}</span
     >

@@ -26,10 +26,10 @@ const columns = computed<readonly Column<SortKey>[]>(() => [
   { key: 'state', text: 'State' },
   { key: 'address', text: 'Address', className: 'address' },
   ...(hasHa.value ? [{ key: 'ha' as const, text: 'HA' }] : []),
-  { key: 'vmid', text: 'Number', className: 'number vmid' },
+  { key: 'vmid', text: 'ID', className: 'number vmid' },
   { key: 'cpu', text: 'CPU', className: 'number cpu', fromLargest: true },
   { key: 'memoryUsed', text: 'Memory', className: 'number memory', fromLargest: true },
-  { key: 'upMs', text: 'Up for', className: 'number up', fromLargest: true },
+  { key: 'upMs', text: 'Uptime', className: 'number up', fromLargest: true },
   { key: null, text: '' },
 ]);
 
@@ -93,7 +93,7 @@ function openMenu({ currentTarget, target }: MouseEvent): void {
           <span role="columnheader">
             <input
               type="checkbox"
-              aria-label="Select all guests that are shown"
+              aria-label="Select all listed guests"
               :checked="chosenRows.length === rows.length"
               :indeterminate="chosenRows.length > 0 && chosenRows.length < rows.length"
               @change="toggleAll()"

@@ -79,7 +79,7 @@ const view = computed<View>({
 const STATES = [
   { value: 'all', text: 'All states' },
   { value: 'running', text: 'Running' },
-  { value: 'off', text: 'Off' },
+  { value: 'off', text: 'Stopped' },
   { value: 'problems', text: 'With problems' },
 ] as const;
 const search = ref('');
@@ -128,7 +128,7 @@ const ask = (kind: 'create' | 'restore'): void => {
 };
 
 const WHAT_A_GUEST_IS =
-  'A guest is a virtual machine or a container. It runs on one node, and can migrate: move to another.';
+  'A guest is a virtual machine or a container. It runs on one node and can be migrated to another.';
 </script>
 
 <template>
@@ -147,7 +147,7 @@ const WHAT_A_GUEST_IS =
       <JobsPage :place="host" />
     </div>
     <EmptyState v-else :icon="MonitorOff" title="No guests to show">
-      This host is not connected, or it is in a cluster now.
+      This host is not connected, or has joined a cluster.
     </EmptyState>
   </ScreenFrame>
   <GuestPage
@@ -161,7 +161,7 @@ const WHAT_A_GUEST_IS =
   <ScreenFrame v-else :title="hasGuests ? 'Guests' : 'High availability'" :subtitle="subtitle">
     <!-- Without guests the page itself offers the first one. -->
     <template v-if="cluster !== null" #actions>
-      <Views v-if="hasGuests" v-model="view" :views="views" label="What this page shows" />
+      <Views v-if="hasGuests" v-model="view" :views="views" label="View" />
       <template v-if="canCreate && all.length > 0 && view === 'all'">
         <Button :icon="ArchiveRestore" variant="ghost" :disabled="isReadOnly" @click="ask('restore')">
           Restore a backup…
@@ -174,17 +174,17 @@ const WHAT_A_GUEST_IS =
     <HaPage v-if="view === HA && cluster !== null" :key="cluster.id" :cluster="cluster" />
     <JobsPage v-else-if="view === JOBS && cluster !== null" :key="`jobs ${cluster.id}`" :place="cluster" />
     <div v-else class="page stack-0 full-height" @keydown.esc="chosen = new Set()">
-      <div v-if="withHosts.length > 0" class="filter-bar" role="search" aria-label="Filter the guests">
+      <div v-if="withHosts.length > 0" class="filter-bar" role="search" aria-label="Filter guests">
         <SearchField
           v-model="search"
           class="search"
-          label="Search the guests"
-          placeholder="Name, number, address, node…"
+          label="Search guests"
+          placeholder="Name, ID, address, node…"
           :found="matching(withHosts, search, only).length"
           :all="withHosts.length"
           input-test-id="search-guests"
         />
-        <SelectInput v-model="only" :options="STATES" aria-label="States" />
+        <SelectInput v-model="only" :options="STATES" aria-label="State" />
         <Button
           variant="ghost"
           :icon="Group"
@@ -197,7 +197,7 @@ const WHAT_A_GUEST_IS =
         </Button>
       </div>
       <div v-if="(store.missing.length > 0 || store.error !== null) && all.length > 0" class="notes">
-        <Banner v-if="store.error !== null" tone="warn">This list is old. {{ store.error }}</Banner>
+        <Banner v-if="store.error !== null" tone="warn">This list is outdated. {{ store.error }}</Banner>
         <Banner v-for="sentence in store.missing" :key="sentence" tone="warn">{{ sentence }}</Banner>
       </div>
       <SelectionBar
@@ -226,13 +226,13 @@ const WHAT_A_GUEST_IS =
         <EmptyState
           v-else-if="store.guests === null && store.error !== null"
           :icon="ServerCrash"
-          title="The guests cannot be read"
+          title="Could not load the guests"
           tone="bad"
         >
           <p>{{ store.error }}</p>
           <p>{{ PAGE_ASKS_AGAIN }}</p>
         </EmptyState>
-        <Loading v-else-if="store.guests === null" text="Asking the nodes for their guests" />
+        <Loading v-else-if="store.guests === null" text="Loading the guests" />
         <EmptyState v-else-if="store.missing.length > 0" :icon="MonitorOff" title="No guests to show">
           <p v-for="sentence in store.missing" :key="sentence">{{ sentence }}</p>
         </EmptyState>

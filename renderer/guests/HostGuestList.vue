@@ -29,13 +29,13 @@ const ask = (kind: 'create' | 'restore'): void => dialogs.open({ kind: 'guests',
   <section class="host stack-0" :aria-label="`Guests of ${place.name}`" :data-testid="`host-guests-${place.name}`">
     <header class="head row-2 wraps">
       <h2 class="title-m"><Name :text="place.name" /></h2>
-      <span class="fills faint small-text">in no cluster</span>
+      <span class="fills faint small-text">standalone</span>
       <Button size="s" variant="ghost" :icon="ArchiveRestore" @click="ask('restore')">Restore a backup…</Button>
       <Button size="s" :icon="Plus" @click="ask('create')">Create a guest</Button>
     </header>
     <SelectionBar v-if="selected.length > 0" :cluster="place" :guests="selected" @clear="chosen = new Set()" />
     <GuestTable v-if="shown.length > 0" v-model="chosen" :cluster="place" :guests="shown" grouped />
-    <Loading v-else-if="all === null" text="Asking the nodes for their guests" />
+    <Loading v-else-if="all === null" text="Loading the guests" />
     <p v-else class="head muted">{{ none }}</p>
   </section>
 </template>

@@ -30,7 +30,7 @@ const nodes = computed(() =>
 const options = computed(() =>
   nodes.value.map(({ free, node }) => ({
     value: node,
-    text: free === null ? node : `${node}, ${bytes(free)} of memory free`,
+    text: free === null ? node : `${node}, ${bytes(free)} free memory`,
   })),
 );
 const chosen = ref(target ?? nodes.value[0]?.node ?? '');
@@ -50,16 +50,14 @@ const migrate = (): Promise<boolean> =>
 <template>
   <Dialog :title="`Migrate ${namesOf(guests, 8)}`" :width="480" data-testid="guest-move-dialog" @close="emit('close')">
     <div class="stack">
-      <Field v-if="options.length > 0" v-slot="{ id }" label="To">
+      <Field v-if="options.length > 0" v-slot="{ id }" label="Target node">
         <SelectInput :id="id" v-model="chosen" :options="options" autofocus data-testid="guest-move-to" />
       </Field>
-      <Banner v-else tone="warn">No other node can be reached.</Banner>
+      <Banner v-else tone="warn">No other node is reachable.</Banner>
       <Banner v-for="{ guest, why } in staying" :key="guest.vmid" tone="warn">
         {{ nameOf(guest) }} stays on {{ guest.node }}. {{ why }}
       </Banner>
-      <p v-if="hasVm" class="muted">
-        Virtual machines run on while they migrate. They pause for about a second at the end.
-      </p>
+      <p v-if="hasVm" class="muted">VMs keep running during the migration. They pause for about a second at the end.</p>
       <p v-if="hasContainer" class="muted">{{ CONTAINERS_PAUSE }}</p>
       <Banner v-if="error !== null" tone="bad">{{ error }}</Banner>
     </div>

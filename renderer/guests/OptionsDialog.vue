@@ -34,7 +34,7 @@ const save = (): Promise<void> => sendRequest(clusterId, { kind: 'change', vmid:
 
 <template>
   <ActionDialog
-    :title="`${isResourcesAlone ? 'Processors and memory' : 'Options'} of ${nameOf(guest)}`"
+    :title="`${isResourcesAlone ? 'CPU and memory' : 'Options'} of ${nameOf(guest)}`"
     action="Save"
     :disabled="!isReady"
     :act="save"
@@ -53,18 +53,19 @@ const save = (): Promise<void> => sendRequest(clusterId, { kind: 'change', vmid:
       <TextField v-model="form.memory" label="Memory in MiB" :error="problems.memory" inputmode="numeric" />
     </div>
     <p v-if="runs(guest)" class="muted">
-      It runs, so {{ isResourcesAlone ? 'both' : 'the name, processors and memory' }} wait for a restart.
+      The guest is running, so changes to {{ isResourcesAlone ? 'CPU and memory' : 'the name, CPU and memory' }} take
+      effect after a restart.
     </p>
     <template v-if="!isResourcesAlone">
       <TextField
         v-model="form.order"
-        label="Place in the start order"
-        hint="Guests with a lower number start first, on all nodes. Empty: after all others."
+        label="Start order"
+        hint="Guests with a lower number start first, across all nodes. If empty, this guest starts last."
         :error="problems.order"
         inputmode="numeric"
       />
-      <label class="row-2"><Switch v-model="form.onBoot" />Start it when its node starts</label>
-      <label class="row-2"><Switch v-model="form.isProtected" />Protect it from being destroyed</label>
+      <label class="row-2"><Switch v-model="form.onBoot" />Start at boot</label>
+      <label class="row-2"><Switch v-model="form.isProtected" />Protect from deletion</label>
     </template>
   </ActionDialog>
 </template>

@@ -15,16 +15,16 @@ const problem = computed(() => numberProblem(more.value, 1, 16_384));
 
 <template>
   <ActionDialog
-    :title="`Enlarge ${disk} of ${nameOf(guest)}`"
-    action="Enlarge"
+    :title="`Resize ${disk} of ${nameOf(guest)}`"
+    action="Resize"
     :disabled="problem !== null"
     :act="() => sendRequest(clusterId, { kind: 'resize', vmid: guest.vmid, slot: disk, size: `+${Number(more)}G` })"
     @close="emit('close')"
   >
     <TextField
       v-model="more"
-      label="GiB to add"
-      hint="A disk cannot be made smaller again."
+      label="Size increment in GiB"
+      hint="Disks cannot be shrunk."
       :error="more === '' ? null : problem"
       inputmode="numeric"
       autofocus

@@ -32,7 +32,7 @@ function guestIn(file: string): string {
 const archives = computed(() =>
   backups.value.map((one) => ({
     value: one.volume,
-    text: `${guestIn(fileOf(one))} of ${shortDate(one.changedMs)}, ${bytes(one.size)}`,
+    text: `${guestIn(fileOf(one))}, ${shortDate(one.changedMs)}, ${bytes(one.size)}`,
   })),
 );
 const archive = ref(proposed);
@@ -63,7 +63,7 @@ const restore = (): Promise<boolean> =>
     <Loading v-if="found === null" />
     <div v-else class="stack">
       <Banner v-for="sentence in faults" :key="sentence" tone="warn">{{ sentence }}</Banner>
-      <p v-if="archives.length === 0" class="muted">No node has a backup.</p>
+      <p v-if="archives.length === 0" class="muted">No backups were found on any node.</p>
       <template v-else>
         <Field v-slot="{ id }" label="Backup">
           <SelectInput :id="id" v-model="archive" :options="archives" autofocus />
@@ -72,10 +72,10 @@ const restore = (): Promise<boolean> =>
           <SelectInput :id="id" v-model="node" :options="nodes" />
         </Field>
         <div>
-          <label class="switch"><Switch v-model="unique" />Give it new network addresses</label>
-          <p class="muted">Choose this while the guest that was backed up still runs.</p>
+          <label class="switch"><Switch v-model="unique" />Generate new MAC addresses</label>
+          <p class="muted">Select this if the original guest is still running.</p>
         </div>
-        <label class="switch"><Switch v-model="start" />Start it now</label>
+        <label class="switch"><Switch v-model="start" />Start after restore</label>
       </template>
       <Banner v-if="error !== null" tone="bad">{{ error }}</Banner>
     </div>

@@ -11,7 +11,7 @@ const emit = defineEmits<{ close: [] }>();
 const start = ref(runs(guest));
 
 const rollbackWarning = (runs: boolean): string =>
-  `${runs ? 'The machine stops at once. ' : ''}All that it has written since the snapshot is lost, and it gets the options of that time.`;
+  `${runs ? 'The VM is stopped immediately. ' : ''}All data written since the snapshot is lost, and the configuration is reverted.`;
 </script>
 
 <template>
@@ -23,7 +23,7 @@ const rollbackWarning = (runs: boolean): string =>
     @close="emit('close')"
   >
     <p>{{ rollbackWarning(runs(guest)) }}</p>
-    <p v-if="snapshot.hasMemory">It then runs on from the saved memory.</p>
-    <label v-else class="row-2"><Switch v-model="start" />Start it afterwards</label>
+    <p v-if="snapshot.hasMemory">The VM then resumes from the saved memory state.</p>
+    <label v-else class="row-2"><Switch v-model="start" />Start after rollback</label>
   </ActionDialog>
 </template>

@@ -54,7 +54,7 @@ const migrate = (): void =>
       <Button size="s" variant="ghost">More…</Button>
     </Menu>
     <span class="space"></span>
-    <IconButton label="Clear the selection" :icon="X" @click="emit('clear')" />
+    <IconButton label="Clear selection" :icon="X" @click="emit('clear')" />
   </div>
 </template>
 

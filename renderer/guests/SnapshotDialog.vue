@@ -32,13 +32,13 @@ const take = (): Promise<void> =>
 <template>
   <ActionDialog
     :title="`Take a snapshot of ${nameOf(guest)}`"
-    action="Take the snapshot"
+    action="Take snapshot"
     :disabled="problem !== null"
     :act="take"
     @close="emit('close')"
   >
     <TextField v-model="name" label="Name" :error="name.length < 2 ? null : problem" autofocus />
     <TextField v-model="description" label="Description" />
-    <label v-if="runs(guest)" class="row-2"><Switch v-model="withMemory" />Save its memory too, which pauses it</label>
+    <label v-if="runs(guest)" class="row-2"><Switch v-model="withMemory" />Include RAM (pauses the VM)</label>
   </ActionDialog>
 </template>

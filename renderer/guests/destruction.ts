@@ -11,7 +11,7 @@ export function destructionOf(guests: readonly Pick<GuestView, 'name' | 'snapsho
     request: { kind: 'destroy', vmids: guests.map(({ vmid }) => vmid), withSnapshots: losing.map(({ vmid }) => vmid) },
     sentences: losing.map(
       (guest) =>
-        `The snapshots of ${nameOf(guest)} are deleted too: ${(guest.snapshots ?? []).map(({ name }) => name).join(', ')}.`,
+        `The snapshots of ${nameOf(guest)} are also deleted: ${(guest.snapshots ?? []).map(({ name }) => name).join(', ')}.`,
     ),
   };
 }

@@ -60,7 +60,7 @@ function haEntries({ capabilities, id: clusterId, isHost, writability }: GuestPl
   const item = { kind: 'item', ...(writability === 'read-only' && { disabled: true, why: READ_ONLY }) } as const;
   const clear: Item = {
     ...item,
-    text: 'Clear its HA error…',
+    text: 'Clear HA error…',
     icon: RotateCcw,
     run: () => askOfHa(clusterId, 'clear', guest, by),
   };
@@ -82,18 +82,18 @@ function viewEntries(place: GuestPlace, guest: GuestView): Item[] {
   const { kind, vmid } = guest;
   const screen: Item = {
     kind: 'item',
-    text: 'Show its screen',
+    text: 'Open VNC console',
     icon: Monitor,
     run: () => goTo(addressIn(place, vmid)),
   };
   const run = (): void => openGuestConsole({ clusterId: place.id, vmid, name: nameOf(guest) });
-  return [...(kind === 'vm' ? [screen] : []), { kind: 'item', text: 'Open its console', icon: SquareTerminal, run }];
+  return [...(kind === 'vm' ? [screen] : []), { kind: 'item', text: 'Open guest console', icon: SquareTerminal, run }];
 }
 
 function fileEntries(place: GuestPlace, { kind, node, vmid }: GuestView): MenuEntry[] {
   const rest = `nodes/${node}/${kind === 'vm' ? 'qemu-server' : 'lxc'}/${vmid}.conf`;
   const run = (): void => goTo({ screen: 'files', rest, cluster: place.id });
-  const file: Item = { kind: 'item', text: 'Show its file', icon: FileText, run };
+  const file: Item = { kind: 'item', text: 'Show configuration file', icon: FileText, run };
   return [...(place.isHost ? [] : [file]), copyAddressEntry(addressIn(place, vmid))];
 }
 
@@ -119,7 +119,7 @@ export function guestEntries(place: GuestPlace, guests: readonly GuestView[]): M
     return entry(action, look, (able) => switchGuests(place.id, action, able));
   };
   const ofOne = (guest: GuestView): Item[] => [
-    ...entry('set', { text: 'Change options…', icon: Settings2 }, () => open({ kind: 'options', guest })),
+    ...entry('set', { text: 'Edit options…', icon: Settings2 }, () => open({ kind: 'options', guest })),
     ...entry('clone', { text: 'Clone…', icon: Copy }, () => open({ kind: 'clone', guest })),
     ...(guest.isTemplate
       ? []

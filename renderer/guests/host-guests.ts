@@ -63,5 +63,5 @@ export function useGuestsAt(id: string): ComputedRef<readonly GuestView[]> {
 export function hostGuestsEntries(host: HostView): MenuEntry[] {
   if (!mayHaveOwnGuests(host)) return [];
   const run = (): void => goTo(addressIn(placeOfHost(host), null));
-  return [{ kind: 'item', text: 'Show its guests', icon: MonitorPlay, testId: 'show-host-guests', run }];
+  return [{ kind: 'item', text: 'Show guests', icon: MonitorPlay, testId: 'show-host-guests', run }];
 }

@@ -12,7 +12,7 @@ export const POWER = {
   resume: { verb: 'Resume', text: 'Resume', icon: Play },
   shutdown: { verb: 'Shut down', text: 'Shut down…', icon: PowerIcon },
   reboot: { verb: 'Reboot', text: 'Reboot…', icon: RotateCw },
-  stop: { verb: 'Stop', text: 'Stop at once…', icon: Zap },
+  stop: { verb: 'Stop', text: 'Force stop…', icon: Zap },
 } as const satisfies Record<Power, unknown>;
 
 /** Asks first unless the guests are switched on. `clusterId` may be the id of a host that is in no cluster. */

@@ -15,26 +15,27 @@ const WITHOUT_QUORUM: readonly Action[] = ['shutdown', 'stop', 'resume'];
 const HARDWARE: readonly Action[] = ['hardware', 'remove', 'convert'];
 const THROUGH_HA: readonly Action[] = ['start', 'shutdown', 'stop', 'reboot', 'resume', 'migrate'];
 
-export const READ_ONLY = 'The cluster is read-only. It needs quorum first.';
+export const READ_ONLY = 'The cluster is read-only. Restore quorum first.';
 
 /** Null when nothing is known to speak against it. `subject`: a disk, or the target of a migration. */
 export function whyNot(place: Limits, guest: GuestView, action: Action, subject = ''): string | null {
   const { detail, haState, lock, node, obstacles, state } = guest;
   if (state === 'unknown')
-    return `Its state is unknown${detail === null ? '' : `: ${detail.replace(/\.$/, '')}`}. ${node} must report it first.`;
+    return `The state of this guest is unknown${detail === null ? '' : `: ${detail.replace(/\.$/, '')}`}. Wait until ${node} reports it.`;
   if (place.writability === 'read-only' && !WITHOUT_QUORUM.includes(action)) return READ_ONLY;
   const isHardware = HARDWARE.includes(action);
   if (obstacles !== undefined)
     return obstacles[isHardware ? 'set' : action] ?? obstacles[`${action} ${subject}`] ?? null;
   // Proxmox VE and older agents report no rules, so only the plainest ones are known.
   if (!place.capabilities.editGuests) {
-    if (haState === 'error' && THROUGH_HA.includes(action)) return 'HA has given up on it. Clear its error first.';
+    if (haState === 'error' && THROUGH_HA.includes(action))
+      return 'The guest is in the HA error state. Clear the error first.';
   } else if (isHardware || action === 'reboot' || action === 'resume')
-    return `The agent on ${node} is too old for this. Upgrade it.`;
+    return `The agent on ${node} is too old for this action. Upgrade it.`;
   if (lock !== null && action !== 'start' && action !== 'resume' && action !== 'stop')
-    return `It is locked (${lock}). Wait until that has ended.`;
+    return `The guest is locked (${lock}). Wait until the lock is released.`;
   const needsOff = guest.kind === 'vm' ? ['template', 'destroy'] : ['template', 'destroy', 'clone', 'resize'];
-  return runs(guest) && needsOff.includes(action) ? 'It runs. Shut it down first.' : null;
+  return runs(guest) && needsOff.includes(action) ? 'The guest is running. Shut it down first.' : null;
 }
 
 export type Power = 'start' | 'resume' | 'shutdown' | 'reboot' | 'stop';

@@ -93,13 +93,13 @@ const STEP_TITLES = { fencing: 'Fencing', storage: 'Storage', confirm: 'Confirm'
         </li>
       </ol>
       <template v-if="given === null && !isFencingAlone && step !== 'confirm'">
-        <Loading v-if="store.guests === null" text="Looking at what the cluster has" />
-        <Banner v-else-if="options.length === 0">There is no guest that could be added to HA.</Banner>
+        <Loading v-if="store.guests === null" text="Checking the cluster" />
+        <Banner v-else-if="options.length === 0">There are no guests that can be added to HA.</Banner>
         <Field v-else v-slot="{ id }" label="Guest">
           <SelectInput :id="id" v-model="chosen" :options="options" data-testid="ha-guest" />
         </Field>
       </template>
-      <Loading v-if="planned === null && isBusy" text="Looking at what the cluster has" />
+      <Loading v-if="planned === null && isBusy" text="Checking the cluster" />
       <template v-if="planned !== null">
         <Banner
           v-for="{ id, detail } in obstacles"
@@ -109,21 +109,21 @@ const STEP_TITLES = { fencing: 'Fencing', storage: 'Storage', confirm: 'Confirm'
         >
           HA cannot be set up yet. {{ detail }}
         </Banner>
-        <Banner v-if="isDone" tone="good">HA manages it already.</Banner>
+        <Banner v-if="isDone" tone="good">This guest is already managed by HA.</Banner>
         <template v-if="step === 'fencing'">
           <FencingStep v-model="form" :ways="ways" :fields="fields" :nodes="nodes" :faults="faults" />
           <Banner v-for="{ id, detail } in refusals" :key="id" tone="bad" :data-testid="`check-${id}`">
             {{ detail }}
           </Banner>
         </template>
-        <Loading v-else-if="isBusy" text="Looking at what the cluster has" />
+        <Loading v-else-if="isBusy" text="Checking the cluster" />
         <template v-else-if="step === 'storage'">
           <Banner v-if="storage !== null" :tone="STORAGE_TONES[storage.state]" data-testid="ha-storage">
             <p>{{ storage.detail }}</p>
           </Banner>
-          <Fold text="Why the storage matters" :icon="CircleHelp">
+          <Fold text="Why HA needs shared storage" :icon="CircleHelp">
             <p class="muted">
-              HA starts a guest on another node only when all its disks are on a shared storage, such as NFS.
+              HA can only start a guest on another node if all its disks are on shared storage, such as NFS.
             </p>
           </Fold>
         </template>
@@ -135,14 +135,14 @@ const STEP_TITLES = { fencing: 'Fencing', storage: 'Storage', confirm: 'Confirm'
               <dt>{{ STEP_TITLES.storage }}</dt>
               <dd>
                 <template v-if="storage.state === 'pass'">Shared: any node can take over</template>
-                <template v-else>Not on all nodes: only those with its disks can run it</template>
+                <template v-else>Not on all nodes: only nodes that have its disks can run it</template>
               </dd>
             </template>
           </dl>
-          <h3>What will be done</h3>
+          <h3>Planned steps</h3>
           <PlannedSteps :steps="work" />
           <p v-for="{ id, detail } in effects" :key="id" class="muted">{{ detail }}</p>
-          <Fold text="What was checked" :icon="CircleHelp">
+          <Fold text="Checks" :icon="CircleHelp">
             <dl class="chosen small-text">
               <template v-for="check in others" :key="check.id">
                 <dt>{{ check.title }}</dt>
@@ -155,7 +155,7 @@ const STEP_TITLES = { fencing: 'Fencing', storage: 'Storage', confirm: 'Confirm'
       <Banner v-if="error !== null" tone="bad">
         {{ error }}
         <template v-if="planned === null || step !== 'fencing'" #action>
-          <Button size="s" @click="setUp.planAgain()">Ask again</Button>
+          <Button size="s" @click="setUp.planAgain()">Check again</Button>
         </template>
       </Banner>
       <Banner v-if="starting.error.value !== null" tone="bad">{{ starting.error.value }}</Banner>

@@ -40,22 +40,22 @@ const hasLogin = computed(() => fields.some(({ name }) => name === 'ip' || name 
 const hiddenFault = computed(() => more.value.find(({ key }) => key in faults));
 
 const WAY_HINTS: Readonly<Record<string, string>> = {
-  watchdog: 'A node that loses the others resets itself.',
+  watchdog: 'A node that loses contact with the cluster resets itself.',
   softdog:
-    'A node that loses the others resets itself. softdog is loaded at every boot. It cannot reset a node whose kernel has frozen.',
-  fence_lab: 'It kills a node of this lab, and starts it again ten seconds later.',
+    'A node that loses contact with the cluster resets itself. softdog is loaded at every boot. It cannot reset a node whose kernel has frozen.',
+  fence_lab: 'Kills the lab node and starts it again ten seconds later.',
 };
 </script>
 
 <template>
-  <Field v-slot="{ id, describedBy }" label="How is a node fenced that no longer answers?" :hint="WAY_HINTS[way] ?? ''">
+  <Field v-slot="{ id, describedBy }" label="Fencing method" :hint="WAY_HINTS[way] ?? ''">
     <SelectInput :id="id" v-model="way" :options="options" :aria-describedby="describedBy" data-testid="ha-fencing" />
   </Field>
   <TextField
     v-if="isWatchdog(way)"
     :model-value="form.values[WATCHDOG_TIMEOUT] ?? ''"
     label="Timeout in seconds"
-    hint="Leave it empty, and it follows from the timeouts of the cluster."
+    hint="Leave empty to derive it from the cluster timeouts."
     :error="faults[WATCHDOG_TIMEOUT] ?? null"
     data-testid="fence-timeout"
     @update:model-value="(text) => type(WATCHDOG_TIMEOUT, text)"
@@ -73,11 +73,11 @@ const WAY_HINTS: Readonly<Record<string, string>> = {
       />
     </div>
   </template>
-  <label v-if="hasLogin" class="separate"><Switch v-model="isSeparate" />The entries differ from node to node</label>
+  <label v-if="hasLogin" class="separate"><Switch v-model="isSeparate" />Use different settings for each node</label>
   <div>
     <Fold
       v-if="more.length > 0"
-      :text="hiddenFault === undefined ? 'More settings' : `More settings: correct “${hiddenFault.field.label}”`"
+      :text="hiddenFault === undefined ? 'Advanced settings' : `Advanced settings: fix “${hiddenFault.field.label}”`"
       :icon="SlidersHorizontal"
       data-testid="fence-more"
     >
@@ -95,8 +95,8 @@ const WAY_HINTS: Readonly<Record<string, string>> = {
     </Fold>
     <Fold text="Why HA needs fencing" :icon="CircleHelp">
       <p class="muted">
-        A node that does not answer may still run its guests, and two copies of a guest would destroy its disk. Fencing
-        switches the node off or restarts it. Only then do its guests start elsewhere.
+        An unresponsive node may still be running its guests, and two copies of a guest would corrupt its disk. Fencing
+        powers off or reboots the node before its guests are started elsewhere.
       </p>
     </Fold>
   </div>

@@ -37,17 +37,17 @@ async function clear(name: string): Promise<void> {
   <ActionDialog
     v-else-if="ask.kind === 'clear'"
     :title="`Clear the HA error of ${ask.about.title}?`"
-    action="Clear the error"
+    action="Clear error"
     :act="() => clear(ask.kind === 'clear' ? ask.about.name : '')"
     @close="emit('close')"
   >
     <p v-if="ask.by === 'proxmox'">
-      HA of Proxmox VE forgets the error when the guest is disabled. Make sure that no process of it is left on a node.
-      The guest then stays off until you start it.
+      Proxmox VE HA clears the error by disabling the guest. Make sure that none of its processes is still running on
+      any node. The guest then stays stopped until you start it.
     </p>
     <p v-else>
-      Pacemaker forgets the failures, and looks where it runs. It then starts it, unless you have switched it off, and
-      may move it back to a preferred node. Mend the cause first, or it fails again.
+      Pacemaker clears the failures and checks where the resource is running. It then starts the resource unless you
+      have stopped it, and may move it back to a preferred node. Fix the cause first, or it will fail again.
     </p>
   </ActionDialog>
   <ActionDialog
@@ -59,8 +59,8 @@ async function clear(name: string): Promise<void> {
     @close="emit('close')"
   >
     <p>
-      Guests keep running. Until you end the mode, HA restarts no guest and fences no node. Only sbd, where it is set
-      up, still resets a node that loses quorum.
+      Guests keep running. Until you end maintenance mode, HA does not restart guests or fence nodes. Only sbd, if
+      configured, still resets a node that loses quorum.
     </p>
   </ActionDialog>
   <ActionDialog
@@ -71,6 +71,6 @@ async function clear(name: string): Promise<void> {
     :act="() => removeFromHa(ask.kind === 'remove' ? ask.about.name : '')"
     @close="emit('close')"
   >
-    <p>It runs on, and nothing starts it again when it or its node fails.</p>
+    <p>It keeps running, but is no longer restarted if it or its node fails.</p>
   </ActionDialog>
 </template>

@@ -57,15 +57,16 @@ const empty = computed(() => {
   if (seen === null || seen.resources.length > 0 || isStopped.value) return null;
   if (seen.by === 'proxmox')
     return {
-      title: 'HA of Proxmox VE manages no guest',
+      title: 'No guests are managed by Proxmox VE HA',
       words:
-        'Guests that it looks after start on another node when theirs fails. Add them on the pages of Proxmox VE, or with "ha-manager add vm:100".',
+        'HA restarts a guest on another node when its node fails. Add guests in the Proxmox VE web interface, or with "ha-manager add vm:100".',
     };
   return seen.canChange
-    ? { title: 'No guest has high availability yet', words: 'HA starts a guest again when it or its node fails.' }
+    ? { title: 'No guests are managed by HA yet', words: 'HA restarts a guest when it or its node fails.' }
     : {
-        title: 'Corosync runs here alone',
-        words: 'Pacemaker or HA of Proxmox VE would start services again when a node fails. This cluster has neither.',
+        title: 'No resource manager',
+        words:
+          'This cluster runs only Corosync. Restarting services after a node failure requires Pacemaker or Proxmox VE HA.',
       };
 });
 
@@ -73,7 +74,7 @@ const empty = computed(() => {
 const isResuming = ref(false);
 async function resume(): Promise<void> {
   isResuming.value = true;
-  await toasts.attempt('Could not change it', async () => {
+  await toasts.attempt('Could not end maintenance mode', async () => {
     await backend.pauseHa(cluster.id, false);
     await ask();
   });
@@ -93,7 +94,7 @@ function entries(resource: HaResource, title: string): MenuEntry[] {
     { kind: 'label', text: title },
     {
       kind: 'item',
-      text: 'Keep together, apart or on a node…',
+      text: 'Add a placement rule…',
       icon: MapPin,
       testId: 'ha-add-rule',
       run: () => dialogs.open({ kind: 'ha', clusterId: cluster.id, ask: { kind: 'rule', about, others, done: ask } }),
@@ -115,15 +116,15 @@ const deviceWords = ({ agent, targets }: HaView['fencing']['devices'][number]): 
   `${agent} fences ${targets.length === 0 ? 'all nodes' : targets.join(', ')}`;
 const keyOf = ({ id }: HaRule): string => id;
 
-const MANAGER_NAMES = { pacemaker: 'Pacemaker', proxmox: 'HA of Proxmox VE' };
+const MANAGER_NAMES = { pacemaker: 'Pacemaker', proxmox: 'Proxmox VE HA' };
 
 const NODE_STATE_LABELS = {
-  online: 'Ready',
+  online: 'Online',
   pending: 'Starting',
   standby: 'Standby',
   maintenance: 'Maintenance mode',
-  offline: 'Off',
-  unclean: 'Failed; about to be fenced',
+  offline: 'Offline',
+  unclean: 'Failed, awaiting fencing',
 };
 
 const FENCING_NAMES = { none: 'None', watchdog: 'Watchdogs', devices: 'Fence devices' };
@@ -139,14 +140,14 @@ const RESET_WORDS = {
   <EmptyState
     v-if="state === null && error !== null"
     :icon="ServerCrash"
-    title="High availability cannot be read"
+    title="Could not load the HA status"
     tone="bad"
   >
     <p>{{ error }}</p>
     <p>{{ PAGE_ASKS_AGAIN }}</p>
   </EmptyState>
-  <Loading v-else-if="state === null" text="Reading the state of HA" />
-  <EmptyState v-else-if="isStopped" :icon="ServerCrash" title="Pacemaker does not answer" tone="bad">
+  <Loading v-else-if="state === null" text="Loading the HA status" />
+  <EmptyState v-else-if="isStopped" :icon="ServerCrash" title="Pacemaker is not responding" tone="bad">
     {{ state.reason }}
   </EmptyState>
   <EmptyState v-else-if="empty !== null" :icon="HeartPulse" :title="empty.title" data-testid="ha-empty">
@@ -159,11 +160,11 @@ const RESET_WORDS = {
   </EmptyState>
   <div v-else class="ha" data-testid="ha">
     <div class="main stack">
-      <Banner v-if="error !== null" tone="warn">What this page shows is old. {{ error }}</Banner>
+      <Banner v-if="error !== null" tone="warn">This page is outdated. {{ error }}</Banner>
       <Banner v-if="verdict !== null" :tone="verdict.tone" data-testid="ha-verdict">{{ verdict.text }}</Banner>
       <Banner v-if="state.isPaused" tone="warn" data-testid="ha-paused">
         <template v-if="state.by === 'pacemaker' && state.fencing.kind === 'watchdog'">
-          HA is in maintenance mode: nothing is started or stopped until you end it. sbd ignores this mode, and still
+          HA is in maintenance mode: nothing is started or stopped until you end it. sbd ignores this mode and still
           resets a node that loses quorum.
         </template>
         <template v-else>HA is in maintenance mode: nothing is started, stopped or fenced until you end it.</template>
@@ -171,7 +172,7 @@ const RESET_WORDS = {
           <Button size="s" :busy="isResuming" data-testid="ha-resume" @click="resume()">End maintenance mode</Button>
         </template>
       </Banner>
-      <Fold v-if="lacking.length > 0" text="What high availability lacks" :icon="CircleHelp" data-testid="ha-lacking">
+      <Fold v-if="lacking.length > 0" text="Unmet HA requirements" :icon="CircleHelp" data-testid="ha-lacking">
         <p v-for="{ id, title, detail } in lacking" :key="id" class="muted">{{ title }}: {{ detail }}</p>
       </Fold>
       <table class="resources" aria-label="HA resources">
@@ -197,7 +198,7 @@ const RESET_WORDS = {
               <Badge :tone="tone" dot>{{ label }}</Badge>
               <span v-if="words !== ''" class="sub" :class="{ bad: tone === 'bad' }">{{ words }}</span>
               <Button v-if="hasError(resource, state.by)" size="s" class="clear" @click="clear(resource, title)"
-                >Clear the error…</Button
+                >Clear error…</Button
               >
             </td>
             <td><Name v-for="node in resource.nodes" :key="node" :text="node" class="on" /></td>
@@ -243,7 +244,7 @@ const RESET_WORDS = {
           class="muted"
         >
           {{ deviceWords(device) }}
-          <span class="bad">does not answer</span>
+          <span class="bad">is not responding</span>
         </p>
         <p v-for="reset in state.fencing.resets.slice(0, 5)" :key="`${reset.node} ${reset.atMs}`">
           {{ RESET_WORDS[reset.state](reset.node, reset.atMs === null ? '' : momentWords(reset.atMs)) }}
@@ -258,7 +259,7 @@ const RESET_WORDS = {
           <span>
             {{ words }}
             <span v-if="rule.origin !== undefined" class="sub">{{ rule.origin }}</span>
-            <span v-if="rule.unused !== undefined" class="sub bad">Not in force: {{ rule.unused }}</span>
+            <span v-if="rule.unused !== undefined" class="sub bad">Not active: {{ rule.unused }}</span>
           </span>
           <IconButton
             v-if="state.canChange && request !== null"

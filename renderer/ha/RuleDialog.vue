@@ -17,7 +17,7 @@ const { about, clusterId, done, others } = defineProps<{
 const emit = defineEmits<{ close: [] }>();
 const fleet = useFleet();
 
-const KIND_WORDS = { together: 'On one node with', apart: 'Never on one node with', prefer: 'If possible on' };
+const KIND_WORDS = { together: 'Keep together with', apart: 'Keep separate from', prefer: 'Prefer node' };
 
 const kinds = (['apart', 'together', 'prefer'] as const)
   .filter((value) => value === 'prefer' || others.length > 0)
@@ -44,7 +44,7 @@ const OTHERS_LABELS = { together: 'Guest or service', apart: 'Guest or service',
 
 <template>
   <ActionDialog
-    :title="`Where should ${about.title} run?`"
+    :title="`Placement rule for ${about.title}`"
     action="Save"
     action-test-id="ha-rule-ok"
     :disabled="chosen === ''"

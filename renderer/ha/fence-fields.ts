@@ -58,14 +58,14 @@ const PARAMETER_LABELS: Readonly<Record<string, string>> = {
   ipport: 'Network port',
   username: 'User',
   password: 'Password',
-  plug: 'Plug or machine',
-  port: 'Plug or machine',
+  plug: 'Plug or VM name',
+  port: 'Plug or VM name',
   community: 'SNMP community',
   lanplus: 'IPMI 2.0',
   cipher: 'Cipher suite',
   auth: 'Authentication',
   privlvl: 'Privilege level',
-  systems_uri: 'Path of the system',
+  systems_uri: 'System URI',
   ssl_insecure: 'Accept any certificate',
 };
 

@@ -56,7 +56,7 @@ export function faultsOf(
 }
 
 function faultOf({ field, value }: Entry): string | null {
-  if (value === '') return field.isRequired ? 'The device needs this.' : null;
+  if (value === '') return field.isRequired ? 'This field is required.' : null;
   if (/\p{Cc}/u.test(value)) return 'Remove the tab or control character.';
   return field.kind === 'number' && !/^\d+(\.\d+)?$/.test(value) ? 'Enter a number.' : null;
 }

@@ -10,9 +10,9 @@ export interface HaVerdict {
 }
 
 export const FENCING_EFFECTS = {
-  none: 'Nothing can reset a node that no longer answers, so what it ran is not started elsewhere.',
-  watchdog: 'A node that loses the others resets itself. Then the others start what it ran.',
-  devices: 'A device cuts the power of a node that no longer answers. Then the others start what it ran.',
+  none: 'No fencing is configured, so the resources of an unresponsive node are not restarted elsewhere.',
+  watchdog: 'A node that loses contact with the cluster resets itself. The other nodes then take over its resources.',
+  devices: 'A fence device powers off an unresponsive node. The other nodes then take over its resources.',
 };
 
 /**
@@ -26,29 +26,30 @@ export function haVerdict(
   const namesIn = (wanted: string): string =>
     nodes.flatMap(({ name, state }) => (state === wanted ? name : [])).join(', ');
   const failed = resources.filter(({ doubt, state }) => doubt === undefined && /^(failed|blocked)$/.test(state));
-  if (!isQuorate) return { tone: 'bad', text: 'The cluster has no quorum. Nothing is started until it has.' };
+  if (!isQuorate)
+    return { tone: 'bad', text: 'The cluster has no quorum. HA starts nothing until quorum is restored.' };
   if (namesIn('unclean') !== '')
-    return { tone: 'bad', text: `${namesIn('unclean')} failed. The others take over after the fencing.` };
+    return { tone: 'bad', text: `${namesIn('unclean')} failed. The other nodes take over after fencing.` };
   if (failed.length > 0) return { tone: 'bad', text: `${count(failed.length, 'resource')} failed.` };
   const error = gaps.find(({ severity }) => severity === 'error');
   if (error !== undefined) return { tone: 'bad', text: `HA is not ready. ${error.message}` };
   if (isPaused) return null;
   if (fencing.kind === 'none') return { tone: 'warn', text: FENCING_EFFECTS.none };
   if (resources.some(({ doubt }) => doubt === 'unknown'))
-    return { tone: 'warn', text: 'HA does not report the state of all that it manages.' };
-  if (namesIn('offline') !== '') return { tone: 'warn', text: `HA goes on without ${namesIn('offline')}.` };
+    return { tone: 'warn', text: 'HA is not reporting the state of all its resources.' };
+  if (namesIn('offline') !== '') return { tone: 'warn', text: `HA is running without ${namesIn('offline')}.` };
   if (namesIn('pending') !== '') return { tone: 'warn', text: `HA is waiting for ${namesIn('pending')}.` };
   if (checks.some(({ state }) => state !== 'pass'))
-    return { tone: 'warn', text: 'HA may not get over the failure of a node.' };
+    return { tone: 'warn', text: 'HA may not recover from a node failure.' };
   if (fencing.devices.some(({ runsOn }) => runsOn === null))
-    return { tone: 'warn', text: 'A fence device does not answer, so HA may not get over the failure of its node.' };
+    return { tone: 'warn', text: 'A fence device is not responding, so HA may not recover if its node fails.' };
   const gap = gaps.find(({ id }) => id !== 'ha-paused');
   if (gap !== undefined) return { tone: 'warn', text: gap.message };
   const wanted = resources.filter(({ isWanted }) => isWanted);
   const waiting = wanted.filter(({ doubt, state }) => state !== 'running' || doubt !== undefined);
   if (waiting.length > 0)
-    return { tone: 'quiet', text: `HA is waiting for ${count(waiting.length, 'resource')} to run.` };
-  if (wanted.length === 0) return { tone: 'quiet', text: 'Everything that HA manages is switched off.' };
+    return { tone: 'quiet', text: `HA is waiting for ${count(waiting.length, 'resource')} to start.` };
+  if (wanted.length === 0) return { tone: 'quiet', text: 'All HA resources are stopped.' };
   const bound = wanted.filter(({ isManaged, onlyOn }) => !isManaged || onlyOn?.length === 1);
   return bound.length > 0
     ? { tone: 'quiet', text: `HA is ready, but no other node can take over ${count(bound.length, 'resource')}.` }

@@ -38,13 +38,13 @@ export const hasError = ({ failures, state }: HaResource, by: HaView['by'] | und
   state === 'blocked' || (by === 'pacemaker' && (state === 'failed' || failures.length > 0));
 
 const WAYS: Readonly<Record<string, string>> = {
-  choose: 'Choose…',
-  keep: 'The fencing that the cluster has',
-  watchdog: 'The watchdog of each node',
-  softdog: "The kernel's softdog, where a node has no watchdog",
-  fence_lab: 'The fence device of the lab',
-  fence_ipmilan: 'IPMI: the management controller of each node',
-  fence_redfish: 'Redfish: the management controller of each node',
+  choose: 'Select…',
+  keep: 'Keep the current fencing',
+  watchdog: 'Watchdog on each node',
+  softdog: 'softdog on nodes without a watchdog',
+  fence_lab: 'Lab fence device',
+  fence_ipmilan: 'IPMI (BMC of each node)',
+  fence_redfish: 'Redfish (BMC of each node)',
   fence_apc_snmp: 'APC power distribution unit (SNMP)',
 };
 
@@ -73,9 +73,9 @@ const STATE_LABELS = {
   starting: 'Starting',
   stopping: 'Stopping',
   moving: 'Migrating',
-  stopped: 'Off',
+  stopped: 'Stopped',
   failed: 'Failed',
-  blocked: 'Needs you',
+  blocked: 'Blocked',
 };
 
 const DOUBT_LABELS = { queued: 'Queued', unknown: 'Unknown' };
@@ -86,17 +86,17 @@ export function resourceWords(resource: ShownResource): ResourceWords {
   const isGood = state === 'running' || state === 'moving';
   const more = [
     ...(note === undefined ? [] : [note]),
-    ...awayStorages.map((id) => `the storage ${id} does not answer`),
+    ...awayStorages.map((id) => `storage ${id} is not responding`),
     ...(last !== undefined && !isGood ? [`${last.operation} failed on ${last.node}: ${last.reason}`] : []),
-    ...(last !== undefined && isGood ? [`${count(failures.length, 'failure')} before`] : []),
-    ...(isWanted ? [] : ['switched off by a person']),
-    ...(isManaged ? [] : ['left alone now']),
+    ...(last !== undefined && isGood ? [`${count(failures.length, 'failure')} recorded`] : []),
+    ...(isWanted ? [] : ['stopped by an administrator']),
+    ...(isManaged ? [] : ['unmanaged']),
     ...(onlyOn === null ? [] : [`can run on ${onlyOn.join(', ')} only`]),
-    ...(group === null ? [] : [`in the group ${group}`]),
+    ...(group === null ? [] : [`in group ${group}`]),
   ];
   const words = more.join(' · ');
   if (doubt !== undefined) return { tone: doubt === 'queued' ? 'accent' : 'warn', label: DOUBT_LABELS[doubt], words };
-  if (state === 'running' && awayStorages.length > 0) return { tone: 'bad', label: 'Storage away', words };
+  if (state === 'running' && awayStorages.length > 0) return { tone: 'bad', label: 'Storage offline', words };
   if (state === 'stopped' && isWanted && isManaged) return { tone: 'warn', label: 'Not running', words };
   return { tone: TONES[state], label: STATE_LABELS[state], words };
 }
@@ -110,7 +110,7 @@ export const worstFirst = (resources: readonly ShownResource[]): ShownResource[]
 };
 
 const RULE_WORDS = {
-  together: (first: string, second: string) => `${first} and ${second} run on one node`,
+  together: (first: string, second: string) => `${first} and ${second} run on the same node`,
   apart: (first: string, second: string) => `${first} and ${second} run on different nodes`,
   prefer: (names: string, nodes: string, count: number) => `${names} ${count === 1 ? 'prefers' : 'prefer'} ${nodes}`,
   only: (names: string, nodes: string, count: number) => `${names} ${count === 1 ? 'runs' : 'run'} on ${nodes} only`,
@@ -121,7 +121,7 @@ export function ruleWords(rule: ShownRule, nameOfId: (id: string) => string): st
   const { id, kind, nodes, origin, resources } = rule;
   const names = resources.map(nameOfId);
   if (kind === 'only' && origin === undefined) return null;
-  if (kind === 'other') return `${id}, made with another tool`;
+  if (kind === 'other') return `${id}, created with another tool`;
   if (kind === 'only' || kind === 'prefer') return RULE_WORDS[kind](names.join(', '), nodes.join(', '), names.length);
   const [first = ''] = names;
   return names.length < 2 ? first : RULE_WORDS[kind](names.slice(0, -1).join(', '), names.at(-1) ?? '');

@@ -25,16 +25,16 @@ const ACTIVITY_WORDS = {
   stop: 'Stopping',
   reboot: 'Rebooting',
   resume: 'Resuming',
-  destroy: 'Being destroyed',
+  destroy: 'Destroying',
   move: 'Migrating',
   spread: 'Migrating',
-  'back-up': 'Being backed up',
-  change: 'Changing',
-  create: 'Being made',
-  restore: 'Being made',
-  clone: 'Being made',
-  template: 'Changing',
-  resize: 'Changing',
+  'back-up': 'Backing up',
+  change: 'Updating',
+  create: 'Creating',
+  restore: 'Restoring',
+  clone: 'Cloning',
+  template: 'Updating',
+  resize: 'Resizing',
   snapshot: 'Taking a snapshot',
   rollback: 'Rolling back',
   'delete-snapshot': 'Deleting a snapshot',
@@ -49,24 +49,28 @@ export function stateOf(guest: GuestView, doing: Doing | null = null, waits = fa
   const locked = lock === null ? '' : `Locked: ${lock}`;
   if (state === 'paused' && detail !== null) return fact('bad', 'Halted', detail);
   if (haState === 'error' && state !== 'unknown')
-    return fact('bad', 'HA error', haNote ?? `It ${runs(guest) ? 'runs' : 'is off'}, and HA has given up on it.`);
-  if (haState === 'storage-away' && runs(guest)) return fact('bad', 'Storage away', haNote);
+    return fact(
+      'bad',
+      'HA error',
+      haNote ?? `The guest is ${runs(guest) ? 'running' : 'stopped'}, and HA has stopped trying to recover it.`,
+    );
+  if (haState === 'storage-away' && runs(guest)) return fact('bad', 'Storage offline', haNote);
   const ofHa = state === 'unknown' ? undefined : haDoing(guest);
-  if (ofHa !== undefined) return fact('accent', ACTIVITY_WORDS[ofHa], 'By HA');
+  if (ofHa !== undefined) return fact('accent', ACTIVITY_WORDS[ofHa], 'Requested by HA');
   switch (state) {
     case 'running':
       return fact('good', 'Running', locked);
     case 'paused':
       return fact('warn', 'Paused', locked);
     case 'failed':
-      return fact('bad', 'Failed', `It did not start: ${detail ?? ''}`);
+      return fact('bad', 'Failed', `Failed to start: ${detail ?? ''}`);
     case 'unknown':
       return fact('warn', 'Unknown', detail ?? '');
     case 'off':
       if (isTemplate) return fact('quiet', 'Template');
       return onBoot && waits
-        ? fact('warn', 'Waits', 'It starts when the cluster has quorum.')
-        : fact('quiet', 'Off', locked);
+        ? fact('warn', 'Waiting', 'Starts when the cluster has quorum.')
+        : fact('quiet', 'Stopped', locked);
   }
 }
 
@@ -178,8 +182,8 @@ export function namesOf(guests: readonly Pick<GuestView, 'name' | 'vmid'>[], mos
   return names.join(', ');
 }
 
-export const NO_MATCHING_GUEST = 'No guest has this name, number, address, node and state.';
-export const CONTAINERS_PAUSE = 'A running container stops, migrates, and starts again on the other node.';
+export const NO_MATCHING_GUEST = 'No guest matches this search and filter.';
+export const CONTAINERS_PAUSE = 'A running container is stopped, migrated, and restarted on the target node.';
 
 export const dragToMigrate = (guest: string, state: string): string =>
   `${guest}, ${state}. Drag it to another node to migrate it.`;

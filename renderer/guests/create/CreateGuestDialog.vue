@@ -66,16 +66,16 @@ const takesLogin = computed(() =>
 );
 
 const IMAGE_HINTS = {
-  iso: 'A disc to install from. The guest starts with it.',
-  disk: 'A cloud image, or another disk that is ready to run. The guest gets a copy.',
-  template: 'The files of a container, which starts within a second.',
+  iso: 'An installation image. The guest boots from it.',
+  disk: 'A cloud image or another bootable disk image. The guest gets a copy.',
+  template: 'A container template. The container starts within a second.',
 };
 
 const imageHint = computed(() => {
   if (ofTemplate.details.value !== null)
     return takesLogin.value
-      ? 'The guest is a clone of this template, with its disks and cards.'
-      : 'This template has no cloud-init drive, so the guest keeps its users and addresses.';
+      ? 'The guest is cloned from this template, including its disks and network interfaces.'
+      : 'This template has no cloud-init drive, so the guest keeps the template’s users and addresses.';
   return image.value === null || image.value.kind === 'backup' ? '' : IMAGE_HINTS[image.value.kind];
 });
 const imageOptions = computed(() => [
@@ -162,12 +162,12 @@ watch(
 
 const size = ref<SizeName | 'own'>(usualSize(rooms[0]?.free ?? null));
 const MIB = 1024 * 1024;
-const SIZE_WORDS = { small: 'Small', medium: 'Medium', large: 'Large', own: 'As set below' };
+const SIZE_WORDS = { small: 'Small', medium: 'Medium', large: 'Large', own: 'Custom' };
 
 const sizeOptions = computed(() => [
   ...Object.entries(SIZES).map(([key, { cores, disk, memory }]) => ({
     value: key as SizeName,
-    text: `${SIZE_WORDS[key as SizeName]}: ${count(cores, 'processor')}, ${bytes(memory * MIB)} of memory, ${bytes(disk * 1024 * MIB)} of disk`,
+    text: `${SIZE_WORDS[key as SizeName]}: ${count(cores, 'processor')}, ${bytes(memory * MIB)} memory, ${bytes(disk * 1024 * MIB)} disk`,
   })),
   ...(size.value === 'own' ? [{ value: 'own' as const, text: SIZE_WORDS.own }] : []),
 ]);
@@ -281,7 +281,7 @@ async function create(): Promise<void> {
           :asks-address="hasBridge"
           :problems="tried ? badLogin : null"
         />
-        <Fold text="More" :icon="Settings2" data-testid="guest-more">
+        <Fold text="Advanced" :icon="Settings2" data-testid="guest-more">
           <MoreSettings
             :model-value="more"
             :nodes="nodes"
@@ -298,7 +298,7 @@ async function create(): Promise<void> {
       <Banner v-if="request.error.value !== null" tone="bad">{{ request.error.value }}</Banner>
     </form>
     <template #actions>
-      <span class="grows muted">{{ more.node === '' ? '' : `It will run on ${more.node}.` }}</span>
+      <span class="grows muted">{{ more.node === '' ? '' : `The guest will run on ${more.node}.` }}</span>
       <Button @click="close()">Cancel</Button>
       <Button
         variant="primary"

@@ -48,24 +48,26 @@ function showPage(): void {
       <Loading v-else-if="details === null && error === null" :text="`Creating ${name} on ${node}`" />
       <template v-else-if="login !== null">
         <SshLine :login="login" />
-        <Banner v-if="login.port === 'answers'" tone="good">Its SSH port answers, as seen from {{ node }}.</Banner>
+        <Banner v-if="login.port === 'answers'" tone="good">The guest’s SSH port is reachable from {{ node }}.</Banner>
         <Banner v-else-if="login.port === 'other-machine'" tone="bad">
-          Another machine answers at {{ login.address }}. Give the guest a free address.
+          Another host is already using {{ login.address }}. Assign a free address to the guest.
         </Banner>
-        <Banner v-else>Its SSH port does not answer yet. A first boot can take some minutes.</Banner>
+        <Banner v-else>The guest’s SSH port is not reachable yet. The first boot can take a few minutes.</Banner>
       </template>
       <template v-else-if="details !== null">
         <p v-if="details.cards.every(({ bridge }) => bridge === null)">
-          It has started. It is on no bridge, so SSH cannot reach it.
-          <template v-if="kind === 'container'">Open its console, which asks for no password.</template>
-          <template v-else-if="hasPassword">Log in on its screen, with the password.</template>
-          <template v-else>It has no password for its screen either, so give it a card on a bridge.</template>
+          The guest has started. It is not connected to a bridge, so it cannot be reached over SSH.
+          <template v-if="kind === 'container'">Open its console, which does not require a password.</template>
+          <template v-else-if="hasPassword">Log in on the VNC console with the password.</template>
+          <template v-else
+            >It also has no password for the VNC console, so add a network interface on a bridge.</template
+          >
         </p>
         <template v-else>
-          <Loading text="It has started. Waiting for its address" />
+          <Loading text="The guest has started. Waiting for its IP address" />
           <p v-if="kind === 'vm'" class="muted">
-            Many cloud images have no guest agent to report it. Your DHCP server lists the address under
-            {{ details.cards[0]?.mac ?? '' }}.
+            Many cloud images have no guest agent to report the address. Look up {{ details.cards[0]?.mac ?? '' }} on
+            your DHCP server.
           </p>
         </template>
       </template>
@@ -74,7 +76,7 @@ function showPage(): void {
     <template #actions>
       <Button v-if="failure !== null" @click="emit('back')">Back</Button>
       <Button @click="emit('close')">Close</Button>
-      <Button v-if="vmid !== null" variant="primary" @click="showPage()">Show its page</Button>
+      <Button v-if="vmid !== null" variant="primary" @click="showPage()">Open guest page</Button>
     </template>
   </Dialog>
 </template>

@@ -37,7 +37,7 @@ watchEffect(() => {
 <template>
   <div class="field-pair">
     <TextField v-if="asksUser" v-model="form.user" label="User" :error="problems?.user ?? null" />
-    <Field v-slot="{ id }" label="SSH key" :hint="asksUser ? '' : 'For the user root.'">
+    <Field v-slot="{ id }" label="SSH key" :hint="asksUser ? '' : 'For the root user.'">
       <SelectInput :id="id" v-model="choice" :options="options" />
     </Field>
   </div>
@@ -49,27 +49,27 @@ watchEffect(() => {
       label="Password"
       placeholder="None"
       autocomplete="new-password"
-      :hint="asksUser ? 'For the login on its screen.' : 'For root. SSH usually takes only keys.'"
+      :hint="asksUser ? 'For logging in on the VNC console.' : 'For root. SSH usually accepts only keys.'"
       :error="problems?.password ?? null"
     />
     <TextField
       v-if="form.password !== ''"
       v-model="form.repeated"
       type="password"
-      label="Password again"
+      label="Confirm password"
       autocomplete="new-password"
       :error="problems?.repeated ?? null"
     />
   </div>
   <Banner v-if="asksUser && form.password === '' && (form.key === null || !asksAddress)" tone="warn">
-    Without a password nobody can log in, because the guest has no {{ asksAddress ? 'SSH key' : 'bridge for SSH' }}.
+    Without a password, nobody can log in, because the guest has no {{ asksAddress ? 'SSH key' : 'bridge for SSH' }}.
   </Banner>
   <div v-if="asksAddress" class="field-pair">
     <TextField
       v-model="form.address"
       label="Address"
       placeholder="DHCP"
-      hint="Such as 192.168.15.40/24."
+      hint="For example, 192.168.15.40/24."
       :error="problems?.address ?? null"
     />
     <TextField
@@ -81,8 +81,8 @@ watchEffect(() => {
   </div>
   <TextField
     v-model="form.nameServers"
-    label="Name servers"
-    placeholder="Those of the node"
+    label="DNS servers"
+    placeholder="Use host settings"
     :error="problems?.nameServers ?? null"
   />
 </template>

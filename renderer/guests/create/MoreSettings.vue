@@ -41,7 +41,7 @@ const storageOptions = computed(() =>
 );
 const bridgeOptions = computed(() => [
   ...bridges.map((bridge) => ({ value: bridge, text: bridge })),
-  { value: '', text: 'Behind the address of the node' },
+  { value: '', text: 'NAT' },
 ]);
 const NUMBERS = [
   { key: 'cores', label: 'Processors' },
@@ -67,11 +67,11 @@ const NUMBERS = [
     <Field v-if="!isClone" v-slot="{ id }" class="half" label="Network">
       <SelectInput :id="id" v-model="form.bridge" :options="bridgeOptions" />
     </Field>
-    <Field v-if="!isClone" v-slot="{ id }" class="whole" label="Storage of the disk">
+    <Field v-if="!isClone" v-slot="{ id }" class="whole" label="Disk storage">
       <SelectInput :id="id" v-model="form.storage" :options="storageOptions" />
     </Field>
-    <label class="switch"><Switch v-model="form.start" />Start it now</label>
-    <label class="switch"><Switch v-model="form.onBoot" />Start it when its node starts</label>
+    <label class="switch"><Switch v-model="form.start" />Start after creation</label>
+    <label class="switch"><Switch v-model="form.onBoot" />Start at boot</label>
   </div>
 </template>
 

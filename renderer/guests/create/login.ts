@@ -29,10 +29,10 @@ const isIpv6 = (text: string): boolean => /^[0-9a-f:]+$/i.test(text) && URL.canP
 
 function keyProblem(key: string): string | null {
   if (/PRIVATE KEY|^PuTTY-User-Key-File/.test(key))
-    return 'This is a private key. Paste the public one, whose file ends in .pub.';
+    return 'This is a private key. Paste the public key from the .pub file.';
   return /^(?:ssh|ecdsa|sk)-[\w@.-]+\s+AAAA[A-Za-z0-9+/]{16,}={0,2}(?:\s|$)/.test(key)
     ? null
-    : 'Paste the line of a .pub file. It begins like ssh-ed25519 AAAA.';
+    : 'Paste the contents of a .pub file, such as ssh-ed25519 AAAA….';
 }
 
 const nameServersOf = (form: LoginForm | null): string[] =>
@@ -50,21 +50,23 @@ export function loginProblems(
   const isIp = (text: string): boolean => (isV6 ? isIpv6(text) : IPV4.test(text));
   const isAddress = isIp(ip) && Number(prefix) >= 1 && Number(prefix) <= (isV6 ? 128 : 32);
   const [, owner] = [...taken].find(([other]) => isAddress && plainAddress(other) === plainAddress(ip)) ?? [];
-  const inUse = owner === undefined ? null : `${owner} has this address.`;
+  const inUse = owner === undefined ? null : `This address is already used by ${owner}.`;
   return {
     user: /^[a-z_][a-z0-9_.-]{0,31}$/.test(form.user.trim())
       ? null
-      : 'Use small letters, digits, - and _; begin with a letter.',
+      : 'Use lowercase letters, digits, - and _, starting with a letter.',
     key: form.key === null ? null : keyProblem(form.key.trim()),
     // The node would take it for the hash of another password (agent/guests/cloud-init/password.ts).
     password: /^\s*\$\w{1,2}\$.*\$/.test(form.password) ? 'This looks like a hash. Enter the password itself.' : null,
-    repeated: form.password === '' || form.password === form.repeated ? null : 'The two passwords differ.',
-    address: address === '' || isAddress ? inUse : 'Enter an address with its prefix, such as 192.168.15.40/24.',
+    repeated: form.password === '' || form.password === form.repeated ? null : 'The passwords do not match.',
+    address: address === '' || isAddress ? inUse : 'Enter an address with a prefix length, such as 192.168.15.40/24.',
     gateway:
-      address === '' || gateway === '' || isIp(gateway) ? null : 'Enter an address of the same kind, without a prefix.',
+      address === '' || gateway === '' || isIp(gateway)
+        ? null
+        : 'Enter an address of the same IP version, without a prefix length.',
     nameServers: nameServersOf(form).every((one) => IPV4.test(one) || isIpv6(one))
       ? null
-      : 'Enter addresses, separated by spaces.',
+      : 'Enter IP addresses, separated by spaces.',
   };
 }
 

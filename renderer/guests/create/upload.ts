@@ -39,7 +39,7 @@ export function useUpload(clusterId: string): {
         state.value = { name, size, sent: at + part.length };
       }
       const volume = await backend.endUpload(id);
-      if (volume === null) throw new Error('The upload is not complete. Start it again.');
+      if (volume === null) throw new Error('The upload is incomplete. Start it again.');
       return volume;
     } finally {
       state.value = null;

@@ -34,7 +34,7 @@ watch(bridges, (known) => {
 });
 const bridgeOptions = computed(() => [
   ...[...new Set([...(bridges.value ?? []), before.bridge])].filter(Boolean).map((value) => ({ value, text: value })),
-  ...(isVm || before.bridge === '' ? [{ value: '', text: isVm ? 'Behind the address of the node' : 'None' }] : []),
+  ...(isVm || before.bridge === '' ? [{ value: '', text: isVm ? 'NAT' : 'None' }] : []),
 ]);
 const MODELS = [...new Set(['virtio', 'e1000', 'e1000e', 'rtl8139', 'vmxnet3', before.model])];
 const problems = computed(() => cardProblems(device, form));
@@ -49,8 +49,8 @@ const isNewInstance = computed(
 
 <template>
   <ActionDialog
-    :title="slot === null ? `Add a network card to ${nameOf(guest)}` : `Change ${slot} of ${nameOf(guest)}`"
-    :action="slot === null ? 'Add the card' : 'Save'"
+    :title="slot === null ? `Add a network interface to ${nameOf(guest)}` : `Edit ${slot} of ${nameOf(guest)}`"
+    :action="slot === null ? 'Add interface' : 'Save'"
     :disabled="!isReady"
     :act="() => sendRequest(clusterId, change)"
     @close="emit('close')"
@@ -77,7 +77,7 @@ const isNewInstance = computed(
         v-model="form.address"
         label="IPv4 address"
         placeholder="None"
-        hint="dhcp, or 192.168.15.40/24."
+        hint="Enter dhcp, or an address such as 192.168.15.40/24."
         :error="problems.address"
       />
       <TextField
@@ -92,10 +92,12 @@ const isNewInstance = computed(
       <SelectInput :id="id" v-model="form.model" :options="MODELS.map((value) => ({ value, text: value }))" />
     </Field>
     <label class="row-2"><Switch v-model="form.isConnected" />Connected</label>
-    <label class="row-2"><Switch v-model="form.hasFirewall" />Apply the guest’s firewall to it</label>
+    <label class="row-2"><Switch v-model="form.hasFirewall" />Firewall</label>
     <p v-if="runs(guest) || isNewInstance" class="muted">
-      <template v-if="runs(guest)">The guest runs, so this waits for a restart. </template>
-      <template v-if="isNewInstance">With another address, cloud-init gives the guest new SSH host keys.</template>
+      <template v-if="runs(guest)">The guest is running, so this change takes effect after a restart. </template>
+      <template v-if="isNewInstance"
+        >If the address changes, cloud-init generates new SSH host keys for the guest.</template
+      >
     </p>
   </ActionDialog>
 </template>

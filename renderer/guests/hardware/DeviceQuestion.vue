@@ -24,24 +24,24 @@ const QUESTIONS = {
   convert: {
     title: `Convert ${subject} to qcow2?`,
     action: 'Convert',
-    text: 'The machine gets a copy of the disk on the same storage, which can have snapshots. The original stays as an unused disk until you delete it.',
+    text: 'The disk is copied to a qcow2 image on the same storage, which supports snapshots. The original is kept as an unused disk until you delete it.',
   },
   card: {
     title: `Remove ${subject}?`,
     action: 'Remove',
-    text: 'The guest loses this card, with its MAC address and its settings.',
+    text: 'This removes the network interface from the guest, including its MAC address and settings.',
   },
   detach: {
     title: `Detach ${subject}?`,
     action: 'Detach',
     text: isOfNode
-      ? `The guest loses ${volume}, which stays on its node as it is.`
-      : 'The guest loses this disk. Its data stays as an unused disk, which you can attach again or delete.',
+      ? `${volume} is detached from the guest and stays unchanged on its node.`
+      : 'The disk is detached from the guest. Its data is kept as an unused disk, which you can attach again or delete.',
   },
   delete: {
     title: `Delete ${subject}?`,
     action: 'Delete',
-    text: `${volume} is deleted, unless a snapshot or another guest uses it. Nothing brings its data back: backups leave unused disks out.`,
+    text: `${volume} is deleted, unless a snapshot or another guest uses it. Its data cannot be recovered, because backups do not include unused disks.`,
   },
 };
 const question = QUESTIONS[converts ? 'convert' : deletes ? 'delete' : slot?.startsWith('net') ? 'card' : 'detach'];
@@ -59,6 +59,6 @@ const typed = ref('');
   >
     <p class="breaks">{{ question.text }}</p>
     <TextField v-if="deletes" v-model="typed" :label="`Type ${slot} to confirm`" autofocus />
-    <p v-if="runs(guest)" class="muted">The guest runs, so this waits for a restart.</p>
+    <p v-if="runs(guest)" class="muted">The guest is running, so this change takes effect after a restart.</p>
   </ActionDialog>
 </template>

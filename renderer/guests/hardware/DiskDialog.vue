@@ -47,9 +47,9 @@ const bindsToNode = computed(
 );
 const words =
   slot === null
-    ? { title: `Add a disk to ${nameOf(guest)}`, action: 'Add the disk' }
+    ? { title: `Add a disk to ${nameOf(guest)}`, action: 'Add disk' }
     : isAttached(device)
-      ? { title: `Change ${slot} of ${nameOf(guest)}`, action: 'Save' }
+      ? { title: `Edit ${slot} of ${nameOf(guest)}`, action: 'Save' }
       : { title: `Attach ${slot} to ${nameOf(guest)}`, action: 'Attach' };
 </script>
 
@@ -64,11 +64,12 @@ const words =
       </div>
       <Loading v-if="found === null" />
       <Banner v-else-if="storages.length === 0 && faults.length === 0" tone="warn">
-        No storage of {{ guest.node }} takes such disks. Add one on the page Storage.
+        No storage on {{ guest.node }} accepts this type of disk. Add one on the Storage page.
       </Banner>
       <Banner v-for="sentence in faults" :key="sentence" tone="warn">{{ sentence }}</Banner>
       <Banner v-if="bindsToNode" tone="warn">
-        Only {{ guest.node }} has this storage, so HA can no longer start the guest on another node.
+        This storage is only available on {{ guest.node }}, so HA will no longer be able to start the guest on another
+        node.
       </Banner>
     </template>
     <TextField
@@ -82,8 +83,8 @@ const words =
     <Field v-else-if="!isAttached(device)" v-slot="{ id }" label="Bus" :error="problems.bus">
       <SelectInput :id="id" v-model="form.bus" :options="BUSES.map((value) => ({ value, text: BUS_NAMES[value] }))" />
     </Field>
-    <label class="row-2"><Switch v-model="form.isBackedUp" />Include it in backups</label>
-    <label v-if="isVm" class="row-2"><Switch v-model="form.discards" />Free the room of deleted files (discard)</label>
-    <p v-if="runs(guest)" class="muted">The guest runs, so this waits for a restart.</p>
+    <label class="row-2"><Switch v-model="form.isBackedUp" />Include in backups</label>
+    <label v-if="isVm" class="row-2"><Switch v-model="form.discards" />Reclaim unused space (discard)</label>
+    <p v-if="runs(guest)" class="muted">The guest is running, so this change takes effect after a restart.</p>
   </ActionDialog>
 </template>

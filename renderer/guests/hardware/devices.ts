@@ -94,13 +94,13 @@ export function diskProblems(device: Device, form: DiskForm): Readonly<Record<'b
   const ofPath = isPath
     ? other === undefined
       ? null
-      : `${other} is mounted there.`
+      : `${other} is already mounted at this path.`
     : 'Enter a path such as /srv/data.';
   const isFull = !isAttached(device) && freeSlot(hardware, guest.kind === 'vm' ? form.bus : 'mp') === null;
   return {
     size: slot === null ? numberProblem(form.size, 1, 16_384) : null,
     path: guest.kind === 'vm' ? null : ofPath,
-    bus: isFull ? 'This bus has no free slot. Choose another one.' : null,
+    bus: isFull ? 'This bus has no free slot. Select another bus.' : null,
   };
 }
 
@@ -214,7 +214,7 @@ export function cardProblems(
   return {
     vlan: form.vlan.trim() === '' || form.bridge === '' ? null : numberProblem(form.vlan, 1, 4094),
     address: isAddress ? null : 'Enter dhcp, or an address such as 192.168.15.40/24.',
-    gateway: isGateway ? null : 'Enter an address without a prefix.',
+    gateway: isGateway ? null : 'Enter an address without a prefix length.',
   };
 }
 

@@ -61,7 +61,7 @@ const storageOptions = computed(() => [
   ...storages.value.map(({ free, id }) => ({ value: id, text: `${id}, ${bytes(free)} free` })),
   ...[...new Set([before?.storage ?? form.storage])]
     .filter((id) => !storages.value.some((one) => one.id === id))
-    .map((value) => ({ value, text: value || `The folder ${job?.options['dumpdir'] ?? ''}` })),
+    .map((value) => ({ value, text: value || `Directory ${job?.options['dumpdir'] ?? ''}` })),
 ]);
 const lacking = computed(() =>
   offered.value.flatMap(({ node, storages: own }) =>
@@ -69,22 +69,22 @@ const lacking = computed(() =>
   ),
 );
 
-const DAY_OPTIONS = [...DAYS, ['other', 'Another schedule…'] as const].map(([value, text]) => ({ value, text }));
+const DAY_OPTIONS = [...DAYS, ['other', 'Custom schedule…'] as const].map(([value, text]) => ({ value, text }));
 const GUEST_OPTIONS = [
-  { value: 'all', text: 'All guests, also future ones' },
-  { value: 'chosen', text: 'Only these' },
-  { value: 'except', text: 'All except these' },
-  ...(before?.guests === 'pool' ? [{ value: 'pool', text: `The pool ${job?.options['pool'] ?? ''}` } as const] : []),
+  { value: 'all', text: 'All guests, including future ones' },
+  { value: 'chosen', text: 'Selected guests only' },
+  { value: 'except', text: 'All except selected guests' },
+  ...(before?.guests === 'pool' ? [{ value: 'pool', text: `Pool ${job?.options['pool'] ?? ''}` } as const] : []),
 ] as const;
 const MODES = Object.entries(MODE_WORDS).map(([value, text]) => ({ value, text }));
-const KEEP_LABELS = { last: 'Keep the last', daily: 'Daily', weekly: 'Weekly', monthly: 'Monthly' };
+const KEEP_LABELS = { last: 'Keep last', daily: 'Daily', weekly: 'Weekly', monthly: 'Monthly' };
 const prunes = computed(() => Object.values(form.keep).some((typed) => Number(typed) > 0));
 </script>
 
 <template>
   <ActionDialog
-    :title="job === null ? 'Add a backup job' : `Change the backup job ${job.id}`"
-    :action="job === null ? 'Add the job' : 'Save'"
+    :title="job === null ? 'Add a backup job' : `Edit backup job ${job.id}`"
+    :action="job === null ? 'Add job' : 'Save'"
     :disabled="!isReady"
     :act="() => backend.changeBackupJob(clusterId, change)"
     @close="emit('close')"
@@ -101,11 +101,11 @@ const prunes = computed(() => Object.values(form.keep).some((typed) => Number(ty
         v-if="form.days === 'other'"
         v-model="form.schedule"
         label="Schedule"
-        hint="Such as mon,thu 18:15, or 0/30."
+        hint="For example, mon,thu 18:15 or 0/30."
         :error="problems.schedule"
         mono
       />
-      <TextField v-else v-model="form.time" label="Time" hint="By the clock of each node." :error="problems.schedule" />
+      <TextField v-else v-model="form.time" label="Time" hint="In each node’s local time." :error="problems.schedule" />
     </div>
     <Field v-slot="{ id }" label="Guests" :error="problems.guests">
       <SelectInput :id="id" v-model="form.guests" :options="GUEST_OPTIONS" />
@@ -120,12 +120,13 @@ const prunes = computed(() => Object.values(form.keep).some((typed) => Number(ty
       <Field v-slot="{ id }" label="Storage">
         <SelectInput :id="id" v-model="form.storage" :options="storageOptions" />
       </Field>
-      <Field v-slot="{ id }" label="How">
+      <Field v-slot="{ id }" label="Mode">
         <SelectInput :id="id" v-model="form.mode" :options="MODES" />
       </Field>
     </div>
     <Banner v-if="lacking.length > 0" tone="warn">
-      {{ form.storage }} takes no backups on {{ lacking.join(', ') }} now, so the job would fail for the guests there.
+      {{ form.storage }} currently does not accept backups on {{ lacking.join(', ') }}, so the job would fail for the
+      guests there.
     </Banner>
     <Banner v-for="sentence in faults" :key="sentence" tone="warn">{{ sentence }}</Banner>
     <div class="stack-2">
@@ -140,13 +141,13 @@ const prunes = computed(() => Object.values(form.keep).some((typed) => Number(ty
       </div>
       <p v-if="problems.keep !== null" class="wrong small-text" role="alert">{{ problems.keep }}</p>
       <p v-else-if="prunes" class="faint small-text">
-        Each run deletes the other backups of its guests on this storage, also those made by hand.
+        Each run deletes all other backups of its guests on this storage, including manual backups.
       </p>
       <p v-else class="faint small-text">
-        Without a number the rule of the storage holds. Without such a rule all backups stay.
+        If these fields are empty, the retention setting of the storage applies. If it has none, all backups are kept.
       </p>
     </div>
-    <label class="row-2"><Switch v-model="form.repeatsMissed" />Catch up on a run that a node has missed</label>
+    <label class="row-2"><Switch v-model="form.repeatsMissed" />Repeat missed runs</label>
   </ActionDialog>
 </template>
 

@@ -54,19 +54,19 @@ const enable = ({ id, options: seen }: BackupJobView, isOn: boolean): Promise<bo
   <EmptyState
     v-if="found === null && error !== null"
     :icon="ServerCrash"
-    title="The backup jobs cannot be read"
+    title="Could not load the backup jobs"
     tone="bad"
   >
     <p>{{ error }}</p>
     <p>{{ PAGE_ASKS_AGAIN }}</p>
   </EmptyState>
-  <Loading v-else-if="found === null" text="Reading the backup jobs" />
+  <Loading v-else-if="found === null" text="Loading the backup jobs" />
   <EmptyState
     v-else-if="found.jobs.length === 0 && found.unread === null"
     :icon="CalendarClock"
     title="No backup jobs yet"
   >
-    A job backs guests up at set times, and deletes their old backups.
+    A backup job backs up guests on a schedule and prunes their old backups.
     <template #action>
       <GuardedButton variant="primary" :icon="Plus" :why="why" @click="ask({ kind: 'backup-job', job: null })"
         >Add a job…</GuardedButton
@@ -74,17 +74,17 @@ const enable = ({ id, options: seen }: BackupJobView, isOn: boolean): Promise<bo
     </template>
   </EmptyState>
   <div v-else class="jobs stack" data-testid="backup-jobs">
-    <Banner v-if="error !== null" tone="warn">This list is old. {{ error }}</Banner>
+    <Banner v-if="error !== null" tone="warn">This list is outdated. {{ error }}</Banner>
     <Banner v-if="found.unread !== null" tone="warn">{{ found.unread }}.</Banner>
     <table aria-label="Backup jobs">
       <thead>
         <tr>
-          <th scope="col" class="on">On</th>
+          <th scope="col" class="on">Enabled</th>
           <th scope="col">Job</th>
           <th scope="col">Guests</th>
-          <th scope="col">When</th>
+          <th scope="col">Schedule</th>
           <th scope="col" class="short">Storage</th>
-          <th scope="col">Keeps</th>
+          <th scope="col">Retention</th>
           <td class="actions"></td>
         </tr>
       </thead>
@@ -94,26 +94,26 @@ const enable = ({ id, options: seen }: BackupJobView, isOn: boolean): Promise<bo
             <Switch
               :model-value="isEnabled(job)"
               :disabled="why !== null"
-              :aria-label="`Run ${job.id}`"
+              :aria-label="`Enable ${job.id}`"
               @update:model-value="(isOn: boolean) => enable(job, isOn)"
             />
           </td>
           <td>
             <Name class="name" :text="job.id" />
             <span v-if="job.options['comment']" class="sub">{{ job.options['comment'] }}</span>
-            <span v-if="job.ignored.length > 0" class="sub">Without effect here: {{ job.ignored.join(', ') }}</span>
+            <span v-if="job.ignored.length > 0" class="sub">Ignored options: {{ job.ignored.join(', ') }}</span>
           </td>
           <td>{{ guestWords(job, named) }}</td>
           <td>
             {{ scheduleWords(job.options['schedule'] ?? '') }}
-            <span v-if="job.fault !== null" class="sub bad">It cannot run: {{ job.fault }}.</span>
+            <span v-if="job.fault !== null" class="sub bad">This job cannot run: {{ job.fault }}.</span>
           </td>
           <td>{{ job.options['dumpdir'] ?? job.options['storage'] ?? 'local' }}</td>
           <td>{{ retentionWords(job) }}</td>
           <td class="buttons">
             <span class="row-2">
               <GuardedButton size="s" variant="ghost" :why="why" @click="ask({ kind: 'backup-job', job })"
-                >Change…</GuardedButton
+                >Edit…</GuardedButton
               >
               <IconButton
                 :label="`Remove ${job.id}…`"

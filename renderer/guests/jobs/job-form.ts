@@ -29,9 +29,9 @@ export function scheduleWords(schedule: string): string {
 }
 
 export const MODE_WORDS = {
-  snapshot: 'The guest runs on',
-  suspend: 'The guest is paused meanwhile',
-  stop: 'The guest is shut down, and started again',
+  snapshot: 'Snapshot (guest keeps running)',
+  suspend: 'Suspend (guest is paused)',
+  stop: 'Stop (guest is shut down and restarted)',
 };
 
 export const KEPT = ['last', 'daily', 'weekly', 'monthly'] as const;
@@ -94,15 +94,15 @@ export function jobProblems(
   const isTime = form.days === 'other' ? form.schedule.trim() !== '' : /^[0-9]{1,2}:[0-9]{2}$/.test(form.time.trim());
   const wrongTime =
     form.days === 'other' ? 'Enter a schedule such as "sat 18:15" or "0/30".' : 'Enter a time such as 02:30.';
-  const never = event.ok && nextEvent(event.value, Date.now()) === null ? 'This time never comes.' : null;
+  const never = event.ok && nextEvent(event.value, Date.now()) === null ? 'This schedule never runs.' : null;
   const keeps = Object.values(form.keep).filter((typed) => typed.trim() !== '');
   return {
     id:
       !isNew || /^[a-z][\w-]{1,49}$/i.test(form.id.trim())
         ? null
-        : 'Use 2 to 50 letters, digits, - and _; begin with a letter.',
+        : 'Use 2 to 50 letters, digits, - and _, starting with a letter.',
     schedule: isTime && event.ok ? never : wrongTime,
-    guests: form.guests === 'chosen' && form.vmids.length === 0 ? 'Choose at least one guest.' : null,
+    guests: form.guests === 'chosen' && form.vmids.length === 0 ? 'Select at least one guest.' : null,
     keep: keeps.map((typed) => numberProblem(typed, 0, 100_000)).find((one) => one !== null) ?? null,
   };
 }
@@ -149,15 +149,14 @@ export function jobChange(job: BackupJobView | null, form: JobForm): BackupJobCh
 export function guestWords(job: BackupJobView, nameOf: (vmids: readonly number[]) => string): string {
   const { guests, vmids } = jobForm(job);
   const { node, pool = '' } = job.options;
-  const chosen =
-    guests === 'pool' ? `The pool ${pool}` : guests === 'chosen' ? nameOf(vmids) || 'No guest' : 'All guests';
+  const chosen = guests === 'pool' ? `Pool ${pool}` : guests === 'chosen' ? nameOf(vmids) || 'No guests' : 'All guests';
   const others = guests !== 'chosen' && vmids.length > 0 ? ` except ${nameOf(vmids)}` : '';
   return `${chosen}${others}${node === undefined ? '' : `, while on ${node}`}`;
 }
 
 export function retentionWords({ options }: BackupJobView): string {
   const rules = [...retentionOf(options)];
-  if (rules.length === 0 && !isOff(options['remove'])) return 'As the storage says';
+  if (rules.length === 0 && !isOff(options['remove'])) return 'Storage default';
   const counts = rules.filter(([rule, count]) => rule !== 'keep-all' && Number(count) > 0);
   if (counts.length === 0 || isOff(options['remove'])) return 'All';
   return counts

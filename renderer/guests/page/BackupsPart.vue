@@ -43,9 +43,9 @@ const ask = (question: GuestQuestion): void => dialogs.open({ kind: 'guests', cl
 const canEdit = computed(() => place.capabilities.editGuests);
 const whyNoWrite = computed(() => (place.writability === 'read-only' ? READ_ONLY : null));
 const changeJob = (id: string): Promise<boolean> =>
-  useToasts().attempt('Could not read the job', async () => {
+  useToasts().attempt('Could not load the backup job', async () => {
     const job = (await backend.backupJobs(place.id)).jobs.find((one) => one.id === id);
-    if (job === undefined) throw new Error(`There is no job ${id} any more.`);
+    if (job === undefined) throw new Error(`The backup job ${id} no longer exists.`);
     ask({ kind: 'backup-job', job });
   });
 </script>
@@ -67,10 +67,10 @@ const changeJob = (id: string): Promise<boolean> =>
     <Item v-for="job in jobs" :key="job.id" name="Schedule" :note="job.id">
       {{ jobWords(job) }}
       <template v-if="canEdit" #action>
-        <GuardedButton size="s" variant="ghost" :why="whyNoWrite" @click="changeJob(job.id)">Change…</GuardedButton>
+        <GuardedButton size="s" variant="ghost" :why="whyNoWrite" @click="changeJob(job.id)">Edit…</GuardedButton>
       </template>
     </Item>
-    <p v-if="jobs?.length === 0" class="muted">No job backs it up.</p>
+    <p v-if="jobs?.length === 0" class="muted">This guest is not included in any backup job.</p>
     <Item
       v-for="{ madeMs, size, volume } in showsAll ? backups : backups.slice(0, FIRST)"
       :key="`${volume} ${size}`"
@@ -90,7 +90,7 @@ const changeJob = (id: string): Promise<boolean> =>
     <p v-for="sentence in problems" :key="sentence" class="muted breaks">{{ sentence }}</p>
     <template v-if="problems.length === 0 && backups.length === 0">
       <Loading v-if="found === null" />
-      <p v-else class="muted">It has no backup.</p>
+      <p v-else class="muted">No backups.</p>
     </template>
   </Part>
 </template>

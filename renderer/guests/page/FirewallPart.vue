@@ -33,11 +33,11 @@ const show = (): void =>
 <template>
   <Part title="Firewall">
     <template v-if="hasPage || (!place.isHost && details.firewall.isEnabled)" #action>
-      <Button size="s" variant="ghost" @click="show()">Show its rules</Button>
+      <Button size="s" variant="ghost" @click="show()">Show rules</Button>
     </template>
     <p class="row-2">
       <Badge v-if="reported !== null && reported.state !== 'unknown'" :tone="isInForce ? 'good' : 'warn'" dot>{{
-        isInForce ? 'In force' : 'Not in force'
+        isInForce ? 'Active' : 'Not active'
       }}</Badge>
       <span class="fills muted">{{ ofFiles.words }}</span>
     </p>

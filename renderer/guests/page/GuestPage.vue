@@ -73,7 +73,7 @@ const openConsole = (): void => openGuestConsole({ clusterId: place.id, vmid, na
           data-testid="guest-console"
           @click="openConsole()"
         >
-          Open its console
+          Open console
         </Button>
         <GuardedButton
           v-for="power in powerOf(guest)"
@@ -103,11 +103,11 @@ const openConsole = (): void => openGuestConsole({ clusterId: place.id, vmid, na
       />
       <GuestParts class="details" :place="place" :guest="shown.guest" :state="shown.state" />
     </div>
-    <EmptyState v-else-if="error !== null" :icon="ServerCrash" title="The guests cannot be read" tone="bad">
+    <EmptyState v-else-if="error !== null" :icon="ServerCrash" title="Could not load the guests" tone="bad">
       {{ error }}
     </EmptyState>
-    <Loading v-else-if="guests === null" text="Asking the nodes for their guests" />
-    <EmptyState v-else :icon="MonitorOff" :title="`There is no guest ${vmid}`">
+    <Loading v-else-if="guests === null" text="Loading the guests" />
+    <EmptyState v-else :icon="MonitorOff" :title="`Guest ${vmid} not found`">
       It was destroyed, or it belongs to another cluster.
     </EmptyState>
   </ScreenFrame>

@@ -53,7 +53,9 @@ const lostDisk = computed(() =>
 const whyNoSnapshot = computed(
   () =>
     why('snapshot') ??
-    (lostDisk.value === undefined ? null : `It still uses its former ${lostDisk.value.key}. Reboot it first.`),
+    (lostDisk.value === undefined
+      ? null
+      : `The guest is still using its previous ${lostDisk.value.key}. Reboot it first.`),
 );
 const ask = (question: GuestQuestion): void => dialogs.open({ kind: 'guests', clusterId: place.id, ask: question });
 
@@ -74,7 +76,7 @@ const memory = computed(() => {
 });
 
 const WHY_NO_ADDRESS = {
-  vm: 'No guest agent answers. It needs qemu-guest-agent in the guest, and the option agent: 1.',
+  vm: 'The guest agent is not responding. Install qemu-guest-agent in the guest and set the option agent: 1.',
   container: 'The container reports no address.',
 };
 
@@ -83,12 +85,12 @@ const noAddress = computed(() => (runs(guest) ? WHY_NO_ADDRESS[guest.kind] : 'No
 const ADDRESS_SOURCES = {
   'guest-agent': 'From the QEMU guest agent.',
   container: 'From the container.',
-  arp: 'From the ARP table of its node. No guest agent answers.',
+  arp: 'From the node’s ARP table. The guest agent is not responding.',
 };
 
 const ADDRESS_SETTINGS = {
-  vm: 'From the settings of cloud-init. No guest agent answers.',
-  container: 'From its settings. The container has not confirmed this.',
+  vm: 'From the cloud-init settings. The guest agent is not responding.',
+  container: 'From the container configuration. The container has not confirmed it.',
 };
 
 const source = computed(() => {
@@ -100,24 +102,24 @@ const source = computed(() => {
 <template>
   <div class="parts" data-testid="guest-details">
     <Banner v-if="error !== null" class="wide" tone="warn">
-      {{ details === null ? error : `These details are old. ${error}` }}
+      {{ details === null ? error : `These details are outdated. ${error}` }}
     </Banner>
-    <Banner v-if="whyNothing !== null" class="wide" tone="warn">It cannot be changed now. {{ whyNothing }}</Banner>
+    <Banner v-if="whyNothing !== null" class="wide" tone="warn"
+      >This guest cannot be changed right now. {{ whyNothing }}</Banner
+    >
     <Part title="State">
       <template v-if="canEdit" #action>
         <GuardedButton size="s" variant="ghost" :why="why('set')" @click="ask({ kind: 'options', guest })"
-          >Change options…</GuardedButton
+          >Edit options…</GuardedButton
         >
       </template>
       <p class="row-2">
         <Badge :tone="state.tone" dot>{{ state.label }}</Badge>
         <span class="fills muted breaks">{{ state.words }}</span>
       </p>
-      <p v-if="guest.linkedTo?.length" class="muted">
-        It is a linked clone of template {{ guest.linkedTo.join(', ') }}.
-      </p>
+      <p v-if="guest.linkedTo?.length" class="muted">Linked clone of template {{ guest.linkedTo.join(', ') }}.</p>
     </Part>
-    <Part v-if="details !== null && details.pending.length > 0" title="Changes that wait for a restart">
+    <Part v-if="details !== null && details.pending.length > 0" title="Pending changes">
       <template v-if="runs(guest)" #action>
         <GuardedButton size="s" :icon="RotateCw" :why="why('reboot')" @click="ask({ kind: 'reboot', guests: [guest] })"
           >Reboot…</GuardedButton
@@ -126,12 +128,12 @@ const source = computed(() => {
       <Item v-for="{ name, note, text } in details.pending.map(pendingWords)" :key="name" :name="name" :note="note">{{
         text
       }}</Item>
-      <p v-if="canEdit" class="faint small-text">A reboot from inside the guest does not apply them.</p>
+      <p v-if="canEdit" class="faint small-text">Rebooting from inside the guest does not apply these changes.</p>
     </Part>
-    <Part title="Processors and memory">
+    <Part title="CPU and memory">
       <template v-if="canEdit" #action>
         <GuardedButton size="s" variant="ghost" :why="why('set')" @click="ask({ kind: 'resources', guest })"
-          >Change…</GuardedButton
+          >Edit…</GuardedButton
         >
       </template>
       <Item :name="count(processors, 'processor')">{{ load }}</Item>
@@ -178,7 +180,7 @@ const source = computed(() => {
           </template>
         </Item>
         <p v-if="canEdit && whyNoSnapshot !== null && why('set') === null" class="muted breaks">{{ whyNoSnapshot }}</p>
-        <p v-else-if="details.snapshots.length === 0" class="muted">It has no snapshot.</p>
+        <p v-else-if="details.snapshots.length === 0" class="muted">No snapshots.</p>
       </Part>
     </template>
     <template v-if="details !== null || error !== null">

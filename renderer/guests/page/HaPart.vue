@@ -31,7 +31,7 @@ const shown = computed(() => {
         :why="canChange ? null : READ_ONLY"
         @click="askOfHa(clusterId, 'clear', guest, state?.by ?? 'pacemaker')"
       >
-        Clear the error…
+        Clear error…
       </GuardedButton>
       <Button
         v-if="shown !== null"
@@ -51,7 +51,9 @@ const shown = computed(() => {
     </template>
     <p v-if="error !== null" class="muted breaks">{{ error }}</p>
     <Loading v-else-if="state === null" />
-    <p v-else-if="shown === null" class="muted">It is not in HA: no other node starts it when its node fails.</p>
+    <p v-else-if="shown === null" class="muted">
+      Not managed by HA: this guest is not restarted on another node if its node fails.
+    </p>
     <p v-else class="row-2">
       <Badge :tone="shown.tone" dot>{{ shown.label }}</Badge>
       <span class="fills muted breaks">{{ shown.words }}</span>

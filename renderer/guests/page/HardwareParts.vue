@@ -27,7 +27,7 @@ const whyNoCard = computed(
   () =>
     why('hardware') ??
     (freeSlot(hardware.value, 'net') === null
-      ? 'It has the most cards that a guest can have. Remove one first.'
+      ? 'This guest has the maximum number of network interfaces. Remove one first.'
       : null),
 );
 const waits = (slot: string): boolean =>
@@ -65,7 +65,7 @@ function diskEntries({ slot, use, volume }: GuestDetails['disks'][number]): Entr
   const converts = guest.kind === 'vm' && !guest.isTemplate && /^[^/].*\.(?:raw|vmdk)$/.test(volume);
   const convert = { text: 'Convert to qcow2…', icon: ArrowRightLeft, run: () => ask('convert-disk', slot) };
   return [
-    entry('hardware', slot, { text: 'Change…', icon: Settings2, run: () => ask('disk', slot) }),
+    entry('hardware', slot, { text: 'Edit…', icon: Settings2, run: () => ask('disk', slot) }),
     ...(converts ? [entry('convert', slot, convert)] : []),
     entry('remove', slot, { text: 'Detach…', icon: Unlink, danger: true, run: remove }),
   ];
@@ -97,30 +97,30 @@ const cardEntries = (slot: string): Entry[] => [
           :why="why('resize', disk.slot)"
           @click="open({ kind: 'resize', guest, slot: disk.slot })"
         >
-          Enlarge…
+          Resize…
         </GuardedButton>
         <Menu v-if="diskEntries(disk).length > 0" :entries="() => diskEntries(disk)">
           <IconButton :label="`Actions for ${disk.slot}`" :icon="EllipsisVertical" />
         </Menu>
       </template>
     </Item>
-    <p v-if="details.disks.length === 0" class="muted">It has no disk.</p>
+    <p v-if="details.disks.length === 0" class="muted">No disks.</p>
   </Part>
-  <Part title="Network cards">
+  <Part title="Network interfaces">
     <template v-if="canEdit" #action>
-      <GuardedButton size="s" :icon="Plus" :why="whyNoCard" @click="ask('card', null)">Add a card…</GuardedButton>
+      <GuardedButton size="s" :icon="Plus" :why="whyNoCard" @click="ask('card', null)">Add an interface…</GuardedButton>
     </template>
     <Item v-for="card in details.cards" :key="card.slot" :name="card.slot" :note="card.mac" :waits="waits(card.slot)">
       {{ cardWords(card) }}
       <template v-if="canEdit" #action>
         <GuardedButton size="s" variant="ghost" :why="why('hardware')" @click="ask('card', card.slot)"
-          >Change…</GuardedButton
+          >Edit…</GuardedButton
         >
         <Menu :entries="() => cardEntries(card.slot)">
           <IconButton :label="`Actions for ${card.slot}`" :icon="EllipsisVertical" />
         </Menu>
       </template>
     </Item>
-    <p v-if="details.cards.length === 0" class="muted">It has no network card.</p>
+    <p v-if="details.cards.length === 0" class="muted">No network interfaces.</p>
   </Part>
 </template>

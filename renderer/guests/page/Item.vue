@@ -10,7 +10,7 @@ const { note = '', waits = false } = defineProps<{ name: string; note?: string |
     <div class="fills breaks">
       <p>
         <span class="name">{{ name }}</span> <span class="muted"><slot /></span>
-        <Badge v-if="waits" tone="accent" class="waits">after a restart</Badge>
+        <Badge v-if="waits" tone="accent" class="waits">pending restart</Badge>
       </p>
       <p v-if="note" class="faint small-text">{{ note }}</p>
     </div>

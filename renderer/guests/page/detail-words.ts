@@ -15,7 +15,7 @@ export const sshLine = ({ address, user }: NonNullable<GuestDetails['login']>): 
 const DISK_USES = {
   cdrom: 'CD-ROM',
   'cloud-init': 'cloud-init drive',
-  state: 'state of the machine',
+  state: 'VM state',
   unused: 'unused',
 };
 
@@ -24,11 +24,11 @@ export const diskWords = ({ isBackedUp, mountedAt, size, use }: GuestDetails['di
     use !== 'disk' && DISK_USES[use],
     use !== 'cloud-init' && size !== null && bytes(size),
     mountedAt,
-    use === 'disk' && !isBackedUp && 'left out of backups',
+    use === 'disk' && !isBackedUp && 'excluded from backups',
   );
 
 export const cardWords = ({ bridge, isDown, model, vlan }: GuestDetails['cards'][number]): string =>
-  listed(bridge ?? 'behind the address of its node', vlan !== null && `VLAN ${vlan}`, model, isDown && 'disconnected');
+  listed(bridge ?? 'NAT', vlan !== null && `VLAN ${vlan}`, model, isDown && 'disconnected');
 
 const PENDING_NAMES = new Map([
   ['cores', 'Cores'],
@@ -46,17 +46,17 @@ export function pendingWords({
   const shown = (value: string): string => (key === 'memory' && /^[0-9]+$/.test(value) ? `${value} MiB` : value);
   return {
     name: PENDING_NAMES.get(key) ?? key,
-    text: next === null ? 'is removed' : `${shown(next)}${now === null ? ' (new)' : ''}`,
-    note: now === null ? '' : `Until then: ${shown(now)}`,
+    text: next === null ? 'will be removed' : `${shown(next)}${now === null ? ' (new)' : ''}`,
+    note: now === null ? '' : `Current: ${shown(now)}`,
   };
 }
 
 export const snapshotWords = (snapshot: GuestDetails['snapshots'][number], parent: string | null): string =>
   listed(
     snapshot.takenMs !== null && shortDate(snapshot.takenMs),
-    snapshot.hasMemory && 'with memory',
+    snapshot.hasMemory && 'with RAM',
     !snapshot.isWhole && 'incomplete',
-    snapshot.name === parent && 'parent of the present state',
+    snapshot.name === parent && 'parent of the current state',
   );
 
 export const jobWords = ({ fault, isEnabled, nextMs, schedule, storage }: GuestDetails['jobs'][number]): string =>
@@ -64,7 +64,7 @@ export const jobWords = ({ fault, isEnabled, nextMs, schedule, storage }: GuestD
     storage === null ? scheduleWords(schedule) : `${scheduleWords(schedule)} to ${storage}`,
     !isEnabled && 'disabled',
     fault !== null && `cannot run: ${fault}`,
-    nextMs !== null && `next on ${shortDate(nextMs)}`,
+    nextMs !== null && `next run ${shortDate(nextMs)}`,
   );
 
 /** Says what the files ask for. A guest's rules need three switches: the cluster's, its own, and that of a card. */
@@ -73,9 +73,13 @@ export function firewallWords({ cards, firewall }: Pick<GuestDetails, 'cards' | 
   readonly words: string;
 } {
   const slots = cards.filter(({ hasFirewall }) => hasFirewall).map(({ slot }) => slot);
-  if (!firewall.isEnabled) return { isOn: false, words: 'Its firewall is off.' };
+  if (!firewall.isEnabled) return { isOn: false, words: 'The guest firewall is off.' };
   if (!firewall.isClusterEnabled)
-    return { isOn: false, words: 'Its rules have no effect, because the firewall is off in cluster.fw.' };
-  if (slots.length === 0) return { isOn: false, words: 'Its rules have no effect, because no card has firewall=1.' };
-  return { isOn: true, words: `It is enabled for ${slots.join(', ')}, with ${count(firewall.rules, 'rule')}.` };
+    return { isOn: false, words: 'The guest’s rules have no effect, because the firewall is disabled in cluster.fw.' };
+  if (slots.length === 0)
+    return { isOn: false, words: 'The guest’s rules have no effect, because no network interface has firewall=1.' };
+  return {
+    isOn: true,
+    words: `The guest firewall is enabled for ${slots.join(', ')}, with ${count(firewall.rules, 'rule')}.`,
+  };
 }

@@ -37,7 +37,7 @@ async function open(): Promise<void> {
       if (screen.value !== fresh) return;
       // noVNC reports an error when a connection is ended twice.
       screen.value = null;
-      closed.value ??= 'The screen is closed';
+      closed.value ??= 'The VNC console is disconnected';
     });
     screen.value = fresh;
   } catch (error) {
@@ -76,7 +76,7 @@ defineExpose({
 </script>
 
 <template>
-  <div class="screen" role="application" :aria-label="`The screen of ${name}`" @keydown.capture="leave">
+  <div class="screen" role="application" :aria-label="`VNC console of ${name}`" @keydown.capture="leave">
     <div
       v-show="closed === null"
       ref="place"
@@ -84,11 +84,11 @@ defineExpose({
       data-testid="guest-screen"
       :data-connected="connected"
     ></div>
-    <Loading v-if="closed === null && !connected" class="over" text="Opening the screen" />
-    <EmptyState v-if="closed !== null" :icon="MonitorX" title="The screen is closed">
-      {{ closed === 'The screen is closed' ? '' : closed }}
+    <Loading v-if="closed === null && !connected" class="over" text="Connecting to the VNC console" />
+    <EmptyState v-if="closed !== null" :icon="MonitorX" title="The VNC console is disconnected">
+      {{ closed === 'The VNC console is disconnected' ? '' : closed }}
       <template #action>
-        <Button :icon="RotateCw" @click="again()">Open again</Button>
+        <Button :icon="RotateCw" @click="again()">Reconnect</Button>
       </template>
     </EmptyState>
   </div>

@@ -105,7 +105,7 @@ export const WAYS: Readonly<Record<ProcedureId, Way>> = {
   firewall: { entry: inSidebar('Firewall'), reached: testId('firewall-file'), reasonOn: 'page' },
   bridges: action(inPalette('Create the bridge'), dialog(/^Create the bridge/)),
   guests: { entry: inSidebar('Guests'), reached: testId('guests') },
-  guestConsoles: { entry: inPalette('Open its console'), reached: called },
+  guestConsoles: { entry: inPalette('Open guest console'), reached: called },
   guestEditing: action(inPalette('Create a guest'), dialog(/^Create a guest/)),
   backupJobs: action(inPalette('Add a backup job'), dialog(/^Add a backup job/)),
   files: { entry: inSidebar('Files'), reached: testId('files'), reasonOn: 'page' },

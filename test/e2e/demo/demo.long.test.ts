@@ -79,7 +79,7 @@ test('every screen says that it is simulated and has something to show, and offe
     Hosts: page.getByRole('button', { name: 'Actions for demo1' }),
     Guests: page.getByText('4 simulated guests, 3 running'),
   };
-  const impossible = /High availability|Add an image|Add to HA|console|its screen|the agent|bridge vmbr0/;
+  const impossible = /High availability|Add an image|Add to HA|console|the agent|bridge vmbr0/;
   for (const [screen, content] of Object.entries(contents)) {
     await goTo(screen);
     await page.getByRole('heading', { level: 1, name: screen }).waitFor();
@@ -290,13 +290,13 @@ test('a guest migrates, its disk is changed, detached and attached, and a contai
   await demo.waitFor('its arrival', () => demo.app.snapshot().lab?.demo?.tried.includes('migrate') === true);
 
   await press('sandbox');
-  await choose('scsi0', /^Change/);
-  await dialog.getByRole('switch', { name: 'Include it in backups' }).click();
+  await choose('scsi0', /^Edit/);
+  await dialog.getByRole('switch', { name: 'Include in backups' }).click();
   await inBothThemes('demo-8-change-disk');
   await submit('Save');
   await hasConf(/^scsi0: local:.*backup=0/m);
   // The node refuses a change of a disk that the page still shows with its former options.
-  await page.getByText('left out of backups').waitFor();
+  await page.getByText('excluded from backups').waitFor();
   await choose('scsi0', /^Detach/);
   await submit('Detach');
   await choose('unused0', /^Attach/);
@@ -309,7 +309,8 @@ test('a guest migrates, its disk is changed, detached and attached, and a contai
   await page.getByRole('button', { name: /^Create a guest/ }).click();
   await dialog.getByLabel('Name', { exact: true }).fill('proxy');
   await page.getByTestId('guest-image').selectOption('nas:vztmpl/simulated-container.tar.gz');
-  for (const label of ['Password', 'Password again']) await dialog.getByLabel(label, { exact: true }).fill('a secret');
+  for (const label of ['Password', 'Confirm password'])
+    await dialog.getByLabel(label, { exact: true }).fill('a secret');
   await inBothThemes('demo-8-container');
   await dialog.getByRole('button', { name: /^Create/ }).click();
   await page.getByText('5 simulated guests, 4 running').waitFor();

@@ -115,10 +115,10 @@ describe('the page of a guest', { skip: whyNoGuests }, () => {
     await page.getByTestId('guest-image').selectOption(image);
     await fill('Address', address);
     await fill('Password', PASSWORD);
-    await fill('Password again', PASSWORD);
-    await fill('Name servers', '192.0.2.53');
+    await fill('Confirm password', PASSWORD);
+    await fill('DNS servers', '192.0.2.53');
     await view.screenshot(`guest-page/create-${name}`);
-    await press('More');
+    await press('Advanced');
     await fill('Processors', '1');
     await fill('Memory in MiB', '32');
     await fill('Disk in GiB', disk);
@@ -130,18 +130,18 @@ describe('the page of a guest', { skip: whyNoGuests }, () => {
   test('a cloud image gets a user, a key and an address, and no login is promised while its port is silent', async () => {
     await create('web', 'local:import/debian-tiny.raw', '192.0.2.40/24', '1');
     assert.equal(await dialog().getByTestId('ssh-line').innerText(), 'ssh debian@192.0.2.40');
-    await dialog().getByText('Its SSH port does not answer yet').waitFor();
+    await dialog().getByText('SSH port is not reachable yet').waitFor();
     await view.screenshot('guest-page/silent');
     assert.ok(lab.run('pve1', 'qm cloudinit dump 100 user').includes(key()));
     assertPassword(/^cipassword: (.*)$/m.exec(config(100))?.[1] ?? '');
     assert.match(lab.run('pve1', 'qm cloudinit dump 100 network'), /nameserver\s+address:\s+- '192\.0\.2\.53'/);
-    await press('Show its page');
-    await part('Addresses').getByText('From the settings of cloud-init').waitFor();
+    await press('Open guest page');
+    await part('Addresses').getByText('From the cloud-init settings').waitFor();
     await part('Disks').getByText('local:100/vm-100-disk-0.qcow2').waitFor();
-    await part('Network cards').getByText('vmbr0 · virtio').waitFor();
-    await part('Backups').getByText('*-01-01 02:30 to local · next on').waitFor();
-    await part('High availability').getByText('It is not in HA').waitFor();
-    await part('Firewall').getByText('Its firewall is off.').waitFor();
+    await part('Network interfaces').getByText('vmbr0 · virtio').waitFor();
+    await part('Backups').getByText('*-01-01 02:30 to local · next run').waitFor();
+    await part('High availability').getByText('Not managed by HA').waitFor();
+    await part('Firewall').getByText('The guest firewall is off.').waitFor();
     // The script for Proxmox VE reads the same files.
     const web = { kind: 'vm', node: 'pve1', vmid: 100 } as const;
     const { jobs, login } = readDetails(web, lab.run('pve1', `${NODE_SHELL}\n${detailsScript(web)}`));
@@ -155,21 +155,21 @@ describe('the page of a guest', { skip: whyNoGuests }, () => {
     await part('Snapshots').getByRole('button', { name: 'Take a snapshot…' }).click();
     await fill('Name', 'clean');
     await fill('Description', 'Before the <upgrade>');
-    await press('Take the snapshot');
-    await part('Snapshots').getByText('parent of the present state').waitFor();
+    await press('Take snapshot');
+    await part('Snapshots').getByText('parent of the current state').waitFor();
     await isIn('Running');
     lab.run('pve1', 'qm set 100 --memory 48');
-    await part('Changes that wait for a restart').getByText('Until then: 32').waitFor();
+    await part('Pending changes').getByText('Current: 32').waitFor();
     await view.screenshot('guest-page/machine');
     await part('Snapshots').getByRole('button', { name: 'Roll back…' }).click();
     await dialog().getByRole('switch').click();
     await press('Roll back');
-    await isIn('Off');
+    await isIn('Stopped');
     assert.match(lab.run('pve1', 'qm config 100'), /^memory: 32$/m);
     await part('Snapshots').getByRole('button', { name: 'Delete clean…' }).click();
     await press('Delete');
-    await part('Snapshots').getByText('It has no snapshot.').waitFor();
-    await isIn('Off');
+    await part('Snapshots').getByText('No snapshots.').waitFor();
+    await isIn('Stopped');
   });
 
   test('a guest becomes a template, and its linked clone gets its own address and a larger disk', async () => {
@@ -178,15 +178,15 @@ describe('the page of a guest', { skip: whyNoGuests }, () => {
     await isIn('Template');
     await create('debian2', '100', '192.0.2.41/24', '2');
     assert.match(await dialog().getByTestId('ssh-line').innerText(), /@192\.0\.2\.41$/);
-    await press('Show its page');
+    await press('Open guest page');
     assertPassword(/^cipassword: (.*)$/m.exec(config(101))?.[1] ?? '');
-    await part('State').getByText('It is a linked clone of template 100.').waitFor();
+    await part('State').getByText('Linked clone of template 100.').waitFor();
     await part('Disks').getByText('2.0 GiB').waitFor();
-    await part('Disks').getByRole('button', { name: 'Enlarge…' }).click();
-    await fill('GiB to add', '1');
-    await press('Enlarge');
+    await part('Disks').getByRole('button', { name: 'Resize…' }).click();
+    await fill('Size increment in GiB', '1');
+    await press('Resize');
     await part('Disks').getByText('3.0 GiB').waitFor();
-    assert.equal(await part('Changes that wait for a restart').count(), 0);
+    assert.equal(await part('Pending changes').count(), 0);
   });
 
   test('a disk, a card, processors and memory wait for the reboot, and the machine has them after it', async () => {
@@ -194,28 +194,28 @@ describe('the page of a guest', { skip: whyNoGuests }, () => {
     await fill('Size in GiB', '1');
     await dialog().getByLabel('Storage').waitFor();
     await view.screenshot('guest-page/add-disk');
-    await submit('Add the disk');
+    await submit('Add disk');
     // The running machine does not have this disk yet.
     assert.match(
       lab.run('pve1', 'qm resize 101 scsi1 +1G && qemu-img info /var/lib/vz/images/101/vm-101-disk-1.qcow2'),
       /virtual size: 2 GiB/,
     );
-    await click('Network cards', 'Add a card…');
+    await click('Network interfaces', 'Add an interface…');
     await fill('IPv4 address', '192.0.2.51/24');
     await dialog().getByLabel('Model').selectOption('e1000');
     await view.screenshot('guest-page/add-card');
-    await submit('Add the card');
-    await click('Processors and memory', 'Change…');
+    await submit('Add interface');
+    await click('CPU and memory', 'Edit…');
     await fill('Processors', '2');
     await fill('Memory in MiB', '48');
     await submit('Save');
-    const waiting = part('Changes that wait for a restart');
-    await waiting.getByText('Until then: 32 MiB').waitFor();
-    await part('Processors and memory').getByText('1 processor').waitFor();
+    const waiting = part('Pending changes');
+    await waiting.getByText('Current: 32 MiB').waitFor();
+    await part('CPU and memory').getByText('1 processor').waitFor();
     await view.screenshot('guest-page/waiting');
     const machine = (): string => lab.run('pve1', 'virsh dumpxml vm-101');
     assert.doesNotMatch(machine(), /vm-101-disk-1|e1000/);
-    await click('Changes that wait for a restart', 'Reboot…');
+    await click('Pending changes', 'Reboot…');
     await submit('Reboot');
     await waiting.waitFor({ state: 'detached' });
     for (const piece of [/vm-101-disk-1\.qcow2/, /type='e1000'/, />2<\/vcpu>/, />49152<\/memory>/])
@@ -224,7 +224,7 @@ describe('the page of a guest', { skip: whyNoGuests }, () => {
     // Somebody takes the free slot while the dialog is open.
     await click('Disks', 'Add a disk…');
     lab.run('pve1', 'qm set 101 --scsi2 local:0.01,format=raw');
-    await press('Add the disk');
+    await press('Add disk');
     assert.match((await ended()) ?? '', /detected modified configuration/);
     assert.doesNotMatch(config(101), /unused/);
   });
@@ -240,7 +240,7 @@ describe('the page of a guest', { skip: whyNoGuests }, () => {
     await page.keyboard.press('Escape');
     await page.getByTestId('power-shutdown').click();
     await submit('Shut down');
-    await isIn('Off');
+    await isIn('Stopped');
     lab.run('pve1', 'printf its-data | dd of=/var/lib/vz/images/101/vm-101-disk-2.raw conv=notrunc status=none');
     await chooseFor('Disks', 'scsi2', 'Convert to qcow2…');
     await submit('Convert');
@@ -249,17 +249,17 @@ describe('the page of a guest', { skip: whyNoGuests }, () => {
     await fill('Type unused0 to confirm', 'unused0');
     await submit('Delete');
     assert.doesNotMatch(lab.run('pve1', 'ls /var/lib/vz/images/101'), /\.raw/);
-    await chooseFor('Network cards', 'net1', 'Remove…');
+    await chooseFor('Network interfaces', 'net1', 'Remove…');
     await submit('Remove');
     assert.doesNotMatch(config(101), /net1|ipconfig1/);
     await click('Snapshots', 'Take a snapshot…');
     await fill('Name', 'now');
-    await submit('Take the snapshot');
+    await submit('Take snapshot');
   });
 
   test('a container reports its address, and the dialog says when sshd answers there', async () => {
     await create('dns', 'local:vztmpl/tiny.tar', '192.0.2.42/24', '1');
-    await dialog().getByText('Its SSH port does not answer yet').waitFor();
+    await dialog().getByText('SSH port is not reachable yet').waitFor();
     // The tiny container has no programs for its network, so those of the node run there.
     const inside = `nsenter --net --target "$(lxc-info -P /run/ringmaster/containers -n 102 -pH)"`;
     lab.run(
@@ -268,11 +268,11 @@ describe('the page of a guest', { skip: whyNoGuests }, () => {
       ssh-keygen -q -t ed25519 -N '' -f /var/tmp/guest-key &&
       ${inside} /usr/sbin/sshd -f /dev/null -h /var/tmp/guest-key -o PidFile=/var/tmp/guest-sshd.pid`,
     );
-    await dialog().getByText('Its SSH port answers, as seen from pve1.').waitFor();
+    await dialog().getByText('SSH port is reachable from pve1.').waitFor();
     lab.run('pve1', 'kill "$(cat /var/tmp/guest-sshd.pid)"');
     assert.equal(await dialog().getByTestId('ssh-line').innerText(), 'ssh root@192.0.2.42');
     await view.screenshot('guest-page/answers');
-    await press('Show its page');
+    await press('Open guest page');
     await part('Addresses').getByText('From the container.').waitFor();
     await view.page.emulateMedia({ colorScheme: 'light' });
     await view.screenshot('guest-page/container-light');
@@ -283,7 +283,7 @@ describe('the page of a guest', { skip: whyNoGuests }, () => {
     await click('Disks', 'Add a disk…');
     await fill('Size in GiB', '1');
     await fill('Path in the container', '/srv/data');
-    await submit('Add the disk');
+    await submit('Add disk');
     await page.evaluate("location.hash = '#/guests'");
     await page.getByTestId('guest-102').getByText('192.0.2.42').waitFor();
     await page.getByRole('button', { name: 'Reboot dns' }).click();
@@ -310,15 +310,15 @@ describe('the page of a guest', { skip: whyNoGuests }, () => {
     await fill('Name', 'often');
     await dialog().getByLabel('Guests', { exact: true }).selectOption('chosen');
     await dialog().getByRole('checkbox', { name: 'dns' }).check();
-    await fill('Keep the last', '1');
+    await fill('Keep last', '1');
     await view.screenshot('guest-page/job-light');
     await dialog().getByLabel('Days').selectOption('other');
     await fill('Schedule', '*:*:0/15');
-    await press('Add the job');
+    await press('Add job');
     await page.getByTestId('job-often').getByText('Last 1').waitFor();
     await until('the backup', 90_000, () => lab.on('pve1', 'ls /var/lib/vz/dump/vzdump-lxc-102-*.tar.zst').code === 0);
-    await page.getByRole('switch', { name: 'Run often' }).click();
-    await page.getByRole('switch', { name: 'Run often', checked: false }).waitFor();
+    await page.getByRole('switch', { name: 'Enable often' }).click();
+    await page.getByRole('switch', { name: 'Enable often', checked: false }).waitFor();
     assert.match(lab.run('pve1', 'cat /etc/pve/jobs.cfg'), /^\tenabled 0$/m);
     await view.screenshot('guest-page/jobs-light');
     await page.getByRole('button', { name: 'Remove often…' }).click();
@@ -339,7 +339,7 @@ describe('the page of a guest', { skip: whyNoGuests }, () => {
     await part('Backups').getByRole('button', { name: 'Back up…' }).click();
     await press('Back up');
     await part('Backups').getByText('local:backup/vzdump-lxc-100-').waitFor();
-    await isIn('Off');
+    await isIn('Stopped');
     await choose('Clone…');
     await fill('Name', 'copy');
     await press('Clone');

@@ -60,7 +60,7 @@ test('a guest is made in three fields, and several start together', async () => 
   await page.getByRole('checkbox', { name: 'Select all' }).check();
   await page.getByRole('toolbar').getByRole('button', { name: 'Start' }).click();
   await until(() => invented.requests.length > 0);
-  await page.getByRole('button', { name: 'Clear the selection' }).click();
+  await page.getByRole('button', { name: 'Clear selection' }).click();
   assert.deepEqual(invented.requests.splice(0), [{ kind: 'start', vmids: [102] }]);
 });
 
@@ -72,13 +72,13 @@ test('a fixed address may come with name servers', async () => {
   await page.getByTestId('guest-image').selectOption('local:iso/ubuntu-24.04-server-cloudimg-amd64.img');
   await dialog.getByLabel('SSH key').selectOption('none');
   await dialog.getByLabel('Address', { exact: true }).fill('192.0.2.40/24');
-  await dialog.getByLabel('Name servers').fill('dns');
+  await dialog.getByLabel('DNS servers').fill('dns');
   await page.getByTestId('create-guest-ok').click();
-  await dialog.getByText('Enter addresses, separated by spaces.').waitFor();
+  await dialog.getByText('Enter IP addresses, separated by spaces.').waitFor();
   for (const colorScheme of ['light', 'dark'] as const) {
     await page.emulateMedia({ colorScheme });
     await view.screenshot(`name-servers-${colorScheme}`);
-    await dialog.getByLabel('Name servers').fill('192.0.2.53');
+    await dialog.getByLabel('DNS servers').fill('192.0.2.53');
   }
   await page.getByTestId('create-guest-ok').click();
   await until(() => invented.requests.length > 0);
@@ -231,7 +231,7 @@ test('the list has addresses and HA, says why an action cannot work, and clears 
   const nodes = [...inventedHa([]).nodes.slice(0, 2), { name: 'pve3', state: 'pending', isOutside: true } as const];
   ha.shown = inventedHa(resources, { nodes });
   await page.getByTestId('guest-102').getByText('HA error').waitFor();
-  assert.match(await page.getByTestId('guest-103').innerText(), /Storage away.*192\.168\.115\.103\s+Yes/s);
+  assert.match(await page.getByTestId('guest-103').innerText(), /Storage offline.*192\.168\.115\.103\s+Yes/s);
   assert.ok(await page.getByRole('button', { name: 'Reboot files' }).isDisabled());
   await page.getByTestId('guest-104').click({ button: 'right' });
   await page.getByRole('menuitem', { name: /Shut down.*It is locked \(backup\)/, disabled: true }).waitFor();
@@ -243,20 +243,20 @@ test('the list has addresses and HA, says why an action cannot work, and clears 
   assert.deepEqual(invented.requests.splice(0), [{ kind: 'reboot', vmids: [101] }]);
 
   await page.getByTestId('guest-102').click({ button: 'right' });
-  await page.getByRole('menuitem', { name: 'Clear its HA error…' }).click();
+  await page.getByRole('menuitem', { name: 'Clear HA error…' }).click();
   await view.screenshot('ha-clear');
-  await page.getByRole('button', { name: 'Clear the error', exact: true }).click();
+  await page.getByRole('button', { name: 'Clear error', exact: true }).click();
   await until(() => ha.cleared.length > 0);
   await page.getByTestId('view-ha').click();
-  await page.getByTestId('ha-ct-103').getByText('the storage nas does not answer').waitFor();
+  await page.getByTestId('ha-ct-103').getByText('storage nas is not responding').waitFor();
   await page.getByText('Not in HA', { exact: true }).waitFor();
   await pictures('ha-broken');
-  await page.getByTestId('ha-vm-102').getByRole('button', { name: 'Clear the error…' }).click();
-  await page.getByRole('button', { name: 'Clear the error', exact: true }).click();
+  await page.getByTestId('ha-vm-102').getByRole('button', { name: 'Clear error…' }).click();
+  await page.getByRole('button', { name: 'Clear error', exact: true }).click();
   await until(() => ha.cleared.length > 1);
   assert.deepEqual(ha.cleared, ['vm:102', 'vm-102']);
   await page.evaluate("location.hash = '#/guests/104'");
-  await page.getByText('It cannot be changed now. It is locked').waitFor();
+  await page.getByText('This guest cannot be changed right now. It is locked').waitFor();
   await page
     .getByRole('group', { name: /It is locked/ })
     .first()
@@ -281,7 +281,7 @@ test('a pause does not promise that sbd resets no node', async () => {
   ha.shown = inventedHa([inventedResource('vm:101', 'pve1'), inventedResource('ct:103', 'pve2')]);
   await page.getByTestId('view-ha').click();
   await page.getByTestId('ha-pause').click();
-  await page.getByText('Only sbd, where it is set up').waitFor();
+  await page.getByText('Only sbd, if configured').waitFor();
   await pictures('ha-pause');
   await page.getByTestId('ha-pause-ok').click();
   await page.getByTestId('ha-paused').getByText('sbd ignores this mode').waitFor();
@@ -294,7 +294,7 @@ test('HA of Proxmox VE shows its rules, and which of them it does not apply', as
   ha.shown = proxmoxHaView(stateAt('against-strict', 0));
   await page.getByTestId('view-ha').click();
   await page.getByText('vm:100 runs on pve1, pve3 only').waitFor();
-  await page.getByText('Not in force: rule is ineffective').waitFor();
+  await page.getByText('Not active: rule is ineffective').waitFor();
   await page.getByTestId('view-all').click();
 });
 

@@ -86,7 +86,7 @@ function showsTheOrders(demo: DemoApp, ordered: Ordered, { firewall, guests }: S
     const shown = guests.find((one) => one.vmid === vmid);
     if (shown?.node !== node) return false;
     if (dead.includes(node)) return shown.label === 'Unknown';
-    return runs === null || (runs === true ? /^Running$/ : /^(Off|Waits)$/).test(shown.label);
+    return runs === null || (runs === true ? /^Running$/ : /^(Stopped|Waiting)$/).test(shown.label);
   });
   if (!hasGuests || ordered.firewall === null) return hasGuests;
   const wanted = isOn(ordered.firewall) ? 'on' : 'off';

@@ -29,7 +29,7 @@ const OPENED: Readonly<Record<string, readonly [query: string, title: RegExp]>> 
   'guests/RestoreDialog': ['qmrestore', /^Restore/],
   'guests/create/CreateGuestDialog': ['new vm', /^Create a guest/],
   'guests/SnapshotDialog': ['take snapshot web1', /^Take a snapshot/],
-  'guests/hardware/CardDialog': ['add nic web1', /^Add a network card to/],
+  'guests/hardware/CardDialog': ['add nic web1', /^Add a network interface to/],
   'guests/hardware/DiskDialog': ['add disk db1', /^Add a disk to .*db1/],
   'guests/jobs/JobDialog': ['add backup job', /^Add a backup job/],
   'ha/AddToHaDialog': ['set up stonith', /^Set up fencing/],

@@ -114,7 +114,7 @@ test('the result has a button for a resource, a daemon of Ceph and a replica', a
   await button('Repeat the job 200-0').click();
   await page.getByText('replica:200-0 was repaired.', { exact: true }).waitFor();
   await button('Clear the error of db…').click();
-  await page.getByRole('dialog').getByRole('button', { name: 'Clear the error' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Clear error' }).click();
   await gets(ha.cleared);
   assert.deepEqual([repaired, ha.cleared], [['ceph:osd.3', 'replica:200-0'], ['db']]);
 });

@@ -120,7 +120,7 @@ test('rules and groups are shown, each once, and those that HA drops say why', (
     'Rule "licence": vm:100 runs on pve1, pve3 only; used',
     'Rule "near": vm:101 prefers pve1 (priority 2), pve2 (priority 1); used',
     'Rule "spread": vm:105 and vm:106 run on different nodes; used',
-    'Rule "pair": vm:100 and vm:107 run on one node; used',
+    'Rule "pair": vm:100 and vm:107 run on the same node; used',
     'Rule "alone": vm:106; rule is ineffective as there are less than two resources',
   ]);
   assert.deepEqual(shown(stateAt('group', 0, { groups: 'group: fast\n\tnodes pve1,pve3\n\trestricted 1\n' })), [
@@ -134,7 +134,7 @@ const labels = (state: ProxmoxState): string => {
 };
 
 test('HA in maintenance mode leaves its nodes alone, and a frozen guest is as the list of guests says', () => {
-  assert.equal(labels(stateAt('pause', 4)), 'maintenance, maintenance, maintenance, Running, Needs you, Off');
+  assert.equal(labels(stateAt('pause', 4)), 'maintenance, maintenance, maintenance, Running, Blocked, Stopped');
   const resumed = statesOf('pause').slice(4);
   const progress = (state: ProxmoxState): Progress => maintenanceModeProgress(proxmoxHaView(state), false);
   assert.equal(course(resumed, progress), 'queued queued queued queued seen');

@@ -75,9 +75,9 @@ test('a guest has the jobs that take it, and its firewall needs three switches',
     described({ files }).jobs.map(({ id }) => id),
     ['named', 'pooled'],
   );
-  assert.match(firewallWords(described({ files })).words, /off in cluster\.fw/);
+  assert.match(firewallWords(described({ files })).words, /disabled in cluster\.fw/);
   files.set('firewall/cluster.fw', '[OPTIONS]\nenable: 1\n');
-  assert.equal(firewallWords(described({ files })).words, 'It is enabled for net0, with 1 rule.');
+  assert.equal(firewallWords(described({ files })).words, 'The guest firewall is enabled for net0, with 1 rule.');
   assert.equal(firewallWords(described({ files, text: CLOUD.replace(',firewall=1', '') })).isOn, false);
 });
 
@@ -153,12 +153,12 @@ test('a login is checked, and the agent accepts the options that it becomes', ()
   ]);
   const inUse = (address: string) => loginProblems({ ...login, address }, taken).address;
   assert.deepEqual(['192.0.2.40/24', '2001:DB8:0::1/64', '192.0.2.41/24'].map(inUse), [
-    'web (101) has this address.',
-    'db (102) has this address.',
+    'This address is already used by web (101).',
+    'This address is already used by db (102).',
     null,
   ]);
   const memory = (typed: string) => memoryProblem(typed, 'pve1', 32 * 2 ** 30);
-  assert.deepEqual(['999999', '32768'].map(memory), ['pve1 has only 32768 MiB.', null]);
+  assert.deepEqual(['999999', '32768'].map(memory), ['pve1 has only 32768 MiB of memory.', null]);
   assert.deepEqual(wrong({ nameServers: '192.0.2.53 dns' }), ['nameServers']);
   assert.deepEqual(wrong({ repeated: '-a secret' }), ['repeated']);
   assert.deepEqual(wrong({ password: '$6$salt$hash', repeated: '$6$salt$hash' }), ['password']);

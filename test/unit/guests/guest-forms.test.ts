@@ -83,7 +83,7 @@ test('the page adds quorum, linked clones, HA and the age of the agent', () => {
   assert.deepEqual([label, words], ['HA error', 'Its start failed on pve2: no disk']);
   assert.equal(
     stateOf(withHaState(inHa, [inventedResource('vm:100', 'pve1', { awayStorages: ['nas'] })])).label,
-    'Storage away',
+    'Storage offline',
   );
   assert.equal(withHaState(inHa, []).haState, 'unknown');
 });

@@ -137,7 +137,7 @@ test('the app destroys only the snapshots that its question names', () => {
     { vmid: 102, name: 'old' },
   ]);
   assert.deepEqual(request, { kind: 'destroy', vmids: [100, 101, 102], withSnapshots: [100] });
-  assert.match(sentences.join('\n'), /^The snapshots of .*web.* are deleted too: clean\.$/);
+  assert.match(sentences.join('\n'), /^The snapshots of .*web.* are also deleted: clean\.$/);
 });
 
 test('a clone has its own ids, and no state of its source', () => {

@@ -36,9 +36,9 @@ test('problems come first, unknown values last, and names are in the order of pe
 
 test('a guest says what happens to it, and why it waits', () => {
   const off = inventedGuest(101, { state: 'off' });
-  assert.equal(stateOf(off).label, 'Off');
-  assert.equal(stateOf(off, null, true).label, 'Waits');
-  assert.equal(stateOf({ ...off, onBoot: false }, null, true).label, 'Off');
+  assert.equal(stateOf(off).label, 'Stopped');
+  assert.equal(stateOf(off, null, true).label, 'Waiting');
+  assert.equal(stateOf({ ...off, onBoot: false }, null, true).label, 'Stopped');
   const migration = {
     state: 'running',
     clusterId: 'prod',

@@ -20,10 +20,10 @@ test('a resource that needs a person comes first, and says why', () => {
   assert.deepEqual(
     worstFirst(all).map((one) => `${one.id}: ${resourceWords(one).label}. ${resourceWords(one).words}`),
     [
-      'vm-103: Needs you. start failed on pve2: no disk · can run on pve1, pve2 only',
+      'vm-103: Blocked. start failed on pve2: no disk · can run on pve1, pve2 only',
       'vm-104: Failed. ',
-      'vm-101: Running. 1 failure before',
-      'vm-102: Off. switched off by a person',
+      'vm-101: Running. 1 failure recorded',
+      'vm-102: Stopped. stopped by an administrator',
     ],
   );
 });
