@@ -22,7 +22,7 @@ const drawer = useDrawer();
 const upload = useUpload(clusterId);
 onBeforeUnmount(upload.cancel);
 
-const SOURCE_WORDS = { usual: 'Usual image', url: 'URL', computer: 'This computer' };
+const SOURCE_WORDS = { usual: 'Image catalog', url: 'URL', computer: 'This computer' };
 const SOURCES = (['usual', 'url', 'computer'] as const).map((value) => ({ value, text: SOURCE_WORDS[value] }));
 const source = ref<keyof typeof SOURCE_WORDS>('usual');
 const usual = ref(available[0]?.name ?? '');
@@ -41,13 +41,13 @@ const content = computed(() =>
 );
 const nameError = computed(() =>
   filename.value !== '' && ownContent.value === null
-    ? 'The name must end in .qcow2, .img, .raw, .vmdk, .iso or .tar with its compression.'
+    ? 'The file name must end in .qcow2, .img, .raw, .vmdk, .iso or a compressed .tar extension.'
     : null,
 );
 const checksum = computed(() => readChecksum(typedSum.value));
 const sumError = computed(() =>
   source.value === 'url' && typedSum.value.trim() !== '' && checksum.value === null
-    ? 'This is no checksum of MD5, SHA-1 or SHA-2.'
+    ? 'Enter an MD5, SHA-1 or SHA-2 checksum.'
     : null,
 );
 
@@ -91,14 +91,14 @@ async function add(): Promise<void> {
     :act="add"
     @close="emit('close')"
   >
-    <Field v-slot="{ id }" label="From">
+    <Field v-slot="{ id }" label="Source">
       <SelectInput :id="id" v-model="source" :options="SOURCES" autofocus />
     </Field>
     <Field
       v-if="source === 'usual'"
       v-slot="{ id }"
       label="Image"
-      hint="It is checked against the checksum that its publisher lists."
+      hint="The download is verified against the publisher’s checksum."
     >
       <SelectInput
         :id="id"
@@ -112,7 +112,7 @@ async function add(): Promise<void> {
       <TextField
         v-model="typedSum"
         label="Checksum"
-        hint="SHA-256, SHA-512 or another. Without it the file is not checked."
+        hint="MD5, SHA-1 or SHA-2. If empty, the download is not verified."
         :error="sumError"
         mono
       />
@@ -121,9 +121,9 @@ async function add(): Promise<void> {
       <input :id="id" type="file" @change="pick" />
     </Field>
     <Banner v-if="fitting.length === 0" tone="warn">
-      No active storage takes this content: {{ contentWords(content ?? '') }}.
+      No active storage accepts this content type: {{ contentWords(content ?? '') }}.
     </Banner>
-    <Field v-else v-slot="{ id }" label="Store it on">
+    <Field v-else v-slot="{ id }" label="Target storage">
       <SelectInput :id="id" v-model="chosen" :options="fitting" />
     </Field>
     <p v-if="upload.progress.value !== null" role="status">{{ upload.progress.value }}</p>

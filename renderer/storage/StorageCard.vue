@@ -28,7 +28,7 @@ const opened = ref<string | null>(null);
 const shareOf = ({ free, used }: Place): number => (used + free === 0 ? 0 : used / (used + free));
 const toneOf = (place: Place): string => (shareOf(place) >= 0.98 ? 'bad' : shareOf(place) >= 0.9 ? 'warn' : '');
 
-const SHARING_WORDS = { proven: 'Shared, proven', refuted: 'Not shared', open: 'Shared, not proven' };
+const SHARING_WORDS = { proven: 'Shared, verified', refuted: 'Not shared', open: 'Shared, not verified' };
 </script>
 
 <template>
@@ -43,14 +43,14 @@ const SHARING_WORDS = { proven: 'Shared, proven', refuted: 'Not shared', open: '
           <Badge v-else-if="result !== null" :tone="TONES[result.verdict]" :title="asSentence(result.sentence)">{{
             SHARING_WORDS[result.verdict]
           }}</Badge>
-          <Badge v-else-if="storage.isShared">{{ proof === null ? 'Shared' : 'Shared, being checked' }}</Badge>
+          <Badge v-else-if="storage.isShared">{{ proof === null ? 'Shared' : 'Shared, verifying' }}</Badge>
         </div>
         <p class="muted small-text breaks">{{ summaryOf(storage) }}</p>
         <p v-if="storage.kind === 'unsupported'" class="muted small-text">
-          Only folders and NFS can be used. Its section stays in storage.cfg.
+          Only directory and NFS storage is supported. This entry is kept in storage.cfg.
         </p>
         <p v-else-if="storage.kind === 'usable' && places.length === 0" class="muted small-text">
-          None of its nodes answers.
+          None of the nodes with this storage is responding.
         </p>
       </div>
       <Menu v-if="menu.length > 0" :entries="menu"><RowMenuButton :label="`Actions for ${storage.id}`" /></Menu>
@@ -58,7 +58,7 @@ const SHARING_WORDS = { proven: 'Shared, proven', refuted: 'Not shared', open: '
     <div v-if="result !== null && result.verdict !== 'proven'" class="verdict">
       <Banner :tone="TONES[result.verdict]">
         {{ asSentence(result.sentence) }}
-        {{ result.verdict === 'refuted' ? 'Migration and HA refuse guests with disks here.' : '' }}
+        {{ result.verdict === 'refuted' ? 'Guests with disks on this storage cannot be migrated or added to HA.' : '' }}
       </Banner>
     </div>
     <template v-for="place in places" :key="place.node">

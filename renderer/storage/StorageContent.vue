@@ -25,16 +25,16 @@ watch(
   { immediate: true },
 );
 
-const COLUMNS = { name: 'Name', content: 'Content', guest: 'Guest', size: 'Size', changed: 'Changed' };
+const COLUMNS = { name: 'Name', content: 'Content', guest: 'Guest', size: 'Size', changed: 'Modified' };
 </script>
 
 <template>
   <div class="volumes stack-2">
     <Banner v-if="error !== null" tone="bad">{{ asSentence(error) }}</Banner>
     <Loading v-else-if="volumes === null" />
-    <p v-else-if="volumes.length === 0" class="muted">Nothing is on it.</p>
+    <p v-else-if="volumes.length === 0" class="muted">This storage is empty.</p>
     <template v-else>
-      <table class="full-table" :aria-label="`The content of ${id}`">
+      <table class="full-table" :aria-label="`Content of ${id}`">
         <thead>
           <tr class="faint small-text">
             <th v-for="(text, column) in COLUMNS" :key="column" scope="col" :class="column">{{ text }}</th>

@@ -45,7 +45,7 @@ function save(): Promise<void> {
 
 <template>
   <ActionDialog
-    :title="before === null ? 'Add a storage' : `Change ${form.id}`"
+    :title="before === null ? 'Add storage' : `Edit ${form.id}`"
     :action="before === null ? 'Add' : 'Save'"
     :width="580"
     :disabled="!isComplete"
@@ -66,7 +66,7 @@ function save(): Promise<void> {
       <TextField
         v-else
         v-model="form.path"
-        label="Folder"
+        label="Directory"
         hint="The same path on each node, such as /srv/guests."
         mono
       />
@@ -75,7 +75,7 @@ function save(): Promise<void> {
       v-if="form.type === 'nfs'"
       v-model="form.options"
       label="Mount options"
-      hint="Optional, such as vers=4.2."
+      hint="Optional. For example, vers=4.2."
       mono
     />
     <TickList v-model="form.content" label="Content" :options="choices(CONTENT_WORDS)" />
@@ -83,18 +83,16 @@ function save(): Promise<void> {
     <TextField
       v-if="before !== null && form.content.includes('backup')"
       v-model="form.retention"
-      label="Backups to keep"
-      hint="Such as keep-last=3,keep-weekly=4. Empty keeps all."
+      label="Backup retention"
+      hint="For example, keep-last=3,keep-weekly=4. Leave empty to keep all backups."
       mono
     />
     <div v-if="form.type === 'dir' || before !== null" class="stack-2">
       <template v-if="form.type === 'dir'">
-        <label class="row-2" title="One node writes a file, and the others must see it."
-          ><Switch v-model="form.isShared" />All nodes see the same files</label
+        <label class="row-2" title="To verify this, one node writes a test file that the others must see."
+          ><Switch v-model="form.isShared" />Shared between nodes</label
         >
-        <label class="row-2"
-          ><Switch v-model="form.isMountPoint" />Use it only while a file system is mounted there</label
-        >
+        <label class="row-2"><Switch v-model="form.isMountPoint" />Require a mounted file system</label>
       </template>
       <label v-if="before !== null" class="row-2"><Switch v-model="form.isEnabled" />Enabled</label>
     </div>

@@ -64,11 +64,11 @@ function menuOf(storage: ShownStorage): MenuEntry[] {
   if (!isOurs.value || kind === 'unsupported') return [];
   const item = { kind: 'item', disabled: !mayChange.value } as const;
   const entries: (MenuEntry | false)[] = [
-    { ...item, text: 'Change…', icon: Pencil, run: () => ask({ kind: 'edit', storage }) },
+    { ...item, text: 'Edit…', icon: Pencil, run: () => ask({ kind: 'edit', storage }) },
     isShared &&
       kind === 'usable' && {
         ...item,
-        text: 'Check whether it is shared',
+        text: 'Verify shared access',
         icon: RefreshCw,
         run: () => void prove(storage),
       },
@@ -85,12 +85,9 @@ function menuOf(storage: ShownStorage): MenuEntry[] {
 </script>
 
 <template>
-  <ScreenFrame
-    title="Storage"
-    :subtitle="isOurs ? '' : 'Proxmox VE manages these storages. This page only shows them.'"
-  >
+  <ScreenFrame title="Storage" :subtitle="isOurs ? '' : 'Proxmox VE manages this storage. This page is read-only.'">
     <template v-if="isOurs" #actions>
-      <Button :icon="Plus" :disabled="!mayChange" @click="ask({ kind: 'edit', storage: null })">Add a storage…</Button>
+      <Button :icon="Plus" :disabled="!mayChange" @click="ask({ kind: 'edit', storage: null })">Add storage…</Button>
       <Button
         v-if="cluster.capabilities.realMachines"
         :icon="Download"
@@ -101,14 +98,19 @@ function menuOf(storage: ShownStorage): MenuEntry[] {
         Add an image…
       </Button>
     </template>
-    <Loading v-if="known === null && error === null" text="Asking the nodes" />
-    <EmptyState v-else-if="storages.length === 0" :icon="ServerCrash" title="The storages cannot be read" tone="bad">
+    <Loading v-if="known === null && error === null" text="Loading the storage list" />
+    <EmptyState
+      v-else-if="storages.length === 0"
+      :icon="ServerCrash"
+      title="Could not load the storage list"
+      tone="bad"
+    >
       <p v-for="sentence in error === null ? known?.notes.slice(0, 3) : [error]" :key="sentence">{{ sentence }}</p>
       <p>{{ PAGE_ASKS_AGAIN }}</p>
     </EmptyState>
     <div v-else class="page full-height" tabindex="0" role="group" aria-label="Storage">
       <div class="stack">
-        <Banner v-if="error !== null" tone="warn">This list is old: {{ error }}</Banner>
+        <Banner v-if="error !== null" tone="warn">This list is outdated: {{ error }}</Banner>
         <Banner v-for="sentence in known?.notes" :key="sentence" tone="warn">{{ sentence }}</Banner>
         <Banner v-for="{ id, steps, title } in downloads" :key="id" tone="accent" data-testid="download">
           <strong>{{ title }}</strong>
@@ -153,7 +155,7 @@ function menuOf(storage: ShownStorage): MenuEntry[] {
       :act="remove.bind(null, asked.id)"
       @close="asked = null"
     >
-      <p>The nodes stop using it. Its files stay where they are. It cannot be removed while a guest uses it.</p>
+      <p>The nodes stop using this storage. Its files are not deleted. It cannot be removed while a guest uses it.</p>
     </ActionDialog>
   </ScreenFrame>
 </template>

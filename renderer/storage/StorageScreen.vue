@@ -14,9 +14,9 @@ const fleet = useFleet();
   <ScreenFrame v-else title="Storage">
     <EmptyState
       :icon="HardDrive"
-      :title="fleet.cluster === null ? 'There is no cluster yet' : 'This cluster has no list of storages'"
+      :title="fleet.cluster === null ? 'There is no cluster yet' : 'No storage list for this cluster'"
     >
-      <template v-if="fleet.cluster === null">The nodes of a cluster share one list of storages.</template>
+      <template v-if="fleet.cluster === null">The nodes of a cluster share one storage configuration.</template>
       <template v-else>{{ whyUnavailable(fleet.cluster, 'storage') }}</template>
     </EmptyState>
   </ScreenFrame>

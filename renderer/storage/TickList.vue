@@ -12,7 +12,7 @@ const chosen = defineModel<string[]>({ required: true });
         <input v-model="chosen" type="checkbox" :value="value" />{{ text }}
       </label>
     </div>
-    <p v-if="chosen.length === 0" class="wrong small-text">Choose at least one.</p>
+    <p v-if="chosen.length === 0" class="wrong small-text">Select at least one.</p>
   </fieldset>
 </template>
 

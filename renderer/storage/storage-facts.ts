@@ -43,8 +43,8 @@ const named = (names: Readonly<Record<string, string>>, key: string): string =>
   Object.hasOwn(names, key) ? (names[key] ?? key) : key;
 
 export const CONTENT_WORDS = {
-  images: 'Disks of machines',
-  rootdir: 'Disks of containers',
+  images: 'VM disks',
+  rootdir: 'Container disks',
   import: 'Cloud images',
   iso: 'ISO images',
   vztmpl: 'Container templates',
@@ -54,7 +54,7 @@ export const CONTENT_WORDS = {
 
 export const contentWords = (content: string): string => named(CONTENT_WORDS, content);
 export const CONTENTS = Object.keys(CONTENT_WORDS);
-export const TYPE_WORDS: Readonly<Record<UsableKind, string>> = { dir: 'Folder', nfs: 'NFS' };
+export const TYPE_WORDS: Readonly<Record<UsableKind, string>> = { dir: 'Directory', nfs: 'NFS' };
 
 /** `Folder /srv/data · ISO images, Backups` */
 export function summaryOf({ content, options, type }: ShownStorage): string {

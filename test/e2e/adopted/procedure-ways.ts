@@ -110,7 +110,7 @@ export const WAYS: Readonly<Record<ProcedureId, Way>> = {
   backupJobs: action(inPalette('Add a backup job'), dialog(/^Add a backup job/)),
   files: { entry: inSidebar('Files'), reached: testId('files'), reasonOn: 'page' },
   storage: { entry: inSidebar('Storage'), reached: (page) => page.getByText('tank').first(), reasonOn: 'page' },
-  storageEditing: action(inPalette('Add a storage'), dialog(/^Add a storage/)),
+  storageEditing: action(inPalette('Add a storage'), dialog(/^Add storage/)),
   haControl: action(inPalette('Put HA into maintenance mode'), dialog(/^Put HA into/)),
   haSetup: action(inPalette('Set up fencing'), dialog(/^Set up fencing/)),
 };

@@ -71,7 +71,7 @@ const inBothThemes = async (name: string): Promise<void> => {
 
 test('every screen says that it is simulated and has something to show, and offers nothing that cannot work', async () => {
   const contents = {
-    Storage: page.getByTestId('storage-nas').getByText('Shared, proven'),
+    Storage: page.getByTestId('storage-nas').getByText('Shared, verified'),
     Firewall: page.getByTestId('first-firewall'),
     Network: page.getByText('Is this network suitable for a cluster?'),
     Files: page.getByText('jobs.cfg').first(),

@@ -47,7 +47,7 @@ const OPENED: Readonly<Record<string, readonly [query: string, title: RegExp]>> 
   'palette/ShortcutsDialog': ['shortcuts', /^Keyboard/],
   'repair/RepairDialog': ['repair', /^Repair prod/],
   'storage/ImageDialog': ['download iso', /^Add an image/],
-  'storage/StorageDialog': ['add nfs', /^Add a storage/],
+  'storage/StorageDialog': ['add nfs', /^Add storage/],
   'support-report/ReportDialog': ['sosreport', /^A report/],
   'timeline/PasteLogs': ['pasted', /^Explain pasted/],
   'topology/DissolveDialog': ['dissolve', /^Dissolve/],

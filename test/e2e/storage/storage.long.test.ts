@@ -123,20 +123,20 @@ describe('pvesm and the page Storage', { skip: whyNot }, () => {
     };
     await until('three hosts', 90_000, () => app.snapshot().hosts.filter(({ report }) => report !== null).length === 3);
     await page.getByRole('navigation').getByRole('link', { name: 'Storage' }).click();
-    await card('common').getByText('Shared, proven').waitFor();
+    await card('common').getByText('Shared, verified').waitFor();
     await card('common').getByRole('button', { name: 'pve1, pve2' }).click();
     await card('common').getByText('common:100/vm-100-disk-0.qcow2').waitFor();
 
-    await press('Add a storage…');
+    await press('Add storage…');
     await field('Name').fill('data');
-    await field('Folder').fill('/var/tmp/data');
-    await dialog.getByRole('switch', { name: 'All nodes see the same files' }).click();
+    await field('Directory').fill('/var/tmp/data');
+    await dialog.getByRole('switch', { name: 'Shared between nodes' }).click();
     await press('Add');
     await dialog.getByText('pve2, pve3 do not see a file').waitFor();
     await screenshot('storage-add');
-    await dialog.getByRole('switch', { name: 'All nodes see the same files' }).click();
+    await dialog.getByRole('switch', { name: 'Shared between nodes' }).click();
     await press('Add');
-    await choose('data', 'Change…');
+    await choose('data', 'Edit…');
     await field('Backups').uncheck();
     await press('Save');
     await dialog.waitFor({ state: 'detached' });
@@ -145,8 +145,8 @@ describe('pvesm and the page Storage', { skip: whyNot }, () => {
     await card('data').getByRole('button', { name: 'pve1' }).click();
     const addImage = async (from: string): Promise<void> => {
       await press('Add an image…');
-      await field('From').selectOption(from);
-      await field('Store it on').selectOption('data pve1');
+      await field('Source').selectOption(from);
+      await field('Target storage').selectOption('data pve1');
     };
     await addImage('computer');
     await field('File').setInputFiles({
@@ -173,7 +173,7 @@ describe('pvesm and the page Storage', { skip: whyNot }, () => {
       .getByText(/% of 100 KiB/)
       .waitFor();
     lab.run('pve2', 'umount /var/lib/shared');
-    await choose('common', 'Check whether it is shared');
+    await choose('common', 'Verify shared access');
     await card('common').getByText('pve2 does not see a file').waitFor();
     await page.emulateMedia({ colorScheme: 'light' });
     await screenshot('storage-not-shared');
