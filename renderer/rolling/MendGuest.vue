@@ -42,13 +42,13 @@ function mend(): void {
       clusterId: cluster.id,
       ask: { kind: 'move', guests: [found], target: request.target },
     });
-  void useToasts().attempt(`Could not mend ${name.value}`, () => sendRequest(cluster.id, request));
+  void useToasts().attempt(`Could not recover ${name.value}`, () => sendRequest(cluster.id, request));
 }
 </script>
 
 <template>
   <div v-if="guest !== undefined" class="mend" :data-testid="`mend-${vmid}`">
-    <p v-if="step === null" class="muted">{{ name }} runs on {{ guest.node }} again.</p>
+    <p v-if="step === null" class="muted">{{ name }} is running on {{ guest.node }} again.</p>
     <template v-else>
       <Button size="s" :disabled="away !== undefined" :busy="isBusy" @click="mend">{{ step.text }}</Button>
       <p v-if="away !== undefined" class="muted small-text">Start {{ away.name }} first.</p>

@@ -30,7 +30,7 @@ async function repair({ id, key }: Lost): Promise<void> {
   <MendResource v-if="resources.length > 0" class="mend" :cluster="cluster" :ids="resources" />
   <div v-if="repairable.length > 0" class="mend row-2 wraps">
     <Button v-for="one in repairable" :key="one.key" size="s" :busy="busy.has(one.key)" @click="repair(one)">
-      {{ one.kind === 'ceph' ? `Start ${one.id}` : `Repeat the job ${one.id}` }}
+      {{ one.kind === 'ceph' ? `Start ${one.id}` : `Rerun job ${one.id}` }}
     </Button>
   </div>
 </template>

@@ -22,15 +22,17 @@ const KINDS = [
   { value: 'reboot', text: 'Reboot only', icon: RotateCw },
 ] as const;
 const CHOICES: Readonly<Record<Stuck['choices'][number], (one: Stuck) => string>> = {
-  'copy-disks': () => 'Copy its disks, there and back',
-  migrate: () => 'Migrate it all the same',
+  'copy-disks': () => 'Migrate with local disks, and back afterward',
+  migrate: () => 'Migrate anyway',
   'shut-down': ({ isInterrupted }) =>
-    isInterrupted === true ? 'Allow this' : 'Stop it, and start it again afterwards',
+    isInterrupted === true ? 'Allow the interruption' : 'Shut down and restart afterward',
   'skip-node': ({ node }) => `Skip ${node}`,
 };
 
 const headlineOf = ({ isInterrupted, name, node }: Stuck): string =>
-  isInterrupted === true ? `The turn of ${node} interrupts ${name}.` : `${name} cannot simply leave ${node}.`;
+  isInterrupted === true
+    ? `Maintenance on ${node} will interrupt ${name}.`
+    : `${name} cannot be migrated off ${node} automatically.`;
 
 const kind = ref(planned.kind);
 const holds = ref(false);
@@ -87,7 +89,7 @@ const begin = (): Promise<boolean> =>
     const plan = await backend.beginRolling(cluster.id, request.value);
     if (plan.isPossible) return void (planning.value = null);
     show(plan);
-    throw new Error('The cluster has changed since the plan was made. Nothing was begun.');
+    throw new Error('The cluster has changed since this plan was created. Nothing was started. Review the new plan.');
   });
 
 /** Lists the planned nodes first, in the order of the run. The nodes that are left out follow. */
@@ -116,7 +118,7 @@ const isPossible = computed(() => planned.plan?.isPossible === true && asking.er
     :aria-busy="asking.busy.value"
   >
     <header class="row-2 spread">
-      <h2 id="plan-title" class="title-m">One node after the other</h2>
+      <h2 id="plan-title" class="title-m">Rolling maintenance</h2>
       <IconButton label="Close the plan" :icon="X" @click="planning = null" />
     </header>
     <Views
@@ -124,13 +126,13 @@ const isPossible = computed(() => planned.plan?.isPossible === true && asking.er
       v-model="kind"
       class="kinds"
       :views="KINDS"
-      label="Each node gets"
+      label="Maintenance type"
     />
     <p class="muted small-text">
-      Each node is emptied, {{ kind === 'update' ? 'updated and rebooted' : 'rebooted' }}, and gets its guests back.
-      Nothing is changed until you begin.
+      One at a time, each node is drained, {{ kind === 'update' ? 'updated and rebooted' : 'rebooted' }}, and gets its
+      guests back. Nothing changes until you start.
       <template v-if="!cluster.capabilities.realMachines">Simulated nodes have no packages to update.</template>
-      <template v-if="cluster.capabilities.rollingBy === 'app'">The run waits while this app is closed.</template>
+      <template v-if="cluster.capabilities.rollingBy === 'app'">The run pauses while this app is closed.</template>
     </p>
 
     <Banner v-if="asking.error.value !== null" tone="bad">{{ asking.error.value }}</Banner>
@@ -146,9 +148,9 @@ const isPossible = computed(() => planned.plan?.isPossible === true && asking.er
     >
       <p class="breaks">{{ same[0]?.text }}</p>
       <p v-if="same.length > 1" class="muted small-text">
-        The same holds on {{ count(same.length - 1, 'other node') }}.
+        This also applies to {{ count(same.length - 1, 'other node') }}.
       </p>
-      <label class="row-2"><input v-model="accepts" type="checkbox" :value="key" />Accept this</label>
+      <label class="row-2"><input v-model="accepts" type="checkbox" :value="key" />Accept</label>
     </div>
     <fieldset
       v-for="one in stuck"
@@ -189,12 +191,12 @@ const isPossible = computed(() => planned.plan?.isPossible === true && asking.er
       </li>
     </ul>
     <details v-if="faults.length > 0" class="small-text">
-      <summary class="muted">
-        The run does not stop for {{ count(faults.length, 'fault') }} that the cluster has already
-      </summary>
+      <summary class="muted">The run ignores {{ count(faults.length, 'fault') }} that the cluster already has</summary>
       <p v-for="fault in faults" :key="fault" class="line breaks">{{ fault }}</p>
     </details>
-    <label class="row-2"><input v-model="holds" type="checkbox" />Pause at each empty node, for firmware</label>
+    <label class="row-2"
+      ><input v-model="holds" type="checkbox" />Pause after draining each node (for firmware updates)</label
+    >
 
     <Banner v-if="beginning.error.value !== null" tone="bad">{{ beginning.error.value }}</Banner>
     <div class="begin row-2">
@@ -202,7 +204,7 @@ const isPossible = computed(() => planned.plan?.isPossible === true && asking.er
         {{ kind === 'update' ? 'Update' : 'Reboot' }} {{ count(cluster.members.length - skip.length, 'node') }}
       </Button>
       <Button variant="ghost" :busy="asking.busy.value" @click="ask">
-        {{ asking.busy.value ? 'Asking the nodes' : 'Plan again' }}
+        {{ asking.busy.value ? 'Checking the nodes' : 'Refresh plan' }}
       </Button>
     </div>
   </section>

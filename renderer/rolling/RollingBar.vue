@@ -33,7 +33,7 @@ const done = computed(() => view.value?.run.nodes.filter(({ state }) => state !=
       >
       {{ view.trouble ?? stateWords(view.run) }}
     </p>
-    <Button size="s" @click="goTo({ screen: 'topology', rest: '', cluster: cluster.id })">Show the run</Button>
+    <Button size="s" @click="goTo({ screen: 'topology', rest: '', cluster: cluster.id })">Show progress</Button>
   </div>
 </template>
 

@@ -67,12 +67,12 @@ const choices = computed(() => {
   const { pause, turn } = run.value;
   const texts: Readonly<Record<Exclude<Choice, 'abort'>, string>> = {
     resume: pause?.kind === 'planned' ? 'Resume' : 'Try again',
-    'copy-disks': 'Migrate with the disks',
-    migrate: 'Migrate all the same',
+    'copy-disks': 'Migrate with local disks',
+    migrate: 'Migrate anyway',
     'shut-down':
       lost.value.length > 0 ? `Start ${aboutWords.value} after the reboot` : `Shut down ${aboutWords.value}…`,
-    leave: `Go on without ${aboutWords.value}`,
-    accept: 'Accept this, and go on',
+    leave: `Continue without ${aboutWords.value}`,
+    accept: 'Accept and continue',
     'skip-node': `Skip ${turn?.node}`,
   };
   return (pause === null ? [] : choicesOf(pause)).flatMap((choice) =>
@@ -107,7 +107,7 @@ function choose(choice: Choice): void {
     <header class="row-2 spread">
       <div class="fills">
         <h2 id="run-title" class="title-m">Rolling {{ run.kind }}</h2>
-        <p class="muted small-text breaks">{{ run.author }} began it {{ momentWords(run.startedMs) }}.</p>
+        <p class="muted small-text breaks">Started by {{ run.author }} {{ momentWords(run.startedMs) }}.</p>
       </div>
       <IconButton v-if="run.outcome !== null" label="Close the result" :icon="X" @click="closeRun(run.id)" />
     </header>
@@ -129,7 +129,7 @@ function choose(choice: Choice): void {
       <MendGuest v-for="vmid in lost" :key="vmid" :cluster="cluster" :vmid="vmid" />
       <MendLost :cluster="cluster" :run="run" />
     </Banner>
-    <Banner v-else-if="view.trouble !== null" tone="warn">The run waits. {{ view.trouble }}</Banner>
+    <Banner v-else-if="view.trouble !== null" tone="warn">The run is waiting. {{ view.trouble }}</Banner>
     <RunResult v-else-if="run.outcome !== null" :cluster="cluster" :run="run" />
     <p v-else class="state breaks" role="status">{{ stateWords(run) }}</p>
     <template v-if="run.outcome === null">
@@ -164,8 +164,8 @@ function choose(choice: Choice): void {
       @close="asksToShutDown = false"
     >
       <p>
-        The run shuts down {{ listed(about) }} instead of a migration, and goes on. That lasts until
-        {{ run.turn?.node }} is back from its reboot.
+        The run shuts down {{ listed(about) }} instead of migrating, and continues. The downtime lasts until
+        {{ run.turn?.node }} has rebooted.
       </p>
     </ActionDialog>
     <ActionDialog
@@ -177,12 +177,12 @@ function choose(choice: Choice): void {
       @close="asksToAbort = false"
     >
       <p v-if="run.abort === null">
-        A migration or an update that has begun is finished. Then the guests come home, and the standby
-        {{ (run.turn?.noout ?? 'none') === 'none' ? 'is' : "and Ceph's flag are" }} taken back. No further node has its
-        turn.
+        A migration or update in progress is completed first. Then the guests are migrated back, and the standby
+        {{ (run.turn?.noout ?? 'none') === 'none' ? 'is' : 'and the Ceph noout flag are' }} cleared. The remaining nodes
+        are skipped.
       </p>
       <p v-else>
-        The run is being aborted already. It then waits for nothing, and names all that it could not take back.
+        The run is already being aborted. This ends it immediately and lists everything that could not be reverted.
       </p>
     </ActionDialog>
   </section>

@@ -25,16 +25,16 @@ const tone = computed(() => (run.notes.length > 0 ? 'warn' : run.outcome?.kind =
 
 <template>
   <Banner :tone="tone" data-testid="run-end">
-    <p>{{ stateWords(run) }} It took {{ durationWords((run.outcome?.atMs ?? 0) - run.startedMs) }}.</p>
+    <p>{{ stateWords(run) }} Duration: {{ durationWords((run.outcome?.atMs ?? 0) - run.startedMs) }}.</p>
     <template v-if="run.notes.length > 0">
-      <p class="heading"><strong>This was not as before:</strong></p>
+      <p class="heading"><strong>Differences from before the run:</strong></p>
       <p v-for="note in run.notes" :key="note" class="line">{{ note }}</p>
     </template>
     <MendGuest v-for="{ home, vmid } in ledger.strays" :key="vmid" :cluster="cluster" :vmid="vmid" :home="home" />
     <MendLost :cluster="cluster" :run="run" />
   </Banner>
   <details v-for="{ node, packages } in updated" :key="node" class="small-text">
-    <summary>{{ node }} got {{ count(packages.count, 'package') }}</summary>
+    <summary>{{ node }}: {{ count(packages.count, 'package') }} updated</summary>
     <p class="muted breaks">{{ packageWords(packages) }}</p>
   </details>
   <details
@@ -43,7 +43,7 @@ const tone = computed(() => (run.notes.length > 0 ? 'warn' : run.outcome?.kind =
     :open="ledger.trips.length <= OPEN_TRIPS"
     data-testid="run-trips"
   >
-    <summary>Moves and downtime</summary>
+    <summary>Migrations and downtime</summary>
     <p v-for="trip in ledger.trips" :key="trip.key" class="line breaks">
       {{ trip.name }}: <span class="muted">{{ tripWords(trip) }}</span>
     </p>

@@ -44,7 +44,7 @@ export function rollingEntries(cluster: ClusterView, only?: string): MenuEntry[]
   if (cluster.members.length < 2 || (only !== undefined && cluster.capabilities.rollingBy === null)) return [];
   return procedureEntries(cluster, 'rolling', {
     kind: 'item',
-    text: `Update or reboot ${only === undefined ? 'all nodes' : 'it'}…`,
+    text: `Update or reboot ${only === undefined ? 'all nodes' : 'this node'}…`,
     icon: RefreshCw,
     disabled: cluster.rolling?.run.outcome === null || cluster.adopted?.readOnly !== undefined,
     run: () => beginPlanning(cluster, only),

@@ -65,18 +65,18 @@ after(async () => {
   await served?.close();
 });
 
-test('a run begins only after "Accept this", and its button is in sight in a small window', async () => {
+test('a run begins only after "Accept", and its button is in sight in a small window', async () => {
   await shown('plan-rolling').click();
-  await shown('stuck-101').getByLabel('Copy its disks').check();
+  await shown('stuck-101').getByLabel('Migrate with local disks').check();
   await shown('rolling-plan').getByText('with a copy of its disks').waitFor();
-  await shown('objection-remove:old-tool').getByText('The same holds on 2 other nodes.').waitFor();
+  await shown('objection-remove:old-tool').getByText('This also applies to 2 other nodes.').waitFor();
   assert.equal(await shown('begin-rolling').isDisabled(), true);
   await pictures(view, 'plan');
   assert.deepEqual(await accessibilityProblems(page), []);
   await page.setViewportSize({ width: 1100, height: 700 });
   const box = (await shown('begin-rolling').boundingBox()) ?? assert.fail();
   assert.ok(box.y + box.height <= 700, `${box.y}`);
-  await page.getByLabel('Accept this').check();
+  await page.getByLabel('Accept').check();
   await shown('begin-rolling').click();
   await gets(begun);
   assert.deepEqual([begun[0]?.accepts, begun[0]?.copyDisks], [['remove:old-tool'], ['101']]);
@@ -111,7 +111,7 @@ test('the result has a button for a resource, a daemon of Ceph and a replica', a
   await pictures(view, 'result');
   assert.deepEqual(await accessibilityProblems(page), []);
   await button('Start osd.3').click();
-  await button('Repeat the job 200-0').click();
+  await button('Rerun job 200-0').click();
   await page.getByText('replica:200-0 was repaired.', { exact: true }).waitFor();
   await button('Clear the error of db…').click();
   await page.getByRole('dialog').getByRole('button', { name: 'Clear error' }).click();

@@ -60,7 +60,7 @@ test('the button that stops a guest names it, and asks', async () => {
   await demo.done(demo.api.changeGuests(id, { kind: 'start', vmids: [102] }));
   await shown('run-skip-node').click();
   await shown('run-shut-down').getByText('Shut down VM 102 (mail)…').click();
-  await page.getByRole('dialog').getByText('instead of a migration').waitFor();
+  await page.getByRole('dialog').getByText('instead of migrating').waitFor();
   await pictures(view, 'crash-2-question');
   await page.getByRole('button', { name: 'Cancel' }).click();
   await pictures(view, 'crash-3-choices');
@@ -93,7 +93,7 @@ test('an abort while the target is dead warns of the stranded guest, and a butto
   const move = () => demo.app.snapshot().operations.find(({ id }) => !earlier.has(id));
   await demo.waitFor('the end of the migration', () => (move()?.state ?? 'running') !== 'running', WITHIN_MS);
   assert.equal(move()?.state, 'done', JSON.stringify(move()));
-  await shown('mend-100').getByText('web runs on demo1 again.').waitFor();
+  await shown('mend-100').getByText('web is running on demo1 again.').waitFor();
   assert.deepEqual(view.complaints, []);
 });
 

@@ -43,9 +43,9 @@ test('the plan asks about the guest with a local disk first, and shows the order
   assert.deepEqual(await page.locator('.turn[data-testid^="turn-"]').allInnerTexts(), ['1', '2', '3']);
   await inBothThemes('1-plan');
   assert.deepEqual(await accessibilityProblems(page), []);
-  await shown('stuck-102').getByLabel('Stop it').check();
+  await shown('stuck-102').getByLabel('Shut down and restart').check();
   await shown('plan-of-demo2').getByText('is shut down, and started again').waitFor();
-  await shown('stuck-102').getByLabel('Copy its disks').check();
+  await shown('stuck-102').getByLabel('Migrate with local disks').check();
   await shown('plan-of-demo2').getByText('with a copy of its disks').waitFor();
   assert.equal(await guests(), guestsBefore);
 });
@@ -75,8 +75,8 @@ test('the run reboots each node without an alarm, and brings every guest home', 
 
 test('the run of one node pauses for the person, and an abort brings its guest home', async () => {
   await shown('node-demo1').click({ button: 'right' });
-  await page.getByRole('menuitem', { name: 'Update or reboot it…' }).click();
-  await page.getByLabel('Pause at each empty node').check();
+  await page.getByRole('menuitem', { name: 'Update or reboot this node…' }).click();
+  await page.getByLabel('Pause after draining each node').check();
   await shown('plan-of-demo1').getByText('The run pauses before the reboot').waitFor();
   await page.getByRole('button', { name: 'Reboot 1 node' }).click();
   await shown('run-pause').getByText('demo1 is empty.').waitFor();
