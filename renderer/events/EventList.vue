@@ -35,8 +35,8 @@ function matches({ severity, hostName, source, message }: HostEvent): boolean {
 
 const severities = [
   { value: 'info', text: 'All severities' },
-  { value: 'notice', text: 'Notices and worse' },
-  { value: 'warning', text: 'Warnings and worse' },
+  { value: 'notice', text: 'Notice and above' },
+  { value: 'warning', text: 'Warning and above' },
   { value: 'error', text: 'Errors only' },
 ] as const;
 
@@ -127,7 +127,7 @@ function togglePause(): void {
       <template #action><Button @click="Object.assign(filter, noFilter())">Clear filter</Button></template>
     </EmptyState>
     <EmptyState v-else-if="shown.length === 0" :icon="ScrollText" title="No events yet">
-      Events from the nodes appear here: rings formed, nodes lost and recovered, configuration changes.
+      Events from the nodes appear here: membership changes, node failures and recoveries, and configuration changes.
       <template v-if="fleet.cluster === null" #action><NextStep /></template>
     </EmptyState>
     <template v-if="shown.length > limit" #older>

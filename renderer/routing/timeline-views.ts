@@ -6,9 +6,9 @@ import { goTo, route } from './route.ts';
 /** `key` follows `g` in a shortcut. */
 export const VIEWS = [
   { value: 'incidents', text: 'Incidents', icon: Siren, key: null },
-  { value: 'log', text: 'What people did', icon: ClipboardList, key: 'l' },
+  { value: 'log', text: 'Task log', icon: ClipboardList, key: 'l' },
   { value: 'events', text: 'Events', icon: ScrollText, key: 'e' },
-  { value: 'lines', text: 'Log lines', icon: Logs, key: null },
+  { value: 'lines', text: 'System log', icon: Logs, key: null },
 ] as const;
 export type View = (typeof VIEWS)[number]['value'] | 'files';
 

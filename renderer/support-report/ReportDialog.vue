@@ -41,22 +41,22 @@ const groups = computed(() =>
   [...Map.groupBy(report.value?.contents.files ?? [], ({ node }) => node)].map(([node, files]) => ({
     files,
     icon: node === null ? Network : Server,
-    text: `${node ?? 'The whole cluster'}: ${count(files.length, 'file')}, ${bytes(files.reduce((sum, file) => sum + file.bytes, 0))}`,
+    text: `${node ?? 'Cluster-wide'}: ${count(files.length, 'file')}, ${bytes(files.reduce((sum, file) => sum + file.bytes, 0))}`,
   })),
 );
 </script>
 
 <template>
-  <Dialog title="A report to send" :width="600" data-testid="report-dialog" @close="emit('close')">
-    <Banner v-if="error !== null" tone="bad">The report could not be collected. {{ error }}</Banner>
+  <Dialog title="Support bundle" :width="600" data-testid="report-dialog" @close="emit('close')">
+    <Banner v-if="error !== null" tone="bad">Could not create the support bundle. {{ error }}</Banner>
     <div v-else-if="report === null" class="waiting">
-      <Loading text="Collecting the logs, files and findings of all nodes" />
+      <Loading text="Collecting logs, files and findings from all nodes" />
     </div>
     <div v-else class="stack">
       <div class="stack-1" role="status">
         <p class="mono breaks">{{ report.fileName }}</p>
         <p class="muted">
-          {{ bytes(report.archive.size) }}. It has the logs since {{ shortDate(sinceMs) }}, with
+          {{ bytes(report.archive.size) }}. Contains the logs since {{ shortDate(sinceMs) }}, with
           {{ count(report.contents.incidents, 'incident') }} and {{ count(report.contents.findings, 'finding') }}.
         </p>
       </div>
@@ -74,7 +74,9 @@ const groups = computed(() =>
           </ul>
         </Fold>
       </div>
-      <p class="muted">Keys and passwords are removed. Names and addresses are not: read it before you send it.</p>
+      <p class="muted">
+        Keys and passwords are removed, but names and addresses are not. Review the bundle before you send it.
+      </p>
     </div>
     <template #actions>
       <Button v-if="error !== null" @click="collect()">Try again</Button>

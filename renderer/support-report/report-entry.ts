@@ -9,7 +9,7 @@ export const saveReport = (clusterId: string, sinceMs = Date.now() - SPANS[USUAL
 
 export const reportEntry = (clusterId: string): MenuEntry => ({
   kind: 'item',
-  text: 'Save a report to send',
+  text: 'Save support bundle',
   icon: Download,
   run: () => saveReport(clusterId),
 });

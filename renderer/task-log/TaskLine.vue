@@ -15,12 +15,12 @@ const { task } = defineProps<{
 
 /** These are past, and red is for what is wrong now. */
 const RESULT: Readonly<Record<TaskOutcome, { tone: Tone; text: string }>> = {
-  running: { tone: 'accent', text: 'runs' },
+  running: { tone: 'accent', text: 'running' },
   done: { tone: 'good', text: 'done' },
   failed: { tone: 'warn', text: 'failed' },
-  cancelled: { tone: 'quiet', text: 'cancelled' },
+  cancelled: { tone: 'quiet', text: 'canceled' },
   undone: { tone: 'quiet', text: 'rolled back' },
-  'broken-off': { tone: 'warn', text: 'broken off' },
+  'broken-off': { tone: 'warn', text: 'interrupted' },
 };
 const open = ref(false);
 const result = computed(() => RESULT[task.outcome]);

@@ -39,14 +39,14 @@ const { busy, error, hasOlder, missing, showOlder, tasks } = useTasks(
 </script>
 
 <template>
-  <FilteredList filter-label="Person, node, address, or what was done" data-testid="log">
+  <FilteredList filter-label="User, node, address or task" data-testid="log">
     <template #filters>
       <TextInput
         v-model="text"
         class="text"
         type="search"
-        placeholder="Person, node, address, or what was done"
-        aria-label="Person, node, address, or what was done"
+        placeholder="User, node, address or task"
+        aria-label="User, node, address or task"
         data-testid="log-search"
       />
       <SelectInput
@@ -54,14 +54,14 @@ const { busy, error, hasOlder, missing, showOlder, tasks } = useTasks(
         v-model="scope"
         class="scope"
         :options="scopes"
-        aria-label="Log of"
+        aria-label="Task log scope"
         data-testid="log-scope"
       />
       <Button v-if="text !== ''" variant="ghost" @click="text = ''">Clear</Button>
     </template>
     <Banner v-if="error !== null" tone="bad">{{ error }}</Banner>
     <Banner v-for="reason in missing" :key="reason" tone="quiet">{{ reason }}</Banner>
-    <Loading v-if="tasks === null && error === null" text="Reading the log" />
+    <Loading v-if="tasks === null && error === null" text="Loading the task log" />
     <template v-else-if="tasks !== null && tasks.length > 0">
       <TaskLine
         v-for="(task, index) in tasks"
@@ -70,12 +70,12 @@ const { busy, error, hasOlder, missing, showOlder, tasks } = useTasks(
         :same-day="isSameDay(tasks[index - 1]?.startedMs ?? Date.now(), task.startedMs)"
       />
     </template>
-    <EmptyState v-else-if="tasks !== null && text !== ''" :icon="SearchX" title="Nothing found">
-      Every word must occur in what was done, the person, their address, the node, or the result.
+    <EmptyState v-else-if="tasks !== null && text !== ''" :icon="SearchX" title="No matching tasks">
+      Every search word must appear in the task, user, source address, node or result.
       <template #action><Button @click="text = ''">Clear</Button></template>
     </EmptyState>
-    <EmptyState v-else-if="tasks !== null && missing.length === 0" :icon="ClipboardList" title="Nothing was done yet">
-      Every change appears here, also one from a console.
+    <EmptyState v-else-if="tasks !== null && missing.length === 0" :icon="ClipboardList" title="No tasks yet">
+      Every change is listed here, including changes made on the command line.
     </EmptyState>
     <template v-if="hasOlder && tasks !== null && tasks.length > 0" #older>
       <Button variant="ghost" :busy="busy" @click="showOlder()">Show older</Button>

@@ -70,7 +70,7 @@ function showOlder(): void {
         <LogFilters :names="cluster.members.map(({ name }) => name)" :with-span="fromMs === null" />
         <span v-if="period !== null" class="row-2 muted">
           {{ period }}
-          <Button variant="ghost" @click="setFilters({ from: '', until: '' }, false)">Show the newest</Button>
+          <Button variant="ghost" @click="setFilters({ from: '', until: '' }, false)">Show latest</Button>
         </span>
       </template>
       <NoAnswer v-if="answer === null" :error="error" @retry="askNow()" />
@@ -85,7 +85,9 @@ function showOlder(): void {
           </template>
         </div>
         <div v-else class="nothing">
-          <EmptyState :icon="SearchX" title="No lines"> Every word must occur in a line. </EmptyState>
+          <EmptyState :icon="SearchX" title="No matching lines">
+            Every search word must appear in the line.
+          </EmptyState>
         </div>
       </template>
       <template v-if="answer?.more" #older>

@@ -18,13 +18,13 @@ function close(): void {
 const withRest = (names: string, more: number): string => (more > 0 ? `${names} and ${more} more` : `${names}`);
 
 const HOW_TO_SAVE_LOGS =
-  'Drop log files, a folder, an archive or a report, or paste lines of a log. They stay on this computer.';
+  'Drop log files, a folder, an archive or a support bundle here, or paste log lines. They stay on this computer.';
 </script>
 
 <template>
   <EmptyState v-if="dropped === null" :icon="FileUp" title="No files are open">
     {{ HOW_TO_SAVE_LOGS }}
-    <template #action><Button @click="chooseLogs(false)">Log files or a report…</Button></template>
+    <template #action><Button @click="chooseLogs(false)">Log files or support bundle…</Button></template>
   </EmptyState>
   <div v-else class="stack-0 full-height">
     <p class="source row-2" data-testid="from-files">
@@ -33,7 +33,7 @@ const HOW_TO_SAVE_LOGS =
         <b>From files, not from a connected cluster:</b>
         {{ withRest(dropped.names.slice(0, MOST_NAMES).join(', '), dropped.names.length - MOST_NAMES) }}
       </span>
-      <Button size="s" :icon="X" @click="close()">Close the files</Button>
+      <Button size="s" :icon="X" @click="close()">Close files</Button>
     </p>
     <div class="fills-down">
       <Loading v-if="dropped.progress.kind === 'reading'" :text="`Reading the files: ${dropped.progress.percent} %`" />
@@ -41,11 +41,11 @@ const HOW_TO_SAVE_LOGS =
         v-else-if="dropped.progress.kind === 'failed'"
         :icon="CircleAlert"
         tone="bad"
-        title="The files could not be explained"
+        title="Could not analyze the files"
       >
         <p class="breaks">{{ dropped.progress.message }}</p>
         <p>{{ HOW_TO_SAVE_LOGS }}</p>
-        <template #action><Button @click="chooseLogs(false)">Log files or a report…</Button></template>
+        <template #action><Button @click="chooseLogs(false)">Log files or support bundle…</Button></template>
       </EmptyState>
       <IncidentList v-else :explanation="dropped.progress.explanation" :cluster="null" :error="null" :busy="false" />
     </div>

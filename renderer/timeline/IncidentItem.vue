@@ -47,26 +47,26 @@ function showLines(): void {
           {{ visibleText(incident.summary) }}
         </button>
       </p>
-      <p v-if="incident.remedy !== null" class="prose muted"><b>Remedy:</b> {{ incident.remedy }}</p>
-      <p v-if="incident.decide !== null" class="prose muted"><b>To decide:</b> {{ incident.decide }}</p>
+      <p v-if="incident.remedy !== null" class="prose muted"><b>Fix:</b> {{ incident.remedy }}</p>
+      <p v-if="incident.decide !== null" class="prose muted"><b>To narrow it down:</b> {{ incident.decide }}</p>
       <div class="more row-1 wraps">
         <Button size="s" variant="ghost" :aria-expanded="open" @click="open = !open">
           <FoldMark :open="open" />Evidence: {{ count(incident.evidence.length, 'line')
           }}{{ isFolded ? `, and ${incident.unusual.length} unusual` : '' }}
         </Button>
         <Button v-if="!chosen" size="s" variant="ghost" :icon="History" @click="emit('choose')">
-          The ring as it was
+          Show cluster at that time
         </Button>
         <Button v-if="open && clusterId !== null" size="s" variant="ghost" :icon="Logs" @click="showLines()">
-          All lines of this time
+          Show surrounding log lines
         </Button>
         <Badge v-if="incident.ongoing" :tone="isNow ? 'bad' : 'quiet'" dot>{{
-          isNow ? 'Not over' : 'Not over when the logs end'
+          isNow ? 'Ongoing' : 'Ongoing at the end of the logs'
         }}</Badge>
       </div>
       <LineGroup
         v-if="open || !isFolded"
-        title="Unusual, and not understood"
+        title="Unrecognized unusual lines"
         :lines="incident.unusual"
         :cluster-id="clusterId"
       />

@@ -54,13 +54,13 @@ const read = computed(() => explanation?.nodes.filter(({ lines }) => lines !== n
 const notes = computed(() => [
   ...(explanation?.notes ?? []),
   ...(chosenId.value !== '' && chosen.value === null && !busy
-    ? ['The incident of this address is not in the logs that were read.']
+    ? ['The incident in this link was not found in the available logs.']
     : []),
 ]);
 const isWhole = computed(() => read.value.length === names.value.length);
 const restsOn = computed(
   () =>
-    `No node dropped out, and no link failed. That rests on ${count(
+    `No node or link failures were found in ${count(
       read.value.reduce((sum, { lines }) => sum + (lines ?? 0), 0),
       'line',
     )} of ${count(read.value.length, 'node')}.`,
@@ -106,17 +106,17 @@ const choose = (incident: Incident): void =>
                 <Button @click="setFilters({ text: '', node: '' })">Clear filter</Button>
               </template>
             </EmptyState>
-            <EmptyState v-else-if="read.length === 0" :icon="CircleQuestionMark" title="No log was read">
-              Nothing is known of this time until a node answers.
+            <EmptyState v-else-if="read.length === 0" :icon="CircleQuestionMark" title="No logs could be read">
+              No information about this period is available until a node responds.
             </EmptyState>
             <template v-else-if="explanation.unusual.length > 0">
-              <EmptyState :icon="CircleQuestionMark" title="No incident that Ringmaster recognises">
-                The logs have lines that are rare or severe. They may be harmless.
+              <EmptyState :icon="CircleQuestionMark" title="No known incidents found">
+                The logs contain rare or severe messages. They may be harmless.
               </EmptyState>
               <LineGroup
                 v-for="[day, lines] in Map.groupBy(explanation.unusual, ({ time }) => dayOf(Date.parse(time)))"
                 :key="day"
-                :title="`${day}: unusual, and not understood`"
+                :title="`${day}: unrecognized unusual lines`"
                 :lines="lines"
                 :cluster-id="cluster?.id ?? null"
               />
@@ -124,7 +124,7 @@ const choose = (incident: Incident): void =>
             <EmptyState
               v-else
               :icon="CircleCheck"
-              :title="isWhole ? 'No incidents' : 'No incidents in the logs that were read'"
+              :title="isWhole ? 'No incidents' : 'No incidents in the available logs'"
             >
               {{ restsOn }}
             </EmptyState>

@@ -28,14 +28,14 @@ void (clusterId === null ? savedLinesAround(wanted) : backend.linesAround(cluste
 
 <template>
   <Dialog
-    :title="`The log of ${line.node}`"
+    :title="`Log of ${line.node}`"
     :description="wholeTime(Date.parse(line.time))"
     :width="1040"
     @close="emit('close')"
   >
     <Loading v-if="found === null" text="Reading the log" />
-    <p v-else-if="'message' in found" role="alert">The log could not be read: {{ found.message }}</p>
-    <p v-else-if="found.lines.length === 0">The log that can be read now does not have this line.</p>
+    <p v-else-if="'message' in found" role="alert">Could not read the log: {{ found.message }}</p>
+    <p v-else-if="found.lines.length === 0">This line is not in the log that is currently available.</p>
     <div v-else ref="log" class="log" role="table" aria-label="Log lines" tabindex="0">
       <LogLine v-for="(one, at) in found.lines" :key="at" :line="one" :aria-current="at === found.at || undefined" />
     </div>

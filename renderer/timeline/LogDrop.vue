@@ -69,8 +69,8 @@ onScopeDispose(() => listening.abort());
 
 <template>
   <p v-if="over" class="hint title-l" data-testid="log-drop">
-    <FileUp class="icon" aria-hidden="true" />Drop log files, a folder, a report or a corosync.conf to have them
-    explained
+    <FileUp class="icon" aria-hidden="true" />Drop log files, a folder, a support bundle or a corosync.conf to analyze
+    them
   </p>
   <PasteLogs v-if="isPasting" @close="isPasting = false" />
 </template>

@@ -26,7 +26,7 @@ const nodes = computed(() =>
 <template>
   <TextInput v-model="text" class="text" type="search" maxlength="1000" placeholder="Search" aria-label="Search" />
   <SelectInput v-model="node" :options="nodes" aria-label="Node" />
-  <SelectInput v-if="withSpan" v-model="span" :options="spans" aria-label="Time" />
+  <SelectInput v-if="withSpan" v-model="span" :options="spans" aria-label="Time range" />
   <Button v-if="text !== '' || node !== ''" variant="ghost" @click="setFilters({ text: '', node: '' })">Clear</Button>
 </template>
 

@@ -29,7 +29,7 @@ const time = computed(() => `${clockTime(Date.parse(line.time))}${line.time.slic
     <span class="node" role="cell"><Name :text="line.node" /></span>
     <span class="text breaks" role="cell">
       <span class="muted">{{ visibleText(line.program) }}:</span> {{ visibleText(line.text) }}
-      <span v-if="line.count !== undefined" class="muted">({{ line.count }} such lines)</span>
+      <span v-if="line.count !== undefined" class="muted">({{ line.count }} similar lines)</span>
     </span>
   </div>
 </template>

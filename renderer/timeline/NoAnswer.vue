@@ -10,8 +10,8 @@ const emit = defineEmits<{ retry: [] }>();
 </script>
 
 <template>
-  <Loading v-if="error === null" text="Reading the logs of the nodes" />
-  <EmptyState v-else :icon="CircleAlert" tone="bad" title="The logs could not be read">
+  <Loading v-if="error === null" text="Reading the node logs" />
+  <EmptyState v-else :icon="CircleAlert" tone="bad" title="Could not read the logs">
     {{ error }}
     <template #action><Button :icon="RefreshCw" @click="emit('retry')">Try again</Button></template>
   </EmptyState>

@@ -20,9 +20,9 @@ const own = computed(() => answer.value?.incidents.filter(({ nodes }) => nodes.i
 const unread = computed(() => answer.value?.nodes.filter(({ lines }) => lines === null).map(({ name }) => name) ?? []);
 const remark = computed(() => {
   if (answer.value === null)
-    return error.value === null ? 'Reading the logs of the nodes' : `The logs could not be read: ${error.value}`;
-  if (unread.value.length === answer.value.nodes.length) return `No log was read.`;
-  const gap = unread.value.length === 0 ? '' : `Without the log of ${unread.value.join(', ')}.`;
+    return error.value === null ? 'Reading the node logs' : `Could not read the logs: ${error.value}`;
+  if (unread.value.length === answer.value.nodes.length) return 'No logs could be read.';
+  const gap = unread.value.length === 0 ? '' : `No logs from ${unread.value.join(', ')}.`;
   return own.value.length > 0 ? gap : `None in the last 7 days. ${gap}`;
 });
 const addressOf = (query: Record<string, string>): string =>

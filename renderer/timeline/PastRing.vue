@@ -34,13 +34,11 @@ const when = computed({
 });
 const state = computed(() => incident[when.value]);
 const ring = computed(() => pastRing(state.value, names, cluster === null ? [] : linksOf(cluster)));
-const title = computed(() => `The ring on ${moment(Date.parse(incident.begin))}`);
+const title = computed(() => `Cluster on ${moment(Date.parse(incident.begin))}`);
 const quorum = computed(() => {
   const { quorate } = state.value;
   if (quorate === null) return { tone: 'quiet', words: 'Quorum unknown' } as const;
-  return quorate
-    ? ({ tone: 'good', words: 'Had quorum' } as const)
-    : ({ tone: 'warn', words: 'Had no quorum' } as const);
+  return quorate ? ({ tone: 'good', words: 'Quorate' } as const) : ({ tone: 'warn', words: 'No quorum' } as const);
 });
 
 const stage = useTemplateRef<HTMLElement>('stage');
@@ -76,7 +74,7 @@ function placeOf(index: number): Record<string, string> {
     <header class="row-2">
       <Badge tone="accent" :icon="History">Past</Badge>
       <h2 class="title-m fills">{{ title }}</h2>
-      <IconButton label="Close the past ring" :icon="X" @click="setFilters({ incident: '', ring: '' })" />
+      <IconButton label="Close this view" :icon="X" @click="setFilters({ incident: '', ring: '' })" />
     </header>
     <div ref="stage" class="stage">
       <div class="drawing" :style="{ width: `${size.width}px`, height: `${size.height}px`, zoom: room / size.width }">
@@ -112,9 +110,9 @@ function placeOf(index: number): Record<string, string> {
       </div>
     </div>
     <div class="row-2 spread wraps">
-      <Views v-model="when" :views="MOMENTS" label="Moment" />
+      <Views v-model="when" :views="MOMENTS" label="Point in time" />
       <Button v-if="cluster !== null" variant="ghost" :icon="Waypoints" @click="goTo({ screen: 'topology', rest: '' })">
-        Back to the present ring
+        Show current topology
       </Button>
     </div>
   </section>

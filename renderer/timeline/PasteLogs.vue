@@ -16,23 +16,15 @@ function explain(): void {
 
 <template>
   <Dialog
-    title="Explain pasted text"
-    description="Paste lines of one node or several. They may be quoted, numbered or wrapped, and they stay on this computer."
+    title="Analyze pasted log"
+    description="Paste log lines from one or more nodes. They may be quoted, numbered or wrapped, and they stay on this computer."
     :width="760"
     @close="emit('close')"
   >
-    <textarea
-      v-model="text"
-      class="lines"
-      aria-label="Lines of a log"
-      rows="14"
-      wrap="off"
-      spellcheck="false"
-      autofocus
-    />
+    <textarea v-model="text" class="lines" aria-label="Log lines" rows="14" wrap="off" spellcheck="false" autofocus />
     <template #actions>
       <Button @click="emit('close')">Cancel</Button>
-      <Button variant="primary" :disabled="text.trim() === ''" @click="explain()">Explain</Button>
+      <Button variant="primary" :disabled="text.trim() === ''" @click="explain()">Analyze</Button>
     </template>
   </Dialog>
 </template>

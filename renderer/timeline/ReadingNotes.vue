@@ -12,7 +12,7 @@ defineProps<{ notes: readonly string[]; error: string | null }>();
     :tone="error === null ? 'quiet' : 'warn'"
     data-testid="reading-notes"
   >
-    <p v-if="error !== null">The newest lines could not be read: {{ error }}</p>
+    <p v-if="error !== null">Could not read the latest lines: {{ error }}</p>
     <p v-for="note in notes" :key="note">{{ note }}</p>
   </Banner>
 </template>

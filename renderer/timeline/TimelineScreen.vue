@@ -52,8 +52,8 @@ function show(next: View): void {
 }
 
 const fileEntries = (): MenuEntry[] => [
-  { kind: 'item', text: 'Log files or a report…', icon: FileText, run: () => chooseLogs(false) },
-  { kind: 'item', text: 'A folder…', icon: Folder, run: () => chooseLogs(true) },
+  { kind: 'item', text: 'Log files or support bundle…', icon: FileText, run: () => chooseLogs(false) },
+  { kind: 'item', text: 'Folder…', icon: Folder, run: () => chooseLogs(true) },
   { kind: 'item', text: 'Pasted text…', icon: ClipboardPaste, run: () => (isPasting.value = true) },
 ];
 
@@ -63,11 +63,11 @@ function save(): void {
 }
 
 const SUBTITLES = {
-  incidents: 'What went wrong and why, from the logs of the nodes',
-  log: 'Everything that was done, by whom, and how it ended',
-  events: 'Events of all hosts, as they happen',
-  lines: 'The logs of the nodes on one clock, the newest line first',
-  files: 'What went wrong and why, from saved logs',
+  incidents: 'What went wrong and why, based on the node logs',
+  log: 'All tasks, who ran them, and their results',
+  events: 'Live events from all hosts',
+  lines: 'Logs of all nodes on a common time base, newest first',
+  files: 'What went wrong and why, based on saved logs',
 };
 </script>
 
@@ -75,7 +75,7 @@ const SUBTITLES = {
   <ScreenFrame title="Timeline" :subtitle="SUBTITLES[view]">
     <template #actions>
       <Menu :entries="fileEntries">
-        <Button :icon="FileUp" variant="ghost" data-testid="explain-files">Explain files</Button>
+        <Button :icon="FileUp" variant="ghost" data-testid="explain-files">Analyze logs</Button>
       </Menu>
       <Button
         v-if="fleet.cluster !== null && view !== 'files'"
@@ -83,19 +83,19 @@ const SUBTITLES = {
         data-testid="save-report"
         @click="save()"
       >
-        Save a report
+        Save support bundle
       </Button>
     </template>
     <div class="stack-0 full-height">
       <div class="choice">
-        <Views :model-value="view" :views="views" label="Show" @update:model-value="show" />
+        <Views :model-value="view" :views="views" label="View" @update:model-value="show" />
       </div>
       <div class="shown fills-down">
         <EventList v-if="view === 'events'" />
         <TaskList v-else-if="view === 'log'" />
         <FileIncidents v-else-if="view === 'files'" />
         <EmptyState v-else-if="fleet.cluster === null" :icon="History" title="No cluster is connected">
-          Drop log files, a folder or a report here to have them explained, or connect a cluster.
+          Drop log files, a folder or a support bundle here to analyze them, or connect to a cluster.
           <template #action><NextStep /></template>
         </EmptyState>
         <ClusterLines v-else-if="view === 'lines'" :cluster="fleet.cluster" />

@@ -32,13 +32,13 @@ export function savedLinesAround(line: WantedLine): Promise<LinesAround> {
   const worker = new ExplainWorker();
   return new Promise<LinesAround>((resolve, reject) => {
     worker.addEventListener('message', ({ data }: MessageEvent<LinesAround>) => resolve(data));
-    worker.addEventListener('error', () => reject(new Error('Load the page again.')));
+    worker.addEventListener('error', () => reject(new Error('Reload the page.')));
     worker.postMessage({ files: given, line });
   }).finally(() => worker.terminate());
 }
 
 const tooManyFiles = (most: number): string =>
-  `The folder has more than ${most} files. Choose the one that holds the logs.`;
+  `The folder contains more than ${most} files. Select the subfolder that contains the logs.`;
 
 async function open(names: readonly string[], listing: Promise<readonly DroppedFile[]>): Promise<void> {
   closeLogs();
@@ -56,7 +56,7 @@ async function open(names: readonly string[], listing: Promise<readonly DroppedF
   stop = end;
   worker.addEventListener('message', ({ data }: MessageEvent<Progress>) => show(data));
   worker.addEventListener('error', () =>
-    show({ kind: 'failed', message: 'The part of the page that reads them has failed. Load the page again.' }),
+    show({ kind: 'failed', message: 'The log reader has crashed. Reload the page.' }),
   );
   show({ kind: 'reading', percent: 0 });
   goTo({ screen: 'timeline', rest: 'files' });
@@ -65,7 +65,9 @@ async function open(names: readonly string[], listing: Promise<readonly DroppedF
     if (files.length > MAX_FILES) throw new Error(tooManyFiles(MAX_FILES));
     const size = files.reduce((sum, { file }) => sum + file.size, 0);
     if (size > MAX_BYTES)
-      throw new Error(`The files have ${bytes(size)}, and at most ${bytes(MAX_BYTES)} are read. Save a shorter time.`);
+      throw new Error(
+        `The files total ${bytes(size)}, but the limit is ${bytes(MAX_BYTES)}. Export a shorter time range.`,
+      );
     given = files;
     worker.postMessage({ files });
   } catch (error) {

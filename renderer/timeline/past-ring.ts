@@ -30,7 +30,7 @@ export function pastRing(state: RingState, order: readonly string[], knownLinks:
   const nodes = names.map((name, nodeId): NodeFacts => {
     const lost = blamed.get(nodeId) ?? [];
     const isIn = live.has(nodeId);
-    const words = !isIn ? 'Out of the ring' : lost.length > 0 ? `Lost ${linkNames(lost)}` : 'In the ring';
+    const words = !isIn ? 'Not a member' : lost.length > 0 ? `Lost ${linkNames(lost)}` : 'Member';
     return {
       nodeId,
       name,

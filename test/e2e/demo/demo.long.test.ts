@@ -202,7 +202,7 @@ test('the timeline shows a new incident by itself, with its evidence and its rin
   const newest = incidents()
     .filter({ hasText: /demo2.* dropped out/ })
     .first();
-  await newest.getByText('Not over').waitFor();
+  await newest.getByText('Ongoing').waitFor();
   await page
     .getByTestId('reading-notes')
     .getByText(/^demo2 does not answer/)
@@ -212,7 +212,7 @@ test('the timeline shows a new incident by itself, with its evidence and its rin
   await page.getByRole('dialog').locator('[aria-current]').waitFor();
   await page.keyboard.press('Escape');
   await page.getByRole('dialog').waitFor({ state: 'detached' });
-  await newest.getByRole('button', { name: 'The ring as it was' }).click();
+  await newest.getByRole('button', { name: 'Show cluster at that time' }).click();
   await node('demo2', 'absent').waitFor();
   await view.screenshot('timeline-1-incident');
   await demo.api.labStart('demo2');
@@ -224,7 +224,7 @@ test('the timeline shows a new incident by itself, with its evidence and its rin
   await view.screenshot('timeline-2-before');
   assert.deepEqual(await accessibilityProblems(page), []);
 
-  await page.getByRole('button', { name: 'Back to the present ring' }).click();
+  await page.getByRole('button', { name: 'Show current topology' }).click();
   await node('demo2', 'member').click();
   const past = page
     .getByTestId('node-incidents')
@@ -253,7 +253,7 @@ test('one click saves a report and shows what it has', async () => {
   await page.getByTestId('save-report').click();
   const download = await saving;
   await download.saveAs((report = join(demo.home, download.suggestedFilename())));
-  await page.getByRole('button', { name: /^The whole cluster/ }).click();
+  await page.getByRole('button', { name: /^Cluster-wide/ }).click();
   await page.getByTestId('report-dialog').getByText('corosync.conf', { exact: true }).waitFor();
   await page
     .getByTestId('report-dialog')
@@ -373,10 +373,14 @@ test('without a cluster, dropped files, a chosen folder and the report are expla
   const folder = join(import.meta.dirname, '../../fixtures/incidents/corosync');
   await drop(folder);
   await page.getByTestId('from-files').getByText('corosync').waitFor();
-  await page.locator('[data-causes="stall"]').first().getByRole('button', { name: 'The ring as it was' }).click();
+  await page
+    .locator('[data-causes="stall"]')
+    .first()
+    .getByRole('button', { name: 'Show cluster at that time' })
+    .click();
   await page.getByTestId('past-ring').waitFor();
   await view.screenshot('timeline-7-files');
-  await page.getByRole('table', { name: 'Unusual, and not understood' }).getByRole('button').first().click();
+  await page.getByRole('table', { name: 'Unrecognized unusual lines' }).getByRole('button').first().click();
   await page.getByRole('dialog').locator('[aria-current]').waitFor();
   await page.keyboard.press('Escape');
   await page.getByRole('dialog').waitFor({ state: 'detached' });
@@ -385,7 +389,7 @@ test('without a cluster, dropped files, a chosen folder and the report are expla
     .filter({ hasText: /demo2.* dropped out/ })
     .first()
     .waitFor();
-  await choose(/^A folder/, folder);
+  await choose(/^Folder/, folder);
   await page.locator('[data-causes="stall"]').first().waitFor();
   // The page's policy must let the library for xz run.
   const packed = join(dirname(report), 'upload');
@@ -396,9 +400,9 @@ test('without a cluster, dropped files, a chosen folder and the report are expla
   const quoted = readFileSync(join(folder, 'pve3.log'), 'utf8').replace(/^/gm, '> ');
   await page.getByTestId('explain-files').click();
   await page.getByRole('menuitem', { name: /^Pasted text/ }).click();
-  await page.getByRole('textbox', { name: 'Lines of a log' }).fill(quoted);
+  await page.getByRole('textbox', { name: 'Log lines' }).fill(quoted);
   await view.screenshot('timeline-8-paste');
-  await page.getByRole('button', { name: 'Explain', exact: true }).click();
+  await page.getByRole('button', { name: 'Analyze', exact: true }).click();
   await page.getByTestId('from-files').getByText('pasted text').waitFor();
   await incidents().first().waitFor();
   await page.getByRole('dialog').waitFor({ state: 'detached' });
@@ -412,7 +416,7 @@ test('without a cluster, dropped files, a chosen folder and the report are expla
   await choose(/^Log files/, join(folder, 'corosync.conf'));
   await page.getByTestId('from-files').getByText('corosync.conf').waitFor();
   await page.getByText('There is no log to explain.').waitFor();
-  await page.getByRole('button', { name: 'Close the files' }).click();
+  await page.getByRole('button', { name: 'Close files' }).click();
   await page.getByText('No cluster is connected').waitFor();
   assert.deepEqual(view.complaints, []);
 });

@@ -48,8 +48,8 @@ const OPENED: Readonly<Record<string, readonly [query: string, title: RegExp]>> 
   'repair/RepairDialog': ['repair', /^Repair prod/],
   'storage/ImageDialog': ['download iso', /^Add an image/],
   'storage/StorageDialog': ['add nfs', /^Add storage/],
-  'support-report/ReportDialog': ['sosreport', /^A report/],
-  'timeline/PasteLogs': ['pasted', /^Explain pasted/],
+  'support-report/ReportDialog': ['sosreport', /^Support bundle/],
+  'timeline/PasteLogs': ['pasted', /^Analyze pasted/],
   'topology/DissolveDialog': ['dissolve', /^Dissolve/],
   'topology/MoveEngineDialog': ['switch engine', /^Switch prod/],
   'topology/RemoveNodeDialog': ['delnode pve3', /^Remove pve3/],
@@ -106,7 +106,7 @@ const FIRST: Readonly<Record<string, string>> = {
   'ram web1': 'Change processors and memory…',
   nfs: 'Storage',
   graphs: 'Links over time',
-  tasks: 'What people did',
+  tasks: 'Task log',
   web1: 'web1',
   pve2: 'pve2',
   'token timeout': 'Token timeout',
@@ -287,9 +287,9 @@ test('a dialog that destroys takes a second Enter or a typed confirmation, and a
 
 test('in a text area Enter is a line break, and Ctrl+Enter submits', async () => {
   const { page } = view;
-  await open('pasted', /^Explain pasted/);
+  await open('pasted', /^Analyze pasted/);
   await page.keyboard.type('one\ntwo');
-  assert.equal(await page.getByLabel('Lines of a log').inputValue(), 'one\ntwo');
+  assert.equal(await page.getByLabel('Log lines').inputValue(), 'one\ntwo');
   await page.keyboard.press('Control+Enter');
   await closed();
   await page.waitForURL(/#\/timeline\/files/);
