@@ -70,7 +70,7 @@ function attempt(): void {
     lost: () => {
       trying = false;
       transport = null;
-      rpc?.$close(new Error('The connection to Ringmaster was lost during the call.'));
+      rpc?.$close(new Error('The connection to Ringmaster was lost during the request.'));
       rpc = null;
       failures += 1;
       const pause = PAUSES_MS[Math.min(failures, PAUSES_MS.length) - 1] ?? 0;

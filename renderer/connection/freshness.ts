@@ -34,4 +34,4 @@ export function watchFreshness(): void {
   watch(isHidden, awaitBeat, { immediate: true });
 }
 
-export const PAGE_ASKS_AGAIN = 'This page asks again by itself.';
+export const PAGE_ASKS_AGAIN = 'This page retries automatically.';

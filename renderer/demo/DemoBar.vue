@@ -12,10 +12,10 @@ const fleet = useFleet();
 const real = computed(() => (fleet.cluster?.simulated === true ? null : fleet.cluster));
 const simulated = computed(() => fleet.clusters.find((one) => one.simulated === true)?.id ?? null);
 const why = computed(() => {
-  if (real.value !== null) return `${real.value.name} is real. Only the demo’s hosts are simulated.`;
+  if (real.value !== null) return `${real.value.name} is a real cluster. Only the demo hosts are simulated.`;
   return fleet.hosts.every((host) => host.simulated === true)
-    ? 'The nodes of the demo run inside the app.'
-    : 'The nodes of the demo run inside the app. Your own hosts are real.';
+    ? 'The demo nodes run inside the app.'
+    : 'The demo nodes run inside the app. Your own hosts are real.';
 });
 
 /** The things to try take the place of the reason, once the demo's cluster is there. */
@@ -43,7 +43,7 @@ watch(
 <template>
   <div v-if="fleet.lab?.demo" class="bar" :class="{ simulated: real === null }" role="status" data-testid="demo-bar">
     <FlaskConical class="icon-14" aria-hidden="true" />
-    <strong :title="why">{{ real === null ? 'Simulated' : 'The demo runs' }}</strong>
+    <strong :title="why">{{ real === null ? 'Simulated' : 'Demo running' }}</strong>
     <ThingsToTry v-if="leads !== null" :cluster-id="leads" :tried="fleet.lab.demo.tried" />
     <p v-else class="fills muted truncate">{{ why }}</p>
     <Button v-if="real === null" size="s" data-testid="reset-demo" @click="startDemo()">Reset the demo</Button>

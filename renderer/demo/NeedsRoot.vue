@@ -13,10 +13,14 @@ const dialogs = useDialogs();
 
 <template>
   <ScreenFrame :title="SCREEN_LABELS[screen].text">
-    <EmptyState :icon="SCREEN_LABELS[screen].icon" title="This page needs a lab with root" data-testid="needs-machines">
-      This lab was started without root, so its nodes have no guests, storage or firewall.
+    <EmptyState
+      :icon="SCREEN_LABELS[screen].icon"
+      title="This page requires a lab started as root"
+      data-testid="needs-machines"
+    >
+      This lab was started without root privileges, so its nodes have no guests, storage or firewall.
       <template #action>
-        <Button :icon="Plus" @click="dialogs.open({ kind: 'add-host' })">Add a host of your own…</Button>
+        <Button :icon="Plus" @click="dialogs.open({ kind: 'add-host' })">Add your own host…</Button>
       </template>
     </EmptyState>
   </ScreenFrame>

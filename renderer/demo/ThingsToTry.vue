@@ -12,36 +12,36 @@ const { clusterId, tried } = defineProps<{ clusterId: string; tried: readonly De
 const STEPS: readonly { step: DemoStep; title: string; how: string; screen: Screen }[] = [
   {
     step: 'change',
-    title: 'Change it',
-    how: 'On Configuration, raise the token timeout, apply, and keep the change.',
+    title: 'Change a setting',
+    how: 'Under Configuration, increase the token timeout, apply it, and keep the change.',
     screen: 'configuration',
   },
-  { step: 'grow', title: 'Grow it', how: 'On Topology, drag spare1 onto the ring.', screen: 'topology' },
+  { step: 'grow', title: 'Add a node', how: 'Under Topology, drag spare1 onto the ring.', screen: 'topology' },
   {
     step: 'break',
-    title: 'Break it',
-    how: 'In the Lab menu of Topology, kill two nodes. The rest becomes read-only.',
+    title: 'Lose quorum',
+    how: 'In the Lab menu under Topology, kill two nodes. The cluster becomes read-only.',
     screen: 'topology',
   },
-  { step: 'heal', title: 'Heal it', how: 'Start the nodes again. Their guests start too.', screen: 'topology' },
-  { step: 'migrate', title: 'Migrate a guest', how: 'On Guests, migrate web to another node.', screen: 'guests' },
+  { step: 'heal', title: 'Restore quorum', how: 'Start the nodes again. Their guests start too.', screen: 'topology' },
+  { step: 'migrate', title: 'Migrate a guest', how: 'Under Guests, migrate web to another node.', screen: 'guests' },
   {
     step: 'firewall',
-    title: 'Try a firewall',
-    how: 'On Firewall, write the first rules, apply, and keep them.',
+    title: 'Set up the firewall',
+    how: 'Under Firewall, create the first rules, apply them, and keep them.',
     screen: 'firewall',
   },
   {
     step: 'rolling',
     title: 'Reboot all nodes',
-    how: 'On Topology, press Update, and begin the run. The guests go on running.',
+    how: 'Under Topology, click Update and start the run. The guests keep running.',
     screen: 'topology',
   },
-  { step: 'network', title: 'Test the network', how: 'On Network, begin a test.', screen: 'network' },
+  { step: 'network', title: 'Test the network', how: 'Under Network, start a test.', screen: 'network' },
   {
     step: 'repair',
-    title: 'Repair it',
-    how: 'In the Lab menu, give a node a wrong authkey. Then press Repair on the alarm.',
+    title: 'Repair the cluster',
+    how: 'In the Lab menu, give a node a wrong authkey. Then click Repair in the alert.',
     screen: 'topology',
   },
 ];
@@ -61,7 +61,7 @@ function show(screen: Screen): void {
       <button type="button" class="title" @click="show(next.screen)">Next: {{ next.title }}.</button>
       <span class="muted">{{ next.how }}</span>
     </template>
-    <span v-else class="muted">You have tried all of it. Your own servers work the same way.</span>
+    <span v-else class="muted">You have tried everything. Your own servers work the same way.</span>
   </p>
   <PopoverRoot v-model:open="open">
     <PopoverTrigger as-child>
@@ -91,8 +91,8 @@ function show(screen: Screen): void {
             </li>
           </ol>
           <p class="past muted small-text">
-            A node dropped out some hours ago.
-            <button type="button" class="title" @click="show('timeline')">Timeline says why.</button>
+            A node dropped out a few hours ago.
+            <button type="button" class="title" @click="show('timeline')">See why in the timeline.</button>
           </p>
         </div>
       </PopoverContent>

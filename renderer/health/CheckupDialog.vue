@@ -19,9 +19,9 @@ const emit = defineEmits<{ close: [] }>();
 const checkup = computed(() => cluster.checkup.last);
 const gaps = computed(() => (checkup.value === null ? [] : uncheckedWords(checkup.value)));
 const description = computed(() => {
-  if (checkup.value === null) return 'The nodes were not examined yet.';
+  if (checkup.value === null) return 'No health check has run yet.';
   const { atMs, examined, silent } = checkup.value;
-  return `${verdictWords(checkup.value)}. Examined ${examined.length} of ${examined.length + silent.length} nodes at ${clockTime(atMs)}.`;
+  return `${verdictWords(checkup.value)}. Checked ${examined.length} of ${examined.length + silent.length} nodes at ${clockTime(atMs)}.`;
 });
 /** The next snapshot tells of a failure. */
 const again = (): void => void backend.checkUp(cluster.id).catch(() => undefined);
@@ -29,7 +29,7 @@ const again = (): void => void backend.checkUp(cluster.id).catch(() => undefined
 
 <template>
   <Dialog
-    :title="`Check-up of ${cluster.name}`"
+    :title="`Health check of ${cluster.name}`"
     :description="description"
     :width="680"
     data-testid="checkup-dialog"
@@ -37,12 +37,12 @@ const again = (): void => void backend.checkUp(cluster.id).catch(() => undefined
   >
     <div v-if="checkup !== null" class="stack-3">
       <Banner v-if="cluster.checkup.error !== null" tone="warn">
-        This is old, because the next check-up has failed: {{ cluster.checkup.error }}
+        These results are outdated, because the latest health check failed: {{ cluster.checkup.error }}
       </Banner>
-      <Banner v-else-if="cluster.checkup.isOld">This is old: the cluster has changed since.</Banner>
-      <Banner v-else-if="checkup.findings.length === 0 && gaps.length === 0" tone="good"
-        >Every check has passed.</Banner
+      <Banner v-else-if="cluster.checkup.isOld"
+        >These results are outdated: the cluster has changed since the check.</Banner
       >
+      <Banner v-else-if="checkup.findings.length === 0 && gaps.length === 0" tone="good">All checks passed.</Banner>
       <FindingList :findings="checkup.findings">
         <template #remedy="{ finding }">
           <RemedyButtons :cluster="cluster" :finding="finding" @chosen="emit('close')" />

@@ -37,14 +37,16 @@ const summary = computed((): { verdict: keyof typeof ICONS; words: string } | nu
   if (checkup.value === null) return null;
   const { verdict } = checkup.value;
   if (verdict === 'healthy' || verdict === 'incomplete') return { verdict, words: verdictWords(checkup.value) };
-  if (added.value.length === 0) return { verdict: 'incomplete', words: 'Nothing else found' };
+  if (added.value.length === 0) return { verdict: 'incomplete', words: 'No further findings' };
   const hasError = added.value.some(({ severity }) => severity === 'error');
   return { verdict: hasError ? 'error' : 'warning', words: verdictWords({ findings: added.value }) };
 });
 const pending = computed(() => {
   const { error, isRunning } = cluster.checkup;
-  if (isRunning) return 'Examining the nodes…';
-  return error ?? (checkup.value === null ? 'The nodes were not examined yet.' : 'The cluster has changed since.');
+  if (isRunning) return 'Checking the nodes…';
+  return (
+    error ?? (checkup.value === null ? 'No health check has run yet.' : 'The cluster has changed since this check.')
+  );
 });
 /** The next snapshot tells of a failure. */
 const again = (): void => void backend.checkUp(cluster.id).catch(() => undefined);
@@ -53,7 +55,7 @@ const again = (): void => void backend.checkUp(cluster.id).catch(() => undefined
 <template>
   <section class="stack-2 side-section" aria-labelledby="checkup-title" data-testid="checkup">
     <div class="row-1">
-      <h2 id="checkup-title" class="fills">Check-up</h2>
+      <h2 id="checkup-title" class="fills">Health check</h2>
       <Button v-if="checkup !== null" size="s" variant="ghost" data-testid="checkup-open" @click="isOpen = true">
         Findings…
       </Button>
@@ -64,7 +66,7 @@ const again = (): void => void backend.checkUp(cluster.id).catch(() => undefined
       <template v-if="cluster.checkup.isOld">
         <p class="row-2 muted" data-testid="checkup-old">
           <History class="icon-16 mark" aria-hidden="true" />
-          <span class="fills">Old, from {{ clockTime(checkup.atMs) }}</span>
+          <span class="fills">Outdated, from {{ clockTime(checkup.atMs) }}</span>
         </p>
         <p class="muted small-text breaks">{{ pending }}</p>
       </template>
@@ -75,10 +77,10 @@ const again = (): void => void backend.checkUp(cluster.id).catch(() => undefined
           <span class="faint small-text">{{ clockTime(checkup.atMs) }}</span>
         </p>
         <p v-if="checkup.silent.length > 0" class="muted small-text">
-          Only {{ checkup.examined.length }} of {{ cluster.members.length }} nodes could be examined.
+          Only {{ checkup.examined.length }} of {{ cluster.members.length }} nodes could be checked.
         </p>
       </template>
-      <FindingList :findings="worst" label="The worst findings of the check-up" :attributes="() => ({})" />
+      <FindingList :findings="worst" label="Most severe health check findings" :attributes="() => ({})" />
       <Button v-if="added.length > worst.length" size="s" variant="ghost" @click="isOpen = true">
         Show all {{ added.length }}
       </Button>

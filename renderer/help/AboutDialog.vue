@@ -7,9 +7,10 @@ import Fold from '../ui/Fold.vue';
 
 const emit = defineEmits<{ close: [] }>();
 const fleet = useFleet();
-const notices = shallowRef<string>('Reading the notices…');
+const notices = shallowRef<string>('Loading the notices…');
 
-const NO_NOTICES = 'The notices could not be read. In a checkout, "npm run notices" writes them.';
+const NO_NOTICES =
+  'Could not load the third-party notices. In a source checkout, run "npm run notices" to generate them.';
 
 // build/notices/app-notices.ts writes this file beside the page.
 void fetch('./THIRD-PARTY-NOTICES.txt')
@@ -26,13 +27,13 @@ void fetch('./THIRD-PARTY-NOTICES.txt')
     data-testid="about"
     @close="emit('close')"
   >
-    <p class="purpose">Ringmaster forms Linux servers into a cluster, shows it, and changes it.</p>
-    <Fold text="Third-party software and its licences" :icon="Scale">
+    <p class="purpose">Ringmaster creates, monitors and safely changes Corosync clusters of Linux servers.</p>
+    <Fold text="Third-party software and licenses" :icon="Scale">
       <pre
         class="notices"
         tabindex="0"
         role="region"
-        aria-label="Third-party software and its licences"
+        aria-label="Third-party software and licenses"
         data-testid="notices"
         >{{ notices }}</pre>
     </Fold>

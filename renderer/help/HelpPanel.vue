@@ -24,7 +24,7 @@ const fleet = useFleet();
     </header>
     <ManualText class="text" :html="help?.body ?? ''" :page="SCREENS_PAGE" @follow="manualAt = $event" />
     <p v-if="fleet.lab === null && route.screen === 'topology'" class="about faint small-text">
-      A lab to try everything in, when you run Ringmaster from its source: <code>npm start -- --lab</code>
+      When you run Ringmaster from source, you can start a test lab with: <code>npm start -- --lab</code>
     </p>
     <div class="more">
       <Button size="s" :icon="BookOpen" @click="showManual()">Open the manual</Button>

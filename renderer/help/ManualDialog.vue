@@ -22,7 +22,7 @@ watch([() => place, article], scrollToPlace, { flush: 'post' });
 <template>
   <Dialog title="Manual" :width="1060" data-testid="manual" @close="emit('close')">
     <div class="manual">
-      <ul class="pages" aria-label="Pages of the manual">
+      <ul class="pages" aria-label="Manual pages">
         <li v-for="page in IN_ORDER" :key="page">
           <button
             type="button"

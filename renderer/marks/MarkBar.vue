@@ -12,7 +12,7 @@ const toasts = useToasts();
 function allowChanges(): void {
   const { cluster, mark } = fleet;
   if (cluster === null) return;
-  void toasts.attempt('Could not end read-only mode', () =>
+  void toasts.attempt('Could not turn off read-only mode', () =>
     backend.markCluster(cluster.id, { ...mark, readOnly: false }),
   );
 }
@@ -28,7 +28,7 @@ function allowChanges(): void {
     <Lock class="icon icon-14" aria-hidden="true" />
     <p class="words fills">
       <strong>{{ fleet.cluster?.name }} is in read-only mode.</strong>{{ ' ' }}
-      <span class="muted">Ringmaster on this computer refuses every change of it.</span>
+      <span class="muted">Ringmaster on this computer blocks all changes to this cluster.</span>
     </p>
     <Button size="s" data-testid="allow-changes" @click="allowChanges()">Allow changes</Button>
   </div>

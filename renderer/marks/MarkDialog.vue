@@ -33,14 +33,14 @@ async function save(): Promise<void> {
 <template>
   <Dialog
     :title="`Protect ${name}`"
-    description="Kept on this computer only. The cluster itself does not change."
+    description="These settings are stored on this computer only. The cluster is not changed."
     :width="460"
     data-testid="mark-dialog"
     @close="emit('close')"
   >
     <form id="mark" class="stack" @submit.prevent="save()">
       <fieldset class="colours">
-        <legend class="legend">Colour in the sidebar and at the top of the window</legend>
+        <legend class="legend">Color in the sidebar and at the top of the window</legend>
         <label
           v-for="{ colour, text } in COLOURS"
           :key="text"
@@ -57,7 +57,7 @@ async function save(): Promise<void> {
         <input v-model="mark.readOnly" type="checkbox" data-testid="read-only-tick" />
         <span>
           Read-only mode
-          <span class="note">Ringmaster refuses every change of this cluster until you allow changes again.</span>
+          <span class="note">Ringmaster blocks all changes to this cluster until you allow them again.</span>
         </span>
       </label>
       <Banner v-if="saving.error.value !== null" tone="bad">{{ saving.error.value }}</Banner>

@@ -7,7 +7,7 @@ export function markEntries(clusterId: string): MenuEntry[] {
   return [
     {
       kind: 'item',
-      text: 'Colour and read-only mode…',
+      text: 'Color and read-only mode…',
       icon: Shield,
       testId: 'menu-mark',
       run: () => useDialogs().open({ kind: 'mark', clusterId }),

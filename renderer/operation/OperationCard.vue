@@ -38,7 +38,8 @@ watch(isShown, (is) => is && (chosen.value = null));
 
 const times = computed(() => {
   const { endedMs, startedMs } = operation;
-  if (endedMs === null) return `Since ${clockTime(startedMs)}, for ${duration(Math.max(0, now.value - startedMs))}`;
+  if (endedMs === null)
+    return `Started at ${clockTime(startedMs)}, running for ${duration(Math.max(0, now.value - startedMs))}`;
   return `Ended at ${clockTime(endedMs)} after ${duration(endedMs - startedMs)}`;
 });
 const steps = computed(() => shownSteps(operation.steps));
@@ -69,12 +70,12 @@ async function cancel(): Promise<void> {
 
 async function retry(): Promise<void> {
   acting.value = 'retry';
-  await toasts.attempt('Could not start it again', async () => drawer.follow(await backend.retry(operation.id)));
+  await toasts.attempt('Could not retry the operation', async () => drawer.follow(await backend.retry(operation.id)));
   acting.value = null;
 }
 
 const dismiss = (): void =>
-  void toasts.attempt('Could not remove it from the list', () => backend.dismiss(operation.id));
+  void toasts.attempt('Could not remove the operation from the list', () => backend.dismiss(operation.id));
 </script>
 
 <template>
@@ -102,7 +103,7 @@ const dismiss = (): void =>
         {{ operation.error }}
       </Banner>
       <Banner v-else-if="operation.state === 'cancelled'" tone="quiet" data-testid="operation-cancelled">
-        {{ operation.error ?? 'Cancelled.' }}
+        {{ operation.error ?? 'Canceled.' }}
       </Banner>
       <WitnessOffer
         v-if="operation.kind === 'join' && operation.clusterId !== null"
@@ -150,7 +151,7 @@ const dismiss = (): void =>
           data-testid="operation-cancel"
           @click="cancel()"
         >
-          {{ acting === 'cancel' ? 'Cancelling at the next safe point' : 'Cancel operation' }}
+          {{ acting === 'cancel' ? 'Canceling at the next safe point' : 'Cancel operation' }}
         </Button>
         <span class="space"></span>
         <span class="faint">Runbook</span>

@@ -18,7 +18,7 @@ const isRunning = computed(() => first.value?.state === 'running');
 const words = computed(() => {
   if (first.value === null) return '';
   const { error, result, state } = first.value;
-  if (state !== 'running') return state === 'done' ? result : (error ?? 'Cancelled.');
+  if (state !== 'running') return state === 'done' ? result : (error ?? 'Canceled.');
   return stepLine(first.value);
 });
 const progress = computed(() => {

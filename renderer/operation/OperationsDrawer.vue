@@ -28,7 +28,7 @@ const current = computed(() => {
         data-testid="operations-log"
         @click="goTo({ screen: 'timeline', rest: 'log' })"
       >
-        Open the log
+        Open task log
       </Button>
     </footer>
   </div>

@@ -31,7 +31,7 @@ const stepsLabel = computed(
         </strong>
       </p>
       <section v-if="plan.losses.length > 0" class="stack-1" data-testid="plan-losses">
-        <h3 class="heading">Lost or left behind</h3>
+        <h3 class="heading">Data lost or left behind</h3>
         <ul class="losses stack-1 muted breaks small-text">
           <li v-for="loss in plan.losses" :key="loss">{{ loss }}</li>
         </ul>

@@ -14,10 +14,10 @@ export function runbook(operation: OperationView, hosts: readonly HostView[]): s
   // Pasted as a whole, it would otherwise stop or empty the wrong node.
   const isSpread = others.length > 0;
   const where = isSpread
-    ? ['Run it on your own computer. It logs in to each host.']
+    ? ['Run this script on your own computer. It logs in to each host.']
     : place === undefined
       ? []
-      : [`Run it as root on ${place}.`];
+      : [`Run this script as root on ${place}.`];
   const parts = steps.map((step) => {
     const found = (step.checks ?? []).map((check) => `${check.state}: ${check.title}. ${check.detail}`);
     return [
@@ -34,7 +34,7 @@ export function runbook(operation: OperationView, hosts: readonly HostView[]): s
 /** `host`: null where the script runs on the step's host; undefined when it is not known how to reach that. */
 function commandOf({ where }: PlacedStep, command: string, host: HostAddress | null | undefined): string {
   // A terminal obeys control characters before the shell sees the quotation marks around them.
-  if (host === undefined || visibleText(command) !== command) return comment(`By hand on ${where}: ${command}`);
+  if (host === undefined || visibleText(command) !== command) return comment(`Run manually on ${where}: ${command}`);
   return host === null ? command : overSsh(host, command);
 }
 

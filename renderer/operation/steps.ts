@@ -49,7 +49,7 @@ function remedyOf(cause: Cause): { readonly text: string } & Place {
     case 'conf':
       return { text: `Show line ${cause.line} of corosync.conf`, screen: 'configuration', rest: String(cause.line) };
     case 'no-quorum':
-      return { text: 'Show the absent nodes', screen: 'topology', rest: '' };
+      return { text: 'Show offline nodes', screen: 'topology', rest: '' };
     case 'network':
       return { text: 'Test the network', screen: 'network', rest: '' };
   }
@@ -78,11 +78,11 @@ export function remediesOf(
     return connection.kind === 'connected'
       ? [
           {
-            text: `Events of ${host.name}`,
+            text: `Show events of ${host.name}`,
             to: { screen: 'timeline', rest: 'events', cluster, query: { node: host.name } },
           },
         ]
-      : [{ text: `Connection of ${host.name}`, to: { screen: 'hosts', rest: id, cluster, query: {} } }];
+      : [{ text: `Check connection to ${host.name}`, to: { screen: 'hosts', rest: id, cluster, query: {} } }];
   });
   const all = [...ofCauses, ...ofHosts];
   return all.filter(({ text }, index) => all.findIndex((one) => one.text === text) === index);

@@ -19,7 +19,7 @@ function focusFilter(): void {
 }
 
 useShortcuts([
-  { keys: 'Mod+K', group: 'Everywhere', text: 'Find or do', run: () => openPalette() },
+  { keys: 'Mod+K', group: 'Everywhere', text: 'Search or run a command', run: () => openPalette() },
   { keys: '/', group: 'Everywhere', text: 'Search on this page', run: focusFilter },
   { keys: '?', group: 'Everywhere', text: 'Keyboard shortcuts', run: showShortcuts },
   { keys: 'F1', group: 'Everywhere', text: 'Help', run: toggleHelp },

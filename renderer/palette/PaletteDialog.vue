@@ -173,7 +173,7 @@ const placeOf = ({ place = '' }: Entry): string => (about.value === null ? place
     <DialogPortal>
       <DialogOverlay class="scrim" />
       <DialogContent class="palette" :aria-describedby="undefined" data-testid="palette">
-        <DialogTitle class="unseen">Find or do</DialogTitle>
+        <DialogTitle class="unseen">Search or run a command</DialogTitle>
         <div class="field">
           <Search class="glass" aria-hidden="true" />
           <Name v-if="about !== null" class="about" :text="about.text" />
@@ -181,12 +181,12 @@ const placeOf = ({ place = '' }: Entry): string => (about.value === null ? place
             v-model="query"
             type="text"
             role="combobox"
-            aria-label="Find or do"
+            aria-label="Search or run a command"
             aria-expanded="true"
             aria-autocomplete="list"
             :aria-controls="`${id}-list`"
             :aria-activedescendant="current === null ? undefined : `${id}-${chosen}`"
-            :placeholder="about === null ? 'Find nodes, addresses, settings, files, actions…' : 'What to do?'"
+            :placeholder="about === null ? 'Search nodes, addresses, settings, files, actions…' : 'Search actions…'"
             autocomplete="off"
             spellcheck="false"
             autofocus
@@ -227,9 +227,9 @@ const placeOf = ({ place = '' }: Entry): string => (about.value === null ? place
           </p>
         </div>
         <footer class="foot" aria-hidden="true">
-          <span><kbd>↑</kbd><kbd>↓</kbd> Choose</span>
+          <span><kbd>↑</kbd><kbd>↓</kbd> Select</span>
           <span><kbd>Enter</kbd> Open</span>
-          <span v-if="hasActions"><kbd>Tab</kbd> Show its actions</span>
+          <span v-if="hasActions"><kbd>Tab</kbd> Show actions</span>
           <span v-else-if="about !== null"><kbd>⌫</kbd> Back</span>
         </footer>
       </DialogContent>

@@ -56,12 +56,12 @@ export function partsOfPages(cluster: ClusterView | null): Part[] {
   return [
     ...(cluster.capabilities.realMachines ? [part('High availability', HeartPulse, 'guests', 'ha')] : []),
     ...(cluster.capabilities.editGuests ? [part('Backup jobs', CalendarClock, 'guests', 'backups')] : []),
-    { ...part('Check-up', Stethoscope, 'topology'), run: () => askPage('topology', 'check-up') },
-    part('Links over time', ChartLine, 'network'),
+    { ...part('Health check', Stethoscope, 'topology'), run: () => askPage('topology', 'check-up') },
+    part('Link history', ChartLine, 'network'),
     part('History of corosync.conf', History, 'configuration', '', { history: 'yes' }),
     file,
     ...(cluster.capabilities.shareFiles
-      ? [{ ...part('Former and deleted files', History, 'files'), run: () => askPage('files', 'file-history') }]
+      ? [{ ...part('File history and deleted files', History, 'files'), run: () => askPage('files', 'file-history') }]
       : []),
     manual,
   ];
@@ -78,9 +78,9 @@ export function actionsOfGuestPage(cluster: ClusterView, guest: GuestView): Menu
     useDialogs().open({ kind: 'guests', clusterId: cluster.id, ask: { kind, guest } });
   const onItsPage = (action: PageAction) => (): void => askPage('guests', action, `${guest.vmid}`);
   return [
-    item('set', 'Change processors and memory…', Cpu, ask('resources')),
+    item('set', 'Edit CPU and memory…', Cpu, ask('resources')),
     item('hardware', 'Add a disk…', Plus, onItsPage('add-disk')),
-    item('hardware', 'Add a network card…', Plus, onItsPage('add-card')),
+    item('hardware', 'Add a network interface…', Plus, onItsPage('add-card')),
     ...(guest.kind === 'vm' && !guest.isTemplate
       ? [item('snapshot', 'Take a snapshot…', Camera, ask('snapshot'))]
       : []),
@@ -135,7 +135,7 @@ export function actionsOfPages(cluster: ClusterView, hasEdit: boolean): MenuEntr
     ...procedureEntries(
       cluster,
       'storageEditing',
-      item('Add a storage…', Plus, on('storage', 'add-storage')),
+      item('Add storage…', Plus, on('storage', 'add-storage')),
       ...(capabilities.realMachines ? [item('Add an image…', Download, on('storage', 'add-image'))] : []),
     ),
     ...procedureEntries(
@@ -145,7 +145,7 @@ export function actionsOfPages(cluster: ClusterView, hasEdit: boolean): MenuEntr
       item('New folder…', FolderPlus, on('files', 'new-folder')),
       item('Upload files…', Upload, on('files', 'upload')),
     ),
-    item('Apply the edit of corosync.conf…', Send, on('configuration', 'apply'), !hasEdit || !acceptsChanges(cluster)),
+    item('Apply changes to corosync.conf…', Send, on('configuration', 'apply'), !hasEdit || !acceptsChanges(cluster)),
     ...when(
       !isOnTrial(cluster),
       item('Repair the cluster…', Wrench, () => openRepair(clusterId), !canRepair(cluster)),

@@ -31,7 +31,7 @@ const shown = computed(() => {
     name,
     isOld: isOld && health.level !== 'unreachable',
     tone: isUnchecked ? 'quiet' : verdictTone(health),
-    state: isUnchecked ? 'Checking…' : isOld && health.isSound ? 'No answer' : health.label,
+    state: isUnchecked ? 'Checking…' : isOld && health.isSound ? 'No response' : health.label,
     isToldHere: health.isSound && !isOld,
   };
 });
@@ -48,7 +48,7 @@ const elsewhere = computed(() => {
       type="button"
       class="choice"
       :class="[shown.tone, { old: shown.isOld }]"
-      :aria-label="`${shown.name} ${shown.state}: choose a cluster`"
+      :aria-label="`${shown.name} ${shown.state}: select a cluster`"
       data-testid="cluster-card"
     >
       <span class="dot" aria-hidden="true"></span>

@@ -12,7 +12,7 @@ const now = useNow();
 const since = computed(() => silentSince.value ?? fleet.cluster?.asOfMs ?? null);
 const text = computed(() => (since.value === null ? 'Live' : `${duration(now.value - since.value)} old`));
 const about = computed(() =>
-  since.value === null ? 'Every change appears within a second.' : 'The page shows an old state.',
+  since.value === null ? 'Changes appear within a second.' : 'This page shows outdated data.',
 );
 </script>
 

@@ -11,13 +11,13 @@ const fleet = useFleet();
 <template>
   <div v-if="fleet.missing !== null && fleet.cluster !== null" class="missing">
     <Banner tone="warn" data-testid="missing-cluster">
-      This address belongs to the cluster <strong>{{ fleet.missing }}</strong>, which none of your hosts is in. You see
-      <strong>{{ fleet.cluster.name }}</strong>.
+      This link refers to the cluster <strong>{{ fleet.missing }}</strong>, which none of your hosts is in. Currently
+      showing <strong>{{ fleet.cluster.name }}</strong>.
       <template #action>
         <Button size="s" @click="goTo({ ...route, cluster: fleet.cluster.id }, true)">
-          Stay with {{ fleet.cluster.name }}
+          Stay on {{ fleet.cluster.name }}
         </Button>
-        <Button size="s" @click="goTo({ screen: 'hosts', rest: '' })">Hosts</Button>
+        <Button size="s" @click="goTo({ screen: 'hosts', rest: '' })">Show hosts</Button>
       </template>
     </Banner>
   </div>

@@ -11,8 +11,8 @@ const fleet = useFleet();
 const toasts = useToasts();
 
 const label = computed(() => {
-  if (isBlocked.value) return 'Notifications are blocked in the settings of the browser';
-  return notifies.value ? 'Notifications are on' : 'Notify me when a cluster gets worse';
+  if (isBlocked.value) return 'Notifications are blocked in your browser settings';
+  return notifies.value ? 'Notifications are on' : 'Notify me when cluster health degrades';
 });
 
 /** The window always notifies. There the bell decides whether the alarms go on after it is closed. */
@@ -21,8 +21,14 @@ const staysInTray = computed(() => fleet.snapshot?.staysInTray);
 async function switchTray(): Promise<void> {
   const stays = staysInTray.value !== true;
   if (!(await toasts.attempt('Could not change the setting', () => backend.stayInTray(stays)))) return;
-  if (stays) toasts.show('good', 'Ringmaster stays in the tray', 'Its alarms go on when you close the window.', 'tray');
-  else toasts.show('good', 'Ringmaster ends with its window', 'It gives no alarms after that.', 'tray');
+  if (stays) toasts.show('good', 'Ringmaster stays in the tray', 'Alerts continue after you close the window.', 'tray');
+  else
+    toasts.show(
+      'good',
+      'Ringmaster quits when you close the window',
+      'You will not receive alerts after that.',
+      'tray',
+    );
 }
 </script>
 
@@ -38,7 +44,7 @@ async function switchTray(): Promise<void> {
   />
   <IconButton
     v-else-if="staysInTray !== undefined"
-    label="Stay in the tray, and give alarms after the window is closed"
+    label="Stay in the tray and keep alerting after the window is closed"
     :icon="staysInTray ? BellRing : Bell"
     :aria-pressed="staysInTray"
     data-testid="stay-in-tray"

@@ -48,7 +48,7 @@ const badNetwork = computed(
 const notes = computed((): Partial<Record<Screen, { count: number; words: string; isDot?: true }>> => ({
   network: { count: badNetwork.value, words: 'problems found' },
   timeline: { count: log.unseenProblems, words: 'new warnings and errors', isDot: true },
-  hosts: { count: fleet.waiting.length, words: 'waiting for you' },
+  hosts: { count: fleet.waiting.length, words: 'waiting for input' },
 }));
 const screens = computed(() =>
   // One cluster needs no overview.
@@ -70,16 +70,16 @@ const screens = computed(() =>
       </svg>
       <span class="name wide">Ringmaster</span>
     </div>
-    <Tooltip text="Find or do" side="right" :disabled="!narrow">
+    <Tooltip text="Search or run a command" side="right" :disabled="!narrow">
       <button
         type="button"
         class="find"
-        :aria-label="narrow ? 'Find or do' : undefined"
+        :aria-label="narrow ? 'Search or run a command' : undefined"
         data-testid="open-palette"
         @click="openPalette()"
       >
         <Search class="icon icon-16" aria-hidden="true" />
-        <span class="text wide">Find or do…</span>
+        <span class="text wide">Search…</span>
         <kbd class="wide">{{ keyCaps('Mod+K').join(' ') }}</kbd>
       </button>
     </Tooltip>
@@ -100,8 +100,8 @@ const screens = computed(() =>
         >
           <component :is="icon" class="icon icon-16" aria-hidden="true" />
           <span class="text wide">{{ text }}</span>
-          <span v-if="edited.has(screen)" class="edited" title="Unsaved edit" data-testid="unsaved-edit">
-            <span class="unseen"> unsaved edit</span>
+          <span v-if="edited.has(screen)" class="edited" title="Unsaved changes" data-testid="unsaved-edit">
+            <span class="unseen"> unsaved changes</span>
           </span>
           <span v-if="note?.isDot" class="edited news" title="New warnings" data-testid="timeline-news">
             <span class="unseen">, {{ note.words }}</span>

@@ -11,11 +11,11 @@ const lost = computed(() => connectionState.value.kind === 'lost' && connectionS
 
 <template>
   <main class="start">
-    <EmptyState v-if="lost" :icon="Unplug" title="Ringmaster does not answer">
-      This page cannot reach the Ringmaster program. If it was stopped, start it again with
-      <code>npm start</code> and open the address it prints. This page keeps trying.
+    <EmptyState v-if="lost" :icon="Unplug" title="Ringmaster is not responding">
+      This page cannot reach the Ringmaster back end. If it was stopped, start it again with
+      <code>npm start</code> and open the address it prints. This page retries automatically.
       <template #action>
-        <Button :icon="RefreshCw" @click="retryNow()">Try now</Button>
+        <Button :icon="RefreshCw" @click="retryNow()">Retry now</Button>
       </template>
     </EmptyState>
     <Loading v-else text="Connecting to Ringmaster" />

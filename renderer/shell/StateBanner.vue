@@ -48,19 +48,19 @@ const strips = computed<readonly Strip[]>(() => {
 
 function oldState(sinceMs: number): Strip {
   const state = connectionState.value;
-  const headline = `Showing the state of ${clockTime(sinceMs)}.`;
-  const silent = "Ringmaster's back end does not answer.";
+  const headline = `Showing the state as of ${clockTime(sinceMs)}.`;
+  const silent = 'The Ringmaster back end is not responding.';
   const strip = { id: 'old-state', isBad: true, headline } as const;
   if (state.kind !== 'lost') return { ...strip, why: silent, actions: [] };
   const next =
     state.nextMs === null
       ? 'Reconnecting.'
-      : `Next try in ${Math.max(1, Math.ceil((state.nextMs - now.value) / 1000))} s.`;
+      : `Retrying in ${Math.max(1, Math.ceil((state.nextMs - now.value) / 1000))} s.`;
   const advice =
     state.failures > 3
       ? ' If the program was stopped, start it again with "npm start" and open the address it prints.'
       : '';
-  return { ...strip, why: `${silent} ${next}${advice}`, actions: [{ text: 'Try now', run: retryNow }] };
+  return { ...strip, why: `${silent} ${next}${advice}`, actions: [{ text: 'Retry now', run: retryNow }] };
 }
 
 /** A reset is more urgent than all else, so it has a strip of its own. */
@@ -89,12 +89,14 @@ const trouble = computed<Strip | null>(() => {
   const { screen, rest } = route.value;
   const examined = checkup.last?.news.some(({ severity }) => severity === 'error') === true ? checkup.last : null;
   const isRingWhole = health.level === 'at-risk' && cluster.members.every(({ down }) => down === null);
-  const age = examined !== null && checkup.isOld ? `The check-up is from ${clockTime(examined.atMs)}.` : '';
+  const age = examined !== null && checkup.isOld ? `Last health check: ${clockTime(examined.atMs)}.` : '';
   return {
     id: 'cluster-trouble',
     isBad: verdictTone({ ...health, reset: null }) === 'bad',
-    headline: health.isSound ? 'The nodes are slow to answer.' : health.headline.replace(health.reset ?? '', '').trim(),
-    why: asOfMs === null ? `${culpritWords(cluster)} ${age}`.trim() : `Showing the state of ${clockTime(asOfMs)}.`,
+    headline: health.isSound
+      ? 'The nodes are responding slowly.'
+      : health.headline.replace(health.reset ?? '', '').trim(),
+    why: asOfMs === null ? `${culpritWords(cluster)} ${age}`.trim() : `Showing the state as of ${clockTime(asOfMs)}.`,
     more: healthProblemWords(cluster, hosts),
     actions: [
       ...(needsRepair(cluster) ? [{ text: 'Repair…', run: () => openRepair(cluster.id) }] : []),
@@ -106,7 +108,7 @@ const trouble = computed<Strip | null>(() => {
               run: () => goTo({ screen: 'topology', rest: node.name }),
             },
           ]),
-      ...(examined === null ? [] : [{ text: 'Check-up…', run: () => (showsCheckup.value = true) }]),
+      ...(examined === null ? [] : [{ text: 'Health check…', run: () => (showsCheckup.value = true) }]),
       ...(isRingWhole || (screen === 'timeline' && rest === '')
         ? []
         : [{ text: 'What happened?', run: () => goTo({ screen: 'timeline', rest: '' }) }]),
@@ -122,7 +124,7 @@ const rejected = computed<Strip | null>(() => {
     id: 'conf-in-the-way',
     isBad: true,
     ...rejectedConfWords(conf),
-    actions: [{ text: 'Fix it', run: () => goTo({ screen: 'configuration', rest: '' }) }],
+    actions: [{ text: 'Edit corosync.conf', run: () => goTo({ screen: 'configuration', rest: '' }) }],
   };
 });
 </script>

@@ -53,7 +53,7 @@ export function useAlarm(): void {
     const page = `${screen.charAt(0).toUpperCase()}${screen.slice(1)}`;
     const tried = fleet.clusters.find(isOnTrial);
     const trial = tried?.trial === undefined ? null : `${tried.name}: version ${tried.trial.version} on trial`;
-    document.title = `${silentSince.value !== null ? 'No answer' : (trouble ?? trial ?? page)} – Ringmaster`;
+    document.title = `${silentSince.value !== null ? 'No response' : (trouble ?? trial ?? page)} – Ringmaster`;
   });
 
   watch(

@@ -16,16 +16,16 @@ export function copyAddress(target: Target | null = null): void {
   const address = { query: {}, cluster, ...(target ?? { ...route.value, cluster, query }) };
   const isDesktop = window.ringmaster !== undefined;
   const text = isDesktop ? linkOf(address) : new URL(fragmentOf(address), window.location.href).href;
-  void toasts.attempt('Could not copy the address', async () => {
+  void toasts.attempt('Could not copy the link', async () => {
     await navigator.clipboard.writeText(text);
-    toasts.show('good', 'Address copied', text);
+    toasts.show('good', 'Link copied', text);
   });
 }
 
 /** The entry in the menu of a thing that has a page. */
 export const copyAddressEntry = (target: Target): MenuEntry => ({
   kind: 'item',
-  text: 'Copy address of its page',
+  text: 'Copy link to its page',
   icon: Link,
   run: () => copyAddress(target),
 });

@@ -33,7 +33,7 @@ const inPalette =
   (text: string): Way['entry'] =>
   async (page) => {
     await page.getByTestId('open-palette').click();
-    await page.getByRole('combobox', { name: 'Find or do' }).fill(text);
+    await page.getByRole('combobox', { name: 'Search or run a command' }).fill(text);
     return page.getByRole('option').filter({ hasText: text }).first();
   };
 
@@ -110,7 +110,7 @@ export const WAYS: Readonly<Record<ProcedureId, Way>> = {
   backupJobs: action(inPalette('Add a backup job'), dialog(/^Add a backup job/)),
   files: { entry: inSidebar('Files'), reached: testId('files'), reasonOn: 'page' },
   storage: { entry: inSidebar('Storage'), reached: (page) => page.getByText('tank').first(), reasonOn: 'page' },
-  storageEditing: action(inPalette('Add a storage'), dialog(/^Add storage/)),
+  storageEditing: action(inPalette('Add storage'), dialog(/^Add storage/)),
   haControl: action(inPalette('Put HA into maintenance mode'), dialog(/^Put HA into/)),
   haSetup: action(inPalette('Set up fencing'), dialog(/^Set up fencing/)),
 };

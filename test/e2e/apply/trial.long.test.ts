@@ -113,7 +113,7 @@ describe('on the demo', () => {
     await inAllLooks(view, 'trial-link-lost');
     assert.deepEqual(await accessibilityProblems(page), []);
     await page.keyboard.press('Control+k');
-    await page.getByRole('combobox', { name: 'Find or do' }).fill('break glass');
+    await page.getByRole('combobox', { name: 'Search or run a command' }).fill('break glass');
     assert.equal(await page.getByRole('option', { name: /Repair the cluster/ }).count(), 0);
     await page.keyboard.press('Escape');
     for (const screen of ['guests', 'node/demo2', 'topology/demo2', 'topology']) {

@@ -179,7 +179,7 @@ test('the things to try are ticked off by what has happened, and lead to the nex
   await page.getByText('4 simulated guests, 3 running').waitFor();
   await page.getByTestId('things-to-try').click();
   const ticked = await page.locator('[data-testid^="try-"][data-done="true"] strong').allInnerTexts();
-  assert.deepEqual(ticked, ['Change it', 'Grow it', 'Break it', 'Heal it']);
+  assert.deepEqual(ticked, ['Change a setting', 'Add a node', 'Lose quorum', 'Restore quorum']);
   await inBothThemes('demo-6-things-to-try');
   assert.deepEqual(await accessibilityProblems(page), []);
   await page.getByTestId('try-network').click();

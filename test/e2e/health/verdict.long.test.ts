@@ -398,7 +398,7 @@ test('a node that cannot be fenced, and one that is about to be reset, on every 
     await page.keyboard.press('Escape');
 
     served.show(scene({}, atRisk(true)));
-    await shows('checkup-old', /^Old, from/, 'old', 'dark');
+    await shows('checkup-old', /^Outdated, from/, 'old', 'dark');
     const resetsAtMs = Date.now() + 45_000;
     const withReset = <Node extends { readonly nodeId: number }>(nodes: readonly Node[]): Node[] =>
       nodes.map((one) => (one.nodeId === 4 ? { ...one, resetsAtMs } : one));

@@ -34,7 +34,7 @@ const OPENED: Readonly<Record<string, readonly [query: string, title: RegExp]>> 
   'guests/jobs/JobDialog': ['add backup job', /^Add a backup job/],
   'ha/AddToHaDialog': ['set up stonith', /^Set up fencing/],
   'ha/HaDialogs': ['maintenance mode', /^Put HA into/],
-  'health/CheckupDialog': ['doctor', /^Check-up of prod/],
+  'health/CheckupDialog': ['doctor', /^Health check of prod/],
   'help/AboutDialog': ['about', /^About/],
   'help/ManualDialog': ['documentation', /^Manual/],
   'hosts/HostDialog': ['add server', /^Add a host/],
@@ -60,8 +60,8 @@ const OPENED: Readonly<Record<string, readonly [query: string, title: RegExp]>> 
 
 /** These dialogs need another state of the cluster, or a thing that is chosen on a page. The query lists that action or page. */
 const LISTED: Readonly<Record<string, readonly [query: string, option: string]>> = {
-  'apply/ApplyDialog': ['apply', 'Apply the edit of corosync.conf…'],
-  'apply/TrialOverrideDialog': ['trial', 'Apply the edit of corosync.conf…'],
+  'apply/ApplyDialog': ['apply', 'Apply changes to corosync.conf…'],
+  'apply/TrialOverrideDialog': ['trial', 'Apply changes to corosync.conf…'],
   'configuration/AddLinkDialog': ['add link', 'Add a link…'],
   'configuration/LocalConf': ['without a cluster', 'Edit a corosync.conf without a cluster'],
   'drafts/EarlierDraft': ['draft', 'Configuration'],
@@ -88,8 +88,8 @@ const LISTED: Readonly<Record<string, readonly [query: string, option: string]>>
 
 /** A word of the field, and the first entry that it finds. */
 const FIRST: Readonly<Record<string, string>> = {
-  'check-up': 'Check-up',
-  checkup: 'Check-up',
+  'check-up': 'Health check',
+  checkup: 'Health check',
   'high avail': 'High availability',
   ha: 'High availability',
   fence: 'High availability',
@@ -103,15 +103,21 @@ const FIRST: Readonly<Record<string, string>> = {
   lxc: 'Guests',
   vzdump: 'Backup jobs',
   'reboot web1': 'Reboot…',
-  'ram web1': 'Change processors and memory…',
+  'ram web1': 'Edit CPU and memory…',
   nfs: 'Storage',
-  graphs: 'Links over time',
+  graphs: 'Link history',
   tasks: 'Task log',
   web1: 'web1',
   pve2: 'pve2',
   'token timeout': 'Token timeout',
   'break glass': 'Repair the cluster…',
   'bring back': 'Repair the cluster…',
+  'what people did': 'Task log',
+  'links over time': 'Link history',
+  colour: 'Color and read-only mode…',
+  'stop at once web1': 'Force stop…',
+  'may i switch it off pve2': 'Check shutdown safety…',
+  'save a report': 'Save support bundle',
 };
 
 const FILES = { 'storage.cfg': '', 'ringmaster/tasks/0a1b.json': '{}', 'notes/own.json': '{}' };
@@ -168,7 +174,7 @@ async function closeDialog(): Promise<void> {
 async function search(query: string): Promise<string[]> {
   const { page } = view;
   if ((await page.getByTestId('palette').count()) === 0) await page.getByTestId('open-palette').click();
-  await page.getByRole('combobox', { name: 'Find or do' }).fill(query);
+  await page.getByRole('combobox', { name: 'Search or run a command' }).fill(query);
   return page.locator('[role="option"] > .text.whole-name, [role="option"] > .text > .unseen').allTextContents();
 }
 

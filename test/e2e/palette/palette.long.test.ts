@@ -17,7 +17,7 @@ test('the palette finds a node by its address; its address in the app and an una
   const find = async (words: string): Promise<void> => {
     await page.getByTestId('open-palette').waitFor();
     await page.keyboard.press('Control+k');
-    await page.getByRole('combobox', { name: 'Find or do' }).fill(words);
+    await page.getByRole('combobox', { name: 'Search or run a command' }).fill(words);
     await page.getByRole('option', { selected: true }).waitFor();
     await page.keyboard.press('Enter');
     await page.getByTestId('palette').waitFor({ state: 'detached' });

@@ -412,7 +412,7 @@ test('a lab without root says so before anything is typed', async () => {
   served.show({ ...snapshot, hosts: snapshot.hosts.map((host) => ({ ...host, lab: true })) });
   for (const screen of ['Firewall', 'Guests']) {
     await page.evaluate(`location.hash = '#/${screen}'`);
-    await page.getByRole('region', { name: screen }).getByText('This page needs a lab with root').waitFor();
+    await page.getByRole('region', { name: screen }).getByText('This page requires a lab started as root').waitFor();
   }
   served.show(snapshot);
 });
