@@ -60,6 +60,7 @@ export { isHostName, machineScript, readMachine } from './machines/ask-machine.t
 export { diagnoseMachines, findLoadFaults, refusalOf } from './machines/diagnose-machines.ts';
 export { roundTripsOf, withPrefixes, type Machine } from './machines/machine.ts';
 export { linksOnNewPorts } from './machines/ports.ts';
+export { readStorageServers, STORAGE_RISK, STORAGE_SCRIPT } from './machines/storage-networks.ts';
 export { isManualPage } from './manual.ts';
 export { mergeConf, type Conflict, type Side } from './merge.ts';
 export { linksOf, model, type ConfNode, type CorosyncConf, type QuorumDevice } from './model.ts';

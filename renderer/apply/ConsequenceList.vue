@@ -1,5 +1,5 @@
 <script setup lang="ts">
-import { ArrowRight, CircleCheck, TriangleAlert } from '@lucide/vue';
+import { ArrowRight, CircleCheck, ShieldAlert, TriangleAlert } from '@lucide/vue';
 import type { Consequence } from '../../agent/conf/index.ts';
 
 /** The consequences of a corosync.conf, as before → after. With a listener for `reveal`, a row leads to its line. */
@@ -21,7 +21,7 @@ function reveal(row: Consequence): void {
       <component
         :is="leadsTo(row) === null ? 'div' : 'button'"
         class="consequence"
-        :class="row.trend"
+        :class="[row.trend, { fragile: row.isSinglePointOfFailure || row.isDegraded }]"
         :type="leadsTo(row) === null ? undefined : 'button'"
         :title="leadsTo(row) === null ? undefined : `Go to line ${row.line}`"
         @click="reveal(row)"
@@ -34,6 +34,12 @@ function reveal(row: Consequence): void {
           </template>
           <span class="after">
             <TriangleAlert v-if="row.trend === 'worse'" :size="13" role="img" aria-label="worse:" />
+            <ShieldAlert
+              v-else-if="row.isSinglePointOfFailure"
+              :size="13"
+              role="img"
+              aria-label="single point of failure:"
+            />
             <CircleCheck v-else-if="row.trend === 'better'" :size="13" role="img" aria-label="better:" />
             {{ row.after }}
           </span>
@@ -78,7 +84,7 @@ button.consequence:hover .label {
 .values {
   display: flex;
   flex-wrap: wrap;
-  align-items: center;
+  align-items: baseline;
   justify-content: flex-end;
   gap: 0 var(--gap-2);
   min-width: 0;
@@ -86,13 +92,18 @@ button.consequence:hover .label {
   overflow-wrap: anywhere;
 }
 
+.arrow {
+  align-self: center;
+}
+
 .after {
   display: inline-flex;
-  align-items: center;
+  align-items: baseline;
   gap: var(--gap-1);
 }
 
 .after svg {
+  align-self: center;
   flex: none;
 }
 
@@ -100,12 +111,13 @@ button.consequence:hover .label {
   font-weight: 600;
 }
 
-.worse .after {
-  color: var(--warn);
-}
-
 .better .after {
   color: var(--good);
+}
+
+.worse .after,
+.fragile .after {
+  color: var(--warn);
 }
 
 .detail {

@@ -17,7 +17,10 @@ defineSlots<{ export(props: { shown: ConfPlan }): unknown }>();
 const warnings = computed(() => plan.warnings.filter((one) => !plan.dependents?.some(({ detail }) => detail === one)));
 /** The line of the method tells of the restart. */
 const consequences = computed(
-  () => plan.consequences?.filter(({ topic, trend }) => topic !== 'restart' && trend !== 'same') ?? [],
+  () =>
+    plan.consequences?.filter(
+      ({ isDegraded, topic, trend }) => topic !== 'restart' && (trend !== 'same' || isDegraded),
+    ) ?? [],
 );
 /** The line of the method already says what happens on these nodes. */
 const usual = computed(() => {

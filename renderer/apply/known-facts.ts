@@ -1,9 +1,22 @@
 /** The facts of a cluster that the checks and the consequences of a draft take. */
 import { dialectOfEngine } from '../../agent/conf/engines.ts';
-import type { ConfFacts } from '../../agent/conf/index.ts';
-import type { ClusterView } from '../../electron/host/api.ts';
+import type { ConfFacts, KnownMember } from '../../agent/conf/facts.ts';
+import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
 
-/** The caller adds `running`, the file that the draft was made from. The last known state of a silent cluster refuses nothing. */
+/** Leaves out the latencies and times. They change with every snapshot, and each change would validate the draft again. */
+const toKnownMember = ({ guests, links, name, nodeId, state, votes }: ClusterMember): KnownMember => ({
+  nodeId,
+  name,
+  votes,
+  state,
+  guests,
+  links: links.map(({ link, peers }) => ({
+    link,
+    peers: peers.flatMap(({ peer, state: linkState }) => (linkState === 'up' ? [] : { peer, state: linkState })),
+  })),
+});
+
+/** The caller adds `running`, the file that the draft was made from. The last known state of an unreachable cluster is not used. */
 export function knownFactsOf(cluster: ClusterView): Omit<ConfFacts, 'running'> {
   const { adopted, capabilities, engine, engineState, members, quorum, reportedBy, watchdog } = cluster;
   const reporter = members.find(({ hostId }) => hostId !== null && hostId === reportedBy);
@@ -13,6 +26,6 @@ export function knownFactsOf(cluster: ClusterView): Omit<ConfFacts, 'running'> {
     hasTree: adopted === null,
     proxmox: capabilities.proxmoxConfRules,
     watchdog,
-    ring: isKnown ? { members, quorum, localNode: reporter.nodeId } : undefined,
+    ring: isKnown ? { members: members.map(toKnownMember), quorum, localNode: reporter.nodeId } : undefined,
   };
 }

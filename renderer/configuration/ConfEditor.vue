@@ -5,6 +5,7 @@ import {
   applyEdits,
   consequencesOf,
   plannedChanges,
+  reviewDesign,
   setConfigVersion,
   syntaxErrorOf,
   type ConfFacts,
@@ -26,6 +27,7 @@ import Tabs from '../ui/Tabs.vue';
 import { sentence } from '../words/health-words.ts';
 import { isOnTrial } from '../words/trial-words.ts';
 import AddLinkDialog from './AddLinkDialog.vue';
+import AdviceList from './AdviceList.vue';
 import EditorPanes from './EditorPanes.vue';
 import FormPane from './form/FormPane.vue';
 import DiagramTools from './picture/DiagramTools.vue';
@@ -86,6 +88,12 @@ const drawn = computed<{ readonly origin: string; readonly text: string }>((last
 const ring = computed(() => draftRing(facts.running ?? drawn.value.text, drawn.value.text));
 const consequences = computed(() =>
   drawn.value.text.trim() === '' ? [] : consequencesOf(drawn.value.text, facts).rows,
+);
+const advice = steady(() =>
+  undrawable.value === null ? reviewDesign(text.value, { ...facts, machines }, problems) : [],
+);
+const hasWeaknesses = computed(
+  () => advice.value.length > 0 || consequences.value.some((row) => row.isSinglePointOfFailure ?? row.isDegraded),
 );
 const isChanged = computed(() => text.value !== origin);
 /** Without a cluster nothing is applied, and an unchanged file restarts nothing. */
@@ -155,12 +163,14 @@ function addLink(): void {
   else toasts.show('bad', 'No link was added', sentence(link.error));
 }
 
+const remedies = { 'add-link': addLink };
+
 function linkAdded(made: string): void {
   adding.value = null;
   text.value = made;
 }
 
-function fix({ fix: found }: Diagnostic): void {
+function fix({ fix: found }: Pick<Diagnostic, 'fix'>): void {
   if (found !== null) text.value = applyEdits(text.value, found.edits);
 }
 
@@ -246,11 +256,24 @@ function press(event: KeyboardEvent): void {
     </template>
     <template #problems>
       <h2>Problems</h2>
-      <ProblemList :problems="problems" :brief="tab === 'form'" @reveal="reveal" @fix="fix" />
+      <ProblemList
+        :problems="problems"
+        :brief="tab === 'form'"
+        :has-weaknesses="hasWeaknesses"
+        @reveal="reveal"
+        @fix="fix"
+      />
       <template v-if="differences !== null && canApply">
         <h2 class="later">What changes</h2>
         <ChangeList :differences="differences" />
       </template>
+      <AdviceList
+        v-if="advice.length > 0"
+        :advice="advice"
+        :actions="remedies"
+        @reveal="(line) => revealLine(line)"
+        @fix="fix"
+      />
     </template>
     <template #diagram>
       <RingPicture
@@ -288,12 +311,6 @@ function press(event: KeyboardEvent): void {
       <h2>
         Consequences
         <span v-if="undrawable !== null && consequences.length > 0" class="faint">of the last text that parsed</span>
-        <span v-else-if="absent > 0" class="faint" data-testid="consequences-condition">
-          once all nodes run; {{ absent === 1 ? 'one is' : `${absent} are` }} not in the ring now
-        </span>
-        <span v-else-if="faults.links.length > 0" class="faint" data-testid="consequences-condition">
-          once all links are up
-        </span>
       </h2>
       <ConsequenceList :rows="shownConsequences" @reveal="(line) => revealLine(line)" />
     </template>

@@ -3,7 +3,7 @@ import { computed } from 'vue';
 import { listed } from '../../agent/conf/named-node.ts';
 import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
 
-/** Says in one line which config_version the nodes run, and names those that differ. */
+/** Shows in one line which config_version the nodes run, and names those that differ. */
 const { cluster, version } = defineProps<{
   cluster: ClusterView;
   /** The version in /etc/pve. */
@@ -12,24 +12,24 @@ const { cluster, version } = defineProps<{
 
 const MAX_NAMES = 3;
 
-function stateOf({ diskVersion, hostId, runningVersion, state }: ClusterMember): string {
+function describeVersion({ diskVersion, hostId, runningVersion, state }: ClusterMember): string {
   if (diskVersion === null && runningVersion === null)
-    return state === 'absent' ? 'not in the ring' : hostId === null ? 'not asked' : 'unreachable';
+    return state === 'absent' ? 'offline' : hostId === null ? 'not checked' : 'unreachable';
   return `version ${runningVersion ?? '?'}${diskVersion === runningVersion ? '' : `, on disk ${diskVersion ?? '?'}`}`;
 }
 
 const summary = computed(() => {
   const current = `version ${version ?? '?'}`;
-  const others = cluster.members.filter((member) => stateOf(member) !== current);
-  if (others.length === 0) return { isOdd: false, words: `All nodes run ${current}.` };
-  const sentences = [...new Set(others.map(stateOf))].map((state) => {
-    const names = others.filter((member) => stateOf(member) === state).map(({ name }) => name);
+  const others = cluster.members.filter((member) => describeVersion(member) !== current);
+  if (others.length === 0) return { differs: false, text: `All nodes run ${current}.` };
+  const sentences = [...new Set(others.map(describeVersion))].map((state) => {
+    const names = others.filter((member) => describeVersion(member) === state).map(({ name }) => name);
     return `${names.length > MAX_NAMES ? `${names.length} nodes` : listed(names)}: ${state}.`;
   });
   const rest = others.length < cluster.members.length ? [`Others: ${current}.`] : [];
   return {
-    isOdd: others.some((member) => stateOf(member).startsWith('version')),
-    words: [...sentences, ...rest].join(' '),
+    differs: others.some((member) => describeVersion(member).startsWith('version')),
+    text: [...sentences, ...rest].join(' '),
   };
 });
 </script>
@@ -37,16 +37,16 @@ const summary = computed(() => {
 <template>
   <p
     class="truncate small-text"
-    :class="summary.isOdd ? 'odd' : 'muted'"
-    :title="summary.words"
+    :class="summary.differs ? 'differs' : 'muted'"
+    :title="summary.text"
     data-testid="node-versions"
   >
-    {{ summary.words }}
+    {{ summary.text }}
   </p>
 </template>
 
 <style scoped>
-.odd {
+.differs {
   color: var(--warn);
 }
 </style>

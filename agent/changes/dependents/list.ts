@@ -3,7 +3,8 @@
  * concerned. Every plan asks this list through ask.ts. Pure.
  */
 import { guestsStayWords, witnessKnowsNameWords } from '../../conf/refusals/names.ts';
-import { deviceOf, restingHost } from '../../conf/index.ts';
+import { isInSubnet } from '../../conf/address.ts';
+import { deviceOf, plainAddress, restingHost, STORAGE_RISK, withPrefixes } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
 import { counted } from '../../counted.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
@@ -280,6 +281,29 @@ async function storagesOfRemoved(name: string, facts: Facts): Promise<Said[]> {
   ];
 }
 
+/** A link that is added gets no warning: as a fallback, any second network is better than none. */
+async function linksMovedToStorage(changes: readonly AddressChange[], facts: Facts): Promise<Said[]> {
+  const known = withPrefixes((await facts.nodes()).flatMap(({ interfaces = [] }) => interfaces));
+  const sharesSubnet = (address: string, server: string): boolean =>
+    known.some(
+      (own) =>
+        plainAddress(own.address) === plainAddress(address) &&
+        own.prefix > 0 &&
+        isInSubnet(server, address, own.prefix),
+    );
+  return (await storagesOf(facts)).flatMap(({ id, nfs }) => {
+    const moved = changes.find(
+      ({ from, to }) =>
+        nfs !== null && from !== null && to !== null && sharesSubnet(to, nfs.server) && !sharesSubnet(from, nfs.server),
+    );
+    return moved === undefined
+      ? []
+      : warns(
+          `Link ${moved.link} would share its subnet with ${nfs?.server}, the NFS server of ${id}. ${STORAGE_RISK}`,
+        );
+  });
+}
+
 const STORAGES: Dependent = {
   id: 'storages',
   title: 'Storages',
@@ -320,9 +344,10 @@ const STORAGES: Dependent = {
     },
     addresses: async ({ changes }, facts) => {
       const served = await servedBy(facts, givenUp(changes));
-      return served.flatMap(({ id, nfs }) =>
+      const mounted = served.flatMap(({ id, nfs }) =>
         warns(`${id} stays mounted from ${nfs?.server}: keep that address on its card.`),
       );
+      return [...mounted, ...(await linksMovedToStorage(changes, facts))];
     },
   },
 };

@@ -6,6 +6,7 @@ import { transportOf } from '../defaults.ts';
 import { encryptionOf, protect } from '../encryption.ts';
 import { findOwnAddress, subnetOf } from '../machines/addresses.ts';
 import { placedNodes, type PlacedNode } from '../machines/machine.ts';
+import { findStorageLinks, STORAGE_RISK } from '../machines/storage-networks.ts';
 import { linksOf, model } from '../model.ts';
 import { listed } from '../named-node.ts';
 import { editing } from '../rules/report.ts';
@@ -25,7 +26,9 @@ export function reviewLinks(document: ConfDocument, facts: DesignFacts): Weaknes
     links.length < 2
       ? (checkPartialLinks(document, nodes) ?? describeSingleLink(document, facts, nodes, links))
       : (checkSharedNic(nodes, links) ?? checkSharedSubnet(nodes, links));
-  return [redundancy, checkHostNames(facts, nodes)].filter((weakness) => weakness !== null);
+  return [redundancy, checkStorageNetwork(document, facts), checkHostNames(facts, nodes)].filter(
+    (weakness) => weakness !== null,
+  );
 }
 
 function describeSingleLink(
@@ -41,7 +44,7 @@ function describeSingleLink(
     rule: 'single-link',
     line: findLine(nodes[0], link) ?? sectionsAt(document, 'totem.interface')[0]?.line ?? null,
     message: 'All cluster traffic uses one link.',
-    why: 'Unless that network is redundant itself, a failed NIC or cable cuts off a node, and a failed switch stops the cluster.',
+    why: 'Unless it is bonded, one failed NIC cuts off a node, and one failed switch stops the cluster.',
     remedy: canAdd
       ? 'Add a second link on a separate NIC and switch.'
       : dialect === 'corosync2'
@@ -137,6 +140,21 @@ function checkSharedSubnet(nodes: readonly PlacedNode[], links: readonly number[
     isSinglePointOfFailure: true,
     actions: ['add-link'],
     coveredBy: ['address-on-two-links'],
+  };
+}
+
+function checkStorageNetwork(document: ConfDocument, { machines = [] }: DesignFacts): Weakness | null {
+  const shared = findStorageLinks(document, machines).find(({ isPreferred }) => isPreferred);
+  if (shared === undefined) return null;
+  const { entry, link, server, subnet } = shared;
+  return {
+    rule: 'storage-on-active-link',
+    line: entry.line,
+    message: `Link ${link} shares ${subnet} with the ${server.protocol} server ${server.address}.`,
+    why: STORAGE_RISK,
+    remedy: 'Give a link on a dedicated network the highest knet_link_priority, and keep this one as a fallback.',
+    isSinglePointOfFailure: false,
+    coveredBy: ['link-on-storage-network'],
   };
 }
 

@@ -2,15 +2,14 @@
 import { decidingLine } from '../consequences/quorum.ts';
 import { computeTolerance, nameNodes, type Tolerance } from '../consequences/tolerance.ts';
 import { setValue } from '../edits.ts';
-import type { ConfFacts } from '../facts.ts';
 import { model, wholeNumber } from '../model.ts';
 import { editing, type Fix } from '../rules/report.ts';
 import { entryAt, sectionsAt, valueRange, type ConfDocument } from '../syntax.ts';
-import type { Weakness } from './advice.ts';
+import type { DesignFacts, Weakness } from './advice.ts';
 
 interface Subject extends Tolerance {
   readonly document: ConfDocument;
-  readonly facts: ConfFacts;
+  readonly facts: DesignFacts;
   /** The line of the setting that decides the votes. */
   readonly line: number | null;
 }
@@ -20,9 +19,9 @@ const ADD_VOTE = {
   actions: ['add-qdevice', 'add-node'],
 } as const;
 
-export function reviewQuorum(document: ConfDocument, facts: ConfFacts): Weakness[] {
+export function reviewQuorum(document: ConfDocument, facts: DesignFacts): Weakness[] {
   // The design does not depend on which nodes are online.
-  const tolerance = computeTolerance(document, { ...facts, ring: undefined });
+  const tolerance = computeTolerance(document, { ...facts, ring: undefined }, facts.machines);
   const subject = { ...tolerance, document, facts, line: decidingLine(document) };
   const { isCounted, quorum, ring, witness } = tolerance.voting;
   if (ring.length === 1) return [describeSingleNode(subject)];

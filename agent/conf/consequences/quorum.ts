@@ -48,14 +48,16 @@ export const NODES: Topic<Survival> = {
   judge(document, facts) {
     const tolerance = computeTolerance(document, facts);
     const { atOnce, degraded, voting } = tolerance;
+    // Corosync 2 needs neither a nodelist nor expected_votes.
+    const isKnown = voting.ring.length > 0;
     return {
       ...tolerance,
-      words: String(atOnce),
+      words: isKnown ? String(atOnce) : 'unknown',
       now:
         degraded === null
           ? undefined
           : { words: degraded.atOnce < 0 ? 'no quorum' : String(degraded.atOnce), cause: degraded.cause },
-      isSinglePointOfFailure: toleratedNow(tolerance) < 1,
+      isSinglePointOfFailure: isKnown && toleratedNow(tolerance) < 1,
       isUnsafe: !voting.isCounted || (voting.quorum.flags.includes('2Node') && voting.deciding === 'corosync'),
       detail: describeTolerance(tolerance),
       line: decidingLine(document),

@@ -9,6 +9,7 @@ import {
 } from '../../quorum/failures.ts';
 import { plainAddress } from '../address.ts';
 import type { ConfFacts } from '../facts.ts';
+import type { Machine } from '../machines/machine.ts';
 import { model, type CorosyncConf } from '../model.ts';
 import { listed } from '../named-node.ts';
 import { parse, type ConfDocument } from '../syntax.ts';
@@ -46,10 +47,12 @@ export function nameNodes(nodes: readonly { readonly name: string }[], conjuncti
 
 const sumVotes = (nodes: readonly Voter[]): number => nodes.reduce((sum, { votes }) => sum + votes, 0);
 
-function findDeviceHost({ nodelist, quorum: { device } }: CorosyncConf): number {
+function findDeviceHost({ nodelist, quorum: { device } }: CorosyncConf, machines: readonly Machine[]): number {
   if (device === null || device.host === '') return -1;
   const normalize = (host: string): string => plainAddress(host).toLowerCase();
   const wanted = normalize(device.host);
+  const owner = machines.find(({ addresses }) => addresses.some(({ address }) => normalize(address) === wanted));
+  if (owner !== undefined) return nodelist.findIndex(({ nodeId }) => nodeId === owner.nodeId);
   return nodelist.findIndex(
     ({ addresses, name }) =>
       name?.toLowerCase() === wanted || addresses.some(({ address }) => normalize(address) === wanted),
@@ -71,7 +74,12 @@ function countTolerated(
   return Math.min(tolerated, left.quorate ? 1 + survivableAtOnce(rest, left, deciding) : 0);
 }
 
-export function computeTolerance(document: ConfDocument, facts: ConfFacts): Tolerance {
+/** `machines`: they reveal a QDevice on an address of a node that the file does not list. */
+export function computeTolerance(
+  document: ConfDocument,
+  facts: ConfFacts,
+  machines: readonly Machine[] = [],
+): Tolerance {
   const conf = model(document);
   const voting = votingOf(conf, facts);
   const { deciding } = voting;
@@ -83,7 +91,7 @@ export function computeTolerance(document: ConfDocument, facts: ConfFacts): Tole
   const unjoined = all.filter(({ nodeId }) => unjoinedIds.has(nodeId));
   const nodes = all.filter(({ nodeId }) => !unjoinedIds.has(nodeId));
   const quorum = { ...voting.quorum, totalVotes: voting.quorum.totalVotes - sumVotes(unjoined) };
-  const deviceHost = voting.witness > 0 ? (all[findDeviceHost(conf)] ?? null) : null;
+  const deviceHost = voting.witness > 0 ? (all[findDeviceHost(conf, machines)] ?? null) : null;
   const critical = nodes.filter((node) =>
     node === deviceHost
       ? sumVotes(nodes) - node.votes < quorum.quorum

@@ -11,6 +11,7 @@ import { checkMachineAddresses } from './addresses.ts';
 import { type Machine, placedNodes } from './machine.ts';
 import { checkPorts } from './ports.ts';
 import { checkRoundTrips } from './round-trips.ts';
+import { checkStorageLinks } from './storage-networks.ts';
 
 export interface KnownCluster {
   /** The file that the nodes run. */
@@ -30,6 +31,7 @@ export function diagnoseMachines(text: string, { running, dialect, machines }: K
   checkMachineAddresses({ nodes, machines, running: model(before) }, report);
   checkPorts({ document, running: before, dialect }, nodes, report);
   checkRoundTrips(document, dialect, machines, report);
+  checkStorageLinks(document, before, machines, report);
   return found.sort((a, b) => a.line - b.line);
 }
 

@@ -17,6 +17,12 @@ export interface TakenPort {
   readonly program: string | null;
 }
 
+export interface StorageServer {
+  readonly address: string;
+  /** NFS, iSCSI, Ceph and so on. */
+  readonly protocol: string;
+}
+
 export interface RoundTrip {
   readonly link: number;
   readonly peer: number;
@@ -39,6 +45,8 @@ export interface Machine {
   readonly onlyInDns?: readonly string[] | undefined;
   /** These IPv4 addresses may be gone after a reboot: they come from DHCP, or no network configuration file lists them. */
   readonly transient?: readonly { readonly address: string; readonly isLeased: boolean }[] | undefined;
+  /** The servers that the machine has mounted, or is connected to. */
+  readonly storageServers?: readonly StorageServer[] | undefined;
   readonly roundTrips?: readonly RoundTrip[] | undefined;
 }
 

@@ -1,5 +1,13 @@
 /** Collects the facts about a cluster's machines that a corosync.conf is held against, with our agent and without it. */
-import { machineScript, readMachine, roundTripsOf, withPrefixes, type Machine } from '../../../agent/conf/index.ts';
+import {
+  machineScript,
+  readMachine,
+  readStorageServers,
+  roundTripsOf,
+  STORAGE_SCRIPT,
+  withPrefixes,
+  type Machine,
+} from '../../../agent/conf/index.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
 import { FACTS, readFacts } from '../../../agent/rollout/record.ts';
 import { sanitized } from '../agent/received.ts';
@@ -21,14 +29,19 @@ export async function machinesOf(fleet: Fleet, clusterId: string, names: readonl
     const known = { nodeId, name, hostname, addresses, isCurrent: host.answers };
     if (!host.answers) return known;
     const output = await withinOr(askOverSsh(host, names), ASK_MS, '');
-    return { ...known, ...readMachine(output), roundTrips: roundTripsOf(engine?.links ?? []) };
+    return {
+      ...known,
+      ...readMachine(output),
+      storageServers: readStorageServers(output),
+      roundTrips: roundTripsOf(engine?.links ?? []),
+    };
   };
   return Promise.all(members.map(async (member) => sanitized(await machineOf(member))));
 }
 
 async function askOverSsh({ ssh }: RemoteHost, names: readonly string[]): Promise<string> {
   try {
-    return (await ssh?.exec(machineScript(names)))?.stdout ?? '';
+    return (await ssh?.exec(`${machineScript(names)}\n${STORAGE_SCRIPT}`))?.stdout ?? '';
   } catch {
     return '';
   }

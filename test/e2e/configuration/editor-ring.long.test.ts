@@ -83,7 +83,8 @@ test('the empty app takes a file by drop, as Windows saves it, and by paste', as
     `new DragEvent('drop', { dataTransfer: data, bubbles: true })`,
   );
   await says('draft-quorum', /5 votes\s*3 needed/);
-  await says('problems', 'No problems found');
+  await says('problems', 'No errors or warnings');
+  await says('design-advice', 'All cluster traffic uses one link');
   await page.getByText('Corosync would refuse old.txt as it is saved').first().waitFor();
   assert.equal(await saved(), conf(5, 1));
   await at('close-file').click();

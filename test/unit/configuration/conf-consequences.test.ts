@@ -6,7 +6,6 @@ import {
   consequencesOf,
   diagnose,
   editProblems,
-  newConf,
   plannedChanges,
   quorumWithout,
   setValue,
@@ -15,29 +14,9 @@ import {
   type ConfFacts,
   type Consequence,
 } from '../../../agent/conf/index.ts';
+import { confOf, factsOf, lineAt, withQuorum } from './sample-designs.ts';
 
-const confOf = (votes: readonly number[], links = 1): string =>
-  newConf({
-    clusterName: 'c',
-    transport: 'knet',
-    secauth: 'on',
-    nodes: votes.map((own, index) => ({
-      nodeId: index + 1,
-      name: `n${index + 1}`,
-      votes: own,
-      addresses: Array.from({ length: links }, (_, link) => ({ link, address: `10.0.${link}.${index + 1}` })),
-    })),
-  });
 const THREE = confOf([1, 1, 1]);
-const factsOf = (running: string | null, more: Partial<ConfFacts> = {}): ConfFacts => ({
-  running,
-  dialect: 'corosync3',
-  hasTree: false,
-  ...more,
-});
-const withQuorum = (text: string, keys: Readonly<Record<string, string>>): string =>
-  Object.entries(keys).reduce((made, [name, value]) => setValue(made, 'quorum', name, value), text);
-const lineAt = (text: string, line: number | null): string => text.split('\n')[(line ?? 0) - 1]?.trim() ?? '';
 
 function rowOf(topic: Consequence['topic'], text: string, facts: ConfFacts): Consequence {
   const row = consequencesOf(text, facts).rows.find((one) => one.topic === topic);

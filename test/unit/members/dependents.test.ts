@@ -136,6 +136,7 @@ function factsOf({
         name,
         disk: null,
         running: 1,
+        interfaces: [`10.0.0.${index + 1}/24`, `10.5.0.${index + 1}/24`, `10.6.0.${index + 1}/24`],
         firewall: { ...firewall, isOn: firewallOn.includes(name) },
         ...(index === 0 && metrics !== undefined && { metrics }),
       })),
@@ -361,6 +362,17 @@ void test('new addresses name all that keeps an old one', async () => {
   assert.match(said, /^guest-firewall warns: .*: firewall\/100\.fw line 2\.$/m);
   assert.match(said, /^storages warns: nas stays mounted from 10\.0\.0\.1/m);
   assert.match(said, /^metrics warns: pve1 .*10\.0\.0\.1/m);
+});
+
+void test('a link that moves to the subnet of an NFS server gets a warning', async () => {
+  const files = { 'storage.cfg': 'nfs: nas\n\tserver 10.5.0.9\n\texport /x\n' };
+  const moveTo = (network: string): Promise<string> =>
+    ask({ files }, ...edit(sure(changeLink(confOf(3), 0, new Map([1, 2, 3].map((id) => [id, `${network}.${id}`]))))));
+  assert.match(
+    await moveTo('10.5.0'),
+    /^storages warns: Link 0 would share its subnet with 10\.5\.0\.9, the NFS server of nas/m,
+  );
+  assert.doesNotMatch(await moveTo('10.6.0'), /^storages/m);
 });
 
 void test('a removal warns of the shared storages that the node can use, and of no others', async () => {
