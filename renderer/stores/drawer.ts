@@ -70,7 +70,7 @@ export const useDrawer = defineStore('operations-drawer', () => {
 
   /** Takes the operations that have ended out of the bar. */
   function clear(): void {
-    for (const { id, state } of current.value) if (state !== 'running') news.set(id, null);
+    for (const { id, state } of fleet.operations) if (state !== 'running') news.set(id, null);
   }
 
   /** The user is still where the operation was started. */

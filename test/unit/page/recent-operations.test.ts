@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stepLine } from '../../../renderer/operation/steps.ts';
-import { recent } from '../../../renderer/stores/recent-operations.ts';
+import { recent, type Dated } from '../../../renderer/stores/recent-operations.ts';
 
 const MINUTE = 60_000;
 const all = [
@@ -16,6 +16,22 @@ test('a success leaves after a minute, a failure after ten, and running work nev
   assert.deepEqual(statesAt(3), ['running', 'done', 'failed']);
   assert.deepEqual(statesAt(2 * MINUTE), ['failed', 'running']);
   assert.deepEqual(statesAt(11 * MINUTE), ['running']);
+});
+
+test('a failure does not return to the bar after a later change of the same file has succeeded', () => {
+  const failed = { state: 'failed', kind: 'apply-conf', title: 'Apply version 2', clusterId: 'a' } as const;
+  const titlesAfter = (later: Partial<Dated['operation']>, newsMs = 2): unknown[] =>
+    recent(
+      [
+        { operation: failed, newsMs: 1 },
+        { operation: { ...failed, state: 'done', title: 'Apply version 3', ...later }, newsMs },
+      ],
+      2 * MINUTE,
+    ).map(({ operation }) => operation.title);
+  assert.deepEqual(titlesAfter({}), []);
+  assert.deepEqual(titlesAfter({ kind: 'live-change' }), []);
+  for (const unrelated of [titlesAfter({ clusterId: 'b' }), titlesAfter({ kind: 'test-network' }), titlesAfter({}, 0)])
+    assert.deepEqual(unrelated, ['Apply version 2']);
 });
 
 test('the bar repeats neither the title of an operation nor the name of its node', () => {
