@@ -11,13 +11,13 @@ import type { Diagnostic } from './rules/report.ts';
 
 /** An error waits for the next start only when a reload takes the file, and takes that line without harm. */
 export const besideReload = (found: readonly Diagnostic[], ofReload: readonly Diagnostic[]): Diagnostic[] =>
-  found.map((one) =>
-    ofReload.some(({ rule, line }) => rule === 'reload-refused' || line === one.line)
-      ? { ...one, timeBomb: false }
-      : one,
+  found.map((problem) =>
+    ofReload.some(({ rule, line }) => rule === 'reload-refused' || line === problem.line)
+      ? { ...problem, timeBomb: false }
+      : problem,
   );
 
-/** All problems of a draft. A line with an error gets no word on what applying it would do. */
+/** All problems of a draft. A line with an error gets no warning about the effect of applying it. */
 export function editProblems(
   text: string,
   facts: ConfFacts & { readonly machines?: readonly Machine[] },
@@ -28,9 +28,14 @@ export function editProblems(
   if (syntaxErrorOf(ofText) !== null) return ofText.filter(({ rule }) => rule !== 'section-open-at-end');
   if (running === null) return ofText;
   const all = besideReload(ofText, text === running ? [] : reloadFindings(running, text, dialect));
-  const isFree = ({ line }: Diagnostic): boolean => !all.some((one) => one.severity === 'error' && one.line === line);
+  const isFree = ({ line }: Diagnostic): boolean =>
+    !all.some((problem) => problem.severity === 'error' && problem.line === line);
   // A finding with a fix is kept, because it names the right value.
-  all.push(...diagnoseMachines(text, { running, dialect, machines }).filter((one) => isFree(one) || one.fix !== null));
+  all.push(
+    ...diagnoseMachines(text, { running, dialect, machines }).filter(
+      (problem) => isFree(problem) || problem.fix !== null,
+    ),
+  );
   // The apply stops at the errors of the text too.
   if (withoutVersion(text) !== withoutVersion(running) && !ofText.some(({ severity }) => severity === 'error'))
     all.push(...refusalErrors(running, text, facts).filter(isFree));

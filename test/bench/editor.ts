@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { consequencesOf, editProblems, newConf, plannedChanges } from '../../agent/conf/index.ts';
+import { consequencesOf, editProblems, newConf, plannedChanges, reviewDesign } from '../../agent/conf/index.ts';
 import { until } from '../../agent/os/wait.ts';
 import { openPage } from '../e2e/app.ts';
 import { inventedSnapshot } from '../e2e/invented-clusters.ts';
@@ -56,7 +56,7 @@ export async function benchEditor(): Promise<void> {
   for (let index = 0; index < KEYS + 20; index += 1) {
     const now = typed(index);
     const begun = performance.now();
-    editProblems(now, facts);
+    reviewDesign(now, facts, editProblems(now, facts));
     consequencesOf(now, facts);
     plannedChanges(text, now);
     // V8 compiles during the first runs.

@@ -1,4 +1,4 @@
-/** Holds the addresses and names of the nodelist against the machines. */
+/** Validates the addresses and names of the nodelist against the hosts. */
 import { addressBits, familyOf, networkOf, plainAddress, specialOf } from '../address.ts';
 import { type CorosyncConf, linkOfKey } from '../model.ts';
 import { listed } from '../named-node.ts';
@@ -83,7 +83,7 @@ export function checkMachineAddresses(list: Nodelist, report: Report): void {
     const before = list.running.nodelist.find(({ nodeId }) => nodeId === id);
     for (const { link, address } of one.node.addresses) {
       const entry = one.section.entries.findLast(({ name }) => linkOfKey(name) === link);
-      // Other rules name what is no address of a machine. The interfaces that a node tells of lack link-local addresses.
+      // Other rules report addresses that no host can have. A node does not report its link-local addresses.
       if (entry === undefined || specialOf(address) !== null || /^(fe80:|169\.254\.)/i.test(address)) continue;
       const given = { one, link, entry, isNew: plainAddress(addressOn(before, link) ?? '') !== plainAddress(address) };
       if (familyOf(address) === null && checkResolved(list, given, report)) continue;
@@ -108,7 +108,7 @@ function checkResolved(list: Nodelist, given: Given, report: Report): boolean {
     const addresses = resolvedOn(machine, entry.value);
     return machine === null || addresses === null ? [] : [{ name: machine.name, addresses, machine }];
   });
-  const say = (rule: string, words: string, why: string, isSure = true): true => {
+  const reportName = (rule: string, words: string, why: string, isSure = true): true => {
     const message = `${entry.name} ${entry.value} ${words}.`;
     const fix = fixTo(given, rightFor(list, given));
     (isNew && isSure ? report.error : report.warn)({ rule, at: valueRange(entry), message, why, fix });
@@ -116,8 +116,8 @@ function checkResolved(list: Nodelist, given: Given, report: Report): boolean {
   };
   const unable = answers.filter(({ addresses }) => addresses.length === 0).map(({ name }) => name);
   if (unable.length > 0) {
-    const why = 'Every node must resolve every address. Plain addresses are safer.';
-    return say('name-unresolved', `cannot be resolved on ${listed(unable)}`, why);
+    const why = 'Every node must be able to resolve every name. IP addresses are safer.';
+    return reportName('name-unresolved', `cannot be resolved on ${listed(unable)}`, why);
   }
   const isLoopback = ({ addresses }: (typeof answers)[number]): boolean =>
     addresses.every((address) => specialOf(address) === 'loopback');
@@ -126,14 +126,18 @@ function checkResolved(list: Nodelist, given: Given, report: Report): boolean {
   const local = answers.find(isLoopback);
   if (local !== undefined) {
     const words = `is ${local.addresses[0]} on ${local.name}, where no other node can reach it`;
-    return isOneMachine || say('name-loopback', words, 'Correct /etc/hosts there, or write the plain address.');
+    return isOneMachine || reportName('name-loopback', words, 'Fix /etc/hosts on that node, or use the IP address.');
   }
   const first = answers.find(({ machine }) => machine === one.machine) ?? answers[0];
   const known = new Set(first?.addresses.map(plainAddress));
   const other = answers.find(({ addresses }) => !addresses.some((address) => known.has(plainAddress(address))));
   if (first === undefined || other === undefined) return false;
   const words = `is ${first.addresses[0]} on ${first.name} and ${other.addresses[0]} on ${other.name}`;
-  return say('name-differs', words, 'Each node uses its own answer, and drops packets from any other address.');
+  return reportName(
+    'name-differs',
+    words,
+    'Each node resolves the name itself, and drops packets from any other address.',
+  );
 }
 
 /** True when it has reported a mistake. */
@@ -186,8 +190,8 @@ function checkNextBoot({ machines }: Nodelist, { one: { machine }, entry }: Give
     report.warn({
       rule: 'name-only-in-dns',
       at,
-      message: `${entry.name} ${entry.value} is not in /etc/hosts on ${listed(asking)}, so the ring needs DNS at every boot.`,
-      why: 'A name server that is a guest of this cluster starts only after the ring. Write the plain address.',
+      message: `${entry.name} ${entry.value} is not in /etc/hosts on ${listed(asking)}, so the cluster needs DNS at every boot.`,
+      why: 'A DNS server that runs on this cluster cannot start before there is quorum. Use the IP address.',
     });
   const own = ownOf(machine, resolvedOn(machine, entry.value));
   const transient = machine?.transient?.find(({ address }) => address === own?.address);
@@ -196,9 +200,9 @@ function checkNextBoot({ machines }: Nodelist, { one: { machine }, entry }: Give
     rule: 'address-transient',
     at,
     message: transient.isLeased
-      ? `${entry.name} ${entry.value} is a DHCP lease of ${machine.name}, and may be another one after a boot.`
-      : `${entry.name} ${entry.value} is in no network file of ${machine.name}, and may be gone after a boot.`,
-    why: 'The engine does not start without its address. Write it into the network files of that node first.',
+      ? `${entry.name} ${entry.value} is a DHCP lease of ${machine.name}, and may change after a reboot.`
+      : `${entry.name} ${entry.value} is not in the network configuration files of ${machine.name}, and may be gone after a reboot.`,
+    why: 'The node cannot rejoin without this address. Configure it as a static address on that node first.',
   });
 }
 
@@ -210,8 +214,8 @@ function checkHostName({ machine, section }: PlacedNode, report: Report): void {
   report.warn({
     rule: 'name-not-host-name',
     at: valueRange(entry),
-    message: `This node's host is called ${machine.hostname}, not ${entry.value}.`,
-    why: 'A node finds itself and its files by its host name, which this file does not change.',
+    message: `This node's host name is ${machine.hostname}, not ${entry.value}.`,
+    why: 'A node finds its own entry and its files by its host name. Editing this file does not rename the host.',
     fix: replacing(`Change to ${short(machine.hostname)}`, valueRange(entry), short(machine.hostname)),
   });
 }

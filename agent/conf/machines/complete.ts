@@ -19,8 +19,8 @@ export function machineValues(
   if (key === 'name') return hostname ? [{ value: hostname.split('.')[0] ?? '', detail: 'its host name' }] : [];
   const link = linkOfKey(key);
   if (link === null) return [];
-  return addressesFor({ nodes }, one, link, '').map(({ address, prefix, interface: card }) => ({
+  return addressesFor({ nodes }, one, link, '').map(({ address, prefix, interface: nic }) => ({
     value: address,
-    detail: `${card === undefined ? name : `${card} of ${name}`}, ${networkOf(address, prefix)}`,
+    detail: `${nic === undefined ? name : `${nic} of ${name}`}, ${networkOf(address, prefix)}`,
   }));
 }

@@ -1,5 +1,5 @@
 /**
- * Holds a corosync.conf against the machines of its cluster. The editor, the plan of an apply and each node's own check run these
+ * Validates a corosync.conf against the hosts of its cluster. The editor, the plan of an apply and each node's own check run these
  * rules, so all of them say the same.
  */
 import { collector } from '../diagnose.ts';

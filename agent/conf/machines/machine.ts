@@ -1,4 +1,4 @@
-/** The facts about a cluster's machines that a corosync.conf is held against. */
+/** The facts about a cluster's machines that a corosync.conf is validated against. */
 import { type StoredNode, storedNodes } from '../cmap.ts';
 import type { ConfDocument } from '../syntax.ts';
 

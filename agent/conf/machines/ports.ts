@@ -1,4 +1,4 @@
-/** Holds the UDP ports of the links against the sockets of other programs. */
+/** Validates the UDP ports of the links against the sockets of other programs. */
 import { familyOf, plainAddress } from '../address.ts';
 import { bundledLinks, transportOf } from '../defaults.ts';
 import { linkOfKey, model, wholeNumber } from '../model.ts';
@@ -66,7 +66,7 @@ export function checkPorts(
       rule: 'port-in-use',
       at: valueRange(place),
       message: `UDP port ${port} of link ${link} is in use on ${listed(users)}.`,
-      why: 'The engine could not open the link there. Give the link another mcastport.',
+      why: 'The link could not bind that port. Set a different mcastport for it.',
       fix: entry === undefined || free > MAX_PORT ? null : replacing(`Change to ${free}`, valueRange(entry), `${free}`),
     });
   }

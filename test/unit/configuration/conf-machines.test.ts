@@ -106,7 +106,7 @@ test('a name must give an address of its node, on every node', () => {
 
 test('the name of a node is held against its host name', () => {
   const renamed = CONF.replace('name: n3', 'name: n33');
-  assert.deepEqual(said(renamed), ["warning: This node's host is called n3.example.org, not n33."]);
+  assert.deepEqual(said(renamed), ["warning: This node's host name is n3.example.org, not n33."]);
   assert.equal(fixed(renamed), CONF);
 });
 
@@ -156,7 +156,10 @@ test('a new address that the next boot may lack gets a warning', () => {
   const moved = confOn((id) => `192.168.5.${id}`);
   const filed = 'origin 10.0.0.3 file\n';
   const unfiled = 'origin 192.168.5.3 none\n';
-  assert.match(said(moved, told(filed + unfiled)).join(), /^warning: .*192\.168\.5\.3 is in no network file of n3/);
+  assert.match(
+    said(moved, told(filed + unfiled)).join(),
+    /^warning: .*192\.168\.5\.3 is not in the network configuration files of n3/,
+  );
   assert.match(said(moved, told('origin 192.168.5.3 lease\n')).join(), /^warning: .*a DHCP lease of n3/);
   assert.deepEqual(said(moved, told(unfiled)), [], 'something else configures that machine');
   assert.deepEqual(said(moved, told(filed + unfiled), moved), []);
