@@ -23,8 +23,8 @@ defineSlots<{ why?(): unknown; actions?(): unknown }>();
       <button type="button" class="message" @click="emit('reveal')">
         {{ message }} <span v-if="line !== null" class="line">Line {{ line }}</span>
       </button>
-      <p v-if="$slots.why" class="why"><slot name="why" /></p>
-      <div v-if="$slots.actions" class="actions"><slot name="actions" /></div>
+      <p v-if="$slots['why']" class="why"><slot name="why" /></p>
+      <div v-if="$slots['actions']" class="actions"><slot name="actions" /></div>
     </div>
   </li>
 </template>

@@ -9,7 +9,7 @@ import { causeAmong } from '../restore.ts';
 import type { Diagnostic, Mistake } from '../rules/report.ts';
 import { lineRange, parse, print, type ConfDocument } from '../syntax.ts';
 import { unjoinedNodes } from './absent-nodes.ts';
-import { findDownLinks } from './link-faults.ts';
+import { findBrokenPairs } from './link-faults.ts';
 import { LINKS, SECURITY } from './network.ts';
 import { OUTAGE } from './outage.ts';
 import { NODES, VOTES } from './quorum.ts';
@@ -54,7 +54,7 @@ const known = perDocument((_draft: ConfDocument) => new Map<string, Consequences
 export function consequencesOf(text: string, facts: ConfFacts): Consequences {
   const { dialect, hasTree, joining, proxmox, ring, running, watchdog } = facts;
   const votes = ring?.members.map(({ state, votes: own }) => (state === 'member' ? own : null));
-  const live = [votes, ring?.quorum, findDownLinks(ring)];
+  const live = [votes, ring?.quorum, ring && findBrokenPairs(ring)];
   const key = `${JSON.stringify([dialect, hasTree, joining, proxmox, watchdog, live])}${running}`;
   const document = parse(text);
   const answers = known(document);

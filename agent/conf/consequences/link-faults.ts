@@ -1,28 +1,34 @@
 /** Applies the link faults of a running cluster to a draft. A link without a report is not down. */
 import type { ConfFacts, KnownRing } from '../facts.ts';
 import { linksOf, model } from '../model.ts';
+import { perDocument } from '../remembered.ts';
 import { parse, type ConfDocument } from '../syntax.ts';
 
-interface DownLink {
-  readonly link: number;
-  /** The lower node id first. */
-  readonly nodes: readonly [number, number];
+/** Sets of links are bit masks here: one dead switch breaks 496 pairs of 32 nodes, and the editor checks them at each keystroke. */
+interface BrokenPair {
+  readonly from: number;
+  readonly to: number;
+  readonly down: number;
 }
 
+const bitOf = (link: number): number => (link < 31 ? 1 << link : 0);
+
 /** The links to an offline node are left out: that is a fault of the node. */
-export function findDownLinks(ring: KnownRing | undefined): DownLink[] {
-  if (ring === undefined) return [];
+export const findBrokenPairs = perDocument((ring: KnownRing): BrokenPair[] => {
   const online = new Set(ring.members.flatMap(({ nodeId, state }) => (state === 'member' ? nodeId : [])));
-  const found: DownLink[] = [];
-  const add = (link: number, from: number, { peer, state }: { peer: number; state: string }): void => {
-    if (state === 'down' && online.has(from) && online.has(peer))
-      found.push({ link, nodes: [Math.min(from, peer), Math.max(from, peer)] });
+  const pairs = new Map<string, BrokenPair>();
+  const add = (link: number, reporter: number, { peer, state }: { peer: number; state: string }): void => {
+    if (state !== 'down' || !online.has(reporter) || !online.has(peer)) return;
+    const from = Math.min(reporter, peer);
+    const to = Math.max(reporter, peer);
+    const key = `${from} ${to}`;
+    pairs.set(key, { from, to, down: (pairs.get(key)?.down ?? 0) | bitOf(link) });
   };
   for (const report of ring.links ?? []) add(report.link, ring.localNode, report);
   for (const { links = [], nodeId } of ring.members)
     for (const { link, peers } of links) for (const report of peers) add(link, nodeId, report);
-  return found;
-}
+  return [...pairs.values()];
+});
 
 interface LinkState {
   /** The number of links that work between the worst connected nodes. */
@@ -33,12 +39,18 @@ interface LinkState {
   readonly untested: readonly number[];
 }
 
-const mapAddresses = (document: ConfDocument): Map<string, string> =>
-  new Map(
-    model(document).nodelist.flatMap(({ addresses, nodeId }) =>
-      addresses.map(({ address, link }) => [`${nodeId} ${link}`, address]),
-    ),
+/** By node id, the links on which the draft keeps the node's address. */
+function findKeptLinks(before: ConfDocument, draft: ConfDocument): Map<number | null, number> {
+  const old = new Map(model(before).nodelist.map(({ addresses, nodeId }) => [nodeId, addresses]));
+  return new Map(
+    model(draft).nodelist.map(({ addresses, nodeId }) => {
+      const kept = addresses.filter(({ address, link }) =>
+        old.get(nodeId)?.some((was) => was.link === link && was.address === address),
+      );
+      return [nodeId, kept.reduce((mask, { link }) => mask | bitOf(link), 0)];
+    }),
   );
+}
 
 /** `links`: those of the draft that reach every node. */
 export function applyLinkFaults(
@@ -51,23 +63,25 @@ export function applyLinkFaults(
   const existing = linksOf(before);
   // Without a nodelist the links are the interface sections, whose state is not known.
   const added = existing.length === 0 ? [] : links.filter((link) => !existing.includes(link));
-  const listed = new Set(model(draft).nodelist.map(({ nodeId }) => nodeId));
-  const faults = findDownLinks(ring).filter(
-    ({ link, nodes }) => links.includes(link) && nodes.every((id) => listed.has(id)),
-  );
-  if (faults.length === 0) return { working: links.length, down: [], untested: added };
-  const old = mapAddresses(before);
-  const next = mapAddresses(draft);
-  const isKept = ({ link, nodes }: DownLink): boolean =>
-    nodes.every((id) => old.get(`${id} ${link}`) === next.get(`${id} ${link}`));
-  const kept = faults.filter(isKept);
-  const down = links.filter((link) => kept.some((fault) => fault.link === link));
-  const moved = (link: number): boolean => !down.includes(link) && faults.some((fault) => fault.link === link);
+  const pairs = ring === undefined ? [] : findBrokenPairs(ring);
+  if (pairs.length === 0) return { working: links.length, down: [], untested: added };
+  const select = (mask: number): number[] => links.filter((link) => (mask & bitOf(link)) !== 0);
+  const keptByNode = findKeptLinks(before, draft);
   let working = links.length;
-  const broken = new Set(kept.map(({ link, nodes }) => `${nodes.join()} ${link}`));
-  for (const nodes of new Map(kept.map((fault) => [fault.nodes.join(), fault.nodes])).values()) {
-    const works = (link: number): boolean => !broken.has(`${nodes.join()} ${link}`) && isKept({ link, nodes });
-    working = Math.min(working, links.filter(works).length);
+  let stillDown = 0;
+  let wasDown = 0;
+  for (const { down, from, to } of pairs) {
+    if (!keptByNode.has(from) || !keptByNode.has(to)) continue;
+    const kept = (keptByNode.get(from) ?? 0) & (keptByNode.get(to) ?? 0);
+    wasDown |= down;
+    stillDown |= down & kept;
+    // Next to a link that is down, one with new addresses does not count before it has connected.
+    if (select(down & kept).length > 0) working = Math.min(working, select(kept & ~down).length);
   }
-  return { working, down, untested: links.filter((link) => added.includes(link) || moved(link)) };
+  const moved = select(wasDown & ~stillDown);
+  return {
+    working,
+    down: select(stillDown),
+    untested: links.filter((link) => added.includes(link) || moved.includes(link)),
+  };
 }
