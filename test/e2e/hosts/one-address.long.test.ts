@@ -113,7 +113,7 @@ describe('one address gives the whole cluster', { skip: whyNoLab }, () => {
     await view.screenshot('o2-mistyped');
     await page.getByTestId('edit-tab').click();
     await page.getByRole('button', { name: `Change to ${network}.3` }).click();
-    await page.getByText('No problems found').waitFor(WAIT);
+    await page.getByText(/No problems found|No errors or warnings/).waitFor(WAIT);
 
     const { file } = await app.api.openConf(clusterId());
     const typo = file.text.replace(`${network}.3\n`, `${network}.33\n`);
