@@ -1,4 +1,4 @@
-/** Decides which part of a ring goes on when some of its members are gone, also where the others do not all reach each other. */
+/** Finds the partition that keeps quorum when some members fail, also if the others cannot all reach each other. */
 import { BUNDLED } from './engine-kind.ts';
 import { afterFailures, type Deciding } from './failures.ts';
 
@@ -7,14 +7,14 @@ type Votes = Parameters<typeof afterFailures>[2];
 
 export interface Loss {
   readonly gone: readonly number[];
-  /** Do these two members reach each other without a third? */
+  /** Whether two members have a direct connection. */
   readonly isJoined: (a: number, b: number) => boolean;
-  /** They stop in order, and tell the others first. */
+  /** The members shut down cleanly and notify the others. */
   readonly inOrder?: boolean;
 }
 
 export interface PartLeft {
-  /** The part that goes on, or else the largest one; empty when nobody is left. */
+  /** The partition with quorum, or else the largest one; empty if no member is left. */
   readonly nodeIds: readonly number[];
   readonly votes: number;
   readonly quorate: boolean;
@@ -29,7 +29,7 @@ export function partAfter(ring: Ring, quorum: Votes, deciding: Deciding, loss: L
   ).map((nodeIds): PartLeft => {
     const lost = all.filter((id) => !nodeIds.includes(id));
     const after = afterFailures(lost, ring, quorum, deciding);
-    // The bundled engine lets either of two nodes go on when the other one has left in order (quorum.ts).
+    // The bundled engine lets either of two nodes continue after a clean shutdown of the other (quorum.ts).
     const isTold = inOrder && deciding === BUNDLED && quorum.quorate && quorum.flags.includes('2Node');
     return { nodeIds, votes: after.votes, quorate: after.quorate || isTold };
   });
@@ -37,8 +37,8 @@ export function partAfter(ring: Ring, quorum: Votes, deciding: Deciding, loss: L
   return best ?? { nodeIds: [], ...afterFailures(all, ring, quorum, deciding) };
 }
 
-/** The parts into which nodes fall when only some pairs of them reach each other. Those of a part do, if only through others. */
-function connectedParts<T>(nodes: readonly T[], isJoined: (a: T, b: T) => boolean): T[][] {
+/** Groups the nodes that are connected, directly or through other nodes. */
+export function connectedParts<T>(nodes: readonly T[], isJoined: (a: T, b: T) => boolean): T[][] {
   const parts: T[][] = [];
   for (const node of nodes) {
     const near = parts.filter((part) => part.some((other) => isJoined(node, other)));

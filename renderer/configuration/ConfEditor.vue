@@ -282,6 +282,7 @@ function press(event: KeyboardEvent): void {
         :facts="facts"
         :cluster="cluster"
         :problems="problems"
+        :file-key="fileKey"
         :syntax-error="undrawable"
         :machines="nodeMachines"
         :lit="lit"

@@ -12,7 +12,6 @@ import {
   type RingLayout,
   type Size,
 } from './geometry.ts';
-import type { ChangeMark } from '../../agent/conf/line-changes.ts';
 import { linkNames, wholeBreaks, type BrokenPair } from '../words/member-links.ts';
 
 const {
@@ -27,9 +26,6 @@ const {
   failing,
   resting = [],
   still = false,
-  lit = null,
-  marks = new Map<number, ChangeMark>(),
-  onPick = undefined,
 } = defineProps<{
   layout: RingLayout;
   /** In ring order. The layout has one more place for each host that is not a node yet. */
@@ -50,12 +46,6 @@ const {
   failing: number | null;
   /** The ring is that of a file, so it neither turns nor forms. */
   still?: boolean;
-  /** The link that stands out from the others. */
-  lit?: number | null;
-  /** The links that a draft adds, changes or removes. */
-  marks?: ReadonlyMap<number, ChangeMark>;
-  /** `@pick`. With it each line can be clicked by itself. */
-  onPick?: (link: number) => void;
 }>();
 
 /** More lines than this move closer together, so that they stay clear of the cards. */
@@ -86,15 +76,11 @@ const lines = computed(() =>
     const down = between(nodeIds[hop.from], nodeIds[hop.to]);
     return drawn.value.map((link, index) => ({
       key: `${hop.from} ${link}`,
-      link,
       broken: down.includes(link) || link === failing,
       second: index % 2 === 1,
       path: paths.value[index]?.[step] ?? '',
     }));
   }),
-);
-const wholeLines = computed(() =>
-  drawn.value.map((link, index) => ({ link, path: paths.value[index]?.join(' ') ?? '' })),
 );
 /** Wide and unseen, for the pointer. */
 const touch = computed(() => ring.value.map((hop) => pathOf(hop.line(0))).join(' '));
@@ -173,20 +159,11 @@ onBeforeUnmount(stop);
     :viewBox="`0 0 ${size.width} ${size.height}`"
   >
     <path v-for="{ path, rests } in lost" :key="path" class="lost" :class="{ rests }" :d="path" />
-    <template v-for="{ link, path } in wholeLines" :key="link">
-      <path v-if="marks.has(link)" class="halo" :class="marks.get(link)" :d="path" />
-    </template>
     <path
       v-for="line in lines"
       :key="line.key"
       class="line"
-      :class="{
-        broken: line.broken,
-        second: line.second,
-        lit: line.link === lit,
-        dim: lit !== null && line.link !== lit,
-        gone: marks.get(line.link) === 'removed',
-      }"
+      :class="{ broken: line.broken, second: line.second }"
       :data-testid="line.broken ? 'broken-link' : undefined"
       :d="line.path"
     />
@@ -196,21 +173,7 @@ onBeforeUnmount(stop);
         {{ cut.words }}
       </text>
     </g>
-    <path v-if="touch !== '' && onPick === undefined" class="touch" :d="touch" data-links />
-    <template v-if="onPick !== undefined">
-      <!-- The wide paths catch a click beside the lines. The narrow ones above them tell neighbours apart. -->
-      <template v-for="width in [16, spacing]" :key="width">
-        <path
-          v-for="{ link, path } in wholeLines"
-          :key="link"
-          class="touch pick"
-          :style="{ strokeWidth: width }"
-          :d="path"
-          :data-link="link"
-          @click="onPick(link)"
-        />
-      </template>
-    </template>
+    <path v-if="touch !== ''" class="touch" :d="touch" data-links />
   </svg>
   <template v-if="shown">
     <span
@@ -266,39 +229,6 @@ onBeforeUnmount(stop);
 .line.broken {
   stroke: var(--warn);
   stroke-dasharray: 2 6;
-}
-
-.line.lit {
-  stroke-width: 3.5;
-}
-
-.line.dim {
-  opacity: 0.35;
-}
-
-.line.gone {
-  stroke: var(--bad);
-  stroke-dasharray: 2 6;
-}
-
-.halo {
-  fill: none;
-  stroke: var(--changed);
-  stroke-width: 7;
-  opacity: 0.3;
-}
-
-.halo.added {
-  stroke: var(--good);
-}
-
-.halo.removed {
-  stroke: var(--bad);
-  opacity: 0.12;
-}
-
-.pick {
-  cursor: pointer;
 }
 
 .lost {

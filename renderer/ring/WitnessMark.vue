@@ -6,7 +6,7 @@ import Name from '../ui/Name.vue';
 import { count } from '../words/time.ts';
 import type { WitnessWords } from '../words/witness-words.ts';
 
-/** The witness beside the ring: it has a vote, and no place in the ring. */
+/** The QDevice next to the ring: it votes, but is not a member. */
 const { layout, size } = defineProps<{ words: WitnessWords | null; votes: number; layout: RingLayout; size: Size }>();
 
 const CARD = { width: 148, height: 52 };
@@ -51,10 +51,9 @@ const place = computed(() => {
       <span class="about">
         <Name class="name" :text="words.name" />
         <span class="state truncate muted small-text">{{
-          words.tone === 'good' ? `witness, ${count(votes, 'vote')}` : words.label
+          words.tone === 'good' ? `QDevice, ${count(votes, 'vote')}` : words.label
         }}</span>
       </span>
-      <slot />
     </div>
   </template>
 </template>

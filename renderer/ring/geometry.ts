@@ -56,20 +56,15 @@ const MIDDLE: Size = { width: 92, height: 52 };
 
 const boxOf = (stage: Size): Box => ({ x: 0, y: 0, ...stage });
 
-/** Places `count` nodes evenly, the first at the top, with the largest cards that do not overlap. `middle`: half the size of the text in the centre. */
-export function layOut(
-  count: number,
-  stage: Size | Box,
-  cards: readonly Density[] = ['full', 'compact'],
-  middle = MIDDLE,
-): RingLayout {
+/** Places `count` nodes evenly, the first at the top, with the largest cards that do not overlap. */
+export function layOut(count: number, stage: Size | Box, cards: readonly Density[] = ['full', 'compact']): RingLayout {
   const box = 'x' in stage ? stage : boxOf(stage);
   for (const density of cards) {
     const layout = withDensity(count, box, density);
-    if (fits(layout, middle)) return layout;
+    if (fits(layout)) return layout;
   }
   const ring = withDensity(count, box, 'mark');
-  return hasRoomInRows(ring, middle) ? inRows(ring) : inGrid(ring);
+  return hasRoomInRows(ring) ? inRows(ring) : inGrid(ring);
 }
 
 function withDensity(count: number, box: Box, density: Density): RingLayout {
@@ -108,10 +103,10 @@ function rowsNeeded({ places, radius }: RingLayout): number | null {
 
 const rowsOf = (layout: RingLayout): number => rowsNeeded(layout) ?? 1;
 
-function hasRoomInRows(layout: RingLayout, middle: Size): boolean {
+function hasRoomInRows(layout: RingLayout): boolean {
   const rows = rowsNeeded(layout);
   const { x, y } = layout.radius;
-  return layout.places.length <= 1 || (rows !== null && Math.min(x, y) - rows * ROW > middle.width);
+  return layout.places.length <= 1 || (rows !== null && Math.min(x, y) - rows * ROW > MIDDLE.width);
 }
 
 /** Half the height of the text above the marks, and its distance to them. */
@@ -157,7 +152,7 @@ function pointAt({ centre, radius }: Pick<RingLayout, 'centre' | 'radius'>, angl
   };
 }
 
-function fits({ box, places, centre, density }: RingLayout, middle: Size): boolean {
+function fits({ box, places, centre, density }: RingLayout): boolean {
   const { width, height } = CARD[density];
   const apart = places.every((one, index) =>
     places
@@ -167,7 +162,7 @@ function fits({ box, places, centre, density }: RingLayout, middle: Size): boole
   if (places.length === 1) return density !== 'full' || box.height >= 2 * ABOVE_TEXT + height + BETWEEN;
   const roomy = places.every(
     ({ x, y }) =>
-      Math.abs(x - centre.x) - width / 2 >= middle.width || Math.abs(y - centre.y) - height / 2 >= middle.height,
+      Math.abs(x - centre.x) - width / 2 >= MIDDLE.width || Math.abs(y - centre.y) - height / 2 >= MIDDLE.height,
   );
   return apart && roomy;
 }

@@ -12,7 +12,7 @@ interface Block {
   readonly to: number;
 }
 
-/** A node, a link, the quorum or the witness. */
+/** A node, a link, the quorum or the QDevice. */
 export interface RingPart {
   /** Stays the same while the part is edited. */
   readonly key: string;
@@ -29,6 +29,8 @@ export interface DraftNode extends RingPart, ConfNode {
   readonly writtenVotes: string;
   /** Null unless the draft changes them. */
   readonly votesBefore: number | null;
+  /** The links on which the draft changes its address. */
+  readonly changedLinks: readonly number[];
 }
 
 export interface DraftLink extends RingPart {
@@ -80,7 +82,9 @@ export function draftRing(origin: string, text: string): DraftRing {
     const [votesBefore = null] = found.flatMap((change) => (change.kind === 'votes' ? change.before.votes : []));
     const mark = found.some(({ kind }) => kind === 'node-added') ? 'added' : found.length > 0 ? 'changed' : null;
     const writtenVotes = written(own, 'quorum_votes');
-    return { ...node, key: `node ${index}`, label: labelOf(node), index, mark, blocks, writtenVotes, votesBefore };
+    const changedLinks = found.flatMap((change) => (change.kind === 'address' ? change.link : []));
+    const key = `node ${index}`;
+    return { ...node, key, label: labelOf(node), index, mark, blocks, writtenVotes, votesBefore, changedLinks };
   });
   const removed = changes
     .flatMap((change) => (change.kind === 'node-removed' ? change.node : []))
@@ -93,6 +97,7 @@ export function draftRing(origin: string, text: string): DraftRing {
       blocks: [],
       writtenVotes: '',
       votesBefore: null,
+      changedLinks: [],
     }));
 
   const addressLines = sections.flatMap(({ entries }) =>
@@ -152,7 +157,7 @@ export function partsAt({ nodes, links, quorum, witness }: DraftRing, line: numb
   return [...nodes, ...links, votes].filter((part) => holdsLine(part, line)).map(({ key }) => key);
 }
 
-/** The gravest error or warning on the lines of a part. */
+/** The most severe error or warning on the lines of a part. */
 export function problemOf(part: RingPart, problems: readonly Diagnostic[]): Diagnostic | null {
   const own = problems.filter(({ line, severity }) => severity !== 'info' && holdsLine(part, line));
   return own.find(({ severity }) => severity === 'error') ?? own[0] ?? null;

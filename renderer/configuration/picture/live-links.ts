@@ -9,20 +9,21 @@ export interface LinkFaults {
   readonly links: readonly { readonly link: number; readonly fault: string }[];
 }
 
-/** Nothing is known about a link that the draft changes. */
+/** Nothing is known about a new link, or about the connections of an address that the draft changes. */
 export function findLinkFaults(
   { links, nodes }: Pick<DraftRing, 'links' | 'nodes'>,
   members: readonly Pick<ClusterMember, 'links' | 'nodeId'>[],
 ): LinkFaults {
-  const unchanged = links.filter(({ mark }) => mark === null).map(({ link }) => link);
+  const kept = links.filter(({ mark }) => mark === null || mark === 'changed').map(({ link }) => link);
   const placeOf = (id: number): number => nodes.findIndex(({ mark, nodeId }) => nodeId === id && mark !== 'removed');
+  const isMoved = (id: number, link: number): boolean => nodes[placeOf(id)]?.changedLinks.includes(link) === true;
   const pairs = brokenPairs(members)
     .map(({ links: down, nodes: [a, b] }): BrokenPair => ({
       nodes: [placeOf(a), placeOf(b)],
-      links: down.filter((link) => unchanged.includes(link)),
+      links: down.filter((link) => kept.includes(link) && !isMoved(a, link) && !isMoved(b, link)),
     }))
     .filter((pair) => pair.links.length > 0 && !pair.nodes.includes(-1));
-  const faults = unchanged.flatMap((link) => {
+  const faults = kept.flatMap((link) => {
     const fault = pairs.some((pair) => pair.links.includes(link)) ? describeLinkFault(members, link) : null;
     return fault === null ? [] : { link, fault };
   });

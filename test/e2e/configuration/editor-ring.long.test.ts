@@ -177,7 +177,7 @@ test('an edit outlives a reload, and closing it asks first', async () => {
   await discard();
 });
 
-test('What if counts the witness, and changes nothing', async () => {
+test('What if counts the QDevice, and changes nothing', async () => {
   const pair = conf(2, 1).replace(
     'votequorum\n',
     '$&  device {\n    model: net\n    votes: 1\n    net {\n      host: qnetd.example\n    }\n  }\n',
@@ -186,7 +186,7 @@ test('What if counts the witness, and changes nothing', async () => {
   await at('draft-what-if').click();
   await card('pve1').click();
   await says('draft-quorum', /Stays quorate\s*2 of 3/);
-  await page.getByRole('button', { name: 'Witness qnetd.example' }).click();
+  await page.getByRole('button', { name: 'QDevice qnetd.example' }).click();
   await says('draft-quorum', /No quorum\s*1 of 3/);
   await look('what-if');
   await at('draft-what-if').click();

@@ -1,0 +1,191 @@
+<script setup lang="ts">
+import { Scale } from '@lucide/vue';
+import { computed } from 'vue';
+import { voteBars } from '../../ring/geometry.ts';
+import VoteSummary from '../../ring/VoteSummary.vue';
+import Name from '../../ui/Name.vue';
+import { count } from '../../words/time.ts';
+import ChangeTag from './ChangeTag.vue';
+import type { DraftRing } from './draft-ring.ts';
+import type { DraftVotes } from './what-if.ts';
+
+/** The votes of a draft, and its QDevice. A click opens their settings. */
+const { ring, votes, hasFailures, isWhatIf } = defineProps<{
+  ring: DraftRing;
+  votes: DraftVotes;
+  /** Something is down, now or in What if. */
+  hasFailures: boolean;
+  isWhatIf: boolean;
+  /** Why the QDevice does not vote; null if it does. */
+  deviceFault: string | null;
+  /** The keys of the highlighted parts. */
+  lit: readonly string[];
+  /** In one line, above the table. */
+  isFlat: boolean;
+}>();
+const emit = defineEmits<{ pick: [key: string] }>();
+
+const state = computed(() => {
+  if (votes.isSplitBrain) return 'Split brain';
+  if (!votes.isCounted) return null;
+  if (!votes.quorate) return 'No quorum';
+  return !hasFailures ? null : isWhatIf ? 'Stays quorate' : 'Quorate now';
+});
+const summary = computed(() => {
+  const { expectedVotes, isCounted, isSplitBrain, quorate, quorum, totalVotes } = votes;
+  return {
+    tone: quorate && !isSplitBrain ? ('good' as const) : ('bad' as const),
+    state: state.value,
+    votes: totalVotes === expectedVotes ? count(totalVotes, 'vote') : `${totalVotes} of ${expectedVotes}`,
+    needed: isCounted ? `${quorum} needed` : 'not counted',
+  };
+});
+</script>
+
+<template>
+  <div class="total" :class="{ flat: isFlat }">
+    <button
+      type="button"
+      class="votes"
+      :aria-pressed="lit.includes('quorum')"
+      :title="isWhatIf ? undefined : 'Edit the quorum options'"
+      data-part="quorum"
+      data-testid="draft-quorum"
+      @click="emit('pick', 'quorum')"
+    >
+      <VoteSummary
+        v-if="ring.nodes.length + votes.totalVotes > 0"
+        :words="summary"
+        :bars="voteBars(votes)"
+        :quorate="votes.quorate"
+        aria-live="polite"
+      />
+      <span v-if="ring.nodes.length === 0" class="muted small-text">The file lists no nodes.</span>
+      <ChangeTag v-if="ring.quorum.mark !== null" class="tag" :mark="ring.quorum.mark" />
+    </button>
+    <span v-if="ring.witness !== null" class="device-place" data-testid="witness">
+      <button
+        type="button"
+        class="device"
+        :class="{ down: deviceFault !== null || ring.witness.mark === 'removed' }"
+        :aria-pressed="lit.includes('witness')"
+        data-part="witness"
+        @click="emit('pick', 'witness')"
+      >
+        <Scale class="icon-16" aria-hidden="true" />
+        <span class="stack-0 fills"> <strong>QDevice</strong> <Name class="muted" :text="ring.witness.host" /> </span>
+        <span class="state">{{ deviceFault ?? count(ring.witness.votes, 'vote') }}</span>
+      </button>
+      <ChangeTag v-if="ring.witness.mark !== null" class="tag" :mark="ring.witness.mark" />
+    </span>
+  </div>
+</template>
+
+<style scoped>
+.total {
+  display: flex;
+  flex-direction: column;
+  align-items: center;
+  gap: 2px;
+}
+
+.votes {
+  position: relative;
+  padding: 2px 10px 6px;
+  border: 1px solid transparent;
+  border-radius: var(--radius-3);
+  background: none;
+  white-space: nowrap;
+  cursor: pointer;
+}
+
+.votes:hover {
+  background: var(--surface-hover);
+}
+
+.device-place {
+  position: relative;
+}
+
+.device {
+  display: flex;
+  align-items: center;
+  gap: var(--gap-2);
+  min-width: 164px;
+  max-width: 184px;
+  height: 38px;
+  padding: 0 14px 0 10px;
+  border: 1px solid var(--line-strong);
+  border-radius: var(--radius-full);
+  background: var(--surface-raised);
+  font: 11px/14px var(--font);
+  text-align: left;
+  cursor: pointer;
+}
+
+.device:hover {
+  border-color: var(--line-control);
+}
+
+.device svg {
+  color: var(--accent);
+}
+
+.state {
+  position: absolute;
+  top: 5px;
+  right: 14px;
+  color: var(--text-muted);
+}
+
+.down .state {
+  color: var(--bad);
+}
+
+.device.down {
+  border: 1px dashed var(--bad);
+  background: var(--bad-soft);
+}
+
+.down svg {
+  color: var(--bad);
+}
+
+.total [aria-pressed='true'] {
+  border-color: var(--accent);
+  box-shadow: 0 0 0 1px var(--accent);
+}
+
+.tag {
+  position: absolute;
+  top: -11px;
+  left: 50%;
+  translate: -50%;
+}
+
+.flat {
+  flex: none;
+  flex-direction: row;
+  justify-content: space-between;
+  padding: 0 var(--gap-5) var(--gap-1) 9px;
+}
+
+.flat .votes {
+  padding-block: 2px;
+}
+
+.flat .votes > :deep(.summary) {
+  flex-direction: row;
+  gap: var(--gap-3);
+}
+
+.flat :deep(.summary > *) {
+  margin: 0;
+}
+
+.flat .votes .tag {
+  top: 6px;
+  left: 100%;
+  translate: 4px;
+}
+</style>

@@ -1,0 +1,91 @@
+/** Describes the outcome of a network split into two sides. Pure. */
+import type { Tone } from '../../words/host-words.ts';
+import { count } from '../../words/time.ts';
+import type { DraftRing } from './draft-ring.ts';
+import type { Outcome, PartitionVotes } from './what-if.ts';
+
+export const SIDE_NAMES = ['A', 'B'] as const;
+
+interface Status {
+  readonly tone: Tone;
+  readonly text: string;
+}
+
+export interface SplitVerdict extends Status {
+  readonly reason: string;
+  readonly sides: readonly Status[];
+}
+
+const nameOf = ({ nodes }: DraftRing, id: number): string =>
+  nodes.find(({ nodeId, index }) => nodeId === id && index !== null)?.label ?? `node ${id}`;
+
+/** The node that has quorum although the rest of its side does not; null in the usual case. */
+function findLoneNode({ device, quorum }: Outcome, { deviceVotes, votes }: PartitionVotes): number | null {
+  const isAlone = device?.reason === 'tie-breaker' && device.isForNodeOnly && deviceVotes > 0;
+  return isAlone && votes - deviceVotes < quorum ? device.nodeId : null;
+}
+
+function describeSide(outcome: Outcome, side: PartitionVotes): Status {
+  if (side.isReadOnly) return { tone: 'warn', text: 'Read-only' };
+  if (!side.quorate) return { tone: 'bad', text: 'No quorum' };
+  if (outcome.isSplitBrain) return { tone: 'warn', text: 'Quorate' };
+  if (dependsOnChance(outcome, side)) return { tone: 'warn', text: 'Undecided' };
+  return findLoneNode(outcome, side) === null
+    ? { tone: 'good', text: 'Quorate' }
+    : { tone: 'warn', text: 'Partly quorate' };
+}
+
+const dependsOnChance = ({ device, quorum }: Outcome, { deviceVotes, votes }: PartitionVotes): boolean =>
+  device?.reason === 'unpredictable' && votes - deviceVotes < quorum;
+
+function explainSplitBrain({ isCounted, device, partitions }: Outcome): string {
+  if (!isCounted) return 'The file has no quorum provider, so no votes are counted.';
+  if (device?.reason === 'test') return 'The QDevice algorithm "test" votes for every side. Use ffsplit or lms.';
+  const writable = SIDE_NAMES[partitions.findIndex(({ quorate }) => quorate)];
+  return partitions.some(({ isReadOnly }) => isReadOnly) && writable !== undefined
+    ? `With two_node, Corosync gives quorum to each node. /etc/pve accepts writes only on side ${writable}.`
+    : 'With two_node, each node has quorum alone. Only fencing stops one of them. A QDevice prevents this.';
+}
+
+function explainWinner(ring: DraftRing, { device, quorum, expectedVotes }: Outcome, side: PartitionVotes): string {
+  const ownVotes = side.votes - side.deviceVotes;
+  if (ownVotes >= quorum && 2 * ownVotes > expectedVotes) return 'Its nodes have the majority of the votes.';
+  if (side.deviceVotes === 0)
+    return ring.conf.quorum.autoTieBreaker
+      ? `It has the auto_tie_breaker node (${ring.conf.quorum.autoTieBreakerNode ?? 'lowest'}).`
+      : 'With two_node, the node with the lower ID continues.';
+  if (device?.reason === 'tie-breaker')
+    return `The QDevice votes for the side with ${nameOf(ring, device.nodeId)}, its tie_breaker node.`;
+  return device?.reason === 'largest'
+    ? 'The QDevice votes for the larger side.'
+    : 'It is the only side that reaches the QDevice.';
+}
+
+function explainLoss(ring: DraftRing, { device, quorum }: Outcome): string {
+  const needed = `Quorum needs ${count(quorum, 'vote')}.`;
+  if (ring.conf.quorum.device === null) return `${needed} A QDevice or another node can break a tie.`;
+  if (device === null) return `${needed} The QDevice casts no vote with this configuration.`;
+  if (device.reason === 'unreachable') return `${needed} Neither side reaches the QDevice.`;
+  return device.reason === 'minority'
+    ? `${needed} The QDevice votes for neither side.`
+    : `${needed} The side that the QDevice votes for still has too few.`;
+}
+
+export function describeSplit(ring: DraftRing, outcome: Outcome): SplitVerdict {
+  const sides = outcome.partitions.map((side) => describeSide(outcome, side));
+  const verdict = (tone: Tone, text: string, reason: string): SplitVerdict => ({ tone, text, reason, sides });
+  if (outcome.partitions.some(({ nodeIds }) => nodeIds.length === 0))
+    return verdict('quiet', 'The network is not split', 'Move at least one node to the other side.');
+  if (outcome.isSplitBrain) return verdict('bad', 'Split brain: both sides have quorum', explainSplitBrain(outcome));
+  const index = outcome.partitions.findIndex(({ quorate }) => quorate);
+  const winner = outcome.partitions[index];
+  if (winner === undefined) return verdict('bad', 'Neither side has quorum', explainLoss(ring, outcome));
+  if (dependsOnChance(outcome, winner))
+    return verdict('warn', 'One side keeps quorum', 'The QDevice votes for the side that contacts it first.');
+  const loneNode = findLoneNode(outcome, winner);
+  if (loneNode !== null) {
+    const reason = 'With lms and a node ID as tie_breaker, only that node gets the votes. Use lowest or highest.';
+    return verdict('warn', `Only ${nameOf(ring, loneNode)} keeps quorum`, reason);
+  }
+  return verdict('good', `Side ${SIDE_NAMES[index]} keeps quorum`, explainWinner(ring, outcome, winner));
+}

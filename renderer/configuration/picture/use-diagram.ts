@@ -1,0 +1,78 @@
+/** Combines a draft, the state of the running cluster and the What if scenario into the state of the diagram. */
+import { computed, ref, watch } from 'vue';
+import type { ConfFacts, Diagnostic } from '../../../agent/conf/index.ts';
+import type { ClusterView } from '../../../electron/host/api.ts';
+import type { Machine } from '../../addresses/address-offers.ts';
+import { steady } from '../../ui/steady.ts';
+import { listNodeStates, type LinkState, type NodeState } from './diagram-state.ts';
+import type { DraftRing } from './draft-ring.ts';
+import { findLinkRoles } from './link-roles.ts';
+import type { LinkFaults } from './live-links.ts';
+import { findLiveParts } from './live-nodes.ts';
+import { describeSubnet } from './subnets.ts';
+import { votesWithout, type DraftVotes } from './what-if.ts';
+
+export type Scenario = 'failures' | 'split';
+
+interface DiagramProps {
+  readonly ring: DraftRing;
+  readonly facts: ConfFacts;
+  readonly cluster: ClusterView | null;
+  readonly problems: readonly Diagnostic[];
+  readonly syntaxError: Diagnostic | null;
+  readonly machines: readonly Machine[];
+  readonly faults: LinkFaults;
+  readonly fileKey: string;
+}
+
+export function useDiagram(props: DiagramProps) {
+  const live = steady(() => findLiveParts(props.ring, props.cluster));
+
+  const scenario = ref<Scenario | null>(null);
+  /** The keys of the parts that fail in What if. It starts with those that are down now. */
+  const failed = ref<readonly string[]>([]);
+  watch(scenario, () => (failed.value = Object.keys(live.value.offline)), { flush: 'sync' });
+  // A key is a position in the nodelist, so in another file or nodelist it would mean another node.
+  watch(
+    [() => props.fileKey, () => props.facts.running, () => props.ring.nodes.map(({ key, label }) => key + label).join()],
+    () => (scenario.value = null),
+  );
+  const failedKeys = computed(() => (scenario.value === 'failures' ? failed.value : null));
+  const down = computed(() => failedKeys.value ?? Object.keys(live.value.offline));
+
+  function toggleFailure(key: string): void {
+    failed.value = failed.value.includes(key) ? failed.value.filter((other) => other !== key) : [...failed.value, key];
+  }
+
+  // Unchanged nodes and links keep their identity, so that a keystroke renders only what it changes.
+  const nodes = computed<readonly NodeState[]>((former = []) => {
+    const problems = props.syntaxError === null ? props.problems : [];
+    return listNodeStates(props.ring, live.value, props.faults.pairs, problems, failedKeys.value).map((node, place) => {
+      const old = former[place];
+      return old !== undefined && JSON.stringify(old) === JSON.stringify(node) ? old : node;
+    });
+  });
+  const links = steady((): LinkState[] => {
+    const { facts, faults, machines, ring } = props;
+    return findLinkRoles(ring, facts.dialect, down.value, faults.pairs).map((role, index) => {
+      const { key = '', mark = null } = ring.links[index] ?? {};
+      const fault = down.value.includes(key) ? 'failed' : faults.links.find(({ link }) => link === role.link)?.fault;
+      return { ...role, key, mark, subnet: describeSubnet(role.link, machines), fault: fault ?? null };
+    });
+  });
+
+  const votes = computed((): DraftVotes => {
+    const { facts, faults, ring } = props;
+    const counted = votesWithout(ring, facts, down.value, failedKeys.value === null ? [] : faults.pairs);
+    const isUnchanged = [...ring.nodes, ring.quorum, ring.witness].every((part) => (part?.mark ?? null) === null);
+    if (failedKeys.value !== null || down.value.length === 0 || !isUnchanged || facts.ring === undefined) return counted;
+    // The cluster knows more than the file, for example after `pvecm expected` or with last_man_standing.
+    const { expectedVotes, quorate, quorum, totalVotes } = facts.ring.quorum;
+    return { ...counted, expectedVotes, quorate, quorum, totalVotes };
+  });
+  const deviceFault = computed(() =>
+    down.value.includes('witness') ? (live.value.offline['witness']?.toLowerCase() ?? 'failed') : null,
+  );
+
+  return { scenario, down, toggleFailure, nodes, links, votes, deviceFault };
+}
