@@ -23,7 +23,7 @@ function clear(name: string): void {
 
 <template>
   <div class="row-2 wraps">
-    <Button v-for="id in failed" :key="id" size="s" @click="clear(id)">Clear the error of {{ id }}…</Button>
+    <Button v-for="id in failed" :key="id" size="s" @click="clear(id)">Clear error for {{ id }}…</Button>
     <Button
       v-if="failed.length < ids.length"
       size="s"

@@ -37,9 +37,9 @@ export function ruleWords({ action, direction, group, macro, options }: Rule): R
     source === null ? '' : ` from ${placeWords(source)}`,
     target === null ? '' : ` to ${placeWords(target)}`,
     iface === null ? '' : ` on ${iface}`,
-    log === null || log === 'nolog' ? '' : ', and log it',
+    log === null || log === 'nolog' ? '' : ', with logging',
   ].join('');
-  if (group !== null) return { verb: 'Use', rest: `the rules of group ${group.text}` + where, note: '' };
+  if (group !== null) return { verb: 'Apply', rest: `security group ${group.text}` + where, note: '' };
   const kind = DIRECTIONS[direction.text.toLowerCase()] ?? direction.text;
   const written = action?.text.toUpperCase() ?? '';
   const known = macro === null ? null : macroTraffic(macro.text);

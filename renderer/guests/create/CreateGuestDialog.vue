@@ -259,7 +259,7 @@ async function create(): Promise<void> {
               />
             </div>
             <p v-else class="grows muted">
-              No node has an image yet.
+              No images are available yet.
               <a v-if="!isOnHost" href="#/storage" @click="close()">Download an image</a>
             </p>
             <Button v-if="isReal" :icon="Upload" :busy="uploading.busy.value" @click="picker?.click()">Upload…</Button>

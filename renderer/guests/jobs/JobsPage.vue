@@ -45,7 +45,7 @@ const named = (vmids: readonly number[]): string =>
     5,
   );
 const enable = ({ id, options: seen }: BackupJobView, isOn: boolean): Promise<boolean> =>
-  toasts.attempt(`Could not change the job ${id}`, () =>
+  toasts.attempt(`Could not update the backup job ${id}`, () =>
     backend.changeBackupJob(place.id, { id, seen, options: { enabled: isOn ? '1' : '0' } }).finally(look),
   );
 </script>

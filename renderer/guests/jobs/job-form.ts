@@ -151,7 +151,7 @@ export function guestWords(job: BackupJobView, nameOf: (vmids: readonly number[]
   const { node, pool = '' } = job.options;
   const chosen = guests === 'pool' ? `Pool ${pool}` : guests === 'chosen' ? nameOf(vmids) || 'No guests' : 'All guests';
   const others = guests !== 'chosen' && vmids.length > 0 ? ` except ${nameOf(vmids)}` : '';
-  return `${chosen}${others}${node === undefined ? '' : `, while on ${node}`}`;
+  return `${chosen}${others}${node === undefined ? '' : ` (only on ${node})`}`;
 }
 
 export function retentionWords({ options }: BackupJobView): string {

@@ -60,7 +60,7 @@ const whyNoSnapshot = computed(
 const ask = (question: GuestQuestion): void => dialogs.open({ kind: 'guests', clusterId: place.id, ask: question });
 
 const formerly = (key: string) => details.value?.pending.find((one) => one.key === key);
-const load = computed(() => (guest.cpu === null ? '' : `${Math.round(guest.cpu * 100)} % busy`));
+const load = computed(() => (guest.cpu === null ? '' : `${Math.round(guest.cpu * 100)} % used`));
 /** The list has the processors and the memory of the guest's file, which a running guest gets only at its next start. */
 const processors = computed(() => {
   const cores = formerly('cores');

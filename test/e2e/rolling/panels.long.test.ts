@@ -107,13 +107,13 @@ test('the result has a button for a resource, a daemon of Ceph and a replica', a
   ha.shown = inventedHa([inventedResource('db', null, { state: 'failed' })]);
   showRun(run);
   const button = (name: string) => shown('run-end').getByRole('button', { name });
-  await button('Clear the error of db…').waitFor();
+  await button('Clear error for db…').waitFor();
   await pictures(view, 'result');
   assert.deepEqual(await accessibilityProblems(page), []);
   await button('Start osd.3').click();
   await button('Rerun job 200-0').click();
   await page.getByText('replica:200-0 was repaired.', { exact: true }).waitFor();
-  await button('Clear the error of db…').click();
+  await button('Clear error for db…').click();
   await page.getByRole('dialog').getByRole('button', { name: 'Clear error' }).click();
   await gets(ha.cleared);
   assert.deepEqual([repaired, ha.cleared], [['ceph:osd.3', 'replica:200-0'], ['db']]);

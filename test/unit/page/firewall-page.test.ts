@@ -88,7 +88,7 @@ test('rules read as sentences', () => {
   assert.equal(said('in web(reject) -i eth0'), 'Block incoming Web on eth0 (HTTP and HTTPS; the sender is notified)');
   assert.equal(
     said('OUT ACCEPT -p tcp -dport 80,5900:5999 -dest 10.0.0.1 -log info'),
-    'Allow outgoing TCP port 80, 5900 to 5999 to 10.0.0.1, and log it',
+    'Allow outgoing TCP port 80, 5900 to 5999 to 10.0.0.1, with logging',
   );
-  assert.equal(said('GROUP web -i eth0'), 'Use the rules of group web on eth0');
+  assert.equal(said('GROUP web -i eth0'), 'Apply security group web on eth0');
 });
