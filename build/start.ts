@@ -26,14 +26,15 @@ import { StartProgress } from './start-progress.ts';
 
 const USAGE = `usage: npm start -- [--demo | --no-lab | --lab] [--browser] [--no-open] [--rootless] [--guests] [--keep-lab] [--dir DIRECTORY]
 
-  --demo      open on the demo: simulated nodes inside the app, in place of a lab
-  --no-lab    without a lab or the demo, now and at later starts, until one has --lab
-  --browser   open the page in a browser even where Electron is present
-  --no-open   print the page's address only
-  --rootless  processes on loopback instead of network namespaces, also as root
-  --guests    the lab starts two tiny virtual machines and a container, and can try HA; needs root
-  --keep-lab  leave the lab running when the app ends
-  --dir       directory of the lab (${defaultDirectory()})
+  --demo      start the demo (simulated nodes inside the app) instead of a lab
+  --no-lab    start without a lab or demo, and remember this for later starts
+  --lab       undo --no-lab
+  --browser   use a browser even if Electron is installed
+  --no-open   print the URL without opening a window or browser
+  --rootless  run the lab's nodes as processes on loopback instead of in network namespaces, even as root
+  --guests    add two small VMs, a container and HA support to the lab; requires root
+  --keep-lab  keep the lab running after the app exits
+  --dir       lab directory (default: ${defaultDirectory()})
   --version   print the version
 `;
 

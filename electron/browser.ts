@@ -22,10 +22,10 @@ const USAGE = `usage: ringmaster [--port PORT] [--demo]
        ringmaster --service [--port 8443] [--certificate FILE --key FILE] [--state DIRECTORY]
 
   --demo         start the demo: a cluster of simulated nodes inside the app
-  --service      serve other machines over HTTPS. Root and members of the group ${LOGIN_GROUP} can log in
-                 with their password on this machine, and work with the SSH keys of the service
-  --certificate  a certificate and its key (PEM); without them one is made at the first start
-  --state        hosts, known host keys and the certificate (/var/lib/ringmaster-service)
+  --service      serve the app to other hosts over HTTPS. Root and members of the group ${LOGIN_GROUP} log in
+                 with their system password, and use the service's SSH keys
+  --certificate  TLS certificate in PEM format, with --key (default: self-signed, created at the first start)
+  --state        directory for the host list, known host keys and certificate (default: /var/lib/ringmaster-service)
   --version      print the version
 `;
 

@@ -60,9 +60,21 @@ const MAX_MESSAGE_SIZE = 4 * 1024 * 1024;
 const APP_ID = 'net.ringmaster.desktop';
 const FETCH_WITHIN_MS = 2 * 3_600_000;
 
-// This comes before the lock of the single instance, so that it also answers while the app is open.
+const USAGE = `usage: ringmaster [--demo] [FILE]
+
+  FILE         open this corosync.conf in the editor
+  --demo       start the demo: a cluster of simulated nodes inside the app
+  --self-test  test this installation and exit
+  --version    print the version
+`;
+
+// These come before the lock of the single instance, so that they also answer while the app is open.
 if (process.argv.includes('--version')) {
   writeSync(1, `Ringmaster ${app.getVersion()}\n`);
+  process.exit(0);
+}
+if (process.argv.includes('--help')) {
+  writeSync(1, USAGE);
   process.exit(0);
 }
 

@@ -153,7 +153,7 @@ export class NotInCluster extends Error {
 export interface JsonOption {
   readonly json?: boolean;
 }
-export const jsonOption = new Option('--json', 'print one JSON document');
+export const jsonOption = new Option('--json', 'print the result as JSON');
 
 /** Prints `value` with --json, else `text`. */
 export const answer = ({ json = false }: JsonOption, value: unknown, text: string): void =>

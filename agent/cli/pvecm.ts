@@ -9,6 +9,7 @@ import { addBridgeCommand } from './guests/pvecm-bridge.ts';
 import { addClusterCommands } from './engine/pvecm-cluster.ts';
 import { addConfCommands } from './configuration/pvecm-conf.ts';
 import { EXIT_USAGE, NotInCluster, openContext, type PvecmContext } from './pvecm-context.ts';
+import { groupCommandsInHelp } from './pvecm-help-groups.ts';
 import { addDoctorCommand } from './health/pvecm-doctor.ts';
 import { addExplainCommand } from './health/pvecm-explain.ts';
 import { addFirewallCommands } from './firewall/pvecm-firewall.ts';
@@ -49,7 +50,7 @@ export const longOption = (arg: string): string => (/^-[a-z][a-z0-9_-]+(=|$)/.te
 
 export function pvecmProgram(context: PvecmContext): Command {
   const program = new Command('pvecm')
-    .description('form servers into a cluster, show it and change it')
+    .description('create and manage a Corosync cluster')
     .exitOverride()
     .configureOutput({ writeErr: complain });
   applyEffects(program, context.node, context.watcher({}).signal);
@@ -75,9 +76,10 @@ export function pvecmProgram(context: PvecmContext): Command {
   addReportCommand(program, context);
   program
     .command('completion')
-    .description('print the completion of this command for a shell')
+    .description('print the shell completion script')
     .addArgument(new Argument('<shell>').choices(['bash', 'zsh']))
     .action((shell: Shell) => print(completionScript(program, shell)));
   addManualHelp(program);
+  groupCommandsInHelp(program);
   return program;
 }

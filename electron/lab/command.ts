@@ -14,22 +14,21 @@ import { defaultDirectory } from './state.ts';
 const USAGE = `usage: npm run lab -- COMMAND [--dir DIRECTORY]
 
   up [--nodes 3] [--free 1] [--engine bundled|corosync] [--guests] [--rootless] [--json]
-                     make a cluster of nodes on this machine, and hosts that belong to none;
-                     --engine corosync uses Debian's Corosync in place of the bundled engine;
-                     --guests starts two tiny virtual machines and a container, and adds a
-                     shared storage and a fence device for HA
-  down               take it away, leaving nothing behind
-  status [--json]    show the nodes
+                     create a cluster and standalone hosts on this machine;
+                     --engine corosync uses Debian's Corosync instead of the bundled engine;
+                     --guests adds two small VMs, a container, shared storage and a fence device
+  down               remove the lab and all its files
+  status [--json]    list the nodes
   exec NODE -- COMMAND [ARGUMENTS]
                      run a command on a node
-  kill NODE...       end a node's processes at once
-  start NODE...      boot it again
-  cut NODE...        cut nodes off from the others, not from each other (as root)
-  heal               undo every cut
+  kill NODE...       kill a node's processes, as in a power failure
+  start NODE...      boot a node again
+  cut NODE...        partition the network between these nodes and the rest; requires root
+  heal               remove all network partitions
 
-The lab is in ${defaultDirectory()} unless --dir says otherwise.
-As root a node is a set of namespaces with its own sshd and a mount at /etc/pve; without root, or with
---rootless, it is a set of processes on a loopback address.
+The default lab directory is ${defaultDirectory()}.
+As root, each node is a set of namespaces with its own sshd and /etc/pve mount. Without root, or with
+--rootless, each node is a set of processes on a loopback address.
 `;
 
 /** An invalid command line. */

@@ -50,7 +50,7 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
   const { node } = context;
   program
     .command('status')
-    .description('show quorum, votes and members')
+    .description('show quorum, votes and membership')
     .addOption(jsonOption)
     .action(async (options: JsonOption) => {
       const seen = await context.look();
@@ -85,7 +85,7 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
 
   program
     .command('nodes')
-    .description('list the members')
+    .description('list the cluster members')
     .addOption(jsonOption)
     .action(async (options: JsonOption) => {
       const seen = await context.look();
@@ -96,7 +96,7 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
 
   program
     .command('expected')
-    .description('tell the cluster to expect this many votes')
+    .description('set the expected votes, to regain quorum while nodes are down')
     .addArgument(new Argument('<votes>').argParser(wholeNumberFrom(1)))
     .addOption(dryRun)
     .addOption(jsonOption)
@@ -137,9 +137,9 @@ function addEngineCommands(program: Command, context: PvecmContext): void {
   const { node } = context;
   program
     .command('move-engine')
-    .description('move the whole cluster to the other engine, with one short stop of writes')
-    .addArgument(new Argument('<engine>', 'the engine to move to').choices(Object.keys(ENGINES)))
-    .option('--dry-run', 'say what would be done, and do nothing')
+    .description('switch all nodes to the other cluster engine; writes pause briefly')
+    .addArgument(new Argument('<engine>', 'target engine').choices(Object.keys(ENGINES)))
+    .option('--dry-run', 'show the plan without changing anything')
     .addOption(jsonOption)
     .action(async (engine: keyof typeof ENGINES, options: JsonOption & { dryRun?: boolean }) => {
       await context.clusterStatus();
@@ -158,7 +158,7 @@ function addEngineCommands(program: Command, context: PvecmContext): void {
 
   program
     .command('install-corosync')
-    .description("install the distribution's package of Corosync on this node, unless it is there")
+    .description("install the distribution's Corosync package on this node")
     .addOption(jsonOption)
     .action(async (options: JsonOption) => {
       await installProcedure(node, context.watcher(options));

@@ -22,10 +22,10 @@ export interface PmxcfsActions {
 
 export function pmxcfsProgram(actions: PmxcfsActions, end: (exitCode: number) => void): Command {
   const program = new Command('pmxcfs')
-    .description("keep this node's replica of the configuration tree and mount it at /etc/pve")
-    .option('-l, --local', 'local mode: without the cluster, even when corosync.conf exists')
-    .option('-f, --foreground', 'do not go to the background')
-    .option('-d, --debug', 'stay in the foreground and log more')
+    .description('run the cluster file system on this node and mount it at /etc/pve')
+    .option('-l, --local', 'force local mode: ignore the cluster even if corosync.conf exists')
+    .option('-f, --foreground', 'run in the foreground')
+    .option('-d, --debug', 'run in the foreground with debug logging')
     .allowExcessArguments(false)
     .exitOverride()
     .action(async (options: ServeOptions) => end(await actions.serve(options)));
@@ -33,15 +33,15 @@ export function pmxcfsProgram(actions: PmxcfsActions, end: (exitCode: number) =>
 
   program
     .command('check [file]')
-    .description("check this node's database, or another file, for damage; change nothing")
+    .description("check this node's database, or the given file, for corruption (read-only)")
     .allowExcessArguments(false)
     .action((file: string | undefined) => end(actions.check(file)));
 
   program
     .command('restore [file]')
-    .description("replace this node's database by a backup, and keep the former one beside it")
-    .option('--list', 'show the backups of this node, newest first')
-    .option('--from-cluster', 'start with an empty database: the node then takes the tree from the others')
+    .description("restore this node's database from a backup, keeping a copy of the current one")
+    .option('--list', "list this node's backups, newest first")
+    .option('--from-cluster', 'start with an empty database and resynchronize from the other nodes')
     .allowExcessArguments(false)
     .action(async (file: string | undefined, options: RestoreOptions) => end(await actions.restore(file, options)));
   return program;
@@ -49,11 +49,11 @@ export function pmxcfsProgram(actions: PmxcfsActions, end: (exitCode: number) =>
 
 /** Printed after a restore in a cluster. */
 export const RESTORE_IN_CLUSTER =
-  'In a cluster the most advanced database of the nodes that are together wins. A node that is restored alone therefore takes the present tree from the others again, and its older state is gone. Until then its vote does not count for the tree: nothing is written before the nodes that were not restored are a majority by themselves, or all nodes are there, so that no acknowledged write is lost. To take the whole cluster back, stop pmxcfs on all nodes, restore the same backup on one, run `pmxcfs restore --from-cluster` on the others, and start them all.';
+  'In a cluster, the newest database among the connected nodes wins. If you restore only this node, it resynchronizes from the others and the restored state is lost. Until then, its vote does not count for /etc/pve: to protect acknowledged writes, /etc/pve stays read-only until the nodes that were not restored form a majority, or all nodes are online. To restore the whole cluster, stop pmxcfs on all nodes, restore the backup on one node, run `pmxcfs restore --from-cluster` on the others, and start pmxcfs everywhere.';
 
 /**
  * The command does not check whether another node has the tree: only pmxcfs of this node could tell, and it is stopped.
  * When the whole cluster is restored, it is stopped on the others too.
  */
 export const RESTORE_FROM_CLUSTER =
-  'Whether another node has the tree cannot be seen while pmxcfs of this node is stopped: check that /etc/pve of another node can be written to. A node with an empty database takes the tree from the others as soon as the nodes that were not restored are a majority by themselves, or all nodes are there. Until then it waits, nothing can be written on it, and its events say why. Never do this on all nodes: once all of them are there, the tree of the cluster is empty.';
+  'With --from-cluster, this command cannot verify that another node has the data, because pmxcfs is stopped here. Check that /etc/pve is writable on another node. A node with an empty database resynchronizes once the nodes that were not restored form a majority, or all nodes are online. Until then it accepts no writes, and its event log gives the reason. Never do this on all nodes: once they are all online, /etc/pve is empty on the whole cluster.';

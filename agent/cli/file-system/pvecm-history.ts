@@ -20,10 +20,10 @@ interface HistoryOptions extends JsonOption {
 export function addHistoryCommand(program: Command, { node }: PvecmContext): void {
   program
     .command('history [file]')
-    .description('list former versions of a file or folder in /etc/pve, or of all files; show or restore one')
+    .description('list, show or restore previous versions of files in /etc/pve')
     .option('--show <version>', 'print the contents of this version')
-    .option('--restore <version>', 'write the contents of this version to the file')
-    .option('--skiplock', 'restore the file of a guest although it is locked')
+    .option('--restore <version>', 'restore the file to this version')
+    .option('--skiplock', "restore a guest's configuration even if the guest is locked")
     .addOption(jsonOption)
     .action(async (file: string | undefined, options: HistoryOptions) => {
       const path = file === undefined ? null : pathIn(node, file);

@@ -42,12 +42,12 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
   const { node } = context;
   const layout = nodeLayout();
   const trial = (): FirewallTrial | null => storedFirewall(layout).trial;
-  const firewall = program.command('firewall').description('one firewall for all nodes: change it safely, ask it');
-  const ofNode = new Option('--node <node>', 'the file is the host.fw of this node, whatever its name');
+  const firewall = program.command('firewall').description('manage the cluster-wide firewall');
+  const ofNode = new Option('--node <node>', 'treat the file as the host.fw of the given node');
 
   firewall
     .command('status')
-    .description('show on which nodes the firewall is on, and why a node does not follow the files')
+    .description('show the firewall state of each node, and why any rules are not applied')
     .addOption(jsonOption)
     .action(async (options: JsonOption) => {
       await context.clusterStatus();
@@ -58,7 +58,7 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
 
   firewall
     .command('rules [node]')
-    .description('list every rule of a node in its order, the given ones too, each with its reason')
+    .description("list a node's rules in order, including built-in rules, with the reason for each")
     .addOption(jsonOption)
     .action(async (named: string | undefined, options: JsonOption) => {
       await context.clusterStatus();
@@ -75,7 +75,7 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
 
   firewall
     .command('check [file]')
-    .description('check a cluster.fw, host.fw or VMID.fw; without a file, those in /etc/pve')
+    .description('validate a cluster.fw, host.fw or VMID.fw file (default: all in /etc/pve)')
     .addOption(ofNode)
     .addOption(jsonOption)
     .action(async (file: string | undefined, options: FileOption) => {
@@ -94,10 +94,10 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
 
   firewall
     .command('apply <file...>')
-    .description('give files to every node, on trial: all roll back unless it is confirmed')
+    .description('apply firewall files on all nodes, with automatic rollback unless confirmed')
     .addOption(ofNode)
     .addOption(
-      new Option('--confirm-within <seconds>', 'roll back on every node unless confirmed in this time')
+      new Option('--confirm-within <seconds>', 'roll back on all nodes unless confirmed within this time')
         .argParser(wholeNumberFrom(5, 3600))
         .default(DEFAULT_CONFIRM_S),
     )
@@ -129,7 +129,7 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
 
   firewall
     .command('confirm')
-    .description('keep the new rules; from an SSH connection that is newer than they are')
+    .description('keep the new rules; run this from a new SSH connection')
     .addOption(jsonOption)
     .action(async (options: JsonOption) => {
       await context.clusterStatus();
@@ -139,7 +139,7 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
 
   firewall
     .command('undo')
-    .description('give every node its old rules again')
+    .description('roll back to the previous rules on all nodes')
     .addOption(jsonOption)
     .action(async (options: JsonOption) => {
       await context.clusterStatus();
@@ -149,7 +149,7 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
 
   firewall
     .command('reaches <source> <node> <port>')
-    .description('say whether an address would reach a port of a node or guest, and which line decides')
+    .description('check whether an address can reach a port of a node or guest, and show the matching rule')
     .addOption(jsonOption)
     .action(async (source: string, name: string, port: string, options: JsonOption) => {
       await context.clusterStatus();

@@ -55,11 +55,11 @@ export function addChangingCommands(program: Command, context: GuestContext, kin
   }
   const set = program
     .command('set')
-    .description('change options of a guest')
+    .description("change a guest's options")
     .addArgument(vmidArgument())
-    .option('--delete <options>', 'names of options to remove; the disk of a removed drive stays as unused0')
-    .addOption(flag('force', 'for scripts that have it; it changes nothing').hideHelp())
-    .option('--digest <digest>', 'change nothing unless the file has this SHA-1 sum')
+    .option('--delete <options>', 'options to remove; a detached disk is kept as unusedN')
+    .addOption(flag('force', 'ignored; accepted for compatibility').hideHelp())
+    .option('--digest <digest>', 'make the change only if the configuration file has this SHA-1 digest')
     .addOption(skipLock())
     .action(async (vmid: number, { delete: names = '', digest, force, skiplock = false }: SetTyped) => {
       const guest = await context.own(kind, vmid);
@@ -81,9 +81,11 @@ export function addChangingCommands(program: Command, context: GuestContext, kin
     .command('destroy')
     .description('destroy a guest and its disks')
     .addArgument(vmidArgument())
-    .addOption(flag('purge', 'also remove it from the schedule of backups'))
-    .addOption(flag('destroy-unreferenced-disks', 'also delete disks with its number that its file does not name'))
-    .addOption(flag('force', 'also while it runs').hideHelp(kind === 'vm'))
+    .addOption(flag('purge', 'also remove the guest from backup jobs'))
+    .addOption(
+      flag('destroy-unreferenced-disks', 'also delete disks with this VMID that the configuration does not reference'),
+    )
+    .addOption(flag('force', 'destroy the container even if it is running').hideHelp(kind === 'vm'))
     .addOption(skipLock())
     .action(async (vmid: number, { destroyUnreferencedDisks, force, purge, skiplock, withSnapshots }: DestroyTyped) => {
       const request = {
@@ -95,11 +97,10 @@ export function addChangingCommands(program: Command, context: GuestContext, kin
       };
       await destroyGuest(ports, await context.own(kind, vmid), request, watcher);
     });
-  if (kind === 'vm')
-    destroy.addOption(flag('with-snapshots', 'also delete its snapshots; without this, a machine with one is refused'));
+  if (kind === 'vm') destroy.addOption(flag('with-snapshots', 'also delete its snapshots; required if the VM has any'));
   program
     .command('unlock')
-    .description('remove the lock of an operation that was broken off')
+    .description('remove the lock left by an interrupted operation')
     .addArgument(vmidArgument())
     .action(async (vmid: number) => unlockGuest(ports, await context.own(kind, vmid), watcher));
   addResizeCommand(program, context, kind);
@@ -111,8 +112,8 @@ export function addResizeCommand(program: Command, context: GuestContext, kind: 
     .command('resize')
     .description('enlarge a disk')
     .addArgument(vmidArgument())
-    .argument('<disk>', 'scsi0, rootfs and the like')
-    .argument('<size>', '40G, or +8G')
+    .argument('<disk>', 'disk to resize, such as scsi0 or rootfs')
+    .argument('<size>', 'new size such as 40G, or an increase such as +8G')
     .addOption(skipLock())
     .action(async (vmid: number, slot: string, size: string, { skiplock = false }: LockOption) => {
       await resizeDisk(ports, await context.own(kind, vmid), { slot, size, skipLock: skiplock }, watcher);

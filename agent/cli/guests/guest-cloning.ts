@@ -16,30 +16,33 @@ export function addCloningCommands(program: Command, context: GuestContext, kind
   const { node, ports, watcher } = context;
   program
     .command('template')
-    .description('convert a guest to a template, which never starts')
+    .description('convert a guest to a template, which cannot be started')
     .addArgument(vmidArgument())
     .action(async (vmid: number) => makeTemplate(node, ports, await context.own(kind, vmid), {}, watcher));
   const clone = program
     .command('clone')
-    .description(
-      kind === 'vm' ? 'clone a virtual machine or a template' : 'copy a container that is off, or a template',
-    )
+    .description(kind === 'vm' ? 'clone a virtual machine or a template' : 'clone a stopped container or a template')
     .addArgument(vmidArgument())
-    .addArgument(new Argument('<newid>', 'number of the clone').argParser(guestNumber))
-    .option(kind === 'vm' ? '--name <name>' : '--hostname <name>', 'of the clone')
-    .option('--description <text>', 'notes for the clone')
+    .addArgument(new Argument('<newid>', 'VMID of the clone').argParser(guestNumber))
+    .option(kind === 'vm' ? '--name <name>' : '--hostname <name>', 'name of the clone')
+    .option('--description <text>', 'description of the clone')
     .addOption(
-      flag('full', kind === 'vm' ? 'copy the disks of a template too' : 'the clone of a container is always full'),
+      flag(
+        'full',
+        kind === 'vm'
+          ? 'create a full clone of a template instead of a linked clone'
+          : 'ignored: container clones are always full clones',
+      ),
     )
-    .option('--storage <storage>', 'for the disks of a full clone')
-    .option('--target <node>', 'the node that gets the clone')
-    .addOption(new Option('--bwlimit <kib>', 'a copy has no limit of speed').choices(['0']).hideHelp())
+    .option('--storage <storage>', 'target storage for a full clone')
+    .option('--target <node>', 'target node')
+    .addOption(new Option('--bwlimit <kib>', 'bandwidth limits are not supported').choices(['0']).hideHelp())
     .action(async (vmid: number, newid: number, { hostname, name = hostname, snapname, ...typed }: CloneTyped) => {
       const request = { ...typed, newid, name, snapshot: snapname };
       notes((await cloneGuest(node, ports, await context.own(kind, vmid), request, watcher)).notes);
     });
   if (kind === 'vm')
     clone
-      .addOption(new Option('--format <format>', 'for the disks of a full clone').choices(IMAGE_FORMATS))
-      .option('--snapname <name>', 'clone it as it was at this snapshot');
+      .addOption(new Option('--format <format>', 'disk format for a full clone').choices(IMAGE_FORMATS))
+      .option('--snapname <name>', 'clone from this snapshot');
 }

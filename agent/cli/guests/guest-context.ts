@@ -145,8 +145,7 @@ const FORMATS = ['text', 'json', 'json-pretty'] as const;
 export interface FormatOption {
   readonly outputFormat?: (typeof FORMATS)[number];
 }
-export const formatOption = (): Option =>
-  new Option('--output-format <format>', 'text, or one JSON document').choices(FORMATS);
+export const formatOption = (): Option => new Option('--output-format <format>', 'output format').choices(FORMATS);
 
 export function answerIn({ outputFormat = 'text' }: FormatOption, value: unknown, text: string): void {
   if (outputFormat === 'text') print(text);

@@ -10,12 +10,12 @@ import { answerIn, flag, formatOption, guestNumber, type FormatOption, type Gues
 import { configText, configValues, containerTable, listed, stateWord, vmTable } from './guest-output.ts';
 import { print } from '../terminal.ts';
 
-export const vmidArgument = (): Argument => new Argument('<vmid>', 'number of the guest').argParser(guestNumber);
+export const vmidArgument = (): Argument => new Argument('<vmid>', 'guest ID').argParser(guestNumber);
 
 export interface LockOption {
   readonly skiplock?: boolean;
 }
-export const skipLock = (): Option => flag('skiplock', 'also while another operation has locked it');
+export const skipLock = (): Option => flag('skiplock', "ignore the guest's lock");
 
 /** The guests of this kind that run or are paused here. There are none where the programs for them are missing. */
 export async function localGuests({ ports }: GuestContext, kind: GuestKind): Promise<ReadonlyMap<number, LocalGuest>> {
@@ -36,8 +36,8 @@ export function addReadingCommands(program: Command, context: GuestContext, kind
   const { node } = context;
   program
     .command('list')
-    .description('list the guests of this node')
-    .addOption(flag('full', 'for scripts that have it; it changes nothing'))
+    .description('list the guests on this node')
+    .addOption(flag('full', 'ignored; accepted for compatibility'))
     .addOption(formatOption())
     .action(async (options: FormatOption) => {
       const files = (await guestFiles(node.tree, node.hostname)).filter((one) => one.kind === kind);
@@ -47,10 +47,10 @@ export function addReadingCommands(program: Command, context: GuestContext, kind
     });
   program
     .command('config')
-    .description('print the options of a guest')
+    .description("show a guest's configuration")
     .addArgument(vmidArgument())
-    .addOption(flag('current', 'the options in force, without those that wait for the next start'))
-    .option('--snapshot <name>', 'the options of this snapshot')
+    .addOption(flag('current', 'show current values instead of pending ones'))
+    .option('--snapshot <name>', 'show the configuration of this snapshot')
     .addOption(formatOption())
     .action(
       async (vmid: number, options: FormatOption & { readonly snapshot?: string; readonly current?: boolean }) => {
@@ -69,7 +69,7 @@ export function addReadingCommands(program: Command, context: GuestContext, kind
     );
   program
     .command('pending')
-    .description('print the options in force (cur), and what the next start changes (new, del)')
+    .description('show current values (cur) and changes pending until the next start (new, del)')
     .addArgument(vmidArgument())
     .addOption(formatOption())
     .action(async (vmid: number, options: FormatOption) => {
@@ -78,9 +78,9 @@ export function addReadingCommands(program: Command, context: GuestContext, kind
     });
   program
     .command('status')
-    .description('print whether a guest runs')
+    .description('show whether a guest is running')
     .addArgument(vmidArgument())
-    .addOption(flag('verbose', 'print more than that'))
+    .addOption(flag('verbose', 'show details'))
     .action(async (vmid: number, { verbose = false }: { readonly verbose?: boolean }) => {
       const guest = await context.own(kind, vmid);
       const local = (await localGuests(context, kind)).get(vmid);

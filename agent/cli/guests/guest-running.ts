@@ -27,25 +27,24 @@ export function addRunningCommands(program: Command, context: GuestContext, kind
         const onStep: Watcher['onStep'] = (step) => watcher.onStep({ ...step, output: [] });
         notes(await powerGuest(ports, await context.own(kind, vmid), request, { ...watcher, onStep }));
       });
-  const timeout = (meaning = 'wait at most so long'): Option =>
+  const timeout = (meaning = 'maximum time to wait'): Option =>
     new Option('--timeout <seconds>', meaning).argParser(wholeNumberFrom(0));
-  const keepActive = (): Option => flag('keepActive', 'storages always stay mounted').hideHelp();
+  const keepActive = (): Option => flag('keepActive', 'ignored: storage always stays mounted').hideHelp();
   power('start', 'start a guest').addOption(skipLock());
-  power('shutdown', 'shut a guest down')
+  power('shutdown', 'shut down a guest cleanly')
     .addOption(timeout())
-    .addOption(flag('forceStop', 'end it when that time is over'))
+    .addOption(flag('forceStop', 'stop the guest if the timeout expires'))
     .addOption(keepActive())
     .addOption(skipLock());
-  power('stop', 'end a guest at once, as if its power were cut')
-    .addOption(timeout('wait at most so long for another operation on the guest'))
+  power('stop', 'stop a guest immediately, like pulling the power plug')
+    .addOption(timeout('maximum time to wait for another operation on the guest'))
     .addOption(skipLock())
     .addOption(keepActive())
-    .addOption(flag('overrule-shutdown', 'with 0, wait for a shutdown that has begun'));
-  power('reboot', 'shut a guest down and start it again, with its present options').addOption(timeout());
-  if (kind === 'vm')
-    power('reset', 'restart a virtual machine at once, as its reset button does').addOption(skipLock());
-  power('suspend', 'pause a guest; its memory stays').addOption(skipLock());
-  power('resume', 'let a paused guest go on').addOption(skipLock());
+    .addOption(flag('overrule-shutdown', '0 waits for a shutdown in progress instead of overriding it'));
+  power('reboot', 'shut down and restart a guest, applying pending changes').addOption(timeout());
+  if (kind === 'vm') power('reset', 'reset a virtual machine, like pressing its reset button').addOption(skipLock());
+  power('suspend', 'pause a guest, keeping its state in memory').addOption(skipLock());
+  power('resume', 'resume a paused guest').addOption(skipLock());
   interface MigrateOptions {
     readonly online?: boolean;
     readonly restart?: boolean;
@@ -58,18 +57,18 @@ export function addRunningCommands(program: Command, context: GuestContext, kind
     .command('migrate')
     .description('migrate a guest to another node')
     .addArgument(vmidArgument())
-    .argument('<node>', 'name of the other node')
+    .argument('<node>', 'target node')
     .addOption(
-      kind === 'vm' ? flag('online', 'it runs on meanwhile') : flag('restart', 'stop it here and start it there'),
+      kind === 'vm'
+        ? flag('online', 'use live migration for a running VM')
+        : flag('restart', 'stop a running container and restart it on the target node'),
     )
-    .option('--targetstorage <storage>', 'a storage of the other node for the disks')
-    .addOption(new Option('--target-storage <storage>', 'the same, as pct of Proxmox VE has it').hideHelp())
-    .addOption(flag('with-local-disks', 'local disks are always copied'))
-    .option('--migration_network <cidr>', "the network for the guest's data, in place of that in datacenter.cfg")
-    .addOption(
-      new Option('--migration_type <type>', 'a migration always goes through SSH').choices(['secure']).hideHelp(),
-    )
-    .addOption(new Option('--bwlimit <kib>', 'a migration has no limit of speed').choices(['0']).hideHelp())
+    .option('--targetstorage <storage>', 'storage for the disks on the target node')
+    .addOption(new Option('--target-storage <storage>', 'alias for --targetstorage').hideHelp())
+    .addOption(flag('with-local-disks', 'accepted for compatibility: local disks are always copied'))
+    .option('--migration_network <cidr>', 'network for migration traffic; overrides datacenter.cfg')
+    .addOption(new Option('--migration_type <type>', 'migration always uses SSH').choices(['secure']).hideHelp())
+    .addOption(new Option('--bwlimit <kib>', 'bandwidth limits are not supported').choices(['0']).hideHelp())
     .action(async (vmid: number, target: string, typed: MigrateOptions) => {
       const { online = false, restart = false, targetstorage = typed.targetStorage } = typed;
       const guest = await context.own(kind, vmid);

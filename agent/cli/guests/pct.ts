@@ -33,7 +33,7 @@ interface CreateTyped {
 }
 
 export function pctProgram(context: GuestContext): Command {
-  const program = guestProgram('pct', 'containers on this node').enablePositionalOptions();
+  const program = guestProgram('pct', 'manage the containers on this node').enablePositionalOptions();
   addCreateCommands(program, context);
   addReadingCommands(program, context, 'container');
   addRunningCommands(program, context, 'container');
@@ -53,19 +53,19 @@ function addCreateCommands(program: Command, { node, ports, watcher }: GuestCont
   for (const name of ['create', 'restore'] as const) {
     const command = program
       .command(name)
-      .description(name === 'create' ? 'create a container from a template' : 'make a container of a backup')
+      .description(name === 'create' ? 'create a container from a template' : 'restore a container from a backup')
       .addArgument(vmidArgument())
       .argument(
         '<file>',
-        name === 'create' ? 'the template: local:vztmpl/FILE, or a path' : 'local:backup/FILE, or a path',
+        name === 'create' ? 'template, as local:vztmpl/FILE or a path' : 'backup, as local:backup/FILE or a path',
       )
-      .addOption(flag('start', 'start it at once'))
-      .option('--storage <storage>', 'for file systems that name none; local when not given')
-      .option('--password [password]', 'of root; without a value it is asked for')
-      .option('--ssh-public-keys <file>', 'a file with public keys for root')
-      .addOption(flag('force', 'replace the present container by the backup').hideHelp(name === 'create'))
-      .addOption(flag('unique', 'give it new addresses').hideHelp(name === 'create'))
-      .addOption(flag('restore', 'the file is a backup').hideHelp())
+      .addOption(flag('start', 'start the container afterwards'))
+      .option('--storage <storage>', 'storage for volumes that do not specify one (default: local)')
+      .option('--password [password]', 'root password; prompts if no value is given')
+      .option('--ssh-public-keys <file>', 'file with public SSH keys for root')
+      .addOption(flag('force', 'overwrite an existing container').hideHelp(name === 'create'))
+      .addOption(flag('unique', 'assign new MAC addresses').hideHelp(name === 'create'))
+      .addOption(flag('restore', 'treat the file as a backup').hideHelp())
       .action(async (vmid: number, file: string, typed: CreateTyped) => {
         const { force = false, restore = name === 'restore', start = false, storage = null } = typed;
         const options = { ...(await typedIn(command, 'container')), ...(await loginOf(typed)) };
@@ -117,7 +117,7 @@ function addInnerCommands(program: Command, context: GuestContext): void {
     .command('exec')
     .description('run a command in a running container')
     .addArgument(vmidArgument())
-    .argument('<command...>', 'the command with its arguments')
+    .argument('<command...>', 'command and its arguments')
     .passThroughOptions()
     .allowUnknownOption()
     .action((vmid: number, command: readonly string[]) => {
@@ -126,9 +126,9 @@ function addInnerCommands(program: Command, context: GuestContext): void {
     });
   program
     .command('console')
-    .description('open the console of a running container; Ctrl-A and then Q leaves it')
+    .description('open the console of a running container; press Ctrl+A, then Q to exit')
     .addArgument(vmidArgument())
-    .option('--escape <key>', 'the first key that leaves it', '^a')
+    .option('--escape <key>', 'first key of the exit sequence', '^a')
     .action((vmid: number, { escape }: { readonly escape: string }) =>
       inside(vmid, lxcCommand(folder, 'console', vmid, '-t', '0', '-e', escape)),
     );
@@ -141,11 +141,11 @@ function addFileCommands(program: Command, context: GuestContext): void {
       .command(way)
       .description(`copy a file ${way === 'push' ? 'into' : 'out of'} a running container`)
       .addArgument(vmidArgument())
-      .argument('<file>', `its path ${from}`)
-      .argument('<destination>', `its path ${to}`)
-      .option('--user <user>', `its owner ${to}, by name or number`)
-      .option('--group <group>', `its group ${to}, by name or number`)
-      .option('--perms <mode>', 'its permissions, in octal: 0600')
+      .argument('<file>', `source path ${from}`)
+      .argument('<destination>', `destination path ${to}`)
+      .option('--user <user>', `file owner ${to}, as a name or UID`)
+      .option('--group <group>', `file group ${to}, as a name or GID`)
+      .option('--perms <mode>', 'file permissions in octal, such as 0600')
       .action(async (vmid: number, file: string, destination: string, typed: Partial<TransferRequest>) => {
         const [outside, inside] = way === 'push' ? [file, destination] : [destination, file];
         const guest = await context.own('container', vmid);

@@ -55,13 +55,13 @@ function offerText({ bridge, nodes }: BridgePlan): string {
 export function addBridgeCommand(program: Command, context: PvecmContext): void {
   program
     .command('bridge')
-    .description('make the bridge for guests on all nodes, on trial; without --card, show the cards')
-    .argument('[name]', 'name of the bridge', 'vmbr0')
-    .option('--card <[node=]card>', 'the card that becomes its port, on all nodes or on one; may be repeated', addCard)
-    .option('--dry-run', 'print the files, and change nothing')
+    .description('create a guest bridge on all nodes, with automatic rollback; without --card, list the NICs')
+    .argument('[name]', 'bridge name', 'vmbr0')
+    .option('--card <[node=]card>', 'NIC to use as the bridge port, on all nodes or on one (repeatable)', addCard)
+    .option('--dry-run', 'print the network configuration files without changing anything')
     .option(
       '--confirm-within <seconds>',
-      'a node that is not reached within this time rolls back',
+      'roll back a node that is not reachable within this time',
       wholeNumberFrom(TRIAL_S.least, TRIAL_S.most),
       TRIAL_S.usual,
     )

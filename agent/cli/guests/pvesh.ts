@@ -19,19 +19,19 @@ interface GetOptions extends Parameters {
 }
 
 export function pveshProgram(context: GuestContext): Command {
-  const program = guestProgram('pvesh', 'read the state of the cluster by the paths of the API of Proxmox VE');
+  const program = guestProgram('pvesh', 'query the cluster state through Proxmox VE API paths');
   // Other paths have other options, and their error must name the path: `pathOf` checks both, and commander does not.
   const get = program
     .command('get')
-    .description('print what a path has')
-    .addArgument(new Argument('<path>', 'what to read').choices(Object.keys(API_PATHS)).argParser(String))
-    .option('--vmid <vmid>', 'for /cluster/nextid: fail unless this number is free', guestNumber)
-    .addOption(new Option('--type <type>', 'for /cluster/resources: only these').choices(RESOURCE_TYPES))
-    .addOption(new Option('--output-format <format>', 'a table, or one document').choices(OUTPUT_FORMATS))
-    .addOption(flag('noborder', 'the table has no lines'))
-    .addOption(flag('noheader', 'the table has no titles'))
+    .description('read an API path')
+    .addArgument(new Argument('<path>', 'API path').choices(Object.keys(API_PATHS)).argParser(String))
+    .option('--vmid <vmid>', 'for /cluster/nextid: fail if this VMID is in use', guestNumber)
+    .addOption(new Option('--type <type>', 'for /cluster/resources: filter by resource type').choices(RESOURCE_TYPES))
+    .addOption(new Option('--output-format <format>', 'output format').choices(OUTPUT_FORMATS))
+    .addOption(flag('noborder', 'omit the table borders'))
+    .addOption(flag('noheader', 'omit the column headers'))
     .addOption(flag('human-readable', '0 prints bytes and seconds as plain numbers'))
-    .addOption(flag('quiet', 'print nothing'))
+    .addOption(flag('quiet', 'suppress the output'))
     .allowUnknownOption()
     .allowExcessArguments();
   get.action(async (_path: string, options: GetOptions) => {

@@ -42,7 +42,7 @@ import { complain, print } from '../terminal.ts';
 export const run = (args: string[], layout: NodeLayout): Promise<number> => runGuestProgram(args, layout, pvesmProgram);
 
 export function pvesmProgram(context: GuestContext): Command {
-  const program = guestProgram('pvesm', 'show and change the storages of the cluster, and download images');
+  const program = guestProgram('pvesm', "manage the cluster's storage and download images");
   applyEffects(program, context.node, context.signal);
   const command = (name: string, description: string): Command => program.command(name).description(description);
   addReading(command, context);
@@ -52,7 +52,7 @@ export function pvesmProgram(context: GuestContext): Command {
   for (const one of program.commands)
     one
       .addOption(formatOption())
-      .addOption(new Option('--json', 'the same as --output-format json').implies({ outputFormat: 'json' }));
+      .addOption(new Option('--json', 'alias for --output-format json').implies({ outputFormat: 'json' }));
   addUnsupported(program, [
     ...['apiinfo', 'cifsscan', 'export', 'extractconfig', 'import', 'iscsiscan', 'lvmscan'],
     ...['lvmthinscan', 'nfsscan', 'prune-backups', 'scan', 'zfsscan'],
@@ -63,7 +63,7 @@ export function pvesmProgram(context: GuestContext): Command {
 
 type NewCommand = (name: string, description: string) => Command;
 
-const storageArgument = (): Argument => new Argument('<storage>', 'the name of the storage');
+const storageArgument = (): Argument => new Argument('<storage>', 'storage ID');
 const contentOption = (meaning: string): Option => new Option('--content <content>', meaning).choices(ALL_CONTENT);
 
 /** Prints each line when it is said. Beside a JSON document the lines go to standard error. */
@@ -88,11 +88,11 @@ interface StatusOptions extends FormatOption {
 }
 
 function addReading(command: NewCommand, { node }: GuestContext): void {
-  command('status', 'show the state of the storages on this node, and how full they are')
-    .option('--storage <storage>', 'only this one')
-    .addOption(contentOption('only those that take this content'))
-    .addOption(flag('enabled', 'only those that are enabled on this node'))
-    .option('--target <node>', 'only the shared ones that this other node has too')
+  command('status', 'show the status and usage of each storage on this node')
+    .option('--storage <storage>', 'show only this storage')
+    .addOption(contentOption('show only storage that supports this content type'))
+    .addOption(flag('enabled', 'show only storage that is enabled on this node'))
+    .option('--target <node>', 'show only shared storage that is also available on the given node')
     .action(async (options: StatusOptions) => {
       const { content, enabled, storage, target = node.hostname } = options;
       refuseWithoutRoot(node);
@@ -110,10 +110,10 @@ function addReading(command: NewCommand, { node }: GuestContext): void {
       notes(reports.flatMap(({ why }) => why ?? []));
       answerIn(options, reports.map(statusValues), statusTable(reports));
     });
-  command('list', 'list what is on a storage')
+  command('list', 'list the contents of a storage')
     .addArgument(storageArgument())
-    .addOption(contentOption('only this content'))
-    .option('--vmid <vmid>', 'only the disks and backups of this guest', guestNumber)
+    .addOption(contentOption('list only this content type'))
+    .option('--vmid <vmid>', 'list only the disks and backups of this guest', guestNumber)
     .action(async (id: string, options: FormatOption & { readonly content?: string; readonly vmid?: number }) => {
       const volumes = (await storageContent(node, id)).filter(
         ({ content, vmid }) => content === (options.content ?? content) && vmid === (options.vmid ?? vmid),
@@ -144,7 +144,7 @@ function addChanging(command: NewCommand, context: GuestContext): void {
     answerIn(options, await changeStorage(context.node, wanted, undefined, printing(context, options)), '');
   };
   // Other types have other options, and their error must name the type.
-  const add = command('add', 'add a storage; a shared one is proven first')
+  const add = command('add', 'add a storage; shared storage is tested first')
     .argument('<type>', USABLE_KINDS.join(' or '))
     .addArgument(storageArgument())
     .allowUnknownOption()
@@ -156,10 +156,10 @@ function addChanging(command: NewCommand, context: GuestContext): void {
     return change({ kind: 'add', id, type, options: added }, options);
   });
 
-  const set = command('set', 'change the options of a storage').addArgument(storageArgument());
+  const set = command('set', "change a storage's options").addArgument(storageArgument());
   const changed = addStorageOptions(set, FIXED);
   set
-    .option('--delete <options>', 'remove these options', (text, former = '') => `${former},${text}`)
+    .option('--delete <options>', 'options to remove', (text, former = '') => `${former},${text}`)
     .action((id: string, options: FormatOption & { readonly delete?: string }) => {
       const deleted = wordsOf(options.delete ?? '');
       const both = deleted.find((key) => Object.hasOwn(changed, key));
@@ -168,20 +168,22 @@ function addChanging(command: NewCommand, context: GuestContext): void {
       return change({ kind: 'set', id, options: { ...changed, ...empty } }, options);
     });
 
-  command('remove', 'remove a storage from storage.cfg; its files stay')
+  command('remove', 'remove a storage from storage.cfg without deleting its data')
     .addArgument(storageArgument())
     .action((id: string, options: FormatOption) => change({ kind: 'remove', id }, options));
 }
 
 function addVolumes(command: NewCommand, context: GuestContext): void {
   const { node, ports } = context;
-  const volumeArgument = (): Argument => new Argument('<volume>', 'like local:100/vm-100-disk-0.qcow2');
-  command('alloc', 'make an empty disk; an existing one is never overwritten')
+  const volumeArgument = (): Argument => new Argument('<volume>', 'volume ID, such as local:100/vm-100-disk-0.qcow2');
+  command('alloc', 'allocate an empty disk image; never overwrites an existing one')
     .addArgument(storageArgument())
-    .argument('<vmid>', 'the guest that owns it, which need not exist yet', guestNumber)
-    .argument('<filename>', "like vm-100-disk-0.qcow2; '' takes the next free name")
-    .argument('<size>', 'in KiB, or with M or G')
-    .addOption(new Option('--format <format>', 'that of the filename when not given').choices(VOLUME_FORMATS))
+    .argument('<vmid>', 'ID of the owning guest, which need not exist yet', guestNumber)
+    .argument('<filename>', "file name, such as vm-100-disk-0.qcow2; '' uses the next free name")
+    .argument('<size>', 'size in KiB, or with the suffix M or G')
+    .addOption(
+      new Option('--format <format>', 'image format, by default taken from the file name').choices(VOLUME_FORMATS),
+    )
     .action(
       async (
         storage: string,
@@ -201,9 +203,9 @@ function addVolumes(command: NewCommand, context: GuestContext): void {
       const { path } = await volumeNamed(node, volid);
       answerIn(options, { volid, path }, `${path}\n`);
     });
-  command('free', 'delete a disk, image, template or backup that no guest uses')
+  command('free', 'delete an unused disk, image, template or backup')
     .addArgument(volumeArgument())
-    .option('--storage <storage>', 'the storage, for a volume that is named without it')
+    .option('--storage <storage>', 'storage ID, if the volume name does not include it')
     .action(async (name: string, options: FormatOption & { readonly storage?: string }) => {
       const { storage } = options;
       const volid = storage === undefined || name.includes(':') ? name : `${storage}:${name}`;
@@ -233,15 +235,15 @@ function addDownloading(command: NewCommand, context: GuestContext): void {
     const whole = { ...request, filename: options.filename, verifiesCertificates: options.verifyCertificates };
     answerIn(options, await downloadImage(context.node, whole, undefined, printing(context, options)), '');
   };
-  const certificates = (): Option => flag('verify-certificates', '0 accepts any certificate');
+  const certificates = (): Option => flag('verify-certificates', '0 disables TLS certificate verification');
 
-  command('download-url', 'download an image or a template into a storage of this node')
+  command('download-url', 'download an image or template from a URL to a storage on this node')
     .addArgument(storageArgument())
-    .requiredOption('--url <url>', 'http:// or https://')
-    .addOption(new Option('--content <content>', 'what it is').choices(DOWNLOAD_CONTENT).makeOptionMandatory())
-    .option('--filename <name>', 'its name on the storage; that in the URL when not given')
-    .option('--checksum <sum>', 'the file is kept only when it has this checksum')
-    .addOption(new Option('--checksum-algorithm <algorithm>', 'that of the checksum').choices(Object.keys(ALGORITHMS)))
+    .requiredOption('--url <url>', 'HTTP or HTTPS URL')
+    .addOption(new Option('--content <content>', 'content type').choices(DOWNLOAD_CONTENT).makeOptionMandatory())
+    .option('--filename <name>', 'file name on the storage (default: taken from the URL)')
+    .option('--checksum <sum>', 'expected checksum; the file is discarded if it does not match')
+    .addOption(new Option('--checksum-algorithm <algorithm>', 'checksum algorithm').choices(Object.keys(ALGORITHMS)))
     .addOption(certificates())
     .action((id: string, options: UrlOptions) => {
       const { checksum: sum, checksumAlgorithm: algorithm, content, url } = options;
@@ -251,21 +253,23 @@ function addDownloading(command: NewCommand, context: GuestContext): void {
       return download({ kind: 'download-url', id, url, content, checksum }, options);
     });
 
-  command('available', 'list the usual cloud images and container templates').action((options: FormatOption) => {
-    const images = USUAL_IMAGES.map((image) => {
-      const { content, name, title } = image;
-      return { name, content, title, filename: filenameOf(image), source: sourceOf(image) };
-    });
-    const rows = [{ name: 'Name', content: 'Type', title: 'Description' }, ...images];
-    const lines = rows.map(({ content, name, title }) => `${name.padEnd(24)} ${content.padEnd(7)} ${title}\n`);
-    answerIn(options, images, lines.join(''));
-  });
+  command('available', 'list the cloud images and container templates available for download').action(
+    (options: FormatOption) => {
+      const images = USUAL_IMAGES.map((image) => {
+        const { content, name, title } = image;
+        return { name, content, title, filename: filenameOf(image), source: sourceOf(image) };
+      });
+      const rows = [{ name: 'Name', content: 'Type', title: 'Description' }, ...images];
+      const lines = rows.map(({ content, name, title }) => `${name.padEnd(24)} ${content.padEnd(7)} ${title}\n`);
+      answerIn(options, images, lines.join(''));
+    },
+  );
 
-  command('download', 'download one of the usual images, with the checksum that its publisher lists now')
+  command('download', "download an available image and verify it against its publisher's current checksum")
     .addArgument(storageArgument())
-    .addArgument(new Argument('<name>', 'the image').choices(USUAL_IMAGES.map(({ name }) => name)))
-    .option('--filename <name>', 'its name on the storage; NAME.qcow2 or NAME.tar.xz when not given')
-    .option('--mirror <url>', "a server that has the publisher's paths below this URL")
+    .addArgument(new Argument('<name>', 'image name').choices(USUAL_IMAGES.map(({ name }) => name)))
+    .option('--filename <name>', 'file name on the storage (default: NAME.qcow2 or NAME.tar.xz)')
+    .option('--mirror <url>', "base URL of a mirror with the publisher's directory layout")
     .addOption(certificates())
     .action((id: string, name: string, options: DownloadOptions & { readonly mirror?: string }) =>
       download({ kind: 'download', id, name, mirror: options.mirror }, options),

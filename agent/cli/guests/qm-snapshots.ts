@@ -12,36 +12,29 @@ import { vmidArgument } from './guest-reading.ts';
 export function addSnapshotCommands(program: Command, context: GuestContext): void {
   const { node, ports, watcher } = context;
   const named = (name: string, description: string): Command =>
-    program
-      .command(name)
-      .description(description)
-      .addArgument(vmidArgument())
-      .argument('<snapname>', 'name of the snapshot');
-  named('snapshot', 'take a snapshot of a virtual machine whose disks are qcow2')
-    .option('--description <text>', 'notes')
-    .addOption(flag('vmstate', 'also save its memory; it is paused meanwhile'))
+    program.command(name).description(description).addArgument(vmidArgument()).argument('<snapname>', 'snapshot name');
+  named('snapshot', 'take a snapshot of a virtual machine; requires qcow2 disks')
+    .option('--description <text>', 'snapshot description')
+    .addOption(flag('vmstate', 'include the RAM; the VM is paused while it is saved'))
     .action(async (vmid: number, name: string, typed: Omit<SnapshotRequest, 'name'>) =>
       notes(await takeSnapshot(node, ports, await context.own('vm', vmid), { ...typed, name }, watcher)),
     );
   program
     .command('listsnapshot')
-    .description('print the snapshots of a virtual machine as a tree')
+    .description("list a virtual machine's snapshots as a tree")
     .addArgument(vmidArgument())
     .addOption(formatOption())
     .action(async (vmid: number, options: FormatOption) => {
       const snapshots = listedSnapshots(await context.own('vm', vmid));
       answerIn(options, snapshots, snapshotTree(snapshots));
     });
-  named(
-    'rollback',
-    'end a virtual machine, and give it the disks and options of a snapshot; what it wrote since is lost',
-  )
-    .addOption(flag('start', 'start it afterwards; one with saved memory always goes on'))
+  named('rollback', 'stop a virtual machine and roll it back to a snapshot; all later changes are lost')
+    .addOption(flag('start', 'start the VM afterwards; a snapshot that includes RAM always resumes'))
     .action(async (vmid: number, name: string, { start }: { readonly start?: boolean }) =>
       notes(await rollBackGuest(node, ports, await context.own('vm', vmid), { name, start }, watcher)),
     );
   named('delsnapshot', 'delete a snapshot')
-    .addOption(flag('force', 'remove it from the file even when a disk keeps it'))
+    .addOption(flag('force', 'remove the snapshot from the configuration even if it cannot be deleted from a disk'))
     .action(async (vmid: number, name: string, { force }: { readonly force?: boolean }) =>
       deleteSnapshot(node, ports, await context.own('vm', vmid), { name, force }, watcher),
     );

@@ -42,16 +42,16 @@ interface CreateTyped {
 
 export function qmProgram(context: GuestContext): Command {
   const { node, ports, watcher } = context;
-  const program = guestProgram('qm', 'virtual machines on this node');
+  const program = guestProgram('qm', 'manage the virtual machines on this node');
   const create = program
     .command('create')
     .description('create a virtual machine')
     .addArgument(vmidArgument())
-    .addOption(flag('start', 'start it at once'))
-    .option('--archive <file>', 'restore it from a backup, as qmrestore(1) does')
-    .option('--storage <storage>', 'for the disks of the backup')
-    .addOption(flag('force', 'replace the present virtual machine by the backup'))
-    .addOption(flag('unique', 'give the restored one new addresses'))
+    .addOption(flag('start', 'start the VM afterwards'))
+    .option('--archive <file>', 'restore the VM from this backup, like qmrestore(1)')
+    .option('--storage <storage>', 'storage for the restored disks')
+    .addOption(flag('force', 'overwrite an existing VM when restoring'))
+    .addOption(flag('unique', 'assign new MAC addresses and a new UUID when restoring'))
     .action(async (vmid: number, typed: CreateTyped) => {
       const { archive, force = false, start = false, storage = null, unique = false } = typed;
       const options = await typedIn(create, 'vm');
@@ -72,9 +72,9 @@ export function qmProgram(context: GuestContext): Command {
   addSnapshotCommands(program, context);
   program
     .command('wait')
-    .description('wait until a virtual machine is off')
+    .description('wait until a virtual machine has stopped')
     .addArgument(vmidArgument())
-    .addOption(new Option('--timeout <seconds>', 'at most so long').argParser(wholeNumberFrom(1)))
+    .addOption(new Option('--timeout <seconds>', 'maximum time to wait').argParser(wholeNumberFrom(1)))
     .action(async (vmid: number, { timeout = Infinity }: { readonly timeout?: number }) => {
       await context.own('vm', vmid);
       const end = node.clock.monotonic() + timeout * 1000;
@@ -86,10 +86,10 @@ export function qmProgram(context: GuestContext): Command {
     });
   program
     .command('terminal')
-    .description('open the first serial port of a virtual machine; Ctrl-O leaves it')
+    .description("open a terminal on a virtual machine's first serial port; press Ctrl+O to exit")
     .addArgument(vmidArgument())
-    .addOption(new Option('--iface <port>', 'only the first port has a terminal').choices(['serial0']))
-    .option('--escape <key>', 'the key that leaves it: ^o', '^o')
+    .addOption(new Option('--iface <port>', 'serial port; only the first one is supported').choices(['serial0']))
+    .option('--escape <key>', 'key that exits the terminal', '^o')
     .action(async (vmid: number, { escape }: { readonly escape: string }) => {
       const guest = await context.own('vm', vmid);
       if (!(await localGuests(context, 'vm')).has(vmid)) throw new Error(`${nameOf(guest)} not running`);
@@ -139,19 +139,21 @@ interface ImportTyped {
 /** `qm disk`, and `qm importdisk`, the older name that most tutorials print. */
 function addDiskCommands(program: Command, context: GuestContext): void {
   const { node, ports, watcher } = context;
-  const disk = program.command('disk').description('the disks of a virtual machine');
+  const disk = program.command('disk').description('import or resize the disks of a virtual machine');
   for (const command of [
-    disk.command('import').description('copy an image into a storage, as an unused disk of a virtual machine'),
-    program.command('importdisk').description('the same as "qm disk import"'),
+    disk.command('import').description('import a disk image as an unused disk of a virtual machine'),
+    program.command('importdisk').description('alias for "qm disk import"'),
   ])
     command
       .addArgument(vmidArgument())
-      .argument('<source>', 'the image: a path, or a volume')
-      .argument('<storage>', 'the storage for the disk')
+      .argument('<source>', 'path or volume ID of the image')
+      .argument('<storage>', 'target storage')
       .addOption(
-        new Option('--format <format>', 'of the disk; qcow2 unless the storage names another').choices(IMAGE_FORMATS),
+        new Option('--format <format>', 'target format, by default that of the storage or else qcow2').choices(
+          IMAGE_FORMATS,
+        ),
       )
-      .option('--target-disk <slot>', 'attach it at once: scsi0')
+      .option('--target-disk <slot>', 'attach the disk to this slot, such as scsi0')
       .action(async (vmid: number, image: string, storage: string, { format, targetDisk: slot }: ImportTyped) => {
         const source = /^[\w.-]+:/.test(image) && !existsSync(image) ? image : resolve(image);
         const guest = await context.own('vm', vmid);
@@ -164,12 +166,12 @@ function addDiskCommands(program: Command, context: GuestContext): void {
 /** `qm cloudinit`: the data that cloud-init gets in a virtual machine. */
 function addCloudInitCommands(program: Command, context: GuestContext): void {
   const { node, ports, watcher } = context;
-  const group = program.command('cloudinit').description('the data that cloud-init gets in a virtual machine');
+  const group = program.command('cloudinit').description("show or regenerate a virtual machine's cloud-init data");
   group
     .command('dump')
-    .description('print a part of the data for cloud-init, as the next start writes it')
+    .description('print the cloud-init data that the next start will generate')
     .addArgument(vmidArgument())
-    .addArgument(new Argument('<type>', 'the part').choices(SEED_PARTS))
+    .addArgument(new Argument('<type>', 'type of data').choices(SEED_PARTS))
     .action(async (vmid: number, part: SeedPart) => {
       const { conf, path } = await context.own('vm', vmid);
       const settings = vmSettings(conf);
@@ -179,14 +181,14 @@ function addCloudInitCommands(program: Command, context: GuestContext): void {
     });
   group
     .command('pending')
-    .description('print the options of cloud-init in the drive (cur), and those that wait (new, del)')
+    .description('show current (cur) and pending (new, del) cloud-init options')
     .addArgument(vmidArgument())
     .action(async (vmid: number) =>
       print(pendingText((await pendingOf(context, 'vm', vmid)).filter(({ key }) => isCloudInitOption(key)))),
     );
   group
     .command('update')
-    .description('generate the cloud-init drive now, as each start does')
+    .description('regenerate the cloud-init drive now instead of at the next start')
     .addArgument(vmidArgument())
     .action(async (vmid: number) =>
       notes(await updateCloudInit(node, ports, await context.own('vm', vmid), {}, watcher)),

@@ -17,13 +17,13 @@ interface Typed {
 }
 
 export function qmrestoreProgram({ node, ports, watcher }: GuestContext): Command {
-  const program = guestProgram('qmrestore', 'make a virtual machine of a backup')
-    .argument('<file>', 'local:backup/FILE, or a path; also one that Proxmox VE has written')
+  const program = guestProgram('qmrestore', 'restore a virtual machine from a backup')
+    .argument('<file>', 'backup, as local:backup/FILE or a path; Proxmox VE backups are supported')
     .addArgument(vmidArgument())
-    .option('--storage <storage>', 'for the disks; those of the backup when not given, or local')
-    .addOption(flag('force', 'replace the virtual machine that has this number'))
-    .addOption(flag('unique', 'give it new addresses'))
-    .addOption(flag('start', 'start it afterwards'))
+    .option('--storage <storage>', "target storage (default: each disk's original storage, or else local)")
+    .addOption(flag('force', 'overwrite an existing VM with this VMID'))
+    .addOption(flag('unique', 'assign new MAC addresses and a new UUID'))
+    .addOption(flag('start', 'start the VM afterwards'))
     .action(async (archive: string, vmid: number, { force, start, storage = null, unique }: Typed) => {
       const flags = { force: force === true, unique: unique === true, start: start === true };
       notes((await restoreGuest(node, ports, { archive, vmid, storage, ...flags }, watcher)).notes);

@@ -13,9 +13,9 @@ export const run = (args: string[], layout: NodeLayout): Promise<number> =>
   runGuestProgram(args, layout, vzdumpProgram);
 
 export function vzdumpProgram(context: GuestContext): Command {
-  const program = guestProgram('vzdump', 'back guests up, also while they run').argument(
+  const program = guestProgram('vzdump', 'back up running or stopped guests').argument(
     '[vmid...]',
-    'numbers of the guests',
+    'IDs of the guests to back up',
     (text: string, former: readonly number[] = []) => [...former, ...wordsOf(text).map(guestNumber)],
   );
   const typed = new Map<string, string>();

@@ -27,7 +27,7 @@ const tell = (line: string): void => void process.stderr.write(`${line}\n`);
 export function addHaCommands(program: Command, context: PvecmContext): void {
   const group = program
     .command('ha')
-    .description('high availability (HA): restart guests and services when they or their node fail (Pacemaker)');
+    .description('manage high availability (HA) of guests and services with Pacemaker');
   addAdd(group, context);
   addRest(group, context);
   addRules(group, context);
@@ -37,12 +37,14 @@ function addAdd(group: Command, context: PvecmContext): void {
   const { node } = context;
   group
     .command('add [names...]')
-    .description('add guests and services to HA; several run on one node, and start in this order')
-    .option(
-      '--fence <way...>',
-      'fencing, which stops a failed node for certain: watchdog or softdog [timeout=SECONDS], or AGENT NAME=VALUE ...',
+    .description(
+      'add guests or services to HA; several form a group that runs on one node and starts in the given order',
     )
-    .option('--plan', 'say what is missing and what would be done, and do nothing')
+    .option(
+      '--fence <method...>',
+      'fencing method: watchdog or softdog [timeout=SECONDS], or a fence agent as AGENT NAME=VALUE ...',
+    )
+    .option('--plan', 'show missing prerequisites and the plan without changing anything')
     .addOption(jsonOption)
     .action(async (names: readonly string[], options: AddOptions) => {
       await context.clusterStatus();
@@ -86,7 +88,7 @@ function addRest(group: Command, context: PvecmContext): void {
   const { node } = context;
   group
     .command('remove <names...>')
-    .description('remove guests and services from HA; they go on running')
+    .description('remove guests or services from HA without stopping them')
     .addOption(jsonOption)
     .action(async (names: readonly string[], options: JsonOption) => {
       await removeFromHa(node, { names, author: authorOf(node) }, context.watcher(options));
@@ -94,7 +96,7 @@ function addRest(group: Command, context: PvecmContext): void {
     });
   group
     .command('status')
-    .description('show what Pacemaker manages, whatever set it up')
+    .description('show all Pacemaker resources, including those created with other tools')
     .addOption(jsonOption)
     .action(async (options: JsonOption) => {
       await context.clusterStatus();
@@ -103,8 +105,8 @@ function addRest(group: Command, context: PvecmContext): void {
     });
   group
     .command('standby <node>')
-    .description('before you work on a node: migrate what it runs to other nodes, live where possible')
-    .option('--end', 'let it take part again')
+    .description('put a node in standby and move its resources away, by live migration where possible')
+    .option('--end', 'take the node out of standby')
     .addOption(jsonOption)
     .action(async (name: string, options: JsonOption & { readonly end?: boolean }) => {
       const sentence = await standbyHa(
@@ -116,19 +118,15 @@ function addRest(group: Command, context: PvecmContext): void {
     });
   group
     .command('clear <name>')
-    .description('forget the failures of a guest or service, so that Pacemaker tries again; mend their cause first')
+    .description('clear the failures of a guest or service so that Pacemaker retries; fix the cause first')
     .addOption(jsonOption)
     .action(async (name: string, options: JsonOption) => {
       const sentence = await clearHaError(node, name);
       answer(options, { sentence }, `${sentence}\n`);
     });
   for (const [name, description, isPaused] of [
-    [
-      'pause',
-      'turn maintenance mode on: Pacemaker leaves everything as it is, for instance while you work on the network',
-      true,
-    ],
-    ['resume', 'turn maintenance mode off: Pacemaker manages everything again', false],
+    ['pause', 'enable maintenance mode: Pacemaker does not start, stop or move resources', true],
+    ['resume', 'disable maintenance mode', false],
   ] as const)
     group
       .command(name)
@@ -156,19 +154,19 @@ function addRules(group: Command, context: PvecmContext): void {
     answer(options, { sentence }, `${sentence}\n`);
   };
   for (const [name, kind, description] of [
-    ['keep-together', 'together', 'have two run on the same node'],
-    ['keep-apart', 'apart', 'have two run on different nodes'],
+    ['keep-together', 'together', 'keep two guests or services on the same node'],
+    ['keep-apart', 'apart', 'keep two guests or services on different nodes'],
   ] as const)
     group
       .command(`${name} <one> <other>`)
       .description(description)
-      .option('--remove', 'take the rule back')
+      .option('--remove', 'remove the constraint')
       .addOption(jsonOption)
       .action((one: string, other: string, options: RuleOptions) => apply({ kind, names: [one, other] }, options));
   group
     .command('prefer <name> <node>')
-    .description('have one run on this node whenever the node is there')
-    .option('--remove', 'take the rule back')
+    .description('run a guest or service on the given node whenever that node is online')
+    .option('--remove', 'remove the constraint')
     .addOption(jsonOption)
     .action((name: string, wanted: string, options: RuleOptions) =>
       apply({ kind: 'prefer', names: [name], node: wanted }, options),

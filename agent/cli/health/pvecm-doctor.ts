@@ -15,7 +15,7 @@ const LABELS: Readonly<Record<Finding['severity'], string>> = { error: 'Error', 
 export function addDoctorCommand(program: Command, context: PvecmContext): void {
   program
     .command('doctor')
-    .description('examine all nodes, and say what is wrong and what to do, the worst first')
+    .description('run a health check on all nodes and suggest fixes')
     .addOption(jsonOption)
     .action(async (options: JsonOption) => {
       try {

@@ -27,20 +27,20 @@ const PIECE_LENGTH = 16_384;
 function explainCommand(program: Command): Command {
   return program
     .command('explain')
-    .description('say why nodes dropped out, from the logs of all nodes')
-    .argument('[paths...]', 'saved logs, as with --logs')
+    .description('analyze the logs to find out why nodes left the cluster')
+    .argument('[paths...]', 'saved logs (same as --logs)')
     .option(
       '--since <time>',
-      'only incidents since this time: 2h, yesterday, or 2026-12-24T18:30; on a node the last 7 days unless given',
+      'only incidents since this time, such as 2h, yesterday or 2026-12-24T18:30 (default on a node: 7 days ago)',
       readTime,
     )
     .option(
       '--logs <path>',
-      'read this file, folder, archive or report, or - for standard input; may be repeated; works on any machine',
+      'read a log file, directory, archive or support bundle, or - for standard input; needs no cluster (repeatable)',
       (path: string, before: readonly string[] = []) => [...before, path],
     )
-    .option('--brief', 'leave out the remedies and the evidence')
-    .option('--json', 'print one JSON document');
+    .option('--brief', 'omit the suggested fixes and the evidence')
+    .option('--json', 'print the result as JSON');
 }
 
 export function addExplainCommand(program: Command, context: PvecmContext): void {

@@ -18,10 +18,10 @@ const USUAL = 50;
 export function addLogCommand(program: Command, { node }: PvecmContext): void {
   program
     .command('log [words...]')
-    .description('list what was done to the cluster and its nodes, by whom, from where, and how it ended')
-    .option('--since <time>', 'only what began at this time or later: 2026-12-24, or 2026-12-24T18:30', readTime)
-    .option('--limit <number>', 'show at most so many', wholeNumberFrom(1), USUAL)
-    .option('--details', 'show the steps too')
+    .description('show or search the task log: who changed what, and the result')
+    .option('--since <time>', 'only tasks started since this time, such as 2026-12-24 or 2026-12-24T18:30', readTime)
+    .option('--limit <number>', 'maximum number of tasks', wholeNumberFrom(1), USUAL)
+    .option('--details', 'include the steps of each task')
     .addOption(jsonOption)
     .action((words: readonly string[], { details = false, limit, since, ...options }: LogOptions) => {
       const tasks = node.tasks.search({ text: words.join(' '), sinceMs: since, most: limit });

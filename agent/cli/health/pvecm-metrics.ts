@@ -33,10 +33,10 @@ function ownLayout(): NodeLayout {
 }
 
 export function addMetricsCommands(program: Command, context: PvecmContext): void {
-  const metrics = program.command('metrics').description('the state of this node for Prometheus');
+  const metrics = program.command('metrics').description("export this node's metrics to Prometheus");
   metrics
     .command('show', { isDefault: true })
-    .description("print the metrics of this node in Prometheus's text format, also without quorum")
+    .description("print this node's metrics in the Prometheus text format; works without quorum")
     .action(async () => {
       const layout = ownLayout();
       const engine = new NodeEngine(layout);
@@ -46,13 +46,13 @@ export function addMetricsCommands(program: Command, context: PvecmContext): voi
     });
   metrics
     .command('rules')
-    .description('print the alert rules for Prometheus')
+    .description('print the Prometheus alerting rules')
     .action(() => print(alertRules()));
   metrics
     .command('enable')
-    .description('serve the metrics of this node over HTTP, also after a restart')
-    .option('--address <address>', 'listen on this address of the node; 0.0.0.0 or :: for all', ipAddress, '127.0.0.1')
-    .option('--port <number>', 'listen on this TCP port', wholeNumberFrom(1, 65_535), USUAL_PORT)
+    .description('enable the HTTP metrics endpoint on this node, now and at boot')
+    .option('--address <address>', 'listen address; 0.0.0.0 or :: for all addresses', ipAddress, '127.0.0.1')
+    .option('--port <number>', 'TCP port', wholeNumberFrom(1, 65_535), USUAL_PORT)
     .addOption(jsonOption)
     .action(async ({ address, port, ...options }: MetricsPort & JsonOption) => {
       const layout = ownLayout();
@@ -62,7 +62,7 @@ export function addMetricsCommands(program: Command, context: PvecmContext): voi
     });
   metrics
     .command('disable')
-    .description('close the port for metrics')
+    .description('disable the metrics endpoint')
     .addOption(jsonOption)
     .action(async (options: JsonOption) => {
       const layout = ownLayout();
@@ -71,7 +71,7 @@ export function addMetricsCommands(program: Command, context: PvecmContext): voi
     });
   metrics
     .command('status')
-    .description('say whether the port for metrics is on, and whether it answers')
+    .description('show whether the metrics endpoint is enabled and responding')
     .addOption(jsonOption)
     .action(async (options: JsonOption) => {
       const layout = ownLayout();

@@ -33,13 +33,23 @@ function durationFrom(leastMs: number, mostMs: number): (text: string) => number
 export function addProbeCommand(program: Command, context: PvecmContext): void {
   program
     .command('probe')
-    .description('test the network between all nodes: loss, latency, size of packets, ports, clocks')
-    .argument('[address...]', 'without a cluster: the addresses of all hosts; run the same command on each of them')
-    .option('--packets <number>', 'from each node to each other on each link', wholeNumberFrom(1, 1_000_000), 10_000)
-    .option('--interval <time>', 'time between two packets', durationFrom(1, 10_000), 1)
-    .option('--soak <time>', 'then go on with one packet a second for this time', durationFrom(1_000, 86_400_000))
+    .description('test the cluster network: packet loss, latency, MTU, ports and clock offset')
+    .argument('[address...]', 'before a cluster exists: the addresses of all hosts; run the same command on each host')
+    .option(
+      '--packets <number>',
+      'packets to send from each node to each other node, per link',
+      wholeNumberFrom(1, 1_000_000),
+      10_000,
+    )
+    .option(
+      '--interval <time>',
+      'interval between packets, such as 10ms; the default is in milliseconds',
+      durationFrom(1, 10_000),
+      1,
+    )
+    .option('--soak <time>', 'afterwards, send one packet per second for this long', durationFrom(1_000, 86_400_000))
     .option('--link <number>', 'test this link only', wholeNumberFrom(0, 7))
-    .option('--multicast', 'test multicast too, although the cluster does not use it')
+    .option('--multicast', 'also test multicast, which the cluster itself does not use')
     .addOption(jsonOption)
     .action(async (addresses: string[], options: ProbeOptions) => {
       const { packets, interval, soak = 0, link = null, multicast = null, json = false } = options;

@@ -25,13 +25,13 @@ const LOOK_MS = 30_000;
 export function addReportCommand(program: Command, context: PvecmContext): void {
   program
     .command('report')
-    .description('save the logs, files and findings of all nodes as one archive, without keys and passwords')
+    .description('create a support bundle from all nodes, without keys or passwords')
     .option(
       '--since <time>',
-      'the logs since this time: 2h, yesterday, or 2026-12-24T18:30; 7 days unless given',
+      'include logs since this time, such as 2h, yesterday or 2026-12-24T18:30 (default: 7 days ago)',
       readTime,
     )
-    .option('--output <file>', 'the archive, or a folder for it; the present folder unless given')
+    .option('--output <file>', 'output file or directory (default: the current directory)')
     .addOption(jsonOption)
     .action(async (options: ReportOptions) => {
       const layout = nodeLayout();

@@ -35,8 +35,8 @@ interface OtherNode {
 export function addUpgradeCommand(program: Command, context: PvecmContext): void {
   program
     .command('upgrade')
-    .description('give the other nodes the agent of this one, one after the other')
-    .option('--dry-run', 'say what an upgrade means to guests, HA and the rest, and do nothing')
+    .description('upgrade the other nodes to this agent version, one at a time')
+    .option('--dry-run', 'show the impact on guests, HA and other services without changing anything')
     .addOption(jsonOption)
     .action(async (options: JsonOption & { readonly dryRun?: boolean }) => {
       const status = await context.clusterStatus();

@@ -1,14 +1,24 @@
 /** Ends the --help of every command with its examples, notes and exit codes from agent/manual/commands. */
 import { createRequire } from 'node:module';
-import type { Command } from 'commander';
+import { Help, type Command } from 'commander';
 import type * as fromMarkdown from './help-texts.ts';
 
 /** build/agent-program.ts puts the finished texts here as JSON, so that the agent contains no Markdown library. */
 declare const RINGMASTER_HELP_TEXTS: string | undefined;
 
 export function addManualHelp(program: Command): void {
-  program.addHelpText('after', `\n"${program.name()} --version" prints the version of the agent.`);
+  useCompactLayout(program);
+  program.addHelpText('after', `\nRun "${program.name()} --version" to show the agent version.`);
   program.addHelpText('afterAll', ({ command }) => helpTexts()[fullName(command)] ?? '');
+}
+
+/** Commander does not wrap descriptions at all when long terms leave them fewer than 40 columns. */
+function useCompactLayout(command: Command): void {
+  command.configureHelp({
+    minWidthToWrap: 24,
+    subcommandTerm: (subcommand) => new Help().subcommandTerm(subcommand).replace(' [options]', ''),
+  });
+  command.commands.forEach(useCompactLayout);
 }
 
 /** `pvecm conf apply`. */

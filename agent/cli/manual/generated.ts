@@ -106,15 +106,17 @@ function optionsOf(options: Table): string {
   const withParts = new Map<string, string[]>();
   for (const [name, { count, handling, parts }] of Object.entries(options)) {
     if (handling !== 'carried out' || parts === undefined) continue;
-    const text = [meanings('Part', parts), sentence('Without effect', parts, ['named', 'refused'])].join('\n\n').trim();
+    const text = [meanings('Property', parts), sentence('Not supported', parts, ['named', 'refused'])]
+      .join('\n\n')
+      .trim();
     withParts.set(text, [...(withParts.get(text) ?? []), code(numbered(name, count))]);
   }
   return blocks(
     meanings('Option', options),
-    sentence('Kept for people and other programs', options, ['kept']),
-    sentence('Without effect here; a message says so', options, ['named']),
-    sentence('Without effect here, and no command sets them', options, ['refused']),
-    ...[...withParts].flatMap(([text, names]) => [`The parts of ${names.join(', ')}:`, text]),
+    sentence('Stored for information only', options, ['kept']),
+    sentence('Ignored with a warning', options, ['named']),
+    sentence('Ignored in a file, and rejected on the command line', options, ['refused']),
+    ...[...withParts].flatMap(([text, names]) => [`Properties of ${names.join(', ')}:`, text]),
   );
 }
 

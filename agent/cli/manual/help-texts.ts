@@ -16,8 +16,8 @@ export function helpTexts(manual = new Manual(readSources())): HelpTexts {
     const { commands, sections, topics } = manual.program(name);
     const shown = sections.filter(({ title }) => IN_HELP.includes(title));
     const more = [...sections, ...topics].filter((one) => !shown.includes(one)).map(({ title }) => title);
-    const line: Line = [{ kind: 'text', text: `man ${name}: ${more.join('; ')}.` }];
-    const last: Section = { title: 'More in the manual page', blocks: [{ kind: 'paragraph', line }], sections: [] };
+    const line: Line = [{ kind: 'text', text: `man ${name}, which covers: ${more.join('; ')}.` }];
+    const last: Section = { title: 'See also', blocks: [{ kind: 'paragraph', line }], sections: [] };
     texts[name] = sectionsText([...shown, last], manual);
     for (const command of commands) texts[command.title] = sectionsText(command.sections, manual);
   }

@@ -20,17 +20,20 @@ export type NetworkOptions = Readonly<Partial<Record<NetworkOption, string>>>;
 
 export function addLinkOptions(command: Command): Command {
   for (const link of LINKS) {
-    const about = link === 0 ? 'address in the cluster network' : `address on link ${link}; there are links 0 to 7`;
+    const about =
+      link === 0
+        ? 'address on link 0, the cluster network'
+        : `address on link ${link}; --link2 to --link7 work the same way`;
     const option = new Option(`--link${link} <address[,priority=N]>`, about).argParser(readLink);
     command.addOption(link > 1 ? option.hideHelp() : option);
   }
-  for (const ring of RINGS) command.addOption(new Option(`--ring${ring}_addr <address>`, `the same as --link${ring}`));
+  for (const ring of RINGS) command.addOption(new Option(`--ring${ring}_addr <address>`, `alias for --link${ring}`));
   return command;
 }
 
 export function addNetworkOptions(command: Command): Command {
   for (const ring of RINGS) {
-    const about = `an address of the network of link ${ring}, in which this node's address is looked up`;
+    const about = `network of link ${ring}; this node's address in that network is used`;
     command.addOption(new Option(`--bindnet${ring}_addr <address>`, about));
   }
   return command;

@@ -41,13 +41,11 @@ interface AddOptions extends NodeOptions {
   readonly withGuests?: boolean;
 }
 
-const nodeId = new Option('--nodeid <number>', 'node id; the next free one when not given').argParser(
-  wholeNumberFrom(1),
-);
-const votes = new Option('--votes <number>', 'votes of this node; 1 when not given').argParser(wholeNumberFrom(0));
-export const dryRun = new Option('--dry-run', 'check everything and say what would be done, and do nothing');
+const nodeId = new Option('--nodeid <number>', 'node ID (default: the next free ID)').argParser(wholeNumberFrom(1));
+const votes = new Option('--votes <number>', 'number of votes for the node (default: 1)').argParser(wholeNumberFrom(0));
+export const dryRun = new Option('--dry-run', 'run all checks and show the plan without changing anything');
 function engineOption(about: string): Option {
-  const option = new Option('--engine <engine>', `${about}; totem is another name for bundled`);
+  const option = new Option('--engine <engine>', `${about}; totem is an alias for bundled`);
   const choose = option.choices(['bundled', 'corosync', 'totem']).parseArg;
   return option.argParser((name) => engineNamed(choose?.(name, '') ?? name));
 }
@@ -62,12 +60,12 @@ export function addMemberCommands(program: Command, context: PvecmContext): void
 
 function addCreate(program: Command, context: PvecmContext): void {
   const { node } = context;
-  const create = program.command('create <name>').description('create a cluster with this node as its first');
+  const create = program.command('create <name>').description('create a new cluster on this node');
   addNetworkOptions(addLinkOptions(create))
-    .addOption(new Option('--rrp_mode <mode>', 'how two links are used').choices(['none', 'passive', 'active']))
+    .addOption(new Option('--rrp_mode <mode>', 'redundancy mode for two links').choices(['none', 'passive', 'active']))
     .addOption(nodeId)
     .addOption(votes)
-    .addOption(engineOption('membership engine, bundled unless another is given'))
+    .addOption(engineOption('cluster engine, bundled by default'))
     .addOption(dryRun)
     .addOption(jsonOption)
     .action(async (clusterName: string, options: CreateOptions) => {
@@ -105,18 +103,18 @@ function addCreate(program: Command, context: PvecmContext): void {
 
 function addAdd(program: Command, context: PvecmContext): void {
   const { node } = context;
-  const add = program.command('add <member>').description('join this node to the cluster of an existing member');
+  const add = program.command('add <member>').description('join this node to an existing cluster');
   addLinkOptions(add)
     .addOption(nodeId)
     .addOption(votes)
-    .addOption(engineOption('refuse to join when the cluster has another engine'))
+    .addOption(engineOption('join only if the cluster uses this engine'))
     .option(
       '--fingerprint <fingerprint>',
-      "expected host key of the member's SSH server: SHA256:..., or in hexadecimal",
+      'expected SSH host key fingerprint of the member, as SHA256:... or in hexadecimal',
     )
-    .option('--with-guests', 'take the guests of this node along; a number that the cluster has already is replaced')
+    .option('--with-guests', "keep this node's guests; a guest whose VMID is already in use gets a new one")
     .option('--port <number>', 'SSH port of the member', wholeNumberFrom(1, 65_535))
-    .option('--ssh-option <option...>', 'passed to ssh as -o OPTION')
+    .option('--ssh-option <option...>', 'pass an option to ssh as -o OPTION')
     .addOption(dryRun)
     .addOption(jsonOption)
     .action(async (member: string, options: AddOptions) => {
@@ -161,11 +159,11 @@ function addMemberSide(program: Command, context: PvecmContext): void {
   const { node } = context;
   const addnode = program
     .command('addnode <name>')
-    .description('on a member: write a new node into corosync.conf and print what it needs to join');
+    .description('add a node to corosync.conf and print its join information (run on a member)');
   addLinkOptions(addnode)
     .option(
       '--offer <address/prefix,...>',
-      'addresses of the new node, from which the other links get theirs',
+      'addresses of the new node to choose from for the remaining links',
       readOffer,
     )
     .addOption(nodeId)
@@ -189,7 +187,7 @@ function addMemberSide(program: Command, context: PvecmContext): void {
 
   program
     .command('undoadd')
-    .description('on a member: remove a node that never joined from corosync.conf')
+    .description('remove a node that never joined from corosync.conf (run on a member)')
     .addArgument(new Argument('<nodeid>').argParser(wholeNumberFrom(1)))
     .addOption(jsonOption)
     .action(async (id: number, options: JsonOption) => {

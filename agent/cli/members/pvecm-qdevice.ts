@@ -32,17 +32,15 @@ const NO_WITNESS = 'The cluster has no witness.\n';
 
 export function addWitnessCommands(program: Command, context: PvecmContext): void {
   const { node } = context;
-  const group = program
-    .command('qdevice')
-    .description('the witness of a cluster of two: with it the last node goes on');
+  const group = program.command('qdevice').description('manage the external quorum device (QDevice)');
 
   group
     .command('setup <address>')
-    .description('make a host outside of the cluster its witness')
-    .option('--force', 'also for an odd number of nodes, which decide without a witness')
-    .option('--dry-run', 'say what would be done, and do nothing')
-    .option('--port <number>', 'SSH port of the host', wholeNumberFrom(1, 65_535))
-    .option('--ssh-option <option...>', 'passed to ssh as -o OPTION')
+    .description('set up a QDevice on a host outside the cluster')
+    .option('--force', 'allow an odd number of nodes, which does not need a QDevice')
+    .option('--dry-run', 'show the plan without changing anything')
+    .option('--port <number>', 'SSH port of the QDevice host', wholeNumberFrom(1, 65_535))
+    .option('--ssh-option <option...>', 'pass an option to ssh as -o OPTION')
     .addOption(jsonOption)
     .action(async (target: string, options: SetUpOptions) => {
       await context.clusterStatus();
@@ -62,8 +60,8 @@ export function addWitnessCommands(program: Command, context: PvecmContext): voi
 
   group
     .command('remove')
-    .description('go on without the witness')
-    .option('--dry-run', 'say what would be done, and do nothing')
+    .description('remove the QDevice from the cluster')
+    .option('--dry-run', 'show the plan without changing anything')
     .addOption(jsonOption)
     .action(async (options: JsonOption & { readonly dryRun?: boolean }) => {
       await context.clusterStatus();
@@ -80,7 +78,7 @@ export function addWitnessCommands(program: Command, context: PvecmContext): voi
 
   group
     .command('status')
-    .description('show whether the witness votes, and for which nodes')
+    .description('show the QDevice state and which nodes have its vote')
     .addOption(jsonOption)
     .action(async (options: JsonOption) => {
       const status = await context.clusterStatus();

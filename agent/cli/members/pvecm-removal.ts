@@ -40,16 +40,16 @@ interface RemoveOptions extends LeaveOptions {
   readonly off?: boolean;
 }
 
-const dryRun = new Option('--dry-run', 'say what would be done, and do nothing');
-const yes = new Option('--yes', 'ask nothing');
+const dryRun = new Option('--dry-run', 'show the plan without changing anything');
+const yes = new Option('--yes', 'do not ask for confirmation');
 
 export function addRemovalCommands(program: Command, context: PvecmContext): void {
   const { node } = context;
   program
     .command('delnode')
-    .description('remove nodes from the cluster, whether they run or are long dead')
-    .addArgument(new Argument('<node...>', 'name or id; several leave with one change of corosync.conf'))
-    .option('--off', 'the nodes are off for good, although something still answers at their addresses')
+    .description('remove online or dead nodes from the cluster')
+    .addArgument(new Argument('<node...>', 'node name or ID; several nodes are removed in one change of corosync.conf'))
+    .option('--off', 'confirm that the nodes are permanently off, even though their addresses still respond')
     .addOption(yes)
     .addOption(dryRun)
     .addOption(jsonOption)
@@ -80,8 +80,8 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
 
   program
     .command('leave')
-    .description('make this node a host of its own, with its own files and guests, without reinstalling it')
-    .option('--alone', 'without quorum: leave without telling the cluster, and disable the shared storages here')
+    .description('make this node standalone without reinstalling it; it keeps its files and guests')
+    .option('--alone', 'leave without quorum: do not notify the cluster, and disable shared storage on this node')
     .addOption(yes)
     .addOption(dryRun)
     .addOption(jsonOption)
@@ -118,7 +118,7 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
 
   program
     .command('dissolve <cluster>')
-    .description('end the cluster: every node becomes a host of its own, with its own files and guests')
+    .description('make all nodes standalone; each keeps its files and guests')
     .addOption(yes)
     .addOption(dryRun)
     .addOption(jsonOption)
@@ -142,7 +142,7 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
 
   program
     .command('removed')
-    .description('list the nodes that were removed, and which of their files can be restored')
+    .description('list removed nodes and their archived files')
     .addOption(jsonOption)
     .action(async (options: JsonOption) => {
       await context.clusterStatus();
@@ -157,8 +157,8 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
 
   program
     .command('restore-files')
-    .description("move a removed node's files from the archive back to /etc/pve/nodes")
-    .addArgument(new Argument('<name>', 'the removed node'))
+    .description("restore a removed node's archived files to /etc/pve/nodes")
+    .addArgument(new Argument('<name>', 'name of the removed node'))
     .addOption(jsonOption)
     .action(async (name: string, options: JsonOption) => {
       await context.clusterStatus();
@@ -222,8 +222,8 @@ async function leaveUntold(context: PvecmContext, options: LeaveOptions): Promis
 function addRestoreTree(program: Command, { node, watcher }: PvecmContext): void {
   program
     .command('restore-tree')
-    .description('on a host of its own: restore the files and guests that it had before it joined a cluster')
-    .addArgument(new Argument('[copy]', 'name of another copy; the newest from before a join when not given'))
+    .description("restore a standalone host's /etc/pve and guests from before it joined a cluster")
+    .addArgument(new Argument('[copy]', 'saved copy to restore (default: the one from the latest join)'))
     .addOption(jsonOption)
     .action(async (copy: string | undefined, options: JsonOption) => {
       const restored = await restoreFormerTree(node, copy ?? null, watcher(options));
@@ -232,7 +232,7 @@ function addRestoreTree(program: Command, { node, watcher }: PvecmContext): void
 }
 
 export const SHARED_STORAGE_WARNING =
-  'The node keeps its access to shared storage. Two clusters must never use the same storage: their guests get the same numbers. Take that access away first.';
+  'The node keeps its access to shared storage. Two clusters must never use the same storage: their VMIDs would collide. Revoke that access first.';
 
 const planText = ({
   dependents,

@@ -55,43 +55,51 @@ function list(text: string, before: readonly string[] = []): string[] {
 }
 
 const following = (command: Command): Command =>
-  command.option('--detach', 'do not wait for the end of the run').addOption(jsonOption);
+  command.option('--detach', 'return without waiting for completion').addOption(jsonOption);
 
 const choosing = (command: Command): Command =>
   command
-    .option('--copy-disks <guests>', 'migrate these guests with their local disks: 100,101 or all', list)
-    .option('--shut-down <guests>', 'shut these guests or services down meanwhile; all: those that cannot move', list)
-    .option('--migrate <guests>', 'migrate these guests although the plan cannot check all lines of their files', list);
+    .option('--copy-disks <guests>', 'migrate these guests with their local disks, such as 100,101 or all', list)
+    .option(
+      '--shut-down <guests>',
+      'shut down these guests or services while their node is drained; all means every one that cannot migrate',
+      list,
+    )
+    .option(
+      '--migrate <guests>',
+      'migrate these guests even though parts of their configuration cannot be checked',
+      list,
+    );
 
 export function addRollingCommands(program: Command, context: PvecmContext): void {
   const { node } = context;
   const calls = rollingCalls(node);
   const group = program
     .command('rolling')
-    .description('update or reboot the nodes one after the other, while the guests run');
+    .description('update or reboot the nodes one at a time while the guests keep running');
   const kinds = [
-    ['update', 'empty each node, install its updates, reboot it, and bring its guests home'],
-    ['reboot', 'empty each node, reboot it, and bring its guests home'],
+    ['update', 'drain, update and reboot each node, then migrate its guests back'],
+    ['reboot', 'drain and reboot each node, then migrate its guests back'],
   ] as const;
   for (const [kind, description] of kinds) {
     const command = choosing(group.command(`${kind} [nodes...]`).description(description))
-      .option('--skip <nodes>', 'leave these nodes out', list)
-      .option('--accept <keys>', 'go on despite these objections of the plan, such as remove:PACKAGE', list)
-      .option('--hold', 'pause before each reboot, for work on the empty node')
+      .option('--skip <nodes>', 'skip these nodes', list)
+      .option('--accept <keys>', 'override these blockers in the plan, such as remove:PACKAGE', list)
+      .option('--hold', 'pause before each reboot, for maintenance on the drained node')
       .option(
         '--patience <seconds>',
-        'pause when a wait makes no progress for so long',
+        'pause if a step makes no progress for this long',
         wholeNumberFrom(1),
         USUAL_PATIENCE_S,
       )
-      .option('--plan', 'print the plan, and do nothing')
-      .option('--yes', 'do not ask at a terminal');
+      .option('--plan', 'show the plan without changing anything')
+      .option('--yes', 'do not ask for confirmation');
     following(command).action((nodes: string[], options: BeginOptions) => begin(context, kind, nodes, options));
   }
   group
     .command('status')
-    .description('show the last run, and what it waits for')
-    .option('--follow', 'wait until the run is paused or over')
+    .description('show the state of the current or last run')
+    .option('--follow', 'wait until the run pauses or finishes')
     .addOption(jsonOption)
     .action(async (options: JsonOption & { readonly follow?: boolean }) => {
       await context.clusterStatus();
@@ -99,12 +107,10 @@ export function addRollingCommands(program: Command, context: PvecmContext): voi
       if (run === null) return answer(options, { run, leader: null }, 'No rolling update or reboot has run yet.\n');
       await (options.follow === true ? follow(context, run, options) : status(context, run, options));
     });
-  const resume = choosing(
-    group.command('resume').description('go on after a pause, with one of its choices or with a new try'),
-  )
-    .option('--leave <guests>', 'leave these guests as they are', list)
-    .option('--accept', 'go on with the fault that has paused the run')
-    .option('--skip', 'bring the guests of this node home, and take the next node');
+  const resume = choosing(group.command('resume').description('resume a paused run; without options, retry the step'))
+    .option('--leave <guests>', 'leave these guests where they are', list)
+    .option('--accept', 'continue despite the problem that paused the run')
+    .option('--skip', "migrate the current node's guests back and continue with the next node");
   following(resume).action(async (options: ResumeOptions) => {
     const { accept: accepts = false, copyDisks = [], leave = [], shutDown = [], skip: skipsNode = false } = options;
     await context.clusterStatus();
@@ -113,7 +119,7 @@ export function addRollingCommands(program: Command, context: PvecmContext): voi
   });
   const abort = group
     .command('abort')
-    .description('end the run: bring the guests home, and take back all that it has set');
+    .description('abort the run, migrate the guests back and revert its temporary settings');
   following(abort).action(async (options: FollowOptions) => {
     await context.clusterStatus();
     await follow(context, await calls.abortRolling(authorOf(node)), options, 'aborted');

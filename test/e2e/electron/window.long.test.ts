@@ -113,6 +113,7 @@ describe('the Electron window', { skip }, () => {
 
   test('tells its version, on the command line and in About with the notices', async () => {
     assert.equal(desktop.print('--version'), `Ringmaster ${versionOf(project)}\n`);
+    assert.match(desktop.print('--help'), /^usage: ringmaster /);
     // The item of the menu opens this link too.
     assert.equal(await desktop.startAgain('ringmaster://about'), 0);
     await window.click(`${id('about')} .fold button`);

@@ -35,7 +35,7 @@ describe('a node that may have lost writes', { skip: whyNoLab }, () => {
     ],
     [
       'is an old backup',
-      'pmxcfs restore /root/old.db | grep "count for the tree"',
+      'pmxcfs restore /root/old.db | grep "count for /etc/pve"',
       /the database was replaced by \S+old\.db/,
     ],
   ] as const) {

@@ -124,13 +124,13 @@ describe('the program pmxcfs', { skip: whyNoLab }, () => {
     const help = start('', '--help');
     assert.equal(help.code, 0);
     for (const [code, words] of [
-      [0, /0 +Ended normally/],
+      [0, /0 +Exited normally/],
       [1, /1 +Failed/],
-      [2, /2 +The command line is wrong/],
-      [4, /4 +It runs already/],
-      [5, /5 +Its database is damaged/],
+      [2, /2 +Usage error/],
+      [4, /4 +pmxcfs is already running/],
+      [5, /5 +The database is damaged/],
       [6, /6 +The mount point cannot be used/],
-      [7, /7 +It was not started by root/],
+      [7, /7 +Root privileges are required/],
     ] as const)
       assert.match(help.out.replaceAll('\n', ' '), words, String(code));
 

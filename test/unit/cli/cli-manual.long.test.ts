@@ -101,7 +101,17 @@ describe('the manual', () => {
     assert.match(help['pvecm add'] ?? '', /^Examples:\n {2}# .*\n {2}pvecm add 192/m);
     assert.match(help['pvecm upgrade'] ?? '', /"Upgrading"\s+in\s+man\s+pvecm/);
     assert.match(help['pct'] ?? '', /^ {2}255 +Failed/m);
-    assert.match(help['pmxcfs restore'] ?? '', /^ {2}3 +There is no such database/m);
+    assert.match(help['pmxcfs restore'] ?? '', /^ {2}3 +The database does not exist/m);
+  });
+
+  test('pvecm --help lists every command once, under its subject, within 80 columns', () => {
+    const pvecm = programs.find((program) => program.name() === 'pvecm') ?? assert.fail('no pvecm');
+    const help = pvecm.helpInformation();
+    const namesIn = (text: string): string[] => text.match(/(?<=^ {2})[a-z][\w-]*/gm) ?? [];
+    assert.deepEqual(namesIn(help).sort(), [...pvecm.commands.map((command) => command.name()), 'help'].sort());
+    assert.match(help, /^Nodes:\n {2}add /m);
+    assert.deepEqual(namesIn(help.split('Other commands:')[1] ?? ''), ['completion', 'help']);
+    assert.doesNotMatch(help, /^.{81}/m);
   });
 
   test('refuses Markdown that a terminal would lose', () => {

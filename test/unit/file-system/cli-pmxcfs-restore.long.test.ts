@@ -48,9 +48,9 @@ describe('pmxcfs restore --from-cluster', () => {
     const { code, out } = restore(stoppedNode(), '--from-cluster');
     assert.equal(code, 0);
     const words = out.replaceAll('\n', ' ');
-    assert.match(words, /Whether another node has the tree cannot be seen while pmxcfs of this node is stopped/);
-    assert.match(words, /Until then it waits, nothing can be written on it/);
-    assert.match(words, /Never do this on all nodes: .* the tree of the cluster is empty/);
+    assert.match(words, /cannot verify that another node has the data, because pmxcfs is stopped here/);
+    assert.match(words, /Until then it accepts no writes/);
+    assert.match(words, /Never do this on all nodes: .* \/etc\/pve is empty on the whole cluster/);
   });
 
   test('the command that it prints for rolling back restores the former database', () => {

@@ -15,9 +15,9 @@ import { GUEST_TABLE } from './guest-table.ts';
 import { carriedOut, kept, named, OFF_ANYWAY, ON_ANYWAY, refused, SWITCH, type Table } from './table.ts';
 
 const ROOT: Table = {
-  volume: carriedOut('the volume, or a folder of the node'),
+  volume: carriedOut('volume ID, or a host directory'),
   size: kept('its size, for people'),
-  ro: carriedOut('the container cannot write to it', SWITCH),
+  ro: carriedOut('mount read-only', SWITCH),
   mountoptions: carriedOut('noexec;nosuid;nodev;noatime;lazytime;discard', {
     check: each(oneOf('noexec', 'nosuid', 'nodev', 'noatime', 'lazytime', 'discard')),
   }),
@@ -29,31 +29,31 @@ const ROOT: Table = {
 
 const MOUNT_POINT: Table = {
   ...ROOT,
-  mp: carriedOut('the path in the container'),
-  backup: carriedOut('1 takes it into backups', SWITCH),
+  mp: carriedOut('mount path in the container'),
+  backup: carriedOut('1 includes the mount point in backups', SWITCH),
 };
 
 const CARD: Table = {
-  name: carriedOut('its name in the container', { check: interfaceName }),
-  bridge: carriedOut('the bridge of the node', { check: interfaceName }),
-  hwaddr: carriedOut('its MAC address', { check: macAddress }),
-  tag: carriedOut('its VLAN', { check: whole(1, 4094) }),
-  mtu: carriedOut('the size of packets', { check: whole(68, 65_535) }),
-  link_down: carriedOut('its cable is out', SWITCH),
+  name: carriedOut('interface name in the container', { check: interfaceName }),
+  bridge: carriedOut('bridge to attach to', { check: interfaceName }),
+  hwaddr: carriedOut('MAC address', { check: macAddress }),
+  tag: carriedOut('VLAN tag', { check: whole(1, 4094) }),
+  mtu: carriedOut('MTU', { check: whole(68, 65_535) }),
+  link_down: carriedOut('disconnect the interface', SWITCH),
   ip: carriedOut('ADDRESS/PREFIX, dhcp or manual', { check: ipv4WithPrefix('dhcp', 'manual') }),
-  gw: carriedOut('the gateway', { check: ipv4 }),
-  ip6: carriedOut('the same for IPv6, or auto', { check: ipv6WithPrefix('auto', 'dhcp', 'manual') }),
-  gw6: carriedOut('the gateway for IPv6', { check: ipv6 }),
+  gw: carriedOut('IPv4 gateway', { check: ipv4 }),
+  ip6: carriedOut('IPv6 ADDRESS/PREFIX, dhcp, manual or auto', { check: ipv6WithPrefix('auto', 'dhcp', 'manual') }),
+  gw6: carriedOut('IPv6 gateway', { check: ipv6 }),
   type: named('the kind of card', { anyway: ['veth'] }),
-  firewall: carriedOut('the rules of /etc/pve/firewall/VMID.fw hold for it', SWITCH),
+  firewall: carriedOut('apply the rules in /etc/pve/firewall/VMID.fw to this interface', SWITCH),
   rate: named('a limit in MB a second', { anyway: ['0'] }),
   trunks: named('VLANs that pass with their tags'),
   'host-managed': named('the node runs DHCP for it', OFF_ANYWAY),
 };
 
 const FEATURES: Table = {
-  nesting: carriedOut("it may mount freely, and run containers; it can read the node's /proc and /sys", SWITCH),
-  force_rw_sys: carriedOut('/sys is writable in an unprivileged container', SWITCH),
+  nesting: carriedOut("allow mounts and nested containers; exposes the host's /proc and /sys", SWITCH),
+  force_rw_sys: carriedOut('make /sys writable in an unprivileged container', SWITCH),
   keyctl: named('0: it cannot call keyctl(2)', ON_ANYWAY),
   fuse: named('it gets /dev/fuse', OFF_ANYWAY),
   mknod: named('it may make device nodes', OFF_ANYWAY),
@@ -62,30 +62,33 @@ const FEATURES: Table = {
 
 export const CONTAINER_TABLE: Table = {
   hostname: carriedOut('host name', { value: 'name' }),
-  memory: carriedOut('memory', { value: 'MiB', check: whole(16, 2 ** 24, 'MiB') }),
-  swap: carriedOut('swap space', { value: 'MiB', check: whole(0, 2 ** 24, 'MiB') }),
-  cores: carriedOut('processor cores', { value: 'number', check: whole(0, 8192) }),
-  rootfs: carriedOut('STORAGE:GiB for a new file system, STORAGE:0 for a folder', { value: 'volume', parts: ROOT }),
-  mp: carriedOut('the same for another mount point, with mp=/PATH; or a folder of the node', {
+  memory: carriedOut('memory in MiB', { value: 'MiB', check: whole(16, 2 ** 24, 'MiB') }),
+  swap: carriedOut('swap space in MiB', { value: 'MiB', check: whole(0, 2 ** 24, 'MiB') }),
+  cores: carriedOut('number of CPU cores', { value: 'number', check: whole(0, 8192) }),
+  rootfs: carriedOut('root volume: STORAGE:GiB for a new file system, or STORAGE:0 for a directory', {
+    value: 'volume',
+    parts: ROOT,
+  }),
+  mp: carriedOut('mount point: a volume as for rootfs or a host directory, with mp=/PATH', {
     value: 'volume',
     count: 256,
     parts: MOUNT_POINT,
   }),
-  net: carriedOut('name=eth0,bridge=vmbr0,ip=dhcp or ip=ADDRESS/PREFIX,gw=ADDRESS', {
-    value: 'card',
+  net: carriedOut('network interface: name=eth0,bridge=vmbr0 with ip=dhcp or ip=ADDRESS/PREFIX,gw=ADDRESS', {
+    value: 'nic',
     count: 32,
     parts: CARD,
   }),
-  unprivileged: carriedOut('its root is an ordinary user of the node', SWITCH),
-  features: carriedOut('more rights: nesting=1', { value: 'list', parts: FEATURES }),
-  ostype: carriedOut('the distribution; with unmanaged the node changes none of its files', { value: 'name' }),
-  arch: carriedOut('architecture of the processor', {
+  unprivileged: carriedOut("map the container's root to an unprivileged user on the host", SWITCH),
+  features: carriedOut('advanced features, such as nesting=1', { value: 'list', parts: FEATURES }),
+  ostype: carriedOut('distribution; with unmanaged, no files in the container are modified', { value: 'name' }),
+  arch: carriedOut('CPU architecture', {
     value: 'name',
     check: oneOf('amd64', 'i386', 'arm64', 'armhf', 'riscv32', 'riscv64', 'x86_64', 'i686', 'aarch64'),
   }),
-  nameserver: carriedOut('name servers', { value: 'address', check: nameServers }),
-  searchdomain: carriedOut('search domains', { value: 'name' }),
-  tty: carriedOut('how many terminals it has', { value: 'number', check: whole(0, 6) }),
+  nameserver: carriedOut('DNS servers', { value: 'address', check: nameServers }),
+  searchdomain: carriedOut('DNS search domains', { value: 'name' }),
+  tty: carriedOut('number of TTYs', { value: 'number', check: whole(0, 6) }),
   ...GUEST_TABLE,
   console: named('0: no console', ON_ANYWAY),
   cmode: named('what "pct console" opens', { anyway: ['console'] }),

@@ -5,20 +5,20 @@ import { carriedOut, kept, named, refused, SWITCH, type Table } from './table.ts
 const seconds = { check: whole(0, 86_400, 'seconds') };
 
 export const GUEST_TABLE: Table = {
-  onboot: carriedOut('start it with its node, as soon as there is quorum', SWITCH),
-  startup: carriedOut('order=1,up=30,down=60: its place in the order of the starts, and seconds to wait', {
+  onboot: carriedOut('start the guest at boot, once the node has quorum', SWITCH),
+  startup: carriedOut('start order, start delay and shutdown timeout, such as order=1,up=30,down=60', {
     value: 'order',
     parts: {
       order: carriedOut('lower numbers start first', { check: whole(0, Number.MAX_SAFE_INTEGER) }),
-      up: carriedOut('seconds before the next guest starts', seconds),
-      down: carriedOut('seconds that it may take to shut down', seconds),
+      up: carriedOut('delay in seconds before the next guest starts', seconds),
+      down: carriedOut('shutdown timeout in seconds', seconds),
     },
   }),
-  protection: carriedOut('refuse to destroy it and to remove its disks', SWITCH),
-  template: carriedOut('it is a template, which never starts', SWITCH),
-  tags: kept('words, separated by semicolons', { value: 'list' }),
-  description: kept('notes', { value: 'text' }),
-  unused: kept('a disk that is not used', { value: 'volume', count: 256 }),
+  protection: carriedOut('prevent destroying the guest or removing its disks', SWITCH),
+  template: carriedOut('mark the guest as a template, which cannot be started', SWITCH),
+  tags: kept('tags, separated by semicolons', { value: 'list' }),
+  description: kept('description or notes', { value: 'text' }),
+  unused: kept('detached disk', { value: 'volume', count: 256 }),
   cpulimit: named('a limit of processor time', { anyway: ['0'] }),
   cpuunits: named('a weight of processor time'),
   hookscript: refused('a script around its start and stop'),

@@ -7,42 +7,45 @@ const guests = { value: 'vmids', check: each(whole(100, 999_999_999)) };
 
 /** A job passes these to vzdump. */
 export const VZDUMP_TABLE: Table = {
-  all: carriedOut('all guests of this node', SWITCH),
-  exclude: carriedOut('all but these, separated by commas', guests),
-  pool: carriedOut('the guests of this pool in /etc/pve/user.cfg', { value: 'name' }),
-  storage: carriedOut('where the backup goes; local when not given', { value: 'storage' }),
-  dumpdir: carriedOut('a folder in place of a storage', { value: 'folder' }),
+  all: carriedOut('back up all guests on this node', SWITCH),
+  exclude: carriedOut('back up all guests except these, separated by commas', guests),
+  pool: carriedOut('back up the guests of this pool in /etc/pve/user.cfg', { value: 'name' }),
+  storage: carriedOut('target storage (default: local)', { value: 'storage' }),
+  dumpdir: carriedOut('write to this directory instead of a storage', { value: 'directory' }),
   mode: carriedOut(
-    'snapshot (when not given): it runs on. suspend: it is paused. stop: it is shut down, and started again',
+    'snapshot (the default) keeps the guest running, suspend pauses it, stop shuts it down and restarts it',
     {
       value: 'mode',
       check: oneOf('snapshot', 'suspend', 'stop'),
     },
   ),
-  compress: carriedOut('0 (when not given), 1 or zstd, gzip; lzo is named, and becomes zstd', {
-    value: 'kind',
-    check: oneOf('0', '1', 'gzip', 'zstd', 'lzo'),
-  }),
-  'prune-backups': carriedOut('which backups of the guest stay: keep-last=3,keep-daily=7; the others are removed', {
+  compress: carriedOut(
+    'compression: 0 (none, the default), 1 or zstd, or gzip; lzo falls back to zstd with a warning',
+    {
+      value: 'kind',
+      check: oneOf('0', '1', 'gzip', 'zstd', 'lzo'),
+    },
+  ),
+  'prune-backups': carriedOut('retention per guest, such as keep-last=3,keep-daily=7; other backups are removed', {
     value: 'rules',
     check: retention,
   }),
-  maxfiles: carriedOut('the same as keep-last; 0 keeps all', { value: 'number', check: whole(0, 100_000) }),
-  remove: carriedOut('0 removes no older backup', SWITCH),
-  protected: carriedOut('no pruning removes this backup', SWITCH),
-  'notes-template': carriedOut('notes; {{guestname}}, {{vmid}}, {{node}} and {{cluster}} are replaced', {
+  maxfiles: carriedOut('same as keep-last; 0 keeps all backups', { value: 'number', check: whole(0, 100_000) }),
+  remove: carriedOut('0 disables pruning of older backups', SWITCH),
+  protected: carriedOut('protect the backup from pruning', SWITCH),
+  'notes-template': carriedOut('backup notes; may contain {{guestname}}, {{vmid}}, {{node}} and {{cluster}}', {
     value: 'text',
   }),
-  'exclude-path': carriedOut('files of containers that stay out; may be repeated, and have * and ?', {
+  'exclude-path': carriedOut('container paths to exclude; may contain * and ? (repeatable)', {
     value: 'pattern',
   }),
-  script: carriedOut('a program that is called at each phase of the job', { value: 'path', check: absolutePath }),
-  node: carriedOut('only this node does it', { value: 'name' }),
-  lockwait: carriedOut('minutes to wait for another backup of the same guest; 180 when not given', {
+  script: carriedOut('hook script, called at each phase of the job', { value: 'path', check: absolutePath }),
+  node: carriedOut('run only on this node', { value: 'name' }),
+  lockwait: carriedOut('minutes to wait for another backup of the same guest (default: 180)', {
     value: 'minutes',
     check: whole(0, 100_000),
   }),
-  quiet: carriedOut('print failures only', SWITCH),
+  quiet: carriedOut('print only errors and warnings', SWITCH),
   mailto: named('mail'),
   mailnotification: named('mail'),
   'notification-mode': named('mail'),
@@ -62,10 +65,10 @@ export const VZDUMP_TABLE: Table = {
 };
 
 export const JOB_TABLE: Table = {
-  schedule: carriedOut('sat 18:15, mon..fri 02:00, 0/15 or daily, in the time of the node'),
-  enabled: carriedOut('0: it does not run', SWITCH),
-  vmid: carriedOut('the guests, separated by commas', guests),
-  'repeat-missed': carriedOut('run it after a boot when the node was off at its time', SWITCH),
+  schedule: carriedOut("schedule in the node's time zone, such as sat 18:15, mon..fri 02:00, 0/15 or daily"),
+  enabled: carriedOut('0 disables the job', SWITCH),
+  vmid: carriedOut('guest IDs, separated by commas', guests),
+  'repeat-missed': carriedOut('run the job after boot if it was missed while the node was off', SWITCH),
   comment: kept('notes'),
   ...VZDUMP_TABLE,
 };

@@ -19,30 +19,28 @@ export const CONTENT_FOLDERS = {
 const folder = { check: matching(/^(?!.*\.\.)[\w./-]*\w[\w./-]*$/, 'a folder below the storage') };
 
 export const STORAGE_TABLE: Table = {
-  path: carriedOut('its folder; /mnt/pve/ID for nfs', { check: absolutePath }),
-  content: carriedOut(
-    'what it takes: images, rootdir, iso, vztmpl, backup, snippets, import; all of them when not given',
-  ),
-  'content-dirs': carriedOut('other folders: backup=pve-dumps,iso=isos', {
+  path: carriedOut('directory (default for nfs: /mnt/pve/ID)', { check: absolutePath }),
+  content: carriedOut('allowed content types: images, rootdir, iso, vztmpl, backup, snippets, import (default: all)'),
+  'content-dirs': carriedOut('override the subdirectories, such as backup=pve-dumps,iso=isos', {
     parts: Object.fromEntries(
-      Object.keys(CONTENT_FOLDERS).map((name) => [name, carriedOut(`the folder for ${name}`, folder)]),
+      Object.keys(CONTENT_FOLDERS).map((name) => [name, carriedOut(`subdirectory for ${name}`, folder)]),
     ),
   }),
-  is_mountpoint: carriedOut('1, or a path: nothing uses the storage while no file system is mounted there', {
+  is_mountpoint: carriedOut('1 or a path: treat the storage as offline unless a file system is mounted there', {
     check: either('0, 1 or an absolute path', onOff, absolutePath),
   }),
-  nodes: carriedOut('the nodes that have it'),
-  shared: carriedOut('all nodes see the same files', SWITCH),
-  disable: carriedOut('nothing uses it', SWITCH),
-  format: carriedOut('the format of new disks of machines', { check: oneOf('raw', 'qcow2', 'vmdk', 'subvol') }),
-  'prune-backups': carriedOut('which backups stay: keep-last=3,keep-daily=7', { check: retention }),
-  maxfiles: carriedOut('the same as keep-last; 0 keeps all', { check: whole(0, 100_000) }),
-  'create-base-path': carriedOut('0: nothing uses the storage while its folder is missing', SWITCH),
-  mkdir: carriedOut('the older name of create-base-path', SWITCH),
-  server: carriedOut('the server of nfs'),
-  export: carriedOut('its folder there'),
-  options: carriedOut('options of mount.nfs(8)'),
-  comment: kept('notes'),
+  nodes: carriedOut('nodes on which the storage is available'),
+  shared: carriedOut('mark the storage as having the same contents on all nodes', SWITCH),
+  disable: carriedOut('disable the storage', SWITCH),
+  format: carriedOut('default format for new VM disks', { check: oneOf('raw', 'qcow2', 'vmdk', 'subvol') }),
+  'prune-backups': carriedOut('backup retention, such as keep-last=3,keep-daily=7', { check: retention }),
+  maxfiles: carriedOut('same as keep-last; 0 keeps all backups', { check: whole(0, 100_000) }),
+  'create-base-path': carriedOut('0 treats the storage as offline if its directory is missing', SWITCH),
+  mkdir: carriedOut('legacy alias for create-base-path', SWITCH),
+  server: carriedOut('NFS server'),
+  export: carriedOut('NFS export path'),
+  options: carriedOut('NFS mount options; see mount.nfs(8)'),
+  comment: kept('description or notes'),
   'create-subdirs': named('0: make no folders below it', ON_ANYWAY),
   'max-protected-backups': named('a limit for protected backups', { anyway: ['-1'] }),
   preallocation: named('reserve the room of new disks', { anyway: ['0'] }),

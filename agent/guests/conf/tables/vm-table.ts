@@ -29,31 +29,31 @@ const CPU_MODEL =
 const all = (names: string, entry: Entry): Table => Object.fromEntries(names.split(' ').map((name) => [name, entry]));
 
 const VOLUME: Table = {
-  file: carriedOut('the volume, or a path'),
-  format: carriedOut('the format of the image, where its name does not say it', { check: oneOf(...IMAGE_FORMATS) }),
+  file: carriedOut('volume ID or path'),
+  format: carriedOut('image format, if the file name does not show it', { check: oneOf(...IMAGE_FORMATS) }),
   size: kept('its size, for people'),
 };
 
 const DISK: Table = {
   ...VOLUME,
-  media: carriedOut('cdrom for a disc', { check: oneOf('disk', 'cdrom') }),
-  backup: carriedOut('0 leaves it out of backups', SWITCH),
-  ro: carriedOut('the guest cannot write to it; for scsi and virtio', SWITCH),
-  snapshot: carriedOut('what the guest writes is discarded when it stops', SWITCH),
-  cache: carriedOut('the cache of the node', {
+  media: carriedOut('cdrom for a CD/DVD drive', { check: oneOf('disk', 'cdrom') }),
+  backup: carriedOut('0 excludes the disk from backups', SWITCH),
+  ro: carriedOut('read-only; scsi and virtio only', SWITCH),
+  snapshot: carriedOut('discard all writes when the VM stops', SWITCH),
+  cache: carriedOut('host cache mode', {
     check: oneOf('none', 'writethrough', 'writeback', 'unsafe', 'directsync'),
   }),
-  discard: carriedOut('on frees the room of deleted files', { check: oneOf('on', 'ignore') }),
-  ssd: carriedOut('the guest sees a solid-state disk; not for virtio', SWITCH),
-  serial: carriedOut('the serial number that the guest sees', {
+  discard: carriedOut('on passes discard (TRIM) requests to the storage', { check: oneOf('on', 'ignore') }),
+  ssd: carriedOut('present the disk as an SSD; not for virtio', SWITCH),
+  serial: carriedOut('serial number reported to the guest', {
     check: matching(/^[\w.+-]{1,36}$/, 'a serial number'),
   }),
-  wwn: carriedOut('its World Wide Name; for scsi and ide', {
+  wwn: carriedOut('World Wide Name; scsi and ide only', {
     check: matching(/^0x[0-9a-f]{16}$/i, '0x and 16 digits'),
   }),
-  ...all('mbps mbps_rd mbps_wr', carriedOut('a limit in MiB a second', { check: decimal })),
-  ...all('bps bps_rd bps_wr', carriedOut('a limit in bytes a second', { check: whole(0, 1e15) })),
-  ...all('iops iops_rd iops_wr', carriedOut('a limit in operations a second', { check: whole(0, 1e15) })),
+  ...all('mbps mbps_rd mbps_wr', carriedOut('limit in MiB per second', { check: decimal })),
+  ...all('bps bps_rd bps_wr', carriedOut('limit in bytes per second', { check: whole(0, 1e15) })),
+  ...all('iops iops_rd iops_wr', carriedOut('limit in operations per second', { check: whole(0, 1e15) })),
   shared: kept('all nodes see the same file at this path, so the guest may migrate'),
   replicate: kept("for Proxmox VE's replication"),
   iothread: named('a thread of its own', OFF_ANYWAY),
@@ -67,51 +67,55 @@ const CARD: Table = {
   model: carriedOut(CARD_MODELS.join(', '), { check: oneOf(...CARD_MODELS) }),
   ...all(
     CARD_MODELS.join(' '),
-    carriedOut('the model with its address', { check: either('a MAC address', macAddress, oneOf('')) }),
+    carriedOut('NIC model, with the MAC address as its value', {
+      check: either('a MAC address', macAddress, oneOf('')),
+    }),
   ),
-  macaddr: carriedOut('its address', { check: macAddress }),
-  bridge: carriedOut('the bridge of the node', { check: interfaceName }),
-  tag: carriedOut('its VLAN', { check: whole(1, 4094) }),
-  mtu: carriedOut('the size of packets; 1 for that of the bridge', {
+  macaddr: carriedOut('MAC address', { check: macAddress }),
+  bridge: carriedOut('bridge to attach to', { check: interfaceName }),
+  tag: carriedOut('VLAN tag', { check: whole(1, 4094) }),
+  mtu: carriedOut('MTU; 1 uses the MTU of the bridge', {
     check: either('1, or a number from 576 to 65520', oneOf('1'), whole(576, 65_520)),
   }),
-  link_down: carriedOut('its cable is out', SWITCH),
-  firewall: carriedOut('the rules of /etc/pve/firewall/VMID.fw hold for it', SWITCH),
+  link_down: carriedOut('disconnect the NIC', SWITCH),
+  firewall: carriedOut('apply the rules in /etc/pve/firewall/VMID.fw to this NIC', SWITCH),
   rate: named('a limit in MB a second', { anyway: ['0'] }),
   trunks: named('VLANs that pass with their tags'),
   queues: named('queues for packets', { anyway: ['0', '1'] }),
 };
 
 const CLOUD_INIT: Table = {
-  ciuser: carriedOut("cloud-init: the user, in the place of the image's own", { value: 'name' }),
-  cipassword: carriedOut('cloud-init: the password of that user; the file gets its hash', { value: 'password' }),
-  sshkeys: carriedOut('cloud-init: public keys for that user; a command reads them from a file', { value: 'file' }),
-  ipconfig: carriedOut('cloud-init: ip=dhcp, or ip=ADDRESS/PREFIX,gw=ADDRESS for the card with this number', {
+  ciuser: carriedOut("cloud-init: user name, instead of the image's default user", { value: 'name' }),
+  cipassword: carriedOut("cloud-init: the user's password; stored as a hash", { value: 'password' }),
+  sshkeys: carriedOut("cloud-init: the user's public SSH keys; on the command line, a file that contains them", {
+    value: 'file',
+  }),
+  ipconfig: carriedOut('cloud-init: ip=dhcp or ip=ADDRESS/PREFIX,gw=ADDRESS for the NIC with the same number', {
     value: 'addresses',
     count: 32,
     parts: {
       ip: carriedOut('ADDRESS/PREFIX or dhcp', { check: ipv4WithPrefix('dhcp') }),
-      gw: carriedOut('the gateway', { check: ipv4 }),
-      ip6: carriedOut('the same for IPv6, or auto', { check: ipv6WithPrefix('auto', 'dhcp') }),
-      gw6: carriedOut('the gateway for IPv6', { check: ipv6 }),
+      gw: carriedOut('IPv4 gateway', { check: ipv4 }),
+      ip6: carriedOut('IPv6 ADDRESS/PREFIX, dhcp or auto', { check: ipv6WithPrefix('auto', 'dhcp') }),
+      gw6: carriedOut('IPv6 gateway', { check: ipv6 }),
     },
   }),
-  nameserver: carriedOut("cloud-init: name servers; the node's when not given", {
+  nameserver: carriedOut('cloud-init: DNS servers (default: those of the host)', {
     value: 'address',
     check: nameServers,
   }),
-  searchdomain: carriedOut("cloud-init: search domains; the node's when not given", { value: 'name' }),
-  ciupgrade: carriedOut('cloud-init: 0 does not upgrade the packages at the first boot', SWITCH),
-  cicustom: carriedOut('cloud-init: user=local:snippets/FILE replaces a generated part', {
+  searchdomain: carriedOut('cloud-init: DNS search domains (default: those of the host)', { value: 'name' }),
+  ciupgrade: carriedOut('cloud-init: 0 skips the package upgrade at first boot', SWITCH),
+  cicustom: carriedOut('cloud-init: custom files that replace the generated data, such as user=local:snippets/FILE', {
     value: 'volumes',
     parts: all(
       'user network meta vendor',
-      carriedOut('a file with this part', {
+      carriedOut('snippet file with this type of data', {
         check: matching(/^[\w.-]+:snippets\/[^/]+$/, 'a volume like local:snippets/FILE'),
       }),
     ),
   }),
-  citype: carriedOut('cloud-init: nocloud; the others are named', {
+  citype: carriedOut('cloud-init: data format; only nocloud is supported, and others cause a warning', {
     value: 'format',
     check: oneOf('nocloud', 'configdrive2', 'opennebula'),
   }),
@@ -120,102 +124,102 @@ const CLOUD_INIT: Table = {
 const disk = (meaning: string, count: number): Entry => carriedOut(meaning, { value: 'disk', count, parts: DISK });
 
 export const VM_TABLE: Table = {
-  name: carriedOut('name', { value: 'name' }),
-  memory: carriedOut('memory', {
+  name: carriedOut('VM name', { value: 'name' }),
+  memory: carriedOut('memory in MiB', {
     value: 'MiB',
-    parts: { current: carriedOut('MiB', { check: whole(1, 2 ** 24, 'MiB') }) },
+    parts: { current: carriedOut('size in MiB', { check: whole(1, 2 ** 24, 'MiB') }) },
   }),
-  cores: carriedOut('processor cores', { value: 'number', check: whole(1, 512) }),
-  sockets: carriedOut('processor sockets', { value: 'number', check: whole(1, 4) }),
-  cpu: carriedOut('model of the processor, or host; a new machine gets x86-64-v2-AES if all nodes have it', {
+  cores: carriedOut('number of CPU cores per socket', { value: 'number', check: whole(1, 512) }),
+  sockets: carriedOut('number of CPU sockets', { value: 'number', check: whole(1, 4) }),
+  cpu: carriedOut('CPU model, or host; new VMs get x86-64-v2-AES if all nodes support it', {
     value: 'model',
     parts: {
-      cputype: carriedOut('the model', { check: matching(CPU_MODEL, 'a known model of a processor') }),
-      flags: carriedOut('+aes;-pcid; those of Hyper-V are named', {
+      cputype: carriedOut('CPU model', { check: matching(CPU_MODEL, 'a known model of a processor') }),
+      flags: carriedOut('CPU flags, such as +aes;-pcid; Hyper-V flags are ignored with a warning', {
         check: matching(/^[+-][\w.-]+(?:;[+-][\w.-]+)*$/, 'a list like +aes;-pcid'),
       }),
-      hidden: carriedOut('the guest does not see KVM', SWITCH),
+      hidden: carriedOut('hide KVM from the guest', SWITCH),
       ...all('hv-vendor-id level phys-bits guest-phys-bits reported-model', named('what the processor reports')),
     },
   }),
-  scsi: disk('STORAGE:GiB for a new disk, a volume, or with import-from=FILE the copy of an image', 31),
-  virtio: disk('the same on another bus', 16),
-  sata: disk('the same on another bus', 6),
+  scsi: disk('SCSI disk: an existing volume, or STORAGE:GiB for a new one; import-from=FILE copies an image', 31),
+  virtio: disk('VirtIO disk, with the same syntax as scsi0', 16),
+  sata: disk('SATA disk, with the same syntax as scsi0', 6),
   ide: disk(
-    'the same on another bus; STORAGE:iso/FILE,media=cdrom for a disc, STORAGE:cloudinit for a cloud-init drive',
+    'IDE disk as for scsi0, STORAGE:iso/FILE,media=cdrom for a CD/DVD, or STORAGE:cloudinit for a cloud-init drive',
     4,
   ),
   cdrom: named('a disc in ide2; in a file, write ide2', { value: 'volume' }),
-  net: carriedOut('virtio,bridge=vmbr0[,tag=VLAN]', { value: 'card', count: 32, parts: CARD }),
-  boot: carriedOut('order=scsi0;ide2;net0', {
+  net: carriedOut('NIC, such as virtio,bridge=vmbr0[,tag=VLAN]', { value: 'nic', count: 32, parts: CARD }),
+  boot: carriedOut('boot order, such as order=scsi0;ide2;net0', {
     value: 'order',
     parts: {
-      legacy: carriedOut('letters: c for the disk, d for discs, n for the network', {
+      legacy: carriedOut('letters: c for disk, d for CD/DVD, n for network', {
         check: matching(/^[acdn]{1,4}$/, 'an order like cdn'),
       }),
-      order: carriedOut('disks and cards, separated by semicolons'),
+      order: carriedOut('disks and NICs, separated by semicolons'),
     },
   }),
-  bootdisk: carriedOut('the disk that the letter c of boot means', { value: 'slot' }),
-  scsihw: carriedOut(
-    'virtio-scsi-pci, which a new machine gets; lsi, which a file without it means; pvscsi or megasas',
-    {
-      value: 'model',
-      check: oneOf('lsi', 'lsi53c810', 'virtio-scsi-pci', 'virtio-scsi-single', 'megasas', 'pvscsi'),
-    },
-  ),
-  bios: carriedOut('seabios, or ovmf for UEFI', { value: 'name', check: oneOf('seabios', 'ovmf') }),
-  efidisk0: carriedOut('STORAGE:1 for the variables of UEFI, as a raw image', {
+  bootdisk: carriedOut('boot disk for the letter c in a legacy boot order', { value: 'slot' }),
+  scsihw: carriedOut('SCSI controller: virtio-scsi-pci (set for new VMs), lsi (used if unset), pvscsi or megasas', {
+    value: 'model',
+    check: oneOf('lsi', 'lsi53c810', 'virtio-scsi-pci', 'virtio-scsi-single', 'megasas', 'pvscsi'),
+  }),
+  bios: carriedOut('firmware: seabios, or ovmf for UEFI', { value: 'name', check: oneOf('seabios', 'ovmf') }),
+  efidisk0: carriedOut('disk for UEFI variables; STORAGE:1 creates one as a raw image', {
     value: 'disk',
     parts: {
       ...VOLUME,
-      efitype: carriedOut('the size of the firmware', { check: oneOf('2m', '4m') }),
-      'pre-enrolled-keys': carriedOut('Secure Boot; for q35 with efitype=4m', SWITCH),
+      efitype: carriedOut('firmware size', { check: oneOf('2m', '4m') }),
+      'pre-enrolled-keys': carriedOut('enable Secure Boot; requires q35 and efitype=4m', SWITCH),
       'ms-cert': kept('which certificates it has'),
     },
   }),
-  machine: carriedOut('pc or q35, in the newest version that all nodes have, or one version: pc-q35-7.2', {
-    value: 'type',
-    parts: {
-      type: carriedOut('the chipset; +pveN and .pxe behind a version are named', {
-        check: matching(
-          /^(?:pc|q35|virt|(?:pc|pc-i440fx|pc-q35|virt)-[12]?\d\.\d{1,2}(?:\.\d)?)(?:\+pve\d+)?(?:\.pxe)?$/,
-          'a type of machine that QEMU has',
-        ),
-      }),
-      ...all('viommu aw-bits', named('an IOMMU in the guest')),
-      ...all('enable-s3 enable-s4', named('sleep states', ON_ANYWAY)),
+  machine: carriedOut(
+    'machine type: pc or q35 (the newest version that all nodes support), or a fixed version such as pc-q35-7.2',
+    {
+      value: 'type',
+      parts: {
+        type: carriedOut('machine type; the suffixes +pveN and .pxe are ignored with a warning', {
+          check: matching(
+            /^(?:pc|q35|virt|(?:pc|pc-i440fx|pc-q35|virt)-[12]?\d\.\d{1,2}(?:\.\d)?)(?:\+pve\d+)?(?:\.pxe)?$/,
+            'a type of machine that QEMU has',
+          ),
+        }),
+        ...all('viommu aw-bits', named('an IOMMU in the guest')),
+        ...all('enable-s3 enable-s4', named('sleep states', ON_ANYWAY)),
+      },
     },
-  }),
-  agent: carriedOut('the QEMU guest agent runs in it', {
+  ),
+  agent: carriedOut('use the QEMU guest agent', {
     value: 'enabled=1',
     parts: {
-      enabled: carriedOut('it runs', SWITCH),
-      ...all('freeze-fs freeze-fs-on-backup', carriedOut('0: a backup does not freeze its file systems', SWITCH)),
+      enabled: carriedOut('the guest agent is installed in the VM', SWITCH),
+      ...all('freeze-fs freeze-fs-on-backup', carriedOut('0 skips the file system freeze during backups', SWITCH)),
       type: named('how it is reached', { anyway: ['virtio'] }),
       fstrim_cloned_disks: named('free room after a migration', OFF_ANYWAY),
     },
   }),
-  serial: carriedOut('socket: a serial port for "qm terminal"; only serial0', { value: 'socket', count: 4 }),
-  acpi: carriedOut('ACPI, by which it is shut down', SWITCH),
-  kvm: carriedOut('0 emulates the processor', SWITCH),
-  tablet: carriedOut('a pointer that follows that of the screen', SWITCH),
-  localtime: carriedOut('its clock has local time; without this option when ostype is Windows', SWITCH),
-  ostype: carriedOut('the operating system: Windows gets local time and the interfaces of Hyper-V', { value: 'name' }),
-  balloon: carriedOut('0: no balloon device; other values are named', { value: 'MiB' }),
-  vmgenid: carriedOut('its generation id; 1 for a new one at each start', {
+  serial: carriedOut('socket adds a serial port; "qm terminal" uses only serial0', { value: 'socket', count: 4 }),
+  acpi: carriedOut('enable ACPI, which is used for shutdown', SWITCH),
+  kvm: carriedOut('0 disables hardware virtualization and emulates the CPU', SWITCH),
+  tablet: carriedOut('enable the tablet device, for an absolute mouse pointer in the console', SWITCH),
+  localtime: carriedOut('set the real-time clock to local time (default: on if ostype is Windows)', SWITCH),
+  ostype: carriedOut('guest operating system; Windows gets local time and Hyper-V enlightenments', { value: 'name' }),
+  balloon: carriedOut('0 disables the balloon device; other values are ignored with a warning', { value: 'MiB' }),
+  vmgenid: carriedOut('VM generation ID; 1 generates a new one at each start', {
     value: 'id',
     check: either('0, 1 or a UUID', onOff, uuid),
   }),
-  smbios1: carriedOut('its id', {
+  smbios1: carriedOut('SMBIOS UUID', {
     value: 'uuid=ID',
     parts: {
-      uuid: carriedOut('the id', { check: uuid }),
+      uuid: carriedOut('UUID', { check: uuid }),
       ...all('manufacturer product version serial sku family', named('texts that the guest sees')),
       base64: kept('those texts are encoded'),
     },
   }),
-  vmstatestorage: carriedOut('the storage for the memory of snapshots', { value: 'storage' }),
+  vmstatestorage: carriedOut('storage for the RAM of snapshots', { value: 'storage' }),
   ...CLOUD_INIT,
   ...GUEST_TABLE,
   meta: kept('when it was made', { isInternal: true }),
