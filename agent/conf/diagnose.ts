@@ -1,136 +1,183 @@
 /** Runs all rules on a file. */
 import { visibleText } from '../visible-text.ts';
-import { parse, type ConfDocument } from './syntax.ts';
-import { checkCharacters } from './rules/characters.ts';
+import { applyEdits } from './edits.ts';
+import { parse, parseUncached, type ConfDocument } from './syntax.ts';
+import { checkCharacters, explainByCharacters } from './rules/characters.ts';
 import { checkRings, forCorosync2 } from './rules/corosync2.ts';
 import { checkAddresses } from './rules/addresses.ts';
 import { checkBraces, checkLines, checkNames, checkTrailing, wrongLineEnds } from './rules/lines.ts';
 import { checkRareKeys, checkDotted, checkSections } from './rules/rare-keys.ts';
 import { checkEnvironment } from './rules/environment.ts';
-import { checkForming, checkTotem } from './rules/totem.ts';
+import { checkTimers } from './rules/timers.ts';
+import { checkTotem } from './rules/totem.ts';
 import { checkNodes } from './rules/nodes.ts';
+import { explainByPastedLines } from './rules/pasted-lines.ts';
 import { checkProxmox } from './rules/proxmox.ts';
+import { checkQDevice } from './rules/qdevice.ts';
 import { checkQuorum } from './rules/quorum.ts';
-import type { Diagnostic, Dialect, Environment, Mistake, Report } from './rules/report.ts';
+import { mergeRepeats } from './rules/repeats.ts';
+import type { Diagnostic, Dialect, Environment, Fix, Mistake, Report, Subject } from './rules/report.ts';
+import { checkRequired } from './rules/required.ts';
 import { exceeded } from './rules/limits.ts';
-import { checkRequired, checkValues } from './rules/values.ts';
+import { checkValues } from './rules/values.ts';
+import { describeWeakening } from './weakening.ts';
 
 /** Errors that a reload does not check (seen on running clusters): it accepts the file, and the next start fails. */
 const TIME_BOMBS = new Set([
-  ...[
-    'totem-version',
-    'totem-missing',
-    'link-number',
-    'ttl-needs-udp',
-    'nodeid-twice',
-    'nodelist-missing',
-    'local-missing',
-  ],
-  ...[
-    'two-node-device',
-    'device-excludes',
-    'tie-breaker-odd',
-    'device-votes',
-    'device-majority',
-    'priority',
-    'state-dir',
-  ],
+  ...['totem-version', 'totem-missing', 'link-number', 'ttl-needs-udp', 'nodeid-twice', 'nodelist-missing'],
+  ...['local-missing', 'two-node-device', 'device-excludes', 'tie-breaker-odd', 'device-votes', 'device-majority'],
+  ...['priority', 'state-dir'],
 ]);
 
 /** Rules that need only a line and the section around it. */
 const LINE_RULES = [checkCharacters, checkLines, checkBraces, checkNames, checkTrailing, checkValues, checkSections];
 /** Rules that need all sections in their places. */
 const FILE_RULES = [
-  ...[checkRequired, checkNodes, checkAddresses, checkTotem, checkForming, checkDotted, checkQuorum, checkRareKeys],
-  ...[checkRings, checkEnvironment, checkProxmox],
+  ...[checkRequired, checkNodes, checkAddresses, checkTotem, checkTimers, checkDotted, checkQuorum, checkQDevice],
+  ...[checkRareKeys, checkRings, checkEnvironment, checkProxmox],
 ];
+
+/** The fixes to try when the first fix of a finding would cause another error. */
+const fallbacksOf = new WeakMap<Diagnostic, readonly Fix[]>();
 
 /** A report for rules, and the list that it fills. */
 export function collector(): { readonly found: Diagnostic[]; readonly report: Report } {
   const found: Diagnostic[] = [];
   const add =
     (severity: Diagnostic['severity']) =>
-    ({ rule, at, message, why, fix = null, timeBomb = TIME_BOMBS.has(rule) }: Mistake): void => {
-      // Messages quote the file, which may contain characters that change the direction of the text around them.
-      const words = { message: visibleText(message), why: visibleText(why) };
-      const key = 'key' in at ? at.key : null;
-      found.push({ rule, severity, ...at, key, ...words, fix, timeBomb: timeBomb && severity === 'error' });
+    ({ rule, at, message, why, fix = null, fallbacks, rejectedBy, timeBomb = TIME_BOMBS.has(rule) }: Mistake): void => {
+      const finding: Diagnostic = {
+        rule,
+        severity,
+        ...at,
+        key: 'key' in at ? at.key : null,
+        // Messages quote the file, which may contain characters that change the direction of the text around them.
+        message: visibleText(message),
+        why: visibleText(why),
+        fix,
+        timeBomb: timeBomb && severity === 'error',
+        ...(rejectedBy !== undefined && { rejectedBy }),
+      };
+      if (fallbacks !== undefined) fallbacksOf.set(finding, fallbacks);
+      found.push(finding);
     };
   const report: Report = { error: add('error'), warn: add('warning'), info: add('info') };
   return { found, report };
 }
 
-/** All findings, in the order of their places. Never throws. */
-export function diagnose(
-  text: string,
-  options: {
-    readonly dialect?: Dialect;
-    readonly environment?: Environment;
-    readonly proxmox?: boolean;
-    readonly hasTree?: boolean;
-  } = {},
-): Diagnostic[] {
-  const {
-    dialect = 'corosync3',
-    environment = null,
-    proxmox = false,
-    hasTree = !proxmox && dialect !== 'corosync2',
-  } = options;
-  const subject = { document: parse(text), dialect, environment, proxmox, hasTree };
+export interface DiagnoseOptions {
+  readonly dialect?: Dialect;
+  readonly environment?: Environment;
+  readonly proxmox?: boolean;
+  readonly hasTree?: boolean;
+}
+
+function subjectOf(document: ConfDocument, options: DiagnoseOptions): Subject {
+  const { dialect = 'corosync3', environment = null, proxmox = false, hasTree = dialect === 'bundled' } = options;
+  return { document, dialect, environment, proxmox, hasTree };
+}
+
+/** In characters. Testing a fix validates the whole file again, and the editor validates at every keystroke. */
+const FIX_TEST_BUDGET = 40_000;
+
+/**
+ * All findings, in the order of the file. A fix is offered only if it removes its finding and adds no error, and its title says
+ * so if it weakens the cluster. Fixes beyond FIX_TEST_BUDGET are offered untested. Never throws.
+ */
+export function diagnose(text: string, options: DiagnoseOptions = {}): Diagnostic[] {
+  const subject = subjectOf(parse(text), options);
+  const found = collectFindings(subject);
+  let budget = FIX_TEST_BUDGET;
+  return found.map((finding) => {
+    for (const fix of [finding.fix ?? [], fallbacksOf.get(finding) ?? []].flat()) {
+      budget -= text.length;
+      const tested = budget < 0 ? fix : testFix(subject, found, finding, fix);
+      if (tested !== null) return { ...finding, fix: tested };
+    }
+    return { ...finding, fix: null };
+  });
+}
+
+/** The errors that stop Corosync or the bundled engine. Those that only corosync-qdevice or Proxmox VE has are left out. */
+export const findEngineErrors = (text: string, options: DiagnoseOptions = {}): Diagnostic[] =>
+  collectFindings(subjectOf(parse(text), options)).filter(
+    ({ severity, rejectedBy }) => severity === 'error' && rejectedBy === undefined,
+  );
+
+/** Does `after` have an error that `before` does not have? */
+export const addsError = (before: ConfDocument, after: ConfDocument, options: DiagnoseOptions): boolean =>
+  hasNewError(collectFindings(subjectOf(before, options)), collectFindings(subjectOf(after, options)));
+
+const countOf = (found: readonly Diagnostic[], wanted: string): number =>
+  found.filter(({ rule }) => rule === wanted).length;
+
+function hasNewError(before: readonly Diagnostic[], after: readonly Diagnostic[]): boolean {
+  const old = before.filter(({ severity }) => severity === 'error');
+  const errors = after.filter(({ severity }) => severity === 'error');
+  return errors.some(({ rule }) => countOf(errors, rule) > countOf(old, rule));
+}
+
+function testFix(subject: Subject, found: readonly Diagnostic[], { rule }: Diagnostic, fix: Fix): Fix | null {
+  const document = parseUncached(applyEdits(subject.document.text, fix.edits));
+  const left = collectFindings({ ...subject, document });
+  if (countOf(left, rule) >= countOf(found, rule)) return null;
+  // A syntax error hides other errors, which appear once it is fixed.
+  if (found.some(isSyntaxError)) return fix;
+  if (hasNewError(found, left)) return null;
+  const weakening = describeWeakening(subject.document, document, subject);
+  return weakening === null ? fix : { ...fix, title: `${fix.title} (warning: ${weakening})` };
+}
+
+function collectFindings(subject: Subject): Diagnostic[] {
+  const { document } = subject;
+  const found = explainByCharacters(document, runRules(subject), (text) =>
+    runRules({ ...subject, document: parseUncached(text) }),
+  );
+  return mergeRepeats(explainByPastedLines(document, found).sort((a, b) => a.line - b.line || a.column - b.column));
+}
+
+function runRules(subject: Subject): Diagnostic[] {
   const { found, report: plain } = collector();
-  const report = dialect === 'corosync2' ? forCorosync2(plain) : plain;
+  const report = subject.dialect === 'corosync2' ? forCorosync2(plain) : plain;
   const limit = exceeded(subject.document) ?? wrongLineEnds(subject.document);
   if (limit !== null) {
     plain.error(limit);
     return found;
   }
   for (const check of LINE_RULES) check(subject, report);
-  // Other findings may only result from the broken syntax. An unseen character, or a "}" that became a name, may be its cause.
-  const broken = new Set(found.filter(isSyntaxError).map(({ line }) => line));
-  const isCause = ({ rule, line }: Diagnostic): boolean =>
-    rule === 'name-not-stored' || (rule === 'strange-character' && broken.has(line));
-  if (broken.size > 0) return inOrder(found.filter((one) => isSyntaxError(one) || isCause(one)));
+  // Other findings may only result from the broken syntax. An invisible character, or a "}" that became a name, may be its cause.
+  const mayBeCause = ({ rule }: Diagnostic): boolean => rule === 'name-not-stored' || rule === 'strange-character';
+  if (found.some(isSyntaxError)) return found.filter((finding) => isSyntaxError(finding) || mayBeCause(finding));
   for (const check of FILE_RULES) check(subject, report);
-  return inOrder(found);
+  return found;
 }
 
 /** The findings that need only a line and its section, also those that `diagnose` holds back behind a syntax error. For Corosync 3. */
 export function findingsOfLines(text: string): Diagnostic[] {
   const { found, report } = collector();
-  const subject = {
-    document: parse(text),
-    dialect: 'corosync3',
-    environment: null,
-    proxmox: false,
-    hasTree: false,
-  } as const;
-  for (const check of LINE_RULES) check(subject, report);
+  for (const check of LINE_RULES) check(subjectOf(parse(text), {}), report);
   return found;
 }
 
-/** With these errors the sections of a file are not known. */
+/** With these errors the sections or keys of a file are not known. */
 const SYNTAX_RULES = new Set([
   ...['missing-closing-brace', 'section-open-at-end', 'stray-closing-brace', 'section-without-name'],
   ...['text-after-brace', 'text-after-closing-brace', 'not-a-line', 'nul-byte', 'line-ends'],
-  ...['file-too-large', 'sections-too-deep'],
+  ...['file-too-large', 'sections-too-deep', 'strange-character'],
 ]);
 
-const isSyntaxError = ({ rule, severity }: Diagnostic): boolean => severity === 'error' && SYNTAX_RULES.has(rule);
+const isSyntaxError = ({ rule, severity, rejectedBy }: Diagnostic): boolean =>
+  severity === 'error' && rejectedBy === undefined && SYNTAX_RULES.has(rule);
 
-/** Tells it without the other rules. */
+/** Checks only the lines and braces. */
 export function parses(document: ConfDocument, dialect: Dialect): boolean {
   if ((exceeded(document) ?? wrongLineEnds(document)) !== null) return false;
   const { found, report } = collector();
-  const subject = { document, dialect, environment: null, proxmox: false, hasTree: false };
   for (const check of [checkLines, checkBraces])
-    check(subject, dialect === 'corosync2' ? forCorosync2(report) : report);
+    check(subjectOf(document, { dialect }), dialect === 'corosync2' ? forCorosync2(report) : report);
   return !found.some(isSyntaxError);
 }
 
-/** The first error by which a text does not parse; null when it parses. */
+/** The first syntax error, or null. */
 export const syntaxErrorOf = (problems: readonly Diagnostic[]): Diagnostic | null =>
   problems.find(isSyntaxError) ?? null;
-
-function inOrder(found: Diagnostic[]): Diagnostic[] {
-  return found.sort((a, b) => a.line - b.line || a.column - b.column);
-}

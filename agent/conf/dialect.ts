@@ -1,11 +1,11 @@
 /** Finds out which program a corosync.conf was written for. Corosync 2 and 3 read the same syntax, and differ in their keys. */
 import { visibleText } from '../visible-text.ts';
 import { storedEntries } from './cmap.ts';
-import { diagnose, syntaxErrorOf } from './diagnose.ts';
+import { findEngineErrors, syntaxErrorOf } from './diagnose.ts';
 import { remembered } from './remembered.ts';
 import { isNewKey, OLD_SECTIONS } from './rules/corosync2.ts';
 import type { Diagnostic, Dialect } from './rules/report.ts';
-import { allSections, nameRange, parse, sectionsAt, type ConfDocument, type Range } from './syntax.ts';
+import { allSections, entryAt, nameRange, parse, sectionsAt, type ConfDocument, type Range } from './syntax.ts';
 
 function signOfThree(document: ConfDocument): string | undefined {
   for (const { entry, path } of storedEntries(document)) {
@@ -32,8 +32,7 @@ function signOfTwo(document: ConfDocument): { readonly words: string; readonly a
   return section && { words: `a ${section.name} section`, at: nameRange(section) };
 }
 
-const errorsOf = (text: string, dialect: Dialect): Diagnostic[] =>
-  diagnose(text, { dialect }).filter(({ severity }) => severity === 'error');
+const errorsOf = (text: string, dialect: Dialect): Diagnostic[] => findEngineErrors(text, { dialect });
 
 /** Returns the dialect and the reason for it, as a clause such as "because it has rrp_mode: passive". */
 export const recogniseDialect = remembered((text): { readonly dialect: Dialect; readonly why: string } => {
@@ -41,32 +40,51 @@ export const recogniseDialect = remembered((text): { readonly dialect: Dialect; 
   const three = signOfThree(document);
   if (three !== undefined) return { dialect: 'corosync3', why: `because it has ${three}` };
   const two = signOfTwo(document);
-  const byDefault = { dialect: 'corosync3', why: 'because it has no key that only Corosync 2 has' } as const;
+  const byDefault = { dialect: 'corosync3', why: 'because it has no Corosync 2 options' } as const;
   if (two === undefined) return byDefault;
   const isRefused = errorsOf(text, 'corosync3').length > 0;
   // Corosync 3 runs with some old lines, and a cluster that was upgraded may have gained links since.
   if (!isRefused && errorsOf(text, 'corosync2').length > 0)
-    return { dialect: 'corosync3', why: `which takes it in spite of ${two.words}` };
-  const other = isRefused ? 'Corosync 3 would refuse it' : 'Corosync 3 takes it too';
+    return { dialect: 'corosync3', why: `which accepts it despite ${two.words}` };
+  const other = isRefused ? 'Corosync 3 would reject it' : 'Corosync 3 accepts it too';
   return { dialect: 'corosync2', why: `because it has ${two.words}; ${other} (--dialect corosync3)` };
 });
 
-/** Warns when the file was taken for one of Corosync 2, and Corosync 3 would refuse it. For a dialect of `recogniseDialect` only. */
+/**
+ * Was the file written by Proxmox VE? Its writer sorts the sections by name and gives every node quorum_votes, which pcs and crmsh
+ * do not. Our agent uses the same layout, but always adds `transport`.
+ */
+export const isFromProxmox = remembered((text): boolean => {
+  const document = parse(text);
+  const order = new Set(document.root.sections.map(({ name }) => name).filter((name) => PROXMOX_ORDER.includes(name)));
+  const nodes = sectionsAt(document, 'nodelist.node');
+  const written = nodes.filter(({ entries }) => entries.some(({ name }) => name === 'quorum_votes'));
+  return (
+    [...order].join() === PROXMOX_ORDER.join() &&
+    written.length > 0 &&
+    written.length * 2 >= nodes.length &&
+    entryAt(document, 'totem', 'transport') === null
+  );
+});
+
+const PROXMOX_ORDER = ['logging', 'nodelist', 'quorum', 'totem'];
+
+/** Warns when the file was taken for one of Corosync 2, and Corosync 3 would reject it. For a dialect of `recogniseDialect` only. */
 export function dialectWarning(text: string): Diagnostic | null {
   const sign = signOfTwo(parse(text));
   if (sign === undefined || recogniseDialect(text).dialect !== 'corosync2') return null;
-  const ofTwo = diagnose(text, { dialect: 'corosync2' });
+  const ofTwo = errorsOf(text, 'corosync2');
   if (syntaxErrorOf(ofTwo) !== null) return null;
   const error = errorsOf(text, 'corosync3').find(
-    ({ line, rule }) => !ofTwo.some((one) => one.severity === 'error' && one.rule === rule && one.line === line),
+    ({ line, rule }) => !ofTwo.some((other) => other.rule === rule && other.line === line),
   );
   if (error === undefined) return null;
   return {
     ...error,
     rule: 'dialect-inferred',
     severity: 'warning',
-    message: `Corosync 3 would refuse this file: ${error.message}`,
-    why: `It was checked for Corosync 2, because line ${sign.at.line} has ${visibleText(sign.words)}.`,
+    message: `Corosync 3 would reject this file: ${error.message}`,
+    why: `It was validated for Corosync 2, because line ${sign.at.line} has ${visibleText(sign.words)}.`,
     fix: null,
     timeBomb: false,
   };

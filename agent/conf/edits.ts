@@ -323,9 +323,13 @@ export function setValue(text: string, path: string, name: string, given: string
   const sections = sectionsAt(document, path);
   const section = sections.findLast(({ entries }) => entries.some((entry) => entry.name === name)) ?? sections[0];
   if (section !== undefined) return setInSection(text, section, name, value);
-  const [outer, inner] = path.split('.');
-  const parent = inner === undefined ? undefined : sectionsAt(document, outer ?? '')[0];
-  if (parent !== undefined) return insertAtEnd(text, parent, [`${inner} {`, `  ${name}: ${value}`, '}']);
+  const names = path.split('.');
+  for (let depth = names.length - 1; depth > 0; depth -= 1) {
+    const [parent] = sectionsAt(document, names.slice(0, depth).join('.'));
+    if (parent === undefined) continue;
+    const wrap = (lines: string[], inner: string): string[] => [`${inner} {`, ...lines.map((line) => `  ${line}`), '}'];
+    return insertAtEnd(text, parent, names.slice(depth).reduceRight(wrap, [`${name}: ${value}`]));
+  }
   const gap = text === '' || text.endsWith('\n') ? '' : '\n';
   return `${text}${gap}${path} {\n  ${name}: ${value}\n}\n`;
 }

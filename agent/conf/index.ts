@@ -17,7 +17,7 @@ export {
 } from './defaults.ts';
 export { deviceOf, fitExpectedVotes, fitVotes, hasHalves, restingHost, withDevice, withoutDevice } from './device.ts';
 export { consequencesOf, type Consequence } from './consequences/consequences.ts';
-export { diagnose, syntaxErrorOf } from './diagnose.ts';
+export { diagnose, findEngineErrors, syntaxErrorOf } from './diagnose.ts';
 export type { ConfFacts } from './facts.ts';
 export { quorumWithout } from './voting.ts';
 export {
@@ -64,11 +64,11 @@ export { readStorageServers, STORAGE_RISK, STORAGE_SCRIPT } from './machines/sto
 export { isManualPage } from './manual.ts';
 export { mergeConf, type Conflict, type Side } from './merge.ts';
 export { linksOf, model, type ConfNode, type CorosyncConf, type QuorumDevice } from './model.ts';
-export { isOldDialect, rrpToKnet } from './rings-to-links.ts';
+export { hasRingKeys, isOldDialect, rrpToKnet } from './rings-to-links.ts';
 export { logFolderOf, namesToResolve, pathsToLookAt } from './rules/environment.ts';
 export { LIMITS } from './rules/limits.ts';
 export type { Diagnostic, Dialect, Environment, PathFact } from './rules/report.ts';
 export { remembered } from './remembered.ts';
 export { parse, print } from './syntax.ts';
-export { dialectWarning, recogniseDialect } from './dialect.ts';
+export { dialectWarning, isFromProxmox, recogniseDialect } from './dialect.ts';
 export { confTextOf, MAX_CONF_BYTES } from './bytes.ts';

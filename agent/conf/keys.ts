@@ -21,48 +21,50 @@ export const KEYS: readonly KeyFact[] = [
   ...facts('logging', LOGGING),
   ...facts('logging.logging_daemon', [
     ...LOGGING,
-    ['name', text, 'live', null, 'The daemon this section is about.'],
-    ['subsys', text, 'live', null, 'The part of it.'],
+    ['name', text, 'live', null, 'Daemon that this section configures.'],
+    ['subsys', text, 'live', null, 'Subsystem of that daemon.'],
   ]),
   ...facts('resources.system.memory_used', MONITORED),
   ...facts('resources.system.load_15min', MONITORED),
   ...facts('nozzle', [
-    ['name', text, 'live', null, 'Name of the network interface, for instance noz0.'],
-    ['ipaddr', text, 'live', null, 'Its address; the node id takes the place of the host part.'],
-    ['ipprefix', text, 'live', null, 'Length of its network prefix.'],
-    ['macaddr', text, 'live', null, 'First part of its hardware address.'],
+    ['name', text, 'live', null, 'Name of the virtual interface, for example noz0.'],
+    ['ipaddr', text, 'live', null, 'IP address of the interface. The node ID replaces the host part.'],
+    ['ipprefix', text, 'live', null, 'Prefix length of the subnet.'],
+    ['macaddr', text, 'live', null, 'First part of the MAC address.'],
   ]),
   ...facts('logging.logger_subsys', [
     ...SUBSYSTEM,
-    ['subsys', text, 'live', null, 'The part of Corosync this section is about.'],
+    ['subsys', text, 'live', null, 'Corosync subsystem that this section configures.'],
   ]),
   ...facts('system', SYSTEM),
   ...facts('uidgid', [
-    ['uid', text, 'live', null, 'A user who may talk to Corosync.'],
-    ['gid', text, 'live', null, 'A group that may talk to Corosync.'],
+    ['uid', text, 'live', null, 'User who may connect to Corosync.'],
+    ['gid', text, 'live', null, 'Group that may connect to Corosync.'],
   ]),
   ...facts('resources', RESOURCES),
 ];
 
 /** The sections that Corosync reads, by path. */
 export const SECTIONS: Readonly<Record<string, string>> = {
-  totem: 'The ring: name of the cluster, transport, encryption, timeouts.',
-  'totem.interface': 'One link: its port and its options.',
+  totem: 'Cluster communication: name, transport, encryption and timeouts.',
+  'totem.interface': 'Port and options of one link.',
   nodelist: 'The nodes of the cluster.',
-  'nodelist.node': 'One node: name, number, votes, addresses.',
-  quorum: 'How votes are counted.',
-  'quorum.device': 'A quorum device outside of the cluster.',
-  logging: 'Where the log goes and what is in it.',
-  'logging.logger_subsys': 'Logging of one part of Corosync.',
-  'logging.logging_daemon': 'Logging of one daemon.',
-  system: 'How the process runs.',
-  uidgid: 'Who else may talk to Corosync.',
+  'nodelist.node': 'Name, ID, votes and addresses of one node.',
+  quorum: 'Quorum options.',
+  'quorum.device': 'The QDevice: an external host that provides additional votes.',
+  'quorum.device.net': 'Connection to the corosync-qnetd server, and the voting algorithm.',
+  'quorum.device.heuristics': 'Commands whose results help the QDevice to pick a partition.',
+  logging: 'Log destinations and levels.',
+  'logging.logger_subsys': 'Logging options for one Corosync subsystem.',
+  'logging.logging_daemon': 'Logging options for one daemon.',
+  system: 'Process options: scheduling, IPC and the state directory.',
+  uidgid: 'Users and groups besides root that may connect to Corosync.',
   resources: 'Watchdog and monitored resources.',
-  nozzle: 'A network interface over the ring.',
+  nozzle: 'A virtual network interface that runs over the knet links.',
 };
 
 /** Sections with keys of other programs: unknown keys are no mistake there. */
-const OPEN_SECTIONS = ['quorum.device.', 'resources.', 'nozzle', 'pload', 'service', 'amf', 'aisexec', 'event'];
+const OPEN_SECTIONS = ['resources.', 'nozzle', 'pload', 'service', 'amf', 'aisexec', 'event'];
 export const isOpenSection = (path: string): boolean =>
   OPEN_SECTIONS.some((prefix) => path === prefix || path.startsWith(prefix));
 

@@ -1,6 +1,7 @@
 /** Adds and removes whole links, with all lines that have to follow. */
 import { err, ok, type Result } from '../result.ts';
 import { bundledTransport, transportOf } from './defaults.ts';
+import { recogniseDialect } from './dialect.ts';
 import { addInterface, addLink, interfacesOf, removeKey, removeLink, setValue } from './edits.ts';
 import { linksOf, model } from './model.ts';
 import type { Dialect } from './rules/report.ts';
@@ -29,12 +30,12 @@ export function withRingMode(made: Result<string, string>): Result<string, strin
 /** The number that a new link would get, or why the file can have no more. */
 export function nextLink(text: string, dialect: Dialect): Result<number, string> {
   const ids = model(parse(text)).nodelist.map(({ nodeId }) => nodeId);
-  if (ids.includes(null) || new Set(ids).size < ids.length) return err('every node needs a nodeid of its own first');
+  if (ids.includes(null) || new Set(ids).size < ids.length) return err('every node needs a unique nodeid first');
   const isKnet = transportOf({ document: parse(text), dialect }) === 'knet';
-  if (!isKnet && dialect === 'corosync3') return err('Corosync 3 has several links only with the transport knet');
+  if (!isKnet && dialect === 'corosync3') return err('Corosync 3 supports multiple links only with the knet transport');
   const link = spareLink(text);
   if (link !== null && (isKnet || link < 2)) return ok(link);
-  return err(isKnet ? 'all eight links are in use' : 'a third link needs the transport knet');
+  return err(isKnet ? 'all eight links are in use' : 'a third link needs the knet transport');
 }
 
 /** The link gets an interface section where all others have one. Proxmox VE refuses a link without. */
@@ -45,4 +46,17 @@ export function withLink(text: string, link: number, addresses: ReadonlyMap<numb
   return added.ok && needsSection ? ok(addInterface(added.value, link, {})) : added;
 }
 
-export const withoutLink = (text: string, link: number): Result<string, string> => withRingMode(removeLink(text, link));
+/** Corosync 2 accepts rrp_mode with one ring. The line stays, because it may be the only sign of the version. */
+export function withoutLink(
+  text: string,
+  link: number,
+  dialect: Dialect = recogniseDialect(text).dialect,
+): Result<string, string> {
+  const removed = removeLink(text, link);
+  const usesRings = dialect !== 'corosync3' && transportOf({ document: parse(text), dialect }) !== 'knet';
+  if (removed.ok && usesRings && link === 0)
+    return err(
+      'ring 0 cannot be removed without the knet transport: remove ring 1, and change the addresses of ring 0',
+    );
+  return dialect === 'corosync2' ? removed : withRingMode(removed);
+}

@@ -1,11 +1,20 @@
 /** Finds the change of a draft that causes a finding, and the fix that takes it back. */
 import { counted } from '../counted.ts';
 import type { Change, Edit } from './difference.ts';
-import { applyEdits, removeKeyFrom, setInSection, whyNotValue, type TextEdit } from './edits.ts';
+import { addsError, type DiagnoseOptions } from './diagnose.ts';
+import {
+  applyEdits,
+  deletionOfLines,
+  interfacesOf,
+  removeKeyFrom,
+  setInSection,
+  whyNotValue,
+  type TextEdit,
+} from './edits.ts';
 import { editsBetween } from './line-changes.ts';
-import { model, type ConfNode } from './model.ts';
+import { linksOf, model, type ConfNode } from './model.ts';
 import { type Fix, removingLines } from './rules/report.ts';
-import { parse, print, sectionsAt, type ConfDocument, type Section } from './syntax.ts';
+import { entryAt, parse, print, sectionsAt, type ConfDocument, type Section } from './syntax.ts';
 
 /** `node`: one of the nodelist of this document's model, or an equal one. */
 function sectionOfNode(document: ConfDocument, node: ConfNode): Section | undefined {
@@ -46,6 +55,24 @@ function copiedAddress({ node, link }: Extract<Change, { kind: 'address' }>, { b
   return old === undefined || !end ? [] : [insertion(end, `${before.lines[old.line - 1]?.text ?? ''}\n`)];
 }
 
+/** A link that returns or goes takes its interface section and rrp_mode along. */
+function restoreLinkSettings(link: number, { before, after }: Edit): TextEdit[] {
+  const hadLink = linksOf(before).includes(link);
+  if (hadLink === linksOf(after).includes(link)) return [];
+  const [totem] = sectionsAt(after, 'totem');
+  const old = interfacesOf(before.text, link);
+  const present = interfacesOf(after.text, link);
+  const mode = entryAt(before, 'totem', 'rrp_mode')?.value ?? null;
+  return [
+    ...(present.length === 0 ? old.flatMap((section) => copied(before, section, totem)) : []),
+    ...(old.length === 0 && !hadLink ? present.flatMap(deletionOfSection) : []),
+    ...keyEdits(after, totem, 'rrp_mode', mode),
+  ];
+}
+
+const deletionOfSection = ({ line, closeLine }: Section): TextEdit[] =>
+  closeLine === null ? [] : [deletionOfLines(line, closeLine)];
+
 /** Null where no small edit takes the change back. A link returns on all its nodes, and all ids return together. */
 function restoring(change: Change, edit: Edit): Fix | null {
   const { before, after, changes: all } = edit;
@@ -64,7 +91,7 @@ function restoring(change: Change, edit: Edit): Fix | null {
       );
     case 'node-renumbered':
       return fixOf(
-        'Restore the node ids',
+        'Restore the node IDs',
         all.flatMap((one) => (one.kind === 'node-renumbered' ? ofNode(one.node, 'nodeid', one.before.nodeId) : [])),
       );
     case 'node-removed':
@@ -77,16 +104,16 @@ function restoring(change: Change, edit: Edit): Fix | null {
       return section?.closeLine ? removingLines('Remove the new node', section.line, section.closeLine) : null;
     }
     case 'address':
-      return fixOf(
-        `Restore link ${change.link}`,
-        all.flatMap((one) =>
-          one.kind !== 'address' || one.link !== change.link
+      return fixOf(`Restore link ${change.link}`, [
+        ...all.flatMap((other) =>
+          other.kind !== 'address' || other.link !== change.link
             ? []
-            : one.after === null
-              ? copiedAddress(one, edit)
-              : ofNode(one.node, `ring${one.link}_addr`, one.before),
+            : other.after === null
+              ? copiedAddress(other, edit)
+              : ofNode(other.node, `ring${other.link}_addr`, other.before),
         ),
-      );
+        ...restoreLinkSettings(change.link, edit),
+      ]);
     case 'value':
       return restoringValue(change, edit);
   }
@@ -102,19 +129,42 @@ function restoringValue(change: Extract<Change, { kind: 'value' }>, { before, af
   if (sections.length === 1) return fixOf(`Restore "${name}: ${was}"`, keyEdits(after, sections[0], name, was));
   return path.startsWith('quorum.device') && sectionsAt(after, 'quorum.device').length === 0
     ? fixOf(
-        'Restore the witness',
+        'Restore the QDevice',
         copied(before, sectionsAt(before, 'quorum.device')[0], sectionsAt(after, 'quorum')[0]),
       )
     : null;
 }
 
-/** Each try reads a file, and the editor asks at every key. */
-const MAX_TRIES = 3;
+/** Undoes several changes at once. The quorum options depend on each other, so their section returns as a whole. */
+function restoringAll(causes: readonly Change[], edit: Edit): Fix | null {
+  const { before, after } = edit;
+  const isOfQuorum = (change: Change): boolean => change.kind === 'value' && change.section.startsWith('quorum');
+  const edits = causes.flatMap((change) => (isOfQuorum(change) ? [] : (restoring(change, edit)?.edits ?? [])));
+  const [old] = sectionsAt(before, 'quorum');
+  const [present] = sectionsAt(after, 'quorum');
+  if (causes.some(isOfQuorum) && old?.closeLine && present?.closeLine) {
+    const text = before.lines.slice(old.line - 1, old.closeLine).map((line) => `${line.text}\n`);
+    edits.push({ ...deletionOfLines(present.line, present.closeLine), text: text.join('') });
+  }
+  // All node IDs return with each of their changes.
+  const distinct = new Map(edits.map((part) => [JSON.stringify(part), part]));
+  const restored = applyEdits(after.text, [...distinct.values()]);
+  return fixOf('Undo the changes that cause this', editsBetween(after.text, restored));
+}
 
-/** Finds the change whose undoing helps most. `relief`: 2 when the harm is gone in that file, 1 when it is another, else 0. */
+/** Each try reads a file, and the editor asks at every keystroke. */
+const MAX_TRIES = 3;
+const MAX_UNDONE = 8;
+const HARM_GONE = 2;
+
+/**
+ * Finds the change whose undoing helps most. `relief`: 2 when the harm is gone in that file, 1 when it is another, else 0. The
+ * fix is null unless it ends the harm and adds no error.
+ */
 export function causeAmong(
   causes: readonly Change[],
   edit: Edit,
+  options: DiagnoseOptions,
   relief: (undone: ConfDocument) => number,
 ): { readonly change: Change; readonly fix: Fix | null } | null {
   const subjects = new Set<string | Change>();
@@ -122,8 +172,16 @@ export function causeAmong(
     const subject = change.kind === 'address' ? `link ${change.link}` : change;
     return !subjects.has(subject) && subjects.add(subject);
   });
-  const tried = distinct.slice(0, MAX_TRIES).map((change) => ({ change, fix: restoring(change, edit) }));
-  if (tried.length < 2) return tried[0] ?? null;
-  const reliefs = tried.map(({ fix }) => (fix === null ? 0 : relief(parse(applyEdits(print(edit.after), fix.edits)))));
-  return tried[reliefs.indexOf(Math.max(...reliefs))] ?? null;
+  const evaluate = (fix: Fix | null) => {
+    const undone = fix && parse(applyEdits(print(edit.after), fix.edits));
+    return { fix, undone, relief: undone === null ? 0 : relief(undone) };
+  };
+  const isCure = ({ undone, relief: level }: ReturnType<typeof evaluate>): boolean =>
+    undone !== null && level === HARM_GONE && !addsError(edit.after, undone, options);
+  const tried = distinct.slice(0, MAX_TRIES).map((change) => ({ change, ...evaluate(restoring(change, edit)) }));
+  const best = tried.toSorted((a, b) => b.relief - a.relief)[0];
+  if (best === undefined) return null;
+  if (isCure(best)) return { change: best.change, fix: best.fix };
+  const all = evaluate(distinct.length > 1 ? restoringAll(distinct.slice(0, MAX_UNDONE), edit) : null);
+  return { change: best.change, fix: isCure(all) ? all.fix : null };
 }

@@ -3,7 +3,7 @@
  * since Corosync read it.
  */
 import { cmapOf, storedEntries } from './cmap.ts';
-import { diagnose, syntaxErrorOf } from './diagnose.ts';
+import { findEngineErrors, syntaxErrorOf } from './diagnose.ts';
 import { setValue, whyNotValue } from './edits.ts';
 import { keyFact } from './keys.ts';
 import { linkOfKey } from './model.ts';
@@ -68,7 +68,7 @@ export function findDrift(text: string, cmap: Keys): string[] {
 }
 
 export const isRunningConf = (text: string, cmap: Keys): boolean =>
-  syntaxErrorOf(diagnose(text, { dialect: 'corosync3' })) === null && findDrift(text, cmap).length === 0;
+  syntaxErrorOf(findEngineErrors(text)) === null && findDrift(text, cmap).length === 0;
 
 /**
  * Returns a file with the settings that Corosync runs. To keep comments and layout, it is the first of `texts` that has these
@@ -79,7 +79,7 @@ export function recoverRunningConf(cmap: Keys, texts: readonly string[]): string
   if (unchanged !== undefined) return unchanged;
   for (const text of texts) {
     const edited = editToMatch(text, cmap);
-    const isSound = diagnose(edited, { dialect: 'corosync3' }).every(({ severity }) => severity !== 'error');
+    const isSound = findEngineErrors(edited).length === 0;
     if (isSound && findDrift(edited, cmap).length === 0) return edited;
   }
   const key = texts.map((text) => cmapOf(text).get('totem.key')).find((value) => value !== undefined);

@@ -113,12 +113,14 @@ function classifyText(text: string, line: number): Line {
 const KEPT_DOCUMENTS = 12;
 /** In characters. A file of 32 nodes with 8 links has a quarter of that, and a daemon must not hoard larger ones. */
 const LONGEST_KEPT = 48_000;
-const keptDocumentOf = remembered(documentOf, KEPT_DOCUMENTS);
+const keptDocumentOf = remembered(parseUncached, KEPT_DOCUMENTS);
 
 /** Accepts any text. `print` returns the same text. Callers share the result, and must not change it. */
-export const parse = (text: string): ConfDocument => (text.length > LONGEST_KEPT ? documentOf : keptDocumentOf)(text);
+export const parse = (text: string): ConfDocument =>
+  (text.length > LONGEST_KEPT ? parseUncached : keptDocumentOf)(text);
 
-function documentOf(text: string): ConfDocument {
+/** For a text that is read only once, and must not push the draft out of the cache. */
+export function parseUncached(text: string): ConfDocument {
   const lines = text.split('\n').map((part, index) => classify(part, index + 1));
   const root: Section = { name: '', nameColumn: 1, path: '', line: 0, closeLine: null, entries: [], sections: [] };
   const open: Section[] = [root];

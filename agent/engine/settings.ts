@@ -3,7 +3,7 @@ import {
   bundledLinks,
   bundledTimers,
   bundledTransport,
-  diagnose,
+  findEngineErrors,
   model,
   multicastGroup,
   parse,
@@ -86,9 +86,7 @@ const TOLERATED_AT_START = new Set(['address-unreachable', 'votes-none', 'quorum
 
 /** Reads the settings, or returns the reasons why the engine refuses the file, one per line. */
 export const engineSettings = remembered((text): Result<EngineSettings, string> => {
-  const errors = diagnose(text, { dialect: 'bundled' }).filter(
-    ({ severity, rule }) => severity === 'error' && !TOLERATED_AT_START.has(rule),
-  );
+  const errors = findEngineErrors(text, { dialect: 'bundled' }).filter(({ rule }) => !TOLERATED_AT_START.has(rule));
   if (errors.length > 0) return err(errors.map((found) => `line ${found.line}: ${found.message}`).join('\n'));
   const document = parse(text);
   const conf = model(document);

@@ -55,7 +55,7 @@ async function diagnoseHere(layout: NodeLayout, conf: string): Promise<Diagnosti
   }
   const environment = { ...found, ips: [...found.ips, ...unplugged] };
   const dialect = dialectOfEngine(preferredEngine(layout));
-  return [...diagnose(conf, { dialect, environment })];
+  return diagnose(conf, { dialect, environment, hasTree: true }).filter(({ rejectedBy }) => rejectedBy === undefined);
 }
 
 /** A full disk may have kept the folder from being made: then the one above it counts. */

@@ -1,13 +1,12 @@
 /** Validates, fixes and compares the copies of corosync.conf that a repair finds. */
 import { changesBetween } from '../conf/difference.ts';
-import { applyEdits, configVersionOf, diagnose, parse, plannedChanges } from '../conf/index.ts';
+import { applyEdits, configVersionOf, findEngineErrors, parse, plannedChanges } from '../conf/index.ts';
 import { syntaxErrorOf, type Diagnostic, type Dialect } from '../conf/index.ts';
 import { HIDDEN_KEY } from '../conf/inline-key.ts';
 import { recoverRunningConf } from '../conf/running-conf.ts';
 import type { ClusterEvidence, NodeEvidence } from './evidence.ts';
 
-const listErrors = (text: string, dialect: Dialect): Diagnostic[] =>
-  diagnose(text, { dialect, hasTree: false }).filter(({ severity }) => severity === 'error');
+const listErrors = (text: string, dialect: Dialect): Diagnostic[] => findEngineErrors(text, { dialect });
 
 /** Some of our rules are stricter than Corosync, so a file that `corosync -t` has accepted on a node has no errors. */
 export function findErrors(text: string, { dialect, nodes }: ClusterEvidence): Diagnostic[] {

@@ -1,7 +1,7 @@
 <script setup lang="ts">
-import { computed, ref } from 'vue';
+import { computed, ref, watch } from 'vue';
 import { BUNDLED } from '../../agent/conf/engines.ts';
-import { isOldDialect, rrpToKnet } from '../../agent/conf/index.ts';
+import { isOldDialect, recogniseDialect, rrpToKnet } from '../../agent/conf/index.ts';
 import type { EngineKind } from '../../electron/host/api.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
@@ -12,11 +12,13 @@ const text = defineModel<string>({ required: true });
 const notes = ref<readonly string[]>([]);
 /** The converted text. The notes are hidden once the text differs from it. */
 const converted = ref('');
+/** The reason is shown until the text changes, because the edit may have removed it. */
 const refusal = ref<string | null>(null);
+watch(text, () => (refusal.value = null));
 const old = computed(() => isOldDialect(text.value));
 
 function convert(): void {
-  const result = rrpToKnet(text.value);
+  const result = rrpToKnet(text.value, recogniseDialect(text.value).dialect);
   refusal.value = result.ok ? null : result.error;
   if (!result.ok) return;
   notes.value = result.value.notes;
@@ -30,8 +32,8 @@ function convert(): void {
     This file uses the redundant rings of Corosync 2.
     {{
       engine === BUNDLED
-        ? 'The bundled engine supports them, Corosync 3 does not.'
-        : 'Corosync 3 does not support them; it uses knet links.'
+        ? 'The bundled engine supports them, but Corosync 3 does not.'
+        : 'Corosync 3 replaces them with knet links.'
     }}
     <template v-if="refusal !== null">It cannot be converted: {{ refusal }}.</template>
     <template #action>

@@ -9,7 +9,7 @@ import {
   bundledLinks,
   bundledTransport,
   changeLink,
-  diagnose,
+  findEngineErrors,
   linksOf,
   model,
   parse,
@@ -91,7 +91,7 @@ export function planAddresses(known: Known, request: AddressRequest): Result<Add
   const { after, between, last } = made.value;
   const dialect = dialectOfEngine(status.engine);
   for (const text of [after, ...between.map((one) => one.text)]) {
-    const [fault] = diagnose(text, { dialect }).filter(({ severity }) => severity === 'error');
+    const [fault] = findEngineErrors(text, { dialect });
     if (fault !== undefined) return err(`${fault.message} ${fault.why}`);
   }
   const changes = plannedChanges(present, after, dialect).map(({ sentence }) => sentence);
@@ -243,7 +243,7 @@ function pathTo(
     return ok({ after, between: [], last: { title, command: engineCommand(engine, 'reload') } });
   }
   if (request.kind === 'remove-link') {
-    const after = withoutLink(present, link);
+    const after = withoutLink(present, link, dialectOfEngine(engine));
     const last = { title: `Leave link ${link}`, command: engineCommand(engine, 'reload') };
     return after.ok ? ok({ after: after.value, between: [], last }) : after;
   }
@@ -276,7 +276,7 @@ function asKnet(text: string, hasPriority: boolean): Result<string, string> {
     return err(
       'a priority, or a third link, needs the transport knet. Set it in corosync.conf and apply that first ("pvecm conf apply"): all nodes restart the engine.',
     );
-  const converted = rrpToKnet(text);
+  const converted = rrpToKnet(text, 'bundled');
   if (!converted.ok) return converted;
   const { rrpMode } = model(parse(text)).totem;
   // Passive rings take turns, which knet calls rr.

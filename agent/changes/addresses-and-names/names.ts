@@ -2,7 +2,7 @@
 import { dialectOfEngine } from '../../conf/engines.ts';
 import { counted } from '../../counted.ts';
 import { engineCommand } from '../../os/engine-preference.ts';
-import { diagnose, model, parse, setNodeKey, setValue } from '../../conf/index.ts';
+import { findEngineErrors, model, parse, setNodeKey, setValue } from '../../conf/index.ts';
 import { err, ok, type Result } from '../../result.ts';
 import { confStages } from '../edit-conf/apply.ts';
 import { whyNoReload } from '../edit-conf/waiting-edits.ts';
@@ -133,7 +133,7 @@ function planned(
   const refusal = whyOtherAgents(known) ?? (plan.method === 'reload' ? whyNoReload(known) : null);
   if (refusal !== null) return err(refusal);
   const dialect = dialectOfEngine(known.status.engine);
-  const [fault] = diagnose(after, { dialect }).filter(({ severity }) => severity === 'error');
+  const [fault] = findEngineErrors(after, { dialect });
   if (fault !== undefined) return err(`${fault.message} ${fault.why}`);
   return ok({ ...plan, ...numbered(known, { between: [], after }) });
 }

@@ -1,6 +1,6 @@
 /** Says why a corosync.conf must not be written into the tree. Pure. */
 import { dialectOfEngine, type EngineKind } from '../../conf/engines.ts';
-import { diagnose } from '../../conf/index.ts';
+import { findEngineErrors } from '../../conf/index.ts';
 import { versionOf } from '../../node/conf-write.ts';
 import { whyNotNamed } from '../../conf/valid-names.ts';
 
@@ -16,7 +16,7 @@ export function whyNotInTree(
 ): string | null {
   if (text === present) return null;
   const dialect = dialectOfEngine(engine);
-  const [fault] = diagnose(text, { dialect }).filter((found) => found.severity === 'error');
+  const [fault] = findEngineErrors(text, { dialect });
   if (fault !== undefined) return `line ${fault.line}: ${fault.message}`;
   if (present === null) return null;
   const strangeName = whyNotNamed(text, [present]);

@@ -3,7 +3,7 @@
  */
 import { dialectOfEngine, type EngineKind } from '../../conf/engines.ts';
 import { idsInRing } from '../../probe/test-cluster.ts';
-import { diagnose, restingHost } from '../../conf/index.ts';
+import { findEngineErrors, restingHost } from '../../conf/index.ts';
 import { allowanceOf } from '../../engine/allowance.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { messageOf } from '../../result.ts';
@@ -342,7 +342,7 @@ async function regainQuorum(
 /** Throws when the cluster's engine would refuse the text. */
 export function refuseErrors(node: Pick<Node, 'engine'>, text: string): void {
   const dialect = dialectOfEngine(node.engine.choice());
-  const errors = diagnose(text, { dialect }).filter((found) => found.severity === 'error');
+  const errors = findEngineErrors(text, { dialect });
   const [first] = errors;
   if (first === undefined) return;
   const lines = errors.slice(0, 5).map((found) => `line ${found.line}: ${found.message}`);

@@ -3,8 +3,9 @@ import { ENGINE_NAMES, BUNDLED, dialectOfEngine, type EngineKind } from '../../c
 import {
   bundledTransport,
   diagnose,
+  findEngineErrors,
   fitExpectedVotes,
-  isOldDialect,
+  hasRingKeys,
   model,
   parse,
   rrpToKnet,
@@ -29,7 +30,9 @@ export function expressFor(text: string, to: EngineKind): Result<Expressed, stri
   // Both engines must accept the file: the old one still runs while it is in the tree.
   for (const engine of [to, to === 'corosync' ? BUNDLED : 'corosync'] as const) {
     const dialect = dialectOfEngine(engine);
-    const [fault] = diagnose(made.value.text, { dialect }).filter(({ severity }) => severity === 'error');
+    // A QDevice that does not work with Corosync must not prevent the move away from it.
+    const validate = engine === to ? diagnose : findEngineErrors;
+    const [fault] = validate(made.value.text, { dialect }).filter(({ severity }) => severity === 'error');
     if (fault !== undefined) {
       return err(
         `${ENGINE_NAMES[engine]} does not take this corosync.conf: line ${fault.line}: ${fault.message} ${fault.why}`,
@@ -42,8 +45,8 @@ export function expressFor(text: string, to: EngineKind): Result<Expressed, stri
 function forCorosync(text: string): Result<Expressed, string> {
   const notes: string[] = [];
   let made = text;
-  if (isOldDialect(made)) {
-    const converted = rrpToKnet(made);
+  if (hasRingKeys(made)) {
+    const converted = rrpToKnet(made, 'bundled');
     if (!converted.ok) return converted;
     made = converted.value.text;
     notes.push(...converted.value.notes);

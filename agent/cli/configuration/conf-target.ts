@@ -1,9 +1,9 @@
 /** Decides for which program a corosync.conf is validated. */
 import { realpathSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { Option } from 'commander';
 import { dialectOfEngine } from '../../conf/engines.ts';
-import { recogniseDialect, type Dialect } from '../../conf/index.ts';
+import { isFromProxmox, recogniseDialect, type Dialect } from '../../conf/index.ts';
 import type { Node } from '../../node/node.ts';
 
 export interface DialectOption {
@@ -32,7 +32,12 @@ const PROGRAMS: Readonly<Record<Dialect, string>> = {
 };
 
 /** `text`: the running file if one is given, because a reload does not change the program. */
-export function chooseTarget(file: string, text: string, options: DialectOption, { engine, files, paths }: Node): Target {
+export function chooseTarget(
+  file: string,
+  text: string,
+  options: DialectOption,
+  { engine, files, paths }: Node,
+): Target {
   const target = (dialect: Dialect, why: string, isInferred = false, proxmox = false): Target => ({
     dialect,
     proxmox,
@@ -51,7 +56,11 @@ export function chooseTarget(file: string, text: string, options: DialectOption,
     );
   if (isOwn) return target(dialectOfEngine(engine.choice()), 'which this node runs');
   const { dialect, why } = recogniseDialect(text);
-  return target(dialect, why, true);
+  if (dialect !== 'corosync3' || files.hasTree()) return target(dialect, why, true);
+  if (resolve(file).startsWith('/etc/pve/')) return target(dialect, 'because the file is in /etc/pve', false, true);
+  return isFromProxmox(text)
+    ? target(dialect, 'because the file has its layout', true, true)
+    : target(dialect, why, true);
 }
 
 function isSameFile(path: string, other: string): boolean {

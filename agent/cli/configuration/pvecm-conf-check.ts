@@ -96,7 +96,7 @@ function check(files: readonly string[], options: CheckOptions, node: Node): num
     const warnings = found.filter(({ severity }) => severity === 'warning');
     // `live`: would a reload bring the whole file into effect? It accepts errors that only prevent the next start.
     const held = found.some(({ rule }) => ['needs-restart', 'reload-refused', 'reload-destroys'].includes(rule));
-    const live = errors.every(({ timeBomb }) => timeBomb) && !held;
+    const live = errors.every(({ timeBomb, rejectedBy }) => timeBomb || rejectedBy === 'corosync-qdevice') && !held;
     const taken = read.ok
       ? [`${displayName(file)}: checked for ${description}`, ...consequenceLines(consequences), ...formatAdvice(advice)]
       : [];
@@ -132,7 +132,10 @@ interface Evaluation {
 /** A file with errors makes no cluster, so it has no consequences. */
 function evaluate(text: string, reading: Reading): Evaluation {
   const { dialect, isInferred, running } = reading;
-  const ofText = diagnose(text, reading);
+  // The layout of a file is no proof of Proxmox VE, so it does not decide the exit code.
+  const ofText = diagnose(text, reading).map((finding): Diagnostic =>
+    isInferred && finding.rejectedBy === 'Proxmox VE' ? { ...finding, severity: 'warning' } : finding,
+  );
   if (syntaxErrorOf(ofText) !== null) return { found: ofText, consequences: [], advice: [] };
   const ofReload = running === null ? [] : reloadFindings(running, text, dialect);
   const ofDialect = isInferred && dialect === 'corosync2' ? dialectWarning(text) : null;

@@ -114,7 +114,7 @@ function compared<Judged extends Judgement>(
     const cause = trend === 'same' ? undefined : causes[0];
     return { row: { ...both, trend, line: cause?.at.line ?? line }, warning: null };
   }
-  const cause = causeAmong(causes, edit, (undone) => {
+  const cause = causeAmong(causes, edit, facts, (undone) => {
     const left = topic.harm(old, topic.judge(undone, facts));
     return left === null ? 2 : left.message === harm.message ? 0 : 1;
   });

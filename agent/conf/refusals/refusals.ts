@@ -63,7 +63,7 @@ export function refusalErrors(running: string, text: string, facts: ConfFacts): 
   for (const rule of [...OF_THE_PLAN, ...OF_THE_NODES]) {
     const refusal = rule(proposal);
     if (refusal === null) continue;
-    const cause = causeAmong(refusal.causes, proposal, (undone) => {
+    const cause = causeAmong(refusal.causes, proposal, facts, (undone) => {
       const left = rule(propose(print(undone)));
       return left === null ? 2 : left.reason === refusal.reason ? 0 : 1;
     });

@@ -25,7 +25,7 @@ export function checkAddresses({ document, dialect }: Subject, report: Report): 
     })),
   );
   // Corosync 2 does not need a nodelist: it may get its addresses from elsewhere.
-  const say = dialect === 'corosync2' ? report.warn : report.error;
+  const reportFault = dialect === 'corosync2' ? report.warn : report.error;
   for (const { one, link, address, at } of placed) {
     const special = specialOf(address);
     if (special === null) continue;
@@ -33,16 +33,16 @@ export function checkAddresses({ document, dialect }: Subject, report: Report): 
     if (special === 'loopback' && (dialect === 'bundled' ? isAllLoopback(placed) : isAlone(placed, one))) continue;
     // With another link the node can still be reached; only this link fails.
     const other = one.node.addresses.some((given) => given.address !== address && specialOf(given.address) === null);
-    (other ? report.warn : say)({
+    (other ? report.warn : reportFault)({
       rule: 'address-unreachable',
       at,
-      message: `${address} ${WORDS[special]}: no other node can reach ${whoIs(one)} there.`,
+      message: `${address} ${DESCRIPTIONS[special]}, so no other node can reach ${whoIs(one)} there.`,
       why: other
-        ? `Link ${link} would be down for good. Give the address of one of its interfaces.`
-        : 'The file is accepted, and the node stays out of the ring. Give the address of one of its interfaces.',
+        ? `Link ${link} would never come up. Use the address of one of the node's interfaces.`
+        : "Corosync accepts the file, but the node can never join. Use the address of one of the node's interfaces.",
     });
   }
-  checkTwice(placed, say, report);
+  checkTwice(placed, reportFault, report);
   checkEdges(placed, report);
   if (dialect !== 'bundled') checkLinkLocal(placed, report);
 }
@@ -66,12 +66,12 @@ function checkLinkLocal(placed: readonly Placed[], report: Report): void {
   }
 }
 
-const WORDS: Readonly<Record<Special, string>> = {
+const DESCRIPTIONS: Readonly<Record<Special, string>> = {
   multicast: 'is a multicast address',
-  unspecified: 'stands for no address',
-  loopback: 'means the machine itself, on every machine',
-  broadcast: 'means all machines of a network',
-  reserved: 'is an address that no machine can have',
+  unspecified: 'is the unspecified address',
+  loopback: 'is a loopback address',
+  broadcast: 'is the broadcast address',
+  reserved: 'is a reserved address',
 };
 
 const isAllLoopback = (placed: readonly Placed[]): boolean =>
@@ -83,7 +83,7 @@ function placeOf(section: Section, name: string): Range {
   return entry === undefined ? nameRange(section) : valueRange(entry);
 }
 
-function checkTwice(placed: readonly Placed[], say: Report['error'], report: Report): void {
+function checkTwice(placed: readonly Placed[], reportFault: Report['error'], report: Report): void {
   const first = new Map<string, Placed>();
   for (const here of placed) {
     if (here.address === '') continue;
@@ -91,18 +91,18 @@ function checkTwice(placed: readonly Placed[], say: Report['error'], report: Rep
     const before = first.get(plain);
     if (before === undefined) first.set(plain, here);
     else if (before.one !== here.one) {
-      say({
+      reportFault({
         rule: 'address-twice',
         at: here.at,
-        message: `${here.address} is the address of ${whoIs(before.one)} already.`,
-        why: 'Packets for one would reach the other. Corosync says nothing.',
+        message: `${here.address} is already used by ${whoIs(before.one)}.`,
+        why: 'Traffic for one node would reach the other. Corosync does not check this.',
       });
     } else {
       report.warn({
         rule: 'address-on-two-links',
         at: here.at,
-        message: `${whoIs(here.one)} has ${here.address} on link ${before.link} and on link ${here.link}.`,
-        why: 'Both links fail together when that interface does. Corosync says nothing.',
+        message: `${whoIs(here.one)} uses ${here.address} for both link ${before.link} and link ${here.link}.`,
+        why: 'The links are not redundant: both fail with that interface.',
       });
     }
   }
@@ -121,11 +121,11 @@ function checkEdges(placed: readonly Placed[], report: Report): void {
     report.warn({
       rule: 'address-of-network',
       at,
-      message: `${address} is ${last === 0 ? 'the number' : 'the broadcast address'} of its network if that has a length of 24.`,
+      message: `${address} is the ${last === 0 ? 'network' : 'broadcast'} address if the subnet is a /24.`,
       why:
         last === 0
-          ? 'No machine has such an address.'
-          : 'With the broadcast address of its network for one node, Corosync forms no ring on any node (seen).',
+          ? 'A host cannot use the network address.'
+          : 'If one node has the broadcast address, the whole cluster fails to form.',
     });
   }
 }

@@ -12,7 +12,7 @@ import {
   type ConfDocument,
 } from '../syntax.ts';
 import { setValue } from '../edits.ts';
-import { editing, type Report, type Subject, removingLines, replacing } from './report.ts';
+import { editing, type Report, type Subject, removingLine, replacing } from './report.ts';
 
 /** Sizes of an IP packet in bytes: what every IPv4 host accepts (RFC 791), and the largest possible one. */
 const MIN_NETMTU = 576;
@@ -28,8 +28,8 @@ export function checkBundled({ document }: Subject, transport: string, report: R
       report.error({
         rule: 'rrp-with-knet',
         at: at('rrp_mode'),
-        message: `rrp_mode ${conf.totem.rrpMode} is for the transports udp and udpu, not for knet.`,
-        why: 'With knet link_mode says how several links are used.',
+        message: `rrp_mode ${conf.totem.rrpMode} needs the udp or udpu transport, not knet.`,
+        why: 'With knet, link_mode controls how multiple links are used.',
       });
     }
   } else checkRings(conf, transport, document, report);
@@ -38,8 +38,8 @@ export function checkBundled({ document }: Subject, transport: string, report: R
     report.error({
       rule: 'netmtu-range',
       at: at('netmtu'),
-      message: `netmtu is the size of an IP packet in bytes: ${MIN_NETMTU} to ${MAX_NETMTU}.`,
-      why: 'The bundled engine would not start. Without the line it is 1500.',
+      message: `netmtu must be an IP packet size from ${MIN_NETMTU} to ${MAX_NETMTU} bytes.`,
+      why: 'The bundled engine does not start with this value. The default is 1500.',
     });
   }
   const { token, hold } = timersOf(document);
@@ -48,7 +48,7 @@ export function checkBundled({ document }: Subject, transport: string, report: R
       rule: 'hold-too-long',
       at: at('hold'),
       message: `hold (${hold} ms) must not be longer than half of the token timeout (${token} ms).`,
-      why: 'The others would take a token that is only held for a lost one.',
+      why: 'The other nodes would mistake a held token for a lost one.',
     });
   }
   const long = entryAt(document, 'totem', 'token') ?? entryAt(document, 'totem', 'token_coefficient');
@@ -56,8 +56,8 @@ export function checkBundled({ document }: Subject, transport: string, report: R
     report.warn({
       rule: 'timer-very-long',
       at: valueRange(long),
-      message: `${long.name}: a node that fails is noticed only after ${Math.round(token / 1000)} s.`,
-      why: 'Until then nobody can write.',
+      message: `A node failure is detected only after a token timeout of ${Math.round(token / 1000)} s.`,
+      why: 'Writes to /etc/pve stall until then.',
     });
   }
   for (const section of sectionsAt(document, 'totem.interface')) checkInterface(section, transport, report);
@@ -81,8 +81,8 @@ function checkRings(conf: CorosyncConf, transport: string, document: ConfDocumen
     report.error({
       rule: 'rings-two',
       at: place(third),
-      message: `With transport ${transport} there are rings 0 and 1, and no ring ${third}.`,
-      why: 'More links than two need transport knet.',
+      message: `The ${transport} transport supports only rings 0 and 1, not ring ${third}.`,
+      why: 'More than two links need the knet transport.',
     });
   }
   if (redundant && !used.includes(1)) {
@@ -90,7 +90,7 @@ function checkRings(conf: CorosyncConf, transport: string, document: ConfDocumen
       rule: 'rrp-needs-ring1',
       at,
       message: `rrp_mode ${conf.totem.rrpMode} needs a ring1_addr on every node.`,
-      why: 'There is no second ring to be redundant with.',
+      why: 'Redundancy needs a second ring.',
       fix: mode === null ? null : replacing('Change to none', valueRange(mode), 'none'),
     });
   }
@@ -98,8 +98,8 @@ function checkRings(conf: CorosyncConf, transport: string, document: ConfDocumen
     report.error({
       rule: 'ring1-needs-rrp',
       at: mode === null ? place(1) : valueRange(mode),
-      message: 'There are addresses of a second ring, and rrp_mode is none.',
-      why: 'The second ring would not be used: say "rrp_mode: passive", or use transport knet.',
+      message: 'The nodes have addresses for a second ring, but rrp_mode is none.',
+      why: 'The second ring would not be used. Set "rrp_mode: passive", or use the knet transport.',
       fix:
         mode === null
           ? editing('Add "rrp_mode: passive"', document, (text) => setValue(text, 'totem', 'rrp_mode', 'passive'))
@@ -115,8 +115,9 @@ function checkInterface(section: Section, transport: string, report: Report): vo
     report.error({
       rule: 'bundled-sctp',
       at: valueRange(protocol),
-      message: `The bundled engine speaks UDP, not ${protocol.value}.`,
-      why: 'It would not start. Use Corosync as the engine, or take the line out.',
+      message: `The bundled engine supports only UDP, not ${protocol.value}.`,
+      why: 'It does not start with this setting. Use Corosync as the engine, or remove the line.',
+      fix: removingLine(protocol),
     });
   }
   const broadcast = find('broadcast');
@@ -124,9 +125,9 @@ function checkInterface(section: Section, transport: string, report: Report): vo
   report.error({
     rule: 'bundled-broadcast',
     at: valueRange(broadcast),
-    message: 'The bundled engine does not broadcast.',
-    why: 'Without the line it sends to a multicast group; where there is no multicast, use transport udpu.',
-    fix: removingLines('Remove the line', broadcast.line, broadcast.line),
+    message: 'The bundled engine does not support broadcast.',
+    why: 'Without this line it uses multicast. If the network has no multicast, use the udpu transport.',
+    fix: removingLine(broadcast),
   });
 }
 
@@ -141,7 +142,7 @@ function checkProbes(document: Subject['document'], conf: CorosyncConf, report: 
         rule: 'ping-timeout',
         at: valueRange(key),
         message: `On link ${link} the ping timeout (${pingTimeout} ms) must be longer than the interval (${pingInterval} ms).`,
-        why: 'The link would be down before an answer could come. Corosync refuses it too, from 3.1.8 on.',
+        why: 'The link would be marked down before a reply can arrive. Corosync 3.1.8 and later reject this too.',
       });
     }
   }

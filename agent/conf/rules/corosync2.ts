@@ -1,7 +1,8 @@
 /** The differences of Corosync 2, from exec/coroparse.c and exec/totemconfig.c of version 2.4.6. */
+import { setValue } from '../edits.ts';
 import { linkOfKey, wholeNumber } from '../model.ts';
 import { entryAt, lineRange, nameRange, placeOfKey, sectionsAt, valueRange } from '../syntax.ts';
-import type { Mistake, Report, Subject } from './report.ts';
+import { editing, type Mistake, type Report, type Subject } from './report.ts';
 
 /** Its parser passes over what it does not understand, and it compares fewer values. */
 const NOT_REFUSED = new Set([
@@ -15,7 +16,7 @@ export const forCorosync2 = (report: Report): Report => ({
   info: report.info,
   error: (mistake: Mistake) =>
     NOT_REFUSED.has(mistake.rule)
-      ? report.warn({ ...mistake, why: 'Corosync 2 starts all the same. Corosync 3 refuses the file.' })
+      ? report.warn({ ...mistake, why: 'Corosync 2 starts anyway, but Corosync 3 rejects the file.' })
       : report.error(mistake),
 });
 
@@ -30,7 +31,7 @@ export const isNewKey = (path: string, name: string): boolean =>
 
 export function checkRings({ document, dialect }: Subject, report: Report): void {
   if (dialect !== 'corosync2') return;
-  const why = 'Corosync 2 refuses the file.';
+  const why = 'Corosync 2 rejects the file.';
   const interfaces = sectionsAt(document, 'totem.interface');
   const numbered = interfaces.flatMap(({ entries }) => entries.filter(({ name }) => name === 'ringnumber'));
   const addresses = sectionsAt(document, 'nodelist.node').flatMap(({ entries }) => entries);
@@ -38,14 +39,19 @@ export function checkRings({ document, dialect }: Subject, report: Report): void
     report.error({
       rule: 'nodelist-missing',
       at: lineRange(document, 1),
-      message: 'There is neither a nodelist nor an interface section.',
+      message: 'The file has neither a nodelist nor an interface section.',
       why,
     });
   const third =
     numbered.find(({ value }) => (wholeNumber(value) ?? 2) > 1) ??
     addresses.find(({ name }) => (linkOfKey(name) ?? 0) > 1);
   if (third !== undefined)
-    report.error({ rule: 'link-number', at: valueRange(third), message: 'There are rings 0 and 1.', why });
+    report.error({
+      rule: 'link-number',
+      at: valueRange(third),
+      message: 'Corosync 2 supports only rings 0 and 1.',
+      why,
+    });
   const mode = entryAt(document, 'totem', 'rrp_mode');
   const hasSecond =
     numbered.some(({ value }) => wholeNumber(value) === 1) || addresses.some(({ name }) => linkOfKey(name) === 1);
@@ -56,13 +62,14 @@ export function checkRings({ document, dialect }: Subject, report: Report): void
       at: placeOfKey(document, 'totem', 'rrp_mode'),
       message: 'A second ring needs rrp_mode passive or active.',
       why: interfaces.length === 1 ? 'Corosync 2 uses only ring 0.' : why,
+      fix: editing('Set "rrp_mode: passive"', document, (text) => setValue(text, 'totem', 'rrp_mode', 'passive')),
     });
   const transport = entryAt(document, 'totem', 'transport');
   if (transport?.value === 'knet')
     report.warn({
       rule: 'knet-needs-corosync3',
       at: nameRange(transport),
-      message: 'Corosync 2 has no transport knet.',
-      why: 'It uses multicast, without a message.',
+      message: 'Corosync 2 does not support the knet transport.',
+      why: 'It silently uses multicast instead.',
     });
 }

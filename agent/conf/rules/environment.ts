@@ -28,8 +28,8 @@ export function checkEnvironment(subject: Subject, report: Report): void {
     report.error({
       rule: 'unresolvable',
       at: valueRange(entry),
-      message: `${entry.name} ${entry.value} cannot be resolved on this machine.`,
-      why: 'Corosync refuses the file: every address must resolve on every node. Plain addresses are safer.',
+      message: `${entry.name} ${entry.value} cannot be resolved on this host.`,
+      why: 'Corosync rejects the file: every name must resolve on every node. IP addresses are more reliable.',
     });
   }
   checkLocalNode(subject, environment, report);
@@ -41,8 +41,8 @@ export function checkEnvironment(subject: Subject, report: Report): void {
     report.error({
       rule: 'authkey-missing',
       at: nameRange(section),
-      message: 'There is no /etc/corosync/authkey on this machine.',
-      why: 'With encryption Corosync does not start without the key that all nodes share. corosync-keygen makes one.',
+      message: '/etc/corosync/authkey does not exist on this host.',
+      why: 'With encryption, Corosync does not start without the shared key. Copy it from another node, or create one with corosync-keygen for a new cluster.',
     });
   }
   if (paths !== undefined) checkPaths(subject, paths, report);
@@ -82,8 +82,8 @@ function checkLocalNode({ document, dialect }: Subject, environment: Environment
     report.error({
       rule: 'local-missing',
       at: nameRange(list),
-      message: `No node of the list is this machine (${hostname}).`,
-      why: 'Corosync does not start where it finds neither its host name nor one of its addresses.',
+      message: `This host (${hostname}) is not in the nodelist.`,
+      why: 'Corosync does not start unless a node has the name or an address of this host.',
     });
     return;
   }
@@ -91,8 +91,8 @@ function checkLocalNode({ document, dialect }: Subject, environment: Environment
     report.error({
       rule: 'local-address-missing',
       at: nameRange(here.section),
-      message: `This machine (${hostname}) has no ringX_addr.`,
-      why: 'Corosync does not know which address to use and refuses the file.',
+      message: `This host (${hostname}) has no ringX_addr.`,
+      why: 'Corosync has no address to bind to and rejects the file.',
     });
   }
   checkOwnAddresses({ here, nodes, isLocal, environment }, model(document).totem.transport ?? 'knet', report);
@@ -127,18 +127,18 @@ function checkOwnAddresses({ here, nodes, isLocal, environment }: Local, transpo
       report.error({
         rule: 'local-address-loopback',
         at,
-        message: `${key} is ${resolved(address)} on this machine, where no other node can reach it.`,
-        why: 'This node would start and stay alone. Where the name is in /etc/hosts with 127.0.1.1, write the plain address.',
+        message: `${key} resolves to ${resolved(address)} on this host, which no other node can reach.`,
+        why: 'This node would start but stay isolated. If /etc/hosts maps the name to 127.0.1.1, use the IP address instead.',
       });
     } else if (!isLocal(address)) {
       report.error({
         rule: 'local-address-absent',
         at,
-        message: `${key} is on no interface of this machine (${hostname}).`,
+        message: `${key} is not assigned to any interface of this host (${hostname}).`,
         why:
           transport === 'knet'
-            ? 'This node would start and stay alone. Corosync says nothing, and neither does corosync -t.'
-            : `With transport ${transport} Corosync does not start without it. The check of corosync -t does not see it.`,
+            ? 'This node would start but stay isolated. "corosync -t" does not detect this.'
+            : `With the ${transport} transport, Corosync does not start without this address. "corosync -t" does not detect this.`,
         timeBomb: true,
       });
     }
@@ -160,8 +160,8 @@ function checkNetworkEdges(nodes: readonly StoredNode[], { ips }: Environment, r
       report.error({
         rule: 'address-broadcast',
         at: addressRange(one, link),
-        message: `${address} is the broadcast address of a network of this machine (${network}).`,
-        why: 'Corosync takes it, and then forms no ring on any node (seen).',
+        message: `${address} is the broadcast address of a subnet of this host (${network}).`,
+        why: 'Corosync accepts it, but the whole cluster then fails to form.',
       });
     }
   }
@@ -213,7 +213,7 @@ function checkPaths({ document, dialect }: Subject, paths: Readonly<Record<strin
       rule: 'keyfile',
       at: keyFile.at,
       message: `The key file ${keyFile.path} ${fault}.`,
-      why: 'The engine does not start without the key that all nodes share.',
+      why: 'The cluster engine does not start without the shared key.',
     });
   }
   // The bundled engine does not use these folders.
@@ -227,16 +227,16 @@ function checkPaths({ document, dialect }: Subject, paths: Readonly<Record<strin
     report.error({
       rule: 'folder-missing',
       at: valueRange(entry),
-      message: `${entry.name} ${entry.value} needs the folder ${path}, which is not there.`,
+      message: `${entry.name} ${entry.value} needs the directory ${path}, which does not exist.`,
       why: 'Corosync does not start.',
     });
   }
 }
 
 function whyNoKey({ kind, bytes = MIN_KEY_LENGTH }: PathFact, bundled: boolean): string | null {
-  if (kind === 'missing') return 'is not there';
-  if (kind === 'folder') return 'is a folder, not a file';
+  if (kind === 'missing') return 'does not exist';
+  if (kind === 'folder') return 'is a directory, not a file';
   if (kind === 'unreadable') return 'cannot be read';
-  if (bytes < MIN_KEY_LENGTH) return `has ${bytes} bytes; a key has at least ${MIN_KEY_LENGTH}`;
-  return bundled && bytes > MAX_KEY_LENGTH ? `has ${bytes} bytes; a key has at most ${MAX_KEY_LENGTH}` : null;
+  if (bytes < MIN_KEY_LENGTH) return `has ${bytes} bytes, but needs at least ${MIN_KEY_LENGTH}`;
+  return bundled && bytes > MAX_KEY_LENGTH ? `has ${bytes} bytes, but may have at most ${MAX_KEY_LENGTH}` : null;
 }

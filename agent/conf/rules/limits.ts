@@ -20,7 +20,7 @@ export function exceeded(document: ConfDocument): Mistake | null {
       rule: 'file-too-large',
       at: lineRange(document, 1),
       message: 'This file is larger than 1 MiB.',
-      why: '/etc/pve holds no file of this size, and Ringmaster does not read it.',
+      why: '/etc/pve cannot store a file of this size, and Ringmaster does not validate it.',
     };
   }
   for (const section of allSections(document.root)) {
@@ -30,8 +30,8 @@ export function exceeded(document: ConfDocument): Mistake | null {
     return {
       rule: 'sections-too-deep',
       at: nameRange(section),
-      message: `The names of the sections down to here have more than ${longest} characters together.`,
-      why: 'Corosync refuses the file. Perhaps closing braces are missing further up.',
+      message: `The path of this nested section is longer than ${longest} characters.`,
+      why: 'Corosync rejects the file. Check for missing closing braces further up.',
     };
   }
   const nodes = sectionsAt(document, 'nodelist.node');
@@ -40,7 +40,7 @@ export function exceeded(document: ConfDocument): Mistake | null {
   return {
     rule: 'too-many-nodes',
     at: nameRange(extra),
-    message: `There are ${nodes.length} nodes, and a cluster has at most ${MAX_NODES}.`,
-    why: 'Corosync does not check their number, and fails in ways that nobody can foresee.',
+    message: `The nodelist has ${nodes.length} nodes, but the maximum is ${MAX_NODES}.`,
+    why: 'Corosync does not check this limit and fails unpredictably.',
   };
 }

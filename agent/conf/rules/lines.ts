@@ -28,7 +28,7 @@ export function checkLines({ document }: Subject, report: Report): void {
         rule: 'line-too-long',
         at,
         message: `This line is longer than ${MAX_LINE_LENGTH} bytes.`,
-        why: 'Corosync refuses the whole file, also when the line is a comment.',
+        why: 'Corosync rejects the whole file, even if the line is a comment.',
       });
     }
     if (line.text.includes('\0')) {
@@ -36,7 +36,7 @@ export function checkLines({ document }: Subject, report: Report): void {
         rule: 'nul-byte',
         at,
         message: 'This line contains a NUL byte.',
-        why: 'Corosync takes the line for one that is too long and refuses the file.',
+        why: 'Corosync reports the line as too long and rejects the file.',
         fix: replacing(
           'Remove the NUL bytes',
           { ...at, column: 1, endColumn: line.text.length + 1 },
@@ -61,10 +61,16 @@ export function wrongLineEnds(document: ConfDocument): Mistake | null {
   return {
     rule: 'line-ends',
     at: { line: joined.line, column: 1, endLine: joined.line, endColumn: joined.text.indexOf('\r') + 2 },
-    message: 'Lines end with a carriage return (CR) alone.',
-    why: 'Corosync ends a line only at a line feed (LF), so it reads them as one line and refuses the file.',
-    fix: replacing('Change the line ends to LF', whole, print(document).replaceAll(/\r\n?/g, '\n')),
+    message: 'Lines end with a carriage return (CR) only.',
+    why: 'Corosync needs line feeds (LF). It reads these lines as one and rejects the file.',
+    fix: replacing('Convert line endings to LF', whole, print(document).replaceAll(/\r\n?/g, '\n')),
   };
+}
+
+/** Puts the rest of a line such as `node { nodeid: 1 }` on lines of its own. */
+function splitAtBraces(rest: string, indent: string): string {
+  const parts = rest.startsWith('#') ? [rest] : rest.split(/(?<=[{}])|(?=\})/).map((part) => part.trim());
+  return parts.map((part) => (part === '' ? '' : `\n${indent}${part === '}' ? '' : '  '}${part}`)).join('');
 }
 
 function checkLine(line: Line, at: ReturnType<typeof lineRange>, report: Report): void {
@@ -73,12 +79,12 @@ function checkLine(line: Line, at: ReturnType<typeof lineRange>, report: Report)
       report.error({
         rule: 'text-after-brace',
         at,
-        message: 'Nothing may stand after "{" on its line.',
-        why: 'Corosync refuses the file: a section begins on a line of its own.',
+        message: 'Nothing may follow "{" on the same line.',
+        why: 'Corosync rejects the file.',
         fix: replacing(
-          'Put it on the next line',
+          'Move it to the next line',
           { ...at, column: line.text.indexOf('{') + 2 },
-          `\n${/^[ \t]*/.exec(line.text)?.[0] ?? ''}  ${line.after}`,
+          splitAtBraces(line.after, /^[ \t]*/.exec(line.text)?.[0] ?? ''),
         ),
       });
     } else if (line.name === '') {
@@ -86,7 +92,7 @@ function checkLine(line: Line, at: ReturnType<typeof lineRange>, report: Report)
         rule: 'section-without-name',
         at,
         message: 'A section needs its name before "{", on the same line.',
-        why: 'Corosync refuses the file.',
+        why: 'Corosync rejects the file.',
       });
     }
   } else if (line.kind === 'bad') {
@@ -98,14 +104,16 @@ function checkLine(line: Line, at: ReturnType<typeof lineRange>, report: Report)
       rule: word.startsWith('}') ? 'text-after-closing-brace' : 'not-a-line',
       at,
       message: word.startsWith('}')
-        ? 'Nothing may stand beside "}" on its line.'
-        : 'This is neither a section, nor a "key: value", nor a comment.',
-      why: 'Corosync refuses the file. A comment is a line of its own that begins with "#".',
+        ? '"}" must be on a line of its own.'
+        : 'Expected a section, a "key: value" pair or a comment.',
+      why: 'Corosync rejects the file. A comment must be on its own line and start with "#".',
       fix: word.startsWith('}')
-        ? replacing('Leave only the brace', at, '}')
+        ? /^\}[\s;,]*$/.test(word)
+          ? replacing('Keep only the brace', at, '}')
+          : replacing('Move the rest to the next line', at, `}${splitAtBraces(word.slice(1).trim(), '')}`)
         : pair === null
           ? null
-          : replacing(`Write "${pair[1]}: ${pair[2]}"`, at, `${pair[1]}: ${pair[2]}`),
+          : replacing(`Change to "${pair[1]}: ${pair[2]}"`, at, `${pair[1]}: ${pair[2]}`),
     });
   }
 }
@@ -115,7 +123,7 @@ export function checkNames({ document }: Subject, report: Report): void {
   for (const { entry, section, path, key } of storedEntries(document)) {
     if (key === null || path === 'uidgid') continue;
     const fault = !STORED.test(key)
-      ? 'holds a character that no name may have'
+      ? 'contains an invalid character'
       : key.length < 3
         ? 'is too short'
         : key.length > MAX_PATH_LENGTH
@@ -128,32 +136,35 @@ export function checkNames({ document }: Subject, report: Report): void {
       rule: 'name-not-stored',
       at: late === null ? nameRange(entry) : lineRange(document, late),
       message: `The name "${key}" ${fault}.`,
-      why: 'Corosync cannot store it and refuses the file. Names consist of letters, digits and . _ / : -',
+      why: 'Corosync rejects the file. Names may contain letters, digits and . _ / : -',
     });
   }
 }
 
-/** Comments behind a value and quotation marks are part of the value. */
+/** A comment after a value, and quotes around it, are part of the value. */
 export function checkTrailing({ document }: Subject, report: Report): void {
   for (const section of allSections(document.root)) {
     for (const entry of section.entries) {
       const comment = /(?<![ \t])[ \t]+(#|\/\/).*$/.exec(entry.value);
       if (comment !== null) {
-        const value = entry.value.slice(0, comment.index);
+        const { text = '' } = document.lines[entry.line - 1] ?? {};
+        const note = comment[0].trim().replace(/^\/\//, '#');
+        const above = `${text.slice(0, entry.nameColumn - 1)}${note}${text.endsWith('\r') ? '\r\n' : '\n'}`;
+        const kept = text.slice(0, entry.valueColumn - 1 + comment.index);
         report.warn({
           rule: 'trailing-comment',
           at: valueRange(entry),
           message: `"${comment[0].trim()}" is part of the value.`,
-          why: 'Corosync knows no comments behind a value: put it on a line of its own.',
-          fix: replacing('Remove it', valueRange(entry), value),
+          why: 'Corosync does not support comments after a value.',
+          fix: replacing('Move the comment to its own line', { ...valueRange(entry), column: 1 }, above + kept),
         });
-      } else if (/^(".*"|'.*')$/.test(entry.value)) {
+      } else if (/^(".*"|'.*'|“.*”)$/.test(entry.value)) {
         report.warn({
           rule: 'quotes',
           at: valueRange(entry),
-          message: 'The quotation marks are part of the value.',
-          why: 'Corosync knows no quotation.',
-          fix: replacing('Remove them', valueRange(entry), entry.value.slice(1, -1)),
+          message: 'The quotes are part of the value.',
+          why: 'Corosync does not support quoted values.',
+          fix: replacing('Remove the quotes', valueRange(entry), entry.value.slice(1, -1)),
         });
       }
     }
@@ -175,8 +186,8 @@ export function checkBraces({ document }: Subject, report: Report): void {
     report.error({
       rule: 'stray-closing-brace',
       at: lineRange(document, line),
-      message: 'This "}" closes nothing.',
-      why: 'Corosync refuses the file.',
+      message: 'This "}" has no matching "{".',
+      why: 'Corosync rejects the file.',
       fix: removingLines('Remove the brace', line, line),
     });
   }
@@ -192,8 +203,8 @@ export function checkBraces({ document }: Subject, report: Report): void {
     report.error({
       rule: 'missing-closing-brace',
       at: lineRange(document, inside ? before : named),
-      message: `The section "${open.name}" of line ${open.line} is not closed: its "}" is missing ${where}.`,
-      why: 'Corosync refuses the file, and reports its last line, wherever the brace was lost.',
+      message: `The "${open.name}" section on line ${open.line} is not closed: its "}" is missing ${where}.`,
+      why: 'Corosync rejects the file. It always reports the last line, wherever the brace is missing.',
       fix: insertion(document, open, before),
     });
   }
@@ -202,8 +213,8 @@ export function checkBraces({ document }: Subject, report: Report): void {
   report.error({
     rule: 'section-open-at-end',
     at: lineRange(document, named),
-    message: 'The file ends while a section is open.',
-    why: 'Corosync refuses the file and names this line. The brace is missing further up.',
+    message: 'The file ends inside a section.',
+    why: 'Corosync rejects the file and reports this line, but the brace is missing further up.',
   });
 }
 

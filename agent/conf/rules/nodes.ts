@@ -1,9 +1,11 @@
 /** Rules for the nodelist. */
 import { familyOf, isIpv6, readIpv4 } from '../address.ts';
-import { linkOfKey, model, wholeNumber } from '../model.ts';
+import { linkOfKey, linksOf, model, wholeNumber } from '../model.ts';
 import { type StoredNode, storedNodes } from '../cmap.ts';
 import { type Entry, type Range, type Section, lineRange, nameRange, sectionsAt, valueRange } from '../syntax.ts';
-import type { Report, Subject } from './report.ts';
+import { addNodeNames } from '../rings-to-links.ts';
+import { editing, type Report, type Subject } from './report.ts';
+import { switchingToKnet } from './totem.ts';
 import { transportOf } from '../defaults.ts';
 
 export function checkNodes(subject: Subject, report: Report): void {
@@ -18,8 +20,8 @@ export function checkNodes(subject: Subject, report: Report): void {
     report.error({
       rule: 'nodelist-missing',
       at: lists[0] === undefined ? lineRange(document, 1) : nameRange(lists[0]),
-      message: lists.length === 0 ? 'There is no nodelist.' : 'No node of the nodelist has a ring0_addr.',
-      why: 'Corosync 3 does not start without at least one node with an address.',
+      message: lists.length === 0 ? 'The nodelist section is missing.' : 'No node in the nodelist has a ring0_addr.',
+      why: `Corosync 3 needs at least one node with an address.${interfaces && lists.length === 0 ? ' Only Corosync 2 can run without a nodelist.' : ''}`,
     });
     return;
   }
@@ -28,8 +30,8 @@ export function checkNodes(subject: Subject, report: Report): void {
     report.warn({
       rule: 'second-nodelist',
       at: nameRange(second),
-      message: 'There is a second nodelist.',
-      why: 'Its nodes overwrite those of the first one by their position, without a message.',
+      message: 'The file has a second nodelist.',
+      why: 'Its nodes silently overwrite those of the first one, by position.',
     });
   }
   const transport = transportOf(subject);
@@ -39,17 +41,19 @@ export function checkNodes(subject: Subject, report: Report): void {
       rule: 'first-node-empty',
       at: nameRange(first.section),
       message: 'The first node has neither a name nor a ring0_addr.',
-      why: 'Corosync then does not look at the nodelist at all, and does not start.',
+      why: 'Corosync then ignores the whole nodelist and does not start.',
     });
   }
   for (const one of listed) checkNode(one, transport, subject, report);
+  checkNodeNames(listed, subject, report);
+  checkNodeIds(listed, transport, subject, report);
   checkFamilies(listed, transport, subject, report);
   checkUnique(listed, dialect, report);
   // Corosync ignores empty nodes here.
   checkLinks(
     listed.filter(({ section }) => section.entries.length > 0),
     transport,
-    dialect,
+    subject,
     report,
   );
 }
@@ -64,39 +68,23 @@ const at = (section: Section, name: string): Range => {
 export const whoIs = ({ section, node }: StoredNode): string =>
   node.name ?? (node.nodeId === null ? `the node on line ${section.line}` : `node ${node.nodeId}`);
 
-function checkNode(one: StoredNode, transport: string, { dialect, hasTree }: Subject, report: Report): void {
+function checkNode(one: StoredNode, transport: string, { dialect }: Subject, report: Report): void {
   const { section, node } = one;
-  const given = entryOf(section, 'nodeid');
   if (section.entries.length === 0) {
     report.warn({
       rule: 'node-empty',
       at: nameRange(section),
-      message: 'This node is empty.',
-      why: 'Corosync says nothing, and expects one more vote, which no node has.',
+      message: 'This node section is empty.',
+      why: 'Corosync silently expects one more vote, which no node provides.',
     });
     return;
   }
-  // Corosync does not need the nodeid of a node without addresses (seen).
-  const isNode = node.addresses.length > 0;
-  if (isNode && (given === undefined || (node.nodeId === 0 && wholeNumber(given.value) === 0))) {
-    const finding = {
-      rule: 'nodeid-missing',
-      at: at(section, 'nodeid'),
-      message: `${capital(whoIs(one))} needs a nodeid of 1 or more.`,
-      why:
-        transport === 'knet'
-          ? 'knet refuses a nodelist without node ids.'
-          : 'A node id made from an address changes with it.',
-    };
-    const family = node.addresses[0]?.address.includes(':') === true;
-    if (transport === 'knet' || dialect === 'bundled' || family) report.error(finding);
-    else report.warn(finding);
-  } else if (transport === 'knet' && node.nodeId !== null && node.nodeId > 65_535) {
+  if (transport === 'knet' && node.nodeId !== null && node.nodeId > 65_535) {
     report.error({
       rule: 'nodeid-knet',
       at: at(section, 'nodeid'),
-      message: 'With transport knet a nodeid is below 65536.',
-      why: 'Corosync refuses the file.',
+      message: 'With the knet transport, a nodeid must be below 65536.',
+      why: 'Corosync rejects the file.',
     });
   }
   if (node.addresses.length === 0) {
@@ -104,17 +92,9 @@ function checkNode(one: StoredNode, transport: string, { dialect, hasTree }: Sub
       rule: 'address-missing',
       at: nameRange(section),
       message: `${capital(whoIs(one))} has no ring0_addr.`,
-      why: 'Its votes are counted, and it can never become a member. Corosync says nothing.',
+      why: 'Corosync silently expects its votes, but the node can never join.',
     };
-    report.error(dialect === 'corosync2' ? { ...finding, why: 'Corosync 2 refuses the file.' } : finding);
-  }
-  if (node.name === null && dialect !== 'corosync2') {
-    report.warn({
-      rule: 'node-name-missing',
-      at: nameRange(section),
-      message: `${capital(whoIs(one))} has no name.`,
-      why: `A name is needed as soon as there is a second link${hasTree ? ', and the configuration tree knows nodes by name' : ''}.`,
-    });
+    report.error(dialect === 'corosync2' ? { ...finding, why: 'Corosync 2 rejects the file.' } : finding);
   }
   for (const entry of section.entries) {
     const link = linkOfKey(entry.name);
@@ -123,29 +103,80 @@ function checkNode(one: StoredNode, transport: string, { dialect, hasTree }: Sub
       report.error({
         rule: 'link-number',
         at: nameRange(entry),
-        message: 'There are links 0 to 7.',
-        why: 'Corosync refuses the file.',
+        message: 'The link number must be from 0 to 7.',
+        why: 'Corosync rejects the file.',
       });
     } else checkAddress(entry, report);
   }
+}
+
+/** The subject of a finding that is reported once for all nodes which lack a key. */
+const describeNodes = (first: StoredNode, count: number): string =>
+  count === 1 ? `${capital(whoIs(first))} has` : `${count} nodes have`;
+
+function checkNodeNames(listed: readonly StoredNode[], subject: Subject, report: Report): void {
+  const { document, dialect, hasTree, proxmox } = subject;
+  const unnamed = listed.filter(({ section, node }) => section.entries.length > 0 && node.name === null);
+  const [first] = unnamed;
+  if (first === undefined || dialect === 'corosync2') return;
+  const finding = {
+    at: nameRange(first.section),
+    message: `${describeNodes(first, unnamed.length)} no name.`,
+    fix: editing('Use the host names as node names', document, addNodeNames),
+  };
+  const rule = 'node-name-missing';
+  if (linksOf(document).length > 1)
+    report.error({
+      ...finding,
+      rule: 'links-need-names',
+      why: 'Corosync 3 rejects the file: with more than one link, every node needs a name.',
+    });
+  else if (hasTree || proxmox) report.warn({ ...finding, rule, why: '/etc/pve identifies nodes by name.' });
+  else report.info({ ...finding, rule, why: 'Names are optional with one link, and required for a second one.' });
+}
+
+function checkNodeIds(listed: readonly StoredNode[], transport: string, subject: Subject, report: Report): void {
+  const { dialect, proxmox } = subject;
+  // Corosync does not need the nodeid of a node without addresses (seen).
+  const missing = listed.filter(
+    ({ section, node }) => node.addresses.length > 0 && (entryOf(section, 'nodeid') === undefined || node.nodeId === 0),
+  );
+  const [first] = missing;
+  if (first === undefined) return;
+  const finding = {
+    rule: 'nodeid-missing',
+    at: at(first.section, 'nodeid'),
+    message: `${describeNodes(first, missing.length)} no nodeid of 1 or higher.`,
+  };
+  const usesIpv6 = missing.some(({ node }) => node.addresses[0]?.address.includes(':'));
+  if (transport === 'knet' || dialect === 'bundled' || usesIpv6)
+    report.error({ ...finding, why: 'Node IDs are required with knet, with IPv6 and with the bundled engine.' });
+  else if (proxmox)
+    report.error({ ...finding, why: 'Proxmox VE needs a nodeid for every node.', rejectedBy: 'Proxmox VE' });
+  // crmsh writes no IDs for Corosync 2.
+  else
+    (dialect === 'corosync2' ? report.info : report.warn)({
+      ...finding,
+      why: 'Corosync derives the ID from the IPv4 address, so the ID changes with the address.',
+    });
 }
 
 export function checkAddress(entry: Entry, report: Report): void {
   const range = valueRange(entry);
   const { value } = entry;
   const broken = (why: string): void =>
-    report.error({ rule: 'address', at: range, message: `"${value}" is not an address.`, why });
+    report.error({ rule: 'address', at: range, message: `"${value}" is not a valid address.`, why });
   if (value === '') return broken(`${entry.name} is empty.`);
-  if (/[/[\]]/.test(value)) return broken('Corosync wants the bare address, without network length, brackets or port.');
-  if (/[ \t,;]/.test(value)) return broken('One address and nothing else.');
+  if (/[/[\]]/.test(value)) return broken('Enter the address without a prefix length, brackets or port.');
+  if (/[ \t,;]/.test(value)) return broken('Enter exactly one address.');
   if (value.includes(':')) {
-    if (!isIpv6(value)) broken('It has a colon, and is no IPv6 address. A port is not part of an address.');
+    if (!isIpv6(value)) broken('It contains a colon, but is not an IPv6 address. Do not add a port.');
     return;
   }
   if (readIpv4(value) === null) {
     if (/^[0-9.]+$/.test(value)) broken('An IPv4 address has four numbers from 0 to 255.');
     else if (!/^[A-Za-z0-9_]([A-Za-z0-9_.-]*[A-Za-z0-9_.])?$/.test(value)) {
-      broken('It is neither an address nor a host name.');
+      broken('Enter an IP address or a host name.');
     }
     return;
   }
@@ -153,8 +184,8 @@ export function checkAddress(entry: Entry, report: Report): void {
     report.warn({
       rule: 'address-odd',
       at: range,
-      message: `"${value}" is read in an unexpected way.`,
-      why: 'Missing parts count as zeros in the middle, and a leading zero makes a number octal.',
+      message: `"${value}" is probably not the address that you intend.`,
+      why: 'Missing parts are filled with zeros, and a leading zero makes a number octal.',
     });
   }
 }
@@ -169,8 +200,8 @@ function checkUnique(listed: readonly StoredNode[], dialect: Subject['dialect'],
       report.error({
         rule: 'nodeid-twice',
         at: at(section, 'nodeid'),
-        message: `The nodeid ${node.nodeId} belongs to ${whoIs(sameId)} already.`,
-        why: 'Corosync refuses the file at a start.',
+        message: `nodeid ${node.nodeId} is already used by ${whoIs(sameId)}.`,
+        why: 'Corosync rejects the file at startup.',
       });
     } else if (node.nodeId !== null) ids.set(node.nodeId, one);
     const severity = dialect === 'corosync2' ? report.warn.bind(report) : report.error.bind(report);
@@ -179,47 +210,35 @@ function checkUnique(listed: readonly StoredNode[], dialect: Subject['dialect'],
       severity({
         rule: 'name-twice',
         at: at(section, 'name'),
-        message: `Two nodes are called ${node.name}.`,
-        why: 'A node finds itself by its name: one of them would take itself for the other. Corosync says nothing.',
+        message: `Two nodes are named ${node.name}.`,
+        why: 'A node finds its entry by name, so one of them would use the wrong entry. Corosync does not check this.',
       });
     } else if (node.name !== null) names.set(node.name, one);
   }
 }
 
-function checkLinks(
-  listed: readonly StoredNode[],
-  transport: string,
-  dialect: Subject['dialect'],
-  report: Report,
-): void {
+function checkLinks(listed: readonly StoredNode[], transport: string, subject: Subject, report: Report): void {
   const all = [...new Set(listed.flatMap(({ node }) => node.addresses.map(({ link }) => link)))].sort((a, b) => a - b);
   // The redundant rings of Corosync 2 and of the bundled engine have their own rules.
-  if (all.length > 1 && transport !== 'knet' && dialect === 'corosync3') {
+  if (all.length > 1 && transport !== 'knet' && subject.dialect === 'corosync3') {
     const section = listed.find(({ node }) => node.addresses.length > 1)?.section ?? listed[0]?.section;
     report.error({
       rule: 'links-need-knet',
       at: section === undefined ? { line: 1, column: 1, endLine: 1, endColumn: 2 } : at(section, `ring${all[1]}_addr`),
-      message: `More than one link needs transport knet, not ${transport}.`,
-      why: 'Corosync refuses the file.',
+      message: `Corosync 3 supports multiple links only with the knet transport, not with ${transport}.`,
+      why: 'Corosync 3 rejects the file.',
+      fix: switchingToKnet(subject),
     });
   }
   if (all.length > 1) {
     for (const one of listed) {
-      if (one.node.name === null && dialect !== 'corosync2') {
-        report.error({
-          rule: 'links-need-names',
-          at: nameRange(one.section),
-          message: `With more than one link every node needs a name.`,
-          why: 'Corosync refuses the file.',
-        });
-      }
       const missing = all.filter((link) => !one.node.addresses.some((address) => address.link === link));
       if (missing.length === 0) continue;
       report.error({
         rule: 'link-missing',
         at: nameRange(one.section),
         message: `${capital(whoIs(one))} has no address on link ${missing.join(', ')}.`,
-        why: 'Every node needs an address on every link: Corosync refuses the file.',
+        why: 'Corosync rejects the file: every node needs an address on every link.',
       });
     }
   }
@@ -234,8 +253,8 @@ function checkLinks(
     report.error({
       rule: 'families-mixed',
       at: at(odd.one.section, `ring${link}_addr`),
-      message: `Link ${link} has IPv4 and IPv6 addresses.`,
-      why: 'One link is of one family: Corosync refuses the file.',
+      message: `Link ${link} mixes IPv4 and IPv6 addresses.`,
+      why: 'Corosync rejects the file: all addresses of a link must be of the same family.',
     });
   }
 }
@@ -259,8 +278,8 @@ function checkFamilies(
       report.error({
         rule: 'family-not-allowed',
         at: valueRange(entry),
-        message: `${entry.value} is an IPv${family} address; ${given === null ? 'transport udp means' : `ip_version says`} ipv${only}.`,
-        why: 'Corosync cannot use it and refuses the file.',
+        message: `${entry.value} is an IPv${family} address, but ${given === null ? 'the udp transport defaults to' : 'ip_version is'} ipv${only}.`,
+        why: 'Corosync rejects the file.',
       });
     }
   }

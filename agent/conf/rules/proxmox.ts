@@ -1,46 +1,56 @@
 /**
- * On clusters of Proxmox VE two programs read the file: Corosync, line by line, and Proxmox VE's tools, word by word
- * (parse_conf and verify_conf of PVE::Corosync in pve-cluster). When the tools cannot read it, `pvecm` and the cluster pages
+ * On Proxmox VE three programs read the file: Corosync line by line, Proxmox VE's tools word by word (parse_conf and verify_conf of
+ * PVE::Corosync in pve-cluster), and pmxcfs with a regular expression. When the tools cannot parse it, `pvecm` and the cluster pages
  * of the web interface fail, while Corosync keeps running.
  */
-import { linkOfKey, model, wholeNumber } from '../model.ts';
+import { linkOfKey, linksOf } from '../model.ts';
 import {
   allSections,
   entryAt,
   lineRange,
   nameRange,
   sectionsAt,
+  valueRange,
   type ConfDocument,
   type Line,
   type Section,
 } from '../syntax.ts';
 import { findVersionMatches, HARMLESS_WORDS } from '../pmxcfs-version.ts';
-import { addInterface } from '../edits.ts';
-import { editing, removingLines, replacing, type Report, type Subject } from './report.ts';
+import { addInterface, setInSection } from '../edits.ts';
+import { editing, removingLine, removingLines, replacing, type Report, type Subject } from './report.ts';
 
-const STOPS = "Corosync takes it. Proxmox VE's own tools cannot read the file then: pvecm and the cluster pages fail.";
+const UNPARSABLE = 'Corosync accepts this, but Proxmox VE cannot parse the file: pvecm and the cluster pages fail.';
+const NO_JOIN =
+  'Corosync accepts this, but Proxmox VE needs exactly one interface section per link and refuses to add nodes.';
 
-export function checkProxmox({ document, proxmox }: Subject, report: Report): void {
+export function checkProxmox({ document, proxmox }: Subject, plain: Report): void {
   if (!proxmox) return;
+  const report: Report = { ...plain, error: (mistake) => plain.error({ ...mistake, rejectedBy: 'Proxmox VE' }) };
   for (const line of document.lines) checkWords(document, line, report);
-  checkRepeatedSections(document, report);
+  for (const section of [document.root, ...allSections(document.root)]) checkRepeatedNames(section, report);
   checkInterfaces(document, report);
   checkVersionMatches(document, report);
 }
 
 function checkVersionMatches(document: ConfDocument, report: Report): void {
   const real = entryAt(document, 'totem', 'config_version');
+  if (real !== null && /^\+0*[1-9]\d*$/.test(real.value))
+    report.error({
+      rule: 'proxmox-version',
+      at: valueRange(real),
+      message: 'pmxcfs cannot read a config_version with a plus sign.',
+      why: 'It does not install the file on the nodes.',
+      fix: replacing(`Change to ${real.value.slice(1)}`, valueRange(real), real.value.slice(1)),
+    });
   for (const { at, version } of findVersionMatches(document.text)) {
     if (real !== null && at.line >= real.line) return;
     const isComment = document.lines[at.line - 1]?.kind === 'comment';
     report.error({
       rule: 'proxmox-version',
       at,
-      message: `Proxmox VE would take ${version} from this ${isComment ? 'comment' : 'line'} as the config_version.`,
-      why: 'pmxcfs uses the first "config_version: N" anywhere in the file, and does not install a file whose number seems lower.',
-      fix: isComment
-        ? replacing(`Write "${HARMLESS_WORDS}"`, at, HARMLESS_WORDS)
-        : removingLines('Remove the line', at.line, at.line),
+      message: `Proxmox VE would read config_version ${version} from this ${isComment ? 'comment' : 'line'}.`,
+      why: 'pmxcfs uses the first "config_version: N" anywhere in the file, and does not install a file whose version appears lower.',
+      fix: isComment ? replacing(`Change to "${HARMLESS_WORDS}"`, at, HARMLESS_WORDS) : removingLine(at),
     });
   }
 }
@@ -48,91 +58,121 @@ function checkVersionMatches(document: ConfDocument, report: Report): void {
 /** Words as Proxmox VE's parser splits them: a comment may begin anywhere in a line. */
 const wordsOf = (text: string): string[] =>
   text
-    .replace(/#.*$/, '')
-    .split(/\s+/)
+    .replace(/#[^]*$/, '')
+    .split(/[ \t\r\v\f]+/)
     .filter((word) => word !== '');
 
 function checkWords(document: ConfDocument, line: Line, report: Report): void {
   if (line.kind !== 'key' && line.kind !== 'open') return;
-  const words = wordsOf(line.text);
   const wanted = line.kind === 'key' ? `${line.name}:` : line.name;
-  const [name, second, third] = words;
-  if (name === wanted && second !== undefined && third === undefined) return;
+  const [name, second, third] = wordsOf(line.text);
   const at = lineRange(document, line.line);
-  const found = (message: string, fixed: string | null): void =>
+  if (name === wanted && second !== undefined && third === undefined) {
+    if (line.kind === 'key' && line.value.startsWith(`${second}#`))
+      report.warn({
+        rule: 'proxmox-comment',
+        at,
+        message: `Proxmox VE reads "${second}" here, and Corosync reads "${line.value}".`,
+        why: 'Proxmox VE treats "#" as the start of a comment, and drops the rest the next time it writes the file.',
+      });
+    return;
+  }
+  const reject = (message: string, fixed: string | null): void =>
     report.error({
       rule: 'proxmox-words',
       at,
       message,
-      why: STOPS,
-      fix: fixed === null ? null : replacing(`Write "${fixed}"`, at, fixed),
+      why: UNPARSABLE,
+      fix: fixed === null ? null : replacing(`Change to "${fixed}"`, at, fixed),
     });
-  if (line.kind === 'open') {
-    return found(`Proxmox VE wants the section as "${line.name} {", with one blank.`, `${line.name} {`);
-  }
+  if (line.kind === 'open')
+    return reject(`Proxmox VE needs a section to start as "${line.name} {", with a space.`, `${line.name} {`);
   const value = wordsOf(line.value);
-  if (value.length === 0) return found(`${line.name} has no value: Proxmox VE takes the next word for it.`, null);
-  if (value.length > 1)
-    return found(`The value of ${line.name} has a blank in it, which Proxmox VE cannot read.`, null);
-  found(`Proxmox VE wants "${line.name}:", one blank, and the value.`, `${line.name}: ${line.value}`);
+  if (value.length === 0) return reject(`${line.name} has no value, so Proxmox VE takes the next word for it.`, null);
+  if (value.length > 1) return reject(`Proxmox VE does not support spaces in the value of ${line.name}.`, null);
+  reject(`Proxmox VE needs "${line.name}:" followed by a space and the value.`, `${line.name}: ${line.value}`);
 }
 
 /** Sections that may be repeated. */
-const SEVERAL = new Set(['node', 'interface']);
+const REPEATABLE = new Set(['node', 'interface']);
+/** The parser expects a section under these names, whether the file has one or not. */
+const RESERVED = new Set(['.totem', '.nodelist', 'totem.interface', 'nodelist.node']);
 
-function checkRepeatedSections({ root }: ConfDocument, report: Report): void {
-  for (const parent of [root, ...allSections(root)]) {
-    const first = new Map<string, Section>();
-    for (const section of parent.sections) {
-      const before = first.get(section.name);
-      if (before === undefined) first.set(section.name, section);
-      else if (!SEVERAL.has(section.name)) {
-        report.error({
-          rule: 'proxmox-repeated-section',
-          at: nameRange(section),
-          message: `There is a section "${section.name}" on line ${before.line} already: put both into one.`,
-          why: STOPS,
-        });
-      }
+/** The parser keeps the keys and the sections of a section in one hash. */
+function checkRepeatedNames(parent: Section, report: Report): void {
+  const first = new Map<string, Section>();
+  for (const section of parent.sections) {
+    const before = first.get(section.name);
+    if (before === undefined) first.set(section.name, section);
+    else if (!REPEATABLE.has(section.name)) {
+      report.error({
+        rule: 'proxmox-repeated-section',
+        at: nameRange(section),
+        message: `There is already a "${section.name}" section on line ${before.line}. Merge the two.`,
+        why: UNPARSABLE,
+      });
     }
+  }
+  for (const entry of parent.entries) {
+    if (!first.has(entry.name) && !RESERVED.has(`${parent.path}.${entry.name}`)) continue;
+    report.error({
+      rule: 'proxmox-key-as-section',
+      at: nameRange(entry),
+      message: `"${entry.name}" is the name of a section and cannot also be a key.`,
+      why: 'Corosync accepts this, but Proxmox VE fails to parse the file or loses the section.',
+      fix: removingLine(entry),
+    });
   }
 }
 
-const REFUSES =
-  'Corosync takes it. Proxmox VE wants a section for every link of the nodes, and for no other: pvecm addnode refuses.';
-
-/** When there is an interface section, every link of the nodes needs one, and no other link may have one. */
+/** Once there is an interface section, every link of the nodes needs one, and no other link may have one. */
 function checkInterfaces(document: ConfDocument, report: Report): void {
-  const [totem] = sectionsAt(document, 'totem');
   const sections = sectionsAt(document, 'totem.interface');
-  if (totem === undefined || sections.length === 0) return;
-  const numberOf = ({ entries }: Section): number | null => {
-    const value = (name: string): string | null => entries.findLast((entry) => entry.name === name)?.value ?? null;
-    return wholeNumber(value('linknumber') ?? value('ringnumber'));
+  if (sections.length === 0) return;
+  // The parser compares the numbers as text: "00" is not link 0.
+  const numberOf = ({ entries }: Section): string | null => {
+    const value = (name: string): string | undefined => entries.findLast((entry) => entry.name === name)?.value;
+    return wordsOf(value('linknumber') ?? value('ringnumber') ?? '')[0] ?? null;
   };
-  const present = new Set(sections.map(numberOf));
-  const keys = sectionsAt(document, 'nodelist.node').flatMap(({ entries }) => entries);
-  const used = new Set(model(document).nodelist.flatMap(({ addresses }) => addresses.map(({ link }) => link)));
-  for (const section of sections) {
-    const number = numberOf(section);
-    if (number === null || used.has(number) || section.closeLine === null) continue;
-    report.error({
-      rule: 'proxmox-interface-unused',
-      at: nameRange(section),
-      message: `This section is for link ${number}, and no node has an address on it.`,
-      why: REFUSES,
-      fix: removingLines('Remove the section', section.line, section.closeLine),
-    });
+  const numbers = sections.map(numberOf);
+  const used = linksOf(document);
+  for (const [index, section] of sections.entries()) {
+    const number = numbers[index] ?? '';
+    if (!/^[0-7]$/.test(number) || section.closeLine === null) continue;
+    const later = sections[numbers.indexOf(number, index + 1)];
+    if (!used.includes(Number(number)))
+      report.error({
+        rule: 'proxmox-interface-unused',
+        at: nameRange(section),
+        message: `This section is for link ${number}, but no node has an address on it.`,
+        why: NO_JOIN,
+        fix: removingLines('Remove the section', section.line, section.closeLine),
+      });
+    else if (later !== undefined && section.entries.length > 1)
+      report.warn({
+        rule: 'proxmox-interface-twice',
+        at: nameRange(section),
+        message: `Link ${number} has another interface section on line ${later.line}. Merge the two.`,
+        why: 'Proxmox VE keeps only the last one the next time it writes the file, for example when a node joins.',
+      });
   }
-  for (const link of [...used].sort((a, b) => a - b)) {
+  const keys = sectionsAt(document, 'nodelist.node').flatMap(({ entries }) => entries);
+  for (const link of used) {
     const key = keys.find(({ name }) => linkOfKey(name) === link);
-    if (present.has(link) || key === undefined) continue;
+    if (numbers.includes(String(link)) || key === undefined) continue;
+    // Corosync applies a section without a number to link 0.
+    const existing = sections.find((section) => Number(numberOf(section)) === link);
     report.error({
       rule: 'proxmox-interface-missing',
       at: nameRange(key),
-      message: `Nodes have an address on link ${link}, and there is no interface section with linknumber ${link}.`,
-      why: REFUSES,
-      fix: editing(`Add the section for link ${link}`, document, (text) => addInterface(text, link, {})),
+      message: `Link ${link} has addresses, but no interface section with "linknumber: ${link}".`,
+      why: NO_JOIN,
+      fix:
+        existing === undefined
+          ? editing(`Add the section for link ${link}`, document, (text) => addInterface(text, link, {}))
+          : editing(`Set "linknumber: ${link}"`, document, (text) =>
+              setInSection(text, existing, 'linknumber', String(link)),
+            ),
     });
   }
 }

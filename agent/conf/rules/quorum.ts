@@ -1,101 +1,89 @@
 /** Rules for votes (votequorum.c). Corosync checks most of them only when it starts, not with `corosync -t`. */
 import { counted } from '../../counted.ts';
+import { fitExpectedVotes } from '../device.ts';
 import { model, wholeNumber, type CorosyncConf, type QuorumDevice } from '../model.ts';
-import { setValue } from '../edits.ts';
-import { entryAt, sectionsAt, valueRange, type Range, placeOfKey } from '../syntax.ts';
-import { editing, removingLines, replacing, type Report, type Subject } from './report.ts';
+import { removeKey, setValue } from '../edits.ts';
+import { entryAt, sectionsAt, valueRange, type ConfDocument, type Range, placeOfKey } from '../syntax.ts';
+import { withDeviceVotes } from './qdevice.ts';
+import { editing, replacing, type Fix, type Report, type Subject } from './report.ts';
+
+const NO_START = 'Corosync does not start with these settings.';
+
+const removingOption = (document: ConfDocument, name: string): Fix =>
+  editing(`Remove ${name}`, document, (text) => removeKey(text, 'quorum', name));
+
+const waitingForAll = (document: ConfDocument): Fix =>
+  editing('Set "wait_for_all: 1"', document, (text) => setValue(text, 'quorum', 'wait_for_all', '1'));
 
 export function checkQuorum(subject: Subject, report: Report): void {
   const { document, dialect } = subject;
   const { quorum, nodelist } = model(document);
   const at = (name: string): Range => placeOfKey(document, 'quorum', name);
+  const device = quorum.device !== null;
+  const votes = nodelist.reduce((sum, node) => sum + node.votes, 0);
   if (quorum.provider === null) {
+    // qdevice.ts reports it for a QDevice.
+    if (device && dialect !== 'bundled') return;
     report.warn({
       rule: 'no-quorum',
       at: at('provider'),
-      message: 'No quorum provider is named.',
-      why: 'Every part of a divided cluster would go on by itself.',
+      message: 'No quorum provider is set.',
+      why: 'Votes are not counted, so a network partition causes split brain.',
       // Without a nodelist or expected_votes, Corosync does not start with the provider.
       fix:
         nodelist.length === 0 && quorum.expectedVotes === null
           ? null
-          : editing('Count votes', document, (text) => setValue(text, 'quorum', 'provider', 'corosync_votequorum')),
+          : editing('Use corosync_votequorum', document, (text) =>
+              setValue(text, 'quorum', 'provider', 'corosync_votequorum'),
+            ),
     });
     return;
   }
-  const device = entryAt(document, 'quorum.device', 'model') !== null;
-  const votes = nodelist.reduce((sum, node) => sum + node.votes, 0);
-  const contradiction = (rule: string, key: string, message: string): void =>
-    report.error({ rule, at: at(key), message, why: 'Corosync does not start, though a reload takes the file.' });
-  if (device && quorum.twoNode)
-    contradiction('two-node-device', 'two_node', 'two_node and a quorum device exclude each other.');
-  if (device) {
-    for (const [key, on] of [
-      ['last_man_standing', quorum.lastManStanding],
-      ['auto_tie_breaker', quorum.autoTieBreaker],
-      ['allow_downscale', quorum.allowDownscale],
-    ] as const) {
-      if (on) contradiction('device-excludes', key, `${key} and a quorum device exclude each other.`);
-    }
-  }
+  if (device) checkDeviceOptions(document, report);
   if (quorum.autoTieBreaker && quorum.lastManStanding && !quorum.waitForAll && votes % 2 === 1) {
-    contradiction(
-      'tie-breaker-odd',
-      'auto_tie_breaker',
-      'auto_tie_breaker with last_man_standing and an odd number of votes needs wait_for_all.',
-    );
+    report.error({
+      rule: 'tie-breaker-odd',
+      at: at('auto_tie_breaker'),
+      message: 'auto_tie_breaker with last_man_standing and an odd number of votes needs wait_for_all.',
+      why: NO_START,
+      fix: waitingForAll(document),
+    });
   }
-  if (device) {
-    const deviceVotes = wholeNumber(entryAt(document, 'quorum.device', 'votes')?.value ?? null);
-    const uneven = nodelist.some((node) => node.votes !== 1);
-    if (deviceVotes === null && (quorum.expectedVotes !== null || uneven)) {
-      contradiction(
-        'device-votes',
-        'expected_votes',
-        'A quorum device needs "votes" where expected_votes is given or nodes have different votes.',
-      );
-    } else if (quorum.expectedVotes !== null && deviceVotes !== null && quorum.expectedVotes - deviceVotes < 2) {
-      contradiction(
-        'device-majority',
-        'expected_votes',
-        'expected_votes must exceed the votes of the quorum device by 2 or more.',
-      );
-    }
-  }
-  if (quorum.device !== null && dialect === 'bundled') checkBundledWitness(subject, quorum.device, report);
+  if (quorum.device !== null && dialect === 'bundled') checkBundledDevice(subject, quorum.device, report);
   checkReachable(subject, device, votes, report);
   const count = nodelist.length === 0 && dialect === 'corosync2' ? (quorum.expectedVotes ?? 2) : nodelist.length;
   if (quorum.twoNode && (count !== 2 || nodelist.some((node) => node.votes !== 1))) {
-    const entry = entryAt(document, 'quorum', 'two_node');
     // A single node may be the first of two. Three or more nodes with two_node are a mistake.
-    const refused = dialect === 'bundled' && nodelist.length > 1;
-    const say = refused ? report.error : report.warn;
-    say({
+    const isRejected = dialect === 'bundled' && nodelist.length > 1;
+    const actual = count === nodelist.length ? `the nodelist has ${count}` : `expected_votes is ${count}`;
+    (isRejected ? report.error : report.warn)({
       rule: 'two-node-count',
       at: at('two_node'),
-      message: `two_node is for exactly two nodes with one vote each; ${count === nodelist.length ? 'the nodelist has' : 'expected_votes is'} ${count}.`,
-      why:
-        dialect !== 'bundled'
-          ? 'One vote would then be enough for quorum: two parts of a divided cluster could both go on.'
-          : refused
-            ? 'The bundled engine refuses the file.'
-            : 'It has no effect until there are two.',
-      fix: entry === null ? null : removingLines('Remove the line', entry.line, entry.line),
+      message: `two_node needs exactly two nodes with one vote each, but ${count === 2 ? 'they have other votes' : actual}.`,
+      why: isRejected
+        ? 'The bundled engine rejects the file.'
+        : count < 2
+          ? 'It has no effect until a second node joins.'
+          : 'A single vote can then be enough for quorum, so a network partition causes split brain.',
+      fix: removingOption(document, 'two_node'),
     });
   }
   if (quorum.twoNode && quorum.autoTieBreaker) {
     report.warn({
       rule: 'two-node-tie-breaker',
       at: at('two_node'),
-      message: 'two_node has no effect beside auto_tie_breaker.',
-      why: 'Corosync switches it off and says so in its log only. Keep one of the two.',
+      message: 'two_node has no effect together with auto_tie_breaker.',
+      why: 'Corosync disables two_node and only logs a message. Keep one of the two options.',
     });
   } else if (quorum.twoNode && wholeNumber(entryAt(document, 'quorum', 'wait_for_all')?.value ?? null) === 0) {
     report.warn({
       rule: 'two-node-wait',
       at: at('wait_for_all'),
-      message: 'two_node without wait_for_all: two nodes that start apart both have quorum.',
-      why: dialect === 'bundled' ? 'The bundled engine waits for both all the same.' : 'Corosync allows it.',
+      message: 'With two_node and "wait_for_all: 0", both nodes get quorum if they start without reaching each other.',
+      why:
+        dialect === 'bundled'
+          ? 'The bundled engine waits for both nodes anyway.'
+          : 'Only fencing then prevents split brain, and the nodes can fence each other after every boot.',
     });
   }
   if (quorum.autoTieBreaker && !quorum.lastManStanding && !quorum.waitForAll && votes % 2 === 1) {
@@ -103,7 +91,8 @@ export function checkQuorum(subject: Subject, report: Report): void {
       rule: 'tie-breaker-off',
       at: at('auto_tie_breaker'),
       message: `auto_tie_breaker has no effect with an odd number of votes (${votes}) and no wait_for_all.`,
-      why: 'Corosync switches it off and says so in its log only.',
+      why: 'Corosync disables it and only logs a message.',
+      fix: waitingForAll(document),
     });
   }
   checkTieBreakerNode(subject, quorum.autoTieBreaker, report);
@@ -112,28 +101,63 @@ export function checkQuorum(subject: Subject, report: Report): void {
       rule: 'last-man-votes',
       at: at('last_man_standing'),
       message: 'last_man_standing has no effect unless every node has one vote.',
-      why: 'It counts nodes: votequorum(5).',
+      why: 'It counts nodes, not votes. See votequorum(5).',
     });
   }
   checkTreeVotes(subject, quorum, report);
   const expected = quorum.expectedVotes;
-  if (expected !== null && !device && expected !== votes && nodelist.length > 0 && !isOutOfReach(expected, votes)) {
+  const total = votes + (quorum.device?.votes ?? 0);
+  // Corosync adds the votes of a QDevice to a lower number itself.
+  const isWrong =
+    expected !== null && (device ? expected > total : expected !== votes && !isOutOfReach(expected, votes));
+  if (isWrong && nodelist.length > 0) {
     const entry = entryAt(document, 'quorum', 'expected_votes');
     report.warn({
       rule: 'expected-votes',
       at: at('expected_votes'),
-      message: `expected_votes is ${expected}; the nodes have ${votes} ${votes === 1 ? 'vote' : 'votes'}.`,
+      message: `expected_votes is ${expected}, but the nodes ${device ? 'and the QDevice ' : ''}have ${counted(total, 'vote')}.`,
       why:
         dialect === 'bundled' && expected < votes
-          ? 'The bundled engine takes the sum, or two minorities could both go on; it is the floor of allow_downscale.'
-          : 'It overrides the nodelist: quorum would be counted from a wrong sum. Without it the nodelist counts.',
-      fix: entry === null ? null : replacing(`Change to ${votes}`, valueRange(entry), String(votes)),
+          ? 'The bundled engine uses the sum of the votes to prevent split brain. The value is only the lower limit for allow_downscale.'
+          : 'It overrides the nodelist, so quorum is calculated from the wrong total.',
+      fix: entry === null ? null : replacing(`Change to ${total}`, valueRange(entry), String(total)),
     });
   }
 }
 
+/** The options that Corosync does not allow together with a QDevice. */
+function checkDeviceOptions(document: ConfDocument, report: Report): void {
+  const { quorum, nodelist } = model(document);
+  const reject = (rule: string, key: string, message: string, fix: Fix): void =>
+    report.error({ rule, at: placeOfKey(document, 'quorum', key), message, why: NO_START, fix });
+  for (const [rule, key, isOn] of [
+    ['two-node-device', 'two_node', quorum.twoNode],
+    ['device-excludes', 'last_man_standing', quorum.lastManStanding],
+    ['device-excludes', 'auto_tie_breaker', quorum.autoTieBreaker],
+    ['device-excludes', 'allow_downscale', quorum.allowDownscale],
+  ] as const) {
+    if (isOn) reject(rule, key, `${key} cannot be used together with a QDevice.`, removingOption(document, key));
+  }
+  const deviceVotes = wholeNumber(entryAt(document, 'quorum.device', 'votes')?.value ?? null);
+  if (deviceVotes === null && (quorum.expectedVotes !== null || nodelist.some((node) => node.votes !== 1))) {
+    reject(
+      'device-votes',
+      'expected_votes',
+      'The QDevice needs "votes" when expected_votes is set or a node does not have exactly one vote.',
+      editing('Set the votes of the QDevice', document, withDeviceVotes),
+    );
+  } else if (quorum.expectedVotes !== null && deviceVotes !== null && quorum.expectedVotes - deviceVotes < 2) {
+    reject(
+      'device-majority',
+      'expected_votes',
+      'expected_votes must exceed the votes of the QDevice by at least 2.',
+      editing('Set expected_votes to the total of all votes', document, fitExpectedVotes),
+    );
+  }
+}
+
 /**
- * Rules with which Corosync lets parts go on that know nothing of each other. Only one may write to /etc/pve (quorum/tree-votes.ts).
+ * With these options Corosync can give quorum to more than one partition. Only one may write to /etc/pve (quorum/tree-votes.ts).
  * Proxmox VE has its own file system.
  */
 function checkTreeVotes(
@@ -150,21 +174,21 @@ function checkTreeVotes(
     report.warn({
       rule: 'tree-needs-majority',
       at: placeOfKey(document, 'quorum', key),
-      message: `With ${key} Corosync goes on with less than a majority of all nodes; /etc/pve is read-only there.`,
-      why: 'Two parts could both go on, and writes of one would be lost. The bundled engine rules that out and writes on.',
+      message: `With ${key}, Corosync keeps quorum without a majority of all nodes, but /etc/pve becomes read-only.`,
+      why: 'This protects /etc/pve from split brain. The bundled engine rules that out itself and keeps /etc/pve writable.',
     });
   }
   if (!twoNode) return;
   report.info({
     rule: 'tree-needs-majority',
     at: placeOfKey(document, 'quorum', 'two_node'),
-    message: 'When the two nodes lose each other, only the one with the lower nodeid can write to /etc/pve.',
-    why: 'Corosync lets both go on. When the lower one is really off, "pvecm expected 1" lets the other write.',
+    message: 'When the two nodes lose contact, only the one with the lower nodeid can write to /etc/pve.',
+    why: 'Corosync gives quorum to both. If that node is really powered off, run "pvecm expected 1" on the other.',
   });
 }
 
-/** The witness of the bundled engine (quorum/witness.ts) breaks ties, and nothing else. */
-function checkBundledWitness({ document }: Subject, { algorithm, host, votes }: QuorumDevice, report: Report): void {
+/** With the bundled engine a QDevice only breaks ties (quorum/witness.ts). */
+function checkBundledDevice({ document }: Subject, { algorithm, host, votes }: QuorumDevice, report: Report): void {
   const place = (section: string, name: string): Range => {
     const entry = entryAt(document, section, name) ?? entryAt(document, 'quorum.device', 'model');
     return entry === null ? placeOfKey(document, 'quorum', 'provider') : valueRange(entry);
@@ -173,7 +197,7 @@ function checkBundledWitness({ document }: Subject, { algorithm, host, votes }: 
     report.error({
       rule: 'device-not-bundled',
       at: algorithm === 'ffsplit' ? place('quorum.device', 'votes') : place('quorum.device.net', 'algorithm'),
-      message: 'The witness of the bundled engine has one vote, for one of two halves (algorithm ffsplit).',
+      message: 'The bundled engine supports a QDevice only with the ffsplit algorithm and one vote.',
       why: 'Other algorithms need Corosync as the engine.',
     });
   }
@@ -181,16 +205,16 @@ function checkBundledWitness({ document }: Subject, { algorithm, host, votes }: 
     report.error({
       rule: 'device-not-bundled',
       at: place('quorum.device.net', 'host'),
-      message: 'The witness has no host.',
-      why: 'The bundled engine would not know whom to ask for its vote.',
+      message: 'The QDevice has no host.',
+      why: 'The bundled engine needs the address of the QDevice to request its vote.',
     });
   }
   if (model(document).quorum.waitForAll) {
     report.error({
       rule: 'device-not-bundled',
       at: placeOfKey(document, 'quorum', 'wait_for_all'),
-      message: 'wait_for_all and the witness of the bundled engine exclude each other.',
-      why: 'A half that waits for all nodes never goes on. The witness itself keeps nodes from starting apart.',
+      message: 'The bundled engine does not support wait_for_all together with a QDevice.',
+      why: 'Half of the nodes could never get quorum. The QDevice already prevents split brain at startup.',
     });
   }
 }
@@ -213,23 +237,24 @@ function checkReachable({ document }: Subject, device: boolean, votes: number, r
       rule: 'votes-none',
       at: first === undefined ? { line: 1, column: 1, endLine: 1, endColumn: 2 } : valueRange(first),
       message: 'No node has a vote.',
-      why: 'The cluster would never have quorum: nothing could be written, and no guest started. Corosync says nothing.',
+      why: 'The cluster can never have quorum. Corosync does not check this.',
       fix: first === undefined ? null : replacing('Change to 1', valueRange(first), '1'),
     });
   } else if (given !== null && !device && isOutOfReach(expected, votes)) {
     report.error({
       rule: 'quorum-out-of-reach',
       at: valueRange(given),
-      message: `expected_votes ${expected} asks for ${Math.floor(expected / 2) + 1} votes, and all nodes together have ${votes}.`,
-      why: 'The cluster would never have quorum, with every node up. Corosync says nothing.',
-      fix: removingLines('Remove the line: the nodelist counts', given.line, given.line),
+      message: `With expected_votes ${expected}, quorum needs ${Math.floor(expected / 2) + 1} votes, but all nodes together have ${votes}.`,
+      why: 'The cluster can never have quorum, even with all nodes online. Corosync does not check this.',
+      fix: removingOption(document, 'expected_votes'),
     });
   } else if (deviceVotes !== null && ofDevice >= votes) {
     report.warn({
       rule: 'device-outweighs',
       at: valueRange(deviceVotes),
-      message: `The quorum device has ${counted(ofDevice, 'vote')}, the nodes together ${votes}: without it there is no quorum.`,
-      why: 'The cluster stands still whenever the device cannot be reached, with every node up.',
+      message: `The QDevice has ${counted(ofDevice, 'vote')} and all nodes together have ${votes}, so there is no quorum without it.`,
+      why: 'The cluster loses quorum whenever the QDevice is unreachable, even with all nodes online.',
+      fix: editing('Lower the votes of the QDevice', document, withDeviceVotes),
     });
   }
 }
@@ -241,19 +266,19 @@ function checkTieBreakerNode({ document }: Subject, autoTieBreaker: boolean, rep
   const found = (message: string, why: string): void =>
     report.warn({ rule: 'tie-breaker-node', at: valueRange(entry), message, why });
   if (!autoTieBreaker) {
-    return found('auto_tie_breaker_node has no effect without auto_tie_breaker: 1.', 'Corosync warns in its log only.');
+    return found('auto_tie_breaker_node has no effect without auto_tie_breaker: 1.', 'Corosync only logs a warning.');
   }
   if (entry.value === 'lowest' || entry.value === 'highest') return;
   const words = entry.value.trim().split(/\s+/);
   if (!words.every((word) => /^\d+$/.test(word))) {
     return found(
-      `auto_tie_breaker_node is lowest, highest or node ids with blanks between, not "${entry.value}".`,
-      'What comes after the first word that is no id is not read; where there is none, no tie is broken.',
+      `auto_tie_breaker_node must be "lowest", "highest" or node IDs separated by spaces, not "${entry.value}".`,
+      'Corosync stops reading at the first word that is not an ID. Without any ID, the tie-breaker is disabled.',
     );
   }
   const known = model(document).nodelist.map((node) => node.nodeId);
   const strange = words.filter((word) => !known.includes(Number(word)));
   if (strange.length > 0) {
-    found(`No node of the nodelist has the nodeid ${strange.join(', ')}.`, 'Such a node never breaks a tie.');
+    found(`No node in the nodelist has nodeid ${strange.join(', ')}.`, 'An unknown node never breaks a tie.');
   }
 }

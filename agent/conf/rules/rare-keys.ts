@@ -12,7 +12,7 @@ import {
   sectionsAt,
   valueRange,
 } from '../syntax.ts';
-import { type Report, type Subject, removingLines } from './report.ts';
+import { type Report, type Subject, removingLine } from './report.ts';
 import { transportOf } from '../defaults.ts';
 import { keyFact } from '../keys.ts';
 
@@ -33,8 +33,8 @@ export function checkRareKeys(subject: Subject, report: Report): void {
     report.error({
       rule: 'state-dir',
       at: valueRange(stateDir),
-      message: `state_dir is the full path of a directory, not "${stateDir.value}".`,
-      why: 'Corosync does not start where the directory is not there.',
+      message: `state_dir must be the absolute path of a directory, not "${stateDir.value}".`,
+      why: 'Corosync does not start if the directory does not exist.',
     });
   }
   const priority = entryAt(document, 'system', 'priority');
@@ -42,8 +42,8 @@ export function checkRareKeys(subject: Subject, report: Report): void {
     report.error({
       rule: 'priority',
       at: valueRange(priority),
-      message: `priority is "max", "min" or a whole number, not "${priority.value}".`,
-      why: 'Corosync does not start with it.',
+      message: `priority must be "max", "min" or a whole number, not "${priority.value}".`,
+      why: 'Corosync does not start with this setting.',
     });
   }
 }
@@ -54,8 +54,8 @@ function checkKey({ document }: Pick<Subject, 'document'>, used: boolean, report
   report.error({
     rule: 'key-length',
     at: valueRange(key),
-    message: `A key in the file has ${MIN_KEY_LENGTH} to ${MAX_KEY_LENGTH} characters; this one has ${key.value.length}.`,
-    why: 'Corosync refuses the file. Better keep the key in a file of its own: see keyfile.',
+    message: `An inline key must have ${MIN_KEY_LENGTH} to ${MAX_KEY_LENGTH} characters, but this one has ${key.value.length}.`,
+    why: 'Corosync rejects the file. It is safer to keep the key in a separate file (keyfile).',
   });
 }
 
@@ -71,8 +71,8 @@ function checkMulticast(
     report.error({
       rule: 'multicast-missing',
       at: nameRange(section),
-      message: 'Transport udp needs a cluster_name or an mcastaddr.',
-      why: 'The multicast address follows from the name. Corosync refuses the file.',
+      message: 'The udp transport needs a cluster_name or an mcastaddr.',
+      why: 'Corosync derives the default multicast address from the name, and rejects a file that has neither.',
     });
   }
   const bits = readIpv4(address?.value ?? '');
@@ -81,8 +81,8 @@ function checkMulticast(
     report.error({
       rule: 'multicast-address',
       at: valueRange(address),
-      message: `${address.value} is no multicast address: those are 224.0.0.0 to 239.255.255.255.`,
-      why: 'Corosync refuses the file.',
+      message: `${address.value} is not a multicast address (224.0.0.0 to 239.255.255.255).`,
+      why: 'Corosync rejects the file.',
     });
   }
 }
@@ -106,8 +106,8 @@ function checkSection(section: Section, document: ConfDocument, report: Report):
       rule: 'section-needs-key',
       // Corosync reports the line where the section ends.
       at: section.closeLine === null ? nameRange(section) : lineRange(document, section.closeLine),
-      message: `This ${section.name} section has no ${needed}: it needs that key.`,
-      why: 'Corosync refuses the file.',
+      message: `This ${section.name} section needs a "${needed}" key.`,
+      why: 'Corosync rejects the file.',
     });
   }
   for (const entry of section.entries) {
@@ -115,8 +115,8 @@ function checkSection(section: Section, document: ConfDocument, report: Report):
       report.error({
         rule: 'member-key',
         at: nameRange(entry),
-        message: 'Only memberaddr may stand in a member section.',
-        why: 'Corosync refuses the file. Corosync 3 takes its members from the nodelist.',
+        message: 'Only memberaddr is allowed in a member section.',
+        why: 'Corosync rejects the file. Corosync 3 takes its members from the nodelist.',
       });
     }
     const isPoll = entry.name === 'poll_period' && section.path.startsWith('resources.');
@@ -125,34 +125,34 @@ function checkSection(section: Section, document: ConfDocument, report: Report):
         rule: 'poll-period',
         at: valueRange(entry),
         message: `poll_period must be a whole number, not "${entry.value}".`,
-        why: 'Corosync crashes on it.',
+        why: 'Corosync crashes on this value.',
       });
     }
   }
 }
 
-/**
- * Keys with dots outside of all sections: `totem.link_mode: active` has the same effect as the key in its section. Numbers
- * written in that way are stored as text and not read (seen with corosync -t and at real starts).
- */
 /** Keys of one node or link, by its position: `nodelist.node.2.nodeid`. */
 const NODE = /^nodelist\.node\.\d+\.[^.]+$/;
 const LINK = /^totem\.interface\.\d+\.[^.]+$/;
 
+/**
+ * Keys with dots outside of all sections: `totem.link_mode: active` has the same effect as the key in its section. Numbers
+ * written in that way are stored as text and not read (seen with corosync -t and at real starts).
+ */
 export function checkDotted({ document }: Subject, report: Report): void {
   for (const entry of document.root.entries) {
     const dot = entry.name.lastIndexOf('.');
     if (dot < 0) continue;
-    const fix = removingLines('Remove the line', entry.line, entry.line);
+    const fix = removingLine(entry);
     if (NODE.test(entry.name) || LINK.test(entry.name)) {
       const isNode = NODE.test(entry.name);
       (isNode ? report.error : report.warn)({
         rule: 'dotted-place',
         at: nameRange(entry),
-        message: `"${entry.name}" takes the place of what the section of that ${isNode ? 'node' : 'link'} says.`,
+        message: `"${entry.name}" overrides the section of that ${isNode ? 'node' : 'link'}.`,
         why: isNode
-          ? 'A nodeid written so keeps Corosync from starting, an address cuts the node off. Write it into the section.'
-          : 'A number written so is not read: the default counts. Write it into the section.',
+          ? 'In this notation, a nodeid prevents Corosync from starting and an address disconnects the node. Move the value into the section.'
+          : 'Corosync ignores a number in this notation and uses the default. Move the value into the section.',
         fix,
       });
       continue;
@@ -162,16 +162,16 @@ export function checkDotted({ document }: Subject, report: Report): void {
       report.warn({
         rule: 'dotted-number',
         at: nameRange(entry),
-        message: `"${entry.name}" does not count: a number is read in its section only.`,
-        why: 'After the section it also hides the number that stands there: the default counts.',
+        message: `"${entry.name}" has no effect: Corosync reads numbers only inside their section.`,
+        why: 'If it comes after the section, it also hides the value there, and the default applies.',
         fix,
       });
     } else if (fact?.type.kind === 'choice' && !fact.type.values.includes(entry.value)) {
       report.error({
         rule: 'choice',
         at: valueRange(entry),
-        message: `${entry.name} is one of ${fact.type.values.map((value) => `"${value}"`).join(', ')}, not "${entry.value}".`,
-        why: 'It counts as if it stood in its section. Corosync does not start with it.',
+        message: `${entry.name} must be one of ${fact.type.values.map((value) => `"${value}"`).join(', ')}, not "${entry.value}".`,
+        why: 'Corosync reads it like a key inside the section, and does not start.',
       });
     }
   }

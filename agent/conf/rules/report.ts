@@ -31,7 +31,10 @@ export interface Fix {
   readonly edits: readonly TextEdit[];
 }
 
-/** `error`: the program refuses the file, now or at its next start. `warning`: accepted, but probably not intended. */
+/** The programs besides Corosync that read the file. */
+type OtherReader = 'corosync-qdevice' | 'Proxmox VE';
+
+/** `error`: a program rejects the file, now or at its next start. `warning`: accepted, but probably not intended. */
 export interface Diagnostic extends Range {
   /** Stable name of the rule. */
   readonly rule: string;
@@ -45,6 +48,8 @@ export interface Diagnostic extends Range {
   readonly fix: Fix | null;
   /** An error that a running Corosync does not check: a reload accepts the file, and the next start fails. */
   readonly timeBomb: boolean;
+  /** Set for an error with which Corosync itself runs. */
+  readonly rejectedBy?: OtherReader;
 }
 
 export interface Mistake {
@@ -53,7 +58,10 @@ export interface Mistake {
   readonly message: string;
   readonly why: string;
   readonly fix?: Fix | null;
+  /** Tried in order when `fix` is missing or would cause another error. */
+  readonly fallbacks?: readonly Fix[];
   readonly timeBomb?: boolean;
+  readonly rejectedBy?: OtherReader;
 }
 
 export interface Report {
@@ -79,7 +87,7 @@ export const replacing = (title: string, { line, column, endLine, endColumn }: R
   edits: [{ line, column, endLine, endColumn, text }],
 });
 
-/** A fix by one of the edits that the ring and the form use too (edits.ts). */
+/** A fix by one of the edits that the diagram and the form use too (edits.ts). */
 export function editing(title: string, document: ConfDocument, edit: (text: string) => string): Fix {
   const text = print(document);
   return { title, edits: editsBetween(text, edit(text)) };
@@ -90,6 +98,8 @@ export const removingLines = (title: string, first: number, last: number): Fix =
   title,
   edits: [deletionOfLines(first, last)],
 });
+
+export const removingLine = ({ line }: { readonly line: number }): Fix => removingLines('Remove the line', line, line);
 
 /** The most similar of `words`, if at most three letters differ; else null. */
 export function nearest(word: string, words: readonly string[]): string | null {

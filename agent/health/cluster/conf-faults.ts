@@ -1,5 +1,5 @@
 /** Finds the copies of corosync.conf with which a host without our agent cannot start or rejoin, and the remedy for them. */
-import { diagnose, remembered, syntaxErrorOf } from '../../conf/index.ts';
+import { findEngineErrors, remembered, syntaxErrorOf } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
 import { REPLACE_CONF_ON_PROXMOX, USE_REPAIR } from '../../conf/repair-advice.ts';
 import { quote } from '../../shell-word.ts';
@@ -11,13 +11,13 @@ const SHARED_CONF = '/etc/pve/corosync.conf';
 
 const describeSyntaxError = remembered((text): string | null => {
   if (text.trim() === '') return 'is empty.';
-  const error = syntaxErrorOf(diagnose(text));
+  const error = syntaxErrorOf(findEngineErrors(text));
   return error && `has a syntax error in line ${error.line}: ${error.message}`;
 });
 
 /** Some of our rules are stricter than Corosync, so such an error is only a likely reason for a failed start. */
 export const describeFirstError = remembered((text): string | null => {
-  const error = diagnose(text, { hasTree: false }).find(({ severity }) => severity === 'error');
+  const [error] = findEngineErrors(text);
   return error === undefined ? null : `line ${error.line}: ${error.message}`;
 });
 

@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { EngineKind } from '../../conf/engines.ts';
-import { diagnose } from '../../conf/index.ts';
+import { findEngineErrors } from '../../conf/index.ts';
 import { engineSettings } from '../../engine/settings.ts';
 import { clusterKeysOf } from '../../engine/bundled/engine-files.ts';
 import type { NodeLayout } from '../../os/layout.ts';
@@ -26,9 +26,9 @@ export async function startFault(layout: NodeLayout, text: string, engine: Engin
     return cannot('Corosync is not installed on this node. Run there: pvecm install-corosync');
   }
   const environment = await ownEnvironment(layout, text);
-  const [fault] = diagnose(text, { dialect: corosync ? 'corosync3' : 'bundled', environment }).filter(
+  const [fault] = findEngineErrors(text, { dialect: corosync ? 'corosync3' : 'bundled', environment }).filter(
     // The bundled engine has its own rules for keys: keyFault.
-    ({ severity, rule }) => severity === 'error' && (corosync || rule !== 'authkey-missing'),
+    ({ rule }) => corosync || rule !== 'authkey-missing',
   );
   if (fault !== undefined) return cannot(fault.message, fault.line);
   return corosync ? corosyncRefuses(layout, text) : keyFault(layout, text);

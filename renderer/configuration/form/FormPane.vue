@@ -193,6 +193,7 @@ defineExpose({ show, showProblem });
         </header>
         <NodeTable
           v-model="text"
+          :dialect="dialect"
           :links="situation.links"
           :machines="machines"
           :problems="placed.ofNode"

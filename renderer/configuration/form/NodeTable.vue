@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { Trash2 } from '@lucide/vue';
 import { computed } from 'vue';
-import { model, parse, type Diagnostic } from '../../../agent/conf/index.ts';
+import { model, parse, type Diagnostic, type Dialect } from '../../../agent/conf/index.ts';
 import { removeSection } from '../../../agent/conf/edits.ts';
 import { withoutLink } from '../../../agent/conf/link-edits.ts';
 import { nodeSetting, withTyped } from '../../../agent/conf/setting-edits.ts';
@@ -14,7 +14,8 @@ import AddressField from '../../addresses/AddressField.vue';
 
 /** The nodelist as a table with a row per node and a column per link. */
 const text = defineModel<string>({ required: true });
-const { links, machines, problems } = defineProps<{
+const { dialect, links, machines, problems } = defineProps<{
+  dialect: Dialect;
   links: readonly number[];
   /** In the order of the nodelist. */
   machines: readonly Machine[];
@@ -79,7 +80,7 @@ const typed = (event: Event): string => (event.target instanceof HTMLInputElemen
                 v-if="links.length > 1"
                 :label="`Remove link ${link} from every node`"
                 :icon="Trash2"
-                @click="take(withoutLink(text, link))"
+                @click="take(withoutLink(text, link, dialect))"
               />
             </span>
           </th>

@@ -101,7 +101,7 @@ function take(made: Result<string, string>): void {
           size="s"
           :icon="Trash2"
           data-testid="remove-link"
-          @click="take(withoutLink(ring.text, link.link))"
+          @click="take(withoutLink(ring.text, link.link, dialect))"
         >
           Remove link {{ link.link }}
         </Button>

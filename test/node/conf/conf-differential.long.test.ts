@@ -8,7 +8,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, networkInterfaces, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, describe, test } from 'node:test';
-import { diagnose, findingsOfLines, syntaxErrorOf } from '../../../agent/conf/diagnose.ts';
+import { findEngineErrors, findingsOfLines, syntaxErrorOf } from '../../../agent/conf/diagnose.ts';
 import { accidentalFile } from './conf-accidents.ts';
 
 const COROSYNC = '/usr/sbin/corosync';
@@ -71,9 +71,7 @@ describe('comparison with corosync -t', { skip }, () => {
       const text = accidentalFile(seed, NAME);
       writeFileSync(file, text);
       const { taken, words, line } = verdictOf(file);
-      const all = diagnose(text, { environment }).filter(
-        ({ severity, rule }) => severity === 'error' && rule !== 'local-address-absent',
-      );
+      const all = findEngineErrors(text, { environment }).filter(({ rule }) => rule !== 'local-address-absent');
       // Rules that are stricter on purpose do not count when Corosync accepts the file.
       const isOurs = ({ rule }: (typeof all)[number]): boolean => !STRICTER.has(rule) && !AT_START.has(rule);
       const ours = taken ? all.filter(isOurs) : all;

@@ -318,7 +318,8 @@ describe('a change of an adopted cluster', () => {
     const [name = ''] = NAMES;
     const renamed = planAdopted(proxmox, wanted(conf.replace(`name: ${name}\n`, 'name: other\n')), [], digest);
     assert.match(renamed.ok ? '' : renamed.error, /cannot get another name here/);
-    const device = 'quorum {\n  device {\n    model: net\n    net {\n      host: 10.243.114.9\n    }\n  }\n';
+    const device =
+      'quorum {\n  device {\n    model: net\n    votes: 1\n    net {\n      host: 10.243.114.9\n    }\n  }\n';
     const witnessed = planAdopted(proxmox, wanted(conf.replace('quorum {\n', device)), [], digest);
     assert.match(witnessed.ok ? '' : witnessed.error, /run "pvecm qdevice setup 10\.243\.114\.9"/);
   });

@@ -193,7 +193,7 @@ describe('pvecm conf check', () => {
     assert.equal(status, 0);
     assert.match(
       stdout,
-      /warning: Corosync 3 would refuse this file: .*\n.*\n.*checked for Corosync 2, because it has rrp_mode: passive; Corosync 3 would refuse/,
+      /warning: Corosync 3 would reject this file: .*\n.*\n.*checked for Corosync 2, because it has rrp_mode: passive; Corosync 3 would reject/,
     );
     assert.match(check('--json', '--dialect', 'corosync3', old).stdout, /crypto-needs-knet.*"dialect":"corosync3"/);
     assert.doesNotMatch(check(file('two.conf', GOOD.replace('quorum {', '$&\n  two_node: 1'))).stdout, /etc\/pve/);

@@ -6,11 +6,13 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
+import { findingsOfLines } from '../../../agent/conf/diagnose.ts';
 import {
   applyEdits,
   cmapOf,
   diagnose,
   effectiveTimers,
+  findEngineErrors,
   format,
   multicastGroup,
   parse,
@@ -49,9 +51,7 @@ const STRICTER = new Set([
 ]);
 
 const errorsOf = ({ text, env, verdict }: Case) =>
-  diagnose(text, { environment: env }).filter(
-    ({ severity, rule }) => severity === 'error' && !(verdict === 'ok' && STRICTER.has(rule)),
-  );
+  findEngineErrors(text, { environment: env }).filter(({ rule }) => !(verdict === 'ok' && STRICTER.has(rule)));
 
 /** Reasons that depend on the machine's users and files, which our checks do not know. */
 const OF_THE_MACHINE = /Can't open logfile|Could not open|Cannot chdir|(user|group) .* not|'nosuch/;
@@ -96,8 +96,9 @@ describe('the corpus of Corosync’s verdicts', () => {
   test('on clusters of Proxmox VE its own parser must be able to read the file too', () => {
     const taken = cases.filter(({ verdict }) => verdict === 'ok');
     const wrong = taken.filter(({ text, proxmox }) => {
-      const ours = diagnose(text, { proxmox: true }).map(({ rule }) => rule);
-      const ofItself = ours.some((rule) => rule.startsWith('proxmox-'));
+      const found = diagnose(text, { proxmox: true });
+      const ours = found.map(({ rule }) => rule);
+      const ofItself = found.some(({ rule, severity }) => severity === 'error' && rule.startsWith('proxmox-'));
       // A node without an address has a finding of its own, on every cluster.
       return proxmox === undefined ? ofItself : !ofItself && !/address-missing|node-empty/.test(ours.join());
     });
@@ -110,7 +111,12 @@ describe('the corpus of Corosync’s verdicts', () => {
   test('an error is at the line that Corosync reports', () => {
     const elsewhere = cases.filter((one) => {
       if (one.line === undefined || one.verdict === 'ok' || OF_THE_MACHINE.test(one.reason)) return false;
-      return !errorsOf(one).some(({ line }) => line === one.line);
+      // Invisible characters are reported in place of the errors that they cause.
+      const hasCause = errorsOf(one).some(({ rule }) => rule === 'strange-character');
+      const errors = hasCause
+        ? findingsOfLines(one.text).filter(({ severity }) => severity === 'error')
+        : errorsOf(one);
+      return !errors.some(({ line }) => line === one.line);
     });
     assert.deepEqual(
       elsewhere.map(({ rule, line, reason }) => `${rule} line ${line}: ${reason}`),

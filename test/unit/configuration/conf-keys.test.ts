@@ -105,7 +105,11 @@ describe('a value that Corosync or corosync-qdevice takes', () => {
   test('is told from one that corosync-qdevice refuses', () => {
     for (const line of ['port: 0', 'connect_timeout: 10', 'tls: maybe']) {
       const [found] = diagnose(inNet(line), { dialect: 'corosync3' }).filter(({ rule }) => /choice|number/.test(rule));
-      assert.deepEqual([found?.severity, found?.why], ['warning', 'corosync-qdevice does not start with it.'], line);
+      assert.deepEqual(
+        [found?.severity, found?.why],
+        ['error', 'corosync-qdevice exits, so the QDevice casts no vote.'],
+        line,
+      );
     }
   });
 });

@@ -21,7 +21,7 @@ const IN_THE_CORPUS = [
   'text-after-closing-brace tie-breaker-node tie-breaker-odd tie-breaker-off timer-too-short timer-very-long token-too-short',
   'token-very-short totem-missing totem-version tree-needs-majority',
   'trailing-comment ttl-needs-udp two-node-count two-node-device two-node-tie-breaker two-node-wait uidgid-key unknown-key unknown-section',
-  'unresolvable',
+  'unresolvable qdevice-ffsplit-node-votes qdevice-ffsplit-votes qdevice-host qdevice-model',
 ].flatMap((line) => line.split(' '));
 
 interface Case {
@@ -49,7 +49,9 @@ const rules = (text: string, dialect: 'corosync3' | 'bundled' = 'corosync3'): st
 
 describe('rules', () => {
   test('keep their names, and each one is triggered', () => {
-    const met = new Set(cases.flatMap(({ text, env }) => diagnose(text, { environment: env }).map(({ rule }) => rule)));
+    const met = new Set(
+      cases.flatMap(({ text, env }) => diagnose(text, { environment: env, hasTree: true }).map(({ rule }) => rule)),
+    );
     assert.deepEqual([...met].sort(), [...IN_THE_CORPUS].sort());
   });
 
@@ -64,19 +66,19 @@ describe('rules', () => {
       diagnose(text, { environment: { ...machine, ...facts } }).map(({ line, message }) => `${line}: ${message}`);
     assert.deepEqual(says(GOOD), []);
     assert.deepEqual(says(GOOD.replace('10.0.0.3', 'nosuchhost')), [
-      '23: ring0_addr nosuchhost cannot be resolved on this machine.',
+      '23: ring0_addr nosuchhost cannot be resolved on this host.',
     ]);
     const swapped = GOOD.replace('10.0.0.1', 'x').replace('10.0.0.2', '10.0.0.1').replace('x', '10.0.0.2');
-    assert.deepEqual(says(swapped), ['11: ring0_addr 10.0.0.2 is on no interface of this machine (n1).']);
+    assert.deepEqual(says(swapped), ['11: ring0_addr 10.0.0.2 is not assigned to any interface of this host (n1).']);
     // Debian's installer writes the host's name into /etc/hosts like this.
     assert.deepEqual(says(GOOD.replace('10.0.0.1', 'n1'), { hosts: { n1: '127.0.1.1' } }), [
-      '11: ring0_addr n1 is 127.0.1.1 on this machine, where no other node can reach it.',
+      '11: ring0_addr n1 resolves to 127.0.1.1 on this host, which no other node can reach.',
     ]);
     assert.deepEqual(says(GOOD.replace('10.0.0.3', '10.0.0.255')).slice(-1), [
-      '23: 10.0.0.255 is the broadcast address of a network of this machine (10.0.0.1/24).',
+      '23: 10.0.0.255 is the broadcast address of a subnet of this host (10.0.0.1/24).',
     ]);
     const named = GOOD.replace('secauth: on', `secauth: on\n  keyfile: ${key}.d`);
-    assert.match(says(named, { paths: { [`${key}.d`]: { kind: 'folder' } } }).join(), /is a folder, not a file/);
+    assert.match(says(named, { paths: { [`${key}.d`]: { kind: 'folder' } } }).join(), /is a directory, not a file/);
     assert.match(says(GOOD, { paths: { [key]: { kind: 'file', bytes: 64 } } }).join(), /has 64 bytes/);
   });
 

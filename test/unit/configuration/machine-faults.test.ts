@@ -50,9 +50,12 @@ test('an address that is gone, and a name that stands for loopback, are named', 
   assert.equal(await faults('127.0.0.1', '127.0.0.2'), '');
   assert.match(
     await faults('203.0.113.1', '203.0.113.2'),
-    /^in corosync.conf, ring0_addr 203.0.113.1 is on no interface/,
+    /^in corosync.conf, ring0_addr 203.0.113.1 is not assigned to any interface/,
   );
-  assert.match(await faults('localhost', '203.0.113.2'), /ring0_addr localhost is .* on this machine.*: give the name/);
+  assert.match(
+    await faults('localhost', '203.0.113.2'),
+    /ring0_addr localhost resolves to .* on this host.*: give the name/,
+  );
 });
 
 test('each disk that takes no writes is named once', () => {

@@ -188,7 +188,7 @@ describe('refused, with the reason', () => {
   });
 
   test('a second ring that is not used', () => {
-    assert.match(refusal({ links: 2 }), /addresses of a second ring, and rrp_mode is none/);
+    assert.match(refusal({ links: 2 }), /addresses for a second ring, but rrp_mode is none/);
   });
 
   test('a third ring', () => {
@@ -196,7 +196,10 @@ describe('refused, with the reason', () => {
   });
 
   test('rrp_mode with knet', () => {
-    assert.match(refusal({ links: 2, totem: ['transport: knet', 'rrp_mode: passive'] }), /udp and udpu, not for knet/);
+    assert.match(
+      refusal({ links: 2, totem: ['transport: knet', 'rrp_mode: passive'] }),
+      /udp or udpu transport, not knet/,
+    );
   });
 
   test('a ping timeout that is too short for any answer', () => {
@@ -214,7 +217,7 @@ describe('refused, with the reason', () => {
 
   test('broadcast, which the engine does not have', () => {
     const interfaces = [['linknumber: 0', 'broadcast: yes']];
-    assert.match(refusal({ totem: ['transport: udp'], interfaces }), /does not broadcast/);
+    assert.match(refusal({ totem: ['transport: udp'], interfaces }), /does not support broadcast/);
   });
 
   test('a cluster without a name', () => {

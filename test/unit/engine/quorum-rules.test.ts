@@ -19,7 +19,7 @@ const conf = (votes: readonly number[], ...lines: string[]): string =>
   );
 
 const found = (text: string, dialect: 'corosync3' | 'bundled' = 'bundled'): string[] =>
-  diagnose(text, { dialect })
+  diagnose(text, { dialect, hasTree: true })
     .filter(({ severity }) => severity !== 'info')
     .map(({ rule, severity }) => `${severity} ${rule}`)
     .filter((text) => !text.endsWith('no-crypto'));
@@ -49,7 +49,7 @@ describe('diagnostics about votes', () => {
     const device = conf([1, 1, 1, 1], 'device {', '  model: net', '  votes: 1', '}');
     assert.deepEqual(found(device), ['error device-not-bundled']);
     assert.deepEqual(found(device.replace('  votes: 1\n', '  votes: 1\n  net {\n    host: w\n  }\n')), []);
-    assert.deepEqual(found(device, 'corosync3'), []);
+    assert.deepEqual(found(device, 'corosync3'), ['error qdevice-host']);
   });
 
   test('auto_tie_breaker and last_man_standing with an odd number of votes need wait_for_all', () => {
@@ -61,7 +61,7 @@ describe('diagnostics about votes', () => {
   test('Corosync: rules with which a part goes on and cannot write to /etc/pve are reported before they apply', () => {
     for (const line of ['last_man_standing: 1', 'allow_downscale: 1'])
       assert.deepEqual(found(conf([1, 1, 1], line), 'corosync3'), ['warning tree-needs-majority']);
-    const [two] = diagnose(conf([1, 1], 'two_node: 1'), { dialect: 'corosync3' }).filter(
+    const [two] = diagnose(conf([1, 1], 'two_node: 1'), { hasTree: true }).filter(
       ({ rule }) => rule === 'tree-needs-majority',
     );
     assert.match(two?.message ?? '', /only the one with the lower nodeid can write/);

@@ -1,0 +1,314 @@
+/** Rules for `quorum.device`, which corosync-qdevice reads. qdevice-faults.ts has the conditions; this file explains and fixes them. */
+import { familyOf } from '../address.ts';
+import { fitExpectedVotes, withoutDevice } from '../device.ts';
+import { applyEdits, deletionOfLines, removeKey, setValue } from '../edits.ts';
+import type { KeyFact } from '../key-facts.ts';
+import { model, wholeNumber } from '../model.ts';
+import {
+  acceptsValue,
+  findQDeviceFaults,
+  isHost,
+  listHeuristics,
+  normalizeSwitch,
+  QDEVICE_KEYS,
+  type QDeviceFault,
+} from '../qdevice-faults.ts';
+import { entryAt, parse, placeOfKey, placeOfSection, sectionsAt, valueRange } from '../syntax.ts';
+import type { ConfDocument, PlaceOfKey } from '../syntax.ts';
+import { describeInvalidValue, suggestValue } from './invalid-values.ts';
+import { editing, nearest, replacing, type Fix, type Mistake, type Report, type Subject } from './report.ts';
+
+const DEVICE = 'quorum.device';
+const NET = 'quorum.device.net';
+const HEURISTICS = 'quorum.device.heuristics';
+const EXITS = 'corosync-qdevice exits, so the QDevice casts no vote.';
+const NEVER_CONNECTS = 'corosync-qdevice never connects, so the QDevice casts no vote.';
+/** QDEVICE_DEFAULT_HEURISTICS_MAX_EXECS (qdevices/qdevice-config.h). */
+const MAX_HEURISTICS = 32;
+/** In milliseconds: the shortest heartbeat interval that corosync-qnetd accepts. */
+const SHORT_TIMEOUT = 1000;
+
+export function checkQDevice({ document, dialect }: Subject, report: Report): void {
+  const conf = model(document);
+  if (dialect === 'bundled') {
+    // The bundled engine has its own client (quorum.ts has its rules), and clusters run with these values.
+    for (const fact of QDEVICE_KEYS) {
+      const value = entryAt(document, fact.section, fact.name)?.value;
+      if (value !== undefined && !acceptsValue(fact, value))
+        report.warn({
+          ...explainValue(document, fact),
+          why: 'corosync-qdevice would exit after a switch to Corosync.',
+        });
+    }
+    return;
+  }
+  const isEmpty = conf.deviceKeys.size === 0 && sectionsAt(document, DEVICE).length > 0;
+  const faults = isEmpty ? [{ kind: 'model' } as const] : findQDeviceFaults(conf);
+  for (const fault of faults) report.error({ ...explainFault(document, fault), rejectedBy: 'corosync-qdevice' });
+  if (conf.quorum.device === null) return;
+  checkDoubtfulValues(document, faults, report);
+  checkHeuristics(document, report);
+}
+
+/** The value of a key, or else the innermost section of the QDevice that exists. */
+function placeOf(document: ConfDocument, path: string, name: string): PlaceOfKey {
+  if (entryAt(document, path, name) !== null) return placeOfKey(document, path, name);
+  const [section] = [path, DEVICE, 'quorum'].flatMap((candidate) => sectionsAt(document, candidate));
+  return { ...placeOfSection(section), key: `${path}.${name}` };
+}
+
+const useFfsplit = (text: string): string =>
+  fitExpectedVotes(setValue(setValue(text, NET, 'algorithm', 'ffsplit'), DEVICE, 'votes', '1'));
+
+/** Corosync derives the votes for lms only if every node has one vote and expected_votes is not set. */
+function useLms(text: string): string {
+  const { nodelist, quorum } = model(parse(text));
+  const changed = setValue(text, NET, 'algorithm', 'lms');
+  if (quorum.expectedVotes === null && nodelist.every(({ votes }) => votes === 1))
+    return removeKey(changed, DEVICE, 'votes');
+  return withDeviceVotes(changed);
+}
+
+/** Sets the votes that the algorithm is designed for: 1 for ffsplit, otherwise one less than all nodes have. */
+export function withDeviceVotes(text: string): string {
+  const { nodelist, quorum } = model(parse(text));
+  const votes = quorum.device?.algorithm === 'ffsplit' ? 1 : nodelist.reduce((sum, node) => sum + node.votes, -1);
+  return fitExpectedVotes(setValue(text, DEVICE, 'votes', String(Math.max(1, votes))));
+}
+
+function withOneVotePerNode(text: string): string {
+  const entries = sectionsAt(parse(text), 'nodelist.node').flatMap((node) => node.entries);
+  const weighted = entries.filter(({ name, value }) => name === 'quorum_votes' && wholeNumber(value) !== 1);
+  const edits = weighted.map((entry) => ({ ...valueRange(entry), text: '1' }));
+  return fitExpectedVotes(applyEdits(text, edits));
+}
+
+/** The fixes that choose an algorithm; the one that suits the number of nodes comes first. */
+function listAlgorithmFixes(document: ConfDocument): Fix[] {
+  const fixes = [editing('Use ffsplit with 1 vote', document, useFfsplit), editing('Use lms', document, useLms)];
+  return model(document).nodelist.length % 2 === 0 ? fixes : fixes.reverse();
+}
+
+const useDefault = (document: ConfDocument, path: string, name: string): Fix =>
+  editing('Remove the line to use the default', document, (text) => removeKey(text, path, name));
+
+function explainValue(document: ConfDocument, fact: KeyFact): Mistake {
+  const { section, name, type } = fact;
+  const value = model(document).deviceKeys.get(`${section}.${name}`) ?? '';
+  const at = placeOf(document, section, name);
+  const meant = name === 'model' ? 'net' : suggestValue(fact, value);
+  const isOnItsLine = entryAt(document, section, name) !== null;
+  return {
+    rule: type.kind === 'number' ? 'number' : 'choice-ignored',
+    at,
+    message: describeInvalidValue(fact, value),
+    why: EXITS,
+    fix: meant === null || !isOnItsLine ? null : replacing(`Change to "${meant}"`, at, meant),
+    fallbacks: name === 'algorithm' ? listAlgorithmFixes(document) : [useDefault(document, section, name)],
+  };
+}
+
+function explainFault(document: ConfDocument, fault: QDeviceFault): Mistake {
+  if (fault.kind === 'value') return explainValue(document, fault.fact);
+  const { deviceKeys, nodelist } = model(document);
+  const read = (path: string, name: string): string => deviceKeys.get(`${path}.${name}`) ?? '';
+  const set = (path: string, name: string, value: string, title = `Set "${name}: ${value}"`): Fix =>
+    editing(title, document, (text) => setValue(text, path, name, value));
+  const removal = editing('Remove the QDevice', document, withoutDevice);
+  const host = read(NET, 'host');
+  switch (fault.kind) {
+    case 'model':
+      return {
+        rule: 'qdevice-model',
+        at: placeOf(document, DEVICE, 'model'),
+        message: 'The QDevice needs "model: net".',
+        why: 'Without a model, Corosync ignores the device section and corosync-qdevice exits.',
+        fix: set(DEVICE, 'model', 'net'),
+        fallbacks: [
+          editing('Set "model: net" and the votes, without two_node', document, (text) =>
+            withDeviceVotes(removeKey(setValue(text, DEVICE, 'model', 'net'), 'quorum', 'two_node')),
+          ),
+          removal,
+        ],
+      };
+    case 'provider':
+      return {
+        rule: 'no-quorum',
+        at: placeOfKey(document, 'quorum', 'provider'),
+        message: 'A QDevice needs "provider: corosync_votequorum".',
+        why: 'Without it, votes are not counted and corosync-qdevice exits. A network partition causes split brain.',
+        fix: set('quorum', 'provider', 'corosync_votequorum'),
+      };
+    case 'nodelist':
+      return {
+        rule: 'qdevice-nodelist',
+        at: placeOf(document, DEVICE, 'model'),
+        message: 'A QDevice needs a nodelist in which every node has a nodeid or a ring0_addr.',
+        why: EXITS,
+        fix: removal,
+      };
+    case 'cluster-name':
+      return {
+        rule: 'cluster-name-missing',
+        at: placeOfKey(document, 'totem', 'cluster_name'),
+        message: 'cluster_name is missing, and a QDevice needs it.',
+        why: `${EXITS} With TLS, the name must match the client certificate.`,
+        fix: set('totem', 'cluster_name', 'cluster'),
+      };
+    case 'host-missing':
+      return {
+        rule: 'qdevice-host',
+        at: placeOf(document, NET, 'host'),
+        message: 'The QDevice has no host. Set "host" in its net section to the address of the corosync-qnetd server.',
+        why: 'Without it, the QDevice casts no vote.',
+        fix: adoptMisplacedHost(document),
+        fallbacks: [removal],
+      };
+    case 'host-invalid': {
+      const [, bracketed, plain, port] =
+        /^["']?(?:\w+:\/\/)?(?:\[([^\]]+)\]|([^\s"'/:,;]+|[^\s"'/,;]+))(?::(\d+))?(?:[\s"'/;].*)?$/.exec(host) ?? [];
+      const bare = bracketed ?? plain ?? '';
+      const withPort = (text: string): string => (port === undefined ? text : setValue(text, NET, 'port', port));
+      return {
+        rule: 'qdevice-host',
+        at: placeOf(document, NET, 'host'),
+        message: `"${host}" is not an IP address or host name.`,
+        why: `${NEVER_CONNECTS} A port belongs in the "port" key.`,
+        fix: isHost(bare)
+          ? editing(`Change to "${bare}"${port === undefined ? '' : ` with port ${port}`}`, document, (text) =>
+              withPort(setValue(text, NET, 'host', bare)),
+            )
+          : null,
+        fallbacks: [removal],
+      };
+    }
+    case 'ip-version':
+      return {
+        rule: 'qdevice-ip-version',
+        at: placeOf(document, NET, 'force_ip_version'),
+        message: `force_ip_version is ${read(NET, 'force_ip_version')}, but ${host} is an IPv${familyOf(host)} address.`,
+        why: NEVER_CONNECTS,
+        fix: useDefault(document, NET, 'force_ip_version'),
+      };
+    case 'tie-breaker': {
+      const value = read(NET, 'tie_breaker');
+      const named = nodelist.find(({ name }) => name === value)?.nodeId?.toString();
+      const meant = named ?? nearest(value, ['lowest', 'highest']);
+      return {
+        rule: 'qdevice-tie-breaker',
+        at: placeOf(document, NET, 'tie_breaker'),
+        message: `tie_breaker must be "lowest", "highest" or a node ID, not "${value}".`,
+        why: EXITS,
+        fix: meant === null ? null : set(NET, 'tie_breaker', meant, `Change to "${meant}"`),
+        fallbacks: [useDefault(document, NET, 'tie_breaker')],
+      };
+    }
+    case 'timeout':
+      return {
+        rule: 'qdevice-timeout',
+        at: placeOf(document, DEVICE, 'timeout'),
+        message: `corosync-qdevice cannot run its timers with a timeout of ${read(DEVICE, 'timeout')} ms.`,
+        why: EXITS,
+        fix: useDefault(document, DEVICE, 'timeout'),
+      };
+    case 'ffsplit-votes':
+      return {
+        rule: 'qdevice-ffsplit-votes',
+        at: placeOf(document, DEVICE, 'votes'),
+        message: `The ${deviceKeys.has(`${NET}.algorithm`) ? '' : 'default '}algorithm ffsplit needs "votes: 1" in the device section.`,
+        why: `${EXITS} Corosync still expects its votes.`,
+        fix: editing('Set "votes: 1"', document, withDeviceVotes),
+      };
+    case 'ffsplit-node-votes': {
+      const index = nodelist.findIndex(({ votes }) => votes !== 1);
+      const entries = sectionsAt(document, 'nodelist.node')[index]?.entries;
+      const entry = entries?.findLast(({ name }) => name === 'quorum_votes');
+      return {
+        rule: 'qdevice-ffsplit-node-votes',
+        at: entry === undefined ? placeOf(document, NET, 'algorithm') : valueRange(entry),
+        message: `The QDevice algorithm ffsplit needs exactly 1 vote per node, but ${nodelist[index]?.name ?? 'this node'} has ${nodelist[index]?.votes}.`,
+        why: `${EXITS} Corosync still expects its votes.`,
+        fix: editing('Give every node 1 vote', document, withOneVotePerNode),
+      };
+    }
+    case 'two-nodes-only':
+      return {
+        rule: 'qdevice-two-nodes',
+        at: placeOf(document, NET, 'algorithm'),
+        message: `The algorithm 2nodelms needs exactly two nodes, but the nodelist has ${nodelist.length}.`,
+        why: `corosync-qnetd rejects the cluster. ${EXITS}`,
+        fallbacks: listAlgorithmFixes(document),
+      };
+  }
+}
+
+/** Finds a `host` that is misspelled, or is in `device` instead of `net`. */
+function adoptMisplacedHost(document: ConfDocument): Fix | null {
+  const entries = [...sectionsAt(document, DEVICE), ...sectionsAt(document, NET)].flatMap((section) => section.entries);
+  const entry = entries.find(
+    ({ name, value }) => name !== 'port' && nearest(name, ['host', 'hostname', 'address']) !== null && isHost(value),
+  );
+  if (entry === undefined) return null;
+  return editing(`Use ${entry.value} as the host`, document, (text) =>
+    setValue(applyEdits(text, [deletionOfLines(entry.line)]), NET, 'host', entry.value),
+  );
+}
+
+/** corosync-qdevice runs with these values, but they defeat its purpose. */
+function checkDoubtfulValues(document: ConfDocument, faults: readonly QDeviceFault[], report: Report): void {
+  const { nodelist, quorum } = model(document);
+  const has = (kind: QDeviceFault['kind']): boolean => faults.some((fault) => fault.kind === kind);
+  const numberAt = (path: string, name: string): number | null =>
+    wholeNumber(entryAt(document, path, name)?.value ?? null);
+  const tieNode = numberAt(NET, 'tie_breaker');
+  if (tieNode !== null && !has('tie-breaker') && nodelist.every(({ nodeId }) => nodeId !== null && nodeId !== tieNode))
+    report.warn({
+      rule: 'qdevice-tie-breaker',
+      at: placeOf(document, NET, 'tie_breaker'),
+      message: `tie_breaker is ${tieNode}, but no node has this ID.`,
+      why: 'After an even split, the QDevice cannot prefer the intended partition.',
+      fix: useDefault(document, NET, 'tie_breaker'),
+    });
+  if (numberAt(DEVICE, 'votes') === 0 && !has('ffsplit-votes'))
+    report.warn({
+      rule: 'qdevice-no-votes',
+      at: placeOf(document, DEVICE, 'votes'),
+      message: 'The QDevice has 0 votes.',
+      why: 'It has no effect on quorum.',
+      fix: editing(`Set the votes for ${quorum.device?.algorithm}`, document, withDeviceVotes),
+    });
+  for (const name of ['timeout', 'sync_timeout']) {
+    const ms = numberAt(DEVICE, name);
+    if (ms === null || ms < 0 || ms >= SHORT_TIMEOUT || (name === 'timeout' && has('timeout'))) continue;
+    report.warn({
+      rule: 'qdevice-timeout',
+      at: placeOf(document, DEVICE, name),
+      message: `The QDevice ${name} is only ${ms} ms. The unit is milliseconds.`,
+      why: 'Corosync drops the vote of the QDevice after any short delay.',
+      fix: useDefault(document, DEVICE, name),
+    });
+  }
+}
+
+function checkHeuristics(document: ConfDocument, report: Report): void {
+  const commands = listHeuristics(model(document));
+  const mode = normalizeSwitch(entryAt(document, HEURISTICS, 'mode')?.value ?? 'off');
+  if (mode !== 'on' && mode !== 'sync') return;
+  if (commands.length === 0 || commands.length > MAX_HEURISTICS)
+    report.warn({
+      rule: 'qdevice-heuristics',
+      at: placeOf(document, HEURISTICS, 'mode'),
+      message: `Heuristics need 1 to ${MAX_HEURISTICS} exec_NAME commands, but the section has ${commands.length}.`,
+      why: 'corosync-qdevice disables heuristics and votes without them.',
+      fix: editing('Set "mode: off"', document, (text) => setValue(text, HEURISTICS, 'mode', 'off')),
+    });
+  for (const name of commands) {
+    if (/^["']?\//.test(entryAt(document, HEURISTICS, name)?.value ?? '/')) continue;
+    report.warn({
+      rule: 'qdevice-heuristics',
+      at: placeOf(document, HEURISTICS, name),
+      message: `${name} must start with the absolute path of a program.`,
+      why: 'corosync-qdevice does not search PATH, so the command fails on every node.',
+    });
+  }
+}
