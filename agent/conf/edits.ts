@@ -199,7 +199,7 @@ const lineText = (document: ConfDocument, line: number): string => document.line
 const indentOf = (text: string): string => /^[ \t]*/.exec(text)?.[0] ?? '';
 
 /** The indentation of one level in this file. */
-function indentStep(document: ConfDocument): string {
+export function indentStep(document: ConfDocument): string {
   for (const section of document.root.sections) {
     const inner = section.entries[0]?.line ?? section.sections[0]?.line;
     const indent = inner === undefined ? '' : indentOf(lineText(document, inner));
@@ -223,7 +223,7 @@ function insertLines(
   const ending = document.lines.some(({ text }) => text.endsWith('\r')) ? '\r' : '';
   const before = (line ?? document.lines.length + 1) - 1;
   const all = print(document).split('\n');
-  all.splice(before, 0, ...lines.map((one) => `${indent}${one}${ending}`));
+  all.splice(before, 0, ...lines.map((text) => `${text === '' ? '' : indent}${text}${ending}`));
   return all.join('\n');
 }
 

@@ -41,6 +41,8 @@ export interface ConfFacts {
   readonly hasTree: boolean;
   /** The cluster belongs to Proxmox VE. */
   readonly proxmox?: boolean;
+  /** Pacemaker manages the cluster, without our agent. */
+  readonly pacemaker?: boolean;
   readonly ring?: KnownRing | undefined;
   /** Nodes that the file adds and that start as soon as it runs. Any other new node counts as absent. */
   readonly joining?: readonly number[] | undefined;

@@ -57,7 +57,14 @@ import type {
   ReachQuestion,
 } from './api/clusters.ts';
 import type { HaCalls } from './api/ha.ts';
-import type { MembershipCalls, PlanAnswers, ProcedurePlan, RemovalPlan, WitnessPlan } from './api/membership.ts';
+import type {
+  JoinAddresses,
+  MembershipCalls,
+  PlanAnswers,
+  ProcedurePlan,
+  RemovalPlan,
+  WitnessPlan,
+} from './api/membership.ts';
 import type { RepairCalls } from './api/repair.ts';
 import type { RollingCalls } from './api/rolling.ts';
 import type { ClusterCheckup, IncidentCalls, LinkHistory, LinkHistoryQuery, StopDetails } from './api/health.ts';
@@ -463,8 +470,13 @@ export interface BackendApi
   fileVersion(hostId: string, id: string): Promise<StoredVersion>;
 
   createCluster(hostId: string, request: CreateRequest): Promise<{ operation: string }>;
-  preflightJoin(clusterId: string, hostIds: readonly string[]): Promise<JoinPreflight>;
-  join(clusterId: string, hostIds: readonly string[], answers?: PlanAnswers): Promise<{ operation: string }>;
+  preflightJoin(clusterId: string, hostIds: readonly string[], addresses?: JoinAddresses): Promise<JoinPreflight>;
+  join(
+    clusterId: string,
+    hostIds: readonly string[],
+    answers?: PlanAnswers,
+    addresses?: JoinAddresses,
+  ): Promise<{ operation: string }>;
   /** Says what removing these nodes together would do. Changes nothing. */
   planRemoval(clusterId: string, nodeIds: readonly number[]): Promise<RemovalPlan | null>;
   /**

@@ -9,14 +9,18 @@ import { useLiveChange } from './live-change.ts';
 import LivePlanView from './LivePlanView.vue';
 
 /** Gives a node or the cluster another name. `nodeId`: null for the cluster. */
-const { clusterId, nodeId } = defineProps<{ clusterId: string; nodeId: number | null }>();
+const {
+  clusterId,
+  nodeId,
+  name: proposedName,
+} = defineProps<{ clusterId: string; nodeId: number | null; name: string | null }>();
 const emit = defineEmits<{ close: [] }>();
 
 const fleet = useFleet();
 const cluster = fleet.clusters.find(({ id }) => id === clusterId) ?? null;
 const node = cluster?.members.find((member) => member.nodeId === nodeId) ?? null;
 const from = (nodeId === null ? cluster?.name : node?.name) ?? '';
-const to = ref(from);
+const to = ref(proposedName ?? from);
 const { planned, planning, starting, plan, start } = useLiveChange(clusterId, () => emit('close'));
 const isChanged = computed(() => to.value.trim() !== '' && to.value.trim() !== from);
 

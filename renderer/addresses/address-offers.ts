@@ -43,7 +43,7 @@ export function machineOf(node: ConfNode, cluster: ClusterView | null, hosts: re
     node,
     name: node.name ?? `node ${node.nodeId ?? '?'}`,
     addresses: report === null ? null : offersOf(report, node),
-    old: host?.connection.kind !== 'connected',
+    old: report !== null && host?.connection.kind !== 'connected',
   };
 }
 

@@ -25,6 +25,7 @@ export function knownFactsOf(cluster: ClusterView): Omit<ConfFacts, 'running'> {
     dialect: adopted?.dialect ?? dialectOfEngine(engine),
     hasTree: adopted === null,
     proxmox: capabilities.proxmoxConfRules,
+    pacemaker: adopted?.manager === 'pacemaker',
     watchdog,
     ring: isKnown ? { members: members.map(toKnownMember), quorum, localNode: reporter.nodeId } : undefined,
   };

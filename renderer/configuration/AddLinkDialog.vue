@@ -60,7 +60,7 @@ function add(): void {
         other links use all of them. A new link needs another network that connects every node.
       </Banner>
       <p v-if="isUnknown" class="muted">
-        Enter the first address. If it ends like that node’s other address, the rest is filled in alike.
+        Enter the first address. If its last number matches that node’s existing address, the others are filled in.
       </p>
       <label v-for="{ node, name, offers, addresses, old } in rows" :key="node.nodeId ?? 0" class="row">
         <span class="name">{{ name }}</span>

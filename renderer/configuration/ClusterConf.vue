@@ -34,6 +34,9 @@ import { announced } from './edit-state.ts';
 import { followHistory } from './history.ts';
 import { asUnixText, LOCAL_FILE } from './local-file.ts';
 import { followMachines } from './machines.ts';
+import JoinNodeDialog from './membership/JoinNodeDialog.vue';
+import ProcedureButtons from './membership/ProcedureButtons.vue';
+import { useProcedures } from './membership/procedures.ts';
 import NodeVersions from './NodeVersions.vue';
 import OldDialect from './OldDialect.vue';
 import OpenMenu from './OpenMenu.vue';
@@ -46,6 +49,7 @@ const { cluster } = defineProps<{ cluster: ClusterView }>();
 
 const dialogs = useDialogs();
 const store = useConfEditor();
+const procedures = useProcedures();
 const { send } = store;
 const view = computed(() => store.view);
 const opened = computed(() => view.value?.opened ?? null);
@@ -76,6 +80,9 @@ const rollback = computed(() =>
 );
 const problems = computed(() => [...(rollback.value?.diagnostics ?? []), ...ofDraft.value]);
 const errors = computed(() => problems.value.filter(({ severity }) => severity === 'error').length);
+const offersProcedures = computed(
+  () => changed.value && store.overtaken === null && !store.isProcedureRunning && syntaxErrorOf(ofDraft.value) === null,
+);
 /** Undo must not bring back the settings of another file. */
 const undoKey = computed(() => withoutVersion(origin.value));
 
@@ -104,9 +111,11 @@ const whyNotApply = computed(() => {
   if (view.value?.isSent === true) return 'Your edit is being applied.';
   if (!changed.value) return 'No changes to apply.';
   if (errors.value > 0) return 'Fix the errors first.';
-  if (onTrial.value || cluster.apply !== null) return 'Another version is on trial. Keep it or roll it back first.';
+  if (onTrial.value || cluster.apply !== null)
+    return 'Another change is waiting for confirmation. Keep it or roll it back first.';
   if (readOnly.value) return 'The cluster is read-only.';
   if (store.failure !== null) return 'The cluster’s file cannot be read now.';
+  if (store.isProcedureRunning) return 'Wait until the running procedure has finished.';
   if (store.overtaken !== null) return 'Somebody else changed the file. Merge or discard your edit first.';
   return null;
 });
@@ -147,6 +156,11 @@ function apply(): void {
 onAsked('apply', apply, () => whyNotApply.value === null);
 // The banner then says what has happened.
 watch([() => store.overtaken !== null, () => cluster.id], () => (showApply.value = false));
+
+watch(
+  () => cluster.id,
+  () => (procedures.joinRequest = null),
+);
 
 function started(planned: string): void {
   send({ kind: 'apply-started', text: planned });
@@ -214,7 +228,7 @@ watch(
         </template>
       </Banner>
       <Banner v-if="runsInstead !== null" tone="warn" class="banner" data-testid="conf-not-in-effect">
-        /etc/pve has version {{ version }}, but the nodes that answer run version {{ runsInstead }}.
+        /etc/pve has version {{ version }}, but the reachable nodes run version {{ runsInstead }}.
       </Banner>
       <RejectedConf v-if="rejectedConf !== null" :conf="rejectedConf" class="banner">
         <Button v-if="rejectedLine !== null" size="s" @click="editor?.show(String(rejectedLine))">
@@ -235,8 +249,11 @@ watch(
           @discard="send({ kind: 'earlier-deleted' })"
         />
       </div>
+      <Banner v-if="store.isProcedureRunning && changed" tone="quiet" class="banner" data-testid="conf-procedure-runs">
+        A procedure is changing corosync.conf. Your draft is merged with the result when it has finished.
+      </Banner>
       <OvertakenEdit
-        v-if="store.overtaken !== null"
+        v-else-if="store.overtaken !== null"
         :overtaken="store.overtaken"
         :version="version"
         class="banner"
@@ -259,6 +276,9 @@ watch(
         :version="versionStep"
       >
         <template #compare><ComparePane :opened="opened" :edit="differs ? raised.text : null" /></template>
+        <template #procedures>
+          <ProcedureButtons v-if="offersProcedures" :cluster="cluster" :running="origin" :draft="text" />
+        </template>
         <template #status><NodeVersions :cluster="cluster" :version="version" /></template>
         <template #link="{ link, close }">
           <Button
@@ -282,6 +302,14 @@ watch(
       :digest="opened.file.digest"
       @started="started"
       @close="showApply = false"
+    />
+    <JoinNodeDialog
+      v-if="procedures.joinRequest !== null && opened !== null"
+      v-model:draft="text"
+      :cluster="cluster"
+      :running="opened.file.text"
+      :typed="procedures.joinRequest.typed"
+      @close="procedures.joinRequest = null"
     />
     <ConfHistoryDialog
       v-if="showHistory"

@@ -61,7 +61,12 @@ const {
   version?: VersionStep | null;
 }>();
 const text = defineModel<string>({ required: true });
-defineSlots<{ compare(): unknown; status(): unknown; link(shown: { link: number; close(): void }): unknown }>();
+defineSlots<{
+  compare(): unknown;
+  procedures(): unknown;
+  status(): unknown;
+  link(shown: { link: number; close(): void }): unknown;
+}>();
 
 /** The form or the text, as this user left it. */
 const EDITS_AS = 'ringmaster.edits-corosync-conf-as';
@@ -240,7 +245,7 @@ function press(event: KeyboardEvent): void {
             ref="form"
             v-model="text"
             :problems="problems"
-            :dialect="facts.dialect"
+            :facts="facts"
             :machines="nodeMachines"
             :undoable="editor?.undoable ?? { undo: false, redo: false }"
             @fix="fix"
@@ -256,6 +261,7 @@ function press(event: KeyboardEvent): void {
     </template>
     <template #problems>
       <h2>Problems</h2>
+      <slot name="procedures" />
       <ProblemList
         :problems="problems"
         :brief="tab === 'form'"
@@ -299,12 +305,11 @@ function press(event: KeyboardEvent): void {
             :ring="ring"
             :facts="facts"
             :cluster="cluster"
-            :machines="nodeMachines"
             :disabled="disabled"
             @edit="(made) => (text = made)"
           />
         </template>
-        <template #overlay><HostDropZone :cluster="cluster" /></template>
+        <template #hosts><HostDropZone v-if="cluster !== null" :cluster="cluster" /></template>
         <template #link="shown"><slot name="link" v-bind="shown" /></template>
       </RingPicture>
     </template>

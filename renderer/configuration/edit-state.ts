@@ -13,6 +13,7 @@ import {
   type Conflict,
   type Side,
 } from '../../agent/conf/index.ts';
+import { mergeDraft } from '../../agent/conf/membership-edits.ts';
 import type { EndedApply, OpenedConf } from '../../electron/host/api.ts';
 import type { DraftText } from '../drafts/drafts.ts';
 
@@ -131,7 +132,7 @@ export interface Overtaken {
 export function overtakenOf(state: EditState): Overtaken | null {
   const view = viewOf(state);
   if (view?.isOvertaken !== true) return null;
-  const merge = (winner: Side | null) => mergeConf(view.origin, view.text, groundOf(state), winner);
+  const merge = (winner: Side | null) => mergeDraft(view.origin, view.text, groundOf(state), winner);
   const merged = merge(null);
   if (merged.ok) return { conflicts: [], winners: [] };
   return { conflicts: merged.error, winners: (['ours', 'theirs'] as const).filter((side) => merge(side).ok) };
@@ -197,7 +198,7 @@ function byUser(state: EditState, view: EditView, event: UserEvent, savedMs: num
       return { ...kept, edit: null };
     case 'merged': {
       const ground = groundOf(state);
-      const merged = view.isOvertaken ? mergeConf(view.origin, view.text, ground, event.winner) : null;
+      const merged = view.isOvertaken ? mergeDraft(view.origin, view.text, ground, event.winner) : null;
       if (merged?.ok !== true) return state;
       const text = haveSameSettings(merged.value, ground) ? ground : setConfigVersion(merged.value, versionOf(ground));
       return { ...kept, edit: editOf(text, ground) };

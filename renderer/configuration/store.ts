@@ -1,15 +1,18 @@
 /** The editor of the shown cluster. It outlives its screen, so an edit comes back after a rollback on whichever page one is. */
 import { defineStore } from 'pinia';
 import { computed, shallowRef, watch } from 'vue';
+import type { OperationKind } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useDrafts } from '../drafts/store.ts';
 import { onTreeChanged, useFleet } from '../stores/fleet.ts';
+import { useToasts } from '../stores/toasts.ts';
 import { openDraft, type ConfDraft } from './draft.ts';
 import { overtakenOf, viewOf, type EditEvent } from './edit-state.ts';
 
 const RETRY_MS = 3_000;
 /** The empty path stands for the whole tree. The record of rollouts also changes with an apply that is refused. */
 const WATCHED = ['', 'corosync.conf', 'ringmaster/rollout.json'];
+const PROCEDURES: readonly OperationKind[] = ['join', 'remove-node', 'add-witness', 'remove-witness', 'live-change'];
 
 export const useConfEditor = defineStore('conf-editor', () => {
   const fleet = useFleet();
@@ -43,10 +46,44 @@ export const useConfEditor = defineStore('conf-editor', () => {
   );
 
   const state = computed(() => draft.value?.state.value ?? null);
+  const view = computed(() => (state.value === null ? null : viewOf(state.value)));
+  const overtaken = computed(() => (state.value === null ? null : overtakenOf(state.value)));
+
+  /** The operations that existed when the editor last led to a procedure; null when none is expected. */
+  const earlierOperations = shallowRef<readonly string[] | null>(null);
+  const procedures = computed(() =>
+    fleet.operations.filter(
+      ({ clusterId, id, kind }) =>
+        clusterId === fleet.cluster?.id && PROCEDURES.includes(kind) && earlierOperations.value?.includes(id) === false,
+    ),
+  );
+  const isProcedureDone = computed(() => procedures.value.some((operation) => operation.state === 'done'));
+  watch(isProcedureDone, (isDone) => isDone && send({ kind: 'cluster-changed' }), { flush: 'sync' });
+  // The user has asked for this change of the file, so the draft follows it without a question, unless there is a conflict.
+  watch(
+    () => isProcedureDone.value && state.value?.isStale === false && state.value.readingSinceMs === null,
+    (isRead) => {
+      if (!isRead) return;
+      earlierOperations.value = null;
+      if (overtaken.value?.conflicts.length !== 0) return;
+      send({ kind: 'merged', winner: null });
+      if (view.value?.isChanged === true)
+        useToasts().show('warn', 'Your draft has changes to apply', 'Review them under Configuration.', 'conf-draft');
+    },
+  );
+
   return {
     send,
-    view: computed(() => (state.value === null ? null : viewOf(state.value))),
-    overtaken: computed(() => (state.value === null ? null : overtakenOf(state.value))),
+    view,
+    overtaken,
+    /** Merges the draft with the cluster's file once the next join, removal, rename or QDevice change has succeeded. */
+    mergeAfterProcedure: (): void =>
+      void (earlierOperations.value = fleet.operations
+        .filter((operation) => operation.state !== 'running')
+        .map(({ id }) => id)),
+    isProcedureRunning: computed(
+      () => isProcedureDone.value || procedures.value.some((operation) => operation.state === 'running'),
+    ),
     /** Why the last read failed. */
     failure: computed(() => state.value?.failure ?? null),
   };

@@ -107,6 +107,7 @@ const dialogs = useDialogs();
     />
     <AddWitnessDialog
       v-else-if="dialogs.current.kind === 'add-witness'"
+      :typed="dialogs.current.typed ?? null"
       :cluster-id="dialogs.current.clusterId"
       @close="dialogs.close()"
     />
@@ -123,6 +124,7 @@ const dialogs = useDialogs();
     />
     <RenameDialog
       v-else-if="dialogs.current.kind === 'rename'"
+      :name="dialogs.current.name ?? null"
       :cluster-id="dialogs.current.clusterId"
       :node-id="dialogs.current.nodeId"
       @close="dialogs.close()"

@@ -72,12 +72,17 @@ type OpenDialog =
   | { readonly kind: 'restart-engine'; readonly clusterId: string; readonly nodeId: number }
   | { readonly kind: 'may-stop'; readonly clusterId: string; readonly nodeId: number }
   | { readonly kind: 'standby'; readonly clusterId: string; readonly nodeId: number }
-  | { readonly kind: 'add-witness'; readonly clusterId: string }
+  /** `typed`: the QDevice host that a draft of corosync.conf names, and a sentence about its other settings. */
+  | {
+      readonly kind: 'add-witness';
+      readonly clusterId: string;
+      readonly typed?: { readonly host: string; readonly note: string };
+    }
   | { readonly kind: 'remove-witness'; readonly clusterId: string }
   /** `link`: null to add one. */
   | { readonly kind: 'addresses'; readonly clusterId: string; readonly link: number | null }
   /** `nodeId`: null for the cluster itself. */
-  | { readonly kind: 'rename'; readonly clusterId: string; readonly nodeId: number | null }
+  | { readonly kind: 'rename'; readonly clusterId: string; readonly nodeId: number | null; readonly name?: string }
   | { readonly kind: 'guests'; readonly clusterId: string; readonly ask: GuestQuestion }
   | { readonly kind: 'ha'; readonly clusterId: string; readonly ask: HaQuestion }
   | { readonly kind: 'create'; readonly hostId: string }

@@ -1,7 +1,7 @@
 /** The join that the user has proposed on this page, from its checks to its end. There is at most one. */
 import { defineStore } from 'pinia';
 import { computed, shallowRef, watch } from 'vue';
-import type { JoinPreflight, PlanAnswers } from '../../electron/host/api.ts';
+import type { JoinAddresses, JoinPreflight, PlanAnswers } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { asError } from '../connection/call.ts';
 import { goTo } from '../routing/route.ts';
@@ -11,6 +11,7 @@ import { useFleet } from './fleet.ts';
 export interface ProposedJoin {
   readonly clusterId: string;
   readonly hostIds: readonly string[];
+  readonly addresses?: JoinAddresses;
   /** Null while the checks run, and when they could not. */
   readonly preflight: JoinPreflight | null;
   /** Why the checks could not run, or the join could not begin. */
@@ -30,24 +31,27 @@ export const useJoining = defineStore('joining', () => {
   const operation = computed(() => fleet.operation(proposed.value?.operationId ?? ''));
 
   /** Puts the hosts on the ring of the cluster, and checks both sides. Changes nothing. */
-  async function propose(clusterId: string, hostIds: readonly string[]): Promise<void> {
+  async function propose(clusterId: string, hostIds: readonly string[], chosen: JoinAddresses = {}): Promise<void> {
+    // A host keeps its chosen addresses when the checks run again, and when another host is added.
+    const known = { ...(proposed.value?.clusterId === clusterId && proposed.value.addresses), ...chosen };
+    const addresses = Object.fromEntries(Object.entries(known).filter(([id]) => hostIds.includes(id)));
     goTo({ screen: 'topology', rest: '', cluster: clusterId });
-    const asked = { clusterId, hostIds, preflight: null, error: null, operationId: null };
+    const asked = { clusterId, hostIds, addresses, preflight: null, error: null, operationId: null };
     proposed.value = asked;
-    const answer = await backend.preflightJoin(clusterId, hostIds).catch(asError);
+    const answer = await backend.preflightJoin(clusterId, hostIds, addresses).catch(asError);
     if (proposed.value !== asked) return;
     proposed.value = answer instanceof Error ? { ...asked, error: answer.message } : { ...asked, preflight: answer };
   }
 
   /** Adds hosts to the open proposal of this cluster, or else proposes them. */
-  function add(clusterId: string, hostIds: readonly string[]): Promise<void> {
-    return propose(clusterId, [...new Set([...waitingHosts(proposed.value, clusterId), ...hostIds])]);
+  function add(clusterId: string, hostIds: readonly string[], chosen: JoinAddresses = {}): Promise<void> {
+    return propose(clusterId, [...new Set([...waitingHosts(proposed.value, clusterId), ...hostIds])], chosen);
   }
 
   async function confirm(answers: PlanAnswers): Promise<void> {
     const asked = proposed.value;
     if (asked === null || asked.operationId !== null) return;
-    const begun = await backend.join(asked.clusterId, asked.hostIds, answers).catch(asError);
+    const begun = await backend.join(asked.clusterId, asked.hostIds, answers, asked.addresses ?? {}).catch(asError);
     if (!(begun instanceof Error)) drawer.follow(begun);
     if (proposed.value !== asked) return;
     proposed.value =

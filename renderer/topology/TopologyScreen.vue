@@ -23,6 +23,8 @@ import { useDrawer } from '../stores/drawer.ts';
 import { useJoining } from '../stores/joining.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
+import { useHostDrag } from '../ui/drag-host.ts';
+import DragLabel from '../ui/DragLabel.vue';
 import IconButton from '../ui/IconButton.vue';
 import Menu, { type MenuEntry } from '../ui/Menu.vue';
 import ScreenFrame from '../ui/ScreenFrame.vue';
@@ -46,7 +48,6 @@ import RingStage from './RingStage.vue';
 import TrialPanel from './TrialPanel.vue';
 import { useArrivals } from './arrivals.ts';
 import { addNodeEntries, clusterEntries } from './cluster-menu.ts';
-import { useHostDrag } from './drag-host.ts';
 import { linkEntries } from './link-menu.ts';
 import { brokenIn } from '../words/member-links.ts';
 import { keepSame, nodeFacts, type NodeFacts } from '../ring/node-facts.ts';
@@ -330,9 +331,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
         </details>
       </aside>
     </div>
-    <div v-if="dragged !== null" class="carried" :style="{ transform: `translate(${dragged.x}px, ${dragged.y}px)` }">
-      {{ dragged.name }}
-    </div>
+    <DragLabel v-if="dragged !== null" :drag="dragged" />
   </ScreenFrame>
 </template>
 
@@ -404,20 +403,6 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
 .drop.over {
   border-color: var(--bad);
   color: var(--bad);
-}
-
-.carried {
-  position: fixed;
-  top: 12px;
-  left: 12px;
-  z-index: 30;
-  padding: 6px var(--gap-3);
-  border: 1px solid var(--accent);
-  border-radius: var(--radius-2);
-  background: var(--surface-raised);
-  font-weight: 600;
-  box-shadow: var(--shadow-2);
-  pointer-events: none;
 }
 
 .wide {

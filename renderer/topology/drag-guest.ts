@@ -5,7 +5,7 @@ import { backend } from '../connection/backend.ts';
 import { useDrawer } from '../stores/drawer.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useToasts } from '../stores/toasts.ts';
-import { useHostDrag } from './drag-host.ts';
+import { useHostDrag } from '../ui/drag-host.ts';
 import { nameOf, runs } from '../words/guest-facts.ts';
 import { useGuests } from '../stores/guests.ts';
 

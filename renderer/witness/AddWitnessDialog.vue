@@ -16,8 +16,13 @@ import Button from '../ui/Button.vue';
 import Field from '../ui/Field.vue';
 import Loading from '../ui/Loading.vue';
 import SelectInput from '../ui/SelectInput.vue';
+import { findHostNamed } from '../words/host-names.ts';
 
-const { clusterId } = defineProps<{ clusterId: string }>();
+const { clusterId, typed } = defineProps<{
+  clusterId: string;
+  /** The QDevice that a draft of corosync.conf names. */
+  typed: { readonly host: string; readonly note: string } | null;
+}>();
 const emit = defineEmits<{ close: [] }>();
 const fleet = useFleet();
 const drawer = useDrawer();
@@ -25,6 +30,15 @@ const dialogs = useDialogs();
 
 const name = computed(() => fleet.clusters.find(({ id }) => id === clusterId)?.name ?? 'the cluster');
 const hostId = ref('');
+const typedHost = computed(() => {
+  const listed = fleet.hosts.filter(({ id }) => options.value.some(({ value }) => value === id));
+  return findHostNamed(listed, [typed?.host ?? null]);
+});
+/** Set when the chosen host has another address than the draft names. */
+const otherAddress = computed(() => {
+  const address = fleet.host(hostId.value)?.host.address ?? null;
+  return typed?.host && address !== typed.host ? address : null;
+});
 /** The chosen host stays in the list when its connection is lost. */
 const options = computed(() =>
   fleet.hosts
@@ -35,7 +49,7 @@ const options = computed(() =>
 watch(
   options,
   ([first]) => {
-    if (hostId.value === '' && first !== undefined) hostId.value = first.value;
+    if (hostId.value === '') hostId.value = (typed?.host ? typedHost.value?.id : first?.value) ?? '';
   },
   { immediate: true },
 );
@@ -72,14 +86,22 @@ const add = async (): Promise<void> => drawer.follow(await backend.addWitness(cl
     :act="add"
     @close="emit('close')"
   >
-    <Banner v-if="options.length === 0" tone="quiet">
+    <Banner v-if="typed?.host && hostId === ''" tone="quiet">
+      {{ typed.host }} is not a connected host outside of {{ name }}. The setup needs SSH access to it.
+      <template #action>
+        <Button size="s" @click="dialogs.open({ kind: 'add-host', known: { address: typed.host } })"
+          >Add a host…</Button
+        >
+      </template>
+    </Banner>
+    <Banner v-else-if="options.length === 0" tone="quiet">
       All connected hosts are nodes of {{ name }}. The QDevice needs a separate host. A small one is enough, because it
       stores no data.
       <template #action>
         <Button size="s" @click="dialogs.open({ kind: 'add-host' })">Add a host…</Button>
       </template>
     </Banner>
-    <div v-else class="stack">
+    <div v-if="options.length > 0" class="stack">
       <Field
         v-slot="{ id, describedBy }"
         label="Host"
@@ -87,8 +109,12 @@ const add = async (): Promise<void> => drawer.follow(await backend.addWitness(cl
       >
         <SelectInput :id="id" v-model="hostId" :options="options" :aria-describedby="describedBy" />
       </Field>
+      <p v-if="typed !== null" class="muted small-text" data-testid="witness-from-draft">
+        <template v-if="otherAddress !== null">The nodes will use {{ otherAddress }}, not {{ typed.host }}.</template>
+        {{ typed.note }}
+      </p>
       <Banner v-if="planning.error.value !== null" tone="bad">{{ planning.error.value }}</Banner>
-      <Loading v-else-if="plan === null" text="Checking the cluster" />
+      <template v-else-if="plan === null"><Loading v-if="hostId !== ''" text="Checking the cluster" /></template>
       <ProcedureView
         v-else-if="plan.procedure !== undefined"
         v-model:confirmed="form.confirmed"

@@ -95,6 +95,7 @@ export interface Known {
   readonly digest: (text: string) => string;
   /** The cluster belongs to Proxmox VE, whose tools must be able to read the file too. */
   readonly proxmox?: boolean;
+  readonly pacemaker?: boolean;
   /** False where there is no replicated tree: then only quorum is lost for a moment. */
   readonly hasTree?: boolean;
   readonly watchdog?: ConfFacts['watchdog'];
@@ -163,9 +164,9 @@ export function planApply(known: Known, wanted: Wanted): Result<ApplyPlan, strin
   });
 }
 
-function confFactsOf({ hasTree, proxmox = false, status, watchdog }: Known) {
+function confFactsOf({ hasTree, pacemaker = false, proxmox = false, status, watchdog }: Known) {
   const dialect = dialectOfEngine(status.engine);
-  return { dialect, hasTree: !proxmox && hasTree !== false, proxmox, ring: status, watchdog } as const;
+  return { dialect, hasTree: !proxmox && hasTree !== false, pacemaker, proxmox, ring: status, watchdog } as const;
 }
 
 const onLine = ({ line, message }: Diagnostic): string => `Line ${line}: ${message}`;

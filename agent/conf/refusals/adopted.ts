@@ -4,7 +4,7 @@ import { isKeyOf } from '../difference.ts';
 import { model } from '../model.ts';
 import { proxmoxName } from '../named-node.ts';
 import { CHANGE_ADDRESS_ON_PROXMOX, USE_REPAIR } from '../repair-advice.ts';
-import type { RefusalRule } from './refusal.ts';
+import type { Proposal, RefusalRule } from './refusal.ts';
 
 export const couldNotReturn = (names: string, count: number): string =>
   `${names} ${count === 1 ? 'is' : 'are'} not in the ring, and could not return after this change: Corosync ends where its corosync.conf is older than that of the others. Power on a node that is off, or remove it from the cluster. For a node that is running but cannot join, choose "Repair…" in the app.`;
@@ -29,14 +29,17 @@ export const locksAbsentNodeOut: RefusalRule = ({ before, after, facts: { proxmo
   return { rule: 'proxmox-node-away', reason, causes: [] };
 };
 
+/** A file without a cluster may be a design, in which nodes and the QDevice can change freely. */
+const isRunningProxmox = ({ proxmox, ring }: Proposal['facts']): boolean => proxmox === true && ring !== undefined;
+
 /** `qdevice setup` and `qdevice remove` of Proxmox VE do more than change the file (PVE/CLI/pvecm.pm). */
 export const changesProxmoxWitness: RefusalRule = ({ before, after, changes, facts }) => {
   const old = model(before).quorum.device?.host;
   const next = model(after).quorum.device?.host;
-  if (facts.proxmox !== true || old === next) return null;
+  if (!isRunningProxmox(facts) || old === next) return null;
   return {
     rule: 'proxmox-qdevice',
-    reason: `Proxmox VE sets up and removes a QDevice with pvecm, which also takes care of its certificates and its service: run "pvecm qdevice setup ${quote(next ?? old ?? '')}" or "pvecm qdevice remove" on any node.`,
+    reason: `An edit cannot set up or remove a QDevice, because its certificates and its service must change too. Use the QDevice action in the app, or run "pvecm qdevice setup ${quote(next ?? old ?? '')}" or "pvecm qdevice remove" on any node.`,
     causes: changes.filter(
       (one) => isKeyOf(one, 'quorum.device.net', 'host') || isKeyOf(one, 'quorum.device', 'model'),
     ),
@@ -44,7 +47,7 @@ export const changesProxmoxWitness: RefusalRule = ({ before, after, changes, fac
 };
 
 export const renamesProxmoxNode: RefusalRule = ({ before, after, changes, facts }) => {
-  if (facts.proxmox !== true) return null;
+  if (!isRunningProxmox(facts)) return null;
   const names = new Map(model(before).nodelist.map((node) => [node.nodeId, proxmoxName(node)]));
   const renamed = model(after).nodelist.find(
     (node) => names.has(node.nodeId) && names.get(node.nodeId) !== proxmoxName(node),
@@ -52,7 +55,22 @@ export const renamesProxmoxNode: RefusalRule = ({ before, after, changes, facts 
   if (renamed === undefined) return null;
   return {
     rule: 'proxmox-rename',
-    reason: `${names.get(renamed.nodeId) ?? renamed.nodeId} cannot get another name here: Proxmox VE looks for each node by the name of its host.`,
+    reason: `${names.get(renamed.nodeId) ?? renamed.nodeId} cannot be renamed here. ${PROXMOX_RENAME}`,
     causes: changes.filter((change) => 'node' in change && change.node.nodeId === renamed.nodeId),
+  };
+};
+
+export const PROXMOX_RENAME =
+  'Proxmox VE identifies a node by its host name. Remove the node, rename the host, and join it again.';
+export const PACEMAKER_RENAME =
+  'Pacemaker would see a new node that constraints and fence devices do not know. Remove the node, rename the host, and join it again.';
+
+export const renamesPacemakerNode: RefusalRule = ({ changes, facts }) => {
+  const cause = changes.find((change) => change.kind === 'node-renamed' && change.before.name !== null);
+  if (facts.pacemaker !== true || cause?.kind !== 'node-renamed') return null;
+  return {
+    rule: 'pacemaker-rename',
+    reason: `${cause.before.name} cannot be renamed here. ${PACEMAKER_RENAME}`,
+    causes: [cause],
   };
 };

@@ -7,9 +7,10 @@ import { causeAmong } from '../restore.ts';
 import type { Diagnostic } from '../rules/report.ts';
 import { parse, placeOfKey, print } from '../syntax.ts';
 import { judgeProxmoxFencing, judgeSelfFencing } from '../watchdogs/self-fencing.ts';
-import { changesProxmoxWitness, locksAbsentNodeOut, renamesProxmoxNode } from './adopted.ts';
+import { changesProxmoxWitness, locksAbsentNodeOut, renamesPacemakerNode, renamesProxmoxNode } from './adopted.ts';
 import { leavesMemberBehind } from './links.ts';
 import { hasStrangeName, outdatesQDeviceCertificate, strandsDependent } from './names.ts';
+import { findQDeviceWarning, lacksQDeviceSetup } from './qdevice.ts';
 import type { Proposal, RefusalRule } from './refusal.ts';
 import { allowsTwoQuorums, costsQuorum, cutsMemberOff } from './ring.ts';
 
@@ -28,10 +29,10 @@ const firesWatchdog: RefusalRule = ({ before, after, changes, restarts, facts: {
 
 const OF_THE_PLAN: readonly RefusalRule[] = [
   ...[hasStrangeName, cutsMemberOff, costsQuorum, allowsTwoQuorums],
-  ...[locksAbsentNodeOut, changesProxmoxWitness, renamesProxmoxNode, outdatesQDeviceCertificate],
+  ...[locksAbsentNodeOut, changesProxmoxWitness, renamesProxmoxNode, renamesPacemakerNode, outdatesQDeviceCertificate],
 ];
 /** The apply asks the nodes themselves for these. The editor judges by their last reports. */
-const OF_THE_NODES: readonly RefusalRule[] = [strandsDependent, firesWatchdog, leavesMemberBehind];
+const OF_THE_NODES: readonly RefusalRule[] = [strandsDependent, firesWatchdog, leavesMemberBehind, lacksQDeviceSetup];
 
 type Circumstances = Pick<Proposal, 'facts' | 'restarts'> & Partial<Pick<Proposal, 'joining' | 'earlier'>>;
 
@@ -75,6 +76,8 @@ export function refusalErrors(running: string, text: string, facts: ConfFacts): 
     // The other rules would count the votes of nodes under the wrong ids.
     if (rule === cutsMemberOff) break;
   }
+  const warning = findQDeviceWarning(proposal);
+  if (warning !== null) report.warn(warning);
   return found;
 }
 

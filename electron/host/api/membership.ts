@@ -49,6 +49,9 @@ export interface PlanAnswers {
   readonly passwords: Readonly<Record<string, string>>;
 }
 
+/** The addresses that the administrator has chosen for hosts that join, by host ID. The join chooses those on all other links. */
+export type JoinAddresses = Readonly<Record<string, readonly { readonly link: number; readonly address: string }[]>>;
+
 /** `procedure` is set on clusters without our agent. */
 export interface RemovalPlan extends AgentRemovalPlan {
   readonly procedure?: ProcedurePlan;

@@ -27,6 +27,8 @@ const answers = z
   })
   .optional();
 
+const joinAddresses = z.record(id, z.array(z.object({ link, address })).max(8)).optional();
+
 const newLink = z.object({
   link,
   address,
@@ -71,12 +73,12 @@ export const membershipCalls = {
     run: (context, hostId, ...args) => creationOn(context, hostId).planCreation(context, hostId, ...args),
   },
   preflightJoin: {
-    input: z.tuple([id, hostIds]),
+    input: z.tuple([id, hostIds, joinAddresses]),
     permission: 'always',
     run: unmixed(byFeature('join', (feature) => feature.preflightJoin)),
   },
   join: {
-    input: z.tuple([id, hostIds, answers]),
+    input: z.tuple([id, hostIds, answers, joinAddresses]),
     permission: 'changes-both',
     run: starts(unmixed(byFeature('join', (feature) => feature.join))),
   },

@@ -7,9 +7,11 @@ import {
   protectionOf,
   whyNotValue,
   type Diagnostic,
-  type Dialect,
+  type ConfFacts,
   type Protection,
 } from '../../../agent/conf/index.ts';
+import { fitQuorum } from '../../../agent/conf/fit-quorum.ts';
+import { suggestNode } from '../../../agent/conf/node-edits.ts';
 import { withSetting } from '../../../agent/conf/setting-edits.ts';
 import Banner from '../../ui/Banner.vue';
 import Button from '../../ui/Button.vue';
@@ -18,6 +20,7 @@ import SelectInput from '../../ui/SelectInput.vue';
 import TextInput from '../../ui/TextInput.vue';
 import ProblemList from '../../editor/ProblemList.vue';
 import type { Machine } from '../../addresses/address-offers.ts';
+import { showQuorumChanges } from '../picture/quorum-notice.ts';
 import NodeTable from './NodeTable.vue';
 import { nameOfSetting, situationOf } from './setting-words.ts';
 import SettingRow from './SettingRow.vue';
@@ -25,9 +28,9 @@ import { placeProblems, searchSettings, settingsOf, type Setting } from './setti
 
 /** The file as a form. Every field changes only its own line of the text. */
 const text = defineModel<string>({ required: true });
-const { problems, dialect, machines, undoable } = defineProps<{
+const { problems, facts, machines, undoable } = defineProps<{
   problems: readonly Diagnostic[];
-  dialect: Dialect;
+  facts: ConfFacts;
   /** In the order of the nodelist. */
   machines: readonly Machine[];
   undoable: { readonly undo: boolean; readonly redo: boolean };
@@ -49,8 +52,8 @@ const form = useTemplateRef('form');
 const refusal = ref<string | null>(null);
 const search = ref('');
 
-const settings = computed(() => settingsOf(text.value, dialect));
-const situation = computed(() => situationOf(text.value, dialect));
+const settings = computed(() => settingsOf(text.value, facts.dialect));
+const situation = computed(() => situationOf(text.value, facts.dialect));
 const placed = computed(() => placeProblems(text.value, settings.value, problems));
 const problemsOf = ({ id }: Setting): readonly Diagnostic[] => placed.value.ofSetting.get(id) ?? [];
 const common = computed(() => COMMON.flatMap((id) => settings.value.find((one) => one.id === id) ?? []));
@@ -76,17 +79,15 @@ function set(setting: Pick<Setting, 'id' | 'path' | 'name'>, value: string | nul
   if (refusal.value === null) text.value = withSetting(text.value, setting, value);
 }
 
-function take(result: { ok: true; value: string } | { ok: false; error: string }): void {
-  refusal.value = result.ok ? null : result.error;
-  if (result.ok) text.value = result.value;
-}
-
 function newNode(): void {
-  const ids = new Set(situation.value.conf.nodelist.map(({ nodeId }) => nodeId));
-  let nodeId = 1;
-  while (ids.has(nodeId)) nodeId += 1;
+  const { name, nodeId } = suggestNode(text.value, facts);
   // The user chooses its addresses; until then they are reported as missing.
-  take(addNode(text.value, { nodeId, name: `node${nodeId}`, votes: 1, addresses: [] }));
+  const added = addNode(text.value, { nodeId: Number(nodeId), name, votes: 1, addresses: [] });
+  refusal.value = added.ok ? null : added.error;
+  if (!added.ok) return;
+  const fitted = fitQuorum(added.value, facts);
+  showQuorumChanges(text.value, fitted);
+  text.value = fitted;
 }
 
 /** Shows the field of a setting and puts the cursor there if `withFocus`. `id`: `totem.token`, or `node#0` for the first node. */
@@ -132,7 +133,7 @@ defineExpose({ show, showProblem });
       <IconButton label="Undo" :icon="Undo2" :disabled="!undoable.undo" data-testid="form-undo" @click="emit('undo')" />
       <IconButton label="Redo" :icon="Redo2" :disabled="!undoable.redo" data-testid="form-redo" @click="emit('redo')" />
     </div>
-    <Banner v-if="refusal !== null" tone="bad">Not changed: {{ refusal }}.</Banner>
+    <Banner v-if="refusal !== null" tone="bad">Not changed: {{ refusal.replace(/\.$/, '') }}.</Banner>
     <div v-if="placed.others.length > 0" class="card whole" data-testid="form-problems">
       <ProblemList
         :problems="placed.others"
@@ -193,7 +194,7 @@ defineExpose({ show, showProblem });
         </header>
         <NodeTable
           v-model="text"
-          :dialect="dialect"
+          :facts="facts"
           :links="situation.links"
           :machines="machines"
           :problems="placed.ofNode"

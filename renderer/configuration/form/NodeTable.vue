@@ -1,9 +1,9 @@
 <script setup lang="ts">
 import { Trash2 } from '@lucide/vue';
 import { computed } from 'vue';
-import { model, parse, type Diagnostic, type Dialect } from '../../../agent/conf/index.ts';
-import { removeSection } from '../../../agent/conf/edits.ts';
+import { model, parse, type ConfFacts, type Diagnostic } from '../../../agent/conf/index.ts';
 import { withoutLink } from '../../../agent/conf/link-edits.ts';
+import { withoutNode } from '../../../agent/conf/node-edits.ts';
 import { nodeSetting, withTyped } from '../../../agent/conf/setting-edits.ts';
 import { sectionsAt } from '../../../agent/conf/syntax.ts';
 import IconButton from '../../ui/IconButton.vue';
@@ -11,11 +11,12 @@ import TextInput from '../../ui/TextInput.vue';
 import ProblemList from '../../editor/ProblemList.vue';
 import { offersFor, type Machine } from '../../addresses/address-offers.ts';
 import AddressField from '../../addresses/AddressField.vue';
+import { showQuorumChanges } from '../picture/quorum-notice.ts';
 
 /** The nodelist as a table with a row per node and a column per link. */
 const text = defineModel<string>({ required: true });
-const { dialect, links, machines, problems } = defineProps<{
-  dialect: Dialect;
+const { facts, links, machines, problems } = defineProps<{
+  facts: ConfFacts;
   links: readonly number[];
   /** In the order of the nodelist. */
   machines: readonly Machine[];
@@ -58,8 +59,9 @@ function take(result: { ok: true; value: string } | { ok: false; error: string }
 }
 
 function remove(index: number): void {
-  const section = sectionsAt(parse(text.value), 'nodelist.node')[index];
-  if (section !== undefined) take(removeSection(text.value, section));
+  const edited = withoutNode(text.value, index, facts);
+  if (edited.ok) showQuorumChanges(text.value, edited.value);
+  take(edited);
 }
 
 const typed = (event: Event): string => (event.target instanceof HTMLInputElement ? event.target.value.trim() : '');
@@ -70,7 +72,7 @@ const typed = (event: Event): string => (event.target instanceof HTMLInputElemen
     <table class="table">
       <thead>
         <tr>
-          <th scope="col">Id</th>
+          <th scope="col">ID</th>
           <th scope="col">Name</th>
           <th scope="col">Votes</th>
           <th v-for="link in links" :key="link" scope="col">
@@ -80,7 +82,7 @@ const typed = (event: Event): string => (event.target instanceof HTMLInputElemen
                 v-if="links.length > 1"
                 :label="`Remove link ${link} from every node`"
                 :icon="Trash2"
-                @click="take(withoutLink(text, link, dialect))"
+                @click="take(withoutLink(text, link, facts.dialect))"
               />
             </span>
           </th>

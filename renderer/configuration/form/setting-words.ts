@@ -19,7 +19,7 @@ import type { Setting } from './settings.ts';
 
 const NAMES: Readonly<Record<string, string>> = {
   'totem.version': 'File format',
-  'totem.config_version': 'Version of this file',
+  'totem.config_version': 'Configuration version',
   'totem.secauth': 'Encryption',
   'totem.crypto_hash': 'Signature',
   'totem.crypto_cipher': 'Cipher',
@@ -27,7 +27,7 @@ const NAMES: Readonly<Record<string, string>> = {
   'totem.keyfile': 'Key file',
   'totem.key': 'Cluster key',
   'totem.ip_version': 'IP version',
-  'totem.link_mode': 'Use of several links',
+  'totem.link_mode': 'Link mode',
   'totem.token': 'Token timeout',
   'totem.token_coefficient': 'Token timeout per extra node',
   'totem.token_warning': 'Slow token warning',
@@ -47,7 +47,7 @@ const NAMES: Readonly<Record<string, string>> = {
   'totem.miss_count_const': 'Repeated requests',
   'totem.netmtu': 'Packet size (MTU)',
   'totem.knet_pmtud_interval': 'MTU check interval',
-  'totem.knet_mtu': 'Packet size of links (MTU)',
+  'totem.knet_mtu': 'Link MTU',
   'totem.knet_compression_model': 'Compression',
   'totem.knet_compression_threshold': 'Compression threshold',
   'totem.knet_compression_level': 'Compression level',
@@ -63,37 +63,37 @@ const NAMES: Readonly<Record<string, string>> = {
   'totem.interface.knet_ping_interval': 'Probe interval',
   'totem.interface.knet_ping_timeout': 'Probe timeout',
   'totem.interface.knet_ping_precision': 'Probes averaged',
-  'totem.interface.knet_pong_count': 'Answers until up',
+  'totem.interface.knet_pong_count': 'Replies until link is up',
   'totem.interface.knet_transport': 'Protocol',
   'nodelist.node.quorum_votes': 'Votes',
   'quorum.provider': 'Quorum provider',
   'quorum.two_node': 'Two-node mode',
   'quorum.wait_for_all': 'Wait for all nodes',
   'quorum.auto_tie_breaker_node': 'Tie-breaker node',
-  'quorum.allow_downscale': 'Allow shrinking',
-  'quorum.votes': 'Votes of this node',
-  'quorum.device.model': 'Witness',
-  'quorum.device.votes': 'Votes of the witness',
-  'quorum.device.net.host': 'Host of the witness',
-  'quorum.device.net.port': 'Port of the witness',
-  'quorum.device.net.algorithm': 'Algorithm of the witness',
-  'quorum.device.net.tls': 'Encryption to the witness',
+  'quorum.allow_downscale': 'Allow downscale',
+  'quorum.votes': 'Local node votes',
+  'quorum.device.model': 'QDevice model',
+  'quorum.device.votes': 'QDevice votes',
+  'quorum.device.net.host': 'QDevice host',
+  'quorum.device.net.port': 'QDevice port',
+  'quorum.device.net.algorithm': 'QDevice algorithm',
+  'quorum.device.net.tls': 'QDevice TLS',
   'logging.to_stderr': 'Log to standard error',
   'logging.to_syslog': 'Log to syslog',
   'logging.to_logfile': 'Log to a file',
   'logging.logfile': 'Log file',
-  'logging.logfile_priority': 'Level of the log file',
-  'logging.syslog_priority': 'Level of syslog',
+  'logging.logfile_priority': 'Log file level',
+  'logging.syslog_priority': 'Syslog level',
   'logging.debug': 'Debug messages',
-  'logging.timestamp': 'Time stamps',
+  'logging.timestamp': 'Timestamps',
   'logging.fileline': 'Source lines',
   'logging.function_name': 'Function names',
   'logging.blackbox': 'Flight recorder',
   'system.qb_ipc_type': 'Inter-process communication',
   'system.sched_rr': 'Real-time scheduling',
   'system.priority': 'Scheduling priority',
-  'system.move_to_root_cgroup': 'Leave the control group',
-  'system.state_dir': 'State folder',
+  'system.move_to_root_cgroup': 'Move to root cgroup',
+  'system.state_dir': 'State directory',
 };
 
 const sentenceCase = (name: string): string => {
@@ -135,9 +135,9 @@ export function situationOf(text: string, dialect: Dialect): Situation {
   return { conf, dialect, links: linksOf(document), timers, derived: derivedValues(document, dialect) };
 }
 
-/** Time until a node that stopped answering is noticed, and until the others go on without it. */
+/** The time until a node failure is detected, and until the new membership has formed. */
 const tokenWords = ({ timers: { token, consensus } }: Situation): string =>
-  `A dead node is noticed after ${exactTime(token)}. The cluster goes on without it after ${exactTime(token + consensus)} at most.`;
+  `A failed node is detected after ${exactTime(token)}. The cluster recovers within ${exactTime(token + consensus)}.`;
 
 function encryptionWords({ conf, dialect }: Situation): string {
   const { cipher, hash } = encryptionOf(conf.totem, dialect);
@@ -150,18 +150,23 @@ const nameOfNode = ({ name, nodeId }: ConfNode): string => name ?? `node ${nodeI
 
 function twoNodeWords({ conf: { nodelist, quorum }, dialect }: Situation): string {
   if (nodelist.length !== 2) return `Only for clusters of exactly two nodes. This one has ${nodelist.length}.`;
-  if (!quorum.twoNode) return 'Off: if one of the two nodes fails, the other loses quorum.';
+  if (quorum.device !== null)
+    return quorum.twoNode
+      ? 'Turn this off: it cannot be combined with a QDevice.'
+      : 'Not needed: the QDevice decides which node keeps quorum.';
+  if (quorum.autoTieBreaker) return 'Has no effect: the automatic tie-breaker decides which node keeps quorum.';
+  if (!quorum.twoNode) return 'Lets one of two nodes keep quorum alone. Now off: if one fails, the other loses quorum.';
   const [first = '', second = ''] = nodelist.toSorted((a, b) => (a.nodeId ?? 0) - (b.nodeId ?? 0)).map(nameOfNode);
   return dialect === 'bundled'
-    ? `${first} goes on without ${second}. ${second} goes on alone only after ${first} was shut down properly.`
-    : 'Either node goes on alone. If only the network between them fails, both do: use fencing.';
+    ? `${first} keeps quorum without ${second}. ${second} keeps it alone only after a clean shutdown of ${first}.`
+    : 'Either node keeps quorum alone. If only the network between them fails, both do: use fencing.';
 }
 
+/** Describes the option when it is on, as its label does. */
 function waitForAllWords({ conf: { nodelist, quorum } }: Situation): string {
-  const all = nodelist.length === 2 ? 'both nodes' : `all ${nodelist.length} nodes`;
-  return quorum.waitForAll
-    ? `After a start of the whole cluster, it has no quorum until ${all} have met.`
-    : 'After a start of the whole cluster, a majority of the votes is enough.';
+  const all = nodelist.length === 2 ? 'both nodes' : nodelist.length > 2 ? `all ${nodelist.length} nodes` : 'all nodes';
+  const effect = `the cluster has no quorum after a cold start until ${all} have been online together.`;
+  return quorum.waitForAll ? `On: ${effect}` : `When on, ${effect}`;
 }
 
 const COMPUTED: Readonly<Record<string, (situation: Situation) => string>> = {

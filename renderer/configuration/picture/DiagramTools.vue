@@ -1,23 +1,70 @@
 <script setup lang="ts">
+import { Plus } from '@lucide/vue';
+import { ref } from 'vue';
 import type { ConfFacts } from '../../../agent/conf/index.ts';
+import { whyNoNodeAdded } from '../../../agent/conf/node-edits.ts';
+import { whyNoQDeviceAdded } from '../../../agent/conf/qdevice-edits.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
-import type { Machine } from '../../addresses/address-offers.ts';
+import { useToasts } from '../../stores/toasts.ts';
+import Button from '../../ui/Button.vue';
+import AddNodeDialog from '../AddNodeDialog.vue';
+import AddQDeviceDialog from '../AddQDeviceDialog.vue';
+import { useProcedures, whyNotStarted } from '../membership/procedures.ts';
 import type { DraftRing } from './draft-ring.ts';
+import { showQuorumChanges } from './quorum-notice.ts';
 
-/** The buttons in the header of the diagram that add a node or a QDevice. */
-defineProps<{
+/** The buttons that add a node or a QDevice: to the text of a file, or by its procedure to a running cluster. */
+const { ring, facts, cluster } = defineProps<{
   ring: DraftRing;
   facts: ConfFacts;
   /** Null for a file that belongs to no cluster. */
   cluster: ClusterView | null;
-  /** In the order of the nodelist. */
-  machines: readonly Machine[];
   /** True while the text does not parse, and during What if. */
   disabled: boolean;
 }>();
-defineEmits<{ edit: [text: string] }>();
+const emit = defineEmits<{ edit: [text: string] }>();
+
+const adding = ref<'node' | 'qdevice' | null>(null);
+
+function addNode(): void {
+  const why = cluster === null ? whyNoNodeAdded(ring.text) : whyNotStarted(cluster, 'add-node');
+  if (why !== null) useToasts().show('bad', 'Cannot add a node', why);
+  else if (cluster === null) adding.value = 'node';
+  else useProcedures().joinRequest = { typed: null };
+}
+
+function addQDevice(): void {
+  const why =
+    cluster === null
+      ? whyNoQDeviceAdded(ring.text)
+      : (whyNotStarted(cluster, 'add-qdevice') ?? whyNoQDeviceAdded(facts.running ?? ring.text));
+  if (why !== null) useToasts().show('bad', 'Cannot add a QDevice', why);
+  else if (cluster === null) adding.value = 'qdevice';
+  else useProcedures().addQDevice(cluster);
+}
+
+function add(text: string): void {
+  adding.value = null;
+  showQuorumChanges(ring.text, text);
+  emit('edit', text);
+}
 </script>
 
 <template>
-  <span class="row-1"></span>
+  <Button size="s" variant="ghost" :icon="Plus" :disabled="disabled" data-testid="diagram-add-node" @click="addNode()">
+    Add node
+  </Button>
+  <Button
+    v-if="ring.conf.quorum.device === null"
+    size="s"
+    variant="ghost"
+    :icon="Plus"
+    :disabled="disabled"
+    data-testid="diagram-add-qdevice"
+    @click="addQDevice()"
+  >
+    Add QDevice
+  </Button>
+  <AddNodeDialog v-if="adding === 'node'" :text="ring.text" :facts="facts" @add="add" @close="adding = null" />
+  <AddQDeviceDialog v-if="adding === 'qdevice'" :text="ring.text" :facts="facts" @add="add" @close="adding = null" />
 </template>

@@ -2,8 +2,9 @@
 import { Trash2 } from '@lucide/vue';
 import { computed, ref } from 'vue';
 import { transportOf } from '../../../agent/conf/defaults.ts';
-import { parse, type Dialect } from '../../../agent/conf/index.ts';
+import { parse, type ConfFacts } from '../../../agent/conf/index.ts';
 import { withoutLink } from '../../../agent/conf/link-edits.ts';
+import { withNodeName } from '../../../agent/conf/node-edits.ts';
 import { linkSetting, nodeSetting, withTyped } from '../../../agent/conf/setting-edits.ts';
 import type { Result } from '../../../agent/result.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
@@ -11,11 +12,15 @@ import { offersFor, type Machine } from '../../addresses/address-offers.ts';
 import AddressField from '../../addresses/AddressField.vue';
 import Button from '../../ui/Button.vue';
 import type { DraftNode, DraftRing } from './draft-ring.ts';
+import EditField from './EditField.vue';
+import NodeActions from './NodeActions.vue';
+import PartRow from './PartRow.vue';
+import QDeviceFields from './QDeviceFields.vue';
 import QuorumRule from './QuorumRule.vue';
 import Stepper from './Stepper.vue';
 
-/** The fields of one node, one link, or the quorum. Each changes its own lines of the text at once. */
-const { ring, part, machines, dialect } = defineProps<{
+/** The fields of a node, a link, the QDevice or the quorum options. Each edits its own lines of the text immediately. */
+const { ring, part, cluster, machines, facts } = defineProps<{
   ring: DraftRing;
   /** The key of the part. */
   part: string;
@@ -23,9 +28,9 @@ const { ring, part, machines, dialect } = defineProps<{
   cluster: ClusterView | null;
   /** In the order of the nodelist. */
   machines: readonly Machine[];
-  dialect: Dialect;
+  facts: ConfFacts;
 }>();
-const emit = defineEmits<{ edit: [text: string] }>();
+const emit = defineEmits<{ edit: [text: string]; close: [] }>();
 defineSlots<{ link(shown: { link: number }): unknown }>();
 
 /** knet_link_priority is one byte (corosync.conf(5)). */
@@ -34,12 +39,23 @@ const MAX_PRIORITY = 255;
 const refusal = ref<string | null>(null);
 const node = computed(() => ring.nodes.find(({ key }) => key === part) ?? null);
 const link = computed(() => ring.links.find(({ key }) => key === part) ?? null);
-const links = computed(() => ring.links.filter(({ mark }) => mark !== 'removed').map((one) => one.link));
-const hasPriorities = computed(() => transportOf({ document: parse(ring.text), dialect }) === 'knet');
+const device = computed(() => (part === ring.witness?.key ? ring.conf.quorum.device : null));
+const title = computed(
+  () =>
+    node.value?.label ??
+    (link.value !== null ? `Link ${link.value.link}` : device.value !== null ? 'QDevice' : 'Quorum options'),
+);
+/** Elsewhere the name belongs to a running node, which NodeActions renames or refuses to. */
+const isNameEditable = computed(
+  () => cluster === null || node.value?.mark === 'added' || cluster.adopted?.manager === 'plain',
+);
+const rename = (text: string, name: string) => withNodeName(text, node.value?.index ?? -1, name, facts);
+const links = computed(() => ring.links.filter(({ mark }) => mark !== 'removed').map((entry) => entry.link));
+const hasPriorities = computed(() => transportOf({ document: parse(ring.text), dialect: facts.dialect }) === 'knet');
 const priorityWords = computed(() => {
   const mode = ring.conf.totem.linkMode ?? 'passive';
   if (mode !== 'passive') return `link_mode ${mode} uses all links, so priorities have no effect.`;
-  return 'The working link with the highest priority carries the ring.';
+  return 'The working link with the highest priority carries the cluster traffic.';
 });
 
 /** A node has a field for each link, and a link has one for each node. */
@@ -49,7 +65,7 @@ const addresses = computed(() => {
     return {
       name,
       label: `Address of ${of.label} on link ${on}`,
-      value: of.addresses.find((one) => one.link === on)?.address ?? '',
+      value: of.addresses.find((entry) => entry.link === on)?.address ?? '',
       offers: machine === undefined ? [] : offersFor(machine, on),
       setting: nodeSetting(of.index ?? -1, `ring${on}_addr`),
     };
@@ -69,22 +85,31 @@ function take(made: Result<string, string>): void {
 <template>
   <div class="stack-2">
     <h2 class="title-m breaks">
-      {{ node?.label ?? (link === null ? 'Rule of quorum' : `Link ${link.link}`) }}
+      {{ title }}
       <span v-if="node !== null && node.nodeId !== null" class="faint small-text">nodeid {{ node.nodeId }}</span>
     </h2>
-    <div v-if="node !== null" class="field">
-      <span class="muted">Votes</span>
-      <Stepper
-        :value="node.writtenVotes"
-        :standard="1"
-        :label="`Votes of ${node.label}`"
-        @set="(votes) => take(withTyped(ring.text, nodeSetting(node?.index ?? -1, 'quorum_votes'), votes))"
-      />
-    </div>
+    <template v-if="node !== null">
+      <PartRow v-if="isNameEditable" name="Name">
+        <EditField
+          :text="ring.text"
+          :value="node.name ?? ''"
+          label="Node name"
+          :edit="rename"
+          @edit="(text) => emit('edit', text)"
+        />
+      </PartRow>
+      <PartRow name="Votes">
+        <Stepper
+          :value="node.writtenVotes"
+          :standard="1"
+          :label="`Votes of ${node.label}`"
+          @set="(votes) => take(withTyped(ring.text, nodeSetting(node?.index ?? -1, 'quorum_votes'), votes))"
+        />
+      </PartRow>
+    </template>
     <template v-else-if="link !== null">
       <template v-if="hasPriorities">
-        <div class="field">
-          <span class="muted">Priority</span>
+        <PartRow name="Priority">
           <Stepper
             :value="link.priority"
             :standard="1"
@@ -92,7 +117,7 @@ function take(made: Result<string, string>): void {
             :label="`Priority of link ${link.link}`"
             @set="(value) => take(withTyped(ring.text, linkSetting(link?.link ?? 0, 'knet_link_priority'), value))"
           />
-        </div>
+        </PartRow>
         <p class="faint small-text">{{ priorityWords }}</p>
       </template>
       <div class="row-2 wraps">
@@ -101,17 +126,25 @@ function take(made: Result<string, string>): void {
           size="s"
           :icon="Trash2"
           data-testid="remove-link"
-          @click="take(withoutLink(ring.text, link.link, dialect))"
+          @click="take(withoutLink(ring.text, link.link, facts.dialect))"
         >
           Remove link {{ link.link }}
         </Button>
         <slot name="link" :link="link.link" />
       </div>
     </template>
-    <QuorumRule v-else :ring="ring" :dialect="dialect" @edit="(text) => emit('edit', text)" />
+    <QDeviceFields
+      v-else-if="device !== null"
+      :ring="ring"
+      :device="device"
+      :facts="facts"
+      :cluster="cluster"
+      @edit="(text) => emit('edit', text)"
+      @close="emit('close')"
+    />
+    <QuorumRule v-else :ring="ring" :dialect="facts.dialect" @edit="(text) => emit('edit', text)" />
     <div v-if="addresses.length > 0" class="addresses stack-1">
-      <div v-for="{ name, label, value, offers, setting } in addresses" :key="setting.id" class="field">
-        <span class="muted truncate" :title="name">{{ name }}</span>
+      <PartRow v-for="{ name, label, value, offers, setting } in addresses" :key="setting.id" :name="name">
         <AddressField
           :value="value"
           :offers="offers"
@@ -119,20 +152,22 @@ function take(made: Result<string, string>): void {
           @set="(address) => take(withTyped(ring.text, setting, address))"
           @typed="(address) => address !== '' && take(withTyped(ring.text, setting, address))"
         />
-      </div>
+      </PartRow>
     </div>
+    <NodeActions
+      v-if="node !== null"
+      :ring="ring"
+      :node="node"
+      :facts="facts"
+      :cluster="cluster"
+      @edit="(text) => emit('edit', text)"
+      @close="emit('close')"
+    />
     <p v-if="refusal !== null" class="refusal small-text breaks" role="alert">Not changed: {{ refusal }}.</p>
   </div>
 </template>
 
 <style scoped>
-.field {
-  display: grid;
-  grid-template-columns: 64px minmax(0, 1fr);
-  align-items: center;
-  gap: var(--gap-2);
-}
-
 /* Four fields and a half show that there are more. */
 .addresses {
   max-height: 162px;

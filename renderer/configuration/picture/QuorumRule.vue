@@ -7,6 +7,7 @@ import Switch from '../../ui/Switch.vue';
 import { effectWords, nameOfSetting, situationOf } from '../form/setting-words.ts';
 import { settingsOf } from '../form/settings.ts';
 import type { DraftRing } from './draft-ring.ts';
+import { listTieBreakers } from './tie-breakers.ts';
 
 /** The switches of votequorum(5), with the names and sentences of the form. */
 const { ring, dialect } = defineProps<{ ring: DraftRing; dialect: Dialect }>();
@@ -26,17 +27,6 @@ const flags = computed(() => {
 });
 
 const tieBreaker = computed(() => ring.conf.quorum.autoTieBreakerNode ?? 'lowest');
-const tieBreakers = computed(() => {
-  const options = [
-    { value: 'lowest', text: 'The lowest nodeid breaks a tie' },
-    { value: 'highest', text: 'The highest nodeid breaks a tie' },
-    ...ring.nodes.flatMap(({ index, label, nodeId }) =>
-      index === null || nodeId === null ? [] : { value: String(nodeId), text: `${label} breaks a tie` },
-    ),
-  ];
-  const present = tieBreaker.value;
-  return options.some(({ value }) => value === present) ? options : [{ value: present, text: present }, ...options];
-});
 
 function breakTies(node: string): void {
   const key = [ring.text, 'quorum', 'auto_tie_breaker_node'] as const;
@@ -62,7 +52,7 @@ function breakTies(node: string): void {
     <SelectInput
       v-if="flag === 'auto_tie_breaker' && isOn"
       :model-value="tieBreaker"
-      :options="tieBreakers"
+      :options="listTieBreakers(ring, tieBreaker)"
       aria-label="Tie-breaker node"
       @update:model-value="breakTies"
     />

@@ -62,8 +62,8 @@ const emit = defineEmits<{
 defineSlots<{
   status(): unknown;
   tools(state: { disabled: boolean }): unknown;
-  /** Lies over the stage, which is its positioned parent. */
-  overlay(): unknown;
+  /** Its positioned parent is the whole diagram, so it can lay a drop zone over that. */
+  hosts(): unknown;
   link(shown: { link: number; close(): void }): unknown;
 }>();
 
@@ -229,7 +229,6 @@ watch(
           @votes="setVotes"
         />
       </template>
-      <slot name="overlay" />
     </div>
     <LinkList
       v-if="scenario !== 'split'"
@@ -240,6 +239,7 @@ watch(
       @pick="pick"
       @hover="(key) => (hovered = key)"
     />
+    <slot v-if="scenario === null" name="hosts" />
     <footer class="tools row-1">
       <p v-if="scenario !== null" class="hint truncate muted small-text" role="status">{{ hint }}</p>
       <div v-show="scenario === null" class="row-1">
@@ -282,7 +282,8 @@ watch(
         :part="openPart.key"
         :cluster="cluster"
         :machines="machines"
-        :dialect="facts.dialect"
+        :facts="facts"
+        @close="leave()"
         @edit="(text) => emit('edit', text)"
       >
         <template #link="{ link }"><slot name="link" :link="link" :close="close" /></template>
@@ -293,6 +294,7 @@ watch(
 
 <style scoped>
 .picture {
+  position: relative;
   min-width: 0;
   min-height: 0;
 }

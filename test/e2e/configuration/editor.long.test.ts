@@ -148,7 +148,7 @@ describe('the editor of corosync.conf', () => {
     await page.getByText('Node demo2 changes from 1 vote to 3 votes.').waitFor(seconds(10));
     const token = page.getByTestId('form-token');
     await token.fill('4000');
-    await page.getByText('The cluster goes on without it after').waitFor(seconds(10));
+    await page.getByText('The cluster recovers within').waitFor(seconds(10));
     await view.screenshot('e2-form');
     await page.emulateMedia({ colorScheme: 'light' });
     await view.screenshot('e2-form-light');

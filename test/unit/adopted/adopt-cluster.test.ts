@@ -317,7 +317,7 @@ describe('a change of an adopted cluster', () => {
     assert.match(late.ok ? '' : late.error, /is not in the ring, and could not return after this change/);
     const [name = ''] = NAMES;
     const renamed = planAdopted(proxmox, wanted(conf.replace(`name: ${name}\n`, 'name: other\n')), [], digest);
-    assert.match(renamed.ok ? '' : renamed.error, /cannot get another name here/);
+    assert.match(renamed.ok ? '' : renamed.error, /cannot be renamed here/);
     const device =
       'quorum {\n  device {\n    model: net\n    votes: 1\n    net {\n      host: 10.243.114.9\n    }\n  }\n';
     const witnessed = planAdopted(proxmox, wanted(conf.replace('quorum {\n', device)), [], digest);

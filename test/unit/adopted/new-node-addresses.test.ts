@@ -83,3 +83,16 @@ test('a member name that the new host resolves differently, or not at all, is re
   const own = dns({ web1: '10.0.0.1', web2: '10.9.9.9', 'web1-b.example.com': '10.0.1.1' });
   assert.deepEqual(findUnresolved(NAMED, [dns(MEMBERS)], own), ['web2', 'web2-b.example.com']);
 });
+
+test('a chosen address is used only if the host has it, and a chosen name only if all nodes resolve it alike', () => {
+  const request = (address: string, link = 1) => ({
+    ...hostWith(['10.0.0.3', '10.0.1.3', '10.0.1.33']),
+    requested: [{ link, address }],
+  });
+  assert.equal(choose(NAMED, request('10.0.1.33'), MEMBERS), '10.0.0.3 10.0.1.33');
+  assert.match(choose(NAMED, request('10.0.1.4'), MEMBERS), /^10\.0\.1\.4 is not an unused, permanent address of web3/);
+  assert.match(choose(NAMED, request('10.0.1.3', 2), MEMBERS), /^The cluster has no link 2/);
+  const resolved = { ...MEMBERS, other: '10.0.1.33' };
+  assert.equal(choose(NAMED, request('other'), resolved), '10.0.0.3 other');
+  assert.match(choose(NAMED, request('other'), MEMBERS, resolved), /^other does not resolve to the same/);
+});

@@ -1,7 +1,16 @@
 /** The form of corosync.conf: plain words that follow from the file, and edits that leave everything else as it is. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { consequencesOf, diagnose, newConf, protect, protectionOf, setValue } from '../../../agent/conf/index.ts';
+import {
+  consequencesOf,
+  diagnose,
+  newConf,
+  protect,
+  protectionOf,
+  setValue,
+  withDevice,
+} from '../../../agent/conf/index.ts';
+import { machinesOf } from '../../../renderer/addresses/address-offers.ts';
 import {
   effectWords,
   nameOfSetting,
@@ -35,9 +44,29 @@ const survives = (text: string, dialect: 'corosync3' | 'bundled' = 'corosync3') 
 
 describe('the form of corosync.conf', () => {
   test('says how long a dead node stays unnoticed, which depends on the number of nodes', () => {
-    assert.match(effect(conf(3), 'totem.token'), /noticed after 3\.65 s\..* after 8\.03 s/);
-    assert.match(effect(conf(9), 'totem.token'), /noticed after 7\.55 s/);
-    assert.match(effect(setValue(conf(2), 'totem', 'token', '1000'), 'totem.token'), /noticed after 1 s/);
+    assert.match(effect(conf(3), 'totem.token'), /detected after 3\.65 s\..* within 8\.03 s/);
+    assert.match(effect(conf(9), 'totem.token'), /detected after 7\.55 s/);
+    assert.match(effect(setValue(conf(2), 'totem', 'token', '1000'), 'totem.token'), /detected after 1 s/);
+  });
+
+  test('describes the effect of waiting for all nodes, also while it is off', () => {
+    const effectOfOn = /has no quorum after a cold start until all 3 nodes/;
+    assert.match(effect(conf(3), 'quorum.wait_for_all'), effectOfOn);
+    assert.match(effect(conf(3), 'quorum.wait_for_all'), /^When on/);
+    assert.match(effect(setValue(conf(3), 'quorum', 'wait_for_all', '1'), 'quorum.wait_for_all'), /^On: /);
+  });
+
+  test('describes two-node mode beside a QDevice and a tie-breaker', () => {
+    assert.match(effect(conf(2), 'quorum.two_node'), /the other loses quorum/);
+    assert.match(effect(withDevice(conf(2), 'q'), 'quorum.two_node'), /^Not needed: the QDevice/);
+    assert.match(effect(setValue(conf(2), 'quorum', 'auto_tie_breaker', '1'), 'quorum.two_node'), /^Has no effect/);
+  });
+
+  test('calls no node of a file without a cluster unreachable', () => {
+    assert.deepEqual(
+      machinesOf(conf(2), null, []).map(({ old }) => old),
+      [false, false],
+    );
   });
 
   test('says how many nodes may fail', () => {

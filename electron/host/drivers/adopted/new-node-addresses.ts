@@ -1,6 +1,6 @@
 /** Chooses the address of a new node on each link of an adopted cluster, whose nodelist may have host names. Pure. */
 import { offer, type LinkAddress } from '../../../../agent/changes/join/new-node.ts';
-import { familyOf, isInSubnet } from '../../../../agent/conf/address.ts';
+import { familyOf, isInSubnet, plainAddress } from '../../../../agent/conf/address.ts';
 import type { ConfNode } from '../../../../agent/conf/index.ts';
 import { listed } from '../../../../agent/conf/named-node.ts';
 import { isLoopback } from '../../../../agent/conf/valid-names.ts';
@@ -17,6 +17,8 @@ export interface JoiningHost {
   readonly own: readonly OwnAddress[];
   /** Its source address for packets to each address of the members. */
   readonly sources: ReadonlyMap<string, string>;
+  /** The addresses that the administrator has chosen. */
+  readonly requested?: readonly LinkAddress[];
 }
 
 export interface Lookups {
@@ -38,7 +40,7 @@ const onLink = (nodelist: readonly ConfNode[], link: number) =>
 const listLinks = (nodelist: readonly ConfNode[]): number[] =>
   [...new Set(nodelist.flatMap(({ addresses }) => addresses.map(({ link }) => link)))].sort((a, b) => a - b);
 
-export const listHostNames = (nodelist: readonly ConfNode[]): string[] =>
+export const listHostNames = (nodelist: readonly Pick<ConfNode, 'addresses'>[]): string[] =>
   nodelist.flatMap(({ addresses }) => addresses.map(({ address }) => address)).filter(isName);
 
 /** Debian resolves a host's own name to 127.0.1.1, which is of no use to another host. */
@@ -77,12 +79,32 @@ export function chooseLinkAddresses(
   const isFree = (address: string | undefined): boolean => free.some((own) => own.address === address);
   const findInSubnet = (link: number): string | undefined =>
     free.find(({ address, prefix }) => peersOn(link).some((peer) => isInSubnet(peer, address, prefix)))?.address;
+  const { requested = [] } = host;
+  const extra = requested.find(({ link }) => !links.includes(link));
+  if (extra !== undefined)
+    return err(`The cluster has no link ${extra.link}. Join without ${extra.address}, and add the link afterwards.`);
   const chosen: ChosenAddress[] = [];
   for (const link of links) {
     const peers = peersOn(link);
     const written = onLink(nodelist, link).map(({ address }) => address);
     if (peers.length === 0)
       return err(`The members cannot resolve ${listed(written)}, their addresses on link ${link}.`);
+    const wanted = requested.find((entry) => entry.link === link)?.address;
+    if (wanted !== undefined) {
+      const answers = [...onMembers, ...onNewHosts].map((resolved) => resolved.get(wanted)?.[0]);
+      const ips = isName(wanted) ? answers : [wanted];
+      const own = free.find(({ address }) => ips.every((ip) => plainAddress(ip ?? '') === plainAddress(address)));
+      if (own === undefined || chosen.some(({ numeric }) => numeric === own.address))
+        return err(
+          isName(wanted)
+            ? `${wanted} does not resolve to the same unused address of ${host.name} on every node. Correct /etc/hosts or DNS.`
+            : `${wanted} is not an unused, permanent address of ${host.name}. Configure it there, or choose another one.`,
+        );
+      if (!peers.some((peer) => familyOf(peer) === familyOf(own.address)))
+        return err(`${wanted} has another IP version than the addresses of the members on link ${link}.`);
+      chosen.push({ link, numeric: own.address, address: isName(wanted) ? wanted : own.address });
+      continue;
+    }
     // Corosync takes the first address of a name, so every node must get this host's addresses and no other.
     const named = deriveNames(nodelist, link, host.name).flatMap((name) => {
       const answers = [...onMembers, ...onNewHosts].map((resolved) => resolved.get(name) ?? []);
@@ -92,6 +114,7 @@ export function chooseLinkAddresses(
     });
     const reserved = [
       ...chosen.map(({ numeric }) => numeric),
+      ...requested.flatMap(({ address }) => resolveAddress(address, onMembers)),
       ...links.filter((other) => other !== link).map(findInSubnet),
     ];
     const routed = [...peers.map((peer) => host.sources.get(peer)), ...(link === links[0] ? [free[0]?.address] : [])];

@@ -4,7 +4,7 @@ import { machineScript, model, parse, readMachine, type ConfNode } from '../../.
 import { listed } from '../../../../agent/conf/named-node.ts';
 import { checkPlainName } from '../../../../agent/conf/valid-names.ts';
 import { quote } from '../../../../agent/shell-word.ts';
-import type { Check, JoinPreflight } from '../../api.ts';
+import type { Check, JoinAddresses, JoinPreflight } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { newcomerFacts } from '../../fleet/newcomer-facts.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
@@ -45,6 +45,7 @@ interface Options {
   readonly whyNotNow?: (survey: Survey) => string | null;
   /** The cluster's tool assigns the lowest free node id, and not the one after the highest. */
   readonly reusesIds?: boolean;
+  readonly chosen?: JoinAddresses;
 }
 
 const ASK_MS = 30_000;
@@ -54,14 +55,18 @@ export async function describeNewNodes(
   fleet: Fleet,
   clusterId: string,
   links: readonly RemoteHost[],
-  { reusesIds = false, whyNotNow = () => null }: Options = {},
+  { chosen: requested = {}, reusesIds = false, whyNotNow = () => null }: Options = {},
 ): Promise<NewNodes> {
   if (links.length === 0) throw new Error('Select at least one host to join.');
   const survey = await surveyCluster(fleet, clusterId);
   const { nodelist } = model(parse(survey.present));
   const ids = assignNodeIds(nodelist, links.length, reusesIds);
   const hosts = await Promise.all(links.map((link, index) => inspectHost(link, ids[index] ?? 0)));
-  const names = [...listHostNames(nodelist), ...hosts.flatMap(({ name }) => listCandidateNames(nodelist, name))];
+  const names = [
+    ...listHostNames(nodelist),
+    ...hosts.flatMap(({ name }) => listCandidateNames(nodelist, name)),
+    ...listHostNames(Object.values(requested).map((addresses) => ({ addresses }))),
+  ];
   const resolveOn = (some: readonly { readonly host: TrialHost }[]): Promise<Resolved[]> =>
     Promise.all(some.map(({ host }) => resolveNames(host, names)));
   const [onMembers, onNewHosts] = await Promise.all([resolveOn(survey.nodes), resolveOn(hosts)]);
@@ -75,7 +80,13 @@ export async function describeNewNodes(
     const { facts, host, link, name } = inspected;
     const sshAddress = link.entry.address;
     const taken = nodes.flatMap(({ numericAddresses }) => numericAddresses.map(({ address }) => address));
-    const joining = { name, own, sshAddress, sources: await findSources(host, peers) };
+    const joining = {
+      name,
+      own,
+      sshAddress,
+      sources: await findSources(host, peers),
+      requested: requested[link.id] ?? [],
+    };
     const choice = chooseLinkAddresses(nodelist, joining, { onMembers, onNewHosts }, taken);
     const chosen = choice.ok ? choice.value : [{ link: 0, address: sshAddress, numeric: sshAddress }];
     const node: NewNode = {

@@ -45,7 +45,18 @@ export function planAdopted(
   const proxmox = manager === 'proxmox';
   const { watchdog } = survey.view ?? {};
   const ofText = planApply(
-    { status, present, running, facts, history, digest, proxmox, hasTree: proxmox, watchdog },
+    {
+      status,
+      present,
+      running,
+      facts,
+      history,
+      digest,
+      proxmox,
+      pacemaker: manager === 'pacemaker',
+      hasTree: proxmox,
+      watchdog,
+    },
     wanted,
   );
   if (!ofText.ok) return ofText;

@@ -1,9 +1,10 @@
 /** The checks before a join, and the join as an operation with live steps. */
-import { offer, type NewPlace } from '../../../../agent/changes/join/new-node.ts';
+import { offer, type AddNodeRequest, type NewPlace } from '../../../../agent/changes/join/new-node.ts';
+import { plainAddress } from '../../../../agent/conf/index.ts';
 import { listed } from '../../../../agent/conf/named-node.ts';
 import { messageOf } from '../../../../agent/result.ts';
 import { availableRuntimes, detectAgent, whyUnsupported } from '../../agent/bootstrap.ts';
-import type { Check, JoinPreflight } from '../../api.ts';
+import type { Check, JoinAddresses, JoinPreflight, PlanAnswers } from '../../api.ts';
 import { newcomerFacts } from '../../fleet/newcomer-facts.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
 import { checkNetworkBeforeJoin } from '../../network/before-changes.ts';
@@ -18,17 +19,32 @@ const MAX_NAMES = 4;
 /** Failed checks come first, because the list is longer than its dialog. */
 const URGENCY = { fail: 0, warn: 1, pass: 2 } as const satisfies Record<Check['state'], number>;
 
+/** Rejects when the host does not have a chosen address: the members would write it into corosync.conf unchecked. */
+async function buildRequest(host: RemoteHost, chosen: JoinAddresses): Promise<AddNodeRequest> {
+  const facts = await newcomerFacts(host);
+  const offered = offer(host.entry.address, facts.addresses);
+  const addresses = (chosen[host.id] ?? []).map(({ address, link }) => {
+    const own = offered.find((entry) => plainAddress(entry.address) === plainAddress(address));
+    if (own === undefined)
+      throw new Error(
+        `${address} is not a permanent IP address of ${facts.name}. Configure it there, or choose another one.`,
+      );
+    return { link, address: own.address };
+  });
+  return { ...requestOf(facts.name, offered), addresses };
+}
+
 export async function preflightJoin(
   { fleet, ...bundle }: DriverContext,
   clusterId: string,
   hostIds: readonly string[],
+  chosen: JoinAddresses = {},
 ): Promise<JoinPreflight> {
   const member = memberOf(fleet, clusterId);
   const hosts = await Promise.all(
     hostIds.map(async (id) => {
       const host = fleet.host(id);
-      const facts = await newcomerFacts(host);
-      return { host, request: requestOf(facts.name, offer(host.entry.address, facts.addresses)) };
+      return { host, request: await buildRequest(host, chosen) };
     }),
   );
   const ready = hosts.flatMap(({ host, request }) => (host.client === null ? [] : [{ agent: host.client, request }]));
@@ -62,7 +78,13 @@ const newcomersAt = (
     return hostId === undefined ? [] : [{ hostId, addresses }];
   });
 
-export function join(context: DriverContext, clusterId: string, hostIds: readonly string[]): string {
+export function join(
+  context: DriverContext,
+  clusterId: string,
+  hostIds: readonly string[],
+  answers?: PlanAnswers,
+  chosen: JoinAddresses = {},
+): string {
   const { fleet, operations } = context;
   const cluster = fleet.cluster(clusterId);
   const hosts = hostIds.map((id) => fleet.host(id));
@@ -77,14 +99,13 @@ export function join(context: DriverContext, clusterId: string, hostIds: readonl
       locks: [clusterId, ...hostIds],
       clusterId,
       hostIds,
-      again: () => join(context, clusterId, hostIds),
+      again: () => join(context, clusterId, hostIds, answers, chosen),
     },
     async (running) => {
       const newcomers = await Promise.all(
         hosts.map(async (host) => {
           const agent = await agentOf(running, host);
-          const { addresses, name } = await newcomerFacts(host);
-          return { agent, hostId: host.id, request: requestOf(name, offer(host.entry.address, addresses)) };
+          return { agent, hostId: host.id, request: await buildRequest(host, chosen) };
         }),
       );
       const joining = new Set(newcomers.map(({ agent }) => agent));

@@ -2,7 +2,7 @@
 import { listed } from '../../../../../agent/conf/named-node.ts';
 import { hasOrHave } from '../../../../../agent/counted.ts';
 import type { JoinPreflight, OperationKind, PlanAnswers, ProcedurePlan } from '../../../api.ts';
-import type { RemovalPlan, WitnessPlan } from '../../../api.ts';
+import type { JoinAddresses, RemovalPlan, WitnessPlan } from '../../../api.ts';
 import { author } from '../../../author.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import type { RemoteHost } from '../../../fleet/remote-host.ts';
@@ -12,7 +12,12 @@ import { NO_ANSWERS, type PreparedProcedure } from './procedure.ts';
 // A planner changes nothing. It rejects when it cannot make a plan at all, and otherwise reports obstacles as failed checks.
 
 interface PreparedJoin extends PreparedProcedure, Pick<JoinPreflight, 'apart' | 'places'> {}
-export type PlanJoin = (fleet: Fleet, clusterId: string, hosts: readonly RemoteHost[]) => Promise<PreparedJoin>;
+export type PlanJoin = (
+  fleet: Fleet,
+  clusterId: string,
+  hosts: readonly RemoteHost[],
+  addresses?: JoinAddresses,
+) => Promise<PreparedJoin>;
 
 export interface PreparedRemoval extends PreparedProcedure {
   readonly removal: Omit<RemovalPlan, 'procedure'>;
@@ -64,30 +69,36 @@ export function startProcedure(
 }
 
 interface JoinMethods {
-  readonly preflightJoin: Method<[hostIds: readonly string[]], Promise<JoinPreflight>>;
-  readonly join: Method<[hostIds: readonly string[], answers?: PlanAnswers], string>;
+  readonly preflightJoin: Method<[hostIds: readonly string[], addresses?: JoinAddresses], Promise<JoinPreflight>>;
+  readonly join: Method<[hostIds: readonly string[], answers?: PlanAnswers, addresses?: JoinAddresses], string>;
 }
 
 export function joinWith(planJoin: PlanJoin): JoinMethods {
-  const prepare = (fleet: Fleet, clusterId: string, hostIds: readonly string[]): Promise<PreparedJoin> =>
+  const prepare = (
+    fleet: Fleet,
+    clusterId: string,
+    hostIds: readonly string[],
+    addresses?: JoinAddresses,
+  ): Promise<PreparedJoin> =>
     planJoin(
       fleet,
       clusterId,
       [...new Set(hostIds)].map((id) => fleet.host(id)),
+      addresses,
     );
   return {
-    async preflightJoin({ fleet }, clusterId, hostIds) {
-      const { apart, places, plan } = await prepare(fleet, clusterId, hostIds);
+    async preflightJoin({ fleet }, clusterId, hostIds, addresses) {
+      const { apart, places, plan } = await prepare(fleet, clusterId, hostIds, addresses);
       return { checks: plan.checks, places, apart, procedure: plan };
     },
-    join(context, clusterId, hostIds, answers) {
+    join(context, clusterId, hostIds, answers, addresses) {
       const { fleet } = context;
       const { name } = fleet.cluster(clusterId);
       const names = hostIds.map((id) => fleet.host(id).entry.name);
       const title = `Join ${listed(names)} to ${name}`;
       const result = `${listed(names)} ${hasOrHave(names)} joined ${name}.`;
       const operation = { kind: 'join', title, result, clusterId, hostIds } as const;
-      return startProcedure(context, operation, () => prepare(fleet, clusterId, hostIds), answers);
+      return startProcedure(context, operation, () => prepare(fleet, clusterId, hostIds, addresses), answers);
     },
   };
 }

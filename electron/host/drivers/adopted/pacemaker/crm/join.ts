@@ -30,8 +30,8 @@ const listLogins = (members: readonly CrmHost[], joining: readonly CrmHost[]): L
   ...members.flatMap((from) => listLoginsOf(from, joining)),
 ];
 
-export const planCrmJoin: PlanJoin = async (fleet, clusterId, hosts) => {
-  const guards = await prepareJoinGuards(fleet, clusterId, hosts, 'crm');
+export const planCrmJoin: PlanJoin = async (fleet, clusterId, hosts, chosen) => {
+  const guards = await prepareJoinGuards(fleet, clusterId, hosts, 'crm', chosen);
   const { after, nodes, startTimeoutMs, steps, survey } = guards;
   const conf = survey.present;
   const names = [...survey.nodes, ...nodes].map(({ name }) => name);

@@ -32,8 +32,8 @@ async function choosePlanners(fleet: Fleet, clusterId: string): Promise<Planners
   return tool === null ? OWN_PLANNERS : PLANNERS[tool];
 }
 
-export const planJoinByTool: PlanJoin = async (fleet, clusterId, hosts) =>
-  (await choosePlanners(fleet, clusterId)).join(fleet, clusterId, hosts);
+export const planJoinByTool: PlanJoin = async (fleet, clusterId, hosts, chosen) =>
+  (await choosePlanners(fleet, clusterId)).join(fleet, clusterId, hosts, chosen);
 
 export const planRemovalByTool: PlanRemoval = async (fleet, clusterId, nodeIds) =>
   (await choosePlanners(fleet, clusterId)).remove(fleet, clusterId, nodeIds);

@@ -1,6 +1,6 @@
 /** The checks and steps that every join to a Pacemaker or plain Corosync cluster has, whichever tool adds the node. */
 import { readConfiguration, watchdogWaitOf } from '../../../../../../agent/pacemaker/configuration.ts';
-import type { Check, ProcedurePlan } from '../../../../api.ts';
+import type { Check, ProcedurePlan, JoinAddresses } from '../../../../api.ts';
 import type { Fleet } from '../../../../fleet/fleet.ts';
 import type { RemoteHost } from '../../../../fleet/remote-host.ts';
 import { guardHealth } from '../../membership/health-guard.ts';
@@ -43,8 +43,9 @@ export async function prepareJoinGuards(
   clusterId: string,
   hosts: readonly RemoteHost[],
   tool: PacemakerTool | null,
+  chosen: JoinAddresses = {},
 ): Promise<JoinGuards> {
-  const described = await describeNewNodes(fleet, clusterId, hosts, { reusesIds: tool !== null });
+  const described = await describeNewNodes(fleet, clusterId, hosts, { reusesIds: tool !== null, chosen });
   const { nodes, survey } = described;
   const members = await Promise.all(survey.nodes.map(({ host }) => askStack(host)));
   const [first, ...others] = survey.nodes.flatMap(({ facts, host }) => (facts.running.pacemaker ? host : []));

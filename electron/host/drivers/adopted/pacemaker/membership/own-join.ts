@@ -25,8 +25,8 @@ const START_MS = 200_000;
 const DEFAULT_KEY = '/etc/corosync/authkey';
 const QDEVICE_CLIENT = { program: 'corosync-qdevice', package: 'corosync-qdevice' };
 
-export const planOwnJoin: PlanJoin = async (fleet, clusterId, hosts) => {
-  const guards = await prepareJoinGuards(fleet, clusterId, hosts, null);
+export const planOwnJoin: PlanJoin = async (fleet, clusterId, hosts, chosen) => {
+  const guards = await prepareJoinGuards(fleet, clusterId, hosts, null, chosen);
   const { after, nodes, steps, survey } = guards;
   const [member] = survey.nodes;
   if (member === undefined) throw new Error('No member is responding.');

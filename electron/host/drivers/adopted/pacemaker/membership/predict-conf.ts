@@ -1,7 +1,7 @@
 /** Predicts corosync.conf after a join or a removal, with the quorum options that pcs sets. Pure. */
 import type { LinkAddress } from '../../../../../../agent/changes/join/new-node.ts';
-import { addNode, fitExpectedVotes, model, parse } from '../../../../../../agent/conf/index.ts';
-import { removeKey, removeNode, setValue } from '../../../../../../agent/conf/index.ts';
+import { fitTwoNode } from '../../../../../../agent/conf/fit-quorum.ts';
+import { addNode, fitExpectedVotes, removeNode } from '../../../../../../agent/conf/index.ts';
 import { ok, type Result } from '../../../../../../agent/result.ts';
 
 interface AddedNode {
@@ -32,13 +32,4 @@ function editEach<Item>(
 ): Edited {
   const edited = items.reduce<Edited>((result, item) => (result.ok ? edit(result.value, item) : result), ok(text));
   return edited.ok ? ok(fitExpectedVotes(fitTwoNode(edited.value, setsTwoNode))) : edited;
-}
-
-/** two_node excludes a QDevice and auto_tie_breaker (votequorum(5)). With unequal votes it would let the lesser node run alone too. */
-function fitTwoNode(text: string, setsTwoNode: boolean): string {
-  const { nodelist, quorum } = model(parse(text));
-  const isPair = nodelist.length === 2 && nodelist.every(({ votes }) => votes === 1);
-  const isNeeded = isPair && quorum.provider !== null && quorum.device === null && !quorum.autoTieBreaker;
-  if (!isNeeded) return removeKey(text, 'quorum', 'two_node');
-  return quorum.twoNode || !setsTwoNode ? text : setValue(text, 'quorum', 'two_node', '1');
 }

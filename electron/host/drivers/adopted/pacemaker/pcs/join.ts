@@ -21,8 +21,8 @@ const SBD_PACKAGE = { program: 'sbd', package: 'sbd' };
 const lacksCorosync = ({ facts }: NewNode): boolean =>
   facts === null || (facts.versions.corosync === null && !facts.versions.packages.has('corosync'));
 
-export const planPcsJoin: PlanJoin = async (fleet, clusterId, hosts) => {
-  const guards = await prepareJoinGuards(fleet, clusterId, hosts, 'pcs');
+export const planPcsJoin: PlanJoin = async (fleet, clusterId, hosts, chosen) => {
+  const guards = await prepareJoinGuards(fleet, clusterId, hosts, 'pcs', chosen);
   const { nodes, survey } = guards;
   const device = deviceOf(survey.present);
   const peers = [...nodes.map(({ name }) => name), ...(device === null ? [] : [device.host])];
