@@ -29,9 +29,9 @@ export function scheduleWords(schedule: string): string {
 }
 
 export const MODE_WORDS = {
-  snapshot: 'Snapshot (guest keeps running)',
-  suspend: 'Suspend (guest is paused)',
-  stop: 'Stop (guest is shut down and restarted)',
+  snapshot: 'Snapshot (online)',
+  suspend: 'Suspend (paused)',
+  stop: 'Stop (offline, restarts)',
 };
 
 export const KEPT = ['last', 'daily', 'weekly', 'monthly'] as const;
