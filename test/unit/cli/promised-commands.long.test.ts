@@ -37,7 +37,7 @@ test('pvecm and pmxcfs', async () => {
   const present = { ...listCommands(pvecmProgram(context)), ...listCommands(pmxcfs) };
   await context.close();
   assert.deepEqual(brokenCommands(promised.programs, present), [
-    // Any other file is still checked as corosync3 (cli-pvecm-conf.test.ts).
+    // Any other file is still checked as corosync3 (cli-pvecm-conf.long.test.ts).
     'pvecm conf check: without --dialect it was "corosync3", and now it is not.',
   ]);
 });

@@ -140,7 +140,7 @@ describe('the cluster needs', () => {
   });
 });
 
-/** In the format of `ss -Htuanp` of iproute2 6.1 and of /proc/net/nf_conntrack. node/firewall.long.test.ts runs the real ones. */
+/** In the format of `ss -Htuanp` of iproute2 6.1 and of /proc/net/nf_conntrack. node/firewall/firewall runs the real ones. */
 const SOCKETS = `udp UNCONN 0 0 0.0.0.0:51820 0.0.0.0:*
 tcp LISTEN 0 511 *:9100 *:* users:(("node_exporter",pid=7,fd=3))
 tcp LISTEN 0 511 10.0.2.2:6803 0.0.0.0:* users:(("ceph-osd",pid=8,fd=3))

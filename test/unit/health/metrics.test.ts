@@ -1,4 +1,4 @@
-/** The text format of the metrics, and the port that serves them. node/metrics.long.test.ts has the real Prometheus. */
+/** The text format of the metrics, and the port that serves them. node/metrics/metrics has the real Prometheus. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

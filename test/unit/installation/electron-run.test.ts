@@ -1,4 +1,4 @@
-/** How `npm start` judges the end of Electron, which a script plays here. e2e/window runs the real one. */
+/** How `npm start` judges the end of Electron, which a script plays here. e2e/electron/window runs the real one. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,4 @@
-/** The notices of third-party software. e2e/window.long looks at those of a real package. */
+/** The notices of third-party software. e2e/electron/window looks at those of a real package. */
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

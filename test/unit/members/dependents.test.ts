@@ -1,4 +1,4 @@
-/** Tests what guests, HA and the other dependents answer to changes of a cluster. node/pairs carries these changes out. */
+/** Tests what guests, HA and the other dependents answer to changes of a cluster. node/changes/pairs carries these changes out. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { withRenamedNode } from '../../../agent/changes/addresses-and-names/node-lists.ts';
