@@ -72,7 +72,12 @@ async function install(packages: readonly string[]): Promise<string | null> {
     // Old package lists may name versions that the archive no longer has.
     const updated = await run(APT, ['-qq', 'update']);
     const installed = await run(APT, [
-      ...['-qq', '-y', '-o', 'DPkg::Lock::Timeout=120', '--no-install-recommends', 'install'],
+      '-qq',
+      '-y',
+      '-o',
+      'DPkg::Lock::Timeout=120',
+      '--no-install-recommends',
+      'install',
       ...packages,
     ]);
     if (installed.code !== 0) return lastLine(installed.output) ?? lastLine(updated.output);

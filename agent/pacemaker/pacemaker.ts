@@ -93,14 +93,19 @@ export const removeFromConfiguration = async (
 /** Sets a property of the whole cluster, such as stonith-enabled. Null removes it. */
 export const setProperty = async (name: string, value: string | null): Promise<void> =>
   void (await runToolWell('crm_attribute', [
-    ...['--type', 'crm_config', '--name', name],
+    '--type',
+    'crm_config',
+    '--name',
+    name,
     ...(value === null ? ['--delete'] : ['--update', value]),
   ]));
 
 /** Sets a meta attribute of a resource, such as target-role or is-managed. Null removes it. */
 export const setMeta = async (id: string, name: string, value: string | null): Promise<void> =>
   void (await runToolWell('crm_resource', [
-    ...['--resource', id, '--meta'],
+    '--resource',
+    id,
+    '--meta',
     ...(value === null ? ['--delete-parameter', name] : ['--set-parameter', name, '--parameter-value', value]),
   ]));
 
@@ -111,7 +116,12 @@ export const refreshResource = async (id: string): Promise<void> =>
 /** Pacemaker moves everything that a node in standby runs to other nodes. */
 export const setStandby = async (node: string, isOn: boolean, how: 'for good' | 'until it restarts'): Promise<void> =>
   void (await runToolWell('crm_attribute', [
-    ...['--node', node, '--name', 'standby', '--lifetime', how === 'for good' ? 'forever' : 'reboot'],
+    '--node',
+    node,
+    '--name',
+    'standby',
+    '--lifetime',
+    how === 'for good' ? 'forever' : 'reboot',
     ...(isOn ? ['--update', 'on'] : ['--delete']),
   ]));
 
@@ -119,7 +129,7 @@ export const setStandby = async (node: string, isOn: boolean, how: 'for good' | 
  * Moves a resource. This adds a constraint, which expires after an hour even if this process dies before it can remove it.
  */
 export const moveResource = async (id: string, node: string): Promise<void> =>
-  void (await runToolWell('crm_resource', [...['--move', '--resource', id, '--node', node, '--lifetime', 'PT1H']]));
+  void (await runToolWell('crm_resource', ['--move', '--resource', id, '--node', node, '--lifetime', 'PT1H']));
 
 /**
  * Returns the ids of the constraints that `moveResource` has added and `clearMove` has not removed yet. An administrator's

@@ -42,8 +42,20 @@ export function pctProgram(context: GuestContext): Command {
   addInnerCommands(program, context);
   addFileCommands(program, context);
   addUnsupported(program, [
-    ...['cpusets', 'delsnapshot', 'df', 'fsck', 'fstrim', 'listsnapshot', 'mount', 'move-volume', 'move_volume'],
-    ...['remote-migrate', 'rescan', 'rollback', 'snapshot', 'unmount'],
+    'cpusets',
+    'delsnapshot',
+    'df',
+    'fsck',
+    'fstrim',
+    'listsnapshot',
+    'mount',
+    'move-volume',
+    'move_volume',
+    'remote-migrate',
+    'rescan',
+    'rollback',
+    'snapshot',
+    'unmount',
   ]);
   addManualHelp(program);
   return program;

@@ -54,8 +54,18 @@ export function pvesmProgram(context: GuestContext): Command {
       .addOption(formatOption())
       .addOption(new Option('--json', 'alias for --output-format json').implies({ outputFormat: 'json' }));
   addUnsupported(program, [
-    ...['apiinfo', 'cifsscan', 'export', 'extractconfig', 'import', 'iscsiscan', 'lvmscan'],
-    ...['lvmthinscan', 'nfsscan', 'prune-backups', 'scan', 'zfsscan'],
+    'apiinfo',
+    'cifsscan',
+    'export',
+    'extractconfig',
+    'import',
+    'iscsiscan',
+    'lvmscan',
+    'lvmthinscan',
+    'nfsscan',
+    'prune-backups',
+    'scan',
+    'zfsscan',
   ]);
   addManualHelp(program);
   return program;

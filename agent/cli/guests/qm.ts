@@ -96,8 +96,21 @@ export function qmProgram(context: GuestContext): Command {
       await openSerial(serialSocket(socketFolder(context.layout.run), vmid), escape);
     });
   addUnsupported(program, [
-    ...['agent', 'cleanup', 'guest', 'import', 'importovf', 'monitor', 'move-disk', 'move_disk', 'nbdstop'],
-    ...['remote-migrate', 'rescan', 'sendkey', 'showcmd', 'unlink', 'vncproxy'],
+    'agent',
+    'cleanup',
+    'guest',
+    'import',
+    'importovf',
+    'monitor',
+    'move-disk',
+    'move_disk',
+    'nbdstop',
+    'remote-migrate',
+    'rescan',
+    'sendkey',
+    'showcmd',
+    'unlink',
+    'vncproxy',
   ]);
   addManualHelp(program);
   return program;

@@ -46,8 +46,11 @@ export async function pinHostKey(target: readonly string[], fingerprint: string)
   writeFileSync(file, `${alias} ${found.type} ${found.key}\n`);
   return {
     options: [
-      ...[`UserKnownHostsFile=${file}`, `HostKeyAlias=${alias}`, 'StrictHostKeyChecking=yes'],
-      ...['UpdateHostKeys=no', 'CheckHostIP=no'],
+      `UserKnownHostsFile=${file}`,
+      `HostKeyAlias=${alias}`,
+      'StrictHostKeyChecking=yes',
+      'UpdateHostKeys=no',
+      'CheckHostIP=no',
     ],
     forget: () => rmSync(folder, { recursive: true, force: true }),
   };

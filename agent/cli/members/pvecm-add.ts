@@ -184,7 +184,10 @@ async function addRequestFor(ports: Node, { addresses, member, nodeId, votes }: 
 
 /** The arguments of pvecm that add this node on the member. */
 const wordsFor = ({ addresses, name, nodeId, offered, votes }: AddNodeRequest): string[] => [
-  ...['addnode', name, '--votes', String(votes)],
+  'addnode',
+  name,
+  '--votes',
+  String(votes),
   ...addresses.flatMap(({ link, address }) => [`--link${link}`, address]),
   ...(offered.length === 0 ? [] : ['--offer', offered.map(({ address, prefix }) => `${address}/${prefix}`).join(',')]),
   ...(nodeId === null ? [] : ['--nodeid', String(nodeId)]),

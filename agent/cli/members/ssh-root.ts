@@ -19,7 +19,8 @@ export const addressOf = (target: string): string => target.replace(/^.*@/, '');
 export const sshTarget = ({ member, sshPort, sshOptions }: SshAccess): string[] => [
   ...(sshPort === null ? [] : ['-p', String(sshPort)]),
   ...sshOptions.flatMap((option) => ['-o', option]),
-  ...['--', member],
+  '--',
+  member,
 ];
 
 /**

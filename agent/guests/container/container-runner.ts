@@ -32,7 +32,10 @@ const homeIn = (run: string): string => join(run, 'containers');
 // shellcheck allow SC2164: The shell is to open also where the home is missing.
 export const attachCommand = (run: string, vmid: number): [program: string, ...args: string[]] => [
   ...(['lxc-attach', '-P', homeIn(run), '-n', String(vmid), '--clear-env', '--keep-var', 'TERM'] as const),
-  ...['--', '/bin/sh', '-c', 'cd; command -v bash >/dev/null && exec bash -l; exec sh -l'],
+  '--',
+  '/bin/sh',
+  '-c',
+  'cd; command -v bash >/dev/null && exec bash -l; exec sh -l',
 ];
 
 /** A command of lxc for one of our containers. */

@@ -89,7 +89,16 @@ async function inContainer(
   const hasOwnUsers = readlinkSync(`/proc/${pid}/ns/user`) !== readlinkSync('/proc/self/ns/user');
   const line = [
     ...(hasOwnUsers ? ['nsenter', `--target=${pid}`, '--user', '--'] : []),
-    ...['perl', '-e', script, '--', String(pid), inside, user, group, perms, draftName()],
+    'perl',
+    '-e',
+    script,
+    '--',
+    String(pid),
+    inside,
+    user,
+    group,
+    perms,
+    draftName(),
   ];
   const shell = `exec "$@" ${script === PUSH ? '<' : '>'} "$0"`;
   await runProgram('sh', ['-c', shell, file, ...line], { timeoutMs: DISK_JOB_MS, signal, cwd: '/' }).catch(

@@ -9,8 +9,13 @@ import { allowIds } from './subordinate-ids.ts';
 
 /** Options that keep owners as numbers, and all attributes of the files. */
 const WHOLE = [
-  ...['--numeric-owner', '--acls', '--xattrs', '--xattrs-include=user.*', '--xattrs-include=security.capability'],
-  ...['--warning=no-file-ignored', '--warning=no-xattr-write'],
+  '--numeric-owner',
+  '--acls',
+  '--xattrs',
+  '--xattrs-include=user.*',
+  '--xattrs-include=security.capability',
+  '--warning=no-file-ignored',
+  '--warning=no-xattr-write',
 ];
 
 /** Runs tar so that the container's root is user 0 in the archive, whichever user that is on the node. */
@@ -104,21 +109,25 @@ export async function* packRoot(request: PackRequest, signal: AbortSignal): Asyn
   const [own, ...devices] = await Promise.all(['/', ...included].map((at) => factsOf(join(root, at))));
   const others = included.filter((_, index) => devices[index]?.device !== own?.device);
   const line = [
-    ...[
-      'tar',
-      'cpf',
-      '-',
-      ...WHOLE,
-      '--sparse',
-      '--one-file-system',
-      '--warning=no-file-changed',
-      '--warning=no-file-removed',
-    ],
-    ...['--no-anchored', '--exclude=lost+found', '--anchored', ...excluded.map((at) => `--exclude=.${globOf(at)}/?*`)],
+    'tar',
+    'cpf',
+    '-',
+    ...WHOLE,
+    '--sparse',
+    '--one-file-system',
+    '--warning=no-file-changed',
+    '--warning=no-file-removed',
+    '--no-anchored',
+    '--exclude=lost+found',
+    '--anchored',
+    ...excluded.map((at) => `--exclude=.${globOf(at)}/?*`),
     ...request.excludedPaths.flatMap((path) =>
       path.startsWith('/') ? [`--exclude=.${path}`] : ['--no-anchored', `--exclude=${path}`, '--anchored'],
     ),
-    ...['--exclude=./tmp/?*', '--exclude=./var/tmp/?*', '--exclude=./var/run/?*.pid', './'],
+    '--exclude=./tmp/?*',
+    '--exclude=./var/tmp/?*',
+    '--exclude=./var/run/?*.pid',
+    './',
     ...others.map((at) => `.${at}`),
   ];
   const { child, ended } = start(asContainer(idMap, line), root, signal, FILES_CHANGED);

@@ -57,22 +57,18 @@ export async function copyLive(copy: LiveCopy, say: Say, signal: AbortSignal): P
   // The calls above do not listen to the signal, so ask it now.
   throwIfCancelled(signal);
   const { child, ended } = boundProgram('virsh', [
-    ...[
-      ...VIRSH_OPTIONS,
-      'migrate',
-      name,
-      `qemu+unix:///system?socket=${libvirtSocket(folder, vmid)}`,
-      ...(mustPause ? [] : ['--live']),
-      '--suspend',
-    ],
-    ...[
-      '--persistent',
-      '--undefinesource',
-      '--auto-converge',
-      '--abort-on-error',
-      '--migrateuri',
-      `unix://${memorySocket}`,
-    ],
+    ...VIRSH_OPTIONS,
+    'migrate',
+    name,
+    `qemu+unix:///system?socket=${libvirtSocket(folder, vmid)}`,
+    ...(mustPause ? [] : ['--live']),
+    '--suspend',
+    '--persistent',
+    '--undefinesource',
+    '--auto-converge',
+    '--abort-on-error',
+    '--migrateuri',
+    `unix://${memorySocket}`,
     ...(disks.length === 0
       ? []
       : ['--copy-storage-all', '--migrate-disks', disks.join(','), '--disks-uri', `unix://${diskSocket}`]),

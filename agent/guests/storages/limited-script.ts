@@ -8,8 +8,15 @@ export const ANSWERS_WITHIN_MS = 5_000;
 
 /** The command line of a POSIX script. timeout(1) kills the script's whole process group. */
 export const limited = (script: string, args: readonly string[], ms: number): string[] => [
-  ...['timeout', '-s', 'KILL', String(ms / 1000)],
-  ...['sh', '-c', script, 'sh', ...args],
+  'timeout',
+  '-s',
+  'KILL',
+  String(ms / 1000),
+  'sh',
+  '-c',
+  script,
+  'sh',
+  ...args,
 ];
 
 export const onStorage = (id: string, script: string, args: readonly string[], ms: number): Promise<string> =>

@@ -14,7 +14,9 @@ export interface Wanted {
 /** A background update holds dpkg's lock for a minute or so; a process that holds it longer hangs. Seconds. */
 const LOCK = ['-o', 'DPkg::Lock::Timeout=60'];
 export const APT_OPTIONS = [
-  ...['-y', '--no-install-recommends', ...LOCK],
+  '-y',
+  '--no-install-recommends',
+  ...LOCK,
   ...KEEP_CONFIGURATION.flatMap((option) => ['-o', `Dpkg::Options::=${option}`]),
 ];
 const UPDATE = ['update', ...LOCK];

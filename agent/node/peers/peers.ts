@@ -182,7 +182,9 @@ export class Peers {
     const args = (address: string): string[] => [
       ...Object.entries(settings).flatMap(([key, value]) => ['-o', `${key}=${value}`]),
       ...[...forwards].flatMap(([here, there]) => ['-L', `${here}:${there}`]),
-      ...['-T', '--', rootless ? address : `root@${address}`],
+      '-T',
+      '--',
+      rootless ? address : `root@${address}`,
       forAnyShell(`printf '${mark}%s\\n' "$( (${first}) 2>&1 </dev/null | tail -n 1)"\nread -r _ || exit\n${script}`),
     ];
     const reasons: string[] = [];

@@ -71,7 +71,10 @@ const ANSWERED_EARLY: ReadonlySet<number> = new Set([OPCODE.forget, OPCODE.getat
 /** Requests about a draft that are answered at once while `isSent` is false, because this node has the contents in a buffer. */
 const ANSWERED_UNSENT: ReadonlySet<number> = new Set([
   ...ANSWERED_EARLY,
-  ...[OPCODE.getxattr, OPCODE.write, OPCODE.flush, OPCODE.release],
+  OPCODE.getxattr,
+  OPCODE.write,
+  OPCODE.flush,
+  OPCODE.release,
 ]);
 
 export class Drafts {

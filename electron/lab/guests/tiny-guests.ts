@@ -106,7 +106,9 @@ mkdir -p "$(dirname ${file})"
 echo ${disk.subarray(0, USED).toString('base64')} | base64 -d > ${file}
 truncate -s ${disk.length} ${file}
 ${confScript(`nodes/${node}/qemu-server/${vmid}.conf`, [
-  ...[`name: tiny${vmid}`, 'memory: 16', `scsi0: ${storage.id}:${vmid}/vm-${vmid}-disk-0.raw,size=1M`],
+  `name: tiny${vmid}`,
+  'memory: 16',
+  `scsi0: ${storage.id}:${vmid}/vm-${vmid}-disk-0.raw,size=1M`,
   ...options,
 ])}`;
 }
@@ -131,7 +133,9 @@ export function containerScript(node: string, vmid: number, options: readonly st
   return `set -- /var/lib/vz/images/${volume}
 ${TINY_ROOT}
 ${confScript(`nodes/${node}/lxc/${vmid}.conf`, [
-  ...[`hostname: tiny${vmid}`, 'memory: 64', `rootfs: local:${volume},size=0T`],
+  `hostname: tiny${vmid}`,
+  'memory: 64',
+  `rootfs: local:${volume},size=0T`,
   ...options,
 ])}`;
 }

@@ -37,12 +37,20 @@ export async function bootNode(paths: LabPaths, state: LabState, node: NodeState
       [
         `--net=${namespacePath(nodeNamespace(state.id, node.name))}`,
         // Keeps Corosync from taking real-time priority. All nodes share this machine, and the others would get too little CPU time.
-        ...['setpriv', '--bounding-set=-sys_nice'],
+        'setpriv',
+        '--bounding-set=-sys_nice',
         'unshare',
-        ...['--mount', '--uts', '--ipc', '--pid', '--fork'],
+        '--mount',
+        '--uts',
+        '--ipc',
+        '--pid',
+        '--fork',
         // Slave: unmounts on this machine also happen in the node, but not the other way round.
-        ...['--propagation', 'slave'],
-        ...['/bin/sh', paths.initScript, node.name],
+        '--propagation',
+        'slave',
+        '/bin/sh',
+        paths.initScript,
+        node.name,
       ],
       {
         cwd: paths.node(node.name),
@@ -117,7 +125,11 @@ async function abortFuse(connection: string): Promise<void> {
   const control = '/sys/fs/fuse/connections';
   await run('unshare', [
     '--mount',
-    ...['sh', '-c', `mount -t fusectl none ${control} 2>/dev/null; echo 1 > "${control}/$1/abort"`, 'sh', connection],
+    'sh',
+    '-c',
+    `mount -t fusectl none ${control} 2>/dev/null; echo 1 > "${control}/$1/abort"`,
+    'sh',
+    connection,
   ]);
 }
 
@@ -131,8 +143,16 @@ const PRIVATE_DIRECTORIES = ['etc', 'var', 'root', 'usr/local/bin', 'usr/local/s
  * `watchdog`, which would reset this machine.
  */
 const DEVICES = [
-  ...['null', 'zero', 'full', 'random', 'urandom', 'tty', 'fuse', 'net/tun'],
-  ...['loop-control', ...Array.from({ length: 16 }, (_, index) => `loop${index}`)],
+  'null',
+  'zero',
+  'full',
+  'random',
+  'urandom',
+  'tty',
+  'fuse',
+  'net/tun',
+  'loop-control',
+  ...Array.from({ length: 16 }, (_, index) => `loop${index}`),
 ] as const;
 
 /**

@@ -11,8 +11,16 @@ import { ensureKey, knownHostsLine } from '../keys.ts';
 const QEMU_USER = 'libvirt-qemu';
 const QEMU_FOLDERS = ['var/lib/libvirt/qemu', 'var/lib/libvirt/qemu/channel', 'var/lib/libvirt/qemu/channel/target'];
 const FOLDERS = [
-  ...['etc/libvirt/hooks', 'etc/libvirt/qemu/networks', 'etc/lxc', 'var/lib/lxc', 'var/cache/lxc', 'var/log/lxc'],
-  ...['var/lib/libvirt/boot', 'var/lib/libvirt/images', 'var/cache/libvirt/qemu', 'var/log/libvirt/qemu'],
+  'etc/libvirt/hooks',
+  'etc/libvirt/qemu/networks',
+  'etc/lxc',
+  'var/lib/lxc',
+  'var/cache/lxc',
+  'var/log/lxc',
+  'var/lib/libvirt/boot',
+  'var/lib/libvirt/images',
+  'var/cache/libvirt/qemu',
+  'var/log/libvirt/qemu',
   ...QEMU_FOLDERS,
 ];
 
@@ -61,19 +69,37 @@ async function addAccounts(machine: string, node: string): Promise<void> {
 
 /** Entries copied from this machine's /etc, which programs need to run. None is secret or specific to this machine. */
 const FROM_ETC = [
-  ...['alternatives', 'bash.bashrc', 'ca-certificates', 'debian_version', 'gai.conf', 'group', 'host.conf', 'inputrc'],
-  ...[
-    'iproute2',
-    'ld.so.cache',
-    'ld.so.conf',
-    'ld.so.conf.d',
-    'locale.alias',
-    'localtime',
-    'login.defs',
-    'mke2fs.conf',
-  ],
-  ...['nsswitch.conf', 'os-release', 'pam.d', 'passwd', 'profile', 'profile.d', 'protocols', 'security', 'services'],
-  ...['shells', 'skel', 'ssl/certs', 'ssl/openssl.cnf', 'terminfo', 'timezone'],
+  'alternatives',
+  'bash.bashrc',
+  'ca-certificates',
+  'debian_version',
+  'gai.conf',
+  'group',
+  'host.conf',
+  'inputrc',
+  'iproute2',
+  'ld.so.cache',
+  'ld.so.conf',
+  'ld.so.conf.d',
+  'locale.alias',
+  'localtime',
+  'login.defs',
+  'mke2fs.conf',
+  'nsswitch.conf',
+  'os-release',
+  'pam.d',
+  'passwd',
+  'profile',
+  'profile.d',
+  'protocols',
+  'security',
+  'services',
+  'shells',
+  'skel',
+  'ssl/certs',
+  'ssl/openssl.cnf',
+  'terminfo',
+  'timezone',
 ];
 
 const SSHD_CONFIG = `# A lab node's own server: root by key, nothing else.

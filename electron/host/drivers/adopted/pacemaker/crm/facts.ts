@@ -5,17 +5,32 @@ import type { TrialHost } from '../../trial/trial-host.ts';
 
 /** A join copies these from a member to the new node, besides corosync.conf. With csync2 it also copies them to all members. */
 export const SYNCED_PATHS = [
-  ...['/etc/corosync/authkey', '/etc/pacemaker/authkey', '/etc/crm/crm.conf', '/etc/crm/profiles.yml'],
-  ...['/etc/lvm/lvm.conf', '/etc/multipath.conf', '/etc/drbd.conf', '/etc/drbd.d', '/etc/booth', '/etc/ctdb/nodes'],
-  ...['/etc/samba/smb.conf', '/etc/ha.d/ldirectord.cf', '/etc/sysconfig/nfs', '/etc/sysconfig/pacemaker'],
-  ...['/etc/sysconfig/sbd', '/etc/default/sbd', '/etc/modules-load.d/watchdog.conf'],
+  '/etc/corosync/authkey',
+  '/etc/pacemaker/authkey',
+  '/etc/crm/crm.conf',
+  '/etc/crm/profiles.yml',
+  '/etc/lvm/lvm.conf',
+  '/etc/multipath.conf',
+  '/etc/drbd.conf',
+  '/etc/drbd.d',
+  '/etc/booth',
+  '/etc/ctdb/nodes',
+  '/etc/samba/smb.conf',
+  '/etc/ha.d/ldirectord.cf',
+  '/etc/sysconfig/nfs',
+  '/etc/sysconfig/pacemaker',
+  '/etc/sysconfig/sbd',
+  '/etc/default/sbd',
+  '/etc/modules-load.d/watchdog.conf',
   '/etc/systemd/system/sbd.service.d',
 ];
 
 /** As SUSE and Debian name them. */
 export const CSYNC2_PATHS = [
-  ...['/etc/csync2/csync2.cfg', '/etc/csync2/key_hagroup'],
-  ...['/etc/csync2.cfg', '/etc/csync2.key_hagroup'],
+  '/etc/csync2/csync2.cfg',
+  '/etc/csync2/key_hagroup',
+  '/etc/csync2.cfg',
+  '/etc/csync2.key_hagroup',
 ];
 
 export const CRM_OPTIONS = '/root/.config/crm/crm.conf';

@@ -105,7 +105,9 @@ export function planHostJoin(join: HostJoin): HostStep[] {
   const own = saveFiles(host, label, [...shared, sshDirectoryOf(joining.crm), ...SYNCED_PATHS, QDEVICE_DIRECTORY]);
   const onMembers = [seed, ...others].map((member) =>
     saveFiles(member.host, label, [
-      ...[CONF, ...shared, `${sshDirectoryOf(member.crm)}/authorized_keys`],
+      CONF,
+      ...shared,
+      `${sshDirectoryOf(member.crm)}/authorized_keys`,
       ...(usesCsync2(seed.crm) ? SYNCED_PATHS : []),
     ]),
   );

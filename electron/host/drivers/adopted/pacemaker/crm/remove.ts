@@ -33,8 +33,16 @@ const CHECK = { id: 'crm', title: 'crmsh can remove the node' };
 
 /** crmsh deletes or resets these on the node, besides its CIB. */
 const DELETED_PATHS = [
-  ...[...CLUSTER_FILES, ...CSYNC2_PATHS, CRM_OPTIONS, QDEVICE_DIRECTORY, '/etc/sysconfig/sbd', '/etc/default/sbd'],
-  ...['/var/lib/corosync', '/var/lib/pacemaker/pengine', '/var/lib/csync2', '/var/lib/crmsh'],
+  ...CLUSTER_FILES,
+  ...CSYNC2_PATHS,
+  CRM_OPTIONS,
+  QDEVICE_DIRECTORY,
+  '/etc/sysconfig/sbd',
+  '/etc/default/sbd',
+  '/var/lib/corosync',
+  '/var/lib/pacemaker/pengine',
+  '/var/lib/csync2',
+  '/var/lib/crmsh',
 ];
 
 export const planCrmRemoval: PlanRemoval = async (fleet, clusterId, nodeIds) => {
