@@ -4,3 +4,7 @@ export const counted = (amount: number, one: string, many = `${one}s`): string =
 
 export const isOrAre = (names: readonly string[]): string => (names.length === 1 ? 'is' : 'are');
 export const hasOrHave = (names: readonly string[]): string => (names.length === 1 ? 'has' : 'have');
+
+/** `pve1, pve2, pve3` */
+export const joinNames = (nodes: readonly { readonly name: string }[]): string =>
+  nodes.map(({ name }) => name).join(', ');

@@ -42,3 +42,5 @@ export function listed(names: readonly string[]): string {
   const last = names.at(-1) ?? '';
   return names.length < 2 ? last : `${names.slice(0, -1).join(', ')} and ${last}`;
 }
+
+export const listNames = (nodes: readonly { readonly name: string }[]): string => listed(nodes.map(({ name }) => name));

@@ -10,7 +10,7 @@ const MAX_NAMES = 5;
 const nameOf = ({ name, vmid }: StopGuest): string => (name === null ? `${vmid}` : `${name} (${vmid})`);
 
 /** "web (101), db (102) and 3 more" */
-function namesOf(guests: readonly StopGuest[]): string {
+function formatGuests(guests: readonly StopGuest[]): string {
   const names = guests.map(nameOf);
   if (names.length <= MAX_NAMES + 1) return listed(names);
   return `${names.slice(0, MAX_NAMES).join(', ')} and ${names.length - MAX_NAMES} more`;
@@ -38,7 +38,7 @@ export function guestIn({ guests }: Pick<StopFacts, 'guests'>, vmid: number): st
 function leavingGuests(guests: readonly StopGuest[], name: string, rooms: StopFacts['rooms']): Finding[] {
   if (guests.length === 0) return [];
   const [leave, their] = guests.length === 1 ? ['leaves', 'it'] : ['leave', 'them'];
-  const sentence = `${namesOf(guests)} ${leave} the cluster with ${name}, unless you migrate ${their} first.`;
+  const sentence = `${formatGuests(guests)} ${leave} the cluster with ${name}, unless you migrate ${their} first.`;
   const { left } = spread(guests, rooms);
   return [
     costs('guests', `${counted(guests)} ${leave} with it`, sentence),
@@ -56,7 +56,7 @@ const unmovableFindings = (guests: readonly StopGuest[]): Finding[] =>
   });
 
 const lack = (left: readonly StopGuest[]): Finding =>
-  fact('room', `The other nodes lack the memory for ${namesOf(left)}.`);
+  fact('room', `The other nodes lack the memory for ${formatGuests(left)}.`);
 
 function stoppingGuests(
   { rooms }: StopFacts,
@@ -79,12 +79,12 @@ function stoppingGuests(
           costs(
             'guests',
             `${counted(stopping)} ${stopping.length === 1 ? 'stops' : 'stop'}`,
-            `${namesOf(stopping)} ${stopping.length === 1 ? 'stops' : 'stop'} with ${name}.`,
+            `${formatGuests(stopping)} ${stopping.length === 1 ? 'stops' : 'stop'} with ${name}.`,
           ),
           ...unmovableFindings(stopping),
           ...(hasQuorum ? roomFindings(stopping, rooms) : []),
         ]),
-    ...[...managed].map(([by, some]) => fact('guests', `${by} starts ${namesOf(some)} again on another node.`)),
+    ...[...managed].map(([by, some]) => fact('guests', `${by} starts ${formatGuests(some)} again on another node.`)),
     ...guests.flatMap((guest) =>
       guest.replicas === undefined
         ? []
@@ -98,7 +98,7 @@ function stoppingGuests(
       : [
           fact(
             'disks',
-            `${name} alone has disks of ${namesOf(bound)}: no other node can start ${it} until ${name} is back.`,
+            `${name} alone has disks of ${formatGuests(bound)}: no other node can start ${it} until ${name} is back.`,
           ),
         ]),
   ];
@@ -110,7 +110,7 @@ function roomFindings(stopping: readonly StopGuest[], rooms: StopFacts['rooms'])
   const { left } = spread(movable, rooms);
   const isKnown = rooms.some(({ free }) => free !== null);
   const them = movable.length === 1 ? 'it' : 'them';
-  const which = movable.length === stopping.length ? them : namesOf(movable);
+  const which = movable.length === stopping.length ? them : formatGuests(movable);
   if (rooms.length === 0) return [fact('room', `No other node can take ${which} now.`)];
   if (left.length > 0) return [lack(left)];
   return isKnown ? [fact('room', `The other nodes have the memory for ${which}: migrate ${them} first.`)] : [];

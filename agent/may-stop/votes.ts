@@ -1,5 +1,5 @@
 /** Finds out which votes, links and nodes remain when a node stops. Pure. */
-import { listed } from '../conf/named-node.ts';
+import { listNames } from '../conf/named-node.ts';
 import type { NodeFacts } from '../health/cluster/facts.ts';
 import type { Finding } from '../health/finding.ts';
 import { survivableFailures } from '../quorum/failures.ts';
@@ -9,8 +9,6 @@ import { costs, fact, prevents } from './reasons.ts';
 
 const votesWords = (votes: number, expected: number, needed: number): string =>
   `${votes} of ${expected} ${expected === 1 ? 'vote' : 'votes'}, ${needed} needed`;
-
-const namesOf = (nodes: readonly NodeFacts[]): string => listed(nodes.map(({ name }) => name));
 
 const isWorking = ({ state }: NodeFacts): boolean => state !== 'away';
 
@@ -28,7 +26,7 @@ export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): Fi
   const votes = votesWords(after.votes, expectedVotes, needed);
   const cut = working.filter((one) => !after.nodeIds.includes(one.nodeId));
   const reach = cut.length === 1 ? 'reaches' : 'reach';
-  const parted = cut.length === 0 ? '' : `${namesOf(cut)} ${reach} the others only through ${name}. `;
+  const parted = cut.length === 0 ? '' : `${listNames(cut)} ${reach} the others only through ${name}. `;
   if (!after.quorate) {
     const halts = hasFiles
       ? '/etc/pve would be read-only, and no guest could start or migrate'
@@ -38,19 +36,19 @@ export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): Fi
   }
   const behind = working.filter(({ state }) => state === 'behind');
   if (behind.length > 0 && !partWithout(facts, [nodeId, ...behind.map((one) => one.nodeId)]).quorate) {
-    const sentence = `/etc/pve does not have its latest files on ${namesOf(behind)}. The cluster needs ${name} until it has.`;
-    return [prevents('behind', `/etc/pve does not work on ${namesOf(behind)}`, sentence)];
+    const sentence = `/etc/pve does not have its latest files on ${listNames(behind)}. The cluster needs ${name} until it has.`;
+    return [prevents('behind', `/etc/pve does not work on ${listNames(behind)}`, sentence)];
   }
   const keeps = fact('quorum', `Without ${name} the others keep quorum: ${votes}.`);
   if (cut.length === 0) return [keeps];
-  return [costs('links', `${namesOf(cut)} would be cut off`, parted.trim()), keeps];
+  return [costs('links', `${listNames(cut)} would be cut off`, parted.trim()), keeps];
 }
 
 /** A sentence on the nodes that the witness leaves out while it votes for others; empty when there are none. */
 function lackingWitness({ quorum: { witness }, witnessAway }: StopFacts, staying: readonly NodeFacts[]): string {
   if (witness === undefined || witness.votes === 0 || witnessAway) return '';
   const lacking = staying.filter(({ nodeId }) => witness.members.some((one) => one.nodeId === nodeId && !one.votes));
-  return lacking.length === 0 ? '' : ` The witness does not vote for ${namesOf(lacking)}.`;
+  return lacking.length === 0 ? '' : ` The witness does not vote for ${listNames(lacking)}.`;
 }
 
 function partWithout({ apart, deciding, nodes, quorum }: StopFacts, gone: readonly number[]): PartLeft {
@@ -84,7 +82,7 @@ export function stateOfOthers(facts: StopFacts, { name, nodeId }: NodeFacts): Fi
   const links = linksDown.filter(({ nodes: pair }) => !pair.includes(nodeId));
   return [
     ...(after.quorate && survives === 0 ? [fact('nodes', `Until ${name} is back, no other node may fail.`)] : []),
-    ...(away.length > 0 ? [fact('nodes', `${namesOf(away)} ${away.length === 1 ? 'is' : 'are'} down already.`)] : []),
+    ...(away.length > 0 ? [fact('nodes', `${listNames(away)} ${away.length === 1 ? 'is' : 'are'} down already.`)] : []),
     ...(witnessAway ? [fact('witness', 'The witness does not vote now.')] : []),
     ...(links.length > 0 ? [fact('links', linkWords(links, nodes))] : []),
   ];
@@ -95,5 +93,5 @@ function linkWords(links: StopFacts['linksDown'], nodes: readonly NodeFacts[]): 
   const [first] = links;
   const between = first === undefined ? [] : nodes.filter((one) => first.nodes.includes(one.nodeId));
   const more = links.length === 1 ? 'is' : `and ${links.length - 1} more are`;
-  return `Link ${first?.link ?? 0} between ${namesOf(between)} ${more} down.`;
+  return `Link ${first?.link ?? 0} between ${listNames(between)} ${more} down.`;
 }

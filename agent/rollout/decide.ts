@@ -4,6 +4,7 @@
  * A node that hears nothing rolls back by its own clock: a change that cuts the network must not need the network to be
  * rolled back. Pure.
  */
+import { joinNames } from '../counted.ts';
 import { SILENCE_MS, SYNC_MS } from './joining.ts';
 import {
   isByHand,
@@ -104,7 +105,7 @@ type Joining = ReturnType<typeof joiningOf>;
 /** Confirms the file when all joining nodes have arrived, and rolls it back when their time is over. */
 function welcome(joining: Joining, lateMs: number, { arrived, ring }: Progress): Course | null {
   if (joining.every(({ nodeId }) => arrived.has(nodeId)))
-    return { kind: 'end', outcome: 'confirmed', by: null, reason: `${namesOf(joining)} joined` };
+    return { kind: 'end', outcome: 'confirmed', by: null, reason: `${joinNames(joining)} joined` };
   return lateMs > allowedMs(joining, ring) ? { kind: 'undo', by: null, reason: notJoined(joining, arrived) } : null;
 }
 
@@ -119,11 +120,10 @@ function renewal({ turn }: Rollout, [first]: Joining, { calledAt = -Infinity, no
   return isDue ? { kind: 'turn', turn: turn === null ? (first?.nodeId ?? null) : null } : null;
 }
 
-const namesOf = (nodes: Joining): string => nodes.map(({ name }) => name).join(', ');
 /** Names those that have not arrived; all of them where this node cannot tell. */
 function notJoined(joining: Joining, arrived: ReadonlySet<number>): string {
   const missing = joining.filter(({ nodeId }) => !arrived.has(nodeId));
-  return `${namesOf(missing.length === 0 ? joining : missing)} did not join in time`;
+  return `${joinNames(missing.length === 0 ? joining : missing)} did not join in time`;
 }
 /** Time beyond a limit: joining nodes that are in the ring are getting the tree. */
 const allowedMs = (joining: Joining, ring: ReadonlySet<number>): number =>

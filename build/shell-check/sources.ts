@@ -29,14 +29,14 @@ export const lineOf = (node: ts.Node, position = node.getStart()): number =>
 export function declarationOf(sources: Sources, name: ts.Identifier): Declaration | null {
   for (let scope: ts.Node | undefined = name.parent; scope !== undefined; scope = scope.parent) {
     if (ts.isSourceFile(scope)) return inFile(sources, scope, name.text);
-    const found = namesOf(scope).get(name.text);
+    const found = collectDeclarations(scope).get(name.text);
     if (found !== undefined) return found;
   }
   return null;
 }
 
 function inFile(sources: Sources, file: ts.SourceFile, name: string): Declaration | null {
-  const own = namesOf(file).get(name);
+  const own = collectDeclarations(file).get(name);
   if (own !== undefined) return own;
   for (const statement of file.statements) {
     if (!ts.isImportDeclaration(statement) && !ts.isExportDeclaration(statement)) continue;
@@ -53,7 +53,7 @@ function inFile(sources: Sources, file: ts.SourceFile, name: string): Declaratio
 
 const known = new WeakMap<ts.Node, ReadonlyMap<string, Declaration>>();
 
-function namesOf(scope: ts.Node): ReadonlyMap<string, Declaration> {
+function collectDeclarations(scope: ts.Node): ReadonlyMap<string, Declaration> {
   const names = known.get(scope) ?? new Map(declaredIn(scope).flatMap(namesIn));
   known.set(scope, names);
   return names;

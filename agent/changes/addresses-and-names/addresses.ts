@@ -31,7 +31,7 @@ import { nodeNamed } from '../../conf/named-node.ts';
 import type { Stage } from '../../rollout/record.ts';
 import { checkNodeAddress } from '../../conf/valid-names.ts';
 import { quote } from '../../shell-word.ts';
-import { namesOf, numbered, whyOtherAgents, WRITE, type ChangePlan, type Known } from './change-plan.ts';
+import { joinMemberNames, numbered, whyOtherAgents, WRITE, type ChangePlan, type Known } from './change-plan.ts';
 
 /** Addresses by the name or the id of a node. */
 type Addresses = Readonly<Record<string, string>>;
@@ -159,7 +159,7 @@ function whyNotNow({ status }: Known, { kind }: AddressRequest): string | null {
   // A node that was away returns on a link that stays, and gets the new file there.
   if (away.length > 0 && kind !== 'remove-link') {
     return (
-      `${namesOf(away)} is not in the ring: nobody could say whether the new address is its own, and it would not find the ` +
+      `${joinMemberNames(away)} is not in the ring: nobody could say whether the new address is its own, and it would not find the ` +
       'others when it returns. Power it on, or remove it from the cluster. If its address has already changed, choose "Repair…" in the app.'
     );
   }

@@ -52,7 +52,7 @@ export const WRITE: PlannedStep = {
   command: 'editor /etc/pve/corosync.conf',
 };
 
-export const namesOf = (members: readonly MemberStatus[]): string =>
+export const joinMemberNames = (members: readonly MemberStatus[]): string =>
   members.map(({ name, nodeId }) => name ?? `node ${nodeId}`).join(', ');
 
 /** Why the nodes in the ring cannot all take part, or null: an older agent does not know every stage. */
@@ -60,5 +60,5 @@ export function whyOtherAgents({ agent, facts, status }: Known): string | null {
   const others = status.members.filter(({ nodeId, state }) => state === 'member' && facts.get(nodeId)?.agent !== agent);
   return others.length === 0
     ? null
-    : `${namesOf(others)} runs another version of the agent than this node (${agent}). Install the same version on every node first.`;
+    : `${joinMemberNames(others)} runs another version of the agent than this node (${agent}). Install the same version on every node first.`;
 }

@@ -11,7 +11,7 @@ import { nodeNamed } from '../../conf/named-node.ts';
 import { checkClusterName, checkNodeName } from '../../conf/valid-names.ts';
 import { quote, quoteAll } from '../../shell-word.ts';
 import { NODE_LISTS } from './node-lists.ts';
-import { namesOf, numbered, whyOtherAgents, WRITE, type ChangePlan, type Known } from './change-plan.ts';
+import { joinMemberNames, numbered, whyOtherAgents, WRITE, type ChangePlan, type Known } from './change-plan.ts';
 
 export type NameRequest =
   | { readonly kind: 'rename-node'; readonly from: string; readonly to: string }
@@ -102,7 +102,7 @@ function planCluster(known: Known, { to }: Extract<NameRequest, { kind: 'rename-
   const away = status.members.filter(({ state }) => state !== 'member');
   if (away.length > 0) {
     return err(
-      `${namesOf(away)} is not in the ring: with the old name it would not hear the others when it returns. Start it first, or remove it from the cluster.`,
+      `${joinMemberNames(away)} is not in the ring: with the old name it would not hear the others when it returns. Start it first, or remove it from the cluster.`,
     );
   }
   const seconds = Math.round(pauseMs(status.engine, status.members.length) / 1000);

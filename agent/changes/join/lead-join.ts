@@ -8,7 +8,7 @@ import type { EngineKind } from '../../conf/engines.ts';
 import { allowanceMs } from '../../engine/allowance.ts';
 import { messageOf } from '../../result.ts';
 import type { JoinTicket } from './add-node.ts';
-import { listed } from '../../conf/named-node.ts';
+import { listed, listNames } from '../../conf/named-node.ts';
 import type { AddNodeRequest } from './new-node.ts';
 import type { Clock } from '../../node/node.ts';
 import { fullSentence, throwIfCancelled, type Check, type Step } from '../../procedure.ts';
@@ -95,9 +95,8 @@ interface Joined {
   readonly nodeId: number;
 }
 
-const namesOf = (nodes: readonly Joined[]): string => listed(nodes.map(({ name }) => name));
 const haveJoined = (nodes: readonly Joined[]): string =>
-  `${namesOf(nodes)} ${nodes.length === 1 ? 'has' : 'have'} joined.`;
+  `${listNames(nodes)} ${nodes.length === 1 ? 'has' : 'have'} joined.`;
 
 async function checked({ check, hosts, onStep }: JoinPorts): Promise<Findings> {
   const [first] = hosts;
@@ -180,7 +179,7 @@ async function untilSeen(
   engine: EngineKind | null,
 ): Promise<void> {
   if (onlookers.length === 0) return;
-  const names = namesOf(nodes);
+  const names = listNames(nodes);
   const step = { id: 'verify', title: `Check that every member sees ${names}`, command: 'pvecm nodes' };
   const output: string[] = [];
   const say = (state: Step['state']): void => onStep(member.name, { ...step, state, output: [...output] });
@@ -206,7 +205,7 @@ async function untilSeen(
         output.push(`${name} could not be asked`);
       } else if (missing.length > 0) {
         blind.push(name);
-        output.push(`${name} does not see ${namesOf(missing)}`);
+        output.push(`${name} does not see ${listNames(missing)}`);
       } else output.push(`${name} sees ${names}`);
       say('running');
     }),

@@ -74,11 +74,11 @@ export function addProbeCommand(program: Command, context: PvecmContext): void {
 function progressWords(plan: ProbePlan, reports: readonly HostReport[]): string {
   const percent = Math.floor(progressOf(plan, reports) * 100);
   const silent = reports[0]?.heard.filter(({ clockMs }) => clockMs === null).map(({ from }) => from) ?? [];
-  const namesOf = (ids: readonly number[]): string =>
+  const formatNodeIds = (ids: readonly number[]): string =>
     plan.hosts.flatMap(({ id, name }) => (ids.includes(id) ? name : [])).join(', ');
   const late = reports.filter(({ isFinal }) => !isFinal).map(({ host }) => host);
-  if (percent === 100 && late.length > 0) return `Waiting for the measurements of ${namesOf(late)}`;
-  const names = namesOf(silent);
+  if (percent === 100 && late.length > 0) return `Waiting for the measurements of ${formatNodeIds(late)}`;
+  const names = formatNodeIds(silent);
   return percent > 0 || names.length === 0 ? `Testing the network: ${percent} %` : `Waiting for ${names}`;
 }
 

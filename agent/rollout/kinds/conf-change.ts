@@ -1,4 +1,5 @@
 /** A new corosync.conf for all nodes: an edit, a join, a removal, another engine, other addresses or another name. */
+import { joinNames } from '../../counted.ts';
 import * as z from 'zod/mini';
 import { ENGINE_NAMES, ENGINES } from '../../conf/engines.ts';
 import { listedNodes } from '../../engine/settings.ts';
@@ -51,16 +52,14 @@ export function addedBy(change: Pick<ConfChange, 'after' | 'before'>): readonly 
 export const textOf = ({ after, between }: ConfChange, stage: { readonly between?: number | undefined }): string =>
   (stage.between === undefined ? undefined : between?.[stage.between]) ?? after;
 
-const namesOf = (nodes: readonly NamedNode[]): string => nodes.map(({ name }) => name).join(', ');
-
 export const CONF_WORDS: KindWords<ConfChange> = (change, { author, joining, startedOn }) => {
   const { fromVersion, leaving, version } = change;
   const title =
     joining.length > 0
-      ? `the join of ${namesOf(joining)}`
+      ? `the join of ${joinNames(joining)}`
       : leaving === undefined
         ? `corosync.conf version ${version}`
-        : `the removal of ${namesOf(leaving)}`;
+        : `the removal of ${joinNames(leaving)}`;
   return {
     title,
     underWay:
@@ -79,7 +78,7 @@ function taskOf({
   rename,
   version,
 }: ConfChange): ReturnType<KindWords<ConfChange>>['task'] {
-  if (leaving.length > 0) return { kind: 'remove-node', title: `Remove ${namesOf(leaving)} from the cluster` };
+  if (leaving.length > 0) return { kind: 'remove-node', title: `Remove ${joinNames(leaving)} from the cluster` };
   if (rename !== undefined) return { kind: 'rename-node', title: `Rename ${rename.from} to ${rename.to}` };
   if (move !== undefined)
     return {

@@ -1,4 +1,5 @@
 /** "Upgrade all nodes": installs this app's version of the agent on all nodes of a cluster. */
+import { joinNames } from '../../../../agent/counted.ts';
 import { detectAgent, readManifest } from '../../agent/bootstrap.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
 import type { Running } from '../../operations.ts';
@@ -12,20 +13,19 @@ export function upgradeAgents(context: DriverContext, clusterId: string): string
   const cluster = fleet.cluster(clusterId);
   const hosts = cluster.members.flatMap(({ hostId }) => (hostId === null ? [] : [fleet.host(hostId)]));
   const away = cluster.members.filter(({ hostId }) => hosts.find(({ id }) => id === hostId)?.reachable !== true);
-  const namesOf = (members: typeof away): string => members.map(({ name }) => name).join(', ');
   const absent = away.filter(({ state }) => state === 'absent');
   const unlisted = away.filter(({ hostId }) => hostId === null);
   if (unlisted.length > 0)
     throw new Error(
-      `The upgrade needs a connection to every node, and the list of hosts lacks ${namesOf(unlisted)}. Add the other nodes at the top of the page, and try again.`,
+      `The upgrade needs a connection to every node, and the list of hosts lacks ${joinNames(unlisted)}. Add the other nodes at the top of the page, and try again.`,
     );
   if (absent.length > 0)
     throw new Error(
-      `Every node has to be connected, and ${namesOf(absent)} is not. Start it, or remove it from the cluster, and try again.`,
+      `Every node has to be connected, and ${joinNames(absent)} is not. Start it, or remove it from the cluster, and try again.`,
     );
   if (away.length > 0)
     throw new Error(
-      `The upgrade needs a connection to every node, and this app has none to ${namesOf(away)}. Hosts shows why.`,
+      `The upgrade needs a connection to every node, and this app has none to ${joinNames(away)}. Hosts shows why.`,
     );
   return operations.start(
     {

@@ -97,12 +97,12 @@ export function rulesOf(ha: RuledHa, sid: string): AffinityRule[] {
   return ha.rules.filter(({ sids, unused }) => unused === null && sids.some((one) => partners.has(one)));
 }
 
-const namesOf = ({ nodes }: AffinityRule): string[] => nodes.map(({ name }) => name);
+const listRuleNodes = ({ nodes }: AffinityRule): string[] => nodes.map(({ name }) => name);
 
 /** The only nodes on which HA runs the service; null for all. */
 export function onlyNodes(ha: RuledHa, sid: string): string[] | null {
   const strict = rulesOf(ha, sid).find(({ kind }) => kind === 'only');
-  return strict === undefined ? null : namesOf(strict);
+  return strict === undefined ? null : listRuleNodes(strict);
 }
 
 const haRuleName = (id: string, isGroup: boolean): string => `The HA ${isGroup ? 'group' : 'rule'} "${id}"`;
@@ -112,8 +112,8 @@ export function whyBarred(ha: RuledHa, { sid }: Service, target: string): string
   const partners = withPartners(ha, sid);
   for (const rule of rulesOf(ha, sid)) {
     const name = haRuleName(rule.id, rule.isGroup);
-    if (rule.kind === 'only' && !namesOf(rule).includes(target))
-      return `${name} allows it on ${namesOf(rule).join(', ')} only.`;
+    if (rule.kind === 'only' && !listRuleNodes(rule).includes(target))
+      return `${name} allows it on ${listRuleNodes(rule).join(', ')} only.`;
     const isRival = (one: Service): boolean =>
       one.node === target && !one.isIgnored && !partners.has(one.sid) && rule.sids.includes(one.sid);
     const rival = rule.kind === 'apart' ? ha.services.find(isRival) : undefined;

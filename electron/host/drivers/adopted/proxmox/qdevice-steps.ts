@@ -1,7 +1,7 @@
 /** The steps around "pvecm qdevice setup" and "pvecm qdevice remove", each with its undo. */
 import { insertAtEnd } from '../../../../../agent/conf/edits.ts';
 import { configVersionOf, deviceOf, parse, setConfigVersion } from '../../../../../agent/conf/index.ts';
-import { listed } from '../../../../../agent/conf/named-node.ts';
+import { listNames } from '../../../../../agent/conf/named-node.ts';
 import { sectionsAt } from '../../../../../agent/conf/syntax.ts';
 import { messageOf } from '../../../../../agent/result.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
@@ -24,14 +24,12 @@ const SETTLE_MS = 60_000;
 const PVECM_MS = 300_000;
 const READ_MS = 20_000;
 
-const namesOf = (nodes: readonly TrialHost[]): string => listed(nodes.map(({ name }) => name));
-
 /** Waits until the shell condition holds on every node. */
 const waitOnAll = (nodes: readonly TrialHost[], condition: string, failure: string): Promise<void> =>
   until(SETTLE_MS, async () => {
     const answers = await Promise.all(nodes.map((node) => runQDeviceShell(node, `if ${condition}; then echo yes; fi`)));
     const late = nodes.filter((_node, index) => answers[index] !== 'yes');
-    return late.length === 0 ? null : `${failure} on ${namesOf(late)}`;
+    return late.length === 0 ? null : `${failure} on ${listNames(late)}`;
   });
 
 const DEVICE_MODEL = '"$(cmap_value -g quorum.device.model)"';
@@ -101,7 +99,7 @@ export function setupSteps(cluster: QDeviceNodes, address: string): HostStep[] {
     {
       id: 'qdevice-port',
       title: `Check TCP port ${QNETD_PORT} on ${address} from every node`,
-      where: namesOf(nodes),
+      where: listNames(nodes),
       command: null,
       run: () =>
         until(10_000, async () => {
@@ -146,7 +144,7 @@ function undoRemoval({ nodes, runner }: QDeviceNodes, backups: readonly Backup[]
   return {
     id: 'qdevice-remove-undo',
     title: 'Restore the QDevice from the backups',
-    where: namesOf(nodes),
+    where: listNames(nodes),
     command: null,
     async run() {
       for (const [index, node] of nodes.entries()) {
