@@ -99,8 +99,8 @@ function values(fact: KeyFact, transport: string): Completion[] {
 }
 
 const EFFECT = {
-  live: 'A change applies while the cluster runs.',
-  restart: 'A change waits until the engine restarts on every node.',
+  live: 'A change takes effect without a restart.',
+  restart: 'A change requires a restart on every node.',
   none: '',
 } as const;
 
@@ -110,8 +110,8 @@ function effectWords({ section, name, effect }: KeyFact): string {
   const bundled = isBundledKey(path) && BUNDLED_KEYS[path] !== 'live' ? 'restart' : 'live';
   if (!isBundledKey(path) || effect === 'none' || bundled === effect) return EFFECT[effect];
   return bundled === 'live'
-    ? 'A change applies while the cluster runs; with Corosync it waits until the engine restarts on every node.'
-    : 'A change waits until the engine restarts on every node; with Corosync it applies while the cluster runs.';
+    ? 'A change requires a restart of Corosync on every node. The bundled engine applies it without a restart.'
+    : 'Corosync applies a change without a restart. The bundled engine requires a restart on every node.';
 }
 
 function defaultWords(fact: KeyFact, transport: string): string {
@@ -260,7 +260,7 @@ export const TEMPLATES: readonly Template[] = [
   {
     id: 'hostnames',
     title: 'Three nodes, by host name',
-    about: 'What a new cluster gets when no address is given. The names must resolve on every node.',
+    about: 'The nodes are addressed by host name. The names must resolve on every node.',
     text: newConf({
       ...knet,
       clusterName: 'testcluster',
@@ -269,8 +269,8 @@ export const TEMPLATES: readonly Template[] = [
   },
   {
     id: 'separate-network',
-    title: 'Three nodes on a network of their own',
-    about: 'Cluster traffic away from storage and guests, by plain addresses.',
+    title: 'Three nodes on a dedicated network',
+    about: 'Separates cluster traffic from storage and guests, using IP addresses.',
     text: newConf({
       ...knet,
       clusterName: 'testcluster',
@@ -280,7 +280,7 @@ export const TEMPLATES: readonly Template[] = [
   {
     id: 'two-links',
     title: 'Two links',
-    about: 'Two networks; one may fail. What the redundant rings of Corosync 2 were for.',
+    about: 'Two redundant networks, so that one can fail.',
     text: newConf({
       ...knet,
       clusterName: 'tweak',

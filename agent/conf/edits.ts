@@ -114,7 +114,7 @@ export function addNode(text: string, node: NewNode): Result<string, string> {
     const other = nodeOf(section);
     const who = other.name ?? `node ${other.nodeId ?? '?'}`;
     if (other.nodeId === node.nodeId) return err(`the nodeid ${node.nodeId} belongs to ${who}`);
-    if (other.name === node.name) return err(`there is a node ${node.name} already`);
+    if (other.name === node.name) return err(`a node named ${node.name} already exists`);
     const taken = node.addresses.find((one) => other.addresses.some(({ address }) => address === one.address));
     if (taken !== undefined) return err(`the address ${taken.address} belongs to ${who}`);
   }
@@ -239,7 +239,7 @@ export const deletionOfLines = (first: number, last = first): TextEdit => ({
 
 /** Adds a link. `addresses` must have an address for every node, by nodeid. */
 export function addLink(text: string, link: number, addresses: ReadonlyMap<number, string>): Result<string, string> {
-  if (!Number.isInteger(link) || link < 0 || link > 7) return err('there are links 0 to 7');
+  if (!Number.isInteger(link) || link < 0 || link > 7) return err('the link number must be between 0 and 7');
   let made = text;
   for (const section of nodesOf(text)) {
     const node = nodeOf(section);
@@ -372,12 +372,14 @@ export function nameAt(
 /** Replaces a node's name, also where it is used as an address. The host itself has to be renamed separately. */
 export function renameNode(text: string, from: string, to: string): Result<TextEdit[], string> {
   if (!NAME.test(to))
-    return err(`"${to}" is no host name: letters, digits and dashes, and a letter or digit at both ends`);
+    return err(
+      `"${to}" is not a valid host name: use letters, digits and hyphens, with a letter or digit at both ends`,
+    );
   const entries = sectionsAt(parse(text), 'nodelist.node').flatMap((node) => node.entries);
   const isName = ({ name }: Entry): boolean => name === 'name';
   if (!entries.some((entry) => isName(entry) && entry.value === from)) return err(`there is no node ${from}`);
   if (from !== to && entries.some((entry) => isName(entry) && entry.value === to))
-    return err(`there is a node ${to} already`);
+    return err(`a node named ${to} already exists`);
   return ok(
     entries
       .filter((entry) => entry.value === from && (isName(entry) || linkOfKey(entry.name) !== null))
@@ -392,9 +394,9 @@ export function renameNode(text: string, from: string, to: string): Result<TextE
 export function whyNotValue(value: string): string | null {
   // eslint-disable-next-line no-control-regex
   if (/[\u0000-\u0008\u000a-\u001f\u007f\u0085\u2028\u2029]/.test(value)) {
-    return `a value is one line of text, without line breaks: ${JSON.stringify(value)} is not`;
+    return `a value cannot contain line breaks or control characters: ${JSON.stringify(value)}`;
   }
-  return /[{}]/.test(value) ? `a value has no braces: "${value}" would begin or end a section` : null;
+  return /[{}]/.test(value) ? `a value cannot contain braces: "${value}" would begin or end a section` : null;
 }
 
 /** For functions whose callers have checked the value with whyNotValue. */

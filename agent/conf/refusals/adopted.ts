@@ -7,9 +7,9 @@ import { CHANGE_ADDRESS_ON_PROXMOX, USE_REPAIR } from '../repair-advice.ts';
 import type { Proposal, RefusalRule } from './refusal.ts';
 
 export const couldNotReturn = (names: string, count: number): string =>
-  `${names} ${count === 1 ? 'is' : 'are'} not in the ring, and could not return after this change: Corosync ends where its corosync.conf is older than that of the others. Power on a node that is off, or remove it from the cluster. For a node that is running but cannot join, choose "Repair…" in the app.`;
+  `${names} ${count === 1 ? 'is' : 'are'} offline, and could not rejoin after this change: Corosync exits when its corosync.conf is older than the cluster's. Power on a node that is off, or remove it from the cluster. For a node that is running but cannot join, choose "Repair…" in the app.`;
 
-/** Corosync ends on a node whose file is older than that of the others (seen with 3.1.7). */
+/** Corosync exits on a node whose file is older than that of the others (seen with 3.1.7). */
 export const locksAbsentNodeOut: RefusalRule = ({ before, after, facts: { proxmox, ring } }) => {
   const away = ring?.members.filter(({ state }) => state === 'absent') ?? [];
   if (proxmox !== true || away.length === 0) return null;

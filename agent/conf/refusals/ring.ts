@@ -20,12 +20,12 @@ export const cutsMemberOff: RefusalRule = ({ changes, facts: { hasTree, proxmox,
     return change.kind === 'node-removed'
       ? {
           rule: 'member-removed',
-          reason: `${name} is in the ring: it would be cut off. Choose "Remove from the cluster" for it${alternative}.`,
+          reason: `${name} is online: it would be cut off. Use the node's Remove action in the app${alternative}.`,
           causes: [change],
         }
       : {
           rule: 'member-renumbered',
-          reason: `the nodeid of ${name} would change from ${member.nodeId} to ${change.node.nodeId ?? 'none'}: a running node keeps its number`,
+          reason: `the nodeid of ${name} would change from ${member.nodeId} to ${change.node.nodeId ?? 'none'}: a running node cannot change its ID`,
           causes: [change],
         };
   }
@@ -60,7 +60,7 @@ export const costsQuorum: RefusalRule = ({ after, changes, facts: { ring, hasTre
   const advice = hasTree ? wayOut(ring) : quorum.quorate ? '' : `. ${describeQuorumRecovery(proxmox === true)}`;
   return {
     rule: 'quorum-lost',
-    reason: `the cluster ${missing}: ${needed} votes would be needed, and the nodes in the ring have ${present}${advice}`,
+    reason: `the cluster ${missing}: ${needed} votes would be needed, and the online nodes have ${present}${advice}`,
     causes: changes.filter(changesVotes),
   };
 };
@@ -71,7 +71,7 @@ function wayOut(ring: KnownRing): string {
   if (away.length === 0) return '';
   const them = away.length === 1 ? 'it' : 'them together';
   const command = `pvecm delnode ${quoteAll(away)}${ring.quorum.quorate && !mayGoOnElsewhere(ring) ? '' : ' --off'}`;
-  return `. If ${listed(away)} ${away.length === 1 ? 'is' : 'are'} switched off and will not come back, remove ${them}: ${command}`;
+  return `. If ${listed(away)} ${away.length === 1 ? 'is' : 'are'} powered off permanently, remove ${them}: ${command}`;
 }
 
 /** A cluster that has this fault already can still be changed. Its check-up reports the fault. */

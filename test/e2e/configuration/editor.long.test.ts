@@ -80,7 +80,7 @@ describe('the editor of corosync.conf', () => {
     await page.keyboard.press('Control+a');
     await page.keyboard.type('demo3');
     await page.keyboard.press('Enter');
-    await page.getByText('there is a node demo3 already').first().waitFor(seconds(10));
+    await page.getByText('a node named demo3 already exists').first().waitFor(seconds(10));
     await page.keyboard.press('Escape');
     await page.keyboard.press('F2');
     await page.locator('.rename-input:focus').waitFor(seconds(10));

@@ -168,7 +168,7 @@ describe('the plan of an apply', () => {
 
   test('is refused for a node that runs and would be cut off', () => {
     const without = (text: string): string => text.replace(/ {2}node \{\n {4}name: n3[^}]*\}\n/, '');
-    assert.match(refusal(known(3), without), /^n3 is in the ring: it would be cut off/);
+    assert.match(refusal(known(3), without), /^n3 is online: it would be cut off/);
     assert.equal(refusal(known(3, { absent: 1 }), without), 'planned');
     assert.match(
       refusal(known(3), (text) => text.replace('nodeid: 3', 'nodeid: 33')),

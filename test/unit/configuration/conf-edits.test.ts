@@ -185,8 +185,8 @@ describe('renaming a node', () => {
       const result = renameNode(CONF, 'alpha', to);
       return result.ok ? '' : result.error;
     };
-    assert.equal(refusal('beta'), 'there is a node beta already');
-    assert.match(refusal('al pha'), /is no host name/);
+    assert.equal(refusal('beta'), 'a node named beta already exists');
+    assert.match(refusal('al pha'), /is not a valid host name/);
   });
 });
 

@@ -182,7 +182,7 @@ describe('edits', () => {
   test('a node with an id, name or address of another node is refused', () => {
     for (const [node, words] of [
       [{ ...NODE(3), nodeId: 1 }, /nodeid 1 belongs to pve1/],
-      [{ ...NODE(3), name: 'pve2' }, /there is a node pve2/],
+      [{ ...NODE(3), name: 'pve2' }, /a node named pve2 already exists/],
       [{ ...NODE(3), addresses: NODE(2).addresses }, /10\.0\.0\.2 belongs to pve2/],
     ] as const) {
       const result = addNode(CONF, node);
@@ -243,7 +243,7 @@ describe('completion and hover', () => {
 
   test('explains a key, its values and the effect of a change', () => {
     const at = CONF.split('\n').findIndex((one) => one.includes('transport')) + 1;
-    assert.match(hover(CONF, at, 4)?.body ?? '', /knet, udpu, udp[\s\S]*restarts/);
+    assert.match(hover(CONF, at, 4)?.body ?? '', /knet, udpu, udp[\s\S]*requires a restart/);
     assert.equal(hover(CONF, 5, 1), null);
   });
 });

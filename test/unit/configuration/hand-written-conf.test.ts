@@ -124,7 +124,7 @@ describe('its rollout', () => {
 
   test('begins with its end when it would cut off a running node or cost the quorum', () => {
     const without3 = changed(removeNode(three, 3));
-    assert.match(begun(three, without3, statusOf([1, 2, 3])).undo?.reason ?? '', /pve3 is in the ring/);
+    assert.match(begun(three, without3, statusOf([1, 2, 3])).undo?.reason ?? '', /pve3 is online/);
     assert.equal(begun(three, without3, statusOf([1, 2, 3], [3])).undo, null);
     const weighty = raised(
       three.replaceAll('quorum_votes: 1', 'quorum_votes: 1').replace(/(nodeid: 3\n.*quorum_votes: )1/, '$15'),

@@ -188,7 +188,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
   });
 
   test('an apply waits for a node that is off: its Corosync would refuse the newer version', async () => {
-    await assert.rejects(withToken(3000), /pve3 is not in the ring, and could not return/);
+    await assert.rejects(withToken(3000), /pve3 is offline, and could not rejoin/);
   });
 
   test('a join waits for a node that is off, too', async () => {
@@ -197,7 +197,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
       return on.app.snapshot().hosts.some((one) => one.id === newcomer && (one.adopted?.corosync ?? null) !== null);
     });
     const join = await on.ended((await on.app.api.join(on.cluster.id, [newcomer])).operation, 60_000);
-    assert.match(join.error ?? '', /pve3 is not in the ring, and could not return/);
+    assert.match(join.error ?? '', /pve3 is offline, and could not rejoin/);
     assert.equal(existsSync(hosts.path('pve4', 'root/pvecm.log')), false);
   });
 
