@@ -74,7 +74,7 @@ function proceed(): void {
   const addresses = fields.flatMap(({ address, link }) =>
     address.trim() === '' ? [] : { link, address: address.trim() },
   );
-  updateDraft([['name', name.value], ...addresses.map(({ address, link }) => [`ring${link}_addr`, address] as const)]);
+  updateDraft([['name', name.value], ...fields.map(({ address, link }) => [`ring${link}_addr`, address] as const)]);
   emit('close');
   procedures.join(cluster, hostId.value, addresses);
 }

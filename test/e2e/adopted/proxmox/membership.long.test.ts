@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
+import { setValue } from '../../../../agent/conf/index.ts';
 import { buildPage } from '../../../../build/page.ts';
 import type { OperationKind } from '../../../../electron/host/api.ts';
 import { serveBrowser, type BrowserServer } from '../../../../electron/host/web/server.ts';
@@ -10,6 +11,7 @@ import { describePvePrograms, readPvePrograms } from '../../../node/adopted/prox
 import { AppOnCluster } from '../../../node/app-on-cluster.ts';
 import { until } from '../../../node/lab-nodes.ts';
 import { openPage, project, type OpenPage } from '../../app.ts';
+import { replaceDraft } from '../../configuration/replace-draft.ts';
 import { inAllLooks } from '../../looks.ts';
 
 const programs = readPvePrograms();
@@ -26,6 +28,8 @@ describe(`membership through the page, with ${describePvePrograms(programs)}`, {
   const at = (id: string): Locator => page.getByTestId(id);
   const choose = (name: RegExp): Promise<void> => page.getByRole('menuitem', { name }).click();
   const openNodeMenu = (name: string): Promise<void> => at(`node-${name}`).click({ button: 'right' });
+  const openScreen = (name: string): Promise<void> => page.getByRole('navigation').getByRole('link', { name }).click();
+  const readConf = async (): Promise<string> => (await on.app.api.openConf(on.cluster.id)).file.text;
 
   /** Presses the button, and waits until its operation is done. */
   async function start(button: Locator, kind: OperationKind): Promise<void> {
@@ -75,16 +79,38 @@ describe(`membership through the page, with ${describePvePrograms(programs)}`, {
     await assertVotes(1);
   });
 
-  test('two freshly installed hosts are dragged in', async () => {
-    for (const name of ['pve2', 'pve3']) {
-      await at(`host-${name}`).dragTo(at('ring'), { sourcePosition: { x: 80, y: 12 } });
-      await at(`ghost-${name}`).and(page.locator('[data-state="ready"]')).waitFor();
-    }
+  test('of two freshly installed hosts, one is dragged in and one is typed into corosync.conf', async () => {
+    const waitUntilReady = (name: string) => at(`ghost-${name}`).and(page.locator('[data-state="ready"]')).waitFor();
+    await at('host-pve2').dragTo(at('ring'), { sourcePosition: { x: 80, y: 12 } });
+    await waitUntilReady('pve2');
+    await openScreen('Configuration');
+    const node = `node {\nname: pve3\nnodeid: 7\nring0_addr: ${rig.hosts.address('pve3')}\n}\n`;
+    await replaceDraft(page, setValue(await readConf(), 'totem', 'token', '4000').replace('nodelist {\n', `$&${node}`));
+    await page.getByRole('button', { name: 'Join pve3…' }).click();
+    assert.equal(await at('join-node-dialog').getByLabel('Address on link 0').inputValue(), rig.hosts.address('pve3'));
+    await at('join-node-continue').click();
+    await waitUntilReady('pve3');
     assert.match(await at('plan-losses').innerText(), /pve2.*storage/s);
     assert.match(await at('plan-tolerance').innerText(), /0 → 1/);
     await inAllLooks(view, 'pvecm-join');
     await start(at('join-confirm'), 'join');
     await assertVotes(3);
+    assert.doesNotMatch(await rig.hosts.run('pve1', 'cat /etc/pve/corosync.conf'), /token: 4000|nodeid: 7/);
+  });
+
+  test('the rest of that draft is kept, and a node cannot be renamed', async () => {
+    await openScreen('Configuration');
+    await at('apply').and(page.locator(':enabled')).waitFor();
+    await at('review-tab')
+      .filter({ hasText: /Compare\s*1$/ })
+      .waitFor();
+    await page.getByRole('button', { name: 'Discard changes' }).click();
+    await at('draft-node-pve3').getByRole('button').first().click();
+    await at('diagram-rename-node').click();
+    await at('part-editor').getByText('identifies a node by its host name').waitFor();
+    await inAllLooks(view, 'pvecm-rename');
+    await page.keyboard.press('Escape');
+    await openScreen('Topology');
   });
 
   test('a node is separated', async () => {
@@ -97,16 +123,24 @@ describe(`membership through the page, with ${describePvePrograms(programs)}`, {
     await at('host-pve3').waitFor();
   });
 
-  test('a QDevice is added and removed', async () => {
+  test('a QDevice that is typed into corosync.conf is set up, and removed again', async () => {
     const { id } = await on.app.api.addHost(rig.hosts.host('qnetd'));
-    await at('cluster-menu').click();
-    await choose(/^Add a QDevice/);
-    await at('witness-dialog').getByLabel('Host', { exact: true }).selectOption(id);
+    await openScreen('Configuration');
+    const device = `device {\nmodel: net\nvotes: 1\nnet {\nhost: ${rig.qnetdAddress}\nalgorithm: ffsplit\n}\n}\n`;
+    await replaceDraft(page, (await readConf()).replace('votequorum\n', `$&${device}`));
+    await page.getByRole('button', { name: 'Set up the QDevice…' }).click();
+    await at('witness-dialog')
+      .getByLabel('Host', { exact: true })
+      .locator(`option[value="${id}"]:checked`)
+      .waitFor({ state: 'attached' });
     await at('plan-steps').getByRole('button').click();
     await at('witness-dialog').getByText(`pvecm qdevice setup ${rig.qnetdAddress}`).waitFor();
     await inAllLooks(view, 'pvecm-qdevice');
     await start(at('witness-confirm'), 'add-witness');
     await assertVotes(3);
+    await at('conf-procedure-runs').waitFor({ state: 'detached' });
+    await page.getByRole('button', { name: 'Discard changes', disabled: true }).waitFor();
+    await openScreen('Topology');
     await at('cluster-menu').click();
     await choose(/^Remove the QDevice/);
     await start(at('remove-witness-confirm'), 'remove-witness');
