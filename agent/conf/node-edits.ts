@@ -7,7 +7,7 @@ import { validateLinkAddress, validateNodeName } from './node-fields.ts';
 import { nodeSetting, withSetting } from './setting-edits.ts';
 import { suggestAddresses, suggestNodeId, suggestNodeName } from './suggestions.ts';
 import { parse, sectionsAt, type Section } from './syntax.ts';
-import { checkNodeId } from './valid-names.ts';
+import { checkNodeId, checkNodeName } from './valid-names.ts';
 
 /** The fields as they are typed. */
 export interface NodeForm {
@@ -17,6 +17,10 @@ export interface NodeForm {
 }
 
 const listNames = (nodes: readonly ConfNode[]): string[] => nodes.flatMap(({ name }) => name ?? []);
+
+/** A file whose nodes already have names with a domain is not one for /etc/pve, whatever else it looks like. */
+const needsShortName = (text: string, facts: EditFacts): boolean =>
+  needsSharedFiles(text, facts) && listNames(model(parse(text)).nodelist).every((name) => checkNodeName(name).ok);
 
 /** The ID of a node that the draft has removed is not used again. */
 export function suggestNode(text: string, { running }: EditFacts): NodeForm {
@@ -39,7 +43,7 @@ export function validateNode(text: string, form: NodeForm, facts: EditFacts): Re
   const { nodelist } = model(parse(text));
   const errors = new Map<string, string>();
   const report = (field: string, error: string | null): void => void (error !== null && errors.set(field, error));
-  report('name', validateNodeName(form.name, listNames(nodelist), needsSharedFiles(text, facts)));
+  report('name', validateNodeName(form.name, listNames(nodelist), needsShortName(text, facts)));
   const owner = nodelist.find(({ nodeId }) => nodeId === Number(form.nodeId));
   if (!/^\d+$/.test(form.nodeId) || !checkNodeId(Number(form.nodeId)).ok)
     report('nodeid', 'Enter a number from 1 to 4294967295.');
@@ -101,7 +105,7 @@ export function withNodeName(text: string, index: number, name: string, facts: E
   if (name === node.name) return ok(text);
   const others = nodelist.filter((other) => other !== node);
   const hostNames = others.flatMap(({ addresses }) => addresses.map(({ address }) => address));
-  const error = validateNodeName(name, [...listNames(others), ...hostNames], needsSharedFiles(text, facts));
+  const error = validateNodeName(name, [...listNames(others), ...hostNames], needsShortName(text, facts));
   if (error !== null) return err(error);
   return ok(
     node.addresses

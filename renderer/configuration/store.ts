@@ -72,6 +72,11 @@ export const useConfEditor = defineStore('conf-editor', () => {
     },
   );
 
+  watch(
+    () => view.value?.isChanged,
+    () => view.value?.isChanged === false && useToasts().withdraw('conf-draft'),
+  );
+
   return {
     send,
     view,

@@ -57,6 +57,8 @@ describe('adding, renaming and removing a node', () => {
       }
     }
     assert.equal(addSuggested(confOf(2)), confOf(3));
+    const withDomain = (text: string): string => text.replaceAll(/name: n\d/g, '$&.example.com');
+    assert.equal(addSuggested(withDomain(confOf(2))), withDomain(confOf(3)));
   });
 
   test('sets no two_node in a file of Proxmox VE, unless the opened file had it', () => {
