@@ -146,7 +146,8 @@ function runRules(subject: Subject): Diagnostic[] {
   }
   for (const check of LINE_RULES) check(subject, report);
   // Other findings may only result from the broken syntax. An invisible character, or a "}" that became a name, may be its cause.
-  const mayBeCause = ({ rule }: Diagnostic): boolean => rule === 'name-not-stored' || rule === 'strange-character';
+  const mayBeCause = ({ rule }: Diagnostic): boolean =>
+    ['name-not-stored', 'strange-character', 'text-after-brace'].includes(rule);
   if (found.some(isSyntaxError)) return found.filter((finding) => isSyntaxError(finding) || mayBeCause(finding));
   for (const check of FILE_RULES) check(subject, report);
   return found;

@@ -40,9 +40,12 @@ export const recogniseDialect = remembered((text): { readonly dialect: Dialect; 
   const three = signOfThree(document);
   if (three !== undefined) return { dialect: 'corosync3', why: `because it has ${three}` };
   const two = signOfTwo(document);
-  const byDefault = { dialect: 'corosync3', why: 'because it has no Corosync 2 options' } as const;
-  if (two === undefined) return byDefault;
   const isRefused = errorsOf(text, 'corosync3').length > 0;
+  if (two === undefined) {
+    const isOnlyForTwo = isRefused && errorsOf(text, 'corosync2').length === 0;
+    const hint = isOnlyForTwo ? '; Corosync 2 would accept it (--dialect corosync2)' : '';
+    return { dialect: 'corosync3', why: `because it has no option that only Corosync 2 has${hint}` };
+  }
   // Corosync 3 runs with some old lines, and a cluster that was upgraded may have gained links since.
   if (!isRefused && errorsOf(text, 'corosync2').length > 0)
     return { dialect: 'corosync3', why: `which accepts it despite ${two.words}` };

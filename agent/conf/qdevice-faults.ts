@@ -2,7 +2,7 @@
  * Finds the settings with which corosync-qdevice exits or never connects, from the sources of version 3.0.3. Corosync starts with
  * such a file and still expects the votes of the QDevice.
  */
-import { familyOf } from './address.ts';
+import { familyOf, isIpv6, readIpv4 } from './address.ts';
 import type { KeyFact } from './key-facts.ts';
 import { keysOf } from './keys.ts';
 import { wholeNumber, type CorosyncConf } from './model.ts';
@@ -20,6 +20,7 @@ export type QDeviceFault =
         | 'ip-version'
         | 'tie-breaker'
         | 'timeout'
+        | 'sync_timeout'
         | 'ffsplit-votes'
         | 'ffsplit-node-votes'
         | 'two-nodes-only';
@@ -48,7 +49,7 @@ export function acceptsValue({ name, type }: KeyFact, value: string): boolean {
 }
 
 export const isHost = (value: string): boolean =>
-  familyOf(value) !== null || (/^\w([\w.-]*[\w.])?$/.test(value) && !/^[\d.]+$/.test(value));
+  isIpv6(value) || readIpv4(value) !== null || (/^\w([\w.-]*[\w.])?$/.test(value) && !/^[\d.]+$/.test(value));
 
 /** In milliseconds. timer_list_add (qdevices/timer-list.c) fails for 0 and for a longer interval. */
 const LONGEST_TIMER = 18_000_000;
@@ -79,6 +80,8 @@ export function findQDeviceFaults(conf: CorosyncConf): QDeviceFault[] {
     read('heuristics.interval') === null &&
     listHeuristics(conf).length > 0;
   const longest = hasDerivedInterval ? LONGEST_TIMER / 3 : LONGEST_TIMER * 2 + 1;
+  // The client crashes when it cannot start the timer for its first heuristics result, even without heuristics.
+  const syncTimeout = read('heuristics.sync_timeout') === null ? wholeNumber(read('sync_timeout')) : null;
   const checks = [
     ['provider', quorum.provider === null],
     [
@@ -89,9 +92,10 @@ export function findQDeviceFaults(conf: CorosyncConf): QDeviceFault[] {
     ['cluster-name', totem.clusterName === null],
     ['host-missing', host === ''],
     ['host-invalid', host !== '' && !isHost(host)],
-    ['ip-version', (forced === 4 || forced === 6) && (familyOf(host) ?? forced) !== forced],
+    ['ip-version', isHost(host) && (forced === 4 || forced === 6) && (familyOf(host) ?? forced) !== forced],
     ['tie-breaker', !['lowest', 'highest'].includes(tieBreaker) && (tieNode < 1 || tieNode >= 2 ** 32)],
     ['timeout', timeout !== null && (timeout < 2 || timeout > longest)],
+    ['sync_timeout', syncTimeout !== null && (syncTimeout < 2 || syncTimeout > LONGEST_TIMER + 1)],
     ['ffsplit-votes', algorithm === 'ffsplit' && wholeNumber(read('votes')) !== 1],
     ['ffsplit-node-votes', algorithm === 'ffsplit' && nodelist.some(({ votes }) => votes !== 1)],
     ['two-nodes-only', algorithm === '2nodelms' && nodelist.length > 0 && nodelist.length !== 2],

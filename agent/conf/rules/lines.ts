@@ -75,7 +75,14 @@ function splitAtBraces(rest: string, indent: string): string {
 
 function checkLine(line: Line, at: ReturnType<typeof lineRange>, report: Report): void {
   if (line.kind === 'open') {
-    if (line.after !== '') {
+    if (/\{[{%]|[$#%]\{\S/.test(line.text) && !line.after.startsWith('#')) {
+      report.error({
+        rule: 'text-after-brace',
+        at,
+        message: 'This line contains a template placeholder. Replace it with the real value.',
+        why: 'Corosync reads its "{" as the start of a section and rejects the file.',
+      });
+    } else if (line.after !== '') {
       report.error({
         rule: 'text-after-brace',
         at,
@@ -181,7 +188,7 @@ interface Unclosed {
  * Finds the place of a missing brace by the indentation: a section ends before the next line that is not indented deeper
  * than the section's name. Corosync itself reports the last line of the file.
  */
-export function checkBraces({ document }: Subject, report: Report): void {
+export function checkBraces({ document, dialect }: Subject, report: Report): void {
   for (const line of document.strayCloses) {
     report.error({
       rule: 'stray-closing-brace',
@@ -193,6 +200,8 @@ export function checkBraces({ document }: Subject, report: Report): void {
   }
   const nested = [...allSections(document.root)].filter((section) => section.closeLine === null);
   if (nested.length === 0) return;
+  // A brace that shares its line is not missing. Corosync 3 stops at that line, which has its own error.
+  if (dialect !== 'corosync2' && document.lines.some(hasInlineClosingBrace)) return;
   const indented = byIndentation(document);
   // Use the indentation only when it explains exactly the missing braces.
   const unclosed = indented.length === nested.length ? indented : nested.flatMap((section) => atEnd(document, section));
@@ -217,6 +226,9 @@ export function checkBraces({ document }: Subject, report: Report): void {
     why: 'Corosync rejects the file and reports this line, but the brace is missing further up.',
   });
 }
+
+const hasInlineClosingBrace = (line: Line): boolean =>
+  line.kind === 'open' ? line.after.includes('}') : line.kind === 'bad' && line.text.trim().startsWith('}');
 
 /** The last line that Corosync reads, which it reports when a section is open at the end. */
 function lineAtEnd({ lines }: ConfDocument): number {

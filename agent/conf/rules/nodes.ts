@@ -84,7 +84,7 @@ function checkNode(one: StoredNode, transport: string, { dialect }: Subject, rep
       rule: 'nodeid-knet',
       at: at(section, 'nodeid'),
       message: 'With the knet transport, a nodeid must be below 65536.',
-      why: 'Corosync rejects the file.',
+      why: 'Corosync 3 rejects the file. Corosync 2, which does not use knet, accepts larger IDs.',
     });
   }
   if (node.addresses.length === 0) {
@@ -150,7 +150,10 @@ function checkNodeIds(listed: readonly StoredNode[], transport: string, subject:
   };
   const usesIpv6 = missing.some(({ node }) => node.addresses[0]?.address.includes(':'));
   if (transport === 'knet' || dialect === 'bundled' || usesIpv6)
-    report.error({ ...finding, why: 'Node IDs are required with knet, with IPv6 and with the bundled engine.' });
+    report.error({
+      ...finding,
+      why: 'Node IDs are required with knet, with IPv6 and with the bundled engine. Corosync 2 derives them from IPv4 addresses.',
+    });
   else if (proxmox)
     report.error({ ...finding, why: 'Proxmox VE needs a nodeid for every node.', rejectedBy: 'Proxmox VE' });
   // crmsh writes no IDs for Corosync 2.

@@ -19,7 +19,6 @@ import { findVersionMatches, HARMLESS_WORDS } from '../pmxcfs-version.ts';
 import { addInterface, setInSection } from '../edits.ts';
 import { editing, removingLine, removingLines, replacing, type Report, type Subject } from './report.ts';
 
-const UNPARSABLE = 'Corosync accepts this, but Proxmox VE cannot parse the file: pvecm and the cluster pages fail.';
 const NO_JOIN =
   'Corosync accepts this, but Proxmox VE needs exactly one interface section per link and refuses to add nodes.';
 
@@ -82,7 +81,7 @@ function checkWords(document: ConfDocument, line: Line, report: Report): void {
       rule: 'proxmox-words',
       at,
       message,
-      why: UNPARSABLE,
+      why: 'Corosync accepts this, but Proxmox VE misreads the line or cannot parse the file at all, so that pvecm fails.',
       fix: fixed === null ? null : replacing(`Change to "${fixed}"`, at, fixed),
     });
   if (line.kind === 'open')
@@ -109,7 +108,7 @@ function checkRepeatedNames(parent: Section, report: Report): void {
         rule: 'proxmox-repeated-section',
         at: nameRange(section),
         message: `There is already a "${section.name}" section on line ${before.line}. Merge the two.`,
-        why: UNPARSABLE,
+        why: 'Corosync accepts this, but Proxmox VE cannot parse the file: pvecm and the cluster pages fail.',
       });
     }
   }

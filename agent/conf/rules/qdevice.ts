@@ -1,7 +1,7 @@
 /** Rules for `quorum.device`, which corosync-qdevice reads. qdevice-faults.ts has the conditions; this file explains and fixes them. */
 import { familyOf } from '../address.ts';
-import { fitExpectedVotes, withoutDevice } from '../device.ts';
-import { applyEdits, deletionOfLines, removeKey, setValue } from '../edits.ts';
+import { withoutDevice } from '../device.ts';
+import { setValue } from '../edits.ts';
 import type { KeyFact } from '../key-facts.ts';
 import { model, wholeNumber } from '../model.ts';
 import {
@@ -13,13 +13,21 @@ import {
   QDEVICE_KEYS,
   type QDeviceFault,
 } from '../qdevice-faults.ts';
-import { entryAt, parse, placeOfKey, placeOfSection, sectionsAt, valueRange } from '../syntax.ts';
+import { entryAt, placeOfKey, placeOfSection, sectionsAt, valueRange } from '../syntax.ts';
 import type { ConfDocument, PlaceOfKey } from '../syntax.ts';
 import { describeInvalidValue, suggestValue } from './invalid-values.ts';
+import {
+  adoptMisplacedHost,
+  DEVICE,
+  enableDevice,
+  listAlgorithmFixes,
+  NET,
+  useDefault,
+  withDeviceVotes,
+  withOneVotePerNode,
+} from './qdevice-fixes.ts';
 import { editing, nearest, replacing, type Fix, type Mistake, type Report, type Subject } from './report.ts';
 
-const DEVICE = 'quorum.device';
-const NET = 'quorum.device.net';
 const HEURISTICS = 'quorum.device.heuristics';
 const EXITS = 'corosync-qdevice exits, so the QDevice casts no vote.';
 const NEVER_CONNECTS = 'corosync-qdevice never connects, so the QDevice casts no vote.';
@@ -57,41 +65,6 @@ function placeOf(document: ConfDocument, path: string, name: string): PlaceOfKey
   return { ...placeOfSection(section), key: `${path}.${name}` };
 }
 
-const useFfsplit = (text: string): string =>
-  fitExpectedVotes(setValue(setValue(text, NET, 'algorithm', 'ffsplit'), DEVICE, 'votes', '1'));
-
-/** Corosync derives the votes for lms only if every node has one vote and expected_votes is not set. */
-function useLms(text: string): string {
-  const { nodelist, quorum } = model(parse(text));
-  const changed = setValue(text, NET, 'algorithm', 'lms');
-  if (quorum.expectedVotes === null && nodelist.every(({ votes }) => votes === 1))
-    return removeKey(changed, DEVICE, 'votes');
-  return withDeviceVotes(changed);
-}
-
-/** Sets the votes that the algorithm is designed for: 1 for ffsplit, otherwise one less than all nodes have. */
-export function withDeviceVotes(text: string): string {
-  const { nodelist, quorum } = model(parse(text));
-  const votes = quorum.device?.algorithm === 'ffsplit' ? 1 : nodelist.reduce((sum, node) => sum + node.votes, -1);
-  return fitExpectedVotes(setValue(text, DEVICE, 'votes', String(Math.max(1, votes))));
-}
-
-function withOneVotePerNode(text: string): string {
-  const entries = sectionsAt(parse(text), 'nodelist.node').flatMap((node) => node.entries);
-  const weighted = entries.filter(({ name, value }) => name === 'quorum_votes' && wholeNumber(value) !== 1);
-  const edits = weighted.map((entry) => ({ ...valueRange(entry), text: '1' }));
-  return fitExpectedVotes(applyEdits(text, edits));
-}
-
-/** The fixes that choose an algorithm; the one that suits the number of nodes comes first. */
-function listAlgorithmFixes(document: ConfDocument): Fix[] {
-  const fixes = [editing('Use ffsplit with 1 vote', document, useFfsplit), editing('Use lms', document, useLms)];
-  return model(document).nodelist.length % 2 === 0 ? fixes : fixes.reverse();
-}
-
-const useDefault = (document: ConfDocument, path: string, name: string): Fix =>
-  editing('Remove the line to use the default', document, (text) => removeKey(text, path, name));
-
 function explainValue(document: ConfDocument, fact: KeyFact): Mistake {
   const { section, name, type } = fact;
   const value = model(document).deviceKeys.get(`${section}.${name}`) ?? '';
@@ -125,8 +98,8 @@ function explainFault(document: ConfDocument, fault: QDeviceFault): Mistake {
         why: 'Without a model, Corosync ignores the device section and corosync-qdevice exits.',
         fix: set(DEVICE, 'model', 'net'),
         fallbacks: [
-          editing('Set "model: net" and the votes, without two_node', document, (text) =>
-            withDeviceVotes(removeKey(setValue(text, DEVICE, 'model', 'net'), 'quorum', 'two_node')),
+          editing('Set "model: net" and adjust the quorum options', document, (text) =>
+            enableDevice(setValue(text, DEVICE, 'model', 'net')),
           ),
           removal,
         ],
@@ -138,6 +111,11 @@ function explainFault(document: ConfDocument, fault: QDeviceFault): Mistake {
         message: 'A QDevice needs "provider: corosync_votequorum".',
         why: 'Without it, votes are not counted and corosync-qdevice exits. A network partition causes split brain.',
         fix: set('quorum', 'provider', 'corosync_votequorum'),
+        fallbacks: [
+          editing('Set the provider and adjust the quorum options', document, (text) =>
+            enableDevice(setValue(text, 'quorum', 'provider', 'corosync_votequorum')),
+          ),
+        ],
       };
     case 'nodelist':
       return {
@@ -204,12 +182,13 @@ function explainFault(document: ConfDocument, fault: QDeviceFault): Mistake {
       };
     }
     case 'timeout':
+    case 'sync_timeout':
       return {
         rule: 'qdevice-timeout',
-        at: placeOf(document, DEVICE, 'timeout'),
-        message: `corosync-qdevice cannot run its timers with a timeout of ${read(DEVICE, 'timeout')} ms.`,
+        at: placeOf(document, DEVICE, fault.kind),
+        message: `corosync-qdevice cannot run its timers with a ${fault.kind} of ${read(DEVICE, fault.kind)} ms.`,
         why: EXITS,
-        fix: useDefault(document, DEVICE, 'timeout'),
+        fix: useDefault(document, DEVICE, fault.kind),
       };
     case 'ffsplit-votes':
       return {
@@ -242,18 +221,6 @@ function explainFault(document: ConfDocument, fault: QDeviceFault): Mistake {
   }
 }
 
-/** Finds a `host` that is misspelled, or is in `device` instead of `net`. */
-function adoptMisplacedHost(document: ConfDocument): Fix | null {
-  const entries = [...sectionsAt(document, DEVICE), ...sectionsAt(document, NET)].flatMap((section) => section.entries);
-  const entry = entries.find(
-    ({ name, value }) => name !== 'port' && nearest(name, ['host', 'hostname', 'address']) !== null && isHost(value),
-  );
-  if (entry === undefined) return null;
-  return editing(`Use ${entry.value} as the host`, document, (text) =>
-    setValue(applyEdits(text, [deletionOfLines(entry.line)]), NET, 'host', entry.value),
-  );
-}
-
 /** corosync-qdevice runs with these values, but they defeat its purpose. */
 function checkDoubtfulValues(document: ConfDocument, faults: readonly QDeviceFault[], report: Report): void {
   const { nodelist, quorum } = model(document);
@@ -277,9 +244,9 @@ function checkDoubtfulValues(document: ConfDocument, faults: readonly QDeviceFau
       why: 'It has no effect on quorum.',
       fix: editing(`Set the votes for ${quorum.device?.algorithm}`, document, withDeviceVotes),
     });
-  for (const name of ['timeout', 'sync_timeout']) {
+  for (const name of ['timeout', 'sync_timeout'] as const) {
     const ms = numberAt(DEVICE, name);
-    if (ms === null || ms < 0 || ms >= SHORT_TIMEOUT || (name === 'timeout' && has('timeout'))) continue;
+    if (ms === null || ms < 0 || ms >= SHORT_TIMEOUT || has(name)) continue;
     report.warn({
       rule: 'qdevice-timeout',
       at: placeOf(document, DEVICE, name),

@@ -1,10 +1,9 @@
 /** Rules for votes (votequorum.c). Corosync checks most of them only when it starts, not with `corosync -t`. */
 import { counted } from '../../counted.ts';
-import { fitExpectedVotes } from '../device.ts';
 import { model, wholeNumber, type CorosyncConf, type QuorumDevice } from '../model.ts';
 import { removeKey, setValue } from '../edits.ts';
 import { entryAt, sectionsAt, valueRange, type ConfDocument, type Range, placeOfKey } from '../syntax.ts';
-import { withDeviceVotes } from './qdevice.ts';
+import { withDeviceVotes } from './qdevice-fixes.ts';
 import { editing, replacing, type Fix, type Report, type Subject } from './report.ts';
 
 const NO_START = 'Corosync does not start with these settings.';
@@ -151,7 +150,9 @@ function checkDeviceOptions(document: ConfDocument, report: Report): void {
       'device-majority',
       'expected_votes',
       'expected_votes must exceed the votes of the QDevice by at least 2.',
-      editing('Set expected_votes to the total of all votes', document, fitExpectedVotes),
+      nodelist.length > 0
+        ? removingOption(document, 'expected_votes')
+        : editing('Lower the votes of the QDevice', document, withDeviceVotes),
     );
   }
 }
@@ -231,6 +232,8 @@ function checkReachable({ document }: Subject, device: boolean, votes: number, r
   const expected = wholeNumber(given?.value ?? null) ?? 0;
   const deviceVotes = entryAt(document, 'quorum.device', 'votes');
   const ofDevice = wholeNumber(deviceVotes?.value ?? null) ?? 0;
+  // More than one vote with ffsplit is an error of its own.
+  const isFfsplit = model(document).quorum.device?.algorithm === 'ffsplit';
   if (votes === 0) {
     const first = nodes.flatMap(({ entries }) => entries).find(({ name }) => name === 'quorum_votes');
     report.error({
@@ -248,7 +251,7 @@ function checkReachable({ document }: Subject, device: boolean, votes: number, r
       why: 'The cluster can never have quorum, even with all nodes online. Corosync does not check this.',
       fix: removingOption(document, 'expected_votes'),
     });
-  } else if (deviceVotes !== null && ofDevice >= votes) {
+  } else if (deviceVotes !== null && ofDevice >= votes && !(isFfsplit && ofDevice > 1)) {
     report.warn({
       rule: 'device-outweighs',
       at: valueRange(deviceVotes),

@@ -2,10 +2,10 @@
 import { KEYS } from '../../../agent/conf/keys.ts';
 
 /** A number from 0 up to, not including, `below`. */
-type Pick = (below: number) => number;
+export type Pick = (below: number) => number;
 
 /** Numbers from a seed (mulberry32). */
-function numbers(seed: number): Pick {
+export function numbers(seed: number): Pick {
   let state = seed >>> 0;
   return (below) => {
     state = (state + 0x6d2b79f5) >>> 0;

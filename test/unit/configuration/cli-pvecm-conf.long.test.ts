@@ -199,6 +199,14 @@ describe('pvecm conf check', () => {
     assert.doesNotMatch(check(file('two.conf', GOOD.replace('quorum {', '$&\n  two_node: 1'))).stdout, /etc\/pve/);
   });
 
+  test('a file in the layout of Proxmox VE gets its findings as warnings, unless --dialect asks for it', () => {
+    const commented = file('pve.conf', `# was config_version: 15\n${GOOD.replace('  transport: knet\n', '')}`);
+    const { status, stdout } = check(commented);
+    assert.equal(status, 0);
+    assert.match(stdout, /warning: .*\[proxmox-version\][^]*checked for Proxmox VE, because the file has its layout/);
+    assert.equal(check('--dialect', 'proxmox', commented).status, 1);
+  });
+
   test('--dialect bundled, and its former name, check for the bundled engine', () => {
     const rings = file('rings.conf', GOOD.replace('transport: knet', 'transport: udpu\n  rrp_mode: passive'));
     assert.equal(check('--dialect', 'bundled', good).status, 0);
