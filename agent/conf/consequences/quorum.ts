@@ -66,7 +66,8 @@ export const NODES: Topic<Survival> = {
   harm(before, after) {
     // A cluster without quorum tolerates nothing safely. The row of the votes reports that.
     if (!before.voting.isCounted || !after.voting.isCounted) return null;
-    const isNew = ({ nodeId }: NamedVoter): boolean => !before.critical.some((node) => node.nodeId === nodeId);
+    const isNew = ({ name, nodeId }: NamedVoter): boolean =>
+      !before.critical.some((node) => node.nodeId === nodeId || node.name === name);
     const why =
       before.critical.length > 0
         ? `Before this change, quorum depends only on ${nameNodes(before.critical)}.`

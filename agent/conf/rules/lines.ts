@@ -1,17 +1,16 @@
-/** Rules for lines, names and braces, from Corosync's parser (coroparse.c); each confirmed with corosync -t. */
+/** Rules for lines and names, from Corosync's parser (coroparse.c); each confirmed with corosync -t. */
 import { storedEntries } from '../cmap.ts';
 import {
   type ConfDocument,
   type Line,
   MAX_PATH_LENGTH,
-  type Section,
   allSections,
   lineRange,
   nameRange,
   print,
   valueRange,
 } from '../syntax.ts';
-import { type Fix, type Mistake, type Report, type Subject, removingLines, replacing } from './report.ts';
+import { type Mistake, type Report, type Subject, replacing } from './report.ts';
 
 /** In bytes, without the line feed. */
 const MAX_LINE_LENGTH = 510;
@@ -176,107 +175,4 @@ export function checkTrailing({ document }: Subject, report: Report): void {
       }
     }
   }
-}
-
-/** An unclosed section, and the line before which its brace belongs. */
-interface Unclosed {
-  readonly open: Extract<Line, { kind: 'open' }>;
-  readonly before: number;
-}
-
-/**
- * Finds the place of a missing brace by the indentation: a section ends before the next line that is not indented deeper
- * than the section's name. Corosync itself reports the last line of the file.
- */
-export function checkBraces({ document, dialect }: Subject, report: Report): void {
-  for (const line of document.strayCloses) {
-    report.error({
-      rule: 'stray-closing-brace',
-      at: lineRange(document, line),
-      message: 'This "}" has no matching "{".',
-      why: 'Corosync rejects the file.',
-      fix: removingLines('Remove the brace', line, line),
-    });
-  }
-  const nested = [...allSections(document.root)].filter((section) => section.closeLine === null);
-  if (nested.length === 0) return;
-  // A brace that shares its line is not missing. Corosync 3 stops at that line, which has its own error.
-  if (dialect !== 'corosync2' && document.lines.some(hasInlineClosingBrace)) return;
-  const indented = byIndentation(document);
-  // Use the indentation only when it explains exactly the missing braces.
-  const unclosed = indented.length === nested.length ? indented : nested.flatMap((section) => atEnd(document, section));
-  const named = lineAtEnd(document);
-  for (const { open, before } of unclosed) {
-    const inside = before <= named;
-    const where = inside ? 'before this line' : 'at the end of the file';
-    report.error({
-      rule: 'missing-closing-brace',
-      at: lineRange(document, inside ? before : named),
-      message: `The "${open.name}" section on line ${open.line} is not closed: its "}" is missing ${where}.`,
-      why: 'Corosync rejects the file. It always reports the last line, wherever the brace is missing.',
-      fix: insertion(document, open, before),
-    });
-  }
-  if (unclosed.some(({ before }) => before > named)) return;
-  // Also report the line that Corosync's own message names.
-  report.error({
-    rule: 'section-open-at-end',
-    at: lineRange(document, named),
-    message: 'The file ends inside a section.',
-    why: 'Corosync rejects the file and reports this line, but the brace is missing further up.',
-  });
-}
-
-const hasInlineClosingBrace = (line: Line): boolean =>
-  line.kind === 'open' ? line.after.includes('}') : line.kind === 'bad' && line.text.trim().startsWith('}');
-
-/** The last line that Corosync reads, which it reports when a section is open at the end. */
-function lineAtEnd({ lines }: ConfDocument): number {
-  return lines.at(-1)?.text === '' ? Math.max(1, lines.length - 1) : lines.length;
-}
-
-const depth = (text: string): number => (/^[ \t]*/.exec(text)?.[0] ?? '').replaceAll('\t', '        ').length;
-
-function byIndentation(document: ConfDocument): Unclosed[] {
-  const stack: Extract<Line, { kind: 'open' }>[] = [];
-  const found: Unclosed[] = [];
-  let lastUsed = 0;
-  const giveUp = (deeperThan: (level: number) => boolean): void => {
-    for (let top = stack.at(-1); top !== undefined && deeperThan(depth(top.text)); top = stack.at(-1)) {
-      found.push({ open: top, before: lastUsed + 1 });
-      stack.pop();
-    }
-  };
-  for (const line of document.lines) {
-    if (line.kind === 'blank' || line.kind === 'comment') continue;
-    const level = depth(line.text);
-    if (line.kind === 'open') {
-      giveUp((open) => open >= level);
-      stack.push(line);
-    } else if (line.kind === 'close') {
-      giveUp((open) => open > level);
-      stack.pop();
-    }
-    lastUsed = line.line;
-  }
-  giveUp(() => true);
-  return found;
-}
-
-function atEnd(document: ConfDocument, section: Section): Unclosed[] {
-  const open = document.lines[section.line - 1];
-  return open?.kind === 'open' ? [{ open, before: document.lines.length + 1 }] : [];
-}
-
-function insertion(document: ConfDocument, open: Line, before: number): Fix {
-  const { lines } = document;
-  const indent = /^[ \t]*/.exec(open.text)?.[0] ?? '';
-  const title = 'Add the missing "}"';
-  if (before <= lines.length) {
-    return { title, edits: [{ line: before, column: 1, endLine: before, endColumn: 1, text: `${indent}}\n` }] };
-  }
-  const last = lines.length;
-  const column = (lines.at(-1)?.text.length ?? 0) + 1;
-  const text = column === 1 ? `${indent}}\n` : `\n${indent}}\n`;
-  return { title, edits: [{ line: last, column, endLine: last, endColumn: column, text }] };
 }

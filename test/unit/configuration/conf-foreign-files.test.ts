@@ -5,6 +5,7 @@ import type { DiagnoseOptions } from '../../../agent/conf/diagnose.ts';
 import {
   addInterface,
   applyEdits,
+  cmapOf,
   diagnose,
   findEngineErrors,
   isFromProxmox,
@@ -57,6 +58,21 @@ describe('a pasted file', () => {
     );
     fixOnly(GOOD.replace('10.0.0.2', '{{ address }}'), /template placeholder/);
   });
+});
+
+test('the fix for any one lost or doubled line with a brace restores the sections, with or without indentation', () => {
+  const good = addInterface(GOOD, 0, { mcastport: '5405' }).replace(/ *interface \{[^}]*\}\n/, '');
+  for (const text of [good, good.replaceAll(/^ +/gm, '')]) {
+    const lines = text.split('\n');
+    for (const [index, line] of lines.entries()) {
+      if (!/[{}]/.test(line)) continue;
+      const doubled = line.includes('}') ? [lines.toSpliced(index, 0, line)] : [];
+      for (const broken of [lines.toSpliced(index, 1), ...doubled].map((changed) => changed.join('\n'))) {
+        const [finding] = diagnose(broken);
+        assert.deepEqual(cmapOf(applyEdits(broken, finding?.fix?.edits ?? [])), cmapOf(good), broken);
+      }
+    }
+  }
 });
 
 describe('noise', () => {

@@ -95,6 +95,7 @@ totem.version; totem.version=3; totem.config_version; totem.config_version=0; to
 totem.cluster_name; totem.cluster_name="demo"; totem.cluster_name=demo # main; totem.tokn=1; totem.token=5s; totem.join=5
 totem.consensus=3100; totem.secauth=yes; totem.secauth=of; totem.crypto_cipher=non; totem.crypto_hash=none; totem.crypto_hash=SHA256
 totem.transport=udpu; totem.transport=udp; totem.transport=knet; totem.rrp_mode; totem.rrp_mode=none; totem.rrp_mode=passive
+totem.transport=udpu, totem.rrp_mode=passive, nodelist.node.ring1_addr
 totem.netmtu=5; totem.knet_mtu=9000; totem.ip_dscp=EF; totem.clear_node_high_bit=on; totem.link_mode=pasive; totem.interface=x
 totem.interface.ttl=4; totem.interface.knet_link_priority=5, totem.transport=udpu; totem.interface.knet_transport=sctp
 totem.interface.ringnumber=1; totem.interface.linknumber; totem.interface.linknumber=5, totem.interface.mcastport=5410
