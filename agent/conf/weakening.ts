@@ -1,10 +1,10 @@
 /** Finds out whether a quick fix leaves a cluster with less encryption or fault tolerance. */
-import { survivableAtOnce, survivableFailures } from '../quorum/failures.ts';
+import { afterFailures, survivableAtOnce, survivableFailures } from '../quorum/failures.ts';
 import { encryptionOf } from './encryption.ts';
 import { model, type CorosyncConf } from './model.ts';
 import { normalizeSwitch } from './qdevice-faults.ts';
 import type { ConfDocument } from './syntax.ts';
-import { votingOf, type Reader } from './voting.ts';
+import { votingOf, type Reader, type Voting } from './voting.ts';
 
 /** Returns a clause such as "turns off encryption", or null. */
 export function describeWeakening(before: ConfDocument, after: ConfDocument, reader: Reader): string | null {
@@ -33,6 +33,10 @@ const countCommonLinks = ({ nodelist }: CorosyncConf): number =>
     nodelist.every(({ addresses }) => addresses.some((address) => address.link === link)),
   ).length;
 
+/** The nodes whose failure alone leaves the cluster with quorum. */
+const listExpendableNodes = ({ ring, quorum, deciding }: Voting): Voting['ring'] =>
+  ring.filter(({ nodeId }) => afterFailures([nodeId], ring, quorum, deciding).quorate);
+
 function toleratesFewerFailures(before: CorosyncConf, after: CorosyncConf, reader: Reader): boolean {
   const old = votingOf(before, reader);
   const next = votingOf(after, reader);
@@ -40,6 +44,7 @@ function toleratesFewerFailures(before: CorosyncConf, after: CorosyncConf, reade
   if (!old.isCounted || JSON.stringify(old) === JSON.stringify(next)) return false;
   return (
     !next.isCounted ||
+    listExpendableNodes(next).length < listExpendableNodes(old).length ||
     [survivableAtOnce, survivableFailures].some(
       (count) => count(next.ring, next.quorum, next.deciding) < count(old.ring, old.quorum, old.deciding),
     )

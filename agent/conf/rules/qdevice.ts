@@ -77,7 +77,15 @@ function explainValue(document: ConfDocument, fact: KeyFact): Mistake {
     message: describeInvalidValue(fact, value),
     why: EXITS,
     fix: meant === null || !isOnItsLine ? null : replacing(`Change to "${meant}"`, at, meant),
-    fallbacks: name === 'algorithm' ? listAlgorithmFixes(document) : [useDefault(document, section, name)],
+    fallbacks:
+      name === 'algorithm'
+        ? listAlgorithmFixes(document)
+        : [
+            useDefault(document, section, name),
+            ...(type.kind === 'number' && isOnItsLine
+              ? [replacing(`Change to ${type.max}`, at, String(type.max))]
+              : []),
+          ],
   };
 }
 

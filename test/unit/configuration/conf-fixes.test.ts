@@ -60,6 +60,7 @@ test('a quick fix removes its finding, adds no error, and warns if it weakens th
   const withoutNodes = generateQDeviceFile(5).replace(/nodelist \{[^]*?\n\}\nquorum \{/, 'quorum {\nexpected_votes: 3');
   const samples: Sample[] = [
     ...seeds(SEEDS_PER_ROUND).map(writeFaultyFile),
+    ...seeds(100).map((index) => writeFaultyFile(SEEDS_PER_ROUND + index * 13)),
     ...seeds(SINGLE_MUTATIONS * 2).map((seed) => ({ text: generateQDeviceFile(seed), options: PCS })),
     { text: withoutNodes, options: { ...PCS, dialect: 'corosync2' } },
   ];

@@ -140,7 +140,7 @@ const MISTAKES: readonly Mistake[] = [
   ),
 ];
 
-/** Consecutive seeds give every style every mistake. Half of the files get a second one. */
+/** Consecutive seeds give every style every mistake. After the first round, each file gets a random second one. */
 export const SEEDS_PER_ROUND = STYLES.length * MISTAKES.length;
 
 export function writeFaultyFile(seed: number): Sample {
@@ -148,7 +148,7 @@ export function writeFaultyFile(seed: number): Sample {
   const { text, options } = writeGoodFile(STYLES[seed % STYLES.length] ?? 'pcs', pick);
   const first = Math.floor(seed / STYLES.length) % MISTAKES.length;
   // Keys can be set only while the syntax is intact, and those mistakes come first in the list.
-  const chosen = [first, ...(pick(2) === 0 ? [] : [pick(MISTAKES.length)])].sort((a, b) => a - b);
+  const chosen = [first, ...(seed < SEEDS_PER_ROUND ? [] : [pick(MISTAKES.length)])].sort((a, b) => a - b);
   // A file for Corosync 2 is often opened as one for Corosync 3.
   const dialect = options.dialect === 'corosync2' && pick(2) === 0 ? 'corosync3' : options.dialect;
   return {
