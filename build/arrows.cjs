@@ -75,7 +75,7 @@ module.exports = {
       {
         pathNot: [
           pureAndShared,
-          '^node_modules/(zod|ipaddr\\.js|node-diff3|modern-tar|fflate|fzstd|xz-decompress|@openpgp/unbzip2-stream)/',
+          '^node_modules/(zod|entities|ipaddr\\.js|node-diff3|modern-tar|fflate|fzstd|xz-decompress|@openpgp/unbzip2-stream)/',
         ],
       },
     ),

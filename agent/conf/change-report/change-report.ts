@@ -17,7 +17,7 @@ import { describeRestarts, describeRollback } from './procedure.ts';
 import { unifiedDiff } from './unified-diff.ts';
 
 /** The part of a plan that only the nodes can tell. */
-export interface LivePlan {
+interface LivePlan {
   readonly method: Method;
   readonly nodes: readonly { readonly name: string; readonly effect: string }[];
   readonly warnings: readonly string[];
