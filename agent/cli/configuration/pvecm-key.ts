@@ -20,7 +20,7 @@ export function addKeyCommands(program: Command, context: PvecmContext): void {
   addUpdatecerts(program, context);
   program
     .command('keygen [file]')
-    .description('write a new cluster key to a file that does not exist yet (/etc/corosync/authkey)')
+    .description('generate a cluster key in a new file (default: /etc/corosync/authkey)')
     .addOption(jsonOption)
     .action((file: string | undefined, options: JsonOption) => {
       const path = file ?? node.paths.authkey;
@@ -32,13 +32,11 @@ export function addKeyCommands(program: Command, context: PvecmContext): void {
 
   program
     .command('rekey')
-    .description('replace the cluster key on all nodes while the cluster runs')
-    .option('--without <node...>', 'do not wait for these nodes: they need the key by hand')
-    .option('--cancel', 'cancel the replacement that is under way, if no node encrypts with the new key yet')
+    .description('rotate the cluster key on all nodes without downtime')
+    .option('--without <node...>', 'do not wait for these nodes; copy the key to them manually')
+    .option('--cancel', 'cancel a rotation in progress, if no node encrypts with the new key yet')
     .addOption(
-      new Option('--dry-run', 'say what a new key means to guests, HA and the rest, and do nothing').conflicts(
-        'cancel',
-      ),
+      new Option('--dry-run', 'show the effects on guests and HA without changing anything').conflicts('cancel'),
     )
     .addOption(jsonOption)
     .action(async (options: RekeyOptions) => {
@@ -60,7 +58,7 @@ export function addKeyCommands(program: Command, context: PvecmContext): void {
 function addUpdatecerts(program: Command, { clusterStatus, node }: PvecmContext): void {
   program
     .command('updatecerts')
-    .description("enter this node's SSH keys into /etc/pve/priv anew, so that the nodes reach one another")
+    .description("update this node's SSH keys in /etc/pve/priv, so that the nodes can log in to each other")
     .addOption(jsonOption)
     .action(async (options: JsonOption) => {
       await clusterStatus();

@@ -29,7 +29,7 @@ interface ChangeOptions extends JsonOption {
   readonly dryRun?: boolean;
 }
 
-const dryRun = new Option('--dry-run', 'say what would be done, and do nothing');
+const dryRun = new Option('--dry-run', 'show the plan without changing anything');
 const linkNumber = wholeNumberFrom(0, 7);
 
 type Addresses = Readonly<Record<string, string>>;
@@ -44,14 +44,14 @@ function nodeAddress(word: string, before: Addresses = {}): Addresses {
 
 export function addNetworkCommands(program: Command, context: PvecmContext): void {
   addRenameCommands(program, context);
-  const link = program.command('link').description('the links between the nodes: show, add and remove them');
+  const link = program.command('link').description('show, add and remove cluster links');
   addLinkStatus(link, context);
   link
     .command('add')
-    .description('add a link while the cluster runs; it is removed again if a node does not answer there')
-    .addArgument(new Argument('<link>', 'its number, 0 to 7').argParser(linkNumber))
-    .addArgument(new Argument('<node=address...>', 'the address of every node on it').argParser(nodeAddress))
-    .option('--priority <number>', 'of the links that work, the one with the highest is used', wholeNumberFrom(0, 255))
+    .description('add a link without downtime; it is rolled back if a node is unreachable on it')
+    .addArgument(new Argument('<link>', 'link number, 0 to 7').argParser(linkNumber))
+    .addArgument(new Argument('<node=address...>', 'address of each node on the link').argParser(nodeAddress))
+    .option('--priority <number>', 'link priority; the working link with the highest priority is used', wholeNumberFrom(0, 255))
     .addOption(dryRun)
     .addOption(jsonOption)
     .action(async (number: number, addresses: Addresses, options: ChangeOptions & { priority?: number }) =>
@@ -59,8 +59,8 @@ export function addNetworkCommands(program: Command, context: PvecmContext): voi
     );
   link
     .command('remove')
-    .description('remove a link while the cluster runs on the others')
-    .addArgument(new Argument('<link>', 'its number').argParser(linkNumber))
+    .description('remove a link without downtime')
+    .addArgument(new Argument('<link>', 'link number').argParser(linkNumber))
     .addOption(dryRun)
     .addOption(jsonOption)
     .action(async (number: number, options: ChangeOptions) =>
@@ -69,11 +69,11 @@ export function addNetworkCommands(program: Command, context: PvecmContext): voi
 
   program
     .command('readdress')
-    .description('change the addresses of nodes in the cluster network, without a restart or a loss of quorum')
-    .addArgument(new Argument('[node=address...]', 'other nodes keep theirs').argParser(nodeAddress))
+    .description('change node addresses on a link without a restart or loss of quorum')
+    .addArgument(new Argument('[node=address...]', 'new addresses; other nodes are unchanged').argParser(nodeAddress))
     .option('--link <number>', 'the link to change', linkNumber, 0)
-    .option('--network <network>', "propose each node's real address in this network: 10.10.10.0/24", networkFrom)
-    .option('--yes', 'with --network, do not ask')
+    .option('--network <network>', "use each node's existing address in this subnet, such as 10.10.10.0/24", networkFrom)
+    .option('--yes', 'with --network, do not prompt')
     .addOption(dryRun)
     .addOption(jsonOption)
     .action(async (given: Addresses | undefined, options: ReaddressOptions) => {
@@ -96,7 +96,7 @@ export function addNetworkCommands(program: Command, context: PvecmContext): voi
 function addRenameCommands(program: Command, context: PvecmContext): void {
   program
     .command('rename-node <old> <new>')
-    .description('give a node another name: in corosync.conf, on its host, and in /etc/pve/nodes with its guests')
+    .description('rename a node, including its host name and its directory in /etc/pve/nodes')
     .addOption(dryRun)
     .addOption(jsonOption)
     .action(async (from: string, to: string, options: ChangeOptions) =>
@@ -104,7 +104,7 @@ function addRenameCommands(program: Command, context: PvecmContext): void {
     );
   program
     .command('rename-cluster <name>')
-    .description('give the cluster another name, with one short stop of writes')
+    .description('rename the cluster; writes to /etc/pve pause briefly')
     .addOption(dryRun)
     .addOption(jsonOption)
     .action(async (to: string, options: ChangeOptions) => change(context, { kind: 'rename-cluster', to }, options));
@@ -177,7 +177,7 @@ async function withLinks({ clusterStatus, node }: PvecmContext): Promise<EngineS
 function addLinkStatus(link: Command, context: PvecmContext): void {
   link
     .command('status')
-    .description('show how this node reaches the others on each link')
+    .description('show this node's connections to the other nodes on each link')
     .addOption(jsonOption)
     .action(async (options: JsonOption) => {
       const { links, members } = await withLinks(context);
