@@ -25,7 +25,9 @@ function useLms(text: string): string {
 export function withDeviceVotes(text: string): string {
   const { nodelist, quorum } = model(parse(text));
   const votes = quorum.device?.algorithm === 'ffsplit' ? 1 : nodelist.reduce((sum, node) => sum + node.votes, -1);
-  return fitExpectedVotes(setValue(text, DEVICE, 'votes', String(Math.max(1, votes))));
+  const changed = setValue(text, DEVICE, 'votes', String(Math.max(1, votes)));
+  // Corosync rejects an expected_votes that leaves the nodes fewer than two votes.
+  return nodelist.length === 1 ? removeKey(changed, 'quorum', 'expected_votes') : fitExpectedVotes(changed);
 }
 
 /** Removes the options that Corosync does not allow together with a QDevice. */
