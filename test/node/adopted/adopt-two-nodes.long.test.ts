@@ -1,6 +1,8 @@
 /** An adopted cluster of one node takes a second and loses it again: each change has a moment without quorum. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { consequencesOf, reviewDesign } from '../../../agent/conf/index.ts';
+import { knownFactsOf } from '../../../renderer/apply/known-facts.ts';
 import { AppOnCluster } from '../app-on-cluster.ts';
 import { CorosyncHosts } from '../corosync-hosts.ts';
 import { until, whyNoCorosyncLab } from '../lab-nodes.ts';
@@ -42,6 +44,20 @@ describe('an adopted cluster of one node', { skip: whyNoCorosyncLab, timeout: 24
     assert.match(await hosts.run('one', 'corosync-quorumtool -s || true'), /Expected votes: +2/);
   });
 
+  test('gets design advice from the real interfaces and storage connections', async () => {
+    const server = hosts.address('two');
+    const perl = (code: string): string => `setsid perl -MIO::Socket::INET -e '${code}; sleep 30' >/dev/null 2>&1 &`;
+    await hosts.run('two', perl('$s = IO::Socket::INET->new(LocalPort => 3260, Listen => 1)'));
+    await hosts.run('one', perl(`for (1..20) { last if $s = IO::Socket::INET->new("${server}:3260"); sleep 1 }`));
+    const running = on.onDisk('one');
+    const advice = await until('the advice on storage', 30_000, async () => {
+      const machines = await on.app.api.machines(on.cluster.id, []);
+      const found = reviewDesign(running, { ...knownFactsOf(on.cluster), running, machines });
+      return found.find(({ rule }) => rule === 'storage-on-active-link') ?? false;
+    });
+    assert.ok(advice.message.endsWith(`with the iSCSI server ${server}.`), advice.message);
+  });
+
   test('has quorum again with one dead node when it expects fewer votes, and takes that node back', async () => {
     const recorded = async (name: 'meanUs' | 'loss'): Promise<boolean> => {
       const query = { node: 1, peer: 2, link: 0, points: 10, pointMs: 60_000 };
@@ -51,6 +67,9 @@ describe('an adopted cluster of one node', { skip: whyNoCorosyncLab, timeout: 24
     await until('a round trip in the history of the link', 40_000, () => recorded('meanUs'));
     await hosts.run('two', 'kill -9 $(pidof corosync)');
     await until('the loss of quorum', 30_000, () => !on.cluster.quorum.quorate);
+    const running = on.onDisk('one');
+    const tolerated = () => consequencesOf(running, { ...knownFactsOf(on.cluster), running }).rows[0]?.after;
+    await until('the live consequences', 20_000, () => tolerated() === '0 (no quorum now: two is offline)');
     await assert.rejects(
       on.plan((text) => text),
       { message: /no quorum/ },
