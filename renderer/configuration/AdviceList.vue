@@ -6,15 +6,13 @@ import FindingItem from '../editor/FindingItem.vue';
 import Button from '../ui/Button.vue';
 
 /** The design advice on a corosync.conf, each with its remedy. */
-const { actions } = defineProps<{
+defineProps<{
   advice: readonly Advice[];
-  /** An action without a handler gets no button. */
-  actions: Partial<Record<Advice['actions'][number], () => void>>;
+  actions: Readonly<Record<Advice['actions'][number], () => void>>;
 }>();
 const emit = defineEmits<{ reveal: [line: number]; fix: [advice: Advice] }>();
 
 const LABELS = { 'add-link': 'Add link…', 'add-node': 'Add node…', 'add-qdevice': 'Add QDevice…' } as const;
-const findActions = (item: Advice): Advice['actions'] => item.actions.filter((action) => actions[action] !== undefined);
 
 /** Many clusters keep a weakness on purpose, so the list can be folded to its heading. */
 const STORAGE_KEY = 'ringmaster.design-advice';
@@ -43,17 +41,17 @@ watch(isOpen, (open) => localStorage.setItem(STORAGE_KEY, open ? 'open' : 'folde
       @reveal="emit('reveal', item.line ?? 1)"
     >
       <template #why>{{ item.why }} {{ item.remedy }}</template>
-      <template v-if="item.fix !== null || findActions(item).length > 0" #actions>
+      <template v-if="item.fix !== null || item.actions.length > 0" #actions>
         <Button v-if="item.fix !== null" size="s" variant="secondary" :icon="Wrench" @click="emit('fix', item)">
           {{ item.fix.title }}
         </Button>
         <Button
-          v-for="action in findActions(item)"
+          v-for="action in item.actions"
           :key="action"
           size="s"
           variant="secondary"
           :icon="Plus"
-          @click="actions[action]?.()"
+          @click="actions[action]()"
         >
           {{ LABELS[action] }}
         </Button>
@@ -63,11 +61,8 @@ watch(isOpen, (open) => localStorage.setItem(STORAGE_KEY, open ? 'open' : 'folde
 </template>
 
 <style scoped>
-h2 {
-  margin-top: var(--gap-1);
-}
-
 h2 button {
+  min-height: 24px;
   padding: 0;
   border: 0;
   background: none;

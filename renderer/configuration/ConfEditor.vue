@@ -168,7 +168,12 @@ function addLink(): void {
   else toasts.show('bad', 'No link was added', sentence(link.error));
 }
 
-const remedies = { 'add-link': addLink };
+const tools = useTemplateRef('tools');
+const remedies = {
+  'add-link': () => addLink(),
+  'add-node': () => tools.value?.addNode(),
+  'add-qdevice': () => tools.value?.addQDevice(),
+};
 
 function linkAdded(made: string): void {
   adding.value = null;
@@ -302,6 +307,7 @@ function press(event: KeyboardEvent): void {
         <template #status><slot name="status" /></template>
         <template #tools="{ disabled }">
           <DiagramTools
+            ref="tools"
             :ring="ring"
             :facts="facts"
             :cluster="cluster"

@@ -93,9 +93,14 @@ defineSlots<{ why?(): unknown; actions?(): unknown }>();
 .compact {
   display: flex;
   flex-wrap: wrap;
-  align-items: baseline;
+  align-items: flex-start;
   justify-content: space-between;
+  margin-top: -2px;
   gap: 0 var(--gap-3);
+}
+
+.compact .message {
+  min-height: 24px;
 }
 
 .compact .why {
@@ -108,7 +113,7 @@ defineSlots<{ why?(): unknown; actions?(): unknown }>();
 }
 
 .compact .actions :deep(button) {
-  min-height: 22px;
+  min-height: 24px;
   padding-block: 0;
 }
 

@@ -48,6 +48,7 @@ function add(text: string): void {
   showQuorumChanges(ring.text, text);
   emit('edit', text);
 }
+defineExpose({ addNode, addQDevice });
 </script>
 
 <template>

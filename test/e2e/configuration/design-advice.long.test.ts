@@ -71,6 +71,14 @@ test('a fragile file gets advice instead of a green check mark, and the buttons 
   await at('advice-single-link').getByRole('button', { name: 'Add link' }).click();
   await view.page.getByRole('dialog', { name: /link/ }).waitFor();
   await view.page.keyboard.press('Escape');
+  for (const [button, title] of [
+    ['Add QDevice', /QDevice/],
+    ['Add node', /node/],
+  ] as const) {
+    await at('advice-two-nodes-no-qdevice').getByRole('button', { name: button }).click();
+    await view.page.getByRole('dialog', { name: title }).waitFor();
+    await view.page.keyboard.press('Escape');
+  }
   await open([3, 1, 1], 2);
   await at('advice-node-holds-majority').getByRole('button', { name: 'Give every node one vote' }).click();
   await shows('problems', 'No problems found');
