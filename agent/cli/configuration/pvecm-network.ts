@@ -177,7 +177,7 @@ async function withLinks({ clusterStatus, node }: PvecmContext): Promise<EngineS
 function addLinkStatus(link: Command, context: PvecmContext): void {
   link
     .command('status')
-    .description('show this node's connections to the other nodes on each link')
+    .description("show this node's connections to the other nodes on each link")
     .addOption(jsonOption)
     .action(async (options: JsonOption) => {
       const { links, members } = await withLinks(context);
