@@ -3,13 +3,14 @@
  * show the same page. Ctrl-C ends the app and the lab.
  */
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve as resolvePath } from 'node:path';
 import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
 import { BUNDLED } from '../agent/conf/engines.ts';
 import { until } from '../agent/os/wait.ts';
 import { messageOf } from '../agent/result.ts';
 import type { Snapshot } from '../electron/host/api.ts';
+import type { RendererChannel } from '../electron/host/renderers.ts';
 import { onUsualPort } from '../electron/host/web/usual-port.ts';
 import { GUEST_PROGRAMS, HA_PROGRAMS, NAMESPACE_COMMANDS } from '../electron/lab/namespace/requirements.ts';
 import { defaultDirectory, NewerLab } from '../electron/lab/state.ts';
@@ -24,8 +25,9 @@ import { buildPage } from './page.ts';
 import { isCheckout, project, versionOf } from './project.ts';
 import { StartProgress } from './start-progress.ts';
 
-const USAGE = `usage: npm start -- [--demo | --no-lab | --lab] [--browser] [--no-open] [--rootless] [--guests] [--keep-lab] [--dir DIRECTORY]
+const USAGE = `usage: npm start -- [--demo | --no-lab | --lab] [--browser] [--no-open] [--rootless] [--guests] [--keep-lab] [--dir DIRECTORY] [FILE]
 
+  FILE        open this corosync.conf in the editor, without a lab or demo unless an option asks for one
   --demo      start the demo (simulated nodes inside the app) instead of a lab
   --no-lab    start without a lab or demo, and remember this for later starts
   --lab       undo --no-lab
@@ -42,7 +44,8 @@ const { during, say } = new StartProgress();
 
 function options() {
   try {
-    const { values } = parseArgs({
+    const { values, positionals } = parseArgs({
+      allowPositionals: true,
       options: {
         demo: { type: 'boolean' },
         lab: { type: 'boolean' },
@@ -65,7 +68,9 @@ function options() {
       console.log(`Ringmaster ${versionOf(project)}`);
       process.exit(0);
     }
-    return values;
+    // npm runs a script in the project's directory, and passes the user's directory in INIT_CWD.
+    const from = process.cwd() === project ? (process.env['INIT_CWD'] ?? '') : '';
+    return { ...values, files: positionals.map((file) => resolvePath(from, file)) };
   } catch (error) {
     console.error(`${messageOf(error)}\n\n${USAGE}`);
     process.exit(2);
@@ -92,7 +97,7 @@ function wantsLab(): boolean {
     writeFileSync(file, 'Written by "npm start -- --no-lab"; "npm start -- --lab" removes it.\n');
   }
   if (asked.lab === true) rmSync(file, { force: true });
-  return !existsSync(file);
+  return !existsSync(file) && (asked.files.length === 0 || asked.lab === true);
 }
 
 // When the reader of a pipe is gone, an unheard EPIPE would end the app in the middle of its work, and leave the lab up.
@@ -110,6 +115,7 @@ const interrupted = new Promise<void>((resolve) => {
 
 async function main(): Promise<number> {
   if (withDemo) say('The app opens on the demo: simulated nodes that run inside it.');
+  else if (!withLab && asked.files.length > 0) say(`Opening ${asked.files.join(', ')}.`);
   else if (!withLab) say('The app opens without a lab, now and at later starts. "npm start -- --lab" brings it back.');
   else if (asked.rootless !== true && process.getuid?.() === 0) {
     const install: typeof ensurePackages = (...args) => during('installing packages', () => ensurePackages(...args));
@@ -197,7 +203,7 @@ async function inElectron(program: string): Promise<WindowEnd> {
   const lab = withLab ? [`--lab=${directory}`] : withDemo ? ['--demo'] : [];
   const builder = join(project, 'build', isCheckout ? 'agent-bundle.ts' : 'agent-bundle.mjs');
   const agent = [`--agent=${agentDirectory}`, `--agent-node=${process.execPath}`, `--agent-builder=${builder}`];
-  const { child, ended, hasOpened } = runElectron(program, [...sandbox, project, ...agent, ...lab]);
+  const { child, ended, hasOpened } = runElectron(program, [...sandbox, project, ...agent, ...lab, ...asked.files]);
   let hasEnded = false;
   void ended.then(() => (hasEnded = true));
   void during('opening the window', () => until(() => hasEnded || hasOpened(), Infinity, 250));
@@ -206,7 +212,7 @@ async function inElectron(program: string): Promise<WindowEnd> {
     if (!child.kill()) return;
     setTimeout(() => {
       if (child.exitCode !== null || child.signalCode !== null) return;
-      say('The window asks before it closes, because an operation is running. Ctrl-C again ends it at once.');
+      say('The window asks before it closes, because work is unsaved or still running. Ctrl-C again ends it at once.');
       process.once('SIGINT', () => child.kill('SIGKILL'));
     }, 2000).unref();
   });
@@ -214,8 +220,12 @@ async function inElectron(program: string): Promise<WindowEnd> {
 }
 
 async function inBrowser(): Promise<number> {
-  const [{ HostApp }, { serveBrowser }] = await during('loading its program', () =>
-    Promise.all([import('../electron/host/app.ts'), import('../electron/host/web/server.ts')]),
+  const [{ HostApp }, { serveBrowser }, { LocalFiles }] = await during('loading its program', () =>
+    Promise.all([
+      import('../electron/host/app.ts'),
+      import('../electron/host/web/server.ts'),
+      import('../electron/host/local-files/local-files.ts'),
+    ]),
   );
   const app = new HostApp({
     ...settings,
@@ -227,7 +237,13 @@ async function inBrowser(): Promise<number> {
   });
   if (withDemo) await app.api.startDemo();
   const staticDirectory = join(project, 'dist', 'renderer');
-  const server = await onUsualPort(settingsDirectory, (port) => serveBrowser(app, { staticDirectory, port }));
+  const files = new LocalFiles(settingsDirectory, null);
+  files.openPaths(asked.files);
+  const connectRenderer = (channel: RendererChannel): (() => void) =>
+    files.connect(channel, (rest) => app.connectRenderer(rest));
+  const server = await onUsualPort(settingsDirectory, (port) =>
+    serveBrowser({ connectRenderer }, { staticDirectory, port }),
+  );
   say('Ringmaster runs in a browser on this machine, at an address that works once:');
   const address = server.address();
   console.log(`\n    ${address}\n`);

@@ -16,13 +16,18 @@ import {
   session,
   shell,
 } from 'electron';
+import * as z from 'zod';
 import { isManualPage } from '../agent/conf/manual.ts';
 import { runProgram } from '../agent/os/run-program.ts';
 import { messageOf } from '../agent/result.ts';
 import { systemKeychain, variablesOfShell } from './desktop.ts';
+import { filesAmong } from './file-arguments.ts';
+import { askWhereToDownload } from './file-dialogs.ts';
 import type { FetchRuntime } from './host/agent/bootstrap.ts';
 import type { Snapshot } from './host/api.ts';
 import { HostApp } from './host/app.ts';
+import type { LocalFiles } from './host/local-files/local-files.ts';
+import type { RendererChannel } from './host/renderers.ts';
 import { openSettingsFolder, settingsIn } from './host/settings-folder.ts';
 import { headersOfFile, SECURITY_HEADERS } from './host/web/security.ts';
 import { staticFile } from './host/web/static-files.ts';
@@ -40,11 +45,13 @@ import {
   storeSoon,
   notifyOfHealth,
 } from './window.ts';
-import { editItemsOf, menuOf } from './menu.ts';
+import { editItemsOf } from './menu.ts';
+import { attachFiles } from './window-files.ts';
 import {
   CHANNEL,
   NEW_PAGE,
   SCHEME,
+  isDropMessage,
   isOwnFrame,
   isOwnPage,
   schemePrivileges,
@@ -130,6 +137,21 @@ let firstLink = linkAmong(process.argv);
 // A Mac reports links by this event, the other systems by a second start.
 app.on('open-url', (_event, link) => openLink(link));
 
+// In an unpackaged start, the first argument is the project.
+const ownFiles = filesAmong(process.argv.slice(1), process.cwd()).slice(process.defaultApp ? 1 : 0);
+/** Opens files in the editor; before the window exists they are kept for the first page. */
+let openFiles = (paths: readonly string[]): void => void (firstFiles = paths);
+let firstFiles: readonly string[] = selfTest === null ? ownFiles : [];
+app.on('open-file', (event, path) => {
+  event.preventDefault();
+  openFiles([path]);
+});
+// Chromium reorders the arguments of a second start, so that start sends its files as data.
+app.on('second-instance', (_event, _args, _directory, data) => {
+  const paths = z.object({ files: z.array(z.string()) }).safeParse(data).data?.files ?? [];
+  if (paths.length > 0) openFiles(paths);
+});
+
 /** `npm start` opens a browser unless the file of --report says that a window has opened (build/electron-run.ts). */
 const reportFile = app.commandLine.getSwitchValue('report');
 function report(outcome: 'opened' | 'open-already'): void {
@@ -150,7 +172,7 @@ function failToStart(error: unknown): void {
   app.exit(1);
 }
 
-if (selfTest !== null || app.requestSingleInstanceLock()) start().catch(failToStart);
+if (selfTest !== null || app.requestSingleInstanceLock({ files: ownFiles })) start().catch(failToStart);
 else {
   report('open-already');
   app.quit();
@@ -201,7 +223,15 @@ async function start(): Promise<void> {
     backgroundColor: nativeTheme.shouldUseDarkColors ? '#0f1115' : '#f6f7f9',
     webPreferences: { ...webPreferences, preload: join(import.meta.dirname, 'preload.cjs') },
   });
-  connect(window, host);
+  const goTo = (page: string): void => openLink(`${LINK_SCHEME}://${page}`);
+  const files = attachFiles(window, settingsDirectory, { goTo, openManual, showAbout: () => goTo('about') });
+  connect(window, host, files);
+  files.openPaths(firstFiles);
+  if (firstFiles.length > 0) firstLink = `${LINK_SCHEME}://configuration/file`;
+  openFiles = (paths) => {
+    bringForward(window);
+    files.openPaths(paths);
+  };
   openLink = (link) => {
     bringForward(window);
     // Only the fragment changes, so the page stays.
@@ -210,13 +240,11 @@ async function start(): Promise<void> {
   const state = (): Snapshot => host.snapshot();
   const updateTray = keepInTray(window, state, openLink);
   rememberPlace(window, settingsDirectory);
-  askBeforeClosing(window, state);
+  askBeforeClosing(window, state, files);
+  askWhereToDownload(window);
   askBeforeLosingEdits(window);
   storeSoon(window);
   notifyOfHealth(window, state, openLink, updateTray);
-  const goTo = (page: string): void => openLink(`${LINK_SCHEME}://${page}`);
-  const showAbout = (): void => goTo('about');
-  Menu.setApplicationMenu(Menu.buildFromTemplate(menuOf(process.platform, { goTo, openManual, showAbout })));
   app.on('second-instance', (_event, args) => {
     if (args.includes('--demo') && state().lab === null) void host.api.startDemo();
     const link = linkAmong(args);
@@ -261,7 +289,7 @@ function fetchByBuilder(): FetchRuntime | undefined {
 }
 
 /** Connects the back end to the page in the window; a reload starts a new connection. */
-function connect(window: BrowserWindow, host: HostApp): void {
+function connect(window: BrowserWindow, host: HostApp, files: LocalFiles): void {
   const { webContents } = window;
   let receive: (line: string) => void = () => undefined;
   let disconnect: () => void = () => undefined;
@@ -269,13 +297,15 @@ function connect(window: BrowserWindow, host: HostApp): void {
     if (event.sender !== webContents || !isOwnFrame(event.senderFrame)) return;
     if (line === NEW_PAGE) {
       disconnect();
-      disconnect = host.connectRenderer({
+      const channel: RendererChannel = {
         post: (text) => {
           if (!webContents.isDestroyed()) webContents.send(CHANNEL, text);
         },
         on: (handler) => (receive = handler),
-      });
-    } else if (typeof line === 'string' && line.length <= MAX_MESSAGE_SIZE) receive(line);
+      };
+      disconnect = files.connect(channel, (rest) => host.connectRenderer(rest));
+    } else if (isDropMessage(line)) files.noteDrop(line.droppedPath);
+    else if (typeof line === 'string' && line.length <= MAX_MESSAGE_SIZE) receive(line);
   });
   webContents.on('destroyed', () => disconnect());
 }

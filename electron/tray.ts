@@ -2,6 +2,7 @@
 import { Menu, Notification, Tray, app, nativeImage, type BrowserWindow, type NativeImage } from 'electron';
 import { trayView, withDot } from './attention.ts';
 import type { Snapshot } from './host/api.ts';
+import { escapeLabel } from './menu.ts';
 import { bringForward, ICON } from './window.ts';
 
 /** Pixels, at twice the usual density. The menu bar of a Mac does not scale an icon down. */
@@ -39,8 +40,7 @@ export function keepInTray(
     tray ??= new Tray(image).on('click', () => process.platform === 'darwin' || bringForward(window));
     tray.setImage(image);
     tray.setToolTip(view.tooltip);
-    // In a menu a single & marks the next letter as a shortcut.
-    const lines = view.lines.map(({ text, link }) => ({ label: text.replaceAll('&', '&&'), click: () => open(link) }));
+    const lines = view.lines.map(({ text, link }) => ({ label: escapeLabel(text), click: () => open(link) }));
     tray.setContextMenu(
       Menu.buildFromTemplate([
         ...lines,

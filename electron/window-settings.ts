@@ -25,6 +25,8 @@ export const schemePrivileges = {
   standard: true,
   secure: true,
   supportFetchAPI: true,
+  // Chromium keeps the compiled scripts for later starts, as it does for web pages.
+  codeCache: true,
   allowServiceWorkers: false,
   bypassCSP: false,
   corsEnabled: false,
@@ -34,6 +36,17 @@ export const schemePrivileges = {
 export const CHANNEL = 'ringmaster';
 /** The first line of each page. A navigation that was refused starts no page. */
 export const NEW_PAGE = '';
+
+/** The preload script reports a drop in this form. The page itself can send only strings. */
+export interface DropMessage {
+  readonly droppedPath: string;
+}
+
+export const isDropMessage = (message: unknown): message is DropMessage =>
+  typeof message === 'object' &&
+  message !== null &&
+  'droppedPath' in message &&
+  typeof message.droppedPath === 'string';
 
 /** Only messages from the top frame of our own page are accepted. */
 export function isOwnFrame(frame: { readonly url: string; readonly parent: unknown } | null): boolean {

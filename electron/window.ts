@@ -1,9 +1,11 @@
 /** How the window behaves on the user's desktop: it remembers its place, asks before it closes, and tells about trouble. */
 import { join } from 'node:path';
-import { Notification, app, dialog, nativeImage, screen, type BrowserWindow } from 'electron';
+import { Notification, app, dialog, nativeImage, screen, type BrowserWindow, type MessageBoxOptions } from 'electron';
+import { withinOr } from '../agent/os/wait.ts';
 import { areChanging, linkToCluster, look, withDot, withoutMarkup, type SeenClusters } from './attention.ts';
 import { closingQuestion } from './closing.ts';
 import type { Snapshot } from './host/api.ts';
+import type { LocalFiles } from './host/local-files/local-files.ts';
 import { placeOn, readPlace, savePlace, type Rectangle } from './window-place.ts';
 
 /** Beside this file's bundle (build/electron-shell.ts). */
@@ -43,22 +45,50 @@ export function bringForward(window: BrowserWindow): void {
   window.show();
 }
 
-export function askBeforeClosing(window: BrowserWindow, state: () => Snapshot): void {
-  let asking = false;
-  window.on('close', (event) => {
-    const question = closingQuestion(state().operations, state().clusters);
-    // A window that hides in the tray (tray.ts) stops nothing.
-    if (question === null || event.defaultPrevented) return;
-    event.preventDefault();
-    if (asking) return;
-    asking = true;
+const QUESTION = { type: 'warning', noLink: true, title: 'Ringmaster' } as const;
+/** A page that has crashed or hangs must not keep the window open. Its edit is then restored at the next start. */
+const DISCARD_WITHIN_MS = 3000;
+
+export function askBeforeClosing(window: BrowserWindow, state: () => Snapshot, files: LocalFiles): void {
+  const ask = async (options: Omit<MessageBoxOptions, keyof typeof QUESTION>): Promise<number> =>
+    (await dialog.showMessageBox(window, { ...QUESTION, ...options })).response;
+  const findQuestion = (): ReturnType<typeof closingQuestion> => closingQuestion(state().operations, state().clusters);
+
+  async function mayClose(): Promise<boolean> {
+    const question = findQuestion();
     const buttons = ['Keep open', 'Close anyway'];
-    const options = { type: 'warning', buttons, defaultId: 0, cancelId: 0, noLink: true, title: 'Ringmaster' } as const;
-    bringForward(window);
-    void dialog.showMessageBox(window, { ...options, ...question }).then(({ response }) => {
-      asking = false;
-      if (response === 1) window.destroy();
+    if (question !== null && (await ask({ ...question, buttons, defaultId: 0, cancelId: 0 })) !== 1) return false;
+    if (!files.status.isModified) return true;
+    const answer = await ask({
+      message: `Save the changes to ${files.status.name}?`,
+      detail: 'Your changes will be lost if you do not save them.',
+      buttons: ['&Save', '&Don’t Save', 'Cancel'],
+      normalizeAccessKeys: true,
+      defaultId: 0,
+      cancelId: 2,
     });
+    if (answer === 0) return (await files.page?.settle('save')) === true;
+    if (answer === 1) await withinOr(Promise.resolve(files.page?.settle('discard')), DISCARD_WITHIN_MS, false);
+    return answer === 1;
+  }
+
+  let phase: 'open' | 'asking' | 'confirmed' = 'open';
+  window.on('close', (event) => {
+    // A window that hides in the tray (tray.ts) stops nothing.
+    if (event.defaultPrevented) return;
+    if (phase === 'confirmed') return void (phase = 'open');
+    if (phase === 'open' && findQuestion() === null && !files.status.isModified) return;
+    event.preventDefault();
+    if (phase === 'asking') return;
+    phase = 'asking';
+    bringForward(window);
+    void mayClose()
+      .catch(() => false)
+      .then((isConfirmed) => {
+        phase = isConfirmed ? 'confirmed' : 'open';
+        // Unlike destroy(), this still lets the page ask about edits that it holds in memory only.
+        if (isConfirmed) app.quit();
+      });
   });
 }
 
@@ -81,11 +111,11 @@ export function askBeforeLosingEdits(window: BrowserWindow): void {
     const leave = isClosing ? (): void => window.destroy() : (): void => webContents.reload();
     const buttons = ['Keep open', isClosing ? 'Close anyway' : 'Reload anyway'];
     isClosing = false;
-    const options = { type: 'warning', buttons, defaultId: 0, cancelId: 0, noLink: true, title: 'Ringmaster' } as const;
+    const options = { ...QUESTION, buttons, defaultId: 0, cancelId: 0 };
     const question = {
-      message: 'An edit is not saved and would be lost.',
+      message: 'You have unsaved changes that would be lost.',
       detail:
-        'Edits of files with keys or passwords, and very large ones, are not written to the disk of this computer.',
+        'Drafts of very large files, and of files with keys or passwords, are not stored on this computer.',
     };
     bringForward(window);
     void dialog.showMessageBox(window, { ...options, ...question }).then(({ response }) => {

@@ -2,6 +2,7 @@
 import { TooltipProvider } from 'reka-ui';
 import { computed, defineAsyncComponent, type Component } from 'vue';
 import TrialBar from './apply/TrialBar.vue';
+import FileDialogs from './configuration/document/FileDialogs.vue';
 import { silentSince } from './connection/freshness.ts';
 import { useConsoles } from './console/consoles.ts';
 import DemoBar from './demo/DemoBar.vue';
@@ -108,6 +109,7 @@ const isOld = computed(
       </main>
       <HelpPanel v-if="helpOpen" />
       <AppDialogs />
+      <FileDialogs />
       <Overlays />
       <LogDrop />
     </div>

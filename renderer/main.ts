@@ -1,6 +1,7 @@
 import { createPinia } from 'pinia';
 import { createApp, watch } from 'vue';
 import App from './App.vue';
+import { startFileCommands } from './configuration/document/file-commands.ts';
 import { backend, keepConnected } from './connection/backend.ts';
 import { heard, watchFreshness } from './connection/freshness.ts';
 import './design/tokens.css';
@@ -8,6 +9,7 @@ import './design/base.css';
 import './design/classes.css';
 import { isHidden } from './design/environment.ts';
 import { useDrafts } from './drafts/store.ts';
+import { route } from './routing/route.ts';
 import { useEventLog } from './stores/event-log.ts';
 import { tellTreeChanged, useFleet } from './stores/fleet.ts';
 
@@ -28,6 +30,7 @@ function startStores(): void {
     () => drafts.hasConfEdit,
     (has) => has && void import('./configuration/store.ts').then(({ useConfEditor }) => useConfEditor()),
   );
+  startFileCommands();
   keepConnected(
     {
       beat: heard,
@@ -44,6 +47,9 @@ function startStores(): void {
     },
   );
 }
+
+// The editor is the largest part of the page. It loads while the back end sends its first snapshot.
+if (route.value.screen === 'configuration') import('./configuration/ConfigurationScreen.vue').catch(() => undefined);
 
 const app = createApp(App);
 app.use(createPinia());

@@ -86,6 +86,7 @@ export type * from './api/health.ts';
 export type * from './api/clusters.ts';
 export type * from './api/guests.ts';
 export type * from './api/ha.ts';
+export type * from './api/local-files.ts';
 export type * from './api/membership.ts';
 export type * from './api/repair.ts';
 export type * from './api/rolling.ts';

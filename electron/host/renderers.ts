@@ -152,7 +152,7 @@ export class Renderers {
 const ignore = (): void => undefined;
 
 /** An invalid message becomes an answer to an unknown call, which birpc ignores. */
-function asMessage(line: string): unknown {
+export function asMessage(line: string): unknown {
   try {
     const message = JSON.parse(line) as { t?: unknown; a?: unknown; m?: unknown } | null;
     if (typeof message === 'object' && message !== null) {

@@ -29,10 +29,11 @@ import { steady } from '../ui/steady.ts';
 import { isOnTrial } from '../words/trial-words.ts';
 import ComparePane from './ComparePane.vue';
 import ConfEditor from './ConfEditor.vue';
+import { useClusterFiles } from './document/cluster-files.ts';
 import DropArea from './DropArea.vue';
 import { announced } from './edit-state.ts';
 import { followHistory } from './history.ts';
-import { asUnixText, LOCAL_FILE } from './local-file.ts';
+import { LOCAL_FILE } from './local-file.ts';
 import { followMachines } from './machines.ts';
 import JoinNodeDialog from './membership/JoinNodeDialog.vue';
 import ProcedureButtons from './membership/ProcedureButtons.vue';
@@ -141,11 +142,16 @@ const working = computed(() => {
 /** The bundled engine reads redundant rings, so a cluster that has them may keep them. */
 const keepsRings = computed(() => cluster.engine === BUNDLED && isOldDialect(opened.value?.file.text ?? ''));
 
+const { importFile, importText } = useClusterFiles({
+  state: () => ({ name: cluster.name, isChanged: changed.value, text: raised.value.text, whyNotApply: whyNotApply.value }),
+  review: apply,
+  setText: (imported) => (text.value = imported),
+});
+
 /** Loads an old version into the editor. */
-function loadVersion(old: string): void {
-  text.value = old;
+async function loadVersion(old: string): Promise<void> {
   showHistory.value = false;
-  void editor.value?.show('compare');
+  if (await importText(old)) await editor.value?.show('compare');
 }
 
 function apply(): void {
@@ -186,7 +192,7 @@ watch(
         <Badge>{{ version ?? 'none' }}</Badge>
         <template v-if="differs">→ <Badge tone="accent">{{ raised.version }}</Badge></template>
       </span>
-      <OpenMenu :draft="raised.text" @take="(other) => (text = asUnixText(other))" />
+      <OpenMenu is-cluster @import-text="importText" @import-file="importFile" />
       <Button variant="ghost" :icon="History" data-testid="conf-history" @click="showHistory = true">History</Button>
       <Button variant="ghost" :icon="RotateCcw" :disabled="!changed" @click="send({ kind: 'discarded' })"
         >Discard changes</Button
@@ -217,8 +223,8 @@ watch(
     </EmptyState>
     <DropArea
       v-else
-      hint="Drop to load this file into the editor. Nothing is written until you apply."
-      @take="(other) => (text = asUnixText(other))"
+      hint="Drop to import this file into the draft. Nothing is written until you apply."
+      @take="importFile"
     >
       <OldDialect v-if="!keepsRings" v-model="text" :engine="cluster.engine" class="banner" />
       <Banner v-if="isStuck" tone="quiet" class="banner" data-testid="conf-no-quorum">

@@ -207,7 +207,7 @@ async function show(place: string): Promise<void> {
 function leaveComparison(): void {
   if (tab.value === 'review') tab.value = editsAs();
 }
-defineExpose({ show, leaveComparison });
+defineExpose({ focus: () => editor.value?.focus(), show, leaveComparison });
 
 /** F6 changes between the text and the ring. Undo in the ring and the form undoes changes of the text, not the letters of one field. */
 function press(event: KeyboardEvent): void {
@@ -242,7 +242,6 @@ function press(event: KeyboardEvent): void {
             :lit-blocks="litBlocks"
             :address-of="cluster === null ? null : undefined"
             @cursor="(line) => (cursorLine = line)"
-            @review="tab = 'review'"
           />
         </template>
         <template #form>

@@ -1,12 +1,9 @@
 <script setup lang="ts">
 import { ref } from 'vue';
-import { useToasts } from '../stores/toasts.ts';
-import { readConf } from './local-file.ts';
 
-/** Loads a dropped file into the editor. Undo restores the old text. */
+/** Accepts a dropped file. `transfer` can be read only until the listener first awaits. */
 defineProps<{ hint: string }>();
-const emit = defineEmits<{ take: [text: string, name: string] }>();
-const toasts = useToasts();
+const emit = defineEmits<{ take: [file: File, transfer: DataTransfer] }>();
 const over = ref(false);
 
 const hasFiles = (event: DragEvent): boolean => event.dataTransfer?.types.includes('Files') === true;
@@ -17,14 +14,13 @@ function drag(event: DragEvent): void {
   over.value = true;
 }
 
-async function drop(event: DragEvent): Promise<void> {
+function drop(event: DragEvent): void {
   if (!hasFiles(event)) return;
   event.preventDefault();
   event.stopPropagation();
   over.value = false;
   const file = event.dataTransfer?.files[0];
-  if (file === undefined) return;
-  await toasts.attempt('Could not open the file', async () => emit('take', await readConf(file), file.name));
+  if (file !== undefined && event.dataTransfer !== null) emit('take', file, event.dataTransfer);
 }
 </script>
 

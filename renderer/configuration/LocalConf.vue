@@ -1,56 +1,59 @@
 <script setup lang="ts">
-import { Download, FileCog, RotateCcw, X } from '@lucide/vue';
-import { computed, ref } from 'vue';
+import { FileCog, FilePlus, RotateCcw, Save, X } from '@lucide/vue';
+import { computed, useTemplateRef, watch } from 'vue';
 import {
   configVersionOf,
   dialectWarning,
   editProblems,
-  raiseConfigVersion,
   recogniseDialect,
   syntaxErrorOf,
-  withoutVersion,
   type ConfFacts,
   type Dialect,
 } from '../../agent/conf/index.ts';
 import DiffPane from '../editor/DiffPane.vue';
-import { goTo } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
-import ActionDialog from '../ui/ActionDialog.vue';
 import Button from '../ui/Button.vue';
 import EmptyState from '../ui/EmptyState.vue';
 import NextStep from '../ui/NextStep.vue';
-import { saveFile } from '../ui/save-file.ts';
 import ScreenFrame from '../ui/ScreenFrame.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import { keyCaps } from '../ui/shortcuts.ts';
 import ConfEditor from './ConfEditor.vue';
+import { changedTextOf, textToSave, type ValidationTarget } from './document/document-state.ts';
+import { claimDropped } from './document/file-access.ts';
+import { runFileCommand } from './document/file-commands.ts';
+import { isSameFormat } from './document/file-format.ts';
+import FileNotices from './document/FileNotices.vue';
 import DropArea from './DropArea.vue';
 import { useLocalConf } from './local-file.ts';
 import OldDialect from './OldDialect.vue';
 import OpenMenu from './OpenMenu.vue';
 
-/** Edits a corosync.conf without a cluster. The file stays in this page: the back end never sees it. */
+/** Edits a corosync.conf without a cluster. The file never leaves this computer. */
 const fleet = useFleet();
 const local = useLocalConf();
-const origin = computed(() => local.file?.origin ?? '');
-const text = computed({ get: () => local.file?.text ?? '', set: local.edit });
-const isChanged = computed(() => text.value !== origin.value);
+const origin = computed(() => local.document?.saved.text ?? '');
+const text = computed({ get: () => local.document?.text ?? '', set: (typed) => local.send({ kind: 'typed', text: typed }) });
+const isConverted = computed(() => local.document !== null && !isSameFormat(local.document.format, local.document.saved.format));
+const canDiscard = computed(() => text.value !== origin.value || isConverted.value);
 
 const PROGRAMS = {
   corosync3: 'Corosync 3',
   proxmox: 'Proxmox VE',
   corosync2: 'Corosync 2',
-  bundled: 'the bundled engine',
+  bundled: 'Ringmaster agent',
 } as const;
-/** The program that is to read the file; '' lets the file tell. */
-const chosen = ref<keyof typeof PROGRAMS | ''>('');
+const chosen = computed({
+  get: () => local.document?.target ?? '',
+  set: (target: ValidationTarget) => local.send({ kind: 'target-chosen', target }),
+});
 const recognised = computed(() => recogniseDialect(text.value).dialect);
 const programs = computed(() => [
-  { value: '' as const, text: `${PROGRAMS[recognised.value]} (by its keys)` },
+  { value: '' as const, text: `${PROGRAMS[recognised.value]} (detected)` },
   ...(Object.keys(PROGRAMS) as (keyof typeof PROGRAMS)[]).map((value) => ({ value, text: PROGRAMS[value] })),
 ]);
 const dialect = computed((): Dialect => (chosen.value === 'proxmox' ? 'corosync3' : chosen.value || recognised.value));
-/** A file that was opened with broken syntax is nothing to compare with. */
+/** A file that was opened with broken syntax is no basis for a comparison. */
 const running = computed(() => {
   const alone = editProblems(origin.value, { running: null, dialect: dialect.value, hasTree: false });
   return syntaxErrorOf(alone) === null ? origin.value : null;
@@ -67,85 +70,86 @@ const problems = computed(() => {
   return inferred === null ? found : [inferred, ...found];
 });
 
-/** The text as it is saved. Proxmox VE installs a changed file only with a higher config_version. */
-const raised = computed(() => {
+const toSave = computed(() => (local.document === null ? '' : textToSave(local.document)));
+const versionStep = computed(() => {
   const from = configVersionOf(origin.value);
-  if (from === null || withoutVersion(text.value) === withoutVersion(origin.value))
-    return { text: text.value, step: null };
-  const made = raiseConfigVersion(text.value, from);
-  return { text: made.text, step: { from, to: made.version, why: null } };
+  const to = configVersionOf(toSave.value);
+  return to === null || (to === from && toSave.value === text.value) ? null : { from, to, why: null };
+});
+const onDisk = computed(() => (local.document === null ? null : changedTextOf(local.document)));
+const subtitle = computed(() => {
+  if (local.document === null) return '';
+  const { file, name } = local.document;
+  return `${file?.path || name}${local.isModified ? ' (unsaved)' : ''}`;
 });
 
-const saved = ref<string | null>(null);
-function save(): void {
-  saved.value = text.value;
-  saveFile(local.file?.name ?? '', new Blob([raised.value.text]));
-}
-
-const isClosing = ref(false);
-async function close(): Promise<void> {
-  local.close();
-  goTo({ screen: 'configuration', rest: '' });
-}
+const editor = useTemplateRef('editor');
+watch(
+  () => local.wantsFocus && editor.value,
+  (shown) => {
+    if (!shown) return;
+    local.wantsFocus = false;
+    shown.leaveComparison();
+    // A dialog that has just closed gives the focus back to its opener in a timer.
+    setTimeout(() => setTimeout(shown.focus));
+  },
+  { flush: 'post' },
+);
 </script>
 
 <template>
-  <ScreenFrame
-    title="Configuration"
-    :subtitle="local.file === undefined ? '' : `${local.file.name}, without a cluster`"
-  >
-    <template v-if="local.file !== undefined" #actions>
-      <OpenMenu @take="local.open" />
-      <Button variant="ghost" :icon="RotateCcw" :disabled="!isChanged" @click="text = origin">Discard changes</Button>
-      <Button
-        variant="ghost"
-        :icon="X"
-        data-testid="close-file"
-        @click="isChanged && saved !== text ? (isClosing = true) : close()"
-        >Close</Button
+  <ScreenFrame title="Configuration" :subtitle="subtitle">
+    <template v-if="local.document !== null" #actions>
+      <OpenMenu />
+      <Button variant="ghost" :icon="RotateCcw" :disabled="!canDiscard" @click="local.send({ kind: 'discarded' })"
+        >Discard changes</Button
       >
-      <Button variant="primary" :icon="Download" data-testid="save-as" @click="save()">Save as…</Button>
+      <Button variant="ghost" :icon="X" data-testid="close-file" @click="void runFileCommand('close')">Close</Button>
+      <Button
+        :variant="local.isModified ? 'primary' : 'secondary'"
+        :icon="Save"
+        :title="keyCaps('Mod+S').join('+')"
+        data-testid="save-file"
+        @click="runFileCommand('save')"
+        >Save</Button
+      >
     </template>
-    <DropArea hint="Drop to open this file. It stays on this computer." @take="local.open">
-      <EmptyState v-if="local.file === undefined" :icon="FileCog" title="See any corosync.conf as a ring">
-        Drop a file here, or paste its text with {{ keyCaps('Mod+V').join('+') }}. You get its problems, the failures
-        that it survives, and an editor. That needs no cluster, and nothing leaves this window.
+    <DropArea
+      hint="Drop to open this file. It stays on this computer."
+      @take="(file, transfer) => local.open(claimDropped(file, transfer))"
+    >
+      <EmptyState v-if="local.document === null" :icon="FileCog" title="Design or review a corosync.conf">
+        Drop a file here, or paste its text with {{ keyCaps('Mod+V').join('+') }}, to see its diagram, its problems and
+        the failures it tolerates. No cluster is needed, and the file stays on this computer.
         <template #action>
-          <OpenMenu is-primary @take="local.open" />
+          <OpenMenu is-primary />
+          <Button :icon="FilePlus" data-testid="new-conf-file" @click="runFileCommand('new')">New…</Button>
           <NextStep v-if="fleet.cluster === null && fleet.hosts.length > 0" />
         </template>
       </EmptyState>
       <template v-else>
+        <FileNotices :document="local.document" @compare="editor?.show('compare')" />
         <OldDialect v-if="dialect === 'corosync3'" v-model="text" engine="corosync" class="banner" />
         <ConfEditor
+          ref="editor"
           v-model="text"
           :origin="origin"
           :facts="facts"
           :problems="problems"
-          file-key="local"
-          :version="raised.step"
+          :file-key="local.document.id"
+          :version="versionStep"
         >
           <template #status>
             <label class="row-2 muted small-text">
-              Read by <SelectInput v-model="chosen" :options="programs" class="program" data-testid="file-dialect" />
+              Validate for <SelectInput v-model="chosen" :options="programs" class="program" data-testid="file-dialect" />
             </label>
           </template>
           <template #compare
-            ><DiffPane :before="origin" :after="raised.text" :names="[local.file.name, 'Your edit']"
+            ><DiffPane :before="onDisk ?? origin" :after="toSave" :names="[onDisk === null ? local.document.name : 'Changed on disk', 'Your changes']"
           /></template>
         </ConfEditor>
       </template>
     </DropArea>
-    <ActionDialog
-      v-if="isClosing"
-      title="Close without saving?"
-      action="Close the file"
-      variant="danger"
-      :act="close"
-      @close="isClosing = false"
-    >
-      <p>Your changes of {{ local.file?.name }} are not saved, and would be lost.</p>
-    </ActionDialog>
   </ScreenFrame>
 </template>
 

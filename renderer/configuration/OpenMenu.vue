@@ -1,75 +1,85 @@
 <script setup lang="ts">
-import { Download, FileInput, FileSearch, FileText, FolderOpen } from '@lucide/vue';
-import { computed, useTemplateRef } from 'vue';
+import { Download, FileClock, FileInput, FilePlus, FileSearch, FileText, FolderOpen, Import } from '@lucide/vue';
+import { useTemplateRef } from 'vue';
 import { TEMPLATES } from '../../agent/conf/index.ts';
+import { isDesktop } from '../connection/local-files.ts';
 import { goTo } from '../routing/route.ts';
-import { useToasts } from '../stores/toasts.ts';
 import Button from '../ui/Button.vue';
 import Menu, { type MenuEntry } from '../ui/Menu.vue';
-import { saveFile } from '../ui/save-file.ts';
-import { DEFAULT_NAME, LOCAL_FILE, readConf } from './local-file.ts';
+import { keyCaps } from '../ui/shortcuts.ts';
+import { runFileCommand } from './document/file-commands.ts';
+import { DEFAULT_NAME, LOCAL_FILE, useLocalConf } from './local-file.ts';
 
-/** Loads a local file or an example into the editor. Nothing is written until it is applied. */
-const { draft = null, isPrimary = false } = defineProps<{
-  /** The text of a cluster's editor; null where a file without a cluster is edited. */
-  draft?: string | null;
-  isPrimary?: boolean;
-}>();
-const emit = defineEmits<{ take: [text: string, name: string] }>();
-const toasts = useToasts();
+/** The File menu inside the page. In a cluster's editor, an import or an example becomes the draft. */
+const { isCluster = false, isPrimary = false } = defineProps<{ isCluster?: boolean; isPrimary?: boolean }>();
+const emit = defineEmits<{ importText: [text: string]; importFile: [file: File] }>();
+const local = useLocalConf();
 const chooser = useTemplateRef<HTMLInputElement>('chooser');
 
-const entries = computed<readonly MenuEntry[]>(() => [
-  {
-    kind: 'item',
-    text: draft === null ? 'Open local file…' : 'Load local file as the edit…',
-    icon: FolderOpen,
-    testId: 'open-file',
-    run: () => chooser.value?.click(),
-  },
-  ...(draft === null ? [] : besideCluster(draft)),
-  { kind: 'line' },
-  { kind: 'label', text: 'Examples' },
-  ...TEMPLATES.map(({ id, title, text }): MenuEntry => ({
-    kind: 'item',
-    text: title,
-    icon: FileText,
-    testId: `template-${id}`,
-    run: () => emit('take', text, DEFAULT_NAME),
-  })),
-]);
+const MAX_RECENT = 5;
+type Item = Extract<MenuEntry, { kind: 'item' }>;
+const item = (text: string, icon: NonNullable<Item['icon']>, testId: string, run: () => unknown, keys = ''): Item => ({
+  kind: 'item',
+  text,
+  icon,
+  testId,
+  run: () => void run(),
+  ...(keys !== '' && { note: keyCaps(keys).join('+') }),
+});
+const section = (text: string, items: readonly Item[]): MenuEntry[] =>
+  items.length === 0 ? [] : [{ kind: 'line' }, { kind: 'label', text }, ...items];
 
-const besideCluster = (text: string): MenuEntry[] => [
-  {
-    kind: 'item',
-    text: 'Save as…',
-    icon: Download,
-    testId: 'save-as',
-    run: () => saveFile(DEFAULT_NAME, new Blob([text])),
-  },
-  {
-    kind: 'item',
-    text: 'Edit a file without this cluster',
-    icon: FileSearch,
-    testId: 'open-alone',
-    run: () => goTo({ screen: 'configuration', rest: LOCAL_FILE }),
-  },
-];
+/** Most files are named corosync.conf, so the end of the directory tells them apart. */
+const directoryOf = (path: string): string => path.split(/[\\/]/).slice(0, -1).slice(-2).join('/');
 
-async function chosen(event: Event): Promise<void> {
-  const input = event.target;
+function listEntries(): MenuEntry[] {
+  const saveAs = (text: string): Item => item(text, Download, 'save-as', () => runFileCommand('save-as'), 'Mod+Shift+S');
+  const openers = [
+    item('New…', FilePlus, 'new-file', () => runFileCommand('new'), isDesktop ? 'Mod+N' : ''),
+    item('Open…', FolderOpen, 'open-local', () => runFileCommand('open'), 'Mod+O'),
+  ];
+  const recent = local.recent.slice(0, MAX_RECENT).map((file, index) => ({
+    ...item(file.name, FileClock, `recent-${index}`, () => local.open(file)),
+    note: directoryOf(file.path),
+  }));
+  const examples = TEMPLATES.map(({ id, title, text }) =>
+    item(title, FileText, `template-${id}`, () =>
+      isCluster ? emit('importText', text) : local.openText({ name: DEFAULT_NAME, text }),
+    ),
+  );
+  if (!isCluster)
+    return [
+      ...openers,
+      ...(local.document === null ? [] : [saveAs('Save as…')]),
+      ...section('Recent', recent),
+      ...section('Examples', examples),
+    ];
+  return [
+    item('Import into draft…', Import, 'open-file', () => chooser.value?.click()),
+    saveAs('Save a copy…'),
+    ...section('Without this cluster', [
+      ...openers,
+      item(local.document === null ? 'Edit a local file' : `Edit ${local.document.name}`, FileSearch, 'open-alone', () =>
+        goTo({ screen: 'configuration', rest: LOCAL_FILE }),
+      ),
+    ]),
+    ...section('Examples', examples),
+  ];
+}
+
+async function chosen({ target: input }: Event): Promise<void> {
   if (!(input instanceof HTMLInputElement)) return;
   const [file] = input.files ?? [];
-  if (file !== undefined) {
-    await toasts.attempt('Could not open the file', async () => emit('take', await readConf(file), file.name));
-  }
   // Otherwise choosing the same file again fires no event.
   input.value = '';
+  if (file === undefined) return;
+  if (isCluster) emit('importFile', file);
+  else await local.open(file);
 }
 </script>
 
 <template>
-  <Menu :entries="entries">
+  <Menu :entries="listEntries">
     <Button :variant="isPrimary ? 'primary' : 'ghost'" :icon="FileInput" data-testid="open-menu">{{
       isPrimary ? 'Open a file or an example' : 'File'
     }}</Button>

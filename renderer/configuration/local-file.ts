@@ -1,63 +1,115 @@
 /** A corosync.conf of this computer, which belongs to no cluster. It is kept among the drafts, so it survives a reload. */
 import { defineStore } from 'pinia';
-import { computed } from 'vue';
-import { confTextOf, diagnose, MAX_CONF_BYTES } from '../../agent/conf/index.ts';
+import { computed, ref, shallowRef, watch } from 'vue';
+import type { LocalFile } from '../../electron/host/api.ts';
 import { draftKey } from '../drafts/drafts.ts';
 import { useDrafts } from '../drafts/store.ts';
-import { goTo } from '../routing/route.ts';
+import { goTo, route } from '../routing/route.ts';
+import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
+import { isBrowserHandle, recentInBrowser, requestBrowserAccess } from './document/browser-files.ts';
+import { isModified, type LocalDocument } from './document/document-state.ts';
+import { chooseToOpen, fileAccess, readUpload } from './document/file-access.ts';
+import { createFileActions, type FileAnswer, type FileQuestion } from './document/file-actions.ts';
+import { documentOf, draftOf } from './document/stored-document.ts';
 
 /** The rest of its address, `#/configuration/file`. */
 export const LOCAL_FILE = 'file';
-/** Stands in a draft's key for the cluster. No cluster has this id. */
+/** Replaces the cluster in a draft's key. No cluster has this id. */
 const NO_CLUSTER = '';
 export const DEFAULT_NAME = 'corosync.conf';
-
-/** The text of a file. Rejects with a sentence when it is too large or not text. */
-export async function readConf(file: File): Promise<string> {
-  // One byte more than the limit shows that the file is too large.
-  const text = confTextOf(new Uint8Array(await file.slice(0, MAX_CONF_BYTES + 1).arrayBuffer()));
-  if (!text.ok) throw new Error(`${file.name} ${text.error}`);
-  return text.value;
-}
-
-/** The editor can show neither a byte order mark nor a second kind of line end, and Corosync wants neither. */
-export const asUnixText = (saved: string): string => saved.replace(/^\uFEFF/, '').replace(/\r\n?/g, '\n');
+const TOAST = 'local file';
 
 /** Tells a corosync.conf from a log, and from other text. A log that quotes the file has a time before each line. */
 export const looksLikeConf = (text: string): boolean => /^[^\S\n]*(totem|nodelist)[^\S\n]*\{/m.test(text);
 
 export const useLocalConf = defineStore('local-conf', () => {
   const drafts = useDrafts();
+  const fleet = useFleet();
   const toasts = useToasts();
-  const file = computed(() => {
-    const draft = drafts.all.find(({ cluster }) => cluster === NO_CLUSTER);
-    return draft && { key: draft.key, name: draft.path, text: draft.text, origin: draft.baseText ?? draft.text };
+
+  const findDraft = () => drafts.all.find(({ cluster }) => cluster === NO_CLUSTER);
+  function restore(): LocalDocument | null {
+    const draft = findDraft();
+    return draft === undefined ? null : documentOf(draft);
+  }
+  const current = shallowRef(restore());
+  drafts.onOtherWindow(() => (current.value = restore()));
+  const state = computed({
+    get: () => current.value,
+    set: (next) => {
+      const before = current.value;
+      if (next === before) return;
+      current.value = next;
+      // The state of the disk is not stored, and writing it would make two browser tabs reset each other's notice.
+      if (next !== null && next.name === before?.name && JSON.stringify(draftOf(next)) === JSON.stringify(draftOf(before)))
+        return;
+      const old = findDraft()?.key;
+      const key = next === null ? null : draftKey(NO_CLUSTER, next.name);
+      if (old !== undefined && old !== key) drafts.remove(old);
+      if (next !== null && key !== null) drafts.save(key, draftOf(next));
+    },
   });
 
-  function close(): void {
-    if (file.value !== undefined) drafts.remove(file.value.key);
+  const question = shallowRef<(FileQuestion & { answer(given: FileAnswer): void }) | null>(null);
+  function ask(asked: FileQuestion): Promise<FileAnswer> {
+    question.value?.answer('cancel');
+    return new Promise((resolve) => {
+      const answer = (given: FileAnswer): void => {
+        question.value = null;
+        resolve(given);
+      };
+      question.value = { ...asked, answer };
+    });
   }
 
-  return {
-    file,
-    close,
-    /** Takes the place of the open file. Undo in the editor brings that text back. */
-    open: (saved: string, name = DEFAULT_NAME): void => {
-      const text = asUnixText(saved);
-      const left = new Set(text === saved ? [] : diagnose(text).map(({ rule }) => rule));
-      const mended =
-        text === saved
-          ? undefined
-          : diagnose(saved).find(({ rule, severity }) => severity === 'error' && !left.has(rule));
-      if (mended !== undefined)
-        toasts.show('warn', `Corosync would refuse ${name} as it is saved`, `${mended.message} Save as mends that.`);
-      close();
-      drafts.save(draftKey(NO_CLUSTER, name), { text, baseText: text, baseDigest: '' });
+  /** The editor takes the focus when it sees this. */
+  const wantsFocus = ref(false);
+  const actions = createFileActions({
+    access: fileAccess,
+    state,
+    ask,
+    notify: (tone, title, detail) => toasts.show(tone, title, detail, TOAST),
+    show: () => {
       goTo({ screen: 'configuration', rest: LOCAL_FILE });
+      wantsFocus.value = true;
     },
-    edit: (text: string): void => {
-      if (file.value !== undefined) drafts.save(file.value.key, { text, baseText: file.value.origin, baseDigest: '' });
-    },
+    newId: () => Math.random().toString(36).slice(2),
+  });
+  const isUnsaved = computed(() => current.value !== null && isModified(current.value));
+  // A successful save ends the message about a failed one.
+  watch(isUnsaved, (unsaved) => unsaved || toasts.withdraw(TOAST));
+
+  /** Opens a file from a dialog, a drop or the list of recent files. */
+  const open = (choice: LocalFile | File | Promise<LocalFile | File | null>): Promise<boolean> =>
+    toasts.attempt('Could not open the file', async () => {
+      const file = await choice;
+      if (file instanceof File) await actions.openText({ name: file.name, ...(await readUpload(file)) });
+      else if (file !== null) {
+        if (isBrowserHandle(file.handle)) await requestBrowserAccess(file.handle);
+        await actions.openFile(file);
+      }
+    });
+
+  const recentInShell = shallowRef<readonly LocalFile[]>([]);
+  return {
+    ...actions,
+    document: computed(() => current.value),
+    isModified: isUnsaved,
+    /** The editor on the screen. */
+    editor: computed(() => {
+      if (route.value.screen !== 'configuration') return null;
+      if (route.value.rest !== LOCAL_FILE && fleet.cluster !== null) return 'cluster';
+      return current.value === null ? null : 'file';
+    }),
+    question: computed(() => question.value),
+    /** The dialog for a new file is open. */
+    isCreating: ref(false),
+    wantsFocus,
+    recent: computed(() => [...recentInBrowser.value, ...recentInShell.value]),
+    setRecent: (files: readonly LocalFile[]): void => void (recentInShell.value = files),
+    ask,
+    open,
+    chooseAndOpen: (): Promise<boolean> => open(chooseToOpen(current.value?.file?.handle ?? null)),
   };
 });

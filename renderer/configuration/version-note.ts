@@ -1,5 +1,5 @@
-/** Shows on the line of config_version which number the apply will give the file. Pure. */
-import { configVersionOf, parse } from '../../agent/conf/index.ts';
+/** Shows on the line of config_version which number the next apply or save gives the file. Pure. */
+import { configVersionOf, parse, setConfigVersion } from '../../agent/conf/index.ts';
 import { entryAt, lineRange, sectionsAt, valueRange } from '../../agent/conf/syntax.ts';
 import type { LineNote } from '../editor/line-note.ts';
 
@@ -18,8 +18,10 @@ export function versionNotes(text: string, { from, to, why }: VersionStep): Line
   if (line === undefined) return [];
   const end = { line, column: lineRange(document, line).endColumn };
   const reason = why === null ? [] : [{ ...end, text: `  ${why}`, isMuted: true }];
-  if (entry === null) return [{ ...end, text: `  + config_version: ${to}` }, ...reason];
-  if (configVersionOf(text) !== to) return [{ ...end, text: ` → ${to}` }, ...reason];
+  if (entry === null || configVersionOf(text) !== to) {
+    const note = entry === null ? `  + config_version: ${to}` : ` → ${to}`;
+    return [{ ...end, text: note, announced: setConfigVersion(text, to) }, ...reason];
+  }
   // The text has the new number already, so the old one goes in front.
   return from === null || from === to
     ? []

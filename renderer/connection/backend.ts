@@ -3,6 +3,7 @@ import { asError } from './call.ts';
 import { createBirpc, type BirpcReturn } from 'birpc';
 import { shallowRef } from 'vue';
 import type { BackendApi, BackendEvents } from '../../electron/host/api.ts';
+import { dropTransport, shareTransport } from './local-files.ts';
 import { openTransport, type Transport } from './transport.ts';
 
 type BackendConnection =
@@ -66,10 +67,11 @@ function attempt(): void {
   trying = true;
   if (connectionState.value.kind === 'lost') connectionState.value = { kind: 'lost', failures, nextMs: null };
   openTransport({
-    opened: (fresh) => void begin(fresh),
+    opened: (fresh) => void begin(shareTransport(fresh)),
     lost: () => {
       trying = false;
       transport = null;
+      dropTransport();
       rpc?.$close(new Error('The connection to Ringmaster was lost during the request.'));
       rpc = null;
       failures += 1;

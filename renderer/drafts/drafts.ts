@@ -10,6 +10,8 @@ export interface DraftText {
   readonly baseDigest: string;
   /** The text of that file, if the edit may have to be merged into a newer one. */
   readonly baseText?: string;
+  /** More state of the editor that owns the draft, in that editor's format. */
+  readonly details?: string;
   /** Now, unless it is an older draft that gets another key. */
   readonly savedMs?: number;
 }
@@ -140,9 +142,9 @@ function read(key: string, line: string): Draft | null {
   try {
     const stored: unknown = JSON.parse(line);
     if (typeof stored !== 'object' || stored === null) return null;
-    const { text, baseDigest, baseText, savedMs } = stored as Partial<Record<keyof Draft, unknown>>;
+    const { text, baseDigest, baseText, details, savedMs } = stored as Partial<Record<keyof Draft, unknown>>;
     if (typeof text !== 'string' || typeof baseDigest !== 'string' || typeof savedMs !== 'number') return null;
-    return { ...named(key), text, baseDigest, ...(typeof baseText === 'string' && { baseText }), savedMs };
+    return { ...named(key), text, baseDigest, ...(typeof baseText === 'string' && { baseText }), ...(typeof details === 'string' && { details }), savedMs };
   } catch {
     return null;
   }

@@ -5,6 +5,8 @@ import { editsBetween } from '../../agent/conf/line-changes.ts';
 import { copyAddress } from '../ui/copy-address.ts';
 import type { Target } from '../routing/route.ts';
 import { useTheme } from '../stores/theme.ts';
+import { isMac } from '../ui/shortcuts.ts';
+import { copiedText } from './copied-text.ts';
 import { changeMarks, litMarks, noteMarks } from './line-marks.ts';
 import type { LineNote } from './line-note.ts';
 import { markersOf, openTexts, rangeOf } from './text-help.ts';
@@ -23,6 +25,7 @@ const {
   origin = null,
   notes = [],
   litBlocks = [],
+  onReview = undefined,
   addressOf = (line: number): Target => ({ screen: 'configuration', rest: String(line) }),
 } = defineProps<{
   problems?: readonly Diagnostic[];
@@ -46,9 +49,11 @@ const {
   litBlocks?: readonly { readonly from: number; readonly to: number }[];
   /** Null for a text whose lines have no address. */
   addressOf?: ((line: number) => Target) | null | undefined;
+  /** `@review` handles Ctrl+S. Without it, the key goes to the page's File commands. */
+  onReview?: (() => unknown) | undefined;
 }>();
 const text = defineModel<string>({ required: true });
-const emit = defineEmits<{ review: []; cursor: [line: number] }>();
+const emit = defineEmits<{ cursor: [line: number] }>();
 
 const theme = useTheme();
 const place = useTemplateRef<HTMLDivElement>('place');
@@ -69,11 +74,42 @@ function show(): void {
 }
 
 function mark(): void {
+  announced = notes.find((note) => note.announced !== undefined)?.announced ?? null;
   marks?.set([
     ...(origin === null ? [] : changeMarks(origin, text.value)),
     ...noteMarks(notes),
     ...litMarks(litBlocks),
   ]);
+}
+
+/** Monaco uses Tab for indentation until this shortcut is pressed. On macOS it is another one. */
+const describeEditor = (): string => `${name}. Press ${isMac ? 'Ctrl+Shift+M' : 'Ctrl+M'} to leave with Tab.`;
+
+/** The text as the notes show it; null when they announce no change. It follows the marks, so it is one step behind a new `text`. */
+let announced: string | null = null;
+/** The selection is read before Monaco handles the event, because a cut removes it. */
+let copied: string | null = null;
+
+function prepareCopy(): void {
+  copied = null;
+  const shown = model;
+  const target = announced;
+  if (shown === null || target === null || editor?.hasTextFocus() !== true) return;
+  const parts = (editor.getSelections() ?? []).toSorted(monaco.Range.compareRangesUsingStarts).map((selection) => {
+    // Without a selection, Monaco copies the whole line.
+    const line = selection.startLineNumber;
+    const range = selection.isEmpty() ? new monaco.Range(line, 1, line + 1, 1) : selection;
+    const span = { from: shown.getOffsetAt(range.getStartPosition()), to: shown.getOffsetAt(range.getEndPosition()) };
+    return { plain: shown.getValueInRange(range), changed: copiedText(shown.getValue(), target, span) };
+  });
+  if (parts.some(({ changed, plain }) => changed !== plain)) copied = parts.map(({ changed }) => changed).join('\n');
+}
+
+function finishCopy({ clipboardData }: ClipboardEvent): void {
+  if (copied === null) return;
+  // The other formats still have the old text.
+  clipboardData?.clearData();
+  clipboardData?.setData('text/plain', copied);
 }
 
 function readOnlyOptions(): monaco.editor.IEditorOptions {
@@ -109,8 +145,7 @@ onMounted(() => {
     ...COMMON,
     model,
     theme: themeName(theme.dark),
-    // Monaco keeps Tab for indentation until it is told otherwise.
-    ariaLabel: `${name}. Press Ctrl+M to leave with Tab.`,
+    ariaLabel: describeEditor(),
     ...readOnlyOptions(),
     fixedOverflowWidgets: true,
     glyphMargin: false,
@@ -124,7 +159,7 @@ onMounted(() => {
   });
   hoversOutliveEditors();
   const keybindings = [monaco.KeyMod.CtrlCmd | monaco.KeyCode.KeyS];
-  const review = editor.addAction({ id: 'review', label: 'Compare', keybindings, run: () => emit('review') });
+  const review = onReview && editor.addAction({ id: 'review', label: 'Save', keybindings, run: () => void onReview?.() });
   const copy =
     addressOf &&
     editor.addAction({
@@ -156,7 +191,7 @@ watch(
   () => {
     if (model !== null) monaco.editor.setModelLanguage(model, language);
     model?.setValue(text.value);
-    editor?.updateOptions({ ariaLabel: name });
+    editor?.updateOptions({ ariaLabel: describeEditor() });
     show();
   },
 );
@@ -180,10 +215,14 @@ watch(text, (fresh) => {
     line === first.line &&
     version === model.getAlternativeVersionId() &&
     Date.now() - atMs < ONE_STEP_MS;
-  if (!typesOn) model.pushStackElement();
+  // A save writes the announced config_version into the text. The next Undo takes it back together with the user's last change.
+  const isAnnounced = fresh === announced;
+  if (isAnnounced) model.popStackElement();
+  else if (!typesOn) model.pushStackElement();
   const operations = edits.map((edit) => ({ range: rangeOf(edit), text: edit.text }));
   model.pushEditOperations(editor?.getSelections() ?? [], operations, () => null);
-  outside = { line: first.line, version: model.getAlternativeVersionId(), atMs: Date.now() };
+  if (isAnnounced) model.pushStackElement();
+  outside = { line: isAnnounced ? 0 : first.line, version: model.getAlternativeVersionId(), atMs: Date.now() };
 });
 // This runs after the watcher of `text`, so the saved cursor already fits the new text.
 watch(
@@ -229,7 +268,7 @@ defineExpose({ reveal, select, undo, redo, undoable, focus: () => editor?.focus(
 </script>
 
 <template>
-  <div ref="place" class="editor" data-testid="conf-editor"></div>
+  <div ref="place" class="editor" data-testid="conf-editor" @copy.capture="prepareCopy" @cut.capture="prepareCopy" @copy="finishCopy" @cut="finishCopy"></div>
 </template>
 
 <style scoped>

@@ -5,4 +5,6 @@ export interface LineNote {
   readonly column: number;
   readonly text: string;
   readonly isMuted?: boolean;
+  /** The whole text with the change that this note shows. Copying uses it, so the copy matches the screen. */
+  readonly announced?: string;
 }

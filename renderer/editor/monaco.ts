@@ -26,6 +26,7 @@ import 'monaco-editor/editor/contrib/toggleTabFocusMode/browser/toggleTabFocusMo
 import 'monaco-editor/editor/contrib/wordOperations/browser/wordOperations.js';
 import * as monaco from 'monaco-editor/editor/editor.api.js';
 import EditorWorker from 'monaco-editor/editor/editor.worker.js?worker';
+import { isDesktop, localFiles } from '../connection/local-files.ts';
 import { registerFileLanguages } from './file-languages.ts';
 import { registerFirewallLanguages } from './firewall-language.ts';
 import { registerLanguage } from './conf-language.ts';
@@ -43,6 +44,7 @@ registerFileLanguages(monaco);
 registerFirewallLanguages(monaco);
 defineThemes();
 keepEnterInText();
+if (isDesktop) pasteThroughShell();
 
 /** Options shared by the editor and the comparison. */
 export const COMMON: monaco.editor.IEditorConstructionOptions = {
@@ -76,6 +78,11 @@ function keepEnterInText(): void {
   monaco.editor.addKeybindingRules(
     [KeyCode.Enter, KeyMod.Shift | KeyCode.Enter].map((keybinding) => ({ keybinding, when, command: null })),
   );
+}
+
+/** Paste in Monaco's context menu reads the clipboard, and the desktop window denies the page that permission. */
+function pasteThroughShell(): void {
+  monaco.editor.registerCommand('editor.action.clipboardPasteAction', () => void localFiles.paste());
 }
 
 /** One colour for brackets of all depths: the indentation shows the depth. */

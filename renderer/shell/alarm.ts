@@ -4,6 +4,7 @@ import { isWorse } from '../../agent/health/verdict.ts';
 import { isUnderWay } from '../../agent/rolling/run.ts';
 import { restWords } from '../../agent/rolling/words.ts';
 import type { ClusterHealth, ClusterView } from '../../electron/host/api.ts';
+import { useLocalConf } from '../configuration/local-file.ts';
 import { silentSince } from '../connection/freshness.ts';
 import icon from '../design/icon.svg?raw';
 import { isAsPlanned } from '../rolling/run-state.ts';
@@ -25,6 +26,7 @@ const alarmOf = ({ isSound, label, level }: ClusterHealth): string =>
 export function useAlarm(): void {
   const fleet = useFleet();
   const toasts = useToasts();
+  const localConf = useLocalConf();
 
   const worst = computed(() =>
     fleet.clusters.reduce<ClusterView | null>(
@@ -53,7 +55,12 @@ export function useAlarm(): void {
     const page = `${screen.charAt(0).toUpperCase()}${screen.slice(1)}`;
     const tried = fleet.clusters.find(isOnTrial);
     const trial = tried?.trial === undefined ? null : `${tried.name}: version ${tried.trial.version} on trial`;
-    document.title = `${silentSince.value !== null ? 'No response' : (trouble ?? trial ?? page)} – Ringmaster`;
+    const alert = silentSince.value !== null ? 'No response' : (trouble ?? trial);
+    // An unsaved file stays in the title on other screens too.
+    const name = localConf.editor === 'file' || localConf.isModified ? localConf.document?.name : undefined;
+    const file = name === undefined ? null : `${localConf.isModified ? '● ' : ''}${name}`;
+    const parts = [file, alert ?? (localConf.editor === 'file' ? null : page), 'Ringmaster'];
+    document.title = parts.filter((part) => part !== null).join(' – ');
   });
 
   watch(

@@ -1,17 +1,17 @@
 <script setup lang="ts">
 import { FileUp } from '@lucide/vue';
 import { onScopeDispose, ref } from 'vue';
-import { LOCAL_FILE, looksLikeConf, readConf, useLocalConf } from '../configuration/local-file.ts';
+import { claimDropped, readUpload } from '../configuration/document/file-access.ts';
+import { asUnixText } from '../configuration/document/file-format.ts';
+import { DEFAULT_NAME, LOCAL_FILE, looksLikeConf, useLocalConf } from '../configuration/local-file.ts';
 import { route } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
-import { useToasts } from '../stores/toasts.ts';
 import { isPasting, openFiles, openText, takeDrop } from './dropped-logs.ts';
 import PasteLogs from './PasteLogs.vue';
 import { isDialogOpen } from '../ui/shortcuts.ts';
 
 /** Takes log files that are dropped anywhere on the window, and text that is pasted on the Timeline. A corosync.conf goes to its editor. */
 const fleet = useFleet();
-const toasts = useToasts();
 const localConf = useLocalConf();
 const over = ref(false);
 
@@ -33,15 +33,15 @@ function drop(event: DragEvent): void {
   const { files, items } = event.dataTransfer;
   const [file] = files;
   const isOneFile = file !== undefined && files.length === 1 && items[0]?.webkitGetAsEntry()?.isDirectory !== true;
-  if (isOneFile) void takeFile(file);
+  if (isOneFile) void takeFile(file, event.dataTransfer);
   else takeDrop(event.dataTransfer);
 }
 
-async function takeFile(file: File): Promise<void> {
+async function takeFile(file: File, transfer: DataTransfer): Promise<void> {
+  const claimed = claimDropped(file, transfer);
   // A log may be too large for a corosync.conf, or packed.
-  const isConf = /corosync.*\.conf$/i.test(file.name) || looksLikeConf(await readConf(file).catch(() => ''));
-  if (isConf)
-    await toasts.attempt('Could not open the file', async () => localConf.open(await readConf(file), file.name));
+  const isConf = /corosync.*\.conf$/i.test(file.name) || looksLikeConf((await readUpload(file).catch(() => null))?.text ?? '');
+  if (isConf) await localConf.open(claimed);
   else openFiles([file]);
 }
 
@@ -52,9 +52,9 @@ function paste({ clipboardData, target }: ClipboardEvent): void {
   const { rest, screen } = route.value;
   const isForFile = fleet.cluster === null || (screen === 'configuration' && rest === LOCAL_FILE);
   // The empty editor takes any text, and says what is wrong with it.
-  const isAwaited = screen === 'configuration' && localConf.file === undefined;
+  const isAwaited = screen === 'configuration' && localConf.document === null;
   if (screen === 'timeline') openText(text);
-  else if (isForFile && (isAwaited || looksLikeConf(text))) localConf.open(text);
+  else if (isForFile && (isAwaited || looksLikeConf(text))) void localConf.openText({ name: DEFAULT_NAME, text: asUnixText(text) });
 }
 
 const listening = new AbortController();

@@ -20,7 +20,7 @@ export function useShortcuts(more: readonly Shortcut[]): void {
   onScopeDispose(() => (shortcuts.value = shortcuts.value.filter((one) => !more.includes(one))));
 }
 
-const isMac = /Mac|iP(hone|ad)/.test(navigator.userAgent);
+export const isMac = /Mac|iP(hone|ad)/.test(navigator.userAgent);
 
 /** The keys as they are written on the keyboard: `Ctrl`, `K`. */
 export const keyCaps = (keys: string): string[] =>
@@ -47,7 +47,7 @@ window.addEventListener('keydown', (event) => {
 });
 
 /** Null for a modifier alone, and with modifiers that no shortcut has. */
-function pressed({ key, altKey, ctrlKey, metaKey }: KeyboardEvent): string | null {
+export function pressed({ key, altKey, ctrlKey, metaKey }: KeyboardEvent): string | null {
   if (altKey || ['Shift', 'Control', 'Meta', 'Alt'].includes(key)) return null;
   const mod = isMac ? metaKey : ctrlKey;
   if (isMac ? ctrlKey : metaKey) return null;

@@ -9,6 +9,7 @@ import { benchFs } from './fs.ts';
 import { benchIdle } from './idle.ts';
 import { benchIncidents } from './incidents.ts';
 import { benchNodes } from './nodes.ts';
+import { benchOpenFile } from './open-file.ts';
 import { benchRing } from './ring.ts';
 import { benchSizes } from './sizes.ts';
 import { benchVisits } from './visits.ts';
@@ -25,6 +26,7 @@ const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void
   idle: benchIdle,
   incidents: benchIncidents,
   nodes: benchNodes,
+  'open-file': benchOpenFile,
   ring: benchRing,
   sizes: benchSizes,
   visits: benchVisits,

@@ -104,7 +104,7 @@ async function resets(window: AppWindow, folder: string): Promise<void> {
 }
 
 /** Resolves to a folder like that of the packaged app, whose program only opens a window with one word. */
-async function bareElectron(work: string): Promise<string> {
+export async function bareElectron(work: string): Promise<string> {
   const program = await electronProgram();
   const folder = join(work, 'bare');
   cpSync(dirname(program), folder, { recursive: true, verbatimSymlinks: true });

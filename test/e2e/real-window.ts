@@ -23,6 +23,13 @@ interface Screen {
   readonly windows: () => string[];
   /** Presses a key in the newest window whose whole title matches. */
   readonly press: (title: RegExp, key: string) => void;
+  /** Also counts menus and dialogs that have no title. */
+  readonly countWindows: () => number;
+  /** Clicks the bottom right button of a native dialog. In GTK's file dialogs, Enter does not press it. */
+  readonly clickLastButton: (title: RegExp) => void;
+  /** These two leave the focus where it is, so an open menu stays open. */
+  readonly pressInFocused: (key: string) => void;
+  readonly type: (text: string) => void;
 }
 
 export interface Display extends Screen {
@@ -81,6 +88,7 @@ export async function openDesktop(program: string, asRoot = false): Promise<Desk
   const running: ChildProcess[] = [];
   let panel: ChildProcess | undefined;
   return {
+    ...display,
     config,
     open: async (...args) => {
       const port = await freePort();
@@ -104,8 +112,6 @@ export async function openDesktop(program: string, asRoot = false): Promise<Desk
         encoding: 'utf8',
         timeout: 60_000,
       }),
-    windows: display.windows,
-    press: display.press,
     startPanel: async () => {
       const script = readFileSync(join(import.meta.dirname, 'desktop-panel.py'), 'utf8');
       const child = spawn('dbus-run-session', ['--', '/usr/bin/python3', '-c', script], {
@@ -159,6 +165,9 @@ export async function startDisplay(account: object, within: readonly string[] = 
   };
   const named = (pattern: string): string[] =>
     xdotool('search', '--onlyvisible', '--name', pattern).split('\n').filter(Boolean);
+  // The first one is the root window.
+  const listTopWindows = (): string[] =>
+    xdotool('search', '--onlyvisible', '--maxdepth', '1', '--name', '.*').split('\n').slice(1);
   return {
     number: Number(number),
     windows: () => named('.').map((window) => xdotool('getwindowname', window)),
@@ -166,6 +175,15 @@ export async function startDisplay(account: object, within: readonly string[] = 
       xdotool('windowfocus', '--sync', named(`^(${title.source})$`).at(-1) ?? '');
       xdotool('key', key);
     },
+    countWindows: () => listTopWindows().length,
+    clickLastButton: (title) => {
+      const window = named(`^(${title.source})$`).at(-1);
+      const size = window === undefined ? null : /(\d+)x(\d+)/.exec(xdotool('getwindowgeometry', window));
+      if (window === undefined || size === null) return;
+      xdotool('mousemove', '--window', window, `${Number(size[1]) - 40}`, `${Number(size[2]) - 20}`, 'click', '1');
+    },
+    pressInFocused: (key) => void xdotool('key', key),
+    type: (text) => void xdotool('type', text),
     close: () => server.kill(),
   };
 }

@@ -1,9 +1,9 @@
 /** The editor's ring on files without a cluster, in an app that has no host: both edit one text, by mouse and by keyboard. */
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
 import { newConf, withoutVersion } from '../../../agent/conf/index.ts';
+import { waitFor } from '../../../electron/page-driver.ts';
 import { accessibilityProblems } from '../accessibility.ts';
 import { openPage, type OpenPage } from '../app.ts';
 import { inventedSnapshot } from '../invented-clusters.ts';
@@ -50,13 +50,17 @@ const line = (words: string | RegExp): Locator =>
 const card = (name: string): Locator => at(`draft-node-${name}`).getByRole('button');
 const isLit = (part: Locator): Promise<void> => part.and(page.locator('[aria-pressed=true]')).waitFor();
 const discard = (): Promise<void> => page.getByRole('button', { name: 'Discard changes' }).click();
-const open = (text: string): Promise<void> =>
-  at('file-chooser').setInputFiles({ name: 'corosync.conf', mimeType: 'text/plain', buffer: Buffer.from(text) });
-
-async function saved(): Promise<string> {
-  const [download] = await Promise.all([page.waitForEvent('download'), at('save-as').click()]);
-  return readFile(await download.path(), 'utf8');
+async function open(text: string): Promise<void> {
+  const isUnsaved = (await page.title()).startsWith('●');
+  await at('file-chooser').setInputFiles({ name: 'corosync.conf', mimeType: 'text/plain', buffer: Buffer.from(text) });
+  if (isUnsaved) await at('file-answer-discard').click();
+  await waitFor(async () => (await saved()) === text, 30_000, 'the opened file');
 }
+
+/** The editor's text, from the draft that it stores. Saving would make that text the new basis of the comparison. */
+const STORED_TEXT =
+  "JSON.parse(Object.entries(localStorage).find(([key]) => key.startsWith('ringmaster.draft./'))?.[1] ?? '{}').text";
+const saved = (): Promise<string> => page.evaluate(STORED_TEXT);
 const isSaved = async (text: string): Promise<void> =>
   assert.equal(withoutVersion(await saved()), withoutVersion(text));
 
@@ -85,10 +89,10 @@ test('the empty app takes a file by drop, as Windows saves it, and by paste', as
   await says('draft-quorum', /5 votes\s*3 needed/);
   await says('problems', 'No errors or warnings');
   await says('design-advice', 'All cluster traffic uses one link');
-  await page.getByText('Corosync would refuse old.txt as it is saved').first().waitFor();
+  await says('file-format', /byte order mark.*Corosync cannot read.*CRLF/);
   assert.equal(await saved(), conf(5, 1));
   await at('close-file').click();
-  await page.getByText('See any corosync.conf as a ring').waitFor();
+  await page.getByText('Design or review a corosync.conf').waitFor();
   await look('empty');
   await page.getByRole('navigation').getByRole('link', { name: 'Topology' }).click();
   await dispatch(
@@ -127,7 +131,7 @@ test('votes and an address are changed on the ring, and undone one by one', asyn
   await look('votes');
   await page.keyboard.press('Escape');
   const heavy = THREE.replace('nodeid: 2\n    quorum_votes: 1', 'nodeid: 2\n    quorum_votes: 5');
-  assert.equal(await saved(), heavy.replace('10.0.1.2', '10.0.1.99').replace('config_version: 1', 'config_version: 2'));
+  assert.equal(await saved(), heavy.replace('10.0.1.2', '10.0.1.99'));
   await card('pve2').press('Control+z');
   await isSaved(heavy);
   await card('pve2').press('Control+z');
@@ -173,7 +177,10 @@ test('an edit outlives a reload, and closing it asks first', async () => {
   await page.reload();
   await says('draft-node-pve1', '1 → 2 votes');
   await at('close-file').click();
-  await page.getByRole('dialog', { name: 'Close without saving?' }).getByRole('button', { name: 'Cancel' }).click();
+  await page
+    .getByRole('dialog', { name: 'Save the changes to corosync.conf?' })
+    .getByRole('button', { name: 'Cancel' })
+    .click();
   await discard();
 });
 

@@ -63,7 +63,7 @@ const LISTED: Readonly<Record<string, readonly [query: string, option: string]>>
   'apply/ApplyDialog': ['apply', 'Apply changes to corosync.conf…'],
   'apply/TrialOverrideDialog': ['trial', 'Apply changes to corosync.conf…'],
   'configuration/AddLinkDialog': ['add link', 'Add a link…'],
-  'configuration/LocalConf': ['without a cluster', 'Edit a corosync.conf without a cluster'],
+  'configuration/document/FileDialogs': ['without a cluster', 'Edit a corosync.conf without a cluster'],
   'drafts/EarlierDraft': ['draft', 'Configuration'],
   'files/ConflictDialog': ['/etc/pve', 'Files'],
   'files/DeleteDialog': ['delete file', 'Files'],

@@ -6,10 +6,11 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { look, trayView, withoutMarkup } from '../../../electron/attention.ts';
 import type { SeenClusters } from '../../../electron/attention.ts';
+import { inventedSnapshot } from '../../e2e/invented-clusters.ts';
 import { closingQuestion } from '../../../electron/closing.ts';
 import type { OperationView } from '../../../electron/host/api.ts';
 import { linkAmong, pageOf } from '../../../electron/links.ts';
-import { menuOf } from '../../../electron/menu.ts';
+import { menuOf, type MenuActions } from '../../../electron/menu.ts';
 import { placeOn, readPlace, savePlace } from '../../../electron/window-place.ts';
 
 const laptop = { x: 0, y: 25, width: 1440, height: 875 };
@@ -142,6 +143,22 @@ describe('closing the window', () => {
     startedMs: 0,
     endedMs: null,
   });
+  test('asks while a change is not confirmed, but not during its rollback', () => {
+    const [cluster] = inventedSnapshot([{ name: 'prod', nodes: 3 }]).clusters;
+    assert.ok(cluster !== undefined);
+    const onTrial = (phase: 'confirm' | 'revert') => [{ ...cluster, trial: { phase, version: 5 } }];
+    assert.equal(closingQuestion([], [cluster]), null);
+    assert.equal(closingQuestion([], onTrial('revert')), null);
+    assert.equal(
+      closingQuestion([], onTrial('confirm'))?.message,
+      'Version 5 of corosync.conf on prod is not confirmed yet. Close anyway?',
+    );
+    assert.match(closingQuestion([operation('Join a to b', 'running')], onTrial('confirm'))?.detail ?? '', /Version 5/);
+    assert.match(
+      closingQuestion([], [{ ...cluster, firewallChange: { phase: 'confirm' } }])?.message ?? '',
+      /firewall change/,
+    );
+  });
   test('asks while an operation runs, and names it', () => {
     assert.equal(closingQuestion([operation('Join spare1 to prod', 'done')]), null);
     const one = closingQuestion([operation('Join a to b', 'failed'), operation('Join spare1 to prod', 'running')]);
@@ -151,10 +168,42 @@ describe('closing the window', () => {
   });
 });
 
+const fileMenu = (editor: 'file' | null, done: string[]): MenuActions['files'] => ({
+  status: { editor },
+  recent: [{ handle: 'h', name: 'a.conf', path: '/R&D/a.conf' }],
+  run: (command) => void done.push(command),
+  openRecent: () => undefined,
+  clearRecent: () => undefined,
+  closeWindow: () => void done.push('window'),
+});
+
+test('the File menu saves and closes a shown file, and otherwise closes the window', () => {
+  for (const editor of ['file', null] as const) {
+    const done: string[] = [];
+    const unused = (): void => undefined;
+    const menu = menuOf('darwin', {
+      files: fileMenu(editor, done),
+      goTo: unused,
+      openManual: unused,
+      showAbout: unused,
+    });
+    const items = menu.find(({ label }) => label === '&File')?.submenu;
+    assert.ok(Array.isArray(items));
+    for (const { click, enabled } of items) if (click !== undefined && enabled === true) Reflect.apply(click, null, []);
+    assert.deepEqual(done, editor === null ? ['new', 'open', 'window'] : ['new', 'open', 'save', 'save-as', 'close']);
+    assert.match(JSON.stringify(items), /\/R&&D\/a\.conf/);
+  }
+});
+
 test('the menu has copy, paste and About on every system', () => {
   for (const platform of ['linux', 'darwin', 'win32'] as const) {
     const showAbout = (): void => undefined;
-    const menu = menuOf(platform, { goTo: () => undefined, openManual: () => undefined, showAbout });
+    const menu = menuOf(platform, {
+      files: fileMenu(null, []),
+      goTo: () => undefined,
+      openManual: () => undefined,
+      showAbout,
+    });
     assert.ok(menu.some(({ role }) => role === 'editMenu'));
     const withAbout = menu.filter(
       ({ submenu }) => Array.isArray(submenu) && submenu.some(({ click }) => click === showAbout),

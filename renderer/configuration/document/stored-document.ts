@@ -1,0 +1,23 @@
+/** The open document as a draft, so that it survives a reload and a crash. Pure. */
+import type { Draft, DraftText } from '../../drafts/drafts.ts';
+import { createDocument, type LocalDocument } from './document-state.ts';
+import type { FileFormat } from './file-format.ts';
+
+/** Release d93dd647 stored only the two texts, and ignores these fields. */
+type Details = Omit<LocalDocument, 'diskChange' | 'name' | 'saved' | 'text'> & { readonly savedFormat: FileFormat };
+
+export function draftOf({ diskChange: _change, name: _name, saved, text, ...rest }: LocalDocument): DraftText {
+  const details: Details = { ...rest, savedFormat: saved.format };
+  return { text, baseText: saved.text, baseDigest: '', details: JSON.stringify(details) };
+}
+
+export function documentOf({ baseText, details = '', key, path, text }: Draft): LocalDocument {
+  const plain = { ...createDocument(key, { name: path, text: baseText ?? text }), text };
+  try {
+    const { savedFormat, ...rest } = JSON.parse(details) as Details;
+    if (typeof rest.format.encoding !== 'string' || typeof savedFormat.encoding !== 'string') return plain;
+    return { ...plain, ...rest, saved: { ...plain.saved, format: savedFormat } };
+  } catch {
+    return plain;
+  }
+}

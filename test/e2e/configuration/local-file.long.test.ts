@@ -1,0 +1,145 @@
+/** A local file in a browser: through the File System Access API, by download without it, and from the command line. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import type { Locator, Page } from 'playwright-core';
+import { setConfigVersion, TEMPLATES } from '../../../agent/conf/index.ts';
+import { buildPage } from '../../../build/page.ts';
+import { HostApp } from '../../../electron/host/app.ts';
+import { LocalFiles } from '../../../electron/host/local-files/local-files.ts';
+import { settingsIn } from '../../../electron/host/settings-folder.ts';
+import { serveBrowser, type BrowserServer } from '../../../electron/host/web/server.ts';
+import { waitFor } from '../../../electron/page-driver.ts';
+import { accessibilityProblems } from '../accessibility.ts';
+import { openPage, project, type OpenPage } from '../app.ts';
+import { inAllLooks } from '../looks.ts';
+
+const conf = (version: number, end = ''): string => setConfigVersion(TEMPLATES[0]?.text ?? '', version) + end;
+const directory = mkdtempSync(join(tmpdir(), 'ringmaster-local-file-'));
+const path = join(directory, 'given.conf');
+
+let app: HostApp;
+let server: BrowserServer;
+let view: OpenPage;
+let page: Page;
+
+before(async () => {
+  writeFileSync(path, conf(1));
+  app = new HostApp({ ...settingsIn(directory), lab: null, bundleDirectory: directory, shell: 'browser' });
+  const files = new LocalFiles(directory, null);
+  files.openPaths([path]);
+  server = await serveBrowser(
+    { connectRenderer: (channel) => files.connect(channel, (rest) => app.connectRenderer(rest)) },
+    { staticDirectory: await buildPage(project), port: 0 },
+  );
+  view = await openPage(server.address());
+  page = view.page;
+  page.setDefaultTimeout(60_000);
+});
+after(async () => {
+  await view?.close();
+  await server?.close();
+  app?.close();
+  rmSync(directory, { recursive: true });
+});
+
+const at = (id: string): Locator => page.getByTestId(id);
+const hasTitle = (name: string): Promise<unknown> =>
+  waitFor(async () => (await page.title()) === `${name} – Ringmaster`, 60_000, name);
+async function append(text: string): Promise<void> {
+  await at('conf-editor').click();
+  await page.keyboard.press('Control+End');
+  await page.keyboard.insertText(text);
+}
+async function chooseInMenu(id: string): Promise<void> {
+  await at('open-menu').click();
+  await at(id).click();
+}
+
+test('the file of the command line is saved in place', async () => {
+  await hasTitle('given.conf');
+  await append('#1');
+  await hasTitle('● given.conf');
+  await page.keyboard.press('Control+s');
+  await hasTitle('given.conf');
+  assert.equal(readFileSync(path, 'utf8'), conf(2, '#1'));
+});
+
+test('an example, pasted text, a new file and leaving the page ask before they discard an edit', async () => {
+  await append('2');
+  writeFileSync(path, conf(7));
+  await at('file-changed').waitFor();
+  await inAllLooks(view, 'local-file-changed');
+  await chooseInMenu(`template-${TEMPLATES[0]?.id}`);
+  await at('file-question').waitFor();
+  await inAllLooks(view, 'local-file-question');
+  assert.deepEqual(await accessibilityProblems(page), []);
+  await at('file-answer-cancel').click();
+  await at('file-question').waitFor({ state: 'detached' });
+  await page.evaluate(`{
+    const clipboardData = new DataTransfer();
+    clipboardData.setData('text/plain', ${JSON.stringify(conf(1))});
+    document.body.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true }));
+  }`);
+  await at('file-answer-cancel').click();
+  const asked: string[] = [];
+  page.once('dialog', (dialog) => void (asked.push(dialog.type()), dialog.accept()));
+  await page.reload();
+  assert.deepEqual(asked, ['beforeunload']);
+  await at('file-changed').waitFor();
+  await chooseInMenu('new-file');
+  await page.getByLabel('Cluster name').fill('lab');
+  await at('new-conf-create').click();
+  await at('file-answer-discard').click();
+  await hasTitle('● corosync.conf');
+  assert.equal(await at('file-dialect').inputValue(), 'proxmox');
+  assert.equal(readFileSync(path, 'utf8'), conf(7));
+});
+
+test('with the File System Access API, a file is saved in place, watched, and reopened after a reload', async () => {
+  // A headless browser has no file dialogs. They return a real handle from the browser's private file system instead.
+  const handle = "navigator.storage.getDirectory().then((root) => root.getFileHandle('own.conf', { create: true }))";
+  const contents = (): Promise<string> =>
+    page.evaluate(`${handle}.then((file) => file.getFile()).then((file) => file.text())`);
+  await page.evaluate(`void (window.showSaveFilePicker = () => ${handle})`);
+  await at('save-file').click();
+  await hasTitle('own.conf');
+  assert.match(await contents(), /config_version: 1\n/);
+  await page.evaluate(`${handle}.then((file) => file.createWritable()).then(async (stream) => {
+    await stream.write(${JSON.stringify(conf(5))});
+    await stream.close();
+  })`);
+  await page.getByText('Reloaded own.conf').first().waitFor();
+  await at('close-file').click();
+  await page.reload();
+  await at('open-menu').click();
+  await inAllLooks(view, 'local-file-menu');
+  await page.getByRole('menuitem', { name: 'own.conf' }).click();
+  await append('#3');
+  await hasTitle('● own.conf');
+  await page.keyboard.press('Control+s');
+  await hasTitle('own.conf');
+  assert.equal(await contents(), conf(6, '#3'));
+});
+
+test('without that API, Open uploads and Save downloads, and Close still asks', async () => {
+  const chooser = page.waitForEvent('filechooser');
+  await page.evaluate('window.showOpenFilePicker = window.showSaveFilePicker = undefined');
+  await page.keyboard.press('Control+o');
+  await (await chooser).setFiles({ name: 'up.conf', mimeType: 'text/plain', buffer: Buffer.from(`\ufeff${conf(1)}`) });
+  await at('file-format').getByText('byte order mark').waitFor();
+  await inAllLooks(view, 'local-file-format');
+  for (const [version, end] of [
+    [2, '#'],
+    [3, '##'],
+  ] as const) {
+    await append('#');
+    const [download] = await Promise.all([page.waitForEvent('download'), page.keyboard.press('Control+s')]);
+    assert.equal(readFileSync(await download.path(), 'utf8'), conf(version, end));
+  }
+  await at('close-file').click();
+  await page.getByRole('dialog', { name: 'Was up.conf downloaded?' }).waitFor();
+  assert.deepEqual(view.complaints, []);
+});
