@@ -34,7 +34,7 @@ export function readStorageServers(output: string): StorageServer[] {
   return [...servers.values()];
 }
 
-export interface StorageLink {
+interface StorageLink {
   readonly link: number;
   readonly subnet: string;
   readonly server: StorageServer;
