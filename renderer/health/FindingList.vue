@@ -1,6 +1,7 @@
 <script setup lang="ts" generic="Found extends Finding">
 import { CircleAlert, CircleCheck, Info, TriangleAlert } from '@lucide/vue';
 import { computed } from 'vue';
+import { splitManualSteps } from '../../agent/conf/repair-advice.ts';
 import type { Finding } from '../../agent/health/finding.ts';
 import { SEVERITY_WORDS } from '../words/health-words.ts';
 
@@ -21,6 +22,16 @@ const {
   ofChecks?: boolean;
 }>();
 const icons = computed(() => ({ error: CircleAlert, warning: TriangleAlert, info: ofChecks ? CircleCheck : Info }));
+
+/** Findings that share a manual procedure show it once. */
+const remedies = computed(() =>
+  findings
+    .map(({ remedy }) => splitManualSteps(remedy?.text ?? ''))
+    .map(({ advice, manualSteps }, index, all) => ({
+      advice,
+      manualSteps: all.findIndex((other) => other.manualSteps === manualSteps) === index ? manualSteps : null,
+    })),
+);
 
 const OUTCOME_WORDS = { error: 'failed', warning: 'warning', info: 'passed' };
 </script>
@@ -44,7 +55,11 @@ const OUTCOME_WORDS = { error: 'failed', warning: 'warning', info: 'passed' };
             >
           </p>
           <p v-if="ofChecks" class="detail">{{ finding.message }}</p>
-          <p v-if="finding.remedy !== null" class="detail">{{ finding.remedy.text }}</p>
+          <p v-if="remedies[index]?.advice" class="detail">{{ remedies[index].advice }}</p>
+          <details v-if="remedies[index]?.manualSteps" class="detail" data-testid="manual-steps">
+            <summary>Manual steps</summary>
+            <p>{{ remedies[index].manualSteps }}</p>
+          </details>
           <details v-if="!plain && finding.evidence.length > 0" class="detail">
             <summary>Evidence</summary>
             <p v-for="({ node, text }, line) in finding.evidence" :key="line"><b>{{ node }}:</b> {{ text }}</p>

@@ -21,7 +21,13 @@ export const describeFirstError = remembered((text): string | null => {
   return error === undefined ? null : `line ${error.line}: ${error.message}`;
 });
 
-export function listInvalidCopies({ conf, major, treeConf }: Inspection): { path: string; fault: string }[] {
+export function listInvalidCopies({
+  conf,
+  isConfMissing,
+  major,
+  treeConf,
+}: Inspection): { path: string; fault: string }[] {
+  if (major === 3 && isConfMissing === true) return [{ path: LOCAL_CONF, fault: 'is missing.' }];
   // Corosync 2 has a more tolerant parser.
   return Object.entries(major === 3 ? { [LOCAL_CONF]: conf, [SHARED_CONF]: treeConf } : {}).flatMap(([path, text]) => {
     const fault = typeof text === 'string' ? describeSyntaxError(text) : null;

@@ -92,6 +92,8 @@ export interface Inspection {
   /** /etc/corosync/corosync.conf, and on Proxmox VE /etc/pve/corosync.conf. */
   readonly conf: string | null;
   readonly treeConf: string | null;
+  /** `conf` is also null when the host did not answer in time. */
+  readonly isConfMissing?: true;
   readonly cmap: ReadonlyMap<string, string>;
   readonly quorum: { readonly quorate: boolean; readonly members: readonly { readonly nodeId: number }[] } | null;
   /** `downs`: how often knet has lost the link since Corosync started. */

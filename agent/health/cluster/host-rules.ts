@@ -33,10 +33,10 @@ function describeStart(facts: Facts, host: InspectedHost): string {
   const { conf, major, systemd } = host.facts;
   const outdated = findOutdatedNodes(facts);
   if (outdated?.names.includes(host.name) === true)
-    return `Its corosync.conf is not that of the cluster. ${outdated.remedy}`;
-  if (hasInvalidCopy(host.facts)) return `Its corosync.conf is invalid. ${describeCorrection(facts, host)}`;
+    return `corosync.conf differs from that of the cluster. ${outdated.remedy}`;
+  if (hasInvalidCopy(host.facts)) return `corosync.conf is invalid. ${describeCorrection(facts, host)}`;
   const error = major === 3 && conf !== null ? describeFirstError(conf) : null;
-  if (error !== null) return `Its corosync.conf has an error in ${error} ${describeCorrection(facts, host)}`;
+  if (error !== null) return `corosync.conf has an error in ${error} ${describeCorrection(facts, host)}`;
   return systemd
     ? 'Look at "journalctl -b -u corosync" there, then start it: systemctl start corosync.'
     : 'Start it there: service corosync start.';
@@ -46,15 +46,12 @@ const corosyncStopped: Rule<Facts> = (facts) => {
   const hosts = answering(facts).filter((one) => !one.facts.running.corosync);
   // A start of Corosync does not help a stranded node.
   const lost = hosts.length === 0 ? [] : strandedOf(answering(facts)).map(({ node }) => node.name);
-  return hosts
-    .filter(({ name }) => !lost.includes(name))
-    .map((host) =>
-      finding('stopped', 'error', `Corosync does not run on ${host.name}.`, {
-        nodes: [host.name],
-        evidence: [{ node: host.name, text: 'No process is called corosync.' }],
-        remedy: describeStart(facts, host),
-      }),
-    );
+  const stopped = hosts.filter(({ name }) => !lost.includes(name));
+  return [...Map.groupBy(stopped, (host) => describeStart(facts, host))].map(([remedy, some]) => {
+    const nodes = some.map(({ name }) => name);
+    const evidence = nodes.map((node) => ({ node, text: 'No process is called corosync.' }));
+    return finding('stopped', 'error', `Corosync does not run on ${listed(nodes)}.`, { nodes, evidence, remedy });
+  });
 };
 
 /** Pacemaker lists such a node as pending, and recovers nothing that ran there. */

@@ -61,7 +61,9 @@ export interface AdoptedFacts extends Standing {
   /** /etc/corosync/corosync.conf, and on Proxmox VE /etc/pve/corosync.conf. */
   readonly conf: string | null;
   readonly treeConf: string | null;
-  /** A file drafted from the CIB; null unless the file on disk is empty. */
+  /** `conf` is also null when the host did not answer in time. */
+  readonly isConfMissing?: true;
+  /** A file drafted from the CIB; null unless the file on disk is empty or missing. */
   readonly draftedConf?: string | null;
   readonly cmap: ReadonlyMap<string, string>;
   readonly quorum: QuorumTool | null;
@@ -147,6 +149,7 @@ export function readFacts(answers: Answers, standing: Standing): AdoptedFacts | 
     treeMounted,
     treeHangs: textOf(answers, 'tree-hangs')?.trim() === 'yes',
     conf,
+    ...(conf === null && answers.get('conf')?.kind === 'said' && { isConfMissing: true }),
     treeConf: manager === 'proxmox' ? treeConf : null,
     draftedConf: draftConfFromCib(textOf(answers, 'cib-nodes') ?? ''),
     cmap,
@@ -244,7 +247,7 @@ const withFixedSyntax = remembered((text) => fixSyntax(text));
 /** The text that names the host's cluster and its nodes, also when the file is empty or a lost brace has moved its sections. */
 export function readableConf(facts: AdoptedFacts): string | null {
   const text = clusterConf(facts);
-  return text === '' ? (facts.draftedConf ?? text) : text && withFixedSyntax(text);
+  return text === '' || text === null ? (facts.draftedConf ?? text) : withFixedSyntax(text);
 }
 
 /**

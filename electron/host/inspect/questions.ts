@@ -49,7 +49,8 @@ export const BRIEF: readonly Question[] = [
   { name: 'ha-resources', command: "grep -q '<primitive ' /var/lib/pacemaker/cib/cib.xml 2>/dev/null && echo yes" },
   {
     name: 'cib-nodes',
-    command: `[ -e ${LOCAL_CONF} ] && [ ! -s ${LOCAL_CONF} ] && grep -e '<node ' -e 'name="cluster-name"' /var/lib/pacemaker/cib/cib.xml`,
+    // A node that has left its cluster may still have the CIB, but has neither corosync.conf nor the authkey.
+    command: `[ ! -s ${LOCAL_CONF} ] && { [ -e ${LOCAL_CONF} ] || [ -e /etc/corosync/authkey ]; } && grep -e '<node ' -e 'name="cluster-name"' /var/lib/pacemaker/cib/cib.xml`,
   },
   { name: 'sbd', command: SBD_SHELL },
   {

@@ -122,13 +122,14 @@ describe('a host without an agent', () => {
     assert.deepEqual([engine?.state.kind, engine?.localNode], ['down', 1]);
     assert.match(FINDINGS([{ name: 'db1', facts: facts('db1', gone) }])[0] ?? '', /Corosync does not run on db1/);
   });
-  test('whose file has lost a brace, or is empty, stays in its cluster and gets a finding', () => {
+  test('whose file has lost a brace, or is empty or missing, stays in its cluster and gets a finding', () => {
     const stopped = { cmap: said('Failed', 1), quorum: said('Cannot initialize', 1), running: said('') };
     const nodes = NAMES.map((name, index) => `<node id="${index + 1}" uname="${name}"/>`).join('\n');
     const cib = said(`<nvpair id="a" name="cluster-name" value="payroll"/>\n${nodes}`);
     for (const [answers, message] of [
       [{ conf: said(conf.replace('}\n', '')) }, /corosync.conf on db1 has a syntax error in line \d+/],
       [{ conf: said(''), 'cib-nodes': cib }, /corosync.conf on db1 is empty/],
+      [{ conf: said('', 1), 'cib-nodes': cib }, /corosync.conf on db1 is missing/],
     ] as const) {
       const own = facts('db1', { ...stopped, ...answers });
       const { engine } = asReport(own);

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { newConf, removeNode, setConfigVersion } from '../../../agent/conf/index.ts';
+import { splitManualSteps } from '../../../agent/conf/repair-advice.ts';
 import { refusalErrors } from '../../../agent/conf/refusals/refusals.ts';
 import { checkUp } from '../../../agent/health/checkup/checkup.ts';
 import type { Finding } from '../../../agent/health/finding.ts';
@@ -194,6 +195,17 @@ test('a start of Corosync is advised only where its file can work', () => {
     findAdvice('proxmox', 'down after a typo', 'stopped'),
     /higher config_version as \/etc\/corosync\/corosync.conf on every node.* to \/etc\/pve\/corosync.conf on one node/,
   );
+});
+
+test('nodes that are down for the same reason share one finding, whose manual steps can be shown apart', () => {
+  const stopped = findAll('proxmox', STATES['down after a typo']).filter(({ id }) => id === 'stopped');
+  assert.deepEqual(
+    stopped.map(({ nodes }) => nodes),
+    [['db1', 'db2', 'db3']],
+  );
+  const { advice, manualSteps } = splitManualSteps(stopped[0]?.remedy?.text ?? '');
+  assert.equal(advice, 'corosync.conf is invalid.');
+  assert.match(manualSteps ?? '', /^Install one corrected file/);
 });
 
 test('a node that was off during an apply gets the file by the tool of its cluster', () => {
