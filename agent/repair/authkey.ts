@@ -1,6 +1,8 @@
 /** Finds nodes whose authkey is missing, too short or different, and the node to copy it from. */
 import { model, parse, protectionOf } from '../conf/index.ts';
+import { HIDDEN_KEY } from '../conf/inline-key.ts';
 import { listed } from '../conf/named-node.ts';
+import { splitAtHiddenKey } from './conf-files.ts';
 import { namesOf, type Member, type Partition } from './members.ts';
 import type { Findings } from './plan-types.ts';
 
@@ -8,7 +10,7 @@ import type { Findings } from './plan-types.ts';
 const MIN_KEY_BYTES = 128;
 
 export interface KeyRepair extends Findings {
-  /** Null when the cluster uses no key file. */
+  /** Null when no key has to be read from a node. */
   readonly source: Member | null;
   /** No node has a usable key, so the source creates one. */
   readonly isNew: boolean;
@@ -17,8 +19,13 @@ export interface KeyRepair extends Findings {
 
 export const findKeyFile = (text: string): string => model(parse(text)).totem.keyFile ?? '/etc/corosync/authkey';
 
+/** The file holds the key in totem.key. The plan has a placeholder there, which each node replaces when it writes the file. */
+export const hasHiddenKey = (text: string): boolean =>
+  text.split('\n').some((line) => line.includes(HIDDEN_KEY) && /^\s*(totem\.)?key\b/.test(line));
+
 export function planKey(text: string, members: readonly Member[], main: Partition | undefined): KeyRepair {
   const { totem } = model(parse(text));
+  if (hasHiddenKey(text)) return planInlineKey(text, members, main);
   if (protectionOf(text) === 'none' || (totem.key !== null && totem.keyFile === null))
     return { source: null, isNew: false, receivers: [] };
   const digestOf = ({ node: { key } }: Member): string | null =>
@@ -42,12 +49,34 @@ export function planKey(text: string, members: readonly Member[], main: Partitio
   const repair = { source, isNew: best === undefined, receivers: wrong.filter((member) => member !== source) };
   if (wrong.length === 0) return repair;
   const file = findKeyFile(text);
-  const details = wrong.map(({ name, node: { key } }) => {
-    if (key === null) return `${file} does not exist on ${name}.`;
-    if (key.bytes < MIN_KEY_BYTES) return `${file} on ${name} has ${key.bytes} bytes, and needs ${MIN_KEY_BYTES}.`;
-    return `${file} on ${name} differs from that on ${source?.name}.`;
-  });
+  const describeFault = ({ node: { key } }: Member): string => {
+    if (key === null) return 'does not exist';
+    if (key.bytes < MIN_KEY_BYTES) return `has ${key.bytes} bytes, and needs ${MIN_KEY_BYTES}`;
+    return `differs from that on ${source?.name}`;
+  };
+  const details = [...Map.groupBy(wrong, describeFault)].map(
+    ([fault, some]) => `${file} on ${listed(namesOf(some))} ${fault}.`,
+  );
   const nodes = namesOf(wrong);
   const title = `The authkey is missing or different on ${listed(nodes)}`;
   return { ...repair, causes: [{ kind: 'authkey', nodes, title, details, advice: null }] };
+}
+
+function planInlineKey(text: string, members: readonly Member[], main: Partition | undefined): KeyRepair {
+  const holders = members.filter(({ node }) => node.inlineKeyDigest !== null);
+  const count = ({ node }: Member, among: readonly Member[]): number =>
+    among.filter((other) => other.node.inlineKeyDigest === node.inlineKeyDigest).length;
+  const proven = holders.filter(({ node }) => main?.hasMajority === true && main.nodes.includes(node));
+  const [source] = holders.toSorted(
+    (a, b) => count(b, proven) - count(a, proven) || count(b, holders) - count(a, holders),
+  );
+  if (source === undefined || splitAtHiddenKey(text).length === 1) {
+    const blocker = `The value of totem.key could not be read from any node. Delete the line with "${HIDDEN_KEY}" from the proposed file, and the repair sets up an authkey file instead.`;
+    return { source: null, isNew: false, receivers: [], blockers: [blocker] };
+  }
+  const receivers = holders.filter(({ node }) => node.inlineKeyDigest !== source.node.inlineKeyDigest);
+  const nodes = namesOf(receivers);
+  const details = [`totem.key in corosync.conf differs from that on ${source.name}.`];
+  const cause = { kind: 'authkey', nodes, title: `The cluster key is different on ${listed(nodes)}`, details } as const;
+  return { source, isNew: false, receivers, causes: nodes.length === 0 ? [] : [{ ...cause, advice: null }] };
 }

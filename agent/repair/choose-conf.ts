@@ -10,6 +10,8 @@ export interface BaseConf {
   readonly source: string;
   /** All nodes are online and have this file on disk, so settings that wait for a restart are no fault. */
   readonly isAgreed: boolean;
+  /** No current copy is left, so the text comes from corosync.conf.bak or the CIB. */
+  readonly isFallback?: boolean;
 }
 
 interface Candidate {
@@ -61,10 +63,9 @@ export function chooseConf(
   // A newer file with an error that has no quick fix may hold changes that no older file has, unless Corosync never loaded them.
   const broken = rank(fixed);
   const isOutdated = running.size === 0 && versionOf(broken) > versionOf(newest);
+  const current = proven ?? (isOutdated ? undefined : newest) ?? broken;
   const chosen =
-    proven ??
-    (isOutdated ? undefined : newest) ??
-    broken ??
+    current ??
     best(collect(nodes, '/etc/corosync/corosync.conf.bak', ({ backupConf }) => backupConf)) ??
     best(
       collect(
@@ -74,7 +75,7 @@ export function chooseConf(
       ),
     );
   if (chosen === undefined) return { text: '', source: 'No node has a corosync.conf.', isAgreed: false };
-  return { text: chosen.text, source: `${chosen.source}.`, isAgreed: false };
+  return { text: chosen.text, source: `${chosen.source}.`, isAgreed: false, isFallback: current === undefined };
 }
 
 const versionOf = (candidate: Candidate | undefined): number => configVersionOf(candidate?.text ?? '') ?? 0;

@@ -4,7 +4,8 @@
  */
 import { evidenceTimeouts } from '../health/baseline/timeouts.ts';
 import { quote, quoteAll } from '../shell-word.ts';
-import { findKeyFile } from './authkey.ts';
+import { findKeyFile, hasHiddenKey } from './authkey.ts';
+import { splitAtHiddenKey } from './conf-files.ts';
 import type { ClusterEvidence, NodeEvidence, ServiceName } from './evidence.ts';
 import { DISK_FILE, SHARED_FILE } from './file-causes.ts';
 import type { RepairAction } from './plan-types.ts';
@@ -41,7 +42,18 @@ export const formatQnetdCommand = (hasSystemd: boolean): string =>
   `${hasSystemd ? 'systemctl unmask corosync-qnetd && systemctl enable corosync-qnetd || exit\n' : ''}${controlUnit('start', 'corosync-qnetd', hasSystemd)}`;
 
 export const formatReadKeyCommand = ({ root }: NodeEvidence, text: string): string =>
-  `base64 < ${quote(root + findKeyFile(text))}`;
+  hasHiddenKey(text)
+    ? String.raw`sed -n 's/^[ \t]*key[ \t]*:[ \t]*\([^[:space:]]\+\).*/\1/p' ${quote(root + DISK_FILE)} | tail -n 1`
+    : `base64 < ${quote(root + findKeyFile(text))}`;
+
+/** With a digest, totem.key is read from standard input. printf is built into the shell, so no process list shows the key. */
+function formatUpload(text: string, staged: string, digest: string | null): string {
+  if (digest === null) return `umask 022\nprintf %s ${quote(text)} > ${staged} || exit`;
+  return `umask 077
+read -r key
+printf '%s\\n' "$key" | sha256sum | grep -q ^${quote(digest)} || { echo 'The key did not arrive intact.'; exit 1; }
+rm -f ${staged} && printf %s ${splitAtHiddenKey(text).map(quote).join('"$key"')} > ${staged} || exit`;
+}
 
 function formatBackup({ root }: NodeEvidence, { backupDirectory, evidence: { kind }, text }: CommandContext): string {
   const files = [
@@ -84,9 +96,11 @@ export function formatCommand(action: RepairAction, node: NodeEvidence, context:
   const stagedKey = quote(`${root}${findKeyFile(text)}.repair`);
   const status = isAgent ? `${agent} pvecm status` : 'corosync-quorumtool -s -i';
   const seconds = WAIT_S + Math.ceil(evidenceTimeouts(text).membershipMs / 1000);
-  const waitUntil = (condition: string, failure: string): string => `for _ in $(seq ${seconds}); do
+  // Each call of our agent starts Node.js, which is too slow for faster polling.
+  const pollsPerSecond = isAgent ? 1 : 2;
+  const waitUntil = (condition: string, failure: string): string => `for _ in $(seq ${seconds * pollsPerSecond}); do
   ${condition} && exit 0
-  sleep 1
+  sleep ${1 / pollsPerSecond}
 done
 echo ${quote(failure)}; exit 1`;
   const editCib = (command: string): string => `pidof pacemakerd >/dev/null || export CIB_file=${CIB_FILE}\n${command}`;
@@ -107,8 +121,7 @@ chmod 400 ${stagedKey} && sync ${stagedKey} && mv -f ${stagedKey} ${key}`;
     case 'check-file': {
       const isUnchanged =
         node.diskDigest === null ? `[ ! -e ${file} ]` : `sha256sum < ${file} | grep -q ^${quote(node.diskDigest)}`;
-      return `umask 022
-printf %s ${quote(text)} > ${staged} || exit
+      return `${formatUpload(text, staged, action.digest)}
 ${isUnchanged} || [ "$(cat ${file})" = "$(cat ${staged})" ] ||
   { echo 'corosync.conf has changed since the repair was planned.'; exit 1; }${evidence.dialect === 'corosync3' ? `\ncorosync -t -c ${staged}` : ''}`;
     }
@@ -125,12 +138,14 @@ ${isUnchanged} || [ "$(cat ${file})" = "$(cat ${staged})" ] ||
       );
     }
     case 'unmask':
-      return `systemctl unmask ${UNITS[action.service]} && systemctl unmask --runtime ${UNITS[action.service]}`;
+      return `systemctl unmask --no-reload ${UNITS[action.service]} && systemctl unmask --runtime ${UNITS[action.service]}`;
     case 'enable':
-      return `systemctl enable ${UNITS[action.service]}`;
+      // For Debian's SysV script, which the unit hides anyway, systemd would reload three more times.
+      return `SYSTEMCTL_SKIP_SYSV=1 systemctl enable ${UNITS[action.service]}`;
     case 'start':
     case 'stop':
-      return isAgent
+      // Our agent would also disable Pacemaker at boot, and an interrupted repair could then not tell that it is needed.
+      return isAgent && action.service !== 'pacemaker'
         ? `${agent} service ${action.kind} ${action.service === 'corosync' ? 'engine' : action.service}`
         : controlUnit(action.kind, UNITS[action.service], node.hasSystemd);
     case 'start-qnetd':

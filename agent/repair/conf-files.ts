@@ -6,6 +6,8 @@ import { HIDDEN_KEY } from '../conf/inline-key.ts';
 import { recoverRunningConf } from '../conf/running-conf.ts';
 import type { ClusterEvidence, NodeEvidence } from './evidence.ts';
 
+export const splitAtHiddenKey = (text: string): string[] => text.split(/(?<=^[ \t]*key[ \t]*:[ \t]*)\(hidden\)/m);
+
 const listErrors = (text: string, dialect: Dialect): Diagnostic[] => findEngineErrors(text, { dialect });
 
 /** Some of our rules are stricter than Corosync, so a file that `corosync -t` has accepted on a node has no errors. */

@@ -1,4 +1,4 @@
-/** Drafts a corosync.conf for a Pacemaker node whose file is empty. The CIB has the name of the cluster, and the names and ids of its nodes. */
+/** Drafts a corosync.conf for a Pacemaker node whose file is empty or missing. The CIB has the name of the cluster, and the names and ids of its nodes. */
 import { newConf, setValue } from '../conf/index.ts';
 
 const readName = (tag: string, attribute: string): string | undefined =>

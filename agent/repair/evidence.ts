@@ -86,7 +86,7 @@ export interface NodeEvidence extends HostLogin {
   readonly sharedConf: string | null;
   /** /etc/corosync/corosync.conf.bak. */
   readonly backupConf: string | null;
-  /** A file drafted from the CIB; null unless the file on disk is empty. */
+  /** A file drafted from the CIB; null unless the file on disk is empty or missing. */
   readonly draftedConf: string | null;
   /** The result of `corosync -t`; null when it did not run. */
   readonly startCheck: { readonly isAccepted: boolean; readonly message: string } | null;
@@ -99,6 +99,8 @@ export interface NodeEvidence extends HostLogin {
   readonly hostsFile: string;
   /** Null when the file does not exist. */
   readonly key: KeyEvidence | null;
+  /** The digest of totem.key in the file on disk; null when it has none. */
+  readonly inlineKeyDigest: string | null;
   /** A service that is not installed is missing. */
   readonly services: Readonly<Partial<Record<ServiceName, ServiceEvidence>>>;
   /** pmxcfs runs without a cluster, as after `pmxcfs -l`. */
@@ -115,6 +117,13 @@ export interface NodeEvidence extends HostLogin {
   readonly gaps: readonly string[];
 }
 
+interface QnetdEvidence extends HostLogin {
+  readonly hostname: string;
+  readonly service: ServiceEvidence;
+  /** The ids of this cluster's nodes that are connected to it. */
+  readonly clients: readonly number[];
+}
+
 export interface ClusterEvidence {
   readonly kind: ClusterKind;
   readonly name: string;
@@ -125,7 +134,7 @@ export interface ClusterEvidence {
   /** The ids of nodes whose host responds to the app, although the app cannot log in. */
   readonly respondingNodes: readonly number[];
   /** The QDevice server, if it is in the host list. */
-  readonly qnetd: (HostLogin & { readonly hostname: string; readonly service: ServiceEvidence }) | null;
+  readonly qnetd: QnetdEvidence | null;
   /** A change of corosync.conf waits for its confirmation, or is being rolled back. */
   readonly hasOpenTrial: boolean;
 }

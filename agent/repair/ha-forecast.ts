@@ -2,6 +2,7 @@
 import { listed } from '../conf/named-node.ts';
 import type { ClusterEvidence, HaEvidence } from './evidence.ts';
 import { namesOf, type ListedNode } from './members.ts';
+import type { Findings } from './plan-types.ts';
 
 interface Outcome {
   /** As the node whose data is kept has it. */
@@ -11,39 +12,46 @@ interface Outcome {
   readonly removed: readonly ListedNode[];
 }
 
-export function forecastHa({ absent, ha, removed }: Outcome, { kind }: ClusterEvidence): string[] {
+/** Starting what is configured to run is the purpose of the repair. Only the consequences for absent nodes are warnings. */
+export function forecastHa({ absent, ha, removed }: Outcome, { kind }: ClusterEvidence): Findings {
   const resources = ha?.resources ?? [];
   const ids = (some: typeof resources): string => listed(some.map(({ id }) => id));
+  const gone = namesOf([...absent, ...removed]);
   if (kind === 'agent')
-    return [
-      'Once quorum returns, guests that wait for it start, and HA recovers the resources of absent nodes after fencing them.',
-    ];
+    return {
+      notes: ['Once quorum returns, guests that wait for it start.'],
+      warnings: gone.length === 0 ? [] : [`HA recovers the resources of ${listed(gone)} after fencing.`],
+    };
   if (kind === 'proxmox') {
-    const gone = namesOf([...absent, ...removed]);
     const stranded = resources.filter(({ nodes }) => nodes.some((node) => gone.includes(node)));
     const others = resources.filter((resource) => !stranded.includes(resource));
-    return [
-      'Once quorum returns, a node that has booted without it starts its guests that are set to start at boot.',
-      ...(others.length === 0 ? [] : [`HA starts ${ids(others)} unless already running.`]),
-      ...(stranded.length === 0
-        ? []
-        : [
-            `About two minutes later, HA considers ${listed(gone)} fenced and starts ${ids(stranded)} on the other nodes. A guest that still runs there would then run twice and corrupt its disks.`,
-          ]),
-    ];
+    return {
+      notes: [
+        'Once quorum returns, a node that has booted without it starts its guests that are set to start at boot.',
+        ...(others.length === 0 ? [] : [`HA starts ${ids(others)} unless already running.`]),
+      ],
+      warnings:
+        stranded.length === 0
+          ? []
+          : [
+              `About two minutes after quorum returns, HA considers ${listed(gone)} fenced and starts ${ids(stranded)} on the other nodes. A guest that still runs there would then run twice and corrupt its disks.`,
+            ],
+    };
   }
-  if (ha === null || resources.length === 0) return [];
+  if (ha === null || resources.length === 0) return {};
   const names = listed(namesOf(absent));
   const fencing = ha.hasFencing
     ? `Once quorum returns, Pacemaker fences ${names} unless it was shut down cleanly, and starts no resource until that has succeeded. Fencing by reboot powers a node on.`
     : `Fencing is disabled, so Pacemaker assumes that nothing runs on ${names}.`;
-  return [
-    ...(absent.length === 0 ? [] : [fencing]),
-    ...(removed.length === 0
-      ? []
-      : [
-          `Pacemaker does not fence ${listed(namesOf(removed))}, and assumes that nothing runs there. Constraints and fence devices that name a removed node stay in the CIB.`,
-        ]),
-    `With quorum, Pacemaker starts ${ids(resources)}, except those that are disabled or unmanaged.`,
-  ];
+  return {
+    notes: [`With quorum, Pacemaker starts ${ids(resources)}, except those that are disabled or unmanaged.`],
+    warnings: [
+      ...(absent.length === 0 ? [] : [fencing]),
+      ...(removed.length === 0
+        ? []
+        : [
+            `Pacemaker does not fence ${listed(namesOf(removed))}, and assumes that nothing runs there. Constraints and fence devices that name a removed node stay in the CIB.`,
+          ]),
+    ],
+  };
 }

@@ -42,6 +42,7 @@ function findSignOfLife({ entry, name, nodeId }: ListedNode, evidence: ClusterEv
   if (evidence.nodes.some(({ hostname, ring }) => ring !== null && shortName(hostname) === shortName(name)))
     return 'Corosync is running there';
   if (evidence.respondingNodes.includes(nodeId)) return 'its host responds to the app';
+  if (evidence.qnetd?.clients.includes(nodeId) === true) return 'it is connected to the QDevice server';
   const peer = evidence.nodes.find(({ ring }) => ring?.connectedPeers.includes(nodeId) === true);
   if (peer !== undefined) return `${peer.hostname} has a working link to it`;
   const responding = new Set(evidence.nodes.flatMap((node) => node.respondingAddresses.map(plainAddress)));
@@ -57,6 +58,8 @@ export interface Majority extends Findings {
   readonly willBeQuorate: boolean;
   /** The number to lower the expected votes to; null when they stay. */
   readonly expectedVotes: number | null;
+  /** Lower expected votes give quorum only when the QDevice is removed from the file. */
+  readonly isHeldByQDevice: boolean;
 }
 
 interface Situation {
@@ -97,13 +100,9 @@ export function planMajority(situation: Situation): Majority {
   return {
     willBeQuorate: hasVotes || lowers,
     expectedVotes: lowers ? votes : null,
+    isHeldByQDevice,
     causes: names.length === 0 ? [] : [describeMissing(before.missing, isLost, choice, evidence)],
     blockers: [
-      ...(isHeldByQDevice
-        ? [
-            'Lower expected votes cannot give quorum while the QDevice is configured and does not vote. Bring the QDevice back, or remove the missing nodes for good.',
-          ]
-        : []),
       ...(losesQuorum
         ? [`Corosync must restart, and would not regain quorum without ${listed(names) || 'the QDevice'}.`]
         : []),
@@ -131,9 +130,19 @@ export function planMajority(situation: Situation): Majority {
             `The lowered expected votes last only until Corosync restarts or ${listed(names)} ${isOrAre(names)} back. After a reboot, the cluster has no quorum again.`,
           ]
         : []),
+      ...(lowers && choice === 'temporary' ? describeReturn(names, evidence) : []),
       ...(hasVotes || lowers ? [] : ['The cluster will still have no quorum after these steps.']),
     ],
   };
+}
+
+/** The missing nodes may hold changes that no reachable node has, and the repair cannot read them. */
+function describeReturn(names: readonly string[], { kind }: ClusterEvidence): string[] {
+  if (kind !== 'proxmox' && kind !== 'pacemaker') return [];
+  const [subject, measure] = kind === 'proxmox' ? ['config.db', 'most writes'] : ['CIB', 'highest epoch'];
+  return [
+    `When ${listed(names)} ${isOrAre(names)} back, the ${subject} with the ${measure} replaces all others. If both sides have changes, those of one side are lost.`,
+  ];
 }
 
 /**
@@ -166,11 +175,11 @@ function describeMissing(
   evidence: ClusterEvidence,
 ): RepairCause {
   const nodes = namesOf(missing);
-  const details = missing.map((node) => {
-    const sign = findSignOfLife(node, evidence);
+  const details = [...Map.groupBy(missing, (node) => findSignOfLife(node, evidence))].map(([sign, some]) => {
+    const names = namesOf(some);
     return sign === null
-      ? `${node.name} is not responding. It may be off, or only cut off from the network.`
-      : `${node.name} is running (${sign}), but it is not in the cluster and the app cannot read its state.`;
+      ? `${listed(names)} may be off, or only cut off from the network.`
+      : `${listed(names)} ${isOrAre(names)} running (${sign}), but not in the cluster, and the app cannot log in.`;
   });
   const start = `Start ${listed(nodes)}, and make sure that the app can log in.`;
   const votes = counted(

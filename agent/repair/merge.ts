@@ -92,6 +92,8 @@ export function planMerge(
   // Without quorum of its own, the kept copy may be overtaken by two other nodes that connect a few seconds before it.
   const raiseTo = differing.some((copy) => isContested(copy) || kept.partition?.isQuorate !== true) ? raised : null;
   const winner = `The ${subject} of ${label(kept)} is kept, and replaces that of ${listed(others.flatMap((copy) => namesOf(copy.members)))}.`;
+  // Other nodes with quorum can write while pve-cluster restarts on the keeper, and would then lose the merge.
+  const raising = ` It might not win by itself, so the repair raises its version first. Change nothing in ${evidence.kind === 'proxmox' ? '/etc/pve' : 'the CIB'} until the repair has finished.`;
   const versions = copies.map((copy) => ({
     node: copy.holder.name,
     label: `${label(copy)} (${describeVersion(copy.store, evidence)})`,
@@ -100,15 +102,18 @@ export function planMerge(
     keeper: kept.holder,
     raiseTo,
     choice: losses.length === 0 && raiseTo === null ? null : { selected: kept.holder.name, options: versions },
-    warnings: [
-      differing.length === 0
-        ? `All copies of the ${subject} have the same contents, so nothing is lost when they merge.`
-        : `${winner}${raiseTo === null ? '' : ' It might not win by itself, so the repair raises its version first.'}`,
-    ],
-    confirmations: losses.map(({ copy, lost }) => ({
-      id: `discard:${copy.holder.name}`,
-      text: `Discard what only the ${subject} of ${label(copy)} has: ${abbreviate(lost)}. It remains in the backup.`,
-    })),
+    ...(differing.length === 0
+      ? { notes: [`All copies of the ${subject} have the same contents, so nothing is lost when they merge.`] }
+      : losses.length === 0 && raiseTo === null
+        ? { notes: [winner] }
+        : { warnings: [`${winner}${raiseTo === null ? '' : raising}`] }),
+    confirmations: [...Map.groupBy(losses, ({ lost }) => lost.join('\n'))].map(([lost, same]) => {
+      const names = same.flatMap(({ copy }) => namesOf(copy.members));
+      return {
+        id: `discard:${names[0]}`,
+        text: `Discard what only the ${subject} of ${listed(names)} has: ${abbreviate(lost.split('\n'))}. It remains in the backup.`,
+      };
+    }),
   };
 }
 

@@ -65,9 +65,10 @@ export interface NodeComparison {
 
 /** The meaning of a step. commands.ts turns it into shell. */
 export type RepairAction =
-  | { readonly kind: 'back-up' | 'create-key' | 'check-file' | 'install-file' | 'reload' | 'publish-file' }
+  | { readonly kind: 'back-up' | 'create-key' | 'install-file' | 'reload' | 'publish-file' }
   | { readonly kind: 'wait-for-quorum' | 'wait-for-qdevice' | 'wait-for-pacemaker' | 'start-qnetd' }
-  | { readonly kind: 'copy-key'; readonly digest: string | null }
+  /** `digest`: of the key that arrives on standard input. Null for a new authkey, and for a file without totem.key. */
+  | { readonly kind: 'copy-key' | 'check-file'; readonly digest: string | null }
   | { readonly kind: 'unmask' | 'enable' | 'stop' | 'start'; readonly service: ServiceName }
   | { readonly kind: 'wait-for-members' | 'expect-votes' | 'prefer-data'; readonly count: number }
   | { readonly kind: 'remove-nodes'; readonly names: readonly string[] };
@@ -117,6 +118,8 @@ export interface RepairPlan {
   /** The reasons why the repair is refused. There are no steps while there are any. */
   readonly blockers: readonly string[];
   readonly warnings: readonly string[];
+  /** Facts about the repair that carry no risk. */
+  readonly notes: readonly string[];
   /** The repair runs only with all of them. */
   readonly confirmations: readonly RepairConfirmation[];
   /** They run in this order, and the first failure ends the repair. */
@@ -128,4 +131,4 @@ export interface RepairPlan {
 }
 
 /** The part of a plan that each of its subjects contributes. */
-export type Findings = Partial<Pick<RepairPlan, 'blockers' | 'causes' | 'confirmations' | 'warnings'>>;
+export type Findings = Partial<Pick<RepairPlan, 'blockers' | 'causes' | 'confirmations' | 'notes' | 'warnings'>>;

@@ -1,6 +1,5 @@
 /** Plans the repair of a broken cluster from the evidence of its nodes. The same plan serves our agent, Proxmox VE and Pacemaker. */
-import { diagnose } from '../conf/index.ts';
-import { HIDDEN_KEY } from '../conf/inline-key.ts';
+import { diagnose, withoutDevice } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
 import { checkAddresses, fixAddresses } from './addresses.ts';
 import { planKey } from './authkey.ts';
@@ -51,7 +50,10 @@ export function planRepair(all: ClusterEvidence, request: RepairRequest, backupD
   return { ...edited, ...NOTHING_TO_DO, blockers: [blocker] };
 }
 
-function planWith(survey: Survey, request: RepairRequest): RepairPlan {
+const DROPS_QDEVICE =
+  'The QDevice is removed from corosync.conf, because its missing votes would block quorum. Add it again later.';
+
+function planWith(survey: Survey, request: RepairRequest, dropsQDevice = false): RepairPlan {
   const { all, backupDirectory, base, evidence, running } = survey;
   const draft = request.text ?? base.text;
   if (!isValid(draft, evidence) || matchNodes(draft, evidence.nodes).members.length === 0)
@@ -67,7 +69,7 @@ function planWith(survey: Survey, request: RepairRequest): RepairPlan {
   const reduced =
     removed.length === 0 || evidence.kind === 'agent' ? moved.text : removeNodes(moved.text, removed, evidence);
   const hosts = matchNodes(reduced, evidence.nodes).members.map(({ node }) => node);
-  const text = fitVersion(reduced, original, evidence, hosts);
+  const text = fitVersion(dropsQDevice ? withoutDevice(reduced) : reduced, original, evidence, hosts);
   const roster = matchNodes(text, evidence.nodes);
   const { members } = roster;
   const partitions = findPartitions(hosts, running);
@@ -86,6 +88,7 @@ function planWith(survey: Survey, request: RepairRequest): RepairPlan {
     restarts,
     hasQDeviceVote: qdevice.willVote,
   });
+  if (majority.isHeldByQDevice) return planWith(survey, request, true);
   const merge = planMerge(restarts, partitions, request.keepDataOf, evidence);
   const services = listNeededServices(text, evidence);
   const known = [...findFileCauses(base, members, running, evidence), ...moved.causes, ...(key.causes ?? [])];
@@ -99,10 +102,15 @@ function planWith(survey: Survey, request: RepairRequest): RepairPlan {
     (restarts.anchor?.isQuorate !== true ||
       (services.includes('pacemaker') && !hosts.some((node) => isRunning(node, 'pacemaker'))));
   const ha = (merge.keeper ?? members.find(({ node }) => node.ha !== null))?.node.ha ?? null;
+  const absent = roster.missing.filter(({ name }) => !namesOf(removed).includes(name));
   const installs = steps.some(({ action }) => action.kind === 'install-file');
   const found = combine([
     { causes: [...describeRefusals(refused), ...known] },
     checkAddresses(text, members),
+    base.isFallback === true && request.text === undefined
+      ? { warnings: [`No node has a current corosync.conf. Check the proposed file. Its source: ${base.source}`] }
+      : {},
+    { blockers: key.blockers ?? [], warnings: dropsQDevice ? [DROPS_QDEVICE] : [] },
     restarts,
     checkServices(services, members, evidence, (member) => isExplained(member) || refused.includes(member)),
     qdevice,
@@ -118,15 +126,7 @@ function planWith(survey: Survey, request: RepairRequest): RepairPlan {
           : [],
     },
     steps.length === 0 ? {} : merge,
-    {
-      warnings:
-        steps.length > 0 && wakesHa
-          ? forecastHa(
-              { ha, absent: roster.missing.filter(({ name }) => !namesOf(removed).includes(name)), removed },
-              evidence,
-            )
-          : [],
-    },
+    steps.length > 0 && wakesHa ? forecastHa({ ha, absent, removed }, evidence) : {},
     {
       warnings:
         roster.missing.length > removed.length && (key.isNew || !isCopyOf(original, text, evidence))
@@ -169,6 +169,7 @@ const combine = (parts: readonly Findings[]): Required<Findings> => ({
   causes: parts.flatMap(({ causes = [] }) => causes),
   blockers: parts.flatMap(({ blockers = [] }) => blockers),
   warnings: parts.flatMap(({ warnings = [] }) => warnings),
+  notes: parts.flatMap(({ notes = [] }) => notes),
   confirmations: parts.flatMap(({ confirmations = [] }) => confirmations),
 });
 
@@ -187,6 +188,7 @@ function refuseFile({ all, backupDirectory, base, evidence, running }: Survey, t
     keepData: null,
     blockers: [`Correct the proposed corosync.conf first. ${reason}`],
     warnings: [],
+    notes: [],
     backupDirectory,
   };
 }
@@ -206,11 +208,6 @@ function checkPreconditions({ all, evidence }: Survey, members: readonly Member[
         ? ['A change of corosync.conf is still on trial. Keep it or wait for its rollback first.']
         : []),
       ...all.nodes.flatMap(({ gaps, hostname }) => gaps.map((gap) => `${shortName(hostname)}: ${gap}`)),
-      ...(installed?.includes(HIDDEN_KEY) === true
-        ? [
-            'corosync.conf holds the cluster key in totem.key, and a repair never shows or copies that. Copy the file by hand.',
-          ]
-        : []),
     ],
     warnings: [
       ...proxmoxErrors.map(({ line, message }) => `Line ${line}: ${message}`),

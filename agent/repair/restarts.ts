@@ -4,7 +4,7 @@ import { methodOf } from '../conf/effects.ts';
 import { configVersionOf, plannedChanges } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
 import { isBoundToOldAddress } from './addresses.ts';
-import type { KeyRepair } from './authkey.ts';
+import { hasHiddenKey, type KeyRepair } from './authkey.ts';
 import { haveSameSettings, listChanges } from './conf-files.ts';
 import { isRunning, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
 import { namesOf, type Member, type Partition, type Roster } from './members.ts';
@@ -16,6 +16,8 @@ export interface Restarts extends Findings {
   readonly staying: readonly Member[];
   /** Every other member. Those that run are all stopped before the first one starts. */
   readonly starting: readonly Member[];
+  /** They keep Corosync running, and stop Pacemaker until all nodes are online. */
+  readonly pausing: readonly Member[];
   readonly needsReload: boolean;
 }
 
@@ -45,7 +47,9 @@ export function planRestarts(situation: Situation): Restarts {
   const hasWrongKey = (partition: Partition): boolean =>
     key.isNew || (!partition.hasMajority && membersOf(partition).every((member) => key.receivers.includes(member)));
   const mayHaveOldKey = (partition: Partition): boolean =>
-    key.source !== null && partition.nodes.every((node) => node.key?.isNewerThanProcess === true);
+    key.source !== null &&
+    !hasHiddenKey(text) &&
+    partition.nodes.every((node) => node.key?.isNewerThanProcess === true);
   const rebound = members.filter(isBoundToOldAddress);
   const mustRestart = (partition: Partition): boolean =>
     rebound.length > 0 ||
@@ -87,18 +91,17 @@ export function planRestarts(situation: Situation): Restarts {
     ),
     ...starting.flatMap((member) => findStopObstacles(member, evidence)),
   ];
-  const interrupted = starting.filter(
-    ({ name, node }) => isRunning(node, 'pacemaker') && listResources(name, node).length > 0,
-  );
-  const confirmations = interrupted.map(({ name, node }) => ({
-    id: `stop-resources:${name}`,
-    text: `Pacemaker restarts on ${name}, which stops ${listed(listResources(name, node))} there until the cluster is back.`,
-  }));
+  // Pacemaker would get quorum with the first nodes that join, and fence those that the repair has yet to start.
+  const pausing =
+    anchor?.isQuorate === false && starting.length > 0
+      ? staying.filter(({ node }) => isRunning(node, 'pacemaker') && (evidence.kind !== 'agent' || node.hasSystemd))
+      : [];
+  const confirmations = confirmResourceStops([...pausing, ...starting], evidence);
   const warnings =
     first?.isQuorate === true && anchor === null
       ? ['Corosync restarts on all nodes, so the cluster has no quorum for some seconds.']
       : [];
-  return { anchor, staying, starting, needsReload, causes, blockers, confirmations, warnings };
+  return { anchor, staying, starting, pausing, needsReload, causes, blockers, confirmations, warnings };
 }
 
 function needsRestart(
@@ -117,12 +120,29 @@ function needsRestart(
 const listResources = (name: string, { ha }: NodeEvidence): string[] =>
   (ha?.resources ?? []).flatMap(({ id, nodes }) => (nodes.includes(name) ? id : []));
 
-function findStopObstacles({ name, node }: Member, { kind }: ClusterEvidence): string[] {
+function confirmResourceStops(
+  members: readonly Member[],
+  { kind }: ClusterEvidence,
+): Required<Findings>['confirmations'] {
+  const affected = members.filter(
+    ({ name, node }) => isRunning(node, 'pacemaker') && (kind === 'agent' || listResources(name, node).length > 0),
+  );
+  if (affected.length === 0) return [];
+  const ids = new Set(affected.flatMap(({ name, node }) => listResources(name, node)));
+  const resources = kind === 'agent' ? 'the HA resources' : listed([...ids].sort());
+  const text = `Pacemaker restarts on ${listed(namesOf(affected))}, which stops ${resources} there until the cluster is back.`;
+  return [{ id: 'stop-resources', text }];
+}
+
+function findStopObstacles({ name, node }: Member, { agentProgram, kind }: ClusterEvidence): string[] {
   if (!isRunning(node, 'corosync')) return [];
   const subject = `Corosync must restart on ${name}`;
   if (node.hasDlm) return [`${subject}, where DLM is running. Unmount its cluster file systems and stop DLM first.`];
-  if (kind === 'agent' && isRunning(node, 'pacemaker'))
-    return [`${subject}, where Pacemaker is running. Stop Pacemaker there first, and start it after the repair.`];
+  // With quorum, HA would move or shut down running guests. Without systemd, a stop also disables Pacemaker at boot.
+  if (kind === 'agent' && isRunning(node, 'pacemaker') && (node.ring?.isQuorate === true || !node.hasSystemd))
+    return [
+      `${subject}, where Pacemaker is running. First run "${agentProgram} service stop pacemaker" there, which moves or shuts down its HA guests. After the repair, run "${agentProgram} service start pacemaker".`,
+    ];
   if (node.ha?.isWatchdogArmed === true && node.ring?.isQuorate === true)
     return [
       `${subject}, whose HA watchdog resets it after 60 s without quorum. First run "systemctl stop pve-ha-lrm" on every node, then "systemctl stop pve-ha-crm". The guests keep running. Start both services after the repair.`,

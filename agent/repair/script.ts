@@ -21,7 +21,7 @@ function formatStep({ command, input, title, where }: RepairStep, index: number)
 // shellcheck skip: Its case items exist only at run time. repair-plan.test.ts runs the script.
 export function formatScript(
   clusterName: string,
-  { confirmations, steps, warnings }: Pick<RepairPlan, 'confirmations' | 'steps' | 'warnings'>,
+  { confirmations, notes, steps, warnings }: Pick<RepairPlan, 'confirmations' | 'notes' | 'steps' | 'warnings'>,
   logins: readonly HostLogin[],
 ): string {
   if (steps.length === 0) return '';
@@ -35,7 +35,7 @@ export function formatScript(
   });
   const confirm = `confirm() { printf '%s\\nType yes to confirm: ' "$1"; read -r answer; [ "$answer" = yes ]; }
 ${confirmations.map(({ text }) => `confirm ${quote(text)}\n`).join('')}`;
-  return `${[`Repairs the cluster ${clusterName}. Run it on a machine that can log in to the nodes. It stops at the first failure.`, ...warnings].map(comment).join('\n')}
+  return `${[`Repairs the cluster ${clusterName}. Run it on a machine that can log in to the nodes. It stops at the first failure.`, ...warnings, ...notes].map(comment).join('\n')}
 (
 set -e
 on() {

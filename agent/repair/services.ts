@@ -17,8 +17,10 @@ export const capitalize = (text: string): string =>
 export function listNeededServices(text: string, evidence: ClusterEvidence): ServiceName[] {
   // The package alone does not mean that the cluster uses Pacemaker.
   const usesPacemaker =
-    evidence.kind === 'pacemaker' &&
-    evidence.nodes.some((node) => isRunning(node, 'pacemaker') || (node.ha?.resources.length ?? 0) > 0);
+    evidence.kind === 'agent'
+      ? evidence.nodes.some(({ hasSystemd, services }) => hasSystemd && services.pacemaker !== undefined)
+      : evidence.kind === 'pacemaker' &&
+        evidence.nodes.some((node) => isRunning(node, 'pacemaker') || (node.ha?.resources.length ?? 0) > 0);
   const usesQDevice = model(parse(text)).quorum.device !== null && evidence.dialect !== 'bundled';
   return [
     ...(hasSharedConf(evidence) ? (['pmxcfs'] as const) : []),
@@ -47,12 +49,15 @@ export function checkServices(
   evidence: ClusterEvidence,
   isExplained: (member: Member) => boolean,
 ): Findings {
+  // On our agent, the evidence has Pacemaker only for the nodes that use it.
+  const isUnused = ({ services }: Member['node'], service: ServiceName): boolean =>
+    evidence.kind === 'agent' && service === 'pacemaker' && services.pacemaker === undefined;
   const causes = needed.flatMap((service): RepairCause[] => {
     const label = describeService(service, evidence);
     const masked = members.filter(({ node }) => node.services[service]?.boot === 'masked');
     const stopped = members.filter((member) => {
       const { node } = member;
-      if (isRunning(node, service) || masked.includes(member)) return false;
+      if (isRunning(node, service) || masked.includes(member) || isUnused(node, service)) return false;
       if (service === 'corosync') return !isExplained(member);
       return service === 'pmxcfs' || isRunning(node, 'corosync');
     });
@@ -68,7 +73,7 @@ export function checkServices(
   });
   const blockers = members.flatMap(({ name, node }) => [
     ...needed.flatMap((service) =>
-      node.services[service] === undefined
+      node.services[service] === undefined && !isUnused(node, service)
         ? `${capitalize(describeService(service, evidence))} is not installed on ${name}. Install it first.`
         : [],
     ),
@@ -85,9 +90,9 @@ export function checkServices(
     (member) =>
       member.node.services.corosync?.boot === 'disabled' && !shouldEnable(member, 'corosync', members, evidence),
   );
-  const warnings =
+  const notes =
     disabled.length === 0
       ? []
       : [`The cluster does not start at boot on ${listed(namesOf(disabled))}. The repair does not change that.`];
-  return { causes, blockers, warnings };
+  return { causes, blockers, notes };
 }

@@ -4,7 +4,7 @@
  */
 import { listed } from '../conf/named-node.ts';
 import { counted } from '../counted.ts';
-import type { KeyRepair } from './authkey.ts';
+import { hasHiddenKey, type KeyRepair } from './authkey.ts';
 import { formatCommand, formatQnetdCommand, formatReadKeyCommand, type CommandContext } from './commands.ts';
 import { isCopyOf } from './conf-files.ts';
 import { hasSharedConf, isRunning, type ClusterEvidence, type ServiceName } from './evidence.ts';
@@ -34,14 +34,28 @@ type Task = readonly [member: Member, action: RepairAction];
 const on = (members: readonly Member[], action: RepairAction): Task[] => members.map((member) => [member, action]);
 const when = (condition: boolean, tasks: readonly Task[]): readonly Task[] => (condition ? tasks : []);
 
-function listFileTasks({ evidence, key, members, services, text }: Decisions): Task[] {
-  const outdated = members.filter(({ node }) => !isCopyOf(node.diskConf, text, evidence));
+const listOutdated = ({ evidence, key, members, text }: Decisions): Member[] =>
+  members.filter(
+    (member) =>
+      !isCopyOf(member.node.diskConf, text, evidence) || (hasHiddenKey(text) && key.receivers.includes(member)),
+  );
+
+function listPreparations(decisions: Decisions): Task[] {
+  const { key, text } = decisions;
+  const outdated = listOutdated(decisions);
+  if (hasHiddenKey(text)) return on(outdated, { kind: 'check-file', digest: key.source?.node.inlineKeyDigest ?? null });
   const digest = key.isNew ? null : (key.source?.node.key?.digest ?? null);
   return [
     ...on(key.isNew && key.source !== null ? [key.source] : [], { kind: 'create-key' }),
     ...on(key.receivers, { kind: 'copy-key', digest }),
-    ...on(outdated, { kind: 'check-file' }),
-    ...on(outdated, { kind: 'install-file' }),
+    ...on(outdated, { kind: 'check-file', digest: null }),
+  ];
+}
+
+function listInstallations(decisions: Decisions): Task[] {
+  const { evidence, members, services } = decisions;
+  return [
+    ...on(listOutdated(decisions), { kind: 'install-file' }),
     ...services.flatMap((service) => [
       ...on(
         members.filter(({ node }) => node.services[service]?.boot === 'masked'),
@@ -55,19 +69,24 @@ function listFileTasks({ evidence, key, members, services, text }: Decisions): T
   ];
 }
 
-function listServiceTasks(decisions: Decisions): Task[] {
-  const { evidence, majority, members, merge, qdevice, removed, restarts, services, text } = decisions;
+function listChangeTasks(decisions: Decisions): Task[] {
+  const { evidence, key, majority, members, merge, qdevice, removed, restarts, services, text } = decisions;
   const { anchor, staying } = restarts;
   // Two nodes with quorum could otherwise write past the version of the copy that is to be kept.
   const starting = restarts.starting.toSorted((a, b) => Number(b === merge.keeper) - Number(a === merge.keeper));
   const leader = [...staying, ...starting].slice(0, 1);
   const stops = (service: ServiceName): Member[] =>
-    [...starting, ...(service === 'qdevice' ? qdevice.restarting : [])].filter(({ node }) => isRunning(node, service));
+    [
+      ...starting,
+      ...(service === 'qdevice' ? qdevice.restarting : []),
+      ...(service === 'pacemaker' ? restarts.pausing : []),
+    ].filter(({ node }) => isRunning(node, service));
   const starts = (service: ServiceName): Member[] =>
     [...staying, ...starting]
       .filter(
         (member) =>
           services.includes(service) &&
+          member.node.services[service] !== undefined &&
           (!isRunning(member.node, service) || (service !== 'pmxcfs' && stops(service).includes(member))),
       )
       .sort((a, b) => Number(b === merge.keeper) - Number(a === merge.keeper));
@@ -76,19 +95,24 @@ function listServiceTasks(decisions: Decisions): Task[] {
   // A write on another node could come before the merge, and be lost in it.
   const publisher = merge.keeper === null ? leader : [merge.keeper];
   const sharedCopy = publisher[0]?.node.sharedConf ?? null;
-  const needsPublishing = hasSharedConf(evidence) && majority.willBeQuorate && !isCopyOf(sharedCopy, text, evidence);
+  const mayHaveOtherKey = hasHiddenKey(text) && key.receivers.length > 0;
+  const needsPublishing =
+    hasSharedConf(evidence) && majority.willBeQuorate && (mayHaveOtherKey || !isCopyOf(sharedCopy, text, evidence));
   const regainsQuorum = majority.willBeQuorate && (anchor?.isQuorate !== true || starting.length > 0);
   const voters = qdevice.startsServer ? members : starts('qdevice');
   const withCib = members.filter(({ node }) => node.store !== null);
+  const stoppedCibs = withCib.filter((member) => starts('pacemaker').includes(member));
   // A running Pacemaker passes the removal on to the others.
-  const removers = [
-    ...withCib.filter((member) => starts('pacemaker').includes(member)),
-    ...withCib.filter((member) => !starts('pacemaker').includes(member)).slice(0, 1),
-  ];
+  const runningCibs = withCib.filter((member) => !stoppedCibs.includes(member)).slice(0, 1);
+  const removeOn = (some: readonly Member[]): readonly Task[] =>
+    when(removed.length > 0, on(some, { kind: 'remove-nodes', names: removed }));
+  const isPacemaker = evidence.kind === 'pacemaker';
   return [
-    ...(['pacemaker', 'qdevice', 'corosync'] as const).flatMap((service) =>
-      on(stops(service), { kind: 'stop', service }),
-    ),
+    ...on(stops('pacemaker'), { kind: 'stop', service: 'pacemaker' }),
+    // Once the file is installed, a new plan after an interruption would no longer know of the removed nodes.
+    ...removeOn(isPacemaker ? stoppedCibs : []),
+    ...listInstallations(decisions),
+    ...(['qdevice', 'corosync'] as const).flatMap((service) => on(stops(service), { kind: 'stop', service })),
     ...(merge.keeper === null || merge.raiseTo === null
       ? []
       : on([merge.keeper], { kind: 'prefer-data', count: merge.raiseTo })),
@@ -103,13 +127,7 @@ function listServiceTasks(decisions: Decisions): Task[] {
     ...(majority.expectedVotes === null ? [] : on(leader, { kind: 'expect-votes', count: majority.expectedVotes })),
     ...when(regainsQuorum, on(leader, { kind: 'wait-for-quorum' })),
     ...when(needsPublishing, on(publisher, { kind: 'publish-file' })),
-    ...when(
-      removed.length > 0,
-      on(evidence.kind === 'agent' ? leader : evidence.kind === 'pacemaker' ? removers : [], {
-        kind: 'remove-nodes',
-        names: removed,
-      }),
-    ),
+    ...removeOn(evidence.kind === 'agent' ? leader : isPacemaker ? runningCibs : []),
     ...on(starts('pacemaker'), { kind: 'start', service: 'pacemaker' }),
     ...on(starts('pacemaker'), { kind: 'wait-for-pacemaker' }),
   ];
@@ -117,7 +135,7 @@ function listServiceTasks(decisions: Decisions): Task[] {
 
 export function listSteps(decisions: Decisions): RepairStep[] {
   const { evidence, key, members, qdevice, text } = decisions;
-  const changes = [...listFileTasks(decisions), ...listServiceTasks(decisions)];
+  const changes = [...listPreparations(decisions), ...listChangeTasks(decisions)];
   const isChanging = changes.some(([, { kind }]) => !kind.startsWith('wait-'));
   const { qnetd } = evidence;
   const startsServer = qdevice.startsServer && qnetd !== null;
@@ -128,7 +146,7 @@ export function listSteps(decisions: Decisions): RepairStep[] {
     hostId: node.hostId,
     command: formatCommand(action, node, decisions),
     input:
-      action.kind === 'copy-key' && key.source !== null
+      (action.kind === 'copy-key' || (action.kind === 'check-file' && action.digest !== null)) && key.source !== null
         ? {
             where: key.source.name,
             hostId: key.source.node.hostId,

@@ -87,6 +87,7 @@ const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.star
     </div>
     <section v-if="plan.steps.length > 0" class="stack-1">
       <h3 class="heading">Steps <span class="note muted">· no automatic rollback</span></h3>
+      <p v-if="plan.notes.length > 0" class="muted" data-testid="repair-notes">{{ plan.notes.join(' ') }}</p>
       <RepairStepList :steps="plan.steps" />
     </section>
   </div>

@@ -4,8 +4,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { setValue } from '../../../agent/conf/index.ts';
 import { AGENT_PROGRAM } from '../../../agent/os/engine-preference.ts';
 import { HostApp } from '../../../electron/host/app.ts';
+import { must } from '../../../electron/lab/run.ts';
 import { LabNodes, until, whyNoLab } from '../lab-nodes.ts';
 import { RepairThroughApp } from './repair-through-app.ts';
 
@@ -16,6 +18,7 @@ describe('the repair of a cluster with our agent', { skip: whyNoLab }, () => {
   const settings = mkdtempSync(join(tmpdir(), 'ringmaster-repair-'));
   let backend: HostApp;
   let app: RepairThroughApp;
+  let ssh: string;
 
   async function checkAfterReboot(names: readonly string[]): Promise<void> {
     await lab.together(...names.map((name) => ['kill', name]));
@@ -33,6 +36,7 @@ describe('the repair of a cluster with our agent', { skip: whyNoLab }, () => {
 
   before(async () => {
     const { identityFile, knownHostsFile, nodes, user } = await lab.formed();
+    ssh = `ssh -F none -o BatchMode=yes -o IdentitiesOnly=yes -o UserKnownHostsFile=${knownHostsFile}`;
     backend = new HostApp({
       settingsDirectory: settings,
       knownHostsFile,
@@ -56,6 +60,16 @@ describe('the repair of a cluster with our agent', { skip: whyNoLab }, () => {
     const { backupDirectory } = await app.repair(['authkey', 'invalid-file']);
     assert.match(lab.run('pve2', `ls ${backupDirectory}`), /^config\.db$/m);
     await checkAfterReboot(NODES);
+  });
+
+  test('the copied script installs an edit on all nodes and in /etc/pve', async () => {
+    lab.run('pve3', `${AGENT_PROGRAM} service stop engine`);
+    const { conf } = await app.plan(['service-stopped']);
+    const plan = await app.plan(['service-stopped'], { text: setValue(conf.text, 'totem', 'token', '3500') });
+    assert.ok(plan.steps.some(({ action }) => action.kind === 'publish-file'));
+    await must('env', [`SSH=${ssh}`, 'sh', '-c', plan.script]);
+    await checkAfterReboot(NODES);
+    assert.equal(lab.run('pve3', 'cat /etc/pve/corosync.conf'), plan.conf.text);
   });
 
   test('two lost nodes of three are removed for good', async () => {

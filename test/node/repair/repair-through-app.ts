@@ -3,19 +3,14 @@ import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { until } from '../../../agent/os/wait.ts';
 import { buildPage } from '../../../build/page.ts';
-import type {
-  CauseKind,
-  MissingNodesChoice,
-  OperationView,
-  RepairRequest,
-  ReviewedRepair,
-} from '../../../electron/host/api.ts';
+import type { CauseKind, OperationView, RepairRequest, ReviewedRepair } from '../../../electron/host/api.ts';
 import type { HostApp } from '../../../electron/host/app.ts';
 import { serveBrowser } from '../../../electron/host/web/server.ts';
 import { fragmentOf } from '../../../renderer/routing/address.ts';
 import { openPage, project, type OpenPage } from '../../e2e/app.ts';
 import { repairByClicks } from '../../e2e/repair/repair-by-clicks.ts';
 
+const POLL_MS = 250;
 const PLAN_MS = 60_000;
 const REPAIR_MS = 400_000;
 
@@ -32,9 +27,14 @@ const describePlan = ({ blockers, causes, nodes, steps, warnings }: ReviewedRepa
     1,
   );
 
+const describeSteps = ({ steps }: OperationView): string =>
+  steps.map(({ output, state, title, where }) => `${state} ${where}: ${title} ${output.join(' | ')}`).join('\n');
+
 export class RepairThroughApp {
   readonly #app: HostApp;
   readonly #name: string;
+  #server: Awaited<ReturnType<typeof serveBrowser>> | undefined;
+  #view: OpenPage | undefined;
 
   constructor(app: HostApp, clusterName: string) {
     this.#app = app;
@@ -90,10 +90,7 @@ export class RepairThroughApp {
 
   async run(plan: ReviewedRepair, request: RepairRequest = {}): Promise<OperationView> {
     const view = await this.attempt(plan, request);
-    const steps = view.steps.map(
-      ({ output, state, title, where }) => `${state} ${where}: ${title} ${output.join(' | ')}`,
-    );
-    assert.equal(view.state, 'done', `${view.error}\n${steps.join('\n')}\n${describePlan(plan)}`);
+    assert.equal(view.state, 'done', `${view.error}\n${describeSteps(view)}\n${describePlan(plan)}`);
     return view;
   }
 
@@ -103,24 +100,55 @@ export class RepairThroughApp {
     return plan;
   }
 
-  /** Returns the plan that the page has run. The browser is open only for this repair. */
-  async repairInPage(causes: readonly CauseKind[], missingNodes?: MissingNodesChoice): Promise<ReviewedRepair> {
-    const staticDirectory = await buildPage(project);
-    await this.plan(causes, { missingNodes });
+  /** Returns the plan that the page has run, and prints the clicks and the seconds since the first one. Call `close` in the end. */
+  async repairInPage(causes: readonly CauseKind[], request: RepairRequest = {}): Promise<ReviewedRepair> {
+    this.#server ??= await serveBrowser(this.#app, { staticDirectory: await buildPage(project) });
+    this.#view ??= await openPage('about:blank');
+    const { complaints, page } = this.#view;
+    const expected = await this.plan(causes, request);
     const planning = mock.method(this.#app.api, 'planRepair');
-    const server = await serveBrowser(this.#app, { staticDirectory });
-    let view: OpenPage | undefined;
+    let lastFaultMs = 0;
+    /** The title of the running step, at each poll. */
+    const polls: string[] = [];
+    const watching = setInterval(() => {
+      const { clusters, operations } = this.#app.snapshot();
+      polls.push(
+        ...operations.flatMap(({ steps }) => steps.flatMap(({ state, title }) => (state === 'running' ? title : []))),
+      );
+      const cluster = clusters.find(({ name }) => name === this.#name);
+      const online = cluster?.members.filter(({ state }) => state === 'member').length ?? 0;
+      const wanted = expected.nodes.filter(({ hostId }) => hostId !== null).length;
+      if (cluster?.quorum.quorate !== true || online < wanted) lastFaultMs = Date.now();
+    }, POLL_MS);
     try {
-      view = await openPage(server.address());
+      await page.goto(this.#server.address());
       const fragment = fragmentOf({ screen: 'topology', rest: '', cluster: this.#clusterId, query: {} });
-      await view.page.evaluate(`location.hash = ${JSON.stringify(fragment)}`);
-      await repairByClicks(view, causes, missingNodes);
-      assert.deepEqual(view.complaints, []);
+      await page.evaluate(`location.hash = ${JSON.stringify(fragment)}`);
+      const { clicks, startedMs } = await repairByClicks(this.#view, causes, request);
+      const since = (ms: number): number => Math.max(0, Math.round((ms - startedMs) / 1000));
+      const slowest = [...Map.groupBy(polls, String)]
+        .sort(([, a], [, b]) => b.length - a.length)
+        .slice(0, 3)
+        .map(([title, { length }]) => `${title}: ${Math.round((length * POLL_MS) / 1000)} s`);
+      console.log(
+        `Repaired ${causes.join(' and ')}: ${clicks} clicks, quorate with all nodes after ${since(lastFaultMs)} s, done after ${since(Date.now())} s (${slowest.join('; ')})`,
+      );
+      assert.deepEqual(complaints, []);
       return (await planning.mock.calls.at(-1)?.result) ?? assert.fail('the page has asked for no plan');
+    } catch (error) {
+      const operation = this.#app.snapshot().operations.toSorted((a, b) => b.startedMs - a.startedMs)[0];
+      console.log(`${describePlan(expected)}\n${operation === undefined ? '' : describeSteps(operation)}`);
+      throw error;
     } finally {
+      clearInterval(watching);
       planning.mock.restore();
-      await view?.close();
-      await server.close();
+      // An open page would use processor time while the nodes reboot.
+      await page.goto('about:blank');
     }
+  }
+
+  async close(): Promise<void> {
+    await this.#view?.close();
+    await this.#server?.close();
   }
 }

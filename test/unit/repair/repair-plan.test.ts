@@ -163,10 +163,9 @@ test('a restart that would lose a quorum of lowered votes is refused unless they
 });
 
 test('the plan says what HA will fence and start', () => {
-  assert.match(
-    deadPeer('pacemaker').plan({ missingNodes: 'temporary' }).warnings.join(),
-    /Pacemaker fences n2.*Pacemaker starts web/,
-  );
+  const lowered = deadPeer('pacemaker').plan({ missingNodes: 'temporary' });
+  assert.match(lowered.warnings.join(), /Pacemaker fences n2/);
+  assert.match(lowered.notes.join(), /Pacemaker starts web/);
   const cluster = deadPeer('proxmox');
   const ha = { resources: [{ id: 'vm:100', nodes: ['n2'] }], hasFencing: true, isWatchdogArmed: false };
   const { warnings } = cluster.plan(
@@ -258,7 +257,7 @@ test('a QDevice that does not vote gets its client started, its votes corrected,
   );
 });
 
-test('votes are not lowered beside a QDevice that cannot vote, and the last node drops the QDevice', () => {
+test('a QDevice that cannot vote is removed to lower the votes, unless the missing node is connected to its server', () => {
   const cluster = new SimulatedCluster('plain', 2);
   cluster.write(cluster.node(0), withDevice(cluster.conf, '192.0.2.9'));
   cluster.reboot();
@@ -267,9 +266,18 @@ test('votes are not lowered beside a QDevice that cannot vote, and the last node
     reachesQnetd: false,
     services: { ...services, qdevice: { isRunning: true, boot: 'enabled' } },
   }));
+  assert.match(cluster.plan({}, evidence).conf.text, /device/);
+  const lowered = cluster.plan({ missingNodes: 'temporary' }, evidence);
+  assert.match(lowered.warnings.join(), /The QDevice is removed/);
+  assert.deepEqual(
+    [lowered.conf.text.includes('device'), changesOf(lowered).at(-1), lowered.confirmations.map(({ id }) => id)],
+    [false, 'n1 expect-votes', ['powered-off:n2']],
+  );
+  const login = { hostId: 'q', hostname: 'q', sshArguments: [], needsSudo: false, hasSystemd: true };
+  const qnetd = { ...login, service: { isRunning: true, boot: null }, clients: [2] };
   assert.match(
-    cluster.plan({ missingNodes: 'temporary' }, evidence).blockers.join(),
-    /while the QDevice is configured/,
+    cluster.plan({ missingNodes: 'permanent' }, { ...evidence, qnetd }).blockers.join(),
+    /^n2 is running: it is connected to the QDevice server/,
   );
   const plan = cluster.plan({ missingNodes: 'permanent' }, evidence);
   assert.deepEqual(changesOf(plan), ['n1 install-file', 'n1 stop qdevice', 'n1 stop corosync', 'n1 start corosync']);
@@ -286,7 +294,62 @@ test('a key inside corosync.conf is hidden, and the placeholder is never install
     hideInlineKey(withTypo(cluster.conf).replace('secauth: on', `secauth: on\n  key: ${secret}`)),
   );
   cluster.reboot();
-  assert.match(cluster.plan().blockers.join(), /holds the cluster key/);
+  assert.match(cluster.plan().blockers.join(), /totem\.key could not be read from any node\. Delete the line/);
+  const evidence = cluster.evidence(({ hostname }) => ({ inlineKeyDigest: hostname === 'n2' ? 'abc' : null }));
+  const uploads = cluster.plan({}, evidence).steps.filter(({ action }) => action.kind === 'check-file');
+  assert.deepEqual(
+    uploads.map(({ command, input }) => [input?.where, command.includes(`key: '"$key"'`), command.includes('hidden')]),
+    Array.from({ length: 2 }, () => ['n2', true, false]),
+  );
+});
+
+test('Pacemaker without quorum stops until all nodes are online, because it would fence the last one', () => {
+  const cluster = new SimulatedCluster('pacemaker', 3);
+  for (const index of [1, 2]) cluster.stop(cluster.node(index));
+  assert.deepEqual(changesOf(cluster.plan()), [
+    ...['n1 stop pacemaker', 'n2 start corosync', 'n3 start corosync'],
+    ...['n1 start pacemaker', 'n2 start pacemaker', 'n3 start pacemaker'],
+  ]);
+});
+
+test('lost nodes leave a stopped CIB before they leave the file, so that an interruption cannot keep them there', () => {
+  assert.deepEqual(changesOf(deadPeer('pacemaker').plan({ missingNodes: 'permanent' })).slice(0, 3), [
+    'n1 stop pacemaker',
+    'n1 remove-nodes',
+    'n1 install-file',
+  ]);
+});
+
+test('on our agent, Pacemaker restarts on a node without quorum, and the plan names the commands for any other', () => {
+  const cluster = new SimulatedCluster('agent', 3);
+  const planWith = (isRunning: boolean, hasSystemd = true): RepairPlan =>
+    cluster.plan(
+      {},
+      cluster.evidence(({ hostname, services }) => ({
+        hasSystemd,
+        services: { ...services, pacemaker: { isRunning: isRunning || hostname !== 'n3', boot: null } },
+      })),
+    );
+  assert.deepEqual(changesOf(planWith(false)), ['n3 start pacemaker']);
+  FAULTS['other key'](cluster, cluster.node(2));
+  const { confirmations, script } = planWith(true);
+  assert.match(script, /systemctl stop pacemaker\n.*service stop engine\n.*systemctl start pacemaker/s);
+  assert.match(confirmations.map(({ text }) => text).join(), /^Pacemaker restarts on n3/);
+  assert.match(planWith(true, false).blockers.join(), /on n3, .*First run "\/opt\/agent service stop pacemaker"/);
+  FAULTS['one address'](cluster, cluster.node(2));
+  assert.match(planWith(true).blockers.join(), /on n1, .*First run "\/opt\/agent service stop pacemaker"/);
+});
+
+test('a merge that loses nothing is no warning, and lowered votes warn of the merge that comes later', () => {
+  const cluster = new SimulatedCluster('proxmox', 3);
+  cluster.stop(cluster.node(2));
+  const { notes, warnings } = cluster.plan();
+  assert.match(notes.join(), /nothing is lost/);
+  assert.deepEqual(warnings, []);
+  assert.match(
+    deadPeer('proxmox').plan({ missingNodes: 'temporary' }).warnings.join(),
+    /When n2 is back, the config\.db with the most writes replaces all others/,
+  );
 });
 
 test(
@@ -311,7 +374,7 @@ test(
     ];
     const script = formatScript(
       'a\nexit',
-      { steps, warnings: ['one\nexit'], confirmations: [{ id: '', text: "It's off." }] },
+      { steps, notes: [], warnings: ['one\nexit'], confirmations: [{ id: '', text: "It's off." }] },
       [{ hostId: 'a', sshArguments: ['-c'], needsSudo: false, hasSystemd: false }],
     );
     // "sh -c" stands in for ssh, which also hands its last argument to a shell.

@@ -223,6 +223,7 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
               changedAt: key === 'first key' ? 1 : 2,
               isNewerThanProcess: loaded !== null && loaded.key !== key,
             },
+      inlineKeyDigest: null,
       services: Object.fromEntries(
         this.#services.map((name) => [
           name,

@@ -10,13 +10,14 @@ import { findKeyFile } from '../../../../agent/repair/authkey.ts';
 import { fixSyntax, recoverRunningConfs } from '../../../../agent/repair/conf-files.ts';
 import type { ClusterEvidence, HostLogin, NodeEvidence } from '../../../../agent/repair/evidence.ts';
 import { isMembershipChanging, matchNodes, shortName } from '../../../../agent/repair/members.ts';
+import { quote } from '../../../../agent/shell-word.ts';
 import type { ClusterView, ConnectionState } from '../../api.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { dialectOf } from '../../inspect/read-versions.ts';
 import { listLookupQuestions, listStateQuestions, SERVICES_SCRIPT, type Lookups } from './questions.ts';
-import { hasSystemd, readEvidence, readService, type Answers } from './read-evidence.ts';
+import { hasSystemd, readEvidence, readQnetdClients, readService, type Answers } from './read-evidence.ts';
 
 const QUESTION_S = 20;
 const ALL_MS = 120_000;
@@ -105,7 +106,7 @@ function listLookups(evidence: ClusterEvidence, draft: string | undefined, stopp
   };
 }
 
-async function inspectQnetd(fleet: Fleet, address: string | undefined): Promise<ClusterEvidence['qnetd']> {
+async function inspectQnetd(fleet: Fleet, address: string, clusterName: string): Promise<ClusterEvidence['qnetd']> {
   const view = fleet
     .hosts()
     .find(
@@ -114,10 +115,15 @@ async function inspectQnetd(fleet: Fleet, address: string | undefined): Promise<
     );
   const host = view === undefined ? null : fleet.host(view.id);
   if (host === null || !(await responds(host))) return null;
-  const output = textOf(await ask(host, [{ name: 'services', command: SERVICES_SCRIPT }]), 'services') ?? '';
+  const answers = await ask(host, [
+    { name: 'services', command: SERVICES_SCRIPT },
+    { name: 'clients', command: `corosync-qnetd-tool -l -c ${quote(clusterName)}` },
+  ]);
+  const output = textOf(answers, 'services') ?? '';
   const service = readService(output, 'corosync-qnetd');
   if (service === undefined) return null;
-  return { ...describeLogin(host), hasSystemd: hasSystemd(output), hostname: host.entry.name, service };
+  const clients = readQnetdClients(textOf(answers, 'clients') ?? '');
+  return { ...describeLogin(host), hasSystemd: hasSystemd(output), hostname: host.entry.name, service, clients };
 }
 
 /** `draft`: the administrator's edit, whose host names are resolved too. */
@@ -170,7 +176,7 @@ export async function collectEvidence(fleet: Fleet, clusterId: string, draft?: s
   const lookups = listLookups(partial, draft, stopped);
   const more = listLookupQuestions(lookups);
   const [qnetd, nodes] = await Promise.all([
-    kind === 'agent' || lookups.qnetd === null ? null : inspectQnetd(fleet, lookups.qnetd.host),
+    kind === 'agent' || lookups.qnetd === null ? null : inspectQnetd(fleet, lookups.qnetd.host, view.name),
     Promise.all(
       states.map(async ({ answers, host }) =>
         addSharedConf(read(host, new Map([...answers, ...(await ask(host, more))]), [...questions, ...more]), host),

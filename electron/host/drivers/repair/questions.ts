@@ -13,12 +13,17 @@ const ifExists = (path: string, command: string): string =>
 
 const readFile = (path: string): string => ifExists(path, 'cat "$file"');
 
-/** Prints a line for each unit: its name, whether it runs, whether it is installed, and its state at boot. */
+/**
+ * Prints a line for each unit: its name, whether it runs, whether it is installed, and its state at boot. Another plan may be running
+ * `corosync -t` at the same moment.
+ */
 export const SERVICES_SCRIPT = `[ ! -d /run/systemd/system ] || echo systemd
 for unit in ${Object.values(UNITS).join(' ')} corosync-qnetd dlm; do
   case $unit in pacemaker) process=pacemakerd ;; pve-cluster) process=pmxcfs ;; dlm) process=dlm_controld ;; *) process=$unit ;; esac
   running=no installed=no boot=
-  ! pidof "$process" >/dev/null || running=yes
+  for pid in $(pidof "$process"); do
+    tr '\\0' ' ' 2>/dev/null < "/proc/$pid/cmdline" | grep -qv 'corosync -t' && running=yes
+  done
   [ ! -e "/etc/init.d/$unit" ] || installed=yes
   if [ -d /run/systemd/system ]; then
     boot=$(systemctl show -p UnitFileState "$unit.service" | sed 's/^.*=//')
@@ -80,6 +85,10 @@ export function listStateQuestions({ dialect, kind }: Pick<ClusterEvidence, 'dia
     started: dialect !== 'bundled' && 'date +%s; ps -o etimes= -C corosync',
     check: dialect === 'corosync3' && 'corosync -t',
     pacemaker: kind === 'agent' && 'pidof pacemakerd',
+    'ha-enabled':
+      kind === 'agent' &&
+      dialect !== 'bundled' &&
+      `[ -d /run/systemd/system ] && systemctl is-enabled pacemaker && grep -q '<primitive ' ${CIB_FILE}`,
     store: kind === 'proxmox' && PVE_STORE_SCRIPT,
     cib: kind === 'pacemaker' && CIB_SCRIPT,
     monitor: kind === 'pacemaker' && 'pidof pacemakerd >/dev/null && timeout 10 crm_mon -1 --output-as=xml',

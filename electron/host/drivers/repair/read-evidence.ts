@@ -1,4 +1,5 @@
 /** Turns a host's answers into the evidence for a repair. An answer that did not come is a gap, never a "no". Pure. */
+import { hash } from 'node:crypto';
 import { readAddresses } from '../../../../agent/health/readers/machine-questions.ts';
 import { knetLinks, readCmap, runtimeMembers } from '../../../../agent/health/readers/read-cmap.ts';
 import { textOf, type Answer } from '../../../../agent/health/readers/sections.ts';
@@ -50,6 +51,10 @@ export function readService(output: string, unit: string): ServiceEvidence | und
 }
 
 export const hasSystemd = (servicesOutput: string): boolean => servicesOutput.startsWith('systemd\n');
+
+/** Reads the output of `corosync-qnetd-tool -l`. */
+export const readQnetdClients = (output: string): number[] =>
+  [...output.matchAll(/^\s+Node ID (\d+):/gm)].map(([, nodeId]) => Number(nodeId));
 
 function readRing(answers: Answers, cmap: ReadonlyMap<string, string>): RingEvidence | null {
   const quorum = readQuorumTool(outputOf(answers, 'quorum'));
@@ -107,6 +112,7 @@ function readAgentState(
     boot: null,
   });
   const isUp = engine !== null && engine.state.kind !== 'down';
+  const runsPacemaker = textOf(answers, 'pacemaker') !== null;
   return {
     hasSystemd: supervision === 'systemd',
     hasDlm: false,
@@ -114,7 +120,9 @@ function readAgentState(
       corosync: { isRunning: isUp || service('engine').isRunning, boot: null },
       pmxcfs: service('pmxcfs'),
       ...(engine?.engine === 'corosync' && { qdevice: service('qdevice') }),
-      ...(textOf(answers, 'pacemaker') !== null && { pacemaker: { isRunning: true, boot: null } }),
+      ...((runsPacemaker || textOf(answers, 'ha-enabled') !== null) && {
+        pacemaker: { isRunning: runsPacemaker, boot: null },
+      }),
     },
     addresses: addresses.map(({ address, interface: name, prefix }) => ({
       address,
@@ -147,6 +155,12 @@ function readKey(answers: Answers): NodeEvidence['key'] {
   // Both times are whole seconds.
   const isNewerThanProcess = now !== undefined && age !== undefined && Number(changedAt) > now - age + 2;
   return { digest, bytes: Number(bytes), changedAt: Number(changedAt), isNewerThanProcess };
+}
+
+/** Gives the same digest as sha256sum of the output of `formatReadKeyCommand`. */
+function digestInlineKey(conf: string): string | null {
+  const key = [...conf.matchAll(/^[ \t]*key[ \t]*:[ \t]*(\S+)/gm)].at(-1)?.[1];
+  return key === undefined ? null : hash('sha256', `${key}\n`).slice(0, 12);
 }
 
 function listGaps(answers: Answers, asked: readonly string[]): string[] {
@@ -189,7 +203,7 @@ export function readEvidence(
     diskDigest: /^[0-9a-f]{64}/.exec(textOf(answers, 'digest') ?? '')?.[0] ?? null,
     sharedConf: hide(pve?.sharedConf ?? textOf(answers, 'shared')),
     backupConf: hide(textOf(answers, 'backup')),
-    draftedConf: textOf(answers, 'conf')?.trim() === '' ? draftConfFromCib(textOf(answers, 'cib') ?? '') : null,
+    draftedConf: (textOf(answers, 'conf') ?? '').trim() === '' ? draftConfFromCib(textOf(answers, 'cib') ?? '') : null,
     startCheck:
       check?.kind === 'said'
         ? {
@@ -205,6 +219,7 @@ export function readEvidence(
     ),
     hostsFile: textOf(answers, 'hosts') ?? '',
     key: readKey(answers),
+    inlineKeyDigest: digestInlineKey(textOf(answers, 'conf') ?? ''),
     isLocalMode: pve?.isLocalMode === true,
     reachesQnetd:
       qnetd === undefined || qnetd.kind === 'missing' || qnetd.kind === 'cut'

@@ -1,12 +1,14 @@
 /**
- * Breaks a Proxmox VE cluster by hand, repairs it through the app, and reboots every node. RINGMASTER_TEST_PMXCFS and
+ * Breaks a Proxmox VE cluster by hand, repairs it by clicks in the page, and reboots every node. RINGMASTER_TEST_PMXCFS and
  * RINGMASTER_TEST_PVECM name the real programs.
  */
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { after, afterEach, before, describe, test } from 'node:test';
 import {
   configVersionOf,
   raiseConfigVersion,
+  removeKey,
   setConfigVersion,
   setValue,
   withDevice,
@@ -52,7 +54,9 @@ describe('the repair of a Proxmox VE cluster', { skip: whyNoProxmoxCluster }, ()
   }
 
   async function addQDevice(): Promise<string> {
-    const conf = raise(withDevice(await readConf(), cluster.qnetdAddress).replace('tls: on', 'tls: off'));
+    const conf = raise(
+      withDevice(removeKey(await readConf(), 'totem', 'key'), cluster.qnetdAddress).replace('tls: on', 'tls: off'),
+    );
     await cluster.reset({ conf, hasQDevice: true, isEnabledAtBoot: true });
     return conf;
   }
@@ -94,9 +98,12 @@ describe('the repair of a Proxmox VE cluster', { skip: whyNoProxmoxCluster }, ()
     firstConf = setConfigVersion(firstConf, (configVersionOf(firstConf) ?? 0) + 50);
     await cluster.reset({ conf: firstConf, hasQDevice: false, isEnabledAtBoot: true });
   });
-  after(() => on?.remove());
+  after(async () => {
+    await app?.close();
+    await on?.remove();
+  });
 
-  test('a typo that has stopped Corosync everywhere, on first contact', async () => {
+  test('the ordinary case, on first contact: a typo that has stopped Corosync everywhere', async () => {
     const typo = raise(await readConf()).replace('}\n\nquorum', '\nquorum');
     await cluster.writeSharedConf('pve1', typo);
     for (const name of NODES) await waitFor(name, `cmp ${LOCAL_CONF} ${SHARED_CONF} && ! corosync -t`);
@@ -140,7 +147,7 @@ describe('the repair of a Proxmox VE cluster', { skip: whyNoProxmoxCluster }, ()
     await run('pve3', `sed -i '/token: 3500/d; s/config_version: .*/config_version: 1/' ${LOCAL_CONF}`);
     await app.plan(['files-differ']);
     await run('pve3', 'service pve-cluster stop');
-    await app.repair(['files-differ', 'service-stopped']);
+    await app.repairInPage(['files-differ', 'service-stopped']);
     await checkAfterReboot(text);
   });
 
@@ -157,11 +164,11 @@ describe('the repair of a Proxmox VE cluster', { skip: whyNoProxmoxCluster }, ()
         await on.app.api.cancel(id).catch(() => undefined);
     });
     assert.equal(state, 'cancelled');
-    const again = await until('a plan', WAIT_MS, async () => {
+    const { causes } = await until('a plan', WAIT_MS, async () => {
       const next = await on.app.api.planRepair(on.cluster.id, {});
       return next.steps.length > 0 && next.nodes.every((node) => node.state !== 'quorate') && next;
     });
-    await app.run(again);
+    const again = await app.repairInPage([...new Set(causes.map(({ kind }) => kind))]);
     assert.match(again.conf.text, /ring0_addr: 192\.168\.231\.33\n/);
     await checkAfterReboot(again.conf.text);
   });
@@ -172,36 +179,53 @@ describe('the repair of a Proxmox VE cluster', { skip: whyNoProxmoxCluster }, ()
     for (const name of NODES) await moveTo(name, `192.168.232.${name.at(-1)}`);
     await run('pve1', 'echo 192.168.231.2 pve2.old >> /etc/hosts');
     await reboot();
-    const { conf, warnings } = await app.repair(['address-changed'], { text: edited });
+    const { conf, warnings } = await app.repairInPage(['address-changed'], { text: edited });
     assert.match(warnings.join(), /\/etc\/hosts on pve1 maps pve2 to 192\.168\.231\.2/);
     await checkAfterReboot(conf.text);
     assert.match(await run('pve3', 'corosync-cfgtool -s'), /192\.168\.232\.3/);
   });
 
-  test('a node with another authkey, which has made more writes alone than the majority', async () => {
+  test('a node with another authkey, which has made more writes alone than the majority, and a typo while Corosync runs', async () => {
     await connect();
     await run('pve3', 'service corosync stop; corosync-keygen; service corosync start');
     await waitFor('pve3', 'corosync-quorumtool -e 1; echo > /etc/pve/only-on-pve3');
     await run('pve3', 'for n in $(seq 100); do echo $n > /etc/pve/only-on-pve3; done');
     await waitFor('pve1', 'echo kept > /etc/pve/of-the-majority');
-    const plan = await app.plan(['authkey']);
+    await cluster.writeSharedConf('pve1', `${raise(await readConf())}}\n`);
+    const plan = await app.plan(['authkey', 'invalid-file']);
     assert.match(plan.confirmations.map(({ text }) => text).join(), /config\.db of pve3 has: only-on-pve3\./);
     assert.match((await app.attempt(plan, {}, [])).error ?? '', /^Confirm this first/);
-    await app.run(plan);
-    await checkAfterReboot(plan.conf.text);
+    const { conf } = await app.repairInPage(['authkey', 'invalid-file']);
+    await checkAfterReboot(conf.text);
     assert.equal(await run('pve3', 'cat /etc/pve/of-the-majority; [ ! -e /etc/pve/only-on-pve3 ]'), 'kept\n');
   });
 
-  test('a QDevice whose client is stopped', async () => {
+  test('a node with another key in totem.key, whose config.db is chosen although the majority has more writes', async () => {
+    await connect();
+    const key = randomBytes(96).toString('base64');
+    const text = raise(setValue(await readConf(), 'totem', 'key', key));
+    await cluster.reset({ conf: text, hasQDevice: false, isEnabledAtBoot: true });
+    await run('pve3', `service corosync stop; sed -i 's/ key: / key: x/' ${LOCAL_CONF}; service corosync start`);
+    await waitFor('pve3', 'corosync-quorumtool -e 1; echo kept > /etc/pve/of-the-minority');
+    await waitFor('pve1', 'echo > /etc/pve/discarded');
+    await run('pve1', 'for n in $(seq 50); do echo $n > /etc/pve/discarded; done');
+    const plan = await app.repairInPage(['authkey'], { keepDataOf: 'pve3' });
+    assert.match(plan.confirmations.map((found) => found.text).join(), /config\.db of pve1 and pve2 has: discarded\./);
+    assert.ok(!JSON.stringify([plan, on.app.snapshot().operations]).includes(key.slice(0, 40)));
+    await checkAfterReboot(text);
+    assert.equal(await run('pve1', 'cat /etc/pve/of-the-minority; [ ! -e /etc/pve/discarded ]'), 'kept\n');
+  });
+
+  test('a QDevice whose client is stopped, and no authkey on any node', async () => {
     await connect();
     const conf = await addQDevice();
-    await cluster.runOnAll('service corosync-qdevice stop');
-    await app.repair(['qdevice']);
+    await cluster.runOnAll('service corosync-qdevice stop; rm /etc/corosync/authkey');
+    await app.repairInPage(['qdevice', 'authkey']);
     await checkAfterReboot(conf);
     await waitFor('pve2', 'corosync-quorumtool -s -i | grep -q "^Total votes: *5"');
   });
 
-  test('two lost nodes of three and a lost QDevice: refused while the nodes respond, then removed for good', async () => {
+  test('two lost nodes of three and a lost QDevice: refused while the nodes respond, then for now, then for good', async () => {
     await connect();
     await addQDevice();
     await cluster.hosts.run('qnetd', 'kill $(pidof corosync-qnetd)');
@@ -215,7 +239,12 @@ describe('the repair of a Proxmox VE cluster', { skip: whyNoProxmoxCluster }, ()
       await must('ip', ['-n', nodeNamespace(id, name), '-batch', '-'], {
         input: 'link set eth0 down\nlink set eth1 down\n',
       });
-    const { conf, confirmations } = await app.repair(['no-majority'], request);
+    const { warnings } = await app.repairInPage(['no-majority'], { missingNodes: 'temporary' });
+    assert.match(warnings.join(), /The QDevice is removed from corosync\.conf/);
+    await cluster.waitUntilWritable(['pve1']);
+    await reboot(['pve1']);
+    await waitFor('pve1', 'corosync-quorumtool -s -i | grep -q "^Quorate: *No"');
+    const { conf, confirmations } = await app.repairInPage(['no-majority'], request);
     assert.deepEqual(
       confirmations.map((confirmation) => confirmation.id),
       ['powered-off:pve2', 'powered-off:pve3'],
