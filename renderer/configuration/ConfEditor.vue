@@ -1,17 +1,7 @@
 <script setup lang="ts">
 import { computed, nextTick, ref, shallowRef, useTemplateRef, watch } from 'vue';
 import type { ProposedChange } from '../../agent/conf/change-report/change-report.ts';
-import {
-  applyEdits,
-  consequencesOf,
-  plannedChanges,
-  reviewDesign,
-  setConfigVersion,
-  syntaxErrorOf,
-  type ConfFacts,
-  type Diagnostic,
-  type Machine,
-} from '../../agent/conf/index.ts';
+import { applyEdits, setConfigVersion, type ConfFacts, type Diagnostic, type Machine } from '../../agent/conf/index.ts';
 import { nextLink } from '../../agent/conf/link-edits.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { machinesOf } from '../addresses/address-offers.ts';
@@ -28,16 +18,17 @@ import { sentence } from '../words/health-words.ts';
 import { isOnTrial } from '../words/trial-words.ts';
 import AddLinkDialog from './AddLinkDialog.vue';
 import AdviceList from './AdviceList.vue';
+import { useDraftAnalysis } from './draft-analysis.ts';
 import EditorPanes from './EditorPanes.vue';
 import FormPane from './form/FormPane.vue';
 import DiagramTools from './picture/DiagramTools.vue';
-import { draftRing, partsAt, type RingPart } from './picture/draft-ring.ts';
+import { partsAt, type RingPart } from './picture/draft-ring.ts';
 import HostDropZone from './picture/HostDropZone.vue';
 import { findLinkFaults } from './picture/live-links.ts';
 import RingPicture from './picture/RingPicture.vue';
 import { versionNotes, type VersionStep } from './version-note.ts';
 
-/** A corosync.conf as text or form, beside its ring, above its problems and consequences. All of them edit the same text. */
+/** A corosync.conf as text or form, next to its diagram, above its problems and consequences. All of them edit the same text. */
 const {
   origin,
   facts,
@@ -82,41 +73,24 @@ const editor = useTemplateRef('editor');
 const form = useTemplateRef('form');
 const picture = useTemplateRef('picture');
 
-const syntaxError = computed(() => syntaxErrorOf(problems));
-/** A file with too many nodes parses, and cannot be drawn either. */
-const undrawable = computed(() => syntaxError.value ?? problems.find(({ rule }) => rule === 'too-many-nodes') ?? null);
-/** The last text that could be drawn. The text of another file does not count. */
-const drawn = computed<{ readonly origin: string; readonly text: string }>((last) => {
-  if (undrawable.value === null) return { origin, text: text.value };
-  return last?.origin === origin ? last : { origin, text: facts.running ?? '' };
+const { undrawable, ring, consequences, advice, hasWeaknesses, differences } = useDraftAnalysis({
+  text: () => text.value,
+  origin: () => origin,
+  facts: () => facts,
+  machines: () => machines,
+  problems: () => problems,
 });
-const ring = computed(() => draftRing(facts.running ?? drawn.value.text, drawn.value.text));
-const consequences = computed(() =>
-  drawn.value.text.trim() === '' ? [] : consequencesOf(drawn.value.text, facts).rows,
-);
-const advice = steady(() =>
-  undrawable.value === null ? reviewDesign(text.value, { ...facts, machines }, problems) : [],
-);
-const hasWeaknesses = computed(
-  () => advice.value.length > 0 || consequences.value.some((row) => row.isSinglePointOfFailure ?? row.isDegraded),
-);
 const isChanged = computed(() => text.value !== origin);
 /** Without a cluster nothing is applied, and an unchanged file restarts nothing. */
 const shownConsequences = computed(() =>
   consequences.value.filter(({ topic }) => topic !== 'restart' || (cluster !== null && isChanged.value)),
-);
-// The version is shown on its line.
-const differences = computed(() =>
-  undrawable.value === null && isChanged.value && facts.running !== null
-    ? plannedChanges(setConfigVersion(facts.running, 1), setConfigVersion(text.value, 1), facts.dialect)
-    : null,
 );
 /** The list of changes says how each one is applied, which is untrue of a draft that cannot be. */
 const canApply = computed(
   () =>
     cluster !== null && cluster.writability !== 'read-only' && problems.every(({ severity }) => severity !== 'error'),
 );
-/** The bar of the trial tells what is wrong. "No problems found" below it would contradict that. */
+/** The trial bar reports the fault. "No problems found" below it would contradict that. */
 const isBreaking = computed(
   () => cluster !== null && isOnTrial(cluster) && absent.value + faults.value.links.length > 0,
 );
@@ -146,7 +120,7 @@ const cursorLine = ref(0);
 const lit = steady(() =>
   tab.value === 'edit' && undrawable.value === null ? partsAt(ring.value, cursorLine.value) : [],
 );
-/** The key of the part whose fields are open on the ring. */
+/** The key of the part whose popover is open. */
 const picked = shallowRef<string | null>(null);
 /** A link has lines in every node. The selection shows only its first block. */
 const litBlocks = steady(() => ring.value.links.find(({ key }) => key === picked.value)?.blocks ?? []);
@@ -209,7 +183,7 @@ function leaveComparison(): void {
 }
 defineExpose({ focus: () => editor.value?.focus(), show, leaveComparison });
 
-/** F6 changes between the text and the ring. Undo in the ring and the form undoes changes of the text, not the letters of one field. */
+/** F6 switches between the text and the diagram. Undo in the diagram and the form reverts edits of the text, not of one field. */
 function press(event: KeyboardEvent): void {
   const { altKey, ctrlKey, metaKey, shiftKey, target } = event;
   const key = event.key.toLowerCase();
@@ -295,6 +269,7 @@ function press(event: KeyboardEvent): void {
         :file-key="fileKey"
         :syntax-error="undrawable"
         :machines="nodeMachines"
+        :host-facts="machines"
         :lit="lit"
         :faults="faults"
         @edit="(made) => (text = made)"

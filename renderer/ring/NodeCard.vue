@@ -13,7 +13,7 @@ const { node, density } = defineProps<{
   node: NodeFacts;
   density: Density;
   selected: boolean;
-  /** The user lets it fail in thought. */
+  /** Its failure is simulated in What if. */
   failing: boolean;
   /** It shows a past state, of which only the words are known. */
   past?: boolean;

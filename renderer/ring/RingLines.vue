@@ -42,9 +42,9 @@ const {
   tone: 'well' | 'warn' | 'quiet';
   /** The ring is operational: a dot for the token goes round it once, whenever its members have changed. */
   turning: boolean;
-  /** A link that the user lets fail in thought. */
+  /** The link whose failure is simulated in What if. */
   failing: number | null;
-  /** The ring is that of a file, so it neither turns nor forms. */
+  /** Turns off all animations. */
   still?: boolean;
 }>();
 

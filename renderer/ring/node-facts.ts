@@ -80,7 +80,7 @@ function fastest(links: readonly LinkStatus[]): Map<number, number> {
   return found;
 }
 
-/** `Cut off`: the node runs, but the others do not hear it. */
+/** `Cut off`: the node runs, but the other nodes cannot reach it. */
 const downLabel = (down: MemberDown, trouble: ClusterMember['trouble']): string =>
   down.ssh && trouble?.part !== 'engine' ? 'Cut off' : 'Down';
 
@@ -92,7 +92,8 @@ function stateOf(
 ): Pick<NodeFacts, 'tone' | 'label' | 'words' | 'brief'> {
   const fact = (tone: Tone, label: string, words: string, brief = words) => ({ tone, label, words, brief });
   // Without any connection the last known state says nothing about a node.
-  if (reportedBy === null && down === null) return fact('quiet', 'Unknown', 'It does not answer.', 'No answer');
+  if (reportedBy === null && down === null)
+    return fact('quiet', 'Unknown', 'The node is not responding.', 'Not responding');
   // The app is changing this node now, for instance while it joins. That it is away is no fault.
   if (changing !== undefined && (down !== null || trouble !== null))
     return fact('quiet', 'Changing', sentence(changing));
@@ -102,12 +103,12 @@ function stateOf(
   }
   if (trouble !== null) {
     return trouble.part === 'files'
-      ? fact('bad', 'No files', '/etc/pve does not work.')
-      : fact('bad', 'No engine', 'The engine is down.');
+      ? fact('bad', '/etc/pve down', '/etc/pve does not work.')
+      : fact('bad', 'Engine down', 'The engine is down.');
   }
   if (runningVersion !== null && runningVersion !== configVersion) {
-    const words = `Runs configuration ${runningVersion}, the others ${configVersion}.`;
-    return fact('warn', 'Differs', words, `Configuration ${runningVersion}, not ${configVersion}`);
+    const words = `Runs configuration version ${runningVersion}; the other nodes run ${configVersion}.`;
+    return fact('warn', 'Version mismatch', words, `Configuration ${runningVersion}, not ${configVersion}`);
   }
   if (links.length > 0) {
     const names = linkNames(links);
@@ -117,7 +118,7 @@ function stateOf(
   if (machineFault !== undefined)
     return fact('warn', 'Attention', sentence(machineFault), sentence(causeIn(machineFault)));
   if (maintenanceMs !== null) return fact('quiet', 'Standby', 'In standby');
-  return fact('good', 'Good', 'In the ring');
+  return fact('good', 'Good', 'Online');
 }
 
 const QUIET = ['quiet', 'Standby'] as const;
@@ -169,5 +170,5 @@ export function matching(nodes: readonly NodeFacts[], search: string): readonly 
 export function ringStateOf({ down, maintenanceMs, state, trouble }: ClusterMember): { tone: Tone; words: string } {
   if (maintenanceMs !== null) return { tone: 'quiet', words: 'Standby' };
   if (down !== null) return { tone: 'bad', words: downLabel(down, trouble) };
-  return { tone: state === 'member' ? 'good' : 'quiet', words: 'In the ring' };
+  return { tone: state === 'member' ? 'good' : 'quiet', words: state === 'member' ? 'Online' : 'Offline' };
 }

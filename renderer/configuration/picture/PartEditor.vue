@@ -11,6 +11,7 @@ import type { ClusterView } from '../../../electron/host/api.ts';
 import { offersFor, type Machine } from '../../addresses/address-offers.ts';
 import AddressField from '../../addresses/AddressField.vue';
 import Button from '../../ui/Button.vue';
+import { listNames } from './card-styles.ts';
 import type { DraftNode, DraftRing } from './draft-ring.ts';
 import EditField from './EditField.vue';
 import NodeActions from './NodeActions.vue';
@@ -35,6 +36,7 @@ defineSlots<{ link(shown: { link: number }): unknown }>();
 
 /** knet_link_priority is one byte (corosync.conf(5)). */
 const MAX_PRIORITY = 255;
+const MAX_NAME_LENGTH = 10;
 
 const refusal = ref<string | null>(null);
 const node = computed(() => ring.nodes.find(({ key }) => key === part) ?? null);
@@ -73,7 +75,9 @@ const addresses = computed(() => {
   const own = node.value;
   if (own !== null) return links.value.map((on) => field(own, on, `Link ${on}`));
   const on = link.value?.link;
-  return on === undefined ? [] : ring.nodes.filter(({ index }) => index !== null).map((of) => field(of, on, of.label));
+  const nodes = ring.nodes.filter(({ index }) => index !== null);
+  const names = listNames(nodes, MAX_NAME_LENGTH);
+  return on === undefined ? [] : nodes.map((of, place) => field(of, on, names[place] ?? of.label));
 });
 
 function take(made: Result<string, string>): void {

@@ -5,7 +5,7 @@ import type { Point } from '../../ring/geometry.ts';
 import { placePopover } from './popover-place.ts';
 
 /** Shows the settings of a part next to it, where they do not cover the vote total. */
-const { anchor, diagram } = defineProps<{ anchor: HTMLElement; diagram: HTMLElement }>();
+const { anchor, diagram } = defineProps<{ anchor: HTMLElement; diagram: HTMLElement; isWide: boolean }>();
 const emit = defineEmits<{
   escape: [];
   outside: [];
@@ -34,7 +34,9 @@ function place(current: Point | null): void {
 }
 
 // An edit can resize the popover or the total. The popover then moves only if it must, so that buttons stay under the pointer.
-const observer = new ResizeObserver((entries) => place(entries.some(({ target }) => target === diagram) ? null : corner.value));
+const observer = new ResizeObserver((entries) =>
+  place(entries.some(({ target }) => target === diagram) ? null : corner.value),
+);
 watch(body, (element) => {
   for (const target of [element, diagram, diagram.querySelector('[data-part="quorum"]')])
     if (element !== null && target !== null) observer.observe(target);
@@ -56,6 +58,7 @@ function focusFirst(event: Event): void {
     <PopoverPortal>
       <PopoverContent
         class="ringmaster-part-editor"
+        :class="{ wide: isWide }"
         side="bottom"
         align="start"
         :avoid-collisions="false"
@@ -86,5 +89,8 @@ function focusFirst(event: Event): void {
   border-radius: var(--radius-3);
   background: var(--surface-raised);
   box-shadow: var(--shadow-2);
+}
+.ringmaster-part-editor.wide {
+  width: min(460px, 100vw - 16px);
 }
 </style>

@@ -11,7 +11,7 @@ import {
   useTemplateRef,
   watch,
 } from 'vue';
-import type { ConfFacts, Diagnostic } from '../../../agent/conf/index.ts';
+import type { ConfFacts, Diagnostic, Machine as HostFacts } from '../../../agent/conf/index.ts';
 import { nodeSetting, withSetting } from '../../../agent/conf/setting-edits.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import type { Machine } from '../../addresses/address-offers.ts';
@@ -46,6 +46,8 @@ const props = defineProps<{
   syntaxError: Diagnostic | null;
   /** In the order of the nodelist. */
   machines: readonly Machine[];
+  /** They tell the addresses of host names. */
+  hostFacts: readonly HostFacts[];
   /** The keys of the parts at the cursor of the text editor. */
   lit: readonly string[];
   faults: LinkFaults;
@@ -67,7 +69,7 @@ defineSlots<{
   link(shown: { link: number; close(): void }): unknown;
 }>();
 
-const { scenario, down, toggleFailure, nodes, links, votes, deviceFault } = useDiagram(props);
+const { scenario, down, toggleFailure, nodes, linkNumbers, links, votes, deviceFault } = useDiagram(props);
 
 const root = useTemplateRef('root');
 const stage = useTemplateRef('stage');
@@ -82,7 +84,7 @@ onBeforeUnmount(() => observer.disconnect());
 
 // The layout of a large ring is slow, so its inputs keep their identity while the user types.
 const contents = steady(() => props.ring.nodes.map(({ label, addresses }) => ({ label, addresses })));
-const linkNumbers = steady(() => props.ring.links.map(({ link }) => link));
+
 const totalSize = steady(() => measureTotal(props.ring.nodes.length, props.ring.witness !== null));
 const fittingCards = computed(() => chooseCards(contents.value, linkNumbers.value, size.value, totalSize.value));
 const wantsTable = ref(false);
@@ -101,6 +103,11 @@ const parts = computed((): RingPart[] => {
   const { ring } = props;
   return [...ring.nodes, ...ring.links, ring.quorum, ...(ring.witness === null ? [] : [ring.witness])];
 });
+/** The longest address that fits into a field of the popover at its usual width. */
+const MAX_SHORT_ADDRESS = 26;
+const hasLongAddresses = computed(() =>
+  contents.value.some(({ addresses }) => addresses.some(({ address }) => address.length > MAX_SHORT_ADDRESS)),
+);
 const hint = computed(() => {
   if (scenario.value === 'split') return 'Click a node to move it to the other side.';
   const { cutOff } = votes.value;
@@ -273,6 +280,7 @@ watch(
       :key="openPart.key"
       :anchor="findElement(openPart.key) ?? root"
       :diagram="root"
+      :is-wide="hasLongAddresses"
       @escape="leave()"
       @outside="close()"
       @key="(event) => emit('key', event)"
@@ -299,9 +307,10 @@ watch(
   min-height: 0;
 }
 
+/* A keystroke that changes no node then needs neither a layout nor a repaint of the stage. */
 .stage {
   position: relative;
-  overflow: hidden;
+  contain: strict;
 }
 
 .old {

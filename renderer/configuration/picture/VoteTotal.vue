@@ -74,7 +74,7 @@ const summary = computed(() => {
       >
         <Scale class="icon-16" aria-hidden="true" />
         <span class="stack-0 fills"> <strong>QDevice</strong> <Name class="muted" :text="ring.witness.host" /> </span>
-        <span class="state">{{ deviceFault ?? count(ring.witness.votes, 'vote') }}</span>
+        <span class="state">{{ deviceFault ?? count(votes.deviceVotes, 'vote') }}</span>
       </button>
       <ChangeTag v-if="ring.witness.mark !== null" class="tag" :mark="ring.witness.mark" />
     </span>

@@ -41,7 +41,6 @@ export interface DraftLink extends RingPart {
 
 interface DraftWitness extends RingPart {
   readonly host: string;
-  readonly votes: number;
 }
 
 export interface DraftRing {
@@ -137,7 +136,7 @@ export function draftRing(origin: string, text: string): DraftRing {
         : {
             key: 'witness',
             host: device.host,
-            votes: device.votes,
+
             mark: markOf(
               oldDevice !== null,
               conf.quorum.device !== null,

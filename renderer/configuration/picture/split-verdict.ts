@@ -1,4 +1,5 @@
 /** Describes the outcome of a network split into two sides. Pure. */
+import { listHeuristics } from '../../../agent/conf/qdevice-faults.ts';
 import type { Tone } from '../../words/host-words.ts';
 import { count } from '../../words/time.ts';
 import type { DraftRing } from './draft-ring.ts';
@@ -54,10 +55,12 @@ function explainWinner(ring: DraftRing, { device, quorum, expectedVotes }: Outco
     return ring.conf.quorum.autoTieBreaker
       ? `It has the auto_tie_breaker node (${ring.conf.quorum.autoTieBreakerNode ?? 'lowest'}).`
       : 'With two_node, the node with the lower ID continues.';
+  const hasHeuristics = listHeuristics(ring.conf).length > 0;
+  const caveat = hasHeuristics ? ' Heuristics that fail on one side can change this.' : '';
   if (device?.reason === 'tie-breaker')
-    return `The QDevice votes for the side with ${nameOf(ring, device.nodeId)}, its tie_breaker node.`;
+    return `The QDevice votes for the side with ${nameOf(ring, device.nodeId)}, its tie_breaker node.${caveat}`;
   return device?.reason === 'largest'
-    ? 'The QDevice votes for the larger side.'
+    ? `The QDevice votes for the larger side.${caveat}`
     : 'It is the only side that reaches the QDevice.';
 }
 

@@ -1,5 +1,6 @@
 /** The subnet of a link, as far as it is known. Pure. */
 import { familyOf, isInSubnet, plainAddress } from '../../../agent/conf/address.ts';
+import type { Machine as HostFacts } from '../../../agent/conf/index.ts';
 import type { Machine } from '../../addresses/address-offers.ts';
 import { findCommonPrefix } from './short-addresses.ts';
 
@@ -14,10 +15,20 @@ function contains(network: string, address: string): boolean {
   return isInSubnet(address, first, Number(prefix));
 }
 
+type NameLookups = readonly Pick<HostFacts, 'nodeId' | 'resolved'>[];
+
+/** The address of a host name on the node itself. A name with several addresses stays a name. */
+function resolveName(name: string, nodeId: number | null, lookups: NameLookups): string {
+  const resolved = lookups.find((host) => host.nodeId === nodeId)?.resolved;
+  const [address = name, another] = resolved?.find((entry) => entry.name === name)?.addresses ?? [];
+  return another === undefined ? address : name;
+}
+
 /** `machines`: the nodes of the draft. Only their hosts know prefix lengths, so a file alone gives a pattern. */
-export function describeSubnet(link: number, machines: readonly Machine[]): Subnet {
+export function describeSubnet(link: number, machines: readonly Machine[], lookups: NameLookups = []): Subnet {
   const ends = machines.flatMap(({ node, addresses: configured }) => {
-    const address = node.addresses.find((entry) => entry.link === link)?.address ?? '';
+    const written = node.addresses.find((entry) => entry.link === link)?.address ?? '';
+    const address = resolveName(written, node.nodeId, lookups);
     const found = configured?.find((offer) => plainAddress(offer.address) === plainAddress(address));
     return address === '' ? [] : { address, network: found?.network ?? null };
   });

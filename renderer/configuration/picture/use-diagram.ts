@@ -1,6 +1,6 @@
 /** Combines a draft, the state of the running cluster and the What if scenario into the state of the diagram. */
 import { computed, ref, watch } from 'vue';
-import type { ConfFacts, Diagnostic } from '../../../agent/conf/index.ts';
+import type { ConfFacts, Diagnostic, Machine as HostFacts } from '../../../agent/conf/index.ts';
 import type { ClusterView } from '../../../electron/host/api.ts';
 import type { Machine } from '../../addresses/address-offers.ts';
 import { steady } from '../../ui/steady.ts';
@@ -21,6 +21,7 @@ interface DiagramProps {
   readonly problems: readonly Diagnostic[];
   readonly syntaxError: Diagnostic | null;
   readonly machines: readonly Machine[];
+  readonly hostFacts: readonly HostFacts[];
   readonly faults: LinkFaults;
   readonly fileKey: string;
 }
@@ -34,7 +35,11 @@ export function useDiagram(props: DiagramProps) {
   watch(scenario, () => (failed.value = Object.keys(live.value.offline)), { flush: 'sync' });
   // A key is a position in the nodelist, so in another file or nodelist it would mean another node.
   watch(
-    [() => props.fileKey, () => props.facts.running, () => props.ring.nodes.map(({ key, label }) => key + label).join()],
+    [
+      () => props.fileKey,
+      () => props.facts.running,
+      () => props.ring.nodes.map(({ key, label }) => key + label).join(),
+    ],
     () => (scenario.value = null),
   );
   const failedKeys = computed(() => (scenario.value === 'failures' ? failed.value : null));
@@ -52,12 +57,18 @@ export function useDiagram(props: DiagramProps) {
       return old !== undefined && JSON.stringify(old) === JSON.stringify(node) ? old : node;
     });
   });
+  const linkNumbers = steady(() => props.ring.links.map(({ link }) => link));
+  // Votes do not affect the subnets, which are slow to find for 256 addresses.
+  const machines = steady(() => props.machines.map((machine) => ({ ...machine, node: { ...machine.node, votes: 1 } })));
+  const subnets = computed(() =>
+    linkNumbers.value.map((link) => describeSubnet(link, machines.value, props.hostFacts)),
+  );
   const links = steady((): LinkState[] => {
-    const { facts, faults, machines, ring } = props;
+    const { facts, faults, ring } = props;
     return findLinkRoles(ring, facts.dialect, down.value, faults.pairs).map((role, index) => {
       const { key = '', mark = null } = ring.links[index] ?? {};
       const fault = down.value.includes(key) ? 'failed' : faults.links.find(({ link }) => link === role.link)?.fault;
-      return { ...role, key, mark, subnet: describeSubnet(role.link, machines), fault: fault ?? null };
+      return { ...role, key, mark, subnet: subnets.value[index] ?? { text: '', detail: '' }, fault: fault ?? null };
     });
   });
 
@@ -65,7 +76,8 @@ export function useDiagram(props: DiagramProps) {
     const { facts, faults, ring } = props;
     const counted = votesWithout(ring, facts, down.value, failedKeys.value === null ? [] : faults.pairs);
     const isUnchanged = [...ring.nodes, ring.quorum, ring.witness].every((part) => (part?.mark ?? null) === null);
-    if (failedKeys.value !== null || down.value.length === 0 || !isUnchanged || facts.ring === undefined) return counted;
+    if (failedKeys.value !== null || down.value.length === 0 || !isUnchanged || facts.ring === undefined)
+      return counted;
     // The cluster knows more than the file, for example after `pvecm expected` or with last_man_standing.
     const { expectedVotes, quorate, quorum, totalVotes } = facts.ring.quorum;
     return { ...counted, expectedVotes, quorate, quorum, totalVotes };
@@ -74,5 +86,5 @@ export function useDiagram(props: DiagramProps) {
     down.value.includes('witness') ? (live.value.offline['witness']?.toLowerCase() ?? 'failed') : null,
   );
 
-  return { scenario, down, toggleFailure, nodes, links, votes, deviceFault };
+  return { scenario, down, toggleFailure, nodes, linkNumbers, links, votes, deviceFault };
 }

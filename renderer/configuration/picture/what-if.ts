@@ -1,6 +1,6 @@
 /** The quorum of a draft's cluster after failures or a network split. Pure. */
 import { BUNDLED } from '../../../agent/conf/engines.ts';
-import { entryAt, parse } from '../../../agent/conf/syntax.ts';
+
 import { votingOf, type Reader } from '../../../agent/conf/voting.ts';
 import { afterFailures } from '../../../agent/quorum/failures.ts';
 import { connectedParts } from '../../../agent/quorum/part-after.ts';
@@ -33,7 +33,7 @@ export interface Outcome {
 
 /** `members`: the nodes that ran just before the split. `connected`: the partitions that reach the QDevice. */
 function countVotes(
-  { conf, text }: DraftRing,
+  { conf }: DraftRing,
   reader: Reader,
   members: Partition,
   partitions: readonly Partition[],
@@ -43,7 +43,7 @@ function countVotes(
   const engine = voting.deciding === 'tree' ? votingOf(conf, { ...reader, hasTree: false }) : voting;
   const rule = {
     algorithm: voting.deciding === BUNDLED ? 'bundled' : (conf.quorum.device?.algorithm ?? ''),
-    tieBreaker: entryAt(parse(text), 'quorum.device.net', 'tie_breaker')?.value ?? 'lowest',
+    tieBreaker: conf.deviceKeys.get('quorum.device.net.tie_breaker') ?? 'lowest',
   };
   const device = voting.witness === 0 ? null : decideQDeviceVote(rule, voting.ring, connected);
   const winners: readonly Partition[] = device?.partitions ?? [];
@@ -76,6 +76,8 @@ export interface DraftVotes extends Pick<Outcome, 'expectedVotes' | 'quorum' | '
   /** The votes of the partition with quorum, or else of the largest one. */
   readonly totalVotes: number;
   readonly quorate: boolean;
+  /** The votes that the QDevice can cast: 0 if corosync-qdevice rejects the file. */
+  readonly deviceVotes: number;
   /** The number of running nodes outside this partition. */
   readonly cutOff: number;
 }
@@ -87,7 +89,7 @@ export function votesWithout(
   failed: readonly string[],
   broken: readonly BrokenPair[] = [],
 ): DraftVotes {
-  const voters = votingOf(ring.conf, reader).ring;
+  const { ring: voters, witness: deviceVotes } = votingOf(ring.conf, reader);
   const gone = pickVoters(ring, voters, failed);
   const running = voters.filter((voter) => !gone.includes(voter));
   const failedLinks = ring.links.filter(({ key }) => failed.includes(key)).map(({ link }) => link);
@@ -108,6 +110,7 @@ export function votesWithout(
     quorate: best?.quorate ?? false,
     isCounted: outcome.isCounted,
     isSplitBrain: outcome.isSplitBrain,
+    deviceVotes,
     cutOff: running.length - (best?.nodeIds.length ?? 0),
   };
 }

@@ -45,6 +45,12 @@ test('a file gives a pattern, and only hosts give a prefix length', () => {
   assert.equal(ofCluster(THREE), '10.10.20.0/24');
   assert.equal(ofCluster(THREE.replace('10.10.20.3', '10.10.10.3')), '2 subnets');
   assert.equal(ofCluster(THREE.replace('10.10.20.3', '10.10.99.3')), '10.10.*');
+
+  const named = machinesOf(THREE.replace('10.10.20.3', 'pve3-ring1'), clusters[0] ?? null, hosts);
+  const resolving = (...addresses: string[]): string =>
+    describeSubnet(1, named, [{ nodeId: 3, resolved: [{ name: 'pve3-ring1', addresses }] }]).text;
+  assert.equal(resolving('10.10.20.3'), '10.10.20.0/24');
+  assert.equal(resolving('10.10.20.3', 'fd00::3'), 'host names');
 });
 
 test('a shortened address keeps the part in which it differs', () => {

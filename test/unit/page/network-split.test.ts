@@ -123,6 +123,8 @@ test('the reason names the rule that decides', () => {
   );
   assert.match(split(createConf(FOUR, HIGHEST), '12|34').reason, /auto_tie_breaker node \(highest\)/);
   assert.match(split(createConf([1, 1], device('ffsplit')), '1!|2').reason, /only side that reaches/);
+  const heuristics = device('ffsplit', '', 'votes: 1\nheuristics {\nmode: on\nexec_ping: /bin/true\n}');
+  assert.match(split(createConf([1, 1], heuristics), '1|2').reason, /Heuristics that fail on one side/);
 });
 
 test('with our agent and two_node, only the lower node id can write', () => {
@@ -142,6 +144,7 @@ test('the QDevice of the bundled engine votes for one half, which cannot be pred
 test('failures follow the same rules: lost links cause split brain, and ffsplit ignores a minority', () => {
   const fail = (text: string, ...keys: string[]) => votesWithout(draftRing(text, text), COROSYNC, keys);
   const pair = createConf([1, 1], 'two_node: 1');
+  assert.equal(fail(createConf(FOUR, device('ffsplit', '', ''))).deviceVotes, 0);
   assert.equal(fail(pair, 'link 0').isSplitBrain, false);
   assert.equal(fail(pair, 'link 0', 'link 1').isSplitBrain, true);
   assert.equal(fail(createConf(FOUR, device('ffsplit')), 'node 0', 'node 1', 'node 2').totalVotes, 1);
