@@ -7,7 +7,11 @@ import type { NodeState } from './diagram-state.ts';
 import LinkNumber from './LinkNumber.vue';
 
 /** A node of the diagram: a card with addresses, or without any a chip with only the name. */
-const { node, rows = null } = defineProps<{
+const {
+  node,
+  rows = null,
+  more = 0,
+} = defineProps<{
   node: NodeState;
   /** The name as it fits. */
   name: string;
@@ -60,7 +64,7 @@ const badge = computed(() => {
         <span v-for="{ link, address, isActive } in rows" :key="link" class="address">
           <LinkNumber :link="link" :is-active="isActive && !isDown" :is-down="node.linksDown.includes(link)" />
           <span class="truncate" :class="{ lost: node.linksDown.includes(link) }">{{ address || 'no address' }}</span>
-          <span v-if="more" class="more">+{{ more }}</span>
+          <span v-if="more > 0" class="more">+{{ more }}</span>
         </span>
       </template>
     </button>

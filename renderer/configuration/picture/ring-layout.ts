@@ -73,24 +73,13 @@ function fitShape(
 ): Shape {
   const units = turns.map((turn) => pointAt({ center: { x: 0, y: 0 }, radius: { x: 1, y: 1 }, exponent }, turn));
   /** Each side ends at `reach * radius + extra` from the center, for the lines and for the outermost card. */
-  const limits = (reaches: readonly number[], size: number) => [
+  const limits = (size: number, reachOf: (unit: Point) => number) => [
     { reach: 1, extra: band / 2 },
-    { reach: Math.max(0, ...reaches), extra: size / 2 },
+    { reach: Math.max(0, ...units.map(reachOf)), extra: size / 2 },
   ];
-  const [sides, tops, bottoms] = [
-    limits(
-      units.map(({ x }) => Math.abs(x)),
-      card.width,
-    ),
-    limits(
-      units.map(({ y }) => -y),
-      card.height,
-    ),
-    limits(
-      units.map(({ y }) => y),
-      card.height,
-    ),
-  ];
+  const sides = limits(card.width, ({ x }) => Math.abs(x));
+  const tops = limits(card.height, ({ y }) => -y);
+  const bottoms = limits(card.height, ({ y }) => y);
   const width = Math.min(...sides.map(({ reach, extra }) => (stage.width / 2 - MARGIN.x - extra) / reach));
   const height = Math.min(
     ...tops.flatMap((top) =>

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
-import { accessibilityProblems } from '../accessibility.ts';
+import { accessibilityProblems, unreachable } from '../accessibility.ts';
 import { openPage, type OpenPage } from '../app.ts';
 import { inventedSnapshot } from '../invented-clusters.ts';
 import { inAllLooks } from '../looks.ts';
@@ -57,6 +57,18 @@ test('no popover covers the vote total', async () => {
     const isBeside = popover.x + popover.width <= total.x || total.x + total.width <= popover.x;
     assert.ok(isBeside || popover.y + popover.height <= total.y || total.y + total.height <= popover.y);
     await page.keyboard.press('Escape');
+  }
+});
+
+test('every control can be reached in a small window, and at 200 % zoom', async () => {
+  for (const size of [
+    { width: 550, height: 350 },
+    { width: 920, height: 560 },
+    { width: 1100, height: 700 },
+  ]) {
+    await page.setViewportSize(size);
+    await view.screenshot(`ring-editor/small-${size.width}`);
+    assert.deepEqual(await unreachable(page), [], `${size.width} px`);
   }
 });
 
