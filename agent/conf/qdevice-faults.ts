@@ -52,7 +52,7 @@ export const isHost = (value: string): boolean =>
   isIpv6(value) || readIpv4(value) !== null || (/^\w([\w.-]*[\w.])?$/.test(value) && !/^[\d.]+$/.test(value));
 
 /** In milliseconds. timer_list_add (qdevices/timer-list.c) fails for 0 and for a longer interval. */
-const LONGEST_TIMER = 18_000_000;
+export const LONGEST_TIMER = 18_000_000;
 
 /** The names of the heuristics commands, such as `exec_ping`. */
 export const listHeuristics = ({ deviceKeys }: CorosyncConf): string[] =>
@@ -74,12 +74,6 @@ export function findQDeviceFaults(conf: CorosyncConf): QDeviceFault[] {
   const tieBreaker = read('net.tie_breaker') ?? 'lowest';
   const tieNode = wholeNumber(tieBreaker) ?? 0;
   const timeout = wholeNumber(read('timeout'));
-  // The vote is cast every half timeout. Heuristics run every three timeouts, unless they have their own interval.
-  const hasDerivedInterval =
-    normalizeSwitch(read('heuristics.mode') ?? '') === 'on' &&
-    read('heuristics.interval') === null &&
-    listHeuristics(conf).length > 0;
-  const longest = hasDerivedInterval ? LONGEST_TIMER / 3 : LONGEST_TIMER * 2 + 1;
   // The client crashes when it cannot start the timer for its first heuristics result, even without heuristics.
   const syncTimeout = read('heuristics.sync_timeout') === null ? wholeNumber(read('sync_timeout')) : null;
   const checks = [
@@ -94,7 +88,8 @@ export function findQDeviceFaults(conf: CorosyncConf): QDeviceFault[] {
     ['host-invalid', host !== '' && !isHost(host)],
     ['ip-version', isHost(host) && (forced === 4 || forced === 6) && (familyOf(host) ?? forced) !== forced],
     ['tie-breaker', !['lowest', 'highest'].includes(tieBreaker) && (tieNode < 1 || tieNode >= 2 ** 32)],
-    ['timeout', timeout !== null && (timeout < 2 || timeout > longest)],
+    // The vote is cast every half timeout.
+    ['timeout', timeout !== null && (timeout < 2 || timeout > LONGEST_TIMER * 2 + 1)],
     ['sync_timeout', syncTimeout !== null && (syncTimeout < 2 || syncTimeout > LONGEST_TIMER + 1)],
     ['ffsplit-votes', algorithm === 'ffsplit' && wholeNumber(read('votes')) !== 1],
     ['ffsplit-node-votes', algorithm === 'ffsplit' && nodelist.some(({ votes }) => votes !== 1)],

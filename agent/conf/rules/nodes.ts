@@ -1,6 +1,6 @@
 /** Rules for the nodelist. */
 import { familyOf, isIpv6, readIpv4 } from '../address.ts';
-import { linkOfKey, linksOf, model, wholeNumber } from '../model.ts';
+import { linkOfKey, linksOf, model } from '../model.ts';
 import { type StoredNode, storedNodes } from '../cmap.ts';
 import { type Entry, type Range, type Section, lineRange, nameRange, sectionsAt, valueRange } from '../syntax.ts';
 import { addNodeNames } from '../rings-to-links.ts';

@@ -9,6 +9,7 @@ import {
   findQDeviceFaults,
   isHost,
   listHeuristics,
+  LONGEST_TIMER,
   normalizeSwitch,
   QDEVICE_KEYS,
   type QDeviceFault,
@@ -266,6 +267,7 @@ function checkDoubtfulValues(document: ConfDocument, faults: readonly QDeviceFau
 }
 
 function checkHeuristics(document: ConfDocument, report: Report): void {
+  const { deviceKeys } = model(document);
   const commands = listHeuristics(model(document));
   const mode = normalizeSwitch(entryAt(document, HEURISTICS, 'mode')?.value ?? 'off');
   if (mode !== 'on' && mode !== 'sync') return;
@@ -277,8 +279,18 @@ function checkHeuristics(document: ConfDocument, report: Report): void {
       why: 'corosync-qdevice disables heuristics and votes without them.',
       fix: editing('Set "mode: off"', document, (text) => setValue(text, HEURISTICS, 'mode', 'off')),
     });
-  for (const name of commands) {
-    if (/^["']?\//.test(entryAt(document, HEURISTICS, name)?.value ?? '/')) continue;
+  const timeout = wholeNumber(deviceKeys.get(`${DEVICE}.timeout`) ?? null) ?? 0;
+  // The real daemon exited at once in some runs and not in others.
+  if (mode === 'on' && !deviceKeys.has(`${HEURISTICS}.interval`) && timeout * 3 > LONGEST_TIMER)
+    report.warn({
+      rule: 'qdevice-heuristics',
+      at: placeOf(document, DEVICE, 'timeout'),
+      message: 'Heuristics run every three timeouts, which is longer than corosync-qdevice can schedule.',
+      why: 'It can exit at startup or at a membership change.',
+      fix: useDefault(document, DEVICE, 'timeout'),
+    });
+  for (const name of commands.slice(0, MAX_HEURISTICS)) {
+    if (/^["']?\//.test(deviceKeys.get(`${HEURISTICS}.${name}`) ?? '')) continue;
     report.warn({
       rule: 'qdevice-heuristics',
       at: placeOf(document, HEURISTICS, name),

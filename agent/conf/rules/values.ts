@@ -65,6 +65,17 @@ function checkPlace(section: Section, report: Report): void {
   });
 }
 
+const unusedKeys = new WeakMap<Section, string[]>();
+
+/** The candidates for a misspelled key. A second line of a key would silently override the first. */
+function listUnusedKeys(section: Section): string[] {
+  const unused =
+    unusedKeys.get(section) ??
+    keysOf(section.path).flatMap(({ name }) => (section.entries.some((entry) => entry.name === name) ? [] : name));
+  unusedKeys.set(section, unused);
+  return unused;
+}
+
 function reportUnknownKey(section: Section, entry: Entry, report: Report): void {
   if (section.path === 'nodelist.node' && linkOfKey(entry.name) !== null) return;
   if (section.path === 'quorum.device.heuristics' && entry.name.startsWith('exec_')) return;
@@ -77,12 +88,7 @@ function reportUnknownKey(section: Section, entry: Entry, report: Report): void 
     });
     return;
   }
-  // A second line of a key would silently override the first.
-  const unused = keysOf(section.path).filter((fact) => section.entries.every(({ name }) => name !== fact.name));
-  const near = nearest(
-    entry.name,
-    unused.map(({ name }) => name),
-  );
+  const near = nearest(entry.name, listUnusedKeys(section));
   report.warn({
     rule: 'unknown-key',
     at: nameRange(entry),

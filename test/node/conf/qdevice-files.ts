@@ -52,7 +52,7 @@ const MUTATIONS: readonly Mutation[] = [
   ['.heuristics.mode', 'on'],
   ['.heuristics.mode', 'Sync', '.heuristics.exec_ok', '/bin/true'],
   ['.heuristics.mode', 'on', '.heuristics.exec_ok', 'true'],
-  ['.heuristics.mode', 'on', '.heuristics.exec_ok', '/bin/true', '.timeout', '6000001'],
+  ['.heuristics.mode', 'on', '.heuristics.exec_ok', '/bin/true', '.heuristics.interval', '1000'],
   ['.heuristics.mode', 'always'],
   ['.heuristics.timeout', '5'],
   ['.heuristics.sync_timeout', '120001'],
