@@ -97,7 +97,7 @@ function resetWords(nodes: readonly NodeFacts[]): string | null {
 function ringVerdict(cluster: ReportedFacts, live: readonly Finding[], hasHaGaps: boolean): RingVerdict {
   const { hasFiles, nodes, reporter } = cluster;
   if (!reporter.isLive)
-    return { level: 'unreachable', label: 'Unreachable', survives: 0, headline: 'Unreachable: no node answers.' };
+    return { level: 'unreachable', label: 'Unreachable', survives: 0, headline: 'Unreachable: no node is responding.' };
   const away = nodes.filter(({ state }) => state === 'away');
   const failed = away.filter(({ inStandby, isChanging }) => inStandby !== true && isChanging !== true).length;
   const withDown = (word: string): string => (failed === 0 ? word : `${word}. ${counted(failed, 'node')} down`);
@@ -125,11 +125,13 @@ function ringVerdict(cluster: ReportedFacts, live: readonly Finding[], hasHaGaps
     };
   const fault = failed > 0 ? `${counted(failed, 'node')} down` : faultWords(cluster, away, live);
   if (fault === null) {
-    const headline = survives === 0 && nodes.length > 1 ? `All nodes work. One failure ${halts}.` : 'All nodes work.';
+    const headline =
+      survives === 0 && nodes.length > 1 ? `All nodes are online. One failure ${halts}.` : 'All nodes are online.';
     return { level: 'good', label: 'Healthy', survives, headline };
   }
   const more = survives === 1 ? 'one more failure' : `${survives} more failures`;
-  const outlook = survives === 0 ? `one failure ${halts}` : `the ${hasHaGaps ? 'quorum' : 'cluster'} survives ${more}`;
+  const outlook =
+    survives === 0 ? `one failure ${halts}` : `the ${hasHaGaps ? 'quorum' : 'cluster'} can tolerate ${more}`;
   const label = failed > 0 ? `${failed} of ${counted(nodes.length, 'node')} down` : fault;
   return { level: 'notice', label, fault, survives, headline: `${fault}: ${outlook}.` };
 }
@@ -173,15 +175,15 @@ function faultWords(cluster: ReportedFacts, away: readonly NodeFacts[], live: re
   const [detour] = detours;
   if (changing > 0) return `${counted(changing, 'node')} being changed`;
   if (away.length > 0) return `${counted(away.length, 'node')} in standby`;
-  if (faulty('files') > 0) return `/etc/pve does not work on ${counted(faulty('files'), 'node')}`;
+  if (faulty('files') > 0) return `/etc/pve is not working on ${counted(faulty('files'), 'node')}`;
   if (detours.length > 1) return `${detours.length} pairs of nodes reach each other only through others`;
   if (detour !== undefined)
     return `${nameOf(detour.from)} and ${nameOf(detour.to)} reach each other only through ${nameOf(detour.through)}`;
-  if (live.some(({ id }) => id === 'retransmits')) return 'The ring loses messages';
+  if (live.some(({ id }) => id === 'retransmits')) return 'Cluster messages are being lost';
   if (linksDown.length > 0) return 'A link is down';
-  if (witnessAway) return 'The witness does not vote';
+  if (witnessAway) return 'The QDevice is not voting';
   if (faulty('machine') === 0) return null;
-  return `The name, an address or a disk needs attention on ${counted(faulty('machine'), 'node')}`;
+  return `The hostname, an address or a disk needs attention on ${counted(faulty('machine'), 'node')}`;
 }
 
 /** Continues the sentence "Read-only"; null while the cluster takes writes. */
@@ -189,32 +191,32 @@ function whyHalted({ deciding, nodes, quorum, reporter }: ReportedFacts): string
   const { engine, name, readOnly } = reporter;
   // A node cannot see that an absent one runs, so it advises to expect fewer votes. Then both parts would write.
   const isAbsentOn = nodes.some(({ isOn, state }) => state === 'away' && isOn === true);
-  if (engine === 'down') return `: no reachable node is in the ring, and the engine on ${name} is down`;
+  if (engine === 'down') return `: no reachable node is a cluster member, and the engine on ${name} is down`;
   if (engine === 'outdated') return ` until ${name} has the new corosync.conf`;
   if (quorum.quorate) {
     if (readOnly === null) return null;
     if (readOnly.reason === null) return ' while /etc/pve is synchronized';
-    const repair = 'Not all of them are off: repair the network between the nodes, or their engines';
+    const repair = 'Some of them are still running: repair the network between the nodes, or their engines';
     const reason = isAbsentOn
       ? readOnly.reason.replace(/If the absent nodes are really off.*/, repair)
       : readOnly.reason;
     return `: ${reason.replace(/\.$/, '')}`;
   }
-  if (engine === 'forming') return ' until the ring has formed';
+  if (engine === 'forming') return ' until the cluster membership has formed';
   if (quorum.totalVotes < quorum.quorum) {
     const missing = nodesMissing(nodes, quorum);
     if (missing === null) return ' until enough nodes return';
     return missing === 1 ? ' until one more node returns' : ` until ${missing} more nodes return`;
   }
   if (nodes.some((one) => one.name === name && one.fault === 'files'))
-    return ` on ${name}, whose /etc/pve does not work`;
+    return ` on ${name}, whose /etc/pve is not working`;
   if (quorum.flags.includes('2Node') && deciding === BUNDLED) {
     return isAbsentOn
-      ? ', because the other node may go on alone. It is switched on: repair the network between the two, or its engine'
-      : ', because the other node may go on alone. If it is switched off, run "pvecm expected 1"';
+      ? ', because the other node may be running on its own. It is powered on: repair the network between the two, or its engine'
+      : ', because the other node may be running on its own. If it is powered off, run "pvecm expected 1"';
   }
   return quorum.flags.includes('WaitForAll')
-    ? ' until all nodes have been present at once (wait_for_all)'
+    ? ' until all nodes have been online at the same time (wait_for_all)'
     : ' until the engine grants quorum';
 }
 

@@ -15,22 +15,22 @@ export function notListed({ files, hostname, paths }: Pick<Node, 'files' | 'host
   const { nodes } = listedNodes(conf);
   if (nodes.length === 0 || isExampleConf(modelOf(conf))) return null;
   if (localNode(nodes, hostname, new Set(localAddresses())) !== null) return null;
-  const cause = `no node of ${paths.conf} is this machine, ${hostname}: neither a name nor an address fits`;
+  const cause = `this host, ${hostname}, is not listed in ${paths.conf}: no node name or address matches`;
   const step =
-    'if it is one of the nodes, give it its name or its address back. If it was copied from the disk of a node, ' +
-    '"pvecm leave" makes it a host of its own, which can join with "pvecm add"';
+    'if it is one of the nodes, restore its name or its address. If it was cloned from a node, ' +
+    '"pvecm leave" makes it a standalone host, which can join with "pvecm add"';
   return { ...fault('engine', 'not-listed', cause, step), summary: `${cause}. I${step.slice(1)}` };
 }
 
 export const LEAVE_ALONE =
-  'If the cluster goes on without this node, "pvecm leave --alone" makes it a host of its own.';
+  'If the cluster continues without this node, "pvecm leave --alone" makes it a standalone host.';
 
 /** Sentences that follow the findings of a node without quorum. `findings` have the remedies that let it return. */
 export async function waysOut(node: Node, status: EngineStatus, findings: readonly NodeFinding[]): Promise<string[]> {
   if (status.quorum.quorate || findings.some(({ id }) => id === 'not-listed')) return [];
   if ((await endpointFacts(node, status)).lostAddresses.length > 0)
     return [
-      'If this machine was copied from the disk of that node, give it a name of its own ("hostnamectl set-hostname NAME"), and run "pvecm leave".',
+      'If this host was cloned from that node, give it a unique name ("hostnamectl set-hostname NAME"), and run "pvecm leave".',
       LEAVE_ALONE,
     ];
   if (status.state.kind === 'down') return [];
@@ -39,8 +39,8 @@ export async function waysOut(node: Node, status: EngineStatus, findings: readon
   const isOwnFault = findings.some(({ id, part }) => part === 'ring' && id !== 'no-answer');
   if (isOwnFault || absent.length === 0) return [LEAVE_ALONE];
   return [
-    `Start ${listed(absent)}, or repair the network: quorum then returns by itself.`,
-    `If ${absent.length === 1 ? 'that node is' : 'those nodes are'} off for good, run here: pvecm delnode ${quoteAll(absent)}`,
+    `Start ${listed(absent)}, or repair the network: quorum then returns automatically.`,
+    `If ${absent.length === 1 ? 'that node is' : 'those nodes are'} permanently offline, run here: pvecm delnode ${quoteAll(absent)}`,
     LEAVE_ALONE,
   ];
 }

@@ -92,7 +92,7 @@ function guestsOf(
       ...(replicas !== undefined && { replicas }),
       ...(unchecked !== undefined && { unchecked }),
       ...(barred.length > 0 && { barred }),
-      ...(haState === 'started' && canRestart && { keptBy: 'HA of Proxmox VE' }),
+      ...(haState === 'started' && canRestart && { keptBy: 'Proxmox VE HA' }),
     };
   });
 }

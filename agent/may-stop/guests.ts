@@ -24,7 +24,7 @@ export function guestFindings(facts: StopFacts, name: string, hasQuorum: boolean
   const { guests, kind, pacemaker, rooms } = facts;
   const services = pacemaker === null || !hasQuorum ? [] : serviceFindings(pacemaker);
   if (kind === 'pause') return services;
-  if (guests === null) return [...services, fact('unknown', `Which guests ${name} has is unknown.`)];
+  if (guests === null) return [...services, fact('unknown', `The guests on ${name} could not be listed.`)];
   if (kind === 'leave') return [...leavingGuests(guests, name, rooms), ...services];
   return [...stoppingGuests(facts, guests, name, hasQuorum), ...services];
 }
@@ -52,11 +52,14 @@ const unmovableFindings = (guests: readonly StopGuest[]): Finding[] =>
     if (one.unmovable !== undefined) return fact('guests', `${nameOf(one)} cannot be migrated. ${one.unmovable}`);
     return one.unchecked === undefined
       ? []
-      : fact('guests', `${nameOf(one)} has ${listed(one.unchecked)} in its file, which may not work on another node.`);
+      : fact(
+          'guests',
+          `${nameOf(one)} has ${listed(one.unchecked)} in its configuration, which may not work on another node.`,
+        );
   });
 
 const lack = (left: readonly StopGuest[]): Finding =>
-  fact('room', `The other nodes lack the memory for ${formatGuests(left)}.`);
+  fact('room', `The other nodes do not have enough memory for ${formatGuests(left)}.`);
 
 function stoppingGuests(
   { rooms }: StopFacts,
@@ -84,7 +87,7 @@ function stoppingGuests(
           ...unmovableFindings(stopping),
           ...(hasQuorum ? roomFindings(stopping, rooms) : []),
         ]),
-    ...[...managed].map(([by, some]) => fact('guests', `${by} starts ${formatGuests(some)} again on another node.`)),
+    ...[...managed].map(([by, some]) => fact('guests', `${by} restarts ${formatGuests(some)} on another node.`)),
     ...guests.flatMap((guest) =>
       guest.replicas === undefined
         ? []
@@ -98,7 +101,7 @@ function stoppingGuests(
       : [
           fact(
             'disks',
-            `${name} alone has disks of ${formatGuests(bound)}: no other node can start ${it} until ${name} is back.`,
+            `Only ${name} has the disks of ${formatGuests(bound)}: no other node can start ${it} until ${name} is back.`,
           ),
         ]),
   ];
@@ -113,7 +116,7 @@ function roomFindings(stopping: readonly StopGuest[], rooms: StopFacts['rooms'])
   const which = movable.length === stopping.length ? them : formatGuests(movable);
   if (rooms.length === 0) return [fact('room', `No other node can take ${which} now.`)];
   if (left.length > 0) return [lack(left)];
-  return isKnown ? [fact('room', `The other nodes have the memory for ${which}: migrate ${them} first.`)] : [];
+  return isKnown ? [fact('room', `The other nodes have enough memory for ${which}: migrate ${them} first.`)] : [];
 }
 
 function serviceFindings(pacemaker: NonNullable<StopFacts['pacemaker']>): Finding[] {
@@ -132,7 +135,7 @@ function serviceFindings(pacemaker: NonNullable<StopFacts['pacemaker']>): Findin
           ),
         ]),
     ...demotes.map((id) =>
-      costs('services', `${id} has no promoted copy`, `Pacemaker promotes no other copy of ${id}.`),
+      costs('services', `${id} has no promoted instance`, `Pacemaker will not promote another instance of ${id}.`),
     ),
     ...[...targets].map(([to, some]) =>
       fact('services', `Pacemaker moves ${listed(some.map(({ resource }) => resource))} to ${to}.`),

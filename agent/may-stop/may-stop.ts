@@ -32,18 +32,22 @@ function findings(facts: StopFacts): readonly Finding[] {
   const { kind, nodeId, nodes, underWay } = facts;
   if (facts.isUnreachable === true)
     return [
-      prevents('unknown', 'no node answers', 'The state of the cluster is unknown while none of its nodes answers.'),
+      prevents(
+        'unknown',
+        'no node is responding',
+        'The state of the cluster is unknown because none of its nodes is responding.',
+      ),
     ];
   const self = nodes.find((one) => one.nodeId === nodeId);
   if (self === undefined || self.state === 'away') {
     const name = self?.name ?? `node ${nodeId}`;
-    const away = fact('away', `${name} is not in the ring: the others already go on without it.`);
+    const away = fact('away', `${name} is offline: the other nodes are already running without it.`);
     return [away, ...workFindings(facts, name)];
   }
   const votes = kind === 'leave' ? leavingVotes(facts, self) : stoppingVotes(facts, self);
   const hasQuorum = !votes.some(({ severity }) => severity === 'error');
   return [
-    ...underWay.map((sentence) => prevents('change', 'a change of the cluster is under way', sentence)),
+    ...underWay.map((sentence) => prevents('change', 'a cluster change is in progress', sentence)),
     ...guestFindings(facts, self.name, hasQuorum),
     ...votes,
     ...workFindings(facts, self.name),

@@ -21,7 +21,7 @@ export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): Fi
     return [prevents('quorum', 'the cluster has no quorum', sentence)];
   }
   if (working.length === 0)
-    return [prevents('quorum', 'no other node works', `The whole cluster would stop with ${name}.`)];
+    return [prevents('quorum', 'no other node is available', `The whole cluster would stop with ${name}.`)];
   const after = partWithout(facts, [nodeId]);
   const votes = votesWords(after.votes, expectedVotes, needed);
   const cut = working.filter((one) => !after.nodeIds.includes(one.nodeId));
@@ -32,12 +32,12 @@ export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): Fi
       ? '/etc/pve would be read-only, and no guest could start or migrate'
       : 'services that need quorum would stop';
     const sentence = `${parted}Without ${name} the others have ${votes}: ${halts}.${lackingWitness(facts, working)}`;
-    return [prevents('quorum', 'the rest would lose quorum', sentence)];
+    return [prevents('quorum', 'the other nodes would lose quorum', sentence)];
   }
   const behind = working.filter(({ state }) => state === 'behind');
   if (behind.length > 0 && !partWithout(facts, [nodeId, ...behind.map((one) => one.nodeId)]).quorate) {
-    const sentence = `/etc/pve does not have its latest files on ${listNames(behind)}. The cluster needs ${name} until it has.`;
-    return [prevents('behind', `/etc/pve does not work on ${listNames(behind)}`, sentence)];
+    const sentence = `/etc/pve is not up to date on ${listNames(behind)}. The cluster needs ${name} until it is.`;
+    return [prevents('behind', `/etc/pve is not working on ${listNames(behind)}`, sentence)];
   }
   const keeps = fact('quorum', `Without ${name} the others keep quorum: ${votes}.`);
   if (cut.length === 0) return [keeps];
@@ -48,7 +48,7 @@ export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): Fi
 function lackingWitness({ quorum: { witness }, witnessAway }: StopFacts, staying: readonly NodeFacts[]): string {
   if (witness === undefined || witness.votes === 0 || witnessAway) return '';
   const lacking = staying.filter(({ nodeId }) => witness.members.some((one) => one.nodeId === nodeId && !one.votes));
-  return lacking.length === 0 ? '' : ` The witness does not vote for ${listNames(lacking)}.`;
+  return lacking.length === 0 ? '' : ` The QDevice is not voting for ${listNames(lacking)}.`;
 }
 
 function partWithout({ apart, deciding, nodes, quorum }: StopFacts, gone: readonly number[]): PartLeft {
@@ -68,7 +68,7 @@ export function leavingVotes({ nodes, quorum }: StopFacts, { name, nodeId }: Nod
   // Without quorum this prevents nothing here, because the removal itself then asks the person.
   return present >= needed || !quorum.quorate
     ? [fact('quorum', sentence)]
-    : [prevents('quorum', 'the rest would lose quorum', sentence)];
+    : [prevents('quorum', 'the other nodes would lose quorum', sentence)];
 }
 
 /** Reports problems of the nodes that stay on. */
@@ -82,8 +82,8 @@ export function stateOfOthers(facts: StopFacts, { name, nodeId }: NodeFacts): Fi
   const links = linksDown.filter(({ nodes: pair }) => !pair.includes(nodeId));
   return [
     ...(after.quorate && survives === 0 ? [fact('nodes', `Until ${name} is back, no other node may fail.`)] : []),
-    ...(away.length > 0 ? [fact('nodes', `${listNames(away)} ${away.length === 1 ? 'is' : 'are'} down already.`)] : []),
-    ...(witnessAway ? [fact('witness', 'The witness does not vote now.')] : []),
+    ...(away.length > 0 ? [fact('nodes', `${listNames(away)} ${away.length === 1 ? 'is' : 'are'} already down.`)] : []),
+    ...(witnessAway ? [fact('witness', 'The QDevice is not voting.')] : []),
     ...(links.length > 0 ? [fact('links', linkWords(links, nodes))] : []),
   ];
 }

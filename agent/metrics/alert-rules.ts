@@ -21,7 +21,7 @@ export const ALERTS: readonly Alert[] = [
     severity: 'critical',
     after: '1m',
     expression: 'up == 0 and on (job, instance) last_over_time(ringmaster_agent_info[1d])',
-    summary: `${NODE} does not answer Prometheus.`,
+    summary: `${NODE} is not responding to Prometheus.`,
     remedy: 'Run "pvecm status" on another node, and "pvecm metrics status" on this one.',
   },
   {
@@ -30,15 +30,15 @@ export const ALERTS: readonly Alert[] = [
     after: '15s',
     expression: 'ha_cluster_corosync_quorate == 0 unless ringmaster_engine_up == 0',
     summary: `${NODE} has no quorum.`,
-    remedy: 'Bring the missing nodes back. "pvecm status" names them.',
+    remedy: 'Bring the missing nodes back. "pvecm status" lists them.',
   },
   {
     name: 'RingmasterEngineDown',
     severity: 'critical',
     after: '30s',
     expression: 'ringmaster_engine_up == 0',
-    summary: `The engine of ${NODE} does not run or does not answer, so the node has no quorum.`,
-    remedy: '"pvecm status" on the node says why.',
+    summary: `The engine on ${NODE} is not running or not responding, so the node has no quorum.`,
+    remedy: 'Run "pvecm status" on the node to see why.',
   },
   {
     name: 'RingmasterFileSystemDown',
@@ -46,15 +46,15 @@ export const ALERTS: readonly Alert[] = [
     after: '1m',
     expression:
       'ringmaster_pmxcfs_up == 0 or ringmaster_pmxcfs_mounted == 0 or (ringmaster_pmxcfs_writable == 0 and ha_cluster_corosync_quorate == 1)',
-    summary: `/etc/pve on ${NODE} is missing, hangs or takes no writes.`,
-    remedy: '"pvecm status" on the node says why.',
+    summary: `/etc/pve on ${NODE} is not mounted, not responding or read-only.`,
+    remedy: 'Run "pvecm status" on the node to see why.',
   },
   {
     name: 'RingmasterMemberMissing',
     severity: 'warning',
     after: '2m',
     expression: 'ringmaster_member_up == 0 and ignoring (member) ha_cluster_corosync_quorate == 1',
-    summary: `{{ $labels.member }} is not in the ring of ${NODE}.`,
+    summary: `{{ $labels.member }} is offline, as seen from ${NODE}.`,
     remedy: 'Start the node, or remove it from the cluster.',
   },
   {
@@ -63,16 +63,16 @@ export const ALERTS: readonly Alert[] = [
     after: '2m',
     expression:
       'ha_cluster_corosync_quorum_votes{type="total_votes"} == ignoring (type) ha_cluster_corosync_quorum_votes{type="quorum"} < ignoring (type) ha_cluster_corosync_quorum_votes{type="expected_votes"}',
-    summary: `Votes are missing, and ${NODE} loses quorum with the next one.`,
-    remedy: 'Stop no other node until the missing votes are back.',
+    summary: `Votes are missing, and ${NODE} will lose quorum if one more is lost.`,
+    remedy: 'Do not stop another node until the missing votes are back.',
   },
   {
     name: 'RingmasterWitnessWithoutVote',
     severity: 'warning',
     after: '2m',
     expression: 'ha_cluster_corosync_member_votes{node_id="0"} == 0',
-    summary: `The witness does not vote for ${NODE}.`,
-    remedy: 'Check the host of the witness, and its TCP port 5403.',
+    summary: `The QDevice is not voting for ${NODE}.`,
+    remedy: 'Check the QDevice host and its TCP port 5403.',
   },
   {
     name: 'RingmasterLinkDown',
@@ -87,8 +87,8 @@ export const ALERTS: readonly Alert[] = [
     severity: 'warning',
     after: '0s',
     expression: 'increase(ringmaster_link_failures_total[15m]) > 2.9',
-    summary: `${LINK} goes down again and again.`,
-    remedy: 'Check its cable and switch, and whether backups or migrations fill it.',
+    summary: `${LINK} is flapping.`,
+    remedy: 'Check its cable and switch, and whether backups or migrations saturate it.',
   },
   {
     name: 'RingmasterLinkLosesPackets',
@@ -97,7 +97,7 @@ export const ALERTS: readonly Alert[] = [
     expression:
       '1 - rate(ringmaster_link_answers_total[5m]) / rate(ringmaster_link_probes_total[5m]) > 0.02 and ringmaster_link_up == 1',
     summary: `${LINK} loses {{ $value | humanizePercentage }} of its probes.`,
-    remedy: '"pvecm probe" measures the network.',
+    remedy: 'Run "pvecm probe" to test the network.',
   },
   {
     name: 'RingmasterLinkSlow',
@@ -114,7 +114,7 @@ export const ALERTS: readonly Alert[] = [
     expression:
       'ringmaster_pmxcfs_size_bytes / ringmaster_pmxcfs_max_size_bytes > 0.8 or ringmaster_pmxcfs_entries / ringmaster_pmxcfs_max_entries > 0.8',
     summary: `/etc/pve on ${NODE} is {{ $value | humanizePercentage }} full.`,
-    remedy: 'Remove files that are no configuration.',
+    remedy: 'Remove files that are not configuration files.',
   },
   {
     name: 'RingmasterDiskFilling',
@@ -122,15 +122,15 @@ export const ALERTS: readonly Alert[] = [
     after: '5m',
     expression: 'ringmaster_pmxcfs_disk_free_bytes < 512 * 1024 * 1024',
     summary: `The disk with the database of /etc/pve on ${NODE} is nearly full.`,
-    remedy: 'Make room on the disk that has /var/lib/ringmaster.',
+    remedy: 'Free up space on the disk that holds /var/lib/ringmaster.',
   },
   {
     name: 'RingmasterPacemakerDown',
     severity: 'critical',
     after: '2m',
     expression: 'ha_cluster_scrape_success{collector="pacemaker"} == 0',
-    summary: `Pacemaker does not answer on ${NODE}.`,
-    remedy: '"pvecm ha status" on the node says why.',
+    summary: `Pacemaker is not responding on ${NODE}.`,
+    remedy: 'Run "pvecm ha status" on the node to see why.',
   },
   {
     name: 'RingmasterResourceFailed',
@@ -139,7 +139,7 @@ export const ALERTS: readonly Alert[] = [
     expression:
       'max by (job, instance, resource) (ha_cluster_pacemaker_resources{status=~"failed|blocked"} == 1 or ha_cluster_pacemaker_fail_count == +Inf)',
     summary: 'The HA resource {{ $labels.resource }} has failed.',
-    remedy: '"pvecm ha status" says where and why.',
+    remedy: 'Run "pvecm ha status" to see where and why.',
   },
   {
     name: 'RingmasterNodeUnclean',
@@ -154,8 +154,8 @@ export const ALERTS: readonly Alert[] = [
     severity: 'warning',
     after: '10m',
     expression: 'ha_cluster_pacemaker_stonith_enabled == 0',
-    summary: `Pacemaker runs without fencing on ${NODE}.`,
-    remedy: 'Set fencing up: without it a guest can run on two nodes at once.',
+    summary: `Fencing is disabled in Pacemaker on ${NODE}.`,
+    remedy: 'Set up fencing: without it a guest can run on two nodes at once.',
   },
 ];
 

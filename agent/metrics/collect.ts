@@ -60,12 +60,12 @@ export async function collectMetrics(layout: NodeLayout, engine: NodeEngine): Pr
     ...(pacemaker?.value ?? []),
     gauge(
       'ha_cluster_scrape_success',
-      'Whether a part of this node has answered.',
+      'Whether a component of this node responded.',
       parts.map(({ collector, works }) => [{ collector }, works]),
     ),
     gauge(
       'ha_cluster_scrape_duration_seconds',
-      'How long a part of this node took to answer.',
+      'How long a component of this node took to respond.',
       parts.map(({ collector, seconds }) => [{ collector }, seconds]),
     ),
   ]);
@@ -74,24 +74,28 @@ export async function collectMetrics(layout: NodeLayout, engine: NodeEngine): Pr
 /** The bundled engine runs in pmxcfs: while that is silent, its last words about quorum do not count. */
 const present = (status: EngineStatus, tree: FileSystemStatus | null): EngineStatus =>
   status.engine === BUNDLED && tree === null
-    ? { ...status, state: { kind: 'down', reason: 'pmxcfs does not answer' } }
+    ? { ...status, state: { kind: 'down', reason: 'pmxcfs is not responding' } }
     : status;
 
 function treeMetrics(tree: FileSystemStatus | null): Metric[] {
   const isWritable = tree !== null && (tree.accepting ?? tree.writability.kind === 'writable');
   const always = [
-    gauge('ringmaster_pmxcfs_up', 'Whether pmxcfs, which serves /etc/pve, runs and answers.', tree !== null),
-    gauge('ringmaster_pmxcfs_writable', 'Whether /etc/pve takes writes.', isWritable),
+    gauge('ringmaster_pmxcfs_up', 'Whether pmxcfs, which serves /etc/pve, is running and responding.', tree !== null),
+    gauge('ringmaster_pmxcfs_writable', 'Whether /etc/pve is writable.', isWritable),
   ];
   if (tree === null) return always;
   return [
     ...always,
     gauge('ringmaster_pmxcfs_mounted', 'Whether /etc/pve is mounted.', tree.mount.kind === 'mounted'),
     gauge('ringmaster_pmxcfs_synced', 'Whether this node has the latest state of /etc/pve.', tree.synced),
-    gauge('ringmaster_pmxcfs_entries', 'The files and folders in /etc/pve.', tree.entries),
-    gauge('ringmaster_pmxcfs_max_entries', 'The most files and folders that /etc/pve holds.', tree.limits.entries),
+    gauge('ringmaster_pmxcfs_entries', 'The number of files and directories in /etc/pve.', tree.entries),
+    gauge(
+      'ringmaster_pmxcfs_max_entries',
+      'The maximum number of files and directories in /etc/pve.',
+      tree.limits.entries,
+    ),
     gauge('ringmaster_pmxcfs_size_bytes', 'The size of all files in /etc/pve.', tree.bytes),
-    gauge('ringmaster_pmxcfs_max_size_bytes', 'The most that /etc/pve holds.', tree.limits.bytes),
+    gauge('ringmaster_pmxcfs_max_size_bytes', 'The maximum total size of /etc/pve.', tree.limits.bytes),
   ];
 }
 

@@ -15,7 +15,7 @@ export function engineMetrics(status: EngineStatus, reading: LinkReading | null)
     gauge('ringmaster_cluster_info', 'The cluster and the engine of this node; always 1.', [
       [{ cluster_name: clusterName, engine }, 1],
     ]),
-    gauge('ringmaster_engine_up', 'Whether the engine of this node runs and answers.', isUp),
+    gauge('ringmaster_engine_up', 'Whether the engine of this node is running and responding.', isUp),
     gauge('ha_cluster_corosync_quorate', 'Whether this node has quorum.', isUp && quorum.quorate),
   ];
   if (!isUp) return always;
@@ -26,7 +26,7 @@ export function engineMetrics(status: EngineStatus, reading: LinkReading | null)
     gauge('ringmaster_config_version', 'The config_version of the corosync.conf that the engine runs.', configVersion),
     gauge(
       'ringmaster_member_up',
-      'Whether a node of corosync.conf is in the ring of this node.',
+      'Whether a node in corosync.conf is online, as seen from this node.',
       members.map((one) => [{ member: nameOf(status, one.nodeId) }, one.state === 'member']),
     ),
     ...linkMetrics(status, reading),
@@ -48,7 +48,7 @@ function voteMetrics(status: EngineStatus): Metric[] {
   // A witness that rests has no votes to give, which is no fault.
   const needed = witness === undefined || witness.votes === 0 ? [] : [contact?.votes === true ? witness.votes : 0];
   return [
-    gauge('ha_cluster_corosync_member_votes', 'The votes that each member gives to the present quorum.', [
+    gauge('ha_cluster_corosync_member_votes', 'The votes that each member contributes to the current quorum.', [
       ...votes,
       ...needed.map((given): Sample => [{ node_id: 0, node: 'Qdevice', local: false }, given]),
     ]),
@@ -95,7 +95,7 @@ function linkMetrics(status: EngineStatus, reading: LinkReading | null): Metric[
     ),
     gauge(
       'ringmaster_link_round_trip_seconds',
-      'The smoothed round trip of a link that works.',
+      'The smoothed round-trip time of a working link.',
       paths.flatMap(({ labels, one, path }): Sample[] => {
         const us = path?.latencyUs ?? one.latencyUs;
         return us === null || !one.connected ? [] : [[labels, us / 1e6]];
@@ -104,10 +104,6 @@ function linkMetrics(status: EngineStatus, reading: LinkReading | null): Metric[
     counter('ringmaster_link_probes_total', 'The probes that this node has sent on a link.', counted('probes')),
     counter('ringmaster_link_answers_total', 'The probes that were answered.', counted('answers')),
     counter('ringmaster_link_failures_total', 'How often a link has gone down.', counted('failures')),
-    counter(
-      'ringmaster_retransmits_total',
-      'The packets of the ring that this node has sent again.',
-      retransmits ?? [],
-    ),
+    counter('ringmaster_retransmits_total', 'The cluster packets that this node has retransmitted.', retransmits ?? []),
   ];
 }

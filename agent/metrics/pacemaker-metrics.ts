@@ -12,7 +12,7 @@ const is = (element: Element | null, name: string): boolean => element !== null 
 
 /** `monitor`: what `crm_mon --inactive --output-as=xml` prints in UTC. `cib`: what `cibadmin --query` prints. */
 export function pacemakerMetrics(monitor: string, cib: string): Metric[] {
-  const root = readXml(monitor, 'the answer of crm_mon');
+  const root = readXml(monitor, 'the output of crm_mon');
   const summary = childOf(root, 'summary');
   const options = childOf(summary, 'cluster_options');
   const lastChange = childOf(summary, 'last_change');
@@ -66,7 +66,7 @@ export function pacemakerMetrics(monitor: string, cib: string): Metric[] {
     gauge(
       'ha_cluster_pacemaker_location_constraints',
       'The score of each location constraint.',
-      allIn(readXml(cib, 'the answer of cibadmin'), 'rsc_location').map(constraintSample),
+      allIn(readXml(cib, 'the output of cibadmin'), 'rsc_location').map(constraintSample),
     ),
   ];
 }

@@ -30,7 +30,7 @@ export async function serveMetrics(where: MetricsPort, collect: () => Promise<st
         .writeHead(status, { 'content-type': CONTENT_TYPE, connection: 'close', allow: 'GET, HEAD' })
         .end(text);
     if (url.split('?')[0] !== '/metrics') return answer(404, 'The metrics are at /metrics.\n');
-    if (method !== 'GET' && method !== 'HEAD') return answer(405, 'The metrics can only be read.\n');
+    if (method !== 'GET' && method !== 'HEAD') return answer(405, 'The metrics are read-only.\n');
     sharedText().then(
       (text) => answer(200, text),
       (error: unknown) => answer(500, `${messageOf(error)}\n`),
@@ -53,7 +53,7 @@ export async function serveMetrics(where: MetricsPort, collect: () => Promise<st
 function whyNotOpen(where: MetricsPort, error: unknown): string {
   const code = error instanceof Error && 'code' in error ? error.code : null;
   if (code === 'EADDRINUSE')
-    return `another program listens on ${endpointOf(where)}: "ss -ltnp" names it. Stop it, or choose another port.`;
-  if (code === 'EADDRNOTAVAIL') return `${where.address} is no address of this node`;
+    return `another program is listening on ${endpointOf(where)}: "ss -ltnp" shows which. Stop it, or choose another port.`;
+  if (code === 'EADDRNOTAVAIL') return `${where.address} is not an address of this node`;
   return `${endpointOf(where)} cannot be opened: ${messageOf(error)}`;
 }

@@ -46,7 +46,9 @@ export async function enablePort(layout: NodeLayout, services: Services, where: 
     writeMetricsPort(layout, where);
     await services.start('metrics');
     if (!(await until(() => servesMetrics(where), START_MS, 100)))
-      throw new Error(`the metrics do not answer on ${endpointOf(where)}; the events of this node say why`);
+      throw new Error(
+        `the metrics endpoint ${endpointOf(where)} is not responding; check the events of this node for the cause`,
+      );
   } catch (error) {
     writeMetricsPort(layout, former);
     await (former === null ? services.stop('metrics') : services.restart('metrics'));

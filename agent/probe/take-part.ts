@@ -170,7 +170,7 @@ class Sockets {
       } catch (error) {
         if (port !== TEST_PORT) throw error;
         if (performance.now() > end)
-          throw new Error(`${messageOf(error)}. Another network test seems to run here`, { cause: error });
+          throw new Error(`${messageOf(error)}. Another network test seems to be running here`, { cause: error });
       }
     }
   }

@@ -34,7 +34,7 @@ export async function testAddresses(
     const host = found.find(({ addresses }) => addresses[0]?.address === number);
     return host === undefined ? [] : [{ id, ...host }];
   });
-  if (hosts.length < 2) throw new Error('give the addresses of at least two hosts, this one among them');
+  if (hosts.length < 2) throw new Error('specify the addresses of at least two hosts, including this one');
   const self = hosts.find(({ addresses }) => localAddresses().includes(addresses[0]?.address ?? ''));
   if (self === undefined) throw new Error(`none of these is an address of this host: ${numbers.join(', ')}`);
   const settings = {

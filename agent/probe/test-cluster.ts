@@ -87,7 +87,7 @@ interface Ticket {
 export const checkBeforeJoin = (ticket: Ticket, signal: AbortSignal): Promise<Check[]> =>
   checksOf(() => {
     const { conf, authkey, inRing = [], nodeId: self } = ticket;
-    if (authkey === null) throw new Error('the cluster has no key, by which its nodes know who asks');
+    if (authkey === null) throw new Error('the cluster has no key, which its nodes need to authenticate the test');
     return { conf, authkey, self, newcomer: self, engineLinks: () => [], inRing: () => inRing };
   }, signal);
 
@@ -124,16 +124,16 @@ function clusterOf(node: TestingNode): TestedCluster {
   const authkey = node.files.readAuthkey();
   if (conf === null)
     throw new Error(
-      'this node belongs to no cluster. Before there is one, run "pvecm probe" with the addresses of all hosts on each of them, ' +
-        'or use the page Network of the app.',
+      'this node is not part of a cluster. To test before creating one, run "pvecm probe" with the addresses of all hosts on each of them, ' +
+        'or use the Network page in the app.',
     );
   if (authkey === null)
     throw new Error(
-      `there is no ${node.paths.authkey}, by which the nodes know that a member asks. ` +
-        'The page Network of the app can test this cluster too.',
+      `there is no ${node.paths.authkey}, which the nodes need to authenticate the test. ` +
+        'The Network page in the app can test this cluster too.',
     );
   const self = localNode(listedNodes(conf).nodes, node.hostname, new Set(localAddresses()));
-  if (self === null) throw new Error(`no node of ${node.paths.conf} is this one`);
+  if (self === null) throw new Error(`this node is not listed in ${node.paths.conf}`);
   return {
     conf,
     authkey,

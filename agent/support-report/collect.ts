@@ -122,7 +122,7 @@ export async function collectReport(request: ReportRequest): Promise<SupportRepo
   const gaps: string[] = [];
   // The check-up measures disks and clocks, so nothing else may load the nodes meanwhile.
   const checkup = await request.checkUp().catch((error: unknown) => {
-    gaps.push(`The check-up is missing (${messageOf(error).replace(/\.$/, '')}).`);
+    gaps.push(`The health check is missing (${messageOf(error).replace(/\.$/, '')}).`);
     return { findings: request.knownFindings };
   });
   const [logs, nodes] = await Promise.all([
@@ -174,9 +174,9 @@ function readme(contents: ReportContents, { incidents }: Explanation, findings: 
   const section = (title: string, lines: readonly string[]): string =>
     `## ${title}\n\n${lines.map((line) => `- ${visibleLine(line)}`).join('\n') || 'None.'}\n`;
   return [
-    `# Report on the cluster ${visibleLine(contents.cluster)}\n`,
-    `Collected at ${contents.created}, with the logs since ${contents.since}. Passwords, tokens and keys read "${REMOVED}".`,
-    "For the evidence of the incidents, drop this report on Ringmaster's window, or run `pvecm explain --logs REPORT` on a node.\n",
+    `# Support bundle for cluster ${visibleLine(contents.cluster)}\n`,
+    `Collected at ${contents.created}, with the logs since ${contents.since}. Passwords, tokens and keys are replaced with "${REMOVED}".`,
+    "For the evidence of the incidents, drop this bundle on Ringmaster's window, or run `pvecm explain --logs BUNDLE` on a node.\n",
     section(
       'Incidents',
       incidents.map(({ begin, summary }) => `${begin} ${summary}`),

@@ -8,12 +8,12 @@ import { REMOVED } from '../incidents/lines/secrets.ts';
 
 /** Patterns of the shell, by the words that name them when they are missing. */
 const FILES: Readonly<Record<string, string>> = {
-  'the files of Corosync and sbd':
+  'the Corosync and sbd files':
     '/etc/corosync/corosync.conf /etc/default/corosync /etc/sysconfig/corosync /etc/default/sbd /etc/sysconfig/sbd /etc/default/pve-ha-manager',
-  'the files of the system and its network': `/etc/os-release /etc/hostname /etc/hosts /etc/network/interfaces /etc/network/interfaces.d/*
+  'the system and network files': `/etc/os-release /etc/hostname /etc/hosts /etc/network/interfaces /etc/network/interfaces.d/*
     /etc/systemd/network/*.network /etc/systemd/network/*.link /etc/netplan/*.yaml /etc/sysconfig/network-scripts/ifcfg-* /proc/net/bonding/*`,
 };
-const TREE = 'the files of /etc/pve';
+const TREE = 'the files in /etc/pve';
 const TREE_FILES = `corosync.conf .members datacenter.cfg storage.cfg jobs.cfg replication.cfg ha/resources.cfg ha/groups.cfg ha/rules.cfg
   ha/fence.cfg ha/manager_status firewall/cluster.fw local/host.fw local/lrm_status qemu-server/*.conf lxc/*.conf`;
 
@@ -91,10 +91,10 @@ export async function readNodeFiles(source: LogSource, mark: string): Promise<No
       const answer = answers.get(name) ?? { kind: 'cut' };
       const isTool = name in TOOLS || name in TREE_TOOLS;
       const what = isTool ? `the output "${name}"` : name;
-      if (answer.kind === 'late' || answer.kind === 'cut') missing.push(`${node} did not give ${what} in time.`);
+      if (answer.kind === 'late' || answer.kind === 'cut') missing.push(`${node} did not return ${what} in time.`);
       if (answer.kind !== 'said') continue;
       if (isTool) files.set(`tools/${name}.out`, answer.text);
-      else if (answer.code !== 0) missing.push(`${node} did not give ${what}: ${answer.text.trim()}.`);
+      else if (answer.code !== 0) missing.push(`${node} did not return ${what}: ${answer.text.trim()}.`);
       else for (const part of answer.text.split(`\n${mark} file /`).slice(1)) takeFile(part);
     }
   };
@@ -103,7 +103,7 @@ export async function readNodeFiles(source: LogSource, mark: string): Promise<No
     if (path.split('/').includes('..')) return;
     if (text.includes(`${mark} unreadable`)) return void missing.push(`${node} could not read /${path}.`);
     if (new TextEncoder().encode(text).length >= MAX_FILE_BYTES)
-      missing.push(`/${path} of ${node} is cut after its first MiB.`);
+      missing.push(`/${path} on ${node} was truncated to 1 MiB.`);
     files.set(path, withoutNotes(path, text));
   };
   const first = {
@@ -119,9 +119,9 @@ ${printing(below('/etc/pve/', TREE_FILES), mark)}`,
     if (answers.get(TREE)?.kind === 'said') take(TREE_TOOLS, await ask(source, TREE_TOOLS, mark, TREE_TOOL_S));
     else missing.push(`The tools that read /etc/pve were not run on ${node}, because it hangs there.`);
   } catch (error) {
-    const what = files.size === 0 ? 'its files are' : 'some outputs of its tools are';
+    const what = files.size === 0 ? 'its files are' : 'some of its command outputs are';
     missing.push(
-      `${node} does not answer, so ${what} missing: ${messageOf(error).replace(/\.$/, '') || 'its answer is broken'}.`,
+      `${node} is not responding, so ${what} missing: ${messageOf(error).replace(/\.$/, '') || 'its response is invalid'}.`,
     );
   }
   return { node, files, missing };

@@ -135,11 +135,11 @@ export function contradictions({
 
   const hasGap = findings.some(({ id }) => id === 'no-fencing');
   deny(
-    hasGap && (survives === 'yes' || strip.includes('the cluster survives')),
+    hasGap && (survives === 'yes' || strip.includes('the cluster can tolerate')),
     'it survives a node that it cannot fence',
   );
   deny(
-    /survives (one|\d+) more/.test(strip) && survives === 'no',
+    /can tolerate (one|\d+) more/.test(strip) && survives === 'no',
     'the strip survives a failure, and the panel does not',
   );
   const isFragile = isHalted || /^Degraded|failure makes the cluster read-only/.test(strip);

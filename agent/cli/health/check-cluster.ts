@@ -78,7 +78,7 @@ export async function checkCluster(node: Node, state: NodeState): Promise<Checku
   const ha = await examineHa(node, found, checkup);
   await keepCheckup(node, [...examinationFindings(found), ...(ha.ok ? ha.value : [])]);
   if (ha.ok) return withFindings(checkup, ha.value);
-  const unchecked = { check: 'the state of HA', node: node.hostname, reason: ha.error };
+  const unchecked = { check: 'the HA state', node: node.hostname, reason: ha.error };
   return { ...checkup, unchecked: [...checkup.unchecked, unchecked] };
 }
 
@@ -86,7 +86,7 @@ async function examineHa(node: Node, facts: CheckupFacts, { findings }: Checkup)
   const own = facts.examined.find(({ name }) => name === node.hostname);
   if (own === undefined || own.pacemaker === null || own.treeHang !== null) return ok([]);
   try {
-    const ha = await within(haState(node), HA_MS, `no answer came within ${HA_MS / 1000} s`);
+    const ha = await within(haState(node), HA_MS, `no response within ${HA_MS / 1000} s`);
     return ok(haFindings(ha, facts.cluster, findings));
   } catch (error) {
     return err(messageOf(error));
@@ -111,7 +111,7 @@ const askSelf = (subject: Subject): Promise<Result<NodeAnswers, string>> =>
   );
 
 async function askOther(self: Node, subject: Subject): Promise<Result<NodeAnswers, string>> {
-  if (self.ssh === null) return err('the nodes of a lab without root have no SSH between them');
+  if (self.ssh === null) return err('the nodes of a rootless lab have no SSH access to each other');
   const open = (script: string): Promise<OpenScript> =>
     new Peers(self).start(subject.node.name, script, { timeoutMs: SCRIPT_MS }).then(opened, (error: unknown) => {
       throw error instanceof Unreachable ? new Error(error.reason) : error;

@@ -36,7 +36,7 @@ export function clusterSources(own: Node, signal?: AbortSignal): ClusterSources 
   const conf = own.files.readConf();
   if (conf === null)
     throw new NotInCluster(
-      'this machine belongs to no cluster: there is no corosync.conf. For saved logs, use --logs DIR.',
+      'this host is not part of a cluster: there is no corosync.conf. For saved logs, use --logs DIR.',
     );
   const { nodelist, totem } = model(parse(conf));
   const ownAddresses = networkAddresses().map(({ address }) => address);

@@ -8,7 +8,7 @@ import { readMetricsPort } from '../../os/metrics-port.ts';
 export async function run(args: string[], layout: NodeLayout): Promise<number> {
   const where = readMetricsPort(layout);
   if (args.length > 0 || where === null) {
-    process.stderr.write('metrics: this service has no arguments, and "pvecm metrics enable" starts it\n');
+    process.stderr.write('metrics: this service takes no arguments. Start it with "pvecm metrics enable"\n');
     return 2;
   }
   const engine = new NodeEngine(layout);

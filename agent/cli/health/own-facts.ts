@@ -104,4 +104,4 @@ export async function ownVerdict(
   return { verdict, checkup, refusing: [...refusing, ...harm] };
 }
 
-const ON_TRIAL = 'A change of the cluster is on trial. Wait for its end.';
+const ON_TRIAL = 'A cluster change is waiting for confirmation. Wait until it is kept or rolled back.';

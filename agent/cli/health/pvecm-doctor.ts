@@ -33,14 +33,14 @@ const findingLines = ({ evidence, message, remedy, severity }: Finding): string[
   '',
   `${LABELS[severity]}: ${message}`,
   ...evidence.map(({ node, text }) => `  ${node}: ${text}`),
-  ...(remedy === null ? [] : [`  To do: ${remedy.text}`]),
+  ...(remedy === null ? [] : [`  Fix: ${remedy.text}`]),
   ...(remedy?.command === undefined ? [] : [`  Run: ${remedy.command}`]),
 ];
 
 function checkupText(checkup: Checkup): string {
   const { examined, findings, silent } = checkup;
   const gaps = uncheckedWords(checkup);
-  const lacking = silent.length === 0 ? '' : ` ${listed(silent.map(({ name }) => name))} did not answer.`;
+  const lacking = silent.length === 0 ? '' : ` ${listed(silent.map(({ name }) => name))} did not respond.`;
   return [
     `${verdictWords(checkup)}. Examined ${examined.length} of ${examined.length + silent.length} nodes.${lacking}`,
     ...findings.flatMap(findingLines),

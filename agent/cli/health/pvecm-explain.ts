@@ -147,7 +147,8 @@ async function ofPaths(paths: readonly string[], sinceMs: number | undefined): P
   const files = new Map<string, SavedFile>();
   const passed: string[] = [];
   const addFile = (place: string, name: string, writtenMs: number): void => {
-    if (files.size >= MAX_FILES) throw new Error(`there are more than ${MAX_FILES} files: name the logs that matter`);
+    if (files.size >= MAX_FILES)
+      throw new Error(`there are more than ${MAX_FILES} files: specify only the relevant logs`);
     files.set(resolve(place), { name, writtenMs, read: () => chunksOfFile(place) });
   };
   const addFolder = (top: string, below: string, shown: string): void => {
@@ -182,7 +183,7 @@ async function ofPaths(paths: readonly string[], sinceMs: number | undefined): P
   const notes =
     passed.length === 0
       ? []
-      : [`Links, special files and closed folders are not read: ${passed.slice(0, 3).join(', ')}${more}.`];
+      : [`Skipped symbolic links, special files and unreadable directories: ${passed.slice(0, 3).join(', ')}${more}.`];
   const explained = await explainFiles([...files.values()], sinceMs);
   if (!explained.ok) throw new Error(visibleLine([...notes, explained.error.message].join(' ')));
   return { ...explained.value, notes: [...explained.value.notes, ...notes] };
@@ -193,8 +194,8 @@ function noIncident({ nodes, unusual }: Explanation, sinceMs: number | undefined
   const lines = read.reduce((sum, node) => sum + (node.lines ?? 0), 0);
   const since = sinceMs === undefined ? '' : ` since ${time(sinceMs)}`;
   const where = `${since} in ${lines} lines${read.length > 0 ? ` of ${read.map(({ name }) => name).join(', ')}` : ''}`;
-  if (unusual.length === 0) return `No incident${where}.\n`;
-  const head = `I recognise no incident${where}, but these lines are unusual, and I do not understand them:`;
+  if (unusual.length === 0) return `No incidents found${where}.\n`;
+  const head = `No known incidents found${where}, but these lines are unusual and were not recognized:`;
   return `${[head, ...formatLines(unusual, null)].map(visibleLine).join('\n')}\n`;
 }
 
@@ -208,7 +209,7 @@ function formatLines(lines: readonly EvidenceLine[], begin: string | null): stri
   const width = Math.max(...lines.map(({ node }) => node.length));
   return lines.map(
     ({ count, node, program, text, time: at }) =>
-      `      ${clock(at, begin)}  ${node.padEnd(width)}  ${program}: ${text}${count === undefined ? '' : ` (${count} such lines)`}`,
+      `      ${clock(at, begin)}  ${node.padEnd(width)}  ${program}: ${text}${count === undefined ? '' : ` (${count} similar lines)`}`,
   );
 }
 
@@ -219,13 +220,13 @@ function formatIncident(
   const part = (title: string, lines: readonly string[]): string[] =>
     lines.length > 0 ? [`    ${title}:`, ...lines] : [];
   const details = [
-    ...(decide === null ? [] : [`    To decide: ${decide}`]),
+    ...(decide === null ? [] : [`    To narrow it down: ${decide}`]),
     ...(remedy === null ? [] : [`    Remedy: ${remedy}`]),
     ...part(
-      'In order',
+      'Timeline',
       steps.map(({ text, time: at }) => `      ${clock(at, begin)}  ${text}`),
     ),
-    ...part('Unusual, and not understood', formatLines(unusual, begin)),
+    ...part('Unusual, unrecognized lines', formatLines(unusual, begin)),
     ...gaps.flatMap((gap) => part(gapTitle(gap), formatLines(sidesOf(gap), begin))),
     ...part('Evidence', formatLines(evidence, begin)),
   ];

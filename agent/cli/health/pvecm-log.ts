@@ -32,19 +32,19 @@ export function addLogCommand(program: Command, { node }: PvecmContext): void {
 }
 
 const newerTasks = (count: number): string =>
-  `${count} lines of the log have a newer format than ${TASK_FORMAT}, which this agent reads. They are kept: install the newer agent to see them.\n`;
+  `${count} lines of the task log have a newer format than this agent can read (${TASK_FORMAT}). They are kept: upgrade the agent to see them.\n`;
 
 const STATE: Readonly<Record<Task['outcome'], string>> = {
-  running: 'runs',
+  running: 'running',
   done: 'done',
   failed: 'failed',
   cancelled: 'cancelled',
   undone: 'rolled back',
-  'broken-off': 'broken off',
+  'broken-off': 'interrupted',
 };
 
 export function formatTasks(tasks: readonly Task[], details: boolean): string {
-  if (tasks.length === 0) return 'The log has no such task.\n';
+  if (tasks.length === 0) return 'No matching tasks found.\n';
   return tasks.map((task) => formatTask(inLines(task), task.steps ?? [], details)).join('');
 }
 

@@ -27,8 +27,10 @@ function ipAddress(text: string): string {
 function ownLayout(): NodeLayout {
   const layout = nodeLayout();
   if (!existsSync(layout.home))
-    throw new Error('this host has no agent of Ringmaster. On Proxmox VE and Pacemaker use ha_cluster_exporter.');
-  if (layout.root === '' && process.getuid?.() !== 0) throw new Error('the metrics of a node need root');
+    throw new Error(
+      'the Ringmaster agent is not installed on this host. On Proxmox VE and Pacemaker use ha_cluster_exporter.',
+    );
+  if (layout.root === '' && process.getuid?.() !== 0) throw new Error('node metrics require root privileges');
   return layout;
 }
 
@@ -91,7 +93,7 @@ function tell(layout: NodeLayout, options: JsonOption, where: MetricsPort | null
     answers,
     firewall,
   };
-  const lines = where === null ? ['The port for metrics is off.'] : portWords(layout, where, state);
+  const lines = where === null ? ['The metrics endpoint is disabled.'] : portWords(layout, where, state);
   answer(options, state, `${lines.join('\n')}\n`);
 }
 
@@ -102,13 +104,14 @@ function portWords(
 ): string[] {
   const url = `http://${endpointOf(where)}/metrics`;
   if (!answers)
-    return [`${url} is switched on and does not answer. "pvecm metrics enable" with this address says why.`];
+    return [`${url} is enabled but not responding. Run "pvecm metrics enable" with this address to see why.`];
   const served = `The metrics of ${hostname} are at ${url}.`;
-  if (/^(127\.|::1$)/.test(where.address)) return [served, 'Only this node reaches them. Choose --address for others.'];
-  if (!firewall) return [served, "The cluster's firewall is off: everybody who reaches the address can read them."];
+  if (/^(127\.|::1$)/.test(where.address))
+    return [served, 'They are only reachable from this node. Use --address to allow other hosts.'];
+  if (!firewall) return [served, 'The cluster firewall is disabled: anyone who can reach the address can read them.'];
   return [
     served,
-    "The cluster's firewall is on, and does not open this port by itself. This line in cluster.fw lets Prometheus in:",
+    'The cluster firewall is enabled and does not open this port automatically. To allow Prometheus, add this line to cluster.fw:',
     `  IN ACCEPT -source PROMETHEUS -p tcp -dport ${where.port}`,
     `Check it with: pvecm firewall reaches PROMETHEUS ${hostname} ${where.port}`,
   ];

@@ -94,10 +94,7 @@ function formatTest({ plan, result, findings }: TestedNetwork): string {
   const { hosts } = plan;
   const width = Math.max(18, ...hosts.map(({ name }) => name.length + 2));
   for (const link of hosts.length > MAX_COLUMNS ? [] : linksOf(plan)) {
-    lines.push(
-      '',
-      `Link ${link}: median and 99th percentile of the round trip in ms, loss; from the row to the column`,
-    );
+    lines.push('', `Link ${link}: round-trip time in ms (median, 99th percentile) and packet loss, from row to column`);
     lines.push(`${''.padEnd(width)}${hosts.map(({ name }) => name.padStart(width)).join('')}`);
     for (const from of hosts) {
       const row = hosts.map((to) => {

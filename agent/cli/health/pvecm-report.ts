@@ -41,7 +41,7 @@ export function addReportCommand(program: Command, context: PvecmContext): void 
       const path = await placeOf(options.output, `${reportName(cluster, nowMs)}.tar.gz`, layout.mountPoint);
       // A wrong place is refused before the nodes are asked.
       const file = await open(path, 'wx', 0o600).catch(({ code }: NodeJS.ErrnoException) => {
-        throw new Error(code === 'EEXIST' ? `${path} exists already` : `${path} cannot be written: ${code}`);
+        throw new Error(code === 'EEXIST' ? `${path} already exists` : `${path} cannot be written: ${code}`);
       });
       try {
         if (options.json !== true) complain(`Collecting from ${counted(sources.length, 'node')} ...\n`);
@@ -56,11 +56,11 @@ export function addReportCommand(program: Command, context: PvecmContext): void 
           knownFindings: [],
           checkUp: async () => {
             const state = await withinOr(context.look(), LOOK_MS, null);
-            if (state === null) throw new Error('the daemons of this node do not answer');
+            if (state === null) throw new Error('the daemons on this node are not responding');
             return checkCluster(context.node, state);
           },
         });
-        if (signal?.aborted === true) throw new Error('it was interrupted, and no report is saved');
+        if (signal?.aborted === true) throw new Error('interrupted: no support bundle was saved');
         for await (const chunk of archive()) await file.appendFile(chunk);
         await file.sync();
         const { size } = await file.stat();
@@ -79,7 +79,7 @@ async function placeOf(output: string | undefined, name: string, mountPoint: str
   const path = resolve(output ?? '.');
   if (`${path}/`.startsWith(`${mountPoint}/`)) {
     if (output === undefined) return join('/var/tmp', name);
-    throw new Error(`${mountPoint} is no place for a report. Choose another one with --output.`);
+    throw new Error(`${mountPoint} cannot hold a support bundle. Choose another location with --output.`);
   }
   return (await stat(path).catch(() => null))?.isDirectory() === true ? join(path, name) : path;
 }
@@ -90,7 +90,7 @@ function reportText(path: string, size: number, { files, findings, incidents, mi
     ...(missing.length === 0 ? [] : ['', 'Not collected:', ...missing.map((line) => `  ${line}`)]),
     '',
     `Saved ${path} (${Math.ceil(size / 1024)} KiB): ${counted(files.length, 'file')}, ${counted(incidents, 'incident')}, ${counted(findings, 'finding')}.`,
-    'Keys and passwords are removed. Names and addresses are not: read it before you send it.',
+    'Keys and passwords were removed, but names and addresses were not. Review the bundle before you send it.',
     '',
   ]
     .map(visibleLine)

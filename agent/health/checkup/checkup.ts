@@ -85,7 +85,7 @@ export function verdictWords({ findings }: Pick<Checkup, 'findings'>): string {
     return length === 0 ? [] : [`${length} ${word}${length === 1 ? '' : 's'}`];
   };
   const faults = [...counted('error', 'error'), ...counted('warning', 'warning')];
-  return [...(faults.length === 0 ? ['No warning'] : faults), ...counted('info', 'note')].join(', ');
+  return [...(faults.length === 0 ? ['No warnings'] : faults), ...counted('info', 'note')].join(', ');
 }
 
 /** A sentence for each node that did not answer, and for each check that could not be made. */
@@ -93,7 +93,7 @@ export function uncheckedWords({ silent, unchecked }: Pick<Checkup, 'silent' | '
   const sentence = (clause: string): string => `${clause.replace(/\.$/, '')}.`;
   const same = [...Map.groupBy(unchecked, ({ check, reason }) => `${check} ${reason}`).values()];
   return [
-    ...silent.map(({ name, reason }) => sentence(`Everything on ${name}: ${reason}`)),
+    ...silent.map(({ name, reason }) => sentence(`All checks on ${name}: ${reason}`)),
     ...same.flatMap(([first, ...more]) => {
       if (first === undefined) return [];
       return sentence(`On ${listed([first, ...more].map(({ node }) => node))}, ${first.check}: ${first.reason}`);

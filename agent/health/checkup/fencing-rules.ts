@@ -22,20 +22,20 @@ function fencingFaults(node: string, pacemaker: PacemakerFacts, examined: readon
       evidence: [{ node, text }],
       remedy: { text: step, command },
     });
-  const setUp = 'Give every node a fence device, test it, and set stonith-enabled=true.';
+  const setUp = 'Configure a fence device for every node, test it, and set stonith-enabled=true.';
   if (!isFencingEnabled) {
     const message =
-      'Pacemaker runs without fencing: a resource of a node that is cut off may run twice, and damage its data.';
+      'Fencing is disabled in Pacemaker: if a node is cut off, its resources may run twice and corrupt their data.';
     return [found('error', message, `stonith-enabled is false. Resources: ${resources}.`, setUp)];
   }
   if (devices.length === 0 && !usesWatchdog) {
-    const message = 'Pacemaker has no way to fence a node, so it recovers no resource.';
+    const message = 'Pacemaker has no way to fence a node, so it cannot recover resources.';
     return [found('error', message, 'Its configuration has no fence device, and no watchdog timeout.', setUp)];
   }
   const faults: Finding[] = [];
   const broken = isActing ? devices.filter(({ runs }) => !runs).map(({ id }) => id) : [];
   if (broken.length > 0) {
-    const message = `The fence ${verbFor(broken, 'device', 'devices')} ${listed(broken)} ${verbFor(broken, 'does', 'do')} not work.`;
+    const message = `The fence ${verbFor(broken, 'device', 'devices')} ${listed(broken)} ${verbFor(broken, 'is', 'are')} not working.`;
     const step = 'Check the address and the password of the device, then run "crm_resource --cleanup".';
     faults.push(found('warning', message, `crm_mon shows ${listed(broken)} as stopped or failed.`, step));
   }
@@ -47,7 +47,7 @@ function fencingFaults(node: string, pacemaker: PacemakerFacts, examined: readon
     (usesWatchdog && examined.find((one) => one.name === name)?.runsSbd !== false);
   const bare = pacemaker.nodes.filter((name) => !isCovered(name));
   if (bare.length > 0) {
-    const text = `No fence device names ${listed(bare)}${usesWatchdog ? ', and sbd does not run there' : ''}.`;
+    const text = `No fence device covers ${listed(bare)}${usesWatchdog ? ', and sbd is not running there' : ''}.`;
     const step = usesWatchdog ? 'Start sbd there: it starts with Corosync.' : 'Add a fence device for every node.';
     faults.push(found('error', `Pacemaker cannot fence ${listed(bare)}.`, text, step, bare));
   }
@@ -61,15 +61,15 @@ function fencingFaults(node: string, pacemaker: PacemakerFacts, examined: readon
   );
   if (unknown.length > 0) {
     const step =
-      'Set up the fencing again, in the app or with "pvecm ha add --fence": that starts Pacemaker on every node.';
-    const message = `Pacemaker does not run on ${listed(unknown)}, so HA starts no guest there.`;
+      'Set up fencing again, in the app or with "pvecm ha add --fence": that starts Pacemaker on every node.';
+    const message = `Pacemaker is not running on ${listed(unknown)}, so HA cannot start guests there.`;
     faults.push(
-      found('warning', message, `Pacemaker answers on ${node}, and not on ${listed(unknown)}.`, step, unknown),
+      found('warning', message, `Pacemaker responds on ${node}, but not on ${listed(unknown)}.`, step, unknown),
     );
   }
   if (strangers.length > 0) {
-    const step = 'If a node was renamed, "pvecm ha pause" and "pvecm ha resume" give Pacemaker the new name.';
-    const text = `crm_mon has the nodes ${listed(pacemaker.nodes)}.`;
+    const step = 'If a node was renamed, run "pvecm ha pause" and "pvecm ha resume" to update its name in Pacemaker.';
+    const text = `crm_mon lists the nodes ${listed(pacemaker.nodes)}.`;
     faults.push(found('error', `Pacemaker does not know ${listed(strangers)} by that name.`, text, step, strangers));
   }
   if (unfenced.length > 0) {
@@ -87,22 +87,27 @@ const proxmoxFencing: CheckupRule = ({ cluster, examined }) => {
   const bare = nodes.filter(({ hasWatchdog }) => !hasWatchdog).map(({ name }) => name);
   if (bare.length > 0)
     faults.push(
-      finding(ID, 'error', `HA has guests, and ${listed(bare)} cannot be fenced: watchdog-mux does not run there.`, {
-        nodes: bare,
-        evidence: bare.map((node) => ({ node, text: 'The process watchdog-mux does not run.' })),
-        remedy: {
-          text: 'Find out why that service has ended, and start it.',
-          command: 'systemctl status watchdog-mux',
+      finding(
+        ID,
+        'error',
+        `HA manages guests, but ${listed(bare)} cannot be fenced: watchdog-mux is not running there.`,
+        {
+          nodes: bare,
+          evidence: bare.map((node) => ({ node, text: 'The process watchdog-mux is not running.' })),
+          remedy: {
+            text: 'Find out why the service stopped, and start it.',
+            command: 'systemctl status watchdog-mux',
+          },
         },
-      }),
+      ),
     );
   const disarmed = nodes.find((one) => one.disarmed !== null);
   // A trial of the app disarms HA for its duration.
   if (disarmed !== undefined && cluster.underWay.length === 0)
     faults.push(
-      finding(ID, 'warning', 'HA is disarmed: it fences no node and recovers no guest.', {
+      finding(ID, 'warning', 'HA is disarmed: it does not fence nodes or recover guests.', {
         evidence: [{ node: disarmed.name, text: `ha-manager status: ${disarmed.disarmed}` }],
-        remedy: 'When the work on the cluster is over, run "ha-manager crm-command arm-ha".',
+        remedy: 'When maintenance is finished, run "ha-manager crm-command arm-ha".',
       }),
     );
   return faults;

@@ -24,13 +24,13 @@ const filesDiffer: CheckupRule = (facts) => {
   const local = first.conf ?? '';
   const tree = first.treeConf ?? '';
   return [
-    finding('tree-drift', 'warning', '/etc/corosync/corosync.conf of the nodes differs from /etc/pve/corosync.conf.', {
+    finding('tree-drift', 'warning', '/etc/corosync/corosync.conf on the nodes differs from /etc/pve/corosync.conf.', {
       evidence: [
         { node: first.name, text: `/etc/corosync/corosync.conf: ${firstLineNotIn(local, tree)}` },
         { node: first.name, text: `/etc/pve/corosync.conf: ${firstLineNotIn(tree, local)}` },
       ],
       remedy: {
-        text: 'Apply the right file: it goes to every node.',
+        text: 'Apply the correct file to distribute it to all nodes.',
         action: { kind: 'edit-conf' },
       },
     }),
@@ -44,7 +44,7 @@ const notRunning: CheckupRule = (facts) => {
   );
   if (nodes.length === 0) return [];
   const names = nodes.map(({ name }) => name);
-  const message = `${listed(names)} ${verbFor(names, 'runs', 'run')} with other settings than corosync.conf has there. The next restart changes them.`;
+  const message = `${listed(names)} ${verbFor(names, 'runs', 'run')} with settings that differ from the local corosync.conf. They will change at the next restart.`;
   return [
     finding('stale', 'warning', message, {
       nodes: names,
@@ -65,12 +65,12 @@ const unreadable: CheckupRule = ({ examined }) => {
   return [...Map.groupBy(all, ({ path }) => path)].flatMap(([path, [first]]) =>
     first === undefined
       ? []
-      : finding('unreadable-file', 'warning', `/etc/pve/${path} has ${verbFor(first.faults, 'a fault', 'faults')}.`, {
+      : finding('unreadable-file', 'warning', `/etc/pve/${path} has ${verbFor(first.faults, 'an error', 'errors')}.`, {
           evidence: first.faults
             .slice(0, MAX_EVIDENCE)
             .map((fault) => ({ node: first.name, text: `${fault.replace(/^./, (letter) => letter.toUpperCase())}.` })),
           remedy: {
-            text: 'Correct the file. Its history has the former versions.',
+            text: 'Correct the file. Previous versions are in its history.',
             command: `pvecm history ${quote(path)}`,
           },
         }),

@@ -87,7 +87,7 @@ const beforeUpgrade: CheckupRule = ({ examined }) => {
   );
   return findingsOf('debian-upgrade', 'warning', lacks, ({ option }) =>
     option === 'machine'
-      ? 'will get another machine type on Debian 13, and cannot migrate there while running'
+      ? 'will get a different machine type on Debian 13, and cannot be live-migrated there'
       : `will not start after an upgrade to Debian 13, because of ${option}`,
   );
 };
@@ -101,12 +101,12 @@ const unpinnedWindows: CheckupRule = ({ examined }) =>
       return machine === null ? [] : `qm set ${vmid} --machine ${machine}`;
     });
     if (support.system !== FORMER || lines.length === 0) return [];
-    const message = `Windows in ${named(loose.map(({ vmid }) => vmid))} may see other hardware after an upgrade to Debian 13.`;
+    const message = `Windows in ${named(loose.map(({ vmid }) => vmid))} may detect different hardware after an upgrade to Debian 13.`;
     return finding('debian-upgrade', 'info', message, {
       nodes: [name],
       evidence: loose
         .slice(0, MAX_EVIDENCE)
-        .map(({ vmid }) => ({ node: name, text: `The file of VM ${vmid} pins no machine type.` })),
+        .map(({ vmid }) => ({ node: name, text: `The configuration of VM ${vmid} does not pin a machine type.` })),
       remedy: { text: `Pin the type on ${name} before the upgrade.`, command: lines.join('; ') },
     });
   });
@@ -150,7 +150,7 @@ const backupsFailed: CheckupRule = ({ examined }) => {
         text: `${vmid === null ? 'The job' : `Guest ${vmid}`}${storage === null ? '' : ` to ${storage}`}, ${utc(endMs)}: ${asSentence(error ?? '')}`,
       })),
       remedy: {
-        text: `Read the log of the task on ${node}, mend the cause, and run the backup again.`,
+        text: `Read the task log on ${node}, fix the cause, and run the backup again.`,
         command: `pvenode task log ${quote(own[0]?.upid ?? '')}`,
       },
     });
@@ -161,7 +161,7 @@ const replicationFailed: CheckupRule = ({ examined }) =>
   examined.flatMap(({ failedReplication, name: node }) =>
     [...Map.groupBy(failedReplication, ({ target }) => target)].map(([target, jobs]) => {
       const guests = `${verbFor(jobs, 'guest', 'guests')} ${listed(jobs.map(({ vmid }) => `${vmid}`))}`;
-      const message = `The replication of ${guests} from ${node} to ${target} fails, so a failover finds old data there, or none.`;
+      const message = `The replication of ${guests} from ${node} to ${target} is failing, so a failover would find outdated data there, or none.`;
       return finding('replication-failed', 'warning', message, {
         nodes: [node],
         evidence: jobs.slice(0, MAX_EVIDENCE).map(({ error, failures, id, lastSyncMs }) => ({

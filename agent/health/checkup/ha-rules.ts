@@ -30,15 +30,20 @@ export function haFindings(ha: HaFacts, cluster: ClusterFacts, known: readonly F
   const found = [...stoppedNodes(ha, cluster, explained), ...failedResources(ha), ...stoppedResources(ha)];
   // A trial pauses HA for its duration. The rules for fencing name a disarmed HA of Proxmox VE.
   if (ha.isPaused && ha.by !== 'proxmox' && cluster.underWay.length === 0) {
-    const remedy = 'When the work on the cluster is over, end the maintenance mode.';
-    found.push(finding('ha-paused', 'warning', 'HA is in maintenance mode: it recovers nothing.', { remedy }));
+    const remedy = 'When maintenance is finished, turn off maintenance mode.';
+    found.push(
+      finding('ha-paused', 'warning', 'HA is in maintenance mode: it does not recover failed resources.', { remedy }),
+    );
   }
   // These checks ask every node, so they would only repeat that one is absent.
   if (cluster.nodes.some(({ state }) => state === 'away')) return found;
   const lacking = ha.checks.filter(
     ({ id, state }) => state !== 'pass' && !(fencing.length > 0 && (id === 'nodes' || id === 'fencing')),
   );
-  return [...found, ...lacking.map(({ detail }) => finding('ha-lacks', 'warning', `HA is not complete. ${detail}`))];
+  return [
+    ...found,
+    ...lacking.map(({ detail }) => finding('ha-lacks', 'warning', `The HA setup is incomplete. ${detail}`)),
+  ];
 }
 
 function stoppedNodes({ by, nodes }: HaFacts, cluster: ClusterFacts, explained: readonly Finding[]): Finding[] {
@@ -49,23 +54,26 @@ function stoppedNodes({ by, nodes }: HaFacts, cluster: ClusterFacts, explained: 
       .map(({ name }) => name);
   const found = (names: readonly string[], severity: Finding['severity'], cause: string, unit: string): Finding[] => {
     if (names.length === 0) return [];
-    const message = `${unit} ${cause} on ${listed(names)}, so HA starts and recovers nothing there.`;
+    const message = `${unit} ${cause} on ${listed(names)}, so HA cannot start or recover resources there.`;
     const remedy = {
-      text: 'Find out why that service has ended, and start it.',
+      text: 'Find out why the service stopped, and start it.',
       command: `systemctl status ${unit.toLowerCase()}`,
     };
-    const evidence = names.map((node) => ({ node, text: 'It is in the ring, and HA does not list it as online.' }));
+    const evidence = names.map((node) => ({
+      node,
+      text: 'The node is a cluster member, but HA does not list it as online.',
+    }));
     return [finding('ha-stopped', severity, message, { nodes: names, evidence, remedy })];
   };
   if (by !== 'proxmox')
     return [
-      ...found(inRing('offline'), 'warning', 'does not run', 'Pacemaker'),
+      ...found(inRing('offline'), 'warning', 'is not running', 'Pacemaker'),
       ...found(inRing('pending'), 'warning', 'has not joined the cluster', 'Pacemaker'),
     ];
   // A stopped pve-ha-lrm is in "restart mode" until its status is 30 s old (src/PVE/API2/HA/Status.pm).
   return [
-    ...found(inRing('offline'), 'error', 'does not answer', 'pve-ha-lrm'),
-    ...found(inRing('pending'), 'warning', 'is stopped or restarts', 'pve-ha-lrm'),
+    ...found(inRing('offline'), 'error', 'is not responding', 'pve-ha-lrm'),
+    ...found(inRing('pending'), 'warning', 'is stopped or restarting', 'pve-ha-lrm'),
   ];
 }
 
@@ -91,6 +99,6 @@ function failedResources({ by, resources }: HaFacts): Finding[] {
   if (names.length === 0) return [];
   const which = names.length > MAX_NAMES ? `${names.length} resources` : listed(names);
   const command = by === 'proxmox' ? 'ha-manager status' : 'crm_mon --one-shot --inactive';
-  const remedy = { text: 'The state of HA names the cause.', command };
+  const remedy = { text: 'Check the HA status for the cause.', command };
   return [finding('ha-failed', 'error', `${which} ${names.length === 1 ? 'has' : 'have'} failed in HA.`, { remedy })];
 }

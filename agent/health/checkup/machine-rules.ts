@@ -19,11 +19,11 @@ const CLOCK_WARNING_MS = 500;
 const hangingTree: CheckupRule = (facts) =>
   facts.examined.flatMap(({ hasAgent, name, treeHang }) => {
     if (treeHang === null || isKnown(facts, name, 'tree-hangs')) return [];
-    return finding('tree-hangs', 'error', `/etc/pve hangs on ${name}: programs that use it wait.`, {
+    return finding('tree-hangs', 'error', `/etc/pve hangs on ${name}: programs that access it are blocked.`, {
       nodes: [name],
       evidence: [{ node: name, text: treeHang }],
       remedy: {
-        text: 'Its causes are a pmxcfs that stands still, a disk that does not answer, and a network that loses large packets. Read the log there.',
+        text: 'Possible causes are a stalled pmxcfs, an unresponsive disk, or a network that drops large packets. Check the log on that node.',
         command: hasAgent ? 'tail /var/log/ringmaster/events.jsonl' : 'journalctl -b -u pve-cluster -u corosync -n 50',
       },
     });
@@ -37,10 +37,10 @@ const fullDisks: CheckupRule = (facts) =>
     const low = disks.find(({ freeBytes, totalBytes }) => freeBytes < Math.min(LOW.bytes, totalBytes * LOW.share));
     if (low === undefined) return [];
     const text = `${Math.floor(low.freeBytes / MIB)} of ${Math.round(low.totalBytes / MIB)} MiB are free.`;
-    return finding('disk-low', 'warning', `The disk of ${low.folder} on ${name} is nearly full.`, {
+    return finding('disk-low', 'warning', `The disk that holds ${low.folder} on ${name} is nearly full.`, {
       nodes: [name],
       evidence: [{ node: name, text }],
-      remedy: { text: 'Make room there.', command: `df -h ${low.folder}` },
+      remedy: { text: 'Free up disk space.', command: `df -h ${low.folder}` },
     });
   });
 
@@ -49,8 +49,8 @@ const leftFlags: CheckupRule = ({ examined, members }) => {
   return [...Map.groupBy(seen, ({ target }) => target).values()].flatMap(([flag]) => {
     if (flag === undefined) return [];
     const { by, setFor, target } = flag;
-    const message = `Ceph has the flag noout on ${target ?? 'the whole cluster'}, though its OSDs are up: it will not replace the copies of one that fails.`;
-    const origin = setFor === null ? '' : ` A rolling run has set it for ${setFor}.`;
+    const message = `Ceph has the noout flag set on ${target ?? 'the whole cluster'}, though its OSDs are up: it will not rebalance data if one of them fails.`;
+    const origin = setFor === null ? '' : ` A rolling operation set it for ${setFor}.`;
     const unset = target === null ? 'ceph osd unset noout' : `ceph osd unset-group noout ${quote(target)}`;
     return finding('ceph-noout', 'warning', message, {
       nodes: members.flatMap(({ name }) => (name === (setFor ?? target) ? name : [])),
@@ -63,12 +63,12 @@ const leftFlags: CheckupRule = ({ examined, members }) => {
 const slowDisks: CheckupRule = ({ examined }) =>
   examined.flatMap(({ diskWait, name }) => {
     if (diskWait === null || diskWait.ms < SLOW_MS) return [];
-    const message = `The disk of ${diskWait.folder} on ${name} is slow: a write takes ${seconds(diskWait.ms)} or more.`;
+    const message = `The disk that holds ${diskWait.folder} on ${name} is slow: a write takes ${seconds(diskWait.ms)} or more.`;
     return finding('disk-slow', 'warning', message, {
       nodes: [name],
       evidence: [{ node: name, text: diskWait.how }],
       remedy: {
-        text: "Keep backups and guests off that disk, and look for its errors in the kernel's log.",
+        text: 'Keep backups and guests off that disk, and check the kernel log for disk errors.',
         command: 'dmesg --level=err,warn',
       },
     });
@@ -111,7 +111,7 @@ const differingVersions: CheckupRule = ({ examined, live }) => {
       'info',
       'kernel',
       groups('kernel'),
-      'Update the nodes that are behind, and reboot them one after the other.',
+      'Update the nodes that are behind, and reboot them one at a time.',
     ),
     ...(isTold ? [] : mixedWithinRelease(groups('corosync'))),
     ...mixedVersions(
@@ -119,7 +119,7 @@ const differingVersions: CheckupRule = ({ examined, live }) => {
       'info',
       'QEMU',
       groups('qemu'),
-      'Update the nodes that are behind: a running machine may fail to migrate to an older QEMU.',
+      'Update the nodes that are behind: a running VM may fail to migrate to an older QEMU.',
     ),
   ];
 };

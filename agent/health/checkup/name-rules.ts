@@ -30,7 +30,7 @@ const evidenceOf = ({ name: node, resolved }: Examination, name: string): Eviden
 
 const WORDS: Readonly<Record<Fault, string>> = {
   unresolvable: 'does not resolve',
-  'local-address-loopback': 'means a loopback address',
+  'local-address-loopback': 'resolves to a loopback address',
 };
 const FAULTS = ['unresolvable', 'local-address-loopback'] as const;
 
@@ -40,8 +40,8 @@ const namesInConf: CheckupRule = (facts) =>
       const nodes = facts.examined.filter((one) => faultOf(one, name, 'first') === id && !isKnown(facts, one.name, id));
       if (nodes.length === 0) return [];
       const names = nodes.map((one) => one.name);
-      const message = `corosync.conf has ${name} as an address, and that name ${WORDS[id]} on ${listed(names)}. After a restart there, the engine does not find the ring.`;
-      const remedy = `Give ${name} its network address in /etc/hosts there, or write the plain address into corosync.conf.`;
+      const message = `corosync.conf uses ${name} as an address, and that name ${WORDS[id]} on ${listed(names)}. After a restart there, the node cannot rejoin the cluster.`;
+      const remedy = `Map ${name} to its network address in /etc/hosts there, or use the IP address in corosync.conf.`;
       return [
         finding(id, 'error', message, { nodes: names, evidence: nodes.map((one) => evidenceOf(one, name)), remedy }),
       ];
@@ -57,11 +57,11 @@ const namesDiffer: CheckupRule = (facts) =>
       (one) => first !== undefined && !addressesOn(one).some((ip) => addressesOn(first).includes(ip)),
     );
     if (first === undefined || other === undefined) return [];
-    const message = `corosync.conf has ${name} as an address, and that name means another one on ${other.name} than on ${first.name}.`;
+    const message = `corosync.conf uses ${name} as an address, and that name resolves differently on ${other.name} than on ${first.name}.`;
     return finding('name-differs', 'error', message, {
       nodes: [first.name, other.name],
       evidence: [evidenceOf(first, name), evidenceOf(other, name)],
-      remedy: 'Make /etc/hosts agree on all nodes, or write the plain address into corosync.conf.',
+      remedy: 'Make /etc/hosts consistent on all nodes, or use the IP address in corosync.conf.',
     });
   });
 
@@ -83,13 +83,13 @@ const namesOfNodes: CheckupRule = (facts) => {
     const subject = more.length === 0 ? `The name ${first}` : 'The name of a node';
     const isProxmox = cases.some(({ node }) => node.proxmox !== null);
     const harm = isProxmox
-      ? 'pve-cluster does not start like that.'
-      : 'The ring does not need it, because corosync.conf has addresses.';
+      ? 'pve-cluster cannot start until this is fixed.'
+      : 'Cluster membership is not affected, because corosync.conf does not use that name.';
     return [
       finding(id, isProxmox ? 'warning' : 'info', `${subject} ${WORDS[id]} on ${listed(nodes)}. ${harm}`, {
         nodes,
         evidence: cases.slice(0, 6).map(({ name, node }) => evidenceOf(node, name)),
-        remedy: 'Give the name its network address in /etc/hosts there.',
+        remedy: 'Map the name to its network address in /etc/hosts there.',
       }),
     ];
   });

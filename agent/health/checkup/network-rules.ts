@@ -43,7 +43,7 @@ function interfaceFor(node: Examination, target: string): NetworkInterface | und
 const commonCard = (one?: NetworkInterface, other?: NetworkInterface): string | undefined =>
   one?.cards.find((card) => other?.cards.includes(card));
 
-const MTU_REMEDY = 'Give all interfaces and switch ports of that link the same MTU.';
+const MTU_REMEDY = 'Set the same MTU on all interfaces and switch ports of that link.';
 
 function differingMtus(facts: CheckupFacts, link: number): Finding[] {
   const ends = facts.examined.flatMap((node) => {
@@ -69,7 +69,7 @@ function lostLargePackets(facts: CheckupFacts, link: number): Finding[] {
     facts.members.flatMap(({ name: to, nodeId }) => {
       const pinged = node.paths.find(({ address }) => address === addressOf(facts, nodeId, link));
       const way = (text: string) => [{ ends: [node.name, to], evidence: { node: node.name, text } }];
-      if (pinged?.passes === 'small') return way(`${to} answers small pings, and none of ${pinged.bytes} bytes.`);
+      if (pinged?.passes === 'small') return way(`${to} answers small pings, but not pings of ${pinged.bytes} bytes.`);
       const found = node.links.find((one) => one.peer === nodeId && one.link === link)?.mtu ?? 0;
       const own = interfaceOf(facts, node, link)?.mtu ?? 0;
       const isSmall = pinged?.passes !== 'all' && found > FIRST_MTU && found < Math.min(own, USUAL_MTU) - OVERHEAD;
@@ -79,7 +79,7 @@ function lostLargePackets(facts: CheckupFacts, link: number): Finding[] {
   if (ways.length === 0) return [];
   const common = (ways[0]?.ends ?? []).filter((name) => ways.every(({ ends }) => ends.includes(name)));
   const where = common.length === 0 ? '' : ` ${common.length === 1 ? 'of' : 'between'} ${listed(common)}`;
-  const message = `Link ${link}${where} loses large packets and carries small ones. The ring may stay whole while writes hang.`;
+  const message = `Link ${link}${where} loses large packets but carries small ones. All nodes may stay online while writes hang.`;
   const evidence = ways.slice(0, MAX_EVIDENCE).map((one) => one.evidence);
   return [finding('mtu', 'warning', message, { nodes: common, evidence, remedy: MTU_REMEDY })];
 }
@@ -143,14 +143,16 @@ function sharing(facts: CheckupFacts, usesOf: (node: Examination) => readonly Us
   };
 }
 
-const OWN_CARD = { text: 'Add a link on a card that nothing else uses.', action: { kind: 'add-link' } } as const;
+const OWN_CARD = { text: 'Add a link on a dedicated NIC.', action: { kind: 'add-link' } } as const;
 
 function sharedWith(id: string, load: string, isWarning: boolean, shared: ReturnType<typeof sharing>): Finding[] {
   const { everywhere, evidence, nodes } = shared;
   if (nodes.length === 0) return [];
-  const harm = everywhere ? 'Its load delays the ring, and nodes may drop out.' : 'Another link is free of it.';
-  const message = `The ring shares a network card with ${load} on ${listed(nodes)}. ${harm}`;
-  const remedy = everywhere ? OWN_CARD : 'Give the free link the highest knet_link_priority.';
+  const harm = everywhere
+    ? 'That load delays cluster traffic, and nodes may drop out.'
+    : 'Another link does not carry that load.';
+  const message = `Cluster traffic shares a NIC with ${load} on ${listed(nodes)}. ${harm}`;
+  const remedy = everywhere ? OWN_CARD : 'Give that link the highest knet_link_priority.';
   return [finding(id, everywhere && isWarning ? 'warning' : 'info', message, { nodes, evidence, remedy })];
 }
 
@@ -173,7 +175,7 @@ function migrationUses(facts: CheckupFacts, node: Examination): Use[] {
   if (node.guests === 0) return [];
   const through =
     node.proxmox === null ? interfaceOf(facts, node, linksOf(facts)[0] ?? 0) : interfaceFor(node, node.name);
-  return [{ through, what: 'the migration of guests' }];
+  return [{ through, what: 'guest migration' }];
 }
 
 /** One card for all is how a cluster begins, so only a network that somebody chose for migration is worth a warning. */
@@ -193,7 +195,7 @@ const migrationSetting: CheckupRule = ({ examined }) => {
   const remedy = 'Change "migration:" in /etc/pve/datacenter.cfg.';
   const [wrong] = own.flatMap(({ migration }) => (migration.ok ? [] : migration.error));
   if (wrong !== undefined)
-    return [finding('migration-setting', 'warning', `No guest's data can migrate: ${wrong}.`, { remedy })];
+    return [finding('migration-setting', 'warning', `Guest data cannot be migrated: ${wrong}.`, { remedy })];
   const network = own.map(migrationNetwork).find((one) => one !== null);
   const isOutside = ({ interfaces }: Examination): boolean =>
     network !== undefined &&
@@ -201,7 +203,7 @@ const migrationSetting: CheckupRule = ({ examined }) => {
     !interfaces.some(({ addresses }) => addresses.some(({ address }) => isInNetwork(address, network)));
   const nodes = own.filter(isOutside).map(({ name }) => name);
   if (nodes.length > 0) {
-    const message = `No guest's data can migrate to ${listed(nodes)}: there is no address in the migration network ${network}.`;
+    const message = `Guest data cannot be migrated to ${listed(nodes)}: there is no address in the migration network ${network}.`;
     const details = {
       nodes,
       remedy: `Give every node an address there, or change "migration:" in /etc/pve/datacenter.cfg.`,
@@ -216,11 +218,11 @@ const migrationSetting: CheckupRule = ({ examined }) => {
 const oneLink: CheckupRule = (facts) => {
   const [first, ...others] = linksOf(facts);
   if (first === undefined || facts.members.length < 2) return [];
-  const remedy = { text: 'Add a link over another card and another switch.', action: { kind: 'add-link' } } as const;
+  const remedy = { text: 'Add a link that uses a different NIC and switch.', action: { kind: 'add-link' } } as const;
   if (others.length === 0) {
     const node = facts.examined[0]?.name ?? facts.members[0]?.name ?? '';
     const evidence = [{ node, text: `corosync.conf gives the nodes an address on link ${first} only.` }];
-    const message = 'The cluster has one link only: when that network fails, all nodes lose each other.';
+    const message = 'The cluster has only one link: if that network fails, all nodes lose contact with each other.';
     return [finding('one-link', 'info', message, { evidence, remedy })];
   }
   const evidence = facts.examined.flatMap((node) => {
@@ -229,7 +231,7 @@ const oneLink: CheckupRule = (facts) => {
     return isOne ? { node: node.name, text: `All links use ${cards[0]}.` } : [];
   });
   const nodes = evidence.map(({ node }) => node);
-  const message = `All links of ${listed(nodes)} use one network card, so they fail together.`;
+  const message = `All links of ${listed(nodes)} use the same NIC, so they fail together.`;
   return nodes.length === 0 ? [] : [finding('one-link', 'info', message, { nodes, evidence, remedy })];
 };
 

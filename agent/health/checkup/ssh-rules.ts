@@ -23,7 +23,7 @@ const noForwarding: CheckupRule = ({ examined, members }) =>
     return finding(
       'ssh-no-forwarding',
       'warning',
-      `No machine can migrate live to ${name}: its sshd forbids forwarding.`,
+      `VMs cannot be live-migrated to ${name}: its sshd forbids forwarding.`,
       {
         nodes: [name],
         evidence: [{ node: name, text: `"sshd -T" prints ${setting}.` }],

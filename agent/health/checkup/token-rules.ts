@@ -30,7 +30,7 @@ const tooShort: CheckupRule = ({ examined }) => {
     wanted * RING_PER_TOKEN <= mostS * 1000
       ? `If such pauses cannot be avoided, raise token to ${wanted} in corosync.conf.`
       : 'A token timeout that covers such a pause would be too long.';
-  const message = `The engine of ${name} was paused for ${seconds(ms)}, and the token timeout is ${seconds(token)}. A node drops out when it pauses for longer than that.`;
+  const message = `The engine on ${name} was paused for ${seconds(ms)}, and the token timeout is ${seconds(token)}. A node drops out when it pauses for longer than that.`;
   return [
     finding('token-short', counts ? 'warning' : 'info', message, {
       nodes: [...new Set(pauses.map((one) => one.name))],
@@ -39,7 +39,7 @@ const tooShort: CheckupRule = ({ examined }) => {
         text: `The engine did not run for ${one.ms} ms, until ${new Date(one.atMs).toISOString().slice(0, 19).replace('T', ' ')} UTC.`,
       })),
       remedy: {
-        text: `Find what held the machine up then: a backup, swapping, or a snapshot of a virtual node. ${raise}`,
+        text: `Find what stalled the node at that time: a backup, swapping, or a snapshot of a virtual node. ${raise}`,
         ...(wanted * RING_PER_TOKEN <= mostS * 1000 && { action: { kind: 'edit-conf' } }),
       },
     }),
@@ -52,8 +52,8 @@ const tooLong: CheckupRule = ({ examined }) => {
   const { by, mostRingS, name, timeoutS, timers } = weakest;
   const ringMs = timers.token + timers.consensus;
   if (ringMs <= mostRingS * 1000) return [];
-  const message = `After a failure the ring stands still for ${seconds(ringMs)}, and the watchdog of ${by} resets a node after ${timeoutS} s. One failure may reset the healthy nodes too.`;
-  const ways = ['Lower token or token_coefficient', ...(by === 'sbd' ? ["lengthen sbd's watchdog timeout"] : [])];
+  const message = `After a failure the cluster is blocked for ${seconds(ringMs)}, and the watchdog of ${by} resets a node after ${timeoutS} s. One failure may reset the healthy nodes too.`;
+  const ways = ['Lower token or token_coefficient', ...(by === 'sbd' ? ['increase the sbd watchdog timeout'] : [])];
   return [
     finding('token-long', ringMs >= timeoutS * 1000 && by !== 'sbd' ? 'error' : 'warning', message, {
       evidence: [

@@ -10,7 +10,7 @@ import { nameIn, verbFor, type CheckupFacts, type CheckupRule } from './facts.ts
 /** The live view has these in its headline, so they are no findings there. */
 export function memberFindings({ cluster: { hasFiles, nodes, quorum }, examined }: CheckupFacts): Finding[] {
   const node = nodes.find(({ hasReported, state }) => hasReported === true && state !== 'away')?.name;
-  const text = `The ring has ${quorum.totalVotes} of ${quorum.expectedVotes} votes, and quorum needs ${quorum.quorum}.`;
+  const text = `The cluster has ${quorum.totalVotes} of ${quorum.expectedVotes} votes, and quorum needs ${quorum.quorum}.`;
   const evidence = [{ node: node ?? examined[0]?.name ?? nodes[0]?.name ?? '', text }];
   const away = nodes.filter(({ state }) => state === 'away');
   const names = away.map(({ name }) => name);
@@ -21,9 +21,9 @@ export function memberFindings({ cluster: { hasFiles, nodes, quorum }, examined 
   }
   if (away.length > 0) {
     const severity = away.every(({ inStandby }) => inStandby === true) ? 'info' : 'warning';
-    const message = `${listed(names)} ${verbFor(names, 'is', 'are')} not in the ring.`;
+    const message = `${listed(names)} ${verbFor(names, 'is', 'are')} offline.`;
     const remedy = {
-      text: 'If no other finding names the cause, see whether the machine runs, and what the logs say.',
+      text: 'If no other finding explains this, check that the host is powered on, and check the logs.',
       ...(examined.some(({ hasAgent }) => hasAgent) && { command: 'pvecm explain' }),
     };
     found.push(finding('node-absent', severity, message, { nodes: names, evidence, remedy }));
@@ -37,8 +37,8 @@ const twoNodes: CheckupRule = ({ examined, members }) => {
   const { device, provider, twoNode } = model(parse(own.conf ?? '')).quorum;
   if (device !== null || provider === null) return [];
   const message = twoNode
-    ? 'The cluster has two nodes and no witness: when the link between them fails, neither knows whether the other still runs.'
-    : 'The cluster has two nodes and no witness: the failure of one node can cost the other its quorum.';
+    ? 'The cluster has two nodes and no QDevice: when the link between them fails, neither knows whether the other is still running.'
+    : 'The cluster has two nodes and no QDevice: the failure of one node can cost the other its quorum.';
   const text = `corosync.conf lists two nodes, has no quorum device, and ${twoNode ? 'sets' : 'does not set'} two_node.`;
   const hasCommand = own.hasAgent || own.proxmox !== null;
   // With two_node and fencing, two nodes are a usual cluster of Pacemaker (votequorum(5)).
@@ -46,7 +46,7 @@ const twoNodes: CheckupRule = ({ examined, members }) => {
     finding('no-witness', twoNode ? 'info' : 'warning', message, {
       evidence: [{ node: own.name, text }],
       remedy: {
-        text: `Give a third machine a vote as the witness: ${hasCommand ? '"pvecm qdevice setup ADDRESS"' : 'see corosync-qdevice(8)'}.`,
+        text: `Add a QDevice on a third host: ${hasCommand ? '"pvecm qdevice setup ADDRESS"' : 'see corosync-qdevice(8)'}.`,
         action: { kind: 'add-witness' },
       },
     }),
@@ -55,7 +55,7 @@ const twoNodes: CheckupRule = ({ examined, members }) => {
 
 const CLIENT_WORDS: Readonly<Record<string, string>> = {
   none: 'No QDevice client is registered with Corosync.',
-  silent: 'The client of the witness does not answer the engine.',
+  silent: 'The QDevice client is not responding to the engine.',
 };
 
 const witnessWithoutVote: CheckupRule = (facts) => {
@@ -68,11 +68,11 @@ const witnessWithoutVote: CheckupRule = (facts) => {
   // corosync-qdevice-tool needs a running client.
   const isClientMissing = !isOurs && lacking.some(({ client }) => client === 'none');
   return [
-    finding('witness-no-vote', 'warning', `The witness ${witness.host} does not vote${whom}.`, {
+    finding('witness-no-vote', 'warning', `The QDevice ${witness.host} is not voting${whom}.`, {
       nodes: whom === '' ? [] : names,
       evidence: lacking.map(({ client, nodeId }) => ({
         node: nameIn(facts, nodeId),
-        text: CLIENT_WORDS[client] ?? 'The client of the witness runs, and gets no vote from it.',
+        text: CLIENT_WORDS[client] ?? 'The QDevice client is running, but gets no vote from the server.',
       })),
       remedy: isClientMissing
         ? {
@@ -80,7 +80,7 @@ const witnessWithoutVote: CheckupRule = (facts) => {
             command: 'journalctl -b -u corosync-qdevice -n 20',
           }
         : {
-            text: `Check that the witness runs, and that the nodes reach its TCP port${isOurs ? '' : ' and run corosync-qdevice'}.`,
+            text: `Check that the QDevice server is running, and that the nodes can reach its TCP port${isOurs ? '' : ' and run corosync-qdevice'}.`,
             command: isOurs ? 'pvecm qdevice status' : 'corosync-qdevice-tool -s',
           },
     }),
@@ -94,7 +94,7 @@ const twoQuorums: CheckupRule = ({ cluster, examined }) => {
   if (fault === null) return [];
   return [
     finding('two-quorums', 'error', `corosync.conf is unsafe: ${fault.clause}.`, {
-      evidence: [{ node: own.name, text: `The section quorum of corosync.conf sets ${fault.key}.` }],
+      evidence: [{ node: own.name, text: `The quorum section of corosync.conf sets ${fault.key}.` }],
       remedy: { text: fault.remedy, action: { kind: 'edit-conf' } },
     }),
   ];

@@ -194,9 +194,13 @@ function changesUnderWay(reports: readonly Report[]): string[] {
 /** Older agents, and hosts without one, report these two kinds of change only. */
 function trialsIn({ apply, firewallChange }: Report): string[] {
   if (apply)
-    return [`Version ${apply.version} of corosync.conf, applied by ${apply.author}, is on trial. Wait for its end.`];
+    return [
+      `Version ${apply.version} of corosync.conf, applied by ${apply.author}, is waiting for confirmation. Wait until it is kept or rolled back.`,
+    ];
   if (!firewallChange) return [];
-  return [`${firewallChange.author} is changing the firewall on ${firewallChange.leader}. Wait for its end.`];
+  return [
+    `${firewallChange.author} is changing the firewall on ${firewallChange.leader}. Wait until that change is finished.`,
+  ];
 }
 
 function hostFacts({ inspection, isLive, nodeId, report }: Source): HostFacts {

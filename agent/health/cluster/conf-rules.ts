@@ -55,7 +55,7 @@ const localCopyDiffers: Rule<Facts> = (facts) =>
       evidence: [{ node: name, text: `/etc/corosync/corosync.conf: ${firstLineNotIn(conf, treeConf)}` }],
       remedy:
         tree > local
-          ? 'pmxcfs installs it by itself once the node is in the quorate part. If it does not, look at "journalctl -u pve-cluster" there.'
+          ? 'pmxcfs installs it automatically once the node is in the quorate partition. If it does not, look at "journalctl -u pve-cluster" there.'
           : canApply(facts)
             ? 'Apply the file again under Configuration: its version is raised, and pmxcfs installs it on every node.'
             : NO_APPLY,
@@ -78,7 +78,7 @@ export function differingFiles(files: readonly { readonly name: string; readonly
     const own = versionOf(text) ?? 'none';
     const usual = versionOf(most[0]) ?? 'none';
     const versions = own === usual ? `both say version ${own}` : `version ${own} and ${usual}`;
-    const message = `${listed(nodes)} ${nodes.length === 1 ? 'has' : 'have'} another corosync.conf than ${listed(most[1])}: ${versions}.`;
+    const message = `${listed(nodes)} ${nodes.length === 1 ? 'has' : 'have'} a different corosync.conf than ${listed(most[1])}: ${versions}.`;
     return finding('drift', 'error', message, {
       nodes,
       evidence: [
@@ -86,7 +86,7 @@ export function differingFiles(files: readonly { readonly name: string; readonly
         { node: listed(most[1]), text: firstLineNotIn(most[0], text) },
       ],
       remedy: {
-        text: 'Compare them under Configuration and apply the right one: it goes to every node. A node that restarts with another file may not find the ring.',
+        text: 'Compare them under Configuration and apply the correct one to all nodes. A node that restarts with a different file may fail to rejoin the cluster.',
         action: { kind: 'edit-conf' },
       },
     });
@@ -134,9 +134,9 @@ const oldDialect: Rule<Facts> = (facts) => {
   if (old === undefined) return [];
   if (old.facts.major === 3) {
     const message =
-      'corosync.conf is written for Corosync 2: its redundant rings (rrp_mode, ringnumber) mean nothing to Corosync 3.';
+      'corosync.conf is written for Corosync 2: its redundant rings (rrp_mode, ringnumber) are not supported by Corosync 3.';
     const remedy =
-      'Open Configuration and press Convert to links: the rings become links of knet, and each step is explained.';
+      'Open Configuration and click Convert to links: the rings become knet links, and each step is explained.';
     return [finding('old-dialect', 'warning', message, { remedy })];
   }
   const remedy =

@@ -9,7 +9,7 @@ import { strandedOf } from './stranded.ts';
 
 const stranded: Rule<Facts> = (facts) =>
   strandedOf(answering(facts)).map(({ node: { name }, nodeId, source, version, hasMoved, clusterVersion }) => {
-    const message = `${name} cannot return to the ring: it has version ${version} of corosync.conf, and the cluster has version ${clusterVersion}.`;
+    const message = `${name} cannot rejoin the cluster: it has version ${version} of corosync.conf, and the cluster has version ${clusterVersion}.`;
     const loaded = source.facts.cmap.get('totem.config_version');
     // A reload fails where an address has changed. A restart of this node alone then does not bring it back.
     const canRejoin = !hasMoved || loaded === undefined || Number(loaded) >= clusterVersion;
@@ -21,7 +21,7 @@ const stranded: Rule<Facts> = (facts) =>
       ],
       remedy: canRejoin
         ? {
-            text: 'It needs the file of the cluster and a restart of Corosync. Then it starts its guests that start at boot.',
+            text: 'Copy the cluster’s corosync.conf to the node and restart Corosync. The node then starts its guests that are set to start at boot.',
             action: { kind: 'bring-back', nodeId, name },
           }
         : `Corosync on ${source.name} still uses the old address of ${name}. ${USE_REPAIR} By hand: copy /etc/pve/corosync.conf from ${source.name} to /etc/corosync/corosync.conf on ${name}, and run "systemctl restart corosync" there and then on every other node. If HA is in use, disarm it first.`,
@@ -49,8 +49,8 @@ const corosyncStopped: Rule<Facts> = (facts) => {
   const stopped = hosts.filter(({ name }) => !lost.includes(name));
   return [...Map.groupBy(stopped, (host) => describeStart(facts, host))].map(([remedy, some]) => {
     const nodes = some.map(({ name }) => name);
-    const evidence = nodes.map((node) => ({ node, text: 'No process is called corosync.' }));
-    return finding('stopped', 'error', `Corosync does not run on ${listed(nodes)}.`, { nodes, evidence, remedy });
+    const evidence = nodes.map((node) => ({ node, text: 'No corosync process was found.' }));
+    return finding('stopped', 'error', `Corosync is not running on ${listed(nodes)}.`, { nodes, evidence, remedy });
   });
 };
 
@@ -77,7 +77,7 @@ const treeNotMounted: Rule<Facts> = (facts) =>
   answering(facts)
     .filter(({ facts: { manager, treeMounted } }) => manager === 'proxmox' && !treeMounted)
     .map(({ name }) => {
-      const message = `/etc/pve is not mounted on ${name}: pve-cluster does not run. No guest can be started or changed there.`;
+      const message = `/etc/pve is not mounted on ${name}: pve-cluster is not running. No guest can be started or changed there.`;
       const remedy = 'Look at "journalctl -b -u pve-cluster" there, then start it: systemctl start pve-cluster.';
       const evidence = [{ node: name, text: '/proc/mounts has no FUSE mount at /etc/pve.' }];
       return finding('no-tree', 'error', message, { nodes: [name], evidence, remedy });
@@ -87,16 +87,16 @@ const gaps: Rule<Facts> = (facts) =>
   inspected(facts).flatMap(({ name, isLive, facts: own }) => {
     const nodes = [name];
     if (!isLive)
-      return finding('unreachable', 'info', `${name} is unreachable. What it said last is shown.`, { nodes });
+      return finding('unreachable', 'info', `${name} is unreachable. Its last known state is shown.`, { nodes });
     if (own.gaps.length === 0 || !own.running.corosync) return [];
-    return finding('gaps', 'info', `${name} did not answer every question: ${own.gaps.join(' ')}`, { nodes });
+    return finding('gaps', 'info', `${name} returned incomplete data: ${own.gaps.join(' ')}`, { nodes });
   });
 
 const notCompared: Rule<Facts> = (facts) => {
   const { unlisted: nodes } = facts;
   if (nodes.length === 0 || inspected(facts).length === 0) return [];
   const message = `${listed(nodes)} ${nodes.length === 1 ? 'is' : 'are'} known by name only: files and versions there are not compared.`;
-  const remedy = 'Add them as hosts to see them too, and to be able to change the cluster.';
+  const remedy = 'Add them as hosts to monitor them and to make cluster changes.';
   return [finding('unseen', 'info', message, { nodes, remedy })];
 };
 

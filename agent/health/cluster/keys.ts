@@ -20,15 +20,15 @@ export function differingKeys(nodes: readonly KeyHolder[]): Finding[] {
   if (nodes.every(({ conf }) => protectionOf(conf ?? '') === 'none')) return [];
   return others.map(({ digest, names }) => {
     const has = `${listed(names)} ${names.length === 1 ? 'has' : 'have'}`;
-    const what = digest === NO_KEY ? 'no cluster key' : `another cluster key than ${listed(most.names)}`;
-    return finding('keys-differ', 'error', `${has} ${what}. Nodes with different keys do not hear each other.`, {
+    const what = digest === NO_KEY ? 'no cluster key' : `a different cluster key than ${listed(most.names)}`;
+    return finding('keys-differ', 'error', `${has} ${what}. Nodes with different keys cannot communicate.`, {
       nodes: names,
       evidence: [
         { node: listed(names), text: digest === NO_KEY ? 'The key file does not exist.' : digestWords(digest) },
         { node: listed(most.names), text: digestWords(most.digest) },
       ],
       remedy:
-        'Copy the key file (/etc/corosync/authkey, unless corosync.conf names another) from a node with quorum. Then restart the engine on each node that is out of the ring.',
+        'Copy the key file (/etc/corosync/authkey, unless corosync.conf names another) from a node with quorum. Then restart the engine on each node that is offline.',
     });
   });
 }

@@ -41,8 +41,8 @@ function describeAddressFix(facts: Facts, nodeId: number): string {
 
 const wrongAddresses: Rule<Facts> = (facts) =>
   strangeOf(facts).map(({ name, nodeId, link, address, own }) => {
-    const message = `corosync.conf gives ${name} the address ${address} on link ${link}, and ${name} does not have it.`;
-    const remedy = `${name} has ${listed(own)}. If it should keep ${address}, give that address to one of its interfaces. ${describeAddressFix(facts, nodeId)}`;
+    const message = `corosync.conf gives ${name} the address ${address} on link ${link}, but ${name} does not have it.`;
+    const remedy = `${name} has ${listed(own)}. If it should keep ${address}, assign that address to one of its interfaces. ${describeAddressFix(facts, nodeId)}`;
     const evidence = [{ node: name, text: `"ip address" lists ${listed(own)}.` }];
     return finding('address', 'error', message, { nodes: [name], evidence, remedy });
   });
@@ -69,14 +69,14 @@ const linksDown: Rule<Facts> = (facts) => {
         ? `between ${pairs.length} pairs of nodes`
         : `between ${common.join(' and ')}${common.length === 1 ? ` and ${pairs.length} other nodes` : ''}`;
     const isLast = pairs.some(({ nodes }) => apart.has(nodes.join()));
-    const other = isLast ? '' : '; the ring uses another link';
+    const other = isLast ? '' : '; the cluster is using another link';
     const shown = pairs.slice(0, MAX_EVIDENCE);
     return finding('link-down', 'warning', `Link ${link} ${where} is down${other}.`, {
       nodes: common,
       evidence: shown.map(({ nodes: [a, b] }) => ({ node: nameOf(a), text: `No connection to ${nameOf(b)}.` })),
       // Only another link that works proves that both nodes run and have the same key.
       remedy: isLast
-        ? 'No link between them works. A node that is paused, restarts or has another key looks the same as a broken network.'
+        ? 'No link between them works. A node that is paused, is restarting or has a different key looks the same as a broken network.'
         : `Check the network of link ${link} between them.`,
     });
   });

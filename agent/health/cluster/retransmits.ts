@@ -30,7 +30,7 @@ export function manyRetransmits(
   const remedy =
     'A link loses packets, perhaps only the large ones. Compare the MTU of its interfaces and switch ports.';
   return [
-    finding('retransmits', 'warning', 'The ring sends its messages again and again, so writes may hang.', {
+    finding('retransmits', 'warning', 'The cluster keeps retransmitting messages, so writes may hang.', {
       evidence,
       remedy,
     }),

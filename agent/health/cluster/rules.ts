@@ -14,8 +14,8 @@ export const clusterFindings = (facts: Facts): Finding[] => applyRules(RULES, fa
 
 const leads = (name: string): Readonly<Record<NodeFinding['part'], string>> => ({
   engine: `The engine is down on ${name}. `,
-  ring: `${name} is in no ring with quorum. `,
-  files: `/etc/pve does not work on ${name}. `,
+  ring: `${name} is not in a quorate partition. `,
+  files: `/etc/pve is not working on ${name}. `,
   machine: '',
 });
 

@@ -16,7 +16,7 @@ export const mixedVersions = (
 ): Finding[] =>
   groups.length < 2
     ? []
-    : [finding(id, severity, `Not every node has the same ${program}: ${groupWords(groups)}.`, { remedy })];
+    : [finding(id, severity, `The nodes have different ${program} versions: ${groupWords(groups)}.`, { remedy })];
 
 const mixed =
   (id: string, program: string, version: (host: Inspection) => string | null, remedy: string): Rule<Facts> =>
@@ -48,14 +48,14 @@ const mixedProxmox = mixed(
   'mixed-proxmox',
   'Proxmox VE',
   ({ versions }) => versions.proxmox,
-  'Finish the upgrade: guests migrate from older nodes to newer ones only.',
+  'Finish the upgrade: guests can only migrate from older nodes to newer ones.',
 );
 
 const mixedPacemaker = mixed(
   'mixed-pacemaker',
   'Pacemaker',
   ({ versions }) => versions.packages.get('pacemaker') ?? null,
-  'Finish the upgrade: the newest features wait until every node has them.',
+  'Finish the upgrade: new features are unavailable until every node supports them.',
 );
 
 const MANAGERS = { proxmox: 'Proxmox VE', pacemaker: 'Pacemaker', plain: 'nothing else' } as const;

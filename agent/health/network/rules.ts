@@ -129,10 +129,10 @@ const CELL_RULES: readonly CellRule[] = [
     provenWhenDisturbed: true,
     applies: (cell) => isCut(cell) && !worksForEngine(cell),
     say: (place, on) => ({
-      message: `No packet arrives ${place.words}${on.words}${place.isOneWay ? '; the other way works' : ''}.`,
+      message: `No packets arrive ${place.words}${on.words}${place.isOneWay ? '; the opposite direction works' : ''}.`,
       remedy: place.isOneWay
-        ? `Look at the firewall of ${receivers(place, on)}: it must accept ${ports(place, on)}${senders(place, on)}.`
-        : `Look at cables, VLANs and firewalls: ${ports(place, on)} must pass both ways.`,
+        ? `Check the firewall on ${receivers(place, on)}: it must accept ${ports(place, on)}${senders(place, on)}.`
+        : `Check cables, VLANs and firewalls: ${ports(place, on)} must pass both ways.`,
     }),
   },
   {
@@ -154,7 +154,7 @@ const CELL_RULES: readonly CellRule[] = [
       !isCut(cell) && back !== undefined && !isCut(back) && cell.engineHears === false && cell.reachesEngine === null,
     say: (place, on) => ({
       message: `The cluster has no link ${place.words}${on.words}, although the packets of this test arrive.`,
-      remedy: `Check that the cluster engine runs on both, and that UDP port ${enginePort(place, on)} is open.`,
+      remedy: `Check that the cluster engine is running on both nodes, and that UDP port ${enginePort(place, on)} is open.`,
     }),
   },
   {
@@ -173,8 +173,8 @@ const CELL_RULES: readonly CellRule[] = [
     provenWhenDisturbed: true,
     applies: (cell) => cell.areAcksBlocked === true && !isCut(cell),
     say: (place, on) => ({
-      message: `Nothing answers on UDP port ${ACK_PORT} ${place.words}${on.words}. Writes to /etc/pve work, and are slower.`,
-      remedy: `Allow that port between the nodes, in both directions. If it is open, check with "ss -ulpn" that pmxcfs has it.`,
+      message: `Nothing answers on UDP port ${ACK_PORT} ${place.words}${on.words}. Writes to /etc/pve work, but are slower.`,
+      remedy: `Allow that port between the nodes, in both directions. If it is open, check with "ss -ulpn" that pmxcfs is listening on it.`,
     }),
   },
   {
@@ -201,7 +201,7 @@ const CELL_RULES: readonly CellRule[] = [
     applies: (cell) => usual(cell) >= LIMITS.slowUs && usual(cell) < LIMITS.tooSlowUs,
     say: (place, on) => ({
       message: `A round trip ${place.words}${on.words} takes ${ms(worst(place.cells, usual))}.`,
-      remedy: 'A cluster needs less than 2 ms: use a local network that other traffic does not fill.',
+      remedy: 'A cluster needs less than 2 ms: use a local network that is not saturated by other traffic.',
     }),
   },
   {
@@ -211,7 +211,7 @@ const CELL_RULES: readonly CellRule[] = [
     applies: (cell) => usual(cell) < LIMITS.slowUs && (cell.latency?.p99 ?? 0) >= LIMITS.tooSlowUs,
     say: (place, on) => ({
       message: `One packet in a hundred takes ${ms(worst(place.cells, ({ latency }) => latency?.p99 ?? 0))} ${place.words}${on.words}.`,
-      remedy: 'Other traffic or a busy host delays them. Give the cluster a network of its own.',
+      remedy: 'Other traffic or a busy host is delaying packets. Give the cluster a dedicated network.',
     }),
   },
   {
@@ -226,7 +226,7 @@ const CELL_RULES: readonly CellRule[] = [
       const sent = worst(place.cells, ({ largest }) => largest?.sent ?? 0);
       const arrived = Math.min(...place.cells.map(({ largest }) => largest?.arrived ?? 0));
       return {
-        message: `Packets of ${sent} bytes get lost ${place.words}${on.words}; those of ${arrived} arrive.`,
+        message: `Packets of ${sent} bytes are lost ${place.words}${on.words}; packets of ${arrived} bytes arrive.`,
         remedy: `Set the same MTU on all interfaces and switch ports, or ${arrived} on the interfaces of this link.`,
       };
     },
@@ -238,8 +238,8 @@ const CELL_RULES: readonly CellRule[] = [
     say: (place, on) => {
       const last = worst(place.cells, ({ multicast }) => multicast?.lastMs ?? 0);
       return {
-        message: `Multicast ${place.words}${on.words} ends after ${Math.round(last / 1000)} s; other packets still arrive.`,
-        remedy: 'The switch watches IGMP, and nobody asks for members: turn on an IGMP querier, or IGMP snooping off.',
+        message: `Multicast ${place.words}${on.words} stops after ${Math.round(last / 1000)} s; other packets still arrive.`,
+        remedy: 'The switch uses IGMP snooping without a querier. Enable an IGMP querier, or disable IGMP snooping.',
       };
     },
   },
@@ -312,7 +312,7 @@ function unmeasured(plan: TestedHosts, { cells, absent }: ProbeResult, link: num
         hosts: [],
         cells: place.cells,
         message: `${what(place)}${on.words} could not be measured${why}.`,
-        remedy: busy.size === 0 ? 'Test again, and let the test run to its end.' : remedy,
+        remedy: busy.size === 0 ? 'Test again, and let the test finish.' : remedy,
       };
     });
   const isCutBack = ({ from, to }: Cell): boolean =>
@@ -324,11 +324,15 @@ function unmeasured(plan: TestedHosts, { cells, absent }: ProbeResult, link: num
     !isCutBack(cell) &&
     (cell.latency?.least === undefined || isDoubtful(cell));
   return [
-    ...findings(all.filter(isUnknown), ({ words }) => `The network ${words}`, 'Test again when there is less to do.'),
+    ...findings(
+      all.filter(isUnknown),
+      ({ words }) => `The network ${words}`,
+      'Test again when the hosts are less busy.',
+    ),
     ...findings(
       all.filter((cell) => !isUnknown(cell) && isLate(cell)),
-      ({ words }) => `How long packets take ${words}`,
-      'All else was measured. Test again when there is less to do.',
+      ({ words }) => `The latency ${words}`,
+      'Everything else was measured. Test again when the hosts are less busy.',
     ),
   ];
 }
@@ -399,10 +403,10 @@ function absentHosts(
       remedy: reasons.has(id)
         ? 'Test again when this is solved.'
         : inRing.includes(id)
-          ? 'It is in the ring, so it may have been busy. If this happens again, check that its firewall accepts UDP ports 5411 and 5412.'
+          ? 'The node is online, so it may have been busy. If this happens again, check that its firewall accepts UDP ports 5411 and 5412.'
           : plan.leader === null
-            ? 'Check that it is on, that the same command runs there, and that its firewall accepts UDP port 5405.'
-            : 'Check that it is on, that pmxcfs runs there, and that its firewall accepts UDP ports 5405, 5411 and 5412.',
+            ? 'Check that the host is up, that the same command runs there, and that its firewall accepts UDP port 5405.'
+            : 'Check that the host is up, that pmxcfs runs there, and that its firewall accepts UDP ports 5405, 5411 and 5412.',
     }));
 }
 
@@ -424,7 +428,7 @@ export function clocks(nameOf: (host: number) => string, offsets: ProbeResult['c
       cells: [],
       hosts,
       message,
-      remedy: 'Synchronise the clocks, for instance with the package chrony.',
+      remedy: 'Synchronize the clocks, for example with chrony.',
     } as const;
   });
 }
@@ -470,7 +474,8 @@ function storage(plan: TestedHosts, { links }: ProbeResult, link: number): Found
       cells: [],
       hosts,
       message: `Storage uses the same network${on.words} on ${list(hosts.map(on.name))}: ${kinds}.`,
-      remedy: 'Give the cluster a network of its own: a busy storage delays its messages, and nodes drop out.',
+      remedy:
+        'Give the cluster a dedicated network: heavy storage traffic delays cluster messages, and nodes drop out.',
     },
   ];
 }

@@ -11,7 +11,7 @@ type MachineRule = Rule<MachineFacts, NodeFinding>;
 /** The engine finds its node by an address too. Guests and host.fw are found by the name of the machine alone. */
 const otherName: MachineRule = ({ hostname, nodeName }) => {
   if (nodeName === null || nodeName === hostname) return [];
-  const cause = `this machine is called ${hostname}, but its node is ${nodeName}, so it does not find its guests and its host.fw`;
+  const cause = `the hostname is ${hostname}, but the node name is ${nodeName}, so the node cannot find its guests and its host.fw`;
   const step = `run "hostnamectl set-hostname ${nodeName}" and reboot (cloud-init needs "preserve_hostname: true")`;
   return [fault('machine', 'hostname', cause, step)];
 };
@@ -24,19 +24,20 @@ export const unwritableDisks: Rule<Pick<MachineFacts, 'disks' | 'hostname'>, Nod
   disks
     .filter(({ device }, index) => disks.findIndex((one) => one.device === device) === index)
     .flatMap(({ folder, freeBytes, freeFiles, isReadOnly }) => {
-      const disk = `the disk of ${folder}`;
+      const disk = `the disk that holds ${folder}`;
       const refused = { evidence: [{ node: hostname, text: `The kernel refuses writes to ${folder}.` }] };
-      if (isReadOnly) return fault('machine', 'disk-read-only', `${disk} is read-only`, '"dmesg" says why', refused);
+      if (isReadOnly)
+        return fault('machine', 'disk-read-only', `${disk} is read-only`, 'check "dmesg" for the cause', refused);
       const details = { evidence: [{ node: hostname, text: `${freeBytes} bytes are free.` }] };
-      if (freeBytes < MIN_BYTES) return fault('machine', 'disk-full', `${disk} is full`, 'make room there', details);
+      if (freeBytes < MIN_BYTES) return fault('machine', 'disk-full', `${disk} is full`, 'free up disk space', details);
       if (freeFiles !== 0) return [];
-      return fault('machine', 'disk-full', `${disk} is full, it has no inode left`, 'delete files there', details);
+      return fault('machine', 'disk-full', `${disk} is full (no free inodes)`, 'delete files there', details);
     });
 
 /** The rules of a change that depend on the machine (conf/rules/environment.ts), and the step that helps. */
 const STEPS: Readonly<Record<string, string>> = {
   unresolvable: 'add it to /etc/hosts',
-  'local-address-loopback': 'give the name its network address in /etc/hosts',
+  'local-address-loopback': 'map the name to its network address in /etc/hosts',
   'local-address-absent': 'see "ip address", and /etc/hosts for a name',
   'local-missing': 'see "hostname" and "ip address"',
   'address-broadcast': 'see the prefix in "ip address"',
@@ -51,7 +52,7 @@ const unfitForConf: MachineRule = ({ confDiagnostics }) =>
   });
 
 const lostLogins: MachineRule = ({ hasLostLogins, hostname }) => {
-  const cause = "root's authorized_keys has lost the keys of the cluster, so the other nodes cannot log in here";
+  const cause = "root's authorized_keys is missing the cluster’s SSH keys, so the other nodes cannot log in here";
   return hasLostLogins === true
     ? [fault('machine', 'ssh-refused', cause, `run "pvecm updatecerts" on ${hostname}`)]
     : [];

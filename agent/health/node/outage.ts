@@ -49,7 +49,7 @@ function whyNoFiles(facts: ProgramFacts, ask: Questions): NodeFinding | null {
 
 function pmxcfsStarts(part: Part, { lastError }: Questions): NodeFinding {
   const said = lastError();
-  const cause = said === null ? `${PMXCFS} is starting` : `${PMXCFS} is started again after it ended: ${said}`;
+  const cause = said === null ? `${PMXCFS} is starting` : `${PMXCFS} is restarting after it exited: ${said}`;
   return fault(part, 'starting', cause);
 }
 
@@ -70,7 +70,7 @@ async function corosyncOutage(
     const summary = `Corosync does not start: ${why.summary}`;
     return { ...why, part: 'engine', message: `Corosync does not start. ${why.message}`, summary };
   }
-  if (service?.state === 'running') return fault('engine', 'starting', 'Corosync is just being started or stopped');
+  if (service?.state === 'running') return fault('engine', 'starting', 'Corosync is starting or stopping');
   return fault('engine', 'failed', service?.reason ? `Corosync ${service.reason}` : state.reason);
 }
 
@@ -86,11 +86,11 @@ function silenceOf(
   const restart = command('restart', name === 'pmxcfs' ? 'pmxcfs' : 'engine');
   const [why, step] =
     state === 'paused'
-      ? ['was paused by a signal', `"kill -CONT ${pid}" lets it go on`]
+      ? ['was paused by a signal', `resume it with "kill -CONT ${pid}"`]
       : state === 'waits'
-        ? ['waits for the kernel, as it does when a disk does not answer', '"dmesg" names the disk']
-        : ['runs', `if that lasts, restart it with "${restart}"`];
-  const cause = `${name === 'pmxcfs' ? PMXCFS : name} does not answer; process ${pid} ${why}`;
+        ? ['is blocked in the kernel, usually because a disk is not responding', 'check "dmesg" for the disk']
+        : ['is running', `if this persists, restart it with "${restart}"`];
+  const cause = `${name === 'pmxcfs' ? PMXCFS : name} is not responding; process ${pid} ${why}`;
   return { ...fault(part, 'silent', cause, step), sinceMs: silence?.sinceMs ?? null };
 }
 
@@ -102,13 +102,13 @@ function pmxcfsDown(part: Part, { state, reason }: ServiceFacts, facts: ProgramF
   if (said !== null) return fault(part, 'failed', `${PMXCFS} does not start: ${said}`);
   // A reason from the supervisor begins with a verb, such as "ended with exit code 5". Other reasons are whole sentences.
   if (reason === null || !/^(ended|was ended|could not be started)\b/.test(reason))
-    return fault(part, 'failed', `${PMXCFS} does not run${reason === null ? '' : `: ${reason}`}`);
+    return fault(part, 'failed', `${PMXCFS} is not running${reason === null ? '' : `: ${reason}`}`);
   return fault(part, 'failed', `${PMXCFS} ${reason.replace(/: pmxcfs: (error: )?/, ': ')}`);
 }
 
 async function bundledEngineDown({ command, bundledEngine }: ProgramFacts, ask: Questions): Promise<NodeFinding> {
   if (bundledEngine === null) return pmxcfsStarts('engine', ask);
-  if (bundledEngine.state === 'running') return fault('engine', 'starting', 'the engine is just being started');
+  if (bundledEngine.state === 'running') return fault('engine', 'starting', 'the engine is starting');
   if (bundledEngine.state === 'stopped')
     return fault('engine', 'stopped', 'the engine is stopped', `start it with "${command('start', 'engine')}"`);
   const why = await ask.whyNotStart();

@@ -30,6 +30,6 @@ export function findingsIn({ engine, fileSystem, findings, services, trouble }: 
   if (engine.state.kind === 'down') return [fault('engine', 'failed', engine.state.reason), ...told];
   const pmxcfs = services.find(({ name }) => name === 'pmxcfs');
   if (trouble !== undefined || fileSystem !== null || pmxcfs === undefined) return told;
-  if (pmxcfs.state === 'running') return [fault('files', 'silent', 'pmxcfs runs but does not answer')];
+  if (pmxcfs.state === 'running') return [fault('files', 'silent', 'pmxcfs is running but not responding')];
   return [fault('files', 'failed', pmxcfs.reason ?? 'pmxcfs is not running')];
 }

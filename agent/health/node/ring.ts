@@ -10,16 +10,16 @@ const ENGINES = new Set(['corosync', 'pmxcfs']);
 export function endpointFault(facts: EndpointFacts): NodeFinding | null {
   const { confPath, engineRuns, lostAddresses, port, portOwner, restart } = facts;
   if (lostAddresses.length > 0) {
-    const cause = `no interface that is up has ${lostAddresses.join(' or ')}, the address of this node in ${confPath}`;
+    const cause = `no active interface has ${lostAddresses.join(' or ')}, the address of this node in ${confPath}`;
     return fault('ring', 'address-lost', cause, 'see "ip address"');
   }
   if (portOwner === 'unknown' || (portOwner !== null && ENGINES.has(portOwner.program))) return null;
   if (portOwner !== null) {
-    const cause = `the program ${portOwner.program} (process ${portOwner.pid}) has UDP port ${port}, which the ring needs`;
-    return fault('ring', 'port-taken', cause, `end it, then run "${restart}"`);
+    const cause = `the program ${portOwner.program} (process ${portOwner.pid}) is using UDP port ${port}, which the cluster needs`;
+    return fault('ring', 'port-taken', cause, `stop it, then run "${restart}"`);
   }
   if (!engineRuns) return null;
-  return fault('ring', 'port-closed', `the engine does not listen on its UDP port ${port}`, `run "${restart}"`);
+  return fault('ring', 'port-closed', `the engine is not listening on its UDP port ${port}`, `run "${restart}"`);
 }
 
 /** Compares the answers of the absent nodes with the files of this one. */
@@ -38,15 +38,15 @@ function faultIn({ conf: theirs, kind, linksAreDown, name }: PeerAnswer, facts: 
   const { conf, confPath, keyPath, port, restart } = facts;
   if (kind === 'other-key') {
     const step = `copy ${keyPath} from there, then run "${restart}"`;
-    return fault('ring', 'wrong-key', `the key of this node is not that of ${name}`, step);
+    return fault('ring', 'wrong-key', `the cluster key on this node differs from the one on ${name}`, step);
   }
   if (theirs === null) return null;
   const [difference] = plannedChanges(theirs, conf).filter(({ effect }) => effect !== 'none');
   if (difference !== undefined) {
-    const cause = `${confPath} of this node is not that of ${name} (${difference.sentence.replace(/\.$/, '')})`;
+    const cause = `${confPath} on this node differs from the one on ${name} (${difference.sentence.replace(/\.$/, '')})`;
     return fault('ring', 'conf-differs', cause, `copy it from there, then run "${restart}"`);
   }
   if (!linksAreDown) return null;
-  const cause = `this node reaches ${name}, but not on UDP port ${port}, which the ring uses`;
+  const cause = `this node reaches ${name}, but not on UDP port ${port}, which the cluster uses`;
   return fault('ring', 'port-blocked', cause, '"pvecm probe" shows where packets are lost');
 }

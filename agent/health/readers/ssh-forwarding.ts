@@ -31,4 +31,4 @@ export function forbiddingSetting(printed: string): string | null {
 
 /** A sentence without its full stop. */
 export const noForwardingWords = (node: string, setting: string): string =>
-  `a live migration to ${node} needs the forwarding of SSH, and its sshd_config has "${setting}"`;
+  `a live migration to ${node} needs SSH forwarding, but its sshd_config has "${setting}"`;

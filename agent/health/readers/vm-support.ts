@@ -133,14 +133,14 @@ export function lacksOf(needs: VmNeeds, support: VmSupport, node: string): Lack[
   if (machine !== null && !hasMachine(support, machine))
     lacks.push({
       option: 'machine',
-      reason: `QEMU on ${node} has no ${machine}`,
-      remedy: 'Choose a version that all nodes have with --machine.',
+      reason: `QEMU on ${node} does not support ${machine}`,
+      remedy: 'Use --machine to choose a version that all nodes support.',
     });
   const missing = missingFeatures(support, model ?? '');
   if (missing.length > 0)
     lacks.push({
       option: 'cpu',
-      reason: `the processor of ${node} lacks ${missing.join(', ')}, which ${model} needs`,
+      reason: `the CPU of ${node} lacks ${missing.join(', ')}, which ${model} needs`,
       remedy: 'Choose a lower level with --cpu.',
     });
   if (
@@ -152,7 +152,7 @@ export function lacksOf(needs: VmNeeds, support: VmSupport, node: string): Lack[
     const related = support.models.filter((one) => one.split('-')[0] === model.split('-')[0] && !/-v\d+$/.test(one));
     lacks.push({
       option: 'cpu',
-      reason: `libvirt and QEMU on ${node} have no processor ${model}`,
+      reason: `libvirt and QEMU on ${node} do not support the CPU model ${model}`,
       remedy: `Choose another one with --cpu, such as ${[...related, 'x86-64-v2-AES'].join(', ')}.`,
     });
   }
@@ -160,7 +160,8 @@ export function lacksOf(needs: VmNeeds, support: VmSupport, node: string): Lack[
     lacks.push({
       option: 'efidisk0',
       reason: `ovmf on ${node} has no firmware for efitype=2m`,
-      remedy: 'Give it a disk with efitype=4m: "From Debian 12 to 13" in the manual says how to keep its boot entries.',
+      remedy:
+        'Add an EFI disk with efitype=4m: "From Debian 12 to 13" in the manual says how to keep its boot entries.',
     });
   return lacks;
 }

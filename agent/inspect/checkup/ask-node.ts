@@ -41,7 +41,7 @@ for _ in $(seq ${CLOCK_ROUNDS}); do echo "${mark} clock $(date +%s.%N)"; read -r
 (${askScript(questions, mark, QUESTION_S)})
 (${askScript(slowQuestions, mark, SLOW_QUESTION_S)})
 echo "${mark} done"`;
-  const silence = `no answer came within ${FIRST_ANSWER_MS / 1000} s`;
+  const silence = `no response within ${FIRST_ANSWER_MS / 1000} s`;
   try {
     const begunMs = nowMs();
     const running = await withinOr(Promise.resolve(open(script)), FIRST_ANSWER_MS, null);
@@ -49,7 +49,7 @@ echo "${mark} done"`;
     const heard = listen(running, mark, begunMs);
     try {
       const reason = await withinOr(Promise.race([heard.begun, running.ended]), FIRST_ANSWER_MS, silence);
-      if (reason !== null) return err(reason || 'the connection ended without an answer');
+      if (reason !== null) return err(reason || 'the connection closed without a response');
       // A question that hangs in the kernel keeps the output open, so the last line counts and not the end.
       await withinOr(Promise.race([heard.done, running.ended]), ALL_MS, null);
       return ok(heard.answers());

@@ -29,25 +29,25 @@ const CHECKS: Readonly<Record<string, readonly [check: string, program: string]>
   key: ['the key', 'sha256sum'],
   corosync: ['running settings and pauses', 'corosync-cmapctl'],
   names: ['names', 'getent'],
-  interfaces: ['MTU and shared cards', 'ip'],
+  interfaces: ['MTU and shared NICs', 'ip'],
   pings: ['large packets', 'ping'],
   disks: ['free space', 'stat'],
-  'disk-times': ['the speed of the disk', 'sync'],
+  'disk-times': ['disk speed', 'sync'],
   versions: ['versions', 'sh'],
   pacemaker: ['fencing', 'cibadmin'],
   tree: ['the files in /etc/pve', 'stat'],
-  files: ['faults of files in /etc/pve', 'grep'],
+  files: ['errors in files in /etc/pve', 'grep'],
   'vm-support': ['machine types, processors and firmware', 'sh'],
-  ceph: ["Ceph's flags", 'sh'],
+  ceph: ['Ceph flags', 'sh'],
   'proxmox-backups': ['backups', 'grep'],
   'proxmox-replication': ['replication', 'cat'],
   'proxmox-ha': ['fencing', 'ha-manager'],
 };
 
 function whyMissing(answer: Answer | undefined, program: string): string | null {
-  if (answer === undefined || answer.kind === 'cut') return 'the answers broke off before it';
+  if (answer === undefined || answer.kind === 'cut') return 'the output ended before this check';
   if (answer.kind === 'missing') return `${program} is not installed`;
-  if (answer.kind === 'late') return `no answer came within ${QUESTION_S} s`;
+  if (answer.kind === 'late') return `no response within ${QUESTION_S} s`;
   return answer.code === 0 ? null : answer.text.trim().split('\n').at(-1)?.slice(0, 200) || `${program} failed`;
 }
 
@@ -66,13 +66,13 @@ export function readExamination(subject: Subject, told: NodeAnswers, status: Eng
   const conf = textOf(answers, 'conf');
   const cmap = readCmap(text('corosync'));
   if (usesCorosync && textOf(answers, 'corosync') !== null && !cmap.has('stats.srp.mcast_retx'))
-    note('pauses', cmap.size === 0 ? 'Corosync does not run' : 'this Corosync keeps no statistics of them');
+    note('pauses', cmap.size === 0 ? 'Corosync is not running' : 'this Corosync version does not record them');
   const paths = readPings(text('pings'));
   const unanswered = pingedAddresses(subject).filter(
     (one) => !paths.some(({ address, passes }) => address === one && passes !== 'none'),
   );
   if (textOf(answers, 'pings') !== null && unanswered.length > 0)
-    note('large packets', `pings to ${unanswered.join(', ')} give no result`);
+    note('large packets', `pings to ${unanswered.join(', ')} returned no result`);
   let pacemaker: Examination['pacemaker'] = null;
   try {
     pacemaker = readPacemaker(text('pacemaker'));
@@ -89,7 +89,7 @@ export function readExamination(subject: Subject, told: NodeAnswers, status: Eng
   try {
     if (text('ceph') !== '') cephFlags = readLeftFlags(text('ceph'));
   } catch (error) {
-    note("Ceph's flags", messageOf(error).replace(/^The /, 'the '));
+    note('Ceph flags', messageOf(error).replace(/^The /, 'the '));
   }
   const [treeConf = '', guests = '', ...tree] = text('tree').split('\f');
   const proxmox = readProxmox(text('proxmox'), tree, text('proxmox-ha'));
@@ -175,9 +175,9 @@ function readUnreadable(texts: ReadonlyMap<string, string>): Examination['unread
 }
 
 function treeHangOf(answers: NodeAnswers['answers']): string | null {
-  if (answers.get('tree')?.kind === 'late') return `A look into /etc/pve did not end within ${QUESTION_S} s.`;
+  if (answers.get('tree')?.kind === 'late') return `Accessing /etc/pve did not complete within ${QUESTION_S} s.`;
   if (textOf(answers, 'tree-waits')?.trim() !== 'yes') return null;
-  return 'The kernel had requests waiting for pmxcfs for two seconds on end, and its database did not change.';
+  return 'The kernel had requests waiting for pmxcfs for two seconds without a break, and its database did not change.';
 }
 
 function timersOf(conf: string, cmap: ReadonlyMap<string, string>, usesCorosync: boolean): Examination['timers'] {

@@ -64,14 +64,20 @@ export function readDiskWait(
   const [[folder = '/var/lib'] = [], first = []] = rowsOf(before);
   const last = rowsOf(after)[1] ?? [];
   const rise = (field: number): number => Number(last[field]) - Number(first[field]);
-  if (times === null) return { folder, ms: limitMs / 3, how: `Three flushes did not end within ${limitMs / 1000} s.` };
+  if (times === null)
+    return { folder, ms: limitMs / 3, how: `Three flushes did not complete within ${limitMs / 1000} s.` };
   const flushes = rowsOf(times)
     .map(([ms]) => Number(ms))
     .filter(Number.isFinite);
   const waits = [
     ...(flushes.length === 0 ? [] : [{ ms: Math.min(...flushes), how: `Flushes took ${flushes.join(', ')} ms.` }]),
     ...(rise(4) >= MIN_WRITES
-      ? [{ ms: rise(7) / rise(4), how: `The kernel counted ${rise(7)} ms for ${rise(4)} writes during the check-up.` }]
+      ? [
+          {
+            ms: rise(7) / rise(4),
+            how: `The kernel counted ${rise(7)} ms for ${rise(4)} writes during the health check.`,
+          },
+        ]
       : []),
   ];
   const [longest] = waits.sort((a, b) => b.ms - a.ms);

@@ -38,8 +38,8 @@ export const backups: Gate<Backups> = {
   judge: ({ jobs }, { guestOf, name }) => {
     if (jobs.length === 0) return [];
     const saved = [...new Set(jobs.flatMap(({ vmid }) => (vmid === null ? [] : guestOf(vmid))))];
-    const message = `${name} backs up ${listed(saved) || 'its guests'}. Wait for the end of that job.`;
+    const message = `${name} is backing up ${listed(saved) || 'its guests'}. Wait for that job to finish.`;
     const progress = jobs.reduce((sum, { bytes = 0, ticks = 0 }) => sum + ticks + bytes, 0);
-    return [{ ...prevents('backup', 'a backup runs', message), ends: 'itself', progress, isQuiet: true }];
+    return [{ ...prevents('backup', 'a backup is running', message), ends: 'itself', progress, isQuiet: true }];
   },
 };

@@ -10,7 +10,7 @@ import type { Gate, GateFinding } from './gate.ts';
 const NEVER = /^(nodown|noup|pause(rd|wr)?|full)$/;
 
 function flagFinding({ flag, on }: StoppingDaemons['flags'][number]): GateFinding {
-  const message = `Ceph has the flag ${flag}${on === null ? '' : ` on ${on}`}, which disturbs the restart of an OSD.`;
+  const message = `Ceph has the ${flag} flag set${on === null ? '' : ` on ${on}`}, which interferes with restarting an OSD.`;
   const name = flag.replace(/^pause..$/, 'pause');
   const remedy = `Clear it with "ceph osd ${on === null ? `unset ${name}` : `unset-group ${name} ${on}`}".`;
   return NEVER.test(flag)
@@ -59,7 +59,7 @@ export const ceph: Gate<CephAnswer<StoppingDaemons>> = {
         : [{ ...costs('ceph', 'Ceph is not clean', degraded), progress: -uncleanIn(degraded) }]),
     ];
     if (against.some(({ severity }) => severity === 'error')) return against;
-    const daemons = listed(running) || "the node's daemons, which are down already";
-    return [...against, fact('ceph', `Ceph goes on without ${daemons}.`)];
+    const daemons = listed(running) || "the node's daemons, which are already down";
+    return [...against, fact('ceph', `Ceph can run without ${daemons}.`)];
   },
 };

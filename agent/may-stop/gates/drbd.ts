@@ -57,8 +57,8 @@ function judgeVolume({ name, peers }: Volume, node: string): GateFinding[] {
   const syncing = peers.filter((peer) => peer.replication !== 'Off' && !isSteady(peer));
   if (syncing.length > 0) {
     const leftKib = syncing.reduce((sum, { outOfSyncKib }) => sum + outOfSyncKib, 0);
-    const message = `DRBD resynchronizes ${name} between ${node} and ${listed(syncing.map((peer) => peer.name))}: ${Math.ceil(leftKib / 1024)} MiB are left.`;
-    const finding = prevents('drbd', 'DRBD resynchronizes', message, 'Wait until both copies are up to date.');
+    const message = `DRBD is resynchronizing ${name} between ${node} and ${listed(syncing.map((peer) => peer.name))}: ${Math.ceil(leftKib / 1024)} MiB left.`;
+    const finding = prevents('drbd', 'DRBD is resynchronizing', message, 'Wait until both copies are up to date.');
     return [{ ...finding, ends: 'itself', progress: -leftKib }];
   }
   const stateOf = (peer: Peer): string =>
@@ -69,17 +69,17 @@ function judgeVolume({ name, peers }: Volume, node: string): GateFinding[] {
         : `${peer.name} is ${peer.disk}`;
   const remedy = `See "drbdadm status" on ${node}.`;
   if (!peers.some((peer) => isSteady(peer) && peer.disk === 'UpToDate')) {
-    const message = `No other node has a whole copy of DRBD's ${name}: ${listed(peers.map(stateOf)) || 'it has no peer'}.`;
+    const message = `No other node has a complete copy of DRBD resource ${name}: ${listed(peers.map(stateOf)) || 'it has no peer'}.`;
     return [{ ...prevents('drbd', 'DRBD has no other copy', message, remedy), key: `drbd-alone:${name}@${node}` }];
   }
   // A peer that is configured without a disk may be the tiebreaker of DRBD's quorum.
   const weak = peers.filter(
     (peer) => !isSteady(peer) || peer.hasLostDisk === true || !/^(UpToDate|Diskless)$/.test(peer.disk),
   );
-  const message = `DRBD's ${name} may lose its quorum without ${node}: ${listed(weak.map(stateOf))}.`;
+  const message = `DRBD resource ${name} may lose its quorum without ${node}: ${listed(weak.map(stateOf))}.`;
   return weak.length === 0
     ? []
-    : [{ ...costs('drbd', 'DRBD lacks a peer', message, remedy), key: `drbd-peer:${name}@${node}` }];
+    : [{ ...costs('drbd', 'DRBD is missing a peer', message, remedy), key: `drbd-peer:${name}@${node}` }];
 }
 
 export const drbd: Gate<readonly Volume[]> = {

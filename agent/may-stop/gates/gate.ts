@@ -60,7 +60,7 @@ const END = '=end=';
 export async function wholeOutput({ shell }: AskedNode, script: string): Promise<string> {
   const printed = await shell(`(\n${script}\n)\necho "${END}$?"`);
   const [output = '', code] = printed.split(END);
-  if (code === undefined) throw new Error('its answer broke off');
-  if (code.trim() !== '0') throw new Error(output.trim().split('\n').at(-1) || 'no answer came in time');
+  if (code === undefined) throw new Error('its response was incomplete');
+  if (code.trim() !== '0') throw new Error(output.trim().split('\n').at(-1) || 'the request timed out');
   return output;
 }

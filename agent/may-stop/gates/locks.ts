@@ -22,7 +22,7 @@ const LOCKS_OTHERS: Readonly<Record<string, RegExp>> = {
 
 export const locks: Gate<readonly StaleLock[]> = {
   before: 'stop',
-  unknown: (name) => `The locks of the guests of ${name} are unknown`,
+  unknown: (name) => `The guest locks on ${name} are unknown`,
 
   ask: async ({ isProxmox, node, others }) => {
     if (!isProxmox) return [];
@@ -51,7 +51,7 @@ export const locks: Gate<readonly StaleLock[]> = {
         'stale-lock',
         'a guest has a stale lock',
         `No task holds the lock "${lock}" of ${guestOf(vmid)}, so it can neither migrate nor start.`,
-        `If its disks and snapshots are in order, run "${tool} unlock ${vmid}" on ${name}.`,
+        `If its disks and snapshots are intact, run "${tool} unlock ${vmid}" on ${name}.`,
       ),
       key: `lock:${vmid}`,
     })),

@@ -43,15 +43,20 @@ export const packages: Gate<Packages> = {
 
   judge: ({ installers, logBytes, unfinished }, { name }) => {
     if (installers.length > 0) {
-      const message = `A package manager works on ${name}: ${listed(installers)}.`;
-      const finding = prevents('packages', 'a package manager works', message, 'Wait for the end of the installation.');
+      const message = `A package manager is running on ${name}: ${listed(installers)}.`;
+      const finding = prevents(
+        'packages',
+        'a package manager is running',
+        message,
+        'Wait for the installation to finish.',
+      );
       return [{ ...finding, ends: 'itself', progress: logBytes }];
     }
     if (unfinished.length === 0) return [];
     const more = unfinished.length - NAMED;
     const names = listed(more > 1 ? [...unfinished.slice(0, NAMED), `${more} more packages`] : unfinished);
     const message = `dpkg has not finished ${names} on ${name}, so the node may not boot.`;
-    const finding = costs('packages', 'dpkg is half done', message, 'Run "dpkg --configure -a" there.');
+    const finding = costs('packages', 'dpkg was interrupted', message, 'Run "dpkg --configure -a" there.');
     return [{ ...finding, key: `dpkg:${name}`, ends: 'never', isMendedByUpdate: true }];
   },
 };

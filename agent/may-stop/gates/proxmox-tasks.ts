@@ -56,7 +56,7 @@ function readState(text: string): z.infer<typeof replicationState> {
 
 export async function tasksOn({ name: from, shell }: AskedNode): Promise<Tasks> {
   const [tasks = '', state = '', processes = '', conf] = (await shell(SCRIPT)).split('\f');
-  if (conf === undefined) throw new Error('its answer broke off');
+  if (conf === undefined) throw new Error('its response was incomplete');
   // check_process_running in PVE/ProcFSTools.pm compares the start time. That is field 22 of proc_pid_stat(5), and 14 to 17 are times of work.
   const living = new Map(
     [...processes.matchAll(/^(\d+) \(.*\) [^Z] (?:\S+ ){10}((?:\S+ ){4})(?:\S+ ){4}(\d+) /gm)].map(

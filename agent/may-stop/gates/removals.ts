@@ -17,7 +17,7 @@ export const agreedRemovals = (accepted: readonly string[]): string[] =>
 
 export const removals: Gate<readonly string[]> = {
   before: 'update',
-  unknown: (name) => `The steps of the update of ${name} are unknown`,
+  unknown: (name) => `The pending package changes on ${name} are unknown`,
   ask: async ({ node }) => removalsIn(await wholeOutput(node, SCRIPT)),
 
   judge: (names, { name: node }) =>

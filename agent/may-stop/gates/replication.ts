@@ -17,8 +17,8 @@ function judgeJob({ error, from, id, ticks, to }: Replication, guest: string): G
   if (ticks !== null) {
     const finding = prevents(
       'replication',
-      'a replication runs',
-      `${from} replicates ${guest} to ${to}. Wait for its end.`,
+      'a replication job is running',
+      `${from} is replicating ${guest} to ${to}. Wait for it to finish.`,
     );
     return [{ ...finding, ends: 'itself', progress: ticks, isQuiet: true }];
   }
@@ -27,16 +27,16 @@ function judgeJob({ error, from, id, ticks, to }: Replication, guest: string): G
     .replace(/\s+/g, ' ')
     .replace(/[. ]+$/, '')
     .slice(-300);
-  const message = `The replica of ${guest} on ${to} is old, because the job ${id} has failed: ${reason}.`;
+  const message = `The replica of ${guest} on ${to} is out of date, because the job ${id} has failed: ${reason}.`;
   const command = repeatCommand(id);
-  const finding = costs('replica', 'a replica is old', message, `Run "${command.join(' ')}" on ${from}.`);
+  const finding = costs('replica', 'a replica is out of date', message, `Run "${command.join(' ')}" on ${from}.`);
   return [{ ...finding, key: `replica:${id}`, mend: { node: from, command } }];
 }
 
 export const replication: Gate<Around> = {
   before: 'stop',
   guardsCopies: true,
-  unknown: (name) => `The replication of ${name} is unknown`,
+  unknown: (name) => `The replication state of ${name} is unknown`,
 
   ask: async ({ isProxmox, node, others }) => {
     if (!isProxmox) return { jobs: [], doubts: [] };

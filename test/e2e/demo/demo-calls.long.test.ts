@@ -60,7 +60,7 @@ test('the check-up gets an answer to every question, and finds a fault that was 
   const first = await demo.api.checkUp(id);
   assert.deepEqual([first.findings, first.unchecked], [[], []]);
   await write('demo2', 'nodes/demo2/qemu-server/900.conf', 'memory 512\n');
-  assert.match(JSON.stringify((await demo.api.checkUp(id)).findings), /900\.conf has a fault/);
+  assert.match(JSON.stringify((await demo.api.checkUp(id)).findings), /900\.conf has an error/);
   await demo.api.removeFile(demo.hostId('demo2'), 'nodes/demo2/qemu-server/900.conf', hash('sha256', 'memory 512\n'));
 });
 

@@ -77,11 +77,17 @@ describe('a cluster with Debian 12 and 13', { skip }, () => {
   });
 
   test('a type or a processor that only 13 has is named, and the migration is refused before it begins', async () => {
-    assert.match(await said(next, 'qm set 200 --cpu EPYC-Rome-v2'), /on hp1 have no processor EPYC-Rome-v2/);
-    await assert.rejects(old.run('qm set 100 --cpu EPYC-Rome-v2'), /no processor EPYC-Rome-v2.*EPYC-Rome,/);
+    assert.match(await said(next, 'qm set 200 --cpu EPYC-Rome-v2'), /on hp1 do not support the CPU model EPYC-Rome-v2/);
+    await assert.rejects(
+      old.run('qm set 100 --cpu EPYC-Rome-v2'),
+      /do not support the CPU model EPYC-Rome-v2.*EPYC-Rome,/,
+    );
     const started = await said(next, 'qm set 200 --delete cpu --machine pc-i440fx-10.0 >/dev/null 2>&1; qm start 200');
-    assert.match(started, /QEMU on hp1 has no pc-i440fx-10.0, so the guest cannot migrate there/);
-    await assert.rejects(next.run('qm migrate 200 hp1 --online'), /has no pc-i440fx-10.0.*The guest stays on hp2/);
+    assert.match(started, /QEMU on hp1 does not support pc-i440fx-10.0, so the guest cannot migrate there/);
+    await assert.rejects(
+      next.run('qm migrate 200 hp1 --online'),
+      /does not support pc-i440fx-10.0.*The guest stays on hp2/,
+    );
     await next.run('qm stop 200');
   });
 

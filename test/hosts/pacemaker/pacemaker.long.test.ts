@@ -67,7 +67,7 @@ describe('standby of a node with Pacemaker', { skip: whyNoHosts() }, () => {
     const checkup = await app.api.checkUp(cluster()?.id ?? assert.fail('the app shows no cluster'));
     assert.match(
       foundIn(checkup, 'no-fencing', 'error'),
-      /runs without fencing.*stonith-enabled is false. Resources: 1/,
+      /Fencing is disabled in Pacemaker.*stonith-enabled is false. Resources: 1/,
     );
     assert.match(foundIn(checkup, 'no-witness', 'info'), /sets two_node/);
   });

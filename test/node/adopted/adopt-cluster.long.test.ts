@@ -128,8 +128,8 @@ describe('a cluster that runs Corosync and not our agent', { skip: whyNoCorosync
       20_000,
       () => on.cluster.findings.find(({ id, nodes }) => id === 'drift' && nodes.join() === 'db3') ?? null,
     );
-    assert.equal(found.message, 'db3 has another corosync.conf than db1 and db2: both say version 1.');
-    assert.match(found.remedy?.text ?? '', /apply the right one/);
+    assert.equal(found.message, 'db3 has a different corosync.conf than db1 and db2: both say version 1.');
+    assert.match(found.remedy?.text ?? '', /apply the correct one/);
     await hosts.run('db3', `sed -i 's/token: 2500/token: 2000/' /${LOCAL_CONF}`);
     await until('no finding', 20_000, () => on.cluster.findings.every(({ id }) => id !== 'drift'));
   });

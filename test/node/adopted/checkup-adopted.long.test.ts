@@ -54,7 +54,7 @@ describe('the check-up of an adopted cluster', { skip: whyNoCorosyncLab, timeout
     const former = await files();
     const checkup = await checkUp();
     assert.deepEqual([faultsOf(checkup), checkup.unchecked, checkup.silent], [[], [], []]);
-    assert.match(foundIn(checkup, 'one-link', 'info'), /All links of db1, db2 and db3 use one network card/);
+    assert.match(foundIn(checkup, 'one-link', 'info'), /All links of db1, db2 and db3 use the same NIC/);
     assert.equal(await files(), former);
   });
 
@@ -86,9 +86,9 @@ describe('the check-up of an adopted cluster', { skip: whyNoCorosyncLab, timeout
     await everywhere(`sed -i 's/token: 2500/token: 2000/' /${LOCAL_CONF}`);
     assert.match(
       foundIn(checkup, 'stale', 'warning'),
-      /db1, db2 and db3 run with other settings.*totem.token is 2000 and should be 2500/,
+      /db1, db2 and db3 run with settings that differ.*totem.token is 2000 and should be 2500/,
     );
-    assert.match(foundIn(checkup, 'mtu', 'warning'), /Link 0 of db3 loses large packets.*none of 1500 bytes/);
+    assert.match(foundIn(checkup, 'mtu', 'warning'), /Link 0 of db3 loses large packets.*but not pings of 1500 bytes/);
     assert.match(foundIn(checkup, 'storage', 'warning'), /on db1\..*eth0 carries link 0, and also NFS with/);
     assert.match(foundIn(checkup, 'clock', 'error'), /The clock of db2 is [45]\.\d s ahead of the others/);
     assert.match(foundIn(checkup, 'disk-slow', 'warning'), /on db1 is slow/);
@@ -120,7 +120,7 @@ describe('the check-up of an adopted cluster', { skip: whyNoCorosyncLab, timeout
     await restart(':', true);
     await restart(`cp -p ${KEY} /root/key; head -c 256 /dev/urandom > ${KEY}`, false);
     const keys = await until('the finding', BACK_MS, () => live('keys-differ'));
-    assert.match(keys.message, /^db3 has another cluster key than db1 and db2/);
+    assert.match(keys.message, /^db3 has a different cluster key than db1 and db2/);
     await restart(`cp -p /root/key ${KEY}`, true);
     for (let pause = 0; pause < 3; pause += 1) {
       await until('db3 in the ring', BACK_MS, async () =>
@@ -138,7 +138,7 @@ describe('the check-up of an adopted cluster', { skip: whyNoCorosyncLab, timeout
     const checkup = await checkUp();
     assert.match(
       foundIn(checkup, 'token-short', 'warning'),
-      /The engine of db3 was paused for [\d.]+ s, and the token timeout is 2\.[67] s/,
+      /The engine on db3 was paused for [\d.]+ s, and the token timeout is 2\.[67] s/,
     );
     const downs = on.app.snapshot().hosts[0]?.adopted?.links.find(({ peer }) => peer === 3)?.downs ?? 0;
     assert.ok(downs >= 5, `db1 has lost db3 ${downs} times`);

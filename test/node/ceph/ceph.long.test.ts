@@ -48,7 +48,7 @@ describe('a cluster with Ceph', { skip: whyNoLab || (unpacked === null && "Debia
   const leftBehind = (): string[] => {
     const { findings, unchecked } = JSON.parse(lab.on('pve1', 'pvecm doctor --json').out) as Checkup;
     assert.ok(
-      unchecked.every(({ check }) => check !== "Ceph's flags"),
+      unchecked.every(({ check }) => check !== 'Ceph flags'),
       JSON.stringify(unchecked),
     );
     return findings.flatMap(({ id, remedy }) =>
@@ -71,7 +71,7 @@ chmod +x /root/hook`,
       lab.shows('pve2', 'ls /run/held', '/run/held\n', 30_000),
       backup.ended.then(({ err, out }) => assert.fail(out + err)),
     ]);
-    assert.equal(await says('pve1', 'pve2', /^No: a backup runs\.\n {2}pve2 backs up web \(101\)/), 1);
+    assert.equal(await says('pve1', 'pve2', /^No: a backup is running\.\n {2}pve2 is backing up web \(101\)/), 1);
     lab.run('pve2', 'touch /run/go');
     assert.equal((await backup.ended).code, 0);
   });
@@ -83,7 +83,7 @@ chmod +x /root/hook`,
     // The unpacked Ceph lacks the Python libraries of its manager's modules.
     assert.equal(await says('pve1', 'pve2', /^No: Ceph reports an error\.\n.*HEALTH_ERR.*mute MGR_MODULE_ERROR/), 1);
     lab.run('pve1', 'ceph health mute MGR_MODULE_ERROR --sticky');
-    assert.equal(await says('pve1', 'pve2', /^Yes\.\n[^]*Ceph goes on without osd\.1, mon\.pve2 and mds\.pve2\./), 0);
+    assert.equal(await says('pve1', 'pve2', /^Yes\.\n[^]*Ceph can run without osd\.1, mon\.pve2 and mds\.pve2\./), 0);
   });
 
   test('a rolling reboot sets noout for the empty node, and an abort takes it back', () => {

@@ -405,7 +405,7 @@ IN ACCEPT -p tcp -dport 9104`);
       };
       // The command knows of the other nodes by their measurements, and these come ten seconds after the power cut above.
       await until('the same answer in the app and on the node', 25_000, isSame, () => inApp + onNode);
-      assert.match(inApp, /^No: a change of the cluster is under way\.\n.* is changing the firewall/);
+      assert.match(inApp, /^No: a cluster change is in progress\.\n.* is changing the firewall/);
       assert.equal(await app.api.confirmFirewall(id), 'Every node keeps the new rules.');
       assert.equal((await app.api.firewall(id)).lastChange?.outcome, 'confirmed');
       assert.deepEqual((await app.api.firewall(id)).nodes[2]?.surroundings?.localNetwork, [`${state.network}.0/24`]);

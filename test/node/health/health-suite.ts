@@ -72,7 +72,7 @@ function causes(engine: EngineKind): void {
   test('"pvecm doctor" has no warning for a new cluster, and notes its one link', () => {
     const checkup = doctor('pve1');
     assert.deepEqual([faultsOf(checkup), checkup.examined, checkup.unchecked], [[], ['pve1', 'pve2', 'pve3'], []]);
-    assert.match(foundIn(checkup, 'one-link', 'info'), /one link only/);
+    assert.match(foundIn(checkup, 'one-link', 'info'), /only one link/);
   });
 
   test('"pvecm doctor" finds names, an MTU and a link that flaps, and names a node without SSH', async () => {
@@ -96,7 +96,10 @@ function causes(engine: EngineKind): void {
     lab.run('pve3', STOP_DROPPING);
     assert.match(foundIn(checkup, 'link-flaps', 'warning'), /Link 0 between pve1 and pve2 has gone down/);
     assert.match(foundIn(checkup, 'unresolvable', 'info'), /The name pve1 does not resolve on pve2/);
-    assert.match(foundIn(checkup, 'local-address-loopback', 'info'), /The name pve2 means a loopback address on pve2/);
+    assert.match(
+      foundIn(checkup, 'local-address-loopback', 'info'),
+      /The name pve2 resolves to a loopback address on pve2/,
+    );
     assert.match(foundIn(checkup, 'mtu', 'warning'), /9000 on pve2 and 1500 on pve1/);
     assert.match(checkup.silent.map(({ name, reason }) => `${name}: ${reason}`).join(), /^pve3: .*timed out$/);
   });
@@ -108,13 +111,16 @@ function causes(engine: EngineKind): void {
     await says(/authkey is missing.*: copy it from another node/, 'engine');
     lab.run('pve3', `head -c 256 /dev/urandom > ${KEY}`);
     restart();
-    await says(/the key of this node is not that of pve[12]: copy /, 'ring');
+    await says(/the cluster key on this node differs from the one on pve[12]: copy /, 'ring');
     // This node has no quorum, so it does not put the file of the cluster back by itself.
     lab.run('pve3', `cp ${CONF} /root/conf; echo '# edited' >> ${CONF}`);
     const checkup = doctor('pve3');
     lab.run('pve3', `cat /root/conf > ${CONF}`);
-    assert.match(foundIn(checkup, 'drift', 'error'), /^pve3 has another corosync.conf than pve1 and pve2.*# edited/);
-    assert.match(foundIn(checkup, 'keys-differ', 'error'), /^pve3 has another cluster key than pve1 and pve2/);
+    assert.match(
+      foundIn(checkup, 'drift', 'error'),
+      /^pve3 has a different corosync\.conf than pve1 and pve2.*# edited/,
+    );
+    assert.match(foundIn(checkup, 'keys-differ', 'error'), /^pve3 has a different cluster key than pve1 and pve2/);
     lab.run('pve3', `mv -f /root/key ${KEY}`);
     restart();
     await inRing();
@@ -128,7 +134,7 @@ function causes(engine: EngineKind): void {
         const saved = lab.on('pve3', 'mkdir /root/out && pvecm report --json --output /root/out');
         assert.deepEqual([saved.code, saved.err], [0, '']);
         const { files, missing } = JSON.parse(saved.out) as ReportContents;
-        assert.match(missing.join('\n'), /^pve3 did not give the files of \/etc\/pve in time/m);
+        assert.match(missing.join('\n'), /^pve3 did not return the files in \/etc\/pve in time/m);
         for (const path of ['pve3.log', 'nodes/pve3/etc/corosync/corosync.conf', 'nodes/pve2/tools/pvecm-status.out'])
           assert.ok(
             files.some((file) => file.path === path),
@@ -141,18 +147,21 @@ function causes(engine: EngineKind): void {
       const packed = lab.on('pve3', 'pvecm explain --brief --logs /root/out/*.tar.gz').out;
       assert.match(packed, /pve3 dropped out/);
       assert.equal(lab.on('pve3', 'cd /root/out && tar xzf * && pvecm explain --brief --logs .').out, packed);
-      assert.match(lab.on('pve3', 'pvecm report --output /root/out/*.tar.gz').err, /exists already/);
+      assert.match(lab.on('pve3', 'pvecm report --output /root/out/*.tar.gz').err, /already exists/);
     });
 
   test('pmxcfs does not answer, and is not quoted meanwhile', async () => {
     await whilePaused(COMMANDS.pmxcfs, async () => {
-      await says(/pmxcfs does not answer; process \d+ was paused by a signal/, engine === 'totem' ? 'engine' : 'files');
+      await says(
+        /pmxcfs is not responding; process \d+ was paused by a signal/,
+        engine === 'totem' ? 'engine' : 'files',
+      );
       if (engine === 'totem') assert.equal(lab.on('pve3', 'pvecm status').code, 1);
       assert.match(foundIn(doctor('pve3'), 'tree-hangs', 'error'), /\/etc\/pve hangs on pve3/);
     });
     await inRing();
     if (engine === 'totem')
-      assert.match(foundIn(doctor('pve1'), 'token-short', 'warning'), /engine of pve3 was paused/);
+      assert.match(foundIn(doctor('pve1'), 'token-short', 'warning'), /engine on pve3 was paused/);
   });
 
   if (engine === 'corosync') {
@@ -161,7 +170,7 @@ function causes(engine: EngineKind): void {
         const begun = Date.now();
         assert.equal(lab.on('pve3', 'pvecm status').code, 1);
         assert.ok(Date.now() - begun < 15_000);
-        await says(/Corosync does not answer; process \d+ was paused by a signal/, 'engine');
+        await says(/Corosync is not responding; process \d+ was paused by a signal/, 'engine');
       });
       await inRing();
     });
@@ -175,7 +184,7 @@ function causes(engine: EngineKind): void {
     const other = lab.begin('pve3', `exec /var/lib/ringmaster/runtimes/*/node -e "${listen}"`);
     await until('the port is taken', 10_000, () => lab.on('pve3', 'ss -lunH sport = :5405 | grep -q .').code === 0);
     lab.run('pve3', `${AGENT} service start engine`);
-    await says(/the program \S+ \(process \d+\) has UDP port 5405/, engine === 'totem' ? 'engine' : 'ring');
+    await says(/the program \S+ \(process \d+\) is using UDP port 5405/, engine === 'totem' ? 'engine' : 'ring');
     lab.run('pve3', 'kill $(ss -lunpH sport = :5405 | grep -o "pid=[0-9]*" | cut -d= -f2)');
     await other.ended;
     restart();
@@ -197,10 +206,13 @@ function causes(engine: EngineKind): void {
     lab.good('kill', 'pve3');
     lab.good('start', 'pve3');
     await inRing();
-    await says(/called web01, but its node is pve3.*hostnamectl set-hostname pve3.*\/var\/log\S* is full/, 'machine');
+    await says(
+      /hostname is web01, but the node name is pve3.*hostnamectl set-hostname pve3.*\/var\/log\S* is full/,
+      'machine',
+    );
     assert.match(
       lab.on('pve1', 'pvecm doctor').out,
-      /^Warning: On pve3, the disk of \/var\/log\S* is full\.\n {2}\w+: 0 bytes/m,
+      /^Warning: On pve3, the disk that holds \/var\/log\S* is full\.\n {2}\w+: 0 bytes/m,
     );
     lab.run('pve3', 'echo here > /etc/pve/without-logs');
     await lab.shows('pve1', 'cat /etc/pve/without-logs', 'here\n');

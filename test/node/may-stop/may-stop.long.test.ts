@@ -27,14 +27,14 @@ describe('may a node be switched off', { skip: whyNoLab }, () => {
     assert.equal(
       lab.run('pve1', 'pvecm may-stop pve2'),
       `Yes.
-  pve2 alone has disks of web (101): no other node can start it until pve2 is back.
+  Only pve2 has the disks of web (101): no other node can start it until pve2 is back.
   Without pve2 the others keep quorum: 2 of 3 votes, 2 needed.
   Until pve2 is back, no other node may fail.
 `,
     );
     switchOff('pve2');
     assert.ok(writes('pve1'));
-    assert.match(lab.run('pve3', 'pvecm may-stop 2'), /^Yes\.\n {2}pve2 is not in the ring/);
+    assert.match(lab.run('pve3', 'pvecm may-stop 2'), /^Yes\.\n {2}pve2 is offline/);
   });
 
   test('the verdict of pvecm status has the check-up that another node has made, and says when that is old', async () => {
@@ -61,7 +61,7 @@ describe('may a node be switched off', { skip: whyNoLab }, () => {
     const said = JSON.parse(out) as StopAnswer & { readonly node: string };
     assert.equal(code, 1);
     assert.equal(`${said.node} ${said.answer} ${said.findings[0]?.id}`, 'pve3 no quorum');
-    assert.equal(said.headline, 'No: the rest would lose quorum');
+    assert.equal(said.headline, 'No: the other nodes would lose quorum');
     switchOff('pve3');
     await until('the quorum to be lost', 20_000, () => lab.status('pve1')?.quorum.quorate === false);
     assert.match(lab.on('pve1', 'pvecm may-stop pve1').out, /^No: the cluster has no quorum\.\n/);

@@ -120,7 +120,7 @@ describe('nodes with the bundled engine', { skip: whyNoLab || whyNoPrometheus },
     for (const node of ['pve1', 'pve2'])
       assert.match(lab.run(node, `pvecm metrics enable --address ${addressOf(node)}`), /:9664\/metrics\.\n.*firewall/);
     const { code, err } = lab.on('pve1', `pvecm metrics enable --address ${own} --port 22`);
-    assert.deepEqual([code, /another program listens on .*:22/.test(err)], [1, true], err);
+    assert.deepEqual([code, /another program is listening on .*:22/.test(err)], [1, true], err);
     hasLines(scrape(lab, 'pve1', own), 'ringmaster_engine_up 1');
   });
 
@@ -162,7 +162,7 @@ exec timeout 300 prometheus --config.file=prometheus.yml --storage.tsdb.path=dat
     lab.good('start', 'pve2');
     const listening = (): string => lab.on('pve2', 'ss -Hltn sport = :9664').out;
     await until('the port', 60_000, () => listening() !== '');
-    assert.equal(lab.run('pve2', 'pvecm metrics disable'), 'The port for metrics is off.\n');
+    assert.equal(lab.run('pve2', 'pvecm metrics disable'), 'The metrics endpoint is disabled.\n');
     assert.equal(listening(), '');
   });
 });
@@ -183,7 +183,7 @@ describe('nodes with Corosync', { skip: whyNoCorosyncLab || whyNoPrometheus }, (
     ));
 
   test('answer without quorum and without Corosync, and record the loss', async () => {
-    assert.match(lab.run('pve1', 'pvecm metrics enable'), /Only this node reaches them/);
+    assert.match(lab.run('pve1', 'pvecm metrics enable'), /only reachable from this node/);
     await shows('ha_cluster_corosync_ring_errors 0');
     lab.good('kill', 'pve2', 'pve3');
     await recordsLoss(lab, '127.0.0.1');

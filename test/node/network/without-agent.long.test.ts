@@ -143,7 +143,7 @@ describe('the network test without the agent', { skip: whyNoCorosyncLab, timeout
       [
         '10 % of the packets are lost from spare to new on link 0',
         'UDP port 5406, which the cluster uses, is blocked from new to spare on link 1',
-        'Packets of 1500 bytes get lost from new to spare on link 2; those of 1400 arrive',
+        'Packets of 1500 bytes are lost from new to spare on link 2; packets of 1400 bytes arrive',
       ],
     );
     assert.equal(getCell(result, 'spare', 'new', 1).reachesEngine, true);
@@ -170,7 +170,7 @@ describe('the network test without the agent', { skip: whyNoCorosyncLab, timeout
     for (const name of MEMBERS) await filter(name, 'input', `ip saddr ${hosts.address('new')} meta l4proto udp drop`);
     assert.match(
       (await listJoinFailures()).join('\n'),
-      /^No packet arrives from new to all others; the other way works/,
+      /^No packets arrive from new to all others; the opposite direction works/,
     );
     await runOnAll(
       `mkdir -p /etc/pve/firewall; printf '[OPTIONS]\\nenable: 1\\n' > /etc/pve/firewall/cluster.fw`,

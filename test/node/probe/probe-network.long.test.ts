@@ -15,7 +15,7 @@ import { address4, TestNetwork, whyNoNamespaces, type Host } from '../namespaces
 import { until } from '../lab-nodes.ts';
 
 /** On a busy machine, the right answer may be that nothing could be measured. */
-const BUSY = /^(The network|How long packets take) .+ could not be measured: .+ (was|were) busy\.$/;
+const BUSY = /^(The network|The latency) .+ could not be measured: .+ (was|were) busy\.$/;
 const MAX_TESTS = 4;
 
 const main = join(import.meta.dirname, '../../../agent/cli/main.ts');
@@ -119,7 +119,7 @@ describe('"pvecm probe" names', { skip: whyNoNamespaces }, () => {
     await host(3).dropFrom([1]);
     const found = await hosts.probe(1, '--packets', '500', '--link', '1');
     await host(3).dropNothing();
-    assert.deepEqual(found, ['No packet arrives from n1 to n3; the other way works.']);
+    assert.deepEqual(found, ['No packets arrive from n1 to n3; the opposite direction works.']);
   });
 
   test('the node that loses packets', async () => {
@@ -134,14 +134,14 @@ describe('"pvecm probe" names', { skip: whyNoNamespaces }, () => {
     await host(3).cutNetwork(1);
     const found = await hosts.probe(2, '--packets', '500');
     await host(3).dropNothing();
-    assert.deepEqual(found, ['No packet arrives between n3 and all others on link 1.']);
+    assert.deepEqual(found, ['No packets arrive between n3 and all others on link 1.']);
   });
 
   test('the interface with a smaller MTU', async () => {
     await host(2).run('ip', ['link', 'set', 'eth0', 'mtu', '1400']);
     const found = await hosts.probe(1, '--packets', '500', '--link', '0');
     await host(2).run('ip', ['link', 'set', 'eth0', 'mtu', '1500']);
-    assert.deepEqual(found, ['Packets of 1500 bytes get lost from all others to n2; those of 1400 arrive.']);
+    assert.deepEqual(found, ['Packets of 1500 bytes are lost from all others to n2; packets of 1400 bytes arrive.']);
   });
 
   test('a switch that forgets multicast groups because no IGMP querier is there', async () => {
@@ -154,7 +154,7 @@ describe('"pvecm probe" names', { skip: whyNoNamespaces }, () => {
     assert.notEqual(found.length, 0);
     // Each host reports its membership again after up to 10 s (RFC 2236, section 3), so they end at different times.
     for (const sentence of found)
-      assert.match(sentence, /^Multicast .+ ends after 1?\d s; other packets still arrive\.$/);
+      assert.match(sentence, /^Multicast .+ stops after 1?\d s; other packets still arrive\.$/);
   });
 });
 

@@ -99,7 +99,7 @@ function removal(engine: EngineKind): void {
     execFileSync('sh', ['-c', `rm -r pve3/var/lib/ringmaster/tree && ${copy}`], { cwd: join(lab.directory, 'nodes') });
     lab.good('start', 'pve3');
     for (const command of ['status', `add ${address}`])
-      assert.match(lab.on('pve3', `pvecm ${command}`).err, /copied from the disk of a node, "pvecm leave" makes it/);
+      assert.match(lab.on('pve3', `pvecm ${command}`).err, /cloned from a node, "pvecm leave" makes it/);
     assert.match(lab.on('pve3', 'pvecm leave').err, /The cluster is not told[^]*then run: pvecm leave --yes/);
     assert.match(lab.on('pve3', 'pvecm leave --yes').err, /^warning: Storages: This check is skipped: pmxcfs does/m);
     await lab.shows(

@@ -35,7 +35,7 @@ void describe('a rolling reboot', { skip: whyNoGuests }, () => {
       `cp ${file} /root/writer.conf; echo 'memory: 9000000' > /root/waits; grep -v ^memory ${file} >> /root/waits; cat /root/waits > ${file}`,
     );
     assert.match(plan(), /VM 7500 .* migrates live/);
-    assert.doesNotMatch(lab.on('pve2', 'pvecm may-stop pve1').out, /lack the memory/);
+    assert.doesNotMatch(lab.on('pve2', 'pvecm may-stop pve1').out, /do not have enough memory/);
     assert.match(
       plan(`--shut-down ${WRITER}`),
       /would not start again on pve1: memory: 9000000 MiB.*\n +Choose: --skip pve1\n/,
@@ -46,10 +46,10 @@ void describe('a rolling reboot', { skip: whyNoGuests }, () => {
   void test('names the settings of SSH that keep a machine from migrating', async () => {
     const refusal = (): string => lab.on('pve1', `qm migrate ${WRITER} pve2 --online`).err;
     lab.run('pve2', 'echo AllowTcpForwarding no >> /etc/ssh/sshd_config');
-    assert.match(refusal(), /needs the forwarding of SSH, and its sshd_config has "AllowTcpForwarding no"/);
+    assert.match(refusal(), /needs SSH forwarding, but its sshd_config has "AllowTcpForwarding no"/);
     lab.run('pve2', "sed -i '$d' /etc/ssh/sshd_config; : > /root/.ssh/authorized_keys");
     assert.match(refusal(), /Permission denied.*Run "pvecm updatecerts" on pve2/);
-    assert.match(lab.on('pve2', 'pvecm status').out, /authorized_keys has lost the keys of the cluster/);
+    assert.match(lab.on('pve2', 'pvecm status').out, /authorized_keys is missing the cluster’s SSH keys/);
     const isTold = (): boolean =>
       /cannot log in to pve2.*"pvecm updatecerts" on pve2/.test(lab.on('pve1', 'pvecm status').out);
     await until('the warning on another node', 90_000, () => isTold() || null);

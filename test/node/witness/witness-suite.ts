@@ -26,7 +26,7 @@ export function witnessSuite(engine: EngineKind, noticedWithinMs: number): void 
       after(() => lab.remove());
 
       test('"pvecm qdevice setup" gives the cluster a third vote, and a second time changes nothing', () => {
-        assert.match(lab.on('pve1', 'pvecm doctor').out, /: The cluster has two nodes and no witness/);
+        assert.match(lab.on('pve1', 'pvecm doctor').out, /: The cluster has two nodes and no QDevice/);
         lab.run('pve1', `pvecm qdevice setup ${WITNESS}`);
         const status = lab.run('pve2', 'pvecm status');
         assert.match(status, /Expected votes: +3\n.*\nTotal votes: +3\nQuorum: +2\nFlags: +Quorate Qdevice\n/);
@@ -68,7 +68,7 @@ export function witnessSuite(engine: EngineKind, noticedWithinMs: number): void 
         lab.good('kill', WITNESS);
         await until('its vote is gone', noticedWithinMs, () => NODES.every((node) => lab.quorate(node, 2)));
         for (const node of NODES) lab.run(node, write(`without-${node}`));
-        assert.match(lab.on('pve1', 'pvecm doctor').out, /^Warning: The witness \S+ does not vote\.$/m);
+        assert.match(lab.on('pve1', 'pvecm doctor').out, /^Warning: The QDevice \S+ is not voting\.$/m);
         lab.good('start', WITNESS);
         await until('both nodes and the witness', 60_000, isWhole);
       });

@@ -163,7 +163,7 @@ describe('a gate', () => {
       sim.beforeStep = () => void (world.node('pve1').work = leftKib() > 0 ? syncing(leftKib()) : {});
       const { outcome, pause } = await sim.lead();
       if (getsOn) assert.deepEqual([outcome?.kind, world.nowS > 1000], ['done', true]);
-      else assert.deepEqual([/^DRBD resync.*no progress\.$/.test(pause?.reason ?? ''), world.actions], [true, []]);
+      else assert.deepEqual([/^DRBD is resync.*no progress\.$/.test(pause?.reason ?? ''), world.actions], [true, []]);
     }
   });
 
@@ -276,7 +276,7 @@ describe('a gate', () => {
     );
     assert.match(await reasonOf(sim.lead()), /pool is full/);
     const ended = await sim.resume({ accepts: true });
-    assert.match(ended.notes.join('\n'), /^The replica of guest 200 on pve1 is old.*pool is full\.$/);
+    assert.match(ended.notes.join('\n'), /^The replica of guest 200 on pve1 is out of date.*pool is full\.$/);
     assert.deepEqual(lostIn(ended), [{ key: 'replica:200-0', kind: 'replica', id: '200-0' }]);
   });
 

@@ -120,7 +120,7 @@ describe('a host without an agent', () => {
     };
     const { engine } = asReport(facts('db1', gone));
     assert.deepEqual([engine?.state.kind, engine?.localNode], ['down', 1]);
-    assert.match(FINDINGS([{ name: 'db1', facts: facts('db1', gone) }])[0] ?? '', /Corosync does not run on db1/);
+    assert.match(FINDINGS([{ name: 'db1', facts: facts('db1', gone) }])[0] ?? '', /Corosync is not running on db1/);
   });
   test('whose file has lost a brace, or is empty or missing, stays in its cluster and gets a finding', () => {
     const stopped = { cmap: said('Failed', 1), quorum: said('Cannot initialize', 1), running: said('') };
@@ -148,7 +148,7 @@ describe('a host without an agent', () => {
 });
 
 describe('what is said of an adopted cluster', () => {
-  test('a whole ring that keeps sending its messages again is no "All nodes work", and one burst is', () => {
+  test('a whole ring that keeps sending its messages again is no "All nodes are online", and one burst is', () => {
     const headlineAfter = (...counts: number[]): string => {
       let last: AdoptedFacts | null = null;
       for (const [index, count] of counts.entries()) {
@@ -157,8 +157,8 @@ describe('what is said of an adopted cluster', () => {
       }
       return adopted([{ name: 'db1', facts: last ?? assert.fail() }]).view.health.headline;
     };
-    assert.match(headlineAfter(0, 40, 70), /^The ring loses messages/);
-    assert.match(headlineAfter(0, 400, 400), /^All nodes work/);
+    assert.match(headlineAfter(0, 40, 70), /^Cluster messages are being lost/);
+    assert.match(headlineAfter(0, 400, 400), /^All nodes are online/);
   });
   test('nothing of a node that was removed and is off', () => {
     const removed = removeNode(conf, 3);
@@ -175,13 +175,16 @@ describe('what is said of an adopted cluster', () => {
   test('files that differ at one version', () => {
     const other = said(setValue(conf, 'totem', 'token', '9000'));
     const found = FINDINGS(three((name) => facts(name, name === 'db3' ? { conf: other } : {})));
-    assert.ok(found.includes('db3 has another corosync.conf than db1 and db2: both say version 1.'), found.join('\n'));
+    assert.ok(
+      found.includes('db3 has a different corosync.conf than db1 and db2: both say version 1.'),
+      found.join('\n'),
+    );
   });
   test('an address that its node does not have, and not a fault of the network', () => {
     const moved = conf.replace('ring0_addr: 10.243.114.1\n', 'ring0_addr: 10.243.114.11\n');
     const stats = recorded('knet.stats').replace(/(node2\.link0\.connected .* = )1/, '$10');
     const found = FINDINGS([{ name: 'db1', facts: facts('db1', { conf: said(moved), stats: said(stats) }) }]);
-    assert.equal(found[0], 'corosync.conf gives db1 the address 10.243.114.11 on link 0, and db1 does not have it.');
+    assert.equal(found[0], 'corosync.conf gives db1 the address 10.243.114.11 on link 0, but db1 does not have it.');
     assert.doesNotMatch(found.join(' '), /Link 0 /);
     const [down] = FINDINGS([{ name: 'db1', facts: facts('db1', { stats: said(stats) }) }]);
     assert.equal(down, 'Link 0 between db1 and db2 is down.');
@@ -194,7 +197,7 @@ describe('what is said of an adopted cluster', () => {
   test('mixed versions within one release are a note; of two releases nothing is changed', () => {
     const version = (text: string) => said(`Corosync Cluster Engine, version '${text}'`);
     const near = three((name) => facts(name, name === 'db3' ? { 'corosync-version': version('3.1.8') } : {}));
-    assert.match(FINDINGS(near)[0] ?? '', /same Corosync: 3\.1\.7 on db1 and db2 and 3\.1\.8 on db3/);
+    assert.match(FINDINGS(near)[0] ?? '', /different Corosync versions: 3\.1\.7 on db1 and db2 and 3\.1\.8 on db3/);
     const far = three((name) => facts(name, name === 'db3' ? { 'corosync-version': version('2.4.5') } : {}));
     assert.match(FINDINGS(far)[0] ?? '', /releases are incompatible/);
     assert.match(adopted(far).cluster.readOnly ?? '', /different releases/);
@@ -378,7 +381,7 @@ quorum {
   });
   for (const [version, words] of [
     ['2.4.5', /upgrade to Corosync 3, convert them/],
-    ['3.1.7', /press Convert/],
+    ['3.1.7', /click Convert/],
   ] as const) {
     test(`are pointed out on Corosync ${version}, with what to do`, () => {
       const own = facts('db1', {

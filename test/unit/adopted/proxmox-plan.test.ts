@@ -273,13 +273,13 @@ test('may-stop knows replicas, devices of containers, and lines that it cannot c
   assert.equal(said(replicated), `100 stops with pve1. ${replica}`);
   assert.equal(
     said({ ...replicated, rules: [prefers('pve1:2,pve3:1')] }),
-    `HA of Proxmox VE starts 100 again on another node. ${replica}`,
+    `Proxmox VE HA restarts 100 on another node. ${replica}`,
   );
   assert.match(
     said({ guests: { 'ct:100': `${ROOT}dev0: /dev/ttyUSB0\n` } }),
     /100 cannot be migrated\. It uses dev0 of its node\./,
   );
-  assert.match(said({ guests: { 'vm:100': 'args: -a\n' } }), /100 has args in its file, which may not work/);
+  assert.match(said({ guests: { 'vm:100': 'args: -a\n' } }), /100 has args in its configuration, which may not work/);
 });
 
 test("a failure has the words of the program that failed, not ssh's exit code", () => {

@@ -98,8 +98,8 @@ describe('the tray', () => {
 
   test('has the verdict on each cluster, the trouble first, and tells the age of an old one', () => {
     const old = cluster('b\nc', 'degraded', 'pve2 is down.', new Date(2026, 0, 1, 9, 5).getTime());
-    const view = trayView({ clusters: [cluster('a', 'good', 'All nodes work.'), old], hosts: [] });
-    assert.deepEqual(texts(view), ['b\\nc, as of 09:05: pve2 is down.', 'a: All nodes work.']);
+    const view = trayView({ clusters: [cluster('a', 'good', 'All nodes are online.'), old], hosts: [] });
+    assert.deepEqual(texts(view), ['b\\nc, as of 09:05: pve2 is down.', 'a: All nodes are online.']);
     assert.deepEqual([view.isTroubled, view.lines[1]?.link], [true, 'ringmaster://topology?cluster=a%2F1']);
     const calm = trayView({ clusters: [cluster('a', 'good', 'x'.repeat(500))], hosts: [] });
     assert.ok(!calm.isTroubled && calm.tooltip.length <= 127);

@@ -149,7 +149,7 @@ describe('the picture of a cluster', () => {
   });
   test('with every engine down the reason is shown and nobody is a member', () => {
     const seen = view(witness({ local: 1, state: { kind: 'down', reason: 'it crashed' } }));
-    assert.match(seen.health.headline, /: no reachable node is in the ring, and the engine on pve1 is down\.$/);
+    assert.match(seen.health.headline, /: no reachable node is a cluster member, and the engine on pve1 is down\.$/);
     assert.equal(seen.members[0]?.down?.why, 'it crashed');
     assert.ok(seen.members.every(({ state, ifItFailed }) => state === 'absent' && ifItFailed === null));
   });
@@ -172,12 +172,16 @@ describe('the picture of a cluster', () => {
     const [member] = seen.members;
     assert.deepEqual([member?.machineFault, member?.trouble, member?.down], [trouble.reason, null, null]);
     assert.equal(seen.health.level, 'notice');
-    assert.match(seen.health.headline, /^The name, an address or a disk needs attention on 1 node: /);
+    assert.match(seen.health.headline, /^The hostname, an address or a disk needs attention on 1 node: /);
   });
   test('a node that runs alone tells why; without a cause only what is known is shown', () => {
     const alone = witness({ local: 1, ring: [1] });
     const majority = witness({ local: 2, ring: [2, 3] });
-    const trouble = { part: 'ring', reason: 'the key of this node is not that of pve2', sinceMs: null } as const;
+    const trouble = {
+      part: 'ring',
+      reason: 'the cluster key on this node differs from the one on pve2',
+      sinceMs: null,
+    } as const;
     const told = view({ ...alone, report: { ...alone.report, trouble } }, majority);
     assert.equal(told.members[0]?.down?.why, trouble.reason);
     assert.equal(told.members[0].trouble, null);
@@ -353,8 +357,8 @@ describe('a cluster with a node that is cut off', () => {
     assert.equal(mistaken?.down?.why, 'SSH answers, and the other nodes do not hear it');
     assert.equal(mistaken.findings, undefined);
     assert.equal(
-      lost('the key of this node is not that of pve1')?.down?.why,
-      'the key of this node is not that of pve1',
+      lost('the cluster key on this node differs from the one on pve1')?.down?.why,
+      'the cluster key on this node differs from the one on pve1',
     );
   });
 

@@ -38,9 +38,9 @@ test('a machine with another name than its node is told both names, and the comm
   assert.equal(faults('pve2'), '');
   assert.match(
     faults('web01'),
-    /called web01, but its node is pve2, .*: run "hostnamectl set-hostname pve2" and reboot/,
+    /hostname is web01, but the node name is pve2, .*: run "hostnamectl set-hostname pve2" and reboot/,
   );
-  assert.match(faults('pve2.example.org'), /called pve2.example.org, but its node is pve2,/);
+  assert.match(faults('pve2.example.org'), /hostname is pve2.example.org, but the node name is pve2,/);
 });
 
 test('an address that is gone, and a name that stands for loopback, are named', async () => {
@@ -54,7 +54,7 @@ test('an address that is gone, and a name that stands for loopback, are named', 
   );
   assert.match(
     await faults('localhost', '203.0.113.2'),
-    /ring0_addr localhost resolves to .* on this host.*: give the name/,
+    /ring0_addr localhost resolves to .* on this host.*: map the name/,
   );
 });
 
@@ -68,16 +68,16 @@ test('each disk that takes no writes is named once', () => {
     '/srv': { ...roomy, device: 4, isReadOnly: true },
   };
   assert.deepEqual(summaries({ disks: Object.entries(disks).map(([folder, disk]) => ({ ...disk, folder })) }), [
-    'the disk of /var/log is full: make room there',
-    'the disk of /run is full, it has no inode left: delete files there',
-    'the disk of /srv is read-only: "dmesg" says why',
+    'the disk that holds /var/log is full: free up disk space',
+    'the disk that holds /run is full (no free inodes): delete files there',
+    'the disk that holds /srv is read-only: check "dmesg" for the cause',
   ]);
 });
 
 test('a fault of the machine is a trouble of its own, and hides no other', () => {
   const disks = [{ folder: '/var', device: 1, freeBytes: 0, freeFiles: null, isReadOnly: false }];
   const facts = { ...FINE, disks, confDiagnostics: [{ rule: 'unresolvable', message: 'pve9 is unknown.' }] };
-  const full = 'the disk of /var is full: make room there';
+  const full = 'the disk that holds /var is full: free up disk space';
   assert.equal(healthProblemOf(nodeFindings(null, FINE)), null);
   assert.deepEqual(healthProblemOf(nodeFindings(null, facts)), {
     part: 'machine',
@@ -93,6 +93,6 @@ test('a fault of the machine is a trouble of its own, and hides no other', () =>
   const [first] = nodeFindings(null, facts);
   assert.deepEqual(
     [first?.id, first?.severity, first?.message, first?.remedy],
-    ['disk-full', 'warning', 'The disk of /var is full.', { text: 'Make room there.' }],
+    ['disk-full', 'warning', 'The disk that holds /var is full.', { text: 'Free up disk space.' }],
   );
 });

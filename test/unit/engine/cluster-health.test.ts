@@ -81,11 +81,11 @@ describe('the health of a cluster', () => {
     return `${level} ${survives}: ${headline}`;
   };
   test('is judged by what one more failure would do', () => {
-    assert.equal(health(5, 0), 'good 2: All nodes work.');
-    assert.equal(health(5, 1), 'notice 1: 1 node down: the cluster survives one more failure.');
+    assert.equal(health(5, 0), 'good 2: All nodes are online.');
+    assert.equal(health(5, 1), 'notice 1: 1 node down: the cluster can tolerate one more failure.');
     assert.equal(health(5, 2), 'degraded 0: Degraded: one more failure makes the cluster read-only.');
     assert.equal(health(5, 3), 'read-only 0: Read-only until one more node returns.');
-    assert.equal(health(3, 0, true), 'notice 1: A link is down: the cluster survives one more failure.');
+    assert.equal(health(3, 0, true), 'notice 1: A link is down: the cluster can tolerate one more failure.');
   });
   test('advises no fewer votes while this app reaches the absent node', () => {
     const headline = (engine: 'corosync' | 'totem', isOn: boolean): string => {
@@ -126,11 +126,11 @@ describe('the health of a cluster', () => {
   });
   test('names a witness that votes for no node', () => {
     const said = (votes: boolean): string => health(2, 0, false, {}, !votes);
-    assert.match(said(false), /^notice .*The witness does not vote: /);
+    assert.match(said(false), /^notice .*The QDevice is not voting: /);
     assert.match(said(true), /^good /);
   });
   test('is good with two nodes, although one failure stops writes: nothing is broken', () => {
-    assert.equal(health(2, 0), 'good 0: All nodes work. One failure makes the cluster read-only.');
+    assert.equal(health(2, 0), 'good 0: All nodes are online. One failure makes the cluster read-only.');
   });
 });
 

@@ -48,7 +48,7 @@ test('a new machine gets the better level that all processors have, unless it na
   const old = fitted({}, debian(12, 'features cx16 pni'));
   assert.deepEqual([old.options.get('cpu'), old.notes.length], [undefined, 1]);
   assert.match(fitted({}, null).notes.join(), /Whether pve2 can run it is not known/);
-  assert.match(fitted({ cpu: 'x86-64-v2-AES' }, debian(12, V2)).notes.join(), /processor of pve2 lacks aes/);
+  assert.match(fitted({ cpu: 'x86-64-v2-AES' }, debian(12, V2)).notes.join(), /CPU of pve2 lacks aes/);
 });
 
 test('Windows gets a version of its type, and keeps it when a script names the type again', () => {
@@ -65,8 +65,14 @@ test('Windows gets a version of its type, and keeps it when a script names the t
 test('an option is refused when this node lacks what it asks for, and named when another one does', () => {
   const cpu = 'EPYC-Rome-v2';
   const efidisk0 = 'local:1,efitype=2m';
-  assert.throws(() => checkSupport(cluster(debian(12)), options({ cpu })), /no processor EPYC-Rome-v2.*EPYC-Rome,/);
-  assert.match(checkSupport(cluster(debian(13), debian(12)), options({ cpu })).join(), /on pve2 have no processor/);
+  assert.throws(
+    () => checkSupport(cluster(debian(12)), options({ cpu })),
+    /do not support the CPU model EPYC-Rome-v2.*EPYC-Rome,/,
+  );
+  assert.match(
+    checkSupport(cluster(debian(13), debian(12)), options({ cpu })).join(),
+    /on pve2 do not support the CPU model/,
+  );
   assert.throws(() => checkSupport(cluster(debian(13)), options({ efidisk0 })), /no firmware for efitype=2m/);
   assert.match(checkSupport(cluster(debian(12)), options({ efidisk0 })).join(), /Debian 13 has no firmware/);
   assert.deepEqual(checkSupport(cluster(debian(13), debian(12)), options({ cpu: 'host', efidisk0: 'local:1' })), []);

@@ -93,7 +93,7 @@ const proxmox =
 test('a healthy cluster has notes only, also Proxmox VE with HA and one card for the ring and the guests', () => {
   assert.deepEqual(
     [ids(checked()), checked().verdict, verdictWords(checked())],
-    [['info one-link'], 'healthy', 'No warning, 1 note'],
+    [['info one-link'], 'healthy', 'No warnings, 1 note'],
   );
   const storage =
     'dir: local\nnfs: nas\n\tserver 10.60.0.9\npbs: backup\n\tserver 10.243.114.9\nnfs: old\n\tdisable\n\tserver 10.243.114.8\n';
@@ -119,7 +119,7 @@ test('a node that does not answer and a check that cannot be made are named', ()
     silent: [{ name: 'db4', reason: 'it is off' }],
   });
   assert.equal(checkup.verdict, 'incomplete');
-  assert.equal(uncheckedWords(checkup)[0], 'Everything on db4: it is off.');
+  assert.equal(uncheckedWords(checkup)[0], 'All checks on db4: it is off.');
   assert.ok(uncheckedWords(checkup).includes('On db1 and db2, large packets: ping is not installed.'));
 });
 
@@ -209,7 +209,7 @@ test('names in corosync.conf that do not resolve, mean loopback or differ are er
   );
   assert.match(foundIn(checkup, 'local-address-loopback', 'error'), /ring1 .* loopback address on db1/);
   assert.match(foundIn(checkup, 'unresolvable', 'error'), /ring3 .* does not resolve on db2/);
-  assert.match(foundIn(checkup, 'name-differs', 'error'), /ring2 .* another one on db3 than on db1/);
+  assert.match(foundIn(checkup, 'name-differs', 'error'), /ring2 .* resolves differently on db3 than on db1/);
   assert.match(
     foundIn(checked(proxmox({}, { names: 'db2 127.0.1.1' })), 'local-address-loopback', 'warning'),
     /db2 .* on db2\. pve-cluster/,
@@ -240,7 +240,7 @@ test('Pacemaker without fencing, with a device that does not run, and with a nod
   const withCib = (text: string): Checkup => checked(() => ({ pacemaker: `${text}\f${monitor}` }));
   assert.match(foundIn(withCib(cib), 'no-fencing', 'error'), /stonith-enabled is false/);
   const enabled = cib.replace('name="stonith-enabled" value="false"', 'name="stonith-enabled" value="true"');
-  assert.match(foundIn(withCib(enabled), 'no-fencing', 'warning'), /The fence device f1 does not work/);
+  assert.match(foundIn(withCib(enabled), 'no-fencing', 'warning'), /The fence device f1 is not working/);
   const device = /<primitive id="f1"[^]*?<\/primitive>/;
   assert.match(foundIn(withCib(enabled.replace(device, '')), 'no-fencing', 'error'), /no way to fence/);
   const other =
@@ -269,7 +269,10 @@ test('a pause is a warning for a day, retransmits while they last, and a disk be
   );
   const withFree = (blocks: number): Checkup =>
     checked((id) => (id === 2 ? { disks: `64768 4096 1000000 ${blocks} 9000 800 rw /var/lib/corosync` } : {}));
-  assert.match(foundIn(withFree(0), 'disk-full', 'warning'), /^On db2, the disk of \/var\/lib\/corosync is full/);
+  assert.match(
+    foundIn(withFree(0), 'disk-full', 'warning'),
+    /^On db2, the disk that holds \/var\/lib\/corosync is full/,
+  );
   assert.match(foundIn(withFree(20_000), 'disk-low', 'warning'), /78 of 3906 MiB/);
   assert.equal(withFree(100_000).verdict, 'healthy');
 });
@@ -322,8 +325,8 @@ test('machines that a node cannot run are found, also before its upgrade to Debi
   assert.deepEqual(found(12, 12, 12), [
     'error: VM 104 cannot start, because of cpu.',
     'warning: VM 100 will not start after an upgrade to Debian 13, because of efidisk0.',
-    'warning: VM 102 will get another machine type on Debian 13, and cannot migrate there while running.',
-    'info: Windows in VM 103 may see other hardware after an upgrade to Debian 13.',
+    'warning: VM 102 will get a different machine type on Debian 13, and cannot be live-migrated there.',
+    'info: Windows in VM 103 may detect different hardware after an upgrade to Debian 13.',
     'info: VM 104 cannot migrate to all nodes, because of cpu.',
   ]);
   assert.deepEqual(found(13, 12, 12), [
@@ -407,7 +410,7 @@ test('failed backups and failed replication of Proxmox VE are warnings, until th
   };
   const states = { 100: broken, 101: { 'local/db2': { fail_count: 0, last_sync: 5 } }, 102: broken, 103: broken };
   write(1, 'var/lib/pve-manager/pve-replication-state.json', JSON.stringify(states));
-  assert.match(messages().join(), /^The replication of guest 100 from db1 to db2 fails/);
+  assert.match(messages().join(), /^The replication of guest 100 from db1 to db2 is failing/);
   assert.equal(
     examine().findings[0]?.evidence[0]?.text,
     'Job 100-0 has failed 3 times, and last succeeded at 2027-01-15 07:00 UTC: out of space.',
@@ -421,13 +424,13 @@ test('a flag of Ceph that was left behind is one finding, however many nodes tel
   node.answer('osd dump', osdDump({}, { crush_node_flags: { h1: ['noout'] } }));
   const ceph = await node.shell(leftFlagsScript(20));
   const checkup = checked(() => ({ ceph }));
-  assert.match(foundIn(checkup, 'ceph-noout', 'warning'), /^Ceph has the flag noout on h1, though its OSDs are up/);
+  assert.match(foundIn(checkup, 'ceph-noout', 'warning'), /^Ceph has the noout flag set on h1, though its OSDs are up/);
   assert.deepEqual(
     checkup.findings.flatMap(({ id, remedy }) => (id === 'ceph-noout' ? remedy?.text : [])),
     ['If the maintenance is over, run "ceph osd unset-group noout h1" on db1.'],
   );
   const late = await node.answer('osd dump', '', 124).shell(leftFlagsScript(20));
-  assert.match(uncheckedWords(checked(() => ({ ceph: late }))).join(), /Ceph's flags: "ceph osd dump" did not answer/);
+  assert.match(uncheckedWords(checked(() => ({ ceph: late }))).join(), /Ceph flags: "ceph osd dump" did not answer/);
 });
 
 test('nodes that differ in kernel, Corosync or QEMU are notes, and a node without QEMU does not differ', () => {
@@ -438,7 +441,7 @@ test('nodes that differ in kernel, Corosync or QEMU are notes, and a node withou
   assert.deepEqual(ids(mixed), ['info mixed-kernel', 'info mixed-corosync', 'info mixed-qemu', 'info one-link']);
   assert.equal(
     mixed.findings[0]?.message,
-    'Not every node has the same kernel: 6.1.0-28-amd64 on db1 and db2 and 6.1.0-30-amd64 on db3.',
+    'The nodes have different kernel versions: 6.1.0-28-amd64 on db1 and db2 and 6.1.0-30-amd64 on db3.',
   );
   assert.equal(mixed.verdict, 'healthy');
 });

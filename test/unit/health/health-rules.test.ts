@@ -19,7 +19,7 @@ test('a healthy cluster has no finding, and the links of a node that is off are 
 
 test('a link that is down is one finding, however many pairs it parts', () => {
   const [found, ...others] = view({ nodes: 32, brokenLink: [5] }).findings;
-  assert.equal(found?.message, 'Link 1 between pve5 and 31 other nodes is down; the ring uses another link.');
+  assert.equal(found?.message, 'Link 1 between pve5 and 31 other nodes is down; the cluster is using another link.');
   assert.deepEqual([found.id, found.severity, found.nodes, others], ['link-down', 'warning', ['pve5'], []]);
   assert.deepEqual([found.evidence.length, found.evidence[0]], [6, { node: 'pve1', text: 'No connection to pve5.' }]);
   assert.deepEqual(messages({ detour: { between: [2, 3], through: 1 } }), [
@@ -36,11 +36,11 @@ test('a file that was never loaded is a finding, except while a change is under 
 
 test('the findings of a node arrive from an agent of any release', () => {
   const shown = (more: Partial<InventedCluster>): string[] => (view(more).members[0]?.findings ?? []).map(findingText);
-  const findings = [fault('machine', 'disk-full', 'the disk of /var is full', 'make room there')];
+  const findings = [fault('machine', 'disk-full', 'the disk of /var is full', 'free up disk space')];
   const trouble = healthProblemOf(findings);
-  assert.deepEqual(shown({ report: { findings, trouble } }), ['The disk of /var is full. Make room there.']);
-  assert.deepEqual(shown({ report: { trouble } }), ['The disk of /var is full: make room there.']);
-  assert.deepEqual(shown({ withoutFiles: [1] }), ['/etc/pve does not work on pve1. It was killed by signal 9.']);
+  assert.deepEqual(shown({ report: { findings, trouble } }), ['The disk of /var is full. Free up disk space.']);
+  assert.deepEqual(shown({ report: { trouble } }), ['The disk of /var is full: free up disk space.']);
+  assert.deepEqual(shown({ withoutFiles: [1] }), ['/etc/pve is not working on pve1. It was killed by signal 9.']);
 });
 
 test('the states of a check are on the one scale', () => {

@@ -45,7 +45,7 @@ test('scrapes at the same time ask the node once, and other requests never do', 
   assert.deepEqual([answers.map(({ status }) => status), asked], [[200, 200, 200, 404, 405], 1]);
   await assert.rejects(
     serveMetrics({ address, port }, () => answer.promise),
-    /another program listens on 127/,
+    /another program is listening on 127/,
   );
 });
 

@@ -83,7 +83,7 @@ describe('the health of a node', () => {
     assert.match((await said({ bundledEngine: null })) ?? '', /is starting$/);
     assert.match(
       (await said({ bundledEngine: null }, { lastError: () => 'config.db is damaged' })) ?? '',
-      /ended: config.db is damaged$/,
+      /exited: config.db is damaged$/,
     );
   });
   test('is a process that does not answer, with the state in which the kernel has it', async () => {
@@ -91,17 +91,17 @@ describe('the health of a node', () => {
       said({ pmxcfs: { service: service('pmxcfs', 'running'), process, silence: { sinceMs: 5 } } });
     assert.match(
       (await of('paused')) ?? '',
-      /pmxcfs does not answer; process 77 was paused by a signal: "kill -CONT 77"/,
+      /pmxcfs is not responding; process 77 was paused by a signal: resume it with "kill -CONT 77"/,
     );
-    assert.match((await of('waits')) ?? '', /does not answer; process 77 waits for the kernel/);
-    assert.match((await of('lives')) ?? '', /does not answer; .*"restart pmxcfs"/);
+    assert.match((await of('waits')) ?? '', /is not responding; process 77 is blocked in the kernel/);
+    assert.match((await of('lives')) ?? '', /is not responding; .*"restart pmxcfs"/);
   });
   test('of Corosync leaves /etc/pve alone, and the other way round', async () => {
     const { status } = aloneNode();
     const corosync = { service: service('engine', 'running'), ...works };
     assert.match(
       (await said({ status, corosync: { ...corosync, process: 'paused' }, bundledEngine: null })) ?? '',
-      /^engine: Corosync does not answer/,
+      /^engine: Corosync is not responding/,
     );
     const pmxcfs = {
       service: service('pmxcfs', 'failed', 'ended with exit code 5: pmxcfs: error: no disk'),
@@ -115,7 +115,7 @@ describe('the health of a node', () => {
     const unasked = { ...pmxcfs, service: service('pmxcfs', 'failed', 'the supervisor does not answer') };
     assert.equal(
       await said({ status, corosync, pmxcfs: unasked, bundledEngine: null }),
-      'files: the program pmxcfs does not run: the supervisor does not answer',
+      'files: the program pmxcfs is not running: the supervisor does not answer',
     );
   });
   test('is a disk on which /etc/pve cannot be written, while the others can', async () => {
@@ -166,22 +166,28 @@ describe('a node that runs without the others', () => {
     return found?.summary ?? null;
   };
   test('has another key', async () => {
-    assert.match((await why({ kind: 'other-key' })) ?? '', /^the key of this node is not that of pve2: copy .*authkey/);
+    assert.match(
+      (await why({ kind: 'other-key' })) ?? '',
+      /^the cluster key on this node differs from the one on pve2: copy .*authkey/,
+    );
   });
   test('has another corosync.conf with the same version', async () => {
     const theirs = CONF.replace(
       'transport: udpu',
       'transport: udpu\n  interface {\n    linknumber: 0\n    mcastport: 5999\n  }',
     );
-    assert.match((await why(member(theirs))) ?? '', /corosync.conf of this node is not that of pve2 \(.*5999.*\)/);
+    assert.match(
+      (await why(member(theirs))) ?? '',
+      /corosync.conf on this node differs from the one on pve2 \(.*5999.*\)/,
+    );
   });
   test('has lost its address', async () => {
-    assert.match((await why(silent, ({ node }) => (node.owns = []))) ?? '', /^no interface that is up has 10\.0\.0\.1/);
+    assert.match((await why(silent, ({ node }) => (node.owns = []))) ?? '', /^no active interface has 10\.0\.0\.1/);
   });
   test('has no port to hear with', async () => {
     const other = await why(silent, () => undefined, { pid: 7, program: 'nc' });
-    assert.match(other ?? '', /^the program nc \(process 7\) has UDP port 5405/);
-    assert.match((await why(silent, () => undefined, null)) ?? '', /^the engine does not listen on its UDP port 5405/);
+    assert.match(other ?? '', /^the program nc \(process 7\) is using UDP port 5405/);
+    assert.match((await why(silent, () => undefined, null)) ?? '', /^the engine is not listening on its UDP port 5405/);
     assert.match((await why(silent, () => undefined, { pid: 8, program: 'corosync' })) ?? '', /^no answer comes/);
   });
   test('hears nobody, or does not know more', async () => {

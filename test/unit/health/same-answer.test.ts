@@ -97,11 +97,11 @@ const CASES: readonly (readonly [what: string, scene: Scene, says: RegExp])[] = 
     { news: [finding('no-fencing', 'error', 'Pacemaker cannot fence pve3.')] },
     /^Yes, but the cluster is at risk\.\n {2}Pacemaker cannot fence pve3\.\n/,
   ],
-  ['another node is off', { others: [2] }, /^No: the rest would lose quorum/],
+  ['another node is off', { others: [2] }, /^No: the other nodes would lose quorum/],
   [
     '/etc/pve does not work on a node that gives no report',
     { measuring: [1, 2] },
-    /^No: \/etc\/pve does not work on pve3/,
+    /^No: \/etc\/pve is not working on pve3/,
   ],
   ['a firewall is on trial', { change: FIREWALL }, /^No: .*\n {2}ann is changing the firewall on pve1\./],
   [
@@ -121,5 +121,5 @@ for (const [what, scene, says] of CASES) {
 
 test('a firewall on trial counts with an older agent too, which reports it in another field', async () => {
   const [, app] = await answers({ change: FIREWALL, sent: { underWay: null } });
-  assert.match(app, /^No: .*\n {2}ann is changing the firewall on pve1\. Wait for its end\.\n/);
+  assert.match(app, /^No: .*\n {2}ann is changing the firewall on pve1\. Wait until that change is finished\.\n/);
 });

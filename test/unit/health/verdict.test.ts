@@ -134,7 +134,7 @@ test('a pve-ha-lrm that has stopped on a node in the ring is an error, and so is
   const stopped = proxmoxHaView(stateAt('power-off', 2));
   assert.equal(
     found(stopped)[0],
-    'error: pve-ha-lrm does not answer on pve3, so HA starts and recovers nothing there.',
+    'error: pve-ha-lrm is not responding on pve3, so HA cannot start or recover resources there.',
   );
   assert.doesNotMatch(found(stopped, invented({ off: [3] })).join(), /pve-ha-lrm/);
   assert.deepEqual(found(proxmoxHaView(stateAt('start', -1))), []);

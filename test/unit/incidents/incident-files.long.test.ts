@@ -160,7 +160,7 @@ test('pvecm explain takes several paths, subfolders and standard input', () => {
   assert.deepEqual(run('--logs a --logs b/messages-20260611 -'), { nodes: RIGHT[0], stderr: '' });
   assert.deepEqual(run('.'), {
     nodes: RIGHT[0],
-    stderr: 'Links, special files and closed folders are not read: c/link.\n',
+    stderr: 'Skipped symbolic links, special files and unreadable directories: c/link.\n',
   });
   writeFileSync(
     join(folder, 'c/out'),

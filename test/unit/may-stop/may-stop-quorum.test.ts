@@ -113,7 +113,7 @@ test('the vote of the witness counts only where the survivor has it', () => {
     const facts = { ...NOTHING, kind: 'off', nodeId: 1, nodes, quorum, deciding: 'corosync' } as const;
     const [first, second] = nodes.map((node) => stoppingVotes(facts, node)[0]);
     assert.equal(first?.severity, 'error');
-    assert.match(first.message, /have 1 of 3 votes, 2 needed: .* The witness does not vote for pve2\.$/);
+    assert.match(first.message, /have 1 of 3 votes, 2 needed: .* The QDevice is not voting for pve2\.$/);
     assert.match(second?.message ?? '', /keep quorum: 2 of 3/);
     assert.equal(survivableFailures(nodes, quorum, 'corosync'), 0);
   }

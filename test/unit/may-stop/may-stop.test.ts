@@ -79,18 +79,18 @@ describe('may a node stop', () => {
     [
       'no: one of three is down',
       { away: [3], more: { guests: [guest(101)] } },
-      `No: the rest would lose quorum.
+      `No: the other nodes would lose quorum.
   Without pve1 the others have 1 of 3 votes, 2 needed: /etc/pve would be read-only, and no guest could start or migrate.
   g101 (101) stops with pve1.
-  pve3 is down already.
+  pve3 is already down.
 `,
     ],
     [
       'no: services need quorum in a cluster without our files',
       { away: [3], more: { deciding: 'corosync', hasFiles: false } },
-      `No: the rest would lose quorum.
+      `No: the other nodes would lose quorum.
   Without pve1 the others have 1 of 3 votes, 2 needed: services that need quorum would stop.
-  pve3 is down already.
+  pve3 is already down.
 `,
     ],
     [
@@ -98,13 +98,13 @@ describe('may a node stop', () => {
       { away: [2, 3] },
       `No: the cluster has no quorum.
   The cluster has no quorum now (1 of 3 votes, 2 needed). Each node that stays on helps to regain it.
-  pve2 and pve3 are down already.
+  pve2 and pve3 are already down.
 `,
     ],
     [
       'no: it is alone',
       { nodes: 1 },
-      `No: no other node works.
+      `No: no other node is available.
   The whole cluster would stop with pve1.
 `,
     ],
@@ -112,21 +112,21 @@ describe('may a node stop', () => {
       'yes: it is away already',
       { away: [1] },
       `Yes.
-  pve1 is not in the ring: the others already go on without it.
+  pve1 is offline: the other nodes are already running without it.
 `,
     ],
     [
       'no: the only other one in sync is down',
       { behind: [2] },
-      `No: /etc/pve does not work on pve2.
-  /etc/pve does not have its latest files on pve2. The cluster needs pve1 until it has.
+      `No: /etc/pve is not working on pve2.
+  /etc/pve is not up to date on pve2. The cluster needs pve1 until it is.
   Until pve1 is back, no other node may fail.
 `,
     ],
     [
       'no: a change is under way',
       { nodes: 5, more: { underWay: ['ann adds pve6. Wait for its end.'] } },
-      `No: a change of the cluster is under way.
+      `No: a cluster change is in progress.
   ann adds pve6. Wait for its end.
   Without pve1 the others keep quorum: 4 of 5 votes, 3 needed.
 `,
@@ -143,7 +143,7 @@ describe('may a node stop', () => {
     [
       'no: the others reach each other only through it',
       { more: { apart: [[2, 3]] } },
-      `No: the rest would lose quorum.
+      `No: the other nodes would lose quorum.
   pve3 reaches the others only through pve1. Without pve1 the others have 1 of 3 votes, 2 needed: /etc/pve would be read-only, and no guest could start or migrate.
 `,
     ],
@@ -158,7 +158,7 @@ describe('may a node stop', () => {
     [
       'no: with Corosync /etc/pve of two nodes goes on with the lower id only',
       { nodes: 2, flags: ['2Node', 'WaitForAll'], more: { deciding: 'tree' } },
-      `No: the rest would lose quorum.
+      `No: the other nodes would lose quorum.
   Without pve1 the others have 1 of 2 votes, 1 needed: /etc/pve would be read-only, and no guest could start or migrate.
 `,
     ],
@@ -178,20 +178,20 @@ describe('may a node stop', () => {
       `Yes.
   Without pve1 the others keep quorum: 3 of 4 votes, 3 needed.
   Until pve1 is back, no other node may fail.
-  The witness does not vote now.
+  The QDevice is not voting.
   Link 1 between pve2 and pve3 and 1 more are down.
 `,
     ],
     [
-      'yes, but guests stop, and the others have the memory for them',
+      'yes, but guests stop, and the others have enough memory for them',
       {
         nodes: 5,
         more: { guests: [guest(101), guest(102, { runs: false }), guest(103, { name: null, ownStorages: ['local'] })] },
       },
       `Yes, but 2 guests stop.
   g101 (101) and 103 stop with pve1.
-  The other nodes have the memory for them: migrate them first.
-  pve1 alone has disks of 103: no other node can start it until pve1 is back.
+  The other nodes have enough memory for them: migrate them first.
+  Only pve1 has the disks of 103: no other node can start it until pve1 is back.
   Without pve1 the others keep quorum: 4 of 5 votes, 3 needed.
 `,
     ],
@@ -200,7 +200,7 @@ describe('may a node stop', () => {
       { nodes: 5, more: { guests: [guest(101), guest(102, { memory: 9 * GIB })] } },
       `Yes, but 2 guests stop.
   g101 (101) and g102 (102) stop with pve1.
-  The other nodes lack the memory for g102 (102).
+  The other nodes do not have enough memory for g102 (102).
   Without pve1 the others keep quorum: 4 of 5 votes, 3 needed.
 `,
     ],
@@ -210,8 +210,8 @@ describe('may a node stop', () => {
         nodes: 5,
         more: {
           guests: [
-            guest(101, { keptBy: 'HA of Proxmox VE' }),
-            guest(102, { keptBy: 'HA of Proxmox VE', ownStorages: ['local-lvm'] }),
+            guest(101, { keptBy: 'Proxmox VE HA' }),
+            guest(102, { keptBy: 'Proxmox VE HA', ownStorages: ['local-lvm'] }),
           ],
           rooms: [],
         },
@@ -219,8 +219,8 @@ describe('may a node stop', () => {
       `Yes, but 1 guest stops.
   g102 (102) stops with pve1.
   No other node can take it now.
-  HA of Proxmox VE starts g101 (101) again on another node.
-  pve1 alone has disks of g102 (102): no other node can start it until pve1 is back.
+  Proxmox VE HA restarts g101 (101) on another node.
+  Only pve1 has the disks of g102 (102): no other node can start it until pve1 is back.
   Without pve1 the others keep quorum: 4 of 5 votes, 3 needed.
 `,
     ],
@@ -233,7 +233,7 @@ describe('may a node stop', () => {
       `Yes, but disk stops.
   Pacemaker finds no other node for disk, which stops.
   Pacemaker moves ip to pve2.
-  Which guests pve1 has is unknown.
+  The guests on pve1 could not be listed.
   Without pve1 the others keep quorum: 4 of 5 votes, 3 needed.
 `,
     ],
@@ -243,7 +243,7 @@ describe('may a node stop', () => {
       `Yes, but 1 guest stops and fence-pve3 stops.
   g101 (101) stops with pve1.
   Pacemaker finds no other node for fence-pve3, which stops.
-  The other nodes have the memory for it: migrate it first.
+  The other nodes have enough memory for it: migrate it first.
   Without pve1 the others keep quorum: 4 of 5 votes, 3 needed.
 `,
     ],

@@ -54,8 +54,8 @@ test('the answer follows from the files of the tree', async () => {
     await say(),
     `Yes, but 2 guests stop.
   web (101) and db (102) stop with pve2.
-  The other nodes lack the memory for db (102).
-  pve2 alone has disks of db (102): no other node can start it until pve2 is back.
+  The other nodes do not have enough memory for db (102).
+  Only pve2 has the disks of db (102): no other node can start it until pve2 is back.
   Without pve2 the others keep quorum: 2 of 3 votes, 2 needed.
   Until pve2 is back, no other node may fail.
 `,
@@ -66,10 +66,10 @@ test('the answer follows from the files of the tree', async () => {
     ...published,
     guests: { 101: smaller, 102: smaller },
   }));
-  assert.match(await say(), /The other nodes have the memory for them/);
+  assert.match(await say(), /The other nodes have enough memory for them/);
   // pmxcfs of pve3 does not run, so that node writes no measurements.
   node.tree.set('.rrd', measured('pve1', 3) + measured('pve2', 1));
-  assert.match(await say(), /^No: \/etc\/pve does not work on pve3\.\n/);
+  assert.match(await say(), /^No: \/etc\/pve is not working on pve3\.\n/);
 });
 
 test('a disk is bound to its node unless every node sees its storage', () => {

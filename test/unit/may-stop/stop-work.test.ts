@@ -62,7 +62,7 @@ const PROXMOX = { isProxmox: true };
 
 test('Ceph says yes or no for a node that is switched off, and nothing for one whose engine pauses', async (context) => {
   const node = new CephNode(context).withDaemons(0);
-  assert.equal(await said([node, null, null]), 'Yes.\n  Ceph goes on without osd.0 and mon.a.\n');
+  assert.equal(await said([node, null, null]), 'Yes.\n  Ceph can run without osd.0 and mon.a.\n');
   node.answer(
     'osd ok-to-stop',
     'Error EBUSY: unsafe to stop osd(s) at this time (2 PGs are or would become offline)',
@@ -94,7 +94,7 @@ test('a node that cannot be asked has Ceph only if daemons are up that no other 
 test('a backup counts by the lock of its guest, and on Proxmox VE by the living process of its task', async (context) => {
   const node = new CephNode(context);
   const waits = (guests: string): string =>
-    `No: a backup runs.\n  pve1 backs up ${guests}. Wait for the end of that job.\n`;
+    `No: a backup is running.\n  pve1 is backing up ${guests}. Wait for that job to finish.\n`;
   assert.equal(await said([node, null, null], { lock: 'backup' }), waits('web (101)'));
   const over = `${task('vzdump', '101', 1)} 0\n${task('vzdump', '')} 1 6950A1C0 OK\n${task('vncshell', '')} 0\n`;
   assert.equal(await said([node.write(ACTIVE, over), null, null], { ...PROXMOX, lock: 'backup' }), 'Yes.\n');
@@ -133,12 +133,15 @@ test('a replication counts from the node and to it, while its process lives', as
     JSON.stringify({ [vmid]: { [`local/${target}`]: { pid: process.pid, ptime: `${ptime}`, fail_count: 0 } } });
   const answer = (): Promise<string> => said([node, source, source], PROXMOX);
   node.write(STATE, state(101, 'pve2', startTime));
-  assert.equal(await answer(), 'No: a replication runs.\n  pve1 replicates web (101) to pve2. Wait for its end.\n');
+  assert.equal(
+    await answer(),
+    'No: a replication job is running.\n  pve1 is replicating web (101) to pve2. Wait for it to finish.\n',
+  );
   node.write(STATE, state(101, 'pve2', 1)).write('etc/pve/replication.cfg', 'local: 200-0\n\ttarget pve1\n');
   source.write(STATE, state(200, 'pve3', startTime));
   assert.equal(await answer(), 'Yes.\n');
   source.write(STATE, state(200, 'pve1', startTime));
-  assert.match(await answer(), /^No: a replication runs\.\n {2}pve2 replicates guest 200 to pve1\./);
+  assert.match(await answer(), /^No: a replication job is running\.\n {2}pve2 is replicating guest 200 to pve1\./);
   node.write(STATE, '{"101":');
   assert.match(await answer(), /The jobs of pve1 are unknown: pve-replication-state\.json cannot be read/);
 });
@@ -153,7 +156,7 @@ test('a failed replication names its job, its reason and the command that repeat
   };
   assert.equal(
     await jobs(''),
-    'Yes, but a replica is old.\n  The replica of guest 200 on pve1 is old, because the job 200-3 has failed: ssh failed: exit code 255. Run "pvesr schedule-now 200-3" on pve2.\n',
+    'Yes, but a replica is out of date.\n  The replica of guest 200 on pve1 is out of date, because the job 200-3 has failed: ssh failed: exit code 255. Run "pvesr schedule-now 200-3" on pve2.\n',
   );
   assert.equal(await jobs('\tdisable 1\n'), 'Yes.\n');
 });
@@ -208,18 +211,18 @@ test('DRBD says no unless a connected peer is up to date', async (context) => {
   assert.equal(await answer(whole, ['pve3', 'Established', 'Diskless peer-client:yes']), 'Yes.\n');
   assert.match(
     await answer(whole, ['pve3', 'Established', 'Diskless peer-client:no']),
-    /^Yes, but DRBD lacks a peer[^]*pve3 has lost its disk/,
+    /^Yes, but DRBD is missing a peer[^]*pve3 has lost its disk/,
   );
   assert.match(
     await answer(['pve2', 'SyncSource', 'Inconsistent']),
-    /^No: DRBD resync.*\n.*r0 between pve1 and pve2: 3 MiB are left/,
+    /^No: DRBD is resync.*\n.*r0 between pve1 and pve2: 3 MiB left/,
   );
   assert.match(
     await answer(['peer', 'Off', 'DUnknown']),
-    /^No: .*\n.*whole copy of DRBD's r0: its peer is not connected/,
+    /^No: .*\n.*complete copy of DRBD resource r0: its peer is not connected/,
   );
   assert.match(await answer(['pve2', 'Established', 'Diskless']), /^No: .*\n.*pve2 is Diskless/);
-  assert.match(await answer(whole, ['pve3', 'Off', 'DUnknown']), /^Yes, but DRBD lacks a peer/);
+  assert.match(await answer(whole, ['pve3', 'Off', 'DUnknown']), /^Yes, but DRBD is missing a peer/);
   node.write('bin/drbdsetup', '#!/bin/sh\necho "Could not connect to the driver" >&2; exit 20\n');
   assert.match(await answer(), /DRBD's state on pve1 is unknown: Could not connect to the driver\./);
 });

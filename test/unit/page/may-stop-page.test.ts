@@ -36,8 +36,8 @@ const FRAGILE = '  Until pve1 is back, no other node may fail.\n';
 
 test('a cluster with our agent', () => {
   assert.equal(answer({}), `Yes.\n${QUORUM}${FRAGILE}`);
-  assert.match(answer({ cluster: { off: [3] } }), /^No: the rest would lose quorum\.\n/);
-  assert.match(answer({ cluster: { withoutFiles: [2] } }), /^No: \/etc\/pve does not work on pve2\.\n/);
+  assert.match(answer({ cluster: { off: [3] } }), /^No: the other nodes would lose quorum\.\n/);
+  assert.match(answer({ cluster: { withoutFiles: [2] } }), /^No: \/etc\/pve is not working on pve2\.\n/);
   assert.match(
     answer({ cluster: { detour: { between: [2, 3], through: 1 } } }),
     /pve3 reaches the others only through/,
@@ -48,7 +48,7 @@ test('a cluster with our agent', () => {
   const ofCluster = operations.map((one) => ({ ...one, clusterId: id ?? '' }));
   assert.equal(
     answer({ operations: ofCluster }),
-    `No: a change of the cluster is under way.\n  An operation is in progress: Join spare1 to prod. Wait for it to finish.\n${QUORUM}${FRAGILE}`,
+    `No: a cluster change is in progress.\n  An operation is in progress: Join spare1 to prod. Wait for it to finish.\n${QUORUM}${FRAGILE}`,
   );
 });
 
@@ -61,7 +61,7 @@ test('guests of the node, and of no other', () => {
   assert.match(answer({ guests }), /^Yes, but 1 guest stops\.\n {2}web \(101\) stops with pve1\.\n/);
   assert.match(answer({ guests, kind: 'leave' }), /^Yes, but 2 guests leave with it\.\n/);
   assert.equal(answer({ guests, kind: 'pause' }), `Yes.\n${QUORUM}${FRAGILE}`);
-  assert.match(answer({ guests: null }), /Which guests pve1 has is unknown/);
+  assert.match(answer({ guests: null }), /The guests on pve1 could not be listed/);
 });
 
 test('Proxmox VE: HA, disks and memory come from its own files', () => {
@@ -79,9 +79,9 @@ test('Proxmox VE: HA, disks and memory come from its own files', () => {
     answer({ adopted: 'proxmox', guests, details }),
     `Yes, but 1 guest stops.
   guest102 (102) stops with pve1.
-  The other nodes have the memory for it: migrate it first.
-  HA of Proxmox VE starts guest101 (101) again on another node.
-  pve1 alone has disks of guest102 (102): no other node can start it until pve1 is back.
+  The other nodes have enough memory for it: migrate it first.
+  Proxmox VE HA restarts guest101 (101) on another node.
+  Only pve1 has the disks of guest102 (102): no other node can start it until pve1 is back.
 ${QUORUM}${FRAGILE}`,
   );
 });
@@ -92,8 +92,8 @@ test('guests that Pacemaker manages are told once', () => {
     answer({ guests: [inventedGuest(101), inventedGuest(102, { memory: 1 })], details: { pacemaker } }),
     `Yes, but 1 guest stops.
   guest102 (102) stops with pve1.
-  The other nodes have the memory for it: migrate it first.
-  Pacemaker starts guest101 (101) again on another node.
+  The other nodes have enough memory for it: migrate it first.
+  Pacemaker restarts guest101 (101) on another node.
 ${QUORUM}${FRAGILE}`,
   );
 });

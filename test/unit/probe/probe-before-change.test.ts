@@ -60,6 +60,6 @@ describe('the network test before a change', () => {
     assert.deepEqual(early.states, ['network-absent warn', 'network-no-packets0 warn']);
     const last = await checked([BLOCKED, ABSENT, runTest(blockedTo(3))]);
     assert.deepEqual(last.states, ['network-no-packets0 warn']);
-    assert.match(last.details[0] ?? '', /^No packet arrives from pve1 to pve3.* no second test could check it\./);
+    assert.match(last.details[0] ?? '', /^No packets arrive from pve1 to pve3.* could not be confirmed by a second\./);
   });
 });

@@ -38,11 +38,11 @@ describe('a network test', () => {
   test('names the way on which nothing arrives, the firewall and the port', () => {
     const network: VirtualNetwork = { way: (from, to) => ({ loses: () => from === 2 && to === 3 }) };
     assert.deepEqual(found(network), [
-      ['no-packets', 'bad', 'No packet arrives from pve2 to pve3; the other way works.'],
+      ['no-packets', 'bad', 'No packets arrive from pve2 to pve3; the opposite direction works.'],
     ]);
     assert.equal(
       runTest(network).problems[0]?.remedy,
-      'Look at the firewall of pve3: it must accept UDP port 5405 from 10.0.0.2.',
+      'Check the firewall on pve3: it must accept UDP port 5405 from 10.0.0.2.',
     );
     const [first] = runTest(network).findings;
     assert.deepEqual([first?.severity, first?.nodes, first?.evidence[0]?.node], ['error', ['pve2', 'pve3'], 'pve3']);
@@ -51,7 +51,7 @@ describe('a network test', () => {
 
   test('names a host once when it has the same problem with all others', () => {
     const cut: VirtualNetwork = { hosts: 4, way: (from, to) => ({ loses: () => from === 4 || to === 4 }) };
-    assert.deepEqual(found(cut), [['no-packets', 'bad', 'No packet arrives between pve4 and all others.']]);
+    assert.deepEqual(found(cut), [['no-packets', 'bad', 'No packets arrive between pve4 and all others.']]);
     const slow: VirtualNetwork = { hosts: 4, way: (from, to) => ({ delayMs: from === 4 || to === 4 ? 1.5 : 0.25 }) };
     const [problem, ...others] = found(slow);
     assert.deepEqual([problem?.[0], problem?.[1], others], ['slow', 'warn', []]);
@@ -74,7 +74,7 @@ describe('a network test', () => {
       way: (from, to) => ({ loses: ({ size }) => from + to === 3 && (size ?? 0) > 1420 }),
     };
     assert.deepEqual(found(tunnel), [
-      ['size', 'warn', 'Packets of 1500 bytes get lost between pve1 and pve2; those of 1420 arrive.'],
+      ['size', 'warn', 'Packets of 1500 bytes are lost between pve1 and pve2; packets of 1420 bytes arrive.'],
     ]);
   });
 
@@ -100,7 +100,7 @@ describe('a network test', () => {
     assert.deepEqual(others, []);
     assert.match(
       querier?.[2] ?? '',
-      /^Multicast between pve1 and pve2 ends after 2(59|60) s; other packets still arrive/,
+      /^Multicast between pve1 and pve2 stops after 2(59|60) s; other packets still arrive/,
     );
     assert.deepEqual(found(multicast({}, Infinity)), []);
   });
@@ -123,7 +123,7 @@ describe('a network test', () => {
     assert.deepEqual(result.absent, []);
     assert.deepEqual(
       problems.map(({ sentence }) => sentence),
-      ['No packet arrives from pve1 to pve3; the other way works.'],
+      ['No packets arrive from pve1 to pve3; the opposite direction works.'],
     );
     assert.ok(tookMs < 5_000, `${tookMs} ms`);
   });
@@ -201,15 +201,15 @@ test('a member that is in the ring and misses a network test is not taken for sw
   const plan = { hosts: [{ id: 3, name: 'pve3', addresses: [] }], leader: 1 };
   const result = { cells: [], absent: [3], clocks: [], links: [] };
   const remedy = (inRing: number[]): string => networkFindings(plan, result, new Map(), inRing)[0]?.remedy?.text ?? '';
-  assert.match(remedy([3]), /^It is in the ring, so it may have been busy/);
-  assert.match(remedy([]), /^Check that it is on/);
+  assert.match(remedy([3]), /^The node is online, so it may have been busy/);
+  assert.match(remedy([]), /^Check that the host is up/);
 });
 
 test('a network test of two hosts finds a way that is cut, though the other host hears nothing of the test', () => {
   const cut: VirtualNetwork = { hosts: 2, way: (from) => ({ loses: () => from === 1 }) };
   for (const plan of [{ leader: 1, comingMs: 30_000 }, {}])
     assert.deepEqual(found({ ...cut, plan }), [
-      ['no-packets', 'bad', 'No packet arrives from pve1 to pve2; the other way works.'],
+      ['no-packets', 'bad', 'No packets arrive from pve1 to pve2; the opposite direction works.'],
     ]);
 });
 

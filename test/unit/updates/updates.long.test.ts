@@ -200,7 +200,7 @@ describe('with apt', { skip: !existsSync('/usr/bin/apt-get') && 'needs apt' }, (
     const whileLocked = await node.gates('stop');
     apt.stdin.end('n\n');
     await once(apt, 'close');
-    assert.deepEqual(whileLocked, ['undefined: A package manager works on pve1: apt-get.']);
+    assert.deepEqual(whileLocked, ['undefined: A package manager is running on pve1: apt-get.']);
     assert.deepEqual(await labNode([['kernel', '1', 'install ok half-configured']]).gates('stop'), [
       'dpkg:pve1: dpkg has not finished kernel on pve1, so the node may not boot.',
     ]);

@@ -23,7 +23,7 @@ const linksOf = (self: number) =>
 function withStrandedNode(): Snapshot {
   const snapshot = inventedSnapshot([{ name: 'virt', nodes: 3, off: [3] }], 0);
   const node = { manager: 'proxmox', corosync: '3.1.9', programs: [], running: true } as const;
-  const stranded = finding('stranded', 'error', 'pve3 cannot return to the ring: it has version 3 of corosync.conf.', {
+  const stranded = finding('stranded', 'error', 'pve3 cannot rejoin the cluster: it has version 3 of corosync.conf.', {
     evidence: [{ node: 'pve3', text: '/etc/corosync/corosync.conf has config_version 3.' }],
     remedy: { text: 'It needs the file of the cluster.', action: { kind: 'bring-back', nodeId: 3, name: 'pve3' } },
   });
@@ -121,7 +121,7 @@ test('the check-up has run by itself, and a second one shows its evidence, comma
   const dialog = page.getByTestId('checkup-dialog');
   await dialog.getByTestId('finding-clock').getByText('Evidence').click();
   await dialog.getByRole('button', { name: 'Not checked: 1' }).click();
-  for (const text of ['1204 ms later', 'timedatectl status', 'Everything on pve3'])
+  for (const text of ['1204 ms later', 'timedatectl status', 'All checks on pve3'])
     await dialog.getByText(text).waitFor();
   await page.emulateMedia({ colorScheme: 'light' });
   await view.screenshot('checkup-dialog');

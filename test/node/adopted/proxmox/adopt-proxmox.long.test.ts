@@ -296,13 +296,13 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
   /** Expects a healthy cluster before and after `work`. */
   const whileHealthy = async (work: () => Promise<void>): Promise<void> => {
     await checkUp();
-    await headlineBegins('All nodes work');
+    await headlineBegins('All nodes are online');
     await work();
     await checkUp();
-    await headlineBegins('All nodes work');
+    await headlineBegins('All nodes are online');
   };
 
-  test('a write that hangs in /etc/pve is no "All nodes work", although reads go on', async () => {
+  test('a write that hangs in /etc/pve is no "All nodes are online", although reads go on', async () => {
     // Two real FUSE mounts: /etc/pve answers, except for one folder whose own daemon is stopped.
     const mount = `mkdir /root/slow /etc/pve/slow
       bindfs -f /root/slow /etc/pve/slow >/dev/null 2>&1 & echo $! > /root/slow.pid
@@ -312,7 +312,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
     await whileHealthy(async () => {
       try {
         await hosts.run('pve2', 'kill -STOP "$(cat /root/slow.pid)"; touch /etc/pve/slow/file >/dev/null 2>&1 &');
-        await headlineBegins('/etc/pve does not work on 1 node');
+        await headlineBegins('/etc/pve is not working on 1 node');
         assert.match(on.cluster.members[1]?.trouble?.reason ?? '', /to \/etc\/pve get no answer/);
         assert.match(foundIn(await checkUp(), 'tree-hangs', 'error'), /on pve2/);
       } finally {
@@ -321,7 +321,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
     }).finally(() => hosts.run('pve2', 'umount -l /etc/pve && umount -l /etc/pve/slow'));
   });
 
-  test('a QDevice whose service runs on no node is no "All nodes work"', async () => {
+  test('a QDevice whose service runs on no node is no "All nodes are online"', async () => {
     const restartWith = async (text: string, expected: number): Promise<void> => {
       await Promise.all(NAMES.map((name) => hosts.run(name, 'service corosync stop')));
       for (const name of NAMES) writeFileSync(hosts.path(name, TREE), text);
@@ -336,7 +336,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
     await whileHealthy(async () => {
       await restartWith(withDevice, 3);
       try {
-        await headlineBegins('The witness does not vote');
+        await headlineBegins('The QDevice is not voting');
       } finally {
         await restartWith(before, 2);
       }

@@ -258,7 +258,7 @@ describe('guests that migrate', { skip: whyNoGuests }, () => {
     const { sent } = await counted();
     context.diagnostic(JSON.stringify(sent));
     assert.equal(busiest(sent), 'ring1');
-    assert.doesNotMatch(lab.on('pve1', 'pvecm doctor').out, /Everything on/);
+    assert.doesNotMatch(lab.on('pve1', 'pvecm doctor').out, /All checks on/);
     cuts.cable('pve2', 'up');
   });
 
