@@ -26,7 +26,7 @@ const PAGE_LABELS = {
   network: 'Network',
   files: 'Files',
   timeline: 'Timeline',
-  'timeline/log': 'What people did',
+  'timeline/log': 'Task log',
   hosts: 'Hosts',
 };
 
@@ -36,7 +36,14 @@ const closeWindowItem = { role: 'close', label: 'Close Window', accelerator: 'Co
 /** A single & in a label marks the next letter as its shortcut. */
 export const escapeLabel = (text: string): string => text.replaceAll('&', '&&');
 
-function fileItemsOf({ clearRecent, closeWindow, openRecent, recent, run, status }: FileMenu): MenuItemConstructorOptions[] {
+function fileItemsOf({
+  clearRecent,
+  closeWindow,
+  openRecent,
+  recent,
+  run,
+  status,
+}: FileMenu): MenuItemConstructorOptions[] {
   const item = (label: string, key: string, command: FileCommand, enabled = true): MenuItemConstructorOptions => ({
     label,
     accelerator: `CommandOrControl+${key}`,

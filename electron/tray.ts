@@ -68,8 +68,8 @@ export function keepInTray(
     else window.hide();
     if (hint !== null) return;
     // Some desktops have no tray, and nothing else would show that the app still runs.
-    const body = 'It gives its alarms from the tray. Start it again to get the window back.';
-    hint = new Notification({ title: 'Ringmaster keeps watching', body, silent: true });
+    const body = 'Alerts now come from the tray icon. Start the app again to reopen the window.';
+    hint = new Notification({ title: 'Ringmaster is still monitoring', body, silent: true });
     hint.on('click', () => bringForward(window)).show();
   });
   // A click on the icon in the Dock.

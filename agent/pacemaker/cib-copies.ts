@@ -42,7 +42,7 @@ export interface CibCopy {
 /** Reads the output of LIST_CIBS_SHELL. Output that was cut off is an error, never "no CIB". */
 export function readCibCopies(output: string): Result<CibCopy[], string> {
   const lines = output.trim().split('\n');
-  if (lines.at(-1) !== 'end') return err('the answer is incomplete');
+  if (lines.at(-1) !== 'end') return err('the output is incomplete');
   return ok(
     lines.flatMap((line) => {
       const [kind, source = '', used, ...rest] = line.split('\t');

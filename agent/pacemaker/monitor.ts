@@ -7,7 +7,7 @@ import { allIn, childOf, childrenOf, readXml, valueOf } from './xml.ts';
 export type SeenState = Pick<HaState, 'isPaused' | 'isQuorate' | 'nodes' | 'resources' | 'rules' | 'fencing'>;
 
 export function readMonitor(text: string, configuration: Configuration): SeenState {
-  const root = readXml(text, 'the answer of crm_mon');
+  const root = readXml(text, 'the output of crm_mon');
   const summary = childOf(root, 'summary');
   const options = childOf(summary, 'cluster_options');
   const controller = childOf(summary, 'current_dc');

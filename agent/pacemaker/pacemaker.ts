@@ -46,7 +46,7 @@ export interface SeenPacemaker extends SeenState {
 export async function lookAtPacemaker(): Promise<SeenPacemaker> {
   const configuration = await presentConfiguration();
   const { code, stderr, stdout } = await runTool('crm_mon', ['--one-shot', '--output-as=xml']);
-  if (code !== 0) throw new Error(`Pacemaker does not answer: ${stderr.trim() || `crm_mon ended with ${code}`}`);
+  if (code !== 0) throw new Error(`Pacemaker is not responding: ${stderr.trim() || `crm_mon exited with ${code}`}`);
   return { ...readMonitor(stdout, configuration), configuration };
 }
 
@@ -58,7 +58,7 @@ export async function presentConfiguration(): Promise<Configuration> {
       stderr: messageOf(error),
     }),
   );
-  if (code !== 0) throw new Error(`Pacemaker does not answer on this node: ${stderr.trim()}`);
+  if (code !== 0) throw new Error(`Pacemaker is not responding on this node: ${stderr.trim()}`);
   return readConfiguration(stdout);
 }
 

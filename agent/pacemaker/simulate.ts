@@ -25,7 +25,7 @@ export type Places = ReadonlyMap<string, readonly string[]>;
 export const presentCib = (): Promise<string> => runToolWell('cibadmin', ['--query']);
 
 const SIMULATE = ['--xml-pipe', '--simulate', '--output-as=xml'];
-const NO_ANSWER = 'could not tell what it would do: "crm_simulate" gave no answer';
+const NO_ANSWER = 'could not predict its actions: "crm_simulate" returned no result';
 
 export const placesAfter = async (cib: string, imagined: Imagined): Promise<Places> =>
   placesIn(
@@ -33,7 +33,7 @@ export const placesAfter = async (cib: string, imagined: Imagined): Promise<Plac
     'revised_cluster_status',
   );
 
-const readAnswer = (printed: string): Element => readXml(printed, 'the answer of crm_simulate');
+const readAnswer = (printed: string): Element => readXml(printed, 'the output of crm_simulate');
 
 function placesIn(answer: Element, section: 'cluster_status' | 'revised_cluster_status'): Places {
   const status = childOf(answer, section);

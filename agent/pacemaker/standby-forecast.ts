@@ -42,8 +42,8 @@ export function readStandbyForecast(
   if (printed.trim() === '') return err('Pacemaker is not installed.');
   try {
     const [first = '', second = ''] = printed.split('\f');
-    const begin = readXml(first, 'the answer of crm_simulate');
-    const end = readXml(second, 'the answer of crm_simulate');
+    const begin = readXml(first, 'the output of crm_simulate');
+    const end = readXml(second, 'the output of crm_simulate');
     const nodes = allIn(begin, 'node').filter((node) => node.hasAttribute('standby'));
     const own = nodes.find((node) => valueOf(node, 'id') === String(nodeId));
     if (own === undefined || valueOf(own, 'standby') !== 'true') throw new Error('the standby was not simulated');
@@ -62,6 +62,6 @@ export function readStandbyForecast(
     }));
     return ok({ choices: [], effects });
   } catch {
-    return err('Pacemaker could not tell what it would do: "crm_simulate" gave no answer.');
+    return err('Pacemaker could not predict its actions: "crm_simulate" returned no result.');
   }
 }

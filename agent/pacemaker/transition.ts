@@ -19,7 +19,7 @@ export function resourcesIn(
   section: 'cluster_status' | 'revised_cluster_status',
 ): ReadonlyMap<string, SimulatedResource> {
   const status = childOf(answer, section);
-  if (status === null) throw new Error(`the answer of crm_simulate has no ${section}`);
+  if (status === null) throw new Error(`the output of crm_simulate has no ${section}`);
   const nodesOf = (copies: readonly Element[]): string[] =>
     copies.flatMap((copy) => childrenOf(copy, 'node').map((node) => valueOf(node, 'name')));
   const byId = Map.groupBy(allIn(status, 'resource'), (copy) => idOf(valueOf(copy, 'id')));

@@ -9,7 +9,7 @@ export function readXml(text: string, what: string): Element {
   } catch {
     // Leave out the parser's reason: it names a line of a text that no person has written.
   }
-  throw new Error(`${what} is no XML: ${text.trim().slice(0, 200)}`);
+  throw new Error(`${what} is not valid XML: ${text.trim().slice(0, 200)}`);
 }
 
 function stop(_level: string, message: string): void {

@@ -97,7 +97,7 @@ export class Demo implements Lab {
 
   async kill(...names: readonly string[]): Promise<void> {
     this.#change(names, () => ({ state: 'stopped' }));
-    for (const [end, name] of this.#connections) if (names.includes(name)) end(`${name} is switched off.`);
+    for (const [end, name] of this.#connections) if (names.includes(name)) end(`${name} is powered off.`);
   }
 
   async start(...names: readonly string[]): Promise<void> {
@@ -134,7 +134,7 @@ export class Demo implements Lab {
   async connect(name: string): Promise<Result<SshConnection, ConnectFailure>> {
     const isOn = this.#nodes.some((node) => node.name === name && node.state === 'running');
     if (!isOn || this.#failure !== null)
-      return err({ kind: 'unreachable', reason: this.#failure ?? `${name} is switched off.` });
+      return err({ kind: 'unreachable', reason: this.#failure ?? `${name} is powered off.` });
     const { promise: closed, resolve } = Promise.withResolvers<string>();
     const end = (reason: string): void => {
       this.#connections.delete(end);
@@ -143,7 +143,7 @@ export class Demo implements Lab {
     this.#connections.set(end, name);
     const open = async (command: string): Promise<OpenedCommand> => this.#run({ name, command, isNew: false }, closed);
     if ((await this.#run({ name, command: ':', isNew: true }, closed).closed) !== 0) {
-      const reason = this.#connections.has(end) ? `The firewall of ${name} lets no login in.` : await closed;
+      const reason = this.#connections.has(end) ? `The firewall of ${name} blocks the login.` : await closed;
       end(reason);
       return err({ kind: 'unreachable', reason });
     }

@@ -148,7 +148,7 @@ class Day {
     const isOut = async (): Promise<boolean> =>
       (await this.#agent('demo1').watch()).engine?.members.some(({ state }) => state === 'absent') === true;
     this.#machine('demo3').powerOff();
-    await this.#until('demo3 is out of the ring', isOut, SECOND);
+    await this.#until('demo3 is offline', isOut, SECOND);
     await this.#stage.clock.sleep(SECOND / 2);
     waitForRepair();
     const machine = this.#machine('demo3');
@@ -185,7 +185,7 @@ class Day {
   async #until(what: string, look: () => Promise<boolean>, everyMs = 100): Promise<void> {
     const { clock } = this.#stage;
     for (const endMs = clock.now() + STEP_MS; !(await look()); await clock.sleep(everyMs))
-      if (clock.now() > endMs) throw new Error(`it was not seen that ${what}`);
+      if (clock.now() > endMs) throw new Error(`timed out waiting until ${what}`);
   }
 }
 

@@ -169,4 +169,6 @@ async function begin(): Promise<void> {
   parentPort?.on('message', obey);
 }
 
-begin().catch((error: unknown) => notify({ kind: 'failed', reason: `its past day has failed: ${messageOf(error)}` }));
+begin().catch((error: unknown) =>
+  notify({ kind: 'failed', reason: `the simulation of its history failed: ${messageOf(error)}` }),
+);

@@ -98,7 +98,7 @@ export class HostApp {
       examine: (id) => checkCluster(this.#fleet, id),
       haState: async (id) =>
         this.#fleet.cluster(id).engine === 'corosync'
-          ? within(this.api.haState(id), HA_MS, `no answer came within ${HA_MS / 1000} s`)
+          ? within(this.api.haState(id), HA_MS, `no response within ${HA_MS / 1000} s`)
           : null,
       keep: async (id, { news }) => {
         if (this.#fleet.refusal(id) !== null) return;
@@ -154,7 +154,7 @@ export class HostApp {
         const cluster = this.#fleet.cluster(id);
         const rolling = requireFeature(driverOf(cluster), 'rolling', () => cluster.name);
         if (rolling.ledBy === 'nodes')
-          throw new Error(`The nodes of ${cluster.name} lead a rolling update themselves.`);
+          throw new Error(`The nodes of ${cluster.name} coordinate rolling updates themselves.`);
         return rolling.edge(context, id);
       },
       whyLocked: (id) => this.#operations.whyLocked(id),

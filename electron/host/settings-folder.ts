@@ -66,7 +66,7 @@ function takeOver(from: string, to: string): string[] {
     try {
       work();
     } catch (error) {
-      warnings.push(`${join(from, name)} is not taken over into ${to}: ${reasonOf(error).replace(/\.$/, '')}.`);
+      warnings.push(`${join(from, name)} could not be migrated to ${to}: ${reasonOf(error).replace(/\.$/, '')}.`);
     }
   };
   const once: Once = (name, entries, take) => {

@@ -91,13 +91,13 @@ function parseLine(args: readonly string[]): Line {
   const { values, positionals } = parsed;
   const [word = '', ...names] = positionals;
   const command = COMMANDS.find((known) => known === word);
-  if (command === undefined) throw new UsageError(word === '' ? 'Name a command.' : `There is no command ${word}.`);
+  if (command === undefined) throw new UsageError(word === '' ? 'Specify a command.' : `Unknown command: ${word}.`);
   for (const option of Object.keys(values) as (keyof typeof OPTIONS)[]) {
     if (!ALLOWED[command].includes(option)) throw new UsageError(`${command} has no option --${option}.`);
   }
   checkNames(command, names, rest);
   const engine = engineNamed(values.engine ?? 'bundled');
-  if (engine === null) throw new UsageError('--engine is bundled or corosync.');
+  if (engine === null) throw new UsageError('--engine must be bundled or corosync.');
   return {
     command,
     names,
@@ -122,7 +122,7 @@ function checkNames(command: CommandName, names: readonly string[], rest: readon
   }
   if (rest !== null) throw new UsageError(`${command} takes nothing after "--".`);
   if (command === 'kill' || command === 'start') {
-    if (names.length === 0) throw new UsageError(`${command} takes one node or more.`);
+    if (names.length === 0) throw new UsageError(`${command} takes one or more nodes.`);
   } else if (command === 'cut') {
     if (names.length === 0) throw new UsageError('cut takes the nodes to cut off.');
   } else if (names.length > 0) throw new UsageError(`${command} does not take ${names.join(' ')}.`);
@@ -131,7 +131,7 @@ function checkNames(command: CommandName, names: readonly string[], rest: readon
 function count(option: string, text: string, least: number, most: number): number {
   const value = Number(text);
   if (Number.isInteger(value) && value >= least && value <= most && text.trim() !== '') return value;
-  throw new UsageError(`${option} is a number from ${least} to ${most}.`);
+  throw new UsageError(`${option} must be a number from ${least} to ${most}.`);
 }
 
 async function main(): Promise<number> {
@@ -146,7 +146,7 @@ async function main(): Promise<number> {
       return up(line);
     case 'down': {
       const was = await takeDown(line.directory, note);
-      process.stdout.write(was ? 'The lab is down.\n' : `No lab is up in ${line.directory}.\n`);
+      process.stdout.write(was ? 'The lab is down.\n' : `No lab is running in ${line.directory}.\n`);
       return 0;
     }
     case 'status':
@@ -177,7 +177,7 @@ function note(text: string): void {
 
 async function needLab(line: Line): Promise<Lab> {
   const lab = await openLab(line.directory);
-  if (lab === null) throw new Error(`No lab is up in ${line.directory}. "npm run lab -- up" brings one up.`);
+  if (lab === null) throw new Error(`No lab is running in ${line.directory}. Start one with "npm run lab -- up".`);
   return lab;
 }
 
@@ -212,7 +212,7 @@ async function status(line: Line): Promise<number> {
   const lab = await openLab(line.directory);
   if (lab === null) {
     if (line.json) process.stdout.write('{"nodes":[]}\n');
-    process.stderr.write(`No lab is up in ${line.directory}.\n`);
+    process.stderr.write(`No lab is running in ${line.directory}.\n`);
     return 1;
   }
   const now = await lab.status();

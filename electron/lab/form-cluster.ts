@@ -168,7 +168,7 @@ async function settle(
     try {
       report = await agent.watch();
     } catch (error) {
-      return `its agent does not answer: ${messageOf(error)}`;
+      return `its agent is not responding: ${messageOf(error)}`;
     }
     const missing = whyNotReady(report, { member: members.has(node.name), mount: kind === 'namespaces', away });
     if (missing === null || !away.includes(node.name)) return missing;
@@ -225,26 +225,27 @@ function whyNotReady(report: NodeReport, expected: Expectation): string | null {
     if (ring !== null) return ring;
   }
   const { fileSystem } = report;
-  if (fileSystem === null) return 'pmxcfs does not answer';
-  if (expected.mount && fileSystem.mount.kind === 'none') return `its tree is not mounted: ${fileSystem.mount.reason}`;
+  if (fileSystem === null) return 'pmxcfs is not responding';
+  if (expected.mount && fileSystem.mount.kind === 'none')
+    return `its /etc/pve is not mounted: ${fileSystem.mount.reason}`;
   if (fileSystem.writability.kind === 'read-only')
-    return `its tree is read-only: ${fileSystem.writability.reason.replace(/\.$/, '')}`;
-  return fileSystem.synced ? null : 'its tree is not in sync yet';
+    return `its /etc/pve is read-only: ${fileSystem.writability.reason.replace(/\.$/, '')}`;
+  return fileSystem.synced ? null : 'its /etc/pve is not in sync yet';
 }
 
 function missingInRing(report: NodeReport, away: readonly string[]): string | null {
   const { engine } = report;
   if (engine === null) return 'it is not in a cluster';
   if (engine.state.kind === 'down') return `its engine is down: ${engine.state.reason}`;
-  if (engine.state.kind === 'forming') return 'its engine is still forming a ring';
-  if (engine.state.kind === 'outdated') return `its corosync.conf is old: ${engine.state.reason}`;
+  if (engine.state.kind === 'forming') return 'its engine is still forming a membership';
+  if (engine.state.kind === 'outdated') return `its corosync.conf is outdated: ${engine.state.reason}`;
   if (!engine.quorum.quorate) {
     const { totalVotes, quorum } = engine.quorum;
     return `it is not quorate: it sees ${totalVotes} of the ${quorum} votes it needs`;
   }
   const absent = engine.members.filter(({ name, state }) => state === 'absent' && !away.includes(name ?? ''));
   if (absent.length === 0) return null;
-  return `it does not see ${absent.map(({ name, nodeId }) => name ?? `node ${nodeId}`).join(', ')} in its ring`;
+  return `it does not see ${absent.map(({ name, nodeId }) => name ?? `node ${nodeId}`).join(', ')} as a member`;
 }
 
 /** The text of each node's corosync.conf; null where it has none. */

@@ -85,7 +85,7 @@ function openedLab(paths: LabPaths): Lab {
       locked('cut', async (state) => {
         const { whyNoCut } = backendOf(state);
         if (whyNoCut !== null) throw new Error(whyNoCut);
-        if (names.length === 0) throw new Error('Name the nodes to cut off.');
+        if (names.length === 0) throw new Error('Specify the nodes to cut off.');
         for (const name of names) needNode(state, name);
         await regroup(state, cutOff(state.nodes, names));
       }),
@@ -140,7 +140,7 @@ export async function bringUp(options: BringUpOptions, onProgress: Progress): Pr
   bundle.catch(() => undefined);
   const kind = await chooseKind(options, onProgress);
   const paths = await claimDirectory(options.directory);
-  const waits = (holder: string): void => onProgress(`waiting for ${holder}, which is at work on this lab`);
+  const waits = (holder: string): void => onProgress(`waiting for ${holder}, which is using this lab`);
   return withLock(paths.id, 'up', waits, async () => {
     const state = await ensureState(paths, options, kind);
     onProgress(
@@ -173,7 +173,7 @@ export async function bringUp(options: BringUpOptions, onProgress: Progress): Pr
 /** A node mounts the equipment when it boots, so nodes that run without it are switched off. */
 async function ensureEquipment(paths: LabPaths, state: LabState, onProgress: Progress): Promise<void> {
   const running = isEquipped(paths) ? [] : state.nodes.filter((node) => namespaceLab.isRunning(paths, node));
-  if (running.length > 0) onProgress('the nodes restart, to get the shared storage and the fence device');
+  if (running.length > 0) onProgress('restarting the nodes to add the shared storage and the fence device');
   await allEnded(running.map((node) => namespaceLab.end(paths, node)));
   await equipLab(paths);
 }
@@ -218,7 +218,7 @@ async function chooseKind(options: BringUpOptions, onProgress: Progress): Promis
     if (missing.length > 0) throw new Error(missing.join('\n'));
     const why = await whyNoNamespaces();
     if (why !== null) {
-      onProgress(`This root may not make namespaces (${why}): the nodes are processes on loopback instead.`);
+      onProgress(`Cannot create namespaces as this root user (${why}): the nodes are processes on loopback instead.`);
       kind = 'processes';
     }
   }
@@ -273,7 +273,7 @@ async function ensureState(paths: LabPaths, options: BringUpOptions, kind: LabSt
 export async function takeDown(directory: string, onProgress: Progress = () => undefined): Promise<boolean> {
   if (process.platform !== 'linux') return false;
   const paths = labPaths(directory);
-  const waits = (holder: string): void => onProgress(`waiting for ${holder}, which is at work on this lab`);
+  const waits = (holder: string): void => onProgress(`waiting for ${holder}, which is using this lab`);
   return withLock(paths.id, 'down', waits, async () => {
     // Throws for the lab of a newer version, which may have files and mounts that this one does not know.
     const state = readState(paths);
@@ -288,7 +288,7 @@ export async function takeDown(directory: string, onProgress: Progress = () => u
     for (const name of nodeDirectories(paths)) {
       await endNode(paths, name);
     }
-    if (!(await killAllOf(`${paths.nodes}/`))) throw new Error('Processes of the lab do not end.');
+    if (!(await killAllOf(`${paths.nodes}/`))) throw new Error('Processes of the lab did not exit.');
     for (const namespace of namespaces) await emptyNamespace(namespace);
     if (asRoot) await removeNetwork(paths.id);
     refuseMounts(paths);
@@ -322,7 +322,7 @@ async function emptyNamespace(namespace: string): Promise<void> {
     10_000,
     50,
   );
-  if (!empty) throw new Error(`Processes in ${namespace} do not end: ${(await processesIn(namespace)).join(', ')}.`);
+  if (!empty) throw new Error(`Processes in ${namespace} did not exit: ${(await processesIn(namespace)).join(', ')}.`);
 }
 
 /**

@@ -110,12 +110,12 @@ export async function claimDirectory(directory: string): Promise<LabPaths> {
   const paths = labPaths(directory);
   if (existsSync(paths.mark)) return paths;
   if (readdirSync(paths.directory).length > 0) {
-    throw new Error(`${paths.directory} is not empty and holds no lab. Give an empty directory with --dir.`);
+    throw new Error(`${paths.directory} is not empty and holds no lab. Specify an empty directory with --dir.`);
   }
   if (paths.directory.length > MAX_DIRECTORY_LENGTH) {
     throw new Error(
       `The path ${paths.directory} is too long: a lab's directory may have ${MAX_DIRECTORY_LENGTH} characters, ` +
-        `because the sockets below it have to fit into 107.`,
+        `because the sockets below it have to fit into 107 characters.`,
     );
   }
   await writeFile(paths.mark, 'Made by "npm run lab -- up"; "npm run lab -- down" removes it.\n');
@@ -154,7 +154,7 @@ export async function writeState(paths: LabPaths, state: LabState): Promise<void
 /** The state of an existing lab. Throws when there is none. */
 export function needState(paths: LabPaths): LabState {
   const state = readState(paths);
-  if (state === null) throw new Error(`No lab is up in ${paths.directory}. "npm run lab -- up" brings one up.`);
+  if (state === null) throw new Error(`No lab is running in ${paths.directory}. Start one with "npm run lab -- up".`);
   return state;
 }
 

@@ -96,7 +96,7 @@ export async function askDevice(
     if (code !== 0 && code !== OFF)
       return silent(
         withoutSecrets(`${stderr}\n${stdout}`, options).trim().split('\n').at(-1) ||
-          `${agent} ended with ${code ?? 'a signal'}`,
+          `${agent} exited with ${code ?? 'a signal'}`,
       );
     const listed = plugOption === null ? null : await ask(agent, 'list', own);
     return {

@@ -44,9 +44,9 @@ export function judgeDevice(
 ): Result<string, string> {
   const { plug, plugs, power, trouble } = answer;
   const address = addressIn(options);
-  if (power === null) return err(`the device that fences ${node} does not answer: ${trouble}`);
+  if (power === null) return err(`the device that fences ${node} is not responding: ${trouble}`);
   if (power === 'off')
-    return err(`the device says that ${node} is off, and it runs: it would fence another machine than ${node}`);
+    return err(`the device reports ${node} as off although it is running: it would fence a different machine`);
   if (ownController !== null && address !== null && /^[0-9.]+$/.test(address)) {
     if (ownController !== address)
       return err(`${address} is not the management controller of ${node}, which has the address ${ownController}`);
@@ -61,7 +61,7 @@ export function judgeDevice(
   return ok(
     names.some((name) => isSame(name, node))
       ? `it names ${node}`
-      : `it answers that the machine is on; it has no name for it`,
+      : `it reports the machine as on, but has no name for it`,
   );
 }
 
@@ -72,7 +72,7 @@ export function sharedDevice(devices: readonly Device[]): string | null {
   for (const [index, device] of devices.entries()) {
     const former = devices.slice(0, index).find((one) => isSameMachine(one, device));
     if (former !== undefined)
-      return `${former.node} and ${device.node} have the same device: each needs one that fences it alone`;
+      return `${former.node} and ${device.node} have the same device: each needs one that fences only that node`;
   }
   return null;
 }

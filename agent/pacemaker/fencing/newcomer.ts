@@ -18,7 +18,7 @@ export interface WatchdogCluster {
   readonly waitS: number;
 }
 
-const AFTER_THE_JOIN = 'Run "systemctl disable --now pacemaker" there. The join gives it sbd, and then Pacemaker.';
+const AFTER_THE_JOIN = 'Run "systemctl disable --now pacemaker" there. The join sets up sbd, and then Pacemaker.';
 
 /**
  * Pacemaker ends on a node without sbd, or with a longer timeout than it waits for (pcmk__valid_sbd_timeout in
@@ -34,7 +34,7 @@ export function whyNoNewcomer(
         ? AFTER_THE_JOIN
         : 'Install sbd there with the settings of the other nodes, and run "systemctl enable sbd".';
     return startsPacemaker && waitS !== 0
-      ? `The cluster relies on watchdogs, and Pacemaker would end on ${name} without sbd. ${remedy}`
+      ? `The cluster relies on watchdogs, and Pacemaker would exit on ${name} without sbd. ${remedy}`
       : null;
   }
   const has = `SBD_WATCHDOG_TIMEOUT on ${name} is ${sbd.timeoutS} s`;
@@ -42,6 +42,6 @@ export function whyNoNewcomer(
     return `${has}, and Pacemaker waits only ${waitS} s for fencing. Give it the value of the other nodes.`;
   const { leastS, witnessS } = fencingTimes({ conf });
   return !sbd.hasDisk && (witnessS ?? 0) > sbd.timeoutS
-    ? `${has}, which sbd does not accept with this witness. Set it to ${leastS} or more.`
+    ? `${has}, which sbd does not accept with this QDevice. Set it to ${leastS} or more.`
     : null;
 }

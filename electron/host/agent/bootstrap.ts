@@ -96,7 +96,7 @@ export async function bootstrapAgent(
     if (found.packaged === true && found.version !== null) {
       if (found.version === manifest.version) return ok({ version: manifest.version, fresh: false, notes: [] });
       return err(
-        `The agent there belongs to the package ringmaster-agent. Upgrade that package to ${manifest.version}.`,
+        `The agent on this host was installed by the package ringmaster-agent. Upgrade that package to ${manifest.version}.`,
       );
     }
     const runtime = manifest.runtimes[ARCHITECTURES[found.machine] ?? ''];
@@ -194,7 +194,7 @@ export function whyNotRemove(
   own: string | null,
 ): string | null {
   if (foreign === null || version === own) return null;
-  return `This host belongs to ${foreign.owner}, and its agent (${version ?? 'unknown'}) has another version than the one in this app, and could unmount /etc/pve when it removes itself. Remove it by hand: stop and disable the services whose names begin with ringmaster-, then delete /etc/systemd/system/ringmaster-* and ${AGENT_HOME}.`;
+  return `This host is managed by ${foreign.owner}. Its agent version (${version ?? 'unknown'}) differs from the one in this app, and could unmount /etc/pve while uninstalling itself. Remove it by hand: stop and disable the services whose names begin with ringmaster-, then delete /etc/systemd/system/ringmaster-* and ${AGENT_HOME}.`;
 }
 
 /** The processors for which the app has a runtime, or can fetch one. */
@@ -234,7 +234,7 @@ async function upload(
   if (uploaded.code !== 0) throw new Error(`The upload to the host failed: ${lastOutput(uploaded)}`);
   const summed = await expectSuccess(connection.exec(`sha256sum < ${archive}`), 'check the upload');
   if (summed.stdout.slice(0, 64) !== part.sha256) {
-    throw new Error('The upload arrived damaged: its SHA-256 on the host differs. Try again.');
+    throw new Error('The upload is corrupted: its SHA-256 checksum on the host does not match. Try again.');
   }
   await expectSuccess(
     connection.exec(

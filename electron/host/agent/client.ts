@@ -132,7 +132,7 @@ const CALLS: Readonly<Record<keyof AgentApi, 'quick' | 'long'>> = {
 
 export const AGENT_SESSION = `exec ${AGENT_HOME}/current/ringmaster-agent rpc`;
 
-export const AGENT_FAILED_SILENTLY = 'The agent failed without a reason.';
+export const AGENT_FAILED_SILENTLY = 'The agent failed without an error message.';
 
 /** Starts the rpc command of the agent on the host. Rejects with a sentence when that fails. `heard` is called for every message. */
 export async function openAgent(
@@ -149,7 +149,7 @@ export async function openAgent(
   const closed = new Promise<Error>((resolve) => (end = resolve));
   const disconnect = (reason: Error | null): void => {
     const said = lastOutput.trim().split('\n').at(-1) ?? '';
-    end(reason ?? new Error(said === '' ? 'The agent closed the connection.' : `The agent ended: ${said}`));
+    end(reason ?? new Error(said === '' ? 'The agent closed the connection.' : `The agent exited: ${said}`));
     command.close();
   };
   const wire = jsonLines(command.stdout, command.stdin, disconnect);
@@ -178,7 +178,7 @@ export async function openAgent(
     const ask = (): Promise<unknown> => rpc.$callRaw({ method: name, args });
     const answer = connection.duringCall?.(ask) ?? ask();
     try {
-      return await (CALLS[name] === 'quick' ? within(answer, QUICK_MS, 'The agent does not answer.') : answer);
+      return await (CALLS[name] === 'quick' ? within(answer, QUICK_MS, 'The agent is not responding.') : answer);
     } catch (error) {
       if (rpc.$closed) throw new Error((await closed).message, { cause: error });
       throw new Error(visibleText(carriedMessage(error) ?? AGENT_FAILED_SILENTLY), { cause: error });
@@ -192,7 +192,7 @@ export async function openAgent(
     const greeting = await calls.hello();
     if (greeting.protocol !== AGENT_PROTOCOL) {
       throw new Error(
-        `The agent on this host (${greeting.version}) uses another protocol version than this app. Reinstall the agent to update it.`,
+        `The agent on this host (${greeting.version}) uses a different protocol version than this app. Reinstall the agent to update it.`,
       );
     }
     let known = callsOf(greeting, null);

@@ -44,7 +44,7 @@ export function sanitized<T>(given: T): T {
   let sum = 0;
   const count = (amount: number, at: string): void => {
     sum += amount;
-    if (sum > MAX_SIZE) throw new LimitExceeded(`the report is too large, from "${at}" on`);
+    if (sum > MAX_SIZE) throw new LimitExceeded(`the report is too large, starting at "${at}"`);
   };
   const copy = (value: unknown, at: string, depth: number): unknown => {
     count(1, at);
@@ -307,7 +307,9 @@ export function parseReport(given: unknown): NodeReport {
   const issue = parsed.error.issues[0];
   const at = issue?.path.join('.') ?? '';
   if (issue?.code === 'too_big') throw refusal(`"${at}" exceeds ${issue.maximum}`);
-  throw new Error(`The agent's report cannot be read (${at}): it may be of another version. Reinstall the agent.`);
+  throw new Error(
+    `The agent's report cannot be read (${at}): it may come from a different agent version. Reinstall the agent.`,
+  );
 }
 /** Leaves out what is no report of a network test, for instance one of another version. */
 export const parseProbeReports = (given: unknown): HostReport[] =>

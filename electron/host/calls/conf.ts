@@ -122,7 +122,7 @@ export const confCalls = {
     run: starts(byDriver((driver) => driver.bringBack ?? adviseRepair('bring back a node'))),
   },
   expectVotes: {
-    input: z.tuple([id, z.number().int().min(1, 'At least one vote is expected.').max(1_000_000)]),
+    input: z.tuple([id, z.number().int().min(1, 'Expected votes must be at least 1.').max(1_000_000)]),
     permission: 'changes',
     run: (context, hostId, votes) => {
       const { fleet } = context;

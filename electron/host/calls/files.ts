@@ -8,13 +8,16 @@ import { id, isMissing, seenFile, treePath } from './schemas.ts';
 /** A path that may be changed. corosync.conf is excluded: it is changed by an apply, which every node can roll back. */
 const changedPath = treePath
   .min(1, isMissing('The path'))
-  .refine((path) => path !== 'corosync.conf', 'corosync.conf is changed on its own page, with automatic rollback.');
+  .refine(
+    (path) => path !== 'corosync.conf',
+    'Edit corosync.conf under Configuration, where changes have automatic rollback.',
+  );
 
 /** Base64 of at most 1 MiB. */
 const fileContents = z
   .string()
-  .max(4 * Math.ceil((1024 * 1024) / 3), 'A file in /etc/pve has at most 1 MiB.')
-  .regex(/^[A-Za-z0-9+/]*={0,2}$/, 'The contents are not in base64.');
+  .max(4 * Math.ceil((1024 * 1024) / 3), 'A file in /etc/pve cannot be larger than 1 MiB.')
+  .regex(/^[A-Za-z0-9+/]*={0,2}$/, 'The contents are not valid base64.');
 
 export const fileCalls = {
   listPage: {
@@ -62,7 +65,7 @@ export const fileCalls = {
     run: ({ fleet }, hostId, path) => filesOn(fleet, hostId).fileHistory(path),
   },
   fileVersion: {
-    input: z.tuple([id, z.string().regex(/^[0-9a-f]{10}$/, 'This is not the name of a version.')]),
+    input: z.tuple([id, z.string().regex(/^[0-9a-f]{10}$/, 'This is not a valid version name.')]),
     permission: 'always',
     run: ({ fleet }, hostId, version) => fileVersion(fleet, hostId, version),
   },

@@ -5,7 +5,7 @@ import { address, confText, id, presentName, seenFile, TOO_LONG, TOO_SHORT, tree
 
 const firewallPath = treePath.regex(
   /^(?:firewall\/(?:cluster|[1-9][0-9]{2,8})\.fw|nodes\/[^/]+\/host\.fw)$/,
-  'is no file of the firewall: firewall/cluster.fw, nodes/NAME/host.fw or firewall/VMID.fw',
+  'is not a firewall file: use firewall/cluster.fw, nodes/NAME/host.fw or firewall/VMID.fw',
 );
 
 const firewallText = z.union([z.null(), confText]);

@@ -11,11 +11,11 @@ import { publicKeys } from '../guests/public-keys.ts';
 import { starts, type Calls } from './call.ts';
 import { id, nodeName, optionName, presentName, secret, terminalSize, TOO_LONG, word } from './schemas.ts';
 
-const vmid = z.number().int().min(100, 'is not the number of a guest').max(999_999_999, 'is not the number of a guest');
+const vmid = z.number().int().min(100, 'is not a valid VMID').max(999_999_999, 'is not a valid VMID');
 
 const vmids = z.array(vmid).min(1).max(10_000);
 
-const storageId = z.string().regex(/^[A-Za-z][A-Za-z0-9_.-]{0,99}$/, 'is not the id of a storage');
+const storageId = z.string().regex(/^[A-Za-z][A-Za-z0-9_.-]{0,99}$/, 'is not a valid storage ID');
 
 /** The value becomes one line of the guest's file, and one argument of a command. */
 const optionValue = word('the value', 10_000);
@@ -25,7 +25,7 @@ const guestOptions = z.record(optionName, optionValue);
 const presentValue = z.string().max(100_000, TOO_LONG);
 
 const backupJobChange = z.object({
-  id: z.string().regex(/^\w[\w.-]{0,254}$/, 'is not the name of a job'),
+  id: z.string().regex(/^\w[\w.-]{0,254}$/, 'is not a valid job name'),
   seen: z.record(z.string().max(255), presentValue).nullable(),
   options: z.record(optionName, presentValue.regex(/^\P{Cc}+$/u, 'The value must be one line.').nullable()).nullable(),
 });
@@ -33,7 +33,7 @@ const backupJobChange = z.object({
 const base64 = z
   .string()
   .max(4 * 1024 * 1024, TOO_LONG)
-  .regex(/^[A-Za-z0-9+/]*={0,2}$/, 'The contents are not in base64.');
+  .regex(/^[A-Za-z0-9+/]*={0,2}$/, 'The contents are not valid base64.');
 
 const snapshotName = word('The name', 255);
 
@@ -49,7 +49,7 @@ const guestsRequest = z.discriminatedUnion('kind', [
     kind: z.literal('spread'),
     moves: z
       .array(z.object({ vmid, target: presentName }))
-      .min(1, 'Name at least one guest.')
+      .min(1, 'Select at least one guest.')
       .max(1_000),
   }),
   z.object({ kind: z.literal('back-up'), vmids, to: storageId, mode: z.enum(['snapshot', 'suspend', 'stop']) }),
@@ -187,7 +187,7 @@ export const guestCalls = {
       const consoles = featureAt(context, clusterId, 'guestConsoles');
       const guest = guestIn(await featureAt(context, clusterId, 'guests').guests(context, clusterId), number);
       if (guest.kind !== 'vm')
-        throw new Error(`${labelOf(guest)} has no screen, because it is a container. Open its console.`);
+        throw new Error(`${labelOf(guest)} is a container and has no graphical display. Open its console instead.`);
       const { command, password } = await consoles.openGuestScreen(context, clusterId, guest);
       return { id: context.screens.add(command), password };
     },
@@ -217,7 +217,7 @@ export const guestCalls = {
           .string()
           .regex(
             /^[A-Za-z0-9][A-Za-z0-9._+-]{0,200}\.(?:iso|img|qcow2|raw|vmdk|tar(?:\.(?:gz|xz|zst|bz2))?)$/i,
-            'is not the name of an image: it ends in .iso, .img, .qcow2, .raw, .vmdk or .tar.*, and has no spaces',
+            'is not a valid image name: it must end in .iso, .img, .qcow2, .raw, .vmdk or .tar.*, and contain no spaces',
           ),
         size: z.number().int().min(1).max(Number.MAX_SAFE_INTEGER),
         content: z.enum(['import', 'iso', 'vztmpl']).optional(),
@@ -233,7 +233,7 @@ export const guestCalls = {
       const folder = content === 'iso' ? storage.isoFolder : storage.folders?.[content];
       if (folder === undefined) throw new Error(agentTooOldForStorage(node));
       if (image.size + RESERVE > storage.free)
-        throw new Error(`The storage ${storage.id} on ${node} has no room for this file.`);
+        throw new Error(`The storage ${storage.id} on ${node} does not have enough free space for this file.`);
       return uploads.begin(sshOfNode(fleet, clusterId, node, node), folder, image);
     },
   },

@@ -10,7 +10,7 @@ const resourceName = z
     'is neither a guest such as vm:100 nor a service such as service:nginx',
   );
 
-const fenceAgent = z.string().regex(/^fence_[a-z0-9_]{1,60}$/, 'is not the name of an agent such as fence_ipmilan');
+const fenceAgent = z.string().regex(/^fence_[a-z0-9_]{1,60}$/, 'is not a fence agent name such as fence_ipmilan');
 
 const haRequest = z.object({
   names: z.array(resourceName).max(100),
@@ -67,7 +67,7 @@ export const haCalls = {
     run: byFeature('haSetup', (feature) => feature.setHaRule),
   },
   clearHaError: {
-    input: z.tuple([id, z.string().regex(/^\w[\w.@\\:-]{0,254}$/, 'is not the name of a resource')]),
+    input: z.tuple([id, z.string().regex(/^\w[\w.@\\:-]{0,254}$/, 'is not a valid resource name')]),
     permission: 'changes',
     run: byFeature('haControl', (feature) => feature.clearHaError),
   },

@@ -11,16 +11,16 @@ const hostAddress = z.object({
   name: z.string().trim().max(100, isTooLong('The name', 100)),
   address,
   port: z
-    .number('The port is a number.')
-    .int('The port is a whole number.')
-    .min(1, 'The port is at least 1.')
-    .max(65535, 'The port is at most 65535.'),
+    .number('The port must be a number.')
+    .int('The port must be a whole number.')
+    .min(1, 'The port must be at least 1.')
+    .max(65535, 'The port must be at most 65535.'),
   user: z
     .string()
     .trim()
     .max(64, isTooLong('The user name', 64))
     .regex(/^(?:[A-Za-z0-9_][A-Za-z0-9._\\@-]*)?$/, 'The user name contains a character that is not allowed.'),
-  identityFile: z.union([z.null(), word('The path of the key', 4096)]),
+  identityFile: z.union([z.null(), word('The key file path', 4096)]),
   jump: word('The list of jump hosts', 1000).optional(),
 });
 
@@ -30,7 +30,7 @@ const secretQuestion = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('code'), target, prompt: z.string().max(20_000), echo: z.boolean() }),
 ]);
 
-const keyFingerprint = z.string().regex(/^SHA256:[A-Za-z0-9+/]{43}$/, 'This is not a fingerprint.');
+const keyFingerprint = z.string().regex(/^SHA256:[A-Za-z0-9+/]{43}$/, 'This is not a valid fingerprint.');
 
 export const hostCalls = {
   addHost: {
@@ -104,7 +104,8 @@ export const hostCalls = {
     input: z.tuple([z.boolean()]),
     permission: 'always',
     run: (context, stays) => {
-      if (context.snapshot().shell !== 'electron') throw new Error('Only the app with its own window has a tray.');
+      if (context.snapshot().shell !== 'electron')
+        throw new Error('The tray icon is available only in the desktop app.');
       context.fleet.tray.set(stays);
       context.changed();
     },

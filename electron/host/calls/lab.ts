@@ -16,7 +16,7 @@ export const labCalls = {
     run: ({ fleet }, name) => fleet.withLab((lab) => lab.start(name)),
   },
   labCut: {
-    input: z.tuple([z.array(nodeName).min(1, 'Name at least one node.').max(64)]),
+    input: z.tuple([z.array(nodeName).min(1, 'Select at least one node.').max(64)]),
     permission: 'always',
     run: ({ fleet }, names) => fleet.withLab((lab) => lab.cut(names)),
   },
@@ -43,12 +43,12 @@ export const demoCalls = {
     input: z.tuple([nodeName, link]),
     permission: 'always',
     run: ({ fleet }, name, number) =>
-      fleet.withLab((lab) => lab.cutLink?.(name, number) ?? Promise.reject(new Error('The demo does not run.'))),
+      fleet.withLab((lab) => lab.cutLink?.(name, number) ?? Promise.reject(new Error('The demo is not running.'))),
   },
   labReplaceKey: {
     input: z.tuple([nodeName]),
     permission: 'always',
     run: ({ fleet }, name) =>
-      fleet.withLab((lab) => lab.replaceKey?.(name) ?? Promise.reject(new Error('The demo does not run.'))),
+      fleet.withLab((lab) => lab.replaceKey?.(name) ?? Promise.reject(new Error('The demo is not running.'))),
   },
 } satisfies Partial<Calls>;

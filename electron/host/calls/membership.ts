@@ -38,14 +38,14 @@ const newLink = z.object({
 const createRequest = z.object({
   clusterName,
   engine,
-  links: z.array(newLink).max(8, 'Links have the numbers 0 to 7.'),
+  links: z.array(newLink).max(8, 'The link number must be between 0 and 7.'),
   linkMode: z.union([z.null(), z.enum(['passive', 'active'])]),
-  nodeId: z.union([z.null(), z.number().int().min(1, 'A node id is at least 1.').max(0xffffffff)]),
+  nodeId: z.union([z.null(), z.number().int().min(1, 'A node ID must be at least 1.').max(0xffffffff)]),
   votes: z
     .number()
-    .int('Votes are a whole number.')
-    .min(0, 'Votes are not negative.')
-    .max(255, 'A node has at most 255 votes.'),
+    .int('Votes must be a whole number.')
+    .min(0, 'Votes cannot be negative.')
+    .max(255, 'A node can have at most 255 votes.'),
 });
 
 /** No real host enters a cluster of the demo, and no simulated host a real cluster. */

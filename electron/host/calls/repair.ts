@@ -11,7 +11,7 @@ const request = z.object({
 });
 
 const approval = z.object({
-  planId: z.string().regex(/^\d{8}-\d{6}-[0-9a-f]{16}$/, 'This is not the id of a repair plan.'),
+  planId: z.string().regex(/^\d{8}-\d{6}-[0-9a-f]{16}$/, 'This is not a valid repair plan ID.'),
   confirmed: z.array(z.string().max(1000)).max(1000),
 });
 

@@ -6,7 +6,7 @@ export const id = z.string().min(1).max(200);
 
 export const TOO_LONG = 'This is too long.';
 export const TOO_SHORT = 'This is too short.';
-export const TOO_MANY_NODES = 'These are too many nodes.';
+export const TOO_MANY_NODES = 'Too many nodes are selected.';
 export const isMissing = (what: string): string => `${what} is missing.`;
 export const isTooLong = (what: string, most: number): string => `${what} is longer than ${most} characters.`;
 const hasControlCharacter = (what: string): string => `${what} contains a control character.`;
@@ -23,14 +23,14 @@ export const word = (what: string, most: number): z.ZodString =>
 
 export const address = word('The address', 253).regex(
   /^[A-Za-z0-9._:%[\]-]+$/,
-  'The address is a host name or an IP address, without spaces.',
+  'The address must be a host name or an IP address, without spaces.',
 );
 
 /** A path below /etc/pve: relative, without `..`; '' is the root. */
 export const treePath = z
   .string()
   .max(4096, isTooLong('The path', 4096))
-  .regex(/^(?!\/)[^\0]*$/, 'The path is relative to /etc/pve.')
+  .regex(/^(?!\/)[^\0]*$/, 'The path must be relative to /etc/pve.')
   .refine((path) => !path.split('/').includes('..'), 'The path may not contain "..".');
 
 export const clusterName = z
@@ -38,16 +38,16 @@ export const clusterName = z
   .trim()
   .regex(
     /^[A-Za-z0-9](?:[A-Za-z0-9-]{0,13}[A-Za-z0-9])?$/,
-    'A cluster name is 1 to 15 letters, digits and dashes, and begins and ends with a letter or digit.',
+    'A cluster name must be 1 to 15 letters, digits and dashes, and must begin and end with a letter or digit.',
   );
 
-export const engine = z.enum(ENGINES, 'The engine is "totem" or "corosync".');
+export const engine = z.enum(ENGINES, 'The engine must be "totem" or "corosync".');
 
-export const nodeId = z.number().int().min(1, 'A node id is at least 1.').max(0xffffffff);
+export const nodeId = z.number().int().min(1, 'A node ID must be at least 1.').max(0xffffffff);
 
 export const nodeName = z
   .string()
-  .regex(/^[A-Za-z0-9](?:[A-Za-z0-9.-]{0,251}[A-Za-z0-9])?$/, 'This is not a valid name of a node.');
+  .regex(/^[A-Za-z0-9](?:[A-Za-z0-9.-]{0,251}[A-Za-z0-9])?$/, 'This is not a valid node name.');
 
 /** Corosync takes any text for a name, and a cluster that has such a name can be changed like any other. */
 export const presentName = z
@@ -56,9 +56,13 @@ export const presentName = z
   .max(255, isTooLong('The name', 255))
   .regex(/^[^\p{Cc}]*$/u, hasControlCharacter('The name'));
 
-export const link = z.number().int().min(0, 'Links have the numbers 0 to 7.').max(7, 'Links have the numbers 0 to 7.');
+export const link = z
+  .number()
+  .int()
+  .min(0, 'The link number must be between 0 and 7.')
+  .max(7, 'The link number must be between 0 and 7.');
 
-export const priority = z.union([z.null(), z.number().int().min(0).max(255, 'A priority is at most 255.')]);
+export const priority = z.union([z.null(), z.number().int().min(0).max(255, 'The priority must be at most 255.')]);
 
 export const confText = z.string().max(1024 * 1024, 'The file is larger than 1 MiB.');
 
@@ -69,13 +73,13 @@ export const seenFile = z.union([z.null(), digest]);
 /** sudo reads one line as the password; anything after a line break would become input of the command. */
 export const secret = z
   .string()
-  .min(1, 'This is empty.')
+  .min(1, 'This field cannot be empty.')
   .max(1000, TOO_LONG)
-  .regex(/^[^\r\n\0]*$/, 'This contains a line break.');
+  .regex(/^[^\r\n\0]*$/, 'This field cannot contain a line break.');
 
 export const terminalSize = z.object({
   columns: z.number().int().min(2).max(2000),
   rows: z.number().int().min(1).max(2000),
 });
 
-export const optionName = z.string().regex(/^[a-z][a-z0-9_-]{0,40}$/, 'is not the name of an option');
+export const optionName = z.string().regex(/^[a-z][a-z0-9_-]{0,40}$/, 'is not a valid option name');

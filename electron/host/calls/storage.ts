@@ -4,7 +4,7 @@ import { USABLE_KINDS } from '../../../agent/conf/storage-kinds.ts';
 import { byFeature, starts, type Calls } from './call.ts';
 import { id, presentName, TOO_LONG, word } from './schemas.ts';
 
-const storage = word('The name of the storage', 100);
+const storage = word('The storage name', 100);
 const options = z.record(z.string().regex(/^[a-z][a-z_-]{0,40}$/), z.string().max(4096, TOO_LONG));
 const filename = word('The file name', 255).optional();
 

@@ -25,7 +25,7 @@ async function ask<Value>(
   const { ssh } = fleet.host(hostId);
   if (ssh === null) throw new Error('The host is not connected.');
   const ran = await withinOr(ssh.exec(script), limitMs, null);
-  if (ran === null) throw new Error(`The host has not answered within ${limitMs / 1000} s.`);
+  if (ran === null) throw new Error(`The host did not respond within ${limitMs / 1000} s.`);
   const answer = sanitized(read(ran.stdout));
   if (!answer.ok) throw new Error(answer.error);
   return answer.value;

@@ -180,4 +180,4 @@ export type HostFiles = Pick<
 
 export const NO_NODE_REACHABLE = 'No node of this cluster is reachable.';
 
-export const noSuchNode = (cluster: string, nodeId: number): string => `${cluster} has no node ${nodeId} any more.`;
+export const noSuchNode = (cluster: string, nodeId: number): string => `${cluster} no longer has node ${nodeId}.`;

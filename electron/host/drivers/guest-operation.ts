@@ -33,7 +33,7 @@ export function startGuestOperation(
     const guest = guestIn({ guests }, vmid);
     const own = requestFor(vmid, request);
     if (own.kind === 'move' && guest.node === own.target)
-      throw new Error(`${labelOf(guest)} is on ${guest.node} already.`);
+      throw new Error(`${labelOf(guest)} is already on ${guest.node}.`);
     return { guest, ...prepare(guest, own) };
   });
   const labels = chosen.length <= 3 ? chosen.map(({ guest }) => labelOf(guest)).join(', ') : null;
@@ -71,7 +71,7 @@ export const isHost = (fleet: Fleet, id: string): boolean => fleet.hosts().some(
 /** The guests of a member are changed through its cluster, whose operations lock them. */
 export function refuseMember(fleet: Fleet, hostId: string): void {
   if (fleet.hosts().some(({ clusterId, id, leftCluster }) => id === hostId && clusterId !== null && !leftCluster))
-    throw new Error(`${fleet.host(hostId).entry.name} is in a cluster. Its guests are on the page Guests.`);
+    throw new Error(`${fleet.host(hostId).entry.name} is in a cluster. Its guests are on the Guests page.`);
 }
 
 type ChangedGuests = NonNullable<OperationView['guests']>;
@@ -84,7 +84,7 @@ export const placeOfOperation = (
 ): { readonly clusterId?: string; readonly guests: ChangedGuests } =>
   isHost(fleet, id) ? { guests: { ...guests, hostId: id } } : { clusterId: id, guests };
 
-export const guestGone = (vmid: number): string => `There is no guest ${vmid} any more.`;
+export const guestGone = (vmid: number): string => `Guest ${vmid} no longer exists.`;
 
 export function guestIn({ guests }: Pick<ClusterGuests, 'guests'>, vmid: number): GuestView {
   const guest = guests.find((one) => one.vmid === vmid);
@@ -110,7 +110,9 @@ export function hostOfNode(fleet: Fleet, clusterId: string, node: string, what: 
     : (fleet.cluster(clusterId).members.find((member) => member.name === node)?.hostId ?? null);
   const host = hostId === null ? null : fleet.host(hostId);
   if (host?.answers !== true)
-    throw new Error(`${what} is on ${node}, which cannot be reached now. It must answer before the guest can change.`);
+    throw new Error(
+      `${what} is on ${node}, which is unreachable. The guest cannot be changed until that node responds.`,
+    );
   return host;
 }
 
@@ -128,7 +130,7 @@ function titlesOf(request: Changing, guests: string): { readonly title: string; 
     case 'shut-down':
       return { title: `Shut down ${guests}`, result: `Shut down: ${guests}.` };
     case 'stop':
-      return { title: `Stop ${guests} at once`, result: `Stopped: ${guests}.` };
+      return { title: `Stop ${guests} immediately`, result: `Stopped: ${guests}.` };
     case 'reboot':
       return { title: `Reboot ${guests}`, result: `Rebooted: ${guests}.` };
     case 'resume':
@@ -164,7 +166,7 @@ function titlesOf(request: Changing, guests: string): { readonly title: string; 
     case 'delete-snapshot':
       return {
         title: `Delete the snapshot ${request.name} of ${guests}`,
-        result: `The snapshot ${request.name} of ${guests} is deleted.`,
+        result: `The snapshot ${request.name} of ${guests} was deleted.`,
       };
     case 'change': {
       const names = [...Object.keys(request.set), ...request.remove].join(', ');

@@ -22,7 +22,7 @@ const onEach = (types: readonly ClusterType[], text: string): Partial<Record<Clu
   Object.fromEntries(types.map((type) => [type, text]));
 
 const SIMULATED = 'The cluster is simulated. This needs real machines.';
-const NO_GUESTS = 'The app knows only the guests of Proxmox VE and of the Ringmaster agent.';
+const NO_GUESTS = 'The app can manage guests only on Proxmox VE or with the Ringmaster agent.';
 const NO_STORAGE = 'Only Proxmox VE and the Ringmaster agent define storages for a whole cluster.';
 const NO_HA = 'Corosync runs without Pacemaker here, so there is no HA.';
 
@@ -31,7 +31,7 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
   networkTest: { title: 'Test the network' },
   creation: {
     title: 'Create a cluster',
-    reason: 'The app creates only clusters of Proxmox VE and of the Ringmaster agent.',
+    reason: 'The app can create clusters only on Proxmox VE or with the Ringmaster agent.',
     commands: {
       proxmox: 'pvecm create NAME',
       pcs: 'pcs cluster setup NAME NODE…',

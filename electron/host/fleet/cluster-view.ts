@@ -351,7 +351,7 @@ function islandsOf(best: EngineReport, reachable: readonly EngineReport[]): Clus
 }
 
 function votesWords({ state, quorum }: Engine, live: boolean): string {
-  if (live && state.kind === 'down') return 'No reachable node is in the ring.';
+  if (live && state.kind === 'down') return 'No reachable node is a cluster member.';
   const { quorate, totalVotes, expectedVotes } = quorum;
   const votes = quorate
     ? `Quorate: ${totalVotes} of ${counted(expectedVotes, 'vote')}, ${quorum.quorum} needed.`

@@ -34,7 +34,7 @@ export class DemoRuns {
 
   /** A demo that runs is replaced by a new one. `changed` is called when it has changed by itself. */
   start(changed: () => void): void {
-    if (this.#directory === null) throw new Error('This app has a lab, and so it has no demo.');
+    if (this.#directory === null) throw new Error('The demo is not available while the app is connected to a lab.');
     const demo = new Demo(this.#directory, changed);
     this.end();
     this.present = { name: `demo-${randomBytes(3).toString('hex')}`, demo, tried: new Set(), isStarting: true };

@@ -260,7 +260,7 @@ export class Fleet {
     const id = `host-${randomBytes(6).toString('hex')}`;
     const host = this.#checked(id, entry);
     if (this.#listed().length >= MAX_HOSTS)
-      throw new Error(`The list has ${MAX_HOSTS} hosts, and no room for more. Remove one that you do not need.`);
+      throw new Error(`The list has ${MAX_HOSTS} hosts, which is the maximum. Remove one that you do not need.`);
     this.#settings.save([...this.#listed(), { id, host }]);
     this.#open(id, host, null);
     this.#changed();
@@ -270,7 +270,7 @@ export class Fleet {
   /** Another name changes nothing else; another way to reach the host starts a new connection. */
   change(id: string, entry: HostAddress): void {
     const host = this.host(id);
-    if (host.lab) throw new Error(`${host.entry.name} belongs to the lab, which knows its address.`);
+    if (host.lab) throw new Error(`${host.entry.name} belongs to the lab, which manages its address.`);
     const next = this.#checked(id, entry);
     this.#settings.save(this.#listed().map((one) => (one.id === id ? { id, host: next } : one)));
     const isSameWay = JSON.stringify({ ...host.entered, name: '' }) === JSON.stringify({ ...next, name: '' });
@@ -373,7 +373,7 @@ export class Fleet {
   /** Changes the lab, and then reads its state again, also after a failure. */
   async withLab(work: (lab: Lab) => Promise<void>): Promise<void> {
     const lab = this.#lab;
-    if (lab === null) throw new Error('No lab is up. "npm run lab -- up" brings one up.');
+    if (lab === null) throw new Error('No lab is running. Start one with "npm run lab -- up".');
     // A cluster that is broken on purpose may never be whole.
     if (this.demos.present !== null) this.demos.present.isStarting = false;
     try {
@@ -393,7 +393,7 @@ export class Fleet {
       const status = await lab.status();
       if (lab === this.#lab) this.#updateLabHosts(status);
     } catch (error) {
-      if (this.#labStatus !== null) this.#note('warning', `The lab does not answer: ${messageOf(error)}`);
+      if (this.#labStatus !== null) this.#note('warning', `The lab is not responding: ${messageOf(error)}`);
       this.#labStatus = null;
       this.#changed();
     } finally {

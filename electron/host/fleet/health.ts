@@ -54,7 +54,7 @@ export function whyDown(member: AbsentMember): MemberDown {
 }
 
 const whyUnheard = (port: number | null): string =>
-  `SSH answers, and the other nodes do not hear it${port === null ? '' : ` on UDP port ${port}`}`;
+  `SSH works, but the other nodes cannot reach it${port === null ? '' : ` on UDP port ${port}`}`;
 
 function reasonOf({ left, connection, agentFailed, isAdopted = false, engine, trouble }: AbsentMember): string {
   // Trouble with its /etc/pve or its machine does not explain why a node is absent from the ring.
@@ -63,14 +63,16 @@ function reasonOf({ left, connection, agentFailed, isAdopted = false, engine, tr
     case 'down':
       return engine.state.reason;
     case 'outdated':
-      return 'it waits for the new corosync.conf';
+      return 'it is waiting for the new corosync.conf';
     case 'forming':
     case 'operational':
       return whyUnheard(engine.port ?? null);
     case undefined:
   }
-  if (connection?.kind === 'unreachable') return connection.refused === true ? 'SSH refused' : 'no answer to SSH';
+  if (connection?.kind === 'unreachable') return connection.refused === true ? 'SSH refused' : 'SSH is not responding';
   if (connection?.kind === 'connected' && agentFailed)
-    return isAdopted ? 'SSH works, but the host does not report this cluster' : 'SSH answers, its agent does not';
-  return left?.reason ?? 'the other nodes do not hear it';
+    return isAdopted
+      ? 'SSH works, but the host does not report this cluster'
+      : 'SSH works, but its agent is not responding';
+  return left?.reason ?? 'the other nodes cannot reach it';
 }

@@ -76,7 +76,7 @@ export class HostLogin {
   trustKey(kind: 'unknown' | 'changed', fingerprint: string, knownHostsFile: string): string | null {
     const presented = this.#presentedKey;
     if (presented?.kind !== kind || presented.fingerprint !== fingerprint)
-      throw new Error('The host has another key now. Compare the fingerprint again.');
+      throw new Error('The host key has changed. Compare the fingerprint again.');
     let backup: string | null = null;
     if (presented.kind === 'unknown') saveLine(knownHostsFile, presented.line);
     else backup = replaceHostKey(knownHostsFile, presented);

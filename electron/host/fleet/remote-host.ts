@@ -90,7 +90,7 @@ const INSPECTIONS_BETWEEN_SEARCHES = 5;
 
 export const notConnected = (name: string): string => `${name} is not connected.`;
 
-export const agentSilentOn = (name: string): string => `The agent on ${name} does not answer.`;
+export const agentSilentOn = (name: string): string => `The agent on ${name} is not responding.`;
 
 export class RemoteHost {
   readonly id: string;
@@ -209,7 +209,8 @@ export class RemoteHost {
   giveSecret(question: SecretQuestion, value: string): void {
     const asks = (state: ConnectionState | null): boolean =>
       state?.kind === 'needs-credentials' && sameQuestion(state.question, question);
-    if (!asks(this.connection) && !asks(this.newLogin)) throw new Error(`${this.entry.name} no longer asks for this.`);
+    if (!asks(this.connection) && !asks(this.newLogin))
+      throw new Error(`${this.entry.name} is no longer waiting for this input.`);
     if (!this.#login.answer(question, value)) this.reconnect();
   }
 
@@ -310,7 +311,7 @@ export class RemoteHost {
 
   #noNewConnection(why: string): Error {
     return new Error(
-      `${this.entry.name} lets no new connection in (${why}). Roll back the change, or wait until the nodes do so by themselves.`,
+      `${this.entry.name} does not accept new connections (${why}). Roll back the change, or wait until the nodes roll back automatically.`,
     );
   }
 
@@ -356,7 +357,7 @@ export class RemoteHost {
         failures = woken ? 0 : failures + 1;
         continue;
       }
-      if (failures > 0 || this.report !== null) this.#options.events.logged('notice', 'Connected again.');
+      if (failures > 0 || this.report !== null) this.#options.events.logged('notice', 'Reconnected.');
       failures = 0;
       this.#ssh = opened.value;
       let lost: string | null = null;
@@ -548,4 +549,4 @@ export class RemoteHost {
 }
 
 const reasonIn = (failure: ConnectFailure): string =>
-  'reason' in failure ? failure.reason : 'its host key is another one than before';
+  'reason' in failure ? failure.reason : 'its host key has changed';

@@ -19,10 +19,10 @@ interface Screen {
   ended: string | null;
 }
 
-const SCREEN_CLOSED = 'The screen was closed.';
+const SCREEN_CLOSED = 'The display was closed.';
 
 const screenEnded = (said: string): string =>
-  said === '' ? 'The guest has closed its screen.' : `The screen has ended: ${said}`;
+  said === '' ? 'The guest closed its display.' : `The display connection ended: ${said}`;
 
 export class Screens {
   readonly #open = new Map<string, Screen>();

@@ -56,7 +56,7 @@ export class Uploads {
 
   #fault(id: string, { said, volume }: Upload, code: number | null): Error {
     this.#open.delete(id);
-    if (code === EXISTS) return new Error(`${volume} exists already on this storage.`);
+    if (code === EXISTS) return new Error(`${volume} already exists on this storage.`);
     return new Error(`The upload was interrupted: ${said.trim().split('\n').at(-1) ?? AGENT_FAILED_SILENTLY}`);
   }
 

@@ -37,7 +37,7 @@ async function outputOn(host: RemoteHost | null, script: string): Promise<Uint8A
   });
   const code = await withinOr(command.closed, SCRIPT_MS, null);
   command.close();
-  if (code !== 0) throw new Error('the command that reads its logs did not end well');
+  if (code !== 0) throw new Error('the command that reads its logs failed');
   return Buffer.concat(chunks);
 }
 

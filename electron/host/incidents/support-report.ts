@@ -36,7 +36,7 @@ export async function supportReport(fleet: Fleet, clusterId: string, sinceMs: nu
 /** The archive is forgotten with its last piece. */
 export function reportPiece(id: string, piece: number): string {
   const bytes = archives.get(id);
-  if (bytes === undefined) throw new Error('The report is no longer kept. Collect it again.');
+  if (bytes === undefined) throw new Error('The support bundle has expired. Collect it again.');
   const end = (piece + 1) * PIECE_BYTES;
   if (end >= bytes.length) archives.delete(id);
   return bytes.toString('base64', end - PIECE_BYTES, end);

@@ -101,9 +101,9 @@ export function whyReadOnly(nodes: readonly AskedNode[]): string | null {
     return 'Corosync 1 has no nodelist that can be changed while it runs, so this cluster is shown but cannot be changed.';
   }
   if (majors.size > 1)
-    return 'The nodes run different releases of Corosync. Nothing can be changed until all run the same.';
+    return 'The nodes run different releases of Corosync. Nothing can be changed until they all run the same release.';
   if (!majors.has(2)) return null;
   const tools =
-    managerOf(nodes) === 'proxmox' ? 'the tools of Proxmox VE' : 'pcs or crmsh, or edit corosync.conf on each node';
+    managerOf(nodes) === 'proxmox' ? 'the Proxmox VE tools' : 'pcs or crmsh, or edit corosync.conf on each node';
   return `This cluster runs Corosync 2, so it is read-only here: changes can be verified and rolled back only on Corosync 3. Use ${tools}.`;
 }

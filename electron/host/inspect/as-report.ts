@@ -17,7 +17,7 @@ import { nodeId, type NodeId } from '../../../agent/totem/ids.ts';
 import { isConfigured, localNode, readableConf, type AdoptedFacts } from './facts.ts';
 import { pacemakerStandby, proxmoxStandby, proxmoxWatchdog } from './read-standby.ts';
 
-const TREE_HANGS = 'requests to /etc/pve get no answer: see "journalctl -u pve-cluster"';
+const TREE_HANGS = 'requests to /etc/pve time out: see "journalctl -u pve-cluster"';
 
 /** The engine's part is null where the host belongs to no cluster. */
 export function asReport(facts: AdoptedFacts): NodeReport {
@@ -44,7 +44,7 @@ export function asReport(facts: AdoptedFacts): NodeReport {
     apply: openApply(facts),
     firewallChange: openFirewallChange(facts),
     ...(lacksTree(facts) && {
-      trouble: { part: 'files', reason: 'pve-cluster does not run: systemctl start pve-cluster', sinceMs: null },
+      trouble: { part: 'files', reason: 'pve-cluster is not running: systemctl start pve-cluster', sinceMs: null },
     }),
     ...(facts.treeHangs && {
       trouble: { part: 'files', reason: TREE_HANGS, sinceMs: null },
@@ -92,11 +92,11 @@ function engineStatus(facts: AdoptedFacts): EngineStatus {
 function stateOf({ running, quorum, cmap, units, gaps }: AdoptedFacts): EngineState {
   if (!running.corosync) {
     const failed = units.get('corosync') === 'failed';
-    return { kind: 'down', reason: failed ? 'corosync.service has failed' : 'Corosync does not run' };
+    return { kind: 'down', reason: failed ? 'corosync.service has failed' : 'Corosync is not running' };
   }
   if (quorum !== null) return { kind: 'operational' };
   // Votes are not counted everywhere: a ring of Corosync 1 may have no quorum provider at all.
-  return cmap.size > 0 ? { kind: 'operational' } : { kind: 'down', reason: gaps[0] ?? 'Corosync does not answer' };
+  return cmap.size > 0 ? { kind: 'operational' } : { kind: 'down', reason: gaps[0] ?? 'Corosync is not responding' };
 }
 
 /** A host that runs no Corosync is known by the addresses it has, or by its name. */

@@ -33,7 +33,7 @@ export async function askMembers<T>(
       reasons.push(`${member.name}: ${messageOf(error).replace(/\.?$/, '.')}`);
     }
   }
-  if (reasons.length > 0 || nothing === undefined) throw new Error(`No node gives an answer. ${reasons.join(' ')}`);
+  if (reasons.length > 0 || nothing === undefined) throw new Error(`No node responded. ${reasons.join(' ')}`);
   return nothing;
 }
 

@@ -26,7 +26,7 @@ export async function askHost(
   return facts && withLoad(withRetransmits(facts, before), before);
 }
 
-export const HOST_SILENT = 'The host did not answer.';
+export const HOST_SILENT = 'The host did not respond.';
 
 async function answersOf(ssh: SshConnection, whole: boolean): Promise<ReadonlyMap<string, Answer>> {
   const mark = `=${randomBytes(12).toString('hex')}=`;

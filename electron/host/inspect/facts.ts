@@ -227,7 +227,7 @@ function gapsOf(
     // Corosync 1 keeps its keys elsewhere, and only Corosync 3 has the map of statistics.
     if ((name === 'cmap' || name === 'stats') && seen.major === 1) continue;
     if (name === 'stats' && seen.major === 2) continue;
-    if (answer.kind === 'late') gaps.push(`${what}: no answer in time.`);
+    if (answer.kind === 'late') gaps.push(`${what}: timed out.`);
     else if (answer.kind === 'cut') gaps.push(`${what}: the connection was lost.`);
     else if (answer.kind === 'missing' && seen.running) gaps.push(`${what}: the command is not installed.`);
     else if (answer.kind === 'said' && answer.code !== 0 && seen.running && name !== 'quorum' && name !== 'packages') {

@@ -54,7 +54,7 @@ export async function measure(measuring: Measuring): Promise<Measured> {
   const reasons = new Map(
     participants.flatMap(({ id, whyNot, addresses }): [number, string][] => {
       if (whyNot !== null) return [[id, `${whyNot}.`]];
-      return addresses.length > 0 ? [] : [[id, 'it has no address on the networks of the others.']];
+      return addresses.length > 0 ? [] : [[id, 'it has no address on the networks of the other hosts.']];
     }),
   );
   const reports = new Map<number, HostReport>();

@@ -33,12 +33,12 @@ export class NetworkTests {
   /** Returns the id of the operation. Throws while another test of the same hosts runs. */
   start(request: NetworkTestRequest): string {
     const { clusterId, packets, intervalMs, soakS } = request;
-    const name = clusterId === null ? 'Free hosts' : this.#fleet.cluster(clusterId).name;
+    const name = clusterId === null ? 'Standalone hosts' : this.#fleet.cluster(clusterId).name;
     return this.#operations.start(
       // Other changes may run meanwhile, so this locks neither the cluster nor its hosts.
       {
         kind: 'test-network',
-        title: clusterId === null ? 'Test the free hosts' : `Test the network of ${name}`,
+        title: clusterId === null ? 'Test the standalone hosts' : `Test the network of ${name}`,
         result: 'The network page shows the measurements.',
         cancellable: true,
         locks: [`network ${clusterId}`],

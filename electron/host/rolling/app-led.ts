@@ -37,7 +37,7 @@ export interface AppLedPorts {
 const POLL_MS = 3_000;
 /** After so long without a leader the run asks before it goes on: a laptop that is opened days later must reboot no node. */
 const UNATTENDED_MS = 3_600_000;
-const UNATTENDED = 'The app has not seen the cluster for over an hour, so the run goes on only when you say so.';
+const UNATTENDED = 'The app has not seen the cluster for over an hour, so the run continues only when you resume it.';
 const SAVE_EVERY_MS = 60_000;
 
 const isOf = ({ cluster, hosts }: Owner, { members, name }: Cluster): boolean =>
@@ -67,7 +67,7 @@ export class AppLedRuns {
     const found = this.#files.unreadable().find(({ owner }) => owner === null || isOf(owner, cluster));
     return found === undefined
       ? null
-      : `${found.file} is damaged or of a newer app. Use that app, or end any standby and noout of the run by hand and remove the file.`;
+      : `${found.file} is damaged or was written by a newer version of the app. Use that version, or end any standby and noout of the run by hand and remove the file.`;
   }
 
   whyHeld(cluster: Cluster): string | null {
@@ -75,7 +75,7 @@ export class AppLedRuns {
     if (fault !== null) return `A rolling update or reboot may be under way. ${fault}`;
     const run = this.#lastOf(cluster);
     return isUnderWay(run)
-      ? `${run.author} runs a rolling ${run.kind} of the nodes. Wait for its end, or abort it.`
+      ? `${run.author} is running a rolling ${run.kind} of the nodes. Wait until it finishes, or abort it.`
       : null;
   }
 
@@ -122,7 +122,7 @@ export class AppLedRuns {
     this.#leadAll();
     const last = this.#lastOf(cluster);
     const locked = this.#ports.whyLocked(clusterId) ?? this.whyHeld(cluster);
-    if (last?.outcome === null) throw new Error(`The rolling ${last.kind} of ${last.author} has not ended.`);
+    if (last?.outcome === null) throw new Error(`The rolling ${last.kind} started by ${last.author} has not finished.`);
     if (locked !== null) throw new Error(locked);
     return cluster;
   }

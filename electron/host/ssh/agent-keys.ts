@@ -33,7 +33,7 @@ function askAgent(
   over: AbortSignal,
 ): Promise<ReturnType<typeof fieldsOf>> {
   return new Promise((resolve, reject) => {
-    const fail = (): void => reject(new Error('The SSH agent gave no answer.'));
+    const fail = (): void => reject(new Error('The SSH agent did not respond.'));
     // ssh2 also reaches Pageant and the agent of Cygwin.
     ssh2.createAgent(socket).getStream?.((error, stream) => {
       if ((error !== undefined && error !== null) || stream === undefined) return fail();

@@ -253,7 +253,10 @@ export class Authentication implements LoginListener {
       return this.#attended({ kind: 'login-refused', reason });
     }
     if (otherwise.kind !== 'unreachable' || !this.#hasPassedOne) return this.#attended(otherwise);
-    return this.#attended({ kind: 'login-refused', reason: `The second step of the login at ${address} did not end.` });
+    return this.#attended({
+      kind: 'login-refused',
+      reason: `The second step of the login at ${address} did not complete.`,
+    });
   }
 
   /** A login that makes a key blink or a phone ring is not repeated unasked. */

@@ -83,7 +83,7 @@ export async function finish(
   const code = await running.closed;
   await Promise.race([sent, running.closed]);
   if (code === null) {
-    throw new Error((await lossOf(closed)) ?? 'The command was ended by a signal.');
+    throw new Error((await lossOf(closed)) ?? 'The command was terminated by a signal.');
   }
   return { code, stdout: stdout(), stderr: stderr() };
 }

@@ -107,7 +107,7 @@ function connectionOf(session: Session, usesSudo: boolean, open: SshConnection['
 }
 
 const runsNoCommands = (host: string, user: string, said: string): string =>
-  `The login shell of ${user} at ${host} runs no commands. ${said === '' ? 'It gives no reason.' : `It says: ${said}`}`;
+  `The login shell of ${user} at ${host} does not run commands. ${said === '' ? 'It printed no error.' : `Output: ${said}`}`;
 
 /** Fails with a sentence when the login shell runs no commands. Rejects when the connection is lost. */
 async function openAsAccount(session: Session, command: string): Promise<Result<OpenedCommand, string>> {

@@ -128,7 +128,7 @@ export function gatherCredentials(
     try {
       return socket === null ? [] : await listAgentKeys(socket, listener.over);
     } catch {
-      if (target.agent !== undefined) problems.push(`The SSH agent at ${socket} does not answer.`);
+      if (target.agent !== undefined) problems.push(`The SSH agent at ${socket} is not responding.`);
       return [];
     }
   };

@@ -25,7 +25,7 @@ export function parseKeyFile(file: Buffer, passphrase: string | null): ParsedKey
   const parsed = ssh2.utils.parseKey(file, passphrase ?? undefined);
   // ssh2 reads PuTTY's keys in the old format 2 only, and no ECDSA or Ed25519 there.
   if (parsed instanceof Error && text.startsWith('PuTTY-User-Key-File-') && parsed.message.startsWith('Unsupported'))
-    return new Error('it is in the format of PuTTY: in PuTTYgen, choose Conversions, Export OpenSSH key');
+    return new Error('it is in PuTTY format: in PuTTYgen, choose Conversions, Export OpenSSH key');
   return parsed;
 }
 
@@ -38,7 +38,7 @@ function forSsh2(key: KeyObject): ParsedKey | Error {
     case 'ed25519':
       return ssh2.utils.parseKey(ed25519OfOpenSsh(key));
     default:
-      return new Error(`SSH has no keys of the type ${key.asymmetricKeyType}`);
+      return new Error(`SSH does not support the key type ${key.asymmetricKeyType}`);
   }
 }
 

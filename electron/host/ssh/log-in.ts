@@ -160,7 +160,7 @@ async function connect(
   if (said === undefined || said === '') return session;
   return err({
     kind: 'unreachable',
-    reason: `The ProxyCommand for ${target.name} gives no connection. It says: ${said}`,
+    reason: `The ProxyCommand for ${target.name} failed to connect. Output: ${said}`,
   });
 }
 

@@ -57,9 +57,10 @@ export function refusalOf(
   }
   if (hasPassedOne) {
     const first = `${target.address} accepted the first step of the login of ${target.user}`;
-    if (takesPassword) return ask({ kind: 'password', target: accountOf(target) }, `${first}, and wants the password.`);
-    const words = [`${first}, and refused the next one.`, ...credentials.problems, ...credentials.unsigned];
-    return { kind: 'login-refused', reason: [...words, ...(said === '' ? [] : [`It says: ${said}`])].join(' ') };
+    if (takesPassword)
+      return ask({ kind: 'password', target: accountOf(target) }, `${first}, and now requires the password.`);
+    const words = [`${first}, but refused the next one.`, ...credentials.problems, ...credentials.unsigned];
+    return { kind: 'login-refused', reason: [...words, ...(said === '' ? [] : [`Server message: ${said}`])].join(' ') };
   }
   const refusal = refusedLogin(target.address, target.user, credentials.offered.join(', '));
   // Ubuntu installs root without a password, and the app logs in as root unless a user is named.
@@ -81,18 +82,18 @@ export function withNotes(failure: ConnectFailure, notes: readonly string[]): Co
 
 /** sshd closes the connection when PAM rejects an account although the key or password is right. */
 export function rejectedByPam({ user, address }: ResolvedTarget, said: string): ConnectFailure {
-  const why = said === '' ? 'The account may be locked, or the host is still starting.' : `It says: ${said}`;
+  const why = said === '' ? 'The account may be locked, or the host is still starting.' : `Server message: ${said}`;
   return { kind: 'login-refused', reason: `${address} closed the connection during the login of ${user}. ${why}` };
 }
 
 export const nobodyThere = (at: string): string =>
-  `Nothing answers at ${at}. Check the address, and whether the host is on.`;
+  `No response from ${at}. Check the address, and whether the host is on.`;
 
 const nameUnknown = (address: string): string => `The name ${address} cannot be resolved.`;
 
 export const closedConnection = (at: string): string => `${at} closed the connection.`;
 
-export const stoppedAnswering = (at: string): string => `${at} has stopped answering.`;
+export const stoppedAnswering = (at: string): string => `${at} has stopped responding.`;
 
 /** Describes a network or ssh2 error. */
 export function describeError(
@@ -103,7 +104,7 @@ export function describeError(
   const at = `${target.address} port ${target.port}`;
   switch (error.code) {
     case 'ECONNREFUSED':
-      return `A host answers at ${at}, but not with SSH: connection refused. Check the port, and whether sshd runs there.`;
+      return `Cannot connect to ${at}: connection refused. Check the port, and whether sshd is running there.`;
     case 'ENOTFOUND':
     case 'EAI_AGAIN':
       return nameUnknown(target.address);
@@ -111,7 +112,7 @@ export function describeError(
     case 'EHOSTUNREACH':
       if (platform !== 'darwin') return nobodyThere(at);
       // Since version 15, macOS gives the same error to a program that may not use the local network (Apple's TN3179).
-      return `macOS finds no way to ${at}. Allow Ringmaster, or the terminal that started it, in System Settings, Privacy & Security, Local Network. If it is allowed there, check the address, and whether the host is on.`;
+      return `macOS cannot reach ${at}. Allow Ringmaster, or the terminal that started it, in System Settings, Privacy & Security, Local Network. If it is allowed there, check the address, and whether the host is on.`;
     case 'ETIMEDOUT':
       return nobodyThere(at);
     case 'ENETUNREACH':

@@ -19,7 +19,7 @@ export async function presentedKey(
   const client = new ssh2.Client();
   try {
     if (route === null) return silent;
-    if (!route.ok) return err('reason' in route.error ? route.error.reason : 'its host key is another one than before');
+    if (!route.ok) return err('reason' in route.error ? route.error.reason : 'its host key has changed');
     return await withinOr(exchangeKeys(client, target, route.value?.stream, types), options.timeoutMs, silent);
   } finally {
     client.destroy();

@@ -71,7 +71,7 @@ export class RememberedSecrets {
       const resealed = keychain.decrypt(Buffer.from(sealed, 'base64')).then((value) => this.seal(value));
       anew.set(sealed, await resealed.catch(() => null));
     }
-    const fault = `An earlier version has remembered passwords in ${join(this.#directory, FILE)} without a keychain, so that everybody who can read that file or a copy of it can read them.`;
+    const fault = `An earlier version stored passwords in ${join(this.#directory, FILE)} without a keychain, so anyone who can read that file or a copy of it can read them.`;
     try {
       this.#change((secrets) =>
         secrets.flatMap((one) => {
@@ -114,7 +114,7 @@ export class RememberedSecrets {
 
   /** Encrypts a secret for `keep`. */
   async seal(value: string): Promise<string> {
-    if (this.#keychain === null || !this.#isAvailable) throw new Error('The keychain of the system is not available.');
+    if (this.#keychain === null || !this.#isAvailable) throw new Error('The system keychain is not available.');
     return (await this.#keychain.encrypt(value)).toString('base64');
   }
 

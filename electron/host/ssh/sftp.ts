@@ -41,7 +41,7 @@ const END_OF_FILE = 1;
 /** A server with a dead mount never answers. */
 const ANSWERS_WITHIN_MS = 15_000;
 
-const SFTP_ENDED = 'The SFTP server of the host has ended.';
+const SFTP_ENDED = 'The SFTP server on the host has exited.';
 
 export async function openSftp(ssh: SshConnection): Promise<Sftp> {
   const command = await ssh.open(SERVER);
@@ -80,7 +80,7 @@ export async function openSftp(ssh: SshConnection): Promise<Sftp> {
       return await new Promise<T>((resolve, reject) => {
         if (closed) throw new Error(SFTP_ENDED);
         timer = setTimeout(() => {
-          reject(new Error('The SFTP server of the host does not answer.'));
+          reject(new Error('The SFTP server on the host is not responding.'));
           end();
         }, ANSWERS_WITHIN_MS);
         // The value is missing only for requests without a result.
@@ -97,7 +97,7 @@ export async function openSftp(ssh: SshConnection): Promise<Sftp> {
       answer(
         new Error(
           code === NOT_FOUND
-            ? 'The host has no SFTP server. On Debian the package openssh-sftp-server has one.'
+            ? 'The host has no SFTP server. On Debian, install the package openssh-sftp-server.'
             : SFTP_ENDED,
         ),
       ),

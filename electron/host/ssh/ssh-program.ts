@@ -94,7 +94,7 @@ async function run({ address, port, user }: SshTarget): Promise<SettingsOrReason
   } catch (error) {
     if (error instanceof ProgramError && error.kind === 'missing')
       return 'This machine has no ssh program, so the app reads ~/.ssh/config itself.';
-    return `ssh cannot read the SSH settings, so the app reads ~/.ssh/config itself. ssh says: ${(stderrOf(error) || messageOf(error)).split('\n')[0] ?? ''}`;
+    return `ssh cannot read the SSH settings, so the app reads ~/.ssh/config itself. Output of ssh: ${(stderrOf(error) || messageOf(error)).split('\n')[0] ?? ''}`;
   }
 }
 

@@ -79,7 +79,7 @@ export function resolvedTarget(
   const jumpWords = entered.jump ?? one('proxyjump');
   const jumps = jumpWords === null ? [] : withTokens(jumpWords, forRoute).split(',').map(jumpOf);
   if (jumps.includes(null))
-    return `"${jumpWords ?? ''}" names no jump hosts. Each is [user@]host[:port], separated by commas.`;
+    return `"${jumpWords ?? ''}" is not a valid list of jump hosts. Use [user@]host[:port], separated by commas.`;
   const proxyCommand = jumps.length > 0 ? null : one('proxycommand');
   if (proxyCommand !== null && one('proxyusefdpass') === 'yes')
     return `The SSH settings of ${entered.address} use ProxyUseFdpass, which this app does not support. Use a ProxyCommand without it, or ProxyJump.`;

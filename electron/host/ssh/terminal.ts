@@ -95,7 +95,7 @@ export async function openTerminal(
     void connectionClosed.then((reason) => reject(new Error(reason)));
     const opened = (error: Error | undefined, channel: ClientChannel): void => {
       if (error === undefined) resolve(terminalOf(channel, connectionClosed));
-      else reject(new Error(`The host opens no terminal: ${error.message}`));
+      else reject(new Error(`The host could not open a terminal: ${error.message}`));
     };
     try {
       if (command === null) client.shell(pty, { env: { ...env } }, opened);

@@ -17,7 +17,7 @@ export const times = <T>(count: number, work: () => T): T[] => Array.from({ leng
 export function fieldsOf(bytes: Buffer): { string(): Buffer; number(size: 4 | 8): number } {
   let at = 0;
   const take = (length: number): Buffer => {
-    if (at + length > bytes.length) throw new RangeError('The message of the SSH agent is incomplete.');
+    if (at + length > bytes.length) throw new RangeError('The response from the SSH agent is incomplete.');
     at += length;
     return bytes.subarray(at - length, at);
   };

@@ -44,16 +44,16 @@ async function ask(
   { agents, name }: Place,
   query: TaskQuery,
 ): Promise<{ tasks: readonly Task[]; reason: string | null }> {
-  let reason = `The log of ${name} is not here: none of its hosts can be reached.`;
+  let reason = `The task log of ${name} is unavailable: none of its hosts can be reached.`;
   for (const agent of agents) {
     if (!agent.can('tasks')) {
-      reason = `${name} keeps no log yet: its agent is older. Upgrade it.`;
+      reason = `${name} has no task log yet: its agent is too old. Upgrade it.`;
       continue;
     }
     try {
       return { tasks: await agent.tasks(query), reason: null };
     } catch (error) {
-      reason = `The log of ${name} cannot be read: ${messageOf(error)}`;
+      reason = `The task log of ${name} cannot be read: ${messageOf(error)}`;
     }
   }
   return { tasks: [], reason };

@@ -59,7 +59,7 @@ export class OwnTasks {
       const isBroken = task.process === undefined ? task.startedMs < this.#startedMs : !isLiving(task.process);
       // A rolling update goes on when the app is back.
       return task.outcome === 'running' && isBroken && !task.kind.startsWith('rolling-')
-        ? { ...task, outcome: 'broken-off', detail: 'The app ended before the task was done.' }
+        ? { ...task, outcome: 'broken-off', detail: 'The app exited before the task finished.' }
         : task;
     });
     return [...tasks, ...this.#ports.applies(cluster?.name ?? null).map(taskOfApply)];

@@ -135,7 +135,7 @@ export async function serveBrowser(
       return page(
         response,
         421,
-        messagePage('Wrong host name', 'This server answers to 127.0.0.1 and localhost only.'),
+        messagePage('Wrong host name', 'This server accepts requests only for 127.0.0.1 and localhost.'),
       );
     }
     if (request.method !== 'GET' && request.method !== 'HEAD') {

@@ -49,7 +49,7 @@ async function answer(lab: Lab, file: string): Promise<void> {
 }
 
 const lab = await openLab(paths.directory);
-if (lab === null) throw new Error(`No lab is up in ${paths.directory}.`);
+if (lab === null) throw new Error(`No lab is running in ${paths.directory}.`);
 const look = (): void => {
   if (!existsSync(paths.state) || !existsSync(files.requests)) process.exit(0);
   for (const file of readdirSync(files.requests))

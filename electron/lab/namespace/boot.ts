@@ -72,7 +72,7 @@ export async function bootNode(paths: LabPaths, state: LabState, node: NodeState
     return runningInit(paths, node.name) === null || (await sshAnswers(node.address, state.port));
   }, BOOT_MS);
   if (runningInit(paths, node.name) === null) throw notBooted(paths, node, 'its first process ended');
-  if (!up) throw notBooted(paths, node, `no SSH server answers at ${node.address} port ${state.port}`);
+  if (!up) throw notBooted(paths, node, `no SSH server is responding at ${node.address} port ${state.port}`);
 }
 
 function notBooted(paths: LabPaths, node: NodeState, why: string): Error {
@@ -83,7 +83,7 @@ function notBooted(paths: LabPaths, node: NodeState, why: string): Error {
     // There is no log yet.
   }
   return new Error(
-    `The node ${node.name} did not start: ${why}.${last === '' ? '' : ` Its last words: ${last}.`} See ${bootLog(paths, node.name)}.`,
+    `The node ${node.name} did not start: ${why}.${last === '' ? '' : ` Last output: ${last}.`} See ${bootLog(paths, node.name)}.`,
   );
 }
 
@@ -96,7 +96,7 @@ export async function endNode(paths: LabPaths, name: string): Promise<void> {
   if (await until(() => !isRunning(init), END_MS)) return;
   for (const connection of connections) await abortFuse(connection);
   if (await until(() => !isRunning(init), END_MS)) return;
-  throw new Error(`The node ${name} (process ${init.pid}) was killed and does not end.`);
+  throw new Error(`The node ${name} (process ${init.pid}) was killed but has not exited.`);
 }
 
 /**

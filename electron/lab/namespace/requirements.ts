@@ -41,7 +41,7 @@ export const HA_PROGRAMS = [
  */
 export async function whyNoNamespaces(): Promise<string | null> {
   if (process.platform !== 'linux') return 'there are no network namespaces outside Linux';
-  if (process.getuid?.() !== 0) return 'making network namespaces needs root';
+  if (process.getuid?.() !== 0) return 'creating network namespaces needs root';
   const tried = await run('unshare', ['--mount', '--net', '--uts', '--ipc', '--pid', '--fork', 'true']);
   return tried.code === 0 ? null : tried.stderr.trim().split('\n')[0] || 'unshare failed';
 }
@@ -64,7 +64,7 @@ export async function missingForNamespaces(): Promise<string[]> {
   }
   if (!existsSync('/dev/fuse')) {
     await run('modprobe', ['fuse']).catch(() => undefined);
-    if (!existsSync('/dev/fuse')) sentences.push('The lab needs /dev/fuse, and "modprobe fuse" does not bring it.');
+    if (!existsSync('/dev/fuse')) sentences.push('The lab needs /dev/fuse, and "modprobe fuse" did not create it.');
   }
   return sentences;
 }

@@ -36,12 +36,12 @@ export const processLab: LabBackend = {
     if (!running(paths, node)) await start(paths, state, node);
     if (await until(() => sshAnswers(node.address, state.port), BOOT_MS)) return;
     throw new Error(
-      `No SSH server answers at ${node.address} port ${state.port}. See ${processBootLog(paths, node.name)}.`,
+      `No SSH server is responding at ${node.address} port ${state.port}. See ${processBootLog(paths, node.name)}.`,
     );
   },
 
   end: async (paths, node) => {
-    if (!(await killAllOf(paths.node(node.name)))) throw new Error(`Processes of ${node.name} do not end.`);
+    if (!(await killAllOf(paths.node(node.name)))) throw new Error(`Processes of ${node.name} did not exit.`);
   },
 
   isRunning: running,

@@ -166,7 +166,7 @@ describe('a login from the window', { skip: await whyNoPackagedApp() }, () => {
       const card = await addHost(login);
       await trust(card);
       if (login.isLocked) await givePassphrase(card, PASSPHRASE);
-      await shows(card, /It says: the login has worked/);
+      await shows(card, /Output: the login has worked/);
     });
   }
 

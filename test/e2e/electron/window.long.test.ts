@@ -372,7 +372,7 @@ describe('the app on a desktop with a tray', { skip }, () => {
     await window.screenshot('window-tray');
     desktop.press(TITLE, 'ctrl+w');
     await waitUntil(() => !isShown());
-    await panelShows('notifications', /keeps watching/);
+    await panelShows('notifications', /still monitoring/);
   });
 
   test('comes back by a second start, ends by Quit, and remembers the choice', async () => {

@@ -379,7 +379,7 @@ test('a split is told once, and neither operations nor the ring keep the page mo
   const timesSaid = async (words: string): Promise<number> =>
     (await page.locator('body').innerText()).split(words).length - 1;
   assert.deepEqual(
-    [await timesSaid('Degraded'), await timesSaid('Cut off'), await timesSaid('do not hear it')],
+    [await timesSaid('Degraded'), await timesSaid('Cut off'), await timesSaid('other nodes cannot reach it')],
     [1, 1, 0],
   );
   await page.getByTestId('cluster-trouble').getByText('pve3 is cut off.').waitFor();
@@ -387,7 +387,7 @@ test('a split is told once, and neither operations nor the ring keep the page mo
   await page.getByTestId('trouble-reasons').waitFor();
   // The ring takes its new size in the next frame.
   await view.screenshot('look/split-explained');
-  assert.equal(await timesSaid('do not hear it'), 1);
+  assert.equal(await timesSaid('other nodes cannot reach it'), 1);
   const endless = 'document.getAnimations().filter((one) => one.effect.getTiming().iterations === Infinity).length';
   assert.equal(await page.evaluate(endless), 0);
   await page.evaluate('document.getAnimations().forEach((one) => one.finish())');
@@ -419,7 +419,8 @@ test('a lab without root says so before anything is typed', async () => {
 
 test('a demo that cannot start says why, and does not seem to go on starting', async () => {
   const { page } = view;
-  const failure = 'The demo cannot run: its past day has failed: it was not seen that the cluster has formed';
+  const failure =
+    'The demo cannot run: the simulation of its history failed: timed out waiting until the cluster has formed';
   const demo = { run: 'demo-000000', links: [], tried: [], failure };
   served.show({ ...inventedSnapshot([], 0), lab: { starting: true, canCut: true, nodes: [], demo } });
   await page.evaluate("location.hash = '#/topology'");

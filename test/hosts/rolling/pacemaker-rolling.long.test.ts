@@ -79,11 +79,11 @@ describe('a rolling update under Pacemaker', { skip: whyNoHosts() }, () => {
     assert.ok((await app.api.beginRolling(id, { ...UPDATE, shutDown: ['dongle'] })).isPossible);
     await untilRunIn(app, 'the update', ({ waitsFor }) => waitsFor === 'hp1 installs its updates.');
     assert.deepEqual(await places(), ['dummy hp2', 'dongle ']);
-    await assert.rejects(app.api.removeNodes(id, [2], false), /runs a rolling update of the nodes/);
+    await assert.rejects(app.api.removeNodes(id, [2], false), /is running a rolling update of the nodes/);
     const other = await appOn(lab, join(settings, 'colleague'));
     try {
       const { obstacles } = await other.api.planRolling(await findsPacemaker(other), UPDATE);
-      assert.match(obstacles.join(' '), /leads another rolling update/);
+      assert.match(obstacles.join(' '), /is running another rolling update/);
     } finally {
       other.close();
     }

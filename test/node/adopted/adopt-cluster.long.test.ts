@@ -84,7 +84,7 @@ describe('a cluster that runs Corosync and not our agent', { skip: whyNoCorosync
   });
 
   test('a change is refused while a member cannot be reached, because every node needs the same file', async () => {
-    await assert.rejects(on.plan(withToken(3000)), /db2 and db3 are in the ring but unreachable/);
+    await assert.rejects(on.plan(withToken(3000)), /db2 and db3 are online but unreachable/);
   });
 
   test('one step adds the others with the same key, also one that only the first node reaches', async () => {

@@ -67,7 +67,7 @@ describe('"Upgrade all nodes" in the app', { skip: whyNoLab || whyNoRelease }, (
     await open(brokenAgent(lab.bundle, folder, 'pve1'));
     const { error, state } = await upgrade();
     assert.equal(state, 'failed');
-    assert.match(error ?? '', /^pve1 did not return with the new agent and has its former one again/);
+    assert.match(error ?? '', /^pve1 did not come back with the new agent and was rolled back/);
     assert.deepEqual(
       NODES.map((node) => lab.versionOn(node)),
       [former, former, former],

@@ -105,7 +105,7 @@ describe('a remote command', { skip: whyNoSudoHost }, () => {
   test('is refused with the words of a login shell that runs none', async () => {
     const opened = await openConnection(host.target('closed'), host.options());
     assert.ok(!opened.ok && opened.error.kind === 'login-refused', JSON.stringify(opened));
-    assert.match(opened.error.reason, /shell of closed at .* runs no commands. It says: This account is/);
+    assert.match(opened.error.reason, /shell of closed at .* does not run commands. Output: This account is/);
   });
 });
 

@@ -364,7 +364,7 @@ describe('an SSH connection to a real sshd', { skip: missing }, () => {
     process.kill(session, 'SIGSTOP');
     try {
       const begun = Date.now();
-      assert.match(await connection.closed, /stopped answering/);
+      assert.match(await connection.closed, /stopped responding/);
       assert.ok(Date.now() - begun < 7000, `took ${Date.now() - begun} ms`);
     } finally {
       process.kill(session, 'SIGKILL');

@@ -217,10 +217,10 @@ describe('a login with a second factor', { skip }, () => {
     const [{ newLogin, connection } = assert.fail()] = fleet.hosts();
     assert.ok(newLogin?.kind === 'needs-credentials' && connection.kind === 'connected');
     await fleet.giveSecret(id, newLogin.question, nextCode('gate'), false);
-    assert.doesNotMatch(await failure, /lets no new connection in/);
+    assert.doesNotMatch(await failure, /does not accept new connections/);
     assert.deepEqual([link.newLogin, connections], [null, 3]);
     isShut = true;
-    await assert.rejects(link.proveNewConnection(), /lets no new connection in/);
+    await assert.rejects(link.proveNewConnection(), /does not accept new connections/);
   });
 
   for (const [name, key] of Object.entries({ Ed25519: edwards, ECDSA: ecdsa })) {

@@ -116,7 +116,7 @@ describe('the SSH settings of the user', { skip: whyNot }, () => {
     configure(`IdentityAgent ${at('nowhere.sock')}`, 'IdentityFile none');
     const opened = await open('barn');
     assert.ok(!opened.ok && opened.error.kind === 'login-refused', JSON.stringify(opened));
-    assert.match(opened.error.reason, /The SSH agent at .*nowhere.sock does not answer/);
+    assert.match(opened.error.reason, /The SSH agent at .*nowhere.sock is not responding/);
   });
 
   test('the user has time to allow the use of a key', async () => {
@@ -189,7 +189,7 @@ describe('the SSH settings of the user', { skip: whyNot }, () => {
     configure('Host barn', '  ProxyCommand echo "no way to %n" >&2; exit 1');
     const opened = await open('barn');
     assert.ok(!opened.ok && opened.error.kind === 'unreachable', JSON.stringify(opened));
-    assert.match(opened.error.reason, /ProxyCommand for barn gives no connection. It says: no way to barn/);
+    assert.match(opened.error.reason, /ProxyCommand for barn failed to connect. Output: no way to barn/);
   });
 
   test('jump hosts that are entered come before a ProxyCommand, which may lead to the first of them', async () => {
@@ -243,7 +243,7 @@ describe('the SSH settings of the user', { skip: whyNot }, () => {
     configure('IdentityFile none', 'IdentityFiel x');
     const opened = await open('barn');
     assert.ok(!opened.ok && opened.error.kind === 'login-refused', JSON.stringify(opened));
-    assert.match(opened.error.reason, /ssh says: .*config: line 2: Bad configuration option: identityfiel/);
+    assert.match(opened.error.reason, /Output of ssh: .*config: line 2: Bad configuration option: identityfiel/);
   });
 
   test('the app goes on working while it reaches 100 hosts with long files', async () => {

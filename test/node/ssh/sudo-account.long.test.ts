@@ -129,7 +129,10 @@ describe('an account that may use sudo with its password', { skip: whyNoSudoHost
       // Longer than the pause after which the app tries an unreachable host again.
       await sleep(3000);
       assert.equal(failures() - before, 1);
-      assert.throws(() => link.giveSecret({ ...question, target: 'admin@elsewhere' }, 'x'), /no longer asks for this/);
+      assert.throws(
+        () => link.giveSecret({ ...question, target: 'admin@elsewhere' }, 'x'),
+        /no longer waiting for this input/,
+      );
       link.giveSecret(question, passwordOf('admin'));
       assert.equal((await settled()).kind, 'connected');
     } finally {

@@ -142,7 +142,7 @@ describe('a host without an agent', () => {
     const { view } = adopted([{ name: 'db1', facts: partly }]);
     assert.equal(view.quorum.quorate, true);
     const gap = view.findings.find(({ id, nodes }) => id === 'gaps' && nodes.join() === 'db1')?.message ?? '';
-    assert.match(gap, /statistics .*no answer in time/);
+    assert.match(gap, /statistics .*timed out/);
     assert.match(gap, /corosync-cfgtool\): the command is not installed/);
   });
 });
@@ -263,7 +263,7 @@ describe('a node of Proxmox VE', () => {
     const { view } = adopted([{ name: 'db1', facts: own }]);
     assert.deepEqual(view.members[0]?.trouble, {
       part: 'files',
-      reason: 'pve-cluster does not run: systemctl start pve-cluster.',
+      reason: 'pve-cluster is not running: systemctl start pve-cluster.',
     });
     const [first] = view.findings;
     assert.deepEqual([first?.id, first?.nodes, first?.severity], ['no-tree', ['db1'], 'error']);

@@ -75,9 +75,9 @@ describe('the members’ addresses, as a new host sees them', () => {
     ];
     const { state, detail } = reachResult('virt', output.join('\n'), expected);
     assert.equal(state, 'fail');
-    assert.match(detail, /^Nothing answers at 10\.0\.0\.1, the address of pve1\./);
-    assert.match(detail, /A host answers at 10\.0\.0\.2, the address of pve2, and refuses SSH\./);
-    assert.match(detail, /Another host answers at 10\.0\.0\.3: it does not have the SSH host key of pve3\./);
+    assert.match(detail, /^No response from 10\.0\.0\.1, the address of pve1\./);
+    assert.match(detail, /A host responds at 10\.0\.0\.2, the address of pve2, but refuses SSH\./);
+    assert.match(detail, /A different host responds at 10\.0\.0\.3: it does not have the SSH host key of pve3\./);
   });
 });
 

@@ -16,7 +16,7 @@ void test('a node of Proxmox VE is removed when a member runs the file without i
   const after = setConfigVersion(confOf(2), 5);
   for (const unread of [null, '']) assert.match(look(unread, 4) ?? '', /cannot be read on pve1/);
   assert.match(look(before, 4) ?? '', /still lists pve3/);
-  assert.match(look(after, 4) ?? '', /does not run the new corosync.conf/);
+  assert.match(look(after, 4) ?? '', /is not running the new corosync.conf/);
   assert.equal(look(after, 5), null);
   const nameless = before.replace(/ *name: pve3\n/, '').replace(/ring0_addr: \S+3\n/, 'ring0_addr: pve3\n');
   assert.match(look(nameless, 4) ?? '', /still lists pve3/);

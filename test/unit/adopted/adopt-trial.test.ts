@@ -164,12 +164,12 @@ describe('high availability', () => {
     });
     // Pacemaker 3.0.2 has renamed the options.
     const renamed = fencingOfPacemaker('resources=1\nmaintenance-mode=\nstonith-enabled=\nfencing-enabled=false\n');
-    assert.match(renamed?.sentence ?? '', /Without quorum it stops it/);
+    assert.match(renamed?.sentence ?? '', /stops it if quorum is lost/);
     const unclear = fencingOfPacemaker('resources=1\nmaintenance-mode=\nstonith-enabled=maybe\n');
-    assert.doesNotMatch(unclear?.sentence ?? '', /Without quorum it stops it/);
+    assert.doesNotMatch(unclear?.sentence ?? '', /stops it if quorum is lost/);
     const off = fencingOfPacemaker('resources=1\nmaintenance-mode=false\nstonith-enabled=false\n');
     assert.deepEqual(off?.disarm, { by: 'pacemaker', before: 'false' });
-    assert.match(off?.sentence ?? '', /Without quorum it stops it/);
+    assert.match(off?.sentence ?? '', /stops it if quorum is lost/);
   });
 });
 

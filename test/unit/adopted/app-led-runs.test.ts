@@ -48,7 +48,7 @@ test('a stored run goes on when the app is back soon', async (context) => {
   const { runs, world } = appWith(context, ledJustNow);
   await sees(() => world.actions.length > 0);
   assert.deepEqual(world.actions[0], { kind: 'migrate', node: 'pve1', vmid: 100, target: 'pve2' });
-  await assert.rejects(runs.plan('a', REQUEST), /rolling reboot of ann@pve1 has not ended/);
+  await assert.rejects(runs.plan('a', REQUEST), /rolling reboot started by ann@pve1 has not finished/);
 });
 
 test('after more than an hour it asks first, and the tray tells that once', async (context) => {
@@ -86,7 +86,10 @@ test('a record that is damaged or newer holds changes and runs off until it is r
   ] as const) {
     const { file, runs, view } = appWith(context, edit);
     assert.equal(view(), null);
-    assert.match(runs.whyHeld(CLUSTER) ?? '', /may be under way.*run\.json is damaged or of a newer app/);
+    assert.match(
+      runs.whyHeld(CLUSTER) ?? '',
+      /may be under way.*run\.json is damaged or was written by a newer version/,
+    );
     assert.equal(runs.faultOf(other) !== null, isOfAll);
     await assert.rejects(runs.plan('a', REQUEST), /may be under way/);
     assert.equal(readFileSync(file, 'utf8'), edit(readFileSync(join(STORED, 'rolling/run.json'), 'utf8')));

@@ -110,7 +110,7 @@ describe('the guests of a former node', () => {
         'mv /etc/pve/nodes/pve4/lxc/101.conf /etc/pve/nodes/pve2/lxc/101.conf',
       ],
     );
-    for (const { text } of moves(OFF)) assert.match(text, /^Make sure first that pve4 is switched off/);
+    for (const { text } of moves(OFF)) assert.match(text, /^Make sure first that pve4 is powered off/);
     assert.match(found('local guests', { ...node, ...OFF })?.text ?? '', /all disks of qemu-server\/102\.conf\./);
     assert.equal(found('folder', { ...node, ...OFF })?.how, null);
   });
@@ -125,8 +125,7 @@ describe('the guests of a former node', () => {
     assert.doesNotMatch(plain?.command ?? '100', /10[01]/);
     assert.deepEqual(
       warned.map(
-        ({ text }) =>
-          /^\S+ has (\w+), written for pve4\. On pve1 the guest may not start.*switched off/.exec(text)?.[1],
+        ({ text }) => /^\S+ has (\w+), written for pve4\. On pve1 the guest may not start.*powered off/.exec(text)?.[1],
       ),
       ['hostpci0', 'dev0'],
     );

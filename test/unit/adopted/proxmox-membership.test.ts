@@ -185,6 +185,9 @@ describe('a removal', () => {
       'storage.cfg': 'dir: scratch\n\tnodes pve30\n',
       'ceph.conf': '[mon.pve3]\n',
     });
-    assert.match(describeLeftBehind(contents, 'pve3').join(' '), /still name pve3: ha\/groups\.cfg and ceph\.conf\./);
+    assert.match(
+      describeLeftBehind(contents, 'pve3').join(' '),
+      /still refer to pve3: ha\/groups\.cfg and ceph\.conf\./,
+    );
   });
 });

@@ -98,7 +98,7 @@ describe('the volumes', () => {
   test('a local disk with a snapshot migrates only where Proxmox VE allows it', async () => {
     assert.equal(
       await ofMachine(`${LVM}\n[one]\n${LVM}`, {}, { copyDisks: ['100'] }),
-      'It has the snapshot one on the local storage lvm, which Proxmox VE cannot migrate while the machine runs. [shut-down skip-node]',
+      'It has the snapshot one on the local storage lvm, which Proxmox VE cannot migrate while the VM is running. [shut-down skip-node]',
     );
     assert.equal(await ofMachine(`${ZFS}\n[one]\n${ZFS}`, { replication: TO_PVE3 }), null);
     const mounted = (storage: string) =>
@@ -149,7 +149,7 @@ describe('the volumes', () => {
     assert.equal(await ofMachine('', { qemu, machine: 'pc-i440fx-9.2+pve1' }), null);
     assert.match(
       (await ofMachine('', { qemu, machine: 'pc-q35-10.0+pve0' })) ?? '',
-      /^It runs as a machine of QEMU 10\.0, and pve2 has QEMU 9\.2\. .*pve3 has QEMU 8\.1\. \[shut-down/,
+      /^It runs with the machine version of QEMU 10\.0, but pve2 has QEMU 9\.2\. .*pve3 has QEMU 8\.1\. \[shut-down/,
     );
   });
 
@@ -158,7 +158,7 @@ describe('the volumes', () => {
     assert.equal(plan.nodes[0]?.guests[0]?.target, 'pve3');
     assert.match(
       (await ofMachine('', { hardened: ['pve1'] })) ?? '',
-      /^It could not come home.*"AllowTcpForwarding no"/,
+      /^It could not be migrated back.*"AllowTcpForwarding no"/,
     );
     assert.equal(await ofMachine('', { hardened: ['pve1'], datacenter: 'migration: insecure\n' }), null);
   });
@@ -187,8 +187,11 @@ describe('a guest is stopped only when it would start again', () => {
 
   test('with the changes that wait for that start', async () => {
     assert.equal(await ofMachine('args: -a\n\n[PENDING]\ncores: 4\ndelete: args\n', {}, stop), null);
-    assert.match((await ofMachine('\n[PENDING]\nargs: -b\n', {}, stop)) ?? '', /A change of args waits/);
-    assert.match((await ofMachine('\n[PENDING]\nmemory: 999999\n', {}, stop)) ?? '', /999999 MiB of memory waits/);
+    assert.match((await ofMachine('\n[PENDING]\nargs: -b\n', {}, stop)) ?? '', /A pending change to args takes effect/);
+    assert.match(
+      (await ofMachine('\n[PENDING]\nmemory: 999999\n', {}, stop)) ?? '',
+      /999999 MiB of memory takes effect/,
+    );
   });
 
   test('on every node on which HA may start it', async () => {
@@ -277,7 +280,7 @@ test('may-stop knows replicas, devices of containers, and lines that it cannot c
   );
   assert.match(
     said({ guests: { 'ct:100': `${ROOT}dev0: /dev/ttyUSB0\n` } }),
-    /100 cannot be migrated\. It uses dev0 of its node\./,
+    /100 cannot be migrated\. It uses dev0 on its node\./,
   );
   assert.match(said({ guests: { 'vm:100': 'args: -a\n' } }), /100 has args in its configuration, which may not work/);
 });

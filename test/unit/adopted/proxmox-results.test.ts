@@ -144,7 +144,7 @@ test('HA in maintenance mode leaves its nodes alone, and a frozen guest is as th
 test('what a node without power reported last is shown as old', () => {
   const state = stateAt('power-off', 0, { silent: ['pve3'] });
   assert.equal(labels(state), 'online, online, offline, Unknown');
-  assert.equal(stateOf(guestIn(state)).words, 'pve3 does not answer. Last known: running.');
+  assert.equal(stateOf(guestIn(state)).words, 'pve3 is not responding. Last known: running.');
   assert.equal(guestIn(state).cpu, null);
   assert.equal(labels(stateAt('power-off', 3)), 'online, online, offline, Failed');
 });
@@ -166,7 +166,7 @@ test('standby has begun when the guests run elsewhere, and names one that must s
   );
   assert.match(
     course(statesOf('maintenance-strict'), proxmoxBegins('pve2')),
-    /pve2 still runs vm:100: HA has no other/,
+    /pve2 still runs vm:100: the HA rules allow no other/,
   );
 });
 
@@ -181,7 +181,7 @@ test('a lock, a device and a rule keep a guest from being offered for a migratio
   assert.deepEqual(limits(100, free), { unmovable: null, barred: ['pve2'], canRestart: true });
   assert.equal(limits(100, '', 'backup').unmovable, 'It is locked: backup.');
   const { canRestart, unmovable } = limits(100, 'usb0: host=046d:c52b\nhostpci0: mapping=gpu\n');
-  assert.deepEqual([canRestart, unmovable], [false, 'It uses usb0, hostpci0 of its node.']);
+  assert.deepEqual([canRestart, unmovable], [false, 'It uses usb0, hostpci0 on its node.']);
   const tied = stateAt('maintenance-strict', 0);
   assert.equal(limitsOf(tied, guestIn(tied), new Map(), ['pve1', 'pve3']).canRestart, false);
   const guests = [

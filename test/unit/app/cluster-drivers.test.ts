@@ -94,7 +94,7 @@ test('a cluster without leftovers or guests answers with empty lists', async () 
   assert.deepEqual(await api.leftovers('prod'), []);
   const { guests, missing } = await api.guests('prod');
   assert.deepEqual(guests, []);
-  assert.match(missing.join(), /only the guests of Proxmox VE/);
+  assert.match(missing.join(), /guests only on Proxmox VE/);
 });
 
 test('an agent answers the calls in its greeting, or else those of its release', () => {

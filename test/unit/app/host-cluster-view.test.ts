@@ -185,7 +185,7 @@ describe('the picture of a cluster', () => {
     const told = view({ ...alone, report: { ...alone.report, trouble } }, majority);
     assert.equal(told.members[0]?.down?.why, trouble.reason);
     assert.equal(told.members[0].trouble, null);
-    assert.equal(view(alone, majority).members[0]?.down?.why, 'SSH answers, and the other nodes do not hear it');
+    assert.equal(view(alone, majority).members[0]?.down?.why, 'SSH works, but the other nodes cannot reach it');
   });
   test('with nobody reachable the last picture stays, marked as such', () => {
     const seen = view(witness({ local: 1 }, false));
@@ -354,7 +354,7 @@ describe('a cluster with a node that is cut off', () => {
     const lost = (reason: string) =>
       view(...majority(), telling(alone, { trouble: { part: 'ring', reason, sinceMs: 1 } })).members[2];
     const mistaken = lost('no answer comes from pve1, pve2: they are off, or the network between is down');
-    assert.equal(mistaken?.down?.why, 'SSH answers, and the other nodes do not hear it');
+    assert.equal(mistaken?.down?.why, 'SSH works, but the other nodes cannot reach it');
     assert.equal(mistaken.findings, undefined);
     assert.equal(
       lost('the cluster key on this node differs from the one on pve1')?.down?.why,

@@ -22,7 +22,7 @@ describe('what a page may ask', () => {
     ['an address that ssh would take for an option', { address: '-oProxyCommand=x' }, /dash/],
     ['no address', { address: '' }, /missing/],
     ['port 0', { port: 0 }, /at least 1/],
-    ['a port in words', { port: '22' }, /number/],
+    ['a port in words', { port: '22' }, /must be a number/],
     ['a user name with a semicolon', { user: 'root;reboot' }, /user name/],
   ] as const) {
     test(`${what} is refused in words`, () => {
@@ -36,8 +36,8 @@ describe('what a page may ask', () => {
     assert.deepEqual(checkedArguments('readFile', ['h', 'nodes/pve1/..x']), ['h', 'nodes/pve1/..x']);
   });
   test('corosync.conf is not changed like other files', () => {
-    assert.throws(() => checkedArguments('writeFile', ['h', 'corosync.conf', '', null]), /its own page/);
-    assert.throws(() => checkedArguments('renameFile', ['h', 'a', 'corosync.conf']), /its own page/);
+    assert.throws(() => checkedArguments('writeFile', ['h', 'corosync.conf', '', null]), /under Configuration/);
+    assert.throws(() => checkedArguments('renameFile', ['h', 'a', 'corosync.conf']), /under Configuration/);
     assert.throws(() => checkedArguments('writeFile', ['h', 'a', 'A'.repeat(1_500_000), null]), /1 MiB/);
   });
   test('a node with a strange name can get a better one, and no node gets a strange one', () => {
@@ -45,12 +45,12 @@ describe('what a page may ask', () => {
       checkedArguments('changeLive', ['c', { kind: 'rename-node', from, to }]);
     for (const name of ['x$(touch /tmp/y)', 'büro', 'node_1', 'a b']) {
       assert.doesNotThrow(rename(name, 'pve1'));
-      assert.throws(rename('pve1', name), /name of a node/);
+      assert.throws(rename('pve1', name), /valid node name/);
     }
     assert.throws(rename('a\nb', 'pve1'), /control character/);
   });
   test('lab nodes are named as nodes are', () => {
-    assert.throws(() => checkedArguments('labKill', ['--all']), /name of a node/);
+    assert.throws(() => checkedArguments('labKill', ['--all']), /valid node name/);
     assert.throws(() => checkedArguments('labCut', [[]]), /at least one/);
   });
   test('no input of any kind reaches the app unchecked, and none throws anything but an Error', async () => {

@@ -27,7 +27,7 @@ for (const [name, hash, { privateKey, publicKey }] of [
 
 test('a key that cannot be used says why, and asks for no passphrase', () => {
   const other = generateKeyPairSync('x25519').privateKey.export({ type: 'pkcs8', format: 'pem' });
-  assert.equal(reasonOf(other), 'SSH has no keys of the type x25519');
+  assert.equal(reasonOf(other), 'SSH does not support the key type x25519');
   assert.doesNotMatch(reasonOf('-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n'), /passphrase/);
   // The first lines of a file of PuTTY 0.75 and later, by appendix C of its manual.
   assert.match(reasonOf('PuTTY-User-Key-File-3: ssh-ed25519\nEncryption: none\n'), /Export OpenSSH key/);

@@ -59,8 +59,8 @@ test('only the entries of that host are replaced, and the previous file is kept'
 
 test('a key that the user has not seen changes nothing, and neither does a revoked one', async () => {
   const changed = await refusedLogin([knownHostsLine(HOST, OLD)]);
-  assert.throws(() => changed.replace(OTHER), /another key/);
-  assert.throws(changed.approve, /another key/, 'the approval of a first key replaces none');
+  assert.throws(() => changed.replace(OTHER), /host key has changed/);
+  assert.throws(changed.approve, /host key has changed/, 'the approval of a first key replaces none');
   assert.equal(await changed.judge(OLD), 'known');
 
   const revoked = await refusedLogin([], [knownHostsLine(HOST, OLD), `@revoked ${knownHostsLine(HOST, NEW)}`]);

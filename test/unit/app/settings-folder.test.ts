@@ -101,7 +101,7 @@ test('a file that cannot be used is named and kept, on either side, and the rest
   const one = mac();
   cpSync(RELEASED, one.ofBrowser, { recursive: true });
   writeFileSync(join(one.ofBrowser, 'hosts.json'), '{"version":99}');
-  assert.match(one.open().warnings.join(), /hosts\.json is not taken over into .*: it has format 99/);
+  assert.match(one.open().warnings.join(), /hosts\.json could not be migrated to .*: it has format 99/);
   assert.equal(text(one.ofBrowser, 'hosts.json'), '{"version":99}');
   assert.equal(text(one.ofWindow, 'known_hosts'), text(RELEASED, 'known_hosts'));
 

@@ -7,9 +7,9 @@ const said = (code: string, platform: NodeJS.Platform = 'linux'): string =>
   describeError(Object.assign(new Error(code), { code }), { address: '10.0.0.9', port: 22 }, platform);
 
 test('an address that no host has, a host without SSH and a missing route are told apart', () => {
-  assert.match(said('EHOSTUNREACH'), /^Nothing answers at 10\.0\.0\.9 port 22\. Check the address/);
-  assert.match(said('ETIMEDOUT'), /^Nothing answers at 10\.0\.0\.9 port 22\./);
-  assert.match(said('ECONNREFUSED'), /^A host answers at 10\.0\.0\.9 port 22, but not with SSH: connection refused/);
+  assert.match(said('EHOSTUNREACH'), /^No response from 10\.0\.0\.9 port 22\. Check the address/);
+  assert.match(said('ETIMEDOUT'), /^No response from 10\.0\.0\.9 port 22\./);
+  assert.match(said('ECONNREFUSED'), /^Cannot connect to 10\.0\.0\.9 port 22: connection refused/);
   assert.match(said('ENETUNREACH'), /no route to that network/);
 });
 

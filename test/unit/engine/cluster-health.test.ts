@@ -141,7 +141,7 @@ describe('why a node is down', () => {
     const unreachable = { kind: 'unreachable', reason: 'no route', sinceMs: 900 } as const;
     assert.deepEqual(whyDown({ left, connection: unreachable, ...unknown }), {
       sinceMs: 500,
-      why: 'no answer to SSH',
+      why: 'SSH is not responding',
       ssh: false,
     });
     assert.equal(whyDown({ left, connection: { ...unreachable, refused: true }, ...unknown }).why, 'SSH refused');

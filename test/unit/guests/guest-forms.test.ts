@@ -73,7 +73,7 @@ test('the page adds quorum, linked clones, HA and the age of the agent', () => {
   const guests = [inventedGuest(900, { isTemplate: true }), inventedGuest(101, { node: 'pve2', linkedTo: [900] })];
   assert.match(
     mergeGuests([{ ok: true, guests }]).guests[1]?.obstacles?.['destroy'] ?? '',
-    /Linked clones need its disks: 101/,
+    /Linked clones depend on its disks: 101/,
   );
   const inHa = { ...guest, isInHa: true };
   const failures = [{ node: 'pve2', operation: 'start', reason: 'no disk', atMs: 1 }];

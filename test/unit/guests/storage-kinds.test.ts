@@ -70,7 +70,7 @@ test('an unknown kind gets the careful answers', () => {
     );
   for (const storage of ['san', 'odd']) {
     assert.deepEqual(ownStoragesIn(guestOn(storage), 'vm', FILE), [storage]);
-    assert.match(whyStays(storage) ?? '', /copies no volume from a storage of the type/);
+    assert.match(whyStays(storage) ?? '', /cannot copy volumes from a storage of type/);
   }
   assert.deepEqual([whyStays('tank'), whyStays('ceph')], [null, null]);
   const servers = storages.filter(({ id }) => id === 'san').flatMap(storageServers);

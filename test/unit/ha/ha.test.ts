@@ -238,8 +238,8 @@ void test('a device that would fence another machine is refused', () => {
     const verdict = judgeDevice(one, NODES);
     return verdict.ok ? 'accepted' : verdict.error;
   };
-  assert.match(refused(device('pve1', { power: 'off' })), /pve1 is off, and it runs/);
-  assert.match(refused(device('pve1', { power: null, trouble: 'timeout' })), /does not answer: timeout/);
+  assert.match(refused(device('pve1', { power: 'off' })), /pve1 as off although it is running/);
+  assert.match(refused(device('pve1', { power: null, trouble: 'timeout' })), /is not responding: timeout/);
   assert.match(refused(device('pve1', { plug: '2', plugs })), /names pve2/);
   assert.match(refused(device('pve1', { plug: '9', plugs })), /has no "9"/);
   assert.match(refused(device('pve1', {}, { ownController: '10.0.0.2' })), /not the management controller of pve1/);

@@ -85,9 +85,9 @@ void test('fencing events are told, the newest first', () => {
 void test('a text that is no XML is refused with a sentence', () => {
   assert.throws(
     () => readConfiguration('Connection refused'),
-    /Pacemaker's configuration is no XML: Connection refused/,
+    /Pacemaker's configuration is not valid XML: Connection refused/,
   );
-  assert.throws(() => readConfiguration('<cib><configuration>'), /is no XML/);
+  assert.throws(() => readConfiguration('<cib><configuration>'), /is not valid XML/);
 });
 
 void test('a watchdog counts only where every part of it is set', () => {

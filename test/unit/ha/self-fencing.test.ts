@@ -179,7 +179,7 @@ void test('on an adopted cluster sbd is never offered for disarming, and a new n
     whyNoNewcomer({ name: 'n', sbd: own, startsPacemaker: true }, { keeper: 'administrator', conf, waitS });
   assert.equal(unfit(null, THREE, 0), null);
   assert.equal(unfit(idle, THREE, 10), null);
-  for (const waitS of [10, -1]) assert.match(unfit(null, THREE, waitS) ?? '', /would end on n without sbd/);
+  for (const waitS of [10, -1]) assert.match(unfit(null, THREE, waitS) ?? '', /would exit on n without sbd/);
   assert.match(unfit({ ...idle, timeoutS: 15 }, THREE, 10) ?? '', /waits only 10 s/);
   assert.match(unfit(idle, WITNESSED, 70) ?? '', /Set it to 35/);
 });
@@ -191,7 +191,7 @@ void test('on our own cluster a new node needs sbd only if Pacemaker would start
   assert.equal(unfit(sbd({ runs: false, timeoutS: 14 }), true), null);
   assert.match(
     unfit(sbd({ runs: false, isEnabled: false }), true) ?? '',
-    /disable --now pacemaker.*The join gives it sbd/,
+    /disable --now pacemaker.*The join sets up sbd/,
   );
   assert.match(unfit(sbd({ runs: false }), false, WITNESSED) ?? '', /Set it to 35/);
 });

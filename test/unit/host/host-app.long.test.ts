@@ -395,7 +395,7 @@ describe('the host, with nodes that it reaches over SSH', () => {
     );
     const log = await page.call('eventLog');
     assert.ok(log.some(({ hostName, message }) => hostName === 'pve1' && message.startsWith('Connection lost.')));
-    assert.ok(log.some(({ hostName, message }) => hostName === 'pve1' && message === 'Connected again.'));
+    assert.ok(log.some(({ hostName, message }) => hostName === 'pve1' && message === 'Reconnected.'));
     assert.equal(log.filter(({ message }) => message === 'pve1 started').length, 1);
   });
 
@@ -431,7 +431,7 @@ describe('the host, with nodes that it reaches over SSH', () => {
       const state = hosts.find((one) => one.id === id)?.connection;
       return state?.kind === 'unknown-key' ? state : null;
     });
-    await assert.rejects(page.call('approveKey', id, `SHA256:${'A'.repeat(43)}`), /another key/);
+    await assert.rejects(page.call('approveKey', id, `SHA256:${'A'.repeat(43)}`), /host key has changed/);
     await page.call('approveKey', id, shown.fingerprint);
     await page.until('a connection', ({ hosts }) =>
       hosts.some((one) => one.id === id && one.connection.kind === 'connected' && one.agent.kind === 'running'),
@@ -463,7 +463,7 @@ describe('the host, with nodes that it reaches over SSH', () => {
     writeFileSync(join(bundle, 'manifest.json'), JSON.stringify(damaged));
     const { operation } = await page.call('installAgent', 'lab-pve1');
     const failed = await page.operation(operation);
-    assert.match(failed.error ?? '', /arrived damaged/);
+    assert.match(failed.error ?? '', /upload is corrupted/);
     assert.ok(!existsSync(join(node('pve1').root, 'var/lib/ringmaster/agents/0.0.1-test')));
     writeFileSync(join(bundle, 'manifest.json'), JSON.stringify(manifest));
   });

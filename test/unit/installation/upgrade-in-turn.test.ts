@@ -74,7 +74,7 @@ test('the dependents are asked first, on a node that knows the question, and one
   await Promise.all([old.run(), willing.run(), assert.rejects(refusing.run(), /HA cannot follow/)]);
   const first = ({ steps: [step] }: Cluster): string =>
     `${step?.id} ${step?.state} on ${step?.where}: ${step?.output.join()}`;
-  assert.match(first(old), /^dependents skipped on c: The present agents are too old/);
+  assert.match(first(old), /^dependents skipped on c: The installed agents are too old/);
   assert.equal(first(willing), 'dependents done on b: warning: HA: It restarts.');
   assert.deepEqual([first(refusing), refusing.log], ['dependents failed on c: HA cannot follow.', []]);
 });
@@ -92,7 +92,7 @@ test('every node is upgraded, one after the other, and one that has the version 
 
 test('a node that does not return gets its former version, and those after it are not upgraded', async () => {
   const cluster = new Cluster(['a', 'b', 'c'], ['b']);
-  await assert.rejects(cluster.run(), /b did not return with the new agent and has its former one again, old\./);
+  await assert.rejects(cluster.run(), /b did not come back with the new agent and was rolled back to old\./);
   assert.deepEqual(cluster.log, ['a new', 'b new', 'b old']);
 });
 

@@ -311,8 +311,8 @@ test('the simulation of Pacemaker tells what moves and what stops', () => {
   for (const version of ['2.1.5', '3.0.0']) {
     const printed = readFileSync(new URL(`../../fixtures/crm-simulate-${version}.txt`, import.meta.url), 'utf8');
     assert.deepEqual(readForecast(printed), { moves: [{ resource: 'vm-101', to: 'pve2' }], stops: ['pinned'] });
-    assert.match(String(readForecast(printed.replace(/\f.*/s, '\ffailed\n'))), /could not tell/);
+    assert.match(String(readForecast(printed.replace(/\f.*/s, '\ffailed\n'))), /could not predict/);
   }
   assert.equal(readForecast(''), null);
-  assert.match(String(readForecast('crm_simulate: CIB query failed\n')), /could not tell/);
+  assert.match(String(readForecast('crm_simulate: CIB query failed\n')), /could not predict/);
 });

@@ -48,7 +48,7 @@ test('each part of a divided cluster has its votes, its quorum, and what still w
         nodeIds: [4, 5],
         votes: 2,
         quorate: false,
-        between: 'SSH answers, and the other nodes do not hear it on UDP port 5405',
+        between: 'SSH works, but the other nodes cannot reach it on UDP port 5405',
       },
     ],
   );

@@ -33,9 +33,7 @@ async function askOtherTrials({ nodes }: Pick<Survey, 'nodes'>): Promise<string[
   const answers = await Promise.all(running.map(({ host }) => host.shell(OTHER_TRIAL_CHECK, ASK_MS)));
   return running.flatMap(({ name }, at) =>
     answers[at]?.endsWith('left') === true
-      ? [
-          `${name} has an earlier trial without a rollback timer. Apply starts that timer again, and refuses this change.`,
-        ]
+      ? [`${name} has an earlier trial without a rollback timer. Applying restarts that timer and rejects this change.`]
       : [],
   );
 }
@@ -116,7 +114,7 @@ export async function applyAdopted(
   // The link test only warns, and the user has seen its result in the plan.
   const { survey, plan, fencing } = await planAdoptedConf(fleet, history, clusterId, request, { testsLinks: false });
   if (plan.method !== request.method)
-    throw new Error('The change now needs another method than planned. Review the plan again.');
+    throw new Error('The change now needs a different apply method than planned. Review the plan again.');
   if (digestOf(survey.present) !== plan.baseDigest) throw new Error('corosync.conf has changed since it was planned.');
   const renumbered = whyNotAnnounced(plan, request.version);
   if (renumbered !== null) throw new Error(renumbered);

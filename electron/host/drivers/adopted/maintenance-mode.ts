@@ -13,7 +13,7 @@ export interface HaAnswer {
 
 const PAUSE_MS = 150_000;
 
-export const NO_HA_RUNS = 'High availability runs on no node that can be reached.';
+export const NO_HA_RUNS = 'High availability is not running on any reachable node.';
 
 /** `ask` resolves to null where no HA runs. */
 export async function pauseHa(by: HaView['by'], ask: () => Promise<HaAnswer | null>, isPaused: boolean): Promise<void> {
@@ -39,5 +39,6 @@ export function maintenanceModeProgress(
   return isPaused || isNodeDisarmed ? queued('HA is still in maintenance mode.') : SEEN;
 }
 
-export const HA_QUEUED = 'Queued: HA has not taken up the request yet.';
-export const HA_IN_MAINTENANCE_MODE = 'HA is in maintenance mode, and would not carry this out. End that mode first.';
+export const HA_QUEUED = 'Queued: HA has not processed the request yet.';
+export const HA_IN_MAINTENANCE_MODE =
+  'HA is in maintenance mode and would not carry out this request. End maintenance mode first.';

@@ -101,7 +101,7 @@ export function chooseLinkAddresses(
             : `${wanted} is not an unused, permanent address of ${host.name}. Configure it there, or choose another one.`,
         );
       if (!peers.some((peer) => familyOf(peer) === familyOf(own.address)))
-        return err(`${wanted} has another IP version than the addresses of the members on link ${link}.`);
+        return err(`${wanted} uses a different IP version than the member addresses on link ${link}.`);
       chosen.push({ link, numeric: own.address, address: isName(wanted) ? wanted : own.address });
       continue;
     }

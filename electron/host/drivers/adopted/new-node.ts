@@ -150,7 +150,7 @@ async function findSources(host: TrialHost, peers: readonly string[]): Promise<M
 const failed = (id: string, title: string, detail: string): Check => ({ id, title, state: 'fail', detail });
 
 function checkName(name: string, others: readonly Pick<ConfNode, 'name'>[]): Check[] {
-  const title = 'Its host name can be a node name';
+  const title = 'Its host name is a valid node name';
   const valid = checkPlainName(name);
   if (!valid.ok) return [failed('node-name', title, `${valid.error}.`)];
   return others.some((other) => other.name?.toLowerCase() === name.toLowerCase())
@@ -167,7 +167,7 @@ function checkResolution(name: string, unresolved: readonly string[]): Check[] {
 function membersCheck(survey: Survey, why: string | null): Check {
   const check = { id: 'members', title: `${survey.view.name} can be changed` };
   return why === null
-    ? { ...check, state: 'pass', detail: `${survey.nodes.length} nodes answer; the cluster is quorate.` }
+    ? { ...check, state: 'pass', detail: `${survey.nodes.length} nodes are responding; the cluster is quorate.` }
     : { ...check, state: 'fail', detail: why };
 }
 
@@ -188,7 +188,7 @@ function corosyncCheck({ nodes, manager }: Survey, facts: AdoptedFacts | null, n
   }
   return facts.versions.corosync !== null && facts.versions.corosync === here?.versions.corosync
     ? { ...check, state: 'pass', detail: `Corosync ${facts.versions.corosync}, as in the cluster.` }
-    : { ...check, state: 'warn', detail: `Corosync ${versions}: bring both to the same version soon.` };
+    : { ...check, state: 'warn', detail: `Corosync ${versions}: upgrade to matching versions soon.` };
 }
 
 function freeCheck(facts: AdoptedFacts | null, name: string): Check {
@@ -199,5 +199,5 @@ function freeCheck(facts: AdoptedFacts | null, name: string): Check {
         state: 'fail',
         detail: `${name} has the corosync.conf of another cluster. Remove it from that cluster first.`,
       }
-    : { ...check, state: 'pass', detail: 'It has no corosync.conf of a cluster.' };
+    : { ...check, state: 'pass', detail: 'It has no cluster configuration (corosync.conf).' };
 }

@@ -64,7 +64,7 @@ async function findOpenTrial({ fleet, history }: Context, clusterId: string): Pr
 
 async function requireOpenTrial(context: Context, clusterId: string): Promise<OpenTrial> {
   const trial = await findOpenTrial(context, clusterId);
-  if (trial === null) throw new Error('No file is on trial: it has been confirmed or rolled back already.');
+  if (trial === null) throw new Error('No file is on trial: it has already been confirmed or rolled back.');
   return trial;
 }
 
@@ -146,7 +146,7 @@ export async function confirmAdopted(
 /** HA of Proxmox VE needs some rounds of 10 s. Milliseconds. */
 const ARMED_MS = 60_000;
 
-const HA_NOT_ARMED_YET = 'HA is not armed again yet. The nodes go on trying: look at High availability.';
+const HA_NOT_ARMED_YET = 'HA has not been re-armed yet. The nodes keep retrying: check the High availability page.';
 
 /** The rollback timers arm HA when the trial is over. Resolves to a sentence that says whether that was seen. */
 const untilArmed = (survey: Survey): Promise<string> =>

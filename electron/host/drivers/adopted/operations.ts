@@ -54,7 +54,7 @@ export const expectVotesThrough =
     await node.host.shell(`limited 10 ${command} ${votes} 2>&1`, 20_000);
     await until(5_000, async () => {
       const expected = (await node.link.inspect())?.quorum?.votes?.expected;
-      if (expected === undefined) return `${node.name} does not answer`;
+      if (expected === undefined) return `${node.name} is not responding`;
       return expected === votes
         ? null
         : `Corosync on ${node.name} expects ${expected} ${expected === 1 ? 'vote' : 'votes'}.`;

@@ -79,13 +79,13 @@ export function planAdopted(
   ];
   const [oldName, newName] = [running, text].map((conf) => model(parse(conf)).totem.clusterName);
   if (proxmox && oldName !== newName)
-    warnings.push('The manual of Proxmox VE says that the name of a cluster cannot be changed later.');
+    warnings.push('According to the Proxmox VE documentation, a cluster cannot be renamed after it is created.');
   const nodesOf = planned.value.nodes.map((node) =>
     node.state === 'absent' && manager !== 'proxmox'
       ? {
           ...node,
           effect:
-            'is not in the ring and keeps its old file. When it is on again, choose "Repair…", or copy the new file there before Corosync starts.',
+            'is offline and keeps its old file. When it is back up, choose "Repair…", or copy the new file there before Corosync starts.',
         }
       : node,
   );
@@ -98,7 +98,7 @@ function describeFileOnDisk({ nodes, present, status }: PlanSurvey, facts: Reado
   const keys = drift.length > NAMED_KEYS ? [...drift.slice(0, NAMED_KEYS), `${drift.length - NAMED_KEYS} more`] : drift;
   const waiting = waitingEdits(present, status.members, facts).nodes;
   return [
-    `corosync.conf on disk differs from the configuration that Corosync runs${keys.length === 0 ? '' : `, in ${listed(keys)}`}.`,
+    `corosync.conf on disk differs from the configuration that Corosync is running${keys.length === 0 ? '' : `, in ${listed(keys)}`}.`,
     ...(waiting.length === 0 ? [] : [`An earlier edit waits for a restart of Corosync on ${listed(waiting)}.`]),
     'This plan compares with the running configuration, and a rollback restores that. The file on disk is kept as corosync.conf.bak.',
   ].join(' ');
@@ -151,7 +151,7 @@ function nodeFacts({ nodeId, name, facts }: PlanSurvey['nodes'][number], digest:
 function ofManager(manager: AdoptedManager, { method }: ApplyPlan, nodes: PlanSurvey['nodes']): string[] {
   if (manager === 'proxmox') {
     return [
-      'A rollback goes through /etc/pve, which needs quorum. If the new file costs the quorum, each node returns to the old settings from its local file, and /etc/pve gets them afterwards.',
+      'A rollback goes through /etc/pve, which needs quorum. If the new file causes loss of quorum, each node returns to the old settings from its local file, and /etc/pve is updated afterwards.',
     ];
   }
   if (method === 'reload' || !nodes.some(({ facts }) => facts.running.pacemaker)) return [];

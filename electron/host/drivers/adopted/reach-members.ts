@@ -83,20 +83,20 @@ async function reachCheck(cluster: string, host: TrialHost, expected: readonly E
 }
 
 const nobodyAt = (address: string, name = ''): string =>
-  `Nothing answers at ${address}${name === '' ? '' : `, the address of ${name}`}.`;
+  `No response from ${address}${name === '' ? '' : `, the address of ${name}`}.`;
 
 const otherHostAt = (address: string, name: string): string =>
-  `Another host answers at ${address}: it does not have the SSH host key of ${name}. Correct the address, or the host that uses it too.`;
+  `A different host responds at ${address}: it does not have the SSH host key of ${name}. Correct the address, or the host that uses it too.`;
 
 const refusesSsh = (address: string, name = ''): string =>
-  `A host answers at ${address}${name === '' ? '' : `, the address of ${name},`} and refuses SSH.`;
+  `A host responds at ${address}${name === '' ? '' : `, the address of ${name},`} but refuses SSH.`;
 
 export function reachResult(cluster: string, output: string, expected: readonly Expected[]): Check {
   const check = { id: 'network', title: 'It reaches the members' };
   const sentences = { expected: null, refused: refusesSsh, other: otherHostAt, nobody: nobodyAt };
   const found = expected.map((one) => ({ ...one, answering: whoAnswers(output, one) }));
   const faults = found.flatMap(({ address, answering, name }) => sentences[answering]?.(address, name) ?? []);
-  if (faults.length === 0) return { ...check, state: 'pass', detail: `Every address of ${cluster} answers.` };
+  if (faults.length === 0) return { ...check, state: 'pass', detail: `Every address of ${cluster} is reachable.` };
   const isWrong = found.some(({ answering }) => answering === 'other');
   return { ...check, state: isWrong ? 'fail' : 'warn', detail: faults.join(' ') };
 }

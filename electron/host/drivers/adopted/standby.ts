@@ -33,8 +33,8 @@ export const standbyThrough =
     const { hostId, name } = node;
     const plan = {
       kind: 'keep-running',
-      title: begins ? `Put ${name} in standby` : `End the standby of ${name}`,
-      result: begins ? `HA runs nothing on ${name} any more.` : `HA no longer keeps resources away from ${name}.`,
+      title: begins ? `Put ${name} in standby` : `Take ${name} out of standby`,
+      result: begins ? `HA no longer runs anything on ${name}.` : `HA no longer keeps resources away from ${name}.`,
       cancellable: false,
       locks: [],
       clusterId,
@@ -78,7 +78,7 @@ export async function requestOnAnyNode({ nodes }: Survey, node: StandbyNode, scr
       throw new Error(
         `Pacemaker has no other node for what ${node.name} runs, and would stop it. Bring another node back first, or put ${node.name} in standby with Pacemaker's own tools.`,
       );
-    if (last === SILENT) reasons.push(`Pacemaker does not answer on ${name}.`);
+    if (last === SILENT) reasons.push(`Pacemaker is not responding on ${name}.`);
     else if (lines !== undefined && last !== ABSENT) return lines;
   }
   if (reasons.length > 0) throw new Error(reasons.join(' '));
@@ -86,7 +86,7 @@ export async function requestOnAnyNode({ nodes }: Survey, node: StandbyNode, scr
 }
 
 export const haMigratesAway = (names: readonly string[], node: string): string =>
-  `HA migrates ${names.join(', ')} away from ${node}.`;
+  `HA is migrating ${names.join(', ')} away from ${node}.`;
 
 export const haLeftOn = (names: readonly string[], node: string): string =>
   `HA has not migrated ${names.join(', ')} away from ${node}.`;

@@ -98,13 +98,13 @@ export const absentOf = ({ status }: Pick<Survey, 'status'>): { nodeId: number; 
 export const NO_QUORUM_FOR_TREE = `The cluster has no quorum, so /etc/pve is read-only. ${describeQuorumRecovery(true)}`;
 
 const unreachableInRing = (names: readonly string[]): string =>
-  `${listed(names)} ${isOrAre(names)} in the ring but unreachable from here. Add every node as a host first: each needs the same file.`;
+  `${listed(names)} ${isOrAre(names)} online but unreachable from here. Add every node as a host first: each needs the same file.`;
 
 export const treeNotMounted = (name: string): string =>
-  `/etc/pve is not mounted on ${name}: pve-cluster does not run. No guest can be started or changed there.`;
+  `/etc/pve is not mounted on ${name}: pve-cluster is not running. No guest can be started or changed there.`;
 
 export const START_PVE_CLUSTER =
-  'Look at "journalctl -b -u pve-cluster" there, then start it: systemctl start pve-cluster.';
+  'Check "journalctl -b -u pve-cluster" there, then start it: systemctl start pve-cluster.';
 
 /** Why this cluster cannot be changed from here; null when it can. */
 export function whyNotChanged({ nodes, status, manager }: Survey): string | null {
@@ -115,8 +115,8 @@ export function whyNotChanged({ nodes, status, manager }: Survey): string | null
     return `${lacking.name} lacks ${lacking.facts.toolsMissing.join(', ')}, which a trial needs there.`;
   }
   const slow = nodes.find(({ facts }) => facts.isRunningUnknown === true);
-  if (slow !== undefined) return `${slow.name} does not answer.`;
-  if (status.state.kind === 'down') return `Corosync does not answer: ${status.state.reason}. ${USE_REPAIR}`;
+  if (slow !== undefined) return `${slow.name} is not responding.`;
+  if (status.state.kind === 'down') return `Corosync is not responding: ${status.state.reason}. ${USE_REPAIR}`;
   const withoutTree = nodes.find(({ facts }) => lacksTree(facts));
   if (withoutTree !== undefined) return `${treeNotMounted(withoutTree.name)} ${START_PVE_CLUSTER}`;
   if (manager === 'proxmox' && !status.quorum.quorate) {

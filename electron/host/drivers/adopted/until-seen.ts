@@ -33,7 +33,7 @@ export interface Clock {
 const REAL_TIME: Clock = { now: () => performance.now(), sleep };
 
 const resultNotSeen = (state: string, seconds: number): string =>
-  `No result after ${seconds < 120 ? `${seconds} s` : `${seconds / 60} minutes`}. ${state} It may still come.`;
+  `No result after ${seconds < 120 ? `${seconds} s` : `${seconds / 60} minutes`}. ${state} The request may still complete.`;
 
 /** Rejects with the reason why the result did not come. A `look` that rejects is tried again. */
 export async function untilSeen(

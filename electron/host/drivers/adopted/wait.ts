@@ -18,7 +18,7 @@ export async function firstMissing<Node extends Pick<SurveyedNode, 'link' | 'nam
     nodes.map(async (node) => {
       const facts = await node.link.inspect();
       const status = facts === null ? null : asReport(facts).engine;
-      return facts === null || status === null ? `${node.name} does not answer` : missing(node, facts, status);
+      return facts === null || status === null ? `${node.name} is not responding` : missing(node, facts, status);
     }),
   );
   return found.find((words) => words !== null) ?? null;

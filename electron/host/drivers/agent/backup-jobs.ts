@@ -29,7 +29,9 @@ export const backupJobs: Answers<'backupJobs'> = async ({ fleet }, id) =>
 export const changeBackupJob: Answers<'changeBackupJob'> = async ({ fleet }, id, change) => {
   const older = hostsOf(fleet, id).find(({ client }) => client?.can('changeGuest') === false);
   if (older !== undefined && change.options !== null)
-    throw new Error(`The agent on ${older.entry.name} is too old to run backup jobs. Nothing was changed. Upgrade it.`);
+    throw new Error(
+      `The agent on ${older.entry.name} is too old to run backup jobs. Nothing was changed. Upgrade the agent.`,
+    );
   const agent = agentOf(fleet, id);
   const storages = (await fileOf(agent, 'storage.cfg'))?.toString('utf8') ?? '';
   // Somebody may change another job at this moment.
@@ -41,7 +43,7 @@ export const changeBackupJob: Answers<'changeBackupJob'> = async ({ fleet }, id,
     if (outcome.kind === 'done') return;
     if (outcome.kind === 'refused')
       throw new Error(
-        `The cluster refuses to write ${JOBS} (${outcome.errno}). It needs quorum, and room in /etc/pve.`,
+        `The cluster could not write ${JOBS} (${outcome.errno}). It needs quorum, and free space in /etc/pve.`,
       );
     file = outcome.contents === null ? null : Buffer.from(outcome.contents, 'base64');
   }

@@ -19,7 +19,7 @@ export function moveEngine(context: DriverContext, clusterId: string, to: Engine
   return operations.start(
     {
       kind: 'move-engine',
-      title: `Move ${cluster.name} to ${ENGINE_NAMES[to]}`,
+      title: `Switch ${cluster.name} to ${ENGINE_NAMES[to]}`,
       result: `${cluster.name} runs on ${ENGINE_NAMES[to]}.`,
       cancellable: true,
       locks: [clusterId],
@@ -51,7 +51,7 @@ export function restartEngine({ fleet, operations }: DriverContext, clusterId: s
     {
       kind: 'restart-engine',
       title,
-      result: `${member.name} is in the ring again.`,
+      result: `${member.name} is back online.`,
       cancellable: false,
       locks: [clusterId],
     },

@@ -15,7 +15,7 @@ export const forTheWindow = (checks: HaPlan['checks']): HaPlan['checks'] =>
 
 const withoutFlags = (detail: string): string =>
   detail
-    .replace(/Add --fence watchdog, which sets it\./, 'Choose the watchdog as the fencing, which sets it.')
+    .replace(/Add --fence watchdog, which sets it\./, 'Select watchdog fencing, which sets it.')
     .replace(/ ?Add --fence .*$/s, '')
     .replace(/: pvecm qdevice setup ADDRESS$/, '.')
     // Earlier agents said this of the nodes that lack it.
@@ -45,7 +45,7 @@ export const addToHa: Starts<'addToHa'> = (context, clusterId, request) => {
   const about =
     request.names.length === 0
       ? { title: 'Set up fencing', result: 'The cluster can fence each of its nodes.' }
-      : { title: `Add ${request.names.join(', ')} to HA`, result: 'It is started again when it or its node fails.' };
+      : { title: `Add ${request.names.join(', ')} to HA`, result: 'It is restarted if it or its node fails.' };
   return start(context, clusterId, about, (agent, id) =>
     agent.addToHa(id, { order: request, author: author() }).catch((error: unknown) => {
       const said = withoutFlags(messageOf(error));
@@ -57,7 +57,7 @@ export const addToHa: Starts<'addToHa'> = (context, clusterId, request) => {
 export const removeFromHa: Starts<'removeFromHa'> = (context, clusterId, names) => {
   const about = {
     title: `Remove ${names.join(', ')} from HA`,
-    result: 'It goes on running, but is not started again when it or its node fails.',
+    result: 'It keeps running, but is not restarted if it or its node fails.',
   };
   return start(context, clusterId, about, (agent, id) => agent.removeFromHa(id, { names, author: author() }));
 };
@@ -66,9 +66,7 @@ export const clearHaError: Answers<'clearHaError'> = async ({ fleet }, clusterId
   const able = fleet.reachableMembers(clusterId).find(({ client }) => client?.can('clearHaError'))?.client;
   const member = able ?? memberOf(fleet, clusterId);
   if (!member.can('clearHaError'))
-    throw new Error(
-      `The agents of ${fleet.cluster(clusterId).name} are too old to clear an error of HA. Upgrade them.`,
-    );
+    throw new Error(`The agents of ${fleet.cluster(clusterId).name} are too old to clear an HA error. Upgrade them.`);
   return sanitized(await member.clearHaError({ name, author: author() }));
 };
 

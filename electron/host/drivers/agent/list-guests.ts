@@ -76,7 +76,7 @@ export function withHaState(guest: GuestView, resources: readonly HaResource[]):
   if (HA_STATES[state] === 'error' && last !== undefined)
     return { ...guest, haState: 'error', haNote: `Its ${last.operation} failed on ${last.node}: ${last.reason}` };
   if (state === 'running' && awayStorages.length > 0)
-    return { ...guest, haState: 'storage-away', haNote: `The storage ${awayStorages.join(', ')} does not answer.` };
+    return { ...guest, haState: 'storage-away', haNote: `The storage ${awayStorages.join(', ')} is not responding.` };
   return { ...guest, haState: HA_STATES[state] };
 }
 
@@ -111,7 +111,7 @@ export function mergeGuests(answers: readonly GuestListing[]): ClusterGuests {
 function withClones(template: GuestView, all: readonly GuestView[]): GuestView {
   const clones = all.filter(({ linkedTo = [] }) => linkedTo.includes(template.vmid)).map(({ vmid }) => vmid);
   if (clones.length === 0 || template.obstacles === undefined) return template;
-  const why = `Linked clones need its disks: ${clones.join(', ')}. Destroy them first.`;
+  const why = `Linked clones depend on its disks: ${clones.join(', ')}. Destroy them first.`;
   const isLocal = (template.ownStorages ?? []).length > 0;
   return { ...template, obstacles: { destroy: why, ...(isLocal && { migrate: why }), ...template.obstacles } };
 }

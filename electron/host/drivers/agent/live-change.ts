@@ -41,7 +41,7 @@ function wordsOf(request: LiveRequest, cluster: string): { readonly title: strin
     case 'remove-link':
       return {
         title: `Remove link ${request.link} from ${cluster}`,
-        result: `${cluster} has no link ${request.link} any more.`,
+        result: `${cluster} no longer has link ${request.link}.`,
       };
     case 'readdress':
       return { title: `Change addresses of ${cluster}`, result: `The nodes of ${cluster} use the new addresses.` };

@@ -36,7 +36,7 @@ export async function planRemoval(
   const agent = memberBeside(fleet, clusterId, nodeIds);
   const plan = await (more === undefined ? agent.planRemoval(node) : agent.planRemoval(node, more));
   if (more !== undefined && plan.nodes === undefined)
-    throw new Error('The agent of this node is older and removes one node at a time. Upgrade it first.');
+    throw new Error('The agent on this node is older and can remove only one node at a time. Upgrade it first.');
   return plan;
 }
 
@@ -86,7 +86,7 @@ export function dissolve({ fleet, operations }: DriverContext, clusterId: string
     {
       kind: 'dissolve',
       title: `Dissolve ${name}`,
-      result: `${name} is dissolved. Every node is a host of its own.`,
+      result: `${name} is dissolved. Every node is now standalone.`,
       cancellable: false,
       locks: [clusterId],
       clusterId,

@@ -94,8 +94,8 @@ export function standAlone(context: DriverContext, hostId: string): string {
   return operations.start(
     {
       kind: 'stand-alone',
-      title: `Make ${entry.name} a host of its own`,
-      result: `${entry.name} is a host of its own.`,
+      title: `Make ${entry.name} standalone`,
+      result: `${entry.name} is now standalone.`,
       cancellable: false,
       locks: [hostId],
       hostIds: [hostId],

@@ -37,11 +37,11 @@ export async function listStorages({ fleet }: DriverContext, clusterId: string):
 }
 
 const STORAGE_TITLES = {
-  add: (id: string) => ({ title: `Add the storage ${id}`, result: `The storage ${id} is added` }),
-  set: (id: string) => ({ title: `Change the storage ${id}`, result: `The storage ${id} is changed` }),
+  add: (id: string) => ({ title: `Add the storage ${id}`, result: `The storage ${id} was added` }),
+  set: (id: string) => ({ title: `Change the storage ${id}`, result: `The storage ${id} was changed` }),
   remove: (id: string) => ({
     title: `Remove the storage ${id}`,
-    result: `The storage ${id} is removed, and its files stay`,
+    result: `The storage ${id} was removed, and its files were kept`,
   }),
 };
 

@@ -17,7 +17,7 @@ export function upgradeAgents(context: DriverContext, clusterId: string): string
   const unlisted = away.filter(({ hostId }) => hostId === null);
   if (unlisted.length > 0)
     throw new Error(
-      `The upgrade needs a connection to every node, and the list of hosts lacks ${joinNames(unlisted)}. Add the other nodes at the top of the page, and try again.`,
+      `The upgrade needs a connection to every node, but the host list does not include ${joinNames(unlisted)}. Add the other nodes at the top of the page, and try again.`,
     );
   if (absent.length > 0)
     throw new Error(
@@ -25,13 +25,13 @@ export function upgradeAgents(context: DriverContext, clusterId: string): string
     );
   if (away.length > 0)
     throw new Error(
-      `The upgrade needs a connection to every node, and this app has none to ${joinNames(away)}. Hosts shows why.`,
+      `The upgrade needs a connection to every node, and this app has none to ${joinNames(away)}. See the Hosts page for the reason.`,
     );
   return operations.start(
     {
       kind: 'upgrade-agents',
       title: `Upgrade the agents of ${cluster.name}`,
-      result: `Every node of ${cluster.name} runs the agent of this app.`,
+      result: `Every node of ${cluster.name} runs the agent version of this app.`,
       cancellable: true,
       locks: [clusterId, ...hosts.map(({ id }) => id)],
       clusterId,

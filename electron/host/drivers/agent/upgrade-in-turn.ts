@@ -48,7 +48,11 @@ export async function upgradeInTurn(options: UpgradeOptions): Promise<void> {
 }
 
 async function askDependents({ nodes, onStep }: UpgradeOptions): Promise<void> {
-  const shown = { id: 'dependents', title: 'Ask guests, HA and the rest', command: 'pvecm upgrade --dry-run' };
+  const shown = {
+    id: 'dependents',
+    title: 'Check guests, HA and other dependent services',
+    command: 'pvecm upgrade --dry-run',
+  };
   for (const node of nodes) {
     const step = { ...shown, where: node.name, hostId: node.hostId };
     const answers = await node.dependents().catch((error: unknown) => {
@@ -60,7 +64,7 @@ async function askDependents({ nodes, onStep }: UpgradeOptions): Promise<void> {
       onStep({
         ...step,
         state: 'skipped',
-        output: ['The present agents are too old for this question, so the upgrade goes on without the answers.'],
+        output: ['The installed agents are too old for this check, so the upgrade continues without it.'],
       });
   }
 }
@@ -78,7 +82,7 @@ async function awaitOthers(options: UpgradeOptions, node: UpgradedNode): Promise
     if (impossible !== null) throw new Error(impossible);
     return null;
   };
-  await watched(options, node, { id: 'others', title: `Check that the others go on without ${node.name}` }, look);
+  await watched(options, node, { id: 'others', title: `Check that the cluster can run without ${node.name}` }, look);
 }
 
 async function upgrade(options: UpgradeOptions, node: UpgradedNode, former: string | null): Promise<void> {
@@ -89,13 +93,13 @@ async function upgrade(options: UpgradeOptions, node: UpgradedNode, former: stri
   } catch (error) {
     const reason = messageOf(error);
     if (former === null || (await node.version()) === former) throw error;
-    const rollback = { id: 'former', title: `Give ${node.name} its former agent ${former} again` };
+    const rollback = { id: 'former', title: `Restore the previous agent ${former} on ${node.name}` };
     await watched(options, node, rollback, async () => {
       await node.returnTo(former);
       return null;
     });
     throw new Error(
-      `${node.name} did not return with the new agent and has its former one again, ${former}. The nodes after it were not upgraded. ${reason}`,
+      `${node.name} did not come back with the new agent and was rolled back to ${former}. The remaining nodes were not upgraded. ${reason}`,
       { cause: error },
     );
   }
@@ -145,11 +149,11 @@ async function whyNotServing(nodes: readonly UpgradedNode[]): Promise<string | n
 
 /** Says why a node is not in the ring or accepts no writes; null when it is in service. Pure. */
 function whyNotInService(name: string, { engine, fileSystem }: NodeReport): string | null {
-  if (engine?.state.kind !== 'operational') return `${name} is not in the ring.`;
+  if (engine?.state.kind !== 'operational') return `${name} is offline.`;
   if (!engine.quorum.quorate) return `${name} has no quorum.`;
   const absent = engine.members.find(({ state }) => state === 'absent');
-  if (absent !== undefined) return `${name} does not see ${absent.name ?? String(absent.nodeId)} in the ring.`;
-  if (fileSystem === null) return `The file system of ${name} does not answer.`;
+  if (absent !== undefined) return `${name} does not see ${absent.name ?? String(absent.nodeId)} as a member.`;
+  if (fileSystem === null) return `The cluster file system on ${name} is not responding.`;
   if (fileSystem.writability.kind === 'read-only')
     return `/etc/pve is read-only on ${name}. ${fileSystem.writability.reason}`;
   // Older agents do not report `accepting`.
@@ -157,7 +161,7 @@ function whyNotInService(name: string, { engine, fileSystem }: NodeReport): stri
 }
 
 const quorumNeeds = (name: string): string =>
-  `Without ${name} the others have no quorum, so writes to /etc/pve pause while its agent restarts. To upgrade it all the same, choose "Reinstall the agent" in its menu under Hosts.`;
+  `Without ${name} the others have no quorum, so writes to /etc/pve pause while its agent restarts. To upgrade it anyway, choose "Reinstall the agent" in its menu under Hosts.`;
 
 /** Why the others cannot go on without this node, by the report of one of them; null when they can. Pure. */
 function whyNotWithout(name: string, nodeId: number, other: NodeReport | undefined): string | null {

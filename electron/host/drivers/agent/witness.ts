@@ -24,8 +24,8 @@ export function addWitness(context: DriverContext, clusterId: string, hostId: st
   return operations.start(
     {
       kind: 'add-witness',
-      title: `Make ${host.entry.name} the witness of ${cluster.name}`,
-      result: `${host.entry.name} is the witness of ${cluster.name}.`,
+      title: `Set up ${host.entry.name} as the QDevice of ${cluster.name}`,
+      result: `${host.entry.name} is the QDevice of ${cluster.name}.`,
       cancellable: true,
       locks: [clusterId, hostId],
       clusterId,
@@ -52,8 +52,8 @@ export function removeWitness(context: DriverContext, clusterId: string): string
   return operations.start(
     {
       kind: 'remove-witness',
-      title: `Remove the witness of ${cluster.name}`,
-      result: `${cluster.name} has no witness any more.`,
+      title: `Remove the QDevice of ${cluster.name}`,
+      result: `${cluster.name} no longer has a QDevice.`,
       cancellable: true,
       locks: [clusterId],
       clusterId,

@@ -31,7 +31,8 @@ export async function addOtherNodes(fleet: Fleet, clusterId: string, nodeIds: re
   const found = offered ?? (await findNodes(fleet, clusterId));
   const chosen = [...new Set(nodeIds)].map((nodeId) => {
     const node = found.nodes.find((one) => one.nodeId === nodeId);
-    if (node === undefined) throw new Error(`Node ${nodeId} is a host already, or no node of this cluster.`);
+    if (node === undefined)
+      throw new Error(`Node ${nodeId} is already in the host list, or is not a node of this cluster.`);
     if (node.key.kind === 'differs')
       throw new Error(
         `The host key of ${node.name} differs from the one that its cluster knows (${node.key.source}). It may have been reinstalled, or someone may be intercepting the connection. No node was added.`,

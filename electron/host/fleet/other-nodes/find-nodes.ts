@@ -52,7 +52,7 @@ export async function findNodes(fleet: Fleet, clusterId: string): Promise<FoundN
   const missing = members.filter(({ hostId }) => hostId === null);
   const options = { ...first.connectOptions(), timeoutMs: ANSWER_MS };
   const [{ stdout }, machines, login] = await Promise.all([
-    within(first.ssh.exec(KEYS_SCRIPT), KEYS_MS, `${first.entry.name} does not answer.`),
+    within(first.ssh.exec(KEYS_SCRIPT), KEYS_MS, `${first.entry.name} is not responding.`),
     machinesOf(
       fleet,
       clusterId,

@@ -49,7 +49,7 @@ async function collectFacts(
     hosts.map(async ({ id, ssh, whyNot, addresses }) => {
       try {
         if (ssh === null) absent.set(id, `${whyNot ?? 'it is not connected'}.`);
-        else if (addresses.length === 0) absent.set(id, 'it has no address on the networks of the others.');
+        else if (addresses.length === 0) absent.set(id, 'it has no address on the networks of the other hosts.');
         else
           facts.set(
             id,

@@ -151,7 +151,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
       show('power-off', 0);
       rmSync(hosts.path(name, 'root/pvesh'), { recursive: true });
       const [guest] = (await on.app.api.guests(on.cluster.id)).guests;
-      assert.deepEqual([guest?.state, guest?.detail], ['unknown', 'pve3 does not answer. Last known: running.']);
+      assert.deepEqual([guest?.state, guest?.detail], ['unknown', 'pve3 is not responding. Last known: running.']);
       assert.equal((await on.app.api.haState(on.cluster.id)).resources[0]?.doubt, 'unknown');
     }
     rmSync(hosts.path('pve1', 'root/pvesh'), { recursive: true });
@@ -169,7 +169,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
       writeFileSync(hosts.path(name, 'etc/pve/nodes/pve1/qemu-server/105.conf'), 'usb0: host=046d:c52b\n');
     }
     const { limits } = await on.app.api.askBeforeStop(on.cluster.id, 1);
-    assert.equal(limits?.[105]?.unmovable, 'It uses usb0 of its node.');
+    assert.equal(limits?.[105]?.unmovable, 'It uses usb0 on its node.');
 
     show('migrate', 0);
     const migrated = await migrate(100);
@@ -182,7 +182,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
     const { operation } = await migrate(104);
     await says(/^Queued/);
     show('migrate-fails', 1);
-    await says(/migrates it from pve1/);
+    await says(/is migrating it from pve1/);
     show('migrate-fails', -1);
     assert.match((await on.ended(operation)).error ?? '', /It is on pve1: the migration failed/);
   });
@@ -213,7 +213,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
     assert.equal(removal.state, 'done', JSON.stringify(removal, null, 1));
     assert.match(
       JSON.stringify(removal),
-      /Make sure first that pve3 is switched off.*mv \/etc\/pve\/nodes\/pve3\/qemu-server\/100\.conf/,
+      /Make sure first that pve3 is powered off.*mv \/etc\/pve\/nodes\/pve3\/qemu-server\/100\.conf/,
     );
     const logs = await Promise.all(NAMES.map((name) => hosts.on(name, 'cat /root/pvecm.log')));
     assert.match(logs.map(({ stdout }) => stdout).join(''), /delnode pve3/);
@@ -313,7 +313,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
       try {
         await hosts.run('pve2', 'kill -STOP "$(cat /root/slow.pid)"; touch /etc/pve/slow/file >/dev/null 2>&1 &');
         await headlineBegins('/etc/pve is not working on 1 node');
-        assert.match(on.cluster.members[1]?.trouble?.reason ?? '', /to \/etc\/pve get no answer/);
+        assert.match(on.cluster.members[1]?.trouble?.reason ?? '', /to \/etc\/pve time out/);
         assert.match(foundIn(await checkUp(), 'tree-hangs', 'error'), /on pve2/);
       } finally {
         await hosts.run('pve2', 'kill -CONT "$(cat /root/slow.pid)"');

@@ -154,7 +154,7 @@ describe('files of a Proxmox VE cluster', { skip: whyNoLab, timeout: 240_000 }, 
     }
     assert.ok(!(await namesIn('')).includes('injected'));
     const dots = ['./corosync.conf', 'nodes//x', 'nodes/../corosync.conf'];
-    for (const path of dots) await assert.rejects(files.writeFile(node, path, '', null), /has no name/);
+    for (const path of dots) await assert.rejects(files.writeFile(node, path, '', null), /contains an empty component/);
   });
 
   test('are renamed without replacing anything, and only empty folders are removed', async () => {

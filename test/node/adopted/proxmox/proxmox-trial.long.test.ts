@@ -145,7 +145,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 600_00
       const operation = await onTrial(rules(...allowed, 'IN DROP -p tcp -dport 9100'));
       assert.match(
         JSON.stringify(on.endedOperation(operation)),
-        /New flows begin for [^"]*Ceph on its cluster network/,
+        /New connections succeed for [^"]*Ceph on its cluster network/,
       );
       assert.deepEqual(on.cluster.firewallChange?.warnings, [
         'Open now, but could not be opened again: perl (tcp port 9100) from pve3 to pve2, by line 8 of cluster.fw.',
@@ -171,7 +171,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 600_00
     );
     assert.match(
       error ?? '',
-      /no new flow begins for link 0 of the ring \(udp port 5405\) between pve1, pve2 and pve3; SSH with migration \(tcp port 22\) .*from pve3 to pve1 and pve2\. .*old rules are in force again/,
+      /new rules block new connections for link 0 of the ring \(udp port 5405\) between pve1, pve2 and pve3; SSH with migration \(tcp port 22\) .*from pve3 to pve1 and pve2\. .*old rules are in force again/,
     );
     assert.deepEqual(await logs(), before);
     assert.ok(everywhere(null));
@@ -179,7 +179,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 600_00
 
   test('rules are in force when the question comes, and are kept only over a new login', async () => {
     const operation = await onTrial(CONFIRMED);
-    assert.match(JSON.stringify(on.endedOperation(operation)), /New flows begin for link 0 of the ring .*SSH/);
+    assert.match(JSON.stringify(on.endedOperation(operation)), /New connections succeed for link 0 of the ring .*SSH/);
     for (const loaded of await kernel()) assert.match(loaded, /3128 -j DROP/);
     assert.deepEqual([on.cluster.firewallChange?.phase, on.cluster.apply], ['confirm', null]);
     await assert.rejects(on.app.api.confirmConf(on.cluster.id), /No file is on trial/);
@@ -221,9 +221,12 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 600_00
   test('what cannot be tried is refused before anything is written', async () => {
     assert.match((await apply('[OPTIONS]\nnftables: 1\n', 60_000, HOST_FILE)).error ?? '', /"nftables" of pve2/);
     await hosts.run('pve3', 'rm /run/serves');
-    assert.match((await apply(rules())).error ?? '', /pve-firewall does not run on pve3/);
+    assert.match((await apply(rules())).error ?? '', /pve-firewall is not running on pve3/);
     await hosts.run('pve3', 'touch /run/serves /run/slow');
-    assert.match((await apply(rules())).error ?? '', /not known whether pve-firewall runs on pve3: it did not answer/);
+    assert.match(
+      (await apply(rules())).error ?? '',
+      /Could not check whether pve-firewall is running on pve3: it did not answer/,
+    );
     await hosts.run('pve3', 'rm /run/slow');
     assert.ok(everywhere(CONFIRMED));
   });
@@ -318,7 +321,7 @@ CREATE TABLE IF NOT EXISTS tree (inode INTEGER PRIMARY KEY NOT NULL, version INT
       );
     const bringBack = async (nodeId: number): Promise<OperationView> =>
       on.ended((await on.app.api.bringBack(on.cluster.id, nodeId)).operation);
-    assert.match((await bringBack(2)).error ?? '', /not stranded/);
+    assert.match((await bringBack(2)).error ?? '', /not currently cut off/);
     for (const name of NAMES) await hosts.run(name, 'rm /var/lib/pve-cluster/config.db*');
     assert.match((await bringBack(3)).error ?? '', /cannot be read/);
     await Promise.all(NAMES.map((name) => changes(name, name === 'pve3' ? 900 : 500)));
@@ -389,9 +392,12 @@ CREATE TABLE IF NOT EXISTS tree (inode INTEGER PRIMARY KEY NOT NULL, version INT
       await offered(),
       [...all, 'jobs.cfg nightly by hand', 'folder by hand'].map((id) => `pve3 ${id}`),
     );
-    assert.match(await said(), /^(?![^]*mv )[^]*A host named pve3 is switched on/);
-    assert.match((await cleanUp('pve2', 'folder')) ?? '', /pve2 is no former node/);
-    assert.match((await cleanUp('pve3', 'priv/authorized_keys SHA256:other')) ?? '', /has changed since it was shown/);
+    assert.match(await said(), /^(?![^]*mv )[^]*A host named pve3 is powered on/);
+    assert.match((await cleanUp('pve2', 'folder')) ?? '', /pve2 is not a former node/);
+    assert.match(
+      (await cleanUp('pve3', 'priv/authorized_keys SHA256:other')) ?? '',
+      /have changed since they were listed/,
+    );
     assert.match((await cleanUp('pve3', ...all, 'folder')) ?? '', /^Nothing was changed\..*lxc\/100\.conf/);
     assert.equal(await cleanUp('pve3', ...all), null);
     assert.equal((await hosts.on('pve3', 'pidof corosync')).stdout, '');

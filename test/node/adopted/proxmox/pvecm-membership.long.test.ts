@@ -202,7 +202,7 @@ describe(
       assert.match((await remove(['pve5'], false, 'failed')).error ?? '', /pve4 is offline too/);
       const { guests, procedure, regainsQuorum } = await planRemoval(['pve4', 'pve5']);
       assert.deepEqual([guests, regainsQuorum, procedure?.tolerance], [[100], false, { before: 0, after: 1 }]);
-      assert.match(procedure?.losses.join(' ') ?? '', /still name pve5: storage\.cfg\./);
+      assert.match(procedure?.losses.join(' ') ?? '', /still refer to pve5: storage\.cfg\./);
       await remove(['pve4', 'pve5']);
       await assertCluster(NAMES.slice(0, 3));
     });

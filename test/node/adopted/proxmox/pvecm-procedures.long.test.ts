@@ -138,7 +138,7 @@ describe(
       await run('pve1', `echo '[ "$1" != start ] || exit 1' >> /etc/default/corosync`);
       const { error } = await finish(on.app.api.createCluster(hostOf('pve1').id, creation()), 'failed');
       await run('pve1', `sed -i '$d' /etc/default/corosync`);
-      assert.match(error ?? '', /^pvecm create failed on pve1: Corosync does not run/);
+      assert.match(error ?? '', /^pvecm create failed on pve1: Corosync is not running/);
       assert.doesNotMatch(error ?? '', /rollback step/);
       await assertStandalone('pve1');
       assert.equal(await run('pve1', `cat ${GUEST}`), 'memory: 64');

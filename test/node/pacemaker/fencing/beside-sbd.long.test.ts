@@ -43,7 +43,7 @@ void describe('a cluster with sbd on pve2', { skip: whyNoCorosyncLab }, () => {
     lab.run('pve3', `mkdir -p ${WANTS} && ln -sf /lib/systemd/system/pacemaker.service ${WANTS}/`);
     const { code, err } = lab.on('pve3', `pvecm add ${address}`);
     assert.notEqual(code, 0, err);
-    assert.match(err, /Pacemaker would end on pve3 without sbd.*The cluster is unchanged/s);
+    assert.match(err, /Pacemaker would exit on pve3 without sbd.*The cluster is unchanged/s);
     assert.doesNotMatch(lab.run('pve1', 'cat /etc/pve/corosync.conf'), /pve3/);
     lab.run('pve3', 'test ! -e /etc/corosync/corosync.conf');
     await until('quorum of two', 10_000, () => lab.quorate('pve1', 2));

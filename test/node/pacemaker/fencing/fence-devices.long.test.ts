@@ -107,7 +107,7 @@ function suite(): void {
       return found.kind === 'none' ? found.faults.join() : found.kind;
     };
     assert.equal(await verdict('pve2'), 'present');
-    assert.match(await verdict('pve2', { password: 'wrong' }), /^bmc: the device that fences pve2 does not answer/);
+    assert.match(await verdict('pve2', { password: 'wrong' }), /^bmc: the device that fences pve2 is not responding/);
     for (const list of ['pve1 pve2', '']) assert.match(await verdict(list), /^bmc switches the same machine/);
   });
 
@@ -117,11 +117,11 @@ function suite(): void {
     const options = { ...(await stored('fence-pve2')), plug: 'pve2', nodename: 'pve2', power_wait: '0', action: 'off' };
     const lines = Object.entries(options).filter(([name]) => !name.startsWith('pcmk_'));
     await runToolWell('/usr/sbin/fence_ipmilan', [], lines.map((pair) => `${pair.join('=')}\n`).join(''));
-    await assert.rejects(tried('pve1:ip=127.0.0.11 pve2:ip=127.0.0.12'), /the device says that pve2 is off/);
+    await assert.rejects(tried('pve1:ip=127.0.0.11 pve2:ip=127.0.0.12'), /the device reports pve2 as off/);
   });
 
   void test('a wrong password is refused', async () => {
-    await assert.rejects(tried('password=wrong pve1:ip=127.0.0.11 pve2:ip=127.0.0.12'), /pve1 does not answer/);
+    await assert.rejects(tried('password=wrong pve1:ip=127.0.0.11 pve2:ip=127.0.0.12'), /pve1 is not responding/);
   });
 
   void test('a plug of an earlier release moves into pcmk_host_map', async () => {

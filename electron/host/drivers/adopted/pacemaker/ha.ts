@@ -51,7 +51,7 @@ export const clearHaError: Answers<'clearHaError'> = async ({ fleet }, clusterId
     const answer = await askPacemakerHa(fleet, clusterId);
     if (answer === null) throw new Error(NO_HA_RUNS);
     const resource = answer.view.resources.find((one) => one.id === name || one.name === name);
-    if (resource === undefined) throw new Error(`Pacemaker does not manage ${name} any more.`);
+    if (resource === undefined) throw new Error(`Pacemaker no longer manages ${name}.`);
     return { ...answer, resource };
   };
   let last = await look();

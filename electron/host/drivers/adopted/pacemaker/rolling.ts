@@ -73,7 +73,7 @@ export const pacemakerWorkloads = (fleet: Fleet, clusterId: string): Workloads =
   see: async (looks) => {
     const names = new Map([...looks].map(([name, look]) => [linesOf(look, 'name')[0] ?? name, name]));
     const ha = await askPacemakerHa(fleet, clusterId).then(
-      (answer) => (answer === null ? err('Pacemaker runs on no node.') : ok(renamed(answer.view, names))),
+      (answer) => (answer === null ? err('Pacemaker is not running on any node.') : ok(renamed(answer.view, names))),
       (error: unknown) => err(sentence(`The state of Pacemaker is unknown: ${messageOf(error)}`)),
     );
     const machines = (ha.ok ? ha.value.resources : []).filter(({ name }) => name.endsWith(':VirtualDomain'));
@@ -82,7 +82,7 @@ export const pacemakerWorkloads = (fleet: Fleet, clusterId: string): Workloads =
   },
 
   ask: async (question, { nodeId }) => {
-    if (question.kind !== 'forecast') return err('Pacemaker has no guests of its own.');
+    if (question.kind !== 'forecast') return err('Pacemaker clusters have no guest list.');
     const { members } = fleet.cluster(clusterId);
     const earlier = question.after.flatMap((name) => members.find((one) => one.name === name)?.nodeId ?? []);
     const names = new Map(members.map((one) => [one.nodeId, one.name]));

@@ -21,7 +21,7 @@ export function bringBack({ fleet, operations }: DriverContext, clusterId: strin
     {
       kind: 'restart-engine',
       title: `Bring ${name} back into the cluster`,
-      result: `${name} is in the ring again.`,
+      result: `${name} is back online.`,
       cancellable: false,
       locks: [clusterId],
       clusterId,
@@ -34,7 +34,7 @@ async function giveConf(fleet: Fleet, clusterId: string, nodeId: number, watch: 
   const survey = await surveyCluster(fleet, clusterId);
   const found = strandedOf(survey.nodes).find((one) => one.nodeId === nodeId);
   if (found === undefined)
-    throw new Error('This node is not stranded with an old corosync.conf now. Nothing was changed.');
+    throw new Error('This node is not currently cut off by an outdated corosync.conf. Nothing was changed.');
   const { node, source, text, version } = found;
   const { host, name } = node;
   const kept = `${LOCAL_CONF}.version-${version}`;
@@ -46,7 +46,7 @@ async function giveConf(fleet: Fleet, clusterId: string, nodeId: number, watch: 
         title: `Copy corosync.conf from ${source.name} to ${name}`,
         command: `cp -p ${LOCAL_CONF} ${kept}`,
       },
-      { id: 'restart', title: `Start Corosync on ${name} again`, command: 'systemctl restart corosync' },
+      { id: 'restart', title: `Restart Corosync on ${name}`, command: 'systemctl restart corosync' },
       { id: 'verify', title: `Check that every member sees ${name}`, command: 'pvecm status' },
     ],
     { signal: watch.signal, onStep: (step) => watch.onStep({ ...step, where: name }) },
@@ -61,7 +61,7 @@ async function giveConf(fleet: Fleet, clusterId: string, nodeId: number, watch: 
       // The copy with the most changes replaces all others (dcdb_select_leader in src/pmxcfs/dcdb.c).
       if ((await treeVersion(node)) >= (await treeVersion(source)))
         throw new Error(
-          `/etc/pve was changed on ${name} while it was alone, and its copy would replace that of the cluster. Nothing was changed. Save /var/lib/pve-cluster/config.db on both sides, and decide by hand which one stays.`,
+          `/etc/pve was changed on ${name} while it was isolated, and its copy would replace that of the cluster. Nothing was changed. Save /var/lib/pve-cluster/config.db on both sides, and decide by hand which one to keep.`,
         );
     });
     await procedure.step('install', async (say) => {

@@ -29,7 +29,7 @@ const isProxmoxRequest = (request: GuestsRequest): request is Extract<GuestsRequ
   ['start', 'shut-down', 'stop', 'reboot', 'resume', 'move'].includes(request.kind);
 
 const leftToProxmox = (cluster: string): string =>
-  `${cluster} belongs to Proxmox VE, where this app starts, stops, reboots and migrates guests only. Use the pages of Proxmox VE.`;
+  `${cluster} is managed by Proxmox VE, where this app can only start, stop, reboot and migrate guests. Use the Proxmox VE web interface.`;
 
 export async function changeGuests(context: DriverContext, clusterId: string, request: GuestsRequest): Promise<string> {
   const { fleet } = context;

@@ -155,7 +155,7 @@ export function cleanUp(
     {
       kind: 'remove-node',
       title: `Clean up after ${name}`,
-      result: `The chosen leftovers of ${name} are cleaned up.`,
+      result: `The selected leftovers of ${name} were cleaned up.`,
       cancellable: true,
       locks: [clusterId],
       clusterId,
@@ -173,10 +173,12 @@ async function cleanChosen(
 ): Promise<void> {
   // The cluster may have changed since the page asked: a new node may have this name by now.
   const found = (await findLeftovers(fleet, clusterId)).find((one) => one.name === name);
-  if (found === undefined) throw new Error(`${name} is no former node of this cluster. Nothing was changed.`);
+  if (found === undefined) throw new Error(`${name} is not a former node of this cluster. Nothing was changed.`);
   const chosen = found.leftovers.filter(({ id }) => ids.includes(id));
   if (chosen.length < new Set(ids).size)
-    throw new Error(`What is left of ${name} has changed since it was shown. Nothing was changed: look again.`);
+    throw new Error(
+      `The leftovers of ${name} have changed since they were listed. Nothing was changed. Review them again.`,
+    );
   const kept = chosen.find(({ how }) => how === null);
   if (kept !== undefined) throw new Error(`Nothing was changed. ${sentenceOf(kept)}`);
   const procedure = new Procedure(
@@ -199,7 +201,7 @@ async function cleanChosen(
     await procedure.step('left', async (say) => {
       const left = (await findLeftovers(fleet, clusterId)).find((one) => one.name === name)?.leftovers ?? [];
       const still = left.find(({ id }) => ids.includes(id));
-      if (still !== undefined) throw new Error(`This is still there: ${still.text}`);
+      if (still !== undefined) throw new Error(`Still present: ${still.text}`);
       // The page shows no note on the node's Corosync when nothing else is left, so it is said here once more.
       const note = found.leftovers.filter(({ how, id }) => id === 'corosync' && how === null && left.length === 0);
       for (const one of [...note, ...left]) say(sanitized(sentenceOf(one)));
@@ -232,8 +234,8 @@ async function carryOut(fleet: Fleet, { member, name, own }: Found, how: FoundLe
     Buffer.from(after).toString('base64'),
     digestOf(before),
   );
-  if (outcome.kind === 'changed') throw new Error(`Somebody else has changed ${path} meanwhile.`);
-  if (outcome.kind === 'refused') throw new Error(`/etc/pve did not take ${path} (${outcome.errno}).`);
+  if (outcome.kind === 'changed') throw new Error(`Someone else has changed ${path} in the meantime.`);
+  if (outcome.kind === 'refused') throw new Error(`Could not write ${path} to /etc/pve (${outcome.errno}).`);
   return copied;
 }
 
@@ -245,8 +247,8 @@ export const leftoverWords = (fleet: Fleet, clusterId: string, name: string): Pr
       const sentences = leftovers.map(sentenceOf);
       const canClean = leftovers.some(({ cleaning }) => cleaning !== null);
       if (leftovers.length === 0)
-        return [`/etc/pve has nothing of ${name}. Keep the node off until it is reinstalled or separated.`];
-      return canClean ? [...sentences, 'The page Topology offers to clean up.'] : sentences;
+        return [`/etc/pve has no leftovers of ${name}. Keep the node off until it is reinstalled or separated.`];
+      return canClean ? [...sentences, 'You can clean up on the Topology page.'] : sentences;
     },
-    (error: unknown) => [`It is not known what is left of ${name}: ${messageOf(error)}`],
+    (error: unknown) => [`Could not check for leftovers of ${name}: ${messageOf(error)}`],
   );

@@ -62,7 +62,7 @@ async function waitForCluster(link: RemoteHost, clusterName: string): Promise<vo
   await until(QUORUM_MS, async () => {
     const facts = await link.inspect();
     if (model(parse(facts?.treeConf ?? '')).totem.clusterName !== clusterName) return `${TREE_CONF} cannot be read`;
-    if (facts?.cmap.get('totem.cluster_name') !== clusterName) return 'Corosync does not run the new corosync.conf';
+    if (facts?.cmap.get('totem.cluster_name') !== clusterName) return 'Corosync is not running the new corosync.conf';
     if (facts.quorum?.quorate !== true) return 'The new cluster has no quorum';
     const script = `${HEALTH_SHELL}\n! limited 5 grep -q '"quorate": 1' /etc/pve/.members || print_writable`;
     return (await connectTo(link).shell(script, ASK_MS)) === 'writable yes' ? null : '/etc/pve is read-only';
@@ -85,7 +85,7 @@ function createStep(link: RemoteHost, request: CreateRequest): HostAction {
       // pvecm runs the creation in a worker, and exits with 0 even when that has failed.
       const isRunning = `limited 5 test -s ${TREE_CONF} && pidof corosync >/dev/null && echo yes; exit 0`;
       if ((await connectTo(link).shell(isRunning, ASK_MS)) === 'yes') return;
-      const reason = findPvecmError(lines.join('\n')) ?? 'Corosync does not run. See "journalctl -u corosync" there.';
+      const reason = findPvecmError(lines.join('\n')) ?? 'Corosync is not running. See "journalctl -u corosync" there.';
       throw new Error(`pvecm create failed on ${host.name}: ${reason}`);
     },
   };

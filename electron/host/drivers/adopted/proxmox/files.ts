@@ -40,7 +40,7 @@ export async function listFiles({ name, ssh }: ProxmoxNode, path: string): Promi
   const at = placeOf(path);
   const found = await sftp.list(at, MAX_ENTRIES).catch((error: unknown) => fail(sftp, at, error));
   if (found === null)
-    throw new Error(`/etc/pve/${path} has more than ${MAX_ENTRIES} entries, which is too much to show here.`);
+    throw new Error(`/etc/pve/${path} has more than ${MAX_ENTRIES} entries, which is too many to show here.`);
   // An unmounted /etc/pve is an empty folder.
   if (path === '' && !found.some(({ filename }) => filename === '.members')) throw new Error(notMounted(name));
   return Promise.all(found.map((entry) => entryOf(sftp, at, entry)));
@@ -60,7 +60,7 @@ async function contentsOf({ ssh }: ProxmoxNode, path: string): Promise<Buffer> {
   const sftp = await sftpOf(ssh);
   const at = placeOf(path);
   const contents = await sftp.read(at, MAX_FILE_SIZE).catch((error: unknown) => fail(sftp, at, error));
-  if (contents === null) throw new Error('A file in /etc/pve has at most 1 MiB.');
+  if (contents === null) throw new Error('A file in /etc/pve cannot be larger than 1 MiB.');
   return contents;
 }
 
@@ -119,13 +119,13 @@ async function make(
 ): Promise<FileOutcome | 'changed'> {
   for (const path of [change.path, ...(change.kind === 'rename' ? [change.to] : [])]) placeOf(path);
   const running = ssh.exec(fileScript(change, randomBytes(6).toString('hex')), contents);
-  const { stdout } = await within(running, CHANGE_MS, `${name} does not answer.`);
+  const { stdout } = await within(running, CHANGE_MS, `${name} is not responding.`);
   const said = stdout.trimEnd().split('\n').at(-1) ?? '';
   if (said === 'done') return { kind: 'done' };
   if (said === 'changed') return said;
   if (said === 'unmounted') throw new Error(notMounted(name));
   if (said.startsWith('refused ')) return { kind: 'refused', errno: said.slice('refused '.length) };
-  throw new Error(`${name} did not say whether the file was changed. Look at the file before you repeat the change.`);
+  throw new Error(`${name} did not report whether the file was changed. Check the file before you repeat the change.`);
 }
 
 const notMounted = (name: string): string => `${treeNotMounted(name)} ${START_PVE_CLUSTER}`;
@@ -135,7 +135,7 @@ const digestOf = (contents: Buffer): string => createHash('sha256').update(conte
 function placeOf(path: string): string {
   if (path === '') return ROOT;
   if (path.split('/').some((name) => name === '' || name === '.' || name === '..'))
-    throw new Error('A part of the path has no name.');
+    throw new Error('The path contains an empty component.');
   return `${ROOT}/${path}`;
 }
 

@@ -157,7 +157,7 @@ export async function beginProof(
     );
     if (blocked.length > 0)
       throw new Error(
-        `With the new rules no new flow begins for ${flowWords(blocked)}. Open ones go on only until the next boot.`,
+        `The new rules block new connections for ${flowWords(blocked)}. Established connections last only until the next boot.`,
       );
     await Promise.all(
       nodes.map(async (node, index) => {
@@ -165,7 +165,7 @@ export async function beginProof(
         const lost = (await once()).length === 0 ? [] : await once();
         if (lost.length > 0)
           throw new Error(
-            `With the new rules ${node.name} gets no address for ${listed(lost)}, which it needs at its next start. Let DNS out, or use /etc/hosts.`,
+            `With the new rules ${node.name} cannot resolve ${listed(lost)}, which it needs at its next start. Allow outgoing DNS, or use /etc/hosts.`,
           );
       }),
     );
@@ -177,12 +177,14 @@ export async function beginProof(
     const passed = tried.filter((flow) => passageIn(said, before, flow).arrives === true);
     const mutual = tried.filter((flow) => !passed.includes(flow));
     return [
-      ...(passed.length === 0 ? [] : [`New flows begin for ${flowWords(passed)}.`]),
+      ...(passed.length === 0 ? [] : [`New connections succeed for ${flowWords(passed)}.`]),
       ...(mutual.length === 0
         ? []
-        : [`No new flow arrives for ${flowWords(mutual)}. knet does without, because it sends from both ends.`]),
-      ...(still.length === 0 ? [] : [`No answer came, with the old rules as with the new, for ${flowWords(still)}.`]),
-      ...(untried.length === 0 ? [] : [`Only the files were checked for ${flowWords(untried)}.`]),
+        : [
+            `New connections do not get through for ${flowWords(mutual)}. knet still works, because it sends from both ends.`,
+          ]),
+      ...(still.length === 0 ? [] : [`No reply with either the old or the new rules for ${flowWords(still)}.`]),
+      ...(untried.length === 0 ? [] : [`Only the rule files were checked for ${flowWords(untried)}.`]),
     ];
   };
 }
@@ -205,6 +207,8 @@ export async function holdAgainstFirewall(
     );
   const { added, old } = byAge(await blockedWith(text), await blockedWith(present));
   if (added.length > 0)
-    throw new Error(`The firewall would block ${blockedWords(added)}. Allow it on the page Firewall first.`);
-  return old.length === 0 ? [] : [`The firewall blocks ${blockedWords(old)}. It goes on only until a node boots.`];
+    throw new Error(`The firewall would block ${blockedWords(added)}. Allow it on the Firewall page first.`);
+  return old.length === 0
+    ? []
+    : [`The firewall blocks ${blockedWords(old)}. Established connections last only until a node reboots.`];
 }

@@ -49,7 +49,7 @@ async function follow(
         operation,
         (await hasFilesOf(fleet, clusterId, meta))
           ? { state: 'done', result: 'The new rules are kept.' }
-          : { state: 'cancelled', error: 'The trial is over, and the cluster does not have its rules any more.' },
+          : { state: 'cancelled', error: 'The trial has ended, and its rules are no longer active in the cluster.' },
       );
     } catch {
       // No node may be reachable at this moment.

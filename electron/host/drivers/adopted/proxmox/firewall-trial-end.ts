@@ -56,7 +56,7 @@ async function openTrial(
   const survey = await surveyCluster(fleet, clusterId);
   const trials = survey.nodes.flatMap(({ facts }) => facts.trial ?? []);
   const trial = trials.find(({ decided, meta }) => decided === 'open' && meta.firewall !== undefined);
-  if (trial === undefined) throw new Error('No rules are on trial: they have been kept or rolled back already.');
+  if (trial === undefined) throw new Error('No rules are on trial: they have already been kept or rolled back.');
   return { survey, trial, nodes: survey.nodes.filter(({ facts }) => facts.trial?.meta.id === trial.meta.id) };
 }
 

@@ -79,7 +79,7 @@ export async function tryFirewall(
         ? [
             {
               id: 'needs',
-              title: 'Check the files against what the nodes need, and against their open connections',
+              title: 'Check the rules against the required cluster traffic and the open connections',
               command: null,
             },
           ]
@@ -88,7 +88,7 @@ export async function tryFirewall(
       { id: 'install', title: 'Write the files to /etc/pve', command: null },
       { id: 'effect', title: 'Wait until pve-firewall has loaded them', command: 'pve-firewall status' },
       { id: 'login', title: 'Log in to every node over a new connection', command: null },
-      ...(ofNodes ? [{ id: 'flows', title: 'Begin new flows between all nodes', command: null }] : []),
+      ...(ofNodes ? [{ id: 'flows', title: 'Test new connections between all nodes', command: null }] : []),
     ],
     { signal: watch.signal, onStep: (step) => watch.onStep({ ...step, where: first.name }) },
   );
@@ -130,7 +130,7 @@ export async function tryFirewall(
     procedure.end();
     if (armed === null) throw error;
     const { meta, edits } = armed;
-    const back = await procedure.rollBack({ id: 'back', title: 'Return to the old rules', command: null }, async () => {
+    const back = await procedure.rollBack({ id: 'back', title: 'Restore the old rules', command: null }, async () => {
       const said = await rollBackTrial(meta.id, fullSentence(error), nodes);
       // A node may have rolled back just before the files were written. Where they are old already, this changes nothing.
       await Promise.allSettled(edits.map(({ path, before, after }) => replace(first, path, after, before)));
@@ -160,8 +160,8 @@ async function replace(node: SurveyedNode, path: string, old: Buffer | null, nex
   const outcome = await (next === null
     ? removeFile(filesOf(node), path, digestOf(old))
     : writeFile(filesOf(node), path, next.toString('base64'), digestOf(old)));
-  if (outcome.kind === 'changed') throw new Error(`Somebody else has changed ${path} meanwhile.`);
-  if (outcome.kind === 'refused') throw new Error(`/etc/pve did not take ${path} (${outcome.errno}).`);
+  if (outcome.kind === 'changed') throw new Error(`Someone else has changed ${path} in the meantime.`);
+  if (outcome.kind === 'refused') throw new Error(`Could not write ${path} to /etc/pve (${outcome.errno}).`);
 }
 
 /** Refuses what cannot be tried. `skipped` has the lines that pve-firewall skips already. */
@@ -178,33 +178,33 @@ async function check(
     .map(({ name, nodeId }) => name ?? `node ${nodeId}`);
   if (unguarded.length > 0)
     throw new Error(
-      `Every node in the ring needs a rollback timer, and this app is not connected to ${listed(unguarded)}. Add every node as a host first.`,
+      `Every online node needs a rollback timer, and this app is not connected to ${listed(unguarded)}. Add every node as a host first.`,
     );
   const untried = absentOf({ status }).map(({ name }) => name);
   const edits: Edit[] = [];
   for (const { path, seen, text } of files) {
     const owner = /^nodes\/([^/]+)\//.exec(path)?.[1];
     if (owner !== undefined && !nodes.some(({ name }) => name === owner))
-      throw new Error(`The rules of ${owner} cannot be tried while it is not in the ring.`);
+      throw new Error(`The rules of ${owner} cannot be tested while it is offline.`);
     const before = await contentsOf(first, path);
-    if (digestOf(before) !== seen) throw new Error(`Somebody else has changed ${path} meanwhile.`);
+    if (digestOf(before) !== seen) throw new Error(`Someone else has changed ${path} in the meantime.`);
     const after = text === null ? null : Buffer.from(text);
     if (digestOf(after) !== seen) edits.push({ path, before, after });
   }
-  if (edits.length === 0) throw new Error('The cluster has these files already.');
+  if (edits.length === 0) throw new Error('The cluster already has these files.');
   const skipped = new Set<string>();
   await onAll(nodes, async ({ host, name }) => {
     const path = `nodes/${name}/host.fw`;
     const texts = [await contentsOf(first, path), edits.find((edit) => edit.path === path)?.after];
     if (texts.some((text) => hostOption(text?.toString() ?? '', 'nftables') === true))
       throw new Error(
-        `The option "nftables" of ${name} hands its rules to proxmox-firewall. This app cannot see when that has loaded them, so it offers no trial. Change the files under Files, or in Proxmox VE.`,
+        `The option "nftables" of ${name} hands its rules to proxmox-firewall. This app cannot see when proxmox-firewall has loaded them, so it cannot run a trial. Change the files under Files, or in Proxmox VE.`,
       );
     const loading = await askLoading({ host, name });
     // Rules that nobody loads now would come into force later, without a trial.
     if (loading.state === 'stopped')
       throw new Error(
-        `pve-firewall does not run on ${name}, so the rules cannot be tried. Start it there: pve-firewall start.`,
+        `pve-firewall is not running on ${name}, so the rules cannot be tested. Start it there: pve-firewall start.`,
       );
     for (const { what } of loading.skipped) skipped.add(what);
   });
@@ -213,10 +213,10 @@ async function check(
   if (ofNodes && (await askFencing({ manager: 'proxmox', nodes })) !== null) {
     const reset = whyRollbackTooLate([present], graceS(present, present));
     if (reset !== null) throw new Error(reset);
-    say('HA stays armed. If the rules cut the ring, the nodes roll back before it resets them.');
+    say('HA stays armed. If the rules block cluster traffic, the nodes roll back before HA resets them.');
   }
   if (untried.length > 0)
-    say(`The rules are not tried on ${listed(untried)}. A node that is not in the ring gets them when it returns.`);
+    say(`The rules are not tested on ${listed(untried)}. An offline node gets them when it returns.`);
   return { edits, skipped };
 }
 
@@ -225,9 +225,9 @@ async function askLoading({ host, name }: Pick<SurveyedNode, 'host' | 'name'>): 
   const said = await host.shell(STATUS, STATUS_MS);
   const loading = readLoading(said);
   if (loading.state !== 'unknown') return loading;
-  const last = said.split('\n').at(-1)?.replace(/\.$/, '') || 'it printed nothing';
+  const last = said.split('\n').at(-1)?.replace(/\.$/, '') || 'no output';
   throw new Error(
-    `It is not known whether pve-firewall runs on ${name}: ${last}. Try again, or run "pve-firewall status" there.`,
+    `Could not check whether pve-firewall is running on ${name}: ${last}. Try again, or run "pve-firewall status" there.`,
   );
 }
 
@@ -246,7 +246,7 @@ async function refuseBlocked(
   const refused = [...old.filter(({ flow }) => flow.protocol !== 'tcp' && flow.service === undefined), ...added];
   if (refused.length > 0)
     throw new Error(
-      `These files block ${blockedWords(refused)}. Open connections would go on only until the next boot. Nothing was changed. Allow this traffic in a line above; the editor offers to write it.`,
+      `These files block ${blockedWords(refused)}. Open connections would last only until the next boot. Nothing was changed. Allow this traffic in an earlier rule; the editor can add it for you.`,
     );
   return [...warnings];
 }
@@ -328,5 +328,5 @@ async function notLoaded(
   if (line !== undefined) throw new RolledBack(`pve-firewall skips line ${line.line} of ${line.path}: ${line.reason}`);
   return state === 'loaded'
     ? null
-    : `pve-firewall on ${name} has not loaded the rules; "journalctl -u pve-firewall" there says why`;
+    : `pve-firewall on ${name} has not loaded the rules; see "journalctl -u pve-firewall" on that node`;
 }

@@ -102,7 +102,7 @@ export async function reaches(
   return {
     action,
     sentence: isUnsure
-      ? `${sentence} But ${node} has not told its local network, which Proxmox VE may let in.`
+      ? `${sentence} However, ${node} has not reported its local network, which Proxmox VE may allow.`
       : sentence,
     by: by === null ? null : { path: by.file === 'host.fw' ? host : CLUSTER_FILE, line: by.line },
   };

@@ -94,7 +94,7 @@ function whyRefused(one: GuestVolume, { kind, node, vmid }: NamedGuest): string 
   const type = storage?.type ?? 'dir';
   const { isCopiedByProxmox, sendsSnapshots } = abilitiesOf(type);
   if (!isCopiedByProxmox)
-    return `${its} is on ${storageId}, and Proxmox VE copies no volume from a storage of the type ${type}.`;
+    return `${its} is on ${storageId}, and Proxmox VE cannot copy volumes from a storage of type ${type}.`;
   if (/[:/]base(vol)?-\d+-[^/]*\/(\d+\/)?(vm|subvol)-/.test(volume))
     return `${its} is a linked clone on the local storage ${storageId}.`;
   const [, folder, name] = /:(?:(\d+)\/|[a-z]+-(\d+)-)/.exec(volume) ?? [];
@@ -103,5 +103,5 @@ function whyRefused(one: GuestVolume, { kind, node, vmid }: NamedGuest): string 
   const canCarry = kind === 'vm' ? isReplicated : sendsSnapshots;
   return canCarry
     ? null
-    : `It has the snapshot ${snapshot} on the local storage ${storageId}, which Proxmox VE cannot migrate${kind === 'vm' ? ' while the machine runs' : ''}.`;
+    : `It has the snapshot ${snapshot} on the local storage ${storageId}, which Proxmox VE cannot migrate${kind === 'vm' ? ' while the VM is running' : ''}.`;
 }

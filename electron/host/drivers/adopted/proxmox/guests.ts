@@ -41,7 +41,7 @@ const STATES = new Map<string, GuestView['state']>([
 
 /** QEMU still runs in these states, and holds the guest's memory. */
 const FAULTS = new Map([
-  ['io-error', 'I/O error: its storage is full or does not answer.'],
+  ['io-error', 'I/O error: its storage is full or is not responding.'],
   ['internal-error', 'QEMU has halted it: internal-error.'],
   ['guest-panicked', 'QEMU has halted it: guest-panicked.'],
   ['watchdog', 'QEMU has halted it: watchdog.'],
@@ -55,7 +55,7 @@ function stateOf(
   if (silent.has(node))
     return {
       state: 'unknown',
-      detail: `${node} does not answer.${status === 'unknown' ? '' : ` Last known: ${status}.`}`,
+      detail: `${node} is not responding.${status === 'unknown' ? '' : ` Last known: ${status}.`}`,
     };
   const fault = FAULTS.get(status);
   if (fault !== undefined) return { state: 'paused', detail: fault };

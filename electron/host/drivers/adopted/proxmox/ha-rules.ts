@@ -120,9 +120,9 @@ export function whyBarred(ha: RuledHa, { sid }: Service, target: string): string
     if (rival !== undefined) return `${name} keeps it apart from ${rival.sid}, which is on ${target}.`;
   }
   const state = ha.nodes.find(({ name }) => name === target)?.state ?? 'online';
-  if (state === 'standby') return `${target} is in standby, and HA migrates nothing there.`;
+  if (state === 'standby') return `${target} is in standby, so HA cannot migrate guests to it.`;
   return state === 'offline' || state === 'unclean'
-    ? `HA does not answer on ${target}, and migrates nothing there.`
+    ? `HA is not responding on ${target}, so it cannot migrate guests there.`
     : null;
 }
 

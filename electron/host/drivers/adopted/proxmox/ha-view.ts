@@ -60,14 +60,14 @@ const STATES = new Map<string, HaResource['state']>([
   ['disabled', 'stopped'],
 ]);
 
-export const haFences = (node: string): string => `${node} has failed. HA waits until it is fenced.`;
+export const haFences = (node: string): string => `${node} has failed. HA is waiting for it to be fenced.`;
 
-export const HA_RECOVERS = 'Its node has failed. HA looks for another one.';
+export const HA_RECOVERS = 'Its node has failed. HA is looking for another node.';
 
 export const haGaveUp = (sid: string): string =>
   `HA has given up on it. Fix the cause, then clear the error with "ha-manager set ${sid} --state disabled".`;
 
-export const haSilentOn = (node: string): string => `HA does not answer on ${node}.`;
+export const haSilentOn = (node: string): string => `HA is not responding on ${node}.`;
 
 function stateOf(service: Service, { guests, ha }: ProxmoxState): Now {
   const { isIgnored, node, sid, state, verbose, vmid, wanted } = service;
@@ -75,7 +75,7 @@ function stateOf(service: Service, { guests, ha }: ProxmoxState): Now {
   if (state === 'fence') return { state: 'failed', note: haFences(node ?? '') };
   if (state === 'recovery') return { state: 'failed', note: HA_RECOVERS };
   const guest = guests.find((one) => one.vmid === vmid);
-  if (guest === undefined) return { state: 'stopped', doubt: 'unknown', note: 'No guest has this number.' };
+  if (guest === undefined) return { state: 'stopped', doubt: 'unknown', note: 'No guest has this VMID.' };
   if (guest.state === 'unknown') return { state: 'stopped', doubt: 'unknown', note: guest.detail ?? '' };
   if (guest.state === 'paused' && guest.detail !== null) return { state: 'failed', note: guest.detail };
   // The manager says "freeze" and "ignored" of running and of stopped guests alike.

@@ -66,7 +66,7 @@ export function planRejoin(member: Member, name: string, cluster: PveContents, i
     ...(guests.length === 0
       ? []
       : [
-          `${name} takes over the configuration of ${guests.length === 1 ? 'guest' : 'guests'} ${listed(guests)} from the former node of its name, and may start them. Make sure that they run nowhere else. Disks on local storage are gone if it was reinstalled.`,
+          `${name} takes over the configuration of ${guests.length === 1 ? 'guest' : 'guests'} ${listed(guests)} from the former node of the same name, and may start them. Make sure that they run nowhere else. Disks on local storage are gone if it was reinstalled.`,
         ]),
     ...(former.some(({ how }) => how === null)
       ? [
@@ -82,7 +82,7 @@ export function planRejoin(member: Member, name: string, cluster: PveContents, i
       `${name} takes over /etc/pve/nodes/${name} of the former node, including its TLS private key.`,
       ...(listLines(KEYS).length === 0
         ? []
-        : [`The root key of the former ${name} is revoked: it can no longer log in at any node.`]),
+        : [`The root key of the former ${name} is revoked: it can no longer log in to any node.`]),
       ...(listLines(KNOWN_HOSTS).length === 0
         ? []
         : [`The host key of the former ${name} is removed from /etc/pve/${KNOWN_HOSTS}.`]),

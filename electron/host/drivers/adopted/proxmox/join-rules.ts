@@ -24,8 +24,8 @@ function whyGuestsRefused(host: JoiningHost): string | null {
 
 export function checkJoiningHost(conf: string, host: JoiningHost): Check[] {
   const { hasAuthkey, isMounted, name, paths, runsCorosync, version } = host;
-  const title = 'It is a node of Proxmox VE';
-  if (version === null) return failIf('proxmox', title, `${name} has no Proxmox VE: install it there first.`);
+  const title = 'It is a Proxmox VE host';
+  if (version === null) return failIf('proxmox', title, `Proxmox VE is not installed on ${name}. Install it first.`);
   if (!isMounted)
     return failIf(
       'proxmox',
@@ -34,13 +34,13 @@ export function checkJoiningHost(conf: string, host: JoiningHost): Check[] {
     );
   return [
     passOrFail('proxmox', title, null, `Proxmox VE ${version}.`),
-    passOrFail('guests', 'It has no guests', whyGuestsRefused(host), 'It has neither virtual machines nor containers.'),
+    passOrFail('guests', 'It has no guests', whyGuestsRefused(host), 'It has no VMs or containers.'),
     // Over SSH, pvecm calls addnode with --force: the new host would then take the place of a node with the same name.
     ...failIf(
       'name',
-      'The cluster has no node of its name',
+      'No cluster node has the same name',
       model(parse(conf)).nodelist.map(proxmoxName).includes(name)
-        ? `The cluster has a node ${name} already, whose place this host would take. Remove that node first, or install this host under another name.`
+        ? `The cluster already has a node named ${name}, which this host would replace. Remove that node first, or install this host under another name.`
         : null,
     ),
     // pmxcfs connects to a cluster only with this file in its database, and then the database with more writes wins.
@@ -53,14 +53,14 @@ export function checkJoiningHost(conf: string, host: JoiningHost): Check[] {
     ),
     ...failIf(
       'key',
-      'It has no key of another cluster',
+      'It has no authkey from another cluster',
       hasAuthkey
         ? `${name} has /etc/corosync/authkey from a former cluster or an unfinished join, and pvecm refuses such a host. If it belongs to no cluster, remove that file.`
         : null,
     ),
     ...failIf(
       'running',
-      'Corosync does not run there yet',
+      'Corosync is not running there yet',
       runsCorosync
         ? `Corosync runs on ${name}, and pvecm refuses such a host. Stop it there: systemctl stop corosync.`
         : null,
@@ -91,5 +91,5 @@ export function checkVotes(after: string): Check[] {
   const fault = twoQuorumsOf(model(parse(after)), 'corosync3');
   if (fault === null) return [];
   const detail = `pvecm would leave ${fault.key} as it is, and ${fault.clause}. Remove ${fault.key} from corosync.conf first.`;
-  return [{ id: 'two-quorums', title: 'Only one part of the cluster can have quorum', state: 'fail', detail }];
+  return [{ id: 'two-quorums', title: 'Split brain is not possible', state: 'fail', detail }];
 }

@@ -85,7 +85,7 @@ function unlistStep(
         const advice = `Once Corosync is stopped on ${name}, run on a member: ${deleteNodeCommand(name)}`;
         throw new Error(`${fullSentence(error)} corosync.conf may still list ${name}. ${advice}`, { cause: error });
       }
-      log('corosync.conf has its former nodes again, with a higher config_version and without comments.');
+      log('corosync.conf has its previous node list again, with a higher config_version and without comments.');
       if (hasFolder) return;
       await waitForWritable(member.host);
       // The pattern leaves the configuration of a guest alone, and with it the folder.
@@ -153,7 +153,7 @@ case $? in 124 | 137) echo 'error: pvecm did not finish within ${PVECM_S} s' ;; 
   const lines = output.split('\n').filter((line) => line.trim() !== '');
   for (const line of lines) log(line);
   if (/successfully added node/.test(output)) return null;
-  return findPvecmError(output) ?? lines.at(-1) ?? 'it printed nothing';
+  return findPvecmError(output) ?? lines.at(-1) ?? 'no output';
 }
 
 /** The host stays in the cluster once it has the cluster's files, because HA may use it from then on. */

@@ -92,11 +92,11 @@ async function planHost(cluster: Cluster, node: JoiningNode, earlier: readonly J
   );
   const login: Check = {
     id: 'ssh',
-    title: 'pvecm can log in at a member',
+    title: 'pvecm can log in to a member',
     state: found === null ? 'warn' : 'pass',
     detail:
       found === null
-        ? `${name} does not reach the SSH server of ${member.name} on port 22 at ${listed([...new Set(candidates)])}. The join tests the login before it changes the cluster's nodes.`
+        ? `${name} cannot reach the SSH server of ${member.name} on port 22 at ${listed([...new Set(candidates)])}. The join tests the login before it changes the cluster's nodes.`
         : `${name} reaches the SSH server of ${member.name} at ${found}.`,
   };
   return {

@@ -96,7 +96,7 @@ export function leftoversOf(node: FormerNode): FoundLeftover[] {
     return [
       byHand(
         'unplaced',
-        `corosync.conf has no name for ${listed(unplaced)}, so ${name} may be a member. Add that host to this app, or give its entry its name. Until then nothing is offered.`,
+        `corosync.conf has no name for ${listed(unplaced)}, so ${name} may be a member. Add that host to this app, or give its entry its name. No cleanup is offered until then.`,
       ),
     ];
   const keys = wasNode ? findFormerKeys(node) : [];
@@ -123,7 +123,7 @@ function corosync({ corosync: state, name }: FormerNode): FoundLeftover[] {
     return [
       byHand(
         'corosync',
-        `This app cannot see what ${name} does. If it was neither reinstalled nor separated as pvecm(1) describes, it starts Corosync with the old corosync.conf at every boot. Then keep it off, or run this there:`,
+        `This app cannot see the state of ${name}. If it was neither reinstalled nor separated as pvecm(1) describes, it starts Corosync with the old corosync.conf at every boot. In that case, keep it off, or run this there:`,
         MASK,
       ),
     ];
@@ -140,7 +140,7 @@ function corosync({ corosync: state, name }: FormerNode): FoundLeftover[] {
     {
       id: 'corosync',
       text: `${name} ${does} with the old corosync.conf and the cluster's key. It never learns of its removal. ${again}`,
-      cleaning: 'Stop Corosync there for good. Its /etc/pve stays read-only, so no guest starts.',
+      cleaning: 'Stop Corosync there permanently. Its /etc/pve stays read-only, so no guest starts.',
       goes: [],
       isCertain: true,
       command: MASK,
@@ -180,7 +180,7 @@ function keysOfNode(
     if (silent.length > 0)
       return byHand(
         id,
-        `${text} The app removes it only when it has seen that ${listed(silent)} ${silent.length === 1 ? 'does' : 'do'} not use the same key.`,
+        `${text} The app removes it only after verifying that ${listed(silent)} ${silent.length === 1 ? 'does' : 'do'} not use the same key.`,
       );
     const cleaning = `Remove ${goes.length === 1 ? 'this line' : `these ${goes.length} lines`}.`;
     return { id, text, cleaning, goes, isCertain, command: null, how: { kind: 'remove-lines', path, lines: goes } };
@@ -205,7 +205,7 @@ function rootKeys(node: KeyOwner): FoundLeftover[] {
     (key) => ({
       isCertain: own.includes(key),
       text: own.includes(key)
-        ? `The key of root on ${name} is in /etc/pve/${KEYS}: whoever has that machine or its disk can log in to every node.`
+        ? `The root SSH key of ${name} is in /etc/pve/${KEYS}: whoever has that machine or its disk can log in to every node.`
         : `A key in /etc/pve/${KEYS} names ${name} in its comment, and can log in to every node. It may belong to another machine of that name.`,
     }),
   );
@@ -251,7 +251,7 @@ const inLists = (node: FormerNode): FoundLeftover[] =>
       if (rest.length === 0)
         return byHand(
           id,
-          `${subject} has no other node than ${node.name}. Give it one in Proxmox VE. If no guest needs it, remove it there.`,
+          `${subject} lists no node other than ${node.name}. Add another node in Proxmox VE. If no guest needs it, remove it there.`,
         );
       const said = {
         id,
@@ -265,7 +265,7 @@ const inLists = (node: FormerNode): FoundLeftover[] =>
 
 function jobs(node: FormerNode): FoundLeftover[] {
   const { files, name } = node;
-  const never = `runs only on ${name}, so it makes no backup any more. Choose another node for it in Proxmox VE. If its guests are gone, remove it there.`;
+  const never = `runs only on ${name}, so it no longer creates backups. Choose another node for it in Proxmox VE. If its guests are gone, remove it there.`;
   const inCron = cronNodes(files.get('vzdump.cron') ?? '').includes(name);
   return [
     ...sectionsOf(node, 'jobs.cfg')
@@ -304,19 +304,19 @@ const ceph = ({ files, name }: FormerNode): FoundLeftover[] =>
 function guestsOf(node: FormerNode, guests: ReadonlyMap<string, string>): FoundLeftover[] {
   const { corosync: state, isOn, name } = node;
   const path = `/etc/pve/nodes/${name}`;
-  const stays = `${path} has files of guests, so the folder stays: ${listed([...guests.keys()])}.`;
+  const stays = `${path} contains guest configuration files, so the directory is kept: ${listed([...guests.keys()])}.`;
   if (state === 'separated')
     return [
       byHand(
         'folder',
-        `${stays} ${name} has its own copies of them, and may run these guests. Give them to no member. If they are to stay on ${name}, delete their files in this cluster, and none of their disks.`,
+        `${stays} ${name} has its own copies of them, and may run these guests. Do not move them to a member. If they are to stay on ${name}, delete their files in this cluster, but not their disks.`,
       ),
     ];
   if (isOn)
     return [
       byHand(
         'folder',
-        `${stays} A host named ${name} is switched on, and may still run them. A second start would destroy their disks. Switch it off before you give them to a member.`,
+        `${stays} A host named ${name} is powered on, and may still run them. A second start would destroy their disks. Power it off before you move them to a member.`,
       ),
     ];
   const confs = [...guests].filter(([file]) => /^[^/]+\/\d+\.conf$/.test(file));
@@ -334,7 +334,7 @@ function guestsOf(node: FormerNode, guests: ReadonlyMap<string, string>): FoundL
   );
   const move = (file: string, home: string): string =>
     quoteAll(['mv', `${path}/${file}`, `/etc/pve/nodes/${home}/${file}`]);
-  const twice = `Make sure first that ${name} is switched off and stays off, not only out of reach: a guest that runs twice destroys its disks.`;
+  const twice = `Make sure first that ${name} is powered off and stays off, not just unreachable: a guest that runs twice destroys its disks.`;
   return [
     byHand('folder', stays),
     ...[...byHome].map(([home, found]) => {
@@ -345,14 +345,18 @@ function guestsOf(node: FormerNode, guests: ReadonlyMap<string, string>): FoundL
           `No member shares all disks of ${listed(files)}. Restore such a guest from a backup, or from its replica as pvesr(1) describes.`,
         );
       const moves = files.map((file) => move(file, home));
-      return byHand(`guests for ${home}`, `${twice} Then this gives ${listed(files)} to ${home}:`, moves.join(' && '));
+      return byHand(
+        `guests for ${home}`,
+        `${twice} This command then moves ${listed(files)} to ${home}:`,
+        moves.join(' && '),
+      );
     }),
     ...tied.map((conf) => {
       const [file] = conf;
       const home = homeOf(conf) ?? '';
       return byHand(
         `guest ${file}`,
-        `${file} has ${listed(tiesOf(conf))}, written for ${name}. On ${home} the guest may not start, or may take another device of the same address: correct its file first. ${twice} Then this gives it to ${home}:`,
+        `${file} has ${listed(tiesOf(conf))}, written for ${name}. On ${home} the guest may not start, or may take another device of the same address: correct its file first. ${twice} This command then moves it to ${home}:`,
         move(file, home),
       );
     }),
@@ -373,8 +377,8 @@ cd / && limited 30 rm -r ${quote(path)} 2>&1 && echo "Its copy is $copy on $(una
   return [
     {
       id: 'folder',
-      text: `${path} belongs to no member, and has no guest.`,
-      cleaning: found.files.length === 0 ? 'Remove the empty folder.' : 'Remove the folder with these files.',
+      text: `${path} does not belong to any member and contains no guests.`,
+      cleaning: found.files.length === 0 ? 'Remove the empty directory.' : 'Remove the directory and these files.',
       goes: found.files,
       isCertain: true,
       // The bare command would keep no copy, and would not stop at a guest's file.

@@ -45,7 +45,7 @@ export function limitsOf(
   // HA does not know where the replicas are.
   const hasNode = choices.length > 0 && (!isReplicated || choices.every((node) => replicas.includes(node)));
   return {
-    unmovable: blocking.length > 0 ? `It uses ${blocking.join(', ')} of its node.` : (ofGuest ?? ofNodes),
+    unmovable: blocking.length > 0 ? `It uses ${blocking.join(', ')} on its node.` : (ofGuest ?? ofNodes),
     barred: others.filter((_, index) => refusals[index] !== null),
     canRestart: hasNode && !state.ha.isDisarmed && devices.every(({ isMapped }) => isMapped),
     ...(replicas.length > 0 && { replicas }),

@@ -37,7 +37,7 @@ export function whyStillThere(
   if (model(parse(treeConf)).nodelist.map(proxmoxName).includes(name)) return `the cluster still lists ${name}`;
   return Number(cmap.get('totem.config_version')) === versionOf(treeConf)
     ? null
-    : `Corosync on ${asked} does not run the new corosync.conf`;
+    : `Corosync on ${asked} is not running the new corosync.conf`;
 }
 
 export const deleteNodeCommand = (name: string): string => `pvecm delnode ${quote(name)}`;
@@ -53,6 +53,6 @@ export async function deleteNode(
   const command = `limited ${PVECM_S} ${deleteNodeCommand(name)} </dev/null 2>&1`;
   const output = await member.host.shell(command, (PVECM_S + 15) * 1000);
   // pvecm tries to stop Corosync on the node, which fails when the node is off.
-  if (output !== '') log(/CS_ERR_NOT_EXIST/.test(output) ? `${name} was offline already.` : output);
+  if (output !== '') log(/CS_ERR_NOT_EXIST/.test(output) ? `${name} was already offline.` : output);
   await until(SETTLE_MS, () => firstMissing(members, (node, facts) => whyStillThere(node.name, facts, name)));
 }

@@ -101,7 +101,7 @@ export async function planQDeviceRenewal(
     const obstacle =
       address === null
         ? `${first.name} cannot resolve ${device.host}`
-        : `it uses port ${device.port}, and pvecm knows only ${QNETD_PORT}`;
+        : `it uses port ${device.port}, and pvecm supports only ${QNETD_PORT}`;
     const detail = `pvecm cannot set the QDevice up again: ${obstacle}. Remove the QDevice first.`;
     return { ...nothing, checks: failIf('qdevice-host', 'QDevice host', detail) };
   }

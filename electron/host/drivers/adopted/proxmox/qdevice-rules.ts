@@ -52,7 +52,7 @@ export function checkQDeviceConf(conf: string): Check[] {
 export function confirmOddNodeCount(conf: string): Confirmation[] {
   const count = model(parse(conf)).nodelist.length;
   if (count === 1 || !hasOddNodeCount(conf)) return [];
-  const text = `Add the QDevice although the node count is odd, which Proxmox VE does not support. It gets ${counted(count - 1, 'vote')} with the lms algorithm, so while it is down, the failure of any one node costs quorum`;
+  const text = `Add the QDevice although the node count is odd, which Proxmox VE does not support. It gets ${counted(count - 1, 'vote')} with the lms algorithm, so while it is down, the failure of any one node causes loss of quorum`;
   return [{ id: 'qdevice-odd-node-count', text }];
 }
 
@@ -91,7 +91,7 @@ export function checkQnetd(server: string, { clusters, hasTlsOff }: Qnetd, clust
   };
   const describeClusters = (): Check[] => {
     if (clusters === null) {
-      const detail = `corosync-qnetd-tool on ${server} did not answer. Make sure that it serves no other cluster named ${clusterName}.`;
+      const detail = `corosync-qnetd-tool on ${server} did not respond. Make sure that it serves no other cluster named ${clusterName}.`;
       return [{ ...check, state: 'warn', detail }];
     }
     if (clusters.includes(clusterName)) {
@@ -124,7 +124,7 @@ export function checkQnetdPort(address: string, probes: readonly ProbeResult[], 
       : `TCP port ${QNETD_PORT} on ${address} is unreachable from ${describeFailures(failures)}. Make sure that corosync-qnetd listens there, and open the port in the firewalls.`,
     isRunning
       ? `Every node can connect to ${address}.`
-      : `${address} answers every node. The port is checked again once corosync-qnetd runs.`,
+      : `${address} is reachable from every node. The port is checked again once corosync-qnetd runs.`,
   );
 }
 

@@ -35,7 +35,7 @@ const waitOnAll = (nodes: readonly TrialHost[], condition: string, failure: stri
 const DEVICE_MODEL = '"$(cmap_value -g quorum.device.model)"';
 
 const waitForVote = (nodes: readonly TrialHost[]): Promise<void> =>
-  waitOnAll(nodes, 'has_qdevice_vote', 'The QDevice casts no vote');
+  waitOnAll(nodes, 'has_qdevice_vote', 'The QDevice is not voting');
 
 const waitForRemoval = (nodes: readonly TrialHost[]): Promise<void> =>
   waitOnAll(nodes, `[ -z ${DEVICE_MODEL} ] && ! has_process corosync-qdevice`, 'The QDevice is still in use');

@@ -85,7 +85,7 @@ export function whyNotWithHa({ after, deletions }: ReturnType<typeof planDeletio
   const fencing = 'and HA fences a node 60 s after it lost quorum';
   const votes = deletions.slice(1).find(({ expectedVotes }) => expectedVotes !== null)?.expectedVotes ?? null;
   if (votes !== null)
-    return `The cluster loses quorum again between two removals, ${fencing}. If the nodes are off for good, run "pvecm expected ${votes}", put HA into maintenance mode, and remove them then.`;
+    return `The cluster loses quorum again between two removals, ${fencing}. If the nodes are permanently off, run "pvecm expected ${votes}", put HA into maintenance mode, and remove them then.`;
   const { nodelist, quorum } = model(parse(after));
   // Seen with pvecm 9.1.6 and Corosync 3.1.7.
   return nodelist.length === 1 && (quorum.device?.votes ?? 0) > 0
@@ -108,7 +108,7 @@ export function describeGuestsLeft(contents: PveContents, name: string): string[
   const guests = listGuests(contents, name).map(String);
   if (guests.length === 0) return [];
   return [
-    `The configuration of ${guests.length === 1 ? 'guest' : 'guests'} ${listed(guests)} stays in /etc/pve/nodes/${name}. After the removal, Topology says which guest another node can take, and how.`,
+    `The configuration of ${guests.length === 1 ? 'guest' : 'guests'} ${listed(guests)} stays in /etc/pve/nodes/${name}. After the removal, the Topology page shows which guests another node can take over, and how.`,
   ];
 }
 
@@ -119,8 +119,8 @@ export function describeLeftBehind(contents: PveContents, name: string): string[
   const naming = [...contents.texts].flatMap(([path, text]) => (isNaming(path, text) ? path : []));
   const folder = hasFolder(contents, name) ? `, and /etc/pve/nodes/${name} stays` : '';
   return [
-    `The SSH key of ${name} can still log in at every node${folder}. Topology offers to clean up afterwards.`,
-    ...(naming.length === 0 ? [] : [`These files of /etc/pve still name ${name}: ${listed(naming)}.`]),
+    `The SSH key of ${name} can still log in to every node${folder}. You can clean up on the Topology page afterwards.`,
+    ...(naming.length === 0 ? [] : [`These files in /etc/pve still refer to ${name}: ${listed(naming)}.`]),
     `${name} keeps the cluster's key and its old corosync.conf. Reinstall it before it starts in this network again.`,
   ];
 }

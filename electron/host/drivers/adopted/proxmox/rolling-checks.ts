@@ -31,11 +31,11 @@ export function whyNoTarget(look: ProxmoxLook, guest: GuestView, target: string)
   const files = look.nodes.get(guest.node)?.files;
   const text = files?.get(confOf(guest));
   const there = look.nodes.get(target);
-  if (files === undefined || text === undefined) return `${guest.node} does not answer.`;
-  if (there === undefined) return `${target} does not answer.`;
+  if (files === undefined || text === undefined) return `${guest.node} is not responding.`;
+  if (there === undefined) return `${target} is not responding.`;
   const conf = confOnArrival(text, guest.kind);
   const devices = guest.kind === 'vm' ? judgeLines(conf, 'vm').devices.filter(({ isMapped }) => !isMapped) : [];
-  if (devices.length > 0) return `It uses ${devices.map(({ key }) => key).join(', ')} of its node.`;
+  if (devices.length > 0) return `It uses ${devices.map(({ key }) => key).join(', ')} on its node.`;
   const storages = volumesOf(files, guest).flatMap(({ storageId }) => storageId ?? []);
   const why =
     whyNotThere(target, there, storages, needsOf(conf, guest.kind)) ??
@@ -125,7 +125,9 @@ async function whyQemuIsOld(
   const path = quote(`/nodes/${node}/qemu/${vmid}/status/current`);
   const status = await ask(node, `limited 40 pvesh get ${path} --output-format json`);
   const version = /"running-machine"\s*:\s*"[^"]*?-(\d+\.\d+)/.exec(status)?.[1] ?? here;
-  return isTooNew(version) ? `It runs as a machine of QEMU ${version}, and ${target} has QEMU ${there}.` : null;
+  return isTooNew(version)
+    ? `It runs with the machine version of QEMU ${version}, but ${target} has QEMU ${there}.`
+    : null;
 }
 
 /** A machine migrates there and back through sockets that SSH forwards (fork_tunnel in src/PVE/QemuMigrate.pm). */
@@ -138,9 +140,9 @@ async function whyNoTunnel(
   const migration = readMigration(files.get('datacenter.cfg') ?? '');
   if (migration.ok && migration.value.isInsecure) return null;
   const there = forbiddingSetting(await ask(target, forwardingScript(home)));
-  if (there !== null) return `It could not leave: ${noForwardingWords(target, there)}.`;
+  if (there !== null) return `It could not be migrated away: ${noForwardingWords(target, there)}.`;
   const here = forbiddingSetting(await ask(home, forwardingScript(target)));
-  return here === null ? null : `It could not come home: ${noForwardingWords(home, here)}.`;
+  return here === null ? null : `It could not be migrated back: ${noForwardingWords(home, here)}.`;
 }
 
 /** Why the guest would not start on its own node; null when it would. */
@@ -148,15 +150,15 @@ export async function whyNoStart(look: ProxmoxLook, ask: AskNode, guest: GuestVi
   const { kind, node } = guest;
   const own = look.nodes.get(node);
   const text = own?.files.get(confOf(guest));
-  if (own === undefined || text === undefined) return `${node} does not answer.`;
+  if (own === undefined || text === undefined) return `${node} is not responding.`;
   const conf = atNextStart(text);
   // The guest has started with its other lines before.
   const { devices, unchecked } = judgeLines(pendingIn(text), kind);
   const untried = [...devices.map(({ key }) => key), ...unchecked].filter((key) => key !== 'delete');
   if (untried.length > 0)
-    return `A change of ${listed(untried)} waits for that start, and the plan cannot check it. Revert it, or restart the guest first.`;
+    return `A pending change to ${listed(untried)} takes effect at that start, and the plan cannot check it. Revert it, or restart the guest first.`;
   if (kind === 'vm' && own.allMemory !== null && memoryOf(conf) > Math.max(own.allMemory, memoryOf(readGuest(text))))
-    return `A change to ${memoryOf(conf) / 2 ** 20} MiB of memory waits for that start, and ${node} has less.`;
+    return `A pending change to ${memoryOf(conf) / 2 ** 20} MiB of memory takes effect at that start, and ${node} has less.`;
   const needs = needsOf(conf, kind);
   const why =
     whyNotThere(node, own, [], needs) ??
@@ -173,7 +175,7 @@ function whyWrongContent({ files }: ProxmoxNode, { kind }: GuestView, conf: Gues
     ({ content, id }) =>
       content.length > 0 && !content.includes(wanted) && disks.some((disk) => storageOf(disk) === id),
   );
-  return wrong === undefined ? null : `The storage ${wrong.id} does not have the content type ${wanted} any more.`;
+  return wrong === undefined ? null : `The storage ${wrong.id} no longer allows the content type ${wanted}.`;
 }
 
 /** With ha-rebalance-on-start, HA moves a stopped guest before it starts it, with `force`: next_state_request_start in Manager.pm. */
@@ -213,7 +215,7 @@ export function whyNotLive(printed: string, target: string): string | null {
   const told = precondition.parse(JSON.parse(printed));
   const isLive = (key: string): boolean => told['mapped-resource-info'][key]?.['live-migration'] === true;
   const devices = [...new Set([...told.local_resources, ...told['mapped-resources']])].filter((key) => !isLive(key));
-  if (devices.length > 0) return `It uses ${devices.join(', ')} of its node.`;
+  if (devices.length > 0) return `It uses ${devices.join(', ')} on its node.`;
   const image = told.local_disks.find(({ cdrom, volid }) => cdrom === true && !/cloudinit/.test(volid));
   if (image !== undefined) return `Its drive has the local image ${image.volid}. Eject it.`;
   const missing = told.not_allowed_nodes[target]?.['unavailable-resources'] ?? [];

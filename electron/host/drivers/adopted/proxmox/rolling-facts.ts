@@ -71,7 +71,7 @@ export function readProxmoxNode({ answers, node }: NodeLook): ProxmoxNode {
   const seen = {
     ...node,
     isStarting: text('start').includes('pve-guests'),
-    busyWith: stray === undefined ? null : `guest ${stray} runs there without its file`,
+    busyWith: stray === undefined ? null : `guest ${stray} is running there without a configuration file`,
     storagesDown: named('inactive'),
     freeSpace: Object.fromEntries(storages.flatMap(([, id = '', , kib]) => (kib ? [[id, Number(kib) * 1024]] : []))),
   };

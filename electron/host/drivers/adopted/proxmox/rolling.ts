@@ -56,7 +56,7 @@ export function commandOfRun(
 export function proxmoxWorkloads(fleet: Fleet, clusterId: string): Workloads {
   let last: ProxmoxLook | null = null;
   function lastLook(): ProxmoxLook {
-    if (last === null) throw new Error('The cluster has not been looked at.');
+    if (last === null) throw new Error('The cluster state has not been read yet.');
     return last;
   }
   // Many guests have their disks on one storage, and each call of pvesh takes a second of a processor.
@@ -85,7 +85,7 @@ export function proxmoxWorkloads(fleet: Fleet, clusterId: string): Workloads {
       if (question.kind === 'forecast') return ok(forecastOf(look.state, question.node));
       const { vmid } = question;
       const guest = look.state.guests.find((one) => one.vmid === vmid);
-      if (guest === undefined) return err(`Guest ${vmid} does not exist any more.`);
+      if (guest === undefined) return err(`Guest ${vmid} no longer exists.`);
       const why = await (question.kind === 'start'
         ? whyNoStart(look, askNode, guest)
         : whyNoMigration(look, askNode, guest, question.target));

@@ -140,7 +140,7 @@ export function describeSeparationLosses(facts: SeparationFacts): string[] {
   const removal = 'Delete only those files. Do not destroy the guests there: that would delete their disks too.';
   const when = (condition: boolean, sentence: string): string[] => (condition ? [sentence] : []);
   const files = `The Corosync configuration and key on ${name} are backed up and deleted.`;
-  if (others.length === 0) return [`${name} is the last node, so the cluster ends with it.`, files];
+  if (others.length === 0) return [`${name} is the last node, so the cluster will cease to exist.`, files];
   return [
     ...when(
       storages.length > 0,

@@ -42,7 +42,7 @@ export function proxmoxBegins(node: string): (state: ProxmoxState) => Progress {
     const others = ha.nodes.filter(({ name }) => name !== node);
     const isTied = (one: Service): boolean => others.every(({ name }) => whyBarred(ha, one, name) !== null);
     return left.every(isTied)
-      ? failed(`${node} still runs ${names.join(', ')}: HA has no other node that its rules allow.`)
+      ? failed(`${node} still runs ${names.join(', ')}: the HA rules allow no other node.`)
       : working(haLeftOn(names, node), IDLE_MS);
   };
 }
@@ -51,7 +51,7 @@ function arrival(moved: readonly Service[]): Progress {
   const lost = moved.find(({ state }) => state === 'error');
   if (lost !== undefined) return failed(`${lost.sid}: ${haGaveUp(lost.sid)}`);
   const starting = moved.filter((one) => one.verbose === 'starting' || isMigrating(one)).map(({ sid }) => sid);
-  return starting.length === 0 ? SEEN : working(`HA starts ${starting.join(', ')}.`, START_STOP_MS);
+  return starting.length === 0 ? SEEN : working(`HA is starting ${starting.join(', ')}.`, START_STOP_MS);
 }
 
 /** A node that is off keeps the mode "maintenance" until it is back; the manager has dropped the request by then. */

@@ -84,7 +84,7 @@ export class AdoptedEdge implements RollingEdge {
     const { facts } = this.#fleet.cluster(this.#clusterId);
     this.#answering = facts.nodes.flatMap(({ name, state }) => (state !== 'away' && good.has(name) ? name : []));
     const rivals = [...new Set([...good.values()].flatMap((look) => look.rivals))].map(
-      (author) => `${author} leads another rolling update or reboot of these nodes. Wait for its end.`,
+      (author) => `${author} is running another rolling update or reboot of these nodes. Wait until it finishes.`,
     );
     return {
       cluster: { ...facts, underWay: [...facts.underWay, ...sanitized(rivals)] },
@@ -102,11 +102,11 @@ export class AdoptedEdge implements RollingEdge {
       const questions = [...nodeQuestions(led), ...this.#workloads.questions(name)];
       const mark = `=${randomBytes(12).toString('hex')}=`;
       const printed = await this.#run(name, askScript(questions, mark, QUESTION_S), LOOK_MS);
-      if ((await this.#host(name).inspect()) === null) return err(`${name} has no Corosync.`);
+      if ((await this.#host(name).inspect()) === null) return err(`Corosync is not installed on ${name}.`);
       return readNode(name, readSections(printed, mark), questions);
     } catch (error) {
       const why = sentence(messageOf(error));
-      return err(why.startsWith(`${name} `) ? why : `${name} does not tell its state: ${why}`);
+      return err(why.startsWith(`${name} `) ? why : `Cannot read the state of ${name}: ${why}`);
     }
   }
 

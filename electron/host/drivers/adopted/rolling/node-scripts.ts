@@ -55,8 +55,8 @@ export function readNode(name: string, answers: Answers, asked: readonly Questio
   const open = asked.find((question) => textOf(answers, question.name) === null);
   if (open !== undefined) {
     const answer = answers.get(open.name);
-    const why = answer?.kind === 'said' ? answer.text.trim().split('\n').at(-1) || 'it failed' : 'no answer came';
-    return err(`${name} does not tell its ${open.name}: ${visibleLine(why).slice(0, 300).replace(/\.$/, '')}.`);
+    const why = answer?.kind === 'said' ? answer.text.trim().split('\n').at(-1) || 'it failed' : 'no response';
+    return err(`${name} did not report its ${open.name}: ${visibleLine(why).slice(0, 300).replace(/\.$/, '')}.`);
   }
   const text = (question: string): string => textOf(answers, question)?.trim() ?? '';
   const marks = text('marks').split('\n');

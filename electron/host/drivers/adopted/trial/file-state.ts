@@ -44,7 +44,7 @@ export function fileState(nodes: readonly SeenNode[], { before, after }: TrialTe
     ahead.length > 0 ? `${listed(ahead)} still ${hasOrHave(ahead)} the new file.` : null,
     other.length > 0 ? `${listed(other)} ${hasOrHave(other)} another file.` : null,
     silent.length > 0 ? `${listed(silent)} ${isOrAre(silent)} unreachable.` : null,
-    down.length > 0 ? `Corosync does not run on ${listed(down)}.` : null,
+    down.length > 0 ? `Corosync is not running on ${listed(down)}.` : null,
     apart.length > 0 ? `${listed(apart)} ${isOrAre(apart)} without quorum.` : null,
   ]
     .filter((sentence) => sentence !== null)

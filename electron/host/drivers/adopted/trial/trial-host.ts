@@ -43,7 +43,7 @@ const oneLine = (words: string): string => words.replace(/\s+/g, ' ').trim().sli
 /** Exit codes of the steps. */
 const EXIT = { otherTrial: 72, rolledBack: 78 } as const;
 
-const NOT_ROLLED_BACK = `[ ! -e ${dir}/decided ] || { echo 'it has rolled back already'; exit ${EXIT.rolledBack}; }`;
+const NOT_ROLLED_BACK = `[ ! -e ${dir}/decided ] || { echo 'it has already rolled back'; exit ${EXIT.rolledBack}; }`;
 
 const ON_TRIAL = `echo 'another change is on trial here'; exit 73`;
 
@@ -81,7 +81,7 @@ export class TrialHost {
       'back.conf': backText,
     };
     const conf = settings.proxmox ? TREE_CONF : LOCAL_CONF;
-    const script = `[ "$(digest ${conf})" = ${settings.original} ] || give_up 75 'its corosync.conf is another by now'
+    const script = `[ "$(digest ${conf})" = ${settings.original} ] || give_up 75 'its corosync.conf has changed in the meantime'
 running_stack > ${dir}/stack
 pacemaker_nodes > ${dir}/pacemaker-nodes
 ! has_qdevice_vote || touch ${dir}/qdevice-vote`;
@@ -320,7 +320,7 @@ rollback_timer_runs || leave_no_trace`;
 
   async #run(script: string, withinMs: number, stdin = ''): Promise<{ code: number; text: string }> {
     const running = this.#ssh.exec(script, Buffer.from(stdin, 'utf8'));
-    const done = await within(running, withinMs, `${this.name} does not answer.`);
+    const done = await within(running, withinMs, `${this.name} is not responding.`);
     return { code: done.code, text: `${done.stdout}${done.code === 0 ? '' : done.stderr}`.trim() };
   }
 }

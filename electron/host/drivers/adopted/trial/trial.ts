@@ -58,13 +58,13 @@ export function trialSteps(
   const conf = manager === 'proxmox' ? '/etc/pve/corosync.conf' : '/etc/corosync/corosync.conf';
   const effect = {
     reload: { title: 'Load the file on every node', command: 'corosync-cfgtool -R' },
-    'rolling-restart': { title: 'Restart Corosync on one node after the other', command: 'systemctl restart corosync' },
+    'rolling-restart': { title: 'Restart Corosync on one node at a time', command: 'systemctl restart corosync' },
     'whole-restart': { title: 'Restart Corosync on all nodes together', command: 'systemctl restart corosync' },
   }[method];
   return [
     {
       id: 'arm',
-      title: 'Record what works, and start the rollback timer on every node',
+      title: 'Record the current health, and start the rollback timer on every node',
       command: 'corosync-quorumtool -s && corosync-cfgtool -s',
     },
     ...(disarm === null ? [] : [{ id: 'disarm', ...DISARM_STEP[disarm.by] }]),
@@ -74,7 +74,7 @@ export function trialSteps(
       command: `cp ${conf} ${conf}.bak && mv ${conf}.new ${conf}`,
     },
     { id: 'effect', ...effect },
-    { id: 'read-back', title: 'Check what every node runs', command: 'corosync-cmapctl' },
+    { id: 'read-back', title: 'Check the running configuration on every node', command: 'corosync-cmapctl' },
   ];
 }
 
@@ -172,7 +172,7 @@ async function takeBaseline(
 
 function settingsOf({ settings }: RunningTrial, nodeId: number): TimerSettings {
   const found = settings.get(nodeId);
-  if (found === undefined) throw new Error(`node ${nodeId} takes no part in this trial`);
+  if (found === undefined) throw new Error(`node ${nodeId} is not part of this trial`);
   return found;
 }
 

@@ -17,7 +17,7 @@ export async function askTool(
   const signs = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value.split(/\s+/)] : []));
   if (signs.length === 0) {
     const reasons = results.flatMap((result) => (result.status === 'rejected' ? messageOf(result.reason) : []));
-    throw new Error(['No node has told whether pcs or crmsh manages the cluster.', ...reasons].join(' '));
+    throw new Error(['No node has reported whether pcs or crmsh manages the cluster.', ...reasons].join(' '));
   }
   const tool = chooseTool(manager, signs);
   return tool === 'pvecm' ? null : tool;

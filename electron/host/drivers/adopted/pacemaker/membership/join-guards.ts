@@ -152,9 +152,9 @@ function checkManager({ facts, name }: NewNode, isRemoteNode: boolean, lacksPace
     return [{ id: 'foreign', title: 'It is not a remote node', state: 'fail', detail }];
   }
   if (facts?.manager === 'proxmox') {
-    const detail = `${name} belongs to Proxmox VE, and joins clusters of Proxmox VE only.`;
-    return [{ id: 'foreign', title: 'It belongs to no other software', state: 'fail', detail }];
+    const detail = `${name} is a Proxmox VE host and can join only Proxmox VE clusters.`;
+    return [{ id: 'foreign', title: 'It is not managed by other software', state: 'fail', detail }];
   }
-  const detail = `Without Pacemaker ${name} votes and runs no resources.`;
+  const detail = `Without Pacemaker, ${name} votes but runs no resources.`;
   return lacksPacemaker ? [{ id: 'pacemaker', title: 'Pacemaker is installed there', state: 'warn', detail }] : [];
 }

@@ -33,9 +33,9 @@ export const unknownForecast = (reason: string): ResourceForecast => ({
 /** `output`: that of simulate_without in membership.sh. Throws when it cannot be read. */
 export function forecastResources(output: string, leaving: readonly Leaving[]): ResourceForecast {
   const [first = '', second = ''] = output.split('\f');
-  const present = readXml(first, 'the answer of crm_simulate');
+  const present = readXml(first, 'the output of crm_simulate');
   const now = resourcesIn(present, 'revised_cluster_status');
-  const then = resourcesIn(readXml(second, 'the answer of crm_simulate'), 'revised_cluster_status');
+  const then = resourcesIn(readXml(second, 'the output of crm_simulate'), 'revised_cluster_status');
   const findLost = (role: 'nodes' | 'promotedOn'): string[] =>
     [...now].flatMap(([id, resource]) =>
       resource[role].length > 0 && (then.get(id)?.[role].length ?? 0) === 0 ? id : [],

@@ -132,7 +132,7 @@ export function releaseStep(members: PacemakerMembers, host: TrialHost, tool: Pa
   };
   return {
     id: `release-${name}`,
-    title: `End the standby of ${name} if it can be fenced`,
+    title: `Take ${name} out of standby if it can be fenced`,
     where: member.name,
     command: `stonith_admin --list ${word}`,
     ignoresCancel: true,
