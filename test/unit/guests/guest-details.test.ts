@@ -98,7 +98,7 @@ test('Proxmox VE keeps pending changes in a section, which is no snapshot, and a
   ]);
   const container = read('container', 'cores: 1\n\n[pve:pending]\ncores: 2\n\n[old]\nsnaptime: 5\n');
   assert.deepEqual([container.pending.length, container.snapshots.map(({ name }) => name)], [1, ['old']]);
-  assert.throws(() => readDetails(guest, '\farp\n'), /no guest 100/);
+  assert.throws(() => readDetails(guest, '\farp\n'), /Guest 100 no longer exists/);
   assert.deepEqual(readBackups('pve1', '\fpbs\n[{"volid":"pbs:backup/vm/100/x","size":7,"ctime":2}]\n\fnas\n'), {
     backups: [{ volume: 'pbs:backup/vm/100/x', size: 7, madeMs: 2000, node: 'pve1' }],
     missing: ['The storage nas cannot be read on pve1.'],
