@@ -25,9 +25,12 @@ const ROLE_HINTS: Readonly<Record<LinkState['role'], string>> = {
 };
 
 const isDense = computed(() => links.length > MAX_ROWS);
+/** The width that the longest state needs beyond that of "standby". */
+const stateExtra = computed(() => (links.some(({ fault, role }) => (fault ?? role).startsWith('partly')) ? 36 : 0));
 const columns = computed(() => {
   const longest = Math.max(0, ...links.map(({ subnet }) => subnet.text.length));
-  return !isDense.value ? 1 : links.length > 4 && width / 3 >= 130 + longest * CHARACTER_WIDTH ? 3 : 2;
+  const needed = 130 + stateExtra.value + longest * CHARACTER_WIDTH;
+  return !isDense.value ? 1 : links.length > 4 && width / 3 >= needed ? 3 : 2;
 });
 const rows = computed(() => Math.ceil(links.length / columns.value));
 const isNarrow = computed(() => width / columns.value < (isDense.value ? 310 : 420));
@@ -35,10 +38,9 @@ const subnets = computed(() => {
   const room = isDense.value
     ? width / columns.value - (isNarrow.value ? 130 : 170)
     : width - (isNarrow.value ? 220 : 260);
-  return shortenAddresses(
-    links.map(({ subnet }) => subnet.text),
-    room / CHARACTER_WIDTH,
-  );
+  const texts = links.map(({ subnet }) => subnet.text).filter((text) => text !== '');
+  const short = shortenAddresses(texts, (room - stateExtra.value) / CHARACTER_WIDTH);
+  return links.map(({ subnet }) => short[texts.indexOf(subnet.text)] ?? '');
 });
 const hintFor = ({ fault, role, subnet }: LinkState): string =>
   `${subnet.detail} ${fault === null || fault === 'partly down' ? ROLE_HINTS[role] : ROLE_HINTS.unused}`;
@@ -73,7 +75,8 @@ const hintFor = ({ fault, role, subnet }: LinkState): string =>
         <span v-else-if="state.mark !== 'removed'" :class="{ 'in-use': state.role.endsWith('active') }">{{
           state.role
         }}</span>
-        <ChangeTag v-if="state.mark !== null" :mark="state.mark" :brief="isDense && state.mark !== 'removed'" />
+        <span v-else-if="isDense" aria-hidden="true">removed</span>
+        <ChangeTag v-if="state.mark !== null" :class="{ corner: isDense }" :mark="state.mark" :brief="isDense" />
       </span>
     </button>
   </div>
@@ -96,6 +99,7 @@ const hintFor = ({ fault, role, subnet }: LinkState): string =>
 }
 
 .link {
+  position: relative;
   display: grid;
 
   grid-template-columns: subgrid;
@@ -132,6 +136,13 @@ const hintFor = ({ fault, role, subnet }: LinkState): string =>
 .subnet {
   color: var(--text);
   font: 11px/16px var(--font-mono);
+}
+
+/* Next to the link's number it takes no room from the subnet. */
+.corner {
+  position: absolute;
+  top: 4px;
+  left: -8px;
 }
 
 .in-use {

@@ -89,8 +89,10 @@ const summary = computed(() => {
   gap: 2px;
 }
 
+/* Its width does not follow the votes, so that it never grows into a card or pushes a popover away. */
 .votes {
   position: relative;
+  min-width: 124px;
   padding: 2px 10px 6px;
   border: 1px solid transparent;
   border-radius: var(--radius-3);
@@ -101,6 +103,10 @@ const summary = computed(() => {
 
 .votes:hover {
   background: var(--surface-hover);
+}
+
+.votes :deep(.bars) {
+  max-width: 100px;
 }
 
 .device-place {
@@ -171,6 +177,7 @@ const summary = computed(() => {
 }
 
 .flat .votes {
+  min-width: 0;
   padding-block: 2px;
 }
 

@@ -84,9 +84,9 @@ export function chooseCards(
 /** The size of VoteTotal.vue. It counts one vote for each node, so that the ring does not move while votes are edited. */
 export function measureTotal(nodes: number, hasDevice: boolean): Size {
   const votes = nodes + Number(hasDevice);
-  const bars = voteBars({ totalVotes: votes, expectedVotes: votes, quorum: 0 }).length;
+  const hasBars = voteBars({ totalVotes: votes, expectedVotes: votes, quorum: 0 }).length > 0;
   return {
-    width: Math.max(hasDevice ? 188 : 124, 17 * bars + 8),
-    height: (bars > 0 ? 88 : 72) + (hasDevice ? 40 : 0),
+    width: hasDevice ? 188 : 124,
+    height: (hasBars ? 88 : 72) + (hasDevice ? 40 : 0),
   };
 }

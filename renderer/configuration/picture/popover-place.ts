@@ -10,6 +10,8 @@ export interface Surroundings {
 }
 
 const MARGIN = 8;
+/** The total grows by a line when it shows a state. */
+const TOTAL_MARGIN = 14;
 const STEP = 8;
 
 /** Distances between two boxes on both axes; negative where they overlap. */
@@ -31,7 +33,7 @@ function rate(popover: Box, { anchor, diagram, voteTotal, window }: Surroundings
   );
   const consequences = { x: diagram.x, y: diagram.y + diagram.height, width: diagram.width, height: window.height };
   return (
-    1000 * measureOverlap(popover, voteTotal, MARGIN) +
+    1000 * measureOverlap(popover, voteTotal, TOTAL_MARGIN) +
     measureOverlap(popover, anchor, MARGIN) +
     measureOverlap(popover, consequences) / 50 +
     Math.hypot(Math.max(0, gaps.x), Math.max(0, gaps.y)) +

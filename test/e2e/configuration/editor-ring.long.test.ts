@@ -222,6 +222,11 @@ test('at 32 nodes the keyboard alone changes votes, adds the eighth link and rem
   await at('draft-link-3').locator('[data-mark=removed]').waitFor();
   await card('pve20').press('+');
   await look('large');
+  await page.setViewportSize({ width: 1100, height: 700 });
+  await view.screenshot('ring-editor/large-small');
+  const truncated = `[...document.querySelectorAll('[data-part] .truncate')].filter((text) => text.scrollWidth > text.clientWidth)`;
+  assert.deepEqual(await page.evaluate(`${truncated}.map((text) => text.textContent)`), []);
+  await page.setViewportSize({ width: 1440, height: 900 });
   assert.doesNotMatch(await saved(), /ring3_addr|linknumber: 3/);
 });
 
