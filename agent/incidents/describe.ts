@@ -177,8 +177,7 @@ export class Describer {
         sentencesOf(parts),
         followed && `${followed.replace(/^(?:the|any|no|quorum|writes) /, capital)}.`,
         ...gaps.map(
-          ({ node, kind, first }) =>
-            kind === 'boot' && first === null && `The log of ${node} ends with the mark of a boot.`,
+          ({ node, kind, first }) => kind === 'boot' && first === null && `The log of ${node} ends with a boot marker.`,
         ),
         leads,
       ]
@@ -260,7 +259,7 @@ export class Describer {
       (node) => this.#timeline.coverage.silence(node, 'engine', this.#timeline.endMs, Infinity) ?? [],
     );
     if (silence === undefined || sides !== null) return { text: `${who}${where}`, evidence };
-    return { text: `${who} and ${be} not back`, evidence };
+    return { text: `${who} and ${be} still offline`, evidence };
   }
 
   /** The parts of a cluster that has fallen apart, so that no part has dropped out of the rest. */
@@ -271,7 +270,8 @@ export class Describer {
     );
     if (views.length < nodes.length || views.some(({ left }) => left.some((one) => !nodes.includes(one)))) return null;
     const parts = [...new Set(views.map(({ members }) => listed(this.#inOrder(members))))];
-    if (parts.length === nodes.length) return { who: `${listed(this.#inOrder(nodes))} lost each other`, where: '' };
+    if (parts.length === nodes.length)
+      return { who: `${listed(this.#inOrder(nodes))} lost contact with each other`, where: '' };
     return {
       who: 'The cluster split',
       where:
@@ -411,9 +411,9 @@ export class Describer {
     );
     const ofLinks =
       timeline.links > 1
-        ? 'No link of the ring was left, so look for what its links share: a switch, a card or a firewall.'
+        ? 'All cluster links failed, so look for something they share: a switch, a NIC or a firewall.'
         : links === 1
-          ? 'A second link on its own network keeps a node in the ring when one fails.'
+          ? 'A second link on its own network keeps a node online when one link fails.'
           : null;
     const lacksWitness =
       members.length === 2 &&
@@ -424,7 +424,7 @@ export class Describer {
       hasLeads ? 'Read the unusual lines first.' : null,
       isDuringJob
         ? timeline.hasMark('bwlimit')
-          ? 'Lower the bandwidth limit of the backup, or move it off the ring’s network.'
+          ? 'Lower the bandwidth limit of the backup, or move it off the cluster network.'
           : 'If backups and migrations have no bandwidth limit (bwlimit), give them one.'
         : null,
       ...chain.flatMap(({ nodes, reasons }) =>
@@ -433,7 +433,7 @@ export class Describer {
           .map(({ remedy, pluralRemedy }) => (nodes.length > 1 ? (pluralRemedy ?? remedy) : remedy)),
       ),
       isCut ? ofLinks : null,
-      hasLostQuorum && lacksWitness ? 'A witness lets one of two nodes keep quorum.' : null,
+      hasLostQuorum && lacksWitness ? 'A QDevice lets one of two nodes keep quorum.' : null,
     ]);
   }
 
@@ -450,13 +450,13 @@ export class Describer {
         ? 'each node'
         : listed(this.#inOrder(lacking));
     if (lacks !== null)
-      return `On ${names}, this saves the lines with their times: journalctl -o short-iso-precise > $(hostname).log`;
+      return `On ${names}, save the log with timestamps: journalctl -o short-iso-precise > $(hostname).log`;
     // A time without a zone was read as this machine's, so it is printed as the log has it.
     const isExact = [...logs.values()].every((log) => log.isExact);
     const time = (ms: number): string =>
       `${iso(isExact ? ms : ms - new Date(ms).getTimezoneOffset() * 60_000)
         .slice(0, 16)
         .replace('T', ' ')}${isExact ? ' UTC' : ''}`;
-    return `On ${names}, this saves the lines: journalctl -o short-iso-precise --since "${time(beginMs - AROUND_MS)}" --until "${time(untilMs + AROUND_MS)}" > $(hostname).log`;
+    return `On ${names}, save the log with: journalctl -o short-iso-precise --since "${time(beginMs - AROUND_MS)}" --until "${time(untilMs + AROUND_MS)}" > $(hostname).log`;
   }
 }

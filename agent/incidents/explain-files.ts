@@ -23,7 +23,7 @@ const MAX_CONF_LINES = 5_000;
 /** Reading ends in a text that has so many other lines, and fifty for each line of a log. */
 const MAX_OTHER_LINES = 200_000;
 const MOST_NAMED = 4;
-const NO_LOG = "has no line of a cluster's programs, the kernel or systemd.";
+const NO_LOG = 'has no log lines from cluster software, the kernel or systemd.';
 const HOW_TO_SAVE = 'Save a log on each node with: journalctl --since yesterday -o short-iso-precise > $(hostname).log';
 /** Files and folders that are called after a program or a purpose, and not after a node. */
 const NO_NODE =
@@ -97,7 +97,7 @@ class Findings implements TextHandlers {
         file.write(chunk);
         const others = parser.otherLines + parser.emptyLines + parser.monotonicLines;
         if (others > MAX_OTHER_LINES + 50 * parser.logLines)
-          return this.passOver(path, `was read only to its first ${MAX_OTHER_LINES} lines that are of no log.`);
+          return this.passOver(path, `was skipped after ${MAX_OTHER_LINES} lines that are not log entries.`);
       }
       isWhole = true;
     } finally {
@@ -166,7 +166,7 @@ function nodelistOf(confs: readonly FoundConf[]): Result<readonly ConfNode[], Un
   const clusters = new Map(own.flatMap(({ cluster, path }) => (cluster === null ? [] : [[cluster, path] as const])));
   if (clusters.size < 2) return ok([...own, ...best][0]?.nodelist ?? []);
   const list = some([...clusters].map(([cluster, path]) => `${cluster} (${path})`));
-  return err({ code: 'no-logs', message: `The files are of several clusters. Choose one: ${list}.` });
+  return err({ code: 'no-logs', message: `The files come from several clusters. Choose one: ${list}.` });
 }
 
 /** The log of another program counts if its host is a node, if it is dpkg's, or if it has an error or a command and is all there is. */
@@ -200,8 +200,8 @@ function settleUndated(found: Findings): string[] {
     if (lacks === best)
       return [
         lacks === 'date'
-          ? `${path} has times without a date. They are shown on the day of the file.`
-          : `${path} has no times. Its lines are shown at the time of the file, and only their order is known.`,
+          ? `${path} has timestamps without a date. The date of the file is used.`
+          : `${path} has no timestamps. Its lines are shown at the time of the file, and only their order is known.`,
         ...passed,
       ];
     found.logs.delete(file);
@@ -227,7 +227,7 @@ export async function explainFiles(
       if (error instanceof TooLarge)
         return err({
           code: 'unreadable',
-          message: `${visibleLine(file.name)} ${error.message}. Unpack the logs that matter.`,
+          message: `${visibleLine(file.name)} ${error.message}. Extract only the relevant logs.`,
         });
       hasDamaged = true;
       found.passOver(file.name, damaged(error));

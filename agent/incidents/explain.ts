@@ -32,8 +32,8 @@ export interface ExplainOptions {
 
 export const REFUSALS = {
   monotonic:
-    'counts its times from the boot, so they cannot be compared with other nodes. Save it with journalctl -o short-iso-precise.',
-  'no-log': 'has no line with a time in a form of journalctl or syslog.',
+    'has timestamps relative to boot, which cannot be compared with other nodes. Save it with journalctl -o short-iso-precise.',
+  'no-log': 'has no lines with a journalctl or syslog timestamp.',
 } as const;
 
 function notesOn(files: readonly LogFile[], nodes: readonly ExplainedNode[], { strangers, unnamed }: Roster): string[] {
@@ -44,15 +44,15 @@ function notesOn(files: readonly LogFile[], nodes: readonly ExplainedNode[], { s
   return [
     ...files.flatMap(({ name, refusal }) => (refusal === null ? [] : `${name} ${REFUSALS[refusal]}`)),
     ...files.flatMap(({ name, losses }) => losses.map((loss) => `${name} ${loss}`)),
-    ...(missing.length > 0 ? [`There is no log of ${listed(missing)}.`] : []),
+    ...(missing.length > 0 ? [`There is no log from ${listed(missing)}.`] : []),
     ...strangers.map(
-      (name) => `The log of ${name} is passed over: corosync.conf has no such node, and it has no line of a cluster.`,
+      (name) => `The log of ${name} was skipped: corosync.conf has no such node, and the log has no cluster messages.`,
     ),
     ...nodes
       .filter(({ clockAheadMs }) => Math.abs(clockAheadMs) >= 1_000)
       .map(
         ({ name, clockAheadMs: ms }) =>
-          `The clock of ${name} was ${duration(Math.abs(ms))} ${ms > 0 ? 'ahead' : 'behind'}. Its times are corrected.`,
+          `The clock of ${name} was ${duration(Math.abs(ms))} ${ms > 0 ? 'ahead' : 'behind'}. Its timestamps were adjusted.`,
       ),
   ];
 }

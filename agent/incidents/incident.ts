@@ -138,9 +138,9 @@ export interface Explanation {
 export const sidesOf = ({ last, first }: LogGap): EvidenceLine[] => [last, first].filter((line) => line !== null);
 
 export function gapTitle({ node, kind, last, first }: LogGap): string {
-  const gap = { boot: 'a boot', omission: 'lines that were left out', silence: 'a silence' }[kind];
-  if (first === null) return `The last line of ${node}${kind === 'boot' ? ', before the mark of a boot' : ''}`;
+  const gap = { boot: 'a boot', omission: 'omitted lines', silence: 'a gap' }[kind];
+  if (first === null) return `The last line of ${node}${kind === 'boot' ? ', before a boot marker' : ''}`;
   return last === null
     ? `The first line of ${node}${kind === 'boot' ? ', at a boot' : ''}`
-    : `The last line of ${node} before ${gap}, and its first after`;
+    : `The last line of ${node} before ${gap}, and the first one after it`;
 }

@@ -89,7 +89,7 @@ const MAX_HOSTS = 200;
 const MAX_PROGRAMS = 2_000;
 
 const BOOT: Meaning = { sign: { kind: 'boot' }, program: 'journal', text: 'A new boot begins here.' };
-const GAP: Meaning = { sign: { kind: 'gap' }, program: 'log', text: 'Lines are left out here.' };
+const GAP: Meaning = { sign: { kind: 'gap' }, program: 'log', text: 'Lines are omitted here.' };
 const NEW_PMXCFS: Meaning = {
   sign: { kind: 'start', daemon: 'pmxcfs' },
   program: 'pmxcfs',
@@ -174,7 +174,9 @@ export class LogFile {
     const { longLines } = this.#splitter;
     return [
       ...(this.#dropped > 0
-        ? [`has too many events: ${percent} % of them are left out, the first ones in the file. Save a shorter time.`]
+        ? [
+            `has too many events: ${percent} % of them were skipped, from the start of the file. Save a shorter time range.`,
+          ]
         : []),
       ...(longLines > 0
         ? [`has ${counted(longLines, 'line')} of more than 64 KiB. The rest of such a line is not read.`]

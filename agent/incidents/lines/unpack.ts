@@ -315,12 +315,12 @@ export class Unpacker {
   async #take({ name, writtenMs }: SavedFile, head: Uint8Array, chunks: Stream, place: Place): Promise<void> {
     const kind = kindOf(head);
     if (kind === 'text') return this.#to.text(name, writtenMs, chunks);
-    if (kind === 'binary') return this.#to.passOver(name, 'is no text.');
+    if (kind === 'binary') return this.#to.passOver(name, 'is not a text file.');
     if (kind === 'journal')
       return this.#to.passOver(name, 'is a binary journal. Print it with journalctl --file FILE -o short-iso-precise.');
     if (kind === '7z' || kind === 'RAR' || kind === 'LZ4')
-      return this.#to.passOver(name, `is packed with ${kind}. Unpack it first.`);
-    if (kind === 'zip' && hasPassword(head)) return this.#to.passOver(name, 'has a password. Unpack it first.');
+      return this.#to.passOver(name, `is compressed with ${kind}. Unpack it first.`);
+    if (kind === 'zip' && hasPassword(head)) return this.#to.passOver(name, 'is password-protected. Unpack it first.');
     if (kind === 'zstd' && zstdWindow(head) > MAX_ZSTD_WINDOW)
       return this.#to.passOver(name, `needs more than ${MAX_ZSTD_WINDOW / MIB} MiB of memory. Unpack it first.`);
     if (place.layers >= MAX_LAYERS) this.#refuse(`has more than ${MAX_LAYERS} layers of archives`);
@@ -381,5 +381,5 @@ export class Unpacker {
 /** The errors of the system and the browser say what is wrong. Those of the libraries name their own functions. */
 export function damaged(error: unknown): string {
   const isOfSystem = error instanceof DOMException || (error instanceof Error && 'syscall' in error);
-  return `cannot be read: ${isOfSystem ? messageOf(error).replace(/\.$/, '') : 'it is cut off or damaged'}.`;
+  return `cannot be read: ${isOfSystem ? messageOf(error).replace(/\.$/, '') : 'it is truncated or damaged'}.`;
 }

@@ -71,7 +71,7 @@ async function readNode({ node, run, before }: LogSource, sinceMs: number): Prom
       failure: null,
     };
   } catch (error) {
-    const failure = messageOf(error).replace(/\.$/, '') || 'its answer is broken';
+    const failure = messageOf(error).replace(/\.$/, '') || 'its response is invalid';
     return {
       ...(before ?? { node, sinceMs, journal: [], files: null, cursor: null, isCut: false, isBusy: false }),
       failure,
@@ -92,15 +92,15 @@ export function readingNotes(logs: readonly NodeLogs[]): string[] {
   return logs.flatMap(({ node, failure, isBusy, isCut, files }) => [
     ...(isBusy && !isCut
       ? [
-          `The journal of ${node} is long, so only the lines of the cluster's programs, the kernel and systemd were read. For those of all programs, ask for a shorter time.`,
+          `The journal of ${node} is long, so only messages from cluster software, the kernel and systemd were read. To include all programs, choose a shorter time range.`,
         ]
       : []),
     ...(failure === null
       ? []
-      : [`${node} does not answer, so its ${files === null ? 'log is' : 'newest lines are'} missing: ${failure}.`]),
+      : [`${node} is not responding, so its ${files === null ? 'log is' : 'newest lines are'} missing: ${failure}.`]),
     ...(isCut
       ? [
-          `The log of ${node} has more than ${MAX_LINES} lines, or took more than ${READ_SECONDS} s. Its newest lines are missing: ask for a shorter time.`,
+          `The log of ${node} has more than ${MAX_LINES} lines, or took more than ${READ_SECONDS} s. Its newest lines are missing: choose a shorter time range.`,
         ]
       : []),
   ]);

@@ -103,9 +103,9 @@ function planned(timeline: Timeline, line: Entry<'change'>, own: readonly Episod
     change === 'join'
       ? 'its network test sent packets to Corosync’s port, and Corosync logged that it could not decrypt them'
       : change === 'remove'
-        ? `${listed(nodes)} left the ring`
+        ? `${listed(nodes)} left the membership`
         : wasOut
-          ? `that took ${listed(nodes)} out of the ring${time}`
+          ? `that took ${listed(nodes)} offline${time}`
           : `that interrupted ${own.some(({ isOfLink }) => isOfLink) ? 'a link of' : '/etc/pve on'} ${listed(nodes)}${time}`;
   const isRestart = own.some((one) => causesOf(one).includes('restart'));
   return {

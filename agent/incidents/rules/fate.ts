@@ -143,7 +143,7 @@ function ended(
     const shutdown = shutdownsIn(timeline, node, Math.max(absence.sinceMs, beginMs - SHUTDOWN_MS), beginMs + 10_000);
     if (hasLines(shutdown)) return { beginMs, reason: reasons.shutDown(start !== undefined, shutdown) };
     if (silence !== null) return { beginMs, reason: reasons.endedWithoutStop(engine, [first], silence) };
-    return { beginMs, reason: reasons.unexplained(`its ${engine} ended`, [first], 'their engines ended') };
+    return { beginMs, reason: reasons.unexplained(`its ${engine} exited`, [first], 'their engines exited') };
   }
   const untilMs = start?.timeMs ?? Math.min(backMs, beginMs + SHUTDOWN_MS);
   const shutdown = [

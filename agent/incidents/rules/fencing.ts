@@ -29,9 +29,9 @@ const MOST_SEARCHED = 32;
 /** Pacemaker orders a fencing at once, and carries it out even if the node is back by then. */
 const SLACK_MS = 5_000;
 
-const KEEP_FENCING = 'Fencing protects the data of HA resources. Remove what led to it, and leave fencing on.';
+const KEEP_FENCING = 'Fencing protects the data of HA resources. Fix the underlying cause, and leave fencing enabled.';
 
-export const NO_LEAD_UP = 'The lines before these would show what led to it.';
+export const NO_LEAD_UP = 'Earlier log lines would show the cause.';
 
 const targetOf = (timeline: Timeline, { node, sign }: Line): string =>
   sign.kind === 'fence' && sign.peer !== null ? timeline.nameOf(sign.peer) : node;
@@ -71,9 +71,7 @@ function withWhy(timeline: Timeline, reason: Reason, node: string, orders: reado
     return {
       ...single,
       text:
-        why === undefined
-          ? `somebody asked with ${client} to fence it, and ${reason.text}`
-          : `${reason.text}, because ${why}`,
+        why === undefined ? `someone used ${client} to fence it, and ${reason.text}` : `${reason.text}, because ${why}`,
     };
   // Without the scheduler's line, only the order of the lines shows that a failed stop has led to the fencing.
   const isAfterStop =
@@ -85,8 +83,8 @@ function withWhy(timeline: Timeline, reason: Reason, node: string, orders: reado
     causes: [...reason.causes, 'resource-failure'],
     text: `${reason.text}, ${resource === undefined ? 'after' : 'because'} ${failure === undefined ? why : `the ${action} of ${name} had failed there (${result})`}`,
     remedy: /time/i.test(result ?? '')
-      ? `Find out why the ${action} of ${name} took so long, and give it a timeout that fits.`
-      : 'The lines of the resource agent on that node show why it failed. Pacemaker fences a node on which a stop fails, because the resource may still run there.',
+      ? `Find out why the ${action} of ${name} took so long, and set a suitable timeout.`
+      : 'The resource agent’s log on that node shows why it failed. Pacemaker fences a node on which a stop fails, because the resource may still run there.',
     evidence: [...reason.evidence, ...(failure === undefined ? [] : [failure])],
   };
 }
@@ -105,8 +103,8 @@ function storyOf(timeline: Timeline, node: string, lines: Lines<'fence' | 'watch
   const error = orders.find(({ sign }) => sign.state === 'failed')?.sign.why;
   if (has('told'))
     return told(
-      'it heard that the cluster had fenced it while it was running, which makes Pacemaker stop there',
-      'they heard that the cluster had fenced them',
+      'it learned that the cluster had fenced it while it was running, which makes Pacemaker stop there',
+      'they learned that the cluster had fenced them',
       {
         isReset: false,
         remedy:
@@ -132,8 +130,8 @@ function storyOf(timeline: Timeline, node: string, lines: Lines<'fence' | 'watch
   if (has('expired') || has('caused-boot') || (isReset && (has('armed') || has('assumed')))) return byWatchdog(lines);
   if (has('assumed'))
     return told(
-      'the cluster counted on its watchdog to fence it',
-      'the cluster counted on their watchdogs to fence them',
+      'the cluster relied on its watchdog to fence it',
+      'the cluster relied on their watchdogs to fence them',
       { isReset: false },
     );
   const ofAgent = timeline
@@ -152,7 +150,7 @@ function storyOf(timeline: Timeline, node: string, lines: Lines<'fence' | 'watch
       evidence: [...lines, ...ofAgent],
       causes: ['fenced', 'fence-failed'],
       isReset: false,
-      remedy: `Its resources stay blocked until a fencing succeeds. ${/No such device|No fence device/i.test(error) ? 'Give it a fence device whose host list has its name' : 'Check the address, password and timeout of its fence device'}, and test that with stonith_admin --reboot.`,
+      remedy: `Its resources stay blocked until fencing succeeds. ${/No such device|No fence device/i.test(error) ? 'Give it a fence device whose host list has its name' : 'Check the address, password and timeout of its fence device'}, and test that with stonith_admin --reboot.`,
     });
   if (has('ordered'))
     return told('the cluster ordered its fencing', 'the cluster ordered their fencing', { isReset: false });
@@ -228,7 +226,7 @@ function raceOf(a: Fencing, b: Fencing): Reason {
     causes: ['fenced', 'fence-race'],
     text,
     remedy:
-      'Let one of them win: set priority-fencing-delay, or pcmk_delay_base on the fence device of one node. A witness avoids the race.',
+      'Let one of them win: set priority-fencing-delay, or pcmk_delay_base on the fence device of one node. A QDevice avoids the race.',
     evidence: [...a.lines, ...b.lines],
   };
 }
@@ -280,10 +278,10 @@ export function withFencings(timeline: Timeline, episodes: readonly Episode[]): 
         lines.some((line) => line.node === node && line.program === 'sbd') &&
         (timeline.lastLineMs(node, toMs + 60_000) ?? 0) > toMs + AFTER_MS &&
         timeline.findAny(['boot', 'start'], node, toMs, toMs + LONGEST_MS).length === 0;
-      if (hasGoneOn) reason = { ...reason, isReset: false, text: `${reason.text}, but its log goes on after that` };
+      if (hasGoneOn) reason = { ...reason, isReset: false, text: `${reason.text}, but its log continues after that` };
       const effect =
         reason.isReset === true
-          ? `${node} was ${lines.some(({ sign }) => sign.kind === 'fence' && sign.isOff === true) ? 'switched off' : 'reset'}`
+          ? `${node} was ${lines.some(({ sign }) => sign.kind === 'fence' && sign.isOff === true) ? 'powered off' : 'reset'}`
           : lines.some(({ sign }) => sign.state === 'assumed' || sign.state === 'told')
             ? `${node} was declared dead`
             : `${listed(nodes)} ${nodes.length > 1 ? 'were' : 'was'} to be fenced`;

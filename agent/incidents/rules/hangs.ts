@@ -70,14 +70,14 @@ function hangOf(timeline: Timeline, waits: readonly [Wait, ...Wait[]]): Episode 
   const effect = `/etc/pve hung on ${listed(waiting)} for ${isOver ? '' : 'at least '}${duration(endMs - beginMs)}`;
   const stuck = timeline.find('retransmit', null, beginMs, endMs);
   let reason: Reason = {
-    ...reasons.unknown('pmxcfs waited for a member that did not answer', [first.lines[0], ...lines]),
-    decide: 'The node whose pmxcfs logs no "starting data syncronisation" at that time is the one.',
+    ...reasons.unknown('pmxcfs waited for a member that did not respond', [first.lines[0], ...lines]),
+    decide: 'Look for the node whose pmxcfs did not log "starting data syncronisation" at that time.',
   };
   if (late !== undefined && silence && stuck.length === 0)
     reason = {
       causes: ['stall'],
-      text: `all waited for pmxcfs on ${late.node}, which stood still`,
-      remedy: `Look at the system disk and the memory of ${late.node}. If it hangs again, restart pve-cluster there, and not on the nodes that wait.`,
+      text: `all waited for pmxcfs on ${late.node}, which stalled`,
+      remedy: `Check the system disk and memory of ${late.node}. If it hangs again, restart pve-cluster there, not on the nodes that are waiting.`,
       evidence: [late, ...lines],
       silences: [silence],
     };
@@ -110,7 +110,7 @@ export function withHangs(timeline: Timeline, episodes: readonly Episode[]): Epi
   const retries = timeline.all('writes').filter((line) => isBlocked(line) && !any(line.timeMs) && !inHang(line.timeMs));
   const blocked = runsOf(retries, 30_000, () => '').map((run): Episode => {
     const nodes = writersOf(run.lines);
-    const why = 'Corosync did not take the messages of pmxcfs, as happens while a ring forms or loses packets';
+    const why = 'Corosync did not accept messages from pmxcfs, which happens during a membership change or packet loss';
     const reason = reasons.unknown(why, run.lines);
     return { ...episodeOf(nodes, run, `/etc/pve hung on ${listed(nodes)}`, reason), isHang: true };
   });

@@ -166,7 +166,7 @@ export function faultyRings(timeline: Timeline): Episode[] {
       ...reasons.lostPackets(false, lines),
       causes: ['link-down', 'packet-loss'],
       text: 'Corosync marked it as faulty, because it lost packets or a link of it was down on some node',
-      remedy: `Check the cards and the switch of ring ${link}. Corosync takes it back by itself, and corosync-cfgtool -s shows its state.`,
+      remedy: `Check the NICs and the switch of ring ${link}. Corosync re-enables it automatically, and corosync-cfgtool -s shows its state.`,
     };
     return {
       nodes: shown === undefined ? nodes : [shown.evidence[0].node],

@@ -70,7 +70,7 @@ export const isInService = ({ node, timeMs }: KeptLine, timeline: Timeline): boo
 const open = (reason: Reason): Reason => ({
   ...reason,
   causes: [...reason.causes, 'unknown'],
-  decide: 'More of the logs would show what it did to the cluster.',
+  decide: 'More logs would show how it affected the cluster.',
 });
 
 function sbdLate(node: string, lines: Lines<'sbd-late'>, timeline: Timeline): [string, Reason] {
@@ -79,13 +79,13 @@ function sbdLate(node: string, lines: Lines<'sbd-late'>, timeline: Timeline): [s
   const time = seconds > 0 ? ` for ${seconds} s` : '';
   const effect = `sbd warned on ${node}`;
   if (device !== null) {
-    const text = `sbd’s disk ${device === '' ? '' : `${device} `}did not answer${time}`;
+    const text = `sbd’s disk ${device === '' ? '' : `${device} `}did not respond${time}`;
     const remedy =
-      'Check the storage and the paths to it. sbd’s watchdog timeout must be longer than multipath needs to change paths, and three disks outlast the failure of one.';
+      'Check the storage and the paths to it. sbd’s watchdog timeout must be longer than multipath needs to change paths, and with three disks one may fail.';
     return [effect, { causes: ['disk'], text, remedy, evidence: lines }];
   }
   const remedy =
-    'sbd resets the node when that lasts for its watchdog timeout. Its lines "Servant … is outdated" name the one that failed: a disk, pcmk for Pacemaker and its quorum, or cluster for Corosync and, in a pair, the other node.';
+    'sbd resets the node when that lasts for its watchdog timeout. Its lines "Servant … is outdated" name the one that failed: a disk, pcmk for Pacemaker and its quorum, or cluster for Corosync and, in a two-node cluster, the other node.';
   const [outdated] = timeline
     .find('watchdog', node, lines[0].timeMs - 60_000, lines[0].timeMs)
     .filter(({ text }) => text.includes('is outdated'));
@@ -160,19 +160,19 @@ const DECISIVE: readonly Rule[] = [
     `knet could not measure the MTU on ${node}`,
     {
       ...reasons.tooLarge(null, lines),
-      text: 'its probes gave no steady size',
+      text: 'its probes gave no consistent size',
       remedy:
-        'Give all cards, bridges and switch ports of the ring the same MTU. If it is very large, as on InfiniBand, lower it or set knet_mtu.',
+        'Set the same MTU on all NICs, bridges and switch ports of the cluster network. If it is very large, as on InfiniBand, lower it or set knet_mtu.',
     },
   ]),
   rule('anyNode', ['no-ring'], always, (node, lines) => [
-    `${node} could not form a ring`,
+    `${node} could not form a membership`,
     {
-      ...reasons.unknown('Corosync tried again and again', lines),
+      ...reasons.unknown('Corosync kept retrying', lines),
       ...(countOf(lines) < 2 && { text: 'the nodes did not agree in time' }),
       causes: ['firewall', 'unknown'],
       remedy:
-        'Check that the firewalls let the ring’s UDP ports pass, and that the node’s address is the one in corosync.conf.',
+        'Check that the firewalls allow the cluster’s UDP ports, and that the node’s address is the one in corosync.conf.',
     },
   ]),
   rule(
@@ -188,7 +188,7 @@ const DECISIVE: readonly Rule[] = [
     (node, lines, { roster }) => [
       `${node} lost the token`,
       {
-        ...reasons.unknown('a node stopped or stood still, or the network failed', lines),
+        ...reasons.unknown('a node stopped or stalled, or the network failed', lines),
         needs: roster.names.filter((name) => name !== node).slice(0, 1),
       },
     ],
@@ -198,22 +198,25 @@ const DECISIVE: readonly Rule[] = [
 
 const LESSER: readonly Rule[] = [
   rule('anyNode', ['no-engine'], isInService, (node, lines) => [
-    `${lines[0].program === 'pmxcfs' ? 'pmxcfs' : 'Pacemaker'} did not reach Corosync on ${node}`,
+    `${lines[0].program === 'pmxcfs' ? 'pmxcfs' : 'Pacemaker'} could not connect to Corosync on ${node}`,
     {
-      ...reasons.unknown('Corosync did not run, which is normal for some seconds after a boot', lines),
-      decide: 'The lines of Corosync would show why.',
+      ...reasons.unknown('Corosync was not running, which is normal for some seconds after a boot', lines),
+      decide: 'The Corosync log would show why.',
     },
   ]),
   rule('anyNode', ['token'], always, (node, lines) => [
     `The token was late on ${node}`,
-    { ...reasons.unknown('a node or the network held it up', lines), causes: ['packet-loss', 'stall', 'unknown'] },
+    { ...reasons.unknown('a node or the network delayed it', lines), causes: ['packet-loss', 'stall', 'unknown'] },
   ]),
   rule('anyNode', ['retransmit'], always, (node, lines) =>
     countOf(lines) < 3
       ? null
       : [
           `${node} logged retransmits`,
-          open({ ...reasons.lostPackets(true, lines), text: 'some messages did not reach a node at the first try' }),
+          open({
+            ...reasons.lostPackets(true, lines),
+            text: 'some messages did not reach a node on the first attempt',
+          }),
         ],
   ),
   rule(
@@ -232,25 +235,22 @@ const LESSER: readonly Rule[] = [
     `${lines[0].sign.name} failed on ${node}`,
     {
       causes: ['resource-failure'],
-      text: `its agent said "${lines[0].sign.why}"`,
-      remedy: 'Mend that, and clear the failure with crm_resource --cleanup.',
+      text: `its agent reported "${lines[0].sign.why}"`,
+      remedy: 'Fix that, and clear the failure with crm_resource --cleanup.',
       evidence: lines,
     },
   ]),
   rule('anyNode', ['no-memory'], always, (node, lines) => fault(node, open(reasons.outOfMemory(lines)))),
   rule('anyNode', ['disk'], always, (node, lines) => fault(node, open(reasons.diskFault(lines[0].sign.fault, lines)))),
   rule('anyNode', ['hung'], always, (node, lines) =>
-    fault(
-      node,
-      open({ ...reasons.stalled('', 0, undefined, lines), text: 'its kernel found a processor or a task stuck' }),
-    ),
+    fault(node, open({ ...reasons.stalled('', 0, undefined, lines), text: 'its kernel found a stuck CPU or task' })),
   ),
   rule('anyNode', ['watchdog'], isInService, (node, lines) => [
     `${node} logged a warning about its watchdog`,
     reasons.unknown(lines.find(({ sign }) => sign.why !== undefined)?.sign.why ?? NO_CAUSE, lines),
   ]),
   rule('anyNode', ['orphan'], isInService, (node, lines) => [
-    `Corosync ended on ${node}`,
+    `Corosync exited on ${node}`,
     reasons.unknown(NO_CAUSE, lines),
   ]),
   rule(
@@ -258,7 +258,7 @@ const LESSER: readonly Rule[] = [
     ['stop'],
     ({ sign }) => sign.daemon === 'engine',
     (node, lines, timeline) => [
-      `${node} left the ring`,
+      `${node} left the cluster`,
       { ...reasons.stopped(timeline.engineOf(node, lines[0].timeMs), false, lines), remedy: null },
     ],
   ),
@@ -273,7 +273,7 @@ const LESSER: readonly Rule[] = [
     ['peer'],
     ({ sign }) => !sign.isMember,
     (node, lines) => [
-      `${node} lost sight of ${lines[0].sign.name}`,
+      `${node} lost contact with ${lines[0].sign.name}`,
       { ...reasons.unknown(NO_CAUSE, lines), needs: [lines[0].sign.name] },
     ],
   ),

@@ -127,7 +127,7 @@ function faultyPath({ links }: Timeline, nodes: readonly string[], ms: number, l
   const [link, ...others] = new Set(lines.flatMap(({ sign }) => ('link' in sign ? sign.link : [])));
   const on = link !== undefined && others.length === 0 && (link > 0 || links > 1) ? ` on link ${link}` : '';
   const where =
-    nodes.length > 2 ? 'The ring’s network' : `The path ${nodes.length === 2 ? 'between' : 'to'} ${listed(nodes)}`;
+    nodes.length > 2 ? 'The cluster network' : `The path ${nodes.length === 2 ? 'between' : 'to'} ${listed(nodes)}`;
   return `${where} was faulty${on}${ms === Infinity ? '' : ` for ${duration(ms)}`}`;
 }
 
@@ -217,7 +217,7 @@ function lossIn(timeline: Timeline, rings: Rings, run: readonly Symptom[]): Epis
       reason = {
         ...reasons.lostPackets(false, shown),
         causes: ['packet-loss', 'link-down', 'unknown'],
-        text: 'a node did not answer again and again, most likely because the network lost packets',
+        text: 'a node repeatedly failed to respond, most likely because the network lost packets',
       };
   }
   // Retransmits show who lacks a message. Only the logs of all nodes show whether the others lack it too.
@@ -239,7 +239,7 @@ function lossIn(timeline: Timeline, rings: Rings, run: readonly Symptom[]): Epis
   const effect =
     isLocated || retransmits.length === 0
       ? faultyPath(timeline, nodes, endMs - beginMs, shown)
-      : `The ring had to repeat messages for ${duration(Math.min(endMs, timeline.endMs) - beginMs)}`;
+      : `The cluster had to retransmit messages for ${duration(Math.min(endMs, timeline.endMs) - beginMs)}`;
   return episodeOf(nodes, { beginMs, endMs }, effect, reason);
 }
 
@@ -425,7 +425,7 @@ export function withNetworkFaults(timeline: Timeline, rings: Rings, episodes: re
       ring.program === 'engine' ||
       (before !== undefined && before.members.join() === after?.members.join());
     if (!isSame) return [];
-    const effect = 'The ring formed anew with the same nodes';
+    const effect = 'The membership formed again with the same nodes';
     return { ...episodeOf(writersOf(run.lines), run, effect, reasons.tokenLost(run.lines)), evidence: [ring] };
   });
   return [

@@ -245,7 +245,7 @@ class SplitJudge {
         : [
             cutReason(timeline, { ...this.#cut([node], others, backMs), seenMs: runsMs, cardMs: Infinity }) ?? {
               ...reasons.cutSomehow([alone.entry]),
-              text: 'it ran again, but did not reach the others',
+              text: 'it was running again, but could not reach the others',
               silences: [silence],
             },
           ];
@@ -263,8 +263,8 @@ class SplitJudge {
         ? reason
         : {
             ...reason,
-            text: `${other} lost it${isAlone ? ' and was alone' : ''}, and ${reasons.NO_CAUSE} on either side`,
-            plural: `${other} lost them all at once, so it may have been cut off itself, and ${reasons.NO_CAUSE} on either side`,
+            text: `${other} lost it${isAlone ? ' and was alone' : ''}, and no known cause was found on either side`,
+            plural: `${other} lost them all at once, so it may have been cut off itself, and no known cause was found on either side`,
             needs: [other],
           };
     // The lines that show a power loss are those of the next boot. It came after the node's last line.

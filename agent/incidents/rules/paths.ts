@@ -94,7 +94,7 @@ export function cutReason(timeline: Timeline, cut: Cut): Reason | null {
       : lefts.filter(({ sign }) => sign.how === 'deaf' || (sign.silentMs ?? 0) < JUST_HEARD_MS);
   if (hasLines(heard)) {
     const text = nodes.includes(heard[0].node)
-      ? `it heard ${listed(others)}, but its own packets did not arrive`
+      ? `it received packets from ${listed(others)}, but its own packets did not arrive`
       : 'its packets arrived, but it received none';
     return reasons.cutOneWay(text, heard);
   }

@@ -10,47 +10,47 @@ import type { Failover } from './failover.ts';
 const seconds = (ms: number): string => (ms < 119_500 ? `${(ms / 1000).toFixed(1)} s` : duration(ms));
 
 const PAUSE_REMEDY =
-  'Find out what held the node up: heavy I/O, swapping, or a snapshot, backup or migration if the node is a virtual machine. Limit that load.';
+  'Find out what stalled the node: heavy I/O, swapping, or a snapshot, backup or migration if the node is a virtual machine. Limit that load.';
 
 export const stalled = (daemon: string, ms: number, tokenMs: number | undefined, evidence: Lines): Reason => ({
   causes: ['stall'],
   text: `its ${daemon} was not scheduled for ${seconds(ms)}`,
-  plural: 'they all stood still',
+  plural: 'they all stalled',
   atMs: evidence[0].timeMs - ms,
   remedy:
     tokenMs === undefined || ms < tokenMs
       ? PAUSE_REMEDY
-      : `${PAUSE_REMEDY} The token timeout is ${seconds(tokenMs)}${ms < 30_000 ? '; a longer one bridges such a pause, and delays each failover as much' : ''}.`,
+      : `${PAUSE_REMEDY} The token timeout is ${seconds(tokenMs)}${ms < 30_000 ? '; a longer one tolerates such a pause, but delays every failover by the same amount' : ''}.`,
   evidence,
 });
 
 export const sleptThrough = (daemon: string, evidence: Lines, silence: Silence): Reason => ({
   ...stalled(daemon, 0, undefined, evidence),
-  text: `its ${daemon} noticed nothing until later, so it stood still`,
+  text: `its ${daemon} noticed nothing until later, so it stalled`,
   silences: [silence],
 });
 
 export const stopped = (daemon: string, isBack: boolean, evidence: Lines): Reason => ({
   causes: ['restart'],
-  text: `its ${daemon} was ${isBack ? 'restarted' : 'stopped'} in order`,
-  plural: `they were ${isBack ? 'restarted' : 'stopped'} in order`,
-  remedy: isBack ? null : 'Start it again, unless that was done or the node was taken out on purpose.',
+  text: `its ${daemon} was ${isBack ? 'restarted' : 'stopped'} cleanly`,
+  plural: `they were ${isBack ? 'restarted' : 'stopped'} cleanly`,
+  remedy: isBack ? null : 'Start it again, unless it is already running or was stopped on purpose.',
   evidence,
 });
 
 /** The other nodes cannot tell a stop of the engine from a shutdown. `shown`: their line on it, or that they lack one on a failure. */
 export const saidGoodbye = (evidence: Lines, shown: Entry<'left'> | Silence): Reason => ({
   causes: ['restart'],
-  text: 'it left the ring in order',
-  plural: 'they left the ring in order',
+  text: 'it left the cluster cleanly',
+  plural: 'they left the cluster cleanly',
   remedy: null,
   ...('sign' in shown ? { evidence: [shown, ...evidence] } : { evidence, silences: [shown] }),
 });
 
 export const shutDown = (isBack: boolean, evidence: Lines): Reason => ({
   causes: ['restart'],
-  text: `it was ${isBack ? 'rebooted' : 'shut down'} in order`,
-  plural: `they were ${isBack ? 'rebooted' : 'shut down'} in order`,
+  text: `it was ${isBack ? 'rebooted' : 'shut down'} cleanly`,
+  plural: `they were ${isBack ? 'rebooted' : 'shut down'} cleanly`,
   remedy: null,
   isReset: true,
   evidence,
@@ -60,10 +60,10 @@ export const crashed = (daemon: string, how: string, evidence: Lines): Reason =>
   causes: ['crash'],
   text: `its ${daemon} ${how}`,
   remedy: /assert|segm|SEGV|ABRT|core/.test(how)
-    ? 'That is a fault of the program. Install its present version, and report the core dump (coredumpctl) if it recurs.'
+    ? 'This is a software bug. Install the latest version, and report the core dump (coredumpctl) if it recurs.'
     : how.startsWith('ended with status')
-      ? 'It has ended by itself, so its own last lines say why.'
-      : 'Look for a core dump with coredumpctl, and for a person or script that ended the process.',
+      ? 'The process exited on its own, so its last log lines show why.'
+      : 'Look for a core dump with coredumpctl, and for a person or script that killed the process.',
   evidence,
 });
 
@@ -71,11 +71,11 @@ export const crashed = (daemon: string, how: string, evidence: Lines): Reason =>
 export const killedSomehow = (daemon: string, how: string, evidence: Lines): Reason => ({
   ...crashed(daemon, how, evidence),
   causes: ['crash', 'out-of-memory'],
-  decide: 'The kernel’s lines would show whether memory had run out.',
+  decide: 'The kernel log would show whether memory had run out.',
 });
 
 export const endedWithoutStop = (daemon: string, evidence: Lines, silence: Silence): Reason => ({
-  ...crashed(daemon, 'ended without a stop while the node kept running', evidence),
+  ...crashed(daemon, 'exited unexpectedly while the node kept running', evidence),
   silences: [silence],
 });
 
@@ -83,7 +83,7 @@ const OF_DATABASE = /memdb|config\.db/;
 
 function startRemedy(why: string): string {
   if (/IP address|node name/.test(why))
-    return 'Give the node’s name its network address in /etc/hosts, and no loopback address.';
+    return 'Map the node’s name to its network address in /etc/hosts, not to a loopback address.';
   if (why.includes('fuse_mount'))
     return 'Move the files out of /etc/pve while pmxcfs is stopped, and check that nothing is mounted there.';
   if (OF_DATABASE.test(why))
@@ -113,7 +113,7 @@ export const starved = (daemon: string, evidence: Lines): Reason => ({
   causes: ['out-of-memory'],
   text: `memory ran out, and its ${daemon} was killed`,
   remedy:
-    'The kernel’s report lists what used the memory. Give the guests less than the node has, limit the ZFS cache, and check the memory limit of the service.',
+    'The kernel’s report lists what used the memory. Give the guests less memory than the node has, limit the ZFS cache, and check the memory limit of the service.',
   evidence,
 });
 
@@ -125,7 +125,7 @@ export const lostPower = (evidence: Lines, silence: Silence): Reason => ({
   causes: ['power-loss'],
   text: 'it lost power or was reset, since it started again without a shutdown',
   plural: 'they lost power or were reset, since they started again without a shutdown',
-  remedy: `Check the power supply, and ${BMC}. A crash of the kernel may leave no line; kdump or netconsole would catch the next one.`,
+  remedy: `Check the power supply, and ${BMC}. A kernel crash may leave nothing in the log; kdump or netconsole would catch the next one.`,
   isReset: true,
   evidence,
   silences: [silence],
@@ -134,23 +134,23 @@ export const lostPower = (evidence: Lines, silence: Silence): Reason => ({
 /** The node's log lacks the time before the boot, in which it may have been cut off and fenced. */
 export const mayHaveLostPower = (what: string, evidence: Lines): Reason => ({
   ...unknown(
-    `it stopped answering and ${what} again, so it may have lost power or been reset`,
+    `it stopped responding and ${what} again, so it may have lost power or been reset`,
     evidence,
-    `they stopped answering and ${what} again, so they may have lost power or been reset`,
+    `they stopped responding and ${what} again, so they may have lost power or been reset`,
   ),
   causes: ['power-loss', 'unknown'],
-  decide: `Its last lines before that would decide, and ${BMC}.`,
+  decide: `Check its last log lines before that, and ${BMC}.`,
 });
 
 /** sbd's watchdog fires within seconds, and the journal loses the lines that it had not written to the disk by then. */
 export const cutOrDead = (evidence: Lines): Reason => ({
   causes: ['link-down', 'power-loss'],
-  text: 'it stopped answering and was reset, and a reset loses the last lines of a log. Either it was cut off and sbd’s watchdog reset it, or it lost power or froze',
+  text: 'it stopped responding and was reset, and a reset loses the last lines of a log. Either it was cut off and sbd’s watchdog reset it, or it lost power or froze',
   plural:
-    'they stopped answering and were reset, and a reset loses the last lines of a log. Either they were cut off and sbd’s watchdogs reset them, or they lost power',
+    'they stopped responding and were reset, and a reset loses the last lines of a log. Either they were cut off and sbd’s watchdogs reset them, or they lost power',
   remedy: 'Check its network first.',
   advice: 'links',
-  decide: `The log of its switch port would decide, or ${BMC}.`,
+  decide: `Check the log of its switch port, or ${BMC}.`,
   isReset: true,
   evidence,
 });
@@ -159,7 +159,7 @@ export const crashedOrLostPower = (daemon: string, evidence: Lines, silence: Sil
   causes: ['power-loss', 'crash'],
   text: `its ${daemon} started again without a stop, so the node lost power or the process crashed`,
   remedy: null,
-  decide: 'The boots of the node would decide: journalctl --list-boots.',
+  decide: 'Check when the node booted: journalctl --list-boots.',
   evidence,
   silences: [silence],
 });
@@ -169,7 +169,7 @@ export const wentSilent = (evidence: Lines, silence: Silence): Reason => ({
   text: 'its log has nothing more until its next start, so it lost power or froze',
   plural: 'their logs have nothing more until their next start, so they lost power or froze',
   remedy: null,
-  decide: `The answer is in ${BMC}.`,
+  decide: `Check ${BMC}.`,
   evidence,
   silences: [silence],
 });
@@ -177,16 +177,16 @@ export const wentSilent = (evidence: Lines, silence: Silence): Reason => ({
 /** `watcher`: the silence of a program that would have logged the end of the engine. */
 export const engineSilent = (daemon: string, evidence: Lines, silence: Silence, watcher: Silence | null): Reason => ({
   causes: watcher === null ? ['stall', 'crash'] : ['stall'],
-  text: `its ${daemon} ${watcher === null ? 'stood still or crashed' : 'stood still'} while other programs went on`,
-  plural: `their engines ${watcher === null ? 'stood still or crashed' : 'stood still'} while other programs went on`,
-  remedy: 'Look at the state of the process with ps, and restart it.',
-  ...(watcher === null && { decide: 'Whether the process still existed would decide.' }),
+  text: `its ${daemon} ${watcher === null ? 'stalled or crashed' : 'stalled'} while other programs kept running`,
+  plural: `their engines ${watcher === null ? 'stalled or crashed' : 'stalled'} while other programs kept running`,
+  remedy: 'Check the process state with ps, and restart it.',
+  ...(watcher === null && { decide: 'Check whether the process still existed.' }),
   evidence,
   silences: watcher === null ? [silence] : [silence, watcher],
 });
 
 /** A rule knows only its own limit. The cause may be in a line that looks like routine. */
-export const NO_CAUSE = 'I recognise no cause';
+export const NO_CAUSE = 'no known cause found';
 
 /** `text` says what the lines show, and no more. */
 export const unknown = (text: string, evidence: Lines, plural = text): Reason => ({
@@ -194,38 +194,39 @@ export const unknown = (text: string, evidence: Lines, plural = text): Reason =>
   text,
   plural,
   remedy: null,
-  decide: 'More of the logs would decide.',
+  decide: 'More logs are needed to determine the cause.',
   evidence,
 });
 
 /** The lines show this much, and no rule knows why. */
 export const unexplained = (text: string, evidence: Lines, plural = text): Reason =>
-  unknown(`${text}, and ${NO_CAUSE}`, evidence, `${plural}, and ${NO_CAUSE}`);
+  unknown(`${text}, and no known cause was found`, evidence, `${plural}, and no known cause was found`);
 
 /** Only the other nodes have logged that the node left. `isMissing`: none of the logs is its own. */
 export function noLog(node: string, evidence: Lines, isMissing = false): Reason {
-  const why = (them: string): string => (isMissing ? `there is no log of ${them} that would show why` : NO_CAUSE);
   const hasFailed = evidence.some(({ sign }) => sign.kind === 'left' && sign.how === 'failed');
-  const text = (it: string, them: string): string => `${hasFailed ? `${it} stopped answering, and ` : ''}${why(them)}`;
+  const why = (them: string): string =>
+    isMissing ? `there is no log from ${them} that would show why` : hasFailed ? 'no known cause was found' : NO_CAUSE;
+  const text = (it: string, them: string): string => `${hasFailed ? `${it} stopped responding, and ` : ''}${why(them)}`;
   return {
     ...unknown(text('it', 'it'), evidence, text('they', 'them')),
-    decide: `The log of ${node} would decide: to the others a cut link, a pause, a crash and a power loss look the same.`,
+    decide: `Check the log of ${node}: to the other nodes, a failed link, a pause, a crash and a power loss look the same.`,
   };
 }
 
 export const diskFault = (fault: 'full' | 'failing', evidence: Lines): Reason => ({
   causes: ['disk'],
-  text: fault === 'full' ? 'its disk was full' : 'its disk failed or did not answer',
+  text: fault === 'full' ? 'its disk was full' : 'its disk failed or did not respond',
   remedy:
     fault === 'full'
-      ? 'Free space on its root file system, and keep backups and images off it. Then restart pmxcfs unless it goes on by itself.'
+      ? 'Free space on its root file system, and keep backups and images off it. Then restart pmxcfs unless it recovers on its own.'
       : 'Check the disk with smartctl, and its cable and controller.',
   evidence,
 });
 
 export const wrongKey = (evidence: Lines): Reason => ({
   causes: ['wrong-key'],
-  text: 'it had another key or cipher than the others',
+  text: 'it had a different key or cipher than the others',
   plural: 'their keys or ciphers differed',
   remedy:
     'Copy /etc/corosync/authkey from a working node, compare crypto_cipher and crypto_hash, and restart the engine there.',
@@ -238,20 +239,20 @@ export function oldConfig(evidence: Lines<'version'>): Reason {
     causes: ['old-config'],
     text:
       odd === null || usual === null
-        ? 'it had another version of corosync.conf than the others'
+        ? 'it had a different version of corosync.conf than the others'
         : `it had version ${odd} of corosync.conf, and the others version ${usual}`,
     remedy:
-      'If the node has not taken the cluster’s file by itself, copy /etc/corosync/corosync.conf from a working node and restart the engine there.',
+      'If the node has not picked up the cluster’s file automatically, copy /etc/corosync/corosync.conf from a working node and restart the engine there.',
     evidence,
   };
 }
 
 export const cardDown = (card: string, evidence: Lines): Reason => ({
   causes: ['link-down'],
-  text: `its network card ${card} lost its link`,
-  plural: 'their network cards lost their links',
-  remedy: 'Check the cable, the switch port and the driver of that card.',
-  pluralRemedy: 'Check the switch that these cards share: its power, its uptime and its updates.',
+  text: `its NIC ${card} lost its link`,
+  plural: 'their NICs lost their links',
+  remedy: 'Check the cable, the switch port and the driver of that NIC.',
+  pluralRemedy: 'Check the switch that these NICs share: its power, its uptime and its updates.',
   advice: 'links',
   evidence,
 });
@@ -269,12 +270,12 @@ export const cutOneWay = (text: string, evidence: Lines): Reason => ({
   causes: ['one-way'],
   text,
   plural: 'packets passed in one direction only',
-  remedy: 'Check the firewalls for the UDP ports of the ring, the routes, and whether an address is used twice.',
+  remedy: 'Check the firewalls for the cluster’s UDP ports, the routes, and whether an address is used twice.',
   evidence,
 });
 
 const CARD_DECIDES =
-  'A "Link is Down" of the kernel or the switch at that time would decide, or the card’s counters (ip -s -s link).';
+  'Look for "Link is Down" in the kernel or switch log at that time, or check the NIC counters (ip -s -s link).';
 
 /** `evidence` must show that the node ran meanwhile. */
 export const cutSomehow = (evidence: Lines, peer?: string): Reason => ({
@@ -299,15 +300,15 @@ export const lostTheOthers = (others: readonly string[], evidence: Lines): Reaso
 
 export const cutOrPaused = (evidence: Lines): Reason => ({
   ...unknown(
-    `it lost the other nodes, and ${NO_CAUSE} (the network may have failed, or it stood still)`,
+    `it lost the other nodes, and no known cause was found (the network may have failed, or it stalled)`,
     evidence,
-    `they lost the other nodes, and ${NO_CAUSE} (the network may have failed, or they stood still)`,
+    `they lost the other nodes, and no known cause was found (the network may have failed, or they stalled)`,
   ),
   causes: ['link-down', 'stall', 'unknown'],
 });
 
 export const linkSilent = (peers: readonly string[], isBrief: boolean, evidence: Lines): Reason => ({
-  ...unknown(`${listed(peers)} did not answer, and ${NO_CAUSE} in the network or on a node`, evidence),
+  ...unknown(`${listed(peers)} did not respond, and no known cause was found in the network or on a node`, evidence),
   causes: isBrief ? ['packet-loss', 'link-down', 'unknown'] : ['link-down', 'unknown'],
   needs: peers.slice(0, 1),
 });
@@ -326,15 +327,15 @@ export const deadSwitch = (link: number, evidence: Lines): Reason => ({
 
 export const lostPackets = (isCertain: boolean, evidence: Lines): Reason => ({
   causes: isCertain ? ['packet-loss'] : ['packet-loss', 'link-down'],
-  text: isCertain ? 'the network lost packets' : 'the network lost packets, or the link went down again and again',
+  text: isCertain ? 'the network lost packets' : 'the network lost packets, or the link was flapping',
   remedy:
-    'Look for errors and drops on the card (ip -s link) and on the switch port. If storage, backups or migrations share the ring’s network, move them off it.',
-  ...(!isCertain && { decide: 'The carrier changes of the card (ip -s -s link) or of the switch port would decide.' }),
+    'Look for errors and drops on the NIC (ip -s link) and on the switch port. If storage, backups or migrations share the cluster network, move them off it.',
+  ...(!isCertain && { decide: 'Check the carrier changes on the NIC (ip -s -s link) or on the switch port.' }),
   evidence,
 });
 
 const MTU_REMEDY =
-  'Give all cards, bridges and switch ports of that path the same MTU. Test it with ping -M do -s 1472.';
+  'Set the same MTU on all NICs, bridges and switch ports of that path. Test it with ping -M do -s 1472.';
 
 export const tooLarge = (bytes: number | null, evidence: Lines): Reason => ({
   causes: ['mtu'],
@@ -346,17 +347,17 @@ export const tooLarge = (bytes: number | null, evidence: Lines): Reason => ({
 /** The token goes from node to node, and messages go to all by multicast unless the transport is knet or udpu. */
 export const neverArrived = (evidence: Lines): Reason => ({
   causes: ['mtu', 'multicast', 'packet-loss'],
-  text: 'the token passed, but the same message was lost again and again',
-  remedy: `${MTU_REMEDY} If the ring uses multicast, give the switch an IGMP querier or change to unicast.`,
-  decide: 'That ping would decide, and for multicast omping over ten minutes.',
+  text: 'the token passed, but the same message was lost repeatedly',
+  remedy: `${MTU_REMEDY} If the cluster uses multicast, give the switch an IGMP querier or change to unicast.`,
+  decide: 'Run that ping. For multicast, run omping for ten minutes.',
   evidence,
 });
 
 export const tokenLost = (evidence: Lines): Reason => ({
   causes: ['packet-loss', 'stall'],
-  text: 'the token was lost on the network, or a node held it up',
-  plural: 'the token was lost on the network, or a node held it up',
+  text: 'the token was lost on the network, or a node delayed it',
+  plural: 'the token was lost on the network, or a node delayed it',
   remedy: null,
-  decide: 'The drops of the cards (ip -s link) and the load of the nodes at that time would decide.',
+  decide: 'Check the dropped packets on the NICs (ip -s link) and the load of the nodes at that time.',
   evidence,
 });

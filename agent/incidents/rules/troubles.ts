@@ -101,7 +101,7 @@ export function shortStalls(timeline: Timeline, covered: Covered): Episode[] {
     );
     const pauses = runsOf(run.lines, 2_000).length;
     const times = pauses > 1 ? ` ${pauses} times in ${duration(endMs - beginMs)}` : '';
-    const effect = `${run.node} stood still${times}${silence === null || sign.ms >= (tokenMs ?? Infinity) ? '' : ' and stayed in the ring'}`;
+    const effect = `${run.node} stalled${times}${silence === null || sign.ms >= (tokenMs ?? Infinity) ? '' : ' and stayed in the cluster'}`;
     const stall = episodeOf([run.node], run, effect, reasons.stalled(daemon, sign.ms, tokenMs, run.lines));
     return withKernelCause(timeline, { ...stall, silences: silence === null ? [] : [silence] });
   });
@@ -162,7 +162,7 @@ function pmxcfsEnds(timeline: Timeline, rings: Rings, covered: Covered): Episode
             ? reasons.unexplained('pmxcfs started again', [start])
             : reasons.endedWithoutStop('pmxcfs', [start], silence);
       const span = { beginMs, endMs: start?.timeMs ?? Infinity };
-      if (reason !== null) found.push(episodeOf([node], span, `/etc/pve was away on ${node}`, reason));
+      if (reason !== null) found.push(episodeOf([node], span, `/etc/pve was unavailable on ${node}`, reason));
       lines = [];
     };
     const boots = timeline.all('boot', node);
@@ -226,15 +226,15 @@ function keptOut(timeline: Timeline, rings: Rings, covered: Covered): Episode[] 
     if (run.every(({ pair }) => pair.length === 1) && alone.length === 0) {
       const reason = {
         ...reasons.wrongKey(lines),
-        text: 'their sender has another key or cipher',
-        plural: 'their sender has another key or cipher',
+        text: 'their sender has a different key or cipher',
+        plural: 'their sender has a different key or cipher',
         remedy: `Find the sender, which may belong to another cluster. If it is a node: ${reasons.wrongKey(lines).remedy?.replace('Copy', 'copy')}`,
       };
       return [episodeOf(nodes, { beginMs, endMs: lastEnd(run) }, `${listed(nodes)} could not decrypt packets`, reason)];
     }
     const effect =
       alone.length > 0 || nodes.length === 1
-        ? `${listed(nodes)} could not join the ring`
+        ? `${listed(nodes)} could not join the cluster`
         : `${listed(nodes)} could not talk to each other`;
     return [episodeOf(nodes, { beginMs, endMs }, effect, reasons.wrongKey(lines))];
   });
@@ -242,7 +242,7 @@ function keptOut(timeline: Timeline, rings: Rings, covered: Covered): Episode[] 
   const versions = runsOf(odd, 120_000, (entry) => oddNodeOf(timeline, entry)).map(
     ({ node, beginMs, endMs, lines }) => {
       const span = { beginMs, endMs: joinedMs(rings, node, endMs) };
-      return episodeOf([node], span, `${node} could not join the ring`, reasons.oldConfig(lines));
+      return episodeOf([node], span, `${node} could not join the cluster`, reasons.oldConfig(lines));
     },
   );
   return [...keys, ...versions];
@@ -271,12 +271,12 @@ function witnessLosses(timeline: Timeline, covered: Covered): Episode[] {
     const nodes = writersOf(own);
     const back = timeline.next('witness', null, endMs);
     const span = { beginMs, endMs: back?.sign.isUp === true ? back.timeMs : endMs };
-    return episodeOf(nodes, span, `${listed(nodes)} did not reach the witness`, {
+    return episodeOf(nodes, span, `${listed(nodes)} could not reach the QDevice`, {
       causes: ['unknown', 'witness'],
-      text: 'the witness was off, or the network to it was down',
+      text: 'the QDevice host was off, or the network to it was down',
       remedy:
-        'Check corosync-qnetd on the witness, and the way to its TCP port 5403. Without its vote, the next failure may cost the quorum.',
-      decide: 'The log of the witness would decide.',
+        'Check corosync-qnetd on the QDevice host, and the connection to its TCP port 5403. Without its vote, the next failure may cause a loss of quorum.',
+      decide: 'Check the log on the QDevice host.',
       evidence: own,
     });
   });

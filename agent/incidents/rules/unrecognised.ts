@@ -20,8 +20,8 @@ function loneJoin(timeline: Timeline): Episode[] {
   if (ring === undefined || timeline.all('change').length > 0) return [];
   const { node, sign, timeMs } = ring;
   if (sign.joined.every((peer) => timeline.nameOf(peer) === node)) return [];
-  const reason = unexplained('they had been apart', [ring]);
-  const effect = `${node} formed a ring with ${sign.joined.length > 1 ? 'other nodes' : 'another node'}`;
+  const reason = unexplained('they had been separated', [ring]);
+  const effect = `${node} formed a membership with ${sign.joined.length > 1 ? 'other nodes' : 'another node'}`;
   return [episodeOf([node], { beginMs: timeMs, endMs: timeMs }, effect, reason)];
 }
 

@@ -95,7 +95,7 @@ export const COROSYNC: readonly Pattern[] = [
     (status) => ({ kind: 'died', daemon: 'engine', how: `ended with status ${status}` }),
   ],
   [/Assertion .* failed/, { kind: 'died', daemon: 'engine', how: 'failed an assertion' }],
-  [/Killed by node (\d+)/, (id) => ({ kind: 'died', daemon: 'engine', how: `was told to end by node ${id}` })],
+  [/Killed by node (\d+)/, (id) => ({ kind: 'died', daemon: 'engine', how: `was told to exit by node ${id}` })],
   [/Unable to decrypt packet from \[?([\da-fA-F.:]+?)\]?:\d+ /, (from) => ({ kind: 'key', from })],
   [
     /Digest does not match|Unable to decrypt|Received message has invalid digest|Incoming packet has different (?:crypto|hash) type|Message received from .* has bad magic number|packets that have failed basic sanity checks/,

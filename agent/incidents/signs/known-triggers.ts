@@ -31,7 +31,7 @@ const known = (
 });
 
 export const VIRTUAL_REMEDY =
-  'Look on its hypervisor for a snapshot, backup or migration at that time. Take snapshots without memory, and reserve processor time for the node.';
+  'Look on its hypervisor for a snapshot, backup or migration at that time. Take snapshots without memory, and reserve CPU time for the node.';
 
 /** Each of these is an incident by itself. */
 export const DECISIVE_TRIGGERS = {
@@ -40,17 +40,17 @@ export const DECISIVE_TRIGGERS = {
     'proof',
     ['link-down', 'card-hang'],
     5,
-    (card) => `its network card ${card} hung`,
+    (card) => `its NIC ${card} hung`,
     (card) =>
-      `Switch the offloading of that card off, which is the known cure for Intel’s e1000e: ethtool -K ${card} tso off gso off gro off, also in a post-up line of its settings. If it recurs, change its driver or firmware.`,
+      `Disable offloading on that NIC, which is the known workaround for Intel’s e1000e: ethtool -K ${card} tso off gso off gro off, also in a post-up line of its configuration. If it recurs, change its driver or firmware.`,
   ),
   'bond-empty': known(
     'cut',
     'proof',
     ['link-down', 'bond'],
     5,
-    (bond) => `its bond ${bond} had no working card left`,
-    'Check the switches of the bond’s cards. Cards that fail together share a switch or a power supply.',
+    (bond) => `its bond ${bond} had no working NIC left`,
+    'Check the switches of the bond’s NICs. NICs that fail together share a switch or a power supply.',
   ),
   overheated: known(
     'reset',
@@ -65,7 +65,7 @@ export const DECISIVE_TRIGGERS = {
     'lead',
     ['hardware'],
     120,
-    () => 'and its kernel reported an error of the hardware',
+    () => 'and its kernel reported a hardware error',
     'Read the error with rasdaemon or in the BMC, and test the memory. Update the microcode and the firmware.',
   ),
   'pacemaker-died': known(
@@ -74,7 +74,7 @@ export const DECISIVE_TRIGGERS = {
     ['crash'],
     60,
     (how) => `after its ${how}`,
-    'Look for a core dump with coredumpctl, and for a lack of memory or processor time. Install the present version of Pacemaker.',
+    'Look for a core dump with coredumpctl, and for a lack of memory or CPU time. Install the latest version of Pacemaker.',
   ),
   'no-watchdog': known(
     'nothing',
@@ -90,15 +90,15 @@ export const DECISIVE_TRIGGERS = {
     ['fence-failed'],
     0,
     (error) => `a fence device failed (${error})`,
-    'Check the address, password and timeout of that device, and run its agent by hand with the action status. Resources stay blocked when a fencing fails.',
+    'Check the address, password and timeout of that device, and run its agent by hand with the status action. Resources stay blocked when fencing fails.',
   ),
   'witness-certificate': known(
     'nothing',
     'lead',
     ['witness'],
     0,
-    () => 'it refused the certificate of the witness',
-    'Check the clocks of both, and set the witness up again to renew the certificates.',
+    () => 'it refused the QDevice certificate',
+    'Check the clocks on both hosts, and set up the QDevice again to renew the certificates.',
   ),
 };
 
@@ -109,8 +109,8 @@ export const LESSER_TRIGGERS = {
     'proof',
     ['link-down', 'address'],
     5,
-    (card) => `its card ${card} lost its DHCP lease`,
-    'Give the ring’s cards static addresses.',
+    (card) => `its NIC ${card} lost its DHCP lease`,
+    'Use static addresses on the cluster network.',
   ),
   'cannot-send': known(
     'cut',
@@ -120,8 +120,8 @@ export const LESSER_TRIGGERS = {
     (error) => `while Corosync could not send (${error})`,
     (error) =>
       error.includes('permitted')
-        ? 'The node’s own firewall refuses these packets: allow UDP 5405 to 5412 outwards.'
-        : 'Check the address and the route of the ring’s card.',
+        ? 'The node’s own firewall refuses these packets: allow UDP 5405 to 5412 outbound.'
+        : 'Check the address and the route of the cluster NIC.',
   ),
   'bond-no-partner': known(
     'cut',
@@ -137,14 +137,14 @@ export const LESSER_TRIGGERS = {
     ['loop'],
     30,
     (card) => `while its own packets came back on ${card}, which is the sign of a loop`,
-    'Look for a loop between the switches, or a bond whose switch ports are no port channel.',
+    'Look for a loop between the switches, or a bond whose switch ports are not in a port channel.',
   ),
   'conntrack-full': known(
     'cut',
     'lead',
     ['firewall'],
     30,
-    () => 'while its table of connections was full and dropped packets',
+    () => 'while its connection tracking table was full and dropped packets',
     'Raise net.netfilter.nf_conntrack_max, and find what opens so many connections.',
   ),
   'firewall-drop': known(
@@ -152,7 +152,7 @@ export const LESSER_TRIGGERS = {
     'lead',
     ['firewall'],
     10,
-    (from) => `while its firewall dropped the ring’s packets from ${from}`,
+    (from) => `while its firewall dropped cluster packets from ${from}`,
     'Let UDP 5405 to 5412 pass between all nodes.',
   ),
   'unknown-sender': known(
@@ -176,7 +176,7 @@ export const LESSER_TRIGGERS = {
     'lead',
     [],
     120,
-    (server) => `while the NFS server ${server} did not answer`,
+    (server) => `while the NFS server ${server} was not responding`,
     'Check that server and the network to it.',
   ),
   'slow-ha-loop': known(
@@ -185,15 +185,15 @@ export const LESSER_TRIGGERS = {
     [],
     120,
     (seconds) => `after a round of its HA service had taken ${seconds} s`,
-    'The watchdog expires when a round takes 60 s. Slow writes to /etc/pve or a slow system disk hold it up.',
+    'The watchdog expires when a round takes 60 s. Slow writes to /etc/pve or a slow system disk can delay it.',
   ),
   'waits-for-all': known(
     'nothing',
     'lead',
     [],
     0,
-    () => 'it took no quorum before it had seen all nodes (wait_for_all)',
-    'Start the other nodes. A pair with two_node waits so after each start; a witness ends that.',
+    () => 'it could not gain quorum until it had seen all nodes (wait_for_all)',
+    'Start the other nodes. With two_node, the cluster waits like this after every start; a QDevice avoids that.',
   ),
   'paths-lost': known(
     'stall',
@@ -209,7 +209,7 @@ export const LESSER_TRIGGERS = {
     ['address'],
     10,
     () => 'while Corosync had lost its address and used the loopback address',
-    'Restart Corosync when its card has its address again. Do not test a cluster with ifdown; block its ports instead.',
+    'Restart Corosync when its NIC has its address again. Do not test a cluster with ifdown; block its ports instead.',
   ),
   'no-quorum': known(
     'nothing',
@@ -224,7 +224,7 @@ export const LESSER_TRIGGERS = {
     'lead',
     [],
     0,
-    () => 'a second Corosync was started and gave up, because one ran already',
+    () => 'a second Corosync was started and gave up, because one was already running',
     'Start Corosync in one way only.',
   ),
   'witness-dropped': known(
@@ -232,8 +232,8 @@ export const LESSER_TRIGGERS = {
     'lead',
     ['witness'],
     0,
-    (client) => `as a witness it dropped the node at ${client}, which had stopped answering`,
-    'Check corosync-qdevice on that node, and its way to TCP port 5403 of the witness.',
+    (client) => `as the QDevice server it dropped the node at ${client}, which had stopped responding`,
+    'Check corosync-qdevice on that node, and its connection to TCP port 5403 on the QDevice host.',
   ),
 };
 
@@ -254,8 +254,8 @@ export const TRIGGERS = {
     'lead',
     ['bond'],
     10,
-    (bond) => `just as its bond ${bond} changed to another card`,
-    'A bond may change over more slowly than the token times out. Set bond-miimon 100, and give the ring links of its own in place of a bond.',
+    (bond) => `just as its bond ${bond} failed over to another NIC`,
+    'A bond may fail over more slowly than the token times out. Set bond-miimon 100, and use separate cluster links instead of a bond.',
   ),
   'address-twice': known(
     'cut',
@@ -286,7 +286,7 @@ export const TRIGGERS = {
     'lead',
     ['paused-machine'],
     5,
-    () => 'and the kernel too missed that time, so the whole machine was paused',
+    () => 'and the kernel also missed that time, so the whole machine was paused',
     VIRTUAL_REMEDY,
   ),
   'power-key': known(
@@ -294,15 +294,15 @@ export const TRIGGERS = {
     'lead',
     [],
     600,
-    () => 'after its power key was pressed',
-    'A hypervisor, a BMC or a fence agent can press that key too. On a node with a fence device, set HandlePowerKey=ignore in logind.conf.',
+    () => 'after its power button was pressed',
+    'A hypervisor, a BMC or a fence agent can press that button too. On a node with a fence device, set HandlePowerKey=ignore in logind.conf.',
   ),
   'package-upgrade': known(
     'stop',
     'lead',
     [],
     600,
-    () => 'during an automatic upgrade of packages',
+    () => 'during an automatic package upgrade',
     'Keep the cluster’s packages out of automatic upgrades.',
   ),
 };

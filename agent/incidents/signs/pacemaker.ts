@@ -16,9 +16,9 @@ function ordered(peer: string, why: string): Sign {
   if (why.includes('resource failure')) return { ...order, resource: '', why: 'a resource had failed there' };
   if (/no longer part|unexpectedly down/.test(why)) return { ...order, hasLeft: true };
   if (/is unclean|^$/.test(why)) return order;
-  if (/process is no longer available/.test(why)) return { ...order, why: 'its Pacemaker no longer answered' };
+  if (/process is no longer available/.test(why)) return { ...order, why: 'its Pacemaker no longer responded' };
   if (/has not been seen/.test(why)) return { ...order, why: 'the cluster had not seen it since its start' };
-  return { ...order, why: /was requested/.test(why) ? 'somebody had asked for that' : `of this: ${why.slice(0, 100)}` };
+  return { ...order, why: /was requested/.test(why) ? 'someone had requested it' : `of this: ${why.slice(0, 100)}` };
 }
 
 /** `line` names the action, and the client where a person has asked for it. */
@@ -137,11 +137,11 @@ export const PACEMAKER: readonly Pattern[] = [
   ],
   [
     new RegExp(`\\b(${PACEMAKER_DAEMON})(?:\\[\\d+\\]| process \\(\\d+\\)) terminated with signal (?!15)(\\d+)`),
-    (daemon, signal) => trigger('pacemaker-died')(`${daemon} had been ended by signal ${signal}`),
+    (daemon, signal) => trigger('pacemaker-died')(`${daemon} had been killed by signal ${signal}`),
   ],
   [
     /(?<!\S)(\S+)\[\d+\] is unresponsive to (?:IPC|ipc) .*(?:killed|kill)/,
-    (daemon) => trigger('pacemaker-died')(`${daemon} had stopped answering`),
+    (daemon) => trigger('pacemaker-died')(`${daemon} had stopped responding`),
   ],
   [/resource management disabled due to lack of quorum/, trigger('no-quorum')],
   [

@@ -162,13 +162,13 @@ export const SYSTEMD: readonly Pattern[] = [
       return {
         kind: 'died',
         daemon,
-        how: how.startsWith('exited') ? `ended with status ${status}` : `was ended by signal ${status}`,
+        how: how.startsWith('exited') ? `ended with status ${status}` : `was killed by signal ${status}`,
       };
     }),
   ],
   [
     /^(\S+):? start operation timed out/,
-    ofDaemon((daemon) => ({ kind: 'died', daemon, how: 'did not finish its start in time' })),
+    ofDaemon((daemon) => ({ kind: 'died', daemon, how: 'did not finish starting in time' })),
   ],
   [/^(\S+): Watchdog timeout/, ofDaemon((daemon) => ({ kind: 'died', daemon, how: 'hung, and systemd killed it' }))],
   [

@@ -37,7 +37,7 @@ export function leadsIn(lines: readonly Unusual[], nodes: string[], beginMs: num
     (nodes.includes(node) || nature === 'action' || (nodes.length === 0 && nature === 'severe'));
   const leads = lines.filter(isLead).slice(0, 3).sort(byTime);
   const quotes = leads.map((line) => `${line.program} on ${line.node} wrote ${quoted(line)}`);
-  return quotes.length === 0 ? null : `I do not understand what was logged just before: ${quotes.join(', and ')}.`;
+  return quotes.length === 0 ? null : `Unrecognized messages were logged just before: ${quotes.join(', and ')}.`;
 }
 
 /** Ranks the lines, and returns the best one of each template. People publish answers, so passwords are removed. */

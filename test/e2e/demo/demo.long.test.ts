@@ -205,7 +205,7 @@ test('the timeline shows a new incident by itself, with its evidence and its rin
   await newest.getByText('Ongoing').waitFor();
   await page
     .getByTestId('reading-notes')
-    .getByText(/^demo2 does not answer/)
+    .getByText(/^demo2 is not responding/)
     .waitFor();
   await newest.getByRole('button', { name: /^Evidence/ }).click();
   await newest.getByRole('row').first().click();
@@ -411,7 +411,7 @@ test('without a cluster, dropped files, a chosen folder and the report are expla
     clipboardData.setData('text/plain', 'no log');
     document.body.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true }));
   }`);
-  await page.getByText('pasted text has no line of').waitFor();
+  await page.getByText('pasted text has no log lines from').waitFor();
   await view.screenshot('timeline-9-no-log');
   await choose(/^Log files/, join(folder, 'corosync.conf'));
   await page.getByTestId('from-files').getByText('corosync.conf').waitFor();

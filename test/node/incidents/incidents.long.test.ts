@@ -58,7 +58,7 @@ describe(
       await until('the ring of three', 40_000, () => on.ringOf(3));
       const { incidents, notes } = await on.app.api.incidents(on.cluster.id, 0);
       assert.deepEqual(verdicts(incidents), ['db3: unknown']);
-      assert.match(notes.join(' '), /db3 does not answer, so its log is missing: it is not in the list of hosts/);
+      assert.match(notes.join(' '), /db3 is not responding, so its log is missing: it is not in the list of hosts/);
       for (const name of ['db2', 'db3']) await on.app.api.addHost(hosts.host(name));
       await found(['db3: stall']);
       const unusual = (await on.app.api.incidents(on.cluster.id, 0)).incidents.flatMap((one) => one.unusual);
@@ -101,7 +101,7 @@ describe(
         );
       }
       const refused = await explainFiles(asFiles(await saved('-o short-monotonic'), Date.now()));
-      assert.match(refused.ok ? '' : refused.error.message, /counts its times from the boot/);
+      assert.match(refused.ok ? '' : refused.error.message, /has timestamps relative to boot/);
     });
   },
 );
@@ -157,7 +157,7 @@ describe('pvecm explain on a node with the bundled engine', { skip: whyNoJournal
     try {
       const { incidents, err } = explain();
       assert.equal(verdicts(incidents)[0], 'pve2: link-down');
-      assert.match(err, /^pve3 does not answer, so its log is missing: ssh: /m);
+      assert.match(err, /^pve3 is not responding, so its log is missing: ssh: /m);
     } finally {
       lab.signal('pve1', 'CONT');
     }

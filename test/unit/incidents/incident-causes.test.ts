@@ -41,11 +41,7 @@ test('the kernel decides between a dead link and a cut in one direction, in the 
     'vmbr0: port 1(eno1) entered disabled state',
     '[ 4711.000001] ixgbe 0000:04:00.0 eno1: NIC Link is Down',
   ])
-    assert.match(
-      (await summary(cut().say(3, 100, 'kernel', message))) ?? '',
-      /its network card eno1 lost its link/,
-      message,
-    );
+    assert.match((await summary(cut().say(3, 100, 'kernel', message))) ?? '', /its NIC eno1 lost its link/, message);
   const unrelated = cut().say(
     3,
     100,
@@ -124,7 +120,7 @@ test('a reboot by a person is no power loss, though the card goes down and pmxcf
   );
   assert.deepEqual(
     incidents.map(({ summary: text, severity }) => [text, severity]),
-    [['pve3 dropped out for 63 s: it was rebooted in order. The cluster kept quorum.', 'info']],
+    [['pve3 dropped out for 63 s: it was rebooted cleanly. The cluster kept quorum.', 'info']],
   );
 });
 
@@ -134,7 +130,7 @@ test('a reboot that takes the network down before Corosync is no dead link', asy
   assert.deepEqual(await found(logs.boot(3, 150).rejoin(163, [3])), ['pve3: restart']);
 });
 
-test('nodes that notice a crash late, as with a long token timeout, have not stood still', async () => {
+test('nodes that notice a crash late, as with a long token timeout, have not stalled', async () => {
   const logs = new Logs().say(3, 100, 'systemd', 'corosync.service: Main process exited, code=killed, status=6/ABRT');
   assert.deepEqual(await found(logs.ring(166, [1, 2], 'left: 3')), ['pve3: crash']);
 });
@@ -183,7 +179,7 @@ test('what does not change the ring', async () => {
     .link(400, [3], [1, 2], 'up', 1);
   assert.match(
     (await summary(second.say(3, 99, 'kernel', 'eno2: Link is Down'))) ?? '',
-    /^Link 1 of pve3 failed for 5 min: its network card eno2/,
+    /^Link 1 of pve3 failed for 5 min: its NIC eno2/,
   );
   assert.deepEqual(await found(new Logs().say(2, 100, 'corosync', PAUSE.replace('10399', '3100'))), ['pve2: stall']);
   assert.deepEqual(
@@ -281,8 +277,8 @@ test('without the log of a node it does not guess', async () => {
     incidents.map(({ nodes, causes }) => [nodes, causes]),
     [[['pve3'], ['unknown']]],
   );
-  assert.match(incidents[0]?.decide ?? '', /^The log of pve3 would decide/);
-  assert.deepEqual(notes, ['There is no log of pve3.']);
+  assert.match(incidents[0]?.decide ?? '', /^Check the log of pve3:/);
+  assert.deepEqual(notes, ['There is no log from pve3.']);
   assert.deepEqual(verdicts(await explained(without(cut().texts(), 'pve1.log', 'pve2.log'))), [
     'pve3: link-down, one-way, unknown',
   ]);
@@ -345,6 +341,6 @@ test('clocks that differ or are set give the same incidents', async () => {
   }
   assert.deepEqual(await times((id, at) => (id === 3 && at > 2_050 ? -3_600 : 0)), right);
   assert.deepEqual((await explained(logs.texts((id) => (id === 1 ? 47 : 0)))).notes, [
-    'The clock of pve1 was 47 s ahead. Its times are corrected.',
+    'The clock of pve1 was 47 s ahead. Its timestamps were adjusted.',
   ]);
 });

@@ -85,7 +85,7 @@ test('a link failover is no silent node, unless the other link fails too', async
       [10, best(1)],
     ],
   ] as const)
-    assert.match(await summarize(...lines), /node 3 did not answer/);
+    assert.match(await summarize(...lines), /node 3 did not respond/);
 });
 
 test('a lesser line is passed over only where the log shows that nothing followed', async () => {
@@ -96,9 +96,9 @@ test('a lesser line is passed over only where the log shows that nothing followe
 
 test('what did not happen is said only for a time that the log covers', async () => {
   const pause = (): Logs => new Logs().say(2, 100, 'corosync', PAUSE.replace('10399', '3100'));
-  assert.match((await summary(pause())) ?? '', /^pve2 stood still: /);
+  assert.match((await summary(pause())) ?? '', /^pve2 stalled: /);
   const [incident] = (await explained(pause().whole(0, 200).texts())).incidents;
-  assert.match(incident?.summary ?? '', /^pve2 stood still and stayed in the ring: /);
+  assert.match(incident?.summary ?? '', /^pve2 stalled and stayed in the cluster: /);
   assert.deepEqual(incident?.silences, [
     { node: 'pve2', source: 'engine', from: '2026-06-10T13:01:40.000Z', to: '2026-06-10T13:01:50.000Z' },
   ]);
@@ -110,7 +110,7 @@ test('an open answer has the command that fetches the missing log', async () => 
   const [incident] = (await explained(without(cut().texts(), 'pve3.log'))).incidents;
   assert.match(
     incident?.decide ?? '',
-    /On pve3, this saves the lines: journalctl -o short-iso-precise --since "2026-06-10 12:51 UTC" --until "2026-06-10 13:12 UTC"/,
+    /On pve3, save the log with: journalctl -o short-iso-precise --since "2026-06-10 12:51 UTC" --until "2026-06-10 13:12 UTC"/,
   );
 });
 
@@ -118,7 +118,7 @@ test('a cluster with two links is not told to get a second one', async () => {
   const texts = cut().texts();
   const conf = texts['corosync.conf']?.replace(/ring0_addr: 10\.0\.(.*)/g, '$&\n ring1_addr: 10.1.$1') ?? '';
   const [incident] = (await explained({ ...texts, 'corosync.conf': conf })).incidents;
-  assert.match(incident?.remedy ?? '', /what its links share/);
+  assert.match(incident?.remedy ?? '', /something they share/);
   assert.doesNotMatch(incident?.remedy ?? '', /second link/);
 });
 
@@ -245,7 +245,7 @@ test('a node left in order only if the log covers the time in which a failure wo
 test('a node that hears of its own fencing was not reset by it', async () => {
   const [incident] = (await explained(pasted('crmd[1]: crit: We were allegedly just fenced by birch for birch!')))
     .incidents;
-  assert.match(incident?.summary ?? '', /heard that the cluster had fenced it while it was running/);
+  assert.match(incident?.summary ?? '', /learned that the cluster had fenced it while it was running/);
   assert.doesNotMatch(incident?.summary ?? '', /reset|guests/);
 });
 
@@ -331,6 +331,6 @@ test('pauses that follow each other at once are one incident', async () => {
     logs.say(3, at, 'corosync', '  [MAIN  ] Corosync main process was not scheduled for 10400.0 ms');
   assert.deepEqual(
     (await explained(logs.texts())).incidents.map(({ headline }) => headline),
-    ['pve3 stood still 3 times in 31 s'],
+    ['pve3 stalled 3 times in 31 s'],
   );
 });

@@ -20,7 +20,7 @@ test('the HA of Proxmox VE: a watchdog resets a node that is cut off, and not on
   const expired = recovered(alone().say(3, 160, 'watchdog-mux', 'client watchdog expired - disable watchdog updates'));
   assert.equal(
     await summary(expired),
-    'pve3 dropped out for 3 min: its network card eno1 lost its link; then its watchdog fenced it. The cluster kept quorum; HA assigned VM 104 to pve1; pve3 booted.',
+    'pve3 dropped out for 3 min: its NIC eno1 lost its link; then its watchdog fenced it. The cluster kept quorum; HA assigned VM 104 to pve1; pve3 booted.',
   );
   assert.deepEqual(await found(expired), ['pve3: link-down, fenced']);
   // The reset often takes the last lines with it.
@@ -119,7 +119,7 @@ test('a reset by the watchdog is found without its last line, and after the node
   const stopped = new Logs().say(3, 100, 'corosync', STOP).ring(100.2, [1, 2], 'left: 3');
   assert.match(
     (await summary(reset(stopped.say(3, 106, 'pve-ha-lrm', LOST)))) ?? '',
-    /its Corosync was restarted in order; then its watchdog fenced it/,
+    /its Corosync was restarted cleanly; then its watchdog fenced it/,
   );
   assert.deepEqual(await found(reset(dead().say(3, 40, 'pve-ha-lrm', LOST))), ['pve3: fenced']);
   const late = new Logs().lose(25, [3], true).say(3, 90, 'watchdog-mux', 'client watchdog expired').rejoin(95, [3]);

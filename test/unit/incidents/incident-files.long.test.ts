@@ -62,11 +62,11 @@ test('a cut archive is refused when it is all there is, and named beside other l
   for (const command of ['tar c . | gzip', 'tar c . | xz', 'tar c . | bzip2', 'tar c . | zstd', 'zip -qr - . | cat']) {
     const whole = made(command);
     const cut = whole.subarray(0, whole.length >> 1);
-    assert.match(await refusal({ cut }), /cut\b.* cannot be read: it is cut off or damaged/, command);
+    assert.match(await refusal({ cut }), /cut\b.* cannot be read: it is truncated or damaged/, command);
     assert.match((await explained({ ...texts, cut })).notes.join(), /cut\b.* cannot be read/, command);
   }
   const inner = await explained({ all: made('tar c .', { ...TREE, 'old.gz': gzipSync(pve1).subarray(0, 40) }) });
-  assert.deepEqual([verdicts(inner), inner.notes], [RIGHT, ['all/old.gz cannot be read: it is cut off or damaged.']]);
+  assert.deepEqual([verdicts(inner), inner.notes], [RIGHT, ['all/old.gz cannot be read: it is truncated or damaged.']]);
 });
 
 test('a gzip file is called damaged wherever it is cut', async () => {
@@ -87,9 +87,9 @@ test('every file that is passed over is named with its reason', async () => {
   assert.deepEqual(
     notes.map((note) => note.slice(0, 42)),
     [
-      'a.png is no text.',
-      'Each of notes.txt, dpkg.log has no line of',
-      'secret.zip has a password. Unpack it first',
+      'a.png is not a text file.',
+      'Each of notes.txt, dpkg.log has no log lin',
+      'secret.zip is password-protected. Unpack i',
       'system.journal is a binary journal. Print ',
     ],
   );
@@ -124,7 +124,7 @@ test('a bomb is refused after a small part of it', async () => {
   const result = await explainFiles([{ name: 'bomb', writtenMs: 0, read }]);
   assert.match(result.ok ? '' : result.error.message, /^bomb unpacks to more than 64 MiB without a line of text/);
   assert.ok(pieces < 10, String(pieces));
-  assert.match(await refusal({ lines: gzipSync('a\n'.repeat(5e6)) }), /^lines was read only to its first/);
+  assert.match(await refusal({ lines: gzipSync('a\n'.repeat(5e6)) }), /^lines was skipped after \d+ lines/);
   const layers = Array.from({ length: 9 }).reduce<Uint8Array>((inner) => gzipSync(inner), Buffer.from(pve1));
   assert.match(await refusal({ layers }), /more than 8 layers/);
 });

@@ -170,7 +170,7 @@ test('lines without a date count only when there are no others, and a note says 
   const bare = written(({ program, message }) => `${program}[77]: ${message}`)['pve1.log'] ?? '';
   const alone = await explained({ paste: bare });
   assert.equal(alone.incidents.length, 1);
-  assert.match(alone.notes.join(), /paste has no times/);
+  assert.match(alone.notes.join(), /paste has no timestamps/);
   const fenced = await explained({
     paste: 'notice: Peer pve3 was terminated (reboot) by pve1 on behalf of crmd.7: OK',
   });
@@ -269,11 +269,11 @@ test('what cannot be read is refused with the reason', async () => {
   };
   assert.match(
     await refusal(written((line) => `[  100.000001] ${rest(line)}`)),
-    /pve3.log counts its times from the boot.*short-iso-precise/,
+    /pve3.log has timestamps relative to boot.*short-iso-precise/,
   );
   assert.match(
     await refusal({ 'notes.log': 'Node: pve3 is down' }),
-    /^notes.log has no line of a cluster's.* journalctl /,
+    /^notes.log has no log lines from cluster.* journalctl /,
   );
   assert.match(await refusal({ 'pve1.log': '' }), /^pve1.log is empty/);
   assert.match(await refusal({}), /^There is no log to explain/);

@@ -47,7 +47,7 @@ test('a boot after a fencing is its effect', async () => {
   assert.deepEqual(
     incident?.steps.map(({ time, text }) => `${time.slice(14, 19)} ${text}`),
     [
-      '01:39 it stopped answering, and I recognise no cause',
+      '01:39 it stopped responding, and no known cause was found',
       '02:00 the cluster fenced it',
       '02:00 any guests on pve3 stopped',
       '03:12 pve3 booted',
@@ -62,7 +62,7 @@ test('no boot is told before the fencing that it follows, and a late card is no 
     ['pacemaker-controld', 'notice: Requesting fencing (reboot) of node pve3'],
   ] as const) {
     const logs = dead().say(1, 170, program, message).say(3, 250, 'kernel', 'Linux version 6.8.12');
-    assert.match((await summary(logs)) ?? '', /I recognise no cause; then the cluster .* pve3 booted\.$/);
+    assert.match((await summary(logs)) ?? '', /no known cause was found; then the cluster .* pve3 booted\.$/);
   }
   const [incident] = (await explained(cut().say(3, 107, 'kernel', 'igb 0000:01:00.0 eno1: NIC Link is Down').texts()))
     .incidents;
@@ -72,7 +72,7 @@ test('no boot is told before the fencing that it follows, and a late card is no 
 test('what follows a warning about the watchdog is told', async () => {
   assert.match(await said(OUTDATED, healthy(7)), /The same process of sbd on db1 was healthy again/);
   assert.doesNotMatch(await said(OUTDATED, healthy(8)), /healthy/);
-  assert.match(await said(OUTDATED, '-- Reboot --'), /The log of db1 ends with the mark of a boot/);
+  assert.match(await said(OUTDATED, '-- Reboot --'), /The log of db1 ends with a boot marker/);
   assert.match(await said(OUTDATED, '-- Reboot --', healthy(7)), /^db1 was reset and booted: its watchdog fenced it/);
 });
 
@@ -103,7 +103,7 @@ test('a rejoin and the regained quorum are told', async () => {
 test('a flap that has healed does not hide a clean leave', async () => {
   const logs = new Logs().ring(0, [1, 2, 3], 'joined: 3').link(100, [1], [3], 'down').link(103, [1], [3], 'up');
   const { incidents } = await explained(logs.ring(111, [1, 2], 'left: 3', true, true).texts());
-  assert.match(incidents.at(-1)?.summary ?? '', /^pve3 dropped out: it left the ring in order/);
+  assert.match(incidents.at(-1)?.summary ?? '', /^pve3 dropped out: it left the cluster cleanly/);
 });
 
 test('a dead switch is one incident, although only two of its nodes are fenced', async () => {
@@ -117,7 +117,7 @@ test('a dead switch is one incident, although only two of its nodes are fenced',
   assert.equal(incidents.length, 1);
   assert.match(
     incidents[0]?.summary ?? '',
-    /^pve1, pve2 and pve3 lost each other.*; then the watchdogs fenced pve2 and pve3\..*any guests on pve2 and pve3 stopped/,
+    /^pve1, pve2 and pve3 lost contact with each other.*; then the watchdogs fenced pve2 and pve3\..*any guests on pve2 and pve3 stopped/,
   );
 });
 
@@ -136,9 +136,9 @@ test('a CSV keeps its host, and a number is no name of a node', async () => {
     `"6/10/2026, 1:00:01.000 PM",db1,daemon,warn,"${PAUSE}",corosync`,
     `db1;2026-06-10T13:00:01Z;corosync[7];${PAUSE}`,
   ])
-    assert.match(await said('time,host,message', row), /^db1 stood still/, row);
+    assert.match(await said('time,host,message', row), /^db1 stalled/, row);
   const { incidents } = await explained({ '11.log': `Jun 10 13:00:01 ${PAUSE}\n` });
-  assert.match(incidents[0]?.summary ?? '', /^The node of 11\.log stood still/);
+  assert.match(incidents[0]?.summary ?? '', /^The node of 11\.log stalled/);
 });
 
 test('a note names a line that was cut, and shows the control characters of a name', async () => {
@@ -155,6 +155,6 @@ test('a note names a line that was cut, and shows the control characters of a na
   const notes = found.ok ? found.value.notes : [];
   assert.deepEqual(
     notes.map((note) => note.slice(0, 46)),
-    ['a\\u001b[2J.log has 1 line of more than 64 KiB.', "b\\u202e.txt has no line of a cluster's program"],
+    ['a\\u001b[2J.log has 1 line of more than 64 KiB.', 'b\\u202e.txt has no log lines from cluster soft'],
   );
 });

@@ -20,12 +20,12 @@ test('a line is read whatever stands in front of its program', async () => {
     String.raw`[Jun 10 13:00:01 db1 corosync\[7\]: \[MAIN \] ]` + PAUSE,
     `Jun 10 13:00:01 db1 /usr/sbin/corosync[7]: [MAIN  ] ${PAUSE}`,
   ])
-    assert.match(await said(line), /^db1 stood still: its Corosync was not scheduled for 4\.2 s/, line);
+    assert.match(await said(line), /^db1 stalled: its Corosync was not scheduled for 4\.2 s/, line);
 });
 
 test('a message is read without its program, and in the form of dmesg', async () => {
   for (const [line, answer] of [
-    ['[ 4711.000001] e1000e 0000:00:1f.6 eno1: Detected Hardware Unit Hang:', /its network card eno1 hung/],
+    ['[ 4711.000001] e1000e 0000:00:1f.6 eno1: Detected Hardware Unit Hang:', /its NIC eno1 hung/],
     ['Out of memory: Killed process 7 (corosync) total-vm:561000kB', /memory ran out/],
     ['client watchdog expired - disable watchdog updates', /its watchdog fenced it/],
     ["* db_stop_0 on db1 'error' (1): call=9, status='Timed Out', exitreason='',", /stop of db ended with "Timed Out"/],
@@ -44,17 +44,20 @@ test('lines without a date beside others are named', async () => {
 test('each program’s own account of a failure is told', async () => {
   for (const [line, answer] of [
     ['pacemaker-execd[7]: warning: db_stop_0[8] timed out after 20000ms', /stop of db .*Timed Out after 20s/],
-    ['pacemaker-execd[7]: notice: db_start_0[8] error output [ ocf-exit-reason:No such disk ]', /said "No such disk"/],
+    [
+      'pacemaker-execd[7]: notice: db_start_0[8] error output [ ocf-exit-reason:No such disk ]',
+      /reported "No such disk"/,
+    ],
     ['pacemaker-attrd[7]: notice: Setting fail-count-db#monitor_10000[db1]: (unset) -> 1', /monitor of db failed/],
-    ['pacemakerd[7]: error: pacemaker-based[8] terminated with signal 11 (Segmentation fault)', /ended by signal 11/],
+    ['pacemakerd[7]: error: pacemaker-based[8] terminated with signal 11 (Segmentation fault)', /killed by signal 11/],
     ["stonith-ng[7]: notice: Operation 'monitor' [8] for device 'ilo' returned: -62 (Timer expired)", /ilo: Timer/],
-    ['crmd[7]: notice: Peer db2 was terminated (off) by db1 for db1: OK', /^db2 was switched off/],
+    ['crmd[7]: notice: Peer db2 was terminated (off) by db1 for db1: OK', /^db2 was powered off/],
     ['pve-ha-lrm[7]: loop take too long (61 seconds)', /a round of its HA service had taken 61 s/],
     ["pve-ha-lrm[7]: lost lock 'ha_agent_db1_lock - cfs lock update failed", /HA had lost its lock/],
-    ['pve-ha-lrm[7]: shutdown LRM, stop all services', /shut down in order/],
+    ['pve-ha-lrm[7]: shutdown LRM, stop all services', /shut down cleanly/],
     ['pmxcfs[7]: [database] crit: missing directory inode (inode = 0000000000000009)', /config\.db is damaged/],
     ['corosync[7]: [MAIN  ] Corosync Cluster Engine exiting with status 18 at main.c:1.', /a second Corosync/],
-    ['corosync-qdevice[7]: Server certificate is expired.', /certificate of the witness/],
+    ['corosync-qdevice[7]: Server certificate is expired.', /QDevice certificate/],
     ['kernel: INFO: task corosync:7 blocked in I/O wait for more than 120 seconds.', /daemons hung/],
     ['systemd[1]: corosync.service: The kernel OOM killer killed some processes in this unit.', /memory ran out/],
   ] as const)
@@ -79,7 +82,7 @@ test('a fencing is told with the failure before it, and with the error of its ag
 test('a node whose log goes on after sbd’s order is not called reset', async () => {
   const order = at(1, 'db1 sbd[7]: emerg: do_exit: Rebooting system: reboot');
   assert.match(await said(order), /^db1 was reset/);
-  assert.match(await said(order, at(50, 'db1 kernel: dm-0: still waiting')), /^db1 was to be fenced.*log goes on/);
+  assert.match(await said(order, at(50, 'db1 kernel: dm-0: still waiting')), /^db1 was to be fenced.*log continues/);
 });
 
 test('a node is called alone only by a list of members, and lesser lines stand beside an unknown cause', async () => {
@@ -113,7 +116,7 @@ test('an excerpt that ends before the new ring tells who has left', async () => 
   for (const lines of [left, [down, ...left], [down, lost, ...left], [down, lost, failed]])
     assert.match(await said(...lines), /^node 2 dropped out: [^\n]*$/);
   assert.match(await said(own(7, '[QUORUM] Sync left[1]: 2      09:14:07')), /^node 2 dropped out/);
-  assert.match(await said(own(6, '[CFG   ] Node 2 was shut down by sysadmin'), ...left), /left the ring in order/);
+  assert.match(await said(own(6, '[CFG   ] Node 2 was shut down by sysadmin'), ...left), /left the cluster cleanly/);
 });
 
 test('an excerpt without the lines of its rings tells when a node came back', async () => {
@@ -135,12 +138,12 @@ test('an NFS server that does not answer is named beside a stall, and is not its
     incidents.map(({ causes }) => causes),
     [['stall']],
   );
-  assert.match(incidents[0]?.summary ?? '', /while the NFS server 10\.0\.0\.9 did not answer/);
+  assert.match(incidents[0]?.summary ?? '', /while the NFS server 10\.0\.0\.9 was not responding/);
 });
 
 test('an error at a join does not hide the join, and the start of a unit is no incident', async () => {
   const join = at(1, 'db1 corosync[7]: [TOTEM ] A new membership (1.8) was formed. Members joined: 2 3');
-  assert.match(await said(join, at(2, 'db1 shop[7]: the request failed')), /^db1 formed a ring with other nodes/);
+  assert.match(await said(join, at(2, 'db1 shop[7]: the request failed')), /^db1 formed a membership with other nodes/);
   const starts = ['Starting Corosync Cluster Engine...', 'Started shop.service.'];
   const { incidents, unusual } = await explained({
     paste: starts.map((one) => at(1, `db1 systemd[1]: ${one}`)).join('\n'),
@@ -150,13 +153,13 @@ test('an error at a join does not hide the join, and the start of a unit is no i
 
 test('a lesser incident does not hide the line that says more', async () => {
   const hang = at(1, 'db1 kernel: e1000e 0000:00:1f.6 eno1: Detected Hardware Unit Hang:');
-  assert.match(await said(hang, at(1, 'db1 corosync-qdevice[7]: Connect timeout')), /witness.*card eno1 hung\.$/);
+  assert.match(await said(hang, at(1, 'db1 corosync-qdevice[7]: Connect timeout')), /QDevice.*NIC eno1 hung\.$/);
   assert.equal(
     await said(
       at(1, 'db1 corosync[7]: [TOTEM ] A processor failed, forming new configuration.'),
       at(5, 'db1 corosync[7]: [TOTEM ] Failed to receive the leave message. failed: 2 3'),
     ),
-    'node 2 and node 3 dropped out: db1 lost them all at once, so it may have been cut off itself, and I recognise no cause on either side.',
+    'node 2 and node 3 dropped out: db1 lost them all at once, so it may have been cut off itself, and no known cause was found on either side.',
   );
   const error = at(1, 'db1 /fence_ipmilan: Failed: Timed out waiting to power ON');
   assert.match(await said(error), /a fence device failed \(Timed out waiting to power ON\)/);
@@ -172,14 +175,14 @@ test('an exit status of Corosync is no crash, also when only systemd logs it', a
   assert.match(await said(exit(18)), /a second Corosync was started and gave up/);
   assert.match(await said(exit(8)), /refused to start \(it could not use its configuration\)/);
   const [other] = (await explained({ paste: exit(15) })).incidents;
-  assert.match(`${other?.summary} ${other?.remedy}`, /with status 15\. It has ended by itself/);
+  assert.match(`${other?.summary} ${other?.remedy}`, /with status 15\. The process exited on its own/);
 });
 
 test('the programs around the cluster are read too', async () => {
   for (const [line, answer] of [
     [
       'pacemakerd[7]: info: Could not connect to Corosync CMAP: CS_ERR_LIBRARY',
-      /^Pacemaker did not reach Corosync on db1/,
+      /^Pacemaker could not connect to Corosync on db1/,
     ],
     [
       'pengine[7]: warning: Forcing db away from db2 after 3 failures (max=3)',
@@ -199,7 +202,7 @@ test('the programs around the cluster are read too', async () => {
 
 test('an excerpt with only a join says so, and a whole log does not', async () => {
   const join = at(1, 'db1 corosync[7]: [TOTEM ] A new membership (1.8) was formed. Members joined: 3');
-  assert.match(await said(join), /^db1 formed a ring with another node: they had been apart/);
+  assert.match(await said(join), /^db1 formed a membership with another node: they had been separated/);
   assert.deepEqual((await explained(new Logs().ring(100, [1, 2, 3], 'joined: 3').texts())).incidents, []);
 });
 

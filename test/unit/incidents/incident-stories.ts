@@ -37,12 +37,12 @@ export const STORIES: Readonly<Record<string, Story>> = {
   'a queue of a card times out': story('pve3: link-down, card-hang', /eno1 hung/, () =>
     cut().say(3, 104, 'kernel', 'igc 0000:02:00.0 eno1: NETDEV WATCHDOG: CPU: 1: transmit queue 0 timed out 5000 ms'),
   ),
-  'a bond loses all cards': story('pve3: link-down, bond', /bond0 had no working card/, () =>
+  'a bond loses all cards': story('pve3: link-down, bond', /bond0 had no working NIC/, () =>
     cut().say(3, 100, 'kernel', 'bond0: now running without any active interface!'),
   ),
   'a bond changes over slowly': story(
     'pve3: link-down, one-way, bond',
-    /just as its bond bond0 changed.*bond-miimon/,
+    /just as its bond bond0 failed over.*bond-miimon/,
     () => cut().say(3, 100, 'kernel', 'bond0: (slave eno2): making interface the new active one'),
   ),
   'the network is restarted': story('pve3: link-down, network-restart', /its network was restarted/, () =>
@@ -59,7 +59,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
       'vmbr0: received packet on bond0 with own address as source address (addr:02:00:00:00:00:01, vlan:0)',
     ),
   ),
-  'the table of connections is full': story('pve3: link-down, one-way, firewall', /nf_conntrack_max/, () =>
+  'the connection tracking table is full': story('pve3: link-down, one-way, firewall', /nf_conntrack_max/, () =>
     cut().say(3, 99, 'kernel', 'nf_conntrack: nf_conntrack: table full, dropping packet'),
   ),
   'a firewall has just loaded': story('pve3: link-down, one-way, firewall', /just after pve-firewall had started/, () =>
@@ -78,7 +78,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
   'the kernel crashes': story('pve3: crash', /its kernel crashed/, () =>
     reset(gone().say(3, 100, 'kernel', 'Kernel panic - not syncing: Fatal exception')),
   ),
-  'a person reboots a node': story('pve3: restart', /rebooted in order, after its power key/, () =>
+  'a person reboots a node': story('pve3: restart', /rebooted cleanly, after its power button/, () =>
     reset(stopped(running().say(3, 90, 'systemd-logind', 'Power key pressed short.', 'System is rebooting.'))),
   ),
   'Corosync fails an assertion': story('pve3: crash', /failed an assertion/, () =>
@@ -128,7 +128,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
   ),
   'a stop times out': story(
     'pve3: fenced, resource-failure',
-    /because the stop of db had failed there \(Timed Out after 20s\).*a timeout that fits/,
+    /because the stop of db had failed there \(Timed Out after 20s\).*a suitable timeout/,
     () =>
       reset(
         gone()
@@ -153,7 +153,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
   ),
   'sbd’s disk is slow': story(
     'pve3: disk, fenced',
-    /sbd’s disk \/dev\/sdb did not answer for 6 s; then sbd reset it/,
+    /sbd’s disk \/dev\/sdb did not respond for 6 s; then sbd reset it/,
     () =>
       reset(
         gone()
@@ -186,14 +186,14 @@ export const STORIES: Readonly<Record<string, Story>> = {
   'the witness is lost': story('pve1: unknown, witness', /corosync-qnetd/, () =>
     running(2).say(1, 100, 'corosync-qdevice', "Server didn't send echo reply message on time"),
   ),
-  'an upgrade restarts Corosync': story('pve3: restart', /during an automatic upgrade/, () =>
+  'an upgrade restarts Corosync': story('pve3: restart', /during an automatic package upgrade/, () =>
     restarted(
       running().say(3, 40, 'systemd', 'Starting apt-daily-upgrade.service - Daily apt upgrade and clean activities...'),
     ),
   ),
   'Ringmaster makes a bridge': story(
     'pve3: planned',
-    /^Ringmaster put the bridge vmbr0 on ens3: that took pve3 out of the ring for 30 s\.$/,
+    /^Ringmaster put the bridge vmbr0 on ens3: that took pve3 offline for 30 s\.$/,
     () =>
       cut()
         .say(3, 99, 'ringmaster', 'cluster: notice: the bridge vmbr0 is on trial on ens3, for 120 s')
@@ -212,7 +212,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
     says: /^Ringmaster installed its version/,
     logs: () => restarted(running()).say(3, 112, 'ringmaster', INSTALLED).leave(140, 3).start(3, 144).rejoin(147, [3]),
   },
-  'a person restarts Corosync soon after the first installation': story('pve3: restart', /restarted in order/, () =>
+  'a person restarts Corosync soon after the first installation': story('pve3: restart', /restarted cleanly/, () =>
     restarted(running().say(3, 98, 'ringmaster', 'supervisor: notice: agent 0.2.0 installed')),
   ),
   'a person restarts Corosync soon after Ringmaster has': {
@@ -240,7 +240,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
   ),
   'only a late line shows that a card hangs': story(
     'pve3: link-down, one-way, card-hang',
-    /in that time its network card eno1 hung.*tso off/,
+    /in that time its NIC eno1 hung.*tso off/,
     () => cut().say(3, 125, 'kernel', 'e1000e 0000:00:1f.6 eno1: Detected Hardware Unit Hang:'),
   ),
   'the paths to the storage fail': story('pve3: stall, disk', /while it had no path to mpatha/, () =>
@@ -254,7 +254,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
   ),
   'Ringmaster removes a node soon after an installation': story(
     'pve3: restart, planned',
-    /^Ringmaster removed pve3 from the cluster: pve3 left the ring\.$/,
+    /^Ringmaster removed pve3 from the cluster: pve3 left the membership\.$/,
     () =>
       stopped(
         running()
@@ -264,7 +264,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
   ),
   'Ringmaster removes a node': story(
     'pve3: restart, planned',
-    /^Ringmaster removed pve3 from the cluster: pve3 left the ring\.$/,
+    /^Ringmaster removed pve3 from the cluster: pve3 left the membership\.$/,
     () => stopped(running().say(1, 98, 'ringmaster', 'cluster: notice: root removes pve3 (node 3) from the cluster')),
   ),
 };

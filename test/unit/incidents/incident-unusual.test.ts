@@ -99,7 +99,7 @@ test('a command, an installation, a login and errors are shown, and quoted besid
   assert.match(incident.unusual[3]?.text ?? '', /eno1: Fatal error in block 7$/);
   assert.match(
     incident.summary,
-    /I do not understand .* "COMMAND=\/usr\/sbin\/iptables -P INPUT DROP", and kernel .*Fatal/,
+    /Unrecognized messages .* "COMMAND=\/usr\/sbin\/iptables -P INPUT DROP", and kernel .*Fatal/,
   );
   assert.match(incident.remedy ?? '', /^Read the unusual lines first/);
 });
@@ -197,7 +197,7 @@ test('a line that follows the fault within its second is listed, and not quoted 
     .join('');
   const [incident] = (await explained({ paste })).incidents;
   assert.deepEqual(shown(incident), ['systemd: Failed to start Corosync.']);
-  assert.match(incident?.summary ?? '', /because one ran already\.$/);
+  assert.match(incident?.summary ?? '', /because one was already running\.$/);
 });
 
 test('an answer has the arguments of a command but no password, and the log at that line has both', async () => {
@@ -266,7 +266,7 @@ test('a log without a known incident says what is unusual in it', async () => {
   const { incidents, unusual } = await explained(quiet().say(2, 0, 'sudo', `${SUDO}/usr/bin/vi /etc/hosts`).texts());
   assert.deepEqual([incidents, unusual.map(({ program }) => program)], [[], ['sudo']]);
   const lost = await first(quiet().say(2, 0, 'kernel', 'drbd data/0 drbd7: quorum( yes -> no )'));
-  assert.match(lost?.summary ?? '', /^pve2 logged an error: kernel wrote "drbd .*, and I recognise no cause\.$/);
+  assert.match(lost?.summary ?? '', /^pve2 logged an error: kernel wrote "drbd .*, and no known cause was found\.$/);
   for (const paste of ['[ 12.5] drbd r0/0 drbd1: quorum( yes -> no )', `Jun 10 13:00:01 db1 sudo[5]: ${SUDO}/bin/ls`])
     assert.equal((await explained({ paste })).incidents[0]?.unusual.length, 1, paste);
   const alone = await explained({ paste: 'Jun 10 13:00:01 db1 drbd-reactor[5]: ERROR: the promoter failed\n' });
@@ -277,7 +277,7 @@ test('a whole log is not said to lack the cause, because a line that looks like 
   const logs = withRoutine(new Logs(), dice(3))
     .say(1, 47, 'systemd', 'Starting gasket-gasket.service...')
     .say(1, 50, 'pmxcfs', '[status] notice: node lost quorum');
-  assert.equal((await first(logs))?.summary, 'pve1 lost quorum: I recognise no cause.');
+  assert.equal((await first(logs))?.summary, 'pve1 lost quorum: no known cause found.');
 });
 
 test('the scripts bring the lines of any program from a node, and a line is found again among its neighbours', async (context) => {
@@ -322,5 +322,5 @@ test('a journal that is too long for all programs is read for those with rules, 
     nodelist: [],
   });
   assert.equal(incidents.length, 1);
-  assert.match(notes[0] ?? '', /^The journal of pve3 is long, so only the lines of the cluster's programs/);
+  assert.match(notes[0] ?? '', /^The journal of pve3 is long, so only messages from cluster software/);
 });
