@@ -5,6 +5,7 @@ import {
   configVersionOf,
   dialectWarning,
   editProblems,
+  isFromProxmox,
   recogniseDialect,
   syntaxErrorOf,
   type ConfFacts,
@@ -33,8 +34,13 @@ import OpenMenu from './OpenMenu.vue';
 const fleet = useFleet();
 const local = useLocalConf();
 const origin = computed(() => local.document?.saved.text ?? '');
-const text = computed({ get: () => local.document?.text ?? '', set: (typed) => local.send({ kind: 'typed', text: typed }) });
-const isConverted = computed(() => local.document !== null && !isSameFormat(local.document.format, local.document.saved.format));
+const text = computed({
+  get: () => local.document?.text ?? '',
+  set: (typed) => local.send({ kind: 'typed', text: typed }),
+});
+const isConverted = computed(
+  () => local.document !== null && !isSameFormat(local.document.format, local.document.saved.format),
+);
 const canDiscard = computed(() => text.value !== origin.value || isConverted.value);
 
 const PROGRAMS = {
@@ -47,12 +53,16 @@ const chosen = computed({
   get: () => local.document?.target ?? '',
   set: (target: ValidationTarget) => local.send({ kind: 'target-chosen', target }),
 });
-const recognised = computed(() => recogniseDialect(text.value).dialect);
+const detected = computed(() => {
+  const found = recogniseDialect(text.value).dialect;
+  return found === 'corosync3' && isFromProxmox(text.value) ? 'proxmox' : found;
+});
+const program = computed(() => chosen.value || detected.value);
 const programs = computed(() => [
-  { value: '' as const, text: `${PROGRAMS[recognised.value]} (detected)` },
+  { value: '' as const, text: `${PROGRAMS[detected.value]} (detected)` },
   ...(Object.keys(PROGRAMS) as (keyof typeof PROGRAMS)[]).map((value) => ({ value, text: PROGRAMS[value] })),
 ]);
-const dialect = computed((): Dialect => (chosen.value === 'proxmox' ? 'corosync3' : chosen.value || recognised.value));
+const dialect = computed((): Dialect => (program.value === 'proxmox' ? 'corosync3' : program.value));
 /** A file that was opened with broken syntax is no basis for a comparison. */
 const running = computed(() => {
   const alone = editProblems(origin.value, { running: null, dialect: dialect.value, hasTree: false });
@@ -62,7 +72,7 @@ const facts = computed((): ConfFacts => ({
   running: running.value,
   dialect: dialect.value,
   hasTree: dialect.value === 'bundled',
-  proxmox: chosen.value === 'proxmox',
+  proxmox: program.value === 'proxmox',
 }));
 const problems = computed(() => {
   const found = editProblems(text.value, facts.value);
@@ -141,11 +151,15 @@ watch(
         >
           <template #status>
             <label class="row-2 muted small-text">
-              Validate for <SelectInput v-model="chosen" :options="programs" class="program" data-testid="file-dialect" />
+              Validate for
+              <SelectInput v-model="chosen" :options="programs" class="program" data-testid="file-dialect" />
             </label>
           </template>
           <template #compare
-            ><DiffPane :before="onDisk ?? origin" :after="toSave" :names="[onDisk === null ? local.document.name : 'Changed on disk', 'Your changes']"
+            ><DiffPane
+              :before="onDisk ?? origin"
+              :after="toSave"
+              :names="[onDisk === null ? local.document.name : 'Changed on disk', 'Your changes']"
           /></template>
         </ConfEditor>
       </template>

@@ -124,6 +124,17 @@ test('with the File System Access API, a file is saved in place, watched, and re
   assert.equal(await contents(), conf(6, '#3'));
 });
 
+test('a file in the layout of Proxmox VE is validated for it', async () => {
+  const text = `# was config_version: 15\n${conf(1).replace('  transport: knet\n', '')}`;
+  await page.evaluate(`{
+    const clipboardData = new DataTransfer();
+    clipboardData.setData('text/plain', ${JSON.stringify(text)});
+    document.body.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true }));
+  }`);
+  await page.getByText('Proxmox VE would read config_version 15').first().waitFor();
+  assert.equal(await at('file-dialect').locator('option:checked').textContent(), 'Proxmox VE (detected)');
+});
+
 test('without that API, Open uploads and Save downloads, and Close still asks', async () => {
   const chooser = page.waitForEvent('filechooser');
   await page.evaluate('window.showOpenFilePicker = window.showSaveFilePicker = undefined');
