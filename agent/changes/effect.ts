@@ -47,10 +47,10 @@ export function withEffect<T>(
 async function withNodeLock<T>(node: Node, { say, signal, withinMs }: Waiting, work: () => Promise<T>): Promise<T> {
   // The nodes of a lab without root share their sockets.
   const name = `node-${createHash('sha256').update(node.paths.tree).digest('hex').slice(0, 16)}`;
-  const other = `another pvecm is changing ${node.hostname}`;
+  const other = `another pvecm command is changing ${node.hostname}`;
   let unlock = await tryLock(name);
   if (unlock === null) say(`Waiting for another change, for at most ${withinMs / 1000} s: ${other}.`);
-  unlock ??= await waitAtMost(node, signal, withinMs, 'another change has not ended', async () => {
+  unlock ??= await waitAtMost(node, signal, withinMs, 'another change is still in progress', async () => {
     const found = await tryLock(name);
     return found === null ? { missing: other } : { found };
   });
@@ -60,7 +60,7 @@ async function withNodeLock<T>(node: Node, { say, signal, withinMs }: Waiting, w
 export const standbyTask = (node: string, isStandby: boolean): TaskBegun =>
   isStandby
     ? { kind: 'begin-standby', title: `Put ${node} into standby` }
-    : { kind: 'end-standby', title: `End the standby of ${node}` };
+    : { kind: 'end-standby', title: `Take ${node} out of standby` };
 
 export const pauseTask = (isPaused: boolean): TaskBegun =>
   isPaused

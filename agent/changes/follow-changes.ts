@@ -405,7 +405,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
       } else if (isQuestion(PLANS, path)) {
         conf
           .answerPlan(path, (text) => tryWriteConf(layout, text))
-          .catch((error: unknown) => log('warning', `a plan gets no answer: ${messageOf(error)}`));
+          .catch((error: unknown) => log('warning', `no response to a plan request: ${messageOf(error)}`));
       } else if (path.startsWith(`${FACTS}/`)) {
         idle.wake();
         follower.lookSoon();

@@ -18,7 +18,7 @@ const RETRY_MS = 500;
 const holder = z.object({ id: z.string(), what: z.string(), author: z.string(), node: z.string() });
 export type LockHolder = z.infer<typeof holder>;
 
-export const holderWords = ({ author, node, what }: LockHolder): string => `${author} runs "${what}" on ${node}`;
+export const holderWords = ({ author, node, what }: LockHolder): string => `${author} is running "${what}" on ${node}`;
 
 function holderIn(text: string | null): LockHolder | null {
   try {

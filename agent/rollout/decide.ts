@@ -96,7 +96,7 @@ export function steer(rollout: Rollout, progress: Progress): Course | null {
   return { kind: 'undo', by: null, reason: lateWords(stage, waiting, away, progress) };
 }
 
-export const REPLACED = 'somebody has changed corosync.conf in the tree meanwhile';
+export const REPLACED = 'corosync.conf in /etc/pve was changed in the meantime';
 const isReplaced = ({ change }: Rollout, treeConf: string | null): boolean =>
   change.kind === 'conf' && treeConf !== null && treeConf !== change.after;
 
@@ -145,21 +145,21 @@ function lateWords(
   const within = `within ${Math.round(withinMs / 1000)} s`;
   const [next] = waiting;
   if (inTurn === true && next !== undefined && !spares(next))
-    return `a restart of ${nameOf(next)} would cost the quorum`;
+    return `a restart of ${nameOf(next)} would cause a loss of quorum`;
   return waiting.length === 0
-    ? `${names(away)} did not come back into the ring ${within}`
-    : `${names(waiting)} did not answer "${WANTED[name]}" ${within}`;
+    ? `${names(away)} did not rejoin the cluster ${within}`
+    : `${names(waiting)} did not report "${WANTED[name]}" ${within}`;
 }
 
 const WANTED: Readonly<Record<Stage['name'], string>> = {
-  check: 'I could take it',
-  depart: 'it has left',
-  install: 'it is on disk',
-  load: 'it runs',
-  rename: 'the host has its new name',
+  check: 'file validated',
+  depart: 'node has left',
+  install: 'file installed',
+  load: 'configuration loaded',
+  rename: 'host renamed',
   confirm: 'confirmed',
-  accept: 'I accept the new key',
-  seal: 'I encrypt with the new key',
+  accept: 'new key accepted',
+  seal: 'new key in use',
 };
 
 /** True once the nodes have begun to restart one after the other. They then roll back one after the other too. */
@@ -233,9 +233,9 @@ function byOwnClock(seen: SeenRollout, trial: Trial): NextStep | null {
   if (joining.length > 0 && trial.loaded) return { kind: 'undo', why: notJoined(joining, arrived) };
   if (trial.confirming) return { kind: 'undo', why: 'nobody confirmed it in time' };
   const isWhole = mine?.nodes.every((node) => ring.has(node)) ?? false;
-  if (mine === null || !isWhole) return { kind: 'undo', why: 'the ring was not whole in time' };
+  if (mine === null || !isWhole) return { kind: 'undo', why: 'not all nodes were online in time' };
   const late = mine.nodes.filter((node) => (seen.answers.get(node)?.stage ?? -1) < mine.stage).map(seen.nameOf);
-  const who = late.length === 0 ? '' : `: ${late.join(', ')} had not answered "${WANTED[stageOf(mine).name]}"`;
+  const who = late.length === 0 ? '' : `: ${late.join(', ')} had not reported "${WANTED[stageOf(mine).name]}"`;
   return { kind: 'undo', why: `it did not come into effect in time${who}` };
 }
 

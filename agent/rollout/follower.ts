@@ -334,7 +334,7 @@ export class Follower {
 
   /** Logs a repeated message only once. */
   #say(message: string): void {
-    if (message !== this.#said) this.#ports.log('warning', `the changes of all nodes cannot be followed: ${message}`);
+    if (message !== this.#said) this.#ports.log('warning', `cluster-wide changes cannot be tracked: ${message}`);
     this.#said = message;
   }
 }

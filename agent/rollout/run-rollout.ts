@@ -97,7 +97,7 @@ export async function runRollout(
     const { undo } = (await findRollout(node.tree, rollout.id).catch(() => null)) ?? rollout;
     if (undo === null) {
       throw isCancelled
-        ? new Error('it is too late to cancel it: the nodes bring it to its end', { cause: error })
+        ? new Error('it is too late to cancel: the nodes are completing the change', { cause: error })
         : error;
     }
     const reason = messageOf(error).replace(/[.!?]?$/, '.');
@@ -145,7 +145,7 @@ async function untilPast(
     if (rollout.undo !== null) throw new Error(rollout.undo.reason);
     if (rollout.stage > index || rollout.outcome?.kind === 'confirmed') return;
   }
-  throw new Error('the cluster does not go on with it; "pvecm status" shows whether it has quorum');
+  throw new Error('the change is not progressing; check quorum with "pvecm status"');
 }
 
 /** Waits until a rollout without a person's confirmation has ended. Rejects when the signal is aborted; it goes on then. */
@@ -156,9 +156,7 @@ export async function untilEnded({ clock, tree }: Ports, id: string, signal: Abo
     if (rollout === null) throw new Error('its record is gone from /etc/pve');
     if (rollout?.outcome) return rollout.outcome;
   }
-  throw new Error(
-    `the nodes have not ended it within ${ROLLBACK_WAIT_MS / 1_000} s; "pvecm status" shows whether there is quorum`,
-  );
+  throw new Error(`the nodes did not finish it within ${ROLLBACK_WAIT_MS / 1_000} s; check quorum with "pvecm status"`);
 }
 
 /** Asks all nodes to roll back. Returns false when the rollout has ended, or it is too late to cancel it. */
@@ -187,15 +185,15 @@ export async function untilRolledBack(node: Ports, id: string): Promise<string> 
   const { clock, tree } = node;
   for await (const _ of looks(clock, ROLLBACK_WAIT_MS)) {
     const rollout = await findRollout(tree, id).catch(() => undefined);
-    if (rollout === null) return 'The old state is back on every node.';
+    if (rollout === null) return 'The previous state is restored on all nodes.';
     if (rollout !== undefined && !isOpen(rollout)) return endWords(tree, rollout);
   }
-  return 'Not every node has said that it is back; those that are missing roll back by their own clocks.';
+  return 'Not all nodes have reported the rollback; the remaining nodes roll back automatically when their timeout expires.';
 }
 
 async function endWords(tree: Ports['tree'], ended: Rollout): Promise<string> {
   const { outcome } = ended;
-  if (outcome?.kind === 'confirmed') return `It was confirmed by ${outcome.by} meanwhile.`;
+  if (outcome?.kind === 'confirmed') return `It was confirmed by ${outcome.by} in the meantime.`;
   if (outcome?.kind === 'refused') return 'Nothing was changed.';
   if (ended.change.kind !== 'conf') return wordsOf(ended).rolledBack;
   // The record ends without the nodes that are offline.
@@ -205,5 +203,5 @@ async function endWords(tree: Ports['tree'], ended: Rollout): Promise<string> {
     .map(({ name }) => name);
   return missing.length === 0
     ? wordsOf(ended).rolledBack
-    : `Version ${ended.change.fromVersion} is restored, but ${listed(missing)} ${hasOrHave(missing)} not reported the rollback. A node that is offline rolls back by its own clock; see "pvecm status".`;
+    : `Version ${ended.change.fromVersion} is restored, but ${listed(missing)} ${hasOrHave(missing)} not reported the rollback. A node that is offline rolls back automatically when its timeout expires; see "pvecm status".`;
 }

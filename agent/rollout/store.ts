@@ -144,12 +144,12 @@ export function openRolloutText(open: Rollout): string {
   const { change, stages, stage, undo } = open;
   const { underWay } = wordsOf(open);
   if (change.kind === 'firewall')
-    return `${underWay}. Wait for its end, or say "pvecm firewall confirm" or "pvecm firewall undo".`;
+    return `${underWay}. Wait for it to finish, or run "pvecm firewall confirm" or "pvecm firewall undo".`;
   const canBeEnded = change.kind === 'conf' && change.leaving === undefined && joiningOf(open).length === 0;
-  if (!canBeEnded) return `${underWay}. Wait for its end.`;
+  if (!canBeEnded) return `${underWay}. Wait for it to finish.`;
   return stages[stage]?.name === 'confirm' && undo === null
-    ? `${underWay}; it runs and waits for its confirmation. Wait for its end, or say "pvecm conf confirm" or "pvecm conf revert".`
-    : `${underWay} just now. Wait for its end, or say "pvecm conf revert".`;
+    ? `${underWay}; it is active and waiting for confirmation. Wait for it to finish, or run "pvecm conf confirm" or "pvecm conf revert".`
+    : `${underWay} just now. Wait for it to finish, or run "pvecm conf revert".`;
 }
 
 /** A sentence about the change of the cluster that is under way, of whatever kind; null when there is none. */

@@ -102,5 +102,5 @@ export function putBackOverdue(layout: NodeLayout): string | null {
   if (conf.read() === before && preferredEngine(layout) === old) return null;
   conf.putBack(before);
   preferEngine(layout, old);
-  return 'an apply of corosync.conf ran out while this node was off: it starts with the old file';
+  return 'the trial of a corosync.conf change expired while this node was off: starting with the previous file';
 }

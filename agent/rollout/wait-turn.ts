@@ -36,7 +36,7 @@ export async function asNextRollout<T>(node: Ports, waiting: Waiting, change: ()
     } catch (error) {
       const last = await lastRollout(node.tree).catch(() => null);
       if (turn.isBegun || waiting.signal.aborted || last === null || last.id === turn.after) throw error;
-      waiting.say('Another change of the cluster has begun first. This one is planned anew after it.');
+      waiting.say('Another cluster change started first. This change will be planned again when it finishes.');
     }
   }
 }
@@ -92,6 +92,6 @@ async function untilFree(node: Ports, lock: ClusterLock, { say, signal, withinMs
       awaited = { id: other.id, endMs: now + withinMs };
       say(`Waiting for another change, for at most ${bound}: ${other.words}.`);
     } else if (now >= awaited.endMs)
-      throw new Error(`another change has not ended within ${bound}: ${other.words}. Try again after its end.`);
+      throw new Error(`another change did not finish within ${bound}: ${other.words}. Try again when it has finished.`);
   }
 }

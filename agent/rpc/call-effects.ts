@@ -70,7 +70,7 @@ const CALL_EFFECTS: CallEffects = {
   writeFile: (_node, path) => onFile('write-file', `Write /etc/pve/${path}`),
   removeFile: (_node, path) => onFile('remove-file', `Remove /etc/pve/${path}`),
   renameFile: (_node, from, to) => onFile('rename-file', `Rename /etc/pve/${from} to ${to}`),
-  makeFolder: (_node, path) => onFile('make-folder', `Make the folder /etc/pve/${path}`),
+  makeFolder: (_node, path) => onFile('make-folder', `Create the directory /etc/pve/${path}`),
   fileHistory: READS,
   fileVersion: READS,
   createCluster: RECORDS_ITSELF,
@@ -120,7 +120,7 @@ const CALL_EFFECTS: CallEffects = {
   clearHaError: (_node, { author, name }) => ({ task: { ...clearTask(name), by: author } }),
   pauseHa: (_node, { author, isPaused }) => ({ task: { ...pauseTask(isPaused), by: author } }),
   planBridge: READS,
-  createBridge: locksCluster('make a bridge'),
+  createBridge: locksCluster('create a bridge'),
   planRolling: READS,
   beginRolling: RECORDS_ITSELF,
   rollingRun: READS,
@@ -140,7 +140,7 @@ const CALL_EFFECTS: CallEffects = {
 class NotDone extends Error {
   readonly outcome: FileOutcome;
   constructor(outcome: Exclude<FileOutcome, { readonly kind: 'done' }>) {
-    super(outcome.kind === 'refused' ? `it was refused: ${outcome.errno}` : 'somebody else had changed it meanwhile');
+    super(outcome.kind === 'refused' ? `it was refused: ${outcome.errno}` : 'someone else changed it in the meantime');
     this.outcome = outcome;
   }
 }

@@ -152,7 +152,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
 
   /** Runs a procedure under the operation's id, by which the desktop cancels it and assigns its steps. */
   async function operate<T>(operation: string, work: (watcher: Watcher) => Promise<T>): Promise<T> {
-    if (operations.has(operation)) throw new Error(`operation ${operation} runs already`);
+    if (operations.has(operation)) throw new Error(`operation ${operation} is already running`);
     const controller = new AbortController();
     operations.set(operation, controller);
     try {

@@ -18,8 +18,9 @@ export interface RollbackCause {
 const BY_PERSON = /^\S.{0,200}? rolled it back\b|^it was cancelled|^Cancelled/;
 const UNCONFIRMED = /^nobody confirmed it in time/i;
 const BROKE_RING =
-  /ring was not whole|did not come back into the ring|quorum is lost|ring has lost|Corosync does not answer|does not see|has no quorum/;
-const DID_NOT_RUN = /in effect|into effect|did not answer "it runs"|did not take it/;
+  /not all nodes were online|did not rejoin the cluster|ring was not whole|did not come back into the ring|quorum is lost|ring has lost|Corosync does not answer|does not see|has no quorum/;
+const DID_NOT_RUN =
+  /in effect|into effect|did not report "configuration loaded"|did not load it|did not answer "it runs"|did not take it/;
 /** Ours end with `(line 7)`. Corosync writes `parser error: /etc/corosync/corosync.conf:7: …` (coroparse.c). */
 const LINE = /\(line (\d+)\)|parser error: \S+?:(\d+):/;
 

@@ -45,12 +45,12 @@ const KEYGEN = { [BUNDLED]: 'pvecm keygen', corosync: 'corosync-keygen' } as con
 
 function stepsOf(node: Node, engine: EngineKind): PlannedStep[] {
   return [
-    { id: 'check', title: 'Check name, address and state of this node', command: null },
+    { id: 'check', title: 'Check the name, address and state of this node', command: null },
     ...(engine === 'corosync' ? [installStep(node)] : []),
-    { id: 'key', title: 'Make the cluster key', command: KEYGEN[engine] },
+    { id: 'key', title: 'Generate the cluster key', command: KEYGEN[engine] },
     {
       id: 'tree',
-      title: 'Put corosync.conf into the configuration tree',
+      title: 'Write corosync.conf to the cluster file system',
       command: `editor ${node.paths.mount}/corosync.conf`,
     },
     {
@@ -59,8 +59,8 @@ function stepsOf(node: Node, engine: EngineKind): PlannedStep[] {
       command: `cp ${node.paths.mount}/corosync.conf ${node.paths.conf}`,
     },
     { id: 'engine', title: 'Start the cluster engine', command: node.services.command('start', 'engine') },
-    { id: 'pmxcfs', title: 'Restart pmxcfs in the cluster', command: node.services.command('restart', 'pmxcfs') },
-    { id: 'quorum', title: 'Wait for quorum and a writable tree', command: 'pvecm status' },
+    { id: 'pmxcfs', title: 'Restart pmxcfs in cluster mode', command: node.services.command('restart', 'pmxcfs') },
+    { id: 'quorum', title: 'Wait until the cluster is quorate and /etc/pve is writable', command: 'pvecm status' },
     ...trustSteps(node),
   ];
 }
@@ -101,7 +101,7 @@ async function create(node: Node, request: CreateRequest, watcher: Watcher): Pro
       return say(`wrote ${node.paths.authkey}, mode 0400`);
     });
     await procedure.step('tree', async (say) => {
-      await waitFor(node, watcher.signal, LOCAL_TREE_DEADLINE_MS, 'pmxcfs did not answer', localTree(node));
+      await waitFor(node, watcher.signal, LOCAL_TREE_DEADLINE_MS, 'pmxcfs did not respond', localTree(node));
       // A node that was separated by hand still has the records of its former cluster: its removed nodes and changes.
       await removeAll(node.tree, FOLDER);
       const before = await readTreeConf(node);
@@ -188,9 +188,7 @@ function firstConf(
 ): string {
   const common = { clusterName, secauth: 'on', nodes: [self] } as const;
   if (linkMode !== null && links.length === 1) {
-    throw new Error(
-      `with one link there is nothing to choose: give a second address, or leave out the mode ${linkMode}`,
-    );
+    throw new Error(`a link mode requires two links: specify a second address, or omit the mode ${linkMode}`);
   }
   if (engine === BUNDLED && links.every(({ link, priority }) => link <= 1 && priority === null)) {
     const extraTotem = links.length === 1 ? {} : { rrp_mode: linkMode ?? 'passive' };
@@ -226,9 +224,9 @@ export async function addressOfHostname(node: Pick<Node, 'network' | 'hostname' 
   if (own !== undefined) return own;
   throw new Error(
     found.length === 0
-      ? `the host name ${node.hostname} cannot be resolved. Add it to /etc/hosts with this node's address, or give --link0.`
-      : `the host name ${node.hostname} stands for ${found.join(', ')}, which other nodes cannot reach. ` +
-          `Put this node's network address in its line of /etc/hosts, or give --link0.`,
+      ? `the host name ${node.hostname} cannot be resolved. Add it to /etc/hosts with this node's address, or specify --link0.`
+      : `the host name ${node.hostname} resolves to ${found.join(', ')}, which other nodes cannot reach. ` +
+          `Set this node's network address in /etc/hosts, or specify --link0.`,
   );
 }
 
@@ -240,7 +238,7 @@ async function checkOwnAddress(
   const numbers = await node.network.resolve(address);
   if (numbers.length === 0) throw new Error(`the address ${address} cannot be resolved on this node`);
   if (!node.rootless && numbers.every(isLoopback)) {
-    throw new Error(`${address} is a loopback address, which other nodes cannot reach: give --link${link}`);
+    throw new Error(`${address} is a loopback address, which other nodes cannot reach: specify --link${link}`);
   }
   if (!numbers.some((number) => node.network.isLocal(number))) {
     throw new Error(`${address} is not an address of this node`);
@@ -249,7 +247,7 @@ async function checkOwnAddress(
 
 const localTree = (node: Node) => async (): Promise<{ found: null } | { missing: string }> => {
   const status = await node.tree.status();
-  if (status === null) return { missing: 'pmxcfs does not run' };
+  if (status === null) return { missing: 'pmxcfs is not running' };
   if (status.writability.kind === 'writable') return { found: null };
   return { missing: status.writability.reason };
 };
@@ -269,7 +267,7 @@ async function waitForQuorum(node: Node, signal: AbortSignal, text: string, say:
   }
   const status = node.engine.status();
   if (status !== null && status.ringId !== null) say(`ring ${formatRingId(status.ringId)} formed`);
-  say('the cluster is quorate and its tree is writable');
+  say('the cluster is quorate and /etc/pve is writable');
 }
 
 /**
@@ -282,16 +280,16 @@ interface RollbackSteps {
 
 async function putBack(node: Node, procedure: Procedure, rollback: RollbackSteps): Promise<void> {
   await procedure
-    .rollBack({ id: 'undo', title: 'Put everything back as it was', command: null }, async (say) => {
+    .rollBack({ id: 'undo', title: 'Roll back all changes', command: null }, async (say) => {
       // In reverse order, so that pmxcfs stops before the engine, and both before their files are removed.
       for (const back of rollback.stopped.toReversed()) await back();
       await node.services.start('pmxcfs');
       if (rollback.local.length > 0) {
         const never = new AbortController().signal;
-        await waitFor(node, never, LOCAL_TREE_DEADLINE_MS, 'pmxcfs did not answer', localTree(node));
+        await waitFor(node, never, LOCAL_TREE_DEADLINE_MS, 'pmxcfs did not respond', localTree(node));
         for (const back of rollback.local) await back();
       }
-      say('this node is in no cluster, as before');
+      say('this node is standalone again');
     })
     .catch((error: unknown) => node.log('error', `rolling back failed: ${messageOf(error)}`));
 }

@@ -157,7 +157,7 @@ export async function planConf(node: Node, wanted: PlanRequest): Promise<ApplyPl
   }
   const silent = asked
     .filter(({ nodeId }) => !answers.has(nodeId))
-    .map(({ name }) => `${name} has not said whether it could take the file. The apply asks it again.`);
+    .map(({ name }) => `${name} has not reported whether it can accept the file. It is checked again when you apply.`);
   const preflight = runPreflight({
     before: present,
     after,
@@ -220,8 +220,8 @@ export async function changeableConf(node: Node): Promise<{ status: EngineStatus
   if (isOpen(open)) throw new Error(openRolloutText(open));
   const present = await readTreeConf(node);
   const status = await engineStatus(node);
-  if (present === null) throw new Error('there is no corosync.conf in the configuration tree');
-  if (status === null) throw new Error('this node belongs to no cluster');
+  if (present === null) throw new Error('there is no corosync.conf in /etc/pve');
+  if (status === null) throw new Error('this node is not in a cluster');
   return { status, present };
 }
 
@@ -233,14 +233,14 @@ export async function startApply(self: Node, request: ApplyRequest, watcher: Wat
   const { author, baseDigest, confirmWithinMs, method, text } = request;
   const plan = await planConf(self, { text, baseDigest, editedMs: null });
   if (plan.method !== method)
-    throw new Error(`it would take more than was planned: ${WORDS_OF[plan.method]}. Look at the plan again.`);
+    throw new Error(`the change is now more disruptive than planned: ${WORDS_OF[plan.method]}. Review the plan again.`);
   const renumbered = whyNotAnnounced(plan, request.version);
   if (renumbered !== null) throw new Error(renumbered);
   const procedure = new Procedure(applySteps(self, plan.method), watcher);
   const apply = await procedure.step('begin', async (say) => {
     const { status, present } = await changeableConf(self);
     if (self.digest(present) !== plan.baseDigest)
-      throw new Error('corosync.conf has changed since this was planned. Look at it again.');
+      throw new Error('corosync.conf has changed since this plan was made. Review the plan again.');
     const sentences = plan.changes.map((change) => change.sentence);
     sentences.forEach(say);
     const { fromVersion, version, text: after } = plan;
@@ -261,7 +261,7 @@ export async function startApply(self: Node, request: ApplyRequest, watcher: Wat
     await storeBaseline(self.tree, begun, baseline);
     return { rollout: { ...begun, change }, baseline };
   });
-  const back = { id: 'back', title: 'Return every node to the old file', command: 'pvecm conf revert' };
+  const back = { id: 'back', title: 'Restore the previous corosync.conf on all nodes', command: 'pvecm conf revert' };
   const verify = async (words: string): Promise<string> => (await verifyRollback(self, apply, words)).words;
   await runRollout(self, apply.rollout, { procedure, signal: watcher.signal, verifyRollback: verify }, back);
   self.log('notice', `${author} applied corosync.conf version ${plan.version}; it waits for confirmation`);
@@ -270,26 +270,26 @@ export async function startApply(self: Node, request: ApplyRequest, watcher: Wat
 
 export const WORDS_OF: Readonly<Record<ApplyMethod, string>> = {
   reload: 'every node loads the file and nothing restarts',
-  'rolling-restart': 'the nodes restart their engine one after the other',
+  'rolling-restart': 'the nodes restart their engine one at a time',
   'whole-restart': 'all nodes restart their engine at once',
 };
 
 function applySteps({ engine, paths: { conf, mount } }: Node, method: ApplyMethod): PlannedStep[] {
   const restart = engineCommand(engine.choice(), 'restart');
   const load = {
-    reload: { title: 'Every node loads it', command: engineCommand(engine.choice(), 'reload') },
+    reload: { title: 'Reload the configuration on all nodes', command: engineCommand(engine.choice(), 'reload') },
     'rolling-restart': {
-      title: 'The nodes restart their engine one after the other',
+      title: 'Restart the engine on one node at a time',
       command: restart,
     },
-    'whole-restart': { title: 'All nodes restart their engine', command: restart },
+    'whole-restart': { title: 'Restart the engine on all nodes', command: restart },
   }[method];
   return [
-    { id: 'begin', title: 'Check that nobody else is changing it', command: 'pvecm conf history' },
-    { id: 'check', title: 'Ask every node whether it could take the file', command: `pvecm conf check ${conf}.new` },
+    { id: 'begin', title: 'Check that no other change is in progress', command: 'pvecm conf history' },
+    { id: 'check', title: 'Validate the file on all nodes', command: `pvecm conf check ${conf}.new` },
     {
       id: 'install',
-      title: 'Keep corosync.conf.bak, replace corosync.conf, and put it on every disk',
+      title: 'Back up corosync.conf as corosync.conf.bak and install the new file on all nodes',
       command:
         `editor ${mount}/corosync.conf.new && cp ${mount}/corosync.conf ${mount}/corosync.conf.bak && ` +
         `mv ${mount}/corosync.conf.new ${mount}/corosync.conf && cp ${mount}/corosync.conf ${conf}`,

@@ -109,7 +109,7 @@ export class BeginByHand {
     const { digest, log, tree } = this.#ports;
     const version = versionOf(local) ?? '?';
     if (!wasCommonConf(local, digest(local), seen)) {
-      if (why !== this.#said) log('warning', `corosync.conf of the tree is not installed: ${why}`);
+      if (why !== this.#said) log('warning', `corosync.conf from /etc/pve was not installed: ${why}`);
       this.#said = why;
       return false;
     }
@@ -118,7 +118,7 @@ export class BeginByHand {
     if (await tree.changeIf([present], { ...present, contents: toBase64(local) }))
       log(
         'warning',
-        `the tree has version ${version} of corosync.conf again, which the nodes run. The other one: ${why}`,
+        `corosync.conf in /etc/pve was reset to version ${version}, which the nodes are running. The replaced file was rejected: ${why}`,
       );
     return false;
   }

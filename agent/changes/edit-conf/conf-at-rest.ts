@@ -142,7 +142,7 @@ export class ConfAtRest {
     await noteConfirmed(this.#ports, text, moved?.to, isWhole);
     if (moved === undefined) disk.writeConf(text);
     else await engine.changeTo(moved.to, () => disk.writeConf(text));
-    log('notice', `corosync.conf version ${version}, confirmed while this node was away, is installed`);
+    log('notice', `corosync.conf version ${version}, confirmed while this node was offline, is installed`);
     if (moved === undefined) await (method === 'reload' ? engine.reload() : engine.restart());
     return false;
   }
@@ -163,10 +163,10 @@ export class ConfAtRest {
     if (!isMoved && (versionOf(conf) ?? 0) <= (versionOf(disk.readConf()) ?? 0)) return;
     const fault = await startFault(conf, to, true);
     const words = isMoved
-      ? `the cluster runs on the engine ${to} since this node was away (${from} says so)`
-      : `the cluster has version ${versionOf(conf) ?? '?'} of corosync.conf since this node was away (${from} says so)`;
-    if (fault !== null) return log('error', `${words}; this node cannot: ${faultWords(fault)}`);
-    log('notice', `${words}: it follows`);
+      ? `the cluster switched to the engine ${to} while this node was offline (reported by ${from})`
+      : `the cluster changed to corosync.conf version ${versionOf(conf) ?? '?'} while this node was offline (reported by ${from})`;
+    if (fault !== null) return log('error', `${words}; this node cannot apply the change: ${faultWords(fault)}`);
+    log('notice', `${words}: this node is applying the change`);
     await noteConfirmed(this.#ports, conf, to);
     if (isMoved) return engine.changeTo(to, () => disk.writeConf(conf));
     disk.writeConf(conf);

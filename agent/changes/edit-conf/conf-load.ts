@@ -66,7 +66,10 @@ export class ConfLoading {
     const isLate = lateMs >= LOAD_MS[rollout.change.method] && forMs >= stage.withinMs - ANSWER_MS;
     const key = `${rollout.id} ${rollout.stage}`;
     if (isByHand(rollout) && engine.kind() === 'corosync' && isRefusedLive(rollout.change))
-      return { state: 'done', detail: `version ${versionOf(text) ?? '?'} waits until a person restarts Corosync` };
+      return {
+        state: 'done',
+        detail: `version ${versionOf(text) ?? '?'} takes effect after a manual restart of Corosync`,
+      };
     if (this.#loaded !== key) {
       this.#loaded = key;
       this.#steadySince = null;
@@ -82,7 +85,7 @@ export class ConfLoading {
           this.#loaded = '';
           return null;
         }
-        return { state: 'failed', detail: `the engine did not take it: ${messageOf(error)}` };
+        return { state: 'failed', detail: `the engine did not load it: ${messageOf(error)}` };
       }
     }
     const { steadyMs } = stage;
@@ -90,7 +93,7 @@ export class ConfLoading {
     const unread = isByHand(rollout) && this.#hasTaken(text) ? [] : await engine.readBack(text);
     const missing = unread.length > 0 ? unread : await witness.take(rollout.change);
     if (missing.length > 0) return isLate ? { state: 'failed', detail: `not in effect: ${missing.join('; ')}` } : null;
-    const runs = `version ${versionOf(text) ?? '?'} runs`;
+    const runs = `version ${versionOf(text) ?? '?'} is running`;
     await startPacemaker(this.#ports, this.#trial);
     this.#runsSince ??= monotonic();
     if (steadyMs === undefined)
@@ -102,7 +105,7 @@ export class ConfLoading {
       return lateMs < MEET_MS || !isLate ? null : { state: 'failed', detail };
     }
     if (monotonic() - this.#steadySince < steadyMs) return null;
-    return { state: 'done', detail: `${runs}, and every other node answers on every link` };
+    return { state: 'done', detail: `${runs}, and every other node responds on every link` };
   }
 
   /** The trial begins when the new links are up, or have had their time. A link that stays down is then a loss, which Keep names. */
@@ -226,7 +229,7 @@ export class ConfLoading {
       if (!restarts) return;
     }
     const refusal = await restartStack(this.#ports, this.#trial, before);
-    if (refusal !== null) log('error', `the engine does not run the old file: ${refusal}`);
+    if (refusal !== null) log('error', `the engine is not running the previous file: ${refusal}`);
   }
 
   /** Null when the engine runs the old file. `mayRestart`: there is another way, so it does not wait for a new membership. */

@@ -88,13 +88,13 @@ export class ConfPart implements PartOnTrial {
 
   async carryOut(rollout: Rollout, stage: Stage, forMs: number): Promise<Said | null> {
     const { name } = stage;
-    if (!isOfConf(rollout)) throw new Error('it changes no corosync.conf');
+    if (!isOfConf(rollout)) throw new Error('the change does not include corosync.conf');
     if (name === 'check') return checkConf(this.#ports, { renaming: this.#renaming, trial: this.#trial }, rollout);
     if (name === 'depart') return othersLeave(this.#ports, rollout);
     if (name === 'install') return this.#install(rollout, stage);
     if (name === 'load') return this.#loading.load(rollout, stage, forMs);
     if (name === 'rename') return this.#renaming.carryOut(rollout.change);
-    return { state: 'failed', detail: `this node's agent knows no stage "${name}" of an apply` };
+    return { state: 'failed', detail: `the agent on this node does not support the apply stage "${name}"` };
   }
 
   /** Answers the question of a plan at this path of the tree. `tryWrite` throws when the disk would not take the text. */
@@ -155,7 +155,7 @@ export class ConfPart implements PartOnTrial {
     this.#renaming.rollBack(trial.change);
     return !trial.undone && trial.confirming && why === 'nobody confirmed it in time'
       ? why
-      : `version ${versionOf(trial.change.before) ?? '?'} runs again`;
+      : `version ${versionOf(trial.change.before) ?? '?'} is running again`;
   }
 
   async endTrial(kept: boolean): Promise<void> {
@@ -164,7 +164,7 @@ export class ConfPart implements PartOnTrial {
   }
 
   async beforeRecord(record: RecordRead, next: Rollout): Promise<readonly ExpectedFile[]> {
-    if (!isOfConf(next)) throw new Error('it changes no corosync.conf');
+    if (!isOfConf(next)) throw new Error('the change does not include corosync.conf');
     return changeTreeConf(this.#ports, this.#renaming, record, next);
   }
 

@@ -30,6 +30,6 @@ export function whyNotNewer(text: string, present: string): string | null {
   const before = versionOf(present) ?? 0;
   if (version > before) return null;
   return version === before
-    ? `it has the config_version of the present one (${version}) and other contents: raise config_version to ${before + 1}`
-    : `its config_version ${version} is lower than the present one (${before})`;
+    ? `it has the same config_version as the current file (${version}) but different contents: raise config_version to ${before + 1}`
+    : `its config_version ${version} is lower than the current one (${before})`;
 }

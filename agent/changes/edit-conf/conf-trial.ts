@@ -93,7 +93,7 @@ export class ConfTrial {
     try {
       this.#ports.disk.writeTrial(this.#present);
     } catch (error) {
-      this.#ports.log('warning', `the trial of corosync.conf cannot be noted: ${messageOf(error)}`);
+      this.#ports.log('warning', `the trial of corosync.conf cannot be recorded: ${messageOf(error)}`);
     }
   }
 
@@ -103,7 +103,7 @@ export class ConfTrial {
       const { after, engine } = this.#present.change;
       // Note it before the trial is deleted. Afterwards nothing else on this node says that the cluster confirmed the file.
       await noteConfirmed(this.#ports, after, engine?.to, !isByHand(this.#present));
-      log('notice', `corosync.conf version ${versionOf(after) ?? '?'} is confirmed and stays`);
+      log('notice', `corosync.conf version ${versionOf(after) ?? '?'} is confirmed`);
     }
     this.#present = null;
     this.#deadline = null;
@@ -122,6 +122,6 @@ export async function noteConfirmed(
     await confirmed.add(text, kind, isWhole);
   } catch (error) {
     // A full disk must not keep a trial open. The node notes it later (last-good/keep-last-good.ts).
-    log('warning', `the confirmed corosync.conf cannot be noted: ${messageOf(error)}`);
+    log('warning', `the confirmed corosync.conf cannot be recorded: ${messageOf(error)}`);
   }
 }

@@ -47,8 +47,8 @@ async function replaceLocalConf(
   const { conf } = node.paths;
   const procedure = new Procedure(
     [
-      { id: 'look', title: 'Check that it is needed', command: 'pvecm status' },
-      { id: 'dependents', title: 'Ask guests, HA and the rest, and go on whatever they answer', command: null },
+      { id: 'look', title: 'Check that an emergency change is needed', command: 'pvecm status' },
+      { id: 'dependents', title: 'Check guests, HA and other dependent services (warnings only)', command: null },
       { id: 'local', title: `Replace ${conf}`, command: `cp ${conf} ${conf}.bak && editor ${conf}` },
       { id: 'engine', title: 'Restart the cluster engine', command: node.services.command('restart', 'engine') },
     ],
@@ -62,7 +62,7 @@ async function replaceLocalConf(
       if (strangeName !== null) throw new Error(strangeName);
       const status = await engineStatus(node);
       if (status?.quorum.quorate === true && status.state.kind !== 'down') {
-        throw new Error('this node has quorum: apply the file the usual way, which rolls back by itself');
+        throw new Error('this node has quorum: apply the file normally, with automatic rollback');
       }
       const own = versionOf(present) ?? 0;
       const next = versionOf(request.text) ?? 0;
@@ -73,7 +73,8 @@ async function replaceLocalConf(
     });
     await procedure.step('dependents', async (say) => {
       say('Skipped without quorum: the check on the other nodes, the trial, and the rollback.');
-      if (before === null || status === null) return say('Without the former file the dependents cannot be asked.');
+      if (before === null || status === null)
+        return say('Dependent services cannot be checked without the previous file.');
       const answers = await askInEmergency(
         node,
         status,
@@ -81,7 +82,7 @@ async function replaceLocalConf(
       );
       answerLines(answers.filter(({ verdict }) => verdict !== 'refuses')).forEach(say);
       for (const { detail, title } of answers.filter(({ verdict }) => verdict === 'refuses')) {
-        const words = `${title}: with quorum this would refuse the file. ${detail}`;
+        const words = `${title}: with quorum, the file would be rejected for this reason. ${detail}`;
         say(`warning: ${words}`);
         node.log('warning', words);
       }
@@ -94,7 +95,7 @@ async function replaceLocalConf(
       return found;
     });
     await procedure.step('engine', () => node.services.restart('engine'));
-    node.log('warning', `${request.author} replaced ${conf} by hand while there was no quorum`);
+    node.log('warning', `${request.author} replaced ${conf} manually while there was no quorum`);
     return { digest };
   } catch (error) {
     procedure.end();
@@ -108,7 +109,7 @@ export async function publishLocalConf(node: Node, watcher: Watcher): Promise<vo
   const procedure = new Procedure(
     [
       { id: 'quorum', title: 'Wait for quorum', command: 'pvecm status' },
-      { id: 'tree', title: 'Put the same file into the tree', command: `cp ${node.paths.conf} ${node.paths.mount}/` },
+      { id: 'tree', title: 'Write the same file to /etc/pve', command: `cp ${node.paths.conf} ${node.paths.mount}/` },
     ],
     watcher,
   );
@@ -118,7 +119,7 @@ export async function publishLocalConf(node: Node, watcher: Watcher): Promise<vo
         node,
         watcher.signal,
         RING_MS + allowanceOf(node.engine.status()),
-        'the tree did not become writable',
+        '/etc/pve did not become writable',
         async () => {
           const reason = await whyNotWritable(node);
           return reason === null ? { found: null } : { missing: reason };
@@ -132,7 +133,7 @@ export async function publishLocalConf(node: Node, watcher: Watcher): Promise<vo
   }
 }
 
-const PUBLISHED = 'Put the corosync.conf that was made without quorum into /etc/pve';
+const PUBLISHED = 'Write the emergency corosync.conf to /etc/pve';
 
 /** Other nodes may write the file at the same moment: then it compares again. */
 async function publish(node: Node, say: Say, attempts = 10): Promise<void> {
@@ -143,7 +144,7 @@ async function publish(node: Node, say: Say, attempts = 10): Promise<void> {
   const own = versionOf(local) ?? 0;
   const theirs = versionOf(tree) ?? 0;
   if (theirs > own) {
-    throw new Error(`the tree has version ${theirs} by now, and this node version ${own}: nothing was written`);
+    throw new Error(`/etc/pve now has version ${theirs} and this node has version ${own}: nothing was written`);
   }
   try {
     const startedMs = node.clock.now();
@@ -155,7 +156,7 @@ async function publish(node: Node, say: Say, attempts = 10): Promise<void> {
       before: tree,
       after: local,
       startedMs,
-      outcome: { kind: 'confirmed', reason: 'quorum had come back' },
+      outcome: { kind: 'confirmed', reason: 'quorum was restored in the meantime' },
     });
   } catch (error) {
     if (!(error instanceof ConfChanged) || attempts <= 1) throw error;

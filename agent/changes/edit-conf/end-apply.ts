@@ -50,12 +50,10 @@ export async function confirmApply(node: Node, author: string, accepted: readonl
     if (await changeRecord(node.tree, record, next, [{ path: TREE_CONF, contents: toBase64(after) }])) {
       node.log('notice', `${author} confirmed corosync.conf version ${version}`);
       if (baseline !== null) await removeBaseline(node.tree, rollout);
-      return { words: `Version ${version} stays.${losses === '' ? '' : ` Accepted: ${losses}`}`, health };
+      return { words: `Version ${version} is confirmed.${losses === '' ? '' : ` Accepted: ${losses}`}`, health };
     }
     if ((await readTreeConf(node)) !== after)
-      throw new Error(
-        `version ${version} cannot be confirmed: somebody has changed corosync.conf in the tree meanwhile`,
-      );
+      throw new Error(`version ${version} cannot be confirmed: corosync.conf in /etc/pve was changed in the meantime`);
   }
 }
 
@@ -67,10 +65,10 @@ async function readTrialRecord({ tree }: Pick<Node, 'tree'>) {
     const last = (await endedRollouts(tree)).find(isOfConf)?.outcome ?? null;
     const how = last?.kind === 'confirmed' ? 'confirmed' : 'rolled back';
     const words = last === null ? '' : ` The last one was ${how} by ${last.by}: ${last.reason}.`;
-    throw new Error(`no apply waits for a confirmation.${words}`);
+    throw new Error(`no change is waiting for confirmation.${words}`);
   }
   const { version } = rollout.change;
-  if (joiningOf(rollout).length > 0) throw new Error(`${titleOf(rollout)} ends by itself`);
+  if (joiningOf(rollout).length > 0) throw new Error(`${titleOf(rollout)} completes automatically`);
   if (rollout.undo !== null)
     throw new Error(`it is too late: version ${version} is rolled back (${rollout.undo.reason})`);
   if (stageOf(rollout).name !== 'confirm')
@@ -83,8 +81,8 @@ export async function rollBackApply(node: Node, author: string, reason = `${auth
   const rollout = await lastRollout(node.tree);
   const baseline = rollout === null ? null : await readBaseline(node.tree, rollout);
   if (!isOfConf(rollout) || !isOpen(rollout) || !(await requestRollback(node, rollout.id, { by: author, reason })))
-    throw new Error('no apply is under way; there is nothing to roll back');
-  node.log('notice', `${author} takes corosync.conf version ${rollout.change.version} back`);
+    throw new Error('no change is in progress; there is nothing to roll back');
+  node.log('notice', `${author} is rolling back corosync.conf version ${rollout.change.version}`);
   const words = await untilRolledBack(node, rollout.id);
   return baseline === null ? { words, health: null } : verifyRollback(node, { rollout, baseline }, words);
 }

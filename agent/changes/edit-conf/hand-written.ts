@@ -75,5 +75,5 @@ function changesAbsentNode(
   );
   if (changed === undefined) return null;
   const name = changed.name ?? `node ${changed.nodeId}`;
-  return `the address of ${name} would change while it is not in the ring, so it cannot say whether the new one is its own`;
+  return `the address of ${name} would change while it is offline, so the new address cannot be verified`;
 }

@@ -125,7 +125,7 @@ export function planApply(known: Known, wanted: Wanted): Result<ApplyPlan, strin
   const waiting = changes.map(({ sentence }) => sentence).filter((sentence) => edits.sentences.has(sentence));
   // Comments count as a change: somebody wrote them to be kept.
   if (changes.length === 0 && withoutVersion(present) === withoutVersion(raised.text)) {
-    return err('it changes nothing: the cluster has this file already');
+    return err('nothing to apply: the cluster already has this file');
   }
   const after = modelOf(raised.text);
   const members = status.members.filter(({ state }) => state === 'member');
@@ -141,7 +141,7 @@ export function planApply(known: Known, wanted: Wanted): Result<ApplyPlan, strin
     ...waitingWarning(waiting, edits.nodes),
     ...consequences.warnings.map(onLine),
     ...methodWarnings(wantedMethod, method, known.hasTree ?? true),
-    ...(version > highestVersion(known) + 1 ? [`config_version leaps to ${raised.version}.`] : []),
+    ...(version > highestVersion(known) + 1 ? [`config_version jumps to ${raised.version}.`] : []),
   ];
   return ok({
     fromVersion: versionOf(present) ?? 0,
@@ -204,7 +204,7 @@ export function highestVersion({
 export const whyNotAnnounced = ({ version }: ApplyPlan, announced: number | undefined): string | null =>
   announced === undefined || announced === version
     ? null
-    : `another apply has taken version ${announced} since this was planned. Look at the plan again.`;
+    : `another change has used version ${announced} since this plan was made. Review the plan again.`;
 
 /** Merges a change of an older file with the changes since, or refuses it. */
 function mergeWith(known: Known, wanted: Wanted): Result<{ text: string; merged: boolean }, string> {
@@ -215,7 +215,7 @@ function mergeWith(known: Known, wanted: Wanted): Result<{ text: string; merged:
   if (madeTo === null) {
     return err(
       `the file has config_version ${versionOf(text) ?? 'none'} and the cluster ${versionOf(present) ?? 'none'}: it was ` +
-        'made from a file that is not known here any more. Make your change to the present file.',
+        'based on a version that is no longer available here. Make your change in the current file.',
     );
   }
   const merged = mergeConf(madeTo, text, present);
@@ -224,7 +224,7 @@ function mergeWith(known: Known, wanted: Wanted): Result<{ text: string; merged:
     const shown = (part: readonly string[]): string => part.map((one) => one.trim()).join(' / ') || 'nothing';
     return `line ${line}: you have "${shown(ours)}", the cluster has "${shown(theirs)}"`;
   });
-  return err(`corosync.conf has changed since you opened it, at the same place as you did. ${lines.join('; ')}`);
+  return err(`corosync.conf has changed since you opened it, and the changes conflict with yours. ${lines.join('; ')}`);
 }
 
 /** Finds the file that a text was made from; null when it is not known. */
@@ -250,14 +250,13 @@ function baseOf({ present, history, digest }: Known, { text, baseDigest, editedM
 
 function methodWarnings(wanted: ApplyMethod, method: ApplyMethod, hasTree: boolean): string[] {
   if (method === 'reload') return [];
-  if (method !== 'whole-restart')
-    return ['The nodes restart their engine one after the other. Quorum holds all the time.'];
-  const meanwhile = hasTree ? 'the tree is read-only' : 'there is no quorum';
+  if (method !== 'whole-restart') return ['The nodes restart their engine one at a time. The cluster stays quorate.'];
+  const meanwhile = hasTree ? '/etc/pve is read-only' : 'there is no quorum';
   const why =
     wanted === 'rolling-restart'
       ? 'No node can restart its engine without the cluster losing quorum, so all restart at once'
       : 'All nodes restart their engine at once';
-  return [`${why}: ${meanwhile} until the ring is formed again.`];
+  return [`${why}: ${meanwhile} until the nodes have rejoined.`];
 }
 
 /** Describes a node that the file no longer lists. That node is off: the plan refuses to drop one that runs. */
@@ -266,7 +265,7 @@ const removedNode = ({ name, nodeId, state }: MemberStatus, facts: NodeFacts | u
   name: name ?? `node ${nodeId}`,
   state,
   drift: null,
-  effect: 'is removed. When it is started again it learns that, and neither votes nor writes.',
+  effect: 'is removed. If it is started again, it detects this and neither votes nor writes.',
   diskVersion: facts?.disk?.version ?? null,
   runningVersion: facts?.running ?? null,
 });
@@ -283,12 +282,12 @@ function plannedNode(
   const effect =
     state === 'absent'
       ? method === 'whole-restart'
-        ? 'is not in the ring. It cannot return with its old file: bring it up to date when it is back.'
-        : 'is not in the ring. It takes the file when it returns.'
+        ? 'is offline. It cannot rejoin with its old file: update the file when the node is back.'
+        : 'is offline. It receives the file when it rejoins.'
       : {
           reload: 'loads the file. Nothing restarts.',
-          'rolling-restart': `restarts its engine, number ${place} of ${members.length}.`,
-          'whole-restart': 'restarts its engine together with all others.',
+          'rolling-restart': `restarts its engine (${place} of ${members.length}).`,
+          'whole-restart': 'restarts its engine at the same time as all other nodes.',
         }[method];
   const disk = facts?.disk ?? null;
   const drift =
@@ -298,7 +297,7 @@ function plannedNode(
         ? 'has no corosync.conf on its disk'
         : disk.digest === digest
           ? null
-          : `has another file on its disk (version ${disk.version ?? 'none'}); the apply replaces it`;
+          : `has a different file on disk (version ${disk.version ?? 'none'}); it will be replaced`;
   return {
     nodeId,
     name: member.name ?? `node ${nodeId}`,

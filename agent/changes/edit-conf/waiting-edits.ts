@@ -57,7 +57,7 @@ export function waitingWarning(waiting: readonly string[], nodes: readonly strin
   if (waiting.length === 0) return [];
   const { it, what, where } = waits(waiting, nodes);
   return [
-    `${what} This change restarts Corosync and brings ${it} into effect, and a rollback keeps ${it}. To do without the restart, take ${it} back in corosync.conf, or restart Corosync on ${where} first.`,
+    `${what} This change restarts Corosync and brings ${it} into effect, and a rollback keeps ${it}. To avoid the restart, revert ${it} in corosync.conf, or restart Corosync on ${where} first.`,
   ];
 }
 
@@ -70,5 +70,5 @@ export function whyNoReload(known: {
   const { nodes, sentences } = waitingEdits(known.present, known.status.members, known.facts);
   if (sentences.size === 0) return null;
   const { it, what, where } = waits([...sentences], nodes);
-  return `${what} Restart Corosync on ${where} first, or take ${it} back in corosync.conf.`;
+  return `${what} Restart Corosync on ${where} first, or revert ${it} in corosync.conf.`;
 }

@@ -54,6 +54,6 @@ async function confIfWritable(node: Node): Promise<WritableConf | string> {
   const rolling = await knownHoldingRun(node.tree);
   if (rolling !== null) return rolling.sentence;
   const text = await readTreeConf(node);
-  if (text === null) throw new Error('there is no corosync.conf in the configuration tree');
+  if (text === null) throw new Error('there is no corosync.conf in /etc/pve');
   return { text };
 }

@@ -58,7 +58,7 @@ export const writeFile = (node: Editor, path: string, contents: string, seen: Se
     const lock = lockIn(followLinks(path, node.hostname), contents);
     if (lock !== null)
       throw new Error(
-        `The line "lock: ${lock.word}" would lock ${lock.guest} for good, so the file was not changed. Take a text without it.`,
+        `The line "lock: ${lock.word}" would lock ${lock.guest} permanently, so the file was not changed. Remove that line and try again.`,
       );
     if (present === null) await makeFoldersAbove(node.tree, path);
     await node.tree.write(path, contents, { contents: present });

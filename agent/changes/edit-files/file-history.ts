@@ -82,7 +82,7 @@ export async function restoreVersion(
   await tree.write(path, restored, { contents: present });
   if (now !== null)
     return [
-      `--skiplock has skipped the lock of ${now.guest} (${now.word}). It stays locked, and that operation may fail or undo this.`,
+      `--skiplock bypassed the lock on ${now.guest} (${now.word}). It stays locked, and that operation may fail or undo this change.`,
     ];
   return then === null ? [] : [`The line "lock: ${then.word}" of that version was left out: its operation has ended.`];
 }

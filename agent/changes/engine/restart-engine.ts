@@ -20,7 +20,7 @@ async function restart(node: Node, author: string, watcher: Watcher): Promise<vo
   const procedure = new Procedure(
     [
       { id: 'engine', title: 'Restart the cluster engine', command: node.services.command('restart', 'engine') },
-      { id: 'ring', title: 'Wait until the node is in the ring again', command: 'pvecm status' },
+      { id: 'ring', title: 'Wait for the node to rejoin the cluster', command: 'pvecm status' },
     ],
     watcher,
   );
@@ -34,12 +34,13 @@ async function restart(node: Node, author: string, watcher: Watcher): Promise<vo
         node,
         watcher.signal,
         RING_MS + allowanceOf(node.engine.status()),
-        'the node did not come back into the ring',
+        'the node did not rejoin the cluster',
         async () => {
           const status = await engineStatus(node);
           // Every start forms a new ring, but the engine may still show the old one for a moment.
           const isNew = status !== null && status.ringId?.sequence !== before?.ringId?.sequence;
-          if (!isNew || status.state.kind !== 'operational') return { missing: 'the engine is not in a ring' };
+          if (!isNew || status.state.kind !== 'operational')
+            return { missing: 'the engine has not formed a membership' };
           const lacksQuorum = before?.quorum.quorate === true && !status.quorum.quorate;
           return lacksQuorum ? { missing: 'it has no quorum yet' } : { found: null };
         },

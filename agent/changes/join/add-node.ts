@@ -76,12 +76,16 @@ export async function addNodeToCluster(
       { id: 'check', title: `Check that ${names} can be added`, command: 'pvecm status' },
       {
         id: 'write',
-        title: `Write ${more.length === 0 ? 'the node' : 'the nodes'} into corosync.conf`,
+        title: `Add ${more.length === 0 ? 'the node' : 'the nodes'} to corosync.conf`,
         // By hand, a person runs "pvecm add" on each of the new nodes instead.
         command: more.length === 0 ? commandFor(first) : null,
       },
       { id: 'reload', title: 'Wait until this node runs the new version', command: `cat ${mount}/.members` },
-      { id: 'ticket', title: `Hand out what ${more.length === 0 ? 'it needs' : 'they need'}`, command: null },
+      {
+        id: 'ticket',
+        title: `Send the join information to ${more.length === 0 ? 'the node' : 'the nodes'}`,
+        command: null,
+      },
     ],
     watcher,
   );
@@ -133,7 +137,7 @@ export async function addNodeToCluster(
     node.log('error', `adding ${names} failed: ${messageOf(error)}`);
     if (begun === null) throw error;
     const rollout = begun;
-    const planned = { id: 'undo', title: `Take ${names} out of corosync.conf again`, command: null };
+    const planned = { id: 'undo', title: `Remove ${names} from corosync.conf again`, command: null };
     const outcome = await procedure
       .rollBack(planned, (say) => takeBack(node, rollout, messageOf(error), say))
       .catch(messageOf);
@@ -188,7 +192,7 @@ async function beginJoin(
       await beginRollout(node.tree, rollout);
     } catch (error) {
       if (!(error instanceof ConfChanged || error instanceof RolloutOpen)) throw error;
-      say('somebody else changed the cluster at the same moment: reading corosync.conf anew');
+      say('the cluster was changed concurrently: reading corosync.conf again');
       continue;
     }
     for (const [index, { addresses, nodeId }] of places.entries())
@@ -196,7 +200,7 @@ async function beginJoin(
         `${requests[index]?.name} becomes node ${nodeId} at ${addresses.map(({ address }) => address).join(' and ')}`,
       );
     const resting = restingHost(after);
-    if (resting !== null) say(`the witness ${resting} rests: the votes are odd, and the nodes decide without it`);
+    if (resting !== null) say(`the QDevice ${resting} is inactive: it is not needed with an odd number of votes`);
     return rollout;
   }
 }
@@ -209,7 +213,7 @@ async function isTaken(node: Node, rollout: ConfRollout, signal: AbortSignal, sa
   const { after, before, version } = rollout.change;
   // The allowance holds for each of the three stages.
   const withinMs = RUNNING_MS + 3 * allowanceOf(node.engine.status());
-  const isRunning = await waitFor(node, signal, withinMs, `this node did not take version ${version}`, async () => {
+  const isRunning = await waitFor(node, signal, withinMs, `this node did not load version ${version}`, async () => {
     const undo = (await findRollout(node.tree, rollout.id).catch(() => null))?.undo ?? null;
     if (undo !== null) {
       const present = await readTreeConf(node);
@@ -222,7 +226,7 @@ async function isTaken(node: Node, rollout: ConfRollout, signal: AbortSignal, sa
       return { found: isListed };
     }
     const status = node.engine.status();
-    if (status === null || status.state.kind === 'down') return { missing: 'the engine does not answer' };
+    if (status === null || status.state.kind === 'down') return { missing: 'the engine is not responding' };
     return status.configVersion === version
       ? { found: true }
       : { missing: `the engine runs version ${status.configVersion}` };
@@ -230,7 +234,7 @@ async function isTaken(node: Node, rollout: ConfRollout, signal: AbortSignal, sa
   say(
     isRunning
       ? `this node runs version ${node.engine.status()?.configVersion ?? version}`
-      : 'somebody else has changed corosync.conf meanwhile',
+      : 'corosync.conf was changed by someone else in the meantime',
   );
   return isRunning;
 }
@@ -255,8 +259,8 @@ export async function undoAddNode(self: Node, nodeId: number, watcher: Watcher):
   const procedure = new Procedure(
     [
       { id: 'check', title: `Check that node ${nodeId} never joined`, command: 'pvecm nodes' },
-      { id: 'expected', title: 'Regain quorum without it, where it was lost', command: 'pvecm expected VOTES' },
-      { id: 'write', title: 'Take the node out of corosync.conf', command: `pvecm undoadd ${nodeId}` },
+      { id: 'expected', title: 'Restore quorum without the node, if necessary', command: 'pvecm expected VOTES' },
+      { id: 'write', title: 'Remove the node from corosync.conf', command: `pvecm undoadd ${nodeId}` },
       { id: 'reload', title: 'Wait until this node runs the new version', command: null },
     ],
     watcher,
@@ -264,16 +268,16 @@ export async function undoAddNode(self: Node, nodeId: number, watcher: Watcher):
   try {
     await procedure.step('check', async () => {
       const member = (await runningStatus(self)).members.find((node) => node.nodeId === nodeId);
-      if (member?.local === true) throw new Error('a node cannot take itself out of the cluster');
+      if (member?.local === true) throw new Error('a node cannot remove itself from the cluster');
       if (await staysInRing(self, nodeId, watcher.signal)) {
-        throw new Error(`${member?.name ?? `node ${nodeId}`} has joined the ring: it is a member, not a leftover`);
+        throw new Error(`${member?.name ?? `node ${nodeId}`} has joined the cluster and is an active member`);
       }
     });
     await procedure.step('expected', (say) => regainQuorum(self, [{ nodeId }], watcher.signal, say));
     const { isRolledBack, version } = await procedure.step('write', async (say) => {
       const open = await lastRollout(self.tree);
       const isJoining = isOpen(open) && joiningOf(open).some((one) => one.nodeId === nodeId);
-      if (isJoining) await takeBack(self, open, 'the node will not come', say);
+      if (isJoining) await takeBack(self, open, 'the node will not join', say);
       // A file that a person has written during the join outlasts its rollback, and may have the node.
       const isGone =
         isJoining && !modelOf((await readTreeConf(self)) ?? '').nodelist.some((one) => one.nodeId === nodeId);
@@ -284,11 +288,11 @@ export async function undoAddNode(self: Node, nodeId: number, watcher: Watcher):
       return waitForRunningVersion(self, watcher.signal, version, say);
     });
     const isChanged = isRolledBack || version !== null;
-    if (isChanged) self.log('notice', `node ${nodeId}, which never joined, was taken out of corosync.conf`);
+    if (isChanged) self.log('notice', `node ${nodeId}, which never joined, was removed from corosync.conf`);
     return isChanged;
   } catch (error) {
     procedure.end();
-    self.log('error', `taking node ${nodeId} out failed: ${messageOf(error)}`);
+    self.log('error', `removing node ${nodeId} failed: ${messageOf(error)}`);
     throw error;
   }
 }
@@ -316,8 +320,8 @@ async function staysInRing(self: Node, nodeId: number, signal: AbortSignal): Pro
 
 async function runningStatus(node: Pick<Node, 'engine' | 'clock'>): Promise<EngineStatus> {
   const status = await engineStatus(node);
-  if (status === null) throw new Error('this node belongs to no cluster');
-  if (status.state.kind === 'down') throw new Error(`the cluster engine does not answer: ${status.state.reason}`);
+  if (status === null) throw new Error('this node is not in a cluster');
+  if (status.state.kind === 'down') throw new Error(`the cluster engine is not responding: ${status.state.reason}`);
   return status;
 }
 
@@ -333,7 +337,7 @@ async function regainQuorum(
     .reduce((sum, member) => sum + member.votes, 0);
   await node.engine.setExpectedVotes(votes);
   say(`expected votes set to ${votes}`);
-  await waitFor(node, signal, WRITABLE_DEADLINE_MS, 'the tree did not become writable', async () => {
+  await waitFor(node, signal, WRITABLE_DEADLINE_MS, '/etc/pve did not become writable', async () => {
     const reason = await whyNotWritable(node);
     return reason === null ? { found: null } : { missing: reason };
   });

@@ -38,7 +38,7 @@ function ownPause(calls: JoinCalls): string | null {
   const pauseMs = calls.longestPauseMs();
   return pauseMs < SILENCE_MS / 2
     ? null
-    : `The join stood still on this node for ${seconds(pauseMs)}, and the members wait ${seconds(SILENCE_MS)} for a silent node. Try again.`;
+    : `The join stalled on this node for ${seconds(pauseMs)}, and the members wait only ${seconds(SILENCE_MS)} for an unresponsive node. Try again.`;
 }
 
 const sentences = (...all: readonly (string | null)[]): string =>
@@ -63,10 +63,10 @@ export function untilMember({ allowance, calls, node, signal, ticket }: Arrival)
     const startMs = (answeredAt ?? clock.monotonic()) - calls.begunAt;
     const late =
       calls.answers().length === 0 && startMs > ARRIVAL_MS - RING_MS
-        ? `This node needed ${seconds(startMs)} to start. No member answered its calls on UDP port ${DOOR_PORT}, and members that hear none, as older agents do, wait only ${seconds(ARRIVAL_MS)}. Try again.`
+        ? `This node needed ${seconds(startMs)} to start. No member responded on UDP port ${DOOR_PORT}, and members that receive no progress reports, such as older agents, wait only ${seconds(ARRIVAL_MS)}. Try again.`
         : ownPause(calls);
     const hadTime = late === null && answeredAt !== null && clock.monotonic() - answeredAt >= RING_MS;
-    const check = `Check that UDP port ${enginePorts(ticket.conf)(0)} passes between the nodes, in both directions.`;
+    const check = `Check that UDP port ${enginePorts(ticket.conf)(0)} is open between the nodes, in both directions.`;
     const advice = hadTime && cause?.code === 'network' ? check : late;
     return new Failure(sentences(what, seen, advice), hadTime ? cause : undefined);
   };
@@ -94,7 +94,7 @@ export function untilMember({ allowance, calls, node, signal, ticket }: Arrival)
 /** Resolves to the number of entries in the tree. While this node is in the ring, the members decide when its time is over. */
 export function untilInSync({ allowance, calls, node, signal, ticket: { nodeId } }: Arrival): Promise<number> {
   let outSince: number | null = null;
-  return waitAtMost(node, signal, LONGEST_JOIN_MS + allowance, 'the tree was not in sync', async () => {
+  return waitAtMost(node, signal, LONGEST_JOIN_MS + allowance, '/etc/pve was not synchronized', async () => {
     const seen = await lookForTree(node, nodeId);
     if ('found' in seen) return seen;
     refuseRolledBack(calls);
@@ -102,8 +102,10 @@ export function untilInSync({ allowance, calls, node, signal, ticket: { nodeId }
     const now = node.clock.monotonic();
     outSince = 'found' in ring ? null : (outSince ?? now);
     if ('missing' in ring && outSince !== null && now - outSince >= ARRIVAL_MS + allowance) {
-      const lost = `this node was in the ring, and has been out of it for ${seconds(now - outSince)}: ${ring.missing}`;
-      throw new Error(sentences(lost, 'The members roll a join back when the node comes too late.', ownPause(calls)));
+      const lost = `this node joined, but has been disconnected for ${seconds(now - outSince)}: ${ring.missing}`;
+      throw new Error(
+        sentences(lost, 'The members roll back a join if the node does not connect in time.', ownPause(calls)),
+      );
     }
     return seen;
   });
@@ -111,26 +113,26 @@ export function untilInSync({ allowance, calls, node, signal, ticket: { nodeId }
 
 async function lookForTree(node: Node, nodeId: number): Promise<Look<number>> {
   const tree = await node.tree.status();
-  if (tree === null) return { missing: 'pmxcfs does not answer' };
+  if (tree === null) return { missing: 'pmxcfs is not responding' };
   if (tree.mode === 'local') return { missing: 'pmxcfs runs in local mode' };
   const rollout = await lastRollout(node.tree);
   const isOpenJoin = isOpen(rollout) && joiningOf(rollout).some((one) => one.nodeId === nodeId);
   // The members drop this node when they roll back, so it may be out of sync when it reads their reason.
   if (isOpenJoin && rollout.undo !== null) throw new Error(rollout.undo.reason);
-  if (!tree.synced) return { missing: 'the state of the cluster has not arrived' };
+  if (!tree.synced) return { missing: 'the cluster state has not been received' };
   if (tree.writability.kind === 'read-only') return { missing: tree.writability.reason };
-  return isOpenJoin ? { missing: 'the members have not confirmed that it is there' } : { found: tree.entries };
+  return isOpenJoin ? { missing: 'the members have not confirmed the join' } : { found: tree.entries };
 }
 
 function lookForMembership(node: Node, nodeId: number): Look<string> {
   const status = node.engine.status();
   if (status === null) return { missing: `the file ${node.paths.conf} is gone` };
-  if (status.state.kind === 'down') return { missing: `the cluster engine does not answer: ${status.state.reason}` };
+  if (status.state.kind === 'down') return { missing: `the cluster engine is not responding: ${status.state.reason}` };
   const own = status.members.find((member) => member.nodeId === nodeId);
   const others = status.members.filter((member) => member.state === 'member' && member.nodeId !== nodeId);
-  if (own?.state !== 'member' || status.ringId === null) return { missing: 'the ring has not formed' };
+  if (own?.state !== 'member' || status.ringId === null) return { missing: 'no membership has formed' };
   // A node with several votes could be quorate alone without having joined.
-  if (others.length === 0) return { missing: 'no other member was heard', cause: { code: 'network' } };
+  if (others.length === 0) return { missing: 'no other member has responded', cause: { code: 'network' } };
   if (!status.quorum.quorate) {
     return {
       missing: `${status.quorum.totalVotes} of ${status.quorum.quorum} needed votes are present`,

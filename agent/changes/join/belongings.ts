@@ -57,14 +57,14 @@ export function planArrival(paths: readonly string[], taken: Taken): ArrivalPlan
   for (const { path, vmid } of keeping) {
     vmids.add(vmid);
     moves.push({ from: path, to: path });
-    sentences.push(`guest ${vmid} comes along`);
+    sentences.push(`guest ${vmid} is imported`);
   }
   for (const { path, vmid } of guests.filter((one) => !keeping.includes(one))) {
     const inRange = nextNumber(taken.numbers, vmids);
     // A range that is wrong or full must not cost the guest.
     const next = inRange.ok ? inRange : nextNumber({ ...taken.numbers, range: '' }, vmids);
     if (!next.ok) {
-      sentences.push(`${path} stays in the copy of the old tree: ${next.error}`);
+      sentences.push(`${path} remains in the backup of the previous /etc/pve: ${next.error}`);
       continue;
     }
     const free = next.value;
@@ -72,7 +72,7 @@ export function planArrival(paths: readonly string[], taken: Taken): ArrivalPlan
     numbers.set(vmid, free);
     moves.push({ from: path, to: path.replace(/[0-9]+\.conf$/, `${free}.conf`) });
     sentences.push(
-      `guest ${vmid} comes along as ${free}, because the cluster has a guest ${vmid}. Its disks keep their names; on storage that both use, back it up with vzdump and restore it as ${free} instead`,
+      `guest ${vmid} is imported as ${free}, because the cluster already has a guest ${vmid}. Its disks keep their names; on storage that both use, back it up with vzdump and restore it as ${free} instead`,
     );
   }
   for (const path of own.filter((one) => !guests.some((guest) => guest.path === one))) {
@@ -82,7 +82,7 @@ export function planArrival(paths: readonly string[], taken: Taken): ArrivalPlan
     // The firewall of a guest that is gone must not fall to another guest with its number.
     const isOfAnother = owner !== null && number === undefined && vmids.has(owner);
     if (taken.has(to) || isOfAnother)
-      sentences.push(`${path} stays in the copy of the old tree: the cluster has its own`);
+      sentences.push(`${path} remains in the backup of the previous /etc/pve: the cluster has its own version`);
     // A guest must not be there before its firewall.
     else if (owner === null) moves.push({ from: path, to });
     else moves.unshift({ from: path, to });
@@ -140,7 +140,7 @@ async function arrivalIn(self: Node, paths: readonly string[], guests: NewcomerG
     if (disk !== null)
       staying.set(
         file.path,
-        `${file.path} stays in the copy of the old tree: a guest of the cluster uses its disk ${disk}`,
+        `${file.path} remains in the backup of the previous /etc/pve: a guest of the cluster uses its disk ${disk}`,
       );
   }
   const coming = paths.filter((path) => !staying.has(path));
@@ -183,9 +183,9 @@ export async function bringBelongings(self: Node, files: readonly OwnFile[]): Pr
       if (!(await putNew(self.tree, to, files.find(({ path }) => path === from)?.contents ?? '')))
         throw new Error('EEXIST');
     } catch (error) {
-      const why = errnoOf(error) === 'EEXIST' ? 'it was taken meanwhile' : String(error);
-      said = said.filter((sentence) => !sentence.startsWith(`guest ${former} comes along`));
-      said.push(`${from} stays in the copy of the old tree: ${why}`);
+      const why = errnoOf(error) === 'EEXIST' ? 'it was taken in the meantime' : String(error);
+      said = said.filter((sentence) => !sentence.startsWith(`guest ${former} is imported`));
+      said.push(`${from} remains in the backup of the previous /etc/pve: ${why}`);
       continue;
     }
     if (vmid === null) continue;

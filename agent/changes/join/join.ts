@@ -32,25 +32,25 @@ const WITNESS_MS: Readonly<Record<EngineKind, number>> = { [BUNDLED]: 30_000, co
 export function joinSteps(node: Node, engine: EngineKind, { hasHa = false, hasWitness = false }): PlannedStep[] {
   const { paths, services } = node;
   return [
-    { id: 'check', title: 'Check the ticket against this node', command: null },
+    { id: 'check', title: 'Validate the join information for this node', command: null },
     ...(engine === 'corosync' ? [installStep(node)] : []),
-    { id: 'belongings', title: 'Read the guests and files that this node has', command: `ls -R ${paths.mount}` },
+    { id: 'belongings', title: 'Read the guests and files of this node', command: `ls -R ${paths.mount}` },
     { id: 'stop', title: 'Stop pmxcfs', command: services.command('stop', 'pmxcfs') },
     {
       id: 'backup',
-      title: 'Set the present configuration tree aside',
+      title: 'Back up the current /etc/pve database',
       command: `mv ${paths.tree}/config.db ${paths.tree}/config.db.before-join`,
     },
     { id: 'conf', title: `Write ${paths.conf}`, command: `scp MEMBER:${paths.conf} ${paths.conf}` },
     { id: 'engine', title: 'Start the cluster engine', command: services.command('start', 'engine') },
-    { id: 'pmxcfs', title: 'Start pmxcfs in the cluster', command: services.command('start', 'pmxcfs') },
-    { id: 'member', title: 'Wait until this node is a member of a quorate ring', command: 'pvecm status' },
-    { id: 'sync', title: 'Wait until the configuration tree is in sync', command: `ls ${paths.mount}` },
+    { id: 'pmxcfs', title: 'Start pmxcfs in cluster mode', command: services.command('start', 'pmxcfs') },
+    { id: 'member', title: 'Wait until this node is a member of the quorate cluster', command: 'pvecm status' },
+    { id: 'sync', title: 'Wait until /etc/pve is synchronized', command: `ls ${paths.mount}` },
     ...trustSteps(node),
-    { id: 'arrival', title: 'Put these guests and files into the cluster’s tree', command: null },
-    ...(hasWitness ? [{ id: 'witness', title: 'Ask the witness for its vote', command: 'pvecm qdevice status' }] : []),
+    { id: 'arrival', title: 'Import the guests and files of this node into the cluster', command: null },
+    ...(hasWitness ? [{ id: 'witness', title: 'Wait for the QDevice vote', command: 'pvecm qdevice status' }] : []),
     ...(hasHa
-      ? [{ id: 'ha', title: 'Give this node its fencing, and start Pacemaker', command: 'pvecm ha add --fence' }]
+      ? [{ id: 'ha', title: 'Configure fencing for this node and start Pacemaker', command: 'pvecm ha add --fence' }]
       : []),
   ];
 }
@@ -165,13 +165,13 @@ async function untilVoted(
   say: Say,
 ): Promise<void> {
   const device = deviceOf(conf);
-  if (device === null || !hasHalves(conf)) return say('the votes are odd, so the nodes need no witness');
+  if (device === null || !hasHalves(conf)) return say('the number of votes is odd, so no QDevice is needed');
   const { host, port } = device;
   try {
-    await waitFor(node, signal, WITNESS_MS[engine], `the witness ${host} did not vote for it`, () => {
+    await waitFor(node, signal, WITNESS_MS[engine], `the QDevice ${host} did not vote for it`, () => {
       const contact = node.engine.status()?.quorum.witness?.members.find((one) => one.nodeId === nodeId);
       if (contact?.votes === true) return { found: null };
-      const [who, how] = contact?.client === 'answers' ? ['every node', 'answers'] : ['this node', 'does not answer'];
+      const [who, how] = contact?.client === 'answers' ? ['every node', 'answers'] : ['this node', 'is not responding'];
       return { missing: `it ${how}. Check that ${who} reaches it on TCP port ${port}` };
     });
     say(`${host} votes for this node`);
@@ -187,7 +187,7 @@ async function enterOrWarn(node: Node, say: Say): Promise<void> {
   try {
     await enterHa(node, say);
   } catch (error) {
-    const words = `${node.hostname} has joined, and is not in HA yet: ${fullSentence(error)} "pvecm ha add --fence" on another node completes that.`;
+    const words = `${node.hostname} has joined, but is not in HA yet: ${fullSentence(error)} To add it, run "pvecm ha add --fence" on another node.`;
     node.log('warning', words);
     say(`warning: ${words}`);
   }
@@ -197,12 +197,12 @@ function checkTicket(self: Node, ticket: JoinTicket): void {
   refuseMembers(self);
   const conf = modelOf(ticket.conf);
   const own = conf.nodelist.find((node) => node.nodeId === ticket.nodeId);
-  if (own === undefined) throw new Error(`the ticket's corosync.conf holds no node ${ticket.nodeId}`);
+  if (own === undefined) throw new Error(`corosync.conf in the join information has no node ${ticket.nodeId}`);
   if (own.name !== null && own.name !== self.hostname) {
-    throw new Error(`the ticket is for ${own.name}; this host is called ${self.hostname}`);
+    throw new Error(`the join information is for ${own.name}, but this host is named ${self.hostname}`);
   }
   if (ticket.authkey === null && isEncrypted(ticket.conf, ticket.engine)) {
-    throw new Error('the ticket lacks the cluster key');
+    throw new Error('the join information does not include the cluster key');
   }
 }
 
@@ -210,16 +210,16 @@ function checkTicket(self: Node, ticket: JoinTicket): void {
 async function putBack(node: Node, procedure: Procedure): Promise<string> {
   const { files, services } = node;
   try {
-    await procedure.rollBack({ id: 'undo', title: 'Put everything back as it was', command: null }, async (say) => {
+    await procedure.rollBack({ id: 'undo', title: 'Roll back all changes', command: null }, async (say) => {
       for (const service of ['pmxcfs', 'engine'] as const) await services.stop(service);
       files.rollBackJoin();
       await services.engineAtBoot();
       await services.start('pmxcfs');
-      say('the configuration tree from before the join is back; this node is in no cluster');
+      say('the previous /etc/pve is restored; this node is standalone');
     });
-    return 'This node was put back as it was before the join.';
+    return 'This node was restored to its state before the join.';
   } catch (error) {
     node.log('error', `rolling back failed: ${messageOf(error)}`);
-    return `Rolling back failed too: ${messageOf(error)}. The tree from before the join is kept in ${node.paths.tree}.`;
+    return `Rolling back failed too: ${messageOf(error)}. The previous /etc/pve database is kept in ${node.paths.tree}.`;
   }
 }

@@ -100,7 +100,12 @@ const haveJoined = (nodes: readonly Joined[]): string =>
 
 async function checked({ check, hosts, onStep }: JoinPorts): Promise<Findings> {
   const [first] = hosts;
-  const step = { id: 'preflight', title: 'Run the checks on both sides', command: null, output: [] };
+  const step = {
+    id: 'preflight',
+    title: 'Run the checks on the cluster and the joining hosts',
+    command: null,
+    output: [],
+  };
   const say = (change: Pick<Step, 'state'> & Partial<Step>): void =>
     onStep(first?.request.name ?? '', { ...step, ...change });
   say({ state: 'running' });
@@ -202,7 +207,7 @@ async function untilSeen(
       }
       if (missing === null) {
         silent.push(name);
-        output.push(`${name} could not be asked`);
+        output.push(`${name} could not be queried`);
       } else if (missing.length > 0) {
         blind.push(name);
         output.push(`${name} does not see ${listNames(missing)}`);
@@ -214,8 +219,10 @@ async function untilSeen(
   const it = nodes.length === 1 ? 'it' : 'all of them';
   const faults = [
     ...(blind.length > 0 ? [`${listed(blind)} ${blind.length === 1 ? 'does' : 'do'} not see ${it} with a vote`] : []),
-    ...(silent.length > 0 ? [`${listed(silent)} could not be asked`] : []),
+    ...(silent.length > 0 ? [`${listed(silent)} could not be queried`] : []),
   ];
   if (faults.length > 0)
-    throw new Error(`${haveJoined(nodes)} But ${faults.join(', and ')}. "pvecm status" there shows the ring.`);
+    throw new Error(
+      `${haveJoined(nodes)} But ${faults.join(', and ')}. Run "pvecm status" there to check the membership.`,
+    );
 }

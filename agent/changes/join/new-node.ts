@@ -43,7 +43,7 @@ export function placeFor(conf: CorosyncConf, request: AddNodeRequest, known: Kno
   for (const rule of [checkNodeName(name), checkVotes(votes)]) if (!rule.ok) return rule;
   const sameName = conf.nodelist.find((node) => node.name === name);
   if (sameName !== undefined) {
-    return err(`a node named ${name} is in the cluster already (node ${sameName.nodeId ?? 'without id'})`);
+    return err(`a node named ${name} is already in the cluster (node ${sameName.nodeId ?? 'without id'})`);
   }
   const addresses = chooseAddresses(conf, request, known.resolved);
   if (!addresses.ok) return addresses;
@@ -51,7 +51,7 @@ export function placeFor(conf: CorosyncConf, request: AddNodeRequest, known: Kno
     const valid = checkNodeAddress(address);
     if (!valid.ok) return valid;
     const owner = conf.nodelist.find((node) => node.addresses.some((one) => one.address === address));
-    if (owner !== undefined) return err(`the address ${address} belongs to ${owner.name ?? 'another node'} already`);
+    if (owner !== undefined) return err(`the address ${address} already belongs to ${owner.name ?? 'another node'}`);
   }
   const nodeId = idFor(conf, request.nodeId, known.usedIds);
   return nodeId.ok ? ok({ nodeId: nodeId.value, addresses: addresses.value }) : nodeId;
@@ -64,7 +64,7 @@ function idFor(conf: CorosyncConf, wanted: number | null, used: readonly number[
   if (!valid.ok) return valid;
   if (present.includes(id)) return err(`node id ${id} is taken`);
   return used.includes(id)
-    ? err(`node id ${id} belonged to a node that was removed. Ids are not used again: leave out --nodeid.`)
+    ? err(`node id ${id} belonged to a node that was removed. IDs are not reused: omit --nodeid.`)
     : ok(id);
 }
 
@@ -79,7 +79,7 @@ function chooseAddresses(
   const extra = given.find(({ link }) => !used.includes(link));
   if (extra !== undefined) {
     return err(
-      `the cluster does not use link ${extra.link}: only link ${used.join(', ')}. Leave ${extra.address} out, or give every member an address on that link first.`,
+      `the cluster does not use link ${extra.link}: only link ${used.join(', ')}. Omit ${extra.address}, or give every member an address on that link first.`,
     );
   }
   const free = offered.filter(({ address }) => !members.some((one) => one.address === address));

@@ -23,7 +23,9 @@ export async function refuseOwnCib(node: Node): Promise<void> {
   const why = whyCibIsInUse(node.hostname, await listOwnCibs());
   if (why !== null) throw new Error(why);
   if (!node.packages.hasProgram('pacemakerd'))
-    throw new Error(`A former Pacemaker has left ${CONFIGURATION_FILE} behind. ${moveCibAdvice(node.hostname)}`);
+    throw new Error(
+      `A previous Pacemaker installation left ${CONFIGURATION_FILE} behind. ${moveCibAdvice(node.hostname)}`,
+    );
 }
 
 /** Only after refuseOwnCib. Even the empty CIB of Debian's example cluster wins if its epoch is the higher one. */

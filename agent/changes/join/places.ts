@@ -68,15 +68,15 @@ export async function whyApart(
   requests: readonly AddNodeRequest[],
 ): Promise<string | null> {
   if (deviceOf(text) !== null || restingHost(text) !== null)
-    return 'whether the witness votes depends on the number of nodes';
+    return 'whether the QDevice votes depends on the number of nodes';
   const given = requests.find(({ votes }) => votes !== 1);
-  if (given !== undefined) return `${given.name} is to have ${counted(given.votes, 'vote')}`;
+  if (given !== undefined) return `${given.name} will have ${counted(given.votes, 'vote')}`;
   const facts = await allFacts(node.tree);
   const others = listedNodes(text).nodes.filter(({ nodeId }) => facts.get(nodeId)?.agent !== agentVersion());
   const names = others.map(({ name, nodeId }) => name ?? `node ${nodeId}`);
   return names.length === 0
     ? null
-    : `${listed(names)} ${names.length === 1 ? 'has' : 'have'} another version of the agent`;
+    : `${listed(names)} ${names.length === 1 ? 'has' : 'have'} a different agent version`;
 }
 
 /** Rejects with a sentence when they have to join one after the other. */
@@ -86,5 +86,5 @@ export async function refuseApart(
   requests: readonly AddNodeRequest[],
 ): Promise<void> {
   const reason = requests.length > 1 ? await whyApart(node, text, requests) : null;
-  if (reason !== null) throw new Error(`these nodes can only join one after the other: ${reason}`);
+  if (reason !== null) throw new Error(`these nodes can only join one at a time: ${reason}`);
 }

@@ -38,13 +38,13 @@ export async function preflightJoin(
 ): Promise<Check[]> {
   const sources = await Promise.all(request.memberAddresses.map((address) => node.network.sourceFor(address)));
   return checks([
-    ['alone', 'Belongs to no cluster yet', () => alone(node, request.clusterName)],
-    ['name', 'Has a usable host name', () => hostName(node)],
-    ['services', 'The services of the agent run', () => services(node)],
-    ['guests', 'Guests that it has', () => guests(node, request.withGuests === true)],
-    ['tree', 'What its configuration tree holds', () => contents(node)],
-    ...(hasCibFiles() ? [['cib', 'Has no CIB with resources', () => cib(node)] as const] : []),
-    ['route', 'Reaches the members’ network', () => route(request.memberAddresses, sources)],
+    ['alone', 'Not in a cluster yet', () => alone(node, request.clusterName)],
+    ['name', 'Host name is usable', () => hostName(node)],
+    ['services', 'Agent services are running', () => services(node)],
+    ['guests', 'Existing guests', () => guests(node, request.withGuests === true)],
+    ['tree', 'Contents of /etc/pve', () => contents(node)],
+    ...(hasCibFiles() ? [['cib', 'No existing CIB with resources', () => cib(node)] as const] : []),
+    ['route', 'Cluster network is reachable', () => route(request.memberAddresses, sources)],
     [
       'port',
       `UDP port ${TOTEM_PORT} is free`,
@@ -53,7 +53,7 @@ export async function preflightJoin(
         const own = given.length > 0 ? given : [sources.find((address) => address !== null) ?? '0.0.0.0'];
         for (const address of own) {
           const taken = await node.network.udpPortTaken(address, TOTEM_PORT);
-          if (taken !== null) return fail(`${taken}: another cluster engine seems to run here`);
+          if (taken !== null) return fail(`${taken}: another cluster engine appears to be running here`);
         }
         return pass(`on ${own.join(' and ')}`);
       },
@@ -86,10 +86,10 @@ export async function preflightAdd(
     ['writable', 'The cluster is quorate and writable', () => quorate(node)],
     [
       'nodelist',
-      requests.length === 1 ? 'Fits into the node list' : 'Fit into the node list',
+      requests.length === 1 ? 'No conflicts in the node list' : 'No conflicts in the node list',
       async () => {
         const present = await readTreeConf(node);
-        if (present === null) return fail('there is no corosync.conf in the configuration tree');
+        if (present === null) return fail('there is no corosync.conf in /etc/pve');
         const verdict = withNodes(present, requests, await knownNodes(node, present));
         if (!verdict.ok) return fail(verdict.error);
         ({ places } = verdict.value);
@@ -97,7 +97,7 @@ export async function preflightAdd(
         return pass(places.map(({ nodeId }, index) => `${requests[index]?.name} becomes node ${nodeId}`).join(', '));
       },
     ],
-    ['version', 'Every configured node is in the ring', () => complete(node)],
+    ['version', 'All configured nodes are online', () => complete(node)],
     [
       'route',
       `There is a route to ${requests.length === 1 ? 'it' : 'them'} on every link`,
@@ -113,7 +113,7 @@ export async function preflightAdd(
       () =>
         requests.length === 1
           ? quorumMeanwhile(node, first.votes)
-          : pass('it does not change before they are there: each gets its vote afterwards'),
+          : pass('quorum does not change during the join: each node gets its vote after it has joined'),
     ],
   ]);
   const [place = null] = places;
@@ -170,10 +170,10 @@ function alone(node: Node, clusterName: string): Verdict {
   if (left?.state === 'removed') return pass(removedWords(left));
   const present = node.files.readConf();
   if (present === null) return pass(`there is no ${node.paths.conf}`);
-  if (isExampleConf(modelOf(present))) return pass(`${node.paths.conf} is the example of the package corosync`);
+  if (isExampleConf(modelOf(present))) return pass(`${node.paths.conf} is the example file from the corosync package`);
   const name = modelOf(present).totem.clusterName ?? 'without a name';
   return name === clusterName
-    ? fail(`it is a member of ${name} already, or a join was broken off: ${node.paths.conf} exists`)
+    ? fail(`it is already a member of ${name}, or a join was interrupted: ${node.paths.conf} exists`)
     : fail(`it is in the cluster ${name}: ${node.paths.conf} exists. A node can be in one cluster only.`);
 }
 
@@ -182,23 +182,23 @@ async function hostName(node: Node): Promise<Verdict> {
   if (!valid.ok) return fail(`${valid.error}. Change the host name before the join.`);
   const found = await node.network.resolve(node.hostname);
   if (found.length === 0) {
-    return warn(`${node.hostname} cannot be resolved; add it to /etc/hosts so that other software finds it`);
+    return warn(`${node.hostname} cannot be resolved; add it to /etc/hosts so that other software can resolve it`);
   }
   return !node.rootless && found.every(isLoopback)
-    ? warn(`${node.hostname} stands for ${found.join(', ')}; put its network address into /etc/hosts`)
+    ? warn(`${node.hostname} resolves to ${found.join(', ')}; put its network address into /etc/hosts`)
     : pass(`${node.hostname}, ${found.join(', ')}`);
 }
 
 async function services(node: Node): Promise<Verdict> {
   const pmxcfs = (await node.services.list()).find((service) => service.name === 'pmxcfs');
-  if (pmxcfs?.state === 'running') return pass('pmxcfs runs');
-  return warn(`pmxcfs does not run (${pmxcfs?.reason ?? 'for no known reason'}); the join starts it`);
+  if (pmxcfs?.state === 'running') return pass('pmxcfs is running');
+  return warn(`pmxcfs is not running (${pmxcfs?.reason ?? 'reason unknown'}); the join starts it`);
 }
 
 /** Guests with the same number would clash (pvecm manual, "Adding Nodes to the Cluster"). */
 async function guests(self: Node, comeAlong: boolean): Promise<Verdict> {
-  if (self.leftCluster() !== null) return pass('those of its former cluster stay in a copy of the old tree');
-  if ((await self.tree.status()) === null) return warn('pmxcfs does not run, so this could not be looked at');
+  if (self.leftCluster() !== null) return pass('the guests of its previous cluster remain in a backup of /etc/pve');
+  if ((await self.tree.status()) === null) return warn('pmxcfs is not running, so this could not be checked');
   const found = (await allGuests(self.tree)).map(({ vmid }) => vmid).join(', ');
   if (found === '') return pass('none');
   const running = Object.entries((await publishedBy(self.tree, self.hostname)).guests).filter(
@@ -208,15 +208,15 @@ async function guests(self: Node, comeAlong: boolean): Promise<Verdict> {
   // (guests/service/end-strays.ts).
   if (running.length > 0)
     return fail(
-      `guest ${running.map(([vmid]) => vmid).join(', ')} runs: shut it down before the join, and start it afterwards`,
+      `guest ${running.map(([vmid]) => vmid).join(', ')} is running: shut it down before the join, and start it afterwards`,
     );
   // This node does not know the cluster's guests yet.
   const renumbered =
-    'A guest whose number the cluster has already gets a free one, or stays behind if the cluster’s guest uses its shared disk.';
+    'A guest whose VMID is already used in the cluster gets a free VMID, or is not imported if the cluster’s guest uses its shared disk.';
   return comeAlong
-    ? warn(`it holds guest ${found}, which the join takes along. ${renumbered}`)
+    ? warn(`it has guest ${found}, which the join imports. ${renumbered}`)
     : fail(
-        `it holds guest ${found}. Add --with-guests to take them along. ${renumbered} Or back them up with vzdump, and restore them after the join.`,
+        `it has guest ${found}. Add --with-guests to import them. ${renumbered} Or back them up with vzdump, and restore them after the join.`,
       );
 }
 
@@ -227,11 +227,11 @@ async function cib(node: Node): Promise<Verdict> {
 
 async function contents(node: Node): Promise<Verdict> {
   const status = await node.tree.status();
-  if (status === null) return warn('pmxcfs does not run, so this could not be looked at');
+  if (status === null) return warn('pmxcfs is not running, so this could not be checked');
   const own = (await node.tree.list('')).filter((entry) => entry.kind !== 'link' && !entry.name.startsWith('.'));
   if (own.length === 0) return pass('it is empty');
   return pass(
-    `the cluster’s tree takes its place. Files that the cluster does not have are put into it again, and a copy of the whole tree stays in ${node.paths.tree}`,
+    `it is replaced by the cluster’s /etc/pve. Files that the cluster does not have are imported, and a full backup is kept in ${node.paths.tree}`,
   );
 }
 
@@ -248,16 +248,16 @@ async function quorate(node: Node): Promise<Verdict> {
     const cause = status?.quorum.quorate === false ? ({ code: 'no-quorum' } as const) : undefined;
     return fail(`nothing can be changed now: ${reason}`, cause);
   }
-  if (status === null) return fail('this node belongs to no cluster');
+  if (status === null) return fail('this node is not in a cluster');
   const ring = status.ringId === null ? '' : `, ring ${formatRingId(status.ringId)}`;
   return pass(`${status.quorum.totalVotes} of ${counted(status.quorum.expectedVotes, 'vote')}${ring}`);
 }
 
 function complete(node: Node): Verdict {
   const absent = (node.engine.status()?.members ?? []).filter((member) => member.state === 'absent');
-  if (absent.length === 0) return pass('all are there');
+  if (absent.length === 0) return pass('all are online');
   const names = absent.map((member) => member.name ?? `node ${member.nodeId}`).join(', ');
-  return warn(`${names} is not in the ring and gets the new version only when it comes back`);
+  return warn(`${names} is offline and receives the new version when it rejoins`);
 }
 
 /**
@@ -266,12 +266,12 @@ function complete(node: Node): Verdict {
  */
 function quorumMeanwhile(node: Node, votes: number): Verdict {
   const quorum = node.engine.status()?.quorum;
-  if (quorum === undefined) return fail('this node belongs to no cluster');
+  if (quorum === undefined) return fail('this node is not in a cluster');
   const needed = Math.floor((quorum.expectedVotes + votes) / 2) + 1;
   return quorum.totalVotes >= needed
     ? pass(`${counted(quorum.totalVotes, 'vote is', 'votes are')} present and ${needed} will be needed`)
     : warn(
-        `until the new node is in the ring the cluster has no quorum and is read-only: ` +
+        `until the new node is online, the cluster has no quorum and is read-only: ` +
           `${needed} votes will be needed and ${counted(quorum.totalVotes, 'is', 'are')} present`,
       );
 }

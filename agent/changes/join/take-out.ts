@@ -22,9 +22,9 @@ export async function takeOut(self: Node, nodeId: number, signal: AbortSignal, s
     if (!edited.ok) throw new Error(edited.error);
     const fromVersion = totem.configVersion ?? 0;
     const { text: after, version } = raiseConfigVersion(fitVotes(edited.value), fromVersion);
-    const asked = `Take node ${nodeId}, which has not joined, out of corosync.conf`;
+    const asked = `Remove node ${nodeId}, which has not joined, from corosync.conf`;
     const status = await engineStatus(self);
-    if (status === null) throw new Error('this node belongs to no cluster');
+    if (status === null) throw new Error('this node is not in a cluster');
     const rollout = newRollout({
       node: self,
       status,
@@ -36,7 +36,7 @@ export async function takeOut(self: Node, nodeId: number, signal: AbortSignal, s
       await beginRollout(self.tree, rollout);
     } catch (error) {
       if (!(error instanceof ConfChanged || error instanceof RolloutOpen)) throw error;
-      say('somebody else changed the cluster at the same moment: reading corosync.conf anew');
+      say('the cluster was changed concurrently: reading corosync.conf again');
       continue;
     }
     const { kind, reason } = await untilEnded(self, rollout.id, signal);

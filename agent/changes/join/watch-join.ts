@@ -54,9 +54,9 @@ export async function lookAfterJoin({
   });
   if (step === 'stay') {
     disk.forget();
-    log('notice', 'this node has joined the cluster, although its join was broken off');
+    log('notice', 'this node has joined the cluster, although its join was interrupted');
   } else if (step === 'go-back' || join.isGoingBack) {
-    log('warning', 'the join of this node was broken off: it becomes what it was');
+    log('warning', 'the join of this node was interrupted: restoring its previous state');
     disk.write({ ...join, isGoingBack: true });
     await startAnew();
   }

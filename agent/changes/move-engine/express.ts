@@ -35,7 +35,7 @@ export function expressFor(text: string, to: EngineKind): Result<Expressed, stri
     const [fault] = validate(made.value.text, { dialect }).filter(({ severity }) => severity === 'error');
     if (fault !== undefined) {
       return err(
-        `${ENGINE_NAMES[engine]} does not take this corosync.conf: line ${fault.line}: ${fault.message} ${fault.why}`,
+        `${ENGINE_NAMES[engine]} does not accept this corosync.conf: line ${fault.line}: ${fault.message} ${fault.why}`,
       );
     }
   }
@@ -55,20 +55,20 @@ function forCorosync(text: string): Result<Expressed, string> {
   if (twoQuorumsOf(model(parse(made)), 'corosync3')?.key === 'expected_votes') {
     made = fitExpectedVotes(made);
     notes.push(
-      'expected_votes is raised to the sum of all votes: with fewer, Corosync could give quorum to two parts.',
+      'expected_votes is raised to the sum of all votes: a lower value could cause a split brain with Corosync.',
     );
   }
   const encrypted = isEncrypted(made, 'totem');
   const transport = bundledTransport(parse(made));
   if (encrypted && transport !== 'knet') {
     made = setValue(made, 'totem', 'transport', 'knet');
-    notes.push(`transport changes from ${transport ?? 'none'} to knet: Corosync encrypts with no other.`);
+    notes.push(`transport changes from ${transport ?? 'none'} to knet: Corosync supports encryption only with knet.`);
   }
   const { cryptoCipher, cryptoHash } = model(parse(made)).totem;
   if ((cryptoCipher ?? 'none') !== 'none' && (cryptoHash ?? 'none') === 'none') {
     made = setValue(made, 'totem', 'crypto_hash', 'sha256');
     notes.push(
-      'crypto_hash becomes sha256: the bundled engine authenticates with every cipher, Corosync when it is told.',
+      'crypto_hash becomes sha256: the bundled engine always authenticates encrypted traffic, but Corosync needs this option.',
     );
   }
   return ok({ text: made, notes });
@@ -84,7 +84,7 @@ export function whyNotKey(text: string, to: EngineKind, key: string | null): str
     return 'the cluster is encrypted, and this node has no key: put the same authkey on every node first';
   const bytes = Buffer.from(key, 'base64').length;
   if (to === BUNDLED || (bytes >= KEY_BYTES[0] && bytes <= KEY_BYTES[1])) return null;
-  return `the cluster's key has ${bytes} bytes, and Corosync takes ${KEY_BYTES[0]} to ${KEY_BYTES[1]}: replace it first ("pvecm rekey")`;
+  return `the cluster's key has ${bytes} bytes, and Corosync requires ${KEY_BYTES[0]} to ${KEY_BYTES[1]}: replace it first ("pvecm rekey")`;
 }
 
 /**

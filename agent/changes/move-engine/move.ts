@@ -56,19 +56,19 @@ interface Known {
 /** Plans a move to the engine `to`, or says why it is impossible. Pure. */
 export function planFrom(known: Known, to: EngineKind): Result<EngineMovePlan, string> {
   const { status, present, facts, agent } = known;
-  if (status.engine === to) return err(`the cluster runs on ${ENGINE_NAMES[to]} already`);
+  if (status.engine === to) return err(`the cluster already runs on ${ENGINE_NAMES[to]}`);
   const named = (members: EngineStatus['members']): string =>
     members.map(({ name, nodeId }) => name ?? `node ${nodeId}`).join(', ');
   const away = status.members.filter(({ state }) => state !== 'member');
   if (away.length > 0) {
     return err(
-      `${named(away)} is not in the ring and would be left behind on the old engine. Start it, or remove it from the cluster first.`,
+      `${named(away)} is offline and would be left behind on the old engine. Start it, or remove it from the cluster first.`,
     );
   }
   const strange = status.members.filter(({ nodeId }) => facts.get(nodeId)?.agent !== agent);
   if (strange.length > 0) {
     return err(
-      `${named(strange)} runs another version of the agent than this node (${agent}), and may not know how to change its engine. Install the same version on every node first.`,
+      `${named(strange)} runs a different agent version than this node (${agent}), and may not support switching engines. Install the same version on every node first.`,
     );
   }
   const expressed = expressFor(present, to);
@@ -90,9 +90,9 @@ export function planFrom(known: Known, to: EngineKind): Result<EngineMovePlan, s
     pauseMs: pause,
     nodes: status.members.map(({ name, nodeId }) => name ?? `node ${nodeId}`),
     sentences: [
-      `All ${status.members.length} nodes leave ${ENGINE_NAMES[status.engine]} together and start ${ENGINE_NAMES[to]}.`,
-      `Writes to the tree pause for about ${seconds} s; it stays mounted and can be read.`,
-      'If the new engine does not carry the whole cluster in time, every node rolls back by its own clock.',
+      `All ${status.members.length} nodes stop ${ENGINE_NAMES[status.engine]} at the same time and start ${ENGINE_NAMES[to]}.`,
+      `Writes to /etc/pve pause for about ${seconds} s; it stays mounted and can be read.`,
+      'If the nodes do not all rejoin on the new engine in time, each node rolls back automatically.',
     ],
   });
 }
@@ -125,10 +125,10 @@ export async function moveEngine(
   const procedure = new Procedure(
     [
       { id: 'begin', title: `Check that the cluster can move to ${ENGINE_NAMES[to]}`, command: 'pvecm status' },
-      { id: 'check', title: 'Have every node put the new file beside its own', command: null },
+      { id: 'check', title: 'Stage the new file on all nodes', command: null },
       {
         id: 'install',
-        title: 'Write corosync.conf in its new words into the tree',
+        title: 'Write the converted corosync.conf to /etc/pve',
         command: `editor ${mount}/corosync.conf`,
       },
       {
@@ -158,7 +158,7 @@ export async function moveEngine(
       }),
     };
   });
-  const back = { id: 'back', title: 'Return every node to the old engine', command: null };
+  const back = { id: 'back', title: 'Restore the previous engine on all nodes', command: null };
   await runRollout(self, rollout, { procedure, signal: watcher.signal }, back).catch((error: unknown) =>
     afterRollback(self, rollout.id, returnToHa, error),
   );

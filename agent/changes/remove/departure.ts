@@ -93,7 +93,7 @@ export class Departure {
       const silentMs = this.#silentSince === null ? 0 : monotonic() - this.#silentSince;
       const verdict = verdictOn(left, answers, removal, silentMs);
       if (verdict === 'return') {
-        log('warning', `the cluster ${left.clusterName} goes on with this node: it returns`);
+        log('warning', `this node is still a member of the cluster ${left.clusterName}: rejoining`);
         note.forget();
         await engine.start();
       } else if (verdict === 'separate') {

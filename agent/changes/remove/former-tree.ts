@@ -9,19 +9,19 @@ const START_MS = 20_000;
 export async function restoreFormerTree(self: Node, wanted: string | null, watcher: Watcher): Promise<string> {
   const { files, paths, services } = self;
   if (files.readConf() !== null)
-    throw new Error('this node is in a cluster, which has the tree of all nodes: run "pvecm leave" first');
+    throw new Error('this node is in a cluster and shares /etc/pve with the other nodes: run "pvecm leave" first');
   const copies = files.treeCopies();
   const copy = copies.find((name) => (wanted === null ? name.includes('before-join') : name === wanted));
   if (copy === undefined) {
     const there = copies.length === 0 ? 'there are none' : `there are ${copies.join(', ')}`;
-    throw new Error(`${paths.tree} has no such copy of a tree: ${there}`);
+    throw new Error(`${paths.tree} has no such backup of /etc/pve: ${there}`);
   }
   const procedure = new Procedure(
     [
       { id: 'stop', title: 'Stop pmxcfs', command: services.command('stop', 'pmxcfs') },
       {
         id: 'restore',
-        title: `Put ${copy} in the place of the present tree`,
+        title: `Replace the current /etc/pve with ${copy}`,
         command: `pmxcfs restore ${paths.tree}/${copy}`,
       },
       { id: 'start', title: 'Start pmxcfs', command: services.command('start', 'pmxcfs') },
@@ -33,14 +33,16 @@ export async function restoreFormerTree(self: Node, wanted: string | null, watch
     await procedure.step('restore', (say) => {
       const present = files.setTreeAside();
       files.restoreTree(copy);
-      say(present === null ? 'there was no present tree' : `the present tree is kept as ${present}`);
+      say(
+        present === null ? 'there was no current database to back up' : `the current database is saved as ${present}`,
+      );
     });
   } finally {
     await procedure.rollBack({ id: 'start', title: 'Start pmxcfs', command: services.command('start', 'pmxcfs') }, () =>
       services.start('pmxcfs'),
     );
   }
-  await waitFor(self, watcher.signal, START_MS, 'pmxcfs did not answer', async () =>
+  await waitFor(self, watcher.signal, START_MS, 'pmxcfs did not respond', async () =>
     (await self.tree.status()) === null ? { missing: 'it has not started' } : { found: null },
   );
   return copy;

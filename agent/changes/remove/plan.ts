@@ -68,12 +68,10 @@ export function planRemoval(known: RemovalKnown, wanted: readonly string[]): Res
   if (!chosen.ok) return chosen;
   const leaving = chosen.value;
   const [first] = leaving;
-  if (first === undefined) return err('name the node to remove');
+  if (first === undefined) return err('specify the node to remove');
   const nodes = leaving.map((one) => ({ nodeId: one.nodeId, name: nameOfMember(one), state: one.state }));
   if (status.members.length === 1)
-    return err(
-      `${nameOfMember(first)} is the last node. "pvecm leave" makes it a host of its own, and ends the cluster.`,
-    );
+    return err(`${nameOfMember(first)} is the last node. "pvecm leave" makes it standalone and dissolves the cluster.`);
   const local = leaving.find((one) => one.local);
   if (local !== undefined && leaving.length > 1)
     return err(`${nameOfMember(local)} is this node: it cannot leave together with others`);
@@ -182,14 +180,14 @@ function sentencesOf(nodes: readonly LeavingNode[], before: Votes, after: Votes,
     `The cluster has ${votes(before)} now, and ${votes(after)} without ${listed(names)}.`,
     ...nodes
       .filter(({ state }) => state === 'member')
-      .map(({ name }) => `${name} stops its engine and becomes a host of its own, with its own files and guests.`),
+      .map(({ name }) => `${name} stops its engine and becomes standalone, keeping its own files and guests.`),
     ...absentWords(nodes.filter(({ state }) => state === 'absent').map(({ name }) => name)),
     keepsKey
-      ? 'The cluster keeps its key, because sbd is armed and a new key may cost the quorum.'
-      : `The cluster gets a new key, so that ${nodes.length === 1 ? 'it cannot' : 'none of them can'} return with the old one.`,
+      ? 'The cluster keeps its key, because sbd is armed and a new key could cause a loss of quorum.'
+      : `The cluster gets a new key, so that ${nodes.length === 1 ? 'it cannot' : 'none of them can'} rejoin with the old one.`,
     nodes.length === 1
-      ? `Its folder nodes/${names.join()} goes to an archive that can be restored; its keys and its status are removed.`
-      : `Their folders ${listed(names.map((name) => `nodes/${name}`))} go to an archive that can be restored; their keys and their status are removed.`,
+      ? `Its directory nodes/${names.join()} is moved to an archive that can be restored; its keys and its status are removed.`
+      : `Their directories ${listed(names.map((name) => `nodes/${name}`))} are moved to an archive that can be restored; their keys and their status are removed.`,
   ];
 }
 
@@ -197,10 +195,10 @@ function absentWords(names: readonly string[]): string[] {
   if (names.length === 0) return [];
   return names.length === 1
     ? [
-        `${names.join()} is not in the ring. When it is switched on again, it learns that it was removed, and neither votes nor writes.`,
+        `${names.join()} is offline. If it is powered on again, it detects that it was removed, and neither votes nor writes.`,
       ]
     : [
-        `${listed(names)} are not in the ring. When they are switched on again, they learn that they were removed, and neither vote nor write.`,
+        `${listed(names)} are offline. If they are powered on again, they detect that they were removed, and neither vote nor write.`,
       ];
 }
 
@@ -208,12 +206,12 @@ function contestedWords({ members }: EngineStatus): string {
   const away = members.filter((one) => !inRing(one)).map(nameOrId);
   const [are, them] = away.length === 1 ? ['is', 'it'] : ['are', 'them'];
   return (
-    `${listed(away)} ${are} not in the ring, and ${away.length === 1 ? 'has' : 'have'} most of the votes. If this node only cannot ` +
-    `reach ${them}, the cluster goes on there, and this would make a second one: both change the same files, and two nodes may run ` +
-    `the same guest. Make sure that ${listed(away)} ${are} switched off for good.`
+    `${listed(away)} ${are} offline and ${away.length === 1 ? 'has' : 'have'} most of the votes. If this node is merely unable to ` +
+    `reach ${them}, the cluster is still running there, and this would cause a split brain: both sides change the same files, and two nodes may run ` +
+    `the same guest. Make sure that ${listed(away)} ${are} permanently powered off.`
   );
 }
 
 function warningsOf({ expected }: Votes): string[] {
-  return expected === 2 ? ['Two nodes remain: when one of them stops, the other one becomes read-only.'] : [];
+  return expected === 2 ? ['Two nodes remain: if one of them fails, the other becomes read-only.'] : [];
 }

@@ -48,8 +48,8 @@ export async function regainQuorum(
   if (alive !== null) {
     const name = nodes.find(({ nodeId }) => addressesOf(nodeId).includes(alive.address))?.name ?? alive.address;
     throw new Error(
-      `${name} still answers (${alive.to} at ${alive.address}), and the cluster has no quorum without it: both could go on by ` +
-        'themselves. Make sure that neither its cluster engine nor a guest runs there. Power it off, or add --off if you know that: ' +
+      `${name} still responds (${alive.to} at ${alive.address}), and the cluster has no quorum without it: both sides could keep running ` +
+        'independently (split brain). Make sure that neither its cluster engine nor a guest runs there. Power it off, or add --off if you are sure: ' +
         `pvecm delnode ${quoteAll(names)} --off`,
     );
   }
@@ -74,7 +74,7 @@ interface Answering {
  * Resolves to what answers first, or to null when nothing does for WATCH_MS.
  */
 async function whoAnswers(addresses: readonly string[], signal: AbortSignal, say: Say): Promise<Answering | null> {
-  say(`looking for ${WATCH_MS / 1000} s whether ${addresses.join(', ')} answers to ping or SSH`);
+  say(`checking for ${WATCH_MS / 1000} s whether ${addresses.join(', ')} responds to ping or SSH`);
   for (const end = monotonicMs() + WATCH_MS; monotonicMs() < end;) {
     throwIfCancelled(signal);
     const answers = await Promise.all(
@@ -86,7 +86,7 @@ async function whoAnswers(addresses: readonly string[], signal: AbortSignal, say
     const found = answers.find((one) => one !== null);
     if (found !== undefined) return found;
   }
-  say('nothing answers');
+  say('no response');
   return null;
 }
 

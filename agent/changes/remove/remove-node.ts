@@ -38,7 +38,7 @@ export interface RemovalRequest {
  */
 export const DEPART: Stage = { name: 'depart', withinMs: 40_000 };
 const OLD_KEY_STAYS =
-  'the cluster keeps its key, because sbd is armed and a new key may cost the quorum: "pvecm rekey" says how to replace it';
+  'the cluster keeps its key, because sbd is armed and a new key could cause a loss of quorum: "pvecm rekey" explains how to replace it';
 /** The follower of one node removes the traces, and then all nodes replace the key. */
 const TIDY_MS = 90_000;
 const OWN_END_MS = 60_000;
@@ -117,7 +117,7 @@ export async function removeNodes(self: Node, request: RemovalRequest, watcher: 
     await beginRollout(self.tree, rollout).catch(stays);
     await procedure.step('check', () => untilOwnEnd(self, rollout.id, watcher.signal)).catch(stays);
     for (const step of ['depart', 'install', 'load', 'tidy']) await procedure.step(step, () => undefined);
-    return [`${plan.name} is a host of its own. Its files from before are kept in ${self.paths.tree}.`];
+    return [`${plan.name} is now standalone. Its previous files are kept in ${self.paths.tree}.`];
   }
   const back = { id: 'back', title: `Keep ${listed(names)} in the cluster`, command: null };
   await runRollout(self, rollout, { procedure, signal: watcher.signal }, back).catch(stays);
@@ -128,7 +128,8 @@ export async function removeNodes(self: Node, request: RemovalRequest, watcher: 
       watcher.signal,
     );
     traces.forEach(say);
-    for (const name of names) if (await forgetInHa(self.engine.choice(), name)) say(`Pacemaker has forgotten ${name}`);
+    for (const name of names)
+      if (await forgetInHa(self.engine.choice(), name)) say(`${name} was removed from Pacemaker`);
     return traces;
   });
 }
@@ -150,19 +151,19 @@ export function removalSteps(
       title: `Check that ${listed(names)} can be removed`,
       command: `pvecm delnode ${quoteAll(names)} --dry-run`,
     },
-    { id: 'check', title: `Ask every other node whether it can go on without ${them}`, command: null },
-    { id: 'depart', title: `Wait until ${listed(names)} ${have} left the ring`, command: stopThere },
-    { id: 'install', title: `Put a corosync.conf without ${them} on every disk`, command: null },
-    { id: 'load', title: 'Have every node load it', command: engineCommand(engine, 'reload') },
-    { id: 'tidy', title: `Remove ${their} traces and replace the cluster key`, command: 'pvecm rekey' },
+    { id: 'check', title: `Check that the remaining nodes can continue without ${them}`, command: null },
+    { id: 'depart', title: `Wait until ${listed(names)} ${have} left the cluster`, command: stopThere },
+    { id: 'install', title: `Install a corosync.conf without ${them} on all nodes`, command: null },
+    { id: 'load', title: 'Reload the configuration on all nodes', command: engineCommand(engine, 'reload') },
+    { id: 'tidy', title: `Clean up ${their} files and replace the cluster key`, command: 'pvecm rekey' },
   ];
 }
 
 async function untilTidy(self: Node, nodes: readonly number[], signal: AbortSignal): Promise<readonly string[]> {
-  return waitFor(self, signal, TIDY_MS, 'the traces of the removed nodes were not all removed', async () => {
+  return waitFor(self, signal, TIDY_MS, 'the cleanup after the removed nodes is incomplete', async () => {
     const records = await Promise.all(nodes.map((nodeId) => readRemoved(self.tree, nodeId).catch(() => null)));
     const removed = records.flatMap((one) => (one?.traces ? [{ ...one, traces: one.traces }] : []));
-    if (removed.length < nodes.length) return { missing: 'no node has begun with it yet' };
+    if (removed.length < nodes.length) return { missing: 'no node has started the cleanup yet' };
     const traces = removed.flatMap((one) => one.traces);
     const rollout = await lastRollout(self.tree).catch(() => null);
     if (removed.every(({ key }) => key === null)) return { found: traces };
@@ -179,12 +180,12 @@ async function untilTidy(self: Node, nodes: readonly number[], signal: AbortSign
 
 /** This node leaves: pmxcfs starts anew in local mode. */
 async function untilOwnEnd(self: Node, id: string, signal: AbortSignal): Promise<void> {
-  await waitFor(self, signal, OWN_END_MS, 'this node did not become a host of its own', async () => {
+  await waitFor(self, signal, OWN_END_MS, 'this node did not become standalone', async () => {
     const tree = await self.tree.status();
     if (self.files.readConf() === null && tree?.mode === 'local' && self.leftCluster() === null) return { found: null };
     const rollout = await lastRollout(self.tree).catch(() => null);
     if (rollout?.id === id && rollout.undo !== null) throw new Error(rollout.undo.reason);
-    return { missing: tree === null ? 'pmxcfs starts' : 'the others have not gone on without it yet' };
+    return { missing: tree === null ? 'pmxcfs is starting' : 'the other nodes have not completed the removal yet' };
   });
 }
 
@@ -202,14 +203,20 @@ export async function planLeavingAlone(self: Node, as: ShapeChange<'leave-alone'
 /** Makes a node that was removed while it was away a host of its own. */
 export const standAlone = (self: Node, watcher: Watcher, author?: string): Promise<void> =>
   self.tasks.record(
-    { kind: 'stand-alone', title: `Make ${self.hostname} a host of its own`, by: author },
+    { kind: 'stand-alone', title: `Make ${self.hostname} standalone`, by: author },
     watcher,
     (watched) => separate(self, watched),
   );
 
 async function separate(self: Node, watcher: Watcher): Promise<void> {
   const procedure = new Procedure(
-    [{ id: 'own', title: 'Keep the own files and guests, and set those of the cluster aside', command: 'pmxcfs -l' }],
+    [
+      {
+        id: 'own',
+        title: 'Keep the files and guests of this node, and archive those of the cluster',
+        command: 'pmxcfs -l',
+      },
+    ],
     watcher,
   );
   await procedure.step('own', async (say) => {
@@ -240,7 +247,7 @@ export async function planDissolution(self: Node): Promise<DependentAnswer[]> {
   const away = status.members.filter(({ state }) => state === 'absent').map(nameOrId);
   if (away.length > 0)
     throw new Error(
-      `${away.join(', ')} is not in the ring and would look for the cluster for ever. Start it, or remove it first.`,
+      `${away.join(', ')} is offline and would keep trying to rejoin the cluster. Start it, or remove it first.`,
     );
   return consentOfDependents(self, status, [{ kind: 'dissolve' }]);
 }
@@ -249,8 +256,8 @@ export async function planDissolution(self: Node): Promise<DependentAnswer[]> {
 export async function dissolveCluster(self: Node, author: string, watcher: Watcher): Promise<void> {
   const procedure = new Procedure(
     [
-      { id: 'look', title: 'Check that every node is in the ring', command: 'pvecm status' },
-      { id: 'own', title: 'Make every node a host of its own', command: 'pvecm leave' },
+      { id: 'look', title: 'Check that all nodes are online', command: 'pvecm status' },
+      { id: 'own', title: 'Make all nodes standalone', command: 'pvecm leave' },
     ],
     watcher,
   );

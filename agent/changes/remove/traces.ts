@@ -95,7 +95,7 @@ export class Traces {
 
   async #replaceKey({ name, by }: RemovedNode): Promise<void> {
     const { clock, key, log, newKey, self, status, tree } = this.#ports;
-    log('notice', `the cluster gets a new key, because ${name} still has the present one`);
+    log('notice', `the cluster gets a new key, because ${name} still has the current one`);
     const present = key()?.base64 ?? null;
     const node = { hostname: self.name, clock };
     const rollout = await newKeyRollout({ node, tree, status: status(), author: by, key: newKey(), present });
@@ -116,7 +116,7 @@ async function removeTracesOf(tree: TreeAccess, { nodeId, name, addresses }: Rem
       await tree.rename(`nodes/${name}/${path}`, `${ARCHIVE}/${name}/${path}`);
     }
     traces.push(
-      `${counted(files, 'file')} of nodes/${name} ${files === 1 ? 'is' : 'are'} in the archive; "pvecm restore-files ${quote(name)}" brings them back`,
+      `${counted(files, 'file')} of nodes/${name} ${files === 1 ? 'is' : 'are'} in the archive; "pvecm restore-files ${quote(name)}" restores them`,
     );
   }
   await removeAll(tree, `nodes/${name}`);

@@ -78,16 +78,16 @@ export class KeyPart implements Part {
       if (reset !== null) return { state: 'failed', detail: reset };
       if (keys.accepted !== digest && keys.sealing !== digest) {
         const key = await tree.read(keyFile(digest));
-        if (digestOfKey(key) !== digest) return { state: 'failed', detail: 'the new key in the tree is damaged' };
+        if (digestOfKey(key) !== digest) return { state: 'failed', detail: 'the new key in /etc/pve is damaged' };
         disk.accept(key);
       }
-      log('info', `the new cluster key ${fingerprint(digest)} is accepted beside the present one`);
+      log('info', `the new cluster key ${fingerprint(digest)} is accepted in addition to the current one`);
     } else if (name === 'seal') {
       if (keys.accepted === digest) disk.seal();
-      const opens = engine.kind() === BUNDLED ? '; the previous one still opens packets' : ' from the next reload on';
+      const opens = engine.kind() === BUNDLED ? '; the previous key is still accepted' : ' from the next reload on';
       log('info', `this node encrypts with the new cluster key ${fingerprint(digest)}${opens}`);
     } else if (name !== 'load')
-      return { state: 'failed', detail: `this node's agent knows no stage "${name}" of a new key` };
+      return { state: 'failed', detail: `the agent on this node does not support the key replacement stage "${name}"` };
     try {
       if (name !== 'load') await this.#load();
       else if (this.#ports.rank() < RELOADS.most) {
@@ -155,7 +155,7 @@ const DONE_WORDS = {
 } as const;
 
 const STEP_WORDS: Readonly<Record<KeyStep, string>> = {
-  seal: 'the cluster has a new key since this node was away: it encrypts with that one now',
-  'forget-accepted': 'the new cluster key was given up: this node forgets it',
-  'forget-previous': 'every node encrypts with the new cluster key: this node forgets the previous one',
+  seal: 'the cluster key was replaced while this node was offline: it now encrypts with the new key',
+  'forget-accepted': 'the key replacement was canceled: this node discards the new key',
+  'forget-previous': 'every node encrypts with the new cluster key: this node discards the previous one',
 };

@@ -56,13 +56,13 @@ export const planKey = async (self: Node): Promise<DependentAnswer[]> =>
 export async function replaceKey(self: Node, request: RekeyRequest, watcher: Watcher): Promise<Replaced> {
   const procedure = new Procedure(
     [
-      { id: 'begin', title: 'Check that every node can take a new key', command: 'pvecm status' },
-      { id: 'accept', title: 'Have every node accept the new key beside the present one', command: null },
-      { id: 'seal', title: 'Have every node encrypt with the new key', command: null },
+      { id: 'begin', title: 'Check that all nodes can accept a new key', command: 'pvecm status' },
+      { id: 'accept', title: 'Add the new key on all nodes, keeping the current key', command: null },
+      { id: 'seal', title: 'Switch all nodes to the new key', command: null },
       ...(self.engine.choice() === 'corosync'
-        ? [{ id: 'load', title: 'Have Corosync change to it on all nodes at once', command: 'corosync-cfgtool -R' }]
+        ? [{ id: 'load', title: 'Switch Corosync to the new key on all nodes at once', command: 'corosync-cfgtool -R' }]
         : []),
-      { id: 'forget', title: 'Have every node forget the old key', command: null },
+      { id: 'forget', title: 'Remove the old key from all nodes', command: null },
     ],
     watcher,
   );
@@ -80,8 +80,8 @@ export async function replaceKey(self: Node, request: RekeyRequest, watcher: Wat
     say(`the new key is ${fingerprint(digest)}`);
     return { digest, rollout: begun, without: left.map(nameOfMember) };
   });
-  self.log('notice', `${request.author} asks for a new cluster key: ${fingerprint(digest)}`);
-  const back = { id: 'back', title: 'Have every node forget the new key', command: 'pvecm rekey --cancel' };
+  self.log('notice', `${request.author} requested a new cluster key: ${fingerprint(digest)}`);
+  const back = { id: 'back', title: 'Remove the new key from all nodes', command: 'pvecm rekey --cancel' };
   try {
     await runRollout(self, rollout, { procedure, signal: watcher.signal }, back);
   } catch (error) {
@@ -91,7 +91,7 @@ export async function replaceKey(self: Node, request: RekeyRequest, watcher: Wat
   }
   await procedure.step('forget', async (say) => {
     const away = await untilForgotten(self, digest, watcher.signal);
-    if (away.length > 0) say(`the old key still opens packets until ${away.join(', ')} has the new one`);
+    if (away.length > 0) say(`the old key is still accepted until ${away.join(', ')} has the new one`);
   });
   return { outcome: 'replaced', fingerprint: fingerprint(digest), without };
 }
@@ -128,14 +128,14 @@ function leftOut({ members }: EngineStatus, words: readonly string[]): MemberSta
   const left = words.map((word) => {
     const found = members.find(({ name, nodeId }) => name === word || String(nodeId) === word);
     if (found === undefined) throw new Error(`no node of the cluster is named ${word}`);
-    if (found.state === 'member') throw new Error(`${word} is in the ring: it takes the new key itself`);
+    if (found.state === 'member') throw new Error(`${word} is online and receives the new key automatically`);
     return found;
   });
   const away = members.filter((member) => member.state === 'absent' && !left.includes(member)).map(nameOfMember);
   if (away.length === 0) return left;
   throw new Error(
-    `${away.join(' and ')} cannot take a new key now: not in the ring. Start it first, or say --without ${away.join(' ')} ` +
-      'and bring it /etc/corosync/authkey by hand before it starts again.',
+    `${away.join(' and ')} is offline and cannot receive a new key. Start it first, or use --without ${away.join(' ')} ` +
+      'and copy /etc/corosync/authkey to it manually before it starts again.',
   );
 }
 
@@ -146,7 +146,7 @@ const forgetFacts = (self: Node, node: number): Promise<void> =>
 
 /** A node has room for one more key only: the last replacement must be over on every node of the ring. */
 async function untilOneKey({ clock, engine, tree }: Node, signal: AbortSignal): Promise<void> {
-  await waitFor({ clock }, signal, FORGET_MS, 'the last replacement of the key did not come to its end', async () => {
+  await waitFor({ clock }, signal, FORGET_MS, 'the last key replacement did not finish', async () => {
     const facts = await allFacts(tree);
     const ring = (engine.status()?.members ?? []).filter(({ state }) => state === 'member');
     const late = ring.filter(({ nodeId }) => (facts.get(nodeId)?.keys?.length ?? 1) > 1).map(nameOfMember);
@@ -173,7 +173,9 @@ async function untilForgotten({ clock, engine, tree }: Node, digest: string, sig
 export async function cancelKey(node: Node, author: string): Promise<string> {
   const rollout = await lastRollout(node.tree);
   if (!isOpen(rollout) || rollout.change.kind !== 'key') throw new Error('no key is being replaced');
-  if (!(await requestRollback(node, rollout.id, { by: author, reason: `${author} gave it up` })))
-    throw new Error('it is too late to give it up: nodes encrypt with the new key already. Let it come to its end.');
+  if (!(await requestRollback(node, rollout.id, { by: author, reason: `${author} canceled it` })))
+    throw new Error(
+      'it is too late to cancel: nodes are already encrypting with the new key. Wait for the replacement to finish.',
+    );
   return untilRolledBack(node, rollout.id);
 }

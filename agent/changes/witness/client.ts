@@ -100,7 +100,7 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
 
   const start = async (device: QuorumDevice): Promise<void> => {
     const lacking = await equip();
-    if (lacking !== null) return say('warning', `the witness ${device.host} cannot be asked: ${lacking}`);
+    if (lacking !== null) return say('warning', `the QDevice ${device.host} cannot be used: ${lacking}`);
     if (engine.kind() !== 'corosync') return;
     await services.restart('qdevice');
     startedAt = monotonic();
@@ -124,7 +124,7 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
         putKey(null);
       }
     } catch (error) {
-      say('warning', `the client of the witness does not follow: ${messageOf(error)}`);
+      say('warning', `the QDevice client could not be updated: ${messageOf(error)}`);
     }
   };
 
@@ -135,7 +135,7 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
       const lacking = (await equip()) ?? (await whyUnreachable(device));
       return lacking === null || restingHost(before) === null
         ? lacking
-        : `${lacking}. It rests now, and would vote after this change. Repair that, or type "pvecm qdevice remove"`;
+        : `${lacking}. The QDevice is inactive now, but would vote after this change. Fix the problem, or run "pvecm qdevice remove"`;
     },
     take: async ({ before, after }) => {
       const device = deviceOf(after);
@@ -154,8 +154,8 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
       if (startedAt !== lastStart) return ['the QDevice client is restarting'];
       // Our witness votes after all nodes have asked it (quorum/witness.ts), and a new node asks only when it is a member.
       if (engine.kind() === BUNDLED && addedBy({ before, after }).length > 0)
-        return contact()?.client === 'answers' ? [] : [`the witness ${device.host} does not answer this node`];
-      return contact()?.votes === true ? [] : [`the witness ${device.host} does not vote for this node`];
+        return contact()?.client === 'answers' ? [] : [`the QDevice ${device.host} is not responding to this node`];
+      return contact()?.votes === true ? [] : [`the QDevice ${device.host} is not voting for this node`];
     },
     follow,
     keep: async (text) => {
@@ -169,7 +169,9 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
       repairAt ??= now + FIRST_REPAIR_MS;
       if (now < repairAt) return;
       repairAt = now + REPAIR_MS;
-      await start(device).catch((error: unknown) => say('warning', `the witness cannot be asked: ${messageOf(error)}`));
+      await start(device).catch((error: unknown) =>
+        say('warning', `the QDevice cannot be queried: ${messageOf(error)}`),
+      );
     },
   };
 }
@@ -177,5 +179,5 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
 /** Asks whether the witness can be reached at all, because a firewall is the usual reason. */
 async function whyUnreachable({ host, port }: QuorumDevice): Promise<string | null> {
   const { answer, words } = await knockInWords(host, port, CONNECT_MS);
-  return answer === 'open' ? null : `the witness ${host} cannot be reached on TCP port ${port}: ${words}`;
+  return answer === 'open' ? null : `the QDevice ${host} cannot be reached on TCP port ${port}: ${words}`;
 }

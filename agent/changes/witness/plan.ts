@@ -20,24 +20,26 @@ export function withWitness(
   const device = deviceOf(present);
   if (device?.host === host) return ok(null);
   if (device !== null)
-    return err(`the cluster has a witness already, ${device.host}: remove it first ("pvecm qdevice remove")`);
+    return err(`the cluster already has a QDevice, ${device.host}: remove it first ("pvecm qdevice remove")`);
   const own = status.members.find(
     ({ name, addresses }) => name === host || addresses.some(({ address }) => address === host),
   );
   if (own !== undefined)
-    return err(`${host} is a node of this cluster, and would be lost together with its own vote: choose another host`);
-  if (status.members.length < 2) return err('a single node needs no witness: add a second node first');
+    return err(
+      `${host} is a node of this cluster, so its failure would lose both its own vote and the QDevice vote: choose another host`,
+    );
+  if (status.members.length < 2) return err('a single node does not need a QDevice: add a second node first');
   const away = status.members.filter(({ state }) => state === 'absent');
   if (away.length > 0) {
     return err(
-      `${away.map(nameOfMember).join(' and ')} is not in the ring and could not be told of the witness: start it, or remove it first`,
+      `${away.map(nameOfMember).join(' and ')} is offline and cannot be configured for the QDevice: start it, or remove it first`,
     );
   }
   if (!hasHalves(present) && !force) {
     const { length } = status.members;
     return err(
-      `${length} nodes need no witness: more than half of them decide without one. With it they would stop when the witness and one node are lost. ` +
-        'If a node is about to leave or join, "pvecm qdevice setup --force" sets it up all the same.',
+      `${length} nodes do not need a QDevice: they can form a majority without one. With a QDevice, the cluster would lose quorum if the QDevice and one node failed. ` +
+        'If a node is about to leave or join, "pvecm qdevice setup --force" sets it up anyway.',
     );
   }
   return ok(fitExpectedVotes(withDevice(present, host)));
@@ -58,12 +60,12 @@ export function witnessSentences(text: string, nodes: number): readonly string[]
   return device.algorithm === 'ffsplit'
     ? [
         nodes === 2
-          ? 'When one of the two nodes fails, the other one goes on. When they lose each other, exactly one goes on.'
-          : `When ${half} of the ${nodes} nodes fail, the others go on. Of two halves that lose each other exactly one goes on.`,
-        'While the witness itself is away, all nodes go on together, and one more loss stops them.',
+          ? 'If one of the two nodes fails, the other keeps quorum. If they lose contact with each other, exactly one keeps quorum.'
+          : `If ${half} of the ${nodes} nodes fail, the others keep quorum. If the cluster splits in half, exactly one half keeps quorum.`,
+        'If the QDevice fails, the cluster stays quorate while all nodes are online, but one more failure causes a loss of quorum.',
       ]
     : [
-        `The last of ${nodes} nodes can go on alone, with the ${counted(most, 'vote')} of the witness.`,
-        'While the witness itself is away, the loss of one node stops the cluster.',
+        `The last of ${nodes} nodes can keep quorum alone, with the ${counted(most, 'vote')} of the QDevice.`,
+        'While the QDevice is down, a single node failure causes a loss of quorum.',
       ];
 }

@@ -51,10 +51,10 @@ const EQUIP_MS = 240_000;
 const CLIENT_MS = 45_000;
 
 const stepsFor = (node: Pick<Node, 'engine' | 'paths'>, host: string): readonly PlannedStep[] => [
-  { id: 'begin', title: 'Check that every node is in the ring', command: 'pvecm status' },
+  { id: 'begin', title: 'Check that all nodes are online', command: 'pvecm status' },
   {
     id: 'check',
-    title: `Have every node get ready for ${host}`,
+    title: `Prepare all nodes for ${host}`,
     command:
       node.engine.choice() === 'corosync'
         ? 'apt-get install corosync-qdevice && corosync-qdevice-net-certutil -m -c qdevice-net-node.p12'
@@ -62,12 +62,12 @@ const stepsFor = (node: Pick<Node, 'engine' | 'paths'>, host: string): readonly 
   },
   {
     id: 'install',
-    title: 'Write the witness into corosync.conf',
+    title: 'Add the QDevice to corosync.conf',
     command: `editor ${node.paths.mount}/corosync.conf`,
   },
   {
     id: 'load',
-    title: 'Start to ask the witness, until it votes for every node',
+    title: 'Start the QDevice client and wait for its vote on all nodes',
     command:
       node.engine.choice() === 'corosync' ? 'corosync-cfgtool -R && systemctl enable --now corosync-qdevice' : null,
   },
@@ -124,12 +124,12 @@ export async function greetWitness(
  */
 export async function addWitness(self: Node, request: AddWitnessRequest, watcher: Watcher): Promise<boolean> {
   const { author, host } = request;
-  const back = 'Return every node to the old file';
+  const back = 'Restore the previous corosync.conf on all nodes';
   let written = false;
   try {
     const added = await rollOut(
       self,
-      { steps: stepsFor(self, host), asked: `Make ${host} the witness`, author, back },
+      { steps: stepsFor(self, host), asked: `Set up ${host} as the QDevice`, author, back },
       watcher,
       async () => {
         const { present, status } = await changeableConf(self);
@@ -145,7 +145,7 @@ export async function addWitness(self: Node, request: AddWitnessRequest, watcher
         return { text, status, present };
       },
     );
-    if (added) self.log('notice', `${author} set up ${host} as the witness of the cluster`);
+    if (added) self.log('notice', `${author} set up ${host} as the QDevice of the cluster`);
     return added;
   } catch (error) {
     if (written) await removeCredentials(self.tree).catch(() => undefined);
@@ -163,28 +163,28 @@ export async function planWitnessRemoval(self: Node): Promise<ApplyPlan | null> 
 /** Resolves to false when there is no witness. */
 export async function removeWitness(self: Node, author: string, watcher: Watcher): Promise<boolean> {
   const steps = [
-    { id: 'begin', title: 'Check that the nodes have quorum without the witness', command: 'pvecm status' },
-    { id: 'check', title: 'Ask every node whether it could take the file', command: null },
+    { id: 'begin', title: 'Check that the nodes have quorum without the QDevice', command: 'pvecm status' },
+    { id: 'check', title: 'Validate the file on all nodes', command: null },
     {
       id: 'install',
-      title: 'Take the witness out of corosync.conf',
+      title: 'Remove the QDevice from corosync.conf',
       command: `editor ${self.paths.mount}/corosync.conf`,
     },
     {
       id: 'load',
-      title: 'Stop asking it',
+      title: 'Stop the QDevice client',
       command:
         self.engine.choice() === 'corosync' ? 'corosync-cfgtool -R && systemctl disable --now corosync-qdevice' : null,
     },
   ];
-  const back = 'Return every node to the witness';
-  const removed = await rollOut(self, { steps, asked: 'Remove the witness', author, back }, watcher, async () => {
+  const back = 'Restore the QDevice on all nodes';
+  const removed = await rollOut(self, { steps, asked: 'Remove the QDevice', author, back }, watcher, async () => {
     const { present, status } = await changeableConf(self);
     return { text: withoutWitness(present), status, present };
   });
   if (removed) {
     await removeCredentials(self.tree);
-    self.log('notice', `${author} removed the witness of the cluster`);
+    self.log('notice', `${author} removed the QDevice of the cluster`);
   }
   return removed;
 }

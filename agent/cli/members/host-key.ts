@@ -31,7 +31,7 @@ export async function pinHostKey(target: readonly string[], fingerprint: string)
     const [, type, key] = line.split(' ');
     return line.startsWith('#') || type === undefined || key === undefined ? [] : [{ type, key }];
   });
-  if (keys.length === 0) throw new Error(`no SSH server answers at ${host}, port ${port}`);
+  if (keys.length === 0) throw new Error(`no SSH server is responding at ${host}, port ${port}`);
   const found = keys.find(({ key }) => sha256(key) === wanted);
   if (found === undefined) {
     const has = keys.map(({ type, key }) => `SHA256:${sha256(key)} (${type})`).join(', ');

@@ -135,7 +135,7 @@ export async function planAddThisNode(ports: Node, request: AddThisNode): Promis
     const written = `pvecm addnode ${quote(ports.hostname)}`;
     const first = {
       id: 'addnode',
-      title: `Have ${request.member} write this node into corosync.conf`,
+      title: `Add this node to corosync.conf on ${request.member}`,
       command: written,
     };
     return {
@@ -240,13 +240,13 @@ function lastDocument(output: string): unknown {
   try {
     return JSON.parse(last);
   } catch {
-    throw new Error(`the member did not answer with a document: ${last.slice(0, 80)}`);
+    throw new Error(`the member did not return valid JSON: ${last.slice(0, 80)}`);
   }
 }
 
 export function parseTicket(output: string): JoinTicket {
   const ticket = lastDocument(output);
-  if (!isTicket(ticket)) throw new Error('the member did not answer with a ticket');
+  if (!isTicket(ticket)) throw new Error('the member did not return the join information');
   return ticket;
 }
 

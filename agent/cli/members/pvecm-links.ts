@@ -48,7 +48,7 @@ function readLink(text: string): Omit<NewLink, 'link'> {
   for (const word of rest) {
     const value = /^priority=([0-9]{1,3})$/.exec(word)?.[1];
     if (value === undefined || Number(value) > 255) {
-      throw new InvalidArgumentError(`"${word}" is not understood: after the address there may be ,priority=0 to 255.`);
+      throw new InvalidArgumentError(`"${word}" is not valid: only ,priority=0 to 255 may follow the address.`);
     }
     priority = Number(value);
   }
@@ -61,7 +61,7 @@ export function givenLinks(options: LinkOptions): NewLink[] {
     const given = options[`link${link}`];
     const ring = link === 0 ? options.ring0_addr : link === 1 ? options.ring1_addr : undefined;
     if (given !== undefined && ring !== undefined && given.address !== ring)
-      throw new Error(`--link${link} says ${given.address} and --ring${link}_addr says ${ring}: leave one of them out`);
+      throw new Error(`--link${link} is ${given.address} and --ring${link}_addr is ${ring}: specify only one of them`);
     if (given !== undefined) return { link, ...given };
     return ring === undefined ? [] : { link, address: ring, priority: null };
   });

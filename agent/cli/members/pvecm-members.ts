@@ -50,7 +50,7 @@ function engineOption(about: string): Option {
   return option.argParser((name) => engineNamed(choose?.(name, '') ?? name));
 }
 
-const DRY_RUN = 'Nothing was changed. This would be done:\n';
+const DRY_RUN = 'Nothing was changed. Planned steps:\n';
 
 export function addMemberCommands(program: Command, context: PvecmContext): void {
   addCreate(program, context);
@@ -78,7 +78,7 @@ function addCreate(program: Command, context: PvecmContext): void {
         return answer(
           options,
           { changed: false, ...status },
-          `${node.hostname} is in the cluster ${clusterName} already.\n`,
+          `${node.hostname} is already in the cluster ${clusterName}.\n`,
         );
       }
       const request: CreateRequest = {
@@ -134,7 +134,7 @@ function addAdd(program: Command, context: PvecmContext): void {
       if (unlisted !== null) throw new Error(unlisted.summary);
       if (options.dryRun === true) {
         const plan = await planAddThisNode(node, request);
-        if (plan === null) return answer(options, { changed: false }, `${node.hostname} is a member already.\n`);
+        if (plan === null) return answer(options, { changed: false }, `${node.hostname} is already a member.\n`);
         const { checks, place, steps, clusterName } = plan;
         const as = place === null ? '' : `${node.hostname} would be node ${place.nodeId} of ${clusterName}.\n`;
         const failed = checks.some(({ state }) => state === 'fail');
@@ -174,14 +174,14 @@ function addMemberSide(program: Command, context: PvecmContext): void {
       const { clusterName, engine } = await context.clusterStatus();
       const { offer: offered = [], nodeid = null } = options;
       const addresses = givenLinks(options).map(({ link, address }) => ({ link, address }));
-      if (addresses.length + offered.length === 0) throw new Error(`give the address of ${name} with --link0`);
+      if (addresses.length + offered.length === 0) throw new Error(`specify the address of ${name} with --link0`);
       const request = { name, addresses, offered, nodeId: nodeid, votes: options.votes ?? 1 };
       if (options.dryRun === true) {
         const found = await preflightAdd(node, request);
         return answer(options, { changed: false, clusterName, engine, ...found }, formatChecks(found.checks));
       }
       const ticket = await addNodeToCluster(node, request, context.watcher(options));
-      const words = `${name} was added as node ${ticket.nodeId}. It is taken out again unless it joins at once, as "pvecm add" on it does.`;
+      const words = `${name} was added as node ${ticket.nodeId}. It is removed again unless it joins immediately. "pvecm add" on that node does both steps.`;
       answer(options, { changed: true, ...ticket }, `${words}\n`);
     });
 

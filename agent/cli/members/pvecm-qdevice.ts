@@ -28,7 +28,7 @@ interface SetUpOptions extends JsonOption {
   readonly sshOption?: string[];
 }
 
-const NO_WITNESS = 'The cluster has no witness.\n';
+const NO_WITNESS = 'The cluster has no QDevice.\n';
 
 export function addWitnessCommands(program: Command, context: PvecmContext): void {
   const { node } = context;
@@ -54,7 +54,7 @@ export function addWitnessCommands(program: Command, context: PvecmContext): voi
         mayAsk: options.json !== true,
       };
       const changed = plan.changes && (await setUpFrom(node, plan, access, options, context.watcher(options)));
-      const text = changed ? plan.sentences.join('\n') : `${host} is the witness of this cluster already.`;
+      const text = changed ? plan.sentences.join('\n') : `${host} is already the QDevice of this cluster.`;
       answer(options, { changed, host }, `${text}\n`);
     });
 
@@ -73,7 +73,7 @@ export function addWitnessCommands(program: Command, context: PvecmContext): voi
         return answer(options, document, plan === null ? NO_WITNESS : formatPlan(plan));
       }
       const changed = await removeWitness(node, authorOf(node), context.watcher(options));
-      answer(options, { changed }, changed ? 'The cluster has no witness any more.\n' : NO_WITNESS);
+      answer(options, { changed }, changed ? 'The QDevice was removed from the cluster.\n' : NO_WITNESS);
     });
 
   group
@@ -96,7 +96,7 @@ export function addWitnessCommands(program: Command, context: PvecmContext): voi
 /** Printed when the second node has joined; empty otherwise. */
 export const witnessHint = ({ members, quorum }: EngineStatus): string =>
   members.length === 2 && quorum.witness === undefined
-    ? 'Two nodes stop when one of them does. A third machine can be their witness: pvecm qdevice setup ADDRESS\n'
+    ? 'A two-node cluster loses quorum if either node fails. To prevent this, add a QDevice on a third host: pvecm qdevice setup ADDRESS\n'
     : '';
 
 /** The steps on the witness's host, and then those on the nodes. */
@@ -129,7 +129,7 @@ async function setUpFrom(
 /** Gives a host without our agent the one of this node. */
 async function sendAgent(onHost: ReturnType<typeof rootAt>, say: Say): Promise<void> {
   const [machine, found] = (await onHost(FIND_AGENT)).split('\n');
-  if (found === 'agent') return say('the agent is there');
+  if (found === 'agent') return say('the agent is already installed');
   const parts = agentParts(machine);
   const packed = await packedAgent(parts, [parts.program, parts.runtime]);
   say(`sending agent ${parts.version}, ${Math.round(packed.length / 1048576)} MiB`);
@@ -139,18 +139,17 @@ async function sendAgent(onHost: ReturnType<typeof rootAt>, say: Say): Promise<v
 const dryRun = ({ changes, dependents, host, sentences, steps }: WitnessPlan): string =>
   changes
     ? `${[...sentences, ...answerLines(dependents), ...steps.map(({ title }) => `  ${title}`)].join('\n')}\n`
-    : `${host} is the witness of this cluster already.\n`;
+    : `${host} is already the QDevice of this cluster.\n`;
 
 function witnessText({ members, quorum }: EngineStatus, host: string | null, resting: string | null): string {
   const { witness } = quorum;
-  if (resting !== null)
-    return `The witness ${resting} rests: with an odd number of votes the nodes decide without it.\n`;
+  if (resting !== null) return `The QDevice ${resting} is inactive: it is not needed with an odd number of votes.\n`;
   if (host === null) return NO_WITNESS;
-  if (witness === undefined) return `The witness ${host} is in corosync.conf, and the engine does not know it yet.\n`;
+  if (witness === undefined) return `The QDevice ${host} is in corosync.conf, but the engine has not loaded it yet.\n`;
   const lines = witness.members.map(({ nodeId, client, votes }) => {
     const name = members.find((member) => member.nodeId === nodeId)?.name ?? `node ${nodeId}`;
-    const state = votes ? 'votes for it' : client === 'answers' ? 'does not vote for it' : 'is not asked by it';
-    return `  ${name}: the witness ${state}`;
+    const state = votes ? 'votes for it' : client === 'answers' ? 'does not vote for it' : 'is not queried by it';
+    return `  ${name}: the QDevice ${state}`;
   });
-  return `The witness is ${host}, with ${witness.votes} ${witness.votes === 1 ? 'vote' : 'votes'}.\n${lines.join('\n')}\n`;
+  return `The QDevice is ${host}, with ${witness.votes} ${witness.votes === 1 ? 'vote' : 'votes'}.\n${lines.join('\n')}\n`;
 }

@@ -87,7 +87,7 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
     .addOption(jsonOption)
     .action(async (options: LeaveOptions & { readonly alone?: boolean }) => {
       if (node.leftCluster() !== null) {
-        const sentence = `${node.hostname} becomes a host of its own, with its own files and guests.`;
+        const sentence = `${node.hostname} becomes standalone, keeping its own files and guests.`;
         if (options.dryRun === true) return showAnswers(options, [sentence], await planLeavingAlone(node, 'removed'));
         await standAlone(node, context.watcher(options));
       } else if (options.alone === true || notListed(node) !== null) {
@@ -112,7 +112,7 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
       answer(
         options,
         { changed: true },
-        `${node.hostname} is a host of its own. It can join a cluster with "pvecm add".\n`,
+        `${node.hostname} is now standalone. It can join a cluster with "pvecm add".\n`,
       );
     });
 
@@ -129,13 +129,13 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
       if (options.dryRun === true)
         return showAnswers(
           options,
-          [`The cluster ${name} ends, and every node becomes a host of its own.`],
+          [`The cluster ${name} will be dissolved, and all nodes become standalone.`],
           dependents,
         );
       for (const line of answerLines(dependents)) complain(`${line}\n`);
       if (!(await isAgreed(null, options, `pvecm dissolve ${quote(name)} --yes`))) return;
       await dissolveCluster(node, authorOf(node), context.watcher(options));
-      answer(options, { changed: true }, `The cluster ${name} does not exist any more.\n`);
+      answer(options, { changed: true }, `The cluster ${name} was dissolved.\n`);
     });
 
   addRestoreTree(program, context);
@@ -152,7 +152,7 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
         const files = hasFiles ? `; its files: pvecm restore-files ${name}` : '';
         return `${String(nodeId).padStart(10)} ${name}: removed by ${by}, ${formatDate(new Date(atMs))}${files}\n`;
       });
-      answer(options, nodes, lines.length === 0 ? 'No node was removed.\n' : lines.join(''));
+      answer(options, nodes, lines.length === 0 ? 'No nodes have been removed.\n' : lines.join(''));
     });
 
   program
@@ -163,11 +163,9 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
     .action(async (name: string, options: JsonOption) => {
       await context.clusterStatus();
       const left = await restoreFiles(node.tree, name);
-      const words = `The files of ${name} are in /etc/pve/nodes/${name} again.`;
+      const words = `The files of ${name} were restored to /etc/pve/nodes/${name}.`;
       const rest =
-        left.length === 0
-          ? ''
-          : ` These stay in the archive, because their path or number is taken: ${left.join(', ')}`;
+        left.length === 0 ? '' : ` These stay in the archive, because their path or VMID is in use: ${left.join(', ')}`;
       answer(options, { changed: true, left }, `${words}${rest}\n`);
     });
 }
@@ -187,22 +185,22 @@ async function leaveUntold(context: PvecmContext, options: LeaveOptions): Promis
   const { node } = context;
   const { members } = (await context.look()).status;
   if (node.engine.status()?.quorum.quorate === true)
-    throw new Error('this node has quorum, so the cluster can be told: run "pvecm leave" without --alone');
+    throw new Error('this node has quorum, so the cluster can be notified: run "pvecm leave" without --alone');
   const isListed = notListed(node) === null;
   const name = members.find(({ local }) => local)?.name ?? node.hostname;
   const sentences = [
-    `${node.hostname} becomes a host of its own. The cluster is not told, and nothing changes there.`,
-    `It keeps /etc/pve/nodes/${node.hostname}. The files of other nodes go to a copy in ${node.paths.tree}, and no disk is deleted.`,
+    `${node.hostname} becomes standalone. The cluster is not notified, and nothing changes there.`,
+    `It keeps /etc/pve/nodes/${node.hostname}. The files of other nodes are moved to a backup in ${node.paths.tree}, and no disk is deleted.`,
     'Its shared storages are disabled, because the cluster may still use them.',
-    'Only this node is asked. It has no quorum, so its answers come from files that may be old.',
+    'Only this node is checked. It has no quorum, so the results are based on files that may be outdated.',
   ];
   const warnings = isListed
     ? [
-        `If this machine is a copy of ${name}, give it a name of its own first: it would keep the guests of ${name}, and run them a second time.`,
+        `If this host is a clone of ${name}, rename it first: it would keep the guests of ${name}, and run them a second time.`,
         `Otherwise run "pvecm delnode ${quote(name)}" in the cluster afterwards.`,
       ]
     : [
-        'If this machine is a node that has lost its name and its address, give them back instead: it would not keep the files of its guests.',
+        'If this host is a node that has lost its name and its address, restore them instead: it would not keep the files of its guests.',
       ];
   const as = isListed ? 'member' : 'stranger';
   const dependents = await planLeavingAlone(node, as);
@@ -227,7 +225,7 @@ function addRestoreTree(program: Command, { node, watcher }: PvecmContext): void
     .addOption(jsonOption)
     .action(async (copy: string | undefined, options: JsonOption) => {
       const restored = await restoreFormerTree(node, copy ?? null, watcher(options));
-      answer(options, { changed: true, copy: restored }, `The tree is that of ${restored} again.\n`);
+      answer(options, { changed: true, copy: restored }, `/etc/pve was restored from ${restored}.\n`);
     });
 }
 
@@ -274,7 +272,7 @@ async function isAgreed(plan: RemovalPlan | null, options: LeaveOptions, command
     return true;
   }
   const text = plan === null ? `warning: ${SHARED_STORAGE_WARNING}\n` : planText(plan);
-  return agrees(text, command, plan?.mayGoOnElsewhere === true ? 'Are they switched off for good?' : undefined);
+  return agrees(text, command, plan?.mayGoOnElsewhere === true ? 'Are they permanently powered off?' : undefined);
 }
 
 async function agrees(text: string, command: string, question = 'Go on?'): Promise<boolean> {

@@ -68,7 +68,7 @@ export function rootAt(
       throw new Error(`${what} at ${member} failed (exit code ${code ?? 'unknown'}); its message is above`);
     const reason = refusalWords(refusal, user, host);
     if (refusal.kind !== 'password' || refusal.tried) throw new Error(reason);
-    const why = mayAsk ? 'None was typed at a terminal.' : 'With --json nobody is asked for it.';
+    const why = mayAsk ? 'No password was entered at a terminal.' : 'There is no password prompt with --json.';
     throw new Error(`${reason} ${why} Run this command at a terminal without --json, or reach ${host} as root.`);
   };
 }

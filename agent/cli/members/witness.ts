@@ -19,9 +19,9 @@ export async function run([verb, ...rest]: string[], layout: NodeLayout): Promis
   if (verb === 'serve' && rest.length === 0) return serve(layout);
   if (verb === 'accept' && rest.length === 0) {
     const [clusterName = '', key = ''] = (await text(process.stdin)).trim().split(' ');
-    if (Buffer.from(key, 'base64').length < 16) throw new Error('the key of the cluster is missing');
+    if (Buffer.from(key, 'base64').length < 16) throw new Error('the cluster key is missing');
     acceptCluster(layout, clusterName, key);
-    eventLog(layout, 'engine')('notice', `this host is the witness of the cluster ${clusterName}`);
+    eventLog(layout, 'engine')('notice', `this host is the QDevice of the cluster ${clusterName}`);
     await services.restart('witness');
     await untilListening();
     process.stdout.write(key);
@@ -29,7 +29,7 @@ export async function run([verb, ...rest]: string[], layout: NodeLayout): Promis
   }
   const [clusterName] = rest;
   if (verb === 'forget' && clusterName !== undefined && rest.length === 1) {
-    if (!forgetCluster(layout, clusterName)) throw new Error(`this host is not the witness of ${clusterName}`);
+    if (!forgetCluster(layout, clusterName)) throw new Error(`this host is not the QDevice of ${clusterName}`);
     if (witnessedClusters(layout).length === 0) await services.stop('witness');
     return 0;
   }
@@ -40,7 +40,7 @@ export async function run([verb, ...rest]: string[], layout: NodeLayout): Promis
 /** The nodes connect as soon as this command has ended. */
 async function untilListening(): Promise<void> {
   if (!(await until(async () => (await knock('localhost', PORT, START_MS)) === 'open', START_MS, 50)))
-    throw new Error(`the witness did not start on TCP port ${PORT}; the events of this host say why`);
+    throw new Error(`the QDevice service did not start on TCP port ${PORT}; see the event log of this host`);
 }
 
 async function serve(layout: NodeLayout): Promise<number> {

@@ -64,10 +64,10 @@ export const CONF_WORDS: KindWords<ConfChange> = (change, { author, joining, sta
     title,
     underWay:
       leaving !== undefined || joining.length > 0
-        ? `${author} has begun ${title} on ${startedOn}`
+        ? `${author} has started ${title} on ${startedOn}`
         : `${author} is applying ${title} on ${startedOn}`,
     task: taskOf(change),
-    rolledBack: `Version ${fromVersion} runs again on every node.`,
+    rolledBack: `Version ${fromVersion} is running again on all nodes.`,
   };
 };
 

@@ -5,8 +5,8 @@ import { nodeName, type KindWords } from './kind-words.ts';
 export const dissolution = z.object({ kind: z.literal('dissolution'), leaving: z.array(nodeName) });
 
 export const DISSOLUTION_WORDS: KindWords<z.infer<typeof dissolution>> = (_change, { author, startedOn }) => ({
-  title: 'the end of the cluster',
+  title: 'the dissolution of the cluster',
   underWay: `${author} is dissolving the cluster, from ${startedOn}`,
-  task: { kind: 'dissolve', title: 'Make every node a host of its own' },
-  rolledBack: 'The cluster stays.',
+  task: { kind: 'dissolve', title: 'Make all nodes standalone' },
+  rolledBack: 'The cluster was not dissolved.',
 });

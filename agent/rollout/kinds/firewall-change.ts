@@ -28,8 +28,8 @@ export const firewallRefusal = z.object({
 export type FirewallRefusal = Inferred<typeof firewallRefusal>;
 
 export const FIREWALL_WORDS: KindWords<FirewallChange> = (_change, { author, startedOn }) => ({
-  title: 'the new firewall',
+  title: 'the firewall change',
   underWay: `${author} is changing the firewall on ${startedOn}`,
   task: { kind: 'change-firewall', title: 'Change the firewall of all nodes' },
-  rolledBack: 'Every node has its old rules again.',
+  rolledBack: 'The previous rules are restored on all nodes.',
 });

@@ -19,5 +19,5 @@ export const KEY_WORDS: KindWords<KeyChange> = (_change, { author, startedOn }) 
   title: 'the new cluster key',
   underWay: `${author} is replacing the cluster's key on ${startedOn}`,
   task: { kind: 'replace-key', title: 'Replace the cluster key' },
-  rolledBack: 'The old key stays.',
+  rolledBack: 'The old key remains in use.',
 });

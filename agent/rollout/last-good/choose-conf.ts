@@ -101,7 +101,7 @@ export function mayReturnTo(text: string, present: string, proven: readonly { re
 export function faultOfStarts({ starts, refused, proven }: ConfRecord, text: string): Fault | null {
   if (hasGivenUp({ refused }, text)) return refused;
   if (starts?.text !== text || starts.count < MAX_STARTS || isStarted(proven, text)) return null;
-  return { kind: 'ended', reason: `the engine started ${starts.count} times with it and ended each time`, line: null };
+  return { kind: 'ended', reason: `the engine started ${starts.count} times with it and exited each time`, line: null };
 }
 
 const isStarted = (proven: readonly ProvenConf[], text: string): boolean =>
@@ -141,7 +141,7 @@ export function givesUp(record: ConfRecord, text: string, seen: RingSeen): Fault
   if (![last, ...others].some((one) => mayReturnTo(one.text, text, record.proven))) return null;
   const seconds = Math.round(seen.withoutQuorumMs / 1000);
   return seen.others === 0
-    ? { kind: 'alone', reason: `with it this node met no other node for ${seconds} s`, line: null }
+    ? { kind: 'alone', reason: `with it this node reached no other node for ${seconds} s`, line: null }
     : { kind: 'no-quorum', reason: `with it the cluster had no quorum for ${seconds} s`, line: null };
 }
 

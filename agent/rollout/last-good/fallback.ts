@@ -32,12 +32,12 @@ export function fallbackConf(record: ConfRecord, text: string, withoutQuorumMs: 
 export function whyReturn({ conf, older }: Fallback, self: number, answers: readonly News[]): Fault | null {
   const members = answers.filter((one) => one.kind === 'member');
   if (members.some((one) => one.conf === older))
-    return { kind: 'alone', reason: 'the cluster has returned to the file before it', line: null };
+    return { kind: 'alone', reason: 'the cluster has reverted to the previous file', line: null };
   if (members.length > 0) return null;
   const fellows = answers.filter((one) => one.kind === 'fruitless').filter((one) => one.conf === conf);
   const nodes = new Set([self, ...fellows.map(({ nodeId }) => nodeId)]);
   if (!couldHaveQuorum(model(parse(older)), nodes)) return null;
   const names = ['this node', ...fellows.map(({ from }) => from)].join(', ');
   const minutes = FALLBACK_AFTER_MS / 60_000;
-  return { kind: 'alone', reason: `for ${minutes} minutes it has brought no quorum to ${names}`, line: null };
+  return { kind: 'alone', reason: `it has left ${names} without quorum for ${minutes} minutes`, line: null };
 }

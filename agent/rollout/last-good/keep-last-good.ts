@@ -108,7 +108,7 @@ export class LastGood {
   async #giveUp(text: string, fault: Fault): Promise<void> {
     const { instant, record, restartEngine } = this.#ports;
     await record.change((one) => giveUp(one, text, fault, instant()));
-    this.#say('error', `${fault.reason}: the engine starts anew with the last corosync.conf that worked`);
+    this.#say('error', `${fault.reason}: the engine restarts with the last corosync.conf that worked`);
     this.#state = null;
     // The start chooses the file (prepare-engine.ts).
     await restartEngine();

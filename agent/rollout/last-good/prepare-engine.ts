@@ -80,7 +80,7 @@ async function prepareConf(layout: NodeLayout, log: Log): Promise<void> {
   log(
     'error',
     `this node starts with version ${versionOf(start.text) ?? 'unknown'} of corosync.conf, the last one that worked. ` +
-      `Version ${versionOf(text) ?? 'unknown'} is in the way: ${words}`,
+      `Version ${versionOf(text) ?? 'unknown'} cannot be used: ${words}`,
   );
 }
 
@@ -90,7 +90,7 @@ function makeLogFolder({ root }: NodeLayout, text: string, log: Log): void {
   try {
     if (folder !== null) mkdirSync(join(root, folder), { recursive: true });
   } catch (error) {
-    log('error', `the folder of Corosync's log cannot be made: ${messageOf(error)}`);
+    log('error', `the Corosync log directory cannot be created: ${messageOf(error)}`);
   }
 }
 
@@ -106,6 +106,6 @@ export function restoreMissingConf(layout: NodeLayout, log: Log): string | null 
   const last = readConfRecord(layout).proven.find((one) => isClusterConf(one.text));
   if (last === undefined) return null;
   conf.replace(last.text);
-  log('warning', 'corosync.conf of this node was gone; the last one that worked is in its place again');
+  log('warning', 'corosync.conf was missing on this node; the last working version was restored');
   return last.text;
 }

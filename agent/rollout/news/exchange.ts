@@ -121,7 +121,7 @@ export class NewsServer {
     );
     opened.on('tlsClientError', () => undefined);
     opened.once('error', (error) => {
-      const words = `nodes that were away cannot ask this one for news of the cluster: ${messageOf(error)}`;
+      const words = `rejoining nodes cannot query this node for configuration updates: ${messageOf(error)}`;
       if (words !== this.#said) this.#ports.log('warning', words);
       this.#said = words;
       if (this.#servers.get(address) === opened) this.#servers.delete(address);

@@ -87,7 +87,7 @@ export function keepTasks(ports: TaskKeeperPorts): TaskKeeper {
   function endBroken(): void {
     own = own.map((task) => {
       if (isOver(task) || isLiving(task.process ?? '')) return task;
-      const detail = 'The program that did it has ended before it was done.';
+      const detail = 'The process that ran this task exited before it finished.';
       const ended: Task = { ...task, outcome: 'broken-off', detail, endedMs: now() };
       keep(ended);
       return ended;
@@ -155,7 +155,7 @@ export function keepTasks(ports: TaskKeeperPorts): TaskKeeper {
         // The tree has no quorum, or the ring changes. The next look tries again.
         if (['EACCES', 'EIO'].includes(errnoOf(error) ?? '') || messageOf(error) === said) return;
         said = messageOf(error);
-        log('warning', `the log of tasks is not complete: ${said}`);
+        log('warning', `the task log is incomplete: ${said}`);
       })
       .finally(() => (running = null)));
   }

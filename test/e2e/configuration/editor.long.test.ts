@@ -309,7 +309,7 @@ describe('the editor of corosync.conf', () => {
     const { error } = await app.ended(
       app.api.applyConf(id, { text, baseDigest, method, version, confirmWithinMs: 60_000 }),
     );
-    assert.match(error ?? '', new RegExp(`another apply has taken version ${version}`));
+    assert.match(error ?? '', new RegExp(`another change has used version ${version}`));
     // The tests below wait for nodes that are missed after one token timeout.
     await app.done(app.apply((present) => setValue(present, 'totem', 'token', '3000')));
     await app.api.confirmConf(id);

@@ -29,7 +29,7 @@ test('a harmless edit is kept without an override', async () => {
 test('a node that never joins is a loss, and the rollback is verified', async () => {
   const id = await applyEdit(addGhost);
   await assert.rejects(demo.api.confirmConf(id), /ghost is in corosync\.conf, but has not joined/);
-  assert.match(await demo.api.revertConf(id), /^Version \d+ runs again on every node\.$/);
+  assert.match(await demo.api.revertConf(id), /^Version \d+ is running again on all nodes\.$/);
 });
 
 test('only an override that names the loss keeps it', async () => {

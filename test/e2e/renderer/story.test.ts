@@ -294,10 +294,7 @@ describe('the main job', () => {
       await page.getByRole('button', { name: 'Switch to Corosync' }).click();
       const plan = page.getByTestId('move-plan');
       await plan.waitFor(seconds(20));
-      assert.match(
-        await plan.innerText(),
-        /Writes to the tree pause for about \d+ s[\s\S]*rolls back by its own clock/,
-      );
+      assert.match(await plan.innerText(), /Writes to \/etc\/pve pause for about \d+ s[\s\S]*rolls back automatically/);
       await view.screenshot('11a-move-plan');
       await page.getByRole('button', { name: 'Switch now' }).click();
       await page.getByTestId('operation-move-engine').getByText('lab runs on Corosync').waitFor(seconds(90));

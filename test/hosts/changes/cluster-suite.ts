@@ -102,7 +102,7 @@ export function clusterOnRealHosts(engine: EngineKind): void {
         const apply = (edit: string) =>
           hp1.attempt(`sed '${edit}' /etc/pve/corosync.conf > new.conf && pvecm conf apply new.conf --yes 2>&1`);
         const rejected = await apply('s/^totem {/&\\n  knet_pmtud_interval: 100000/');
-        assert.match(rejected.stdout, /knet has rejected totem\.knet_pmtud_interval.*runs again on every node/);
+        assert.match(rejected.stdout, /knet has rejected totem\.knet_pmtud_interval.*is running again on all nodes/);
         const toActive = 's/link_mode: passive/link_mode: active/';
         await hp2.run('systemctl mask corosync');
         const masked = await apply(toActive);
@@ -131,7 +131,7 @@ export function clusterOnRealHosts(engine: EngineKind): void {
         await Promise.all(hosts.map((host) => host.cutPower()));
         await Promise.all(hosts.map((host) => host.start()));
         await becomesWhole(`the power cut with ${name}`);
-        assert.match(await hosts[2].run('pvecm status'), /Version 90 is in the way/);
+        assert.match(await hosts[2].run('pvecm status'), /Version 90 cannot be used/);
       });
     }
 

@@ -33,7 +33,7 @@ describe('an apply of corosync.conf', { skip: whyNoLab }, () => {
 
   test('is rolled back by "pvecm conf revert" on any node', async () => {
     lab.run('pve1', `${edit(TOKEN)} && ${apply('--confirm-within 60')}`);
-    assert.match(lab.run('pve3', 'pvecm conf revert'), /runs again on every node/);
+    assert.match(lab.run('pve3', 'pvecm conf revert'), /is running again on all nodes/);
     assert.match(applies.outcome()?.reason ?? '', /root@pve3 rolled it back/);
     await applies.allIsAsBefore();
   });
@@ -83,7 +83,7 @@ describe('an apply of corosync.conf', { skip: whyNoLab }, () => {
     lab.good('kill', 'pve3');
     await until('two votes', 20_000, () => lab.quorate('pve1', 2));
     const { out } = lab.on('pve1', `${edit(TOKEN)} && ${apply('--confirm-within 5')}`);
-    assert.match(out, /pve3 is not in the ring. It takes the file when it returns/);
+    assert.match(out, /pve3 is offline. It receives the file when it rejoins/);
     await until('the end of the apply', 30_000, () => applies.outcome()?.outcome === 'reverted');
     lab.good('start', 'pve3');
   });

@@ -44,7 +44,7 @@ describe('the health of a pair with a QDevice during an apply', { skip: whyNoCor
   test('a value that knet rejects is rolled back, and --yes is no override', () => {
     const { code, err } = applyEdit(inTotem('knet_pmtud_interval: 100000'));
     assert.equal(code, 1);
-    assert.match(err, /^pvecm: .*knet has rejected totem\.knet_pmtud_interval: 100000.*runs again on every node/m);
+    assert.match(err, /^pvecm: .*knet has rejected totem\.knet_pmtud_interval: 100000.*is running again on all nodes/m);
     assert.doesNotMatch(lab.run('pve2', `cat ${CONF}`), /pmtud/);
   });
 
@@ -52,7 +52,7 @@ describe('the health of a pair with a QDevice during an apply', { skip: whyNoCor
     const plan = beginTrial('s/algorithm: .*/&\\n      tie_breaker: highest/');
     assert.match(plan, /corosync-qdevice .* the apply restarts that service/);
     assert.equal(tieBreaker(), 'highest');
-    assert.match(lab.run('pve2', 'pvecm conf revert'), /runs again on every node/);
+    assert.match(lab.run('pve2', 'pvecm conf revert'), /is running again on all nodes/);
     assert.equal(tieBreaker(), 'lowest');
     for (const node of PAIR) assert.match(lab.run(node, 'corosync-quorumtool -s'), /Total votes: +3/);
   });
@@ -79,7 +79,7 @@ describe('the health of a pair with a QDevice during an apply', { skip: whyNoCor
     const { code, out } = lab.on('pve1', 'pvecm conf revert');
     assert.deepEqual(pids(), running);
     assert.equal(code, 1);
-    assert.match(out, /is not complete\. On pve2: the engine runs version \d+ and should run/);
+    assert.match(out, /is not complete\. On pve2: the engine is running version \d+ instead of/);
     assert.match(
       lab.run('pve1', 'pvecm status'),
       /At risk\. The rollback of corosync\.conf version \d+ is not complete/,

@@ -23,16 +23,16 @@ describe('an apply beside the agent of the last release', { skip: whyNoLab || wh
     assert.match(lab.run('pve2', 'pvecm conf confirm'), /Nodes online: 3 -> 3[^]*stays\.$/m);
     for (const node of ['pve1', 'pve2']) {
       beginTrial('pve2');
-      assert.match(lab.run(node, 'pvecm conf revert'), /runs again on every node/);
+      assert.match(lab.run(node, 'pvecm conf revert'), /is running again on all nodes/);
     }
     beginTrial('pve2');
-    assert.match(lab.run('pve1', 'pvecm conf confirm'), /stays/);
+    assert.match(lab.run('pve1', 'pvecm conf confirm'), /is confirmed/);
   });
 
   test('that the older agent has begun is confirmed and rolled back without a baseline', () => {
     beginTrial('pve1');
     assert.match(lab.run('pve2', 'pvecm conf confirm'), /^Version \d+ stays\.$/m);
     beginTrial('pve1');
-    assert.match(lab.run('pve2', 'pvecm conf revert'), /runs again on every node/);
+    assert.match(lab.run('pve2', 'pvecm conf revert'), /is running again on all nodes/);
   });
 });

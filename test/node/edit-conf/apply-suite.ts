@@ -120,6 +120,6 @@ export function faultsOnEitherEngine(lab: LabNodes, applies: Applies, { expressi
     await lab.shows('pve1', `cat ${CONF}`, applies.old, 40_000);
     lab.good('start', 'pve3');
     await applies.allIsAsBefore();
-    assert.match(lab.run('pve3', 'cat /var/log/ringmaster/events.jsonl'), /ran out while this node was off/);
+    assert.match(lab.run('pve3', 'cat /var/log/ringmaster/events.jsonl'), /expired while this node was off/);
   });
 }

@@ -85,7 +85,7 @@ describe('the firewall of a cluster', { skip: whyNoLab }, () => {
     lab.run('pve3', `ip route delete ${addressOf('pve1')} && ip address delete ${other}/24 dev eth0`);
     assert.notEqual(code, 0, out);
     assert.match(out + err, /no new flow begins for SSH \(tcp port \d+\) from pve3 to pve1/);
-    assert.match(err, /Every node has its old rules again/);
+    assert.match(err, /The previous rules are restored on all nodes/);
     assert.doesNotMatch(lab.run('pve1', RULES), /cluster\.fw line/);
   });
 
@@ -168,7 +168,7 @@ describe('the firewall of a cluster', { skip: whyNoLab }, () => {
     test('a rule that only a new connection shows is rolled back', () => {
       const { code, err } = apply(file(CEPH, 'OUT DROP -p tcp -sport 1024:65535 -dport 2049'));
       assert.equal(code, 1);
-      assert.match(err, /no new flow begins for the storage nas \(tcp port 2049\).*old rules again/);
+      assert.match(err, /no new flow begins for the storage nas \(tcp port 2049\).*previous rules are restored/);
     });
 
     test('exactly those open connections are named that the kernel would not open again', async () => {
@@ -355,7 +355,7 @@ IN ACCEPT -p tcp -dport 9104`);
     assert.equal((await until('the engine of pve2', 60_000, () => lab.status('pve2'))).quorum.quorate, false);
     for (const node of ['pve1', 'pve3']) lab.good('start', node);
     await until('the ring', 60_000, () => lab.quorate('pve2', 3));
-    assert.match(lab.run('pve2', 'pvecm firewall undo'), /old rules/);
+    assert.match(lab.run('pve2', 'pvecm firewall undo'), /previous rules/);
     await allHave(/7777/);
   });
 

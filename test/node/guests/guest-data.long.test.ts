@@ -277,7 +277,7 @@ describe('the data of guests', { skip: whyNoGuests }, () => {
       await assert.rejects(app.api.renameFile(hostId, 'nodes/pve1/qemu-server', 'elsewhere'), refusal);
       const restore = `pvecm history --restore $(pvecm history qemu-server/303.conf | sed -n '2s/ .*//p')`;
       assert.match(lab.on('pve1', `sleep 2; ${restore}`).err, refusal);
-      assert.match(lab.run('pve1', `${restore} --skiplock 2>&1`), /has skipped the lock/);
+      assert.match(lab.run('pve1', `${restore} --skiplock 2>&1`), /bypassed the lock/);
     } finally {
       app.close();
     }

@@ -120,7 +120,7 @@ void describe('guests that HA manages', { skip: whyNoFencedLab }, () => {
     const newPort = "sed 's/linknumber: 0/&\\n    mcastport: 5415/' /etc/pve/corosync.conf > /root/port";
     lab.run('pve1', `${newPort} && pvecm conf apply /root/port --yes --confirm-within 300`);
     await whole();
-    assert.match(lab.run('pve3', 'pvecm conf revert'), /runs again on every node/);
+    assert.match(lab.run('pve3', 'pvecm conf revert'), /is running again on all nodes/);
     for (const node of NODES) {
       assert.equal(state(node).nodes.filter((member) => member.state === 'online').length, 3);
       assert.doesNotMatch(lab.run(node, 'cat /var/log/ringmaster/events.jsonl'), /pacemaker (ended|was ended)/);

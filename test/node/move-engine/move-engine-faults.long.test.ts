@@ -23,7 +23,7 @@ describe('a change of the engine', { skip: whyNoCorosyncLab }, () => {
     lab.run('pve3', `mkdir ${state}`);
     const { code, out, err } = await lab.underWriters(() => lab.move('bundled'));
     assert.equal(code, 1, out + err);
-    assert.match(err, /pve3 .*did not answer|pve3: /);
+    assert.match(err, /pve3 .*did not report|pve3: /);
     for (const node of NODES) {
       // A node that was not asked yet for its engine is on the old one, and has the file still to put back.
       const hasFile = (): boolean => lab.run(node, 'cat /etc/corosync/corosync.conf') === before;

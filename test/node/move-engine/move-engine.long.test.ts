@@ -22,10 +22,10 @@ describe('"pvecm move-engine"', { skip: whyNoCorosyncLab }, () => {
 
   test('with --dry-run says what it would do, and does nothing', () => {
     const out = lab.run('pve2', 'pvecm move-engine corosync --dry-run');
-    assert.match(out, /transport changes from udpu to knet: Corosync encrypts with no other/);
+    assert.match(out, /transport changes from udpu to knet: Corosync supports encryption only with knet/);
     assert.match(
       out,
-      /Writes to the tree pause for about 4 s; it stays mounted and can be read\.\n[^]*Not concerned: Guests, HA/,
+      /Writes to \/etc\/pve pause for about 4 s; it stays mounted and can be read\.\n[^]*Not concerned: Guests, HA/,
     );
     assert.equal(lab.engineOf('pve2'), 'totem');
     assert.match(lab.on('pve2', 'pvecm move-engine bundled --dry-run').err, /runs on the bundled engine already/);
@@ -63,7 +63,7 @@ describe('"pvecm move-engine"', { skip: whyNoCorosyncLab }, () => {
     await until('two votes', 20_000, () => lab.quorate('pve1', 2));
     const refused = lab.on('pve1', 'pvecm move-engine corosync');
     assert.equal(refused.code, 1);
-    assert.match(refused.err, /pve3 is not in the ring and would be left behind/);
+    assert.match(refused.err, /pve3 is offline and would be left behind/);
     // The state of a node that lost its power during a move, and rolled back by itself when it started again.
     const home = join(lab.directory, 'nodes/pve3');
     writeFileSync(join(home, 'var/lib/ringmaster/engine'), 'corosync\n');
@@ -77,7 +77,7 @@ describe('"pvecm move-engine"', { skip: whyNoCorosyncLab }, () => {
     assert.match(
       lab.run('pve3', 'cat /var/log/ringmaster/events.jsonl'),
       // The node learns of the move from its record, or from another node of the ring.
-      /corosync\.conf version 5, confirmed while this node was away, is installed|since this node was away .*: it follows/,
+      /corosync\.conf version 5, confirmed while this node was offline, is installed|while this node was offline .*: this node is applying the change/,
     );
     assert.equal(
       lab.run('pve3', 'cat /etc/corosync/corosync.conf'),

@@ -30,7 +30,7 @@ function survival(engine: EngineKind): void {
     const [, command = ''] = /: (pvecm delnode .*)\n$/.exec(err) ?? [];
     assert.equal(command, 'pvecm delnode pve2 pve3 pve4 --off');
     // These nodes have most of the votes, and may only be out of reach.
-    assert.match(lab.on('pve1', 'pvecm delnode pve2 pve3 pve4').err, /Make sure that .* are switched off for good/);
+    assert.match(lab.on('pve1', 'pvecm delnode pve2 pve3 pve4').err, /Make sure that .* are permanently powered off/);
     assert.notEqual(write('pve1'), 0);
     assert.deepEqual(lab.on('pve1', command), { code: 0, out: '', err: '' });
     assert.equal(lab.run('pve1', 'grep -c nodeid: /etc/pve/corosync.conf'), '1\n');

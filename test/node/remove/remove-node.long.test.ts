@@ -41,7 +41,7 @@ function removal(engine: EngineKind): void {
   });
 
   test('it can join again with its guest, which gets another number because the cluster has one like it', () => {
-    assert.match(lab.on('pve3', `pvecm add ${address}`).err, /it holds guest 103\. Add --with-guests/);
+    assert.match(lab.on('pve3', `pvecm add ${address}`).err, /it has guest 103\. Add --with-guests/);
     lab.run('pve3', `pvecm add ${address} --with-guests`);
     assert.deepEqual(memberIds('pve1'), [1, 2, 4], 'and another id');
     assert.equal(lab.run('pve2', `cat /etc/pve/nodes/pve3/qemu-server/100.conf`), 'cores: 2\n');
@@ -53,8 +53,8 @@ function removal(engine: EngineKind): void {
       lab.good('kill', node);
       await until(`${node} to be missed`, 40_000, () => !memberIds('pve1').includes(node === 'pve2' ? 2 : 4));
       if (node === 'pve3') {
-        // Its address still answers: the lab ends processes, and pulls no plug.
-        assert.match(lab.on('pve1', 'pvecm delnode pve3').err, /pve3 still answers .* Power it off, or add --off/);
+        // Its address still responds: the lab ends processes, and pulls no plug.
+        assert.match(lab.on('pve1', 'pvecm delnode pve3').err, /pve3 still responds .* Power it off, or add --off/);
         assert.notEqual(write('pve1'), 0);
       }
       lab.run('pve1', `pvecm delnode ${node} --off`);
@@ -100,7 +100,7 @@ function removal(engine: EngineKind): void {
     lab.good('start', 'pve3');
     for (const command of ['status', `add ${address}`])
       assert.match(lab.on('pve3', `pvecm ${command}`).err, /cloned from a node, "pvecm leave" makes it/);
-    assert.match(lab.on('pve3', 'pvecm leave').err, /The cluster is not told[^]*then run: pvecm leave --yes/);
+    assert.match(lab.on('pve3', 'pvecm leave').err, /The cluster is not notified[^]*then run: pvecm leave --yes/);
     assert.match(lab.on('pve3', 'pvecm leave --yes').err, /^warning: Storages: This check is skipped: pmxcfs does/m);
     await lab.shows(
       'pve3',

@@ -248,7 +248,7 @@ describe('a new key on a running cluster', () => {
     await until('two members', 60_000, () => one.members() === 2);
     const ran = await pvecm(one, 'rekey').ran;
     assert.equal(ran.code, 1);
-    assert.match(ran.stderr, /n3 cannot take a new key now: not in the ring\. Start it first, or say --without n3/);
+    assert.match(ran.stderr, /n3 is offline and cannot receive a new key\. Start it first, or use --without n3/);
     three.start();
     await whole();
     oneKeyEach();

@@ -229,8 +229,11 @@ describe('an account that may use sudo with its password', { skip: whyNoSudoHost
       const [bare, json] = await Promise.all(
         ['true', 'false'].map((name) => run(process.execPath, [host.at(`call-${name}.mjs`)], [])),
       );
-      assert.match(bare ?? '', /sudo at 127.0.0.1 asks for the password of admin. None was typed at a terminal/);
-      assert.match(json ?? '', /asks for the password of admin. With --json nobody is asked/);
+      assert.match(
+        bare ?? '',
+        /sudo at 127.0.0.1 asks for the password of admin. No password was entered at a terminal/,
+      );
+      assert.match(json ?? '', /asks for the password of admin. There is no password prompt with --json/);
     });
   });
 });

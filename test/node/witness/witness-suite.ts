@@ -76,7 +76,10 @@ export function witnessSuite(engine: EngineKind, noticedWithinMs: number): void 
       test('a third node joins: the witness rests, and three votes are expected', async () => {
         lab.run('spare2', 'pvecm add pve1');
         await until('three votes', 30_000, () => lab.quorate('spare2', 3));
-        assert.match(lab.run('pve1', 'pvecm qdevice status'), /^The witness spare1 rests: with an odd number of votes/);
+        assert.match(
+          lab.run('pve1', 'pvecm qdevice status'),
+          /^The QDevice spare1 is inactive: it is not needed with an odd number of votes/,
+        );
         assert.equal(lab.status('pve1')?.quorum.expectedVotes, 3);
       });
 
@@ -110,7 +113,7 @@ export function witnessSuite(engine: EngineKind, noticedWithinMs: number): void 
       test('"pvecm qdevice remove" leaves no trace of it', async () => {
         lab.run('pve2', 'pvecm qdevice remove');
         assert.doesNotMatch(lab.run('pve2', 'cat /etc/pve/corosync.conf'), /witness|device/);
-        assert.equal(lab.run('pve1', 'pvecm qdevice status'), 'The cluster has no witness.\n');
+        assert.equal(lab.run('pve1', 'pvecm qdevice status'), 'The cluster has no QDevice.\n');
       });
     },
   );

@@ -212,7 +212,7 @@ describe('new addresses for a running ring', () => {
       /no node of the cluster is named n4\. Its nodes are n1, n2, n3/,
     );
     assert.match(refusal({}, move({ n1: '10.9.0' })), /neither an IP address nor a host name/);
-    assert.match(refusal({}, move({ n1: '10.0.0.1' })), /it changes nothing/);
+    assert.match(refusal({}, move({ n1: '10.0.0.1' })), /nothing to apply/);
   });
 
   test('are refused while a node has another version of the agent, which does not know the way', () => {
@@ -290,11 +290,11 @@ describe('a link', () => {
     assert.deepEqual(silentLinks(present, status, IDS), []);
     const links = status.links.map((one) => ({ ...one, connected: one.link === 0 || one.peer !== 3 }));
     assert.deepEqual(silentLinks(present, { ...status, links }, IDS), [
-      'n3 does not answer at 10.0.1.3, UDP port 5405 (link 1)',
+      'n3 is not responding at 10.0.1.3, UDP port 5405 (link 1)',
     ]);
     const alone = status.links.map((one) => ({ ...one, connected: one.link === 0 }));
     assert.deepEqual(silentLinks(present, { ...status, links: alone }, IDS), [
-      'no other node answers it at 10.0.1.1, UDP port 5405 (link 1)',
+      'no other node responds to it at 10.0.1.1, UDP port 5405 (link 1)',
     ]);
   });
 });

@@ -134,7 +134,7 @@ describe('the plan of an apply', () => {
         warnings[0] ?? '',
         /An earlier edit .* waits for a restart of Corosync on n1, n2 and n3: .*ip_version/,
       );
-      assert.match(warnings[0] ?? '', /take it back in corosync\.conf, or restart Corosync on n1, n2 and n3 first/);
+      assert.match(warnings[0] ?? '', /revert it in corosync\.conf, or restart Corosync on n1, n2 and n3 first/);
     });
 
     test('names only the nodes that have not restarted', () => {
@@ -163,7 +163,7 @@ describe('the plan of an apply', () => {
 
   test('says what becomes of a node that is not in the ring', () => {
     const { nodes } = good(known(3, { absent: 1 }), set('token: 4000'));
-    assert.equal(nodes[2]?.effect, 'is not in the ring. It takes the file when it returns.');
+    assert.equal(nodes[2]?.effect, 'is offline. It receives the file when it rejoins.');
   });
 
   test('is refused for a node that runs and would be cut off', () => {
@@ -186,7 +186,7 @@ describe('the plan of an apply', () => {
     assert.match(refusal(known(3), set('token: soon')), /has an error: line \d+: token must be a whole number/);
     assert.match(
       refusal(known(3), (text) => text.replace('config_version: 1', 'config_version: 5')),
-      /changes nothing/,
+      /nothing to apply/,
     );
   });
 });

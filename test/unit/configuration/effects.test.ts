@@ -161,8 +161,8 @@ describe('a rollout', () => {
 
   test('waits within its bound, and only briefly for a trial that a person must confirm', async () => {
     for (const [stage, ms, refusal] of [
-      ['load', 101_000, /has not ended within 100 s: bob@pve2/],
-      ['confirm', 4_000, /say "pvecm firewall confirm"/],
+      ['load', 101_000, /did not finish within 100 s: bob@pve2/],
+      ['confirm', 4_000, /run "pvecm firewall confirm"/],
     ] as const) {
       const { node, pass, put, waiting } = slowNode();
       put(open('a', stage));

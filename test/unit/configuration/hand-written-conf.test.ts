@@ -83,7 +83,7 @@ describe('a corosync.conf that is written into the tree', () => {
   test('must be newer than the present one', () => {
     assert.equal(whyNotNewer(setConfigVersion(CONF, 2), CONF), null);
     assert.match(whyNotNewer(CONF.replace('debug: off', 'debug: on'), CONF) ?? '', /raise config_version to 2/);
-    assert.match(whyNotNewer(CONF, setConfigVersion(CONF, 7)) ?? '', /1 is lower than the present one \(7\)/);
+    assert.match(whyNotNewer(CONF, setConfigVersion(CONF, 7)) ?? '', /1 is lower than the current one \(7\)/);
   });
 
   test('is refused at once where its own text shows a mistake', () => {

@@ -163,7 +163,7 @@ describe('before the engine starts', () => {
     assert.equal(refused?.text, bad);
     assert.equal(refused.version, 5);
     assert.match(bad.split('\n')[(refused.line ?? 0) - 1] ?? '', /192\.0\.2\.1/);
-    assert.match(said.join(), /starts with version 4.*Version 5 is in the way: .*192\.0\.2\.1/);
+    assert.match(said.join(), /starts with version 4.*Version 5 cannot be used: .*192\.0\.2\.1/);
   });
 
   test('a member whose file is gone gets the last good one, and a node in no cluster gets none', async () => {

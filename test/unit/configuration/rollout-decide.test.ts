@@ -99,7 +99,7 @@ describe('a node with a file on trial', () => {
 
 test('an apply that waits for its confirmation gives way to a file that somebody has written into the tree', () => {
   assert.equal(steer(ROLLOUT, SEEN), null);
-  assert.match(JSON.stringify(steer(ROLLOUT, { ...SEEN, treeConf: 'another' })), /undo.*somebody has changed/);
+  assert.match(JSON.stringify(steer(ROLLOUT, { ...SEEN, treeConf: 'another' })), /undo.*was changed in the meantime/);
   assert.equal(steer(ROLLOUT, { ...SEEN, treeConf: null }), null);
 });
 
@@ -169,7 +169,7 @@ describe('the record goes on', () => {
     assert.deepEqual(failed, { kind: 'undo', by: 'n3', reason: 'n3: as it says' });
     assert.equal(steer(loading, { ...SEEN, answers: answered(2, 'back', [3]) })?.kind, 'undo');
     const late = steer(loading, { ...SEEN, answers: answered(2, 'done', [1, 2]), now: 10_001 });
-    assert.deepEqual(late, { kind: 'undo', by: null, reason: 'n3 did not answer "it runs" within 10 s' });
+    assert.deepEqual(late, { kind: 'undo', by: null, reason: 'n3 did not report "configuration loaded" within 10 s' });
   });
 
   test('is rolled back when nobody confirms it in time, and not a moment earlier', () => {
@@ -194,6 +194,6 @@ describe('the record goes on', () => {
 test('a node that rolls back by its own clock names the nodes that were late', () => {
   const answers = new Map([...answered(1), ...answered(2, 'done', [1, 2])]);
   const seen = { ...SEEN, rollout: { ...ROLLOUT, stage: 2 }, trial: { ...TRIAL, confirming: false }, answers };
-  const why = 'it did not come into effect in time: n3 had not answered "it runs"';
+  const why = 'it did not come into effect in time: n3 had not reported "configuration loaded"';
   assert.deepEqual(nextStep({ ...seen, now: 100_000 }), { kind: 'undo', why });
 });

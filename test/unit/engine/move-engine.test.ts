@@ -36,7 +36,7 @@ describe('corosync.conf in the words of the other engine', () => {
   test('for Corosync an encrypted udpu becomes knet, and no other line changes', () => {
     const { text, notes } = expressed(CREATED, 'corosync');
     assert.equal(text, CREATED.replace('transport: udpu', 'transport: knet'));
-    assert.deepEqual(notes, ['transport changes from udpu to knet: Corosync encrypts with no other.']);
+    assert.deepEqual(notes, ['transport changes from udpu to knet: Corosync supports encryption only with knet.']);
     assert.deepEqual(
       diagnose(text).filter(({ severity }) => severity === 'error'),
       [],
@@ -62,13 +62,16 @@ describe('corosync.conf in the words of the other engine', () => {
   test('a setting that an engine does not support is refused, with its line', () => {
     const three = CREATED.replace('transport: udpu', 'transport: udpu\n  netmtu: 100');
     const made = expressFor(three, 'totem');
-    assert.match(made.ok ? '' : made.error, /^the bundled engine does not take this corosync\.conf: line \d+: netmtu/);
+    assert.match(
+      made.ok ? '' : made.error,
+      /^the bundled engine does not accept this corosync\.conf: line \d+: netmtu/,
+    );
   });
 
   test('the key has to be one that Corosync takes', () => {
     assert.equal(whyNotKey(CREATED, 'corosync', KEY), null);
     assert.match(whyNotKey(CREATED, 'corosync', null) ?? '', /this node has no key/);
-    assert.match(whyNotKey(CREATED, 'corosync', 'a2V5') ?? '', /has 3 bytes, and Corosync takes 128 to 4096/);
+    assert.match(whyNotKey(CREATED, 'corosync', 'a2V5') ?? '', /has 3 bytes, and Corosync requires 128 to 4096/);
     assert.equal(whyNotKey(conf('udpu', 'off'), 'corosync', null), null);
   });
 });
@@ -113,10 +116,10 @@ describe('the plan of a move', () => {
 
   test('is refused with a node away, with agents of several versions, and where the engine runs already', () => {
     const members = status.members.map((one) => (one.nodeId === 3 ? { ...one, state: 'absent' as const } : one));
-    assert.match(refusal({ status: { ...status, members } }), /pve3 is not in the ring and would be left behind/);
+    assert.match(refusal({ status: { ...status, members } }), /pve3 is offline and would be left behind/);
     const older = new Map(facts).set(2, { nodeId: 2, name: 'pve2', disk: null, running: 4, agent: '0.0.9' });
-    assert.match(refusal({ facts: older }), /pve2 runs another version of the agent/);
-    assert.match(refusal({ facts: new Map() }), /pve1, pve2, pve3 runs another version/);
+    assert.match(refusal({ facts: older }), /pve2 runs a different agent version/);
+    assert.match(refusal({ facts: new Map() }), /pve1, pve2, pve3 runs a different agent version/);
     assert.match(refusal({}, 'totem'), /runs on the bundled engine already/);
     assert.match(refusal({ key: null }), /this node has no key/);
   });

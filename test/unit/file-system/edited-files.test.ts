@@ -42,7 +42,7 @@ describe('the file of a locked guest', () => {
     const { files, ports } = nodeWith(LOCKED);
     await assert.rejects(restoreVersion(ports, PATH, btoa('memory: 32\n')), refusal);
     const skipped = await restoreVersion(ports, PATH, btoa('memory: 32\n'), { skipLock: true });
-    assert.match(skipped.join(), /has skipped the lock of VM 100 \(backup\)/);
+    assert.match(skipped.join(), /bypassed the lock on VM 100 \(backup\)/);
     assert.equal(files.get(PATH), 'memory: 32\nlock: backup\n');
     files.set(PATH, 'memory: 32\n');
     assert.match(

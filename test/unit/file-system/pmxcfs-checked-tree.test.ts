@@ -101,7 +101,7 @@ describe('a corosync.conf that replaces the present one', () => {
   test('is refused with a lower version; the reason names both', () => {
     const { outcome, reason } = submitOne(move, setConfigVersion(CONF, 4));
     assert.equal(outcome, 'EPERM');
-    assert.match(reason, /config_version 4 is lower than the present one \(5\)/);
+    assert.match(reason, /config_version 4 is lower than the current one \(5\)/);
   });
   test('is refused with the same version and other contents; the reason says what to do', () => {
     const { outcome, reason } = submitOne(move, `${CONF}# more\n`);

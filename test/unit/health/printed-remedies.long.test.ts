@@ -73,7 +73,7 @@ const passagesIn = (page: string): string[] =>
 /** These say what a command does or has done, and advise nothing. */
 const DESCRIPTIONS: readonly string[] = [
   'run "pvecm leave" without --alone',
-  '--skiplock has skipped the lock',
+  '--skiplock bypassed the lock',
   '`pvecm history --restore` does so only with `--skiplock`',
   '| ends with 0 |',
   '`pvecm expected` changes the expected votes on all nodes',

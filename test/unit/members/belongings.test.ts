@@ -24,7 +24,7 @@ describe('a new node brings its guests and files along', () => {
       [first]: 'nodes/hp4/qemu-server/103.conf',
       [second]: second,
     });
-    assert.match(planArrival([first], taken([101])).sentences.join(), /guest 101 comes along as 100.*vzdump/);
+    assert.match(planArrival([first], taken([101])).sentences.join(), /guest 101 is imported as 100.*vzdump/);
   });
 
   test('a guest stays behind when the cluster runs it from the same shared disk, and not for a local disk of that name', async () => {
@@ -49,7 +49,7 @@ describe('a new node brings its guests and files along', () => {
     assert.deepEqual(preview, said);
     assert.match(
       said.join('\n'),
-      /100\.conf stays in the copy .* nas:100\/vm-100-disk-0\.raw\nguest 101 comes along as 102/,
+      /100\.conf remains in the backup .* nas:100\/vm-100-disk-0\.raw\nguest 101 is imported as 102/,
     );
     assert.deepEqual(
       [...node.tree.keys()].filter((path) => /hp4.*conf$/.test(path)),
@@ -67,9 +67,9 @@ describe('a new node brings its guests and files along', () => {
     const files = [{ path: first, contents: btoa('scsi0: local:201/vm-201-disk-0.raw\n') }];
     const preview = async (): Promise<string> =>
       (await previewArrival(node.ports, [first], { files, numbers: [202] })).join();
-    assert.match(await preview(), /^guest 101 comes along as 203,/);
+    assert.match(await preview(), /^guest 101 is imported as 203,/);
     node.tree.set('datacenter.cfg', 'next-id: lowr=200\n');
-    assert.match(await preview(), /^guest 101 comes along as 100,/);
+    assert.match(await preview(), /^guest 101 is imported as 100,/);
   });
 
   test('a guest whose file cannot be written is not said to come along', async () => {
@@ -80,14 +80,19 @@ describe('a new node brings its guests and files along', () => {
         node.ports,
         [first, second].map((path) => ({ path, contents: '' })),
       ),
-      ['guest 102 comes along', `${first} stays in the copy of the old tree: Error: write ${first} failed`],
+      [
+        'guest 102 is imported',
+        `${first} remains in the backup of the previous /etc/pve: Error: write ${first} failed`,
+      ],
     );
   });
 
-  test('a file that the cluster has stays in the copy of the old tree, and is named', () => {
+  test('a file that the cluster has remains in the backup of the previous /etc/pve, and is named', () => {
     const plan = planArrival(['storage.cfg', 'own.cfg'], taken([], ['storage.cfg']));
     assert.deepEqual(plan.moves, [{ from: 'own.cfg', to: 'own.cfg' }]);
-    assert.deepEqual(plan.sentences, ['storage.cfg stays in the copy of the old tree: the cluster has its own']);
+    assert.deepEqual(plan.sentences, [
+      'storage.cfg remains in the backup of the previous /etc/pve: the cluster has its own version',
+    ]);
   });
 
   test('the configuration, records and keys of a former cluster do not come along', () => {

@@ -42,7 +42,7 @@ describe('the links of a command line', () => {
   for (const [line, reason] of [
     ['test --ring0_addr 10.10.10.1 --bindnet0_addr 10.10.20.0', /10\.10\.10\.1 is not in the network of 10\.10\.20\.0/],
     ['test --bindnet0_addr 172.16.0.0', /no address in the network of 172\.16\.0\.0/],
-    ['test --link0 10.0.0.1 --ring0_addr 10.10.10.1', /leave one of them out/],
+    ['test --link0 10.0.0.1 --ring0_addr 10.10.10.1', /specify only one of them/],
     ['test --link0 10.0.0.1,priority=high', /priority=0 to 255/],
     ['test --link8 10.0.0.1', /unknown option/],
   ] as const) {

@@ -152,7 +152,7 @@ describe('pvecm command line', () => {
       '{}',
       '{"clusterName":"x","engine":"other","nodeId":1,"conf":"","authkey":null}',
     ]) {
-      assert.throws(() => parseTicket(output), /the member did not answer with a (ticket|document)/);
+      assert.throws(() => parseTicket(output), /the member did not return (the join information|valid JSON)/);
     }
   });
 });

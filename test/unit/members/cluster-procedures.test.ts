@@ -105,7 +105,7 @@ describe('creating a cluster', () => {
     ['no votes', { votes: 0 }, /at least one vote/],
     ['an address of another host', { links: at('10.0.0.9') }, /not an address of this node/],
     ['the same address on two links', { links: at('10.0.0.1', '10.0.0.1') }, /both would fail together/],
-    ['a mode of two links for one', { linkMode: 'passive' }, /give a second address/],
+    ['a mode of two links for one', { linkMode: 'passive' }, /specify a second address/],
     ['a loopback address', { links: at('127.0.1.1') }, /loopback/],
   ] as const) {
     test(`refuses ${what} and changes nothing`, async () => {
@@ -178,7 +178,7 @@ describe('adding a node, on a member', () => {
   });
 
   for (const [what, change, reason] of [
-    ['a name that is taken', { name: 'pve1' }, /named pve1 is in the cluster already/],
+    ['a name that is taken', { name: 'pve1' }, /named pve1 is already in the cluster/],
     ['an address that is taken', { addresses: [{ link: 0, address: '10.0.0.1' }] }, /belongs to pve1 already/],
     ['a node id that is taken', { nodeId: 1 }, /node id 1 is taken/],
     ['a name that is no host name', { name: 'pve 2' }, /node name/],
@@ -202,7 +202,7 @@ describe('adding a node, on a member', () => {
     node.takesReloads = false;
     await assert.rejects(
       addNodeToCluster(node.ports, addPve2, stepWatcher()),
-      /did not take version 2 within 45 s: the engine runs version 1\. Version 1 runs again on every node\./,
+      /did not load version 2 within 45 s: the engine runs version 1\. Version 1 is running again on all nodes\./,
     );
     assert.deepEqual(modelOf(node.tree?.get('corosync.conf') ?? '').nodelist.length, 1);
   });
@@ -241,15 +241,15 @@ describe('adding a node, on a member', () => {
       await requestRollback(ports, id, { by: 'pve1', reason: 'pve2 did not join in time' });
     };
     const said = await untilRolledBack({ tree: ports.tree, clock: { ...ports.clock, sleep } }, id);
-    assert.equal(said, 'Version 1 runs again on every node.');
+    assert.equal(said, 'Version 1 is running again on all nodes.');
   });
 
   test('cannot be rolled back once the node has joined', async () => {
     const node = await member();
     await addNodeToCluster(node.ports, addPve2, stepWatcher());
     node.others = [2];
-    await assert.rejects(undoAddNode(node.ports, 2, stepWatcher()), /pve2 has joined the ring/);
-    await assert.rejects(undoAddNode(node.ports, 1, stepWatcher()), /cannot take itself out/);
+    await assert.rejects(undoAddNode(node.ports, 2, stepWatcher()), /pve2 has joined the cluster/);
+    await assert.rejects(undoAddNode(node.ports, 1, stepWatcher()), /cannot remove itself/);
   });
 });
 
@@ -282,7 +282,7 @@ describe('joining, on the new node', () => {
     assert.equal(watcher.states().at(-1), 'witness done');
     assert.match(
       node.events.join('\n'),
-      /pve2 has joined, and the witness 10\.0\.0\.9 did not vote for it.* TCP port 5403/,
+      /pve2 has joined, and the QDevice 10\.0\.0\.9 did not vote for it.* TCP port 5403/,
     );
   });
 
@@ -292,7 +292,7 @@ describe('joining, on the new node', () => {
     const watcher = stepWatcher();
     await assert.rejects(
       joinCluster(node.ports, await ticketFor('pve2'), watcher),
-      /No other member was heard\. Check that UDP port 5405 passes.*put back as it was before the join/,
+      /No other member has responded\. Check that UDP port 5405 is open.*restored to its state before the join/,
     );
     assert.equal(node.conf, null);
     assert.equal(node.tree?.get('datacenter.cfg'), 'old');
@@ -311,7 +311,7 @@ describe('joining, on the new node', () => {
 
   test('that was too slow for members that hear no calls says so, and does not suspect the network', async () => {
     const failure = await joinCluster(slowNode(40_000).ports, await ticketFor('pve2'), stepWatcher()).catch(String);
-    assert.match(`${failure}`, /This node needed 40 s to start\. .* older agents do, wait only 25 s/);
+    assert.match(`${failure}`, /This node needed 40 s to start\. .* older agents, wait only 25 s/);
     assert.doesNotMatch(`${failure}`, /5405|firewall/);
   });
 
@@ -324,7 +324,7 @@ describe('joining, on the new node', () => {
     const failure = await joinCluster(ports, await ticketFor('pve2'), stepWatcher()).catch(String);
     assert.match(
       `${failure}`,
-      /rolled the join back: pve3: its disk is full\. No other member was heard\. This node was put/,
+      /rolled the join back: pve3: its disk is full\. No other member has responded\. This node was restored/,
     );
     assert.equal(ports.clock.monotonic() - begun, 3_000);
   });
@@ -352,7 +352,7 @@ describe('joining, on the new node', () => {
         if (step.id === 'conf' && step.state === 'done') controller.abort();
       },
     };
-    await assert.rejects(joinCluster(node.ports, await ticketFor('pve2'), watcher), /cancelled.*put back/);
+    await assert.rejects(joinCluster(node.ports, await ticketFor('pve2'), watcher), /cancelled.*restored to its state/);
     assert.equal(node.conf, null);
     assert.deepEqual(inner.states().filter((state) => state.endsWith('skipped')).length, 5);
   });
@@ -371,11 +371,14 @@ describe('joining, on the new node', () => {
     const ticket = await ticketFor('pve2');
     await assert.rejects(
       joinCluster(node.ports, ticket, stepWatcher()),
-      /the ticket is for pve2; this host is called pve3/,
+      /the join information is for pve2, but this host is named pve3/,
     );
-    await assert.rejects(joinCluster(node.ports, { ...ticket, nodeId: 9 }, stepWatcher()), /holds no node 9/);
+    await assert.rejects(joinCluster(node.ports, { ...ticket, nodeId: 9 }, stepWatcher()), /has no node 9/);
     const own = memoryNode('pve2');
-    await assert.rejects(joinCluster(own.ports, { ...ticket, authkey: null }, stepWatcher()), /lacks the cluster key/);
+    await assert.rejects(
+      joinCluster(own.ports, { ...ticket, authkey: null }, stepWatcher()),
+      /does not include the cluster key/,
+    );
     assert.deepEqual(node.calls, []);
   });
 });
@@ -431,7 +434,10 @@ describe('a corosync.conf that is installed without quorum', () => {
   test('names the checks that it skips, and the dependents that it overrules', async () => {
     const said = await installed(() => undefined);
     assert.match(said, /^Skipped without quorum: the check on the other nodes, the trial, and the rollback\.$/m);
-    assert.match(said, /^warning: Guests: with quorum this would refuse the file\. The guests of pve1 /m);
+    assert.match(
+      said,
+      /^warning: Guests: with quorum, the file would be rejected for this reason\. The guests of pve1 /m,
+    );
   });
 
   test('goes on when the tree does not answer, and does not call the guests unconcerned', async () => {

@@ -71,11 +71,11 @@ describe('adding several nodes, on a member', () => {
   test('beside an older agent is refused, and the checks say so before', async () => {
     const node = await member('0.0.1');
     const { apart, place, places } = await preflightAdd(node.ports, pve2, [pve3]);
-    assert.equal(apart, 'pve1 has another version of the agent');
+    assert.equal(apart, 'pve1 has a different agent version');
     assert.deepEqual([place?.nodeId, places], [2, undefined]);
     await assert.rejects(
       addNodeToCluster(node.ports, pve2, stepWatcher(), [pve3]),
-      /can only join one after the other: pve1 has another version of the agent/,
+      /can only join one at a time: pve1 has a different agent version/,
     );
   });
 

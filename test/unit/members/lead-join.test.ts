@@ -106,14 +106,14 @@ describe('a join of several hosts', () => {
     played.voters = [1, 2];
     await assert.rejects(
       played.lead(['a', 'b']),
-      /^Error: a and b have joined\. But pve1 does not see all of them with a vote\. "pvecm status" there shows the ring\.$/,
+      /^Error: a and b have joined\. But pve1 does not see all of them with a vote\. Run "pvecm status" there to check the membership\.$/,
     );
     assert.deepEqual(played.steps.at(-1)?.output, ['pve1 does not see b']);
   });
 
   test('does not take the silence of a member for its answer', async () => {
     const onlookers = [{ name: 'pve1', voters: async () => null }];
-    await assert.rejects(new Played().lead(['a'], { onlookers }), /a has joined\. But pve1 could not be asked\./);
+    await assert.rejects(new Played().lead(['a'], { onlookers }), /a has joined\. But pve1 could not be queried\./);
   });
 
   test('of one host speaks of that host', async () => {

@@ -100,7 +100,7 @@ describe('the last survivor', () => {
     const { plan } = planned(known(3, 1, 1), 'pve2');
     assert.deepEqual(plan.after, { present: 1, expected: 1, quorum: 1 });
     assert.equal(plan.mayGoOnElsewhere, true);
-    assert.match(plan.warnings.at(-1) ?? '', /pve2 and pve3 are not in the ring, and have most of the votes/);
+    assert.match(plan.warnings.at(-1) ?? '', /pve2 and pve3 are offline and have most of the votes/);
   });
 });
 

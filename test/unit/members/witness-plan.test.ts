@@ -50,7 +50,7 @@ describe('a cluster gets a witness', () => {
   test('unless it has that one already', () => {
     const text = withDevice(conf(2), 'w');
     assert.deepEqual(withWitness(status(2), text, { host: 'w', force: false }), { ok: true, value: null });
-    assert.match(refusal(2, 'other', [], text), /has a witness already, w: remove it first/);
+    assert.match(refusal(2, 'other', [], text), /already has a QDevice, w: remove it first/);
   });
 
   test('outside of the cluster only', () => {
@@ -59,12 +59,12 @@ describe('a cluster gets a witness', () => {
   });
 
   test('when all nodes are there to be told', () => {
-    assert.match(refusal(2, 'w', [2]), /pve2 is not in the ring and could not be told of the witness/);
+    assert.match(refusal(2, 'w', [2]), /pve2 is offline and cannot be configured for the QDevice/);
   });
 
   test('when it helps, or when that is insisted on', () => {
-    assert.match(refusal(1, 'w'), /a single node needs no witness/);
-    assert.match(refusal(3, 'w'), /3 nodes need no witness: more than half of them decide without one/);
+    assert.match(refusal(1, 'w'), /a single node does not need a QDevice/);
+    assert.match(refusal(3, 'w'), /3 nodes do not need a QDevice: they can form a majority without one/);
     assert.ok(withWitness(status(3), conf(3), { host: 'w', force: true }).ok);
   });
 });

@@ -42,6 +42,8 @@ const blamed = (history: Parameters<typeof rollbackCause>[0], draft: string): (s
 
 test('a broken ring makes the port a suspect, in the words of our agent and of the rollback timer', () => {
   for (const reason of [
+    'not all nodes were online in time',
+    'pve2 did not rejoin the cluster within 15 s',
     'the ring was not whole in time',
     'pve2 did not come back into the ring within 15 s',
     'The quorum is lost. The old file is back, and the ring is whole.',

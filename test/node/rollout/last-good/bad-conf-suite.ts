@@ -184,7 +184,7 @@ export function badConfSuite(engine: EngineKind): void {
           for (const node of NODES)
             writeFileSync(join(lab.directory, 'nodes', node, 'etc/corosync/corosync.conf'), text);
         });
-        assert.match(lab.run('pve1', 'pvecm status'), /is in the way: /);
+        assert.match(lab.run('pve1', 'pvecm status'), /cannot be used: /);
       });
     }
 
