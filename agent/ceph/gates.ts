@@ -76,7 +76,7 @@ export const cephIsBack = (shell: RootShell, running?: readonly string[]): Promi
     if (own.length === 0 && (running ?? []).length === 0) return { kind: 'none' };
     const notBack = (names: readonly string[]): CephAnswer => ({
       kind: 'no',
-      reason: `Ceph's ${listed(names)} ${isOrAre(names)} not back.`,
+      reason: `Ceph's ${listed(names)} ${isOrAre(names)} not running again yet.`,
     });
     if (own.length === 0) return notBack(running ?? []);
     const out = readOsdMap(before).osds.flatMap((one) => (one.in === 0 ? `osd.${one.osd}` : []));

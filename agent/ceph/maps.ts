@@ -177,7 +177,7 @@ export function readGroups(output: Output, { osds, pools }: OsdMap): Groups {
       (field) => field.exec(row)?.[1],
     );
     if (state === undefined || epoch === undefined || acting === undefined)
-      throw new NoAnswer('The output of "ceph pg ls" has an unknown form.');
+      throw new NoAnswer('The output of "ceph pg ls" has an unknown format.');
     const members = (acting.match(/\d+/g) ?? []).map(Number).filter((osd) => osd !== NO_OSD);
     return { state, isFresh: members.every((osd) => (upFrom.get(osd) ?? Infinity) <= Number(epoch)) };
   });
@@ -193,7 +193,7 @@ export function readGroups(output: Output, { osds, pools }: OsdMap): Groups {
       bad.length === 0
         ? null
         : `${bad.length} of ${counted(groups.length, 'placement group')} ${bad.length === 1 ? 'is' : 'are'} not clean: ${states.slice(0, 4).join(', ')}${states.length > 4 ? ', …' : '.'}`,
-    outdated: isFresh ? null : "Ceph's manager has no current statistics of all placement groups yet.",
+    outdated: isFresh ? null : 'The Ceph manager does not have current statistics for all placement groups yet.',
   };
 }
 

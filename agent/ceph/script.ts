@@ -107,7 +107,7 @@ export class Output {
   constructor(printed: string) {
     for (const [, name = '', code, text = ''] of printed.matchAll(/\f([^\n\f]+) (\d+)\n([^\f]*)/g))
       this.#sections.set(name, { code: Number(code), text });
-    if (!this.has('daemons') || !this.has('end')) throw new NoAnswer('The answer of the node broke off.');
+    if (!this.has('daemons') || !this.has('end')) throw new NoAnswer('The response from the node was incomplete.');
   }
 
   has(section: string): boolean {
@@ -128,11 +128,10 @@ export class Output {
       section,
       { code: 1, text: '' },
     ];
-    if (code === NOT_FOUND) throw new NoAnswer('The node has daemons of Ceph, and lacks the command "ceph".');
-    if (!LATE.includes(code))
-      throw new NoAnswer(`"ceph ${name}" has failed: ${lastWords(text) || 'it gave no reason'}.`);
+    if (code === NOT_FOUND) throw new NoAnswer('The node has Ceph daemons, but the "ceph" command is missing.');
+    if (!LATE.includes(code)) throw new NoAnswer(`"ceph ${name}" failed: ${lastWords(text) || 'it gave no reason'}.`);
     const cause = OF_MANAGER.includes(name) ? 'no manager may be active' : 'the monitors may have no quorum';
-    throw new NoAnswer(`"ceph ${name}" did not answer in time: ${cause}.`);
+    throw new NoAnswer(`"ceph ${name}" timed out: ${cause}.`);
   }
 
   /** Warnings may stand around the JSON. Reef before 18.2.5 prints a pool's read balance as a bare `inf` (Ceph's tracker, 66215). */
@@ -141,7 +140,7 @@ export class Output {
     try {
       return schema.parse(JSON.parse(text.replace(/(?<=": ?)-?(?:inf|nan)(?=[,}\n])/g, 'null')));
     } catch {
-      throw new NoAnswer(`The output of "ceph ${section}" has an unknown form.`);
+      throw new NoAnswer(`The output of "ceph ${section}" has an unknown format.`);
     }
   }
 }
@@ -161,6 +160,6 @@ export async function orUnknown<Facts>(work: () => Promise<CephAnswer<Facts>>): 
     return await work();
   } catch (error) {
     const words = messageOf(error).replace(/\.?$/, '.');
-    return { kind: 'unknown', reason: error instanceof NoAnswer ? words : `The node could not be asked: ${words}` };
+    return { kind: 'unknown', reason: error instanceof NoAnswer ? words : `The node could not be queried: ${words}` };
   }
 }

@@ -98,7 +98,7 @@ export function formatRejectedConf(conf: RejectedConf | null, hostname: string):
   const at = line === null ? '' : `, line ${line}`;
   return (
     `\n${heading('Configuration')}${hostname} runs version ${runs ?? 'unknown'} of corosync.conf. ` +
-    `Version ${version ?? 'unknown'} is in the way: ${reason}${at} (${formatDate(new Date(sinceMs))})\n` +
+    `Version ${version ?? 'unknown'} cannot be used: ${reason}${at} (${formatDate(new Date(sinceMs))})\n` +
     'Correct it in /etc/pve/corosync.conf with a higher config_version, or in the app. A file that the nodes have refused is kept as corosync.conf.refused.\n'
   );
 }

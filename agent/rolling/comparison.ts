@@ -27,11 +27,11 @@ function haEntry({ ha }: SeenCluster, { id, kind }: Running) {
 function stateWords(item: Running, nodes: readonly string[], seen: SeenCluster): string {
   const { id, kind, name } = item;
   const guest = seen.guests.find(({ vmid }) => `${vmid}` === id);
-  if ((kind === 'guest' ? guest : haEntry(seen, item)) === undefined) return `${name} does not exist any more.`;
+  if ((kind === 'guest' ? guest : haEntry(seen, item)) === undefined) return `${name} no longer exists.`;
   if (kind === 'guest')
     return guest?.state === 'unknown'
-      ? `It is unknown whether ${name} runs on ${guest.node}.`
-      : `${name} does not run on ${guest?.node}.`;
+      ? `It is unknown whether ${name} is running on ${guest.node}.`
+      : `${name} is not running on ${guest?.node}.`;
   return describeStoppedResource(item, nodes);
 }
 

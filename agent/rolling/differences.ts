@@ -50,7 +50,7 @@ export function differences(run: Run, inquiry: Inquiry): Pick<Run, 'ledger' | 'n
     ...moved,
     ...run.nodes.flatMap(({ name, state }) => (state === 'done' && isOffline(seen, name) ? `${name} is offline.` : [])),
     ...ignoredByHa(run, seen).map(({ command, name }) => `HA ignores ${name}. Run "${command.join(' ')}".`),
-    ...(ceph?.ok === false ? [`It is unknown whether all daemons of Ceph run. ${ceph.error}`] : []),
+    ...(ceph?.ok === false ? [`It is unknown whether all Ceph daemons are running. ${ceph.error}`] : []),
   ];
   return {
     ledger: {

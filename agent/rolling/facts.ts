@@ -157,7 +157,7 @@ export type InquiryReply<Kind extends keyof Replies = keyof Replies> = Result<Re
 export const keyOf = (question: Question): string => JSON.stringify(question, Object.keys(question).sort());
 
 export const nodeIn = ({ nodes }: Pick<SeenCluster, 'nodes'>, name: string): Result<SeenNode, string> =>
-  nodes.get(name) ?? err(`${name} is not in the ring.`);
+  nodes.get(name) ?? err(`${name} is offline.`);
 
 export const guestName = ({ kind, name, vmid }: Pick<SeenGuest, 'kind' | 'name' | 'vmid'>): string =>
   `${kind === 'vm' ? 'VM' : 'CT'} ${vmid}${name === null ? '' : ` (${name})`}`;
@@ -186,6 +186,6 @@ export class Inquiry {
   ask<Asked extends Question>(question: Asked): InquiryReply<Asked['kind']> {
     const answer = this.known(question);
     if (answer === undefined) this.#open.set(keyOf(question), question);
-    return answer ?? err('Nobody has asked yet.');
+    return answer ?? err('Not checked yet.');
   }
 }

@@ -35,7 +35,8 @@ export function planGates(inquiry: Inquiry, node: string, isUpdate: boolean): Pl
     !isAgainst(one) || one.ends === 'itself' || one.isOfRefresh === true || (isUpdate && one.isMendedByUpdate === true);
   const against = found.filter((one) => !passes(one));
   const noteOf = ({ ends, isMendedByUpdate, isOfRefresh, message }: GateFinding): string => {
-    if (isOfRefresh === true) return `${message} The run asks you if its own refresh finds that again.`;
+    if (isOfRefresh === true)
+      return `${message} The run asks for confirmation if this persists after it refreshes the package lists.`;
     if (isMendedByUpdate === true) return `${message} The update finishes that first.`;
     return ends === 'itself' ? `The run waits: ${message}` : message;
   };

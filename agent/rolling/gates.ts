@@ -20,13 +20,13 @@ export function faultsIn({ cluster, ha, nodes }: SeenCluster): Fault[] {
   const storages = [...nodes].flatMap(([name, own]) =>
     (own.ok ? own.value.storagesDown : []).map((id) => ({
       key: `storage ${id} ${name}`,
-      text: `The storage ${id} does not work on ${name}.`,
+      text: `The storage ${id} is not available on ${name}.`,
     })),
   );
   const resources = (ha?.ok === true ? ha.value.resources : [])
     .filter(({ state }) => state === 'failed' || state === 'blocked')
     .map(({ id }) => ({ key: `resource ${id}`, text: `${id} has failed in HA.` }));
-  const witness = cluster.witnessAway ? [{ key: 'witness', text: 'The witness does not vote.' }] : [];
+  const witness = cluster.witnessAway ? [{ key: 'witness', text: 'The QDevice is not voting.' }] : [];
   return [...links, ...storages, ...resources, ...witness];
 }
 
@@ -43,12 +43,12 @@ export const faultsOfCheckup = ({ findings }: Replies['checkup']): Fault[] =>
 /** The node is in the ring, answers, has ended its boot, and HA counts on it. */
 export function whyAbsent(seen: SeenCluster, name: string): string | null {
   const state = seen.cluster.nodes.find((one) => one.name === name)?.state ?? 'away';
-  if (state === 'away') return `${name} is not in the ring.`;
+  if (state === 'away') return `${name} is offline.`;
   const own = nodeIn(seen, name);
   if (!own.ok) return own.error;
-  if (own.value.isRebooting) return `${name} has the order to reboot, and has not gone down yet.`;
+  if (own.value.isRebooting) return `${name} was told to reboot, but has not gone down yet.`;
   if (state === 'behind') return `/etc/pve is not up to date on ${name}.`;
-  if (own.value.isStarting) return `${name} has yet to start its guests.`;
+  if (own.value.isStarting) return `${name} has not started its guests yet.`;
   if (seen.ha?.ok === false) return seen.ha.error;
   const inHa = haStateOf(seen, name) ?? 'online';
   return inHa === 'online' || inHa === 'standby' ? null : `HA lists ${name} as ${inHa}.`;
@@ -61,7 +61,7 @@ export function clusterObstacles(seen: SeenCluster): string[] {
   return [
     ...cluster.underWay,
     ...new Set(cluster.nodes.flatMap(({ name }) => whyAbsent(seen, name) ?? [])),
-    ...(isPaused ? ['HA is in maintenance mode, so it would move nothing.'] : []),
+    ...(isPaused ? ['HA is in maintenance mode, so it would not move any resources.'] : []),
   ];
 }
 

@@ -18,7 +18,7 @@ export function waitForRest(moment: TurnFacts): Step | null {
   const own = nodeIn(seen, turn.node);
   const guests = seen.guests.filter(({ node }) => node === turn.node);
   const unknown = guests.find(({ state }) => state === 'unknown');
-  if (unknown !== undefined) return waitForGate(moment, `It is unknown whether ${guestName(unknown)} runs.`);
+  if (unknown !== undefined) return waitForGate(moment, `It is unknown whether ${guestName(unknown)} is running.`);
   // A gate of may-stop tells of a stale lock.
   const busy = guests.find((guest) => guest.busyWith !== null && whyLockIsStale(moment, guest) === null);
   if (busy !== undefined) return waitForGuest(moment, busy);
@@ -38,7 +38,7 @@ export function placeAnew(moment: TurnFacts): Step | Placement[] {
     return [...turn.guests.filter(({ vmid }) => !guests.some((one) => one.vmid === vmid)), ...guests];
   const reasons = open.map(({ isInterrupted, name, reason }) =>
     isInterrupted === true
-      ? `The turn of ${turn.node} would interrupt ${name}. ${reason}`
+      ? `Draining ${turn.node} would interrupt ${name}. ${reason}`
       : `${name} cannot leave ${turn.node}. ${reason}`,
   );
   return pause(moment, reasons.join(' '), {
@@ -101,7 +101,7 @@ function waitForEmpty(moment: TurnFacts): Step | null {
     ...resources.flatMap(({ id, nodes, vmid }) => (vmid === null && nodes.includes(turn.node) ? id : [])),
   ];
   if (left.length === 0) return null;
-  return waitForGate(moment, `HA has not taken ${listed(left)} off ${turn.node}.`, {
+  return waitForGate(moment, `HA has not moved ${listed(left)} off ${turn.node}.`, {
     topic: 'empty',
     progress: -left.length,
   });

@@ -24,11 +24,11 @@ export interface RebootingNode {
 export async function lastCheck(wantedBoot: string, node: RebootingNode): Promise<Result<boolean, string>> {
   if ((await node.boot()) !== wantedBoot || node.isRebooting()) return ok(false);
   const [guest] = await node.guests();
-  if (guest !== undefined) return err(`guest ${guest} has come to ${node.name} at this moment`);
+  if (guest !== undefined) return err(`guest ${guest} has just arrived on ${node.name}`);
   const [installer] = await node.installers();
-  if (installer !== undefined) return err(`${installer} has begun to install packages at this moment`);
+  if (installer !== undefined) return err(`${installer} has just started installing packages`);
   const ring = node.ring();
   if (ring === null || ring.members.length < 2 || ring.members.some(({ state }) => state !== 'member'))
-    return err('a node has left the ring at this moment');
-  return ring.quorum.quorate ? ok(true) : err('the cluster has lost its quorum at this moment');
+    return err('a node has just gone offline');
+  return ring.quorum.quorate ? ok(true) : err('the cluster has just lost quorum');
 }

@@ -56,7 +56,9 @@ function momentOf(stored: Run, seen: SeenCluster, times: Times): TurnFacts | nul
 /** Watches the run during the leader's own action, which has this title. Only a pause is meant to be stored. */
 export function stepBeside(run: Run, title: string, seen: SeenCluster, times: Times): Step | null {
   const moment = momentOf(run, seen, times);
-  return moment && (watchNodes(moment) ?? waitForWork(moment, `"${title}" has not ended.`, actingIn(seen)?.progress));
+  return (
+    moment && (watchNodes(moment) ?? waitForWork(moment, `"${title}" has not finished.`, actingIn(seen)?.progress))
+  );
 }
 
 export function showsCrash(run: Run, seen: SeenCluster, times: Times): boolean {
@@ -83,7 +85,8 @@ function decide(run: Run, inquiry: Inquiry, times: Times): Step {
   const crash = watchNodes(moment);
   if (crash !== null) return crash;
   const acting = run.abort?.givenUp ? undefined : actingIn(seen);
-  if (acting !== undefined) return waitForWork(moment, `${acting.name} still works on the last step.`, acting.progress);
+  if (acting !== undefined)
+    return waitForWork(moment, `${acting.name} is still working on the previous step.`, acting.progress);
   if (isLeaving(moment) && turn.phase !== 'home' && turn.phase !== 'settle') return leave(moment);
   return PHASES[turn.phase](moment);
 }
@@ -123,7 +126,7 @@ function endTurn({ nowMs, run, turn }: TurnFacts): Step {
 function waitForCluster(moment: TurnFacts): Step | null {
   const { seen, turn } = moment;
   if (!seen.cluster.nodes.some(({ name }) => name === turn.node))
-    return pause(moment, `${turn.node} is no node of the cluster any more.`);
+    return pause(moment, `${turn.node} is no longer a cluster member.`);
   const start = turn.phase === 'check' ? null : startServices(moment);
   if (start !== null) return start;
   const obstacle = clusterObstacles(seen)[0] ?? stopFindings(seen, turn.node).against[0]?.message;
@@ -146,10 +149,10 @@ function beginToEmpty(moment: TurnFacts, change: Partial<Turn>): Step {
 
 /** An update is alive while it prints lines. */
 const waitForUpdate = (moment: TurnFacts, lines = 0): Step =>
-  waitForGate(moment, `${moment.turn.node} installs its updates.`, { progress: lines });
+  waitForGate(moment, `${moment.turn.node} is installing updates.`, { progress: lines });
 
 const updateFailure = (node: string, reason: string | null): string =>
-  `The update of ${node} has failed. ${reason ?? ''}`.trim();
+  `The update of ${node} failed. ${reason ?? ''}`.trim();
 
 const refresh = (moment: TurnFacts): Step =>
   act(moment, { kind: 'refresh', node: moment.turn.node }, `Refresh the package lists of ${moment.turn.node}`, {
@@ -220,7 +223,9 @@ const PHASES: Readonly<Record<Turn['phase'], (moment: TurnFacts) => Step>> = {
     if (gate !== null) return gate;
     const ready = { ...moment, turn: { ...turn, staysOff: staysOffOn(moment), isOrdered: true } };
     if (rebootByHand === null) return act(ready, { kind: 'reboot', node, boot }, `Reboot ${node}`);
-    return pause(ready, `${node} is empty. Reboot it yourself, and then resume: ${rebootByHand}.`, { kind: 'planned' });
+    return pause(ready, `${node} is drained. Reboot it yourself, and then resume: ${rebootByHand}.`, {
+      kind: 'planned',
+    });
   },
 
   return: (moment) => {
@@ -247,7 +252,7 @@ const PHASES: Readonly<Record<Turn['phase'], (moment: TurnFacts) => Step>> = {
     const checkup = inquiry.ask({ kind: 'checkup', node: turn.node });
     if (!checkup.ok) return waitForGate(moment, checkup.error);
     const [silent] = checkup.value.silent;
-    if (silent !== undefined) return waitForGate(moment, `The check-up gets no answer from ${silent.name}.`);
+    if (silent !== undefined) return waitForGate(moment, `The health check got no response from ${silent.name}.`);
     return waitForFaults(moment, faultsOfCheckup(checkup.value), { patienceS: CHECKUP_PATIENCE_S }) ?? endTurn(moment);
   },
 };
@@ -273,8 +278,8 @@ function toReboot(moment: TurnFacts): Step {
     isOrdered: isPersons,
   } as const;
   if (!isPersons) return goOn(moment, next);
-  const work = turn.updateByHand === null ? 'Do your work on it' : 'Update it yourself';
-  return pause({ ...moment, turn: next }, `${turn.node} is empty. ${work}, and then resume.`, { kind: 'planned' });
+  const work = turn.updateByHand === null ? 'Perform your maintenance' : 'Update it yourself';
+  return pause({ ...moment, turn: next }, `${turn.node} is drained. ${work}, and then resume.`, { kind: 'planned' });
 }
 
 /** The run is aborted, or skips the node. An update that runs is never interrupted. */

@@ -130,7 +130,7 @@ function questionOn(guest: SeenGuest, { copyDisks, migrate }: Choices): GuestQue
   const { node, ownStorages, unchecked = [], vmid } = guest;
   const disks = ownStorages.length === 0 ? [] : [`Its disks are on ${listed(ownStorages)}, which only ${node} has.`];
   if (unchecked.length > 0) {
-    const lines = `Its file has ${listed(unchecked)}, and the plan cannot tell whether that works on another node.`;
+    const lines = `Its configuration has ${listed(unchecked)}, and the plan cannot tell whether that works on another node.`;
     return {
       choice: 'migrate',
       reason: [lines, ...disks].join(' '),

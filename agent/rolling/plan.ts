@@ -61,7 +61,7 @@ export function planRun(inquiry: Inquiry, request: RollingRequest): RollingPlan 
   const turns = order.map((name, index) => planNode(inquiry, request, name, order.slice(0, index)));
   const checkup = inquiry.ask({ kind: 'checkup', node: anyNode });
   const unexamined = checkup.ok
-    ? checkup.value.silent.map(({ name, reason }) => `The check-up gets no answer from ${name}: ${reason}`)
+    ? checkup.value.silent.map(({ name, reason }) => `The health check got no response from ${name}: ${reason}`)
     : [checkup.error];
   const objections = turns.flatMap((turn) => turn.objections);
   const open = objections.flatMap(({ key, text }) => (request.accepts?.includes(key) === true ? [] : text));
@@ -81,11 +81,11 @@ export function planRun(inquiry: Inquiry, request: RollingRequest): RollingPlan 
 const absenceRemedy = ({ cluster }: SeenCluster): string[] =>
   cluster.nodes.some(({ state }) => state === 'away')
     ? [
-        'A run takes a node down only while all others work, also the skipped ones. Start each absent node, or remove it from the cluster.',
+        'A run takes a node down only while all others are online, including skipped ones. Start each offline node, or remove it from the cluster.',
       ]
     : [];
 
-const FRAGILE = 'While a node is away, no other node may fail.';
+const FRAGILE = 'While a node is down, no other node may fail.';
 
 /** This note holds for the whole run, so it stands at its first node only. */
 function withOneFragileNote(nodes: readonly PlannedNode[]): PlannedNode[] {
@@ -118,10 +118,10 @@ function unknownChoices({ guests, ha }: SeenCluster, { copyDisks, migrate = [], 
   const numbers = [ALL, ...guests.map(({ vmid }) => String(vmid))];
   const services = (ha?.ok === true ? ha.value.resources : []).map(({ id }) => id);
   return [
-    ...[...copyDisks, ...migrate].filter((id) => !numbers.includes(id)).map((id) => `No guest has the number ${id}.`),
+    ...[...copyDisks, ...migrate].filter((id) => !numbers.includes(id)).map((id) => `No guest has the VMID ${id}.`),
     ...shutDown
       .filter((id) => !numbers.includes(id) && !services.includes(id))
-      .map((id) => `${id} is neither the number of a guest nor a service of HA.`),
+      .map((id) => `${id} is neither a VMID nor an HA service.`),
     ...copyDisks
       .filter((id) => id !== ALL && shutDown.includes(id))
       .map((id) => `Guest ${id} can be copied or shut down, not both.`),
@@ -145,7 +145,7 @@ function planNode(inquiry: Inquiry, request: RollingRequest, name: string, earli
     ...gates.notes,
   ];
   const obstacles = stop.against.map(({ id, message }) =>
-    id === 'quorum' ? `${message} Add a witness or a node, or skip ${name}.` : message,
+    id === 'quorum' ? `${message} Add a QDevice or a node, or skip ${name}.` : message,
   );
   obstacles.push(...gates.obstacles);
   const { guests, haSteps, services, stuck, unknown } = placesOn(inquiry, name, request, [], earlier);
@@ -153,25 +153,26 @@ function planNode(inquiry: Inquiry, request: RollingRequest, name: string, earli
   // The way home needs the same disks, discs and bridges as a start.
   for (const guest of guests.filter(({ way }) => way === 'live')) {
     const start = inquiry.ask({ kind: 'start', node: name, vmid: guest.vmid });
-    if (!start.ok) notes.push(`${guest.name} may be unable to come home: ${sentence(start.error)}`);
+    if (!start.ok) notes.push(`${guest.name} may be unable to migrate back: ${sentence(start.error)}`);
   }
   for (const guest of seen.guests.filter(({ node, state }) => node === name && state === 'unknown'))
-    obstacles.push(`It is unknown whether ${guestName(guest)} runs on ${name}.`);
+    obstacles.push(`It is unknown whether ${guestName(guest)} is running on ${name}.`);
 
   const software = request.kind === 'update' ? inquiry.ask({ kind: 'software', node: name }) : null;
   if (software?.ok === false) obstacles.push(software.error);
   if (software?.ok === true) {
     const { byHand, refusal, waiting } = software.value;
     if (refusal !== null) obstacles.push(`${name} cannot be updated. ${refusal}`);
-    if (byHand !== null) notes.push(`The run pauses when ${name} is empty, and you update it. ${byHand}`);
+    if (byHand !== null) notes.push(`The run pauses when ${name} is drained, so that you can update it. ${byHand}`);
     else if (waiting !== null) notes.push(`Its package lists have ${counted(waiting, 'update')} so far.`);
   }
   if (request.holds) notes.push(`The run pauses before the reboot of ${name}.`);
   if (own.ok && own.value.rebootByHand !== null)
-    notes.push(`The run pauses when ${name} is empty, and you reboot it: ${own.value.rebootByHand}.`);
+    notes.push(`The run pauses when ${name} is drained, so that you can reboot it: ${own.value.rebootByHand}.`);
   if (own.ok && own.value.autostart !== undefined)
-    notes.push(`A service of the cluster is not enabled on ${name}, so the run starts it after the reboot.`);
+    notes.push(`A cluster service is not enabled on ${name}, so the run starts it after the reboot.`);
   const after = own.ok && own.value.keepsGuestsOff ? 'stays off' : 'starts with its node, and is shut down again';
-  for (const guest of wouldStartOn(seen, name)) notes.push(`${guestName(guest)} is off and has onboot. It ${after}.`);
+  for (const guest of wouldStartOn(seen, name))
+    notes.push(`${guestName(guest)} is off and has onboot set. It ${after}.`);
   return { node: { name, guests, services, haSteps, notes }, stuck, obstacles, objections: gates.objections };
 }

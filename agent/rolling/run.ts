@@ -142,7 +142,7 @@ export interface Resumption extends Choices {
   readonly skipsNode: boolean;
 }
 
-const ENDED = 'no rolling update or reboot is under way';
+const ENDED = 'no rolling update or reboot is in progress';
 
 const withoutBoots = (run: Run): Run => (run.ledger ? { ...run, ledger: { ...run.ledger, boots: {} } } : run);
 
@@ -154,7 +154,7 @@ export function resumed(run: Run | null, asked: Resumption): Result<Run, string>
   const lists = { 'copy-disks': copyDisks, migrate, 'shut-down': shutDown, leave };
   for (const choice of ['copy-disks', 'migrate', 'shut-down', 'leave'] as const) {
     if (lists[choice].length > 0 && !choicesOf(pause).includes(choice))
-      return err(`this pause has no choice ${choice}`);
+      return err(`the choice ${choice} is not available for this pause`);
     const other = lists[choice].find((id) => id !== ALL && !idsOf(pause, choice).includes(id));
     if (other !== undefined) return err(`this pause is about ${listed(idsOf(pause, choice))}, not about ${other}`);
   }

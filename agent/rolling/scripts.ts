@@ -43,7 +43,7 @@ export async function askByShell(
   const { node } = question;
   switch (question.kind) {
     case 'work': {
-      if (!shells.nodes.includes(node)) return err(`${node} is not in the ring.`);
+      if (!shells.nodes.includes(node)) return err(`${node} is offline.`);
       const { before = 'stop' } = question;
       const limitMs = before === 'stop' ? CEPH_SCRIPT_MS : PACKAGES_MS;
       const asked = shells.nodes.map((name) => ({
@@ -120,7 +120,7 @@ export async function actByShell(
 
 /** Any node with Ceph can do it, also for a node that is dead. Resolves to the reason of a failure. */
 async function unsetNoout(shells: Shells, node: string, run: string): Promise<string | null> {
-  let why = 'No node in the ring has a daemon of Ceph.';
+  let why = 'No online node has a Ceph daemon.';
   for (const name of shells.nodes) {
     const answer = await takeBackNoout(cephShell(shells, name), { run, node });
     if (answer.kind === 'yes') return null;

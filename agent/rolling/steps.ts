@@ -87,7 +87,7 @@ const waiting = (run: Run, reason: string, wait: Wait): Step => ({
 /** A reason may hold a count, a time or an id that changes while nothing gets better. */
 const topicOf = (reason: string): string => reason.replace(/\S*\d\S*/g, '');
 
-const NO_PROGRESS = 'The run sees no progress.';
+const NO_PROGRESS = 'The run is not making progress.';
 
 type WaitDetails = PauseDetails & Partial<Wait> & { readonly patienceS?: number };
 
@@ -139,7 +139,7 @@ export function act(moment: TurnFacts, action: Action, title: string, done: Part
   const tries = triesOf(moment.turn, action) + 1;
   const turn = { ...moment.turn, tries: { ...moment.turn.tries, [actionKey(action)]: tries } };
   if (tries > MAX_TRIES)
-    return pause(moment, `"${title}" has had no effect ${MAX_TRIES} times.`, choicesAfter(turn, action));
+    return pause(moment, `"${title}" had no effect after ${MAX_TRIES} attempts.`, choicesAfter(turn, action));
   const begun = changed(moment.run, { turn, doing: title, waitsFor: null });
   return { kind: 'act', action, run: begun, after: changed(begun, { turn: { ...turn, ...done } }) };
 }
@@ -155,7 +155,7 @@ function choicesAfter({ phase }: Turn, action: Action): PauseDetails {
 export function afterFailure(run: Run, action: Action, message: string): Run {
   const { abort, doing, notes, turn } = run;
   if (turn === null || doing === null) return run;
-  const reason = `"${doing}" has failed: ${sentence(message)}`;
+  const reason = `"${doing}" failed: ${sentence(message)}`;
   if (abort?.givenUp)
     return changed(run, {
       abort: { ...abort, givenUp: [...abort.givenUp, actionKey(action)] },

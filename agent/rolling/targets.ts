@@ -55,7 +55,7 @@ function whyNoTarget({ inquiry, node }: Search, guest: SeenGuest, target: string
   const here = nodeIn(inquiry.seen, node);
   const there = nodeIn(inquiry.seen, target);
   if (guest.needsSameProcessor && here.ok && there.ok && here.value.processor !== there.value.processor)
-    return `It uses the processor of its node as it is, and ${target} has another one.`;
+    return `It uses the host CPU type, and ${target} has a different CPU.`;
   const checked = inquiry.known({ kind: 'migration', node, vmid: guest.vmid, target });
   return checked?.ok === false ? sentence(checked.error) : null;
 }
@@ -69,7 +69,7 @@ function leftToHa(search: Search, guests: readonly SeenGuest[], free: FreeMemory
     const habit = nodes.length === 1 ? `HA would move it to ${nodes[0]}.` : `HA may choose any of ${listed(nodes)}.`;
     const able = partners.filter((guest) => {
       const reasons = nodes.flatMap((node) =>
-        free.has(node) ? (whyNoTarget(search, guest, node) ?? []) : `${node} takes no guests now.`,
+        free.has(node) ? (whyNoTarget(search, guest, node) ?? []) : `${node} is not accepting guests now.`,
       );
       const why = whyNotByHa(guest, nodes) ?? (reasons.length > 0 ? [...new Set(reasons), habit].join(' ') : null);
       if (why !== null) targets.set(guest.vmid, err(why));
@@ -80,7 +80,10 @@ function leftToHa(search: Search, guests: readonly SeenGuest[], free: FreeMemory
     for (const guest of able) {
       const others = able.filter((one) => one !== guest).map(guestName);
       const them = others.length === 0 ? 'it' : `it and ${listed(others)}, which HA keeps together`;
-      targets.set(guest.vmid, full === undefined ? ok(nodes) : err(`${full} lacks the memory for ${them}. ${habit}`));
+      targets.set(
+        guest.vmid,
+        full === undefined ? ok(nodes) : err(`${full} does not have enough memory for ${them}. ${habit}`),
+      );
     }
     for (const node of full === undefined && able.length > 0 ? nodes : [])
       free.set(node, (free.get(node) ?? 0) - memory);
@@ -89,7 +92,7 @@ function leftToHa(search: Search, guests: readonly SeenGuest[], free: FreeMemory
 }
 
 function whyNotByHa({ ownStorages }: SeenGuest, nodes: readonly string[]): string | null {
-  if (nodes.length === 0) return 'The rules of HA allow it on no other node.';
+  if (nodes.length === 0) return 'The HA rules do not allow it on any other node.';
   return ownStorages.length > 0 ? `HA decides its node, and its disks are on ${listed(ownStorages)}.` : null;
 }
 
@@ -98,7 +101,7 @@ function whyNoSpace({ copiedBytes = {} }: SeenGuest, node: string, space: FreeSp
   const gib = (bytes: number): string => `${Number((bytes / 2 ** 30).toFixed(1))} GiB`;
   for (const [storage, bytes] of Object.entries(copiedBytes)) {
     const left = space.get(node)?.get(storage) ?? Infinity;
-    if (left < bytes) return `Its disks on ${storage} have ${gib(bytes)}, and ${node} has ${gib(left)} left there.`;
+    if (left < bytes) return `Its disks on ${storage} need ${gib(bytes)}, but ${node} has ${gib(left)} free there.`;
   }
   return null;
 }
@@ -135,8 +138,8 @@ function chosen(search: Search, guests: readonly SeenGuest[], free: FreeMemory, 
     );
   put(guests, nodes);
   for (const guest of guests.filter(({ vmid }) => !targets.has(vmid))) {
-    const reasons = nodes.map((node) => whyNot(guest, node) ?? `${node} lacks the memory for it.`);
-    targets.set(guest.vmid, err([...new Set(reasons)].join(' ') || 'No other node takes guests now.'));
+    const reasons = nodes.map((node) => whyNot(guest, node) ?? `${node} does not have enough memory for it.`);
+    targets.set(guest.vmid, err([...new Set(reasons)].join(' ') || 'No other node is accepting guests now.'));
   }
   return targets;
 }

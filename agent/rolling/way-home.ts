@@ -20,7 +20,7 @@ export function startServices(moment: TurnFacts): Step | null {
   const { node } = moment.turn;
   const own = nodeIn(moment.seen, node);
   return own.ok && own.value.autostart === 'not-started' && !own.value.isRebooting
-    ? act(moment, { kind: 'start-services', node }, `Start the services of the cluster on ${node}`)
+    ? act(moment, { kind: 'start-services', node }, `Start the cluster services on ${node}`)
     : null;
 }
 
@@ -47,7 +47,7 @@ function giveBackToHa(moment: TurnFacts): Step | null {
   );
   const node = seen.cluster.nodes.find(({ name, state }) => state === 'works' && nodeIn(seen, name).ok)?.name;
   if (guest === undefined || node === undefined) return null;
-  return act(moment, { kind: 'mend', node, command: guest.command }, `Give ${guest.name} back to HA`);
+  return act(moment, { kind: 'mend', node, command: guest.command }, `Return ${guest.name} to HA`);
 }
 
 /** The run has stopped it, also if it only moved a container, and nobody has accepted that it stays off. */
@@ -83,11 +83,11 @@ function bringHome(moment: TurnFacts, place: Placement): Step {
   if (state === 'unknown') {
     const isDead = seen.cluster.nodes.some((one) => one.name === node && one.state === 'away');
     if (isDead && run.abort !== null) return done();
-    return waitForGate(moment, `It is unknown whether ${name} runs on ${node}.`, about);
+    return waitForGate(moment, `It is unknown whether ${name} is running on ${node}.`, about);
   }
   // Its node has crashed, and starts it again. A migration now would bring it home switched off.
   const host = nodeIn(seen, node);
-  if (host.ok && host.value.isStarting) return waitForGate(moment, `${node} has yet to start its guests.`, about);
+  if (host.ok && host.value.isStarting) return waitForGate(moment, `${node} has not started its guests yet.`, about);
   const isToBeStarted = state === 'off' && isToStart(moment, place);
   const haWork = whyHaIsBusy(seen);
   if (node === home && !isToBeStarted && haWork === null) return waitForUp(moment, place, guest) ?? done();
@@ -107,7 +107,7 @@ function bringHome(moment: TurnFacts, place: Placement): Step {
   const own = nodeIn(seen, home);
   // A node may have promised its guests more memory than it has, so the part in use counts.
   if (state === 'running' && own.ok && own.value.freeMemory < (memoryUsed ?? memory))
-    return waitForGate(moment, `${home} lacks the memory for ${name}.`, { ...about, patienceS: 60 });
+    return waitForGate(moment, `${home} does not have enough memory for ${name}.`, { ...about, patienceS: 60 });
   return act(moment, { kind: 'migrate', node, vmid, target: home }, `Migrate ${name} back to ${home}`);
 }
 
@@ -133,7 +133,7 @@ function hindranceIn({ seen }: TurnFacts, step: Exclude<Step, { kind: 'ask' }>):
   const { node } = step.action;
   const own = nodeIn(seen, node);
   const isBusy = own.ok && own.value.isActing && !isByShell(step.action);
-  return isBusy ? `"${step.run.doing}" was left out, because ${node} still works on an earlier step.` : null;
+  return isBusy ? `"${step.run.doing}" was skipped, because ${node} is still working on an earlier step.` : null;
 }
 
 export function restore(moment: TurnFacts): Step {
@@ -152,13 +152,13 @@ export function restore(moment: TurnFacts): Step {
     () => (absence === null ? stopSelfStarted(moment) : null),
     () =>
       isMember && !turn.wasStandby && (isInForce || isNoted)
-        ? act(moment, { kind: 'standby', node, isOn: false }, `End the standby of ${node}`)
+        ? act(moment, { kind: 'standby', node, isOn: false }, `Take ${node} out of standby`)
         : null,
     () => giveBackToHa(moment),
     ...(absence === null ? homeOrder(moment) : []).map((place) => () => bringHome(moment, place)),
   ];
   const givenUp = run.abort?.givenUp ?? null;
-  const notes = absence === null ? [] : [`The run has not waited for ${node}. ${absence}`];
+  const notes = absence === null ? [] : [`The run did not wait for ${node}. ${absence}`];
   for (const part of parts) {
     const step = part();
     if (step === null || step.kind === 'ask') continue;

@@ -8,18 +8,19 @@ import { choicesOf, idsOf, type Choice, type Run, type Turn } from './run.ts';
 
 export function titleOf({ kind, nodes }: { kind: Run['kind']; nodes: readonly { readonly name: string }[] }): string {
   const names = listed(nodes.map(({ name }) => name));
-  return `${kind === 'update' ? 'Update and reboot' : 'Reboot'} ${names}${nodes.length > 1 ? ', one after the other' : ''}`;
+  return `${kind === 'update' ? 'Update and reboot' : 'Reboot'} ${names}${nodes.length > 1 ? ', one at a time' : ''}`;
 }
 
 function placeWords({ byHa, copiesDisks, name, orTargets = [], target, way }: Placement): string {
   if (way === 'shut-down') return `${name} is shut down, and started again afterwards.`;
   const how = `${way === 'live' ? 'live' : 'with a restart'}${copiesDisks ? ', with a copy of its disks,' : ''}`;
-  return `${byHa ? `HA moves ${name}` : `${name} migrates`} ${how} to ${[target, ...orTargets].join(' or ')}, and it comes home the same way.`;
+  return `${byHa ? `HA moves ${name}` : `${name} migrates`} ${how} to ${[target, ...orTargets].join(' or ')}, and it moves back the same way.`;
 }
 
 export const turnWords = ({ guests, haSteps, notes, services }: PlannedNode): string[] => [
   ...guests.map(placeWords),
-  ...(haSteps ?? services.map(({ id, to }) => (to === null ? `${id} stops meanwhile.` : `HA moves ${id} to ${to}.`))),
+  ...(haSteps ??
+    services.map(({ id, to }) => (to === null ? `${id} is stopped in the meantime.` : `HA moves ${id} to ${to}.`))),
   ...notes,
 ];
 
@@ -35,33 +36,33 @@ export function planText(plan: RollingPlan): string {
   const stuckLines = stuck.flatMap(({ choices, chosen, id, isInterrupted, name, node, reason }) => {
     const flag = (choice: string): string => (choice === 'skip-node' ? `--skip ${node}` : `--${choice} ${id}`);
     const decision = chosen === null ? `Choose: ${choices.map(flag).join(', or ')}` : `Chosen: ${flag(chosen)}`;
-    return [`  ${name} ${isInterrupted === true ? 'in the turn of' : 'on'} ${node}: ${reason}`, `    ${decision}`];
+    return [`  ${name} ${isInterrupted === true ? 'while draining' : 'on'} ${node}: ${reason}`, `    ${decision}`];
   });
   const { objections = [] } = plan;
   const isObjection = (line: string): boolean => objections.some(({ text }) => text === line);
   const objectionLines = objections.flatMap(({ key, text }) => [
     `  ${text}`,
-    `    ${obstacles.includes(text) ? 'Repair it, or choose' : 'Chosen'}: --accept ${key}`,
+    `    ${obstacles.includes(text) ? 'Fix it, or choose' : 'Chosen'}: --accept ${key}`,
   ]);
   const indented = (lines: readonly string[]): string[] => [...new Set(lines)].map((line) => `  ${line}`);
   return [
-    ...section('These cannot simply move:', stuckLines),
-    ...section('These need your consent:', objectionLines),
-    ...section('The run cannot begin:', indented(obstacles.filter((line) => !isObjection(line)))),
+    ...section('These cannot be migrated automatically:', stuckLines),
+    ...section('These need your confirmation:', objectionLines),
+    ...section('The run cannot start:', indented(obstacles.filter((line) => !isObjection(line)))),
     ...section(`${titleOf(plan)}:`, nodes.flatMap(nodeLines)),
     ...(skipped.length === 0 ? [] : [`Skipped: ${listed(skipped)}.`, '']),
-    ...section('The run does not stop for these faults, which exist already:', indented(known.map(({ text }) => text))),
+    ...section('The run ignores these existing problems:', indented(known.map(({ text }) => text))),
   ].join('\n');
 }
 
 const PHASES: Readonly<Record<Turn['phase'], string>> = {
   check: 'is being checked',
-  empty: 'is being emptied',
+  empty: 'is being drained',
   update: 'is being updated',
-  reboot: 'reboots',
-  return: 'comes back',
+  reboot: 'is rebooting',
+  return: 'is rejoining',
   home: 'gets its guests back',
-  settle: 'has its check-up',
+  settle: 'is running its health check',
 };
 
 /** Says what the run does now, or how it has ended. */
@@ -73,13 +74,13 @@ export function stateWords({ abort, doing, outcome, pause, turn, waitsFor }: Run
   if (doing !== null) return `${aborting}${doing} ...`;
   if (abort !== null)
     return `${aborting}${turn === null ? 'Checking the nodes for the result' : `Checking what to restore on ${turn.node}`} ...`;
-  return turn === null ? 'The run goes on.' : `${turn.node} ${PHASES[turn.phase]}.`;
+  return turn === null ? 'The run continues.' : `${turn.node} ${PHASES[turn.phase]}.`;
 }
 
 /** The news that a run has paused or ended, for somebody who does not look at it. */
 export function restWords({ kind, notes, outcome, pause }: Run): string {
   if (outcome === null) return `The rolling ${kind} is paused. ${pause?.reason ?? ''}`;
-  return `The rolling ${kind} ${outcome.kind === 'done' ? 'is done' : 'was aborted'}.${notes.length === 0 ? '' : ' Not all is as it was.'}`;
+  return `The rolling ${kind} ${outcome.kind === 'done' ? 'is done' : 'was aborted'}.${notes.length === 0 ? '' : ' Not everything was restored.'}`;
 }
 
 function choiceLines({ abort, pause, turn }: Run): string[] {
@@ -88,12 +89,17 @@ function choiceLines({ abort, pause, turn }: Run): string[] {
   const choices: Readonly<Record<Choice, readonly [string, string]>> = {
     resume: ['resume', pause.kind === 'planned' ? 'go on' : 'try again'],
     'copy-disks': [`resume --copy-disks ${ids}`, 'migrate with the disks'],
-    migrate: [`resume --migrate ${idsOf(pause, 'migrate').join(',')}`, 'migrate all the same'],
+    migrate: [`resume --migrate ${idsOf(pause, 'migrate').join(',')}`, 'migrate anyway'],
     'shut-down': [`resume --shut-down ${ids}`, `keep ${ids} off until ${turn?.node} is back, and start it then`],
     leave: [`resume --leave ${ids}`, 'leave the guest as it is'],
-    accept: ['resume --accept', 'accept this, and go on'],
-    'skip-node': ['resume --skip', `bring the guests of ${turn?.node} home, and take the next node`],
-    abort: ['abort', abort === null ? 'bring the guests home, and end' : 'end without what cannot be done'],
+    accept: ['resume --accept', 'accept this and continue'],
+    'skip-node': ['resume --skip', `migrate the guests of ${turn?.node} back, and continue with the next node`],
+    abort: [
+      'abort',
+      abort === null
+        ? 'migrate the guests back, and end the run'
+        : 'end the run, skipping the steps that cannot be completed',
+    ],
   };
   const rows = choicesOf(pause).map((choice) => choices[choice]);
   const width = Math.max(...rows.map(([command]) => command.length));
@@ -120,15 +126,15 @@ export function nodeWords(run: Run, { name, state }: RunNode, offline: readonly 
   if (offline.includes(name) && turn?.node !== name && state !== 'waiting') return `${state}, and is offline now`;
   if (turn?.node === name && offline.includes(name) && abort !== null && pause === null) return 'is offline';
   if (turn?.node === name) return pause === null ? PHASES[abort === null ? turn.phase : 'home'] : 'is paused';
-  if (state !== 'waiting') return lacksGuests(run, name) ? `${state}, and lacks a guest` : state;
-  return outcome === null && abort === null ? 'waits' : 'not begun';
+  if (state !== 'waiting') return lacksGuests(run, name) ? `${state}, and is missing a guest` : state;
+  return outcome === null && abort === null ? 'waits' : 'not started';
 }
 
 export function runText(run: Run): string {
   const { abort, author, nodes, notes, outcome } = run;
   const width = Math.max(...nodes.map(({ name }) => name.length));
   return [
-    `${titleOf(run)} (begun by ${author}${abort !== null && outcome === null ? `, being aborted by ${abort.by}` : ''})`,
+    `${titleOf(run)} (started by ${author}${abort !== null && outcome === null ? `, being aborted by ${abort.by}` : ''})`,
     ...nodes.map((node) => `  ${node.name.padEnd(width)}  ${nodeWords(run, node)}`),
     ...resultLines(run),
     ...notes.map((note) => `Note: ${note}`),

@@ -90,7 +90,7 @@ export function readRefusal(printed: string): string | null {
     ([, name, from, to]) => `${name} from ${from} to ${to}`,
   );
   if (raised.length > 0)
-    return `The update would change the release (${raised.join(', ')}). Follow the release notes by hand, or correct the node's repositories.`;
+    return `The update would change the release (${raised.join(', ')}). Follow the release notes manually, or correct the node's repositories.`;
   if (removed.length === 0) return null;
   return `The update would remove ${removed.join(', ')}. A missing or wrong repository is the usual cause.`;
 }
@@ -103,7 +103,7 @@ export const APT_TROUBLES = {
   // apt also says "unable to acquire the lock" when it may not open the file.
   locked: [
     /Could not get lock|is another process using it/,
-    'another program is installing packages and holds the lock. Wait until it has ended, then try again.',
+    'another program is installing packages and holds the lock. Wait until it has finished, then try again.',
   ],
   full: [
     /No space left on device|You don't have enough free space/,
@@ -125,9 +125,9 @@ export const answersOf = (stdout: string): Answers => readSections(stdout, MARK)
 /** The output of a question with its exit code. The error is a clause. */
 export function saidTo(answers: Answers, name: string): Result<{ code: number; text: string }, string> {
   const answer = answers.get(name);
-  if (answer === undefined || answer.kind === 'cut') return err('the answer broke off');
+  if (answer === undefined || answer.kind === 'cut') return err('the response was incomplete');
   if (answer.kind === 'said') return ok(answer);
-  return err(answer.kind === 'late' ? 'no answer came in time' : 'a program is missing');
+  return err(answer.kind === 'late' ? 'the request timed out' : 'a program is missing');
 }
 
 /** The lines with which apt marks its errors, or else the last lines. */

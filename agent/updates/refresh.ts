@@ -41,7 +41,7 @@ export function readRefresh(stdout: string): Result<Refreshed, string> {
   const [manager, ...lines] = said.value.text.split('\n');
   const code = said.value.code;
   const text = lines.join('\n');
-  if (manager === '') return failed('this node has no packages of apt, dnf or zypper');
+  if (manager === '') return failed('this node does not use apt, dnf or zypper');
   if (manager !== 'apt') {
     // dnf ends with 0 when it skips a repository that has skip_if_unavailable.
     const problems = [...text.matchAll(/^Ignoring repositories: (.*)/gm)].map(([, names]) => `dnf skipped ${names}.`);
@@ -74,7 +74,7 @@ function problemOf(address: string, why: string): string {
     .replace(/\.$/, '');
   if (!reason.startsWith('401')) return `${address} failed: ${reason}.`;
   const remedy = address.includes('//enterprise.proxmox.com/')
-    ? 'It needs a subscription. Without one, use the no-subscription repository in its place.'
+    ? 'It needs a subscription. Without one, use the no-subscription repository instead.'
     : 'It needs a valid login.';
-  return `${address} answers ${reason}, so its updates are missing. ${remedy}`;
+  return `${address} returned ${reason}, so its updates are missing. ${remedy}`;
 }

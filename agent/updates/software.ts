@@ -118,7 +118,7 @@ export function readSoftware(stdout: string): Result<NodeSoftware, string> {
   const bootId = text('boot').trim();
   const kernels = readKernels(text('kernels'));
   if (bootId === '' || kernels === null || textOf(answers, 'manager') === null)
-    return err('The node did not tell which software it has.');
+    return err('The node did not report its installed software.');
   const [named, byHand = ''] = text('manager').split('\n');
   const manager = MANAGERS.find((one) => one === named) ?? null;
   const ageS = Number.parseInt(text('lists'), 10);
@@ -137,14 +137,14 @@ export function readSoftware(stdout: string): Result<NodeSoftware, string> {
 const NOTHING: Waiting = { updates: [], removals: [], keptBack: [], unfinished: [], restarts: [], refusal: null };
 
 function readWaiting(manager: NodeSoftware['manager'], answers: Answers, hasLists: boolean): NodeSoftware['waiting'] {
-  if (manager === null) return err('This node has no packages of apt, dnf or zypper.');
+  if (manager === null) return err('This node does not use apt, dnf or zypper.');
   const said = saidTo(answers, 'waiting');
-  const failed = (why: string) => err(`The waiting updates are unknown, because ${manager} failed: ${why}.`);
+  const failed = (why: string) => err(`The pending updates are unknown, because ${manager} failed: ${why}.`);
   if (!said.ok) return failed(said.error);
   const { code, text } = said.value;
   if (code !== 0)
     return failed(manager === 'zypper' ? zypperErrors(text) : errorsIn(text.replace(/^installed .*/gm, '')));
-  if (!hasLists) return err('The waiting updates are unknown, because the node has no package lists. Refresh them.');
+  if (!hasLists) return err('The pending updates are unknown, because the node has no package lists. Refresh them.');
   const waiting = manager === 'apt' ? readApt(text) : { ...NOTHING, updates: READERS[manager](text) };
   return ok({ ...waiting, updates: waiting.updates.toSorted((a, b) => a.name.localeCompare(b.name, 'en')) });
 }

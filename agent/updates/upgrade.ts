@@ -41,9 +41,9 @@ export const BY_HAND_SHELL = `by_hand() {
 
 export function readByHand(word: string): string | null {
   if (word === '') return null;
-  if (word === 'none') return 'This node has no packages of apt, dnf or zypper.';
-  if (word === 'no-systemd') return 'This node runs no systemd, so it is updated by hand.';
-  return `This node uses ${word}, so it is updated by hand.`;
+  if (word === 'none') return 'This node does not use apt, dnf or zypper.';
+  if (word === 'no-systemd') return 'This node does not run systemd, so it must be updated manually.';
+  return `This node uses ${word}, so it must be updated manually.`;
 }
 
 /**
@@ -232,7 +232,7 @@ function causeOf(end: string): string {
   const [, address, why = ''] = /^E: Failed to fetch (\S+) +(.*?)(?: \[IP: .*)?$/m.exec(lastTry) ?? [];
   if (address === undefined) return `${errorsIn(lastTry)}.`;
   const reason = why.replace(/\s+/g, ' ');
-  return `${address} could not be fetched (${reason}). Refresh the package lists, and see that all repositories answer.`;
+  return `${address} could not be fetched (${reason}). Refresh the package lists, and check that all repositories are reachable.`;
 }
 
 export interface LastUpgrade extends Upgrade {

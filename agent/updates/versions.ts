@@ -98,15 +98,15 @@ export function readKernels(printed: string): { kernel: Kernel; rebootReason: st
 
 function whyReboot({ isPinned, next, running }: Kernel, printed: string): string | null {
   if (next !== null && (isPinned ? next !== running : byAge(next, running) > 0))
-    return `Kernel ${next} is ${isPinned ? 'pinned' : 'installed'}, and ${running} runs.`;
+    return `Kernel ${next} is ${isPinned ? 'pinned' : 'installed'}, and ${running} is running.`;
   const [built] = valuesOf(printed, 'built');
   const [packaged] = valuesOf(printed, 'packaged');
   if (built !== undefined && packaged !== undefined && built !== packaged)
-    return `Kernel ${running} is installed in version ${packaged}, and ${built} runs.`;
+    return `Kernel ${running} is installed in version ${packaged}, and ${built} is running.`;
   if (valuesOf(printed, 'flag').length === 0) return null;
   const asking = [...new Set(valuesOf(printed, 'asks'))];
-  if (asking.length === 0) return 'An update has asked for a reboot.';
+  if (asking.length === 0) return 'An update requires a reboot.';
   // Each new kernel sets the flag, though a reboot would start the pinned one again.
   const others = asking.filter((name) => !isPinned || !/^(linux-image|proxmox-kernel|pve-kernel)-/.test(name));
-  return others.length === 0 ? null : `The update of ${others.join(', ')} has asked for a reboot.`;
+  return others.length === 0 ? null : `The update of ${others.join(', ')} requires a reboot.`;
 }

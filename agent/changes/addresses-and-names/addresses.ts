@@ -95,7 +95,7 @@ export function planAddresses(known: Known, request: AddressRequest): Result<Add
     if (fault !== undefined) return err(`${fault.message} ${fault.why}`);
   }
   const changes = plannedChanges(present, after, dialect).map(({ sentence }) => sentence);
-  if (changes.length === 0) return err('it changes nothing: the nodes have these addresses already');
+  if (changes.length === 0) return err('nothing to apply: the nodes already have these addresses');
   const next = model(parse(after)).nodelist;
   const addressIn = (nodes: readonly ConfNode[], id: number): string | null =>
     nodes.find(({ nodeId }) => nodeId === id)?.addresses.find(({ link }) => link === request.link)?.address ?? null;
@@ -115,7 +115,7 @@ export function planAddresses(known: Known, request: AddressRequest): Result<Add
     done: doneWords(request, nodes),
     stages: stagesOf(between, status.engine, request.kind),
     steps: [
-      { id: 'check', title: 'Ask every node whether the addresses are its own', command: 'ip address' },
+      { id: 'check', title: 'Check that each node has its new address', command: 'ip address' },
       ...between.map(({ title, command }, index) => ({ id: `between-${index}`, title, command })),
       WRITE,
       { id: 'load', ...last },
@@ -124,10 +124,10 @@ export function planAddresses(known: Known, request: AddressRequest): Result<Add
 }
 
 function doneWords({ kind, link }: AddressRequest, nodes: AddressPlan['nodes']): string {
-  if (kind === 'add-link') return `Every node answers on link ${link}.`;
+  if (kind === 'add-link') return `All nodes respond on link ${link}.`;
   if (kind === 'remove-link') return `Link ${link} is removed.`;
   const changed = nodes.filter(({ after, before }) => after !== before);
-  return changed.map(({ name, after }) => `${name} is reached at ${after}.`).join(' ');
+  return changed.map(({ name, after }) => `${name} is reachable at ${after}.`).join(' ');
 }
 
 /** Two stages for each file, and a proof where new addresses come into use. */
@@ -148,10 +148,10 @@ function stagesOf(between: readonly Between[], engine: EngineKind, kind: Address
 }
 
 const WORDS: Readonly<Record<AddressRequest['kind'], string>> = {
-  'add-link': 'If a node does not answer on the new link, the link is removed again everywhere. Nothing restarts.',
-  'remove-link': 'The other links carry the ring. Nothing restarts.',
+  'add-link': 'If a node does not respond on the new link, the link is removed again on all nodes. Nothing restarts.',
+  'remove-link': 'The other links carry the cluster traffic. Nothing restarts.',
   readdress:
-    'The old addresses stay in use until every node has met every other at the new ones. Nothing restarts, and quorum holds.',
+    'The old addresses stay in use until all nodes have connected on the new ones. Nothing restarts, and the cluster stays quorate.',
 };
 
 function whyNotNow({ status }: Known, { kind }: AddressRequest): string | null {
@@ -159,7 +159,7 @@ function whyNotNow({ status }: Known, { kind }: AddressRequest): string | null {
   // A node that was away returns on a link that stays, and gets the new file there.
   if (away.length > 0 && kind !== 'remove-link') {
     return (
-      `${joinMemberNames(away)} is not in the ring: nobody could say whether the new address is its own, and it would not find the ` +
+      `${joinMemberNames(away)} is offline: its new address cannot be verified, and it would not find the ` +
       'others when it returns. Power it on, or remove it from the cluster. If its address has already changed, choose "Repair…" in the app.'
     );
   }
@@ -186,7 +186,7 @@ function addressesOf({ facts, present }: Known, given: Addresses): Result<Map<nu
     const { interfaces = [] } = facts.get(nodeId) ?? {};
     const isKnown = interfaces.length > 0 && /^[0-9.]+$|:/.test(address);
     if (isKnown && !interfaces.some((one) => plainAddress(one.replace(/\/.*/, '')) === plainAddress(address)))
-      return err(`${address} is on no interface of ${word}. It has ${interfaces.join(', ')}`);
+      return err(`${address} is not configured on any interface of ${word}. It has ${interfaces.join(', ')}`);
     found.set(nodeId, address);
   }
   return ok(found);
@@ -206,7 +206,7 @@ export function proposedIn(
       .map((one) => one.replace(/\/.*/, ''))
       .filter((address) => isIn(address));
     if (first === undefined) faults.push(`${who} has no address in ${network}`);
-    else if (more.length > 0) faults.push(`${who} has ${[first, ...more].join(' and ')} there: name the one to use`);
+    else if (more.length > 0) faults.push(`${who} has ${[first, ...more].join(' and ')} there: specify the one to use`);
     else proposed[who] = first;
   }
   return faults.length > 0 ? err(faults.join('; ')) : ok(proposed);
@@ -235,29 +235,29 @@ function pathTo(
     const { linkMode } = model(parse(added.value)).totem;
     if (request.priority !== null && (linkMode === 'active' || linkMode === 'rr'))
       return err(
-        `a priority has no effect in the mode ${linkMode}, which uses all links: leave it out, or set the mode passive in corosync.conf first`,
+        `a priority has no effect in the mode ${linkMode}, which uses all links: omit it, or set the mode to passive in corosync.conf first`,
       );
     const priority = request.priority === null ? {} : { knet_link_priority: String(request.priority) };
     const after = request.priority === null ? added.value : addInterface(added.value, link, priority);
-    const title = `Use link ${link}, until every node has met every other there`;
+    const title = `Enable link ${link} and wait until all nodes are connected on it`;
     return ok({ after, between: [], last: { title, command: engineCommand(engine, 'reload') } });
   }
   if (request.kind === 'remove-link') {
     const after = withoutLink(present, link, dialectOfEngine(engine));
-    const last = { title: `Leave link ${link}`, command: engineCommand(engine, 'reload') };
+    const last = { title: `Remove link ${link}`, command: engineCommand(engine, 'reload') };
     return after.ok ? ok({ after: after.value, between: [], last }) : after;
   }
   if (!linksOf(present).includes(link)) return err(`no node has an address on link ${link}`);
   const changed = changeLink(present, link, addresses);
   if (!changed.ok) return changed;
   const after = changed.value;
-  const last = { title: 'Leave the old addresses', command: engineCommand(engine, 'reload') };
+  const last = { title: 'Remove the old addresses', command: engineCommand(engine, 'reload') };
   const spare = spareLink(present);
   // The other links carry the ring meanwhile.
   if (spare === null) {
     if (engine === BUNDLED) return ok({ after, between: [], last: { ...last, title: 'Use the new addresses' } });
     const without = removeLink(present, link);
-    const title = `Leave link ${link}`;
+    const title = `Remove link ${link}`;
     if (!without.ok) return without;
     const removed = { text: without.value, title, command: `pvecm link remove ${link}`, isProof: false };
     return ok({ after, between: [removed], last: { title: 'Use the new addresses', command: last.command } });
@@ -333,13 +333,13 @@ function byWayOf(spare: number, { present, after, link, words, isBundled }: Read
   const steps: Between[] = [
     {
       text: beside.value,
-      title: `Use the new addresses beside the old ones, as link ${spare}, until every node has met every other there`,
+      title: `Add the new addresses as temporary link ${spare} and wait until all nodes are connected on it`,
       command: `pvecm link add ${spare} ${words}`,
       isProof: true,
     },
     {
       text: alone.value,
-      title: 'Leave the old addresses',
+      title: 'Remove the old addresses',
       command: `pvecm link remove ${link}`,
       isProof: false,
     },
@@ -350,10 +350,10 @@ function byWayOf(spare: number, { present, after, link, words, isBundled }: Read
       isProof: true,
     },
   ];
-  const last = { title: `Leave link ${spare} again`, command: `pvecm link remove ${spare}` };
+  const last = { title: `Remove the temporary link ${spare}`, command: `pvecm link remove ${spare}` };
   if (!isBundled) return ok({ after, between: steps, last });
   return isSamePort
-    ? ok({ after, between: steps.slice(0, 1), last: { title: 'Leave the old addresses', command: last.command } })
+    ? ok({ after, between: steps.slice(0, 1), last: { title: 'Remove the old addresses', command: last.command } })
     : ok({ after, between: steps.filter((_, index) => index !== 1), last });
 }
 

@@ -106,7 +106,7 @@ export async function changeLive(
   const procedure = new Procedure([begin, ...plan.steps], watcher);
   const rollout = await procedure.step('begin', async (say) => {
     const { present, status } = await changeableConf(self);
-    if (present !== plan.before) throw new Error('corosync.conf has changed at this moment. Look at the plan again.');
+    if (present !== plan.before) throw new Error('corosync.conf has just changed. Review the plan again.');
     [...plan.sentences, ...answerLines(plan.dependents)].forEach(say);
     const added = newAddresses(plan);
     // Only advice: the rollout itself proves the addresses, and rolls back the change where they do not work.
@@ -114,12 +114,12 @@ export async function changeLive(
     throwIfCancelled(watcher.signal);
     return rolloutOf(plan, { node: self, status, author }, asked);
   });
-  const back = { id: 'back', title: 'Return every node to its old state', command: 'pvecm conf revert' };
+  const back = { id: 'back', title: 'Restore the previous state on all nodes', command: 'pvecm conf revert' };
   const run = (): Promise<void> => runRollout(self, rollout, { procedure, signal: watcher.signal }, back);
   if (plan.steps.includes(HA_STEP))
     await renameUnderHa(self, rollout.id, run, (work) => procedure.step(HA_STEP.id, work));
   else await run();
-  self.log('notice', `${plan.done} ${author} changed it.`);
+  self.log('notice', `${plan.done} Changed by ${author}.`);
   return plan;
 }
 

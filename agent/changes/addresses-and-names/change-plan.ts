@@ -48,7 +48,7 @@ export function numbered(
 /** The step of the stage that writes the last file. */
 export const WRITE: PlannedStep = {
   id: 'install',
-  title: 'Write corosync.conf into the tree and on every disk',
+  title: 'Write corosync.conf to /etc/pve and install it on all nodes',
   command: 'editor /etc/pve/corosync.conf',
 };
 
@@ -60,5 +60,5 @@ export function whyOtherAgents({ agent, facts, status }: Known): string | null {
   const others = status.members.filter(({ nodeId, state }) => state === 'member' && facts.get(nodeId)?.agent !== agent);
   return others.length === 0
     ? null
-    : `${joinMemberNames(others)} runs another version of the agent than this node (${agent}). Install the same version on every node first.`;
+    : `${joinMemberNames(others)} runs a different agent version than this node (${agent}). Install the same version on every node first.`;
 }

@@ -50,15 +50,15 @@ function planNode(
   const { addresses, name, nodeId } = node.value;
   if (nodeId === null || name === null)
     return err(`${from} has no name or no nodeid in corosync.conf: add it there first`);
-  if (name === to) return err(`${name} is its name already`);
-  if (nodelist.some((one) => one.name === to)) return err(`there is a node ${to} already`);
+  if (name === to) return err(`the node is already named ${name}`);
+  if (nodelist.some((one) => one.name === to)) return err(`a node named ${to} already exists`);
   const member = status.members.find((one) => one.nodeId === nodeId);
   if (member?.state !== 'member')
-    return err(`${name} is not in the ring, and its host needs the new name too. Start it first.`);
+    return err(`${name} is offline, and its host name must be changed too. Start it first.`);
   const left = filesOf(to);
   if (left.length > 0) {
     return err(
-      `/etc/pve/nodes/${to} has ${counted(left.length, 'file')} of a former node (${left.slice(0, 3).join(', ')}). If that node is off for good, move what you still need to a member's folder, and remove the rest.`,
+      `/etc/pve/nodes/${to} has ${counted(left.length, 'file')} of a former node (${left.slice(0, 3).join(', ')}). If that node is permanently off, move what you still need to a member's directory, and remove the rest.`,
     );
   }
   const renamed = setNodeKey(present, nodeId, 'name', to);
@@ -71,22 +71,22 @@ function planNode(
     to,
     method: 'reload',
     rename: { nodeId, from: name, to },
-    done: `The node ${name} is called ${to}.`,
+    done: `The node ${name} was renamed to ${to}.`,
     sentences: [
-      `${name} becomes ${to}: in corosync.conf, as the host name of the machine, and as its folder in /etc/pve/nodes.`,
+      `${name} becomes ${to}: in corosync.conf, as its host name, and as its directory in /etc/pve/nodes.`,
       ...(usesName.length > 0
-        ? [`${usesName.join(', ')} stays ${name}: every node must go on to resolve that name.`]
+        ? [`${usesName.join(', ')} stays ${name}: all nodes must still be able to resolve that name.`]
         : []),
-      ...(others.length > 0 ? [`These files name ${name} too and are not changed: ${others.join(', ')}.`] : []),
+      ...(others.length > 0 ? [`These files also refer to ${name} and are not changed: ${others.join(', ')}.`] : []),
     ],
     stages: [...confStages(status.engine, 'reload'), { name: 'rename', withinMs: RENAME_MS }],
     steps: [
-      { id: 'check', title: `Ask ${name} whether it can take the name`, command: 'hostname' },
+      { id: 'check', title: `Check that ${name} can be renamed`, command: 'hostname' },
       WRITE,
-      { id: 'load', title: 'Every node loads it', command: engineCommand(status.engine, 'reload') },
+      { id: 'load', title: 'Reload the configuration on all nodes', command: engineCommand(status.engine, 'reload') },
       {
         id: 'rename',
-        title: `Move its files in the tree, and give the host its new name`,
+        title: `Move the node's files in /etc/pve and change its host name`,
         command: `mv ${quoteAll([`/etc/pve/nodes/${name}`, `/etc/pve/nodes/${to}`])} && hostnamectl set-hostname ${quote(to)}`,
       },
     ],
@@ -98,11 +98,11 @@ function planCluster(known: Known, { to }: Extract<NameRequest, { kind: 'rename-
   const valid = checkClusterName(to);
   if (!valid.ok) return valid;
   const from = model(parse(present)).totem.clusterName ?? '';
-  if (from === to) return err(`${to} is its name already`);
+  if (from === to) return err(`the cluster is already named ${to}`);
   const away = status.members.filter(({ state }) => state !== 'member');
   if (away.length > 0) {
     return err(
-      `${joinMemberNames(away)} is not in the ring: with the old name it would not hear the others when it returns. Start it first, or remove it from the cluster.`,
+      `${joinMemberNames(away)} is offline and could not rejoin with the old cluster name. Start it first, or remove it from the cluster.`,
     );
   }
   const seconds = Math.round(pauseMs(status.engine, status.members.length) / 1000);
@@ -111,16 +111,16 @@ function planCluster(known: Known, { to }: Extract<NameRequest, { kind: 'rename-
     from,
     to,
     method: 'whole-restart',
-    done: `The cluster ${from} is called ${to}.`,
+    done: `The cluster ${from} was renamed to ${to}.`,
     sentences: [
       `The cluster ${from} becomes ${to}.`,
-      `All nodes restart their engine together. Writes to the tree wait for about ${seconds} s; it stays mounted.`,
+      `All nodes restart their engine at the same time. Writes to /etc/pve pause for about ${seconds} s; it stays mounted.`,
     ],
     stages: confStages(status.engine, 'whole-restart'),
     steps: [
-      { id: 'check', title: 'Ask every node whether it could take the file', command: 'pvecm status' },
+      { id: 'check', title: 'Validate the file on all nodes', command: 'pvecm status' },
       WRITE,
-      { id: 'load', title: 'All nodes restart their engine', command: engineCommand(status.engine, 'restart') },
+      { id: 'load', title: 'Restart the engine on all nodes', command: engineCommand(status.engine, 'restart') },
     ],
   });
 }

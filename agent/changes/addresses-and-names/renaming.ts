@@ -39,9 +39,9 @@ export class Renaming {
     const { host, log, self } = this.#ports;
     if (rename?.nodeId !== self.nodeId) return { state: 'done', detail: 'nothing to do here' };
     const { from, to } = rename;
-    if (host.known === to) return { state: 'done', detail: `the host is called ${to}` };
+    if (host.known === to) return { state: 'done', detail: `the host is now named ${to}` };
     if (this.#isEnding) return null;
-    log('notice', `this host is called ${to} from now on, and no longer ${from}`);
+    log('notice', `this host was renamed from ${from} to ${to}`);
     host.change(from, to);
     this.#restart();
     return null;

@@ -25,7 +25,7 @@ interface Member {
 
 async function ringOf(self: Node, layout: NodeLayout): Promise<{ status: EngineStatus; members: Member[] }> {
   const status = await engineStatus(self);
-  if (status === null) throw new Error('this node belongs to no cluster: create one or join one first');
+  if (status === null) throw new Error('this node is not in a cluster: create one or join one first');
   // All leaders take the same order, so that two of them meet at one node and the second is refused.
   const members = status.members
     .toSorted((one, other) => one.nodeId - other.nodeId)
@@ -46,7 +46,7 @@ async function survey({ call, isInRing, name }: Member, request: BridgeRequest):
     plan: { node: name, state: 'refused', reason, cards: [], card: null, files: [] },
     refusal: null,
   });
-  if (!isInRing) return refused('it is not in the ring');
+  if (!isInRing) return refused('it is offline');
   return call('survey', { bridge: request.bridge, card: chosenFor(request, name) }).then(
     ({ plan, refusal }) => ({ plan: { ...plan, node: name }, refusal }),
     (error: unknown) => refused(messageOf(error)),
@@ -57,9 +57,11 @@ export async function planBridge(self: Node, layout: NodeLayout, request: Bridge
   const { bridge, cards, withinS = TRIAL_S.usual } = request;
   // The kernel allows 15 characters.
   if (!/^[A-Za-z][A-Za-z0-9_]{0,14}$/.test(bridge))
-    throw new Error(`"${bridge}" is no name for a bridge: use a letter and up to 14 letters or digits, such as vmbr0`);
+    throw new Error(
+      `"${bridge}" is not a valid bridge name: use a letter and up to 14 letters or digits, such as vmbr0`,
+    );
   if (!Number.isInteger(withinS) || withinS < TRIAL_S.least || withinS > TRIAL_S.most)
-    throw new Error(`a trial takes from ${TRIAL_S.least} to ${TRIAL_S.most} seconds`);
+    throw new Error(`the trial must last between ${TRIAL_S.least} and ${TRIAL_S.most} seconds`);
   const { members, status } = await ringOf(self, layout);
   const stranger = Object.keys(cards).find((node) => !members.some(({ name }) => name === node));
   if (stranger !== undefined) throw new Error(`no such cluster node '${stranger}'`);
@@ -106,7 +108,7 @@ export async function createBridge(
   const whyNotWhole = async (): Promise<string | null> => {
     const now = (await engineStatus(self))?.members ?? status.members;
     const away = present.find(({ nodeId }) => !now.some((one) => one.nodeId === nodeId && one.state === 'member'));
-    return away === undefined ? whyNotWritable(self) : `${away.name} is not in the ring`;
+    return away === undefined ? whyNotWritable(self) : `${away.name} is offline`;
   };
   const begun = { kind: 'create-bridge', title: `Create the bridge ${bridge}`, by: author };
   await self.tasks.record(begun, watcher, async (watched) => {
@@ -146,5 +148,5 @@ export function expectBridge(done: BridgePlan, order: BridgeRequest): void {
   const lacking = done.nodes.filter(({ node, state }) => state !== 'present' && chosenFor(order, node) !== null);
   if (lacking.length === 0) return;
   const names = lacking.map(({ node }) => node).join(', ');
-  throw new Error(`${order.bridge} is still missing on ${names}. Plan it again to see the files to write there.`);
+  throw new Error(`${order.bridge} is still missing on ${names}. Run the plan again to see the files to write there.`);
 }

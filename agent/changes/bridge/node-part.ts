@@ -90,7 +90,7 @@ export function bridgePart(self: Node, layout: NodeLayout): BridgeCall {
     if (trialState(folder) !== 'none') return { ...plan, state: 'refused', reason: 'a bridge is on trial there' };
     const namesake = all.find(({ name }) => name === bridge);
     if (namesake?.kind === 'bridge') return { ...plan, state: 'present' };
-    if (namesake !== undefined) return { ...plan, state: 'refused', reason: `its interface ${bridge} is no bridge` };
+    if (namesake !== undefined) return { ...plan, state: 'refused', reason: `its interface ${bridge} is not a bridge` };
     const usual = choices.find(({ routes }) => routes.some(({ to }) => to === 'default')) ?? choices[0];
     const card = wanted === null ? usual : choices.find(({ name }) => name === wanted);
     if (card === undefined) {
@@ -98,7 +98,7 @@ export function bridgePart(self: Node, layout: NodeLayout): BridgeCall {
       return {
         ...plan,
         state: 'refused',
-        reason: `it has no free card${wanted === null ? '' : ` ${wanted}`}${others}`,
+        reason: `it has no free interface${wanted === null ? '' : ` ${wanted}`}${others}`,
       };
     }
     const { program, rewritten } = await planCard(card, bridge);
@@ -120,7 +120,7 @@ export function bridgePart(self: Node, layout: NodeLayout): BridgeCall {
   const trialOf = async (bridge: string, name: string) => {
     const { reason, state } = await planOf(bridge, name);
     const card = (await ownCards()).find((one) => one.name === name);
-    if (state !== 'possible' || card === undefined) throw new Error(reason ?? `${bridge} exists already`);
+    if (state !== 'possible' || card === undefined) throw new Error(reason ?? `${bridge} already exists`);
     const { program, rewritten } = await planCard(card, bridge);
     if (!rewritten.ok) throw new Error(rewritten.error);
     return {
@@ -160,7 +160,7 @@ export function bridgePart(self: Node, layout: NodeLayout): BridgeCall {
         lacks.push(`the port ${before.card.name}`);
       if (state === 'switched' && lacks.length === 0) {
         const silent = await those(before.gateways, async (gateway) => !(await answersPing(gateway, bridge)));
-        lacks.push(...silent.map((gateway) => `an answer of the gateway ${gateway}`));
+        lacks.push(...silent.map((gateway) => `a response from the gateway ${gateway}`));
       }
       return { state, lacks, log: state === 'none' ? lastLog(folder) : '' };
     },

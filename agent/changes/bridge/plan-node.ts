@@ -97,7 +97,7 @@ export function sourceOf(program: NetworkProgram, { index }: Card): CardSource {
 
 function byNetworkd(path: string, card: Card, bridge: string): Rewritten {
   const [dropIn] = dropInsOf(path);
-  if (dropIn !== undefined) return err(`${dropIn} adds to ${path}`);
+  if (dropIn !== undefined) return err(`${dropIn} extends ${path}`);
   // The trial saves and restores only the contents of a file, so a rollback would replace the link with a plain file.
   if (lstatSync(path).isSymbolicLink()) return err(`${path} is a symbolic link`);
   const iaid = iaidIn(read(`/run/systemd/netif/leases/${card.index}`));
@@ -126,10 +126,7 @@ async function byProgram(card: Card, bridge: string): Promise<CardPlan> {
       ? no('systemd-networkd', `both ifupdown and systemd-networkd configure ${name}`)
       : { program: 'systemd-networkd', rewritten: byNetworkd(networkFile, card, bridge) };
   if (!isInIfupdown && card.addresses.length > 0)
-    return no(
-      hasNetworkd ? 'systemd-networkd' : 'ifupdown',
-      `no file of ifupdown or systemd-networkd configures ${name}`,
-    );
+    return no(hasNetworkd ? 'systemd-networkd' : 'ifupdown', `no ifupdown or systemd-networkd file configures ${name}`);
   if (!isInIfupdown && hasNetworkd)
     return { program: 'systemd-networkd', rewritten: bridgeByNetworkd(null, card, bridge, null) };
   if (files.length === 0) return no('ifupdown', 'neither ifupdown nor systemd-networkd configures this node');
@@ -142,11 +139,11 @@ async function byProgram(card: Card, bridge: string): Promise<CardPlan> {
 /** Why something else on this node would break when the card becomes a port, or null. */
 async function whyInUse({ name }: Card, bridge: string): Promise<string | null> {
   const upper = readdirSync(`/sys/class/net/${name}`).find((entry) => entry.startsWith('upper_'));
-  if (upper !== undefined) return `the interface ${upper.slice('upper_'.length)} lies on ${name}`;
+  if (upper !== undefined) return `the interface ${upper.slice('upper_'.length)} is stacked on ${name}`;
   for (const [where, rules] of await firewallTexts()) {
     const rule = ruleOnlyForCard(rules, name, bridge);
     if (rule !== null)
-      return `a firewall rule names ${name} and has no like for ${bridge}, so it would no longer apply: "${rule}" in ${where}`;
+      return `a firewall rule refers to ${name} and has no equivalent for ${bridge}, so it would no longer apply: "${rule}" in ${where}`;
   }
   const setting = new RegExp(`^\\s*-?net[./]ipv[46][./](?:conf|neigh)[./]${name.replaceAll(/\W/g, '.')}[./]`, 'm');
   const texts = globSync(['/etc/sysctl.conf', '/etc/sysctl.d/*.conf']).map((path) => ({ path, text: read(path) }));
@@ -189,7 +186,7 @@ export async function planCard(card: Card, bridge: string): Promise<CardPlan> {
   const taken = plan.rewritten.value.files.find(
     ({ path }) => plan.program === 'systemd-networkd' && basename(path).includes(bridge) && existsSync(path),
   );
-  const why = taken === undefined ? await whyInUse(card, bridge) : `${taken.path} exists already`;
+  const why = taken === undefined ? await whyInUse(card, bridge) : `${taken.path} already exists`;
   return why === null ? plan : { ...plan, rewritten: err(why) };
 }
 

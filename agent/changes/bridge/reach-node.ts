@@ -18,7 +18,7 @@ export const remotePart =
       })
       .catch((error: unknown) => {
         if (error instanceof OlderAgent)
-          throw new Error('its agent is older and cannot make a bridge: upgrade it first');
+          throw new Error('its agent is older and cannot create a bridge: upgrade it first');
         throw error instanceof Unreachable ? new Error(`it cannot be reached (${error.reason})`) : error;
       });
     if (ran.code !== 0) throw new Error(`it cannot be reached (${failureOf('ssh', ran).message})`);

@@ -49,7 +49,7 @@ async function prove(trial: NodeTrial, before: Before, reached: readonly string[
     if (progress.lacks.length > 0) return missing(`the bridge lacks ${progress.lacks.join(', ')}`);
     const answered = (await peer?.call('reached', reached)) ?? [];
     const silent = reached.filter((address) => !answered.includes(address));
-    if (silent.length > 0) return missing(`${peer?.name} does not reach ${silent.join(', ')}`);
+    if (silent.length > 0) return missing(`${peer?.name} cannot reach ${silent.join(', ')}`);
     const broken = await trial.whyNotWhole();
     return broken === null ? { found: true } : missing(broken);
   });
@@ -61,15 +61,21 @@ async function seeRollback(trial: NodeTrial, before: Before): Promise<string> {
   const { bridge, call, card, node, withinS } = trial;
   // A node that does not hear this rolls back at its deadline.
   await call('end', 'rollback').catch(() => undefined);
-  return watch(trial, UNWATCHED.signal, withinS * 1000 + RETURN_MS, `${node} was not seen to roll back`, async () => {
-    const { lacks, log, state } = await call('progress', { bridge, before });
-    if (state !== 'none') return { missing: 'its trial is still open' };
-    if (lacks.length > 0) return { missing: `${card} lacks ${lacks.join(', ')}` };
-    const broken = await trial.whyNotWhole();
-    if (broken !== null) return { missing: broken };
-    const printed = log === '' ? '' : ` Its programs printed:\n${log.split('\n').slice(-12).join('\n')}`;
-    return { found: `${node} has rolled back, and ${card} is as it was.${printed}` };
-  }).catch(fullSentence);
+  return watch(
+    trial,
+    UNWATCHED.signal,
+    withinS * 1000 + RETURN_MS,
+    `the rollback of ${node} could not be verified`,
+    async () => {
+      const { lacks, log, state } = await call('progress', { bridge, before });
+      if (state !== 'none') return { missing: 'its trial is still open' };
+      if (lacks.length > 0) return { missing: `${card} lacks ${lacks.join(', ')}` };
+      const broken = await trial.whyNotWhole();
+      if (broken !== null) return { missing: broken };
+      const printed = log === '' ? '' : ` Command output:\n${log.split('\n').slice(-12).join('\n')}`;
+      return { found: `${node} has rolled back, and ${card} is restored.${printed}` };
+    },
+  ).catch(fullSentence);
 }
 
 export async function tryOnNode(trial: NodeTrial, say: Say, signal: AbortSignal): Promise<void> {
@@ -83,7 +89,7 @@ export async function tryOnNode(trial: NodeTrial, say: Say, signal: AbortSignal)
   if (broken !== null) unchanged(broken);
   throwIfCancelled(signal);
   await call('begin', { bridge, card, withinS }).catch((error: unknown) => {
-    throw new Error(`The trial on ${node} was not seen to begin: ${messageOf(error)}`, { cause: error });
+    throw new Error(`The start of the trial on ${node} could not be verified: ${messageOf(error)}`, { cause: error });
   });
   say(`${node} rolls back in ${withinS} s unless it is reached`);
   try {
@@ -95,14 +101,14 @@ export async function tryOnNode(trial: NodeTrial, say: Say, signal: AbortSignal)
     trial,
     UNWATCHED.signal,
     withinS * 1000,
-    `${node} did not answer the confirmation`,
+    `${node} did not acknowledge the confirmation`,
     async () => ({
       found: await call('end', 'keep'),
     }),
   );
   if (!isKept) throw new Error(`The confirmation came too late. ${await seeRollback(trial, before)}`);
   if (reached.length > 0) say(`${peer?.name} reaches ${reached.join(', ')} on ${bridge}`);
-  if (before.gateways.length > 0) say(`the gateway ${before.gateways.join(', ')} answers`);
+  if (before.gateways.length > 0) say(`the gateway ${before.gateways.join(', ')} responds`);
   if (reached.length + before.gateways.length === 0)
-    say(`no node or gateway answered on ${card} before, so only its settings were compared`);
+    say(`no node or gateway responded on ${card} before, so only its settings were compared`);
 }

@@ -14,7 +14,7 @@ export function answerLines(answers: readonly DependentAnswer[] = []): string[] 
   const lines = answers
     .filter(({ verdict }) => verdict !== 'unconcerned')
     .map(({ detail, title, verdict }) => `${verdict === 'warns' ? 'warning: ' : ''}${title}: ${detail}`);
-  return unconcernedIn(answers) === '' ? lines : [...lines, `Not concerned: ${unconcernedIn(answers)}.`];
+  return unconcernedIn(answers) === '' ? lines : [...lines, `Not affected: ${unconcernedIn(answers)}.`];
 }
 
 /** A plan's `warnings` have those of the dependents too, for programs that know no others. Each is printed once. */

@@ -36,27 +36,27 @@ const some = (names: readonly string[]): string =>
 function needsPause(what: string, ha: Ha): Said[] {
   if (ha.managed.length === 0) return [];
   return ha.isPaused
-    ? warns('HA is in maintenance mode. Type "pvecm ha resume" when this change is done.')
+    ? warns('HA is in maintenance mode. Run "pvecm ha resume" when this change is done.')
     : refuses(
-        `${what}, and Pacemaker manages ${some(ha.managed)} on it. Type "pvecm ha pause" first, and "pvecm ha resume" when it is done.`,
+        `${what}, and Pacemaker manages ${some(ha.managed)} on it. Run "pvecm ha pause" first, and "pvecm ha resume" when it is done.`,
       );
 }
 
 const silent = ({ self }: Facts): Said[] =>
   refuses(
-    `HA is set up, and Pacemaker does not answer on ${self}. Start it there, or make this change on a node where "pvecm ha status" works.`,
+    `HA is set up, and Pacemaker is not responding on ${self}. Start it there, or make this change on a node where "pvecm ha status" works.`,
   );
 
 const endsHa = ({ managed }: Ha): Said[] =>
   managed.length > 0
-    ? refuses(`Pacemaker manages ${some(managed)} and needs Corosync: "pvecm ha remove" takes it out.`)
-    : warns('Pacemaker manages nothing. It stops on every node, and forgets its fencing.');
+    ? refuses(`Pacemaker manages ${some(managed)} and needs Corosync: remove these resources with "pvecm ha remove".`)
+    : warns('Pacemaker manages no resources. It is stopped on all nodes, and its fencing configuration is removed.');
 
 /** With these votes the loss of one node ends the quorum, and HA recovers nothing. */
 function tooFewVotes(ha: Ha, what: string, wayOut: string): Said[] {
   if (ha.managed.length === 0) return [];
   const harm = `${what}, HA cannot recover ${some(ha.managed)} when a node fails.`;
-  return ha.isPaused ? warns(harm) : refuses(`${harm} ${wayOut} To do it all the same, type "pvecm ha pause" first.`);
+  return ha.isPaused ? warns(harm) : refuses(`${harm} ${wayOut} To continue anyway, run "pvecm ha pause" first.`);
 }
 
 async function removal({ after, nodes }: ShapeChange<'remove'>, ha: Ha, facts: Facts): Promise<Said[]> {
@@ -67,14 +67,14 @@ async function removal({ after, nodes }: ShapeChange<'remove'>, ha: Ha, facts: F
   if (unclean !== undefined && isActing(ha)) {
     const { name } = unclean;
     const wayOut = nodes.some((one) => one.name === name && one.state === 'member')
-      ? 'It is in the ring, so it is on and may run its guests: start Pacemaker there, or switch it off.'
-      : `If its device cannot do it, make sure that ${name} is switched off, not only out of reach: its guests start elsewhere at once. Then type "stonith_admin --confirm ${quote(name)}".`;
-    return refuses(`Pacemaker has not fenced ${name} yet. Wait for that. ${wayOut}`);
+      ? 'It is online and may be running its guests: start Pacemaker there, or power it off.'
+      : `If its fence device cannot fence it, make sure that ${name} is powered off, not just unreachable: its guests start elsewhere immediately. Then run "stonith_admin --confirm ${quote(name)}".`;
+    return refuses(`Pacemaker has not fenced ${name} yet. Wait for this to finish. ${wayOut}`);
   }
   const bound = seen.resources.find(({ onlyOn }) => onlyOn?.every((node) => names.includes(node)) === true);
   if (bound !== undefined)
     return refuses(
-      `Pacemaker runs ${bound.name} there, which has its disks on no other node: "pvecm ha remove ${bound.name}" first.`,
+      `Pacemaker runs ${bound.name} there, which has its disks on no other node: run "pvecm ha remove ${bound.name}" first.`,
     );
   const there = (await facts.guests()).filter(({ node }) => names.includes(node));
   const handedOver = (id: string, node: string): boolean =>
@@ -86,29 +86,32 @@ async function removal({ after, nodes }: ShapeChange<'remove'>, ha: Ha, facts: F
     .map(nameOfResource);
   if (staying.length > 0)
     return refuses(
-      `HA has not moved ${listed(staying)} away from ${listed(names)}, and would lose the configuration. Have HA start it on another node, or type "pvecm ha remove ${quoteAll(staying)}".`,
+      `HA has not moved ${listed(staying)} away from ${listed(names)}, and would lose the configuration. Have HA start it on another node, or run "pvecm ha remove ${quoteAll(staying)}".`,
     );
-  const moves = follows(`Pacemaker moves its guests and services to other nodes, and forgets ${listed(names)}.`);
+  const moves = follows(
+    `Pacemaker moves its guests and services to other nodes, and removes ${listed(names)} from its configuration.`,
+  );
   const voters = model(parse(after)).nodelist.filter(({ votes }) => votes > 0).length;
   if (voters >= 3 || (voters === 2 && deviceOf(after) !== null)) return moves;
   // A node that is away has no vote to lose, so its removal makes nothing worse.
   const isWorse = nodes.some(({ state }) => state === 'member');
   const wayOut =
-    'Add another node first. Or, if the removal follows at once, a witness: pvecm qdevice setup ADDRESS --force.';
+    'Add another node first. Or, if the removal follows immediately, add a QDevice: pvecm qdevice setup ADDRESS --force.';
   return [...moves, ...tooFewVotes({ ...ha, isPaused: ha.isPaused || !isWorse }, `Without ${listed(names)}`, wayOut)];
 }
 
 function renaming({ to }: ShapeChange<'rename-node'>, { seen }: Ha, facts: Facts): Said[] {
   if (seen === null) return silent(facts);
   const busy = seen.resources.find(({ state }) => /^(starting|stopping|moving)$/.test(state));
-  if (busy !== undefined) return refuses(`Pacemaker is starting, stopping or moving ${busy.name}. Wait for that.`);
+  if (busy !== undefined)
+    return refuses(`Pacemaker is starting, stopping or moving ${busy.name}. Wait for this to finish.`);
   const away = facts.status.members.filter(({ state }) => state !== 'member').map(nameOrId);
   if (away.length > 0)
     return refuses(
       `Pacemaker must restart, and would then fence ${listed(away)}. Start that node first, or remove it.`,
     );
   return follows(
-    `HA is in maintenance mode while Pacemaker restarts on all nodes. Its guests keep running, and its rules name ${to} afterwards.`,
+    `HA is in maintenance mode while Pacemaker restarts on all nodes. Its guests keep running, and its rules refer to ${to} afterwards.`,
   );
 }
 
@@ -144,9 +147,9 @@ export const HA: Dependent = {
     dissolve: underHa((_change, ha) => endsHa(ha)),
     'leave-alone': underHa((_change, { managed }) =>
       managed.length === 0
-        ? follows('Pacemaker stops on this host, and forgets its configuration.')
+        ? follows('Pacemaker stops on this host, and its configuration is deleted.')
         : warns(
-            `Pacemaker stops on this host, with all that it runs here. The cluster goes on to manage ${some(managed)}: start none of that here.`,
+            `Pacemaker stops on this host, along with all its resources here. The cluster continues to manage ${some(managed)}: do not start these here.`,
           ),
     ),
     engine: underHa(({ to }, ha) => (to === 'corosync' ? [] : endsHa(ha))),
@@ -154,9 +157,9 @@ export const HA: Dependent = {
     'edit-nodes': underHa(({ added, removed }, ha) => {
       const names = [...added, ...removed];
       if (names.length === 0) return [];
-      const harm = `Pacemaker does not follow an edit that adds or removes ${listed(names)}.`;
+      const harm = `Pacemaker is not updated by an edit that adds or removes ${listed(names)}.`;
       return isActing(ha)
-        ? refuses(`${harm} Use "pvecm add" and "pvecm delnode", or type "pvecm ha pause" first.`)
+        ? refuses(`${harm} Use "pvecm add" and "pvecm delnode", or run "pvecm ha pause" first.`)
         : warns(`${harm} See "pvecm ha status" afterwards.`);
     }),
     // Pacemaker ends with a Corosync that has failed, and this restart is the repair.
@@ -164,7 +167,7 @@ export const HA: Dependent = {
     witness: underHa(({ host }, ha, { status }) =>
       host !== null || status.members.filter(({ votes }) => votes > 0).length >= 3
         ? []
-        : tooFewVotes(ha, 'Without the witness', 'Add a third node first.'),
+        : tooFewVotes(ha, 'Without the QDevice', 'Add a third node first.'),
     ),
     bridge: underHa(({ cards }, ha) => needsPause(`The network of ${listed(Object.keys(cards))} is interrupted`, ha)),
   },
@@ -173,10 +176,11 @@ export const HA: Dependent = {
 async function deviceOfNewNode(name: string, ha: Ha, facts: Facts): Promise<Said[]> {
   const members = facts.status.members.flatMap((one) => one.name ?? []);
   const fencing = await fencingOfNewNode(ha.configuration, name, members, (device) => facts.tryDevice(device));
-  if (fencing.kind === 'new') return follows(`${name} gets a device ${fencing.device.agent}, as the others have.`);
+  if (fencing.kind === 'new')
+    return follows(`${name} gets a ${fencing.device.agent} fence device, like the other nodes.`);
   const faults = fencing.faults.join('; ');
   if (fencing.kind === 'present') {
-    const works = `The device ${fencing.id} answers for ${name}.`;
+    const works = `The fence device ${fencing.id} responds for ${name}.`;
     return faults === '' ? follows(works) : warns(`${works} Pacemaker may try another one first: ${faults}.`);
   }
   const agent = ha.configuration.primitives.find(isDevice)?.agent.replace('stonith:', '');
@@ -184,7 +188,7 @@ async function deviceOfNewNode(name: string, ha: Ha, facts: Facts): Promise<Said
   const give = `"pvecm ha add --fence ${agent} ${name}:OPTION=VALUE"`;
   return isActing(ha)
     ? refuses(
-        `${lack} HA recovers nothing while it cannot fence a node. Type "pvecm ha pause", join ${name}, give it its device with ${give}, and type "pvecm ha resume".`,
+        `${lack} HA cannot recover resources while it cannot fence a node. Run "pvecm ha pause", join ${name}, add its fence device with ${give}, and run "pvecm ha resume".`,
       )
     : warns(`${lack} After the join, ${give} gives it one, and starts Pacemaker there.`);
 }
@@ -206,12 +210,12 @@ export const FENCE_DEVICES: Dependent = {
     ),
     remove: withDevices<'remove'>(({ nodes }, { configuration }) =>
       nodes.flatMap(({ name }) =>
-        ownDeviceOf(configuration, name) ? follows(`The device of ${name} is removed.`) : [],
+        ownDeviceOf(configuration, name) ? follows(`The fence device of ${name} is removed.`) : [],
       ),
     ),
     'leave-alone': withDevices<'leave-alone'>(({ as }, { configuration }, { self }) =>
       as === 'member' && devicesOf(configuration, self).length > 0
-        ? warns(`The cluster may reset this host by its fence device, until ${self} is removed there.`)
+        ? warns(`The cluster may reset this host through its fence device, until ${self} is removed there.`)
         : [],
     ),
     'rename-node': withDevices<'rename-node'>(async ({ from, to }, { configuration }, facts) => {
@@ -219,13 +223,13 @@ export const FENCE_DEVICES: Dependent = {
       const foreign = devicesOf(configuration, from).find(({ id }) => id !== device?.id);
       if (foreign !== undefined)
         return refuses(
-          `The device ${foreign.id} was not made by Ringmaster, and would not know ${to}. Replace it with "pvecm ha add --fence" first.`,
+          `The device ${foreign.id} was not created by Ringmaster, and would not know ${to}. Replace it with "pvecm ha add --fence" first.`,
         );
       if (device === null) return [];
       const tried = await facts.tryDevice(device);
       return tried.ok
-        ? follows(`The device of ${from} switches the same machine under the name ${to}.`)
-        : refuses(`The device of ${from} must work before it is renamed, and ${tried.error}. Repair it first.`);
+        ? follows(`The fence device of ${from} controls the same server under the name ${to}.`)
+        : refuses(`The fence device of ${from} must work before it is renamed, and ${tried.error}. Fix it first.`);
     }),
   },
 };
@@ -252,12 +256,12 @@ export const SBD: Dependent = {
     join: underHa(({ names }, { configuration }) =>
       fencingKind(configuration) === 'watchdog'
         ? follows(
-            `${listed(names)} gets sbd with the timeout of the others, and needs /dev/watchdog or softdog for it.`,
+            `${listed(names)} gets sbd with the same timeout as the other nodes, and needs /dev/watchdog or softdog for it.`,
           )
         : [],
     ),
     'rename-node': underHa((_change, _ha, facts) => besideSbd(facts, 'Pacemaker must restart on all nodes.')),
-    dissolve: (_change, facts) => besideSbd(facts, 'The nodes that stop last would lose the quorum.'),
+    dissolve: (_change, facts) => besideSbd(facts, 'The nodes that stop last would lose quorum.'),
     // The Corosync of a removed node has stopped already.
     'leave-alone': ({ as }, facts) =>
       as === 'removed' ? [] : besideSbd(facts, 'It would reset this node when Corosync stops.'),
@@ -265,7 +269,10 @@ export const SBD: Dependent = {
     // Corosync knows one key only, and that stage has no rollback.
     key: (_change, facts) =>
       facts.status.engine === 'corosync'
-        ? besideSbd(facts, 'A new key may cost the quorum: a node that misses the reload understands no other.')
+        ? besideSbd(
+            facts,
+            'A new key may cause a loss of quorum: a node that misses the reload cannot communicate with the others.',
+          )
         : [],
     restart: (_change, facts) => {
       const risk = restartRisk(facts.status, facts.conf, facts.status.localNode);

@@ -23,7 +23,9 @@ const guestsOn = async (facts: Facts, name: string): Promise<number[]> =>
   (await facts.guests()).filter(({ node }) => node === name).map(({ vmid }) => vmid);
 
 const guestsStayUp = async (_change: unknown, facts: Facts): Promise<Said[]> =>
-  (await facts.guests()).length === 0 ? [] : follows('They keep running. None can be changed while /etc/pve waits.');
+  (await facts.guests()).length === 0
+    ? []
+    : follows('Guests keep running, but cannot be changed while writes to /etc/pve are paused.');
 
 async function guestsOfRenamed({ from, to }: ShapeChange<'rename-node'>, facts: Facts): Promise<Said[]> {
   // The process of such an operation has the old name, and a migration may have the node as its target.
@@ -33,21 +35,21 @@ async function guestsOfRenamed({ from, to }: ShapeChange<'rename-node'>, facts: 
   });
   if (locked !== undefined) {
     const { conf, kind, node, vmid } = locked;
-    const waits = `Guest ${vmid} is locked (${conf.options.get('lock')}). Wait for the end of that operation.`;
+    const waits = `Guest ${vmid} is locked (${conf.options.get('lock')}). Wait for that operation to finish.`;
     // A noted lock has a process, or ends by itself. So does that of a migration, and an absent node may still work.
     const isNoted = (await facts.published(node)).locks?.some((one) => one.vmid === vmid) === true;
     const isAway = facts.status.members.some(({ name, state }) => name === node && state !== 'member');
     if (isNoted || isAway || conf.options.get('lock') === 'migrate') return refuses(waits);
     return refuses(
-      `${waits} If "pvecm log" shows that none runs, type "${kind === 'vm' ? 'qm' : 'pct'} unlock ${vmid}" on ${node}.`,
+      `${waits} If "pvecm log" shows that no operation is running, run "${kind === 'vm' ? 'qm' : 'pct'} unlock ${vmid}" on ${node}.`,
     );
   }
   const { length } = await guestsOn(facts, from);
   if (length === 0) return [];
   const [waiting] = (await facts.published(from)).starting ?? [];
   return waiting === undefined
-    ? follows(`${counted(length, 'guest moves', 'guests move')} to /etc/pve/nodes/${to} without a stop.`)
-    : refuses(`${from} has booted, and is still starting guest ${waiting}. Wait for that.`);
+    ? follows(`${counted(length, 'guest moves', 'guests move')} to /etc/pve/nodes/${to} without downtime.`)
+    : refuses(`${from} has booted, and is still starting guest ${waiting}. Wait for this to finish.`);
 }
 
 /** A node that leaves gets another tree, in which its operations could not end. Any migration may have it as its target. */
@@ -59,7 +61,7 @@ async function operationsOn(name: string, facts: Facts): Promise<Said[]> {
   });
   return busy === undefined
     ? []
-    : refuses(`Guest ${busy.vmid} is locked (${busy.conf.options.get('lock')}). Wait for the end of that operation.`);
+    : refuses(`Guest ${busy.vmid} is locked (${busy.conf.options.get('lock')}). Wait for that operation to finish.`);
 }
 
 async function guestsOfRemoved({ name, state }: ShapeChange<'remove'>['nodes'][number], facts: Facts): Promise<Said[]> {
@@ -70,8 +72,8 @@ async function guestsOfRemoved({ name, state }: ShapeChange<'remove'>['nodes'][n
   const has = `${name} has the ${numbers.length === 1 ? 'guest' : 'guests'} ${numbers.join(', ')}.`;
   return warns(
     state === 'member'
-      ? `${has} Migrate them to another node first, unless they are to leave with it.`
-      : `${has} "pvecm restore-files ${quote(name)}" brings ${numbers.length === 1 ? 'its' : 'their'} configuration back from the archive.`,
+      ? `${has} Migrate them to another node first, unless they should leave with it.`
+      : `${has} "pvecm restore-files ${quote(name)}" restores ${numbers.length === 1 ? 'its' : 'their'} configuration from the archive.`,
   );
 }
 
@@ -88,7 +90,7 @@ const GUESTS: Dependent = {
     upgrade: guestsStayUp,
     'rename-node': guestsOfRenamed,
     'rename-cluster': async (_change, { guests }) =>
-      (await guests()).some(({ kind }) => kind === 'vm') ? follows('Machines keep their UUIDs and MAC addresses.') : [],
+      (await guests()).some(({ kind }) => kind === 'vm') ? follows('VMs keep their UUIDs and MAC addresses.') : [],
     remove: async ({ nodes }, facts) => (await Promise.all(nodes.map((one) => guestsOfRemoved(one, facts)))).flat(),
     dissolve: async (_change, facts) => {
       if ((await facts.guests()).length === 0) return [];
@@ -129,25 +131,33 @@ const withWitness =
 
 const WITNESS: Dependent = {
   id: 'witness',
-  title: 'Witness',
+  title: 'QDevice',
   to: {
     // It knows the nodes by their ids, and has a key of its own. The nodes call it by their routes, not on a link.
     ...unconcernedBy('addresses', 'bridge', 'conf', 'key', 'rename-node', 'restart', 'upgrade', 'witness'),
     join: withWitness(({ names }, host) =>
-      follows(`${listed(names)} gets the credentials for ${host}. A witness rests while the votes are odd.`),
+      follows(
+        `${listed(names)} gets the credentials for ${host}. A QDevice is inactive while the number of votes is odd.`,
+      ),
     ),
     remove: withWitness(({ after }, host) =>
-      follows(deviceOf(after) === null ? `${host} rests, because the votes are odd.` : `${host} votes for the rest.`),
+      follows(
+        deviceOf(after) === null
+          ? `${host} becomes inactive, because the number of votes is odd.`
+          : `${host} votes for the remaining nodes.`,
+      ),
     ),
     'edit-nodes': withWitness(({ added, removed }, host) =>
-      added.length === removed.length ? [] : warns(`An edit does not fit the votes of ${host} to the number of nodes.`),
+      added.length === removed.length
+        ? []
+        : warns(`An edit does not adjust the votes of ${host} to the number of nodes.`),
     ),
-    dissolve: withWitness((_change, host) => warns(`${host} keeps its service, which no cluster asks afterwards.`)),
-    'leave-alone': withWitness((_change, host) => follows(`This host forgets its credentials for ${host}.`)),
+    dissolve: withWitness((_change, host) => warns(`${host} keeps its service, but this cluster no longer uses it.`)),
+    'leave-alone': withWitness((_change, host) => follows(`This host deletes its credentials for ${host}.`)),
     'rename-cluster': withWitness((_change, host) => refuses(witnessKnowsNameWords(host))),
     engine: withWitness((_change, host, { status }) =>
       refuses(
-        `The witness ${host} can vote for ${ENGINE_NAMES[status.engine]} only. Remove it ("pvecm qdevice remove"), move the cluster, and set it up again.`,
+        `The QDevice ${host} can vote for ${ENGINE_NAMES[status.engine]} only. Remove it ("pvecm qdevice remove"), switch the engine, and set it up again.`,
       ),
     ),
   },
@@ -171,7 +181,9 @@ async function oldAddressesIn(facts: Facts, ofGuests: boolean, changes: readonly
       lines.push(
         ...linesOf(await facts.text(path)).flatMap((line, at) => (namesOld(line) ? `${path} line ${at + 1}` : [])),
       );
-  return lines.length === 0 ? [] : warns(`These lines name an old address, and stay as they are: ${lines.join(', ')}.`);
+  return lines.length === 0
+    ? []
+    : warns(`These lines contain an old address and are not changed: ${lines.join(', ')}.`);
 }
 
 const firewallIsOn = async ({ nodes }: Facts): Promise<string[]> =>
@@ -194,11 +206,11 @@ async function leavingFirewall(facts: Facts, names: readonly string[]): Promise<
 
 const NODE_FIREWALL: Dependent = {
   id: 'firewall',
-  title: 'Firewall of the nodes',
+  title: 'Node firewall',
   to: {
     // Its given rules let the ports of every corosync.conf through, also of one on trial, and those of both engines.
     ...unconcernedBy('conf', 'engine', 'key', 'rename-cluster', 'restart', 'upgrade'),
-    join: ({ names }, facts) => ifFirewall(facts, `It lets ${listed(names)} through, and is switched on there too.`),
+    join: ({ names }, facts) => ifFirewall(facts, `It allows traffic from ${listed(names)}, and is enabled there too.`),
     remove: ({ nodes }, facts) =>
       leavingFirewall(
         facts,
@@ -208,23 +220,24 @@ const NODE_FIREWALL: Dependent = {
     'leave-alone': (_change, facts) => leavingFirewall(facts, [facts.self]),
     witness: ({ host }, facts) => (host === null ? [] : ifFirewall(facts, `It lets the nodes reach ${host}.`)),
     'rename-node': async ({ from }, { text }) =>
-      (await text(`nodes/${from}/host.fw`)) === '' ? [] : follows(`The host.fw of ${from} moves with its folder.`),
+      (await text(`nodes/${from}/host.fw`)) === '' ? [] : follows(`The host.fw of ${from} moves with its directory.`),
     'edit-nodes': async ({ renamed }, { text }) => {
       const texts = await Promise.all(renamed.map(({ from }) => text(`nodes/${from}/host.fw`)));
       return renamed.flatMap(({ from }, index) => (texts[index] ? warns(`host.fw stays in nodes/${from}.`) : []));
     },
     addresses: async ({ changes }, facts) => [
-      ...(await ifFirewall(facts, 'Its given rules and the alias local_network follow the links.')),
+      ...(await ifFirewall(facts, 'Its built-in rules and the alias local_network are updated to match the links.')),
       ...(await oldAddressesIn(facts, false, changes)),
     ],
     // Each node holds all its firewalls against the card, also foreign ones (changes/bridge/plan-node.ts).
-    bridge: ({ bridge }, facts) => ifFirewall(facts, `No rule names the card without a like one for ${bridge}.`),
+    bridge: ({ bridge }, facts) =>
+      ifFirewall(facts, `Every rule that refers to the interface has an equivalent for ${bridge}.`),
   },
 };
 
 const GUEST_FIREWALL: Dependent = {
   id: 'guest-firewall',
-  title: 'Firewall of the guests',
+  title: 'Guest firewall',
   to: {
     // Its files belong to the numbers of guests, and each node loads them for those that it runs.
     ...unconcernedBy('bridge', 'conf', 'edit-nodes', 'engine', 'join', 'key', 'rename-cluster', 'rename-node'),
@@ -246,7 +259,7 @@ async function leavingGuestFirewalls({ published }: Facts, names: readonly strin
   return numbers.length === 0
     ? []
     : warns(
-        `Guest ${listed(numbers)} has a firewall that rests on the cluster's cluster.fw. Check it on its host afterwards.`,
+        `Guest ${listed(numbers)} has a firewall that depends on the cluster's cluster.fw. Check it on its host afterwards.`,
       );
 }
 
@@ -271,13 +284,13 @@ async function storagesOfRemoved(name: string, facts: Facts): Promise<Said[]> {
     ...(shared.length === 0
       ? []
       : warns(
-          `${name} keeps its access to ${idsOf(shared)}. Two clusters on one storage damage each other's guests: take that access away first.`,
+          `${name} keeps its access to ${idsOf(shared)}. Two clusters on the same storage can damage each other's guests: revoke that access first.`,
         )),
     ...(served.length === 0 ? [] : warns(`${name} is the NFS server of ${idsOf(served)}. Keep it running.`)),
     // A server that is installed anew usually returns under its name.
     ...(limited.length === 0
       ? []
-      : follows(`${idsOf(limited)} keeps ${name} in its list, for a new node of that name.`)),
+      : follows(`${idsOf(limited)} keeps ${name} in its node list, for a new node of that name.`)),
   ];
 }
 
@@ -322,7 +335,7 @@ const STORAGES: Dependent = {
       (await Promise.all(nodes.map(({ name }) => storagesOfRemoved(name, facts)))).flat(),
     dissolve: async (_change, facts) => {
       const shared = await sharedOf(facts);
-      return shared.length === 0 ? [] : warns(`Only one of the hosts may go on using ${idsOf(shared)}.`);
+      return shared.length === 0 ? [] : warns(`Only one of the hosts may continue to use ${idsOf(shared)}.`);
     },
     'leave-alone': async (_change, facts) => {
       const shared = await sharedOf(facts);
@@ -332,7 +345,7 @@ const STORAGES: Dependent = {
       const served = await servedBy(facts, [from]);
       const limited = await limitedTo(facts, from);
       return [
-        ...(limited.length === 0 ? [] : follows(`The list of nodes of ${idsOf(limited)} names ${to} afterwards.`)),
+        ...(limited.length === 0 ? [] : follows(`The node list of ${idsOf(limited)} is updated to ${to}.`)),
         ...(served.length === 0
           ? []
           : warns(`The NFS server of ${idsOf(served)} stays ${from}: keep that name in DNS.`)),
@@ -340,12 +353,12 @@ const STORAGES: Dependent = {
     },
     'edit-nodes': async ({ renamed }, facts) => {
       const limited = (await Promise.all(renamed.map(({ from }) => limitedTo(facts, from)))).flat();
-      return limited.length === 0 ? [] : warns(`The list of nodes of ${idsOf(limited)} keeps the old name.`);
+      return limited.length === 0 ? [] : warns(`The node list of ${idsOf(limited)} keeps the old name.`);
     },
     addresses: async ({ changes }, facts) => {
       const served = await servedBy(facts, givenUp(changes));
       const mounted = served.flatMap(({ id, nfs }) =>
-        warns(`${id} stays mounted from ${nfs?.server}: keep that address on its card.`),
+        warns(`${id} stays mounted from ${nfs?.server}: keep that address on its interface.`),
       );
       return [...mounted, ...(await linksMovedToStorage(changes, facts))];
     },
@@ -359,7 +372,7 @@ async function jobsOn({ text }: Facts, names: readonly string[], said: (ids: str
 
 const neverRuns = (ids: string): Said[] =>
   warns(
-    `${ids} is bound to a node that the cluster does not have afterwards, and backs up nothing. Change "node" in jobs.cfg.`,
+    `${ids} is bound to a node that will no longer be in the cluster, and will back up nothing. Change "node" in jobs.cfg.`,
   );
 
 const BACKUP_JOBS: Dependent = {
@@ -402,21 +415,21 @@ const METRICS: Dependent = {
     join: async ({ names }, facts) =>
       (await serving(facts)).length === 0
         ? []
-        : warns(`Other nodes serve metrics. "pvecm metrics enable" switches them on for ${listed(names)} too.`),
+        : warns(`Other nodes serve metrics. "pvecm metrics enable" enables them for ${listed(names)} too.`),
     remove: async ({ nodes }, facts) =>
       (await serving(facts))
         .filter(({ name }) => nodes.some((one) => one.name === name))
-        .flatMap(({ name }) => warns(`Take ${name} out of the targets of Prometheus.`)),
+        .flatMap(({ name }) => warns(`Remove ${name} from the Prometheus targets.`)),
     'rename-node': async ({ to }, facts) =>
-      (await serving(facts)).length === 0 ? [] : follows(`Their labels name ${to} from the next scrape on.`),
+      (await serving(facts)).length === 0 ? [] : follows(`The metric labels use ${to} from the next scrape on.`),
     'rename-cluster': async ({ to }, facts) =>
-      (await serving(facts)).length === 0 ? [] : follows(`Their labels name ${to} from the next scrape on.`),
+      (await serving(facts)).length === 0 ? [] : follows(`The metric labels use ${to} from the next scrape on.`),
     addresses: async ({ changes }, facts) =>
       (await serving(facts))
         .filter(({ metrics = '' }) => givenUp(changes).includes(metrics))
         .flatMap(({ metrics, name }) =>
           warns(
-            `${name} goes on serving them at ${metrics}. Before that address goes, run "pvecm metrics enable --address" there.`,
+            `${name} continues to serve metrics at ${metrics}. Before you remove that address, run "pvecm metrics enable --address" there.`,
           ),
         ),
   },
@@ -430,13 +443,14 @@ const SSH_TRUST: Dependent = {
     join: ({ names }) => follows(`The keys of ${listed(names)} are added to /etc/pve/priv.`),
     remove: ({ nodes }) =>
       follows(`The keys of ${listed(nodes.map(({ name }) => name))} are removed from /etc/pve/priv.`),
-    dissolve: () => warns('The hosts can still log in to each other, by the keys in /etc/pve/priv/authorized_keys.'),
+    dissolve: () => warns('The hosts can still log in to each other, using the keys in /etc/pve/priv/authorized_keys.'),
     'leave-alone': () =>
-      warns('The nodes of the cluster can still log in to this host, by the keys in /etc/pve/priv/authorized_keys.'),
-    'rename-node': ({ to }) => follows(`The known host keys name ${to} afterwards.`),
-    addresses: () => follows('The known host keys name the new addresses, and every connection looks them up anew.'),
+      warns('The nodes of the cluster can still log in to this host, using the keys in /etc/pve/priv/authorized_keys.'),
+    'rename-node': ({ to }) => follows(`The known host keys are updated to ${to}.`),
+    addresses: () =>
+      follows('The known host keys are updated to the new addresses, and every connection looks them up again.'),
     'edit-nodes': ({ added, removed }) => [
-      ...(added.length === 0 ? [] : warns(`Run "pvecm updatecerts" on ${listed(added)} when it is in the ring.`)),
+      ...(added.length === 0 ? [] : warns(`Run "pvecm updatecerts" on ${listed(added)} when it is online.`)),
       ...(removed.length === 0
         ? []
         : warns(`The keys of ${listed(removed)} stay in /etc/pve/priv. "pvecm delnode" removes them.`)),
@@ -453,14 +467,14 @@ const SERVICES: Dependent = {
     ...unconcernedBy('restart', 'witness'),
     'rename-node': ({ from }) =>
       follows(
-        `pmxcfs restarts on ${from}, so /etc/pve is away there for about a second. The other services keep running.`,
+        `pmxcfs restarts on ${from}, so /etc/pve is unavailable there for about a second. The other services keep running.`,
       ),
     'edit-nodes': ({ renamed }) =>
       renamed.flatMap(({ from, to }) =>
         warns(`An edit does not change the host name of ${from}, which must be ${to} too.`),
       ),
-    'leave-alone': () => follows('pmxcfs restarts in local mode. Guests that run keep running.'),
-    upgrade: () => follows('They restart on one node after the other. Under systemd, Corosync keeps running.'),
+    'leave-alone': () => follows('pmxcfs restarts in local mode. Running guests keep running.'),
+    upgrade: () => follows('They restart on one node at a time. Under systemd, Corosync keeps running.'),
   },
 };
 

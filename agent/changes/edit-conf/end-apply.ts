@@ -50,7 +50,7 @@ export async function confirmApply(node: Node, author: string, accepted: readonl
     if (await changeRecord(node.tree, record, next, [{ path: TREE_CONF, contents: toBase64(after) }])) {
       node.log('notice', `${author} confirmed corosync.conf version ${version}`);
       if (baseline !== null) await removeBaseline(node.tree, rollout);
-      return { words: `Version ${version} is confirmed.${losses === '' ? '' : ` Accepted: ${losses}`}`, health };
+      return { words: `Version ${version} stays.${losses === '' ? '' : ` Accepted: ${losses}`}`, health };
     }
     if ((await readTreeConf(node)) !== after)
       throw new Error(`version ${version} cannot be confirmed: corosync.conf in /etc/pve was changed in the meantime`);

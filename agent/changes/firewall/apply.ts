@@ -29,16 +29,16 @@ const LOAD_MS = 15_000;
 const PROVE_MS = 35_000;
 
 const STEPS: readonly PlannedStep[] = [
-  { id: 'begin', title: 'Check that nobody else is changing the cluster', command: 'pvecm firewall status' },
+  { id: 'begin', title: 'Check that no other change is in progress', command: 'pvecm firewall status' },
   {
     id: 'check',
     title:
-      'Ask every node whether it could have these rules and still reach its storages and fence devices, and install nftables where it is missing',
+      'Check that all nodes can still reach their storage and fence devices with these rules, and install nftables if missing',
     command: 'nft -c -f -',
   },
   {
     id: 'load',
-    title: 'Load the rules on every node, on trial, and begin new flows between all nodes',
+    title: 'Load the rules on all nodes for a trial, and test new connections between them',
     command: 'nft -f -',
   },
 ];
@@ -75,7 +75,7 @@ export async function startFirewall(node: Node, request: FirewallRequest, watche
       ] satisfies Stage[],
     });
   });
-  const back = { id: 'back', title: 'Give every node its old rules', command: 'pvecm firewall undo' };
+  const back = { id: 'back', title: 'Restore the previous rules on all nodes', command: 'pvecm firewall undo' };
   await runRollout(node, rollout, { procedure, signal: watcher.signal }, back);
   const reason = await whyGuestsLag(node, request.files);
   if (reason !== null) {
@@ -91,12 +91,10 @@ async function changedFile(
   { path, seen, text }: FirewallRequest['files'][number],
 ): Promise<FirewallChange['files'][number]> {
   if (path !== CLUSTER_FILE && guestOfFile(path) === null && !/^nodes\/[^/]+\/host\.fw$/.test(path))
-    throw new Error(
-      `${path} is no file of the firewall: it is ${CLUSTER_FILE}, nodes/NAME/host.fw or firewall/VMID.fw`,
-    );
+    throw new Error(`${path} is not a firewall file: expected ${CLUSTER_FILE}, nodes/NAME/host.fw or firewall/VMID.fw`);
   const before = await readOrNull(node.tree, path);
   if ((before === null ? null : node.digest(before)) !== seen)
-    throw new Error(`${path} has changed since you opened it. Look at it again.`);
+    throw new Error(`${path} has changed since you opened it. Open it again.`);
   return { path, before, after: text };
 }
 
@@ -106,8 +104,8 @@ export async function confirmFirewall(node: Node, author: string, trial: () => F
     const record = await readRecord(node.tree);
     const { rollout } = record;
     if (!isOfFirewall(rollout) || !isOpen(rollout))
-      throw new Error(`no change of the firewall waits. ${lastWords(rollout)}`.trim());
-    if (rollout.undo !== null) throw new Error(`it is too late: every node rolls back (${rollout.undo.reason})`);
+      throw new Error(`no firewall change is waiting for confirmation. ${lastWords(rollout)}`.trim());
+    if (rollout.undo !== null) throw new Error(`it is too late: all nodes are rolling back (${rollout.undo.reason})`);
     if (stageOf(rollout).name !== 'confirm')
       throw new Error('it cannot be confirmed yet: not every node has the new rules');
     const here = trial();
@@ -119,7 +117,7 @@ export async function confirmFirewall(node: Node, author: string, trial: () => F
     const course = { kind: 'end', outcome: 'confirmed', by: author, reason: 'it was confirmed' } as const;
     if (await changeRecord(node.tree, record, steered(rollout, course, { by: author, atMs: node.clock.now() }))) {
       node.log('notice', `${author} confirmed the new firewall`);
-      return 'Every node keeps the new rules.';
+      return 'The new rules are confirmed on all nodes.';
     }
   }
 }
@@ -154,16 +152,16 @@ async function writeFiles({ tree }: Pick<Node, 'tree'>, { files }: FirewallChang
         path: one.path,
         contents: base64(one.before),
       });
-    throw new Error(`it cannot be confirmed: somebody has changed ${path} meanwhile`);
+    throw new Error(`it cannot be confirmed: ${path} was changed in the meantime`);
   }
 }
 
 /** Resolves to a sentence when every node has its old rules. */
 export async function rollBackFirewall(node: Node, author: string): Promise<string> {
   const rollout = await lastRollout(node.tree);
-  const asked = { by: author, reason: `${author} took it back` };
+  const asked = { by: author, reason: `${author} rolled it back` };
   if (!isOfFirewall(rollout) || !isOpen(rollout) || !(await requestRollback(node, rollout.id, asked)))
-    throw new Error('no change of the firewall is under way; there is nothing to roll back');
-  node.log('notice', `${author} takes the new firewall back`);
+    throw new Error('no firewall change is in progress; there is nothing to roll back');
+  node.log('notice', `${author} is rolling back the firewall change`);
   return untilRolledBack(node, rollout.id);
 }

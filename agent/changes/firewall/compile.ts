@@ -42,7 +42,7 @@ export function compileApart(): Compile {
   return (texts, around) => {
     const request = JSON.stringify({ texts, around });
     const found =
-      known.get(request) ?? ask<Result<Compiled, Mistake>>(request, 'the rules of the firewall could not be made');
+      known.get(request) ?? ask<Result<Compiled, Mistake>>(request, 'the firewall rules could not be compiled');
     known.delete(request);
     known.set(request, found);
     for (const old of [...known.keys()].slice(0, -MAX_KNOWN)) known.delete(old);
@@ -53,7 +53,10 @@ export function compileApart(): Compile {
 
 /** Rejects when it cannot be found out. */
 export const judgeApart = (judge: JudgeRequest): Promise<Judged> =>
-  ask(JSON.stringify({ judge }), 'the files could not be held against storages, fence devices and open connections');
+  ask(
+    JSON.stringify({ judge }),
+    'the files could not be validated against storages, fence devices and open connections',
+  );
 
 async function ask<Answer>(request: string, failure: string): Promise<Answer> {
   const [program = '', ...args] = ownCommand(COMPILE_COMMAND);

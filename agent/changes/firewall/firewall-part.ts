@@ -112,14 +112,14 @@ export class FirewallPart implements Part {
     const lost = isBlind ? [] : trial.ring.filter((node) => !present.includes(node));
     if (trial.id !== null) {
       if (rules.isOverdue) {
-        log('warning', 'the new firewall was not confirmed in time: this node has its old rules again');
+        log('warning', 'the new firewall was not confirmed in time: the previous rules are restored on this node');
         await rules.rollBack();
       } else if (lost.length > 0) {
         // Without quorum this request fails, and the node rolls back when its own time is over.
-        await requestRollback(trial.id, 'a node has left the ring since').catch(() => undefined);
+        await requestRollback(trial.id, 'a node has gone offline since then').catch(() => undefined);
       } else await rules.renew();
     } else if (lost.length > 0) {
-      const reason = `the ring lost ${lost.map(nameOf).join(', ')} with it`;
+      const reason = `${lost.map(nameOf).join(', ')} went offline with the new rules`;
       await rules.rollBack();
       rules.refuse(trial.texts, { path: null, line: null, reason }, true);
     } else if (rules.isOverdue && !isBlind) {
@@ -145,7 +145,10 @@ export class FirewallPart implements Part {
         await this.#endFormer(rollout);
         if (stage.name === 'check') return await this.#check(rollout);
         if (stage.name === 'load') return await this.#load(rollout, forMs);
-        return { state: 'failed', detail: `this node's agent knows no stage "${stage.name}" of a firewall` };
+        return {
+          state: 'failed',
+          detail: `the agent on this node does not support the firewall stage "${stage.name}"`,
+        };
       } catch (error) {
         return { state: 'failed', detail: messageOf(error) };
       }
@@ -175,7 +178,7 @@ export class FirewallPart implements Part {
     if (judged.refusal !== null) return { state: 'failed', detail: judged.refusal };
     this.#warnings = judged.warnings;
     this.#proof = ofNodes ? await this.#ports.beginProof(judged) : null;
-    return { state: 'done', detail: 'it can have these rules' };
+    return { state: 'done', detail: 'it can use these rules' };
   }
 
   /** A failure of the check itself must not keep a node from its rules, so it is only said. */
@@ -204,7 +207,7 @@ export class FirewallPart implements Part {
     const loaded = 'it has the new rules';
     if (rollout.stages[rollout.stage + 1]?.name === 'load') return { state: 'done', detail: loaded };
     if (forMs < FIRST_POLL_MS) return null;
-    if (this.#proof === null) return { state: 'done', detail: `${loaded}; it has tried no flows` };
+    if (this.#proof === null) return { state: 'done', detail: `${loaded}; no connections were tested` };
     const proven = await this.#proof();
     if (!proven.ok) return { state: 'failed', detail: proven.error };
     return { state: 'done', detail: proven.value, ...(this.#warnings.length > 0 && { warnings: [...this.#warnings] }) };
@@ -215,8 +218,8 @@ export class FirewallPart implements Part {
       const { log, rules } = this.#ports;
       if (rules.trial === null) return 'nothing was changed here';
       await rules.rollBack();
-      log('warning', `this node has its old firewall again: ${why}`);
-      return 'it has its old rules again';
+      log('warning', `the previous firewall is restored on this node: ${why}`);
+      return 'its previous rules are restored';
     });
   }
 
@@ -241,7 +244,7 @@ export class FirewallPart implements Part {
     if (trial !== null && trial.id !== null && rollout !== null) {
       const isKept = rollout.id === trial.id && rollout.outcome?.kind === 'confirmed';
       await (isKept ? rules.keep() : rules.rollBack());
-      log('notice', isKept ? 'the new firewall stays' : 'this node has its old firewall again');
+      log('notice', isKept ? 'the new firewall is confirmed' : 'the previous firewall is restored on this node');
     }
     // Without quorum the files may be old ones.
     if (treeWritable) await this.#followTree();
@@ -277,11 +280,11 @@ export class FirewallPart implements Part {
       if (judged.refusal !== null && !isFound)
         return rules.refuse(texts, { path: null, line: null, reason: judged.refusal });
       for (const warning of [...(judged.refusal === null ? [] : [judged.refusal]), ...judged.warnings])
-        log('warning', `the firewall of /etc/pve: ${warning}`);
+        log('warning', `the firewall in /etc/pve: ${warning}`);
       rules.forgetRefusal();
       this.#proof = await this.#ports.beginProof(isFound ? NOTHING_FOUND : judged);
       await rules.try(texts, { id: null, from: null, ring: [...ring()] }, WATCH_MS);
-      log('notice', 'this node has the firewall of /etc/pve');
+      log('notice', 'this node has loaded the firewall from /etc/pve');
     } else {
       await rules.follow(texts);
       if (texts.cluster !== '') log('notice', 'the firewall of this node is off');

@@ -102,19 +102,19 @@ export async function beginProof({ ring, self, services, sshPorts, ...facts }: C
   return async () => {
     let blocked = working;
     for (const withinMs of AFTER_MS) blocked = await failing(blocked, withinMs, opened);
-    if (blocked.length > 0) return err(`with these rules no new flow begins for ${flowWords(blocked)}`);
+    if (blocked.length > 0) return err(`these rules block new connections for ${flowWords(blocked)}`);
     const once = async (): Promise<string[]> => lostNames(resolved, await resolveNames(names));
     const lost = (await once()).length === 0 ? [] : await once();
     if (lost.length > 0)
       return err(
-        `with these rules it gets no address for ${listed(lost)}, which it needs at its next start: let DNS out, or use /etc/hosts`,
+        `with these rules it cannot resolve ${listed(lost)}, which it needs at its next start: allow outgoing DNS, or use /etc/hosts`,
       );
     const purposes = listed([...new Set(working.map(({ purpose }) => purpose))]);
-    const seen = working.length === 0 ? 'it had no flow to try' : `new flows begin for ${purposes}`;
+    const seen = working.length === 0 ? 'there were no connections to test' : `new connections work for ${purposes}`;
     return ok(
       dead.length === 0
         ? seen
-        : `${seen}; not tried, because no answer came with the old rules either: ${flowWords(dead)}`,
+        : `${seen}; not tested, because there was no response with the old rules either: ${flowWords(dead)}`,
     );
   };
 }

@@ -32,17 +32,17 @@ export function whyNoNewWayIn(
 ): string | null {
   const { from } = loginOf(pid, read);
   if (from !== null && nodes.includes(from))
-    return 'this SSH connection comes from another node, which is always let in. Connect from your own computer, and confirm there.';
+    return 'this SSH connection comes from another node, which is always allowed. Connect from your own computer, and confirm there.';
   let at = pid;
   for (let above = 0; at > 1 && above < MAX_ABOVE; above += 1) {
     const stat = read(`/proc/${at}/stat`);
     if (SERVERS.includes(read(`/proc/${at}/comm`).trimEnd()))
       return startTimeIn(stat) >= since
         ? null
-        : 'this SSH connection is older than the new rules, and does not show that there is still a way in. Connect anew, and confirm there.';
+        : 'this SSH connection is older than the new rules, and does not prove that you can still log in. Open a new connection, and confirm there.';
     at = Number(stat.slice(stat.lastIndexOf(')')).split(' ')[2] ?? 0);
   }
   return from === null
     ? null
-    : 'this terminal was there before its SSH connection (tmux or screen). Connect anew, and confirm outside of it.';
+    : 'this terminal is older than its SSH connection (tmux or screen). Open a new connection, and confirm outside of it.';
 }

@@ -100,7 +100,7 @@ export class NodeRules {
     const { kernel, log } = this.#ports;
     if (this.#former === null || (await kernel.isLoaded().catch(() => false))) return;
     await kernel.load(this.#former);
-    log('info', 'this node has the firewall from before its start');
+    log('info', 'this node has restored its last saved firewall');
   }
 
   /** Why this node could not have the rules of these files; null when it could. Changes nothing. */
@@ -191,7 +191,7 @@ export class NodeRules {
     const before = this.#stored.refused;
     if (before?.refusal.reason === refused.reason && isSame(before.texts, texts)) return;
     this.#note({ refused: { texts, isFinal, refusal: { ...refused, sinceMs: this.#ports.now() } } });
-    this.#ports.log('error', `this node keeps the firewall that it has: ${refusedWords(refused)}`);
+    this.#ports.log('error', `this node keeps its current firewall: ${refusedWords(refused)}`);
   }
 
   /** Called when the tree has the files that this node uses. */
@@ -219,7 +219,7 @@ export class NodeRules {
     const isGone = isOn && text === this.#loaded && !(await this.#ports.kernel.isLoaded());
     this.#lookedAt = this.#ports.monotonic();
     if (isGone)
-      this.#ports.log('warning', 'somebody has removed the rules of the firewall: this node loads them again');
+      this.#ports.log('warning', 'the firewall rules were removed externally: this node is loading them again');
     if (isGone || text !== this.#loaded) await this.#load((trial ?? { texts }).texts);
     else await this.#noteLogins();
   }
@@ -267,7 +267,7 @@ export class NodeRules {
     try {
       this.#ports.disk.writeAtBoot(text);
     } catch (error) {
-      this.#say(`the firewall cannot be kept for the next start: ${messageOf(error)}`);
+      this.#say(`the firewall cannot be saved for the next start: ${messageOf(error)}`);
     }
   }
 
@@ -300,7 +300,7 @@ export class NodeRules {
     try {
       this.#ports.disk.write(this.#stored);
     } catch (error) {
-      this.#say(`the firewall cannot be noted on the disk: ${messageOf(error)}`);
+      this.#say(`the firewall state cannot be saved to disk: ${messageOf(error)}`);
     }
   }
 

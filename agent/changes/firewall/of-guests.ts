@@ -59,7 +59,7 @@ export async function answerOfGuest(
   const own = (await allFacts(tree)).get(member?.nodeId ?? 0)?.firewall?.addresses ?? [];
   const files = await firewallFiles(tree, edited);
   if (await files.isHeld(vmid))
-    return { action: 'ACCEPT', sentence: `Yes: ${vmid}.fw is not asked. ${heldRefusal(vmid).reason}`, by: null };
+    return { action: 'ACCEPT', sentence: `Yes: ${vmid}.fw is not evaluated. ${heldRefusal(vmid).reason}`, by: null };
   const texts = await files.ofGuest(vmid, guest.node);
   const plan = planGuest({
     vmid,
@@ -123,6 +123,6 @@ export async function whyGuestsLag(cluster: Cluster & Pick<Node, 'clock'>, chang
     const late = running.find(({ state }) => state === 'unknown');
     if (late === undefined) return null;
     if (clock.monotonic() > last)
-      return `${late.node} has not loaded the rules of guest ${late.vmid}: the node is away, or its agent is older`;
+      return `${late.node} has not loaded the rules of guest ${late.vmid}: the node is offline, or its agent is older`;
   }
 }

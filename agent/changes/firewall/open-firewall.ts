@@ -155,7 +155,7 @@ function nftInstaller(layout: NodeLayout, log: FirewallOptions['log']): () => Pr
       throw error;
     }
     if (!packages.hasProgram('apt-get'))
-      throw new Error(`nftables is not installed automatically on ${packages.osName()}: install its package by hand`);
+      throw new Error(`nftables is not installed automatically on ${packages.osName()}: install its package manually`);
     if (isRunning) return false;
     isRunning = true;
     log('notice', 'nftables is being installed for the firewall');

@@ -20,7 +20,8 @@ export async function planOfNode(
   const member = (await engineStatus({ clock, engine }))?.members.find((one) => one.name === name);
   if (member === undefined) throw new Error(`there is no node ${name} in this cluster`);
   const facts = (await allFacts(tree)).get(member.nodeId);
-  if (facts?.firewall === undefined) throw new Error(`${name} has not told of its firewall: its agent may be older`);
+  if (facts?.firewall === undefined)
+    throw new Error(`${name} has not reported its firewall state: its agent may be older`);
   const { textOf } = await firewallFiles(tree, files);
   const around = await surroundings.find();
   if (!around.ok) throw new Error(around.error);

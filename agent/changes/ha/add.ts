@@ -43,7 +43,7 @@ function namesIn({ fencing, names }: HaRequest): readonly HaName[] {
 async function plan(node: Node, request: HaRequest, reached: readonly ReachedNode[]): Promise<PlannedHa> {
   const names = namesIn(request);
   const status = node.engine.status();
-  if (status === null) throw new Error('this node belongs to no cluster');
+  if (status === null) throw new Error('this node is not in a cluster');
   const services = names.flatMap((name) => (name.kind === 'service' ? [name.unit] : []));
   const vmids = names.flatMap((name) => (name.kind === 'guest' ? [name.vmid] : []));
   const answers = await Promise.all(
@@ -185,13 +185,13 @@ async function create(
     const failed = own.find(({ seen }) => seen?.state === 'failed' || seen?.state === 'blocked');
     if (failed !== undefined)
       throw new Error(
-        `${itemName(failed.item)} does not run: ${failed.seen?.failures[0]?.reason ?? 'see pvecm ha status'}`,
+        `${itemName(failed.item)} is not running: ${failed.seen?.failures[0]?.reason ?? 'see pvecm ha status'}`,
       );
     if (own.every(({ seen }) => seen?.state === 'running' && seen.nodes.length === 1)) {
       for (const { item, seen } of own) say(`${itemName(item)} runs on ${seen?.nodes.join(', ') ?? ''}`);
       return;
     }
-    if (clock.monotonic() > last) throw new Error('Pacemaker has not started all of it yet: see pvecm ha status');
+    if (clock.monotonic() > last) throw new Error('Pacemaker has not started all resources yet: see pvecm ha status');
   }
 }
 

@@ -79,18 +79,18 @@ export function whyNotInHa(
   fencing: HaFencing['kind'] | null,
 ): string {
   if (answer?.ok !== true)
-    return `Pacemaker has not heard from ${node}, which could not be asked${answer === undefined ? '' : `: ${answer.error}`}.`;
+    return `Pacemaker has not heard from ${node}, which could not be queried${answer === undefined ? '' : `: ${answer.error}`}.`;
   if (runsPacemaker(answer)) return `Pacemaker runs on ${node}, and has not joined the others yet.`;
   const watchdog = readWatchdog(answer.value);
   if (fencing === 'watchdog' && /^(?:loadable|container|none)$/.test(watchdog)) {
     const why = whyNoSoftdog(watchdog);
     return why === null
-      ? `${node} is not in HA: it has no /dev/watchdog. "pvecm ha add --fence softdog" gives it the kernel's softdog, and then Pacemaker.`
-      : `${node} is not in HA: it has no /dev/watchdog, and ${why}. Give it a watchdog, and set up the fencing again.`;
+      ? `${node} is not in HA: it has no /dev/watchdog. "pvecm ha add --fence softdog" loads the kernel's softdog there and then starts Pacemaker.`
+      : `${node} is not in HA: it has no /dev/watchdog, and ${why}. Give it a watchdog, and set up fencing again.`;
   }
   return said(answer.value, 'pacemaker') === 'installed'
-    ? `${node} is not in HA: Pacemaker is stopped there, and "journalctl -u pacemaker -u sbd" may say why. Setting up the fencing again starts it.`
-    : `${node} is not in HA: Pacemaker is not installed there. Setting up the fencing again installs and starts it.`;
+    ? `${node} is not in HA: Pacemaker is stopped there, and "journalctl -u pacemaker -u sbd" may show why. Setting up fencing again starts it.`
+    : `${node} is not in HA: Pacemaker is not installed there. Setting up fencing again installs and starts it.`;
 }
 
 export function checkSoftdogs(answers: Answers): Check[] {
@@ -122,7 +122,7 @@ export function checkStorages(
           detail,
         });
       if (!answer.ok) {
-        add('warn', own, `It is not known whether ${id} answers on ${node}: ${answer.error}.`);
+        add('warn', own, `It is not known whether ${id} responds on ${node}: ${answer.error}.`);
         continue;
       }
       const fault = said(answer.value, `away ${index}`);
@@ -131,7 +131,7 @@ export function checkStorages(
         add(
           'fail',
           own,
-          `On ${node}, ${id} (${source}) ${fault}. The disks on it stand still, and HA moves no guest for that.`,
+          `On ${node}, ${id} (${source}) ${fault}. Disk I/O on it is stalled, and HA does not move guests because of that.`,
         );
         for (const { name } of own) away.set(name, [...(away.get(name) ?? []), id]);
         continue;

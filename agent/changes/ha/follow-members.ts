@@ -143,7 +143,7 @@ export async function renameUnderHa(
 }
 
 const stillPaused = (error: unknown): Error =>
-  new Error(`${fullSentence(error)} HA stays in maintenance mode: "pvecm ha resume" completes the renaming.`, {
+  new Error(`${fullSentence(error)} HA stays in maintenance mode: "pvecm ha resume" completes the rename.`, {
     cause: error,
   });
 
@@ -193,7 +193,7 @@ async function renameNode(configuration: Configuration, from: string, to: string
   if (device !== null) {
     // A device that switches machines by their names still knows this one by the old name.
     const { plug, power, trouble } = await askDevice(device.agent, from, device.options);
-    if (power === null) throw new Error(`the device that fences ${from} does not answer: ${trouble}`);
+    if (power === null) throw new Error(`the device that fences ${from} is not responding: ${trouble}`);
     const options = layered(device.options, plug === null ? {} : { plug });
     await storeDevices([{ node: to, agent: device.agent, options }]);
   }
@@ -214,7 +214,7 @@ export async function untilPacemakerIsWhole({ engine }: Pick<Node, 'engine'>): P
   const unclean = await lacking(/unclean/);
   if (unclean.length > 0)
     throw new Error(
-      `Pacemaker does not run on ${listed(unclean)}, and the others would fence that node. Start it there with "ringmaster-agent service start pacemaker", or switch the node off.`,
+      `Pacemaker is not running on ${listed(unclean)}, and the others would fence that node. Start it there with "ringmaster-agent service start pacemaker", or power the node off.`,
     );
 }
 
@@ -245,7 +245,7 @@ export async function leaveHa(self: Node, names: readonly string[], say: Say): P
     seen?.nodes.every(({ name }) => names.includes(name)) === true ? 'stopPacemaker' : 'leavePacemaker',
     say,
   );
-  for (const name of leaving) say(`Pacemaker has ended on ${name}`);
+  for (const name of leaving) say(`Pacemaker has stopped on ${name}`);
   return () => onEach(self, leaving, 'startPacemaker', say);
 }
 

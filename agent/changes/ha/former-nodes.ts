@@ -39,7 +39,7 @@ export function formerNodesForgetter({
     // An idle pmxcfs does not need the XML parser in its memory.
     const { forgetInHa } = await import('./follow-members.ts');
     for (const name of names)
-      if (await forgetInHa('corosync', name)) log('notice', `Pacemaker has forgotten ${name}, which is no member`);
+      if (await forgetInHa('corosync', name)) log('notice', `${name} is not a member and was removed from Pacemaker`);
   };
   return ({ treeConf, treeWritable }) => {
     if (!treeWritable || treeConf === null || monotonic() < nextMs) return;
@@ -52,7 +52,7 @@ export function formerNodesForgetter({
     nextMs = Infinity;
     void forget(names)
       .catch((error: unknown) => {
-        if (messageOf(error) !== said) log('warning', `Pacemaker still knows ${names.join(', ')}: ${messageOf(error)}`);
+        if (messageOf(error) !== said) log('warning', `Pacemaker still lists ${names.join(', ')}: ${messageOf(error)}`);
         said = messageOf(error);
       })
       .finally(() => (nextMs = monotonic() + AGAIN_MS));

@@ -20,10 +20,10 @@ export function readNames(texts: readonly string[]): Result<readonly HaName[], s
   for (const text of texts) {
     const read = readName(text);
     if (!read.ok) return read;
-    if (names.some((one) => keyOf(one) === keyOf(read.value))) return err(`${text} is named twice`);
+    if (names.some((one) => keyOf(one) === keyOf(read.value))) return err(`${text} is specified twice`);
     names.push(read.value);
   }
-  return names.length === 0 ? err('name a guest or a service') : ok(names);
+  return names.length === 0 ? err('specify a guest or a service') : ok(names);
 }
 
 const keyOf = (name: HaName): string => (name.kind === 'guest' ? String(name.vmid) : name.unit);

@@ -90,7 +90,7 @@ export function nodePart(node: Node, say: Say): HaNodePart {
       fenceAgents: fenceAgents(),
       whyByHand: packages.hasProgram('apt-get')
         ? null
-        : `Pacemaker is not installed automatically on ${packages.osName()}: install its packages by hand`,
+        : `Pacemaker is not installed automatically on ${packages.osName()}: install its packages manually`,
       missingServices: services.supervision === 'systemd' ? await missing(wanted) : wanted,
       cannotStart: await whyNotEach(node, vmids),
       sbd: await ownSbd(),
@@ -106,7 +106,7 @@ export function nodePart(node: Node, say: Say): HaNodePart {
         log('notice', `Pacemaker was installed on ${hostname} from the packages of ${packages.osName()}`);
       }
       if (installResourceAgent(services.supervision === 'systemd')) await systemctl('daemon-reload');
-      say(`${hostname} has Pacemaker, and the agent that runs guests`);
+      say(`${hostname} has Pacemaker and the resource agent for guests`);
     },
     installFenceAgent: (agent) => installFenceAgent(packages, agent, hostname, say),
     lengthenWait,
@@ -136,7 +136,7 @@ export function nodePart(node: Node, say: Say): HaNodePart {
           return;
         }
         if (clock.monotonic() > last)
-          throw new Error(`Pacemaker does not answer on ${hostname}: see /var/log/pacemaker`);
+          throw new Error(`Pacemaker is not responding on ${hostname}: see /var/log/pacemaker`);
       }
     },
     stopPacemaker: () => services.stop('pacemaker'),
@@ -145,7 +145,7 @@ export function nodePart(node: Node, say: Say): HaNodePart {
       const running: string[] = [];
       for (const service of wanted) {
         await systemctl('disable', '--quiet', service);
-        say(`systemd does not start ${service} on ${hostname} any more: Pacemaker does`);
+        say(`systemd no longer starts ${service} on ${hostname}: Pacemaker manages it`);
         const state = await systemctl('show', '--property=ActiveState', service);
         if (!/=(active|activating|reloading)$/m.test(state)) continue;
         if (!elsewhere.includes(service)) running.push(service);

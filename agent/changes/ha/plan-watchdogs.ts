@@ -36,7 +36,7 @@ export function planWatchdogs(
   // A node that has joined later has no Pacemaker yet, and so no configuration.
   if (!isRequested && (configuration === null ? armed.length === 0 : waitS === 0)) return null;
   const said = (state: Check['state'], detail: string, work: WatchdogWork | null = null) => ({
-    check: { id: 'watchdog', title: 'The timeouts of the watchdogs', state, detail },
+    check: { id: 'watchdog', title: 'Watchdog timeouts', state, detail },
     work,
   });
   // Pacemaker ends on a node without sbd (pcmk__valid_sbd_timeout), so a new node gets it also without a request.
@@ -52,14 +52,14 @@ export function planWatchdogs(
   const askedS = isRequested ? request.timeoutS : Math.max(0, ...presentS);
   const times = fencingTimes({ conf, presentS, waitS, askedS });
   const { leastS, ringS, watchdogS, witnessS } = times;
-  const needs = `The ring needs ${ringS} s after a failure${witnessS === null ? '' : `, and the witness ${witnessS} s`}.`;
+  const needs = `The cluster needs ${ringS} s to recover from a failure${witnessS === null ? '' : `, and the QDevice ${witnessS} s`}.`;
   if (isRequested && watchdogS < leastS)
     return said('fail', `${watchdogS} s is too short: choose ${leastS} s or more. ${needs}`);
   const isTooShort = presentS.length === 0 || Math.min(...presentS) < (witnessS ?? 0);
   if (!isRequested && isTooShort)
     return said(
       'fail',
-      `sbd does not run with a timeout that fits. ${needs} To set it, choose watchdogs for fencing: in the app, or with --fence watchdog.`,
+      `sbd is not running with a suitable timeout. ${needs} To set it, choose watchdogs for fencing: in the app, or with --fence watchdog.`,
     );
   const effect = `A node resets itself ${watchdogS} s after it lost quorum, and the others take over after ${times.waitS} s.`;
   if (wanted.length === 0) return said('pass', effect);
@@ -69,7 +69,7 @@ export function planWatchdogs(
     soft.length === 0 ? '' : ` From now on softdog is loaded at every boot of ${soft.join(', ')}. ${SOFTDOG_LIMIT}`;
   return said(
     'warn',
-    `${isRequested ? '' : `${names.join(', ')} gets sbd before Pacemaker starts there. `}${effect} sbd cannot be disarmed, so changes that may cost the quorum are refused from then on.${limit}`,
+    `${isRequested ? '' : `${names.join(', ')} gets sbd before Pacemaker starts there. `}${effect} sbd cannot be disarmed, so changes that may cause a loss of quorum are refused from then on.${limit}`,
     {
       times,
       nodes: names,
@@ -89,7 +89,7 @@ function whyNoSbd({ hasWatchdog, node, sbd, supervision, watchdog }: HaNodeFacts
   if (sbd === undefined) return `The agent of ${node} is older and would choose its own timeout: upgrade it first.`;
   const why = whyNoSoftdog(watchdog);
   if (!hasWatchdog && (why !== null || !mayLoad))
-    return `${node} has no /dev/watchdog, and Pacemaker would end there without sbd. ${why === null ? `"pvecm ha add --fence softdog" gives it the kernel's softdog.` : `It ${why}.`}`;
+    return `${node} has no /dev/watchdog, and Pacemaker would exit there without sbd. ${why === null ? `"pvecm ha add --fence softdog" loads the kernel's softdog there.` : `It ${why}.`}`;
   if (supervision !== 'systemd') return `${node} has no systemd, which starts sbd with Corosync.`;
   if (sbd?.hasDisk === true)
     return `sbd on ${node} has a disk (SBD_DEVICE), so the node would not reset itself without quorum. Remove the disk, or use fence_sbd.`;

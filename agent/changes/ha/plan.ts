@@ -53,20 +53,20 @@ export function checkEngine({ engine }: Pick<EngineStatus, 'engine'>, whyNoMove:
 }
 
 export function checkVotes({ members, quorum }: Pick<EngineStatus, 'members' | 'quorum'>): Check {
-  const title = 'A majority without any one node';
+  const title = 'Quorum survives a node failure';
   const voters = members.filter(({ votes }) => votes > 0).length;
   if (voters >= 3) return pass('votes', title, `${voters} nodes vote.`);
-  if (quorum.witness !== undefined) return pass('votes', title, 'The nodes have a witness.');
+  if (quorum.witness !== undefined) return pass('votes', title, 'The cluster has a QDevice.');
   return fail(
     'votes',
     title,
-    `With ${voters === 1 ? 'one node that votes' : 'two nodes'} nothing goes on after a failure. Add a node, or a witness: pvecm qdevice setup ADDRESS`,
+    `With ${voters === 1 ? 'one node that votes' : 'two nodes'} the cluster cannot survive a node failure. Add a node, or a QDevice: pvecm qdevice setup ADDRESS`,
   );
 }
 
 const NO_FENCING =
-  'A node that does not answer may still run its guests. They may start elsewhere only after it was fenced, that is, switched off or restarted for certain: two copies ' +
-  'would destroy the disk.';
+  'An unresponsive node may still be running its guests. They can start elsewhere only after it has been fenced (reliably powered off or restarted): two running copies ' +
+  'would corrupt the disk.';
 
 export function checkFencing(
   configuration: Configuration | null,
@@ -82,7 +82,7 @@ export function checkFencing(
       return pass(
         'fencing',
         title,
-        present === 'watchdog' ? 'Each node has a watchdog.' : 'Each node has a device that fences it.',
+        present === 'watchdog' ? 'Each node has a watchdog.' : 'Each node has a fence device.',
       );
     return fail('fencing', title, `${NO_FENCING} ${waysToFence(nodes)}`);
   }
@@ -94,12 +94,8 @@ export function checkFencing(
     if (unfit !== undefined) return fail('fencing', title, `The option ${unfit}.`);
     const without = nodes.filter(({ fenceAgents }) => !fenceAgents.includes(request.agent));
     return without.length === 0
-      ? pass(
-          'fencing',
-          title,
-          `${request.agent} fences a failed node. Each device is asked before anything relies on it.`,
-        )
-      : warn('fencing', title, `${request.agent} will be installed on ${listed(without)}, and each device is asked.`);
+      ? pass('fencing', title, `${request.agent} fences a failed node. Each device is tested before it is used.`)
+      : warn('fencing', title, `${request.agent} will be installed on ${listed(without)}, and each device is tested.`);
   }
   const bare = nodes.filter(({ hasWatchdog }) => !hasWatchdog);
   const [unable] = bare.flatMap(({ node, watchdog }) => {
@@ -148,7 +144,7 @@ export function checkMembers(
           `No device fences ${bare.join(', ')}. Add --fence AGENT ${bare[0]}:OPTION=VALUE to "pvecm ha add".`,
         ),
     lacking.length === 0
-      ? pass('nodes', title, 'It knows every node of the ring.')
+      ? pass('nodes', title, 'Pacemaker knows all online nodes.')
       : fail(
           'nodes',
           title,
@@ -185,15 +181,14 @@ function checkNodes({ nodes, status, unreached }: HaKnown): Check {
   const away = status.members
     .filter(({ state }) => state !== 'member')
     .map(({ name, nodeId }) => name ?? `node ${nodeId}`);
-  if (away.length > 0)
-    return fail('nodes', title, `${away.join(', ')} is not in the ring. Start it, or remove it first.`);
+  if (away.length > 0) return fail('nodes', title, `${away.join(', ')} is offline. Start it, or remove it first.`);
   const [first] = unreached;
   if (first !== undefined) return fail('nodes', title, first.why);
   const missing = nodes.filter(({ hasPacemaker }) => !hasPacemaker);
   const byHand = missing.find(({ whyByHand }) => whyByHand !== null);
   if (byHand !== undefined) return fail('nodes', title, `${byHand.node}: ${byHand.whyByHand ?? ''}`);
   return missing.length === 0
-    ? pass('nodes', title, 'It is installed everywhere.')
+    ? pass('nodes', title, 'It is installed on all nodes.')
     : warn('nodes', title, `It is missing on ${listed(missing)}, and will be installed there.`);
 }
 
@@ -235,7 +230,7 @@ export function planFrom(known: HaKnown, names: readonly HaName[], { fencing }: 
     items,
     watchdogs,
     steps: [
-      ...step(fencing?.kind === 'agent', 'ha-devices', 'Ask each device whether it fences the right node', null),
+      ...step(fencing?.kind === 'agent', 'ha-devices', 'Check that each device fences the correct node', null),
       ...step(status.engine !== 'corosync', 'ha-engine', 'Move the cluster to Corosync', 'pvecm move-engine corosync'),
       ...step(watchdogs !== null, 'ha-watchdog', 'Set up sbd, which feeds the watchdog', 'apt-get install sbd'),
       ...step(
@@ -246,7 +241,7 @@ export function planFrom(known: HaKnown, names: readonly HaName[], { fencing }: 
           : `Install Pacemaker on ${listed(lacking)}, and start it on every node`,
         'apt-get install pacemaker pacemaker-cli-utils',
       ),
-      ...step(fencing !== null || watchdogs !== null, 'ha-fencing', 'Have Pacemaker fence a failed node', null),
+      ...step(fencing !== null || watchdogs !== null, 'ha-fencing', 'Enable fencing in Pacemaker', null),
       ...step(
         items.length > 0,
         'ha-resources',
@@ -273,12 +268,12 @@ function judgeService({ configuration, nodes }: HaKnown, unit: string): Judged {
   const id = serviceId(unit);
   const title = `The service ${unit}`;
   if (configuration?.primitives.some((one) => one.id === id) === true)
-    return { check: pass(id, title, 'Pacemaker manages it already.'), item: null };
+    return { check: pass(id, title, 'Pacemaker already manages it.'), item: null };
   const without = nodes.filter(({ missingServices }) => missingServices.includes(unit));
   return without.length > 0
     ? { check: fail(id, title, `systemd has no such service on ${listed(without)}.`), item: null }
     : {
-        check: pass(id, title, 'Every node has it. It runs on one of them, and systemd does not start it any more.'),
+        check: pass(id, title, 'Every node has it. It runs on one of them, and systemd no longer starts it.'),
         item: { kind: 'service', id, unit },
       };
 }
@@ -292,14 +287,18 @@ function judgeGuest(
   const id = guestId({ kind: own, vmid });
   const title = `${own === 'vm' ? 'VM' : 'CT'} ${vmid}`;
   if (guest === undefined)
-    return { check: fail(id, `Guest ${vmid}`, 'No node has a guest with this number.'), item: null };
+    return { check: fail(id, `Guest ${vmid}`, 'No node has a guest with this VMID.'), item: null };
   if (type !== null && type !== own)
     return {
-      check: fail(id, title, `${vmid} is a ${own === 'vm' ? 'virtual machine' : 'container'}: name it ${own}:${vmid}.`),
+      check: fail(
+        id,
+        title,
+        `${vmid} is a ${own === 'vm' ? 'virtual machine' : 'container'}: specify it as ${own}:${vmid}.`,
+      ),
       item: null,
     };
   if (configuration?.primitives.some((one) => guestOf(one)?.vmid === vmid) === true)
-    return { check: pass(id, title, 'Pacemaker manages it already.'), item: null };
+    return { check: pass(id, title, 'Pacemaker already manages it.'), item: null };
   if (isOn(guest.conf.options.get('template')))
     return { check: fail(id, title, 'It is a template, which does not run.'), item: null };
   const all = status.members.flatMap(({ name }) => name ?? []);
@@ -319,7 +318,7 @@ function judgeGuest(
       id,
       title,
       nodes.length === 1
-        ? `HA runs it on ${guest.node} only: ${why}. Elsewhere it would go back in time. Shared storage (storage.cfg) changes that.`
+        ? `HA runs it on ${guest.node} only: ${why}. On another node it would start with outdated data. To avoid this, use shared storage (storage.cfg).`
         : `HA runs it on ${nodes.join(', ')} only: ${why}.`,
     ),
     item: { kind: 'guest', id, guest, nodes },

@@ -29,7 +29,7 @@ export function removeFromHa(
     });
     const procedure = new Procedure([{ id: 'ha-remove', title, command: 'cibadmin --delete' }], watched);
     await procedure.step('ha-remove', () => forget(node, configuration, found));
-    node.log('notice', `${author} took ${names.join(', ')} out of Pacemaker`);
+    node.log('notice', `${author} removed ${names.join(', ')} from Pacemaker`);
   });
 }
 
@@ -58,7 +58,7 @@ async function forget(node: Node, configuration: Configuration, resources: reado
     for (const last = clock.monotonic() + FORGOTTEN_MS; ; await clock.sleep(POLL_MS)) {
       const left = await storedHistory();
       if (!ids.some((id) => left.has(id))) return;
-      if (clock.monotonic() > last) throw new Error(`Pacemaker does not forget ${ids.join(', ')}: try again`);
+      if (clock.monotonic() > last) throw new Error(`Pacemaker has not removed ${ids.join(', ')}: try again`);
     }
   } finally {
     await setProperty(KEEPS_ORPHANS, before);

@@ -31,11 +31,12 @@ export async function setHaRule(
     return resource.value;
   });
   const [first, second] = found;
-  if (first === undefined) throw new Error('name a guest or a service');
+  if (first === undefined) throw new Error('specify a guest or a service');
   if (rule.kind === 'prefer') {
     if (!nodes.some(({ name }) => name === rule.node)) throw new Error(`there is no node ${rule.node}`);
     refuseAbsentDisks(configuration, first, rule.node);
-  } else if (second === undefined || first.id === second.id) throw new Error('name two different ones');
+  } else if (second === undefined || first.id === second.id)
+    throw new Error('specify two different guests or services');
   const former = rulesLike(configuration, rule, found);
   const sentences = [sentenceOf(rule, found.map(nameOfResource), isWanted, former.length > 0)];
   if (isWanted ? !isInForce(configuration, rule, former) : former.length > 0) {
@@ -98,8 +99,8 @@ function isInForce({ rules }: Configuration, rule: HaRuleRequest, [id, ...more]:
 
 function sentenceOf(rule: HaRuleRequest, names: readonly string[], isWanted: boolean, hadOne: boolean): string {
   const both = names.join(' and ');
-  if (!isWanted) return hadOne ? `The rule for ${both} is gone.` : `There was no such rule for ${both}.`;
-  if (rule.kind === 'prefer') return `${both} runs on ${rule.node} whenever that node is there.`;
+  if (!isWanted) return hadOne ? `The rule for ${both} was removed.` : `There was no such rule for ${both}.`;
+  if (rule.kind === 'prefer') return `${both} runs on ${rule.node} whenever that node is available.`;
   return rule.kind === 'together'
     ? `${both} run on the same node.`
     : `${both} run on different nodes, as long as there are two.`;

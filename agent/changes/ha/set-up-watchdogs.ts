@@ -56,7 +56,7 @@ async function restartInTurn(nodes: readonly ReachedNode[], author: string, say:
       await part.startPacemaker();
     }
   } catch (error) {
-    const paused = 'HA stays in maintenance mode: type "pvecm ha resume" when every node is back.';
+    const paused = 'HA stays in maintenance mode: run "pvecm ha resume" when every node is back.';
     throw new Error(`${messageOf(error).replace(/\.?$/, '.')} ${paused}`, { cause: error });
   }
   await setProperty('maintenance-mode', before);

@@ -46,15 +46,15 @@ export async function standbyHa(self: Node, standby: Standby, say: Say = () => u
       },
     });
     await markIfWritable(self, standby);
-    self.log('notice', `${author} lets ${node} take part in high availability again`);
-    return [`${node} takes part again. What prefers it returns there.`, ...postponed].join(' ');
+    self.log('notice', `${author} took ${node} out of standby`);
+    return [`${node} is out of standby. Resources that prefer it move back.`, ...postponed].join(' ');
   }
   const others = nodes.filter(({ name, state }) => name !== node && state === 'online');
-  if (others.length === 0) throw new Error(`there is no other node for what ${node} runs`);
+  if (others.length === 0) throw new Error(`no other node can run the resources of ${node}`);
   const on = (all: typeof resources): string[] => all.flatMap((one) => (one.nodes.includes(node) ? one.name : []));
   if (isPaused && on(resources).length > 0)
     throw new Error(
-      `HA is in maintenance mode, so ${listed(on(resources))} would stay on ${node}: "pvecm ha resume" comes first`,
+      `HA is in maintenance mode, so ${listed(on(resources))} would stay on ${node}: run "pvecm ha resume" first`,
     );
   const moves = await handOver(movePorts(self), node, 'for good', say);
   await markIfWritable(self, standby);
@@ -67,7 +67,7 @@ export async function standbyHa(self: Node, standby: Standby, say: Say = () => u
   const sentences = [
     gone && `${node} has handed over ${gone}.`,
     stopped && `Pacemaker has stopped ${stopped}, which no other node may run.`,
-    left && `${node} still runs ${left}, which Pacemaker leaves alone.`,
+    left && `${node} still runs ${left}, which Pacemaker does not manage.`,
   ];
-  return sentences.filter((one) => one !== '').join(' ') || `${node} runs nothing of Pacemaker.`;
+  return sentences.filter((one) => one !== '').join(' ') || `${node} runs no Pacemaker resources.`;
 }

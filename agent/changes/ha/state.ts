@@ -141,10 +141,10 @@ const checkMoves = ({ configuration }: SeenPacemaker): HaState['checks'] =>
     .filter(isOfMove)
     .map(({ kind, node, reason, resource, target, vmid }) => ({
       id: `move-${resource}-${kind}`,
-      title: `The move of guest ${vmid}`,
+      title: `Migration of guest ${vmid}`,
       state: 'warn',
       detail:
-        `It stays on ${node}, and goes to ${target ?? 'another node'} when this is mended: ${reason}.` +
+        `It stays on ${node}, and moves to ${target ?? 'another node'} when this is fixed: ${reason}.` +
         (kind === 'failed-move' ? ' Until then HA does not restart it after a crash.' : ''),
     }));
 

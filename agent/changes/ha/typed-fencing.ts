@@ -15,8 +15,9 @@ export function readFencing(words: readonly string[]): Result<FencingRequest, st
   const nodeOptions: Record<string, Record<string, string>> = {};
   for (const pair of pairs) {
     const [, node, name, value = ''] = /^(?:([A-Za-z0-9][A-Za-z0-9.-]*):)?([a-z][a-z0-9_-]*)=(.*)$/s.exec(pair) ?? [];
-    if (name === undefined) return err(`"${pair}" is no option: write NAME=VALUE, or pve1:NAME=VALUE for one node`);
-    if (OURS.includes(name)) return err(`${name} is set by itself: each device is for one node`);
+    if (name === undefined)
+      return err(`"${pair}" is not a valid option: use NAME=VALUE, or pve1:NAME=VALUE for one node`);
+    if (OURS.includes(name)) return err(`${name} is set automatically: each device is for one node`);
     const own = node === undefined ? options : (nodeOptions[node] ??= {});
     if (Object.hasOwn(own, name)) return err(`${pair.slice(0, pair.indexOf('='))} is given twice`);
     own[name] = value;

@@ -48,7 +48,9 @@ async function writableRun(self: Node): Promise<RunRead> {
 async function endedRun(self: Node): Promise<RunRead> {
   const read = await writableRun(self);
   if (read.run?.outcome !== null) return read;
-  throw new Error(`the rolling ${read.run.kind} of ${read.run.author} has not ended: see "pvecm rolling status"`);
+  throw new Error(
+    `the rolling ${read.run.kind} of ${read.run.author} is still in progress: see "pvecm rolling status"`,
+  );
 }
 
 async function planRolling(self: Node, asked: RollingRequest): Promise<RollingPlan> {
@@ -75,7 +77,7 @@ export function beginRolling(
       if (read.run !== null) await fileTask(self, read.run);
       if (await writeRun(tree, read, run, [file])) break;
     }
-    log('notice', `${author} begins a rolling ${run.kind}`);
+    log('notice', `${author} started a rolling ${run.kind}`);
     return run;
   };
   // The first look keeps this from waiting for the end of another run, after which the plan would be void.

@@ -105,7 +105,9 @@ export class ClusterPorts implements LeaderPorts {
     const all = good.map(({ look, nodeId }) => sourceOf(nodeId, look));
     const [shown] = all;
     if (shown === undefined)
-      throw new Error(looks.flatMap(({ look }) => (look.ok ? [] : look.error))[0] ?? 'this node is not in the ring');
+      throw new Error(
+        looks.flatMap(({ look }) => (look.ok ? [] : look.error))[0] ?? 'this node is not an online cluster member',
+      );
     const [standby, ha] = await Promise.all([readStandby(tree), this.#lookAtHa()]);
     const marked = shown.report.engine.members.map((member) => ({
       ...member,
@@ -123,9 +125,10 @@ export class ClusterPorts implements LeaderPorts {
   async #lookAt(name: string): Promise<Result<NodeLook, string>> {
     try {
       const asked = this.#part(name).then(({ calls }) => calls.look());
-      const look = await within(asked, LOOK_MS, `no answer came within ${LOOK_MS / 1000} s`);
+      const look = await within(asked, LOOK_MS, `no response within ${LOOK_MS / 1000} s`);
       const { engine, hostname } = look.report;
-      if (hostname !== name) return err(`${name} has the host name ${hostname}, so its guests are not known for sure.`);
+      if (hostname !== name)
+        return err(`${name} has the host name ${hostname}, so its guests cannot be identified reliably.`);
       const isAlone = engine.members.filter(({ state }) => state === 'member').length < 2;
       return isAlone || engine.links.length > 0 ? ok(look) : err(`${name} does not know the state of its links yet.`);
     } catch (error) {
@@ -133,7 +136,7 @@ export class ClusterPorts implements LeaderPorts {
       this.#drop(name);
       if (error instanceof OlderAgent)
         return err(`The agent of ${name} is older, and cannot take part: run "pvecm upgrade" first.`);
-      return err(sentence(`${name} does not tell its state: ${messageOf(error)}`));
+      return err(sentence(`${name} is not reporting its state: ${messageOf(error)}`));
     }
   }
 
@@ -141,7 +144,7 @@ export class ClusterPorts implements LeaderPorts {
     let failure: string | null = null;
     for (const [name] of this.#answering.filter(([, { hasHa }]) => hasHa))
       try {
-        return ok(await within((await this.#part(name)).calls.lookAtHa(), LOOK_MS, 'no answer came'));
+        return ok(await within((await this.#part(name)).calls.lookAtHa(), LOOK_MS, 'no response'));
       } catch (error) {
         failure ??= sentence(`The state of HA is unknown on ${name}: ${messageOf(error)}`);
       }
@@ -178,7 +181,7 @@ export class ClusterPorts implements LeaderPorts {
 
   async ask(question: Question): Promise<InquiryReply> {
     const { node } = question;
-    const inTime = <T>(answer: Promise<T>): Promise<T> => within(answer, QUESTION_MS, `${node} gives no answer`);
+    const inTime = <T>(answer: Promise<T>): Promise<T> => within(answer, QUESTION_MS, `${node} is not responding`);
     switch (question.kind) {
       case 'checkup':
         return ok(await inTime((await this.#part(node)).calls.checkUp()));

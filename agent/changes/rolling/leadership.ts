@@ -96,7 +96,7 @@ export function watchRun(ports: WatchPorts, lead = runLeader): { treeChanged(pat
         // An errno means that the ring changes, and the next look tries again.
         if (closed.signal.aborted || errnoOf(error) !== null || messageOf(error) === said) return;
         said = messageOf(error);
-        log('warning', `the leader of the rolling update or reboot starts again: ${said}`);
+        log('warning', `the leader of the rolling update or reboot is restarting: ${said}`);
       })
       .finally(() => (isBusy = false));
   });

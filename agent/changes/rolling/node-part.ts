@@ -173,7 +173,7 @@ export function rollingPart(
     });
     const [migrating] = migratingGuests(ports);
     const stray = running.find((vmid) => !files.some((file) => file.vmid === vmid));
-    const strayWords = stray === undefined ? null : `guest ${stray} runs there without its file`;
+    const strayWords = stray === undefined ? null : `guest ${stray} is running there without a configuration file`;
     const node: SeenNode = {
       boot: await bootId(),
       isRebooting: isRebootOrdered(layout),
@@ -182,7 +182,7 @@ export function rollingPart(
       actionProgress: reached.size,
       isStarting: readGuestsNote(layout) !== null && (starts?.isSettled !== true || starts.pending.length > 0),
       keepsGuestsOff: true,
-      busyWith: migrating === undefined ? strayWords : `guest ${migrating} migrates`,
+      busyWith: migrating === undefined ? strayWords : `guest ${migrating} is migrating`,
       freeMemory: freemem(),
       processor: cpus()[0]?.model ?? '',
       storagesDown: states.flatMap(({ id, state }) => (state === 'inactive' ? id : [])),
@@ -237,16 +237,16 @@ export function rollingPart(
     },
     checkMigration: async (vmid, target) => {
       const guest = await findGuest(tree, vmid);
-      if (guest === null) return `guest ${vmid} does not exist any more`;
+      if (guest === null) return `guest ${vmid} no longer exists`;
       const { busyWith, reason } = await checkHaMove(ports, guest, target, true);
       // The run waits for the other operation, and checks again before the node's turn.
       if (busyWith === null && reason !== null) return reason;
       const closed = guest.kind === 'vm' ? await whyNoForwarding(self.hostname, target) : null;
-      return closed === null ? null : `It could not come home: ${closed}`;
+      return closed === null ? null : `It could not migrate back: ${closed}`;
     },
     checkStart: async (vmid) => {
       const guest = await findGuest(tree, vmid);
-      return guest === null ? `guest ${vmid} does not exist any more` : whyNoRestart(ports, guest);
+      return guest === null ? `guest ${vmid} no longer exists` : whyNoRestart(ports, guest);
     },
     act: async (action, run) => {
       const unlock = await tryLock(ACTION_LOCK, 'rolling');

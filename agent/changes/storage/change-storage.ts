@@ -143,7 +143,7 @@ async function tryOut(self: Node, change: StorageChange, storage: Storage, say: 
   const proof = await checkShared(self, { ...storage, path });
   await refuseWithoutAccess();
   if (proof.verdict === 'refuted')
-    throw new Error(`${proof.sentence}. Mount it there first, or leave such nodes out. Nothing was changed`);
+    throw new Error(`${proof.sentence}. Mount it there first, or exclude those nodes. Nothing was changed`);
   return proof;
 }
 
@@ -153,7 +153,9 @@ async function leftBehind({ tree }: Node, { id, nfs, path }: Storage): Promise<s
   return [
     ...(path === null
       ? []
-      : [`the files in ${path} stay${nfs === null ? '' : ', and so does the mount until a reboot'}`]),
-    ...jobs.map((job) => `the backup job ${job.id} in jobs.cfg names ${id}, and fails until it gets another storage`),
+      : [`the files in ${path} are kept${nfs === null ? '' : ', and so is the mount until a reboot'}`]),
+    ...jobs.map(
+      (job) => `the backup job ${job.id} in jobs.cfg uses ${id}, and will fail until you assign another storage`,
+    ),
   ];
 }

@@ -34,7 +34,7 @@ export async function prepareStorage({ packages }: Node, storage: Storage, say: 
     if (mounted === undefined && (await namesInFolder(path)).length > 0)
       throw new Error(`${path} has files, which the mount would hide`);
     if (!canMountNfs() && packages.hasProgram('apt-get'))
-      await installByApt(packages, { names: ['nfs-common'], what: 'the client for NFS' }, say, null);
+      await installByApt(packages, { names: ['nfs-common'], what: 'the NFS client' }, say, null);
   }
   await activate(storage);
 }

@@ -48,7 +48,7 @@ export async function downloadFile(
     const options = { signal: settings.signal, timeoutMs: DISK_JOB_MS };
     const found = checksum === null ? '' : await runProgram(`${checksum.algorithm}sum`, [done.path], options);
     if (checksum === null || !found.startsWith(checksum.sum)) throw new Error(taken(done.path));
-    say(`${done.path} exists already, and has this checksum`);
+    say(`${done.path} already exists, and has this checksum`);
     return done;
   }
   const { free } = await spaceOf(id, folder);
@@ -78,8 +78,8 @@ async function store(response: IncomingMessage, file: Placed, settings: HttpSett
   const needRoom = (bytes: number): void => {
     if (bytes + RESERVE <= free) return;
     throw new Error(
-      `no space left on the storage ${id}: the file takes ${total > 0 ? '' : 'at least '}${inUnits(bytes)}, and ` +
-        `${inUnits(free)} are free, of which ${inUnits(RESERVE)} are kept for guests`,
+      `no space left on the storage ${id}: the file needs ${total > 0 ? '' : 'at least '}${inUnits(bytes)}, and ` +
+        `${inUnits(free)} are free, of which ${inUnits(RESERVE)} are reserved for guests`,
     );
   };
   needRoom(total);
@@ -93,7 +93,7 @@ async function store(response: IncomingMessage, file: Placed, settings: HttpSett
   const stored = async (): Promise<void> => {
     const end = await ended;
     if (end.code === EXISTS) throw new Error(taken(`${folder}/${filename}`));
-    if (end.code !== 0) throw failureOf(`the storage ${id} cannot take the file`, end);
+    if (end.code !== 0) throw failureOf(`the file cannot be written to the storage ${id}`, end);
   };
   const write = async (data: Buffer | string): Promise<void> => {
     const writing = new Promise<Error | null | undefined>((resolve) => child.stdin.write(data, resolve));
@@ -119,7 +119,7 @@ async function store(response: IncomingMessage, file: Placed, settings: HttpSett
     await write(seal);
     child.stdin.end();
     await stored();
-    say(checksum === null ? `no checksum was given; the file has the sha256 ${sum}` : 'checksum verified');
+    say(checksum === null ? `no checksum was given; the SHA-256 checksum of the file is ${sum}` : 'checksum verified');
   } finally {
     child.stdin.destroy();
     await withinOr(ended, ANSWERS_WITHIN_MS, null);
@@ -135,7 +135,7 @@ async function* chunksOf(response: IncomingMessage, settings: HttpSettings): Asy
     }
   } catch (error) {
     throwIfCancelled(settings.signal);
-    const why = messageOf(error).replace(/^aborted$/, 'the server has closed it');
+    const why = messageOf(error).replace(/^aborted$/, 'the server closed it');
     throw new Error(`the connection broke after ${inUnits(size)}: ${why}. Nothing was stored`, { cause: error });
   }
 }

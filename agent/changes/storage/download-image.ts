@@ -52,7 +52,7 @@ export async function downloadImage(
   const { id, kind, verifiesCertificates = true } = request;
   const { content, filename, locate, words } = sourceFor(request);
   if (!/^\w[\w.+=-]{0,254}$/.test(filename))
-    throw new Error(`filename: ${quoted(filename)} is not a name of letters, digits and -_.+=`);
+    throw new Error(`filename: ${quoted(filename)} may contain only letters, digits and -_.+=`);
   if (formatOfFile({ content, name: filename }) === null || /\.ov[af]$/i.test(filename))
     throw new Error(`filename: wrong file extension: the content ${content} ends with ${ENDINGS[content]}`);
   const task = { kind: 'download-image', title: `Download ${filename} to ${id}`, by };
@@ -103,7 +103,7 @@ function sourceFor(request: DownloadRequest): Source {
 function checked({ algorithm, sum }: Checksum): Checksum {
   const digits = sum.trim().toLowerCase();
   if (/^[0-9a-f]+$/.test(digits) && digits.length === ALGORITHMS[algorithm]) return { algorithm, sum: digits };
-  throw new Error(`checksum: one of ${algorithm} has ${ALGORITHMS[algorithm]} hexadecimal digits`);
+  throw new Error(`checksum: a ${algorithm} checksum must have ${ALGORITHMS[algorithm]} hexadecimal digits`);
 }
 
 /** datacenter.cfg(5): "http_proxy: http://username:password@host:port/". */

@@ -38,7 +38,7 @@ export async function httpGet(first: URL, settings: HttpSettings, hasChecksum: b
     if (statusCode === 200) return response;
     response.destroy();
     if (!REDIRECTS.includes(statusCode) || headers.location === undefined)
-      throw new Error(`${shownUrl(url)} answers ${statusCode} ${statusMessage}`.trim());
+      throw new Error(`${shownUrl(url)} returned ${statusCode} ${statusMessage}`.trim());
     const next = webUrl(headers.location, url);
     if (url.protocol === 'https:' && next.protocol === 'http:' && !hasChecksum)
       throw new Error(`${shownUrl(url)} redirects to plain HTTP, and no checksum protects the file`);
@@ -74,7 +74,7 @@ async function ask(url: URL, settings: HttpSettings): Promise<IncomingMessage> {
   } catch (error) {
     throwIfCancelled(signal);
     const why = error instanceof AggregateError ? messageOf(error.errors[0]) : messageOf(error);
-    const way = proxy === null ? '' : ' through the proxy of datacenter.cfg';
+    const way = proxy === null ? '' : ' through the proxy in datacenter.cfg';
     throw new Error(`${shownUrl(url)} cannot be reached${way}: ${forPeople(why)}`, {
       cause: error,
     });
@@ -84,7 +84,7 @@ async function ask(url: URL, settings: HttpSettings): Promise<IncomingMessage> {
 /** Node's messages have the proxy's password, and advice for programmers. */
 const forPeople = (why: string): string => why.replace(/\/\/[^/@\s]*@/g, '//').replace(/; if the root CA .*/, '');
 
-const silence = (ms: number): string => `nothing came for ${ms / 1000} s`;
+const silence = (ms: number): string => `no data received for ${ms / 1000} s`;
 
 /** Yields the body. It keeps its own time, because the timeout of a socket does not work in the tunnel of a proxy (measured). */
 export async function* bodyOf(response: IncomingMessage, { silenceMs }: HttpSettings): AsyncGenerator<Buffer> {

@@ -40,7 +40,10 @@ const NO_FOLDERS = ['/etc/pve', '/proc', '/sys', '/dev'];
 
 /** A file that a person has written may have more than a command accepts. */
 const CHECKS: Readonly<Record<string, Check>> = {
-  path: matching(/^(?!.*\/\.\.(?:\/|$))\/+[\w.@-][\w./@-]*$/, 'a folder like /srv/images, of letters, digits and -_.@'),
+  path: matching(
+    /^(?!.*\/\.\.(?:\/|$))\/+[\w.@-][\w./@-]*$/,
+    'a directory like /srv/images, of letters, digits and -_.@',
+  ),
   content: each(oneOf(...ALL_CONTENT, 'none')),
   server: matching(/^[A-Za-z0-9:][\w.:%-]*$/, 'a name or an address'),
   export: absolutePath,
@@ -58,7 +61,7 @@ export function planChange(change: StorageChange, around: Surroundings): Result<
     if (!abilitiesOf(change.type).isUsable) return err(unsupported(change.type));
     if (!/^[a-z][a-z0-9_.-]{0,98}[a-z0-9]$/i.test(id))
       return err(
-        `storage ID ${quoted(id)} is wrong: it takes 2 to 100 letters, digits and -_. and begins with a letter`,
+        `storage ID ${quoted(id)} is invalid: it must have 2 to 100 letters, digits and -_. and begin with a letter`,
       );
     if (former !== undefined) return err(`storage ID '${id}' already defined`);
     const options = checkedOptions(change.type, change.options, around.nodes);
@@ -86,7 +89,7 @@ function checkedOptions(
     if (value === '') continue;
     if (key === 'shared' && abilitiesOf(type).isAlwaysShared && isOn(value)) continue;
     const owner = USABLE_KINDS.find((kind) => abilitiesOf(kind).ownOptions.includes(key)) ?? type;
-    if (owner !== type) return err(`${key}: only a storage of the type ${owner} has it`);
+    if (owner !== type) return err(`${key}: only valid for the storage type ${owner}`);
     const isLine = !/[\p{Cc}\u2028\u2029]/u.test(value) && value.length <= 4096;
     if (!isLine || (key !== 'comment' && withoutComment(` ${value}`) !== ` ${value}`))
       return err(`${key}: the value must be one line without a comment`);
@@ -161,7 +164,7 @@ function removed(storage: Storage, { file, guests }: Surroundings): Result<Plann
     );
   const section = sectionIn(file, id);
   if (id === 'local' || section === undefined)
-    return err(`the storage local always exists: "pvesm set local --disable 1" takes it out of use`);
+    return err(`the storage local always exists: "pvesm set local --disable 1" disables it`);
   return ok({ file: withoutSection(file, section), storage });
 }
 

@@ -88,13 +88,13 @@ export async function locateImage(
     const begin = `${image.release};${process.arch === 'arm64' ? 'arm64' : 'amd64'};default;`;
     const builds = (await read(url)).split(/\r?\n/).filter((line) => line.startsWith(begin));
     const folder = builds.sort().at(-1)?.split(';')[5];
-    if (folder?.startsWith('/') !== true) throw new Error(`${shownUrl(url)} does not list ${image.title} any more`);
+    if (folder?.startsWith('/') !== true) throw new Error(`${shownUrl(url)} no longer lists ${image.title}`);
     url = at(`${folder.replace(/\/$/, '')}/rootfs.tar.xz`);
   }
   const list = new URL(image.content === 'import' ? image.sums : 'SHA256SUMS', url);
   const name = url.pathname.split('/').at(-1) ?? '';
   const checksum = checksumIn(await read(list), name);
-  if (checksum === null) throw new Error(`${shownUrl(list)} has no checksum of ${name}`);
+  if (checksum === null) throw new Error(`${shownUrl(list)} has no checksum for ${name}`);
   return { url, checksum };
 }
 

@@ -38,14 +38,17 @@ export function planAllocation(
 ): Result<{ readonly format: VolumeFormat; readonly bytes: number }, string> {
   const [, digits, unit = ''] = /^([0-9]+)([MG]?)$/.exec(size) ?? [];
   const bytes = Number(digits) * (UNITS[unit] ?? 0);
-  if (!Number.isSafeInteger(bytes)) return err(`size: unable to parse size ${quoted(size)}: write KiB, or 4M, or 32G`);
+  if (!Number.isSafeInteger(bytes))
+    return err(`size: unable to parse size ${quoted(size)}: use a number of KiB, or a value such as 4M or 32G`);
   const ending = filename === '' ? (asked ?? usual ?? 'raw') : /^\w[\w.+=-]{0,200}\.(\w+)$/.exec(filename)?.[1];
   const format = VOLUME_FORMATS.find((one) => one === ending);
   if (format === undefined)
-    return err(`unable to parse volume filename '${filename}': on this storage it is like vm-${vmid}-disk-0.qcow2`);
+    return err(
+      `unable to parse volume filename '${filename}': this storage expects a name like vm-${vmid}-disk-0.qcow2`,
+    );
   if (format !== (asked ?? format)) return err(`format: different storage formats (${asked} != ${format})`);
   if (format === 'subvol' && bytes > 0) return err('storage does not support subvol quotas');
-  return format !== 'subvol' && bytes === 0 ? err('size: an image needs more than 0') : ok({ format, bytes });
+  return format !== 'subvol' && bytes === 0 ? err('size: must be greater than 0') : ok({ format, bytes });
 }
 
 /** Prints "made", or "exists". The shell's noclobber creates the file with O_EXCL, which also holds between nodes on NFS. */
@@ -108,7 +111,7 @@ export async function volumeNamed(
   if (!found.ok) throw new Error(found.error);
   const { storage } = found.value;
   if (storage === null)
-    throw new Error(`unable to parse volume ID '${volume}': it is like local:100/vm-100-disk-0.qcow2`);
+    throw new Error(`unable to parse volume ID '${volume}': expected a value like local:100/vm-100-disk-0.qcow2`);
   return { ...found.value, storage };
 }
 
@@ -158,5 +161,5 @@ async function whyNeeded(
   const lock = guests.find((guest) => guest.vmid === vmid)?.conf.options.get('lock');
   if (lock !== undefined) return `guest ${vmid} is locked (${lock})`;
   const unfinished = [...(await allPublished(tree)).values()].flatMap((one) => one.unfinished ?? []);
-  return unfinished.some((one) => one.path === path) ? 'another command is making it' : null;
+  return unfinished.some((one) => one.path === path) ? 'another command is creating it' : null;
 }

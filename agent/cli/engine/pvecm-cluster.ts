@@ -114,7 +114,7 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
 
 /** It comes last, because programs read the lines of corosync-quorumtool by their place. */
 function formatVerdict({ headline }: Verdict, checkup: LastCheckup | null, watchdog: ArmedWatchdog | null): string {
-  const made = checkup === null ? '' : `the check-up of ${formatDate(new Date(checkup.atMs))}`;
+  const made = checkup === null ? '' : `the health check of ${formatDate(new Date(checkup.atMs))}`;
   const lines = [
     headline,
     ...(watchdog === null
@@ -123,10 +123,10 @@ function formatVerdict({ headline }: Verdict, checkup: LastCheckup | null, watch
           `If this node has had quorum since its start, ${watchdog.by} resets it ${watchdog.timeoutS} s after the loss.`,
         ]),
     checkup === null
-      ? 'This includes no check-up. "pvecm doctor" makes one.'
+      ? 'No health check has been run yet. Run "pvecm doctor".'
       : checkup.isOld
-        ? `This includes ${made}, which is old. "pvecm doctor" makes a new one.`
-        : `This includes ${made}.${checkup.findings.length > 0 ? ' "pvecm doctor" has the reasons.' : ''}`,
+        ? `This includes ${made}, which is outdated. Run "pvecm doctor" to repeat it.`
+        : `This includes ${made}.${checkup.findings.length > 0 ? ' Run "pvecm doctor" for details.' : ''}`,
   ];
   return `\n${heading('Verdict')}${lines.map((line) => `${visibleLine(line)}\n`).join('')}`;
 }

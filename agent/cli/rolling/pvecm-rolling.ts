@@ -50,7 +50,7 @@ interface ResumeOptions extends ChoiceOptions {
 /** Reads a list with commas. The option may be repeated. */
 function list(text: string, before: readonly string[] = []): string[] {
   const words = text.split(',').map((word) => word.trim());
-  if (words.includes('')) throw new InvalidArgumentError('It must be a list with commas, such as 100,101.');
+  if (words.includes('')) throw new InvalidArgumentError('It must be a comma-separated list, such as 100,101.');
   return [...before, ...words];
 }
 
@@ -156,7 +156,7 @@ async function begin(context: PvecmContext, kind: Run['kind'], nodes: string[], 
   const run = await beginRolling(node, { ...request, author: authorOf(node), plan }, waiting);
   if (json !== true)
     complain(
-      'The nodes lead the run, also after this command has ended. "pvecm rolling status" shows it on any node.\n',
+      'The run continues on the nodes after this command exits. Run "pvecm rolling status" on any node to follow it.\n',
     );
   await follow(context, run, options);
 }
@@ -177,7 +177,7 @@ async function status({ node }: PvecmContext, run: Run, options: JsonOption): Pr
   const readOnly = run.outcome === null ? await whyNotWritable(node) : null;
   const more = [
     ...(leader === null ? [] : [`${leader} leads the run.`]),
-    ...(readOnly === null ? [] : [`This state may be old: ${readOnly}.`]),
+    ...(readOnly === null ? [] : [`This state may be outdated: ${readOnly}.`]),
     ...(output.length === 0 ? [] : ['The last lines of the update:', ...output.map((line) => `  ${line}`)]),
   ];
   answer(options, { run, leader, output }, runText(run) + more.map((line) => `${line}\n`).join(''));
@@ -207,7 +207,7 @@ async function follow(context: PvecmContext, begun: Run, options: FollowOptions,
     const read = await readRun(node.tree).catch(() => null);
     if (read?.run === null) throw new Error(read.fault ?? 'the record of the run was removed');
     const next = read?.run ?? run;
-    if (next.id !== run.id) throw new Error('the run has ended, and another one has begun: see "pvecm log"');
+    if (next.id !== run.id) throw new Error('the run has ended, and another one has started: see "pvecm log"');
     const isOver = next.turn?.phase !== 'update' || next.pause !== null;
     if (isOver || node.clock.monotonic() - shown.atMs >= OUTPUT_MS) await showOutput(run);
     run = next;

@@ -13,7 +13,7 @@ const POLL_MS = 1_500;
 
 export async function run(args: string[], layout: NodeLayout): Promise<number> {
   if (args.length > 0) {
-    process.stderr.write('rolling-leader: takes no arguments; "pvecm rolling" begins a run\n');
+    process.stderr.write('rolling-leader: takes no arguments; "pvecm rolling" starts a run\n');
     return 2;
   }
   // It has inherited the priority of pmxcfs, which the ring needs for itself.
@@ -56,7 +56,7 @@ async function lead({ clock, log }: Node, leader: Leader, health: Health): Promi
     let isStuck = false;
     const state = await leader.step().catch((error: unknown) => {
       isStuck = true;
-      if (messageOf(error) !== said) log('info', `the rolling update or reboot waits: ${messageOf(error)}`);
+      if (messageOf(error) !== said) log('info', `the rolling update or reboot is waiting: ${messageOf(error)}`);
       said = messageOf(error);
       return 'waits';
     });

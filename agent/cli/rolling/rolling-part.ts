@@ -16,7 +16,7 @@ const LINKS_MS = 5_000;
 
 export async function run(args: string[], layout: NodeLayout): Promise<number> {
   if (args.length > 0) {
-    process.stderr.write('rolling-part: takes no arguments; other nodes of the cluster speak to it\n');
+    process.stderr.write('rolling-part: takes no arguments; it is used internally by other cluster nodes\n');
     return 2;
   }
   const context = openContext(layout, new AbortController().signal);

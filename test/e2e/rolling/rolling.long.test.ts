@@ -79,7 +79,7 @@ test('the run of one node pauses for the person, and an abort brings its guest h
   await page.getByLabel('Pause after draining each node').check();
   await shown('plan-of-demo1').getByText('The run pauses before the reboot').waitFor();
   await page.getByRole('button', { name: 'Reboot 1 node' }).click();
-  await shown('run-pause').getByText('demo1 is empty.').waitFor();
+  await shown('run-pause').getByText('demo1 is drained.').waitFor();
   await inBothThemes('5-pause');
   assert.deepEqual(await accessibilityProblems(page), []);
   await shown('run-abort').click();

@@ -56,7 +56,7 @@ describe('the files that "pvecm bridge" prints', { skip: whyNoHosts() }, () => {
     const [plan] = (JSON.parse(stdout) as BridgePlan).nodes;
     assert.equal(plan?.state, 'by-hand', stdout);
     const told = plan.files.map(({ text }) => text).join('');
-    assert.doesNotMatch(told, /No file of the card/);
+    assert.doesNotMatch(told, /No configuration file was found for the interface/);
     await write(plan.files);
     await host.run(reload);
     await settings(bridge);

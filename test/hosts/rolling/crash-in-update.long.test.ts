@@ -49,7 +49,7 @@ describe('a node dies in its update', { skip: whyNoHosts() }, () => {
     const run = await restingRun();
     assert.match(
       run.pause?.reason ?? '',
-      /^hp3 has (left the ring|rebooted), and the run had not ordered/,
+      /^hp3 has (gone offline|rebooted), but the run did not request/,
       runText(run),
     );
     await soon(victim, 'touch /root/go-on; mountpoint -q /etc/pve && echo x | dd of=/etc/pve/back conv=fsync');

@@ -97,7 +97,7 @@ describe('the plan under Pacemaker, and what Pacemaker then does', { skip: whyNo
     );
     assert.match(
       planText(await plan()),
-      /vm1 in the turn of hp1: HA shuts vm1 down on hp1[^]*vm2 in the turn of hp1: HA stops vm2 on hp2\./,
+      /vm1 while draining hp1: HA shuts vm1 down on hp1[^]*vm2 while draining hp1: HA stops vm2 on hp2\./,
     );
     await hp2.run(`crm_standby --node hp1 --update on; ${SETTLE}`);
     assert.equal((await hp2.run('virsh list --name')).trim(), 'vm1');

@@ -69,7 +69,7 @@ describe('a rolling update under Pacemaker', { skip: whyNoHosts() }, () => {
     assert.equal(plan.isPossible, false);
     assert.match(
       planText(plan),
-      /dongle in the turn of hp1: HA finds no other node[^]*HA stops dummy on hp1, and starts it on hp2[^]*not enabled on hp2/,
+      /dongle while draining hp1: HA finds no other node[^]*HA stops dummy on hp1, and starts it on hp2[^]*not enabled on hp2/,
     );
     assert.equal(app.snapshot().clusters[0]?.rolling, undefined);
     await hp1.run('test ! -e /run/ringmaster-rolling');
@@ -77,7 +77,7 @@ describe('a rolling update under Pacemaker', { skip: whyNoHosts() }, () => {
 
   test('the run holds other changes off, and the app of a colleague begins no second one', async () => {
     assert.ok((await app.api.beginRolling(id, { ...UPDATE, shutDown: ['dongle'] })).isPossible);
-    await untilRunIn(app, 'the update', ({ waitsFor }) => waitsFor === 'hp1 installs its updates.');
+    await untilRunIn(app, 'the update', ({ waitsFor }) => waitsFor === 'hp1 is installing updates.');
     assert.deepEqual(await places(), ['dummy hp2', 'dongle ']);
     await assert.rejects(app.api.removeNodes(id, [2], false), /is running a rolling update of the nodes/);
     const other = await appOn(lab, join(settings, 'colleague'));

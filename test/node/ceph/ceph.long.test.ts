@@ -88,7 +88,7 @@ chmod +x /root/hook`,
 
   test('a rolling reboot sets noout for the empty node, and an abort takes it back', () => {
     const { code, err, out } = lab.on('pve1', 'pvecm rolling reboot pve2 --hold');
-    assert.match(out, /paused\. pve2 is empty/, err);
+    assert.match(out, /paused\. pve2 is drained/, err);
     assert.deepEqual([code, flagged()], [3, ['store-pve2']]);
     lab.run('pve1', 'pvecm rolling abort');
     assert.deepEqual(flagged(), []);
@@ -153,7 +153,7 @@ chmod +x /root/hook`,
     await until('the last monitor to lose its quorum', 60_000, () => /"state": "probing"/.test(state()), state);
     const began = performance.now();
     const { code, out } = lab.on('pve1', 'pvecm may-stop pve2');
-    assert.match(out, /^No: Ceph's state is unknown\.\n.*did not answer in time: the monitors may have no quorum/);
+    assert.match(out, /^No: Ceph's state is unknown\.\n.*timed out: the monitors may have no quorum/);
     assert.equal(code, 1);
     assert.ok(performance.now() - began < 30_000);
   });

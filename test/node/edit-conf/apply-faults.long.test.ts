@@ -59,7 +59,7 @@ describe('an apply of corosync.conf', { skip: whyNoLab }, () => {
       const moved = 's/linknumber: 0/linknumber: 0\\n    mcastport: 5999/';
       const { code, err } = lab.on('pve1', `${edit(moved)} && ${apply('--confirm-within 5')}`);
       assert.equal(code, 1);
-      assert.match(err, /ring|answer|quorum|writable/);
+      assert.match(err, /ring|were online|rejoin|did not report|had not reported|respond|answer|quorum|writable/);
       await applies.allIsAsBefore(90_000);
     } finally {
       for (const name of NODES) lab.on(name, 'nft delete table inet cut');

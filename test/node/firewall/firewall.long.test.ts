@@ -84,7 +84,7 @@ describe('the firewall of a cluster', { skip: whyNoLab }, () => {
     const { code, err, out } = lab.on('pve1', 'pvecm firewall apply /root/cluster.fw');
     lab.run('pve3', `ip route delete ${addressOf('pve1')} && ip address delete ${other}/24 dev eth0`);
     assert.notEqual(code, 0, out);
-    assert.match(out + err, /no new flow begins for SSH \(tcp port \d+\) from pve3 to pve1/);
+    assert.match(out + err, /these rules block new connections for SSH \(tcp port \d+\) from pve3 to pve1/);
     assert.match(err, /The previous rules are restored on all nodes/);
     assert.doesNotMatch(lab.run('pve1', RULES), /cluster\.fw line/);
   });
@@ -168,14 +168,17 @@ describe('the firewall of a cluster', { skip: whyNoLab }, () => {
     test('a rule that only a new connection shows is rolled back', () => {
       const { code, err } = apply(file(CEPH, 'OUT DROP -p tcp -sport 1024:65535 -dport 2049'));
       assert.equal(code, 1);
-      assert.match(err, /no new flow begins for the storage nas \(tcp port 2049\).*previous rules are restored/);
+      assert.match(
+        err,
+        /these rules block new connections for the storage nas \(tcp port 2049\).*previous rules are restored/,
+      );
     });
 
     test('exactly those open connections are named that the kernel would not open again', async () => {
       const { code, err, out } = apply(file(CEPH, 'OUT REJECT -i eth0 -p tcp -dport 5432'));
       try {
         assert.equal(code, 0, out + err);
-        assert.match(out + err, /new flows begin for .*the storage nas.*Ceph on its cluster network/);
+        assert.match(out + err, /new connections work for .*the storage nas.*Ceph on its cluster network/);
         assert.match(err, /may be needed later: .*cluster network \(tcp port 7301 to 7568\)/);
         const named = [...err.matchAll(/^warning: Open now, but could not be opened again: .*? port (\d+)\)/gm)];
         const closed: number[] = [];
@@ -335,7 +338,7 @@ IN ACCEPT -p tcp -dport 9104`);
     assert.match(said, /this SSH connection is older than the new rules/);
     assert.match(lab.on('pve1', 'ssh pve3 pvecm firewall confirm').err, /comes from another node/);
     const confirmed = through('pve2', 'pvecm firewall confirm');
-    assert.equal(confirmed.out, 'Every node keeps the new rules.\n', confirmed.err);
+    assert.equal(confirmed.out, 'The new rules are confirmed on all nodes.\n', confirmed.err);
     assert.match(lab.run('pve3', `cat ${FILE}`), /7777/);
     await until('the end', 20_000, () => firewall().lastChange?.outcome === 'confirmed');
     await allHave(/7777/);
@@ -406,7 +409,7 @@ IN ACCEPT -p tcp -dport 9104`);
       // The command knows of the other nodes by their measurements, and these come ten seconds after the power cut above.
       await until('the same answer in the app and on the node', 25_000, isSame, () => inApp + onNode);
       assert.match(inApp, /^No: a cluster change is in progress\.\n.* is changing the firewall/);
-      assert.equal(await app.api.confirmFirewall(id), 'Every node keeps the new rules.');
+      assert.equal(await app.api.confirmFirewall(id), 'The new rules are confirmed on all nodes.');
       assert.equal((await app.api.firewall(id)).lastChange?.outcome, 'confirmed');
       assert.deepEqual((await app.api.firewall(id)).nodes[2]?.surroundings?.localNetwork, [`${state.network}.0/24`]);
       assert.equal((await app.api.reaches(id, { source: '10.99.0.1', node: 'pve3', port: '22' })).action, 'DROP');

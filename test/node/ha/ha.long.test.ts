@@ -53,7 +53,7 @@ void describe('guests that HA manages', { skip: whyNoFencedLab }, () => {
     const plan = lab.on('pve2', `pvecm ha add ${SHARED} --plan`);
     assert.equal(plan.code, 1);
     assert.match(plan.out, /warning +Corosync as the engine: Pacemaker needs Corosync/);
-    assert.match(plan.out, /FAILED +Fencing: .*two copies would destroy the disk/);
+    assert.match(plan.out, /FAILED +Fencing: .*two running copies would corrupt the disk/);
     assert.match(plan.out, /ok +VM 7310: All nodes have its disks/);
     assert.equal(lab.on('pve2', `pvecm ha add ${SHARED}`).code, 1);
     assert.equal(lab.status('pve1')?.engine, 'totem');

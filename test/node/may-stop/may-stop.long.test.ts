@@ -40,17 +40,17 @@ describe('may a node be switched off', { skip: whyNoLab }, () => {
   test('the verdict of pvecm status has the check-up that another node has made, and says when that is old', async () => {
     const verdict = (): string => lab.run('pve3', 'pvecm status').split('Verdict\n~~~~~~~\n')[1] ?? '';
     await until('pve2 to be gone', 20_000, () => verdict().startsWith('Degraded: one more failure'));
-    assert.match(verdict(), /This includes no check-up/);
+    assert.match(verdict(), /No health check has been run yet/);
     const kept = (): string[] =>
       (JSON.parse(lab.run('pve3', 'pvecm status --json')) as { checkup: LastCheckup }).checkup.findings.map(
         ({ id }) => id,
       );
     lab.run('pve1', 'echo "migration: network=storage" > /etc/pve/datacenter.cfg');
     assert.equal(lab.on('pve1', 'pvecm doctor').code, 1);
-    assert.match(verdict(), /\nThis includes the check-up of [^,]*"pvecm doctor" has the reasons\.\n$/);
+    assert.match(verdict(), /\nThis includes the health check of [^,]*Run "pvecm doctor" for details\.\n$/);
     assert.ok(kept().includes('migration-setting'));
     lab.run('pve3', 'rm /etc/pve/datacenter.cfg; pvecm updatecerts');
-    assert.match(verdict(), /which is old/);
+    assert.match(verdict(), /which is outdated/);
     lab.on('pve1', 'pvecm doctor');
     assert.ok(!kept().includes('migration-setting'));
   });

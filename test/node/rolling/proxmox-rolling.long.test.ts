@@ -169,7 +169,7 @@ describe('a rolling reboot on Proxmox VE', { skip: whyNoCorosyncLab }, () => {
     const { pause } = await untilRunIn(on.app, 'the pause', (run) => run.pause !== null);
     assert.match(
       pause?.reason ?? '',
-      /^"Migrate VM 100 \(web\) to pve\d" has failed: migration aborted: the target is full\.$/,
+      /^"Migrate VM 100 \(web\) to pve\d" failed: migration aborted: the target is full\.$/,
     );
     assert.equal(commands.splice(0).length, 1);
   });

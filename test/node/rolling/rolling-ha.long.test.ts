@@ -38,8 +38,11 @@ void describe('a rolling reboot with HA', { skip: whyNoFencedLab }, () => {
 
   void test('is aborted without the node that does not come back, and takes its standby back', async () => {
     const { pause } = await lab.untilRun('the pause', (run) => run.pause !== null);
-    assert.equal(pause?.reason, 'pve2 is not in the ring.');
-    assert.match(lab.run('pve3', 'pvecm rolling abort'), /pve1 +done\n[^]*not waited for pve2[^]*has aborted the run/);
+    assert.equal(pause?.reason, 'pve2 is offline.');
+    assert.match(
+      lab.run('pve3', 'pvecm rolling abort'),
+      /pve1 +done\n[^]*did not wait for pve2[^]*has aborted the run/,
+    );
     assert.doesNotMatch(lab.run('pve3', 'cibadmin --query'), /name="standby" value="on"|cli-prefer/);
     assert.equal(lab.run('pve3', 'ls /etc/pve/ringmaster/standby'), '');
   });

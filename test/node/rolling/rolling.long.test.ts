@@ -60,23 +60,23 @@ void describe('a rolling reboot', { skip: whyNoGuests }, () => {
   void test('goes on after its leader is killed in a migration, and holds other changes off', async () => {
     lab.breakReboot('pve3');
     const plan = lab.run('pve1', `pvecm rolling reboot pve1 pve2 pve3 --shut-down all ${PATIENCE} --detach`);
-    assert.match(plan, /^These cannot simply move:\n +CT 7502 .*bind mount point 'mp0'.*\n +Chosen: --shut-down 7502/);
+    assert.match(
+      plan,
+      /^These cannot be migrated automatically:\n +CT 7502 .*bind mount point 'mp0'.*\n +Chosen: --shut-down 7502/,
+    );
     assert.match(plan, /1\. pve1\n +VM 7500 .* migrates live to[^]*3\. pve3\n[^]*VM 7503 .* stays off/);
     await lab.untilRun('the first migration', ({ doing }) => doing?.startsWith('Migrate') === true);
     const [, leader = '', pid = ''] = lab.read('ringmaster/rolling-leader').split(' ');
     lab.run(leader, `grep -q rolling-leader /proc/${pid}/cmdline && kill -KILL ${pid}`);
     assert.match(lab.on('pve3', 'pvecm may-stop pve2').out, /^No: a change .*runs a rolling reboot/s);
-    assert.match(lab.on('pve3', 'pvecm rolling reboot').err, /rolling reboot of root@pve1 has not ended/);
+    assert.match(lab.on('pve3', 'pvecm rolling reboot').err, /rolling reboot of root@pve1 is still in progress/);
     await lab.untilRun('the second turn', ({ turn }) => turn?.node === 'pve2');
     await lab.untilRun('the last turn', ({ turn }) => turn?.node === 'pve3');
   });
 
   void test('pauses when a node does not come back, and resumes', async () => {
     await lab.untilRun('the pause', ({ pause }) => pause !== null);
-    assert.match(
-      lab.run('pve2', 'pvecm rolling status'),
-      /paused\. pve3 is not in the ring\.\n +pvecm rolling resume /,
-    );
+    assert.match(lab.run('pve2', 'pvecm rolling status'), /paused\. pve3 is offline\.\n +pvecm rolling resume /);
     assert.match(lab.on('pve1', `qm migrate ${WRITER} pve3 --online`).err, /target node 'pve3' is in standby/);
     lab.good('start', 'pve3');
     assert.match(

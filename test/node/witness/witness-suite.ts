@@ -38,7 +38,7 @@ export function witnessSuite(engine: EngineKind, noticedWithinMs: number): void 
       });
 
       test('"pvecm qdevice remove --dry-run" asks the dependents, and leaves the witness', () => {
-        assert.match(lab.run('pve1', 'pvecm qdevice remove --dry-run'), /^Not concerned: Guests, HA/m);
+        assert.match(lab.run('pve1', 'pvecm qdevice remove --dry-run'), /^Not affected: Guests, HA/m);
         assert.ok(isWhole());
       });
 
@@ -102,7 +102,7 @@ export function witnessSuite(engine: EngineKind, noticedWithinMs: number): void 
         lab.good('kill', 'pve1');
         await lab.together(['start', 'pve1'], ['start', 'pve2']);
         await until('pve2 to know of its removal', 60_000, () => /removed/.test(lab.on('pve2', 'pvecm status').err));
-        assert.match(lab.run('pve2', 'pvecm leave --dry-run'), /^Witness: This host forgets its credentials/m);
+        assert.match(lab.run('pve2', 'pvecm leave --dry-run'), /^QDevice: This host deletes its credentials/m);
         assert.match(lab.run('pve2', 'pvecm add pve1 2>&1'), /spare1 votes for this node/);
         lab.good('kill', 'pve1');
         await goesOn('pve2');

@@ -84,7 +84,7 @@ describe('the comparison', () => {
       () => sim.run.turn?.phase === 'home',
       () => (other.state = 'off'),
     );
-    assert.equal(await reasonOf(sim.lead()), 'VM 101 does not run on pve3. its disk is full.');
+    assert.equal(await reasonOf(sim.lead()), 'VM 101 is not running on pve3. its disk is full.');
     const { ledger, notes } = await sim.resume({ accepts: true });
     assert.deepEqual([notes.length, ledger?.strays], [1, [{ vmid: 101, name: 'VM 101', home: 'pve3' }]]);
   });
@@ -114,7 +114,7 @@ describe('the comparison', () => {
         () => guest.node !== 'pve1',
         () => (guest.state = 'off'),
       );
-      assert.equal(await reasonOf(sim.lead()), 'CT 100 does not run on pve2.');
+      assert.equal(await reasonOf(sim.lead()), 'CT 100 is not running on pve2.');
       const { notes } = await (choice === 'abort' ? sim.abort().lead() : sim.resume({ shutDown: ['100'] }));
       assert.deepEqual([notes, places(world), reboots(world)], [[], ['running on pve1'], choice === 'abort' ? 0 : 1]);
     });
@@ -163,7 +163,11 @@ describe('a gate', () => {
       sim.beforeStep = () => void (world.node('pve1').work = leftKib() > 0 ? syncing(leftKib()) : {});
       const { outcome, pause } = await sim.lead();
       if (getsOn) assert.deepEqual([outcome?.kind, world.nowS > 1000], ['done', true]);
-      else assert.deepEqual([/^DRBD is resync.*no progress\.$/.test(pause?.reason ?? ''), world.actions], [true, []]);
+      else
+        assert.deepEqual(
+          [/^DRBD is resync.*not making progress\.$/.test(pause?.reason ?? ''), world.actions],
+          [true, []],
+        );
     }
   });
 
@@ -185,7 +189,7 @@ describe('a gate', () => {
     assert.match(await reasonOf(sim.lead()), /^no answer at 6\d s/);
     const busy = await SimulatedRun.begin(cluster(), FIRST);
     busy.world.add(101, 'pve1', { busyWith: 'backup' });
-    assert.equal(await reasonOf(busy.lead()), 'VM 101 is busy (backup). The run sees no progress.');
+    assert.equal(await reasonOf(busy.lead()), 'VM 101 is busy (backup). The run is not making progress.');
   });
 
   test('lets an update remove only what the person has named, also after the refresh', async () => {
@@ -196,7 +200,7 @@ describe('a gate', () => {
     assert.equal(plan.isPossible, false);
     assert.match(
       planText(plan),
-      /^These need your consent:\n.*remove old-tool from pve1.*\n.*--accept remove:old-tool\n\n/,
+      /^These need your confirmation:\n.*remove old-tool from pve1.*\n.*--accept remove:old-tool\n\n/,
     );
     const sim = await SimulatedRun.begin(world, { ...request, accepts: ['remove:old-tool'] });
     once(
@@ -222,7 +226,7 @@ describe('a gate', () => {
       [`On pve2, ${problems[0]}`, ['repository:http://vendor'], ['refresh']],
     );
     const plan = await planOf(sim.world, { kind: 'update' });
-    assert.deepEqual([plan.isPossible, /On pve2, http.*its own refresh/.test(planText(plan))], [true, true]);
+    assert.deepEqual([plan.isPossible, /On pve2, http.*after it refreshes/.test(planText(plan))], [true, true]);
     const { notes, outcome } = await sim.resume({ accepts: true });
     assert.deepEqual(
       [outcome?.kind, notes],
@@ -322,7 +326,7 @@ describe('a node that dies at any step', () => {
           if (crash.atS < 0) continue;
           assert.match(
             pause?.reason ?? '',
-            new RegExp(`^${name} has (left the ring|rebooted), and the run had not ordered`),
+            new RegExp(`^${name} has (gone offline|rebooted), but the run did not request`),
             `step ${step}`,
           );
           assert.equal(world.actions.length, crash.actions);
@@ -334,12 +338,7 @@ describe('a node that dies at any step', () => {
           const isHalfUpdated = [...world.node('pve1').updates.values()].at(-1) === 'failed';
           assert.deepEqual(
             [run.pause, run.notes, places(world), world.node('pve1').inStandby],
-            [
-              null,
-              isHalfUpdated ? ['The update of pve1 has failed. dpkg has failed.'] : [],
-              ['running on pve1'],
-              false,
-            ],
+            [null, isHalfUpdated ? ['The update of pve1 failed. dpkg has failed.'] : [], ['running on pve1'], false],
             `step ${step}`,
           );
         }
@@ -353,7 +352,7 @@ describe('a node that dies at any step', () => {
       () => sim.run.turn?.node === 'pve2',
       () => world.crash(world.node('pve1')),
     );
-    assert.match(await reasonOf(sim.lead()), /^pve1 has left the ring/);
+    assert.match(await reasonOf(sim.lead()), /^pve1 has gone offline/);
     const asked: string[] = [];
     sim.killLeader();
     // A question to a dead node takes as long as the timeouts of SSH.
@@ -380,7 +379,7 @@ describe('a node that dies at any step', () => {
     const text = runText(await sim.abort().lead());
     assert.match(
       text,
-      /pve1 +skipped, and lacks a guest\n[^]*unknown whether VM 100 runs on pve2\.\nNote: VM 100 stays on pve2\./,
+      /pve1 +skipped, and is missing a guest\n[^]*unknown whether VM 100 is running on pve2\.\nNote: VM 100 stays on pve2\./,
     );
     assert.ok(world.nowS < 60);
   });

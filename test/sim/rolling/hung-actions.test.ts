@@ -34,9 +34,9 @@ async function hanging(progress: (nowS: number) => number = () => 0) {
 test('an action without progress pauses the run, which goes on once the node is free', async () => {
   const { sim, world } = await hanging();
   const { pause } = await sim.lead();
-  assert.equal(pause?.reason, '"Migrate VM 100 to pve2" has not ended. The run sees no progress.');
+  assert.equal(pause?.reason, '"Migrate VM 100 to pve2" has not finished. The run is not making progress.');
   assert.ok(world.nowS >= LIMIT_S && world.nowS < LIMIT_S + 20, `${world.nowS} s`);
-  assert.match((await sim.resume()).pause?.reason ?? '', /^pve1 still works on the last step/);
+  assert.match((await sim.resume()).pause?.reason ?? '', /^pve1 is still working on the previous step/);
   world.node('pve1').isActing = false;
   assert.deepEqual([(await sim.resume()).outcome?.kind, world.breaches], ['done', []]);
 });
@@ -50,7 +50,7 @@ test('the time counts from its last progress', async () => {
 test('the crash of a third node pauses the run while the action still runs', async () => {
   const { sim, world } = await hanging();
   sim.duringAction = () => world.crash(world.node('pve3'));
-  assert.match((await sim.lead()).pause?.reason ?? '', /^pve3 has left the ring/);
+  assert.match((await sim.lead()).pause?.reason ?? '', /^pve3 has gone offline/);
   assert.ok(world.nowS <= 20, `${world.nowS} s`);
 });
 
@@ -77,7 +77,7 @@ for (const during of ['question', 'action'])
     const { pause } = await sim.lead();
     assert.deepEqual(
       [pause?.reason, pause?.choices],
-      ['pve2 has left the ring, and the run had not ordered its reboot.', ['resume', 'skip-node', 'abort']],
+      ['pve2 has gone offline, but the run did not request its reboot.', ['resume', 'skip-node', 'abort']],
     );
   });
 
@@ -86,7 +86,7 @@ test('a guest whose target has crashed comes home only after that node has start
   const guest = world.add(100, 'pve1', { onBoot: true });
   const sim = await SimulatedRun.begin(world, { nodes: ['pve1'] });
   sim.beforeStep = () => void (sim.run.turn?.phase === 'home' && world.crash(world.node('pve2')));
-  assert.match((await sim.lead()).pause?.reason ?? '', /^pve2 has left the ring/);
+  assert.match((await sim.lead()).pause?.reason ?? '', /^pve2 has gone offline/);
   sim.beforeStep = () => undefined;
   Object.assign(world.node('pve2'), { isUp: true, isStarting: true });
   world.after(30, () => {
@@ -113,7 +113,7 @@ for (const isInHa of [true, false])
         return false;
       },
     });
-    assert.match((await sim.lead()).pause?.reason ?? '', /^pve1 has left the ring/);
+    assert.match((await sim.lead()).pause?.reason ?? '', /^pve1 has gone offline/);
     assert.equal((await sim.abort().lead()).outcome?.kind, 'aborted');
     assert.deepEqual(world.actions, isInHa ? [{ kind: 'mend', node: 'pve2', command: ignored.backToHa }] : []);
   });

@@ -33,7 +33,7 @@ describe('the plan', () => {
     assert.deepEqual([plan.isPossible, world.actions], [false, []]);
     assert.match(
       planText(plan),
-      /^These cannot simply move:\n {2}VM 101 \(db\) on pve3: Its disks are on local.*\n +Choose: --copy-disks 101, or --shut-down 101, or --skip pve3\n/,
+      /^These cannot be migrated automatically:\n {2}VM 101 \(db\) on pve3: Its disks are on local.*\n +Choose: --copy-disks 101, or --shut-down 101, or --skip pve3\n/,
     );
     for (const choice of [{ copyDisks: ['101'] }, { shutDown: ['101'] }, { skip: ['3'] }])
       assert.ok((await planOf(world, choice)).isPossible);
@@ -53,7 +53,10 @@ describe('the plan', () => {
     assert.equal((await planOf(world, { nodes: ['pve1'] })).nodes[0]?.guests[0]?.target, 'pve5');
     guest.barred['pve5'] = 'pve5 lacks its disc';
     const [stuck] = (await planOf(world, { nodes: ['pve1'] })).stuck;
-    assert.match(stuck?.reason ?? '', /no vmbr1.*pve3 has another one.*pve4 lacks the memory.*lacks its disc\.$/);
+    assert.match(
+      stuck?.reason ?? '',
+      /no vmbr1.*pve3 has a different CPU.*pve4 does not have enough memory.*lacks its disc\.$/,
+    );
     assert.deepEqual(stuck?.choices, ['shut-down', 'skip-node']);
   });
 
@@ -61,7 +64,7 @@ describe('the plan', () => {
     const world = cluster({ hasHa: true });
     world.add(101, 'pve1', { ha: { id: 'vm-101', isRuled: true, prefers: null } });
     world.node('pve2').memory = GIB;
-    assert.match((await planOf(world)).stuck[0]?.reason ?? '', /pve2 lacks the memory.*HA would move it to pve2/);
+    assert.match((await planOf(world)).stuck[0]?.reason ?? '', /pve2 does not have enough memory.*HA would move it to pve2/);
   });
 
   test('asks before a service of HA stops', async () => {
@@ -69,7 +72,7 @@ describe('the plan', () => {
     world.services.push({ id: 'dongle', node: 'pve1', onlyOn: 'pve1' }, { id: 'address', node: 'pve1', onlyOn: null });
     assert.match(
       planText(await planOf(world)),
-      /dongle in the turn of pve1: HA finds no other node.*HA stops address on pve1, and starts it on pve2/s,
+      /dongle while draining pve1: HA finds no other node.*HA stops address on pve1, and starts it on pve2/s,
     );
     await endsWell(await SimulatedRun.begin(world, { shutDown: ['dongle'] }));
     assert.equal(world.services[0]?.node, 'pve1');
@@ -77,7 +80,7 @@ describe('the plan', () => {
 
   test('refuses the one of two nodes without which the other has no quorum, unless a witness votes', async () => {
     const obstacles = async (shape: Partial<Shape>) => (await planOf(cluster({ nodes: 2, ...shape }))).obstacles;
-    assert.match((await obstacles({ deciding: 'tree' })).join('\n'), /^Without pve1 .*Add a witness.*skip pve1\.$/);
+    assert.match((await obstacles({ deciding: 'tree' })).join('\n'), /^Without pve1 .*Add a QDevice.*skip pve1\.$/);
     assert.deepEqual(await obstacles({ deciding: 'tree', hasWitness: true }), []);
     assert.deepEqual(await obstacles({ deciding: 'totem' }), []);
     assert.match((await obstacles({ nodes: 1 }))[0] ?? '', /The whole cluster would stop/);
@@ -87,7 +90,7 @@ describe('the plan', () => {
     const world = cluster();
     const refusal = async (request = {}) => (await planOf(world, request)).obstacles.join(' ');
     assert.match(await refusal({ nodes: ['PVE2'] }), /No node of the cluster is named PVE2\. Did you mean pve2/);
-    assert.match(await refusal({ shutDown: ['10'], copyDisks: ['x'] }), /number x\. 10 is neither/);
+    assert.match(await refusal({ shutDown: ['10'], copyDisks: ['x'] }), /VMID x\. 10 is neither/);
     assert.match(await refusal({ shutDown: ['100'], copyDisks: ['100'] }), /not both/);
     assert.equal(await refusal({ nodes: ['pve1'], skip: ['pve1'] }), 'Every node is skipped.');
     world.node('pve2').refusal = 'It would remove corosync.';
@@ -96,7 +99,7 @@ describe('the plan', () => {
     const request = { kind: 'reboot', nodes: [], skip: [], copyDisks: [], shutDown: [] } as const;
     assert.equal((await makePlan(mute, { ...request, holds: false, patienceS: 1 })).isPossible, false);
     world.node('pve3').isUp = false;
-    assert.match(await refusal({ skip: ['pve3'] }), /^pve3 is not in the ring\. .*also the skipped ones\. Start each/);
+    assert.match(await refusal({ skip: ['pve3'] }), /^pve3 is offline\. .*including skipped ones\. Start each/);
   });
 });
 
@@ -105,7 +108,7 @@ describe('a run', () => {
     const world = cluster();
     const sim = await SimulatedRun.begin(world, FIRST);
     sim.mishap = 'fails';
-    assert.match(runText(await sim.lead()), /"Migrate VM 100 to pve2" has failed: it broke\..*resume --shut-down 100/s);
+    assert.match(runText(await sim.lead()), /"Migrate VM 100 to pve2" failed: it broke\..*resume --shut-down 100/s);
     assert.deepEqual(reboots(world), [0, 0, 0]);
     await sim.resume({ shutDown: ['100'] });
     assert.deepEqual([reboots(world), places(world)], [[1, 1, 0], ['running on pve1']]);
@@ -115,13 +118,13 @@ describe('a run', () => {
     const world = cluster({ hasCeph: true });
     world.node('pve1').isBroken = true;
     const sim = await SimulatedRun.begin(world, FIRST);
-    assert.equal((await sim.lead()).pause?.reason, 'pve1 is not in the ring.');
+    assert.equal((await sim.lead()).pause?.reason, 'pve1 is offline.');
     assert.equal((await sim.resume()).pause?.kind, 'overdue');
     const { notes, outcome } = await sim.abort().lead();
     const { hasNoout, inStandby } = world.node('pve1');
     assert.deepEqual([outcome?.kind, reboots(world), hasNoout, inStandby], ['aborted', [1, 0, 0], false, false]);
     assert.deepEqual(notes, [
-      'The run has not waited for pve1. pve1 is not in the ring.',
+      'The run did not wait for pve1. pve1 is offline.',
       "Ceph's osd.1 is down.",
       'VM 100 stays on pve2.',
     ]);
@@ -178,7 +181,7 @@ describe('a run', () => {
     const world = cluster();
     const sim = await SimulatedRun.begin(world, FIRST);
     sim.beforeStep = () => world.guests.forEach((guest) => (guest.node = 'pve1'));
-    assert.match((await sim.lead()).pause?.reason ?? '', /"Migrate VM 100 to pve2" has had no effect 3 times/);
+    assert.match((await sim.lead()).pause?.reason ?? '', /"Migrate VM 100 to pve2" had no effect after 3 attempts/);
   });
 
   test('shuts a guest with a device down, and starts it again', async () => {
@@ -205,10 +208,10 @@ describe('a run', () => {
     const world = cluster();
     world.node('pve1').byHand = 'It has dnf.';
     const sim = await SimulatedRun.begin(world, { ...FIRST, kind: 'update', holds: true });
-    assert.equal((await sim.lead()).pause?.reason, 'pve1 is empty. Update it yourself, and then resume.');
+    assert.equal((await sim.lead()).pause?.reason, 'pve1 is drained. Update it yourself, and then resume.');
     world.reboot(world.node('pve1'));
     world.pass(5);
-    assert.equal((await sim.resume()).pause?.reason, 'pve2 is empty. Do your work on it, and then resume.');
+    assert.equal((await sim.resume()).pause?.reason, 'pve2 is drained. Perform your maintenance, and then resume.');
     assert.equal((await sim.resume()).outcome?.kind, 'done');
     assert.deepEqual([reboots(world), world.breaches], [[1, 1, 0], []]);
   });
@@ -226,10 +229,10 @@ describe('a run', () => {
     await sim.lead();
     sim.defect = () => ({ act: () => Promise.reject(new Error('no way')) });
     sim.killLeader();
-    assert.match((await sim.abort().lead()).pause?.reason ?? '', /Unset Ceph's noout for pve1" has failed/);
+    assert.match((await sim.abort().lead()).pause?.reason ?? '', /Unset Ceph's noout for pve1" failed/);
     const { notes, outcome } = await sim.abort().lead();
     assert.equal(outcome?.kind, 'aborted');
-    assert.match(notes.join(' '), /noout.*End the standby.*back to pve1.*VM 100 stays on pve2\.$/);
+    assert.match(notes.join(' '), /noout.*out of standby.*back to pve1.*VM 100 stays on pve2\.$/);
   });
 
   test('refuses a choice that its pause does not offer', async () => {
@@ -238,7 +241,10 @@ describe('a run', () => {
     assert.deepEqual(resumed(sim.run, none), err('the run is not paused'));
     sim.mishap = 'fails';
     const run = await sim.lead();
-    assert.deepEqual(resumed(run, { ...none, leave: ['100'] }), err('this pause has no choice leave'));
+    assert.deepEqual(
+      resumed(run, { ...none, leave: ['100'] }),
+      err('the choice leave is not available for this pause'),
+    );
     assert.deepEqual(resumed(run, { ...none, shutDown: ['7'] }), err('this pause is about 100, not about 7'));
     assert.deepEqual(resumed(run, { ...none, accepts: true }), err('this pause has no fault to accept'));
   });

@@ -32,7 +32,7 @@ test('a machine that migrates live may go, with a word on its way home', async (
   world.add(100, 'pve1', { cannotStart: GONE });
   const plan = await planOf(world, FIRST);
   assert.ok(plan.isPossible);
-  assert.match(planText(plan), /VM 100 may be unable to come home: ide2/);
+  assert.match(planText(plan), /VM 100 may be unable to migrate back: ide2/);
 });
 
 test('a disc that is deleted while the node is emptied keeps its guest running', async () => {
@@ -62,7 +62,7 @@ test('a pause offers to migrate a guest that has got such a line since the plan'
   const sim = await SimulatedRun.begin(world, FIRST);
   guest.unchecked = ['args'];
   other.ownStorages = ['local'];
-  assert.match(runText(await sim.lead()), /resume --migrate 100 +migrate all the same/);
+  assert.match(runText(await sim.lead()), /resume --migrate 100 +migrate anyway/);
   sim.killLeader();
   assert.throws(() => sim.resume({ migrate: ['101'] }), /this pause is about 100, not about 101/);
   assert.deepEqual((await sim.resume({ migrate: ['all'] })).pause?.ids, ['101']);
@@ -100,7 +100,7 @@ test('a machine of ours that Pacemaker would reboot is a question, and is not ca
   );
   assert.match(
     planText(plan),
-    /vm-100 in the turn of pve1: HA shuts vm-100 down on pve1[^]*HA moves VM 100 with a restart/,
+    /vm-100 while draining pve1: HA shuts vm-100 down on pve1[^]*HA moves VM 100 with a restart/,
   );
   assert.equal(plan.isPossible, false);
 });

@@ -53,7 +53,7 @@ ide0: lvm:vm-100-cloudinit,media=cdrom\nipconfig0: ip=dhcp\n${SHARED}\n[one]\nho
       const [key] = line.split(':');
       assert.equal(
         await ofMachine(`${line}\n`),
-        `Its file has ${key}, and the plan cannot tell whether that works on another node. [migrate shut-down skip-node]`,
+        `Its configuration has ${key}, and the plan cannot tell whether that works on another node. [migrate shut-down skip-node]`,
       );
       const cluster = new InventedProxmox({ guests: { 'vm:100': `${line}\n` } });
       assert.equal((await cluster.plan({ copyDisks: ['all'] })).isPossible, false);
@@ -63,7 +63,10 @@ ide0: lvm:vm-100-cloudinit,media=cdrom\nipconfig0: ip=dhcp\n${SHARED}\n[one]\nho
 
   test('a named processor is a question only between different processors', async () => {
     assert.equal(await ofMachine('cpu: x86-64-v3\n'), null);
-    assert.match((await ofMachine('cpu: x86-64-v3\n', { processors: { pve2: 'Atom' } })) ?? '', /^Its file has cpu,/);
+    assert.match(
+      (await ofMachine('cpu: x86-64-v3\n', { processors: { pve2: 'Atom' } })) ?? '',
+      /^Its configuration has cpu,/,
+    );
   });
 
   test("a container's device keeps it from a node that lacks it, and is a question elsewhere", async () => {
@@ -73,9 +76,9 @@ ide0: lvm:vm-100-cloudinit,media=cdrom\nipconfig0: ip=dhcp\n${SHARED}\n[one]\nho
       'pve2 does not have /dev/ttyUSB0, which is its dev0. pve3 does not have /dev/ttyUSB0, which is its dev0. [shut-down skip-node]',
     );
     const paths = { pve1: ['/dev/ttyUSB0'], pve3: ['/dev/ttyUSB0'] };
-    assert.match((await ofContainer(device, { paths })) ?? '', /^Its file has dev0,.*\[migrate shut-down/);
+    assert.match((await ofContainer(device, { paths })) ?? '', /^Its configuration has dev0,.*\[migrate shut-down/);
     const mount = 'lxc.mount.entry: /dev/dri dev/dri none bind,optional,create=dir\n';
-    assert.match((await ofContainer(mount)) ?? '', /^Its file has lxc\.mount\.entry,/);
+    assert.match((await ofContainer(mount)) ?? '', /^Its configuration has lxc\.mount\.entry,/);
   });
 
   test('a container gets its pending changes on the way, and a machine does not', async () => {
@@ -140,7 +143,7 @@ describe('the volumes', () => {
     );
     assert.equal(
       (await plan({ pve2: 40, pve3: 1 })).stuck.find(({ chosen }) => chosen === null)?.reason,
-      'Its disks on lvm have 32 GiB, and pve2 has 8 GiB left there. Its disks on lvm have 32 GiB, and pve3 has 1 GiB left there.',
+      'Its disks on lvm need 32 GiB, but pve2 has 8 GiB free there. Its disks on lvm need 32 GiB, but pve3 has 1 GiB free there.',
     );
   });
 
@@ -220,7 +223,7 @@ describe('where HA chooses', () => {
     };
     assert.match(
       (await asked({ ...invention, freeGib: { pve3: 8 } })) ?? '',
-      /^pve3 lacks the memory for it and VM 101.*, which HA keeps together\. HA may choose any of pve2 and pve3\./,
+      /^pve3 does not have enough memory for it and VM 101.*, which HA keeps together\. HA may choose any of pve2 and pve3\./,
     );
     const text = planText(await new InventedProxmox(invention).plan());
     assert.equal(text.match(/HA moves VM 10\d.* live to pve2 or pve3,/g)?.length, 2);

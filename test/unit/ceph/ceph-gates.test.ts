@@ -57,23 +57,23 @@ test("Ceph's refusal is no, and every other failure is unknown", async (context)
     '{"ok_to_stop":false}\nError EAGAIN: 2 pgs have unknown state; cannot draw any conclusions',
     11,
   );
-  assert.match(await said(), /^unknown: "ceph osd ok-to-stop" has failed: 2 pgs have unknown state/);
+  assert.match(await said(), /^unknown: "ceph osd ok-to-stop" failed: 2 pgs have unknown state/);
   node.answer('pg ls', '', 124);
-  assert.equal(await said(), 'unknown: "ceph pg ls" did not answer in time: no manager may be active.');
+  assert.equal(await said(), 'unknown: "ceph pg ls" timed out: no manager may be active.');
   node.answer('osd dump', '{"osds":7}');
-  assert.equal(await said(), 'unknown: The output of "ceph osd dump" has an unknown form.');
+  assert.equal(await said(), 'unknown: The output of "ceph osd dump" has an unknown format.');
   node.answer('quorum_status', '[errno 13] RADOS permission denied (error connecting to the cluster)', 13);
-  assert.match(await said(), /^unknown: "ceph quorum_status" has failed: \[errno 13\]/);
+  assert.match(await said(), /^unknown: "ceph quorum_status" failed: \[errno 13\]/);
   node.answer('quorum_status', '', 127);
-  assert.match(await said(), /lacks the command "ceph"/);
+  assert.match(await said(), /the "ceph" command is missing/);
   const cut = async (script: string): Promise<string> => (await node.shell(script)).slice(0, 12);
-  assert.equal(await words(cephMayStop(cut)), 'unknown: The answer of the node broke off.');
+  assert.equal(await words(cephMayStop(cut)), 'unknown: The response from the node was incomplete.');
   assert.match(await words(cephMayStop(() => Promise.reject(new Error('no route')))), /^unknown: .*no route\.$/);
 });
 
 test('a yes of Ceph does not count while its statistics still have an OSD that is down', async (context) => {
   const node = new CephNode(context).withDaemons(0).answer('osd dump', osdDump({ 1: DOWN }));
-  assert.match(await words(cephMayStop(node.shell)), /^unknown: Ceph's manager has no current statistics/);
+  assert.match(await words(cephMayStop(node.shell)), /^unknown: The Ceph manager does not have current statistics/);
   const shards = { state: 'active+undersized', acting: [0, 0x7fffffff, 2] };
   node.answer('pg ls', { pg_ready: true, pg_stats: pgList().pg_stats.map((one) => ({ ...one, ...shards })) });
   assert.deepEqual(await cephMayStop(node.shell), {
@@ -105,14 +105,14 @@ test('the gate is shut until the daemons answer and fresh statistics show all gr
   }
   for (const list of [pgList({ reported_epoch: 11 }), pgList({}, false), { pg_ready: true }]) {
     node.answer('pg ls', list);
-    assert.match(await said(), /^unknown: Ceph's manager has no current statistics/);
+    assert.match(await said(), /^unknown: The Ceph manager does not have current statistics/);
   }
   node.answer('pg ls', pgList()).answer('tell osd.0', 'Error ENXIO: problem getting command descriptions', 6);
-  assert.equal(await said(), "no: Ceph's osd.0 is not back.");
+  assert.equal(await said(), "no: Ceph's osd.0 is not running again yet.");
   node.answer('osd dump', osdDump({ 0: DOWN })).answer('quorum_status', quorumStatus(['b', 'c']));
-  assert.equal(await said(), "no: Ceph's osd.0 and mon.a are not back.");
+  assert.equal(await said(), "no: Ceph's osd.0 and mon.a are not running again yet.");
   rmSync(join(node.root, 'var'), { recursive: true });
-  assert.equal(await said(['osd.0']), "no: Ceph's osd.0 is not back.");
+  assert.equal(await said(['osd.0']), "no: Ceph's osd.0 is not running again yet.");
 });
 
 test('the gate waits for managers and metadata servers that ran, and not for a dead disk', async (context) => {
@@ -124,7 +124,7 @@ test('the gate waits for managers and metadata servers that ran, and not for a d
   const others = { pg_ready: true, pg_stats: pgList().pg_stats.map((one) => ({ ...one, acting: [1, 2] })) };
   node.write('var/lib/ceph/mds/ceph-a/keyring', '').answer('fs dump', withMds('up:replay')).answer('pg ls', others);
   node.answer('mgr dump', { active_name: 'b', standbys: [] }).answer('osd dump', osdDump({ 0: { ...DOWN, in: 0 } }));
-  assert.equal(await words(cephIsBack(node.shell)), "no: Ceph's mgr.a and mds.a are not back.");
+  assert.equal(await words(cephIsBack(node.shell)), "no: Ceph's mgr.a and mds.a are not running again yet.");
   node.answer('fs dump', withMds('up:active'));
   assert.deepEqual(await cephMayStop(node.shell), {
     kind: 'yes',

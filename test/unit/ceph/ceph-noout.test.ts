@@ -76,5 +76,5 @@ test('a flag is left behind when its OSDs are up and no run holds it', async (co
 test('a call that hangs is ended', async (context) => {
   const node = new CephNode(context).withDaemons(0).answer('osd dump', '', 'hang');
   const printed = await node.shell(leftFlagsScript(1));
-  assert.throws(() => readLeftFlags(printed), /did not answer in time: the monitors may have no quorum/);
+  assert.throws(() => readLeftFlags(printed), /timed out: the monitors may have no quorum/);
 });

@@ -196,13 +196,13 @@ describe('new addresses for a running ring', () => {
   });
 
   test('are refused while a node is away, for it would not find the others', () => {
-    assert.match(refusal({ away: [3] }, move()), /n3 is not in the ring: .* it would not find the others/);
+    assert.match(refusal({ away: [3] }, move()), /n3 is offline: .* it would not find the others/);
   });
 
   test('are refused when they are on no interface of the node, which are then named', () => {
     assert.match(
       refusal({}, move({ n2: '10.9.0.22' })),
-      /^10\.9\.0\.22 is on no interface of n2\. It has 10\.0\.0\.2\/24, /,
+      /^10\.9\.0\.22 is not configured on any interface of n2\. It has 10\.0\.0\.2\/24, /,
     );
   });
 
@@ -215,8 +215,8 @@ describe('new addresses for a running ring', () => {
     assert.match(refusal({}, move({ n1: '10.0.0.1' })), /nothing to apply/);
   });
 
-  test('are refused while a node has another version of the agent, which does not know the way', () => {
-    assert.match(refusal({ third: '0' }, move()), /n3 runs another version of the agent/);
+  test('are refused while a node has a different agent version, which does not know the way', () => {
+    assert.match(refusal({ third: '0' }, move()), /n3 runs a different agent version/);
   });
 
   test('are refused where Corosync has one link only, with the other way', () => {
@@ -235,7 +235,7 @@ describe('new addresses for a running ring', () => {
     const none = proposedIn('10.8.0.0/24', state, () => false);
     assert.match(none.ok ? '' : none.error, /n1 has no address in 10\.8\.0\.0\/24; n2/);
     const two = proposedIn('10.0.0.0/8', state, () => true);
-    assert.match(two.ok ? '' : two.error, /n1 has 10\.0\.0\.1 and .* there: name the one to use/);
+    assert.match(two.ok ? '' : two.error, /n1 has 10\.0\.0\.1 and .* there: specify the one to use/);
   });
 });
 

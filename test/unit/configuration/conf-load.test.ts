@@ -49,8 +49,8 @@ async function answerOf({ formsS = 0, refusal, silentS = 0 }: Slowness): Promise
 }
 
 test('a ring that forms late, and an engine that answers late, are no failure while the stage lasts', async () => {
-  assert.equal(await answerOf({ formsS: 30 }), '30 s: version 2 runs');
-  assert.equal(await answerOf({ silentS: 20 }), '20 s: version 2 runs');
+  assert.equal(await answerOf({ formsS: 30 }), '30 s: version 2 is running');
+  assert.equal(await answerOf({ silentS: 20 }), '20 s: version 2 is running');
 });
 
 test('the node gives its reason before the stage ends, and a refusal at once', async () => {

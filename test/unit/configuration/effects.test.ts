@@ -186,7 +186,7 @@ describe('the lock of the cluster', () => {
     const both = [1, 2].map(() => withClusterLock(node, { ...waiting, ...asked }, work));
     await Promise.all([...both, pass(4 * EXPIRES_MS + 5_000)]);
     assert.deepEqual(order, ['begin', 'end', 'begin', 'end']);
-    assert.match(said.join('\n'), /^Waiting .*: ann@pve1 runs "pvecm ha add" on pve1\.$/);
+    assert.match(said.join('\n'), /^Waiting .*: ann@pve1 is running "pvecm ha add" on pve1\.$/);
   });
 
   test('expires when its holder was killed', async () => {

@@ -120,7 +120,7 @@ describe('the plan of a move', () => {
     const older = new Map(facts).set(2, { nodeId: 2, name: 'pve2', disk: null, running: 4, agent: '0.0.9' });
     assert.match(refusal({ facts: older }), /pve2 runs a different agent version/);
     assert.match(refusal({ facts: new Map() }), /pve1, pve2, pve3 runs a different agent version/);
-    assert.match(refusal({}, 'totem'), /runs on the bundled engine already/);
+    assert.match(refusal({}, 'totem'), /already runs on the bundled engine/);
     assert.match(refusal({ key: null }), /this node has no key/);
   });
 });

@@ -34,7 +34,7 @@ describe('the file of a locked guest', () => {
 
   test('a lock in a snapshot does not count, and the app writes no lock', async () => {
     const { ports, seen } = nodeWith(`memory: 16\n\n[before]\n${LOCKED}`);
-    await assert.rejects(writeFile(ports, PATH, btoa(LOCKED), seen), /would lock VM 100 for good/);
+    await assert.rejects(writeFile(ports, PATH, btoa(LOCKED), seen), /would lock VM 100 permanently/);
     assert.deepEqual(await writeFile(ports, PATH, btoa('memory: 32\n'), seen), { kind: 'done' });
   });
 

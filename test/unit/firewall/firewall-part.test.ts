@@ -245,7 +245,7 @@ describe('a firewall on trial', () => {
     node.ring = [1, 2];
     await node.pass(1);
     assert.deepEqual(node.undone, ['a']);
-    assert.match(await node.part.rollBack('pve3 is gone'), /old rules/);
+    assert.match(await node.part.rollBack('pve3 is gone'), /previous rules/);
     assert.ok(node.has(80));
   });
 });
@@ -310,7 +310,7 @@ describe('files that somebody writes into /etc/pve', () => {
     node.ring = [1, 2, 3];
     await node.pass(300);
     assert.ok(node.has(80));
-    assert.match(node.part.facts().firewall?.refusal?.reason ?? '', /lost pve2, pve3/);
+    assert.match(node.part.facts().firewall?.refusal?.reason ?? '', /pve2, pve3 went offline/);
     node.tree.set(FILE, rules(8080));
     await node.pass(2);
     assert.ok(node.has(8080));

@@ -133,7 +133,7 @@ iface eno10 inet dhcp
       assert.match(whyNot(rewrite(`${installed}${line}\n`)), /^line 17 of \/etc\/network\/interfaces /, line);
     const generated = `# This file is generated from information provided by the datasource.  Changes\n${installed}`;
     assert.match(whyNot(rewrite(generated)), /another program writes/);
-    assert.match(whyNot(rewrite(`# M\uFFFDller\n${installed}`)), /not text in UTF-8/);
+    assert.match(whyNot(rewrite(`# M\uFFFDller\n${installed}`)), /not UTF-8 text/);
   });
 
   test('a file that the next boot writes anew is not changed', () => {

@@ -56,10 +56,10 @@ function download(name: string, file: Partial<WantedFile> = {}, more: Partial<Ht
 test('a download that fails or is cancelled leaves nothing', async () => {
   await assert.rejects(download('image', { checksum: { algorithm: 'md5', sum: '0'.repeat(32) } }), /checksum mismatch/);
   await assert.rejects(download('cut', { checksum: null }), /the connection broke/);
-  await assert.rejects(download('gone?token=secret'), /\/gone answers 404 Not Found$/);
+  await assert.rejects(download('gone?token=secret'), /\/gone returned 404 Not Found$/);
   await assert.rejects(download('loop'), /redirects more than 10 times/);
   await assert.rejects(download('huge'), /no space left on the storage local/);
-  await assert.rejects(download('stalls', {}, { silenceMs: 100 }), /nothing came for|does not answer/);
+  await assert.rejects(download('stalls', {}, { silenceMs: 100 }), /no data received for|does not answer/);
   const cancel = new AbortController();
   onHalf = () => cancel.abort();
   await assert.rejects(download('stalls', {}, { signal: cancel.signal }), /It was cancelled/);
@@ -97,6 +97,6 @@ test('a usual image gets the checksum that its publisher lists', async () => {
   for (const name of ['ubuntu-24.04', 'rocky-9', 'debian-13-container'])
     assert.deepEqual((await locate(name)).checksum, { algorithm: 'sha256', sum: SUM }, name);
   assert.equal((await locate('debian-13-container')).url.href, `${origin}/images/2/rootfs.tar.xz`);
-  await assert.rejects(locate('debian-12'), /SHA512SUMS has no checksum of debian-12-genericcloud-amd64.qcow2/);
-  await assert.rejects(locate('debian-12-container'), /does not list Debian 12/);
+  await assert.rejects(locate('debian-12'), /SHA512SUMS has no checksum for debian-12-genericcloud-amd64.qcow2/);
+  await assert.rejects(locate('debian-12-container'), /no longer lists Debian 12/);
 });

@@ -433,7 +433,7 @@ void test('the status says why a node of the ring is not in HA, and which softdo
   assert.match(why(ok('watchdog card\n')), /^pve3 is not in HA: Pacemaker is not installed/);
   assert.match(why(ok('watchdog card\npacemaker installed\n')), /^pve3 is not in HA: Pacemaker is stopped/);
   assert.match(why(ok('watchdog card\npacemaker runs\n')), /has not joined the others yet/);
-  assert.match(why(err('timed out')), /could not be asked: timed out/);
+  assert.match(why(err('timed out')), /could not be queried: timed out/);
   const answers = new Map(Object.entries({ a: ok('watchdog softdog\n'), b: ok('watchdog softdog until reboot\n') }));
   assert.match(checkSoftdogs(answers)[0]?.detail ?? '', /^Nothing loads softdog when b boots/);
 });

@@ -82,7 +82,7 @@ test('a node that cannot be asked has Ceph only if daemons are up that no other 
   const nodes = [null, second.withDaemons(1), third.withDaemons(2)];
   assert.match(
     await said(nodes),
-    /^No: Ceph's state is unknown\.\n {2}The node could not be asked: it is not connected/,
+    /^No: Ceph's state is unknown\.\n {2}The node could not be queried: it is not connected/,
   );
   for (const node of [second, third])
     node.answer('osd dump', osdDump({ 0: { up: 0 } })).answer('quorum_status', quorumStatus(['b', 'c']));

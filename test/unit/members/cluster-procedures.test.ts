@@ -179,7 +179,7 @@ describe('adding a node, on a member', () => {
 
   for (const [what, change, reason] of [
     ['a name that is taken', { name: 'pve1' }, /named pve1 is already in the cluster/],
-    ['an address that is taken', { addresses: [{ link: 0, address: '10.0.0.1' }] }, /belongs to pve1 already/],
+    ['an address that is taken', { addresses: [{ link: 0, address: '10.0.0.1' }] }, /already belongs to pve1/],
     ['a node id that is taken', { nodeId: 1 }, /node id 1 is taken/],
     ['a name that is no host name', { name: 'pve 2' }, /node name/],
     ['a link that no member uses', { addresses: [{ link: 1, address: '10.10.20.2' }] }, /does not use link 1/],
@@ -443,7 +443,7 @@ describe('a corosync.conf that is installed without quorum', () => {
   test('goes on when the tree does not answer, and does not call the guests unconcerned', async () => {
     const said = await installed((node) => (node.running.pmxcfs = false));
     assert.match(said, /^warning: Guests: This check is skipped: pmxcfs does not run on this node\.$/m);
-    assert.doesNotMatch(said, /^Not concerned: .*Guests/m);
+    assert.doesNotMatch(said, /^Not affected: .*Guests/m);
   });
 });
 

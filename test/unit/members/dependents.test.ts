@@ -168,7 +168,7 @@ void test('every dependent answers, and those that are not concerned share a lin
   assert.equal(new Set(answers.map(({ id }) => id)).size, 12);
   assert.match(
     answerLines(answers).join('\n'),
-    /^Not concerned: Guests, HA, Fence devices, sbd, .* and Ringmaster's services\.$/,
+    /^Not affected: Guests, HA, Fence devices, sbd, .* and Ringmaster's services\.$/,
   );
 });
 
@@ -201,12 +201,12 @@ void describe('a new name for a node', () => {
       { guests: { 'pve2/100': 'lock: backup' }, locks },
       { guests: { 'pve1/101': 'lock: migrate' } },
     ])
-      assert.match(await ask(cluster, RENAME), /guests refuses: .*Wait for the end of that operation\.$/m);
+      assert.match(await ask(cluster, RENAME), /guests refuses: .*Wait for that operation to finish\.$/m);
     assert.doesNotMatch(await ask({ guests: { 'pve1/101': 'lock: backup' } }, RENAME), /refuses/);
   });
 
   void test('is refused while Pacemaker or the device does not answer', async () => {
-    assert.match(await ask({ ha: { isSilent: true } }, RENAME), /ha refuses: .*does not answer on pve1/);
+    assert.match(await ask({ ha: { isSilent: true } }, RENAME), /ha refuses: .*is not responding on pve1/);
     assert.match(await ask({ ha: {}, deviceFails: true }, RENAME), /fence-devices refuses/);
   });
 
@@ -232,7 +232,7 @@ void describe('a join under HA', () => {
   const ownAddress = (node: string) => ({ ip: `bmc-${node}` });
 
   void test('gives the node a device where one device knows all machines by name', async () => {
-    assert.match(await ask({ ha: {} }, JOIN), /^fence-devices follows: pve4 gets a device fence_x/m);
+    assert.match(await ask({ ha: {} }, JOIN), /^fence-devices follows: pve4 gets a fence_x fence device/m);
     const oneRenamed = (node: string): Record<string, string> => (node === 'pve1' ? { plug: 'old' } : {});
     assert.match(await ask({ ha: { optionsOf: oneRenamed } }, JOIN), /^fence-devices follows/m);
   });
@@ -247,7 +247,7 @@ void describe('a join under HA', () => {
 
   void test('asks a device whose list names the node already', async () => {
     const ha = { optionsOf: ownAddress, deviceFor: 'pve4' };
-    assert.match(await ask({ ha }, JOIN), /^fence-devices follows: The device fence-pve4 answers for pve4/m);
+    assert.match(await ask({ ha }, JOIN), /^fence-devices follows: The fence device fence-pve4 responds for pve4/m);
     assert.match(
       await ask({ ha, deviceFails: true }, JOIN),
       /^fence-devices refuses: .*fence-pve4: the device has no/m,
@@ -269,8 +269,8 @@ void describe('a removal', () => {
 
   void test('offers to confirm a fencing only for a node that is not in the ring', async () => {
     const cluster = { ...four, ha: { states: { pve2: 'unclean' } } } as const;
-    assert.match(await ask(cluster, removal(4, 'absent', 'pve2')), /sure that pve2 is switched off.*--confirm pve2/);
-    assert.match(await ask(cluster, removal(4, 'member', 'pve2')), /^ha refuses: (?!.*--confirm).*It is in the ring/m);
+    assert.match(await ask(cluster, removal(4, 'absent', 'pve2')), /sure that pve2 is powered off.*--confirm pve2/);
+    assert.match(await ask(cluster, removal(4, 'member', 'pve2')), /^ha refuses: (?!.*--confirm).*It is online/m);
   });
 
   void test('says where the guests go', async () => {
@@ -310,7 +310,7 @@ void describe('a removal', () => {
   });
 
   void test('of a running node is refused when HA would be left with two votes', async () => {
-    assert.match(await ask({ ha: {} }, removal(3, 'member', 'pve3')), /ha refuses: .*cannot recover vm:100.*witness/);
+    assert.match(await ask({ ha: {} }, removal(3, 'member', 'pve3')), /ha refuses: .*cannot recover vm:100.*QDevice/);
     assert.match(await ask({ ha: {} }, removal(3, 'absent', 'pve3')), /ha warns: .*cannot recover vm:100/);
     assert.doesNotMatch(await ask({ ha: { isPaused: true } }, removal(3, 'member', 'pve3')), /refuses/);
   });
@@ -329,7 +329,7 @@ void test('a witness refuses another engine and another name of the cluster', as
   const renamed = changesOfEdit({ before: conf, after: setValue(conf, 'totem', 'cluster_name', 'd'), restarts: true });
   assert.match(await ask({ conf }, ...renamed), /witness refuses: .*pvecm qdevice remove/);
   assert.match(await ask({ conf }, { kind: 'engine', to: 'totem' }), /witness refuses: .*Corosync only/);
-  assert.match(await ask({ conf, ha: {} }, { kind: 'witness', host: null }), /ha refuses: Without the witness/);
+  assert.match(await ask({ conf, ha: {} }, { kind: 'witness', host: null }), /ha refuses: Without the QDevice/);
 });
 
 void test('a node that leaves alone learns what it loses, and what the cluster may still do to it', async () => {

@@ -63,7 +63,7 @@ describe('adding several nodes, on a member', () => {
     const same = { ...pve3, addresses: [{ link: 0, address: '10.0.0.2' }] };
     await assert.rejects(
       addNodeToCluster(node.ports, pve2, stepWatcher(), [same]),
-      /the address 10\.0\.0\.2 belongs to pve2 already/,
+      /the address 10\.0\.0\.2 already belongs to pve2/,
     );
     assert.equal(node.tree?.get('corosync.conf'), before);
   });

@@ -191,8 +191,8 @@ describe('a node with a root of its own', () => {
 
   test('is updated by hand, and refuses to start an update', async () => {
     const software = await askByShell(shells, { kind: 'software', node: 'pve1' });
-    assert.match(JSON.stringify(software), /"byHand":"This node has no packages/);
-    await assert.rejects(actByShell(shells, { kind: 'update', node: 'pve1', id: 'run-1' }, PAUSED), /has no packages/);
+    assert.match(JSON.stringify(software), /"byHand":"This node does not use apt/);
+    await assert.rejects(actByShell(shells, { kind: 'update', node: 'pve1', id: 'run-1' }, PAUSED), /does not use apt/);
   });
 
   test('with an older agent, which cannot check a start, is asked for the volumes of the guest', async () => {

@@ -210,7 +210,7 @@ describe('with apt', { skip: !existsSync('/usr/bin/apt-get') && 'needs apt' }, (
     const node = labNode([['tool', '1']]);
     node.put('etc/apt/sources.list', 'nonsense\n');
     const { kernel, waiting } = await node.look();
-    assert.match(errorOf(waiting), /^The waiting updates are unknown, because apt failed: E: .*Malformed line 1/);
+    assert.match(errorOf(waiting), /^The pending updates are unknown, because apt failed: E: .*Malformed line 1/);
     assert.notEqual(kernel.running, '');
   });
 
@@ -231,7 +231,7 @@ test('a lab node never touches the packages of its machine', async () => {
   const node = labNode();
   const { byHand, manager, waiting } = await node.look();
   assert.deepEqual([manager, waiting.ok], [null, false]);
-  assert.match(errorOf(readRefresh(await node.sh(REFRESH_SCRIPT))), /has no packages/);
+  assert.match(errorOf(readRefresh(await node.sh(REFRESH_SCRIPT))), /does not use apt/);
   const started = valueOf(readUpgrade(await node.sh(startScript('run-1'))));
   assert.deepEqual([started.state, started.reason], ['refused', byHand]);
   assert.equal(valueOf(readUpgrade(await node.sh(stateScript('run-1')))).state, 'not-begun');
@@ -281,7 +281,7 @@ test('a reboot is needed when another kernel would start, or an update has asked
   assert.equal(reason(debian, [debian, '6.1.0-28-rt-amd64', '7-rescue-4f2a']), null);
   assert.equal(reason('6.8.12-9-pve', ['6.8.12-9-pve', '6.12.43+deb13-amd64']), null);
   assert.match(reason(debian, [debian], 'built 6.1.119-1', 'packaged 6.1.119-2') ?? '', /version 6\.1\.119-2/);
-  assert.equal(reason(debian, [], 'flag reboot-required', 'asks dbus'), 'The update of dbus has asked for a reboot.');
+  assert.equal(reason(debian, [], 'flag reboot-required', 'asks dbus'), 'The update of dbus requires a reboot.');
   assert.equal(reason(debian, [debian], `pinned ${debian}`, 'flag reboot-required', 'asks linux-image-7'), null);
 });
 
@@ -293,7 +293,7 @@ for (const manager of ['dnf', 'zypper'])
   test(`the updates of ${manager} are listed, and are left to a person`, () => {
     const printed = readFileSync(new URL(`../../fixtures/updates-${manager}.txt`, import.meta.url), 'utf8');
     const software = valueOf(readSoftware(printed));
-    assert.equal(software.byHand, `This node uses ${manager}, so it is updated by hand.`);
+    assert.equal(software.byHand, `This node uses ${manager}, so it must be updated manually.`);
     assert.notEqual(software.listsAgeS, null);
     assert.deepEqual(valueOf(software.waiting).updates, [
       { name: 'corosync', from: '3.1.8-1.el9', to: '3.1.8-2.el9' },

@@ -59,7 +59,7 @@ export const routeCommand = (route: CardRoute, device: string): string[] => [
 
 type Writer = (card: Card, bridge: string, families: readonly [Family, Family], source: CardSource) => NetworkFile[];
 
-const NO_FILE = 'No file of the card was found, so this is made from what it has now.';
+const NO_FILE = 'No configuration file was found for the interface, so this is based on its current settings.';
 const isMade = ({ kind }: Card): boolean => kind === 'bond' || kind === 'vlan';
 const keepLink = (card: Card): string[] =>
   when(
@@ -203,7 +203,7 @@ const networkManager: Writer = (card, bridge, families, source) => {
   const own = fileOf(`${stem}.nmconnection`, [
     [
       ...when(profile === undefined, `# ${NO_FILE}`, ...keepLink(card)),
-      `# Give each file the mode 600, and run "nmcli connection reload; ${modify}nmcli connection up ${bridge}; nmcli connection up ${port}".`,
+      `# Set the mode of each file to 600, and run "nmcli connection reload; ${modify}nmcli connection up ${bridge}; nmcli connection up ${port}".`,
       `[connection]\nid=${bridge}\ntype=bridge\ninterface-name=${bridge}`,
       ...moved,
     ].join('\n'),
@@ -251,7 +251,7 @@ function fromOwnFiles(
 /** The header of cloud-init's own files names this file. */
 const WITHOUT_CLOUD_INIT: NetworkFile = {
   path: '/etc/cloud/cloud.cfg.d/99-disable-network-config.cfg',
-  text: '# Otherwise cloud-init writes its file of the network again.\nnetwork: {config: disabled}\n',
+  text: '# Otherwise cloud-init rewrites its network file.\nnetwork: {config: disabled}\n',
 };
 
 export function filesByHand(source: CardSource, card: Card, bridge: string): NetworkFile[] {

@@ -97,10 +97,10 @@ export function bridgeByIfupdown(files: readonly NetworkFile[], card: Card, brid
     for (const [index, line] of lines.entries()) {
       const [keyword = '', name = '', ...rest] = line.words;
       const place = `line ${line.number} of ${file.path}`;
-      const unknown = err(`${place} is not understood: ${line.words.join(' ')}`);
+      const unknown = err(`${place} cannot be parsed: ${line.words.join(' ')}`);
       const renamed = (word: string): string => bridge + word.slice(card.name.length);
       if (STANZA.test(keyword)) isInCard = keyword === 'iface' && isOf(card.name, name);
-      if (line.words.some((word) => isOf(bridge, word))) return err(`${place} names ${bridge} already`);
+      if (line.words.some((word) => isOf(bridge, word))) return err(`${place} already refers to ${bridge}`);
       // These choose interfaces by a script or a pattern, which may mean the card.
       if (/^(mapping|rename)$/.test(keyword) || (STARTS.test(keyword) && /[/=]/.test(line.raw))) return unknown;
 
@@ -115,7 +115,7 @@ export function bridgeByIfupdown(files: readonly NetworkFile[], card: Card, brid
           return err(`${place} gives ${name} an address, and no line starts ${name} at boot`);
         const alias = name.slice(card.name.length);
         const isFirst = alias === '' && !hasPort;
-        if (alias !== '' && !hasPort) return err(`${place} has an alias before its card`);
+        if (alias !== '' && !hasPort) return err(`${place} defines an alias before its interface`);
         if (isFirst) written.push(`iface ${card.name} inet manual`, '');
         // A bridge has no hotplug event, so allow-hotplug becomes auto.
         if (isFirst || (alias !== '' && !aliases.has(alias))) written.push(`auto ${renamed(name)}`);

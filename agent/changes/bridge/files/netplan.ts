@@ -11,8 +11,8 @@ const SECTIONS = ['ethernets', 'bonds', 'vlans', 'virtual-ethernets', 'tunnels']
 /** "netplan try" refuses a configuration in which any bond or bridge has parameters (try_command.py, is_revertable). */
 export const howToApply = (canTry: boolean): string =>
   canTry
-    ? 'Give this file the mode 600, and run "netplan try".'
-    : 'Give this file the mode 600, and run "netplan apply" at a console: "netplan try" cannot undo the parameters of a bond or bridge.';
+    ? 'Set the mode of this file to 600, and run "netplan try".'
+    : 'Set the mode of this file to 600, and run "netplan apply" at a console: "netplan try" cannot undo the parameters of a bond or bridge.';
 
 const hasParameters = (document: Document): boolean =>
   ['bonds', 'bridges'].some((section) => {

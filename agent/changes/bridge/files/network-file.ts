@@ -26,7 +26,7 @@ export const textOf = (lines: readonly string[]): string => `${lines.join('\n')}
 
 /** Why this file must not be rewritten whatever it says, or null. */
 export function whyUntouchable({ path, text }: NetworkFile): string | null {
-  if (text.includes('\0') || text.includes('\uFFFD')) return `${path} is not text in UTF-8`;
+  if (text.includes('\0') || text.includes('\uFFFD')) return `${path} is not UTF-8 text`;
   if (path.startsWith('/run/')) return `another program writes ${path} at each boot`;
   // These are the headers of cloud-init (cloudinit/distros/debian.py) and of Linode's Network Helper.
   const isGenerated = /generated (from information provided by|on each boot)|^#.*\bdo not edit\b/im.test(text);

@@ -78,7 +78,7 @@ export function bridgeByNetworkd(file: NetworkFile | null, card: Card, bridge: s
     section = header ?? section;
     const keys = section === 'Match' ? ANY : MOVES.get(section);
     const isKnown = keys !== undefined && (header !== undefined || (key !== undefined && keys.test(key)));
-    if (!isComment && !isKnown) return err(`line ${index + 1} of ${file.path} is not understood: ${line.trim()}`);
+    if (!isComment && !isKnown) return err(`line ${index + 1} of ${file.path} cannot be parsed: ${line.trim()}`);
     if (section !== 'Match') settings.push(line);
     else if (key !== undefined) matches.push(line.replaceAll(/\s*=\s*/g, '=').trim());
   }

@@ -24,7 +24,7 @@ void describe('a cluster with sbd on pve2', { skip: whyNoCorosyncLab }, () => {
     for (const node of ['pve1', 'pve2']) {
       const { code, err } = lab.on(node, 'pvecm rekey');
       assert.notEqual(code, 0, err);
-      assert.match(err, /A new key may cost the quorum.*cannot be disarmed/s);
+      assert.match(err, /A new key may cause a loss of quorum.*cannot be disarmed/s);
     }
     for (const node of ['pve1', 'pve2', 'pve3']) assert.equal(key(node), firstKey);
   });
