@@ -114,7 +114,7 @@ chmod +x /root/hook`,
     assert.match(await inApp(3), refused);
     assert.deepEqual(await cephIsBack(ceph.shell('pve2'), running), {
       kind: 'no',
-      reason: "Ceph's osd.1 is not back.",
+      reason: "Ceph's osd.1 is not running again yet.",
     });
     const listed = await cephDaemonsUp(ceph.shell('pve3'));
     const up = listed.kind === 'yes' ? listed.up : assert.fail(JSON.stringify(listed));

@@ -23,7 +23,10 @@ describe('an apply beside the agent of the last release', { skip: whyNoLab || wh
     assert.match(lab.run('pve2', 'pvecm conf confirm'), /Nodes online: 3 -> 3[^]*stays\.$/m);
     for (const node of ['pve1', 'pve2']) {
       beginTrial('pve2');
-      assert.match(lab.run(node, 'pvecm conf revert'), node === 'pve1' ? /runs again on every node/ : /is running again on all nodes/);
+      assert.match(
+        lab.run(node, 'pvecm conf revert'),
+        node === 'pve1' ? /runs again on every node/ : /is running again on all nodes/,
+      );
     }
     beginTrial('pve2');
     assert.match(lab.run('pve1', 'pvecm conf confirm'), /stays/);

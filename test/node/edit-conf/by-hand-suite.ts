@@ -75,7 +75,11 @@ export function byHandSuite(engine: EngineKind): void {
         `sed -i 's/nosuchhost/${address}/' /etc/pve/corosync.conf.refused && mv /etc/pve/corosync.conf.refused /etc/pve/corosync.conf`,
       );
       await allRun(bad.replace('nosuchhost', address));
-      await until('no reason in the status', 20_000, () => !/Version \S+ (is in the way|cannot be used)/.test(lab.run('pve3', 'pvecm status')));
+      await until(
+        'no reason in the status',
+        20_000,
+        () => !/Version \S+ (is in the way|cannot be used)/.test(lab.run('pve3', 'pvecm status')),
+      );
     });
 
     test('is refused at once without a higher config_version, and mv says so', () => {

@@ -64,7 +64,10 @@ describe('the plan', () => {
     const world = cluster({ hasHa: true });
     world.add(101, 'pve1', { ha: { id: 'vm-101', isRuled: true, prefers: null } });
     world.node('pve2').memory = GIB;
-    assert.match((await planOf(world)).stuck[0]?.reason ?? '', /pve2 does not have enough memory.*HA would move it to pve2/);
+    assert.match(
+      (await planOf(world)).stuck[0]?.reason ?? '',
+      /pve2 does not have enough memory.*HA would move it to pve2/,
+    );
   });
 
   test('asks before a service of HA stops', async () => {

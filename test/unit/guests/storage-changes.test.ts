@@ -74,7 +74,7 @@ test('a wrong change is refused with its reason', () => {
     [add('dir', { path: '/a' }, 'local'), /storage ID 'local' already defined/],
     [add('dir', { path: '/a' }, 'a b'), /storage ID "a b" is invalid/],
     [add('dir', {}), /has no path/],
-    [add('dir', { path: '/a/../etc' }), /is not a folder/],
+    [add('dir', { path: '/a/../etc' }), /is not a directory/],
     [add('dir', { path: '/etc/pve/a' }), /cannot hold disks/],
     [add('dir', { path: '/a', comment: 'a\ndir: b' }), /must be one line/],
     [add('dir', { path: '/a', server: 'b' }), /only valid for the storage type nfs/],

@@ -430,7 +430,7 @@ test('a flag of Ceph that was left behind is one finding, however many nodes tel
     ['If the maintenance is over, run "ceph osd unset-group noout h1" on db1.'],
   );
   const late = await node.answer('osd dump', '', 124).shell(leftFlagsScript(20));
-  assert.match(uncheckedWords(checked(() => ({ ceph: late }))).join(), /Ceph flags: "ceph osd dump" did not answer/);
+  assert.match(uncheckedWords(checked(() => ({ ceph: late }))).join(), /Ceph flags: "ceph osd dump" timed out/);
 });
 
 test('nodes that differ in kernel, Corosync or QEMU are notes, and a node without QEMU does not differ', () => {

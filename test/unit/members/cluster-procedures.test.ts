@@ -436,7 +436,7 @@ describe('a corosync.conf that is installed without quorum', () => {
     assert.match(said, /^Skipped without quorum: the check on the other nodes, the trial, and the rollback\.$/m);
     assert.match(
       said,
-      /^warning: Guests: with quorum, the file would be rejected for this reason\. The guests of pve1 /m,
+      /^warning: Guests: with quorum, the file would be rejected for this reason\. An edit does not move the guests of pve1 /m,
     );
   });
 
