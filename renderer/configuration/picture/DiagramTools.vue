@@ -43,7 +43,11 @@ function addQDevice(): void {
   else useProcedures().addQDevice(cluster);
 }
 
+/** The button stays until it loses the focus, because undo works only while the focus is in the editor. */
+const hasAddedQDevice = ref(false);
+
 function add(text: string): void {
+  hasAddedQDevice.value = adding.value === 'qdevice';
   adding.value = null;
   showQuorumChanges(ring.text, text);
   emit('edit', text);
@@ -56,13 +60,14 @@ defineExpose({ addNode, addQDevice });
     Add node
   </Button>
   <Button
-    v-if="ring.conf.quorum.device === null"
+    v-if="ring.conf.quorum.device === null || hasAddedQDevice"
     size="s"
     variant="ghost"
     :icon="Plus"
     :disabled="disabled"
     data-testid="diagram-add-qdevice"
     @click="addQDevice()"
+    @blur="hasAddedQDevice = false"
   >
     Add QDevice
   </Button>

@@ -179,6 +179,7 @@ test('the keyboard alone adds, renames and removes a node and a QDevice, and und
   await at('add-qdevice-dialog').getByLabel('Host').fill('qnetd');
   await press('Enter');
   await waitForText('draft-quorum', '3 votes');
+  await at('diagram-add-qdevice').and(page.locator(':focus')).waitFor();
   await page.locator('[data-part="witness"]').press('Enter');
   await check('file-qdevice');
   await at('remove-qdevice').press('Enter');
