@@ -114,9 +114,9 @@ const interrupted = new Promise<void>((resolve) => {
 });
 
 async function main(): Promise<number> {
-  if (withDemo) say('The app opens on the demo: simulated nodes that run inside it.');
+  if (withDemo) say('Starting the demo: simulated nodes that run inside the app.');
   else if (!withLab && asked.files.length > 0) say(`Opening ${asked.files.join(', ')}.`);
-  else if (!withLab) say('The app opens without a lab, now and at later starts. "npm start -- --lab" brings it back.');
+  else if (!withLab) say('Starting without a lab. This choice is remembered; "npm start -- --lab" undoes it.');
   else if (asked.rootless !== true && process.getuid?.() === 0) {
     const install: typeof ensurePackages = (...args) => during('installing packages', () => ensurePackages(...args));
     const missing = await install('the lab', [...NAMESPACE_COMMANDS, ...(guests ? GUEST_PROGRAMS : [])], say);
@@ -147,9 +147,9 @@ async function main(): Promise<number> {
     if (end.kind === 'failed') {
       instead(end.reason);
       if (end.remedy !== '') say(end.remedy);
-    } else if (withLab) instead('A window of the app is open already, and cannot take on a lab');
+    } else if (withLab) instead('A Ringmaster window is already open and cannot switch to a lab');
     else {
-      say('Ringmaster is open already, and its window has come to the front.');
+      say('Ringmaster is already running. Its window was brought to the front.');
       return 0;
     }
     return inBrowser();
@@ -188,7 +188,7 @@ async function writeNotices(page: Promise<string>): Promise<void> {
     const { ensureNotices } = await import('./notices/app-notices.ts');
     await ensureNotices(await page);
   } catch (error) {
-    say(`About will lack the notices: ${messageOf(error)}`);
+    say(`The license notices will be missing from About: ${messageOf(error)}`);
   }
 }
 
@@ -197,7 +197,7 @@ async function inElectron(program: string): Promise<WindowEnd> {
     // An installed package has no esbuild, which this file imports.
     await during('building the window', async () => (await import('./electron-shell.ts')).buildElectronShell());
   }
-  say('The app opens in its own window. Ctrl-C here, or quitting it there, ends it.');
+  say('Opening the window. To quit, close it or press Ctrl-C here.');
   // Chromium refuses to run its sandbox as root. The window shows our own page only, which is locked down in other ways.
   const sandbox = process.getuid?.() === 0 ? ['--no-sandbox'] : [];
   const lab = withLab ? [`--lab=${directory}`] : withDemo ? ['--demo'] : [];
@@ -244,13 +244,13 @@ async function inBrowser(): Promise<number> {
   const server = await onUsualPort(settingsDirectory, (port) =>
     serveBrowser({ connectRenderer }, { staticDirectory, port }),
   );
-  say('Ringmaster runs in a browser on this machine, at an address that works once:');
+  say('Ringmaster is running in browser mode on this machine. This URL works once:');
   const address = server.address();
   console.log(`\n    ${address}\n`);
   const withIt = withLab && asked['keep-lab'] !== true ? ' and its lab' : '';
-  console.log(`Enter gives a fresh address, Ctrl-C ends the app${withIt}.`);
+  console.log(`Press Enter for a new URL, or Ctrl-C to stop the app${withIt}.`);
   if (asked['no-open'] !== true && !(await openInBrowser(address))) {
-    console.log('No browser could be opened from here: open the address yourself.');
+    console.log('Could not open a browser. Open the URL manually.');
   }
   if (withDemo) void during('starting the demo', () => until(() => !isDemoStarting(app.snapshot()), Infinity, 250));
   const lines = createInterface({ input: process.stdin });

@@ -79,7 +79,7 @@ async function main(): Promise<void> {
       : onUsualPort(state, serve));
   if (entrance === undefined) {
     const address = server.address();
-    console.log(`Ringmaster runs at an address that works once:\n\n    ${address}\n\nCtrl-C ends it.`);
+    console.log(`Ringmaster is running. This URL works once:\n\n    ${address}\n\nPress Ctrl-C to quit.`);
     await openInBrowser(address);
   } else {
     console.log(`Ringmaster serves https://${hostname()}:${server.port}/`);

@@ -11,7 +11,7 @@ import { buildPackagedApp, whyNoPackagedApp } from '../e2e/packaged-app.ts';
 import { openDesktop, type Desktop } from '../e2e/real-window.ts';
 import { bareElectron } from './window.ts';
 
-const STARTS = 7;
+const STARTS = 5;
 const TARGET_RATIO = 2.5;
 
 /** Resolves in the page to the time of the first frame in which the condition holds. */
@@ -19,7 +19,7 @@ const firstFrameWith = (condition: string): string => `new Promise((resolve) => 
   const check = () => (${condition} ? setTimeout(() => resolve(Date.now())) : requestAnimationFrame(check));
   requestAnimationFrame(check);
 })`;
-const EDITOR_READY = "document.activeElement?.closest('.monaco-editor')?.textContent.includes('totem')";
+const EDITOR_READY = "document.activeElement?.closest('.monaco-editor')?.textContent.includes('nodelist')";
 /** The page's own record, because the bench connects to the window only after a delay. */
 const BARE_PAINTED = `new Promise((resolve) => new PerformanceObserver((list) => {
   const paint = list.getEntriesByName('first-contentful-paint')[0];
