@@ -51,7 +51,7 @@ export function diagnoseFirewall(text: string, subject: FirewallSubject): Diagno
   ].sort((a, b) => a.line - b.line || a.column - b.column);
 }
 
-const NOTHING_CHANGES = 'As long as the file has an error, every node keeps the rules that it has.';
+const NOTHING_CHANGES = 'As long as the file has an error, every node keeps its current rules.';
 
 function misplaced({ sections }: FirewallFile, file: Match['file']): Diagnostic[] {
   const only = file === 'guest.fw' ? ['group'] : ['aliases', 'ipset', 'group'];
@@ -66,8 +66,8 @@ function misplaced({ sections }: FirewallFile, file: Match['file']): Diagnostic[
             header,
             `${header.text} belongs in cluster.fw.`,
             file === 'guest.fw'
-              ? 'A guest uses the groups of the cluster.'
-              : 'The file of a node has options and rules only.',
+              ? 'Guests use the security groups defined for the cluster.'
+              : 'A node firewall file can contain only options and rules.',
           ),
         );
 }
@@ -89,27 +89,26 @@ function options({ options: written }: FirewallFile, file: Match['file'], onProx
     seen.add(key.text);
     const wrong = wrongValue(fact, value.text);
     if (wrong !== null) return finding('error', 'wrong-value', value.text === '' ? key : value, wrong, NOTHING_CHANGES);
-    if (isRepeated)
-      return finding('warning', 'option-twice', key, `${key.text} stands here twice.`, 'The last one counts.');
+    if (isRepeated) return finding('warning', 'option-twice', key, `${key.text} is set twice.`, 'The last one counts.');
     if (fact.isIgnored !== true || onProxmox) return [];
     return finding(
       'info',
       'not-used-here',
       key,
-      `${key.text} does nothing here.`,
+      `${key.text} has no effect here.`,
       'It stays in the file for Proxmox VE.',
     );
   });
 }
 
 function wrongValue({ name, values }: OptionFact, value: string): string | null {
-  if (values === 'number') return /^[0-9]+$/.test(value) ? null : `${name} is a number.`;
+  if (values === 'number') return /^[0-9]+$/.test(value) ? null : `${name} must be a number.`;
   if (name === 'log_ratelimit' && readLogLimit(value) === undefined)
-    return `${name} is written as "enable=1,rate=1/second,burst=5".`;
-  if (name === 'layer2_protocols' && readEtherTypes(value) === null) return `${name} is written as "ARP,0x88cc".`;
+    return `${name} must have the form "enable=1,rate=1/second,burst=5".`;
+  if (name === 'layer2_protocols' && readEtherTypes(value) === null) return `${name} must have the form "ARP,0x88cc".`;
   if (values === 'text') return value === '' ? `${name} needs a value.` : null;
   const isKnown = values.some((one) => one.toLowerCase() === value.toLowerCase());
-  return isKnown || (name === 'enable' && /^[0-9]+$/.test(value)) ? null : `${name} is ${listed(values)}.`;
+  return isKnown || (name === 'enable' && /^[0-9]+$/.test(value)) ? null : `${name} must be ${listed(values)}.`;
 }
 
 const listed = (words: readonly string[]): string => `${words.slice(0, -1).join(', ')} or ${words.at(-1)}`;
@@ -126,7 +125,7 @@ function aliases({ aliases: written }: FirewallFile): Diagnostic[] {
       'error',
       'unknown-address',
       address,
-      `"${address.text}" is no address, network or range.`,
+      `"${address.text}" is not a valid address, network or range.`,
       NOTHING_CHANGES,
     );
   });
@@ -171,13 +170,13 @@ function unlikeProxmox({ groups, rules: written }: FirewallFile, onProxmox: bool
       'sdn-set',
       'Only Proxmox VE fills the sets of its SDN.',
       onProxmox
-        ? 'Ringmaster does not know the addresses in it, so its answers leave this rule out.'
-        : 'On a node of Ringmaster the set is empty, and this rule matches nothing.',
+        ? 'Ringmaster does not know the addresses in it, so its checks ignore this rule.'
+        : 'On a Ringmaster node the set is empty, and this rule matches nothing.',
     ),
     ...warn(
       words(inGroups, 'iface'),
       'interface-in-group',
-      'Proxmox VE skips a rule of a group that names an interface.',
+      'Proxmox VE skips a group rule that names an interface.',
       'Ringmaster uses it on this interface, whichever the GROUP line names.',
     ),
     ...warn(
@@ -214,7 +213,7 @@ const tooMany = (rule: Rule): Diagnostic =>
     'error',
     'too-many-rules',
     rule,
-    `This line passes the limit of ${MAX_RULES} rules in a file. A group or a macro counts with all of its rules at each use.`,
+    `This line exceeds the limit of ${MAX_RULES} rules in a file. A group or a macro counts with all of its rules at each use.`,
     NOTHING_CHANGES,
   );
 
@@ -247,13 +246,13 @@ function notForGuests({ rules: written }: FirewallFile): Diagnostic[] {
   return written.flatMap(({ direction, isOn, options: named }) => {
     const [severity, iface] = [isOn ? 'error' : 'info', named.get('iface')] as const;
     if (direction.text.toLowerCase() === 'forward')
-      return finding(severity, 'forward-of-guest', direction, 'A guest has only IN and OUT.', NOTHING_CHANGES);
+      return finding(severity, 'forward-of-guest', direction, 'Guest rules support only IN and OUT.', NOTHING_CHANGES);
     if (iface === undefined || /^net(?:0|[1-9][0-9]*)$/.test(iface.text)) return [];
     return finding(
       severity,
       'no-card',
       iface,
-      `"${iface.text}" is no card: write net0, net1 and so on.`,
+      `"${iface.text}" is not a guest NIC: use net0, net1 and so on.`,
       NOTHING_CHANGES,
     );
   });
@@ -303,11 +302,11 @@ function hidden(lines: readonly RuleLine[], before: readonly Match[]): Diagnosti
     if (first === null || own.includes(null)) return [];
     const isOne = own.every((one) => one?.line === first.line);
     const by = !isOne
-      ? 'Earlier rules decide'
+      ? 'Earlier rules already match'
       : first.line === 0
-        ? 'The set "blacklist" decides'
-        : `Line ${first.line} decides`;
-    return finding('warning', 'never-asked', rule, 'This rule is never reached.', `${by} about all of its packets.`);
+        ? 'The set "blacklist" already matches'
+        : `Line ${first.line} already matches`;
+    return finding('warning', 'never-asked', rule, 'This rule is never reached.', `${by} all of its packets.`);
   });
 }
 
@@ -317,7 +316,7 @@ function hidingCluster(lines: readonly RuleLine[], later: readonly RuleLine[]): 
     matches.flatMap((match) => {
       if (!matchesAll(match) || !open.delete(match.direction)) return [];
       const message = `The ${match.direction.toUpperCase()} rules of cluster.fw are never reached on this node.`;
-      return finding('warning', 'hides-cluster', rule, message, 'This line decides about every packet before them.');
+      return finding('warning', 'hides-cluster', rule, message, 'This line matches every packet first.');
     }),
   );
 }

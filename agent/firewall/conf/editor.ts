@@ -9,12 +9,12 @@ import { protocolName } from './protocols.ts';
 import type { Match } from './resolve.ts';
 
 const ABOUT: Readonly<Record<RuleOption, string>> = {
-  iface: 'only packets of this interface',
+  iface: 'match only packets on this interface',
   proto: 'tcp, udp, icmp, …',
-  source: 'who sends: an address, a network, an alias or +set',
-  dest: 'who receives',
-  sport: 'the port of the sender',
-  dport: 'the port of the receiver: 443, 80,443 or 5900:5999',
+  source: 'source: an address, a network, an alias or +set',
+  dest: 'destination',
+  sport: 'source port',
+  dport: 'destination port: 443, 80,443 or 5900:5999',
   'icmp-type': 'echo-request, …',
   log: 'write matching packets to the log',
 };
@@ -80,16 +80,16 @@ function ruleCompletions(names: FirewallFile, here: string, { kind }: Section, f
       ...(file === 'guest.fw'
         ? [plain('IN', 'to the guest'), plain('OUT', 'from the guest')]
         : [plain('IN', 'to the node'), plain('OUT', 'from the node'), plain('FORWARD', 'through the node')]),
-      ...(kind === 'rules' ? [plain('GROUP', 'the rules of a group')] : []),
+      ...(kind === 'rules' ? [plain('GROUP', 'insert the rules of a security group')] : []),
     ];
   const isGroup = direction.toUpperCase() === 'GROUP';
   if (words.length === 2)
     return isGroup
       ? names.groups.map(({ name, rules }) => plain(name.text, `${counted(rules.length, 'rule')}`))
       : [
-          plain('ACCEPT', 'let it through'),
-          plain('DROP', 'refuse it without an answer'),
-          plain('REJECT', 'refuse it with an answer'),
+          plain('ACCEPT', 'accept the packet'),
+          plain('DROP', 'drop the packet silently'),
+          plain('REJECT', 'reject the packet and notify the sender'),
           ...[...MACROS].map(([name, about]) => ({ label: name, detail: about, insert: `${name}(ACCEPT)` })),
         ];
   const before = words.at(-2) ?? '';
@@ -129,7 +129,11 @@ export function firewallHover(
   const option = file.options.find(({ key }) => isHere(key));
   const fact = OPTIONS_OF[kind].find(({ name }) => name === option?.key.text);
   if (option !== undefined && fact !== undefined)
-    return { title: fact.name, body: `${fact.about}. Default: ${fact.standard || 'of the kernel'}`, range: option.key };
+    return {
+      title: fact.name,
+      body: `${fact.about}. Default: ${fact.standard || 'set by the kernel'}`,
+      range: option.key,
+    };
   const all = [...file.rules, ...file.groups.flatMap(({ rules }) => rules)];
   const macro = all.map((rule) => rule.macro).find((word) => word !== null && isHere(word)) ?? null;
   const known = macro === null ? null : macroTraffic(macro.text);

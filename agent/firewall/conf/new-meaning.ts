@@ -68,5 +68,5 @@ function hasGrown(names: Names, set: IpSet): boolean {
 function ofRule({ action, macro, options }: Rule): string | null {
   if (readProtocol(options.get('proto')?.text ?? '') === 0) return 'Protocol 0 now matches all protocols.';
   if (action?.text.toUpperCase() === 'ACCEPT') return null;
-  return macro?.text.toLowerCase() === 'trcrt' ? 'Trcrt now matches the ping of IPv6 too.' : null;
+  return macro?.text.toLowerCase() === 'trcrt' ? 'Trcrt now matches IPv6 ping too.' : null;
 }

@@ -69,12 +69,12 @@ function openingOf({ later, lines, names, onProxmox, sshPorts }: SshSubject): { 
     FAMILIES.map((family) => matches.find((match) => isAbout(match, [port]) && isForAll(match, family))),
   );
   const by = deciding.find((match) => match?.action === 'ACCEPT');
-  if (by !== undefined) return { why: `Line ${by.line} of ${by.file} lets everybody in.`, isGiven: false };
+  if (by !== undefined) return { why: `Line ${by.line} of ${by.file} allows all sources.`, isGiven: false };
   if (!deciding.includes(undefined)) return null;
   if (optionIn(names.cluster, 'policy_in')?.toUpperCase() === 'ACCEPT')
     return { why: 'No rule refuses it, and policy_in is ACCEPT.', isGiven: false };
   if (onProxmox || membersOf(names, 'management') !== null) return null;
-  return { why: 'A given rule lets everybody in while there is no set "management".', isGiven: true };
+  return { why: 'A built-in rule allows all sources while there is no set "management".', isGiven: true };
 }
 
 const traffic = (action: string, ports: readonly number[]): string =>

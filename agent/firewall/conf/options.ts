@@ -41,27 +41,32 @@ export function readLogLimit(text: string): LogLimit | undefined {
 }
 
 const CLUSTER_OPTIONS: readonly OptionFact[] = [
-  { name: 'enable', about: 'the firewall of the whole cluster', values: FLAG, standard: '0' },
-  { name: 'policy_in', about: 'what no rule names, to a node', values: POLICY, standard: 'DROP' },
-  { name: 'policy_out', about: 'what no rule names, from a node', values: POLICY, standard: 'ACCEPT' },
+  { name: 'enable', about: 'enable the firewall cluster-wide', values: FLAG, standard: '0' },
+  { name: 'policy_in', about: 'default policy for incoming node traffic', values: POLICY, standard: 'DROP' },
+  { name: 'policy_out', about: 'default policy for outgoing node traffic', values: POLICY, standard: 'ACCEPT' },
   {
     name: 'policy_forward',
-    about: 'what no rule names, through a node',
+    about: 'default policy for forwarded traffic',
     values: ['ACCEPT', 'DROP'],
     standard: 'ACCEPT',
   },
-  { name: 'log_ratelimit', about: 'how much is logged', values: 'text', standard: 'enable=1,rate=1/second,burst=5' },
+  { name: 'log_ratelimit', about: 'log rate limit', values: 'text', standard: 'enable=1,rate=1/second,burst=5' },
   { name: 'ebtables', about: 'rules for bridges', values: FLAG, standard: '1', isIgnored: true },
 ];
 
 const HOST_OPTIONS: readonly OptionFact[] = [
-  { name: 'enable', about: 'the firewall of this node', values: FLAG, standard: '1' },
-  { name: 'log_level_in', about: 'log what is refused, to the node', values: LOG_LEVELS, standard: 'nolog' },
-  { name: 'log_level_out', about: 'log what is refused, from the node', values: LOG_LEVELS, standard: 'nolog' },
-  { name: 'log_level_forward', about: 'log what is refused, through the node', values: LOG_LEVELS, standard: 'nolog' },
-  { name: 'ndp', about: 'IPv6 neighbours and routers', values: FLAG, standard: '1' },
+  { name: 'enable', about: 'enable the firewall on this node', values: FLAG, standard: '1' },
+  { name: 'log_level_in', about: 'log level for blocked incoming traffic', values: LOG_LEVELS, standard: 'nolog' },
+  { name: 'log_level_out', about: 'log level for blocked outgoing traffic', values: LOG_LEVELS, standard: 'nolog' },
+  {
+    name: 'log_level_forward',
+    about: 'log level for blocked forwarded traffic',
+    values: LOG_LEVELS,
+    standard: 'nolog',
+  },
+  { name: 'ndp', about: 'allow IPv6 neighbor and router discovery', values: FLAG, standard: '1' },
   { name: 'nosmurfs', about: 'refuse packets that come from a broadcast address', values: FLAG, standard: '1' },
-  { name: 'tcpflags', about: 'refuse TCP packets with impossible flags', values: FLAG, standard: '0' },
+  { name: 'tcpflags', about: 'refuse TCP packets with invalid flag combinations', values: FLAG, standard: '0' },
   {
     name: 'nf_conntrack_allow_invalid',
     about: 'let packets of unknown connections through',
@@ -71,21 +76,21 @@ const HOST_OPTIONS: readonly OptionFact[] = [
   { name: 'nftables', about: 'which firewall Proxmox VE uses', values: FLAG, standard: '0', isIgnored: true },
   {
     name: 'nf_conntrack_max',
-    about: 'connections at the same time',
+    about: 'maximum number of tracked connections',
     values: 'number',
     standard: '262144',
     isIgnored: true,
   },
   ...['nf_conntrack_tcp_timeout_established', 'nf_conntrack_tcp_timeout_syn_recv'].map((name): OptionFact => ({
     name,
-    about: 'seconds until a connection is forgotten',
+    about: 'connection tracking timeout in seconds',
     values: 'number',
     standard: '',
     isIgnored: true,
   })),
   {
     name: 'nf_conntrack_helpers',
-    about: 'protocols with more connections',
+    about: 'connection tracking helpers',
     values: 'text',
     standard: '',
     isIgnored: true,
@@ -93,14 +98,14 @@ const HOST_OPTIONS: readonly OptionFact[] = [
   { name: 'log_nf_conntrack', about: 'log each connection', values: FLAG, standard: '0', isIgnored: true },
   {
     name: 'protection_synflood',
-    about: 'limit new connections of one address',
+    about: 'limit new connections per source address',
     values: FLAG,
     standard: '0',
     isIgnored: true,
   },
   ...['protection_synflood_rate', 'protection_synflood_burst'].map((name): OptionFact => ({
     name,
-    about: 'new connections a second',
+    about: 'new connections per second',
     values: 'number',
     standard: '',
     isIgnored: true,
@@ -110,19 +115,24 @@ const HOST_OPTIONS: readonly OptionFact[] = [
 ];
 
 const GUEST_OPTIONS: readonly OptionFact[] = [
-  { name: 'enable', about: 'the firewall of this guest, on its cards with firewall=1', values: FLAG, standard: '0' },
-  { name: 'policy_in', about: 'what no rule names, to the guest', values: POLICY, standard: 'DROP' },
-  { name: 'policy_out', about: 'what no rule names, from the guest', values: POLICY, standard: 'ACCEPT' },
-  { name: 'log_level_in', about: 'log what is refused, to the guest', values: LOG_LEVELS, standard: 'nolog' },
-  { name: 'log_level_out', about: 'log what is refused, from the guest', values: LOG_LEVELS, standard: 'nolog' },
-  { name: 'dhcp', about: 'the guest may ask for its address', values: FLAG, standard: '1' },
-  { name: 'ndp', about: 'IPv6 neighbours and routers', values: FLAG, standard: '1' },
+  {
+    name: 'enable',
+    about: 'enable the firewall on the NICs of this guest that have firewall=1',
+    values: FLAG,
+    standard: '0',
+  },
+  { name: 'policy_in', about: 'default policy for incoming guest traffic', values: POLICY, standard: 'DROP' },
+  { name: 'policy_out', about: 'default policy for outgoing guest traffic', values: POLICY, standard: 'ACCEPT' },
+  { name: 'log_level_in', about: 'log level for blocked incoming traffic', values: LOG_LEVELS, standard: 'nolog' },
+  { name: 'log_level_out', about: 'log level for blocked outgoing traffic', values: LOG_LEVELS, standard: 'nolog' },
+  { name: 'dhcp', about: 'allow the guest to use DHCP', values: FLAG, standard: '1' },
+  { name: 'ndp', about: 'allow IPv6 neighbor and router discovery', values: FLAG, standard: '1' },
   { name: 'radv', about: 'the guest may advertise itself as an IPv6 router', values: FLAG, standard: '0' },
-  { name: 'macfilter', about: "the guest sends only from its card's MAC address", values: FLAG, standard: '1' },
-  { name: 'ipfilter', about: 'the guest sends only from its own addresses', values: FLAG, standard: '0' },
-  { name: 'layer2_protocols', about: 'what the guest may send beside IP', values: 'text', standard: 'all' },
+  { name: 'macfilter', about: 'the guest may send only from the MAC address of its NIC', values: FLAG, standard: '1' },
+  { name: 'ipfilter', about: 'the guest may send only from its own IP addresses', values: FLAG, standard: '0' },
+  { name: 'layer2_protocols', about: 'protocols that the guest may send besides IP', values: 'text', standard: 'all' },
   { name: 'ips', about: 'pass packets to Suricata', values: FLAG, standard: '0', isIgnored: true },
-  { name: 'ips_queues', about: 'the queues of Suricata', values: 'text', standard: '0', isIgnored: true },
+  { name: 'ips_queues', about: 'Suricata queues', values: 'text', standard: '0', isIgnored: true },
 ];
 
 export const OPTIONS_OF = {

@@ -108,7 +108,7 @@ export function parseFirewall(text: string): FirewallFile {
     if (first.text.startsWith('[')) {
       const found = sectionOf(whole, line);
       if (found === null) {
-        refuse('This is no section: there are [OPTIONS], [ALIASES], [IPSET name], [group name] and [RULES].');
+        refuse('Unknown section. Valid sections are [OPTIONS], [ALIASES], [IPSET name], [group name] and [RULES].');
         continue;
       }
       sections.push({ ...found, endLine: line });
@@ -116,7 +116,7 @@ export function parseFirewall(text: string): FirewallFile {
       if (found.kind === 'group' && found.name !== null) file.groups.push({ name: found.name, rules: [] });
       continue;
     }
-    if (section === undefined) refuse('This line stands before the first section.');
+    if (section === undefined) refuse('This line comes before the first section.');
     else if (section.kind === 'options') {
       const option = optionOf(whole, line);
       if (option === null) refuse('An option is written as "name: value".');
@@ -207,10 +207,10 @@ function ruleOf(words: readonly Word[], all: Word): Rule | Unreadable {
     if (!name.text.startsWith('-') || option === undefined)
       return {
         at: name,
-        message: `"${name.text}" is no option of a rule: ${RULE_OPTIONS.map((one) => `-${one}`).join(', ')}.`,
+        message: `"${name.text}" is not a rule option. Valid options: ${RULE_OPTIONS.map((one) => `-${one}`).join(', ')}.`,
       };
     if (value === undefined) return { at: name, message: `${name.text} needs a value.` };
-    if (found.has(option)) return { at: name, message: `${name.text} stands here twice.` };
+    if (found.has(option)) return { at: name, message: `${name.text} is set twice.` };
     found.set(option, value);
   }
   const { line, column, endLine, endColumn } = all;

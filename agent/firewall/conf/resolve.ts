@@ -184,7 +184,7 @@ export function resolveGroupLine(names: Names, rule: Rule, group: Word): Result<
 }
 
 const noInterface = (word: Word): ReturnType<typeof unknown> =>
-  unknown(word, 'unknown-interface', `"${word.text}" is no name of a network interface.`);
+  unknown(word, 'unknown-interface', `"${word.text}" is not a valid interface name.`);
 
 /** All matches of a line: a macro has several, and a group those of its rules. */
 export function resolveRule(
@@ -198,7 +198,7 @@ export function resolveRule(
   if (named !== undefined && iface === null) return noInterface(named);
   if (rule.group !== null) {
     const { group } = rule;
-    if (outer !== null) return unknown(group, 'nested-group', 'A group has no other groups in it.');
+    if (outer !== null) return unknown(group, 'nested-group', 'A group cannot contain other groups.');
     const found = resolveGroupLine(names, rule, group);
     return found.ok ? ok(found.value.map((match) => ({ ...match, iface: match.iface ?? iface }))) : found;
   }
@@ -207,7 +207,7 @@ export function resolveRule(
     return unknown(
       rule.direction,
       'unknown-direction',
-      `"${rule.direction.text}" is no direction: IN, OUT, FORWARD or GROUP.`,
+      `"${rule.direction.text}" is not a direction: use IN, OUT, FORWARD or GROUP.`,
     );
   const written = rule.action ?? rule.direction;
   const action = ACTIONS.find((one) => one === written.text.toUpperCase());
@@ -215,13 +215,17 @@ export function resolveRule(
     const isMacro = macroTraffic(written.text) !== null;
     const message = isMacro
       ? `A macro needs an action: ${written.text}(ACCEPT).`
-      : `"${written.text}" is no action: ACCEPT, DROP, REJECT, or a macro like SSH(ACCEPT).`;
+      : `"${written.text}" is not an action: use ACCEPT, DROP, REJECT, or a macro like SSH(ACCEPT).`;
     return unknown(written, 'unknown-action', message);
   }
   const level = rule.options.get('log');
   const log = level === undefined ? null : readLogLevel(level.text);
   if (level !== undefined && log === undefined)
-    return unknown(level, 'unknown-log-level', `"${level.text}" is no level: ${LOG_LEVELS.join(', ')}.`);
+    return unknown(
+      level,
+      'unknown-log-level',
+      `"${level.text}" is not a log level. Valid levels: ${LOG_LEVELS.join(', ')}.`,
+    );
   const traffic = trafficOf(rule);
   if (!traffic.ok) return traffic;
   const source = sideOf(names, rule, 'source');
@@ -251,7 +255,7 @@ function trafficOf(rule: Rule): Result<readonly (Traffic | null)[], Unknown> {
     const takesPorts = found.traffic.every((one) => one.fromPorts === null && WITH_PORTS.includes(one.protocol));
     const more = (isOwn ? undefined : proto) ?? toPort ?? icmp ?? (takesPorts ? undefined : fromPort);
     if (more !== undefined)
-      return unknown(more, 'macro-with-ports', `${found.name} says the protocol and the ports already.`);
+      return unknown(more, 'macro-with-ports', `${found.name} already sets the protocol and ports.`);
     const from = fromPort === undefined ? null : readPorts(fromPort.text);
     if (fromPort !== undefined && from === null) return unknown(fromPort, 'unknown-port', notPorts(fromPort.text));
     return ok(found.traffic.map((one) => (from === null ? one : { ...one, fromPorts: from })));
@@ -264,7 +268,7 @@ function trafficOf(rule: Rule): Result<readonly (Traffic | null)[], Unknown> {
   }
   const protocol = readProtocol(proto.text);
   if (protocol === null)
-    return unknown(proto, 'unknown-protocol', `"${proto.text}" is no protocol like tcp, udp or icmp.`);
+    return unknown(proto, 'unknown-protocol', `"${proto.text}" is not a protocol such as tcp, udp or icmp.`);
   if (protocol === ICMP || protocol === ICMPV6) {
     // Before Proxmox VE had -icmp-type, files named the type of ICMP in -dport.
     const type = icmp ?? toPort;
@@ -272,7 +276,7 @@ function trafficOf(rule: Rule): Result<readonly (Traffic | null)[], Unknown> {
     if (extra !== undefined) return unknown(extra, 'protocol-without-ports', `${proto.text} has no ports.`);
     if (type === undefined) return ok([{ protocol, icmpType: null, toPorts: null, fromPorts: null }]);
     const kind = readIcmpKind(protocol, type.text);
-    if (kind === null) return unknown(type, 'unknown-icmp-type', `"${type.text}" is no type of ${proto.text}.`);
+    if (kind === null) return unknown(type, 'unknown-icmp-type', `"${type.text}" is not a valid ${proto.text} type.`);
     return ok([{ protocol, ...kind, toPorts: null, fromPorts: null }]);
   }
   if (icmp !== undefined) return unknown(icmp, 'icmp-type-without-icmp', '-icmp-type is for -p icmp and -p icmpv6.');
@@ -287,4 +291,4 @@ function trafficOf(rule: Rule): Result<readonly (Traffic | null)[], Unknown> {
   return ok([{ protocol, toPorts: toPorts ?? null, fromPorts: fromPorts ?? null, icmpType: null }]);
 }
 
-const notPorts = (text: string): string => `"${text}" is no port. Write 443, 80,443 or 5900:5999.`;
+const notPorts = (text: string): string => `"${text}" is not a valid port. Use 443, 80,443 or 5900:5999.`;

@@ -130,7 +130,8 @@ export function planGuest({
     const refuse = (reason: string): Result<never, GuestMistake> => err({ path: null, line: null, reason });
     const device = readInterfaceName(card.device ?? '');
     const mac = readMac(card.mac ?? '');
-    if (device === null) return refuse(`${slot} has firewall=1 and is on no bridge, where the rules would hold`);
+    if (device === null)
+      return refuse(`${slot} has firewall=1 but is not attached to a bridge, so the rules cannot apply`);
     if (mac === null && filtersMac) return refuse(`${slot} has no hwaddr, which the MAC filter needs`);
     planned.push({
       slot,
@@ -181,7 +182,7 @@ function dhcp(guest: FirewallFile, way: Way): Match[] {
     { client: [port(68)], server: [port(67)] },
     { client: [port(546)], server: [port(547)] },
   ].map(({ client, server }) =>
-    given(way, 'DHCP is let through (dhcp).', {
+    given(way, 'DHCP is allowed (dhcp).', {
       traffic: traffic(
         UDP,
         way === 'in' ? { fromPorts: server, toPorts: client } : { fromPorts: client, toPorts: server },
@@ -195,7 +196,7 @@ function givenRules(names: GuestNames, log: LogLevel | null): Match[] {
   const types = [SOLICIT_ROUTER, ADVERTISE_ROUTER, SOLICIT_NEIGHBOUR, ADVERTISE_NEIGHBOUR];
   const neighbours = (['in', 'out'] as const).flatMap((way) =>
     types.map((icmpType) =>
-      given(way, 'IPv6 neighbours and routers are let through (ndp).', { traffic: traffic(ICMPV6, { icmpType }) }),
+      given(way, 'IPv6 neighbor and router discovery is allowed (ndp).', { traffic: traffic(ICMPV6, { icmpType }) }),
     ),
   );
   return [

@@ -17,9 +17,9 @@ export interface AskedOfGuest {
 export function guestReached(plan: GuestPlan | 'off', asked: AskedOfGuest): Result<Reached, string> {
   const { cards, source, vmid } = asked;
   const from = addressBits(source);
-  if (from === null) return err(`"${source}" is no address.`);
+  if (from === null) return err(`"${source}" is not a valid address.`);
   const destination = readDestination(asked.port, from.family);
-  if (destination === null) return err(`"${asked.port}" is no port. Write 8006, 53/udp, ssh or ping.`);
+  if (destination === null) return err(`"${asked.port}" is not a valid port. Use 8006, 53/udp, ssh or ping.`);
   const placeOf = ({ file, line }: Match): string => `line ${line} of ${file === 'guest.fw' ? `${vmid}.fw` : file}`;
 
   const answers = cards.map(({ addresses, hasFirewall, slot }): Reached => {
@@ -35,11 +35,11 @@ export function guestReached(plan: GuestPlan | 'off', asked: AskedOfGuest): Resu
     const { action, by, unless } = ask(target === undefined ? matches.filter((one) => one.target === null) : matches);
     const anywhere = target === undefined ? ask(matches.map((one) => ({ ...one, target: null }))).by : null;
     const why =
-      by === null ? `no rule names it, and policy_in is ${action}` : (by.why?.replace(/\.$/, '') ?? placeOf(by));
+      by === null ? `no rule matches, and policy_in is ${action}` : (by.why?.replace(/\.$/, '') ?? placeOf(by));
     const doubts = [
-      ...(anywhere === null || anywhere.action === action ? [] : [[anywhere, 'addresses of the guest'] as const]),
-      ...(unless === null || unless.why !== undefined ? [] : [[unless, 'ports of the sender'] as const]),
-    ].map(([match, some]) => ` But ${placeOf(match)} may decide otherwise: it is for some ${some}.`);
+      ...(anywhere === null || anywhere.action === action ? [] : [[anywhere, 'guest addresses'] as const]),
+      ...(unless === null || unless.why !== undefined ? [] : [[unless, 'source ports'] as const]),
+    ].map(([match, some]) => ` But ${placeOf(match)} may decide otherwise: it applies to some ${some}.`);
     return {
       action,
       sentence: `${ANSWERS[action]}: ${why}.${doubts.join('')}`,

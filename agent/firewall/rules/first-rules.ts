@@ -22,7 +22,7 @@ const KNOWN: FirstRule = {
   conditions: ['ct state established,related'],
   action: 'ACCEPT',
   packets: 'packets of open connections',
-  why: 'The rules decide only about the first packet of a connection.',
+  why: 'The rules apply only to the first packet of a connection.',
 };
 
 const BRIDGED: FirstRule = {
@@ -42,7 +42,7 @@ const loopback = (side: 'iifname' | 'oifname'): FirstRule => ({
 const INVALID: FirstRule = {
   conditions: ['ct state invalid'],
   action: 'DROP',
-  packets: 'packets that fit no connection',
+  packets: 'packets that match no connection',
   why: 'The option nf_conntrack_allow_invalid is 0.',
 };
 

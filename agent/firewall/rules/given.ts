@@ -20,12 +20,12 @@ type Traffic = NonNullable<Match['traffic']>;
 
 const SCTP = 132;
 
-export const LOGGED_IN = 'SSH is always let through from where an administrator has logged in.';
-const ICMP_WHY = 'The ICMP and IGMP that a network needs are always let through.';
-export const NEIGHBOURS = 'IPv6 neighbours and routers are let through (ndp).';
-const OWN_ADDRESS = "The answers about this node's own address (DHCP) are always let through.";
-export const CLUSTER = 'Cluster traffic is always let through.';
-const VOTES = 'The nodes of a cluster are always let through to their witness.';
+export const LOGGED_IN = 'SSH is always allowed from addresses where an administrator has logged in.';
+const ICMP_WHY = 'Essential ICMP and IGMP traffic is always allowed.';
+export const NEIGHBOURS = 'IPv6 neighbor and router discovery is allowed (ndp).';
+const OWN_ADDRESS = "DHCP replies for this node's own address are always allowed.";
+export const CLUSTER = 'Cluster traffic is always allowed.';
+const VOTES = 'Cluster nodes are always allowed to reach their QDevice.';
 const REMOVED = 'A node that was removed while it was off may ask whether it is a member.';
 /** See rollout/news/exchange.ts. A question needs a key of the cluster, and changes nothing. */
 const NEWS_PORT = 5405;
@@ -151,10 +151,10 @@ const MANAGEMENT_PORT = 8006;
 export function wayOfManagement({ sshPorts }: Surroundings, management: AddressMatch | null): Match {
   const ssh = sshPorts.map(port);
   return management === null
-    ? given('in', 'SSH is let through from everywhere while there is no set "management".', {
+    ? given('in', 'SSH is allowed from anywhere while there is no set "management".', {
         traffic: traffic(TCP, { toPorts: ssh }),
       })
-    : given('in', 'SSH and port 8006 are let through from the set "management", which holds the local network too.', {
+    : given('in', 'SSH and port 8006 are allowed from the set "management", which includes the local network.', {
         traffic: traffic(TCP, { toPorts: [...ssh, port(MANAGEMENT_PORT)] }),
         source: management,
       });

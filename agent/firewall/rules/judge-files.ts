@@ -121,7 +121,7 @@ export function judgeFiles(
       ...(unjudged.length === 0
         ? []
         : [
-            `The open connections of ${listed(unjudged)} were not checked: the files alone do not tell what passes there.`,
+            `The open connections of ${listed(unjudged)} were not checked: the files alone do not show which traffic is allowed there.`,
           ]),
     ],
   };

@@ -19,11 +19,11 @@ import { given, IGMP, NEIGHBOURS, port, traffic } from './given.ts';
 import { namesOf, type FirewallPlan, type FirewallTexts } from './plan.ts';
 
 const SERVICES = [
-  { ports: port(8006), name: 'its page and API', goesOut: true },
+  { ports: port(8006), name: 'its web interface and API', goesOut: true },
   { ports: { first: 5900, last: 5999 }, name: 'the VNC consoles', goesOut: true },
   { ports: port(3128), name: 'the SPICE proxy', goesOut: true },
   { ports: port(22), name: 'SSH', goesOut: true },
-  { ports: { first: 60000, last: 60050 }, name: 'the ports of migrations', goesOut: false },
+  { ports: { first: 60000, last: 60050 }, name: 'the migration ports', goesOut: false },
 ];
 const RING = traffic(UDP, { toPorts: [{ first: 5404, last: 5405 }] });
 const NEIGHBOUR_TYPES = { in: [133, 134, 135, 136], out: [133, 135, 136] };
@@ -50,11 +50,11 @@ const NOISE = [
  */
 const givenByNftables = (management: AddressMatch): Match[] => [
   ...WAYS.flatMap((way) =>
-    NFTABLES_ICMP.map((one) => given(way, 'Proxmox VE never refuses the ICMP that a network needs.', { traffic: one })),
+    NFTABLES_ICMP.map((one) => given(way, 'Proxmox VE never blocks essential ICMP traffic.', { traffic: one })),
   ),
-  given('in', 'Proxmox VE lets IGMP through, for multicast.', { traffic: traffic(IGMP) }),
+  given('in', 'Proxmox VE allows IGMP, for multicast.', { traffic: traffic(IGMP) }),
   ...SERVICES.filter(({ goesOut }) => goesOut).map((service) => fromManagement(service, management)),
-  given('in', 'Proxmox VE lets the traffic of the cluster in.', {
+  given('in', 'Proxmox VE allows incoming cluster traffic.', {
     traffic: traffic(UDP, { toPorts: [{ first: 5405, last: 5412 }] }),
   }),
   ...NOISE.map(([one, action]) =>
@@ -63,7 +63,7 @@ const givenByNftables = (management: AddressMatch): Match[] => [
 ];
 
 const fromManagement = ({ name, ports }: (typeof SERVICES)[number], management: AddressMatch): Match =>
-  given('in', `Proxmox VE lets the network of the nodes, and the set "management", reach ${name}.`, {
+  given('in', `Proxmox VE lets the node network and the set "management" reach ${name}.`, {
     traffic: traffic(TCP, { toPorts: [ports] }),
     source: management,
   });
@@ -92,21 +92,21 @@ export function asOnProxmox(plan: FirewallPlan, texts: FirewallTexts): FirewallP
     ...neighbours,
     // The blacklist is the only given rule of ours that refuses.
     ...plan.matches.filter(({ action, why }) => why !== undefined && action === 'DROP'),
-    ...WAYS.map((way) => given(way, 'Proxmox VE lets IGMP through, for multicast.', { traffic: traffic(IGMP) })),
+    ...WAYS.map((way) => given(way, 'Proxmox VE allows IGMP, for multicast.', { traffic: traffic(IGMP) })),
   ];
   const last: Match[] = [
     ...SERVICES.map((service) => fromManagement(service, management)),
-    given('in', 'Proxmox VE lets the traffic of the cluster in.', { traffic: RING, source: nodes }),
+    given('in', 'Proxmox VE allows incoming cluster traffic.', { traffic: RING, source: nodes }),
     ...SERVICES.filter(({ goesOut }) => goesOut).map(({ name, ports }) =>
-      given('out', `Proxmox VE lets a node reach ${name} in the network of the nodes.`, {
+      given('out', `Proxmox VE lets a node reach ${name} in the node network.`, {
         traffic: traffic(TCP, { toPorts: [ports] }),
         target: local,
       }),
     ),
-    given('out', 'Proxmox VE lets the traffic of the cluster out.', { traffic: RING, target: nodes }),
+    given('out', 'Proxmox VE allows outgoing cluster traffic.', { traffic: RING, target: nodes }),
     ...WAYS.filter((way) => plan.policy[way] !== 'ACCEPT').flatMap((way) =>
       CRITICAL_ICMP.map((one) =>
-        given(way, 'A policy of Proxmox VE never refuses the ICMP that a network needs.', { traffic: one }),
+        given(way, 'A Proxmox VE default policy never blocks essential ICMP traffic.', { traffic: one }),
       ),
     ),
   ];

@@ -62,9 +62,9 @@ export function readDestination(text: string, family: 4 | 6): Destination | null
 export function reached(plan: FirewallPlan | 'off', asked: Asked): Result<Reached, string> {
   const { node, source } = asked;
   const from = addressBits(source);
-  if (from === null) return err(`"${source}" is no address.`);
+  if (from === null) return err(`"${source}" is not a valid address.`);
   const destination = readDestination(asked.port, from.family);
-  if (destination === null) return err(`"${asked.port}" is no port. Write 8006, 53/udp, ssh or ping.`);
+  if (destination === null) return err(`"${asked.port}" is not a valid port. Use 8006, 53/udp, ssh or ping.`);
   const near = asked.networks.filter(({ network }) => isWithin(rangesOf(network), source));
   const target = targetFor(asked, from.family, near);
   if (target === null) return err(`${node} has no IPv${from.family} address.`);
@@ -79,8 +79,7 @@ export function reached(plan: FirewallPlan | 'off', asked: Asked): Result<Reache
     // on any interface.
     iface: near[0]?.iface,
   });
-  const why =
-    by === null ? `no rule names it, and policy_in is ${action}` : (by.why?.replace(/\.$/, '') ?? placeOf(by));
+  const why = by === null ? `no rule matches, and policy_in is ${action}` : (by.why?.replace(/\.$/, '') ?? placeOf(by));
   const perhaps = unless === null ? '' : ` ${placeOf(unless)} may decide otherwise: ${conditionOf(unless)}.`;
   return ok({
     action,
@@ -92,13 +91,13 @@ export function reached(plan: FirewallPlan | 'off', asked: Asked): Result<Reache
 export const ANSWERS: Readonly<Record<Action, string>> = {
   ACCEPT: 'Yes',
   DROP: 'No',
-  REJECT: 'No, and the sender is told',
+  REJECT: 'No, and the sender is notified',
 };
 const placeOf = ({ file, line }: Match): string => `line ${line} of ${file}`;
 const conditionOf = ({ iface, traffic }: Match): string =>
   iface === null
-    ? `it is for some ports of the sender (${protocolName(traffic?.protocol ?? TCP)})`
-    : `it is for the interface ${iface}`;
+    ? `it applies to some source ports (${protocolName(traffic?.protocol ?? TCP)})`
+    : `it applies to the interface ${iface}`;
 
 /** The address of the node that a machine would use: one in its own network, if there is one. */
 function targetFor({ targets }: Asked, family: 4 | 6, near: readonly NearNetwork[]): string | null {

@@ -102,7 +102,7 @@ export function blockersOf(blocked: readonly BlockedFlow[]): string {
   const places = blocked.flatMap(({ refusals }) =>
     refusals.map(({ by, direction, node }) => {
       if (by === null) return `policy_${direction}`;
-      if (by.why !== undefined) return isBlacklist(by) ? 'the set "blacklist"' : 'a given rule';
+      if (by.why !== undefined) return isBlacklist(by) ? 'the set "blacklist"' : 'a built-in rule';
       return `line ${by.line} of ${by.file}${by.file === 'host.fw' ? ` of ${node}` : ''}`;
     }),
   );
@@ -165,13 +165,13 @@ function shadows({ around, proxmox, texts }: EditedFile, ruleOf: RuleOf): Diagno
   });
   return [...Map.groupBy(hidden, ({ rule }) => rule)].map(([rule, all]) => {
     const packets = all.map(({ match }) => packetsOf(match)).join('; ');
-    const message = `This rule shadows ${all.length === 1 ? 'a given rule' : 'given rules'}${proxmox === undefined ? '' : ' of Proxmox VE'}.`;
+    const message = `This rule shadows ${all.length === 1 ? 'a built-in rule' : 'built-in rules'}${proxmox === undefined ? '' : ' of Proxmox VE'}.`;
     return finding(
       'warning',
       'shadows-given',
       rule,
       message,
-      `It decides first, so only the rules above it can let this through: ${packets}.`,
+      `It matches first, so only the rules above it can allow this traffic: ${packets}.`,
     );
   });
 }
@@ -197,14 +197,14 @@ function cuts({ file, ours, proxmox }: EditedFile, own: FirewallFile, ruleOf: Ru
     const isOfServices = all.every(({ flow }) => flow.service !== undefined);
     const [subject, order] =
       by === null
-        ? ['The policy', 'No rule lets it through.']
+        ? ['The policy', 'No rule allows it.']
         : by.why === undefined
           ? [
               'This rule',
-              `It comes before ${isOfServices ? 'every rule that lets this through' : 'the given rules of Proxmox VE'}.`,
+              `It comes before ${isOfServices ? 'every rule that allows this traffic' : 'the built-in rules of Proxmox VE'}.`,
             ]
           : ['This set', 'It comes before all rules.'];
-    const why = `It blocks ${flowWords(all.map(({ flow }) => flow))}. ${order} Open connections go on, so this may show only after a boot.`;
+    const why = `It blocks ${flowWords(all.map(({ flow }) => flow))}. ${order} Established connections stay open, so this may show only after a reboot.`;
     const edit = by?.why === undefined ? inserting(own, by === null ? null : at.line, allowing(all)) : null;
     return {
       ...finding(

@@ -36,7 +36,7 @@ test('a person gives a guest its rules, and asks who reaches it', async () => {
   await at('ask-port').fill('3306');
   await answered(/^Yes: guest 102 has no firewall/);
   await at('firewall-switch').click();
-  await answered(/^No: no rule names it/);
+  await answered(/^No: no rule matches/);
   await at('rule-service').selectOption('MySQL');
   await at('rule-peer').fill('192.168.1.0/24');
   await at('rule-add').click();

@@ -33,7 +33,7 @@ test('a person writes the first rules, asks who gets in, and applies them', asyn
   await at('ask-source').fill('192.168.1.7');
   await at('ask-port').fill('8006');
   await at('ask-node').selectOption('pve2');
-  await answered(/^No: no rule names it/);
+  await answered(/^No: no rule matches/);
   await at('rule-service').selectOption('tcp');
   await at('rule-add').click();
   await at('add-rule').getByRole('alert').waitFor();
@@ -46,7 +46,7 @@ test('a person writes the first rules, asks who gets in, and applies them', asyn
   await at('show-deciding-line').click();
   await page.keyboard.press('End');
   await page.keyboard.type(' -log loud');
-  await at('problems').getByText('"loud" is no level').waitFor();
+  await at('problems').getByText('"loud" is not a log level').waitFor();
   assert.equal(await at('firewall-apply').isDisabled(), true, 'a file with an error is not applied');
   await answered(/has an error/);
   for (const _ of ' -log loud') await page.keyboard.press('Backspace');

@@ -21,11 +21,11 @@ const answer = (source: string, port: string, cluster = FILE): string => {
 };
 
 describe('the firewall of Proxmox VE', () => {
-  test('lets the network of the nodes and the set "management" in, after the rules', () => {
-    assert.match(answer('10.0.0.77', '8006'), /^Yes: Proxmox VE lets the network of the nodes/);
+  test('lets the node network and the set "management" in, after the rules', () => {
+    assert.match(answer('10.0.0.77', '8006'), /^Yes: Proxmox VE lets the node network/);
     assert.match(answer('10.9.0.7', '22'), /^Yes: /);
     assert.match(answer('10.0.0.77', '3128'), /^No: line 6 of cluster\.fw/);
-    assert.match(answer('10.0.0.1', '5405/udp'), /^Yes: .*traffic of the cluster/);
+    assert.match(answer('10.0.0.1', '5405/udp'), /^Yes: .*cluster traffic/);
     assert.match(answer('10.0.0.77', '5405/udp'), /^No: /);
     assert.match(answer('10.0.0.1', '5406/udp'), /^No: /);
   });
@@ -47,7 +47,7 @@ describe('the firewall of Proxmox VE', () => {
   });
 
   test('lets nobody else in by SSH, as our own nodes would', () => {
-    assert.match(answer('10.9.0.8', '22'), /^No: no rule names it/);
+    assert.match(answer('10.9.0.8', '22'), /^No: no rule matches/);
     assert.match(answer('10.9.0.8', '22', FILE.replace('enable: 1', 'enable: 0')), /^Yes: /);
   });
 

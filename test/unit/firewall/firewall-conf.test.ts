@@ -88,15 +88,15 @@ describe('the firewall files', () => {
       ['IN SSH', /A macro needs an action: SSH\(ACCEPT\)/],
       ['IN SHS(ACCEPT)', /no macro "SHS"/],
       ['IN ACCEPT -dport 22', /Ports need a protocol/],
-      ['IN ACCEPT -p tcp -dport 22222222', /is no port/],
+      ['IN ACCEPT -p tcp -dport 22222222', /is not a valid port/],
       ['IN ACCEPT -p gre -dport 22', /gre has no ports/],
       ['IN ACCEPT -source 10.0.0.300', /neither an address/],
       ['IN ACCEPT -source +nobody', /no \[IPSET nobody\]/],
-      ['IN ACCEPT -src 10.0.0.1', /"-src" is no option/],
+      ['IN ACCEPT -src 10.0.0.1', /"-src" is not a rule option/],
       ['IN ACCEPT -source', /needs a value/],
-      ['UP ACCEPT', /"UP" is no direction/],
+      ['UP ACCEPT', /"UP" is not a direction/],
       ['GROUP shop', /no \[group shop\]/],
-      ['constructor ACCEPT', /no direction/],
+      ['constructor ACCEPT', /not a direction/],
       ['IN constructor(ACCEPT)', /no macro/],
     ] as const) {
       const [first = '', ...more] = problems(`[OPTIONS]\nenable: 1\n[RULES]\n${rule}\n`);
@@ -105,7 +105,7 @@ describe('the firewall files', () => {
       assert.deepEqual(more, [], rule);
     }
     assert.match(problems('IN ACCEPT')[0] ?? '', /before the first section/);
-    assert.match(problems('[OPTIONS]\nenable: yes')[0] ?? '', /^error 2: enable is 0 or 1/);
+    assert.match(problems('[OPTIONS]\nenable: yes')[0] ?? '', /^error 2: enable must be 0 or 1/);
   });
 
   test('rules that do nothing are named', () => {

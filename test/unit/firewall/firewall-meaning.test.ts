@@ -143,7 +143,7 @@ describe('SSH that is open to all', () => {
 describe('a rule that is never reached', () => {
   const hidden = (lines: string): string[] =>
     check(ON + lines).flatMap(({ line, rule, why }) =>
-      rule === 'never-asked' ? `${line}: ${why.split(' decide')[0]}` : [],
+      rule === 'never-asked' ? `${line}: ${why.split(' already match')[0]}` : [],
     );
 
   test('is named with the line that hides it', () => {
@@ -190,7 +190,7 @@ describe('the list of the rules in force', () => {
         .filter(({ direction, kind }) => direction === 'in' && kind !== 'first')
         .map(({ action: verdict, hiddenBy, packets }) => [verdict, packets, hiddenBy]),
       [
-        ['DROP', 'udp port 5405 from 192.0.2.7', 'Cluster traffic is always let through.'],
+        ['DROP', 'udp port 5405 from 192.0.2.7', 'Cluster traffic is always allowed.'],
         ['ACCEPT', 'tcp port 80 from 10.0.0.0/8, fd00::/64', null],
         ['ACCEPT', 'tcp port 22 from anywhere', null],
         ['DROP', 'everything else', null],

@@ -72,7 +72,7 @@ describe('the rules of a node', () => {
   test('no rule takes the cluster or the administrator away, and the set "management" closes SSH to all others', () => {
     const cluster = `${ON}policy_out: DROP\n[IPSET management]\n172.16.0.0/16\n[IPSET blacklist]\n0.0.0.0/0\n172.16.0.9\n[RULES]\nIN DROP\nOUT DROP`;
     const plan = planOf(cluster);
-    assert.equal(ask(plan, '10.0.0.2', '5405/udp').sentence, 'Yes: Cluster traffic is always let through.');
+    assert.equal(ask(plan, '10.0.0.2', '5405/udp').sentence, 'Yes: Cluster traffic is always allowed.');
     assert.equal(ask(plan, '192.168.7.7', '22').action, 'ACCEPT');
     assert.deepEqual(ask(plan, '172.16.0.1', '22').action, 'DROP', 'the blacklist');
     const open = planOf(`${ON}[IPSET management]\n172.16.0.0/16\n`);
@@ -89,7 +89,7 @@ describe('the rules of a node', () => {
     );
     assert.deepEqual(ask(plan, '10.5.0.1', '9000').by, { file: 'host.fw', line: 2 });
     assert.equal(ask(plan, '10.6.0.1', '9000').sentence, 'Yes: line 4 of cluster.fw.');
-    assert.equal(ask(plan, '10.6.0.1', '9001').sentence, 'No: no rule names it, and policy_in is DROP.');
+    assert.equal(ask(plan, '10.6.0.1', '9001').sentence, 'No: no rule matches, and policy_in is DROP.');
   });
 
   test('sets become ranges that do not overlap, without what they exclude', () => {
@@ -130,8 +130,8 @@ describe('the rules of a node', () => {
   test('the first mistake is told with its place, and nothing of a name reaches nft as text', () => {
     for (const [cluster, host, file, line, message] of [
       [`${ON}[RULES]\nIN SHS(ACCEPT)`, '', 'cluster.fw', 4, /no macro/],
-      [ON, '[RULES]\nIN ACCEPT -i eth0"drop', 'host.fw', 2, /no name of a network interface/],
-      [`${ON}log_ratelimit: rate=1/s`, '', 'cluster.fw', 3, /is written as/],
+      [ON, '[RULES]\nIN ACCEPT -i eth0"drop', 'host.fw', 2, /not a valid interface name/],
+      [`${ON}log_ratelimit: rate=1/s`, '', 'cluster.fw', 3, /must have the form/],
     ] as const) {
       const found = planFirewall({ cluster, host }, AROUND);
       assert.ok(!found.ok);
@@ -148,8 +148,8 @@ describe('the rules of a node', () => {
       reached('off', { ...asked, source: 'fd00::1', port: '22' }),
     ].map((found) => (found.ok ? '' : found.error));
     assert.deepEqual(words, [
-      '"office" is no address.',
-      '"22,23" is no port. Write 8006, 53/udp, ssh or ping.',
+      '"office" is not a valid address.',
+      '"22,23" is not a valid port. Use 8006, 53/udp, ssh or ping.',
       'pve1 has no IPv6 address.',
     ]);
   });

@@ -58,7 +58,7 @@ test('only a correct file switches the firewall off', () => {
   assert.match(answer(ON, '', '10.0.0.1', '22'), /^Yes: guest 100 has no firewall/);
   assert.match(answer('[OPTIONS]\nenabel: 1\n', ON, '10.0.0.1', '22'), /^firewall\/100\.fw:2: /);
   assert.match(answer(ON, '[OPTIONS]\nenabel: 1\n', '10.0.0.1', '22'), /^firewall\/cluster\.fw:2: /);
-  assert.match(answer(ON, ON, '10.0.0.1', '22', 'net0: virtio,firewall=1\n'), /net0 .* is on no bridge/);
+  assert.match(answer(ON, ON, '10.0.0.1', '22', 'net0: virtio,firewall=1\n'), /net0 .* is not attached to a bridge/);
 });
 
 test("the check names what a guest's file cannot have", () => {

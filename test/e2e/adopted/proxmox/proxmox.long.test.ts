@@ -147,7 +147,7 @@ test('the page Firewall writes no file itself, but starts a trial', async () => 
   await view.screenshot('proxmox-firewall');
   await page.emulateMedia({ colorScheme: 'light' });
   await page.getByTestId('given-first').getByRole('button').click();
-  await page.getByTestId('given-first').getByText('Proxmox VE lets IGMP through').first().waitFor();
+  await page.getByTestId('given-first').getByText('Proxmox VE allows IGMP').first().waitFor();
   await view.screenshot('proxmox-firewall-light');
   await page.emulateMedia({ colorScheme: 'dark' });
   await page.getByTestId('firewall-apply').click();
