@@ -73,7 +73,7 @@ export async function carryOut(
   watcher: Watcher,
 ): Promise<readonly string[]> {
   if (!Object.hasOwn(KINDS, request.kind))
-    throw new Error(`the agent on ${ports.node} does not know the request "${request.kind}": upgrade it`);
+    throw new Error(`the agent on ${ports.node} does not support the request "${request.kind}": upgrade it`);
   if (request.kind === 'create') return (await createGuest(self, ports, request.guest, watcher)).notes;
   if (request.kind === 'restore') return (await restoreGuest(self, ports, request.restore, watcher)).notes;
   const guest = await ownGuest(ports, request.vmid);
@@ -125,7 +125,7 @@ export async function carryOut(
 
 async function ownGuest({ node, tree }: GuestPorts, vmid: number): Promise<GuestFile> {
   const guest = await findGuest(tree, vmid);
-  if (guest === null) throw new Error(`there is no guest ${vmid} any more`);
+  if (guest === null) throw new Error(`guest ${vmid} no longer exists`);
   if (guest.node !== node) throw new Error(`guest ${vmid} is on ${guest.node} now: try again`);
   return guest;
 }

@@ -11,7 +11,7 @@ const crypt = (password: string, setting: string): string =>
 
 export function cryptPassword(password: string): string {
   const hash = crypt(password, `$6$${randomBytes(12).toString('base64').replaceAll('+', '.')}$`);
-  if (!hash.startsWith('$6$')) throw new Error('the password was not set: perl made no hash of it');
+  if (!hash.startsWith('$6$')) throw new Error('the password was not set: perl could not hash it');
   return hash;
 }
 

@@ -24,7 +24,7 @@ export interface GuestPorts extends AsksNode {
 /** Says in Proxmox VE's words why nothing can be written to the tree now; null when it can. */
 export async function whyReadOnly(tree: Pick<TreeAccess, 'status'>): Promise<string | null> {
   const status = await tree.status();
-  if (status === null) return 'pmxcfs does not run';
+  if (status === null) return 'pmxcfs is not running';
   return status.writability.kind === 'writable'
     ? null
     : `cluster not ready - no quorum? (${status.writability.reason})`;

@@ -66,7 +66,7 @@ export async function replaceTreeConf(
   if (base !== null) {
     const kept = await node.tree.changeIf(held, { path: `${TREE_CONF}.bak`, contents: toBase64(base) });
     if (!kept) throw new ConfChanged();
-    say(`kept the present file as ${TREE_CONF}.bak`);
+    say(`kept the current file as ${TREE_CONF}.bak`);
   }
   if (!(await node.tree.changeIf(held, { path: TREE_CONF, contents: toBase64(text) }))) throw new ConfChanged();
   say(`${TREE_CONF} replaced, ${Buffer.byteLength(text)} bytes; every node takes it from here`);
@@ -93,7 +93,7 @@ export async function waitForRunningVersion(node: Node, signal: AbortSignal, ver
           ? 'the engine does not answer'
           : `the engine runs version ${status.configVersion}`;
       const file = onDisk === null ? 'has no readable version' : `has version ${onDisk}`;
-      return { missing: `${running}, ${node.paths.conf} ${file}. The node's events say why it was refused.` };
+      return { missing: `${running}, ${node.paths.conf} ${file}. The node's events show why it was rejected.` };
     },
   );
   say(`this node runs version ${version}`);

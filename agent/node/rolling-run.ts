@@ -62,8 +62,8 @@ export function holdingRun({ fault, mayBeOpen, run }: RunRead): Record<'id' | 's
     return { id: RUN_FILE, words, sentence: `A${words.slice(1)}.` };
   }
   if (!isUnderWay(run)) return null;
-  const words = `${run.author} runs a rolling ${run.kind} of the nodes`;
-  return { id: run.id, words, sentence: `${words}. Wait for its end, or say "pvecm rolling abort".` };
+  const words = `${run.author} is running a rolling ${run.kind} of the nodes`;
+  return { id: run.id, words, sentence: `${words}. Wait for it to finish, or run "pvecm rolling abort".` };
 }
 
 /** Never rejects: without pmxcfs no change can begin anyway. */

@@ -72,13 +72,13 @@ export async function engineStatus(node: Pick<Node, 'engine' | 'clock'>): Promis
 export async function whyNotWritable(node: Pick<Node, 'engine' | 'tree' | 'clock'>): Promise<string | null> {
   const status = await engineStatus(node);
   if (status === null) return 'this node belongs to no cluster';
-  if (status.state.kind === 'down') return `the cluster engine does not answer (${status.state.reason})`;
+  if (status.state.kind === 'down') return `the cluster engine is not responding (${status.state.reason})`;
   if (!status.quorum.quorate) {
     return `no quorum: ${status.quorum.totalVotes} of ${status.quorum.quorum} needed votes are present`;
   }
   const tree = await node.tree.status();
-  if (tree === null) return 'pmxcfs does not run';
+  if (tree === null) return 'pmxcfs is not running';
   if (tree.mode === 'local') return 'pmxcfs runs in local mode';
-  if (!tree.synced) return 'the configuration tree is not in sync yet';
+  if (!tree.synced) return 'the cluster file system is not in sync yet';
   return tree.writability.kind === 'writable' ? null : tree.writability.reason;
 }

@@ -21,7 +21,7 @@ export function whyForeign({ root }: Pick<NodeLayout, 'root'>): string | null {
   }
   const signs = readSigns(printed);
   if (signs === null) {
-    throw new Error(`it cannot be found out whether this host belongs to other software (${why}): nothing is changed`);
+    throw new Error(`cannot determine whether other software manages this host (${why}): nothing was changed`);
   }
   const found = foreignSoftware(signs);
   return found === null ? null : refusal(found);

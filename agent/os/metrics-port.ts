@@ -32,7 +32,7 @@ export function readMetricsPort(layout: Pick<NodeLayout, 'home'>): MetricsPort |
     const { address, port } = stored.parse(JSON.parse(new TextDecoder().decode(bytes)));
     return { address, port };
   } catch {
-    throw new Error(`${file} is damaged, or of a newer agent: "pvecm metrics enable" writes it anew`);
+    throw new Error(`${file} is damaged, or was written by a newer agent: "pvecm metrics enable" rewrites it`);
   }
 }
 

@@ -11,6 +11,6 @@ export function savedText(bytes: Buffer, path: string): string {
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(bytes).replace(/\r+\n?/g, '\n');
   } catch (error) {
-    throw new Error(`${path} is not a text in UTF-8 or UTF-16`, { cause: error });
+    throw new Error(`${path} is not a UTF-8 or UTF-16 text file`, { cause: error });
   }
 }

@@ -56,7 +56,9 @@ const LIST_MS = 2_000;
 /** The supervisor is there and does not answer. */
 function explainSilence(error: unknown): never {
   if (!messageOf(error).includes('timeout')) throw error;
-  throw new Error("the agent's supervisor, which starts the services of this node, does not answer", { cause: error });
+  throw new Error("the agent's supervisor, which starts the services of this node, is not responding", {
+    cause: error,
+  });
 }
 
 function supervisedServices(layout: NodeLayout, choice: () => EngineKind): Services {
@@ -66,7 +68,7 @@ function supervisedServices(layout: NodeLayout, choice: () => EngineKind): Servi
       client = await connectSocket<SupervisorControl>(layout.supervisorSocket, {}, withinMs);
     } catch {
       throw new Error(
-        `the agent's supervisor does not run on ${layout.hostname}. ` +
+        `the agent's supervisor is not running on ${layout.hostname}. ` +
           `Start it with: ${layout.home}/current/ringmaster-agent supervise --detach`,
       );
     }

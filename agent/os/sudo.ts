@@ -132,7 +132,7 @@ export function refusalWords(refusal: RootRefusal, user: string, host: string): 
     case 'not-allowed':
       return `sudo at ${host} does not let ${user} work as root. Add this user to the group "sudo" there ("wheel" on Red Hat and SUSE), or log in as another.`;
     case 'needs-terminal':
-      return `sudo at ${host} works on a terminal only. Run visudo there as root and take out "requiretty", or log in as root.`;
+      return `sudo at ${host} requires a terminal. Run visudo there as root and remove "requiretty", or log in as root.`;
     case 'failed': {
       const last = refusal.said.split('\n').at(-1) ?? '';
       return `sudo at ${host} does not work for ${user}. ${last === '' ? 'It gives no reason.' : `It says: ${last}`}`;

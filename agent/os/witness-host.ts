@@ -64,12 +64,12 @@ const HOME = '"${RINGMASTER_ROOT:-}/var/lib/ringmaster"';
 
 const agentRecipe = (host: string, clusterName: string): WitnessRecipe => ({
   greet: {
-    title: `Install the witness on ${host}`,
+    title: `Install the QDevice on ${host}`,
     command: null,
     script: `test -x ${HOME}/current/ringmaster-agent || { echo 'The agent is not installed there.' >&2; exit 3; }`,
   },
   accept: {
-    title: `Have it vote for the cluster ${clusterName}, with a key of its own`,
+    title: `Register the cluster ${clusterName} on it, with a dedicated key`,
     command: `ssh root@${host} /var/lib/ringmaster/current/ringmaster-agent witness accept`,
     script: `exec ${HOME}/current/ringmaster-agent witness accept`,
   },

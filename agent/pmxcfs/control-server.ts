@@ -119,15 +119,15 @@ export function treeCalls(port: ControlPort): TreeCalls {
 }
 
 const ERRNO_TEXT: Readonly<Record<CheckedErrno, string>> = {
-  EACCES: 'the tree is read-only: there is no quorum, or this entry cannot be changed',
+  EACCES: '/etc/pve is read-only: there is no quorum, or this entry cannot be changed',
   EEXIST: 'it exists already',
-  EFBIG: 'a file has at most 1 MiB',
+  EFBIG: 'the maximum file size is 1 MiB',
   EINVAL: 'this is not possible',
-  EIO: 'the outcome is not known; look before you repeat it',
+  EIO: 'the outcome is unknown; check the result before you try again',
   EISDIR: 'it is a directory',
-  ENAMETOOLONG: 'a name has at most 255 bytes',
+  ENAMETOOLONG: 'the maximum name length is 255 bytes',
   ENOENT: 'there is no such file or directory',
-  ENOSPC: 'the tree is full',
+  ENOSPC: 'the cluster file system is full',
   ENOTDIR: 'it is not a directory',
   ENOTEMPTY: 'the directory is not empty',
   EPERM: 'no node would install this corosync.conf; `pvecm status` says why',

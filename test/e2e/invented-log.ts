@@ -24,7 +24,7 @@ function eventsOf({ id: hostId, host: { name: hostName } }: HostView, at: number
     event(1, 'notice', 'engine', 'ring 1.240: 3 of 3 votes; the ring formed'),
     event(2, 'info', 'cluster', 'corosync.conf version 14 is loaded'),
     event(3, 'warning', 'engine', 'link 1 to pve3 is down: 3 packets were not answered'),
-    event(4, 'error', 'pmxcfs', 'the tree is read-only: there is no quorum'),
+    event(4, 'error', 'pmxcfs', '/etc/pve is read-only: there is no quorum'),
   ];
 }
 

@@ -7,7 +7,7 @@ import { openContext } from '../pvecm-context.ts';
 
 export async function run(args: string[], layout: NodeLayout): Promise<number> {
   if (args.length > 0) {
-    process.stderr.write('bridge-part: takes no arguments; other nodes of the cluster speak to it\n');
+    process.stderr.write('bridge-part: takes no arguments; it is called by other cluster nodes\n');
     return 2;
   }
   const { argument, name } = JSON.parse(await text(process.stdin)) as { name: keyof BridgePart; argument: never };

@@ -129,7 +129,7 @@ export function asLongOptions(args: readonly string[], program: Command): string
 /** Reads the argument `vmid`. */
 export function guestNumber(text: string): number {
   if (/^[1-9][0-9]{2,8}$/.test(text)) return Number(text);
-  throw new InvalidArgumentError('It must be the number of a guest, from 100 to 999999999.');
+  throw new InvalidArgumentError('It must be a VMID from 100 to 999999999.');
 }
 
 /** An option that may stand alone, or with 1 or 0: --skiplock, --skiplock 1. */

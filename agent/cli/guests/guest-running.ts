@@ -74,7 +74,7 @@ export function addRunningCommands(program: Command, context: GuestContext, kind
       const guest = await context.own(kind, vmid);
       const isRunning = (await localGuests(context, kind)).has(vmid);
       if (kind === 'container' && isRunning && !restart)
-        throw new Error(`${nameOf(guest)} runs, and a container cannot migrate while it does: use --restart`);
+        throw new Error(`${nameOf(guest)} is running, and containers cannot be migrated live: use --restart`);
       noteUnused({ 'with-local-disks 0': typed.withLocalDisks === false }, 'local disks are always copied');
       // "1" means the storages of the same names (qm(1)).
       const storage = targetstorage === undefined || targetstorage === '1' ? null : targetstorage;

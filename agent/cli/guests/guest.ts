@@ -32,7 +32,7 @@ async function passBytes(path: string, vmid: number): Promise<number> {
   try {
     await once(socket, 'connect');
   } catch {
-    throw new Error(`VM ${vmid} does not run on this node`);
+    throw new Error(`VM ${vmid} is not running on this node`);
   }
   // Pass all keys to the guest, also Ctrl-C.
   if (process.stdin.isTTY) process.stdin.setRawMode(true);

@@ -46,7 +46,7 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
     return 2;
   }
   if (layout.root !== '') {
-    process.stderr.write('guests: a node of a lab without root cannot run guests\n');
+    process.stderr.write('guests: a lab node without root privileges cannot run guests\n');
     return 1;
   }
   if (option === '--with-machine' && !(await isMachineStopping(layout))) return 0;

@@ -17,7 +17,8 @@ interface Options extends JsonOption {
 function addCard(typed: string, earlier: readonly string[] = []): string[] {
   if (!/^([^=\s]+=)?[^=\s]+$/.test(typed)) throw new InvalidArgumentError('It must be CARD or NODE=CARD.');
   const nodeIn = (one: string): string => one.slice(0, one.indexOf('=') + 1);
-  if (earlier.some((one) => nodeIn(one) === nodeIn(typed))) throw new InvalidArgumentError('A node takes one card.');
+  if (earlier.some((one) => nodeIn(one) === nodeIn(typed)))
+    throw new InvalidArgumentError('Specify only one NIC per node.');
   return [...earlier, typed];
 }
 
@@ -37,7 +38,7 @@ function nodeText(
   if (state === 'present') return `${node} has ${bridge}.\n`;
   if (state === 'refused') return `${node} cannot get ${bridge}: ${reason}.\n`;
   if (state === 'by-hand')
-    return `${node} is not changed: ${reason}. Compare these files with the present settings of ${card}, and write them by hand:\n${printed}\n`;
+    return `${node} is not changed: ${reason}. Compare these files with the current settings of ${card}, and write them by hand:\n${printed}\n`;
   if (withFiles) return `${node} would get ${bridge} on ${card}, with these files:\n${printed}\n`;
   const choices = cards.map(({ addresses, name }) => `  ${name.padEnd(16)}${addresses.join(', ') || 'no address'}\n`);
   return `${node} lacks ${bridge}. Its cards:\n${choices.join('')}`;
@@ -49,7 +50,7 @@ function offerText({ bridge, nodes }: BridgePlan): string {
   if (first === undefined) return '';
   const isSame = nodes.every(({ card, state }) => state === 'present' || (state === 'possible' && card === first.card));
   const cards = isSame ? [first.card] : possible.map(({ card, node }) => `${node}=${card}`);
-  return `To make it, on trial: pvecm bridge ${bridge} ${cards.map((card) => `--card ${card}`).join(' ')}\n`;
+  return `To create it, with automatic rollback: pvecm bridge ${bridge} ${cards.map((card) => `--card ${card}`).join(' ')}\n`;
 }
 
 export function addBridgeCommand(program: Command, context: PvecmContext): void {

@@ -258,7 +258,7 @@ function addDownloading(command: NewCommand, context: GuestContext): void {
     .action((id: string, options: UrlOptions) => {
       const { checksum: sum, checksumAlgorithm: algorithm, content, url } = options;
       if ((sum === undefined) !== (algorithm === undefined))
-        throw new Error('--checksum and --checksum-algorithm need each other');
+        throw new Error('--checksum and --checksum-algorithm must be used together');
       const checksum = sum === undefined || algorithm === undefined ? null : { algorithm, sum };
       return download({ kind: 'download-url', id, url, content, checksum }, options);
     });

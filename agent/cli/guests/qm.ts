@@ -55,7 +55,7 @@ export function qmProgram(context: GuestContext): Command {
     .action(async (vmid: number, typed: CreateTyped) => {
       const { archive, force = false, start = false, storage = null, unique = false } = typed;
       const options = await typedIn(create, 'vm');
-      if (archive === undefined) noteUnused({ force, storage, unique }, 'it is for --archive');
+      if (archive === undefined) noteUnused({ force, storage, unique }, 'it applies only with --archive');
       const made =
         archive === undefined
           ? await createGuest(node, ports, { kind: 'vm', vmid, options, storage, start }, watcher)

@@ -14,7 +14,7 @@ import { openContext } from '../pvecm-context.ts';
 
 export async function run(args: string[], layout: NodeLayout): Promise<number> {
   if (args.length > 0) {
-    process.stderr.write('receive-guest: takes no arguments; other nodes of the cluster speak to it\n');
+    process.stderr.write('receive-guest: takes no arguments; it is called by other cluster nodes\n');
     return 2;
   }
   const context = openContext(layout, new AbortController().signal);

@@ -55,7 +55,9 @@ export async function archiveContainer(work: ArchiveWork): Promise<void> {
   await thawingAfter(ports, guest, 'paused', async () => {
     await runner
       .pause(guest.vmid)
-      .catch((error: unknown) => say(`it runs on meanwhile, because it cannot be paused: ${messageOf(error)}`));
+      .catch((error: unknown) =>
+        say(`it keeps running during the backup, because it cannot be paused: ${messageOf(error)}`),
+      );
     await pack(root);
     await reach('pre-restart');
   });

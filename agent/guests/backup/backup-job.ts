@@ -106,7 +106,7 @@ async function readJob(
     reading.fault("cannot use options 'storage' and 'dumpdir' at the same time");
   if (vmids.length === 0 && !isAll && pool === null) reading.fault('you need to specify vmids, or --all');
   if (reading.faults.length > 0) throw new Error(reading.faults.join('; '));
-  if (compress === 'lzo') output.line('WARN', 'compress: lzo is not written here: the backup uses zstd');
+  if (compress === 'lzo') output.line('WARN', 'compress: lzo is not supported: the backup uses zstd');
   if (reading.unused().length > 0) output.line('WARN', `${listed(reading.unused())} has no effect here`);
   const members = pool === null ? [] : guestsOfPool((await readOrNull(tree, 'user.cfg')) ?? '', pool);
   if (members === null) throw new Error(`pool '${pool}' does not exist in /etc/pve/user.cfg`);
@@ -204,7 +204,7 @@ async function turnOf({ clock }: Node, { vmid }: GuestFile, { waitMs }: Job, out
     if (unlock === null || hasWaited) await clock.sleep(1_000, output.signal);
     if (unlock !== null) return unlock;
     throwIfCancelled(output.signal);
-    if (clock.monotonic() > end) throw new Error('another backup of this guest still runs');
+    if (clock.monotonic() > end) throw new Error('another backup of this guest is still running');
   }
 }
 

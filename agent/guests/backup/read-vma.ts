@@ -44,10 +44,9 @@ const MAX_HEADER = HEADER + MAX_FILES * 2 * 65_538;
 export async function openVma(source: AsyncIterable<Buffer>): Promise<OpenVma> {
   const input = new Input(source);
   const start = await input.take(HEADER);
-  if (start === null || start.toString('latin1', 0, 4) !== MAGIC)
-    throw new Error('it is no archive of a virtual machine');
+  if (start === null || start.toString('latin1', 0, 4) !== MAGIC) throw new Error('it is not a VM backup archive');
   const version = start.readUInt32BE(AT.version);
-  if (version !== 1) throw new Error(`the archive has version ${version}, and only 1 is known here`);
+  if (version !== 1) throw new Error(`the archive has version ${version}, and only version 1 is supported`);
   const length = start.readUInt32BE(AT.length);
   const rest = length >= HEADER && length <= MAX_HEADER ? await input.take(length - HEADER) : null;
   if (rest === null) throw new Error(DAMAGED);
@@ -113,7 +112,7 @@ async function* readExtents(
     if (from !== blocks.length) throw new Error(DAMAGED);
   }
   const short = [...missing].find(([id, count]) => count !== 0 && disks.get(id)?.name !== MEMORY);
-  if (short !== undefined) throw new Error(`${DAMAGED}: ${disks.get(short[0])?.name ?? ''} is not whole`);
+  if (short !== undefined) throw new Error(`${DAMAGED}: ${disks.get(short[0])?.name ?? ''} is incomplete`);
 }
 
 /** Joins neighbouring blocks that have data into runs. */

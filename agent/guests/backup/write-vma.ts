@@ -45,7 +45,7 @@ export async function* writeVma(contents: VmaContents): AsyncGenerator<Buffer> {
       yield* extent.written(contents.uuid);
       extent = new Extent();
     }
-    if (cluster !== Math.ceil(disk.size / CLUSTER)) throw new Error(`${disk.name} could not be read whole`);
+    if (cluster !== Math.ceil(disk.size / CLUSTER)) throw new Error(`${disk.name} could not be read completely`);
   }
   if (!extent.isEmpty) yield* extent.written(contents.uuid);
 }
@@ -91,7 +91,7 @@ class Extent {
 }
 
 function headerOf({ atMs, disks, files, uuid }: VmaContents): Buffer {
-  if (disks.length > MAX_DISKS) throw new Error(`an archive has room for ${MAX_DISKS} disks`);
+  if (disks.length > MAX_DISKS) throw new Error(`an archive can hold at most ${MAX_DISKS} disks`);
   // The first byte stays unused, because 0 stands for "no text".
   const texts: Buffer[] = [Buffer.alloc(1)];
   let length = 1;

@@ -101,7 +101,7 @@ async function clone(
     watcher,
   );
   const { isFull, options, source, storages } = await procedure.step('check', async (say) => {
-    if (!isGuestNumber(vmid)) throw new Error(`newid: ${vmid} is not the number of a guest`);
+    if (!isGuestNumber(vmid)) throw new Error(`newid: ${vmid} is not a valid VMID`);
     if (target !== node) refuseAbsentTarget(ports, target);
     // Two clones that each wait for the turn of the other one's source would wait for ever.
     const owner = await findGuest(tree, vmid);
@@ -138,8 +138,7 @@ async function clone(
 function isFullClone(guest: GuestFile, request: CloneRequest, storages: readonly Storage[], target: string): boolean {
   const canLink = guest.kind === 'vm' && isOn(guest.conf.options.get('template')) && request.snapshot === undefined;
   const isFull = request.full ?? !canLink;
-  if (!isFull && !canLink)
-    throw new Error('Linked clone feature is not supported: only the template of a virtual machine has base images');
+  if (!isFull && !canLink) throw new Error('Linked clone feature is not supported: only VM templates have base images');
   for (const name of ['storage', 'format'] as const)
     if (!isFull && request[name] !== undefined)
       throw new Error(`parameter '${name}' not allowed for linked clones: add --full`);
@@ -150,7 +149,7 @@ function isFullClone(guest: GuestFile, request: CloneRequest, storages: readonly
 
 function confAt({ conf, kind, text }: GuestFile, name: string | undefined): GuestConf {
   if (name === undefined) return conf;
-  if (kind !== 'vm') throw new Error('containers have no snapshots here');
+  if (kind !== 'vm') throw new Error('container snapshots are not supported');
   const found = findSnapshot(text, name);
   if (!found.ok) throw new Error(found.error);
   if (found.value.state !== null) throw new Error(`snapshot '${name}' is incomplete (${found.value.state})`);
@@ -223,7 +222,7 @@ async function sendClone(
 ): Promise<void> {
   const { node, tree } = ports;
   const made = await findGuest(tree, newid);
-  if (made === null) throw new Error(`the clone ${newid} was removed at this moment`);
+  if (made === null) throw new Error(`the clone ${newid} has just been removed`);
   try {
     await migrateHaAware(
       ports,

@@ -41,7 +41,7 @@ export function updateCloudInit(
     await writeDrive(settings.value, drive, place);
     if (!(await runs(ports, guest))) return [];
     if (!(await reinsertDisc(vmid, await drivePath(drive, place), ports.run)))
-      return [`${nameOf(guest)} runs: it gets the drive at its next start`];
+      return [`${nameOf(guest)} is running: it gets the drive at its next start`];
     const started = await startedFile(vmid);
     const keys = [...conf.options.keys(), ...readGuest(started ?? '').options.keys()].filter(isCloudInitOption);
     if (started !== null)
@@ -49,6 +49,6 @@ export function updateCloudInit(
         vmid,
         changeGuest(started, new Map(keys.map((key) => [key, conf.options.get(key) ?? null]))),
       );
-    return [`${nameOf(guest)} runs: cloud-init reads the new drive at its next boot`];
+    return [`${nameOf(guest)} is running: cloud-init reads the new drive at its next boot`];
   });
 }

@@ -70,7 +70,7 @@ export async function writeDrive(settings: VmSettings, drive: VmDisk, place: See
   const path = await drivePath(drive, place);
   const seed = seedOf(settings, place, nodeResolver(), await readSnippets(settings.cloudInit, place));
   if (Buffer.byteLength(Object.values(seed).join('')) > MAX_SEED_BYTES)
-    throw new Error('cicustom: the snippets have more than 3 MiB together');
+    throw new Error('cicustom: the snippets exceed 3 MiB in total');
   const folder = join(place.run, `cloud-init-${place.vmid}`);
   const files = join(folder, 'files');
   const image = join(folder, 'iso');

@@ -96,10 +96,10 @@ const PUBLIC_KEY = /(?:^|\s)(?:ssh|ecdsa|sk)-[\w@.-]{1,64}\s+AAAA[A-Za-z0-9+/]{1
 export function whyNoKeys(value: string): string | null {
   const keys = keysIn(value);
   if (keys.some((line) => /PRIVATE KEY|^PuTTY-User-Key-File/.test(line)))
-    return 'this is a private key: name the public one, which ends in .pub';
+    return 'this is a private key: specify the public key, which ends in .pub';
   if (keys.length === 0) return 'it has no key';
   const wrong = keys.findIndex((line) => !PUBLIC_KEY.test(line));
-  return wrong === -1 ? null : `key ${wrong + 1} is not a public key in the format of OpenSSH`;
+  return wrong === -1 ? null : `key ${wrong + 1} is not a public key in OpenSSH format`;
 }
 
 /** Encodes the same characters as Proxmox VE, whose format "urlencoded" allows no others. */

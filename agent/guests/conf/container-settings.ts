@@ -75,7 +75,7 @@ export function containerSettings(conf: GuestConf): Result<ContainerSettings, st
   reading.isOn('unprivileged');
   const networks = reading.numbered('net').map(({ index, slot }) => networkOf(slot, index, reading.parts(slot)));
   const twice = networks.find(({ name }, index) => networks.findIndex((other) => other.name === name) !== index);
-  if (twice !== undefined) reading.fault(`${twice.slot}: another card has the name ${twice.name}`);
+  if (twice !== undefined) reading.fault(`${twice.slot}: another interface is already named ${twice.name}`);
   const mounts = reading.numbered('mp').map(({ slot }) => pointOf(slot, reading.parts(slot)));
   const own = {
     networks,

@@ -12,7 +12,7 @@ type Options = Readonly<Record<string, string>>;
 function faultOf({ fault, schedule }: BackupJob): string | null {
   const event = readCalendarEvent(schedule);
   if (!event.ok) return event.error;
-  return fault ?? (nextEvent(event.value, 0) === null ? `"${schedule}" is a day that no year has` : null);
+  return fault ?? (nextEvent(event.value, 0) === null ? `"${schedule}" is a date that never occurs` : null);
 }
 
 export function shownJobs(text: string) {
@@ -37,13 +37,13 @@ interface JobChange {
 /** Returns the new file. `storageCfg`: the text of storage.cfg. */
 export function editJob(file: Buffer, { id, options, seen }: JobChange, storageCfg: string): Result<Buffer, string> {
   const section = sectionIn(file, id);
-  if (seen === null && section !== undefined) return err(`There is a job ${id} already. Choose another name.`);
+  if (seen === null && section !== undefined) return err(`The job ${id} already exists. Choose another name.`);
   const isAsSeen =
     section?.type === 'vzdump' &&
     section.options.size === Object.keys(seen ?? {}).length &&
     [...section.options].every(([key, value]) => seen?.[key] === visibleText(value));
   if (seen !== null && !isAsSeen)
-    return err(`Somebody has changed or removed the job ${id} meanwhile. Nothing was changed. Open it again.`);
+    return err(`Someone else has changed or removed the job ${id}. Nothing was changed. Open it again.`);
   if (options === null) return ok(section === undefined ? file : withoutSection(file, section));
   const changes = new Map(Object.entries(options));
   const next =
@@ -64,5 +64,5 @@ function storageFault({ node, options }: BackupJob, storageCfg: string): string 
   const id = options.get('storage') ?? 'local';
   const found = usableStorage(storages, id, node ?? storages.find((one) => one.id === id)?.nodes[0] ?? '');
   if (!found.ok) return found.error;
-  return contentOf(found.value).includes('backup') ? null : `the storage ${id} takes no backups`;
+  return contentOf(found.value).includes('backup') ? null : `the storage ${id} does not allow backups`;
 }

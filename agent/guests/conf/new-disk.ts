@@ -37,8 +37,8 @@ export function newDisk(slot: string, value: string, first: 'file' | 'volume'): 
   const named = parts.get('format');
   const format = DISK_FORMATS.find((one) => one === named) ?? null;
   if (named !== undefined && format === null)
-    return err(`${slot}: format "${named}" is none of ${DISK_FORMATS.join(', ')}`);
-  if (size > MAX_DISK_SIZE) return err(`${slot}: a disk has at most ${MAX_DISK_SIZE / GIB} GiB`);
+    return err(`${slot}: format "${named}" is not one of ${DISK_FORMATS.join(', ')}`);
+  if (size > MAX_DISK_SIZE) return err(`${slot}: the maximum disk size is ${MAX_DISK_SIZE / GIB} GiB`);
   for (const key of [first, 'import-from', 'format', 'size']) parts.delete(key);
   return ok({ slot, storage, size, format, importFrom, parts });
 }

@@ -19,7 +19,7 @@ export function readRetention(text: string): Result<Retention, string> {
     if (key !== undefined) found.set(key, Number(value));
   }
   const keepsAll = Number(parts.get('keep-all') ?? 0) > 0;
-  if (keepsAll && found.size > 0) return err('prune-backups: keep-all stands alone');
+  if (keepsAll && found.size > 0) return err('prune-backups: keep-all cannot be combined with other options');
   return ok(keepsAll || [...found.values()].every((count) => count === 0) ? null : found);
 }
 

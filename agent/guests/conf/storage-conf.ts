@@ -139,14 +139,14 @@ const VOLUME = /^([A-Za-z0-9_][A-Za-z0-9_.-]*):(.+)$/s;
 
 /** Fails with a sentence. `node`: the node that is to use it. */
 export function findVolume(storages: readonly Storage[], id: string, node: string): Result<Volume, string> {
-  if (id.split('/').includes('..')) return err(`${id} leaves its folder`);
+  if (id.split('/').includes('..')) return err(`${id} points outside its directory`);
   if (id.startsWith('/')) return ok({ path: id, storage: null, name: id, owner: null, base: null });
   const [, storageId = '', name = ''] = VOLUME.exec(id) ?? [];
   if (name === '') return err(`"${id}" is neither a volume like local:100/vm-100-disk-0.qcow2 nor a path`);
   const storage = usableStorage(storages, storageId, node);
   if (!storage.ok) return storage;
   const volume = volumeIn(storage.value, name);
-  if (volume === null) return err(`${id} is not the name of a volume in a folder`);
+  if (volume === null) return err(`${id} is not a valid volume name for directory storage`);
   const { content } = storage.value;
   const takesDisks = content.length === 0 || content.includes('images') || content.includes('rootdir');
   return volume.owner === null || takesDisks ? ok(volume) : err(wrongContent(storage.value, 'images'));
@@ -187,7 +187,7 @@ export function usableStorage(storages: readonly Storage[], id: string, node: st
     return err(`there is no storage "${id}" in storage.cfg: it has ${listed(storages.map((one) => one.id))}${hint}`);
   }
   const { fault, isDisabled, nodes, path, type } = storage;
-  if (fault !== null) return err(`the storage ${id} is wrong in storage.cfg: ${fault}`);
+  if (fault !== null) return err(`the storage ${id} is misconfigured in storage.cfg: ${fault}`);
   if (isDisabled) return err(`the storage ${id} is disabled`);
   if (nodes.length > 0 && !nodes.includes(node)) return err(`the storage ${id} is for ${nodes.join(', ')} only`);
   return path === null

@@ -36,7 +36,7 @@ export function typedOptions(
     if (name !== 'description' && /[\u0000-\u001f\u007f]/.test(value)) return err(`${name}: it must be one line`);
     if (value === '' && name !== 'description') return err(`${name}: it has no value; --delete ${name} removes it`);
     if (name !== 'description' && withoutComment(` ${value}`) !== ` ${value}`)
-      return err(`${name}: ${quoted(value)} has a # that the file would take for the beginning of a comment`);
+      return err(`${name}: ${quoted(value)} contains a #, which would start a comment in the configuration file`);
     const isSwitch = option.check === onOff && !/[0-9]$/.test(name);
     if (isSwitch && onOff(value) !== null) return err(`${name}: ${quoted(value)} ${onOff(value)}`);
     if ((name === 'name' || name === 'hostname') && (!NAME.test(value) || value.length > 253))

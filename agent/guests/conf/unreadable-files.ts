@@ -41,7 +41,7 @@ function jobFaults(text: string, userCfg: string): string[] {
     const pool = options.get('pool');
     const noPool = pool !== undefined && guestsOfPool(userCfg, pool) === null ? `user.cfg has no pool ${pool}` : null;
     const why = fault ?? (event.ok ? noPool : event.error);
-    return why === null || !isEnabled ? [] : [`the job ${id} makes no backup: ${why}`];
+    return why === null || !isEnabled ? [] : [`the job ${id} creates no backups: ${why}`];
   });
   return [...(unread === null ? [] : [`${unread} cannot be read, so no job removes a backup`]), ...ofJobs];
 }
@@ -65,6 +65,6 @@ function datacenterFaults(text: string): string[] {
   );
   return [
     ...(lines.length === 0 ? [] : [`${listed(lines)} cannot be read, and has no effect`]),
-    ...(range.ok ? [] : [`no number is chosen for a new guest: ${range.error}`]),
+    ...(range.ok ? [] : [`no VMID can be chosen for a new guest: ${range.error}`]),
   ];
 }

@@ -110,9 +110,7 @@ export function withKeptDisks(
     const parts = new Map(wanted.parts);
     if (has.has('efitype')) parts.set('efitype', has.get('efitype') ?? '');
     kept.set(slot, diskValue({ parts }, first, volume, size));
-    notes.push(
-      `${slot} keeps ${volume}, which is such a disk. If you want an empty one, "--delete ${slot}" comes first`,
-    );
+    notes.push(`${slot} keeps ${volume}, which is such a disk. If you want an empty one, use "--delete ${slot}" first`);
   }
   return { options: kept, notes };
 }

@@ -52,10 +52,10 @@ function diskOf(slot: string, bus: DiskBus, index: number, part: Reading): VmDis
   const isTransient = part.isOn('snapshot') && !isReadOnly;
   if (file === '') part.fault('it names no disk');
   if (file === 'cdrom')
-    part.fault('the disc drive of the machine itself cannot be used here: name an ISO file, or none');
+    part.fault('the physical CD/DVD drive of the host is not supported: specify an ISO file, or none');
   if (media === null && /\.iso$/i.test(file))
-    part.fault('say media=cdrom for a disc, or media=disk to let the guest write to it');
-  if (isCdrom && bus === 'virtio') part.fault('a disc needs ide, sata or scsi');
+    part.fault('specify media=cdrom for a CD/DVD, or media=disk to let the guest write to it');
+  if (isCdrom && bus === 'virtio') part.fault('a CD/DVD drive needs ide, sata or scsi');
   if (isReadOnly && !isCdrom && (bus === 'ide' || bus === 'sata'))
     part.fault(`QEMU has no read-only disk on ${bus}: use scsi or virtio`);
   return {
@@ -91,6 +91,6 @@ function limitsIn(part: Reading): Record<string, number> {
   }
   for (const unit of ['bytes', 'iops'])
     if (`total_${unit}_sec` in limits && (`read_${unit}_sec` in limits || `write_${unit}_sec` in limits))
-      part.fault('a limit for all excludes one for reads or for writes');
+      part.fault('a total limit cannot be combined with a read or write limit');
   return limits;
 }

@@ -30,8 +30,7 @@ export async function mountPointIn(root: string, at: string): Promise<string> {
     const facts = await findFile(place, { followsLink: false });
     if (facts?.kind === 'link') throw new Error(`${at} is a link in the container, and cannot be a mount point`);
     if (facts !== null) continue;
-    if (!(await createNew(place, 'folder', 0o755)))
-      throw new Error(`${at} was changed in the container at this moment`);
+    if (!(await createNew(place, 'folder', 0o755))) throw new Error(`${at} was just changed in the container`);
     await setOwner(place, uid, gid, { followsLink: false });
   }
   return place;

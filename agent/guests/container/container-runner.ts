@@ -93,7 +93,7 @@ export function containerRunner(host: GuestHost): GuestRunner {
   /** Call it with the lock. Rejects while the container runs, or something else holds its disks. */
   const release = async (vmid: number): Promise<void> => {
     if (!(await until(async () => (await running(vmid)) === null, START_MS, 50)))
-      throw new Error(`CT ${vmid} does not end`);
+      throw new Error(`CT ${vmid} did not stop`);
     await unmountAll(folder(vmid));
   };
 
@@ -161,7 +161,7 @@ export function containerRunner(host: GuestHost): GuestRunner {
     if (place.hasAppArmor && hasSystemd && idMap.length === 0 && !allowsNesting && !hasOwnProfile)
       notes.push(
         'AppArmor denies the mounts of systemd in a privileged container, so its journal or logins may fail. An unprivileged ' +
-          `container has them. So does this one after "pct set ${vmid} --features nesting=1", with which its root can take over the node`,
+          `container allows them. So does this one after "pct set ${vmid} --features nesting=1", with which its root can take over the node`,
       );
     return [...settings.ignored.map(withoutEffect), ...notes, ...unlimited];
   };
@@ -239,8 +239,8 @@ function hasMonitor(home: string, vmid: number): boolean {
 
 function withoutLimits(node: string, { controllers, version }: Cgroups): string | null {
   if (controllers.length === 0) return `${node} has no cgroups: memory, swap and cores have no effect`;
-  if (!controllers.includes('memory')) return `${node} has no cgroup for memory: memory and swap have no effect`;
-  return version === 1 ? `${node} has cgroups of version 1: swap has no effect` : null;
+  if (!controllers.includes('memory')) return `${node} has no memory cgroup: memory and swap have no effect`;
+  return version === 1 ? `${node} uses cgroup v1: swap has no effect` : null;
 }
 
 /** Reads what the container uses from its cgroup, or from its first process where there is no cgroup. */

@@ -37,7 +37,7 @@ export async function prepareRoot(job: z.infer<typeof rootJob>): Promise<Prepare
     );
   } catch (error) {
     if (error instanceof ProgramError && error.kind === 'timeout')
-      throw new Error(`the files of the container do not answer within ${PREPARE_MS / 1000} s`, { cause: error });
+      throw new Error(`the container file system did not respond within ${PREPARE_MS / 1000} s`, { cause: error });
     throw stderrOf(error) === '' ? error : new Error(stderrOf(error), { cause: error });
   }
 }

@@ -82,7 +82,7 @@ export function createGuest(self: Node, ports: GuestPorts, guest: NewGuest, watc
 const steps = (kind: GuestKind, start: boolean): PlannedStep[] => [
   { id: 'check', title: 'Check the options', command: null },
   { id: 'install', title: `Check that ${kind === 'vm' ? 'libvirt' : 'lxc'} is there`, command: null },
-  { id: 'disks', title: 'Make the disks', command: null },
+  { id: 'disks', title: 'Create the disks', command: null },
   ...(kind === 'vm' ? [] : [{ id: 'unpack', title: 'Unpack the template', command: null }]),
   ...(start ? [{ id: 'start', title: 'Start it', command: null }] : []),
 ];

@@ -49,7 +49,9 @@ export async function fillRoot(
   const volumes = points.map(({ at, volume }) => ({ at, path: paths.get(volume) ?? volume }));
   return withContainerFiles(vmid, volumes, async (folder) => {
     if (!isMade(root) && (await namesInFolder(folder)).some((name) => name !== 'lost+found'))
-      throw new Error(`rootfs: ${root.volume} has files, which would be overwritten: ask for a new one, as in local:8`);
+      throw new Error(
+        `rootfs: ${root.volume} has files, which would be overwritten: specify a new volume, as in local:8`,
+      );
     await unpackRoot(await decompressed(archive), folder, idMap, signal);
     return (await prepareRoot({ job: isNew ? 'new' : 'own', root: folder, text, keys, password })).notes;
   });

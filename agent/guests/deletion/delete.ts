@@ -72,7 +72,7 @@ export async function deletionView(
 async function askAbout(ports: DeletionPorts, { node, path, theirs }: Namesake): Promise<Sight> {
   const sight: Sight = ports.present().has(node)
     ? await sightOf(ports, path, node, theirs)
-    : { kind: 'unasked', why: `${node} cannot be asked whether it has this folder too` };
+    : { kind: 'unasked', why: `${node} cannot be reached to check whether it shares this directory` };
   return sight.kind === 'unasked' && (await isOnSystemDisk(path)) ? { kind: 'apart' } : sight;
 }
 
@@ -103,12 +103,12 @@ export async function deleteVolumes(
   const silent = paths.find(view.isSilent);
   // These two are repeated after a failure. After a success nothing would remember the disk.
   if (silent !== undefined && (cause === 'destroyed' || cause === 'migrated'))
-    throw new Error(`${silent} cannot be deleted now: its storage does not answer`);
+    throw new Error(`${silent} cannot be deleted now: its storage is not responding`);
   const deleted: string[] = [];
   for (const path of new Set(paths)) {
     if (!view.isSilent(path) && (await findFile(path, { followsLink: false })) === null) continue;
     const why = view.isSilent(path)
-      ? 'its storage does not answer'
+      ? 'its storage is not responding'
       : (whyKeep(view, { cause, path, vmid }) ?? whyInUse(path));
     if (why === null) {
       await recheck();
@@ -127,7 +127,7 @@ export async function deleteVolumes(
 /** For an operation that has failed: its own error says more than one of this step. */
 export async function deleteUnfinished(ports: DeletionPorts, vmid: number, paths: readonly string[]): Promise<void> {
   await deleteVolumes(ports, { vmid, paths, cause: 'unfinished' }).catch((error: unknown) =>
-    ports.log('warning', `${paths.join(', ')} may stay behind: ${messageOf(error)}`),
+    ports.log('warning', `${paths.join(', ')} may be left behind: ${messageOf(error)}`),
   );
 }
 

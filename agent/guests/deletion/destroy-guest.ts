@@ -122,7 +122,7 @@ async function disksToDelete(
   for (const { id } of unreferenced ? storages : []) {
     const storage = usableStorage(storages, id, node);
     if (!storage.ok) continue;
-    if (silent.includes(storage.value.path)) left.push(`the storage ${id} does not answer, and was not searched`);
+    if (silent.includes(storage.value.path)) left.push(`the storage ${id} is not responding and was not searched`);
     else paths.push(...(await disksOf(storage.value, vmid)));
   }
   return { paths, left: [...new Set(left)] };

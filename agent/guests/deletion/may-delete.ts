@@ -130,7 +130,7 @@ function usesInWords(uses: readonly Use[], what: string, consequence = ''): stri
   const certain = uses.filter(({ sight }) => sight === null).map(({ user }) => user);
   const elsewhere = uses.flatMap(({ sight, user: { node, vmid } }) => {
     if (sight === null) return [];
-    if (sight.kind === 'same') return [`guest ${vmid} on ${node} uses ${what} (both nodes have this folder)`];
+    if (sight.kind === 'same') return [`guest ${vmid} on ${node} uses ${what} (both nodes share this directory)`];
     const why = sight.kind === 'unasked' ? sight.why : `${node} has no such file of its own`;
     return [`guest ${vmid} on ${node} may use ${what} (${why})`];
   });
@@ -163,7 +163,7 @@ export function whyKeepSnapshots({ conf, kind, vmid }: Pick<GuestFile, 'conf' | 
   if (kind !== 'vm' || conf.snapshots.length === 0 || conf.options.get('lock') === 'destroyed') return null;
   return (
     `can't remove VM ${vmid} - it has snapshots: ${conf.snapshots.join(', ')}. ` +
-    `"qm delsnapshot ${vmid} NAME" deletes one. If you need none of them, "qm destroy ${vmid} --with-snapshots" deletes them with the machine`
+    `"qm delsnapshot ${vmid} NAME" deletes one. If you need none of them, "qm destroy ${vmid} --with-snapshots" deletes them with the VM`
   );
 }
 

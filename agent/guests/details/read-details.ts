@@ -22,7 +22,7 @@ const SSH_PORT = 22;
 export async function readDetails(ports: GuestPorts, vmid: number, triesSsh: boolean): Promise<GuestDetails> {
   const { clock, node, runners, tree } = ports;
   const guest = await findGuest(tree, vmid);
-  if (guest === null) throw new Error(`there is no guest ${vmid} any more`);
+  if (guest === null) throw new Error(`guest ${vmid} no longer exists`);
   const runner = runners[guest.kind];
   const here = guest.node === node && runner.whyNot() === null ? await runner.list() : [];
   const local = here.find((one) => one.vmid === vmid && one.state !== 'off');

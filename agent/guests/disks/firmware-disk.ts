@@ -85,7 +85,7 @@ const isEmpty = async (path: string): Promise<boolean> =>
 
 async function copyAsRaw(place: DiskPlace, source: string, own: MadeDisk): Promise<void> {
   if (!(await createNew(own.path, 'file', 0o640)))
-    throw new Error(`efidisk0: the raw copy ${own.volume} exists already: name that one`);
+    throw new Error(`efidisk0: the raw copy ${own.volume} already exists: specify that volume`);
   place.made.push(own);
   await noteUnfinished(place, place.vmid, own.path);
   await importImage(own, source, 0, place.signal);

@@ -39,10 +39,10 @@ export function importDisk(
   const title = `Import ${basename(source)} into ${nameOf(named)}`;
   const command = `qm disk import ${vmid} ${source} ${storage}`;
   const refuseTaken = (text: string): void => {
-    if (slot !== undefined && readGuest(text).options.has(slot)) throw new Error(`${slot} is in use already`);
+    if (slot !== undefined && readGuest(text).options.has(slot)) throw new Error(`${slot} is already in use`);
   };
   return stepThroughGate(ports, named, { operation: 'import', title, command, by }, watcher, async (guest, say) => {
-    if (kind !== 'vm') throw new Error('only virtual machines import disks');
+    if (kind !== 'vm') throw new Error('disks can be imported only into virtual machines');
     if (slot !== undefined && !isDiskSlot(kind, slot))
       throw new Error(`target-disk: "${slot}" is not a slot like scsi0`);
     if (slot !== undefined) checkOptions(kind, `${slot}: ${storage}:1\n`, [], nodeFacts());

@@ -63,17 +63,17 @@ export async function importImage(
 ): Promise<void> {
   const info = await imageInfo(source, null);
   const packer = info.format === 'raw' ? await packerOf(source) : null;
-  if (packer !== null) throw new Error(`${source} is packed with ${packer}: unpack it, and import the image in it`);
+  if (packer !== null) throw new Error(`${source} is compressed with ${packer}: unpack it, and import the image in it`);
   // An image with a backing file would copy another file of this node into the guest.
   if (info.backing !== null)
-    throw new Error(`${source} needs another image, ${info.backing}: convert it into a whole one first`);
+    throw new Error(`${source} needs another image, ${info.backing}: convert it to a standalone image first`);
   // VMware keeps the data of disk.vmdk beside it, in disk-flat.vmdk or disk-s001.vmdk.
   const stem = `${source.replace(/\.vmdk$/i, '')}-`;
   const isOwn = (file: string): boolean =>
     file.startsWith(stem) && /^(?:flat|[sf][0-9]+)\.vmdk$/.test(file.slice(stem.length));
   const extent = info.extents.find((file) => file !== source && !isOwn(file));
   if (extent !== undefined)
-    throw new Error(`${source} has its data in another file, ${extent}: convert it into a whole image first`);
+    throw new Error(`${source} has its data in another file, ${extent}: convert it to a standalone image first`);
   await runCopy(
     'qemu-img',
     ['convert', '-f', info.format, '-O', formatOf(path), '-t', 'writeback', source, path],

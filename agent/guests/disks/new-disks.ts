@@ -56,14 +56,14 @@ export function wantedDisk(kind: GuestKind, slot: string, value: string): NewDis
   const disk = found.value;
   if (disk === null) return null;
   if (kind === 'vm' && disk.format === 'subvol')
-    throw new Error(`${slot}: a virtual machine needs an image, not a folder`);
+    throw new Error(`${slot}: a virtual machine needs an image, not a directory`);
   if (kind === 'vm' && disk.size === 0 && disk.importFrom === null && slot !== 'efidisk0')
     throw new Error(`${slot}: a disk needs a size, as in ${disk.storage}:32`);
   if (slot === 'efidisk0' && disk.format !== null && disk.format !== 'raw')
-    throw new Error(`${slot}: the variables of UEFI need a raw image here: leave out format=${disk.format}`);
+    throw new Error(`${slot}: UEFI variables need a raw image: omit format=${disk.format}`);
   if (kind === 'container' && disk.importFrom !== null) throw new Error(`${slot}: import-from is for virtual machines`);
   if (kind === 'container' && disk.format !== null && disk.format !== 'raw' && disk.format !== 'subvol')
-    throw new Error(`${slot}: a container has raw images or folders (subvol)`);
+    throw new Error(`${slot}: containers use raw images or directories (subvol)`);
   return disk;
 }
 
@@ -168,7 +168,7 @@ async function withSize({ kind, node, storages }: DiskPlace, slot: string, value
   if (format === 'raw' && !parts.has('format') && !path.endsWith('.raw') && (await factsOf(path)).kind === 'file') {
     const { format: seen } = await imageInfo(path, null);
     if (seen !== 'raw')
-      throw new Error(`${slot}: ${path} looks like a ${seen} image: say format=${seen}, or format=raw`);
+      throw new Error(`${slot}: ${path} looks like a ${seen} image: specify format=${seen}, or format=raw`);
   }
   const { size } = await imageInfo(path, format);
   return parts.has('size') ? value : writeProperties(parts.set('size', writeSize(size)), firstPart(kind));

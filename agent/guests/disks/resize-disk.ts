@@ -52,13 +52,14 @@ async function resize(ports: GuestPorts, guest: HeldGuest, { size, slot }: Resiz
   const wanted = readSize(size.replace(/^\+/, ''));
   const parts = new Map(readProperties(guest.conf.options.get(slot) ?? '', first));
   const volume = parts.get(first);
-  if (wanted === null) throw new Error(`size: "${size}" is neither a size like 40G nor an addition like +8G`);
+  if (wanted === null) throw new Error(`size: "${size}" is neither a size like 40G nor an increase like +8G`);
   if (!isDiskSlot(kind, slot) || volume === undefined) throw new Error(`disk '${slot}' does not exist`);
   // The state counts only when the disk has to grow.
   refuse(resizeObstacle({ ...guest, isOff: true }, slot));
   const path = (await pathsOf(await storagesOf(tree), node, [{ slot, volume }])).get(volume) ?? volume;
   const facts = await factsOf(path);
-  if (facts.kind === 'folder') throw new Error(`${slot} is a folder: it has no size, and takes what ${path} has`);
+  if (facts.kind === 'folder')
+    throw new Error(`${slot} is a directory: it has no size limit and uses the free space of ${path}`);
   const format = formatOf(volume, parts.get('format'));
   const present = kind === 'vm' ? (await imageInfo(path, format)).size : facts.size;
   const bytes = size.startsWith('+') ? present + wanted : wanted;

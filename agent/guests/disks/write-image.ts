@@ -80,7 +80,8 @@ class Client {
 
   async greet(): Promise<void> {
     const greeting = await this.#take(18);
-    if (greeting.toString('latin1', 0, 16) !== 'NBDMAGICIHAVEOPT') throw new Error('qemu-nbd speaks another protocol');
+    if (greeting.toString('latin1', 0, 16) !== 'NBDMAGICIHAVEOPT')
+      throw new Error('qemu-nbd uses an unsupported protocol');
     const answer = Buffer.alloc(20);
     answer.writeUInt32BE(FIXED_NEWSTYLE_NO_ZEROES);
     answer.write('IHAVEOPT', 4, 'latin1');
@@ -94,7 +95,7 @@ class Client {
     this.#request(kind, at, data);
     const reply = await this.#take(16);
     const error = reply.readUInt32BE(4);
-    if (reply.readUInt32BE(0) !== REPLY) throw new Error('qemu-nbd answered in another protocol');
+    if (reply.readUInt32BE(0) !== REPLY) throw new Error('qemu-nbd replied with an unsupported protocol');
     // Error 28 of nbd is ENOSPC.
     if (error !== 0)
       throw new Error(

@@ -42,7 +42,7 @@ export const readAgain = (tree: TreeAccess, guest: HeldGuest): Promise<HeldGuest
 export const setLock = (tree: TreeAccess, guest: HeldGuest, word: string | null, begun?: string): Promise<HeldGuest> =>
   editGuest(tree, guest, (text) => {
     if ((word !== null || begun !== undefined) && text !== guest.text)
-      throw new Error(`${guest.path} was changed at this moment: try again`);
+      throw new Error(`${guest.path} was just changed by another operation: try again`);
     return withLockLine(begun ?? text, word);
   });
 
@@ -56,7 +56,7 @@ export async function moveGuestFile(tree: TreeAccess, guest: HeldGuest, node: st
   const path = guestPath(node, guest.kind, guest.vmid);
   await makeFoldersAbove(tree, path);
   if ((await readAgain(tree, guest)).text !== guest.text)
-    throw new Error(`${guest.path} was changed at this moment: try again`);
+    throw new Error(`${guest.path} was just changed by another operation: try again`);
   await tree.rename(guest.path, path, true);
 }
 

@@ -30,7 +30,7 @@ export function refuse(obstacle: Obstacle | null): void {
 type Guest = SeenGuest & Pick<GuestFile, 'node' | 'path'>;
 type HaGuest = Guest & { readonly isInHa: boolean };
 
-const SHUT_DOWN = 'It runs. Shut it down first.';
+const SHUT_DOWN = 'The guest is running. Shut it down first.';
 const LEAVE_HA = 'HA manages it. Remove it from HA first.';
 const isTemplate = ({ conf }: Pick<Guest, 'conf'>): boolean => isOn(conf.options.get('template'));
 
@@ -38,18 +38,24 @@ const isTemplate = ({ conf }: Pick<Guest, 'conf'>): boolean => isOn(conf.options
 export function settingsObstacle({ conf, kind, path }: Pick<Guest, 'conf' | 'kind' | 'path'>): Obstacle | null {
   const read = kind === 'vm' ? vmSettings(conf) : containerSettings(conf);
   if (read.ok) return null;
-  return { refusal: `${path}: ${read.error}`, advice: `Its file has an error: ${read.error}. Correct ${path}.` };
+  return {
+    refusal: `${path}: ${read.error}`,
+    advice: `Its configuration file has an error: ${read.error}. Correct ${path}.`,
+  };
 }
 
 export function snapshotObstacle(guest: Guest, storages: readonly Storage[]): Obstacle | null {
   const { conf, isOff, kind, vmid } = guest;
   if (kind !== 'vm')
     return {
-      refusal: 'containers have no snapshots here',
-      advice: 'Containers have no snapshots. Back it up instead.',
+      refusal: 'container snapshots are not supported',
+      advice: 'Container snapshots are not supported. Create a backup instead.',
     };
   if (isTemplate(guest))
-    return { refusal: "you can't take a snapshot if it's a template", advice: 'A template never changes. Clone it.' };
+    return {
+      refusal: "you can't take a snapshot if it's a template",
+      advice: 'A template cannot be changed. Clone it instead.',
+    };
   const settings = vmSettings(conf);
   if (!settings.ok) return settingsObstacle(guest);
   for (const { format, slot, volume } of snapshotDisks(conf)) {
@@ -58,13 +64,13 @@ export function snapshotObstacle(guest: Guest, storages: readonly Storage[]): Ob
     const isOwn = locateVolume(storages, volume)?.owner === vmid;
     if (format !== 'qcow2')
       return {
-        refusal: `${lacks} is a ${format} disk, and only qcow2 has snapshots`,
-        advice: `${slot} is a ${format} disk, and only qcow2 has snapshots. ${isOwn ? 'Convert it to qcow2 in its menu' : 'Detach it'}, or make a backup instead.`,
+        refusal: `${lacks} is a ${format} disk, and only qcow2 supports snapshots`,
+        advice: `${slot} is a ${format} disk, and only qcow2 supports snapshots. ${isOwn ? 'Convert it to qcow2 in its menu' : 'Detach it'}, or make a backup instead.`,
       };
     if (!isOwn)
       return {
-        refusal: `${lacks} is no disk of VM ${vmid}`,
-        advice: `${slot} does not belong to this machine. Detach it, or make a backup instead.`,
+        refusal: `${lacks} is not a disk of VM ${vmid}`,
+        advice: `${slot} does not belong to this VM. Detach it, or make a backup instead.`,
       };
   }
   // QEMU can change no image that the machine only reads.
@@ -85,7 +91,7 @@ export function templateObstacle(guest: HaGuest): Obstacle | null {
     };
   if (guest.isInHa)
     return {
-      refusal: `Pacemaker manages ${name} (HA), and a template never starts: "pvecm ha remove ${guest.vmid}" ends that`,
+      refusal: `Pacemaker manages ${name} (HA), and a template never starts: "pvecm ha remove ${guest.vmid}" removes it from HA`,
       advice: LEAVE_HA,
     };
   return guest.isOff
@@ -97,7 +103,7 @@ export function destroyObstacle(guest: HaGuest, storages: readonly Storage[]): O
   const name = nameOf(guest);
   if (guest.isInHa)
     return {
-      refusal: `can't remove ${name} - Pacemaker manages it (HA): "pvecm ha remove ${guest.vmid}" ends that`,
+      refusal: `can't remove ${name} - Pacemaker manages it (HA): "pvecm ha remove ${guest.vmid}" removes it from HA`,
       advice: LEAVE_HA,
     };
   const unreadable = whyUnreadable(guest, storages);
@@ -115,8 +121,8 @@ export function cloneObstacle({ conf, isOff, kind, path, vmid }: Guest): Obstacl
   );
   if (foreign !== undefined)
     return {
-      refusal: `unable to clone ${foreign.slot}: ${foreign.volume} is a file, folder or device of the node`,
-      advice: `${foreign.slot} is a file, folder or device of its node. Detach it first.`,
+      refusal: `unable to clone ${foreign.slot}: ${foreign.volume} is a file, directory or device on the host`,
+      advice: `${foreign.slot} is a file, directory or device on the host. Detach it first.`,
     };
   return kind === 'vm' || isOff
     ? null
@@ -126,7 +132,7 @@ export function cloneObstacle({ conf, isOff, kind, path, vmid }: Guest): Obstacl
 export function resizeObstacle(guest: Guest, slot: string): Obstacle | null {
   const { conf, isOff, kind } = guest;
   const parts = readProperties(conf.options.get(slot) ?? '', firstPart(kind));
-  if (parts.get('media') === 'cdrom') return { refusal: "can't resize a cdrom", advice: 'A disc has a fixed size.' };
+  if (parts.get('media') === 'cdrom') return { refusal: "can't resize a cdrom", advice: 'A CD/DVD cannot be resized.' };
   if (isBaseImage(parts.get(firstPart(kind)) ?? ''))
     return {
       refusal: `can't resize ${slot}: a base image is read-only. Enlarge the disks of its clones`,
@@ -134,7 +140,7 @@ export function resizeObstacle(guest: Guest, slot: string): Obstacle | null {
     };
   return kind === 'vm' || isOff
     ? null
-    : { refusal: `${nameOf(guest)} runs: shut it down to enlarge its file system`, advice: SHUT_DOWN };
+    : { refusal: `${nameOf(guest)} is running: shut it down to enlarge its file system`, advice: SHUT_DOWN };
 }
 
 /** The removal of `unusedN` deletes the disk. */
@@ -142,25 +148,25 @@ export const removalObstacle = (guest: Guest, slot: string): Obstacle | null =>
   guest.isOff || !isUnusedSlot(slot)
     ? null
     : {
-        refusal: `${nameOf(guest)} runs and may still have ${slot}: shut it down first`,
-        advice: 'It runs, and may still use this disk. Shut it down first.',
+        refusal: `${nameOf(guest)} is running and may still be using ${slot}: shut it down first`,
+        advice: 'The guest is running and may still be using this disk. Shut it down first.',
       };
 
 /** A copy that takes the place of its original would lack all that a running machine writes until its next start. */
 export const conversionObstacle = (guest: Guest, slot: string): Obstacle | null =>
   guest.isOff
     ? null
-    : { refusal: `${nameOf(guest)} runs and writes to ${slot}: shut it down first`, advice: SHUT_DOWN };
+    : { refusal: `${nameOf(guest)} is running and writes to ${slot}: shut it down first`, advice: SHUT_DOWN };
 
 function gateAdvice(intent: Intent, guest: Guest): string | null {
   const refusal = whyRefused(intent, guest);
   if (refusal === null) return null;
   if (whyRefused({ ...intent, skipLock: true }, guest) !== null)
-    return 'It is protected. Switch the protection off in its options first.';
+    return 'It is protected. Disable protection in its options first.';
   if (guest.conf.options.has('vmstate') && intent.operation === 'start') return `${refusal}.`;
   return (
-    `It is locked (${guest.conf.options.get('lock') ?? ''}). Wait until that has ended. ` +
-    `If nothing works on it any more, run "${toolOf(guest)} unlock ${guest.vmid}" on ${guest.node}.`
+    `It is locked (${guest.conf.options.get('lock') ?? ''}). Wait for that operation to finish. ` +
+    `If no operation is running, run "${toolOf(guest)} unlock ${guest.vmid}" on ${guest.node}.`
   );
 }
 

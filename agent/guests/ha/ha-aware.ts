@@ -29,7 +29,7 @@ const MARGIN_MS = 60_000;
 
 const lookAt = async (id: string): Promise<HaResource> => {
   const found = (await lookAtPacemaker()).resources.find((one) => one.id === id);
-  if (found === undefined) throw new Error(`Pacemaker does not have ${id} any more: try again`);
+  if (found === undefined) throw new Error(`Pacemaker no longer manages ${id}: try again`);
   return found;
 };
 
@@ -44,7 +44,7 @@ export async function startHaAware(
   const before = await lookAt(id);
   if (before.state === 'running') throw new Error(`${nameOf(guest)} already running`);
   const refusal = whyRefused({ operation: 'recover' }, { ...guest, isOff: true });
-  if (refusal !== null) throw new Error(`${refusal}, and Pacemaker starts no guest that is locked`);
+  if (refusal !== null) throw new Error(`${refusal}, and Pacemaker does not start locked guests`);
   // Pacemaker's resource agent needs the turn.
   await guest.endTurn();
   await setMeta(id, 'target-role', null);
@@ -85,7 +85,7 @@ export async function stopHaAware(ports: GuestPorts, guest: HeldGuest, options: 
   for (; (await lookAt(id)).state !== 'stopped'; await clock.sleep(POLL_MS, options.signal)) {
     if (options.signal !== undefined) throwIfCancelled(options.signal);
     if (options.force === true && clock.monotonic() > dueMs) await stopGuest(ports, guest, { atOnce: true });
-    if (clock.monotonic() > dueMs + MARGIN_MS) throw new Error(`${nameOf(guest)} does not end: see pvecm ha status`);
+    if (clock.monotonic() > dueMs + MARGIN_MS) throw new Error(`${nameOf(guest)} did not stop: see pvecm ha status`);
   }
 }
 
@@ -116,7 +116,7 @@ async function migrate(
   if (target === undefined) throw new Error(`no such cluster node '${request.target}'`);
   if (request.target === ports.node) throw new Error('target is local node.');
   if (target.state !== 'online')
-    throw new Error(`target node '${request.target}' takes no guests now: pvecm ha status`);
+    throw new Error(`target node '${request.target}' is not accepting guests: see pvecm ha status`);
   const present = resources.find((one) => one.id === id);
   const preferred = rules.find((rule) => rule.kind === 'prefer' && rule.resources[0] === id)?.nodes[0];
   if (preferred !== undefined && preferred !== request.target)
@@ -127,11 +127,11 @@ async function migrate(
   const isActing = !isPaused && present !== undefined && (isHeld || (present.isManaged && present.state === 'running'));
   const isWhole = isActing && present.onlyOn === null && request.storage === null;
   if (present !== undefined && /^(starting|stopping|moving)$/.test(present.state))
-    throw new Error(`Pacemaker is ${present.state} ${nameOf(guest)}: try again when that has ended`);
+    throw new Error(`Pacemaker is ${present.state} ${nameOf(guest)}: try again when that has finished`);
   if (isWhole && guest.kind === 'vm' && !request.online) throw new Error("can't migrate running VM without --online");
   if (isWhole && request.network !== undefined)
     throw new Error(
-      `Pacemaker migrates ${nameOf(guest)}, over the network of datacenter.cfg: leave out --migration_network`,
+      `Pacemaker migrates ${nameOf(guest)} over the network set in datacenter.cfg: omit --migration_network`,
     );
   if (isWhole) return migrateThroughPacemaker(ports, guest, id, request, watcher);
   if (managed.resource.group !== null)

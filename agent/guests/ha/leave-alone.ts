@@ -72,7 +72,7 @@ export async function whileInPlace<T>(ports: Ports, guest: NamedGuest, work: () 
   try {
     const seen = await lookAtPacemaker().catch(() => null);
     if (seen !== null && isLeaving(seen, hold))
-      throw new Error(`HA stops or moves ${nameOf(guest)} at this moment: try again`);
+      throw new Error(`HA is currently stopping or moving ${nameOf(guest)}: try again`);
     return await work();
   } finally {
     await endOwn(ports, hold);

@@ -106,7 +106,7 @@ export async function checkMove({ node, peers }: MovePorts, { from, name, to, vm
     // An administrator empties a node to upgrade it, so an older agent must not block the move. Check at least the guest's lock.
     const script = `cat /etc/pve/qemu-server/${vmid}.conf /etc/pve/lxc/${vmid}.conf`;
     const text = (await peers?.run(from, script))?.stdout ?? '';
-    if (text === '') return said(`${from} cannot read its file`);
+    if (text === '') return said(`${from} cannot read its configuration file`);
     const lock = readGuest(text).options.get('lock');
     return said(lock === undefined ? null : `it is locked (${lock})`);
   }
@@ -156,7 +156,7 @@ async function planOnce(ports: MovePorts, order: Omit<Order, 'takeBack'>): Promi
   const begun = moves.length === 0 ? [] : operationsIn(await lookAtPacemaker());
   for (const move of moves)
     if (begun.some(({ resource }) => resource === move.id) && !obstacles.some((one) => one.move === move))
-      obstacles.push({ move, reason: 'another operation works on it', busyWith: 'unknown' });
+      obstacles.push({ move, reason: 'another operation is using it', busyWith: 'unknown' });
   return { seen, moves, obstacles };
 }
 
@@ -177,7 +177,7 @@ async function planMoves(ports: MovePorts, order: Order, say: Say, isShutdown = 
   for (let said = ''; ; await clock.sleep(4 * POLL_MS)) {
     const isLate = clock.monotonic() > lastMs;
     let waitsFor = underWay(await lookAtPacemaker(), order);
-    if (waitsFor !== null && isLate && !isShutdown) throw new Error(`${waitsFor}: try again when that has ended`);
+    if (waitsFor !== null && isLate && !isShutdown) throw new Error(`${waitsFor}: try again when that has finished`);
     if (waitsFor === null || isLate) {
       const plan = await planOnce(ports, order);
       const busy = plan.obstacles.find(isWorthWaiting);
@@ -224,14 +224,14 @@ const newFailures = (before: SeenPacemaker, { failures, id }: HaResource): HaRes
 export function whyNotMoved(before: SeenPacemaker, now: SeenPacemaker, move: Move, idleMs: number): string | null {
   const { from, id, name, to } = move;
   const resource = now.resources.find((one) => one.id === id);
-  if (resource === undefined) return `${name} was taken out of HA meanwhile`;
+  if (resource === undefined) return `${name} was removed from HA in the meantime`;
   const failures = newFailures(before, resource);
   const failed = holdsOfMoves(now, [move])[0] ?? failures.find(({ operation }) => operation.startsWith('migrate'));
   if (failed !== undefined) return `${name} did not migrate to ${to}: ${failed.reason}`;
   if (/^(unclean|offline)$/.test(now.nodes.find((one) => one.name === from)?.state ?? ''))
-    return `${from} has failed while ${name} was to leave it`;
+    return `${from} failed while ${name} was being moved off it`;
   if (hasMoved(resource, move)) return null;
-  if (!resource.isWanted) return `somebody has stopped ${name} meanwhile`;
+  if (!resource.isWanted) return `someone stopped ${name} in the meantime`;
   if (idleMs < (failures.length > 0 ? IDLE_AFTER_FAILURE_MS : IDLE_MS)) return null;
   return `${name} has not moved to ${to}: ${failures[0]?.reason ?? 'see pvecm ha status'}`;
 }

@@ -110,7 +110,7 @@ const qemuMajor = async (): Promise<number> => Number(/hypervisor: QEMU (\d+)/.e
 export async function refuseInactive(vmid: number): Promise<void> {
   if ((await qemuMajor()) < 10 && (await hasInactiveImages(vmid)))
     throw new Error(
-      `VM ${vmid} has been paused since its last migration or snapshot, and this QEMU would crash in a migration: "qm resume ${vmid}" comes first`,
+      `VM ${vmid} has been paused since its last migration or snapshot, and this QEMU would crash in a migration: run "qm resume ${vmid}" first`,
     );
 }
 
@@ -166,7 +166,7 @@ export async function endLiveCopy(vmid: number, clock: Clock): Promise<{ readonl
   const isBusy = async (): Promise<boolean> =>
     /^Job type:\s+(?!None)\w/m.test(await virsh('domjobinfo', name).catch(() => ''));
   for (const last = clock.monotonic() + JOB_ENDS_MS; await isBusy(); await clock.sleep(100)) {
-    if (clock.monotonic() > last) throw new Error(`libvirt does not end the migration of ${name}`);
+    if (clock.monotonic() > last) throw new Error(`libvirt did not end the migration of ${name}`);
     await virsh('domjobabort', name).catch(() => '');
   }
   // A daemon that was restarted after the machine had ended cannot say whether the guest has migrated. The target can.

@@ -106,7 +106,7 @@ export async function migrateGuest(
   watcher: Watcher,
 ): Promise<void> {
   const unlock = await lockMigration(ports.journals, guest.vmid);
-  if (unlock === null) throw new Error(`${nameOf(guest)} is migrating already`);
+  if (unlock === null) throw new Error(`${nameOf(guest)} is already being migrated`);
   await lead(ports, guest, request, watcher).finally(unlock);
 }
 
@@ -135,7 +135,7 @@ async function lead(ports: GuestPorts, guest: HeldGuest, request: MigrationReque
 /** Rejects as the migration would before it changes anything. */
 export async function checkMigration(ports: GuestPorts, guest: HeldGuest, request: MigrationRequest): Promise<void> {
   const unlock = await lockMigration(ports.journals, guest.vmid);
-  if (unlock === null) throw new Error(`${nameOf(guest)} is migrating already`);
+  if (unlock === null) throw new Error(`${nameOf(guest)} is already being migrated`);
   (await checked(ports, guest, request, () => undefined).finally(unlock)).target.close();
 }
 
@@ -162,7 +162,7 @@ async function checked(ports: GuestPorts, guest: HeldGuest, request: MigrationRe
 
 export function refuseAbsentTarget({ peers, present }: GuestPorts, target: string): void {
   if (!peers.has(target)) throw new Error(`no such cluster node '${target}'`);
-  if (!present().has(target)) throw new Error(`target node '${target}' is not online: it is not in the ring`);
+  if (!present().has(target)) throw new Error(`target node '${target}' is not online`);
 }
 
 /** A node in standby is being updated, or may reboot at any moment. */
@@ -173,7 +173,7 @@ export async function refuseStandby({ tree }: Pick<GuestPorts, 'tree'>, target: 
   const standby = marked.find(({ nodeId }) => nodelist.some((one) => one.nodeId === nodeId && one.name === target));
   if (standby !== undefined)
     throw new Error(
-      `target node '${target}' is in standby, which ${standby.by} has begun: it takes guests again when that has ended`,
+      `target node '${target}' is in standby, set by ${standby.by}: it accepts guests again once standby ends`,
     );
 }
 
@@ -271,7 +271,7 @@ async function prepare({ arrival, guest, request, plan, ports, target }: Migrati
   const isOpen =
     (await openRecord(tree, id, { vmid, source: node, target: partner }, guest)) &&
     (await tree.changeIf([held], { path, contents: toBase64(locked(text)) }));
-  if (!isOpen) throw new Error(`${path} was changed or moved at this moment: try again`);
+  if (!isOpen) throw new Error(`${path} was just changed or moved: try again`);
   await target.calls.prepare(arrival);
   await protectAtTarget(ports, guest, target, isLive);
 }
@@ -295,7 +295,7 @@ async function copy({ arrival, guest, plan, ports, target }: Migration, say: Say
   // A killed backup may have left its images mounted.
   if (guest.kind === 'container') await ports.runners.container.forget(vmid);
   for (const { base, slot } of plan.copied)
-    if (base !== null) say(`${slot} is a linked clone: ${target.node} gets a whole disk`);
+    if (base !== null) say(`${slot} is a linked clone: ${target.node} gets a full copy`);
   const files = plan.copied.filter(({ isAttached }) => !isAttached);
   const total = disks.reduce((sum, { bytes, image }) => sum + (image === null ? bytes : 0), 0);
   const progress = new Progress(clock.monotonic());
@@ -350,7 +350,9 @@ async function end({ arrival, guest, request, ports, target }: Migration, failur
   if (!arrival.runs) return;
   if (!isLost)
     await target.calls.end(vmid).catch((error: unknown) => {
-      throw new Error(`${name} is on ${owner} now, and does not run there yet: ${messageOf(error)}`, { cause: error });
+      throw new Error(`${name} is on ${owner} now, and is not running there yet: ${messageOf(error)}`, {
+        cause: error,
+      });
     });
   await untilItRuns(ports, guest, owner, last);
 }
@@ -361,7 +363,7 @@ async function untilItRuns({ clock, tree }: GuestPorts, guest: GuestFile, node: 
     if (found?.state === 'running') return;
     if (found === undefined && clock.monotonic() < last) continue;
     throw new Error(
-      `${nameOf(guest)} is on ${node} now, and does not run there: ${found?.detail ?? `${node} does not answer`}`,
+      `${nameOf(guest)} is on ${node} now, and is not running there: ${found?.detail ?? `${node} is not responding`}`,
     );
   }
 }

@@ -87,7 +87,7 @@ export function planVolumes(
     if (base !== null && conf.snapshots.length > 0)
       return refuse(`it is a linked clone, and its snapshots need ${base}: delete them first`);
     if (owner !== vmid)
-      return refuse(owner === null ? 'it is no disk of a guest' : `owned by other VM (owner = VM ${owner})`);
+      return refuse(owner === null ? 'it is not a guest disk' : `owned by other VM (owner = VM ${owner})`);
     const isAttached = route.isLive && !NOT_ATTACHED.test(slot) && !isDisc;
     copied.push({ slot, volume, becomes, from: path, to: there.value.path, format, isAttached, base });
   }
@@ -119,7 +119,9 @@ export function asItRuns(plan: MigrationPlan, attached: readonly string[]): Resu
   const known = [...plan.copied.map(({ from }) => from), ...plan.needed.map(({ path }) => path)];
   const unknown = attached.find((path) => !known.includes(path));
   if (unknown !== undefined)
-    return err(`the running guest uses ${unknown}, which its file does not name any more: restart it, then migrate it`);
+    return err(
+      `the running guest uses ${unknown}, which is no longer in its configuration: restart it, then migrate it`,
+    );
   // The machine only reads its cloud-init drive.
   const isWritten = ({ from }: MigratingVolume): boolean => attached.includes(from) && !isCloudInitDrive(from);
   return ok({ ...plan, copied: plan.copied.map((one) => ({ ...one, isAttached: isWritten(one) })) });

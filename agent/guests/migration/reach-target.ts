@@ -30,7 +30,7 @@ export async function reachForData(
   say: Say,
 ): Promise<Target> {
   if (wanted !== undefined && !isCidr(wanted))
-    throw new Error(`"${wanted}" is no network: write it as a CIDR, such as 10.1.2.0/24`);
+    throw new Error(`"${wanted}" is not a valid network: use CIDR notation, such as 10.1.2.0/24`);
   const setting = readMigration((await readOrNull(ports.tree, DATACENTER_FILE)) ?? '');
   if (!setting.ok) throw new Error(setting.error);
   if (setting.value.isInsecure)

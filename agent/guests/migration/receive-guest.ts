@@ -101,7 +101,7 @@ async function locked<T>(ports: GuestPorts, vmid: number, work: () => Promise<T>
 
 function journalOf(ports: GuestPorts, vmid: number, id: string): StoredMigration {
   const journal = readJournal(ports, vmid);
-  if (journal?.id !== id) throw new Error(`${ports.node} has given this migration of guest ${vmid} up`);
+  if (journal?.id !== id) throw new Error(`${ports.node} has aborted this migration of guest ${vmid}`);
   return journal;
 }
 
@@ -139,7 +139,7 @@ async function whyNoArrival(
   const present = await existing([...needed, ...disks].map(({ path }) => path));
   const absent = needed.find(({ path }) => !present.includes(path));
   if (absent !== undefined)
-    return `${absent.slot}: ${absent.path} does not exist on ${node}: copy it there, or take it out`;
+    return `${absent.slot}: ${absent.path} does not exist on ${node}: copy it there, or remove it from the guest`;
   const taken = disks.find(({ path }) => present.includes(path) && !isCloudInitDrive(path));
   if (taken !== undefined)
     return (
@@ -159,11 +159,11 @@ async function whyNotRunning(ports: GuestPorts, { onlyLooks, running, source }: 
   const { log, node } = ports;
   const [lack] = lacksOf(running, await ownSupport(), node);
   if (lack?.option === 'machine')
-    return `${lack.reason}, with which the guest runs. At its next start it gets a type that all nodes have, unless its file pins one. The guest stays on ${source}`;
+    return `${lack.reason}, which the running guest uses. At its next start it gets a type that all nodes have, unless its file pins one. The guest stays on ${source}`;
   if (lack !== undefined)
-    return `${lack.reason}, with which the guest runs. ${lack.remedy} The guest stays on ${source}`;
+    return `${lack.reason}, which the running guest uses. ${lack.remedy} The guest stays on ${source}`;
   if (onlyLooks === true || running.hostId === '' || running.hostId !== (await hostId())) return null;
-  const same = `libvirt has the same id on ${source} and ${node}, ${running.hostId}, and would take them for one host`;
+  const same = `libvirt has the same id on ${source} and ${node}, ${running.hostId}, and would treat them as the same host`;
   // A restart of the daemon would break those migrations.
   if (migratingGuests(ports).size > 0) return `${same}. ${node} gets a new id when no guest migrates there: try again`;
   const file = await replaceHostId();
@@ -190,8 +190,8 @@ async function whyNoRoom(node: string, disks: Arrival['disks']): Promise<string 
   if (short === undefined) return null;
   const { bytes, folder, free } = short;
   return (
-    `${node} has no room for the disks: they take ${inUnits(bytes)}, and ${folder} has ${inUnits(free)} free, ` +
-    `of which ${inUnits(RESERVE)} are kept for others`
+    `${node} does not have enough space for the disks: they need ${inUnits(bytes)}, and ${folder} has ${inUnits(free)} free, ` +
+    `of which ${inUnits(RESERVE)} are reserved`
   );
 }
 
@@ -203,7 +203,7 @@ async function prepare(ports: GuestPorts, arrival: Arrival): Promise<void> {
   const { disks, id, isLive, kind, renamed, runs, source, vmid } = arrival;
   const present = readJournal(ports, vmid);
   if (present !== null && present.id !== id)
-    throw new Error(`${node} still clears an earlier migration of guest ${vmid}`);
+    throw new Error(`${node} is still cleaning up an earlier migration of guest ${vmid}`);
   for (
     const last = clock.monotonic() + RECORD_MS;
     (await readRecord(tree, id))?.state !== 'open';
@@ -246,18 +246,18 @@ const whyNoPlace = async ({ node, runners }: GuestPorts, { disks, kind, vmid }: 
   if (taken !== undefined) return `${taken} exists on ${node} already`;
   const other = (await runners[kind].list()).find((one) => one.vmid === vmid);
   if (other === undefined) return null;
-  if (other.state !== 'off') return `${node} runs a guest ${vmid} already`;
+  if (other.state !== 'off') return `${node} is already running guest ${vmid}`;
   // libvirt refuses a live migration while this node has a definition with another id.
   await runners[kind].forget(vmid);
   return null;
 };
 
 async function place({ disks, id }: StoredMigration, path: string, measure: string): Promise<void> {
-  if (!disks.includes(path)) throw new Error(`${path} is no disk of this migration`);
+  if (!disks.includes(path)) throw new Error(`${path} is not part of this migration`);
   if (await exists(path)) return;
   const arrived = join(arrivalFolder(path, id), path.slice(dirname(path).length + 1));
   const found = await measured(arrived);
-  if (found !== measure) throw new Error(`${path} did not arrive whole: ${found} instead of ${measure}`);
+  if (found !== measure) throw new Error(`${path} was not transferred completely: ${found} instead of ${measure}`);
   // Sync the whole file system with one call, because a folder may have many files (sync(1), --file-system).
   await runProgram('sync', ['--file-system', arrived], { timeoutMs: 600_000 });
   await renameFile(arrived, path);

@@ -29,7 +29,7 @@ export async function installGuestPrograms(
     if (!packages.hasProgram('apt-get')) {
       const lack = canRun(guest.kind) ? '' : `${whyNoPrograms(guest.kind, hostname)}; `;
       throw new Error(
-        `${lack}packages cannot be installed automatically on ${packages.osName()}: install by hand what Debian has in ${what}`,
+        `${lack}packages cannot be installed automatically on ${packages.osName()}: manually install the equivalent of the Debian packages ${what}`,
       );
     }
     await inTurn(

@@ -7,7 +7,7 @@ import { installGuestPrograms } from './install-programs.ts';
 import type { GuestNeeds } from './needs.ts';
 
 export function refuseWithoutRoot({ rootless }: Pick<Node, 'rootless'>): void {
-  if (rootless) throw new Error('a node of a lab without root cannot run guests');
+  if (rootless) throw new Error('a lab node without root privileges cannot run guests');
 }
 
 export async function prepareNode(

@@ -77,9 +77,9 @@ async function carryOut(
   const procedure = new Procedure(
     [
       { id: 'check', title: 'Check the options', command: null },
-      { id: 'disks', title: 'Make new disks', command: null },
-      { id: 'write', title: 'Write the file of the guest', command: null },
-      { id: 'delete', title: 'Delete disks that were not used', command: null },
+      { id: 'disks', title: 'Create new disks', command: null },
+      { id: 'write', title: 'Write the guest configuration', command: null },
+      { id: 'delete', title: 'Delete unused disks', command: null },
     ],
     watcher,
   );
@@ -160,7 +160,7 @@ async function carryOut(
   if (!isRunning) return notes;
   const done = kind === 'vm' ? await changeDiscs(vmid, written, place.storages, node) : [];
   const waits = [...options.keys(), ...change.remove].some((name) => !takesEffectAtOnce(name) && !done.includes(name));
-  return waits ? [...notes, `${nameOf(guest)} runs: the change has its effect at the next start`] : notes;
+  return waits ? [...notes, `${nameOf(guest)} is running: the change takes effect at the next start`] : notes;
 }
 
 /** Looks for the volumes that these options name, and for those that their slots have now. */

@@ -33,7 +33,7 @@ export async function startGuest(
   const file = { path: guest.path, contents: toBase64(guest.text) };
   const entry = runningSince(clock.now(), guest.kind === 'vm' ? guest.text : null);
   const entered = await publishGuests(tree, node, withGuest(guest.vmid, entry), [file]);
-  if (!entered) throw new Error(`${guest.path} was changed or moved at this moment: try again`);
+  if (!entered) throw new Error(`${guest.path} was just changed or moved: try again`);
   try {
     const notes = await runner.start(guest, options);
     log('notice', `${nameOf(guest)} was started`);

@@ -40,7 +40,7 @@ export async function stopPastGate(
   const isOff = async (): Promise<boolean> => {
     const found = (await runner.list()).find(({ vmid }) => vmid === guest.vmid);
     if (found?.heldBy !== undefined)
-      throw new Error(`${nameOf(guest)} has ended, but its disks are not free: ${found.heldBy}`);
+      throw new Error(`${nameOf(guest)} has stopped, but its disks are still in use: ${found.heldBy}`);
     return found === undefined || found.state === 'off';
   };
   if (!(await isOff())) {

@@ -132,11 +132,14 @@ export function runningElsewhere(
   if (other === undefined) return ok(null);
   return err(
     present.has(other)
-      ? { isPresent: true, reason: `guest ${vmid} still runs on ${other}, which ends it now: try again in a moment` }
+      ? {
+          isPresent: true,
+          reason: `guest ${vmid} is still running on ${other}, which is stopping it: try again in a moment`,
+        }
       : {
           isPresent: false,
           reason:
-            `guest ${vmid} ran on ${other}, which is not in the ring and may still run it. ` +
+            `guest ${vmid} ran on ${other}, which is offline and may still be running it. ` +
             `Make sure that ${other} is switched off, then start the guest with --skiplock`,
         },
   );

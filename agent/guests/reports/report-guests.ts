@@ -185,9 +185,10 @@ function farState(
   { isCurrent, isPresent }: { isCurrent: boolean; isPresent: boolean },
   { node }: GuestFile,
 ): State {
-  if (!isPresent) return { ...UNKNOWN, detail: `${node} is not in the ring` };
+  if (!isPresent) return { ...UNKNOWN, detail: `${node} is offline` };
   if (entry === undefined) return OFF;
-  if (!isCurrent) return { ...UNKNOWN, detail: `${node} has not reported its guests since the ring changed` };
+  if (!isCurrent)
+    return { ...UNKNOWN, detail: `${node} has not reported its guests since the cluster membership changed` };
   return { ...OFF, state: entry.state, detail: entry.detail ?? null };
 }
 

@@ -68,7 +68,7 @@ async function restore(
   const { start = false } = request;
   const procedure = new Procedure(
     [
-      { id: 'check', title: 'Check the backup and the number', command: null },
+      { id: 'check', title: 'Check the backup and the VMID', command: null },
       { id: 'install', title: `Check that ${kind === 'vm' ? 'libvirt' : 'lxc'} is there`, command: null },
       { id: 'unpack', title: 'Unpack the backup', command: null },
       ...(start ? [{ id: 'start', title: 'Start it', command: null }] : []),
@@ -76,7 +76,7 @@ async function restore(
     watcher,
   );
   const { path, storages } = await procedure.step('check', async () => {
-    if (!isGuestNumber(vmid)) throw new Error(`vmid: ${vmid} is not the number of a guest`);
+    if (!isGuestNumber(vmid)) throw new Error(`vmid: ${vmid} is not a valid VMID`);
     const storages = await storagesOf(tree);
     if (former !== null) await refuseReplacing(ports, former, storages);
     return { path: await archivePath(storages, node, request.archive), storages };

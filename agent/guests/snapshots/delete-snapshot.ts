@@ -39,7 +39,7 @@ export function deleteSnapshot(
     { operation: 'delsnapshot', title, command, by },
     watcher,
     async (guest, say) => {
-      if (named.kind !== 'vm') throw new Error('containers have no snapshots here');
+      if (named.kind !== 'vm') throw new Error('container snapshots are not supported');
       await ensureGuestService(self);
       const found = findSnapshot(guest.text, name);
       if (!found.ok) throw new Error(found.error);

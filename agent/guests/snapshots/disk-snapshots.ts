@@ -52,7 +52,7 @@ export async function hasInactiveImages(vmid: number): Promise<boolean> {
 /** Rejects while their snapshots cannot be changed. */
 export async function openImages(vmid: number): Promise<OpenImages> {
   if (await mayBeInactiveNow(vmid))
-    throw new Error(`VM ${vmid} is paused, and QEMU cannot change its snapshots now: "qm resume ${vmid}" comes first`);
+    throw new Error(`VM ${vmid} is paused, and QEMU cannot change its snapshots now: run "qm resume ${vmid}" first`);
   const images = drives.parse(await monitor(vmid, 'query-block')).flatMap(({ inserted }) => inserted ?? []);
   // QEMU describes an image with a backing file in JSON.
   const pathOf = (file: string): string =>

@@ -44,7 +44,9 @@ export function rollBackGuest(
     const snapshot = await wholeSnapshot(ports, guest, name);
     const memory = await memoryOf(ports, snapshot);
     const lost = snapshot.vmstate !== null && memory === undefined;
-    const notes = lost ? [`the memory in ${snapshot.vmstate} was saved by another program: the guest boots anew`] : [];
+    const notes = lost
+      ? [`the memory in ${snapshot.vmstate} was saved by another program: the guest boots instead of resuming`]
+      : [];
     return whileUnmanaged(ports, guest, async () => {
       await stopGuest(ports, await readAgain(ports.tree, guest), { atOnce: true });
       // libvirt refuses the definition of the snapshot while it has one with another id.
@@ -66,7 +68,7 @@ export function rollBackGuest(
 
 /** Rejects unless every disk can go back, so that none does. */
 async function wholeSnapshot(ports: GuestPorts, guest: GuestFile, name: string): Promise<Snapshot> {
-  if (guest.kind !== 'vm') throw new Error('containers have no snapshots here');
+  if (guest.kind !== 'vm') throw new Error('container snapshots are not supported');
   if (isOn(guest.conf.options.get('template'))) throw new Error("you can't rollback if vm is a template");
   const found = findSnapshot(guest.text, name);
   if (!found.ok) throw new Error(found.error);

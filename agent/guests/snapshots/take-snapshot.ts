@@ -56,7 +56,7 @@ async function take(ports: GuestPorts, guest: HeldGuest, request: SnapshotReques
   const paths = await snapshotPaths(ports, guest);
   for (const path of paths)
     if (await hasSnapshot(path, name))
-      throw new Error(`${path} has a snapshot '${name}' that the guest's file does not name: choose another name`);
+      throw new Error(`${path} has a snapshot '${name}' that is not in the guest configuration: choose another name`);
   const memory = vmstate && state !== 'off' ? await memoryFile(guest, settings, name, storages) : null;
   const own = new Map([['snaptime', String(Math.floor(ports.clock.now() / 1000))]]);
   if (description !== '') own.set('description', description);
@@ -79,9 +79,9 @@ async function take(ports: GuestPorts, guest: HeldGuest, request: SnapshotReques
     end: (locked) => withTaken(locked, name),
   });
   return [
-    ...(vmstate && memory === null ? [`${nameOf(guest)} does not run, so the snapshot has no memory`] : []),
+    ...(vmstate && memory === null ? [`${nameOf(guest)} is not running, so the snapshot does not include RAM`] : []),
     ...(conf.options.has('efidisk0')
-      ? ['efidisk0 is not in the snapshot: a rollback keeps the variables of UEFI']
+      ? ['efidisk0 is not in the snapshot: a rollback keeps the current UEFI variables']
       : []),
   ];
 }
@@ -101,7 +101,7 @@ function refuseOtherDisks(settings: VmSettings, open: OpenImages, storages: read
   // libvirt keeps the variables of UEFI for a machine without efidisk0.
   const other = [...open.keys()].find((path) => !paths.includes(path) && !path.includes('/nvram/'));
   if (other !== undefined)
-    throw new Error(`the running guest uses ${other}, which its file does not name as a drive: restart it first`);
+    throw new Error(`the running guest uses ${other}, which is not a drive in its configuration: restart it first`);
 }
 
 /** Prefers a shared storage, as Proxmox VE does, so that the memory does not bind the guest to this node. */
@@ -115,7 +115,7 @@ async function memoryFile(
   const id = stateStorage ?? (used.find(({ isShared }) => isShared) ?? used[0])?.id ?? 'local';
   const file = `${vmid}/vm-${vmid}-state-${name}.raw`;
   const path = join(folderOf(await openStorage(storages, id, node, 'images'), 'images'), file);
-  if (await exists(path)) throw new Error(`${path} exists already: choose another name`);
+  if (await exists(path)) throw new Error(`${path} already exists: choose another name`);
   await ensureFolder(dirname(path));
   return { volume: `${id}:${file}`, path };
 }

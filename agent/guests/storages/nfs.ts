@@ -90,8 +90,8 @@ function accessFault({ id }: FolderStorage, all: readonly Access[]): string | nu
   const { export: folder, options, server } = first.mount;
   const nodes = all.flatMap(({ fault, node }) => (fault === first.fault ? node : [])).join(', ');
   if (first.fault === 'closed')
-    return `QEMU's user on ${nodes} may not enter the folders of the storage ${id}. On ${server}, run "chmod o+x ${quote(folder)}"`;
-  if (options.includes('ro')) return `${nodes} has mounted the storage ${id} read-only. Take "ro" out of its options`;
+    return `QEMU's user on ${nodes} cannot access the directories of the storage ${id}. On ${server}, run "chmod o+x ${quote(folder)}"`;
+  if (options.includes('ro')) return `${nodes} has mounted the storage ${id} read-only. Remove "ro" from its options`;
   const cause =
     first.fault === 'read-only'
       ? `${server} exports the storage ${id} read-only to ${nodes}`
@@ -124,7 +124,7 @@ export function whyLockStays({ id, nfs }: Storage, { options }: NfsMount, node: 
     nfs === null
       ? 'Mount it on every node with vers=4, or with nolock'
       : `Run ${set('vers=4')}, or ${set('vers=3', 'nolock')} if the server has no NFS 4`;
-  return `${node} has mounted the storage ${id} with NFS 3, whose server keeps the lock of a dead node: no other node could start the machine. ${remedy}`;
+  return `${node} has mounted the storage ${id} with NFS 3, whose server keeps the lock of a dead node: no other node could start the VM. ${remedy}`;
 }
 
 type Guest = Pick<GuestFile, 'conf' | 'kind'>;

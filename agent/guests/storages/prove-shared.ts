@@ -48,7 +48,8 @@ export async function runOnNode(ports: ProofPorts, node: string, command: readon
   }
 }
 
-export const reasonOf = ({ stderr }: Ran): string => stderr.trim().split('\n').at(-1) || 'the storage does not answer';
+export const reasonOf = ({ stderr }: Ran): string =>
+  stderr.trim().split('\n').at(-1) || 'the storage is not responding';
 
 /** One node writes a file to the storage, and the others look for it. The error is a clause. */
 async function lookOn(
@@ -108,7 +109,7 @@ export async function proveShared(
   const { id, path } = storage;
   const [writer, ...others] = nodes;
   if (writer === undefined || others.length === 0)
-    return { verdict: 'open', sentence: `the storage ${id} is not proven to be shared: that takes two nodes` };
+    return { verdict: 'open', sentence: `the storage ${id} is not proven to be shared: the test needs two nodes` };
   const open = (why: string): SharedProof => ({
     verdict: 'open',
     sentence: `the storage ${id} is not proven to be shared: ${why}`,
@@ -127,7 +128,7 @@ export async function proveShared(
       sentence: `the storage ${id} is not shared: ${seeing(blind, ['does not see', 'do not see'])}`,
     };
   const failed = looks.find(({ ran }) => ran.code !== 0);
-  if (failed !== undefined) return open(`${failed.node} could not look: ${reasonOf(failed.ran)}`);
+  if (failed !== undefined) return open(`${failed.node} could not check: ${reasonOf(failed.ran)}`);
   return { verdict: 'proven', sentence: `the storage ${id} is shared: ${seeing(others, ['sees', 'see'])}` };
 }
 

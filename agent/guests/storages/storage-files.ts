@@ -87,7 +87,7 @@ export async function existing(paths: readonly string[]): Promise<string[]> {
 /** The paths without links, in the same order. They need not exist. */
 export async function realPaths(paths: readonly string[]): Promise<string[]> {
   if (paths.length === 0) return [];
-  const what = paths.length === 1 ? paths.join() : 'the folder of a disk';
+  const what = paths.length === 1 ? paths.join() : 'the disk directory';
   const said = await runLimited(what, 'xargs -0 realpath -z -m --', [], CALL_MS, paths.join('\0'));
   return said.split('\0').slice(0, -1);
 }

@@ -75,7 +75,7 @@ export async function atOneMoment(
   const guest = { kind: 'vm', vmid } as const;
   const paused = (): Promise<unknown> =>
     pauses ? thawingAfter(ports, guest, 'paused', () => ports.runners.vm.pause(vmid).then(begin)) : begin();
-  const noAnswer = (): void => say('the guest agent did not answer: the file systems are as after a power cut');
+  const noAnswer = (): void => say('the guest agent did not respond: the file systems are only crash-consistent');
   if (!hasAgent) return paused();
   if (!(await agentAnswers(vmid))) return (noAnswer(), paused());
   // A paused guest cannot freeze or thaw, so the pause lies within.

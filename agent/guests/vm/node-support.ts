@@ -135,7 +135,7 @@ export function fitNewMachine(
   else options.set('cpu', writeProperties(new Map([['cputype', level], ...parts]), 'cputype'));
   if (level !== null && silent.length > 0)
     notes.push(
-      `cpu: the guest gets ${level}. Whether ${listed(silent)} can run it is not known: no answer came from there`,
+      `cpu: the guest gets ${level}. Whether ${listed(silent)} can run it is not known: no response was received`,
     );
   return { options, notes };
 }
@@ -151,7 +151,7 @@ export function withKeptMachine(
   if (!isWindows || pinnedMachine !== null || isQ35 !== kept.includes('q35')) return { options: set, notes: [] };
   return {
     options: new Map(set).set('machine', pinnedOption(set.get('machine'), kept)),
-    notes: [`machine: Windows keeps ${kept}. Name another version to change it`],
+    notes: [`machine: Windows keeps ${kept}. Specify another version to change it`],
   };
 }
 

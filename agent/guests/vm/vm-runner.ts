@@ -160,7 +160,7 @@ async function addCloudInit(
   if (drive === undefined)
     return user === null && password === null && addresses.length + keys.length + snippets.length === 0
       ? []
-      : [`the options of cloud-init have no effect without its drive: "qm set ${place.vmid} --ide2 local:cloudinit"`];
+      : [`cloud-init options have no effect without a cloud-init drive: "qm set ${place.vmid} --ide2 local:cloudinit"`];
   const notes = addresses
     .filter(({ index }) => !networks.some((card) => card.index === index))
     .map(({ index }) => `ipconfig${index} has no effect: there is no net${index}`);
@@ -168,7 +168,7 @@ async function addCloudInit(
     await writeDrive(settings, drive, place);
   } catch (error) {
     if (!isUnattended) throw error;
-    notes.push(`the cloud-init drive was not generated anew: ${messageOf(error)}`);
+    notes.push(`the cloud-init drive was not regenerated: ${messageOf(error)}`);
   }
   const path = await drivePath(drive, place).catch(() => null);
   if (path !== null && (await exists(path))) paths.set(drive.volume ?? '', path);

@@ -34,7 +34,7 @@ export async function installByApt(
 ): Promise<void> {
   if (!packages.hasProgram('apt-get'))
     throw new Error(
-      `${wanted.what} cannot be installed automatically on ${packages.osName()}: install by hand what Debian has in the ${listed(wanted.names)}`,
+      `${wanted.what} cannot be installed automatically on ${packages.osName()}: manually install the equivalent of the Debian ${listed(wanted.names)}`,
     );
   await download(packages, wanted, say, signal);
   await aptGetOrThrow(packages, installLine(wanted.names), wanted, say, null);
@@ -50,7 +50,7 @@ export async function download(
   say(`installing the ${listed(wanted.names)} with apt-get, which logs to /var/log/apt`);
   // One repository that refuses (an expired subscription) does not mean that no other has the package.
   const update = await aptGet(packages, UPDATE, say, signal);
-  if (update.code !== 0) say('some lists of packages could not be updated; going on with those that are there');
+  if (update.code !== 0) say('some package lists could not be updated; continuing with the existing ones');
   const line = ['install', ...APT_OPTIONS, '--download-only', ...wanted.names];
   // When no list has the package, the cause may be in the output of the update.
   await aptGetOrThrow(packages, line, wanted, say, signal, update.output);
@@ -107,7 +107,7 @@ const CAUSES: readonly (readonly [printed: RegExp, sentence: (names: readonly st
   [
     /Temporary failure resolving|Could not resolve|Could not connect|Failed to fetch|Unable to fetch|Network is unreachable|connection timed out/i,
     (names) =>
-      `no repository of packages can be reached. Check the network, DNS and the proxy of this node, or install the ${listed(names)} from a medium.`,
+      `no package repository is reachable. Check the network, DNS and the proxy of this node, or install the ${listed(names)} from a medium.`,
   ],
   [
     /Unable to locate package|has no installation candidate/,

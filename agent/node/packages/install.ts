@@ -41,7 +41,7 @@ function whyByHand({ osName, hasProgram }: Pick<Packages, 'osName' | 'hasProgram
 export function installStep({ packages }: Pick<InstallPorts, 'packages'>): PlannedStep {
   return {
     id: 'install',
-    title: 'Install Corosync, unless it is there',
+    title: 'Install Corosync, if it is missing',
     command: whyByHand(packages) === null ? asTyped(installLine(COROSYNC.names)) : null,
   };
 }
@@ -72,7 +72,7 @@ export async function installCorosync(ports: InstallPorts, say: Say, signal: Abo
     const after = files.readConf();
     if (confBefore === null && after !== null && isExampleConf(modelOf(after))) {
       files.removeConf();
-      say("removed the package's example of corosync.conf");
+      say("removed the package's example corosync.conf");
     }
   }
   const version = await packages.installedCorosync();

@@ -150,7 +150,7 @@ export class Peers {
   /** Asks the node for its addresses in a network, which need not be one of the ring. */
   async addressesIn(node: string, cidr: string): Promise<string[]> {
     const { code, stderr, stdout } = await this.run(node, 'exec ip -o address show up');
-    if (code !== 0) throw new Error(`${node} does not tell its addresses: ${lastLine(stderr)}`);
+    if (code !== 0) throw new Error(`${node} did not report its addresses: ${lastLine(stderr)}`);
     const all = [...stdout.matchAll(/ inet6? ([0-9a-f.:]+)/g)].map(([, address = '']) => address);
     return all.filter((address) => isInNetwork(address, cidr));
   }

@@ -62,7 +62,7 @@ async function makeKey(place: Place): Promise<string> {
     await runProgram('ssh-keygen', ['-q', '-t', type, '-N', '', '-C', `root@${hostname}`, '-f', partial], KEYGEN);
     const secret = readFileOrNull(partial);
     const open = readFileOrNull(`${partial}.pub`);
-    if (secret === null || open === null) throw new Error('ssh-keygen has made no key');
+    if (secret === null || open === null) throw new Error('ssh-keygen did not create a key');
     replaceFile(madeKeyFile(place), `${name} ${open.toString('latin1')}`);
     mkdirSync(rootSsh, { recursive: true, mode: 0o700 });
     // A key that somebody makes at this moment is not overwritten.
@@ -174,10 +174,10 @@ function behindLinks(file: string, mountPoint: string): string | null {
       at = resolve(dirname(at), readlinkSync(at));
     } catch (error) {
       if (isMissing(error) || (error as NodeJS.ErrnoException).code === 'EINVAL') return at;
-      throw new Error(`${file} cannot be looked at: ${messageOf(error)}`, { cause: error });
+      throw new Error(`${file} cannot be accessed: ${messageOf(error)}`, { cause: error });
     }
   }
-  throw new Error(`${file} is a link that leads nowhere`);
+  throw new Error(`${file} is a broken symbolic link`);
 }
 
 /** How the file was before; it is part of the mark, so that the rollback is known. */

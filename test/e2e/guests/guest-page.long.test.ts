@@ -231,7 +231,7 @@ describe('the page of a guest', { skip: whyNoGuests }, () => {
 
   test('a raw disk disables the snapshot with a remedy, and the remedy works', async () => {
     const { page } = view;
-    await part('Snapshots').getByText('scsi2 is a raw disk, and only qcow2 has snapshots. Convert it').waitFor();
+    await part('Snapshots').getByText('scsi2 is a raw disk, and only qcow2 supports snapshots. Convert it').waitFor();
     assert.ok(await part('Snapshots').getByRole('button', { name: 'Take a snapshot…' }).isDisabled());
     assert.match(lab.on('pve1', 'qm snapshot 101 tried').err, /scsi2 .* is a raw disk/);
     await click('Disks', 'Actions for scsi2');

@@ -212,7 +212,10 @@ describe('the page "Your first guest"', { skip: whyNoRealGuests }, () => {
 
   test('the second section makes the bridge on all nodes', async () => {
     const mac = (host: Host, device: string): Promise<string> => host.run(`cat /sys/class/net/${device}/address`);
-    assert.match(await hp1.run('pvecm bridge'), /To make it, on trial: pvecm bridge vmbr0 --card host0\n/);
+    assert.match(
+      await hp1.run('pvecm bridge'),
+      /To create it, with automatic rollback: pvecm bridge vmbr0 --card host0\n/,
+    );
     assert.equal(await follow(2), 'hp1 has vmbr0.\nhp2 has vmbr0.\nhp3 has vmbr0.\n');
     for (const host of lab.hosts) {
       assert.equal(await addressesOf(host, 'vmbr0'), `${host.address}/24\n`);
@@ -290,7 +293,7 @@ describe('the page "Your first guest"', { skip: whyNoRealGuests }, () => {
       await until(isTold, SETTLE_MS, 1000);
       assert.deepEqual(seen, expected);
     });
-    assert.doesNotMatch(await hp2.run('vzdump 100 --mode snapshot --compress 0 2>&1'), /did not answer/);
+    assert.doesNotMatch(await hp2.run('vzdump 100 --mode snapshot --compress 0 2>&1'), /did not (?:answer|respond)/);
     // "touch" would hang if the backup had left the file system frozen.
     assert.match(await inGuest('touch thawed; sudo journalctl -t qemu-ga'), /guest-fsfreeze called/);
   });

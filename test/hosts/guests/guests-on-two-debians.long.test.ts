@@ -68,7 +68,7 @@ describe('a cluster with Debian 12 and 13', { skip }, () => {
 
   test('a machine that has arrived paused is not lost in the next migration', async () => {
     await next.run('qm suspend 100 && qm migrate 100 hp1 --online');
-    await assert.rejects(old.run('qm migrate 100 hp2 --online'), /"qm resume 100" comes first/);
+    await assert.rejects(old.run('qm migrate 100 hp2 --online'), /run "qm resume 100" first/);
     await old.run('qm resume 100 && qm suspend 100 && qm migrate 100 hp2 --online');
     await next.run('qm migrate 100 hp1 --online');
     await old.run('qm resume 100');

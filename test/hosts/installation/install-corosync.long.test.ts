@@ -28,10 +28,7 @@ describe('Corosync is installed by "pvecm create"', { skip: whyNoHosts() }, () =
     await host.run(`echo 'deb http://packages.invalid/debian bookworm main' > ${SOURCES}`);
     const { code, stderr } = await host.attempt('pvecm create lab --engine corosync');
     assert.equal(code, 1);
-    assert.match(
-      stderr,
-      /pvecm: Corosync could not be installed on Debian .*: no repository of packages can be reached/,
-    );
+    assert.match(stderr, /pvecm: Corosync could not be installed on Debian .*: no package repository is reachable/);
     assert.ok(await absent('test -e /etc/corosync/corosync.conf'));
   });
 
@@ -48,7 +45,7 @@ describe('Corosync is installed by "pvecm create"', { skip: whyNoHosts() }, () =
     const { code, stdout, stderr } = await host.attempt('pvecm create lab --engine corosync');
     assert.equal(code, 0, stdout + stderr);
     assert.match(stderr, /installing the package corosync with apt-get/);
-    assert.match(stderr, /removed the package's example of corosync\.conf/);
+    assert.match(stderr, /removed the package's example corosync\.conf/);
     assert.match(await host.run('corosync-quorumtool -s'), /Quorate: +Yes/);
     assert.match(await host.run('cat /etc/corosync/corosync.conf'), /cluster_name: lab[\s\S]*transport: knet/);
     assert.equal((await host.run('stat -c %a:%U:%s /etc/corosync/authkey')).trim(), '400:root:256');

@@ -301,7 +301,7 @@ describe('the data of guests', { skip: whyNoGuests }, () => {
       const [earlier] = backups(vmid);
       lab.run('pve1', `${tool} destroy ${vmid}`);
       make();
-      assert.match(backUp(vmid), new RegExp(`${earlier} stays in .*: an earlier guest had this number`));
+      assert.match(backUp(vmid), new RegExp(`${earlier} stays in .*: an earlier guest had this VMID`));
       const [, first] = backups(vmid);
       assert.match(backUp(vmid), new RegExp(`${first} was removed`));
       const [, second] = backups(vmid);

@@ -50,7 +50,7 @@ describe('why an installation failed', () => {
     [
       'no network',
       "E: Failed to fetch http://packages.example/x.deb  Temporary failure resolving 'packages.example'",
-      /no repository of packages can be reached/,
+      /no package repository is reachable/,
     ],
     ['no package', 'E: Unable to locate package corosync', /section "main"/],
     [

@@ -335,7 +335,7 @@ describe('the secrets of a container', () => {
       () => addLoginKeys(rootWith({ 'root/.ssh/authorized_keys': '-> other' }), 'ssh-ed25519 B'),
       /is a link/,
     );
-    assert.throws(() => setRootPassword(rootWith({ 'etc/shadow': 'bin:*:1::::::\n' }), 'secret'), /line of root/);
+    assert.throws(() => setRootPassword(rootWith({ 'etc/shadow': 'bin:*:1::::::\n' }), 'secret'), /root entry/);
   });
 });
 
@@ -357,6 +357,6 @@ describe('links in a container', () => {
   });
 
   test('a loop of them gets sentences', () => {
-    assert.match(setUpRoot(rootWith({ etc: '-> etc' }), settingsOf(), true).join(), /loop of links/);
+    assert.match(setUpRoot(rootWith({ etc: '-> etc' }), settingsOf(), true).join(), /symbolic link loop/);
   });
 });

@@ -75,8 +75,8 @@ describe('the archive of a virtual machine', () => {
     damaged.writeUInt8(9, archive.indexOf('VMAE') + 47);
     await assert.rejects(readBack(damaged, 50_000), /the archive is damaged/);
     await assert.rejects(readBack(archive.subarray(0, -4096), 50_000), /ends too early/);
-    await assert.rejects(readBack(archive.subarray(0, archive.indexOf('VMAE')), 50_000), /drive-scsi0 is not whole/);
-    await assert.rejects(readBack(Buffer.alloc(20_000), 50_000), /no archive of a virtual machine/);
+    await assert.rejects(readBack(archive.subarray(0, archive.indexOf('VMAE')), 50_000), /drive-scsi0 is incomplete/);
+    await assert.rejects(readBack(Buffer.alloc(20_000), 50_000), /not a VM backup archive/);
   });
 
   test('its configuration says where the disks were, and has no locks and snapshots', () => {

@@ -64,7 +64,7 @@ test('a node tells how its own guests run, and what the others have told of thei
     'web1 running 0.25 null',
     'db1 failed null no disk',
     'far running null null',
-    'away unknown null pve3 is not in the ring',
+    'away unknown null pve3 is offline',
   ]);
   const [web] = await reporter.guests(['pve1']);
   assert.deepEqual([web?.memory, web?.memoryUsed, web?.onBoot], [2048 * 1024 * 1024, 77, true]);
@@ -73,7 +73,7 @@ test('a node tells how its own guests run, and what the others have told of thei
   const far = async () => (await reporter.guests(['pve2'])).map(({ detail, state }) => [state, detail]);
   assert.deepEqual(await far(), [['running', null]]);
   files.set('ringmaster/guests/pve2.json', told({ 103: { state: 'running', sinceMs: 1 } }, 0));
-  assert.deepEqual(await far(), [['unknown', 'pve2 has not reported its guests since the ring changed']]);
+  assert.deepEqual(await far(), [['unknown', 'pve2 has not reported its guests since the cluster membership changed']]);
 });
 
 test('a guest that migrates is told by two nodes, and counts where it runs', () => {

@@ -65,14 +65,14 @@ test('on a storage that is not marked as shared, a volume goes only when the oth
     kept({ 101: text }, 'freed', { node: 'pve2', sight, storages: 'dir: other\n\tpath /mnt/other\n' });
   const [same, away] = [{ kind: 'same' }, { kind: 'unasked', why: 'it is off' }] as const;
   assert.equal(seen({ kind: 'apart' }), null);
-  assert.equal(seen(same), 'guest 101 on pve2 uses it (both nodes have this folder)');
+  assert.equal(seen(same), 'guest 101 on pve2 uses it (both nodes share this directory)');
   assert.equal(seen({ kind: 'missing' }), 'guest 101 on pve2 may use it (pve2 has no such file of its own)');
   assert.equal(seen(away), 'guest 101 on pve2 may use it (it is off)');
   assert.equal(seen(away, `scsi0: ${volume(0)}/101/vm-101-disk-0.qcow2\n`), 'guest 101 on pve2 may use it (it is off)');
   assert.equal(seen(away, `scsi0: ${volume(1)}\n`), null);
   // The other node has the folder at another path.
   const elsewhere = 'scsi0: other:100/vm-100-disk-0.raw\n';
-  assert.equal(seen(same, elsewhere), 'guest 101 on pve2 uses it (both nodes have this folder)');
+  assert.equal(seen(same, elsewhere), 'guest 101 on pve2 uses it (both nodes share this directory)');
   assert.equal(seen(away, elsewhere), null);
 });
 

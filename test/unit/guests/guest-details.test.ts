@@ -125,7 +125,7 @@ test('an older agent is not asked for what it would ignore, and this one refuses
   for (const kind of ['hibernate', 'toString'])
     await assert.rejects(
       Reflect.apply(carryOut, null, [{}, { node: 'pve1' }, { kind, vmid: 100 }, {}]),
-      /does not know the request/,
+      /does not support the request/,
     );
 });
 

@@ -38,7 +38,7 @@ test('a node reports what it would refuse, each with a remedy, and nothing else'
   assert.match(obstacles(RAW)['snapshot'] ?? '', /scsi0 is a raw disk.*Convert it to qcow2/);
   assert.deepEqual(
     [obstacles(RAW)['convert scsi0'], obstacles(RAW, { isOff: true })['convert scsi0']],
-    ['It runs. Shut it down first.', undefined],
+    ['The guest is running. Shut it down first.', undefined],
   );
   assert.match(obstacles(`${QCOW2}[old]\nsnaptime: 1\n`)['migrate'] ?? '', /Shut it down, or delete the snapshots/);
   assert.equal(obstacles(`${QCOW2}[old]\nsnaptime: 1\n`, { isOff: true })['migrate'], undefined);
@@ -62,7 +62,7 @@ test('the page adds quorum, linked clones, HA and the age of the agent', () => {
   const guest = inventedGuest(100, { obstacles: obstacles(RAW) });
   assert.deepEqual(
     [whyNot(place, guest, 'reboot'), whyNot(place, guest, 'convert', 'scsi0')],
-    [null, 'It runs. Shut it down first.'],
+    [null, 'The guest is running. Shut it down first.'],
   );
   const readOnly = { ...place, writability: 'read-only' } as const;
   assert.deepEqual(
@@ -193,10 +193,10 @@ test('a job is added, changed and removed, and every other line stays', () => {
   );
   assert.equal(edited(added, { id: 'new', seen: shownJobs(added).jobs[1]?.options ?? {}, options: null }), JOBS);
 
-  assert.match(edited(JOBS, jobChange(null, { ...fresh, id: 'ldap' })), /There is a job ldap already/);
-  assert.match(edited(JOBS, jobChange(null, { ...fresh, storage: 'fast' })), /fast takes no backups/);
+  assert.match(edited(JOBS, jobChange(null, { ...fresh, id: 'ldap' })), /The job ldap already exists/);
+  assert.match(edited(JOBS, jobChange(null, { ...fresh, storage: 'fast' })), /fast does not allow backups/);
   assert.match(edited(JOBS.replace('vmid 100', 'vmid 105'), jobChange(old, form)), /changed or removed the job old/);
-  assert.match(edited(JOBS, { id: 'old', seen: old.options, options: { schedule: '02-30 1:00' } }), /no year has/);
+  assert.match(edited(JOBS, { id: 'old', seen: old.options, options: { schedule: '02-30 1:00' } }), /never occurs/);
   for (const typed of [{ time: '25:00' }, { time: '2' }, { days: 'other', schedule: '' }])
     assert.notEqual(jobProblems({ ...fresh, ...typed }, true).schedule, null);
 });

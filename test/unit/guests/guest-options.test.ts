@@ -116,8 +116,8 @@ describe('disks', () => {
       ? (disk('data-2:0.5,format=raw,ssd=1') as Exclude<ReturnType<typeof disk>, string | null>)
       : assert.fail();
     assert.deepEqual([storage, size, format, [...parts]], ['data-2', GIB / 2, 'raw', [['ssd', '1']]]);
-    assert.match(String(disk('local:16385')), /at most 16384 GiB/);
-    assert.match(String(disk('local:8,format=vdi')), /format "vdi" is none of/);
+    assert.match(String(disk('local:16385')), /maximum disk size is 16384 GiB/);
+    assert.match(String(disk('local:8,format=vdi')), /format "vdi" is not one of/);
     assert.match(String(disk('local:100/a.raw,import-from=/b.img')), /import-from needs a storage/);
   });
 

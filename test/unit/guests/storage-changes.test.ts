@@ -78,7 +78,7 @@ test('a wrong change is refused with its reason', () => {
     [add('dir', { path: '/etc/pve/a' }), /cannot hold disks/],
     [add('dir', { path: '/a', comment: 'a\ndir: b' }), /must be one line/],
     [add('dir', { path: '/a', server: 'b' }), /only valid for the storage type nfs/],
-    [add('dir', { path: '/a', content: 'isos' }), /is none of images/],
+    [add('dir', { path: '/a', content: 'isos' }), /is not one of images/],
     [add('dir', { path: '/a', nodes: 'pve9' }), /no such cluster node 'pve9'/],
     [add('nfs', { server: 'a' }), /needs a server and an export/],
     [add('nfs', { server: 'a', export: '/b', path: '/srv' }), /would hide the storage data/],

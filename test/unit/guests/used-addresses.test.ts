@@ -17,8 +17,8 @@ test('an address that another guest has on the same network gets a warning, whic
     'ipconfig1: CT 101 has the address 192.0.2.40 on the same network, so do not run both',
   ]);
   await publishGuests(ports.tree, 'pve2', withGuest(101, runningSince(1, null)));
-  assert.match((await check()).join(), /CT 101 has the address 192\.0\.2\.40 on the same network, and runs/);
-  assert.match((await check(machine('ip6=2001:DB8:0::1/64'))).join(), /and runs/);
+  assert.match((await check()).join(), /CT 101 has the address 192\.0\.2\.40 on the same network, and is running/);
+  assert.match((await check(machine('ip6=2001:DB8:0::1/64'))).join(), /and is running/);
   for (const card of ['bridge=vmbr1', 'bridge=vmbr0,tag=20', 'bridge=vmbr0,link_down=1'])
     assert.deepEqual(await check(machine('ip=192.0.2.40/24', card)), []);
   assert.deepEqual(await check(machine('ip=dhcp')), []);

@@ -122,7 +122,7 @@ test('a run holds other changes off, unless it is paused', async () => {
   };
   const held = nodeWith(UNDER_WAY);
   const free = nodeWith(PAUSED).ports;
-  const words = /ann@pve1 runs a rolling update/;
+  const words = /ann@pve1 is running a rolling update/;
   assert.match((await changeUnderWay(held.ports.tree)) ?? '', words);
   await assert.rejects(beginRollout(held.ports.tree, rollout), words);
   await assert.rejects(

@@ -21,7 +21,7 @@ export const whole =
 export const decimal = matching(/^[0-9]{1,12}(?:\.[0-9]+)?$/, 'a number');
 
 export const oneOf = (...words: readonly string[]): Check =>
-  Object.assign((value: string) => (words.includes(value) ? null : `is none of ${words.join(', ')}`), { words });
+  Object.assign((value: string) => (words.includes(value) ? null : `is not one of ${words.join(', ')}`), { words });
 
 export const either =
   (what: string, ...checks: readonly Check[]): Check =>

@@ -16,7 +16,7 @@ import { carriedOut, kept, named, OFF_ANYWAY, ON_ANYWAY, refused, SWITCH, type T
 
 const ROOT: Table = {
   volume: carriedOut('volume ID, or a host directory'),
-  size: kept('its size, for people'),
+  size: kept('size, for information only'),
   ro: carriedOut('mount read-only', SWITCH),
   mountoptions: carriedOut('noexec;nosuid;nodev;noatime;lazytime;discard', {
     check: each(oneOf('noexec', 'nosuid', 'nodev', 'noatime', 'lazytime', 'discard')),
@@ -44,10 +44,10 @@ const CARD: Table = {
   gw: carriedOut('IPv4 gateway', { check: ipv4 }),
   ip6: carriedOut('IPv6 ADDRESS/PREFIX, dhcp, manual or auto', { check: ipv6WithPrefix('auto', 'dhcp', 'manual') }),
   gw6: carriedOut('IPv6 gateway', { check: ipv6 }),
-  type: named('the kind of card', { anyway: ['veth'] }),
+  type: named('interface type', { anyway: ['veth'] }),
   firewall: carriedOut('apply the rules in /etc/pve/firewall/VMID.fw to this interface', SWITCH),
-  rate: named('a limit in MB a second', { anyway: ['0'] }),
-  trunks: named('VLANs that pass with their tags'),
+  rate: named('rate limit in MB/s', { anyway: ['0'] }),
+  trunks: named('VLAN trunks'),
   'host-managed': named('the node runs DHCP for it', OFF_ANYWAY),
 };
 
@@ -56,7 +56,7 @@ const FEATURES: Table = {
   force_rw_sys: carriedOut('make /sys writable in an unprivileged container', SWITCH),
   keyctl: named('0: it cannot call keyctl(2)', ON_ANYWAY),
   fuse: named('it gets /dev/fuse', OFF_ANYWAY),
-  mknod: named('it may make device nodes', OFF_ANYWAY),
+  mknod: named('allow creating device nodes', OFF_ANYWAY),
   mount: named('the types of file systems that it may mount'),
 };
 
@@ -92,9 +92,9 @@ export const CONTAINER_TABLE: Table = {
   ...GUEST_TABLE,
   console: named('0: no console', ON_ANYWAY),
   cmode: named('what "pct console" opens', { anyway: ['console'] }),
-  debug: named('more lines in the log', OFF_ANYWAY),
+  debug: named('verbose logging', OFF_ANYWAY),
   timezone: named('its time zone'),
-  dev: refused('a device of the node', { count: 256 }),
-  entrypoint: refused('its first program', { anyway: ['/sbin/init'] }),
-  env: refused('the environment of its first program'),
+  dev: refused('host device passthrough', { count: 256 }),
+  entrypoint: refused('init command', { anyway: ['/sbin/init'] }),
+  env: refused('environment of the init process'),
 };

@@ -16,7 +16,7 @@ export const CONTENT_FOLDERS = {
   import: 'import',
 } as const;
 
-const folder = { check: matching(/^(?!.*\.\.)[\w./-]*\w[\w./-]*$/, 'a folder below the storage') };
+const folder = { check: matching(/^(?!.*\.\.)[\w./-]*\w[\w./-]*$/, 'a subdirectory of the storage') };
 
 export const STORAGE_TABLE: Table = {
   path: carriedOut('directory (default for nfs: /mnt/pve/ID)', { check: absolutePath }),
@@ -41,9 +41,9 @@ export const STORAGE_TABLE: Table = {
   export: carriedOut('NFS export path'),
   options: carriedOut('NFS mount options; see mount.nfs(8)'),
   comment: kept('description or notes'),
-  'create-subdirs': named('0: make no folders below it', ON_ANYWAY),
+  'create-subdirs': named('0 does not create subdirectories', ON_ANYWAY),
   'max-protected-backups': named('a limit for protected backups', { anyway: ['-1'] }),
-  preallocation: named('reserve the room of new disks', { anyway: ['0'] }),
-  bwlimit: named('limits of speed'),
+  preallocation: named('preallocation for new disks', { anyway: ['0'] }),
+  bwlimit: named('bandwidth limits'),
   'snapshot-as-volume-chain': named('how snapshots are kept', OFF_ANYWAY),
 };

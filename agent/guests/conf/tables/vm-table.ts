@@ -31,7 +31,7 @@ const all = (names: string, entry: Entry): Table => Object.fromEntries(names.spl
 const VOLUME: Table = {
   file: carriedOut('volume ID or path'),
   format: carriedOut('image format, if the file name does not show it', { check: oneOf(...IMAGE_FORMATS) }),
-  size: kept('its size, for people'),
+  size: kept('size, for information only'),
 };
 
 const DISK: Table = {
@@ -56,7 +56,7 @@ const DISK: Table = {
   ...all('iops iops_rd iops_wr', carriedOut('limit in operations per second', { check: whole(0, 1e15) })),
   shared: kept('all nodes see the same file at this path, so the guest may migrate'),
   replicate: kept("for Proxmox VE's replication"),
-  iothread: named('a thread of its own', OFF_ANYWAY),
+  iothread: named('dedicated I/O thread', OFF_ANYWAY),
   ...all('aio detect_zeroes queues rerror werror', named('how QEMU reads and writes it')),
   ...all('model product vendor', named('names that the guest sees')),
   ...all('mbps_max mbps_rd_max mbps_wr_max iops_max iops_rd_max iops_wr_max', named('a limit for bursts')),
@@ -79,9 +79,9 @@ const CARD: Table = {
   }),
   link_down: carriedOut('disconnect the NIC', SWITCH),
   firewall: carriedOut('apply the rules in /etc/pve/firewall/VMID.fw to this NIC', SWITCH),
-  rate: named('a limit in MB a second', { anyway: ['0'] }),
-  trunks: named('VLANs that pass with their tags'),
-  queues: named('queues for packets', { anyway: ['0', '1'] }),
+  rate: named('rate limit in MB/s', { anyway: ['0'] }),
+  trunks: named('VLAN trunks'),
+  queues: named('number of packet queues', { anyway: ['0', '1'] }),
 };
 
 const CLOUD_INIT: Table = {
@@ -134,7 +134,7 @@ export const VM_TABLE: Table = {
   cpu: carriedOut('CPU model, or host; new VMs get x86-64-v2-AES if all nodes support it', {
     value: 'model',
     parts: {
-      cputype: carriedOut('CPU model', { check: matching(CPU_MODEL, 'a known model of a processor') }),
+      cputype: carriedOut('CPU model', { check: matching(CPU_MODEL, 'a known CPU model') }),
       flags: carriedOut('CPU flags, such as +aes;-pcid; Hyper-V flags are ignored with a warning', {
         check: matching(/^[+-][\w.-]+(?:;[+-][\w.-]+)*$/, 'a list like +aes;-pcid'),
       }),
@@ -183,7 +183,7 @@ export const VM_TABLE: Table = {
         type: carriedOut('machine type; the suffixes +pveN and .pxe are ignored with a warning', {
           check: matching(
             /^(?:pc|q35|virt|(?:pc|pc-i440fx|pc-q35|virt)-[12]?\d\.\d{1,2}(?:\.\d)?)(?:\+pve\d+)?(?:\.pxe)?$/,
-            'a type of machine that QEMU has',
+            'a QEMU machine type',
           ),
         }),
         ...all('viommu aw-bits', named('an IOMMU in the guest')),
@@ -197,7 +197,7 @@ export const VM_TABLE: Table = {
       enabled: carriedOut('the guest agent is installed in the VM', SWITCH),
       ...all('freeze-fs freeze-fs-on-backup', carriedOut('0 skips the file system freeze during backups', SWITCH)),
       type: named('how it is reached', { anyway: ['virtio'] }),
-      fstrim_cloned_disks: named('free room after a migration', OFF_ANYWAY),
+      fstrim_cloned_disks: named('trim the disks after a migration', OFF_ANYWAY),
     },
   }),
   serial: carriedOut('socket adds a serial port; "qm terminal" uses only serial0', { value: 'socket', count: 4 }),
@@ -215,28 +215,28 @@ export const VM_TABLE: Table = {
     value: 'uuid=ID',
     parts: {
       uuid: carriedOut('UUID', { check: uuid }),
-      ...all('manufacturer product version serial sku family', named('texts that the guest sees')),
-      base64: kept('those texts are encoded'),
+      ...all('manufacturer product version serial sku family', named('SMBIOS strings that the guest sees')),
+      base64: kept('the SMBIOS strings are base64-encoded'),
     },
   }),
   vmstatestorage: carriedOut('storage for the RAM of snapshots', { value: 'storage' }),
   ...CLOUD_INIT,
   ...GUEST_TABLE,
-  meta: kept('when it was made', { isInternal: true }),
+  meta: kept('creation metadata', { isInternal: true }),
   numa: named('NUMA in the guest', { ...OFF_ANYWAY, count: 8 }),
   ...all('autostart freeze tdf keephugepages', named('how QEMU starts', OFF_ANYWAY)),
-  reboot: named('0 ends it when it restarts', ON_ANYWAY),
-  hotplug: named('changes while it runs', { anyway: ['0'] }),
+  reboot: named('0 stops the VM when it reboots', ON_ANYWAY),
+  hotplug: named('hotplug features', { anyway: ['0'] }),
   // Every machine has the serial port. It keeps its screen too, because the boot loader of some images needs one.
   vga: named('its graphics card', { anyway: ['std', 'serial0', 'type=std', 'type=serial0'] }),
-  startdate: named('the time at which its clock begins', { anyway: ['now'] }),
-  ...all('affinity hugepages shares smp vcpus', named('how it uses the node')),
+  startdate: named('initial date of the real-time clock', { anyway: ['now'] }),
+  ...all('affinity hugepages shares smp vcpus', named('host CPU and memory allocation')),
   ...all('audio0 keyboard rng0 spice_enhancements watchdog', named('other devices')),
   ...all('migrate_downtime migrate_speed', named('for migrations')),
-  arch: refused('another processor than x86_64', { anyway: ['x86_64'] }),
-  hostpci: refused('a device of the node', { count: 16 }),
-  usb: refused('a device of the node', { count: 14 }),
-  parallel: refused('a device of the node', { count: 3 }),
-  virtiofs: refused('a folder of the node', { count: 10 }),
+  arch: refused('an architecture other than x86_64', { anyway: ['x86_64'] }),
+  hostpci: refused('host device passthrough', { count: 16 }),
+  usb: refused('host device passthrough', { count: 14 }),
+  parallel: refused('host device passthrough', { count: 3 }),
+  virtiofs: refused('shared host directory', { count: 10 }),
   ...all('amd-sev intel-tdx args ivshmem tpmstate0', refused('other devices and modes of QEMU')),
 };

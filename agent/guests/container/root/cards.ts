@@ -32,9 +32,11 @@ export function readCards(networks: readonly ContainerNetwork[]): { cards: Card[
       const found = text === null ? null : addressingOf(family, text, router);
       const suffix = family === 4 ? '' : '6';
       if (text !== null && found === null)
-        notes.push(`${slot}: ip${suffix}=${text} has no effect: it is no IPv${family} address with a prefix`);
+        notes.push(`${slot}: ip${suffix}=${text} has no effect: it is not an IPv${family} address with a prefix`);
       if (router !== null && (found?.method !== 'static' || found.gateway === null))
-        notes.push(`${slot}: gw${suffix}=${router} has no effect: it must be an address, beside a static ip${suffix}`);
+        notes.push(
+          `${slot}: gw${suffix}=${router} has no effect: it must be an address, and requires a static ip${suffix}`,
+        );
       return found;
     };
     return { name, v4: read(4, ip, gateway), v6: read(6, ip6, gateway6) };

@@ -29,7 +29,7 @@ function plan({ cards, dns, files, isNew }: NetworkRequest): NetworkPlan {
     ],
     notes: [
       ...owners.map(
-        ({ path }) => `the container has its own ${path}: delete that file to let the node set up the card`,
+        ({ path }) => `the container has its own ${path}: delete that file to let the node configure the interface`,
       ),
       ...cards.flatMap(({ name }) =>
         rivalsOf(name).map((path) => `${path} in the container sets up ${name} instead: remove it there`),

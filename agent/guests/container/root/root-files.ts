@@ -71,7 +71,7 @@ export class RootFiles {
   obstacle(path: string): string | null {
     if (this.isIgnored(path)) return `is protected by ${ignoreFileOf(path)}`;
     const place = this.#entry(path);
-    if (place === null) return 'lies behind a loop of links';
+    if (place === null) return 'is behind a symbolic link loop';
     const facts = factsOf(place);
     if (facts === null) return null;
     if (facts.isSymbolicLink()) return 'is a link';
@@ -126,7 +126,7 @@ export class RootFiles {
   #change(path: string, act: (place: string) => void): Result<null, string> {
     const place = this.#entry(path);
     try {
-      if (place === null) return err(`${path} in the container lies behind a loop of links and was left alone`);
+      if (place === null) return err(`${path} in the container is behind a symbolic link loop and was left alone`);
       act(place);
       return ok(null);
     } catch (error) {
