@@ -19,6 +19,8 @@ export const webPreferences = {
   webviewTag: false,
   navigateOnDragDrop: false,
   spellcheck: false,
+  // By default Chromium caches compiled scripts only from their second use.
+  v8CacheOptions: 'bypassHeatCheck',
 } as const satisfies WebPreferences;
 
 export const schemePrivileges = {

@@ -1,6 +1,15 @@
 /** How the window behaves on the user's desktop: it remembers its place, asks before it closes, and tells about trouble. */
 import { join } from 'node:path';
-import { Notification, app, dialog, nativeImage, screen, type BrowserWindow, type MessageBoxOptions } from 'electron';
+import {
+  Notification,
+  app,
+  dialog,
+  nativeImage,
+  screen,
+  type BrowserWindow,
+  type MessageBoxOptions,
+  type NativeImage,
+} from 'electron';
 import { withinOr } from '../agent/os/wait.ts';
 import { areChanging, linkToCluster, look, withDot, withoutMarkup, type SeenClusters } from './attention.ts';
 import { closingQuestion } from './closing.ts';
@@ -114,8 +123,7 @@ export function askBeforeLosingEdits(window: BrowserWindow): void {
     const options = { ...QUESTION, buttons, defaultId: 0, cancelId: 0 };
     const question = {
       message: 'You have unsaved changes that would be lost.',
-      detail:
-        'Drafts of very large files, and of files with keys or passwords, are not stored on this computer.',
+      detail: 'Drafts of very large files, and of files with keys or passwords, are not stored on this computer.',
     };
     bringForward(window);
     void dialog.showMessageBox(window, { ...options, ...question }).then(({ response }) => {
@@ -138,6 +146,13 @@ export function storeSoon(window: BrowserWindow): void {
   window.on('closed', () => clearInterval(timer));
 }
 
+function drawIcons(): Record<'dot' | 'marked' | 'plain', NativeImage> {
+  const plain = nativeImage.createFromPath(ICON).resize({ width: 128, height: 128 });
+  const marked = nativeImage.createFromBitmap(withDot(plain.toBitmap(), 128, 0.45), { width: 128, height: 128 });
+  const dot = nativeImage.createFromBitmap(withDot(new Uint8Array(4 * 32 * 32), 32, 1), { width: 32, height: 32 });
+  return { dot, marked, plain };
+}
+
 /** Tells about clusters in trouble by notifications while another window is in front, and by a mark on the icon. */
 export function notifyOfHealth(
   window: BrowserWindow,
@@ -145,9 +160,7 @@ export function notifyOfHealth(
   open: (link: string) => void,
   updateTray: (now: Snapshot) => void,
 ): void {
-  const plain = nativeImage.createFromPath(ICON).resize({ width: 128, height: 128 });
-  const marked = nativeImage.createFromBitmap(withDot(plain.toBitmap(), 128, 0.45), { width: 128, height: 128 });
-  const dot = nativeImage.createFromBitmap(withDot(new Uint8Array(4 * 32 * 32), 32, 1), { width: 32, height: 32 });
+  let icons: ReturnType<typeof drawIcons> | undefined;
   let seen: SeenClusters = new Map();
   let shown = 0;
   /**
@@ -161,6 +174,9 @@ export function notifyOfHealth(
     const { clusters, operations, lab } = now;
     const found = look(seen, clusters, lab?.starting === true || areChanging(operations), Date.now());
     seen = found.seen;
+    if (found.unhealthy === shown && found.news.length === 0) return;
+    // Most starts never need the icons, and drawing them would delay the first page.
+    const { dot, marked, plain } = (icons ??= drawIcons());
     if (found.unhealthy !== shown) {
       shown = found.unhealthy;
       // On a Mac and in some Linux desktops; the others have a mark on the window's icon.

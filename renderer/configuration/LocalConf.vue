@@ -100,6 +100,7 @@ watch(
     if (!shown) return;
     local.wantsFocus = false;
     shown.leaveComparison();
+    shown.focus();
     // A dialog that has just closed gives the focus back to its opener in a timer.
     setTimeout(() => setTimeout(shown.focus));
   },

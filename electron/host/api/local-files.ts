@@ -10,14 +10,14 @@ export interface LocalFile {
   readonly path: string;
 }
 
-export interface FoundFile {
+interface FoundFile {
   readonly kind: 'found';
   /** One character per byte. A file above the size limit is cut off one byte after the limit. */
   readonly bytes: string;
   readonly digest: string;
 }
 
-export type FileFailure =
+type FileFailure =
   /** `reason` is a whole sentence. */
   { readonly kind: 'failed'; readonly reason: string } | { readonly kind: 'unknown-handle' };
 

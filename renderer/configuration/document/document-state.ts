@@ -14,7 +14,7 @@ import { decodeFile, isSameFormat, savedFormatOf, UNIX_FORMAT, type FileFormat, 
 export type ValidationTarget = '' | 'corosync3' | 'proxmox' | 'corosync2' | 'bundled';
 
 /** How the file on disk differs from the last read or save. */
-export type DiskChange =
+type DiskChange =
   | { readonly kind: 'deleted' }
   | { readonly kind: 'unreadable'; readonly reason: string }
   /** `contents` is null when the editor cannot show them. */
@@ -124,7 +124,8 @@ function reload(document: LocalDocument): LocalDocument | null {
   return { ...document, ...contents, saved: contents, digest, highestVersion: highest, diskChange: null };
 }
 
-const higherOf = (a: number | null, b: number | null): number | null => (a === null || b === null ? (a ?? b) : Math.max(a, b));
+const higherOf = (a: number | null, b: number | null): number | null =>
+  a === null || b === null ? (a ?? b) : Math.max(a, b);
 
 /** The text on disk, if another program has changed it. */
 export const changedTextOf = ({ diskChange }: LocalDocument): string | null =>
@@ -152,14 +153,17 @@ export function textToSave(document: LocalDocument, replaced = changedTextOf(doc
   const needsVersion = (target === 'proxmox' || target === 'bundled') && configVersionOf(text) === null;
   const highest = highestVersion ?? (needsVersion ? 0 : null);
   const own = onlyCopy === 'new' ? text : numberAfter(text, saved.text, highest);
-  return replaced === null || configVersionOf(own) === null ? own : numberAfter(own, replaced, configVersionOf(replaced));
+  return replaced === null || configVersionOf(own) === null
+    ? own
+    : numberAfter(own, replaced, configVersionOf(replaced));
 }
 
 function numberAfter(text: string, previous: string, highest: number | null): string {
   if (text === previous || highest === null || !canHoldVersion(text)) return text;
   const before = configVersionOf(previous);
   const now = configVersionOf(text);
-  const isSameFile = before !== null && now !== null && now <= before && withoutVersion(text) === withoutVersion(previous);
+  const isSameFile =
+    before !== null && now !== null && now <= before && withoutVersion(text) === withoutVersion(previous);
   return isSameFile ? setConfigVersion(text, before) : raiseConfigVersion(text, highest).text;
 }
 

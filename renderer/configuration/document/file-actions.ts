@@ -27,7 +27,7 @@ export interface FileAccess extends Pick<LocalFilesApi, 'addRecent' | 'removeRec
   download(name: string, bytes: string): void;
 }
 
-export interface FileEdges {
+interface FileEdges {
   readonly access: FileAccess;
   readonly state: { value: LocalDocument | null };
   ask(question: FileQuestion): Promise<FileAnswer>;
@@ -38,7 +38,7 @@ export interface FileEdges {
 }
 
 /** Each action reports its own failure, and resolves to whether it has succeeded. */
-export interface FileActions {
+interface FileActions {
   send(event: DocumentEvent): void;
   openText(source: DocumentSource): Promise<boolean>;
   openFile(file: LocalFile, ifMissing?: 'create' | 'fail'): Promise<boolean>;
@@ -95,6 +95,7 @@ export function createFileActions({ access, ask, newId, notify, show, state }: F
   async function openFile(file: LocalFile, ifMissing: 'create' | 'fail'): Promise<boolean> {
     const { handle, name } = file;
     if (state.value?.file?.handle === handle) {
+      noteDisk(await access.read(handle));
       show();
       return true;
     }

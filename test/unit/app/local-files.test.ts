@@ -165,6 +165,17 @@ test('after a cancelled Save As, closing and opening still ask, and Cancel keeps
   assert.deepEqual([user.asked, state.value?.text], [['unsaved', 'unsaved', 'unsaved'], conf(2000)]);
 });
 
+test('opening the open file again shows its present contents, and keeps an edit', async () => {
+  const { at, open, state, type, user } = startEditor();
+  await open('a.conf');
+  writeFileSync(at('a.conf'), conf(5000, 7));
+  await open('a.conf');
+  assert.equal(state.value?.text, conf(5000, 7));
+  type(conf(2000));
+  await open('a.conf');
+  assert.deepEqual([user.asked, state.value?.text], [[], conf(2000)]);
+});
+
 test('a directory, a FIFO, a huge file and a binary file are refused before any question', async () => {
   const { at, edit, open, state, user } = startEditor();
   execFileSync('mkfifo', [at('fifo')]);
