@@ -65,6 +65,7 @@ const MAX_MESSAGE_SIZE = 4 * 1024 * 1024;
 
 /** The appId of build/electron-builder.yml. */
 const APP_ID = 'net.ringmaster.desktop';
+const EDITOR_LOADS_WITHIN_MS = 10_000;
 const FETCH_WITHIN_MS = 2 * 3_600_000;
 
 const USAGE = `usage: ringmaster [--demo] [FILE]
@@ -269,7 +270,12 @@ async function start(): Promise<void> {
   });
   report('opened');
   // An unpackaged start would register Electron itself. On Linux this waits for xdg-settings, so it comes after the page.
-  if (app.isPackaged && selfTest === null) app.setAsDefaultProtocolClient(LINK_SCHEME);
+  if (app.isPackaged && selfTest === null) {
+    const register = (): void => void app.setAsDefaultProtocolClient(LINK_SCHEME);
+    // The editor is still loading, and needs this process for its scripts and for the file.
+    if (firstFiles.length > 0) setTimeout(register, EDITOR_LOADS_WITHIN_MS);
+    else register();
+  }
   await selfTest?.run(window, host, packagedAgent);
 }
 
