@@ -8,7 +8,7 @@ import {
 } from '../../../agent/conf/index.ts';
 import { entryAt, sectionsAt } from '../../../agent/conf/syntax.ts';
 import type { LocalFile, ReadOutcome } from '../../../electron/host/api.ts';
-import { decodeFile, isSameFormat, savedFormatOf, UNIX_FORMAT, type FileFormat, type FileText } from './file-format.ts';
+import { decodeFile, isSameFormat, savedFormatOf, UNIX_FORMAT, type FileText } from './file-format.ts';
 
 /** The program that the file is validated for; '' detects it from the text. */
 export type ValidationTarget = '' | 'corosync3' | 'proxmox' | 'corosync2' | 'bundled';
