@@ -64,8 +64,16 @@ function describeInvalid(copy: string | null, evidence: ClusterEvidence): string
 function summarize(kind: RepairCause['kind'], title: string, faults: readonly Fault[]): RepairCause[] {
   if (faults.length === 0) return [];
   const nodes = [...new Set(faults.map(({ name }) => name))];
-  const details = [...Map.groupBy(faults, ({ subject, text }) => `${subject}\n${text}`).values()].map(
-    (same) => `${same[0]?.subject} on ${listed(same.map(({ name }) => name))} ${same[0]?.text}`,
-  );
+  const lines = [...Map.groupBy(faults, ({ subject, text }) => `${subject}\n${text}`).values()].map((same) => ({
+    subject: same[0]?.subject,
+    rest: `on ${listed(same.map(({ name }) => name))} ${same[0]?.text}`,
+  }));
+  const isInBothFiles = (rest: string): boolean =>
+    [DISK_FILE, SHARED_FILE].every((file) => lines.some((line) => line.subject === file && line.rest === rest));
+  const details = lines.flatMap(({ rest, subject }) => {
+    if (!isInBothFiles(rest)) return `${subject} ${rest}`;
+    if (subject === SHARED_FILE) return [];
+    return `${subject === DISK_FILE ? 'The file in /etc/corosync and in /etc/pve' : subject} ${rest}`;
+  });
   return [{ kind, nodes, title: `${title} on ${listed(nodes)}`, details, advice: null }];
 }

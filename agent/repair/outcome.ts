@@ -1,6 +1,8 @@
 /** Checks a cluster after its repair. */
+import { hideInlineKey } from '../conf/inline-key.ts';
 import type { Workload } from '../health/baseline/snapshot.ts';
 import { describeStoppedResource, findStopped, listWorkloads } from '../health/baseline/workloads.ts';
+import { haveSameSettings } from './conf-files.ts';
 import type { ClusterEvidence } from './evidence.ts';
 import type { RepairPlan } from './plan-types.ts';
 import { planRepair } from './plan.ts';
@@ -34,7 +36,11 @@ export function findRemainingFaults(plan: RepairPlan, before: ClusterEvidence, n
   const configured = new Set(now.nodes.flatMap(({ ha }) => (ha?.resources ?? []).map(({ id }) => id)));
   const expected = listRunning(before).filter(({ id }) => configured.has(id));
   const away = plan.nodes.flatMap(({ name, state }) => (state === 'unreachable' ? name : []));
+  // Our agent's removal of nodes changes the file again.
+  const hasFinalText = now.kind !== 'agent' || !plan.steps.some(({ action }) => action.kind === 'remove-nodes');
+  const isReverted = hasFinalText && !haveSameSettings(after.conf.text, hideInlineKey(plan.conf.text));
   return [
+    ...(isReverted ? ['The cluster does not use the corosync.conf that the repair has installed.'] : []),
     ...now.nodes.flatMap(({ gaps, hostname }) => gaps.map((gap) => `${hostname}: ${gap}`)),
     ...(staysInquorate && after.steps.length === 0 ? [] : causes.map(({ title }) => `${title}.`)),
     ...findStopped(expected, listRunning(now), away).map(({ item, nodes }) => describeStoppedResource(item, nodes)),

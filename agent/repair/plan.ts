@@ -110,6 +110,10 @@ function planWith(survey: Survey, request: RepairRequest, dropsQDevice = false):
     base.isFallback === true && request.text === undefined
       ? { warnings: [`No node has a current corosync.conf. Check the proposed file. Its source: ${base.source}`] }
       : {},
+    // The agents of a quorate partition would put the file of /etc/pve back.
+    evidence.kind === 'agent' && restarts.anchor?.hasMajority === true && !haveSameSettings(original, draft)
+      ? { blockers: ['The cluster has quorum. Repair it without your edit, then apply the edit under Configuration.'] }
+      : {},
     { blockers: key.blockers ?? [], warnings: dropsQDevice ? [DROPS_QDEVICE] : [] },
     restarts,
     checkServices(services, members, evidence, (member) => isExplained(member) || refused.includes(member)),

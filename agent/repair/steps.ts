@@ -106,13 +106,17 @@ function listChangeTasks(decisions: Decisions): Task[] {
   const runningCibs = withCib.filter((member) => !stoppedCibs.includes(member)).slice(0, 1);
   const removeOn = (some: readonly Member[]): readonly Task[] =>
     when(removed.length > 0, on(some, { kind: 'remove-nodes', names: removed }));
+  const installations = listInstallations(decisions);
+  const stopTasks = (['qdevice', 'corosync'] as const).flatMap((service) =>
+    on(stops(service), { kind: 'stop', service }),
+  );
   const isPacemaker = evidence.kind === 'pacemaker';
   return [
     ...on(stops('pacemaker'), { kind: 'stop', service: 'pacemaker' }),
     // Once the file is installed, a new plan after an interruption would no longer know of the removed nodes.
     ...removeOn(isPacemaker ? stoppedCibs : []),
-    ...listInstallations(decisions),
-    ...(['qdevice', 'corosync'] as const).flatMap((service) => on(stops(service), { kind: 'stop', service })),
+    // While it has quorum, our agent replaces a local file that differs from the one in /etc/pve.
+    ...(evidence.kind === 'agent' ? [...stopTasks, ...installations] : [...installations, ...stopTasks]),
     ...(merge.keeper === null || merge.raiseTo === null
       ? []
       : on([merge.keeper], { kind: 'prefer-data', count: merge.raiseTo })),

@@ -62,12 +62,13 @@ describe('the repair of a cluster with our agent', { skip: whyNoLab }, () => {
     await checkAfterReboot(NODES);
   });
 
-  test('the copied script installs an edit on all nodes and in /etc/pve', async () => {
-    lab.run('pve3', `${AGENT_PROGRAM} service stop engine`);
+  test('the copied script installs an edit without quorum, on all nodes and in /etc/pve', async () => {
+    for (const name of ['pve2', 'pve3']) lab.run(name, `${AGENT_PROGRAM} service stop engine`);
     const { conf } = await app.plan(['service-stopped']);
     const plan = await app.plan(['service-stopped'], { text: setValue(conf.text, 'totem', 'token', '3500') });
     assert.ok(plan.steps.some(({ action }) => action.kind === 'publish-file'));
     await must('env', [`SSH=${ssh}`, 'sh', '-c', plan.script]);
+    assert.equal(lab.run('pve1', 'cat /etc/pve/corosync.conf'), plan.conf.text);
     await checkAfterReboot(NODES);
     assert.equal(lab.run('pve3', 'cat /etc/pve/corosync.conf'), plan.conf.text);
   });

@@ -5,6 +5,7 @@ import { withDevice } from '../../../agent/conf/index.ts';
 import { hideInlineKey } from '../../../agent/conf/inline-key.ts';
 import type { NodeEvidence } from '../../../agent/repair/evidence.ts';
 import { isMembershipChanging, matchNodes } from '../../../agent/repair/members.ts';
+import { findRemainingFaults } from '../../../agent/repair/outcome.ts';
 import type { RepairPlan } from '../../../agent/repair/plan-types.ts';
 import { formatScript } from '../../../agent/repair/script.ts';
 import { FAULTS, SimulatedCluster, withTypo } from './simulated-cluster.ts';
@@ -28,6 +29,10 @@ test('a typo while Corosync runs is replaced by the running configuration, witho
   FAULTS['typo while running'](cluster);
   const plan = cluster.plan();
   assert.deepEqual(kindsOf(plan), ['invalid-file']);
+  assert.match(
+    plan.causes[0]?.details.join('\n') ?? '',
+    /^The file in \/etc\/corosync and in \/etc\/pve on n1 and n2 .*$/,
+  );
   assert.equal(plan.conf.text, cluster.conf.replace('config_version: 5', 'config_version: 7'));
   assert.deepEqual(changesOf(plan), ['n1 install-file', 'n2 install-file', 'n1 reload', 'n1 publish-file']);
   assert.deepEqual(plan.nodes.map(({ disk, running, shared }) => [disk?.state, shared?.state, running?.state])[0], [
@@ -338,6 +343,19 @@ test('on our agent, Pacemaker restarts on a node without quorum, and the plan na
   assert.match(planWith(true, false).blockers.join(), /on n3, .*First run "\/opt\/agent service stop pacemaker"/);
   FAULTS['one address'](cluster, cluster.node(2));
   assert.match(planWith(true).blockers.join(), /on n1, .*First run "\/opt\/agent service stop pacemaker"/);
+});
+
+test('our agent gets no new file while it has quorum, and a file that was put back fails the final check', () => {
+  const cluster = new SimulatedCluster('agent', 3);
+  const text = cluster.conf.replace('3000', '4000');
+  cluster.stop(cluster.node(2));
+  assert.match(cluster.plan({ text }).blockers.join(), /has quorum\. Repair it without your edit/);
+  cluster.stop(cluster.node(1));
+  const healthy = new SimulatedCluster('agent', 3).evidence();
+  assert.match(findRemainingFaults(cluster.plan({ text }), cluster.evidence(), healthy).join(), /does not use the/);
+  cluster.reboot();
+  FAULTS['one address'](cluster, cluster.node(2));
+  assert.deepEqual(changesOf(cluster.plan()).slice(2, 4), ['n3 stop corosync', 'n1 install-file']);
 });
 
 test('a merge that loses nothing is no warning, and lowered votes warn of the merge that comes later', () => {
