@@ -96,7 +96,7 @@ describe('one address gives the whole cluster', { skip: whyNoLab }, () => {
       assert.doesNotMatch(await view.page.locator('main').innerText(), /from all nodes/);
     }
     await view.screenshot('o1-unasked');
-    await assert.rejects(app.api.upgradeAgents(clusterId()), /lacks pve2, pve3\. Add the other nodes/);
+    await assert.rejects(app.api.upgradeAgents(clusterId()), /does not include pve2, pve3\. Add the other nodes/);
   });
 
   test('the editor, the plan and the command name a mistyped address of a node that is no host', async () => {
@@ -146,7 +146,7 @@ describe('one address gives the whole cluster', { skip: whyNoLab }, () => {
     for (const name of ['pve1', 'pve2']) lab.run(name, 'cp /etc/corosync/authkey /etc/corosync/other');
     await assert.rejects(
       plan('totem {', 'totem {\n  keyfile: /etc/corosync/other'),
-      /pve3: The key file \S+ is not there/,
+      /pve3: The key file \S+ does not exist/,
     );
     assert.equal(lab.run('pve1', 'ls /etc/pve/ringmaster/plans'), '');
   });
