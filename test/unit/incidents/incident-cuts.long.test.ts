@@ -49,6 +49,7 @@ const CLAIMS = [
   'same nodes',
   'without a shutdown',
   'without a stop',
+  'exited unexpectedly',
   'still offline',
   'rebooted cleanly',
   'guests on',
@@ -158,7 +159,7 @@ function assertInOrder({ steps, summary }: Incident): void {
 const isImplied = (claim: string, { causes, during }: Incident): boolean =>
   (claim === 'kept quorum' && during.quorate === true) ||
   (claim === 'same nodes' && causes.includes('packet-loss')) ||
-  (claim === 'without a stop' && !causes.includes('restart')) ||
+  (['without a stop', 'exited unexpectedly'].includes(claim) && !causes.includes('restart')) ||
   (['without a shutdown', 'guests on'].includes(claim) &&
     causes.some((cause) => BEHIND['power-loss']?.includes(cause)));
 
