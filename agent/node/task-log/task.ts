@@ -93,14 +93,20 @@ export interface TaskQuery {
   readonly most: number;
 }
 
+/** Users search for the label that they see, where it differs from the stored value. */
+const OUTCOME_LABELS: Readonly<Partial<Record<TaskOutcome, string>>> = {
+  cancelled: 'canceled',
+  undone: 'rolled back',
+  'broken-off': 'interrupted',
+};
+
 export function matching(tasks: readonly Task[], { text = '', beforeMs, sinceMs, most }: TaskQuery): Task[] {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   const found = tasks.filter((one) => {
     if (beforeMs !== undefined && one.startedMs >= beforeMs) return false;
     if (sinceMs !== undefined && one.startedMs < sinceMs) return false;
     const { by, detail, from, kind, node, outcome: state, title } = one;
-    // People read and type "rolled back" for the stored value `undone`.
-    const result = state === 'undone' ? `${state} rolled back` : state;
+    const result = `${state} ${OUTCOME_LABELS[state] ?? ''}`;
     const place = [title, by, from ?? '', node, kind, result, detail].join('\n').toLowerCase();
     return words.every((word) => place.includes(word));
   });

@@ -275,3 +275,10 @@ it('the log of the first release with one is read whole', () => {
     'done: Install agent 0.1.0-9c1eee81 on pve2',
   ]);
 });
+
+it('a task is found by the outcome label that the log shows', () => {
+  const [task = assert.fail()] = readTasks(new URL('../../fixtures/formats/task-log-1', import.meta.url).pathname);
+  const tasks = (['done', 'cancelled', 'broken-off'] as const).map((outcome) => ({ ...task, outcome }));
+  const find = (text: string): string[] => matching(tasks, { text, most: 3 }).map(({ outcome }) => outcome);
+  assert.deepEqual([find('canceled'), find('interrupted')], [['cancelled'], ['broken-off']]);
+});
