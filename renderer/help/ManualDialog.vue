@@ -2,7 +2,7 @@
 import { useTemplateRef, watch } from 'vue';
 import type { Place } from '../../agent/cli/manual/links.ts';
 import Dialog from '../ui/Dialog.vue';
-import { CONTENTS, IN_ORDER, PAGES, wholePage } from './manual-pages.ts';
+import { CHAPTERS, CONTENTS, PAGES, wholePage } from './manual-pages.ts';
 import ManualText from './ManualText.vue';
 
 /** Shows the whole manual: its pages at the left, and one of them beside. */
@@ -22,18 +22,23 @@ watch([() => place, article], scrollToPlace, { flush: 'post' });
 <template>
   <Dialog title="Manual" :width="1060" data-testid="manual" @close="emit('close')">
     <div class="manual">
-      <ul class="pages" aria-label="Manual pages">
-        <li v-for="page in IN_ORDER" :key="page">
-          <button
-            type="button"
-            :class="{ mono: page.startsWith('commands/') }"
-            :aria-current="page === place.page ? 'page' : undefined"
-            @click="emit('follow', { page, anchor: '' })"
-          >
-            {{ page === CONTENTS ? 'Contents' : PAGES.get(page)?.title }}
-          </button>
-        </li>
-      </ul>
+      <div class="pages" role="group" aria-label="Manual pages">
+        <template v-for="{ pages, title } in [{ title: '', pages: [CONTENTS] }, ...CHAPTERS]" :key="title">
+          <p v-if="title !== ''" class="chapter">{{ title }}</p>
+          <ul :aria-label="title || undefined">
+            <li v-for="page in pages" :key="page">
+              <button
+                type="button"
+                :class="{ mono: page.startsWith('commands/') }"
+                :aria-current="page === place.page ? 'page' : undefined"
+                @click="emit('follow', { page, anchor: '' })"
+              >
+                {{ page === CONTENTS ? 'Contents' : PAGES.get(page)?.title }}
+              </button>
+            </li>
+          </ul>
+        </template>
+      </div>
       <article ref="article" tabindex="0" :aria-label="PAGES.get(place.page)?.title">
         <h1>{{ PAGES.get(place.page)?.title }}</h1>
         <ManualText :html="wholePage(place.page)" :page="place.page" @follow="emit('follow', $event)" />
@@ -54,6 +59,12 @@ watch([() => place, article], scrollToPlace, { flush: 'post' });
   padding-right: var(--gap-3);
   border-right: 1px solid var(--line);
   overflow-y: auto;
+}
+
+.chapter {
+  margin: var(--gap-4) var(--gap-2) var(--gap-1);
+  font: var(--type-s);
+  font-weight: 600;
 }
 
 .pages button {

@@ -96,6 +96,14 @@ function follow(event: MouseEvent): void {
   white-space: pre-wrap;
 }
 
+.manual-text :deep(img) {
+  width: 100%;
+  /* Keeps the headings in place while the picture loads. */
+  aspect-ratio: 16 / 10;
+  border: 1px solid var(--line-strong);
+  border-radius: 6px;
+}
+
 .manual-text :deep(table) {
   border-collapse: collapse;
 }

@@ -16,8 +16,7 @@ export function wholePage(path: string): string {
   return [lead, ...sections.flatMap(({ body, heading }) => [heading, body])].join('');
 }
 
-/** All pages, in the order in which the contents link to them. */
-export const IN_ORDER: readonly string[] = [
-  CONTENTS,
-  ...[...wholePage(CONTENTS).matchAll(/href="([^"]+)"/g)].map(([, path = '']) => path),
-];
+/** The sections of the contents, each with the pages that it links to. */
+export const CHAPTERS: readonly { readonly title: string; readonly pages: readonly string[] }[] = (
+  PAGES.get(CONTENTS)?.sections ?? []
+).map(({ body, title }) => ({ title, pages: [...body.matchAll(/href="([^"]+)"/g)].map(([, path = '']) => path) }));

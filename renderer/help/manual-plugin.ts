@@ -7,16 +7,27 @@ export interface HtmlPage {
   readonly title: string;
   /** The text between the title and the first heading. */
   readonly lead: string;
-  readonly sections: readonly { readonly anchor: string; readonly heading: string; readonly body: string }[];
+  readonly sections: readonly { readonly title: string; readonly anchor: string; readonly heading: string; readonly body: string }[];
 }
 
 export const manualAsHtml = (): Plugin => ({
   name: 'manual-as-html',
   transform: {
     filter: { id: /\/agent\/manual\/.*\.md$/ },
-    handler: (markdown) => ({ code: `export default ${JSON.stringify(htmlPage(markdown))};`, map: null }),
+    handler: (markdown) => ({ code: toModule(htmlPage(markdown)), map: null }),
   },
 });
+
+/** Imports each picture, so that Vite bundles it and a missing one fails the build. */
+function toModule(page: HtmlPage): string {
+  const imports: string[] = [];
+  const value = JSON.stringify(page).replace(/(?<=<img src=\\")[^\\]+/g, (path) => {
+    const name = `picture${imports.length}`;
+    imports.push(`import ${name} from '${path}';`);
+    return `" + ${name} + "`;
+  });
+  return [...imports, `export default ${value};`].join('\n');
+}
 
 class ManualRenderer extends Renderer {
   // An id could collide with one of the app.
@@ -40,6 +51,7 @@ function htmlPage(markdown: string): HtmlPage {
     title: top.title,
     lead: html(top.body),
     sections: rest.map(({ body, heading, title }) => ({
+      title,
       anchor: anchorOf(title),
       heading: html([heading]),
       body: html(body),

@@ -37,7 +37,7 @@ export function readPage(page: string, markdown: string): Section {
       open.length = token.depth - 1;
       open.at(-1)?.sections.push(section);
       open.push(section);
-    } else {
+    } else if (!isPicture(token)) {
       open.at(-1)?.blocks.push(blockOf(token, page));
     }
   }
@@ -48,6 +48,10 @@ export function readPage(page: string, markdown: string): Section {
 /** Without empty lines and comments. No extension of the lexer is in use, so all tokens are its own. */
 const known = (tokens: readonly Token[]): MarkedToken[] =>
   (tokens as MarkedToken[]).filter(({ raw, type }) => type !== 'space' && !(type === 'html' && raw.startsWith('<!--')));
+
+/** A terminal leaves a picture out, so the text around it must be complete. */
+const isPicture = (token: MarkedToken): boolean =>
+  token.type === 'paragraph' && token.tokens.every(({ type }) => type === 'image');
 
 function blockOf(token: MarkedToken, page: string): Block {
   switch (token.type) {

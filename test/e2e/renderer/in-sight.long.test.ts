@@ -106,6 +106,15 @@ test('the help explains every screen from the manual, and its links lead to thei
     await page.keyboard.press('Escape');
   }
 
+  await help.getByRole('link', { name: 'Add a node' }).click();
+  const picture = await manual.getByRole('img', { name: /^A host that was dragged/ }).elementHandle();
+  await page.waitForFunction(
+    (image) => 'naturalWidth' in image && image.naturalWidth === 1280,
+    picture ?? assert.fail(),
+  );
+  await screenshot('manual-guide');
+  await page.keyboard.press('Escape');
+
   await page.evaluate("location.hash = '#/log'");
   await help.getByRole('link', { name: 'pvecm log' }).click();
   const heading = manual.getByRole('heading', { name: 'pvecm log' });

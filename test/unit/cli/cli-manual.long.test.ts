@@ -1,22 +1,23 @@
 /** The manual in agent/manual, the manual pages and help that are made from it, and the completions. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { Command } from 'commander';
 import { fullName } from '../../../agent/cli/manual/add-help.ts';
 import { commandsOf, withGenerated } from '../../../agent/cli/manual/generated.ts';
 import { helpTexts } from '../../../agent/cli/manual/help-texts.ts';
 import { manPage } from '../../../agent/cli/manual/man-page.ts';
-import { allSections, Manual, readSources } from '../../../agent/cli/manual/manual.ts';
+import { allSections, Manual, MANUAL_FOLDER, readSources } from '../../../agent/cli/manual/manual.ts';
 import { readPage } from '../../../agent/cli/manual/sections.ts';
 import { allPrograms } from '../../../agent/cli/manual/programs.ts';
 import { sharedFiles } from '../../../agent/cli/manual/shared-files.ts';
 import { isManualPage } from '../../../agent/conf/index.ts';
 import { manualParts } from '../../../build/manual-parts.ts';
 import { SCREENS } from '../../../renderer/routing/address.ts';
+import { GUIDES } from '../../e2e/pictures/guides.ts';
 import { spansIn, wrongCommands } from '../project/named-commands.ts';
 
 const files = sharedFiles();
@@ -55,7 +56,7 @@ describe('the manual', () => {
   });
 
   test('names only commands and options that exist, and so does the README', () => {
-    const readme = readFileSync(join(import.meta.dirname, '../../../README.md'), 'utf8').replace(/^!\[.*/m, '');
+    const readme = readFileSync(join(import.meta.dirname, '../../../README.md'), 'utf8');
     for (const [page, top] of [...manual.pages, ['the README', readPage('README.md', readme)] as const])
       assert.deepEqual(wrongCommands(top, programs), [], page);
   });
@@ -90,10 +91,38 @@ describe('the manual', () => {
     assert.deepEqual(listed.sort(), [...sources.keys()]);
   });
 
+  test('has guides that say where they apply, with numbered steps and the picture that is generated for them', () => {
+    const guides = [...sources].filter(([page]) => page.startsWith('guides/'));
+    const names = guides.map(([page]) => basename(page, '.md'));
+    assert.deepEqual(names, Object.keys(GUIDES).sort());
+    for (const [page, text] of guides) {
+      const picture = `pictures/${basename(page, '.md')}.webp`;
+      assert.match(text, /^\*\*Applies to:\*\* [^]*^1\. [^]*^2\. /m, page);
+      assert.ok(text.includes(`](../${picture})`) && existsSync(join(MANUAL_FOLDER, picture)), page);
+    }
+  });
+
+  test('names only labels that the app has', () => {
+    const project = join(MANUAL_FOLDER, '../..');
+    const code = globSync('{renderer,electron}/**/*.{ts,vue}', { cwd: project })
+      .map((file) => readFileSync(join(project, file), 'utf8'))
+      .join('\n')
+      .replace(/\s+/g, ' ');
+    const labels = [...manual.pages.values()]
+      .flatMap(allSections)
+      .flatMap(spansIn)
+      .flatMap(({ kind, text }) => (kind === 'em' && /^[A-Z]/.test(text) ? text.replace(/…$/, '') : []));
+    const ofMacOs = ['System Settings', 'Privacy & Security', 'Local Network'];
+    assert.deepEqual(
+      [...new Set(labels)].filter((label) => !code.includes(label) && !ofMacOs.includes(label)),
+      [],
+    );
+  });
+
   test('is on the servers, except the pages about the app itself', () =>
     assert.deepEqual(
-      [...sources.keys()].filter((page) => manual.programsWith(page).length === 0),
-      ['README.md', 'app.md', 'demo.md', 'installing.md'],
+      [...sources.keys()].filter((page) => !page.startsWith('guides/') && manual.programsWith(page).length === 0),
+      ['README.md', 'app.md', 'demo.md', 'hosts.md', 'installing.md'],
     ));
 
   test('gives --help its examples, notes and exit codes, also those of another page', () => {
@@ -129,7 +158,7 @@ describe('manual pages', () => {
       '.SH EXIT CODES',
     ])
       assert.ok(page.includes(part), part);
-    assert.match(files['share/man/man8/pmxcfs.8'] ?? '', /\.SH WHAT THE FILE SYSTEM PROMISES/);
+    assert.match(files['share/man/man8/pmxcfs.8'] ?? '', /\.SH THE CLUSTER FILE SYSTEM/);
   });
 
   test('text that looks like a request of roff is escaped', () => {

@@ -1,19 +1,18 @@
 /**
- * `npm run picture`: makes the README's animated picture anew, from the real app on its demo. Each frame is a screenshot with a planned
+ * Records the README's animated picture from the app on its demo. Each frame is a screenshot with a planned
  * duration, so a busy machine makes the same film. The frames stay in artefacts/picture.
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, rmSync, statSync } from 'node:fs';
+import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Locator, Page } from 'playwright-core';
-import { ensurePackages } from '../../build/fresh-machine.ts';
-import { artefacts, openPage, project } from './app.ts';
-import { DemoApp } from './serve-demo.ts';
+import { artefacts, project } from '../app.ts';
+import type { DemoApp } from '../serve-demo.ts';
+import { waitUntilIdle } from './demo-page.ts';
 
-const FILE = join(project, 'build/readme/ringmaster.webp');
+export const FILM_FILE = join(project, 'build/readme/ringmaster.webp');
 const FRAMES = join(artefacts, 'picture');
-const MAX_BYTES = 3_000_000;
 const SIZE = { width: 1280, height: 760 };
 const CAPTION_HEIGHT = 44;
 const MOVE = { frames: 7, frameMs: 50 };
@@ -81,24 +80,14 @@ async function play(page: Page, film: Film, demo: DemoApp): Promise<void> {
   const shown = (id: string): Locator => page.getByTestId(id);
   const goTo = (screen: string): Promise<void> =>
     film.click(page.getByRole('navigation').getByRole('link', { name: new RegExp(`^${screen}`) }));
-  const untilAtRest = async (): Promise<void> => {
-    const isChanging = (): boolean =>
-      demo.cluster().apply !== null || demo.app.snapshot().operations.some(({ state }) => state === 'running');
-    await demo.waitFor('a fresh check-up', async () => {
-      if (!isChanging()) await demo.api.checkUp(demo.cluster().id);
-      return !isChanging() && !demo.cluster().checkup.isOld;
-    });
-    // The page gets its next snapshot.
-    await page.waitForTimeout(1500);
-  };
-  await untilAtRest();
+  await waitUntilIdle(page, demo);
   await page.locator('[data-guest]').nth(3).waitFor();
   await film.caption('See your cluster');
   await film.hold(1800);
 
   await goTo('Configuration');
   await page.locator('.view-line').first().waitFor();
-  await film.caption('Edit corosync.conf beside its ring, and read what the change would cost');
+  await film.caption('Edit corosync.conf next to its diagram, and see the consequences');
   await film.hold(1000);
   await film.click(shown('draft-node-demo2'));
   await film.hold(400);
@@ -120,12 +109,12 @@ async function play(page: Page, film: Film, demo: DemoApp): Promise<void> {
   await token.dblclick();
   await film.hold(400);
   await page.keyboard.insertText('5000');
-  await page.getByText('What changes').first().waitFor();
+  await shown('review-tab').getByText('1').waitFor();
   await film.hold(1800);
 
   await film.click(shown('apply'));
   await shown('plan-nodes').waitFor();
-  await film.caption('Apply it on trial: every node rolls back unless you keep it');
+  await film.caption('Apply it safely: every node rolls back unless you keep the change');
   await film.hold(2000);
   await film.click(shown('apply-go'));
   await shown('trial-keep').waitFor();
@@ -134,12 +123,12 @@ async function play(page: Page, film: Film, demo: DemoApp): Promise<void> {
     await film.hold(800);
   }
   await film.click(shown('trial-keep'));
-  await untilAtRest();
+  await waitUntilIdle(page, demo);
   await film.hold(600);
 
   await goTo('Topology');
   await page.locator('[data-guest]').nth(3).waitFor();
-  await film.caption('Drag a host onto the ring to add a node');
+  await film.caption('Drag a host onto the diagram to add a node');
   await film.hold(600);
   await film.moveTo(shown('host-spare1').getByText('spare1').first());
   await page.mouse.down();
@@ -151,32 +140,16 @@ async function play(page: Page, film: Film, demo: DemoApp): Promise<void> {
   await film.click(shown('join-confirm'));
   await page.locator('[data-testid="node-spare1"][data-state="member"]').waitFor();
   await film.hold(800);
-  await untilAtRest();
+  await waitUntilIdle(page, demo);
   await film.hold(3000);
 }
 
-if ((await ensurePackages('the picture', [{ command: 'img2webp', debianPackage: 'webp' }])).length > 0) process.exit(1);
-rmSync(FRAMES, { recursive: true, force: true });
-mkdirSync(FRAMES, { recursive: true });
-const demo = await DemoApp.start();
-try {
-  const { close, page } = await openPage(await demo.address());
-  try {
-    page.setDefaultTimeout(180_000);
-    await page.setViewportSize(SIZE);
-    await page.getByTestId('ring').waitFor();
-    await page.evaluate(OVERLAY);
-    const film = new Film(page);
-    await play(page, film, demo);
-    const made = join(FRAMES, 'all.webp');
-    execFileSync('img2webp', ['-loop', '0', '-kmax', '0', '-lossless', ...film.frames, '-o', made]);
-    const { size } = statSync(made);
-    assert.ok(size < MAX_BYTES, `${made} has ${size} bytes, which is too large for the README.`);
-    copyFileSync(made, FILE);
-    console.log(`Wrote ${FILE}: ${(size / 1e6).toFixed(2)} MB.`);
-  } finally {
-    await close();
-  }
-} finally {
-  await demo.close();
+export async function recordFilm(page: Page, demo: DemoApp): Promise<void> {
+  rmSync(FRAMES, { recursive: true, force: true });
+  mkdirSync(FRAMES, { recursive: true });
+  await page.setViewportSize(SIZE);
+  await page.evaluate(OVERLAY);
+  const film = new Film(page);
+  await play(page, film, demo);
+  execFileSync('img2webp', ['-loop', '0', '-kmax', '0', '-lossless', ...film.frames, '-o', FILM_FILE]);
 }

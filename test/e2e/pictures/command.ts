@@ -1,0 +1,52 @@
+/** `npm run picture [NAME...]`: generates the README's animation (`readme`) and the screenshots of the guides. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { globSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Page } from 'playwright-core';
+import { ensurePackages } from '../../../build/fresh-machine.ts';
+import { artefacts, project } from '../app.ts';
+import { waitUntilIdle, withDemoPage } from './demo-page.ts';
+import { GUIDES } from './guides.ts';
+import { FILM_FILE, recordFilm } from './readme-film.ts';
+
+const DIRECTORY = join(project, 'agent/manual/pictures');
+const MAX_BYTES = 3_000_000;
+/** The help reserves this aspect ratio for a picture. */
+const SIZE = { width: 1280, height: 800 };
+
+async function capture(page: Page, name: string): Promise<void> {
+  const path = join(artefacts, `guide-${name}.png`);
+  await page.waitForTimeout(1000);
+  await page.screenshot({ path, animations: 'disabled' });
+  execFileSync('cwebp', ['-quiet', '-lossless', path, '-o', join(DIRECTORY, `${name}.webp`)]);
+}
+
+const all = ['readme', ...Object.keys(GUIDES)];
+const names = process.argv.length > 2 ? process.argv.slice(2) : all;
+if (names.some((name) => !all.includes(name))) {
+  console.error(`Usage: npm run picture -- [${all.join(' | ')}]...`);
+  process.exit(2);
+}
+if ((await ensurePackages('the pictures', [{ command: 'img2webp', debianPackage: 'webp' }])).length > 0) process.exit(1);
+
+for (const name of names) {
+  await withDemoPage(async (page, demo) => {
+    const follow = GUIDES[name];
+    if (follow === undefined) return recordFilm(page, demo);
+    await page.setViewportSize(SIZE);
+    await page.emulateMedia({ colorScheme: 'light' });
+    await page.evaluate(`void (document.querySelector('[data-testid="demo-bar"]').style.display = 'none')`);
+    await waitUntilIdle(page, demo);
+    await follow({ page, demo, capture: () => capture(page, name) });
+  }).then(
+    () => console.log(`Generated ${name}.`),
+    (error: unknown) => {
+      console.error(`${name} failed:`, error);
+      process.exitCode = 1;
+    },
+  );
+}
+const bytes = [FILM_FILE, ...globSync(join(DIRECTORY, '*.webp'))].reduce((sum, file) => sum + statSync(file).size, 0);
+assert.ok(bytes < MAX_BYTES, `The pictures have ${bytes} bytes, and the limit is ${MAX_BYTES}.`);
+console.log(`All pictures: ${(bytes / 1e6).toFixed(2)} MB.`);
