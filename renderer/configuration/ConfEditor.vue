@@ -248,7 +248,7 @@ function press(event: KeyboardEvent): void {
         @fix="fix"
       />
       <template v-if="differences !== null && canApply">
-        <h2 class="later">What changes</h2>
+        <h2 class="later">Changes</h2>
         <ChangeList :differences="differences" />
       </template>
       <AdviceList

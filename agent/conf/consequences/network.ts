@@ -91,7 +91,7 @@ export const LINKS: Topic<Links> = {
     return {
       message:
         after.whole < 2 ? 'The cluster would depend on one link.' : `Only ${after.whole} links would reach every node.`,
-      why: `Before this change it tolerates ${counted(before.whole - 1, 'link failure')}.`,
+      why: `Without this change, the cluster tolerates ${counted(before.whole - 1, 'link failure')}.`,
     };
   },
 };
@@ -122,6 +122,6 @@ export const SECURITY: Topic<Exposure> = {
       ? null
       : {
           message: `Anyone on the network could ${after.level === 2 ? 'read and forge' : 'read'} the cluster traffic.`,
-          why: `Before this change it is ${before.level === 0 ? 'encrypted and signed' : 'signed'}.`,
+          why: `Without this change, the traffic is ${before.level === 0 ? 'encrypted and signed' : 'signed'}.`,
         },
 };

@@ -70,8 +70,8 @@ export const NODES: Topic<Survival> = {
       !before.critical.some((node) => node.nodeId === nodeId || node.name === name);
     const why =
       before.critical.length > 0
-        ? `Before this change, quorum depends only on ${nameNodes(before.critical)}.`
-        : `Before this change it tolerates ${counted(before.atOnce, 'node failure')}.`;
+        ? `Without this change, quorum depends only on ${nameNodes(before.critical)}.`
+        : `Without this change, the cluster tolerates ${counted(before.atOnce, 'node failure')}.`;
     const cause = after.degraded !== null && toleratedNow(after) < toleratedNow(before) ? after.degraded.cause : null;
     const repair = 'Fix that before you change the votes.';
     if (cause !== null && toleratedNow(after) < 0)
@@ -90,7 +90,7 @@ export const NODES: Topic<Survival> = {
     return after.inTurn < before.inTurn
       ? {
           message: `Only ${counted(after.inTurn, 'node')} could fail one at a time.`,
-          why: `Before this change, ${before.inTurn} can.`,
+          why: `Without this change, ${before.inTurn} can.`,
         }
       : null;
   },
@@ -127,7 +127,7 @@ export const VOTES: Topic<Needed> = {
     return excess(after) > excess(before)
       ? {
           message: `Quorum would need ${after.words} votes, more than a majority.`,
-          why: `Before this change it needs ${before.words}.`,
+          why: `Without this change, quorum needs ${before.words}.`,
         }
       : null;
   },
