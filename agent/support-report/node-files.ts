@@ -1,4 +1,5 @@
 /** The files and the outputs of tools that a report takes from a node. Nothing else is read, and nothing is written there. */
+import { READ_STATS } from '../health/readers/read-cmap.ts';
 import { askScript, readSections, type Answer, type Question } from '../health/readers/sections.ts';
 import { gunzipped } from '../incidents/lines/gunzip.ts';
 import type { LogSource } from '../incidents/nodes/read-nodes.ts';
@@ -27,7 +28,7 @@ const TOOLS: Readonly<Record<string, string>> = {
   disks: 'df -h / /var/lib /var/log',
   'corosync-quorumtool': 'pidof corosync >/dev/null || exit 127; corosync-quorumtool -s -i',
   'corosync-cfgtool': 'pidof corosync >/dev/null || exit 127; corosync-cfgtool -s',
-  'corosync-cmapctl': `pidof corosync >/dev/null || exit 127; corosync-cmapctl | grep -v '^totem\\.key '; corosync-cmapctl -m stats`,
+  'corosync-cmapctl': `pidof corosync >/dev/null || exit 127; corosync-cmapctl | grep -v '^totem\\.key '; ${READ_STATS}`,
   crm_mon: 'pidof pacemakerd >/dev/null || exit 127; crm_mon --one-shot --inactive --failcounts',
   cibadmin: 'pidof pacemakerd >/dev/null || exit 127; cibadmin --query --scope configuration',
 };

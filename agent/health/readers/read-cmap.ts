@@ -2,6 +2,12 @@
  * The keys that corosync-cmapctl(8) prints (Corosync 2 and 3), and corosync-objctl(8) of Corosync 1. Pure.
  */
 
+/**
+ * Leaves out stats.ipcs, whose keys Corosync deletes whenever a client disconnects. Iterating over deleted keys has crashed it before
+ * (its commit 24b78724), and 3.1.9 crashed once in our tests at such a disconnect.
+ */
+export const READ_STATS = 'corosync-cmapctl -m stats stats.knet. stats.pg. stats.schedmiss. stats.srp.';
+
 /** `key (type) = value`; a value may hold anything but a line's end. Lines of another form are passed over. */
 export function readCmap(output: string): ReadonlyMap<string, string> {
   const keys = new Map<string, string>();

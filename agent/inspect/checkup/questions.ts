@@ -7,6 +7,7 @@ import { familyOf } from '../../conf/address.ts';
 import { CLUSTER_FILES } from '../../guests/conf/unreadable-files.ts';
 import type { ListedNode } from '../../health/checkup/facts.ts';
 import { ADDRESSES, hangScript, KEY_DIGEST } from '../../health/readers/machine-questions.ts';
+import { READ_STATS } from '../../health/readers/read-cmap.ts';
 import type { Question } from '../../health/readers/sections.ts';
 import { forwardingScript } from '../../health/readers/ssh-forwarding.ts';
 import { VM_SUPPORT_SCRIPT } from '../../health/readers/vm-support.ts';
@@ -37,10 +38,10 @@ const DATA_FOLDER = `for one in ${DATA_FOLDERS} /var/lib; do data=$RINGMASTER_RO
 const COROSYNC = `pidof corosync >/dev/null || exit 0
 keys=$(corosync-cmapctl) || exit
 printf '%s\\n' "$keys" | grep -v '^totem\\.key '
-corosync-cmapctl -m stats 2>/dev/null | grep -E '^stats\\.(schedmiss|srp|knet)\\.' || exit 0
+${READ_STATS} 2>/dev/null | grep -E '^stats\\.(schedmiss|srp|knet)\\.' || exit 0
 for second in 1 2; do
   sleep 1
-  corosync-cmapctl -m stats | sed -n "s/^stats\\.srp\\.mcast_retx /retransmits.$second /p"
+  ${READ_STATS} | sed -n "s/^stats\\.srp\\.mcast_retx /retransmits.$second /p"
 done`;
 
 const DISKS = `for one in ${DATA_FOLDERS} /var/log/ringmaster /var/log; do

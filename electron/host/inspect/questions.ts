@@ -5,6 +5,7 @@ import {
   KEY_DIGEST,
   LOAD_COUNTERS,
 } from '../../../agent/health/readers/machine-questions.ts';
+import { READ_STATS } from '../../../agent/health/readers/read-cmap.ts';
 import { SBD_SHELL } from '../../../agent/pacemaker/fencing/sbd.ts';
 import { TRIAL_DIRECTORY } from '../node-scripts/scripts.ts';
 import { TOOL_SIGNS } from './cluster-tool.ts';
@@ -34,7 +35,7 @@ export const BRIEF: readonly Question[] = [
   { name: 'key', command: KEY_DIGEST },
   { name: 'runs-for', command: 'ps -o etimes= -C corosync' },
   { name: 'cmap', command: 'corosync-cmapctl' },
-  { name: 'stats', command: 'corosync-cmapctl -m stats' },
+  { name: 'stats', command: READ_STATS },
   { name: 'objects', command: 'corosync-objctl' },
   { name: 'quorum', command: 'corosync-quorumtool -s' },
   { name: 'links', command: 'corosync-cfgtool -s' },

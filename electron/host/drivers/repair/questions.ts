@@ -1,4 +1,5 @@
 /** The commands that collect the evidence for a repair. They change nothing, and need neither Corosync nor /etc/pve. Pure. */
+import { READ_STATS } from '../../../../agent/health/readers/read-cmap.ts';
 import type { Question } from '../../../../agent/health/readers/sections.ts';
 import { CIB_FILE, PVE_DATABASE, UNITS } from '../../../../agent/repair/commands.ts';
 import type { ClusterEvidence } from '../../../../agent/repair/evidence.ts';
@@ -80,7 +81,7 @@ export function listStateQuestions({ dialect, kind }: Pick<ClusterEvidence, 'dia
     services: kind !== 'agent' && SERVICES_SCRIPT,
     addresses: kind !== 'agent' && 'ip -o addr show',
     quorum: kind !== 'agent' && 'corosync-quorumtool -s -i',
-    stats: kind !== 'agent' && 'corosync-cmapctl -m stats',
+    stats: kind !== 'agent' && READ_STATS,
     cmap: dialect !== 'bundled' && 'corosync-cmapctl',
     started: dialect !== 'bundled' && 'date +%s; ps -o etimes= -C corosync',
     check: dialect === 'corosync3' && 'corosync -t',
