@@ -33,21 +33,31 @@ const cryptoOfSsh2: Plugin = {
     ),
 };
 
-/** Writes main.cjs, preload.cjs and icon.png into the folder, and the demo that the shell offers into dist/demo. */
+/** main.cjs loads back-end.cjs when it needs it. A module that both import is in both, so it must keep no state. */
+const separateBackEnd: Plugin = {
+  name: 'separate-back-end',
+  setup: (bundler) =>
+    bundler.onResolve({ filter: /^\.\/back-end\.ts$/ }, () => ({ path: './back-end.cjs', external: true })),
+};
+
+const PROGRAMS = ['main', 'back-end'];
+
+/** Writes main.cjs, back-end.cjs, preload.cjs and icon.png into the folder, and the demo that the shell offers into dist/demo. */
 export async function buildElectronShell(outdir = join(project, 'dist', 'electron')): Promise<void> {
   await buildDemo();
   await build({
     ...shared,
-    ...WITHOUT_TEMPLATES,
+    // require() is synchronous, and does not start Node's loader of ES modules.
+    supported: { ...WITHOUT_TEMPLATES.supported, 'dynamic-import': false },
     outdir,
-    entryPoints: [join(project, 'electron', 'main.ts')],
+    entryPoints: PROGRAMS.map((name) => join(project, 'electron', `${name}.ts`)),
     external: ['electron', ...OPTIONAL_MODULES],
-    plugins: [cryptoOfSsh2, inlineNodeScripts],
+    plugins: [cryptoOfSsh2, separateBackEnd, inlineNodeScripts],
     define: { 'import.meta.url': 'bundleUrl', 'import.meta.dirname': '__dirname' },
     banner: { js: `const bundleUrl = require('node:url').pathToFileURL(__filename).href;` },
   });
-  const main = join(outdir, 'main.cjs');
-  await writeFile(main, asAscii(await readFile(main, 'utf8')));
+  for (const file of PROGRAMS.map((name) => join(outdir, `${name}.cjs`)))
+    await writeFile(file, asAscii(await readFile(file, 'utf8')));
   await build({ ...shared, outdir, entryPoints: [join(project, 'electron', 'preload.ts')] });
   await copyFile(join(project, 'build', 'icon.png'), join(outdir, 'icon.png'));
 }

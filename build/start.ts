@@ -10,7 +10,7 @@ import { BUNDLED } from '../agent/conf/engines.ts';
 import { until } from '../agent/os/wait.ts';
 import { messageOf } from '../agent/result.ts';
 import type { Snapshot } from '../electron/host/api.ts';
-import type { RendererChannel } from '../electron/host/renderers.ts';
+import type { RendererChannel } from '../electron/host/renderer-channel.ts';
 import { onUsualPort } from '../electron/host/web/usual-port.ts';
 import { GUEST_PROGRAMS, HA_PROGRAMS, NAMESPACE_COMMANDS } from '../electron/lab/namespace/requirements.ts';
 import { defaultDirectory, NewerLab } from '../electron/lab/state.ts';

@@ -4,6 +4,7 @@
  */
 import { writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import {
   BrowserWindow,
   Menu,
@@ -12,29 +13,24 @@ import {
   ipcMain,
   nativeTheme,
   protocol,
-  safeStorage,
   session,
   shell,
+  type ProtocolResponse,
 } from 'electron';
 import * as z from 'zod';
 import { isManualPage } from '../agent/conf/manual.ts';
-import { runProgram } from '../agent/os/run-program.ts';
 import { messageOf } from '../agent/result.ts';
-import { systemKeychain, variablesOfShell } from './desktop.ts';
+import { variablesOfShell } from './desktop.ts';
 import { filesAmong } from './file-arguments.ts';
 import { askWhereToDownload } from './file-dialogs.ts';
-import type { FetchRuntime } from './host/agent/bootstrap.ts';
-import type { Snapshot } from './host/api.ts';
-import { HostApp } from './host/app.ts';
+import type { HostApp } from './host/app.ts';
 import type { LocalFiles } from './host/local-files/local-files.ts';
-import type { RendererChannel } from './host/renderers.ts';
+import { connectOnFirstCall, type RendererChannel } from './host/renderer-channel.ts';
 import { openSettingsFolder, settingsIn } from './host/settings-folder.ts';
 import { headersOfFile, SECURITY_HEADERS } from './host/web/security.ts';
 import { staticFile } from './host/web/static-files.ts';
-import { openLab } from './lab/open.ts';
 import { LINK_SCHEME, linkAmong, pageOf } from './links.ts';
 import { SelfTest } from './self-test.ts';
-import { keepInTray } from './tray.ts';
 import {
   ICON,
   askBeforeClosing,
@@ -43,7 +39,6 @@ import {
   lastBounds,
   rememberPlace,
   storeSoon,
-  notifyOfHealth,
 } from './window.ts';
 import { editItemsOf } from './menu.ts';
 import { attachFiles } from './window-files.ts';
@@ -66,7 +61,6 @@ const MAX_MESSAGE_SIZE = 4 * 1024 * 1024;
 /** The appId of build/electron-builder.yml. */
 const APP_ID = 'net.ringmaster.desktop';
 const EDITOR_LOADS_WITHIN_MS = 10_000;
-const FETCH_WITHIN_MS = 2 * 3_600_000;
 
 const USAGE = `usage: ringmaster [--demo] [FILE]
 
@@ -188,13 +182,8 @@ async function start(): Promise<void> {
   session.defaultSession.setPermissionRequestHandler((_contents, name, decide) => decide(isAllowed(name)));
   session.defaultSession.setPermissionCheckHandler((_contents, name) => isAllowed(name));
   session.defaultSession.setDevicePermissionHandler(() => false);
-  protocol.handle(SCHEME, async ({ url }) => {
-    const { pathname } = new URL(url);
-    const file = isOwnPage(url) ? await staticFile(join(dist, 'renderer'), pathname) : null;
-    return file === null
-      ? new Response('Not found', { status: 404, headers: SECURITY_HEADERS })
-      : new Response(new Uint8Array(file.body), { headers: { ...headersOfFile(pathname), 'Content-Type': file.type } });
-  });
+  // protocol.handle() would load Node's fetch for its Request and Response, which delays the first page by 0.1 s.
+  protocol.registerStreamProtocol(SCHEME, ({ url }, respond) => void serveFile(url).then(respond));
 
   // `npm start` passes the directories of its lab and of the agent.
   const labDirectory = selfTest === null ? app.commandLine.getSwitchValue('lab') : '';
@@ -204,16 +193,17 @@ async function start(): Promise<void> {
   const settings = hasOwnProfile ? settingsIn(profile) : openSettingsFolder([profile]);
   const { settingsDirectory } = settings;
   const packagedAgent = app.isPackaged ? join(process.resourcesPath, 'agent') : null;
-  const host = new HostApp({
-    ...settings,
-    lab: labDirectory === '' ? null : await openLab(labDirectory),
-    bundleDirectory: packagedAgent ?? agentDirectory,
-    fetchRuntime: app.isPackaged ? undefined : fetchByBuilder(),
-    demoDirectory: join(dist, 'demo'),
-    shell: 'electron',
-    ...(selfTest === null && { keychain: systemKeychain(safeStorage, process.platform) }),
+  const startsDemo = app.commandLine.hasSwitch('demo') && labDirectory === '' && selfTest === null;
+  const loadHost = once(async () => {
+    const { startHost } = await import('./back-end.ts');
+    const bundleDirectory = packagedAgent ?? agentDirectory;
+    const host = await startHost({ settings, dist, labDirectory, bundleDirectory, usesKeychain: selfTest === null });
+    if (startsDemo) await host.api.startDemo();
+    return host;
   });
-  if (app.commandLine.hasSwitch('demo') && labDirectory === '' && selfTest === null) await host.api.startDemo();
+  // For a file, the back end loads at the page's first call, while the page's own process builds the editor (renderer/main.ts).
+  const isEditorFirst = firstFiles.length > 0 && labDirectory === '' && !startsDemo;
+  if (!isEditorFirst) await loadHost();
   const window = new BrowserWindow({
     ...lastBounds(settingsDirectory),
     minWidth: 900,
@@ -226,7 +216,15 @@ async function start(): Promise<void> {
   });
   const goTo = (page: string): void => openLink(`${LINK_SCHEME}://${page}`);
   const files = attachFiles(window, settingsDirectory, { goTo, openManual, showAbout: () => goTo('about') });
-  connect(window, host, files);
+  let attached: HostApp | null = null;
+  const attachedHost = once(async () => {
+    const host = await loadHost();
+    const { attachHost } = await import('./back-end.ts');
+    if (!window.isDestroyed()) attachHost(window, host, openLink);
+    attached = host;
+    return host;
+  });
+  connect(window, attachedHost, files);
   files.openPaths(firstFiles);
   if (firstFiles.length > 0) firstLink = `${LINK_SCHEME}://configuration/file`;
   openFiles = (paths) => {
@@ -238,24 +236,22 @@ async function start(): Promise<void> {
     // Only the fragment changes, so the page stays.
     window.loadURL(pageOf(link)).catch(() => undefined);
   };
-  const state = (): Snapshot => host.snapshot();
-  const updateTray = keepInTray(window, state, openLink);
   rememberPlace(window, settingsDirectory);
-  askBeforeClosing(window, state, files);
+  askBeforeClosing(window, () => attached?.snapshot() ?? null, files);
   askWhereToDownload(window);
   askBeforeLosingEdits(window);
   storeSoon(window);
-  notifyOfHealth(window, state, openLink, updateTray);
   app.on('second-instance', (_event, args) => {
-    if (args.includes('--demo') && state().lab === null) void host.api.startDemo();
+    if (args.includes('--demo'))
+      void attachedHost().then((host) => (host.snapshot().lab === null ? host.api.startDemo() : undefined));
     const link = linkAmong(args);
     if (link !== null) return openLink(link);
     bringForward(window);
   });
-  app.on('window-all-closed', () => {
-    host.close();
-    app.quit();
-  });
+  app.on('window-all-closed', () => app.quit());
+  // The clusters are monitored even if the page never calls.
+  if (isEditorFirst) setTimeout(() => void attachedHost(), EDITOR_LOADS_WITHIN_MS);
+  else await attachedHost();
   // A window that the user closes before its page is there has not failed.
   window.once('close', () => report('opened'));
   await new Promise<void>((resolve, reject) => {
@@ -276,26 +272,25 @@ async function start(): Promise<void> {
     if (firstFiles.length > 0) setTimeout(register, EDITOR_LOADS_WITHIN_MS);
     else register();
   }
-  await selfTest?.run(window, host, packagedAgent);
+  await selfTest?.run(window, await attachedHost(), packagedAgent);
 }
 
-/** `npm start` names its Node and build/agent-bundle.ts, which cannot run inside Electron. */
-function fetchByBuilder(): FetchRuntime | undefined {
-  const node = app.commandLine.getSwitchValue('agent-node');
-  const builder = app.commandLine.getSwitchValue('agent-builder');
-  if (node === '' || builder === '') return undefined;
-  // Each build writes the manifest, so two at once would lose a runtime.
-  let last: Promise<unknown> = Promise.resolve();
-  return (arch) => {
-    const build = (): Promise<string> =>
-      runProgram(node, [builder, arch], { inheritsEnv: true, timeoutMs: FETCH_WITHIN_MS });
-    last = last.then(build, build);
-    return last;
-  };
+/** Runs a step of the start at the first call, and shares its result. A failure ends the app. */
+function once<T>(step: () => Promise<T>): () => Promise<T> {
+  let result: Promise<T> | undefined;
+  return () => (result ??= new Promise((resolve) => void step().then(resolve, failToStart)));
+}
+
+async function serveFile(url: string): Promise<ProtocolResponse> {
+  const pathname = isOwnPage(url) ? new URL(url).pathname : null;
+  const file = pathname === null ? null : await staticFile(join(dist, 'renderer'), pathname);
+  return pathname === null || file === null
+    ? { statusCode: 404, headers: { ...SECURITY_HEADERS }, data: Readable.from(Buffer.from('Not found')) }
+    : { headers: { ...headersOfFile(pathname), 'Content-Type': file.type }, data: Readable.from(file.body) };
 }
 
 /** Connects the back end to the page in the window; a reload starts a new connection. */
-function connect(window: BrowserWindow, host: HostApp, files: LocalFiles): void {
+function connect(window: BrowserWindow, loadHost: () => Promise<HostApp>, files: LocalFiles): void {
   const { webContents } = window;
   let receive: (line: string) => void = () => undefined;
   let disconnect: () => void = () => undefined;
@@ -309,7 +304,7 @@ function connect(window: BrowserWindow, host: HostApp, files: LocalFiles): void 
         },
         on: (handler) => (receive = handler),
       };
-      disconnect = files.connect(channel, (rest) => host.connectRenderer(rest));
+      disconnect = files.connect(channel, (rest) => connectOnFirstCall(rest, loadHost));
     } else if (isDropMessage(line)) files.noteDrop(line.droppedPath);
     else if (typeof line === 'string' && line.length <= MAX_MESSAGE_SIZE) receive(line);
   });

@@ -14,10 +14,7 @@ function icon(isMarked: boolean): NativeImage {
   return nativeImage.createFromBitmap(isMarked ? withDot(plain, SIDE, 0.6) : plain, { ...size, scaleFactor: 2 });
 }
 
-/**
- * Call it before anything else listens to the closing of the window: a window that only hides has no question to ask. Returns the
- * function that brings the tray up to date.
- */
+/** Returns the function that brings the tray up to date. */
 export function keepInTray(
   window: BrowserWindow,
   state: () => Snapshot,
@@ -54,7 +51,8 @@ export function keepInTray(
   let isQuitting = false;
   let hint: Notification | null = null;
   app.on('before-quit', () => (isQuitting = true));
-  window.on('close', (event) => {
+  // This listener runs first, because a window that only hides has no question to ask.
+  window.prependListener('close', (event) => {
     const now = state();
     const stays = !isQuitting && now.staysInTray === true;
     // The user may still answer a question with "Keep open".

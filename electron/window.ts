@@ -58,10 +58,14 @@ const QUESTION = { type: 'warning', noLink: true, title: 'Ringmaster' } as const
 /** A page that has crashed or hangs must not keep the window open. Its edit is then restored at the next start. */
 const DISCARD_WITHIN_MS = 3000;
 
-export function askBeforeClosing(window: BrowserWindow, state: () => Snapshot, files: LocalFiles): void {
+/** `state` returns null until the back end is loaded. */
+export function askBeforeClosing(window: BrowserWindow, state: () => Snapshot | null, files: LocalFiles): void {
   const ask = async (options: Omit<MessageBoxOptions, keyof typeof QUESTION>): Promise<number> =>
     (await dialog.showMessageBox(window, { ...QUESTION, ...options })).response;
-  const findQuestion = (): ReturnType<typeof closingQuestion> => closingQuestion(state().operations, state().clusters);
+  const findQuestion = (): ReturnType<typeof closingQuestion> => {
+    const now = state();
+    return now === null ? null : closingQuestion(now.operations, now.clusters);
+  };
 
   async function mayClose(): Promise<boolean> {
     const question = findQuestion();

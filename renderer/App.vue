@@ -3,6 +3,8 @@ import { TooltipProvider } from 'reka-ui';
 import { computed, defineAsyncComponent, type Component } from 'vue';
 import TrialBar from './apply/TrialBar.vue';
 import FileDialogs from './configuration/document/FileDialogs.vue';
+import { loadConfigurationScreen } from './configuration/load-screen.ts';
+import { isFileInWindow } from './configuration/local-file.ts';
 import { silentSince } from './connection/freshness.ts';
 import { useConsoles } from './console/consoles.ts';
 import DemoBar from './demo/DemoBar.vue';
@@ -46,8 +48,7 @@ useTheme();
 const screens: Record<Screen, Component> = {
   overview: OverviewScreen,
   topology: TopologyScreen,
-  // The editor is large, so it is loaded when its screen is first opened.
-  configuration: lazyScreen(() => import('./configuration/ConfigurationScreen.vue')),
+  configuration: lazyScreen(loadConfigurationScreen),
   guests: GuestsScreen,
   storage: lazyScreen(() => import('./storage/StorageScreen.vue')),
   firewall: lazyScreen(() => import('./firewall/FirewallScreen.vue')),
@@ -82,7 +83,7 @@ const isOld = computed(
 
 <template>
   <TooltipProvider :delay-duration="400">
-    <StartScreen v-if="fleet.snapshot === null" />
+    <StartScreen v-if="fleet.snapshot === null && !isFileInWindow()" />
     <div v-else class="app">
       <Sidebar />
       <main class="main stack-0 fills" tabindex="-1">

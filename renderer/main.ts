@@ -2,6 +2,8 @@ import { createPinia } from 'pinia';
 import { createApp, watch } from 'vue';
 import App from './App.vue';
 import { startFileCommands } from './configuration/document/file-commands.ts';
+import { loadConfigurationScreen } from './configuration/load-screen.ts';
+import { isFileInWindow } from './configuration/local-file.ts';
 import { backend, keepConnected } from './connection/backend.ts';
 import { heard, watchFreshness } from './connection/freshness.ts';
 import './design/tokens.css';
@@ -13,8 +15,8 @@ import { route } from './routing/route.ts';
 import { useEventLog } from './stores/event-log.ts';
 import { tellTreeChanged, useFleet } from './stores/fleet.ts';
 
-/** Feeds the stores from the back end. Call once, after Pinia is installed. */
-function startStores(): void {
+/** Feeds the stores from the back end, which it calls once `mayCall` has resolved. Call once, after Pinia is installed. */
+function startStores(mayCall: Promise<unknown>): void {
   const fleet = useFleet();
   const log = useEventLog();
   const subscribe = async (): Promise<void> => {
@@ -23,7 +25,7 @@ function startStores(): void {
   };
   // Without a connection this fails, and the next connection subscribes by itself.
   watch(isHidden, () => subscribe().catch(() => undefined));
-  watchFreshness();
+  void mayCall.then(watchFreshness);
   // A trial may end while another page is shown, also after a reload.
   const drafts = useDrafts();
   watch(
@@ -42,16 +44,18 @@ function startStores(): void {
       treeChanged: tellTreeChanged,
     },
     async () => {
+      await mayCall;
       await subscribe();
       log.take(await backend.eventLog());
     },
   );
 }
 
-// The editor is the largest part of the page. It loads while the back end sends its first snapshot.
-if (route.value.screen === 'configuration') import('./configuration/ConfigurationScreen.vue').catch(() => undefined);
+// The editor's code loads while the rest of the page starts.
+const editorLoaded = route.value.screen === 'configuration' && loadConfigurationScreen().catch(() => undefined);
 
 const app = createApp(App);
 app.use(createPinia());
-startStores();
+// The window's main process serves no scripts while it loads the back end, which it does at the first call (electron/main.ts).
+startStores(Promise.resolve(isFileInWindow() && editorLoaded));
 app.mount('#app');

@@ -2,7 +2,7 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import type { RendererChannel } from '../../electron/host/renderers.ts';
+import type { RendererChannel } from '../../electron/host/renderer-channel.ts';
 import type { FromBackend, ToBackend } from './backend-messages.ts';
 
 interface BackendOptions {

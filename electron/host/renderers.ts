@@ -2,17 +2,8 @@
 import { createBirpc, type BirpcReturn } from 'birpc';
 import type { BackendApi, HostEvent, BackendEvents, Snapshot } from './api.ts';
 import { checkedApi } from './calls/guarded-api.ts';
+import { asMessage, type RendererChannel } from './renderer-channel.ts';
 import { errorAsData } from '../../agent/os/json-lines.ts';
-
-/** The connection to one page; each message is a JSON document. */
-export interface RendererChannel {
-  post(line: string): void;
-  on(receive: (line: string) => void): void;
-  /** True while too much unsent data is buffered; snapshots are then delayed. */
-  busy?(): boolean;
-  /** Drops the connection. The page then reconnects. */
-  close?(): void;
-}
 
 interface Page {
   readonly rpc: BirpcReturn<BackendEvents, BackendApi>;
@@ -150,17 +141,3 @@ export class Renderers {
 
 /** The page is gone. */
 const ignore = (): void => undefined;
-
-/** An invalid message becomes an answer to an unknown call, which birpc ignores. */
-export function asMessage(line: string): unknown {
-  try {
-    const message = JSON.parse(line) as { t?: unknown; a?: unknown; m?: unknown } | null;
-    if (typeof message === 'object' && message !== null) {
-      if (message.t !== 'q') return message;
-      if (typeof message.m === 'string' && Array.isArray(message.a)) return message;
-    }
-  } catch {
-    // Not JSON.
-  }
-  return { t: 's', i: '' };
-}

@@ -2,6 +2,7 @@
 import { defineStore } from 'pinia';
 import { computed, ref, shallowRef, watch } from 'vue';
 import type { LocalFile } from '../../electron/host/api.ts';
+import { isDesktop } from '../connection/local-files.ts';
 import { draftKey } from '../drafts/drafts.ts';
 import { useDrafts } from '../drafts/store.ts';
 import { goTo, route } from '../routing/route.ts';
@@ -19,6 +20,10 @@ export const LOCAL_FILE = 'file';
 const NO_CLUSTER = '';
 export const DEFAULT_NAME = 'corosync.conf';
 const TOAST = 'local file';
+
+/** The desktop window serves local files by itself, so their editor does not wait for the back end. */
+export const isFileInWindow = (): boolean =>
+  isDesktop && route.value.screen === 'configuration' && route.value.rest === LOCAL_FILE;
 
 /** Tells a corosync.conf from a log, and from other text. A log that quotes the file has a time before each line. */
 export const looksLikeConf = (text: string): boolean => /^[^\S\n]*(totem|nodelist)[^\S\n]*\{/m.test(text);
@@ -42,7 +47,11 @@ export const useLocalConf = defineStore('local-conf', () => {
       if (next === before) return;
       current.value = next;
       // The state of the disk is not stored, and writing it would make two browser tabs reset each other's notice.
-      if (next !== null && next.name === before?.name && JSON.stringify(draftOf(next)) === JSON.stringify(draftOf(before)))
+      if (
+        next !== null &&
+        next.name === before?.name &&
+        JSON.stringify(draftOf(next)) === JSON.stringify(draftOf(before))
+      )
         return;
       const old = findDraft()?.key;
       const key = next === null ? null : draftKey(NO_CLUSTER, next.name);

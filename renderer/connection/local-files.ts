@@ -7,7 +7,7 @@ import type { Transport } from './transport.ts';
 const PREFIX: LocalFilesPrefix = 'files:';
 
 export const isDesktop = window.ringmaster !== undefined;
-/** A program that serves these calls sends the first message. The service on a management host never does. */
+/** In a browser, a program that serves these calls sends the first message. The service on a management host never does. */
 export const servesLocalFiles = shallowRef(false);
 
 const listeners: LocalFilesEvents = {
@@ -37,6 +37,7 @@ export const onLocalFileEvents = (events: LocalFilesEvents): void => void Object
 /** Takes the messages for local files out of a new connection, and returns the rest. */
 export function shareTransport(transport: Transport): Transport {
   current = transport;
+  if (isDesktop) servesLocalFiles.value = true;
   return {
     ...transport,
     on: (forward) =>

@@ -114,7 +114,7 @@ const screens = computed(() =>
     </nav>
     <div class="space"></div>
     <footer class="foot">
-      <LiveMark />
+      <LiveMark v-if="fleet.snapshot !== null" />
       <span class="space"></span>
       <NotificationSwitch />
       <ThemeMenu />

@@ -5,7 +5,7 @@ import * as z from 'zod';
 import { MAX_CONF_BYTES } from '../../../agent/conf/bytes.ts';
 import { errorAsData } from '../../../agent/os/json-lines.ts';
 import type { DocumentStatus, LocalFile, LocalFilesApi, LocalFilesEvents, LocalFilesPrefix } from '../api.ts';
-import { asMessage, type RendererChannel } from '../renderers.ts';
+import { asMessage, type RendererChannel } from '../renderer-channel.ts';
 import { readLocalFile, writeIfUnchanged } from './disk.ts';
 import { FileHandles } from './handles.ts';
 

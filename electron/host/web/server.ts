@@ -10,7 +10,7 @@ import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { WebSocketServer, type WebSocket } from 'ws';
 import { actAs } from '../author.ts';
-import type { RendererChannel } from '../renderers.ts';
+import type { RendererChannel } from '../renderer-channel.ts';
 import type { Logins } from './login.ts';
 import { SIGN_IN_POLICY, loginPage, messagePage, signInPage } from './pages.ts';
 import {

@@ -150,6 +150,8 @@ describe('a file in the desktop app', { skip }, () => {
     assert.equal(read('b.conf'), conf(30));
     await window.click(id('file-answer-save'));
     await until(() => read('b.conf') === conf(31, '#mine'));
+    // Otherwise the marker below could still be that of the edit.
+    await hasWindow('b.conf – Ringmaster');
     rmSync(at('b.conf'));
     await hasWindow('● b.conf – Ringmaster');
     press('ctrl+s');

@@ -20,6 +20,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../../../agent/os/wait.ts';
 import type { AgentManifest } from '../../../build/agent-bundle.ts';
 import { versionOf } from '../../../build/project.ts';
+import { SECURITY_HEADERS } from '../../../electron/host/web/security.ts';
 import type { LabStatus } from '../../../electron/lab/lab.ts';
 import { hasElement } from '../../../electron/page-driver.ts';
 import { lab, project, runOnNode } from '../app.ts';
@@ -152,6 +153,15 @@ describe('the Electron window', { skip }, () => {
     assert.equal(await evaluate("window.open('https://example.org/') === null"), true);
     for (const url of ['https://example.org/', 'http://127.0.0.1:22/', 'file:///etc/passwd']) {
       assert.equal(await evaluate(`fetch('${url}').then(() => 'fetched', () => 'refused')`), 'refused', url);
+    }
+    for (const [path, status] of Object.entries({ '/': 200, '/missing.js': 404 })) {
+      const answer = await evaluate<{ status: number; headers: Record<string, string> }>(
+        `fetch('${path}').then(({ status, headers }) => ({ status, headers: Object.fromEntries(headers) }))`,
+      );
+      assert.equal(answer.status, status);
+      for (const [name, value] of Object.entries(SECURITY_HEADERS))
+        assert.equal(answer.headers[name.toLowerCase()], value);
+      assert.equal(answer.headers['access-control-allow-origin'], undefined);
     }
     for (const url of ['https://example.org/', 'file:///etc/passwd', 'data:text/html,x']) {
       await evaluate(`void (location.href = '${url}')`);

@@ -16,7 +16,9 @@ import {
 
 const project = join(dirname(fileURLToPath(import.meta.url)), '..', '..', '..');
 const main = readFileSync(join(project, 'electron', 'main.ts'), 'utf8');
-const windowSource = readFileSync(join(project, 'electron', 'window.ts'), 'utf8');
+const windowSource = ['window.ts', 'back-end.ts']
+  .map((name) => readFileSync(join(project, 'electron', name), 'utf8'))
+  .join('\n');
 const preload = readFileSync(join(project, 'electron', 'preload.ts'), 'utf8');
 
 describe('the Electron window', () => {

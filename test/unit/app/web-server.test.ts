@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { WebSocket } from 'ws';
-import type { RendererChannel } from '../../../electron/host/renderers.ts';
+import type { RendererChannel } from '../../../electron/host/renderer-channel.ts';
 import { serveBrowser } from '../../../electron/host/web/server.ts';
 import type { BrowserServer } from '../../../electron/host/web/server.ts';
 import { onUsualPort } from '../../../electron/host/web/usual-port.ts';

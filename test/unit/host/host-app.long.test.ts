@@ -28,7 +28,7 @@ import type { Connection } from 'ssh2';
 import { newKeyPair } from '../../../electron/lab/keys.ts';
 import { HostApp } from '../../../electron/host/app.ts';
 import type { BackendApi, HostEvent, Snapshot } from '../../../electron/host/api.ts';
-import type { RendererChannel } from '../../../electron/host/renderers.ts';
+import type { RendererChannel } from '../../../electron/host/renderer-channel.ts';
 import type { Lab, LabStatus } from '../../../electron/lab/lab.ts';
 
 const { Server } = ssh2;
