@@ -13,14 +13,17 @@ interface Outcome {
 }
 
 /** Starting what is configured to run is the purpose of the repair. Only the consequences for absent nodes are warnings. */
-export function forecastHa({ absent, ha, removed }: Outcome, { kind }: ClusterEvidence): Findings {
+export function forecastHa({ absent, ha, removed }: Outcome, { kind, nodes: hosts }: ClusterEvidence): Findings {
   const resources = ha?.resources ?? [];
   const ids = (some: typeof resources): string => listed(some.map(({ id }) => id));
   const gone = namesOf([...absent, ...removed]);
   if (kind === 'agent')
     return {
-      notes: ['Once quorum returns, guests that wait for it start.'],
-      warnings: gone.length === 0 ? [] : [`HA recovers the resources of ${listed(gone)} after fencing.`],
+      notes: ['Guests that are waiting for quorum will start.'],
+      warnings:
+        gone.length > 0 && hosts.some(({ services }) => services.pacemaker !== undefined)
+          ? [`HA recovers the resources of ${listed(gone)} after fencing.`]
+          : [],
     };
   if (kind === 'proxmox') {
     const stranded = resources.filter(({ nodes }) => nodes.some((node) => gone.includes(node)));

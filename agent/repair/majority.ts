@@ -127,7 +127,7 @@ export function planMajority(situation: Situation): Majority {
     warnings: [
       ...((lowers && choice === 'temporary') || (isForced && names.length > 0)
         ? [
-            `The lowered expected votes last only until Corosync restarts or ${listed(names)} ${isOrAre(names)} back. After a reboot, the cluster has no quorum again.`,
+            `The lowered expected votes last only until the cluster engine restarts or ${listed(names)} ${isOrAre(names)} back. After a reboot, the cluster has no quorum again.`,
           ]
         : []),
       ...(lowers && choice === 'temporary' ? describeReturn(names, evidence) : []),

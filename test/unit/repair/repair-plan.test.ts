@@ -180,6 +180,15 @@ test('the plan says what HA will fence and start', () => {
   assert.match(warnings.join(), /considers n2 fenced and starts vm:100/);
 });
 
+test('a cluster with our agent gets a warning about HA only if it has HA', () => {
+  const cluster = deadPeer('agent');
+  const withHa = cluster.evidence(({ services }) => ({
+    services: { ...services, pacemaker: { isRunning: true, boot: null } },
+  }));
+  assert.match(cluster.plan({ missingNodes: 'temporary' }, withHa).warnings.join(), /HA recovers the resources of n2/);
+  assert.doesNotMatch(cluster.plan({ missingNodes: 'temporary' }).warnings.join(), /HA/);
+});
+
 test('each kind of cluster gets only its own commands', () => {
   const scriptOf = (kind: 'pacemaker' | 'proxmox' | 'agent'): string =>
     deadPeer(kind).plan({ missingNodes: 'permanent' }).script;
