@@ -42,6 +42,12 @@ export function withWitness(
         'If a node is about to leave or join, "pvecm qdevice setup --force" sets it up anyway.',
     );
   }
+  // corosync-qdevice would exit, and the cluster would still expect its vote.
+  const weighted = status.engine === 'corosync' ? status.members.find(({ votes }) => votes !== 1) : undefined;
+  if (weighted !== undefined)
+    return err(
+      `${nameOfMember(weighted)} has ${counted(weighted.votes, 'vote')}, but the QDevice requires one vote per node: set its quorum_votes to 1 first`,
+    );
   return ok(fitExpectedVotes(withDevice(present, host)));
 }
 

@@ -69,6 +69,15 @@ describe('a cluster gets a witness', () => {
   });
 });
 
+test('on Corosync a QDevice is refused while a node does not have exactly one vote', () => {
+  const members = status(2).members.map((member) => ({ ...member, votes: 2 }));
+  const planOn = (engine: 'corosync' | 'totem') =>
+    withWitness({ ...status(2), engine, members }, conf(2), { host: 'w', force: false });
+  const refused = planOn('corosync');
+  assert.match(refused.ok ? '' : refused.error, /has 2 votes, but the QDevice requires one vote per node/);
+  assert.ok(planOn('totem').ok);
+});
+
 test('one witness does not give quorum to two groups with different versions of corosync.conf; two witnesses do', () => {
   const version = (host: string) => model(parse(withDevice(conf(2), host)));
   assert.equal(couldBothHaveQuorum(version('w'), version('w')), false);
