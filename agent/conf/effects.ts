@@ -106,8 +106,7 @@ interface Documents {
   readonly after: ConfDocument;
 }
 
-const TWO_STEPS =
-  'To avoid the restart, add a new link with the new addresses and apply. Then remove the old link.';
+const TWO_STEPS = 'To avoid the restart, add a new link with the new addresses and apply. Then remove the old link.';
 
 function outcomeOf(change: Change, documents: Documents): Outcome {
   switch (change.kind) {

@@ -14,7 +14,10 @@ export const hideInlineKey = (text: string): string => text.replace(KEY_LINE, `$
 /** Returns a function that hides the keys of these files, also where a message quotes only the start of one. */
 export function createKeyFilter(...files: readonly string[]): (text: string) => string {
   const keys = files
-    .flatMap((file) => [...[...file.matchAll(KEY_LINE)].map(([, , key = '']) => key.trim()), ...(file.match(LONG_WORD) ?? [])])
+    .flatMap((file) => [
+      ...[...file.matchAll(KEY_LINE)].map(([, , key = '']) => key.trim()),
+      ...(file.match(LONG_WORD) ?? []),
+    ])
     .filter((key) => key.length >= 12);
   const all = keys.join('\n');
   return (text) =>

@@ -143,7 +143,12 @@ const working = computed(() => {
 const keepsRings = computed(() => cluster.engine === BUNDLED && isOldDialect(opened.value?.file.text ?? ''));
 
 const { importFile, importText } = useClusterFiles({
-  state: () => ({ name: cluster.name, isChanged: changed.value, text: raised.value.text, whyNotApply: whyNotApply.value }),
+  state: () => ({
+    name: cluster.name,
+    isChanged: changed.value,
+    text: raised.value.text,
+    whyNotApply: whyNotApply.value,
+  }),
   review: apply,
   setText: (imported) => (text.value = imported),
 });

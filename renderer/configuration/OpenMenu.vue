@@ -33,7 +33,8 @@ const section = (text: string, items: readonly Item[]): MenuEntry[] =>
 const directoryOf = (path: string): string => path.split(/[\\/]/).slice(0, -1).slice(-2).join('/');
 
 function listEntries(): MenuEntry[] {
-  const saveAs = (text: string): Item => item(text, Download, 'save-as', () => runFileCommand('save-as'), 'Mod+Shift+S');
+  const saveAs = (text: string): Item =>
+    item(text, Download, 'save-as', () => runFileCommand('save-as'), 'Mod+Shift+S');
   const openers = [
     item('New…', FilePlus, 'new-file', () => runFileCommand('new'), isDesktop ? 'Mod+N' : ''),
     item('Open…', FolderOpen, 'open-local', () => runFileCommand('open'), 'Mod+O'),
@@ -59,8 +60,11 @@ function listEntries(): MenuEntry[] {
     saveAs('Save a copy…'),
     ...section('Without this cluster', [
       ...openers,
-      item(local.document === null ? 'Edit a local file' : `Edit ${local.document.name}`, FileSearch, 'open-alone', () =>
-        goTo({ screen: 'configuration', rest: LOCAL_FILE }),
+      item(
+        local.document === null ? 'Edit a local file' : `Edit ${local.document.name}`,
+        FileSearch,
+        'open-alone',
+        () => goTo({ screen: 'configuration', rest: LOCAL_FILE }),
       ),
     ]),
     ...section('Examples', examples),

@@ -144,7 +144,14 @@ function read(key: string, line: string): Draft | null {
     if (typeof stored !== 'object' || stored === null) return null;
     const { text, baseDigest, baseText, details, savedMs } = stored as Partial<Record<keyof Draft, unknown>>;
     if (typeof text !== 'string' || typeof baseDigest !== 'string' || typeof savedMs !== 'number') return null;
-    return { ...named(key), text, baseDigest, ...(typeof baseText === 'string' && { baseText }), ...(typeof details === 'string' && { details }), savedMs };
+    return {
+      ...named(key),
+      text,
+      baseDigest,
+      ...(typeof baseText === 'string' && { baseText }),
+      ...(typeof details === 'string' && { details }),
+      savedMs,
+    };
   } catch {
     return null;
   }

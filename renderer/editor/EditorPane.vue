@@ -159,7 +159,8 @@ onMounted(() => {
   });
   hoversOutliveEditors();
   const keybindings = [monaco.KeyMod.CtrlCmd | monaco.KeyCode.KeyS];
-  const review = onReview && editor.addAction({ id: 'review', label: 'Save', keybindings, run: () => void onReview?.() });
+  const review =
+    onReview && editor.addAction({ id: 'review', label: 'Save', keybindings, run: () => void onReview?.() });
   const copy =
     addressOf &&
     editor.addAction({
@@ -268,7 +269,15 @@ defineExpose({ reveal, select, undo, redo, undoable, focus: () => editor?.focus(
 </script>
 
 <template>
-  <div ref="place" class="editor" data-testid="conf-editor" @copy.capture="prepareCopy" @cut.capture="prepareCopy" @copy="finishCopy" @cut="finishCopy"></div>
+  <div
+    ref="place"
+    class="editor"
+    data-testid="conf-editor"
+    @copy.capture="prepareCopy"
+    @cut.capture="prepareCopy"
+    @copy="finishCopy"
+    @cut="finishCopy"
+  ></div>
 </template>
 
 <style scoped>

@@ -7,7 +7,12 @@ export interface HtmlPage {
   readonly title: string;
   /** The text between the title and the first heading. */
   readonly lead: string;
-  readonly sections: readonly { readonly title: string; readonly anchor: string; readonly heading: string; readonly body: string }[];
+  readonly sections: readonly {
+    readonly title: string;
+    readonly anchor: string;
+    readonly heading: string;
+    readonly body: string;
+  }[];
 }
 
 export const manualAsHtml = (): Plugin => ({

@@ -40,7 +40,8 @@ function drop(event: DragEvent): void {
 async function takeFile(file: File, transfer: DataTransfer): Promise<void> {
   const claimed = claimDropped(file, transfer);
   // A log may be too large for a corosync.conf, or packed.
-  const isConf = /corosync.*\.conf$/i.test(file.name) || looksLikeConf((await readUpload(file).catch(() => null))?.text ?? '');
+  const isConf =
+    /corosync.*\.conf$/i.test(file.name) || looksLikeConf((await readUpload(file).catch(() => null))?.text ?? '');
   if (isConf) await localConf.open(claimed);
   else openFiles([file]);
 }
@@ -54,7 +55,8 @@ function paste({ clipboardData, target }: ClipboardEvent): void {
   // The empty editor takes any text, and says what is wrong with it.
   const isAwaited = screen === 'configuration' && localConf.document === null;
   if (screen === 'timeline') openText(text);
-  else if (isForFile && (isAwaited || looksLikeConf(text))) void localConf.openText({ name: DEFAULT_NAME, text: asUnixText(text) });
+  else if (isForFile && (isAwaited || looksLikeConf(text)))
+    void localConf.openText({ name: DEFAULT_NAME, text: asUnixText(text) });
 }
 
 const listening = new AbortController();

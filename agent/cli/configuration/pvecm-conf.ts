@@ -19,7 +19,14 @@ import { allFacts, unreadRecords } from '../../rollout/store.ts';
 import { readTreeConf, versionOf } from '../../node/conf-write.ts';
 import { authorOf, type Node } from '../../node/node.ts';
 import type { ApplyPlan, PlanRequest } from '../../rpc/api.ts';
-import { answer, EXIT_USAGE, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
+import {
+  answer,
+  EXIT_USAGE,
+  jsonOption,
+  wholeNumberFrom,
+  type JsonOption,
+  type PvecmContext,
+} from '../pvecm-context.ts';
 import { formatHealth, formatHistory, formatOpen, formatPlan } from '../pvecm-output.ts';
 import { agreed, complain, print } from '../terminal.ts';
 import { readConfFile, STDIN } from './conf-file.ts';
@@ -116,18 +123,20 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
     .addOption(formatOption)
     .addOption(dialectOption)
     .addOption(jsonOption)
-    .action(async (file: string | undefined, newFile: string | undefined, options: CompareOptions, command: Command) => {
-      if (file !== undefined && newFile !== undefined) {
-        context.exitCode = compareFiles(file, newFile, options, node);
-        return;
-      }
-      if (options.format !== undefined || options.dialect !== undefined)
-        command.error('error: --format and --dialect require two files', { exitCode: EXIT_USAGE });
-      if (file === undefined) return compareNodes(context, options);
-      await context.clusterStatus();
-      const plan = await planConf(node, requestFrom(file));
-      answer(options, plan, formatPlan(plan));
-    });
+    .action(
+      async (file: string | undefined, newFile: string | undefined, options: CompareOptions, command: Command) => {
+        if (file !== undefined && newFile !== undefined) {
+          context.exitCode = compareFiles(file, newFile, options, node);
+          return;
+        }
+        if (options.format !== undefined || options.dialect !== undefined)
+          command.error('error: --format and --dialect require two files', { exitCode: EXIT_USAGE });
+        if (file === undefined) return compareNodes(context, options);
+        await context.clusterStatus();
+        const plan = await planConf(node, requestFrom(file));
+        answer(options, plan, formatPlan(plan));
+      },
+    );
 }
 
 const requestFrom = (file: string): PlanRequest => ({

@@ -51,7 +51,11 @@ export function addNetworkCommands(program: Command, context: PvecmContext): voi
     .description('add a link without downtime; it is rolled back if a node is unreachable on it')
     .addArgument(new Argument('<link>', 'link number, 0 to 7').argParser(linkNumber))
     .addArgument(new Argument('<node=address...>', 'address of each node on the link').argParser(nodeAddress))
-    .option('--priority <number>', 'link priority; the working link with the highest priority is used', wholeNumberFrom(0, 255))
+    .option(
+      '--priority <number>',
+      'link priority; the working link with the highest priority is used',
+      wholeNumberFrom(0, 255),
+    )
     .addOption(dryRun)
     .addOption(jsonOption)
     .action(async (number: number, addresses: Addresses, options: ChangeOptions & { priority?: number }) =>
@@ -72,7 +76,11 @@ export function addNetworkCommands(program: Command, context: PvecmContext): voi
     .description('change node addresses on a link without a restart or loss of quorum')
     .addArgument(new Argument('[node=address...]', 'new addresses; other nodes are unchanged').argParser(nodeAddress))
     .option('--link <number>', 'the link to change', linkNumber, 0)
-    .option('--network <network>', "use each node's existing address in this subnet, such as 10.10.10.0/24", networkFrom)
+    .option(
+      '--network <network>',
+      "use each node's existing address in this subnet, such as 10.10.10.0/24",
+      networkFrom,
+    )
     .option('--yes', 'with --network, do not prompt')
     .addOption(dryRun)
     .addOption(jsonOption)

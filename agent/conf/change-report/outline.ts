@@ -97,7 +97,9 @@ export function outlineReport(report: ChangeReport): Outline {
       ...list('Consequences', listConsequences(report)),
       ...list('Problems', listProblems(report)),
       ...list('Design advice', listAdvice(report)),
-      ...(diagram === null || diagram.nodes.length === 0 ? [] : [{ title: 'Diagram', kind: 'diagram', diagram } as const]),
+      ...(diagram === null || diagram.nodes.length === 0
+        ? []
+        : [{ title: 'Diagram', kind: 'diagram', diagram } as const]),
       ...list('Rollback', plain([...rollback, ...keyNote])),
       ...(diff.length === 0 ? [] : files),
     ],

@@ -6,7 +6,8 @@ const engineOf = ({ dialect }: ConfFacts): string => (dialect === 'bundled' ? 'T
 
 export function describeRestarts(method: Method, facts: ConfFacts): string {
   if (method === 'reload') return `No restart. ${engineOf(facts)} reloads the file on every node.`;
-  if (method === 'rolling-restart') return `${engineOf(facts)} restarts on one node at a time. The cluster keeps quorum.`;
+  if (method === 'rolling-restart')
+    return `${engineOf(facts)} restarts on one node at a time. The cluster keeps quorum.`;
   const files = facts.hasTree || facts.proxmox === true ? ', and /etc/pve is read-only,' : '';
   return `${engineOf(facts)} restarts on all nodes at once. The cluster has no quorum${files} until the nodes have rejoined.`;
 }

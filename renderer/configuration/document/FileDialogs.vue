@@ -13,7 +13,11 @@ interface Prompt {
   readonly title: string;
   readonly text: string;
   /** The last button is the default. */
-  readonly buttons: readonly (readonly [label: string, answer: FileAnswer, variant: 'primary' | 'danger' | 'secondary'])[];
+  readonly buttons: readonly (readonly [
+    label: string,
+    answer: FileAnswer,
+    variant: 'primary' | 'danger' | 'secondary',
+  ])[];
 }
 
 function promptOf({ kind, name }: FileQuestion): Prompt {
@@ -60,7 +64,13 @@ async function create(text: string, target: keyof typeof TARGETS): Promise<void>
 
 <template>
   <NewConfDialog v-if="local.isCreating" @create="create" @close="local.isCreating = false" />
-  <Dialog v-if="prompt !== null" :key="prompt.title" :title="prompt.title" data-testid="file-question" @close="answer('cancel')">
+  <Dialog
+    v-if="prompt !== null"
+    :key="prompt.title"
+    :title="prompt.title"
+    data-testid="file-question"
+    @close="answer('cancel')"
+  >
     <p>{{ prompt.text }}</p>
     <template #actions>
       <Button data-testid="file-answer-cancel" @click="answer('cancel')">Cancel</Button>

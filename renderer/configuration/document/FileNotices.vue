@@ -38,7 +38,12 @@ const format = computed(() => describeFormat(document.format));
   <Banner v-else-if="document.file !== null && document.digest === null" class="notice" data-testid="file-missing">
     {{ document.file.path }} does not exist yet. Saving creates it.
   </Banner>
-  <Banner v-if="format !== ''" :tone="document.format.hasBom ? 'warn' : 'quiet'" class="notice" data-testid="file-format">
+  <Banner
+    v-if="format !== ''"
+    :tone="document.format.hasBom ? 'warn' : 'quiet'"
+    class="notice"
+    data-testid="file-format"
+  >
     {{ format }}
     <template #action>
       <Button size="s" data-testid="file-convert" @click="local.send({ kind: 'converted' })"

@@ -70,7 +70,9 @@ export async function setRecentInBrowser(handle: string, isListed: boolean): Pro
 }
 
 /** Resolves to null when the user cancels the dialog, or has not chosen a file. */
-export async function adoptBrowserFile(choice: Promise<FileSystemHandle | null | undefined>): Promise<LocalFile | null> {
+export async function adoptBrowserFile(
+  choice: Promise<FileSystemHandle | null | undefined>,
+): Promise<LocalFile | null> {
   const native = await choice.catch((error: unknown) => (hasName(error, 'AbortError') ? null : Promise.reject(error)));
   if (!(native instanceof FileSystemFileHandle)) return null;
   await loadRecentInBrowser();

@@ -92,7 +92,13 @@ export function startFileCommands(): void {
 
   if (isDesktop) {
     watch(
-      [() => local.document?.name ?? null, () => local.document?.file?.handle ?? null, () => local.isModified, () => local.editor, servesLocalFiles],
+      [
+        () => local.document?.name ?? null,
+        () => local.document?.file?.handle ?? null,
+        () => local.isModified,
+        () => local.editor,
+        servesLocalFiles,
+      ],
       ([name, handle, isModified, editor, isServed]) => {
         if (isServed) localFiles.report({ name, handle, isModified, editor }).catch(() => undefined);
       },

@@ -29,7 +29,9 @@ const SCENARIOS = [
     >
       <TriangleAlert class="icon-14" aria-hidden="true" />
       <span class="truncate"
-        >Line {{ syntaxError.line }} does not parse.{{ nodeCount > 0 ? ' The diagram shows the last valid text.' : '' }}</span
+        >Line {{ syntaxError.line }} does not parse.{{
+          nodeCount > 0 ? ' The diagram shows the last valid text.' : ''
+        }}</span
       >
     </button>
     <div v-else-if="scenario !== null" class="fills row-2">

@@ -48,7 +48,9 @@ const { tabStop, listeners } = useNodeFocus(() => nodes);
         <strong>{{ votes.votes }} of {{ count(expectedVotes, 'vote') }}</strong>
         <span v-if="votes.deviceVotes > 0" class="muted">, {{ votes.deviceVotes }} by QDevice</span>
       </p>
-      <label v-if="hasDevice" class="row-1 muted"><input v-model="reachesDevice" type="checkbox" /> Reaches the QDevice</label>
+      <label v-if="hasDevice" class="row-1 muted"
+        ><input v-model="reachesDevice" type="checkbox" /> Reaches the QDevice</label
+      >
     </footer>
   </section>
 </template>

@@ -51,7 +51,9 @@ export function listNodeStates(
     const lines = [
       `${label}, ${count(votes, 'vote')}`,
       ...(reason === undefined ? [] : [`Offline: ${reason}`]),
-      ...node.addresses.map(({ link, address }) => `Link ${link}: ${address}${linksDown.includes(link) ? ' (down)' : ''}`),
+      ...node.addresses.map(
+        ({ link, address }) => `Link ${link}: ${address}${linksDown.includes(link) ? ' (down)' : ''}`,
+      ),
       ...(problem === null ? [] : [problem.message]),
     ];
     return {

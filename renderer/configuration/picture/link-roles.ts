@@ -41,10 +41,13 @@ export function findLinkRoles(
     .toSorted((a, b) => b.priority - a.priority || a.link - b.link)
     .map(({ link }) => link);
   const running = ring.nodes.filter(({ key, mark }) => mark !== 'removed' && !down.includes(key));
-  const faults = broken.filter(({ nodes }) => nodes.every((place) => running.some((node) => node === ring.nodes[place])));
+  const faults = broken.filter(({ nodes }) =>
+    nodes.every((place) => running.some((node) => node === ring.nodes[place])),
+  );
   const hasHealthyPair = faults.length < Math.max(1, (running.length * (running.length - 1)) / 2);
-  const choices = [...faults.map((pair) => pair.links), ...(hasHealthyPair ? [[]] : [])].map((lost: readonly number[]) =>
-    preferred.filter((link) => !lost.includes(link)).slice(0, policy === 'all' ? undefined : 1),
+  const choices = [...faults.map((pair) => pair.links), ...(hasHealthyPair ? [[]] : [])].map(
+    (lost: readonly number[]) =>
+      preferred.filter((link) => !lost.includes(link)).slice(0, policy === 'all' ? undefined : 1),
   );
   return links.map(({ link, priority }) => {
     const users = choices.filter((chosen) => chosen.includes(link)).length;

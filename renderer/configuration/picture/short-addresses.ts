@@ -30,7 +30,9 @@ export function shortenAddresses(addresses: readonly string[], maxLength: number
   let start = 0;
   let end = 0;
   const shorten = (): string[] =>
-    lists.map((parts) => `${start > 0 ? '…' : ''}${parts.slice(start, parts.length - end).join('')}${end > 0 ? '…' : ''}`);
+    lists.map(
+      (parts) => `${start > 0 ? '…' : ''}${parts.slice(start, parts.length - end).join('')}${end > 0 ? '…' : ''}`,
+    );
   while (start + end < shortest - 1 && shorten().some((address) => address.length > maxLength)) {
     if (end < commonEnd && (areNames || start === commonStart)) end += 1;
     else if (start < commonStart) start += 1;

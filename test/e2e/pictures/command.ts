@@ -28,7 +28,8 @@ if (names.some((name) => !all.includes(name))) {
   console.error(`Usage: npm run picture -- [${all.join(' | ')}]...`);
   process.exit(2);
 }
-if ((await ensurePackages('the pictures', [{ command: 'img2webp', debianPackage: 'webp' }])).length > 0) process.exit(1);
+if ((await ensurePackages('the pictures', [{ command: 'img2webp', debianPackage: 'webp' }])).length > 0)
+  process.exit(1);
 
 for (const name of names) {
   await withDemoPage(async (page, demo) => {

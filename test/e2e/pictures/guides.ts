@@ -112,7 +112,10 @@ export const GUIDES: Readonly<Record<string, (scene: Scene) => Promise<void>>> =
     await removeDeadNode(scene);
     await page.getByTestId('cluster-menu').click();
     await page.getByRole('menuitem', { name: 'Add a QDevice…' }).click();
-    await page.getByTestId('witness-dialog').getByLabel('Host').selectOption({ value: scene.demo.hostId('spare1') });
+    await page
+      .getByTestId('witness-dialog')
+      .getByLabel('Host')
+      .selectOption({ value: scene.demo.hostId('spare1') });
     await page.getByTestId('witness-plan').waitFor();
     await scene.capture();
     await click(page, 'Add');
