@@ -1,4 +1,5 @@
 /** The form of a dependent: something that relies on the names, addresses, members, key or engine of the cluster. Pure. */
+import { listed } from '../../conf/named-node.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import type { GuestFile } from '../../guests/guest-files.ts';
 import type { PublishedGuests } from '../../guests/reports/published-guests.ts';
@@ -8,7 +9,7 @@ import type { SeenState } from '../../pacemaker/monitor.ts';
 import type { WrittenDevice } from '../../pacemaker/written.ts';
 import type { Result } from '../../result.ts';
 import type { NodeFacts } from '../../rollout/record.ts';
-import type { ChangeKind, ShapeChange, Verdict } from './change.ts';
+import type { AddressChange, ChangeKind, ShapeChange, Verdict } from './change.ts';
 
 export interface HaFacts {
   readonly configuration: Configuration;
@@ -61,3 +62,9 @@ export interface Dependent {
 /** Names the kinds of change that never concern a dependent. */
 export const unconcernedBy = <Kind extends ChangeKind>(...kinds: readonly Kind[]): Record<Kind, () => Said[]> =>
   Object.fromEntries(kinds.map((kind) => [kind, () => []])) as Record<Kind, () => never[]>;
+
+/** The addresses that no link has afterwards. */
+export const givenUp = (changes: readonly AddressChange[]): string[] =>
+  changes.flatMap(({ from }) => (from === null || changes.some(({ to }) => to === from) ? [] : from));
+
+export const idsOf = (all: readonly { readonly id: string }[]): string => listed(all.map(({ id }) => id));

@@ -3,21 +3,20 @@
  * concerned. Every plan asks this list through ask.ts. Pure.
  */
 import { guestsStayWords, witnessKnowsNameWords } from '../../conf/refusals/names.ts';
-import { isInSubnet } from '../../conf/address.ts';
-import { deviceOf, plainAddress, restingHost, STORAGE_RISK, withPrefixes } from '../../conf/index.ts';
+import { deviceOf, restingHost } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
 import { counted } from '../../counted.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { guestOfFile } from '../../firewall/conf/index.ts';
 import { readJobs } from '../../guests/conf/backup-jobs.ts';
 import { linesOf } from '../../guests/conf/lines.ts';
-import { readStorages, type Storage } from '../../guests/conf/storage-conf.ts';
 import { quote } from '../../shell-word.ts';
 import { ENGINE_NAMES } from '../../conf/engines.ts';
 import type { AddressChange, ChangeKind, DependentAnswer, ShapeChange } from './change.ts';
-import { follows, refuses, unconcernedBy, warns } from './dependent.ts';
+import { follows, refuses, givenUp, idsOf, unconcernedBy, warns } from './dependent.ts';
 import type { Answering, Dependent, Facts, Said } from './dependent.ts';
 import { FENCE_DEVICES, HA, SBD } from './ha-and-fencing.ts';
+import { sharedOf, STORAGES } from './storages.ts';
 
 const guestsOn = async (facts: Facts, name: string): Promise<number[]> =>
   (await facts.guests()).filter(({ node }) => node === name).map(({ vmid }) => vmid);
@@ -163,10 +162,6 @@ const WITNESS: Dependent = {
   },
 };
 
-/** The addresses that no link has afterwards. */
-const givenUp = (changes: readonly AddressChange[]): string[] =>
-  changes.flatMap(({ from }) => (from === null || changes.some(({ to }) => to === from) ? [] : from));
-
 async function oldAddressesIn(facts: Facts, ofGuests: boolean, changes: readonly AddressChange[]): Promise<Said[]> {
   const old = givenUp(changes);
   const isOld = (word: string): boolean => old.includes(word.replace(/\/(32|128)$/, ''));
@@ -262,108 +257,6 @@ async function leavingGuestFirewalls({ published }: Facts, names: readonly strin
         `Guest ${listed(numbers)} has a firewall that depends on the cluster's cluster.fw. Check it on its host afterwards.`,
       );
 }
-
-const storagesOf = async ({ text }: Facts): Promise<Storage[]> => readStorages(await text('storage.cfg'));
-const sharedOf = async (facts: Facts): Promise<Storage[]> =>
-  (await storagesOf(facts)).filter(({ isShared }) => isShared);
-const idsOf = (all: readonly { readonly id: string }[]): string => listed(all.map(({ id }) => id));
-
-/** The storages whose NFS server has one of these names or addresses. */
-const servedBy = async (facts: Facts, places: readonly string[]): Promise<Storage[]> =>
-  (await storagesOf(facts)).filter(({ nfs }) => nfs !== null && places.includes(nfs.server));
-
-const limitedTo = async (facts: Facts, name: string): Promise<Storage[]> =>
-  (await storagesOf(facts)).filter(({ nodes }) => nodes.includes(name));
-
-async function storagesOfRemoved(name: string, facts: Facts): Promise<Said[]> {
-  const addresses = facts.status.members.find((one) => one.name === name)?.addresses.map(({ address }) => address);
-  const served = await servedBy(facts, [name, ...(addresses ?? [])]);
-  const limited = await limitedTo(facts, name);
-  const shared = (await sharedOf(facts)).filter(({ nodes }) => nodes.length === 0 || nodes.includes(name));
-  return [
-    ...(shared.length === 0
-      ? []
-      : warns(
-          `${name} keeps its access to ${idsOf(shared)}. Two clusters on the same storage can damage each other's guests: revoke that access first.`,
-        )),
-    ...(served.length === 0 ? [] : warns(`${name} is the NFS server of ${idsOf(served)}. Keep it running.`)),
-    // A server that is installed anew usually returns under its name.
-    ...(limited.length === 0
-      ? []
-      : follows(`${idsOf(limited)} keeps ${name} in its node list, for a new node of that name.`)),
-  ];
-}
-
-/** A link that is added gets no warning: as a fallback, any second network is better than none. */
-async function linksMovedToStorage(changes: readonly AddressChange[], facts: Facts): Promise<Said[]> {
-  const known = withPrefixes((await facts.nodes()).flatMap(({ interfaces = [] }) => interfaces));
-  const sharesSubnet = (address: string, server: string): boolean =>
-    known.some(
-      (own) =>
-        plainAddress(own.address) === plainAddress(address) &&
-        own.prefix > 0 &&
-        isInSubnet(server, address, own.prefix),
-    );
-  return (await storagesOf(facts)).flatMap(({ id, nfs }) => {
-    const moved = changes.find(
-      ({ from, to }) =>
-        nfs !== null && from !== null && to !== null && sharesSubnet(to, nfs.server) && !sharesSubnet(from, nfs.server),
-    );
-    return moved === undefined
-      ? []
-      : warns(
-          `Link ${moved.link} would share its subnet with ${nfs?.server}, the NFS server of ${id}. ${STORAGE_RISK}`,
-        );
-  });
-}
-
-const STORAGES: Dependent = {
-  id: 'storages',
-  title: 'Storages',
-  to: {
-    ...unconcernedBy('bridge', 'conf', 'engine', 'key', 'rename-cluster', 'restart', 'upgrade', 'witness'),
-    join: async ({ names }, facts) => {
-      const folders = (await storagesOf(facts)).filter(
-        ({ abilities, isShared, nodes }) =>
-          abilities.isSharedByHand && isShared && (nodes.length === 0 || names.some((name) => nodes.includes(name))),
-      );
-      return folders.flatMap(({ id, path }) =>
-        warns(`${id} counts as shared. Mount it at ${path} on ${listed(names)} too, before guests move there.`),
-      );
-    },
-    remove: async ({ nodes }, facts) =>
-      (await Promise.all(nodes.map(({ name }) => storagesOfRemoved(name, facts)))).flat(),
-    dissolve: async (_change, facts) => {
-      const shared = await sharedOf(facts);
-      return shared.length === 0 ? [] : warns(`Only one of the hosts may continue to use ${idsOf(shared)}.`);
-    },
-    'leave-alone': async (_change, facts) => {
-      const shared = await sharedOf(facts);
-      return shared.length === 0 ? [] : warns(`This host disables ${idsOf(shared)}, and starts no guest from there.`);
-    },
-    'rename-node': async ({ from, to }, facts) => {
-      const served = await servedBy(facts, [from]);
-      const limited = await limitedTo(facts, from);
-      return [
-        ...(limited.length === 0 ? [] : follows(`The node list of ${idsOf(limited)} is updated to ${to}.`)),
-        ...(served.length === 0
-          ? []
-          : warns(`The NFS server of ${idsOf(served)} stays ${from}: keep that name in DNS.`)),
-      ];
-    },
-    'edit-nodes': async ({ renamed }, facts) => {
-      const limited = (await Promise.all(renamed.map(({ from }) => limitedTo(facts, from)))).flat();
-      return limited.length === 0 ? [] : warns(`The node list of ${idsOf(limited)} keeps the old name.`);
-    },
-    addresses: async ({ changes }, facts) => {
-      const served = await servedBy(facts, givenUp(changes));
-      const mounted = served.flatMap(({ id, nfs }) =>
-        warns(`${id} stays mounted from ${nfs?.server}: keep that address on its interface.`),
-      );
-      return [...mounted, ...(await linksMovedToStorage(changes, facts))];
-    },
-  },
-};
 
 async function jobsOn({ text }: Facts, names: readonly string[], said: (ids: string) => Said[]): Promise<Said[]> {
   const jobs = readJobs(await text('jobs.cfg')).filter(({ node }) => node !== null && names.includes(node));
