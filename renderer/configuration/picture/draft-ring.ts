@@ -33,7 +33,7 @@ export interface DraftNode extends RingPart, ConfNode {
   readonly changedLinks: readonly number[];
 }
 
-export interface DraftLink extends RingPart {
+interface DraftLink extends RingPart {
   readonly link: number;
   /** As it is written; '' without the line. */
   readonly priority: string;
