@@ -111,17 +111,23 @@ describe('the check sees the text that the running program has', () => {
 
   test('of each exported script that has no stand-in', async () => {
     const compared: string[] = [];
-    for (const { built, placeOf, text } of scripts) {
-      const declared = built.node?.parent;
-      if (declared === undefined || !ts.isVariableDeclaration(declared)) continue;
+    // A script that a longer one embeds is checked only there, so it is found by its lines.
+    const nodes = scripts.flatMap(({ placeOf, text }) =>
+      [...text.matchAll(/^./gm)].flatMap(({ index }) => placeOf(index).node ?? []),
+    );
+    for (const declared of new Set(nodes.map((node) => ts.findAncestor(node, ts.isVariableDeclaration)))) {
+      if (declared?.initializer === undefined) continue;
       if ((ts.getCombinedModifierFlags(declared) & ts.ModifierFlags.Export) === 0) continue;
-      if ([...text.matchAll(/value/g)].some(({ index }) => placeOf(index).kind === 'stand-in')) continue;
       const name = declared.name.getText();
-      const exported: Record<string, unknown> = await import(pathToFileURL(join(project, built.file)).href);
-      assert.equal(text, exported[name], name);
+      const file = join(project, declared.getSourceFile().fileName);
+      const [pieces = [], ...others] = renderings(sources, declared.initializer);
+      if (others.length > 0 || pieces.some(({ kind }) => kind === 'stand-in')) continue;
+      const exported: Record<string, unknown> = await import(pathToFileURL(file).href);
+      if (typeof exported[name] !== 'string') continue;
+      assert.equal(textOf(pieces), exported[name], name);
       compared.push(name);
     }
-    assert.ok(compared.includes('FENCE_AGENT') && compared.length > 15, compared.join(' '));
+    assert.ok(compared.includes('TOOL_SIGNS') && compared.length > 15, compared.join(' '));
   });
 
   test('of the update, which quotes scripts in scripts', () => {
