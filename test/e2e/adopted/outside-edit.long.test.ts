@@ -39,6 +39,8 @@ describe('corosync.conf is changed outside the app', { skip: whyNoCorosyncLab, t
     server = await serveBrowser(on.app, { staticDirectory });
     view = await openPage(server.address());
     page = view.page;
+    // Monaco renders only the visible lines, and the design advice takes room from them.
+    await page.setViewportSize({ width: 1440, height: 1400 });
     await page.getByRole('link', { name: 'Configuration' }).first().click();
     await line('3000').waitFor();
   });
