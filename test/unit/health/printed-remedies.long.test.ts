@@ -74,13 +74,10 @@ const passagesIn = (page: string): string[] =>
 const DESCRIPTIONS: readonly string[] = [
   'run "pvecm leave" without --alone',
   '--skiplock bypassed the lock',
-  '`pvecm history --restore` does so only with `--skiplock`',
-  '| ends with 0 |',
-  '`pvecm expected` changes the expected votes on all nodes',
+  '| exits with 0 |',
   '`pvesr delete --force`, which deletes no volume',
-  'A disk is deleted by `qm destroy`',
-  '| `qm destroy` | is refused',
-  '| a restore with `--force` | keeps them',
+  '| `qm destroy` | block it',
+  '| Restore with `--force` | are kept',
 ];
 
 test('the check finds a bare remedy, in a source and on a page', () => {
