@@ -7,7 +7,7 @@ import type { Transport } from './transport.ts';
 const PREFIX: LocalFilesPrefix = 'files:';
 
 export const isDesktop = window.ringmaster !== undefined;
-/** In a browser, a program that serves these calls sends the first message. The service on a management host never does. */
+/** In a browser, a program that serves these calls answers the bare prefix. The service on a management host ignores it. */
 export const servesLocalFiles = shallowRef(false);
 
 const listeners: LocalFilesEvents = {
@@ -40,12 +40,14 @@ export function shareTransport(transport: Transport): Transport {
   if (isDesktop) servesLocalFiles.value = true;
   return {
     ...transport,
-    on: (forward) =>
+    on: (forward) => {
       transport.on((message) => {
         if (!message.startsWith(PREFIX)) return forward(message);
         servesLocalFiles.value = true;
         receive(message.slice(PREFIX.length));
-      }),
+      });
+      transport.post(PREFIX);
+    },
   };
 }
 

@@ -90,11 +90,11 @@ export class LocalFiles {
     });
     let isListening = false;
     channel.on((line) => {
-      // The page listens before it sends its first message.
+      if (!line.startsWith(PREFIX)) return forward(line);
+      // Other clients of the channel cannot parse these messages, so only one that has sent such a message gets any.
       if (!isListening) this.#greet(rpc);
       isListening = true;
-      if (line.startsWith(PREFIX)) receive(line.slice(PREFIX.length));
-      else forward(line);
+      if (line !== PREFIX) receive(line.slice(PREFIX.length));
     });
     const disconnect = connectBackEnd({ ...channel, on: (handler) => (forward = handler) });
     return () => {

@@ -235,3 +235,18 @@ test('the files of a command line become absolute paths', () => {
   const args = ['--no-sandbox', 'a.conf', 'ringmaster://hosts', 'file:///srv/b%20c.conf', '--', '-d.conf'];
   assert.deepEqual(filesAmong(args, '/home/ann'), ['/home/ann/a.conf', '/srv/b c.conf', '/home/ann/-d.conf']);
 });
+
+test('a client of the back end alone gets no message about local files', (t) => {
+  const settings = mkdtempSync(join(tmpdir(), 'ringmaster-files-'));
+  t.after(() => rmSync(settings, { recursive: true }));
+  const posted: string[] = [];
+  let send: (line: string) => void = () => undefined;
+  new LocalFiles(settings, null).connect(
+    { post: (line) => void posted.push(line), on: (receive) => (send = receive) },
+    () => () => undefined,
+  );
+  send('{"t":"q","m":"snapshot","a":[]}');
+  assert.equal(posted.length, 0);
+  send('files:');
+  assert.match(posted.join('\n'), /^files:.*recentChanged/);
+});
