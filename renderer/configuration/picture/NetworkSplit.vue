@@ -9,7 +9,7 @@ import { describeSplit, SIDE_NAMES } from './split-verdict.ts';
 import SplitSide from './SplitSide.vue';
 import { splitNetwork } from './what-if.ts';
 
-/** What if the network splits: two groups of nodes that cannot reach each other, and the quorum of each. */
+/** Simulates a network split: two groups of nodes cannot reach each other, and each has quorum or not. */
 const { ring, reader, nodes, isDeviceDown } = defineProps<{
   ring: DraftRing;
   reader: Reader;

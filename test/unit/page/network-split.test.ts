@@ -1,4 +1,4 @@
-/** What if the network splits. The cases marked "measured" ran on Corosync 3.1.7 with corosync-qnetd 3.0.3, in network namespaces. */
+/** Tests the simulation of a network split. The cases marked "measured" ran on Corosync 3.1.7 with corosync-qnetd 3.0.3, in network namespaces. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { newConf } from '../../../agent/conf/index.ts';
