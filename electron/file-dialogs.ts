@@ -19,7 +19,7 @@ async function chooseToSave(window: BrowserWindow, title: string, suggestedPath:
   return (await mayReplace(window, filePath)) ? filePath : chooseToSave(window, title, filePath);
 }
 
-/** The GTK dialog of Electron 41 replaces a file without asking, even with `showOverwriteConfirmation`. Other systems ask themselves. */
+/** The GTK dialog of Electron 41 replaces a file without asking, even with `showOverwriteConfirmation`. The dialogs of macOS and Windows ask. */
 async function mayReplace(window: BrowserWindow, path: string): Promise<boolean> {
   if (process.platform !== 'linux' || (await stat(path).catch(() => null)) === null) return true;
   const { response } = await dialog.showMessageBox(window, {

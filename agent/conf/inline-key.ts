@@ -11,7 +11,7 @@ const KEY_PART = /[A-Za-z0-9+/=]{12,}/g;
 
 export const hideInlineKey = (text: string): string => text.replace(KEY_LINE, `$1${HIDDEN_KEY}`);
 
-/** Returns a function that hides the keys of these files, also where a message quotes only the start of one. */
+/** Returns a function that replaces these files' cluster keys in any text, including a key that an error message has truncated. */
 export function createKeyFilter(...files: readonly string[]): (text: string) => string {
   const keys = files
     .flatMap((file) => [

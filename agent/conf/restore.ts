@@ -55,7 +55,7 @@ function copiedAddress({ node, link }: Extract<Change, { kind: 'address' }>, { b
   return old === undefined || !end ? [] : [insertion(end, `${before.lines[old.line - 1]?.text ?? ''}\n`)];
 }
 
-/** A link that returns or goes takes its interface section and rrp_mode along. */
+/** Undoing the addition or removal of a link must also restore its interface section and rrp_mode. */
 function restoreLinkSettings(link: number, { before, after }: Edit): TextEdit[] {
   const hadLink = linksOf(before).includes(link);
   if (hadLink === linksOf(after).includes(link)) return [];

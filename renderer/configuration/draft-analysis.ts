@@ -42,7 +42,7 @@ export function useDraftAnalysis({ text, origin, facts, machines, problems }: Dr
   const hasWeaknesses = computed(
     () => advice.value.length > 0 || consequences.value.some((row) => row.isSinglePointOfFailure ?? row.isDegraded),
   );
-  /** Without config_version, whose change is shown on its line. */
+  /** The list leaves out config_version, because the editor shows that change next to its line. */
   const differences = computed(() => {
     const { dialect, running } = facts();
     return undrawable.value === null && text() !== origin() && running !== null

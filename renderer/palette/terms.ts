@@ -22,7 +22,7 @@ const OF_SCREEN: Readonly<Record<Exclude<Screen, 'node'>, string>> = {
 
 export const termsOfScreen = (screen: keyof typeof OF_SCREEN): string[] => split(OF_SCREEN[screen]);
 
-/** The menus belong to their features, so an entry is known by its text. test/e2e/palette/find-and-enter tries them. */
+/** Each feature defines its own menu, so these search terms match entries by label. test/e2e/palette/find-and-enter tests them. */
 const BY_TEXT: readonly (readonly [RegExp, string])[] = [
   [
     /^High availability$/,

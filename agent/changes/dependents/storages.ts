@@ -30,7 +30,7 @@ async function storagesOfRemoved(name: string, facts: Facts): Promise<Said[]> {
           `${name} keeps its access to ${idsOf(shared)}. Two clusters on the same storage can damage each other's guests: revoke that access first.`,
         )),
     ...(served.length === 0 ? [] : warns(`${name} is the NFS server of ${idsOf(served)}. Keep it running.`)),
-    // A server that is installed anew usually returns under its name.
+    // A reinstalled server usually rejoins under the same name.
     ...(limited.length === 0
       ? []
       : follows(`${idsOf(limited)} keeps ${name} in its node list, for a new node of that name.`)),

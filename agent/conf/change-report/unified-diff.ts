@@ -3,7 +3,7 @@ import { lineChanges, type LineChange } from '../line-changes.ts';
 
 const CONTEXT = 3;
 
-/** Returns the lines without the two file headers. `filter` sees each line of the files after they were compared. */
+/** Returns the hunks, without the `---` and `+++` lines. `filter` runs after the comparison, so a changed key still shows as a change. */
 export function unifiedDiff(before: string, after: string, filter: (line: string) => string): string[] {
   const [oldText = '', newText = ''] = [before, after].map((text) => text.replace(/\r?\n$/, ''));
   const oldLines = oldText.split(/\r?\n/);

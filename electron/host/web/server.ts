@@ -49,7 +49,7 @@ interface PublicEntrance {
 
 /** Vite, which serves the page from its sources in `npm run dev`. It gets only requests that have a session. */
 export interface DevServer {
-  /** The path of its WebSocket for hot reload. */
+  /** The URL path of the WebSocket that the development server uses for hot reload. */
   readonly socketPath: string;
   serve(request: IncomingMessage, response: ServerResponse): void;
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void;

@@ -26,9 +26,9 @@ export interface LocalDocument extends FileText {
   readonly name: string;
   /** Null until the text is saved: for an example, pasted text, or an upload in a browser. */
   readonly file: LocalFile | null;
-  /** As it was opened or last saved. */
+  /** The text as it was opened or last saved. */
   readonly saved: FileText;
-  /** Of the file at that time; null if it did not exist. */
+  /** The digest of the file when it was opened or last saved; null if the file did not exist. */
   readonly digest: string | null;
   /** The highest config_version that was opened or saved. Undo and reload never lower it. */
   readonly highestVersion: number | null;

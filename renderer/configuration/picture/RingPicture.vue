@@ -64,7 +64,7 @@ const emit = defineEmits<{
 defineSlots<{
   status(): unknown;
   tools(state: { disabled: boolean }): unknown;
-  /** Its positioned parent is the whole diagram, so it can lay a drop zone over that. */
+  /** This slot is positioned relative to the whole diagram, so its content can cover the diagram with a drop zone. */
   hosts(): unknown;
   link(shown: { link: number; close(): void }): unknown;
 }>();

@@ -22,7 +22,7 @@ describe('new files and corosync -t', { skip }, () => {
   const keyFile = join(directory, 'authkey');
   writeFileSync(keyFile, randomBytes(256), { mode: 0o400 });
 
-  /** Corosync needs a key, and a node with the name of this host. Returns its output when it refuses the file. */
+  /** Returns the output of `corosync -t` if it rejects the file. That check needs an authkey, and a node named after this host. */
   function findRefusal(text: string): string | null {
     writeFileSync(file, setValue(text, 'totem', 'keyfile', keyFile).replace(/\bname: .*/, `name: ${hostname()}`));
     const { status, stdout, stderr } = spawnSync(COROSYNC, ['-t', '-c', file], { encoding: 'utf8' });
