@@ -79,7 +79,7 @@ export const UNWATCHED: Watcher = { onStep: () => undefined, signal: new AbortCo
 export class Cancelled extends Error {
   override readonly name = 'Cancelled';
   constructor() {
-    super('It was cancelled.');
+    super('It was canceled.');
   }
 }
 

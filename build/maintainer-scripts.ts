@@ -51,7 +51,7 @@ case "$current" in
   '' | ${home}/*) ;;
   *)
     if [ -x "$current/ringmaster-agent" ]; then
-      echo "The Ringmaster app has installed the agent on this host. Remove that one first; the cluster's data stays:" >&2
+      echo "The Ringmaster app has installed the agent on this host. Remove that installation first; the cluster's data is kept:" >&2
       echo "  $current/ringmaster-agent uninstall --keep-data" >&2
       exit 1
     fi
@@ -105,7 +105,7 @@ deb-systemd-helper purge ${UNITS} > /dev/null || true
 rmdir /etc/pve 2> /dev/null || true${LEFT}
 found=$(for path in $(left 2> /dev/null); do [ ! -e "$path" ] || printf ' %s' "$path"; done)
 if [ -n "$found" ]; then
-  echo "The cluster's files and its key are still on this host. When nobody needs them, delete them:"
+  echo "The cluster's files and its key are still on this host. If they are no longer needed, delete them:"
   # The package corosync owns these folders.
   [ -e /usr/sbin/corosync ] || found="$found; rmdir --ignore-fail-on-non-empty /etc/corosync /var/lib/corosync"
   echo "  rm -r$found"

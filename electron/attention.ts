@@ -93,14 +93,15 @@ export function trayView(now: {
   );
   const lines = worstFirst.map(({ id, name, health, asOfMs, trial }) => {
     const age = asOfMs === null ? '' : `, as of ${new Date(asOfMs).toTimeString().slice(0, 5)}`;
-    const state = isTried(trial) && asOfMs === null ? `Version ${trial?.version} is on trial.` : health.headline;
+    const state =
+      isTried(trial) && asOfMs === null ? `Version ${trial?.version} is not confirmed yet.` : health.headline;
     return { text: shortened(visibleLine(`${name}${age}: ${state}`)), link: linkToCluster(id) };
   });
   const waiting = now.hosts.filter(
     ({ connection }) => !['connecting', 'connected', 'unreachable'].includes(connection.kind),
   ).length;
   const link = 'ringmaster://hosts';
-  const ofHosts = waiting === 0 ? [] : [{ text: `${counted(waiting, 'host')} cannot connect without you`, link }];
+  const ofHosts = waiting === 0 ? [] : [{ text: `${counted(waiting, 'host')} cannot connect: action required`, link }];
   const all = [...lines.slice(0, troubled.length), ...ofHosts, ...lines.slice(troubled.length)];
   const [first = { text: 'No cluster is connected', link }, ...others] = all;
   return { isTroubled: troubled.length + waiting > 0, tooltip: `Ringmaster\n${first.text}`, lines: [first, ...others] };

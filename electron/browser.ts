@@ -82,8 +82,8 @@ async function main(): Promise<void> {
     console.log(`Ringmaster is running. This URL works once:\n\n    ${address}\n\nPress Ctrl-C to quit.`);
     await openInBrowser(address);
   } else {
-    console.log(`Ringmaster serves https://${hostname()}:${server.port}/`);
-    console.log(`SHA-256 of its certificate: ${new X509Certificate(entrance.certificate).fingerprint256}`);
+    console.log(`Ringmaster is listening on https://${hostname()}:${server.port}/`);
+    console.log(`Certificate SHA-256 fingerprint: ${new X509Certificate(entrance.certificate).fingerprint256}`);
     // "systemctl start" waits for this, so that it reports a failure, and the journal has the address afterwards.
     if (process.env['NOTIFY_SOCKET'] !== undefined)
       runProgramSync('systemd-notify', ['--ready'], { inheritsEnv: true });
@@ -114,9 +114,12 @@ function certificateOf(
     } catch (error) {
       if (error instanceof ProgramError && error.kind !== 'missing')
         throw new Error(`openssl: ${stderrOf(error) || error.message}`, { cause: error });
-      throw new Error('openssl makes the certificate, and is missing. Install it, or give --certificate and --key.', {
-        cause: error,
-      });
+      throw new Error(
+        'openssl is needed to create the certificate, but is not installed. Install it, or specify --certificate and --key.',
+        {
+          cause: error,
+        },
+      );
     }
     // Read the certificate back: a full disk may have cut it short, and the next start would take it for a whole one.
     new X509Certificate(readFileSync(partial));

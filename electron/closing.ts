@@ -20,7 +20,7 @@ export function closingQuestion(
   const changes = clusters.flatMap(listUnconfirmedChanges);
   const running = runningQuestion(operations, clusters);
   if (changes.length === 0) return running;
-  const rollback = 'Unless somebody keeps a change, the nodes roll it back when its countdown ends.';
+  const rollback = 'Unless a change is confirmed, the nodes roll it back when its countdown ends.';
   if (running !== null) return { ...running, detail: [running.detail, '', ...changes, rollback].join('\n') };
   return changes.length === 1
     ? { message: `${changes.join()} Close anyway?`, detail: rollback }

@@ -23,7 +23,7 @@ export function systemKeychain(
       (await storage.isAsyncEncryptionAvailable()) && isProtected(await storage.encryptStringAsync('probe')),
     encrypt: async (text) => {
       const sealed = await storage.encryptStringAsync(text);
-      if (!isProtected(sealed)) throw new Error('The keychain of the system is not available.');
+      if (!isProtected(sealed)) throw new Error('The system keychain is not available.');
       return sealed;
     },
     decrypt: async (sealed) => (await storage.decryptStringAsync(sealed)).result,

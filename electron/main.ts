@@ -260,7 +260,7 @@ async function start(): Promise<void> {
   await new Promise<void>((resolve, reject) => {
     window.webContents.once('did-finish-load', resolve);
     window.webContents.once('render-process-gone', (_event, { reason }) =>
-      reject(new Error(`the process of its page ended (${reason})`)),
+      reject(new Error(`the renderer process exited (${reason})`)),
     );
     window.loadURL(pageOf(firstLink)).catch((error: unknown) => {
       // A link that arrives meanwhile aborts this load, and begins another.

@@ -124,6 +124,6 @@ export async function waitFor<T>(ask: () => Promise<T>, timeoutMs: number, what:
     return found !== undefined;
   };
   await until(look, timeoutMs, 100);
-  if (found === undefined) throw new Error(`Not within ${timeoutMs / 1000} s: ${what}${failure}`);
+  if (found === undefined) throw new Error(`Timed out after ${timeoutMs / 1000} s: ${what}${failure}`);
   return found;
 }

@@ -35,9 +35,7 @@ export class SelfTest {
     app.setPath('sessionData', this.#folder);
     // Without a listener Electron shows a dialog, and waits for a person.
     process.on('uncaughtException', (error) => this.fail(error));
-    app.on('render-process-gone', (_event, _page, { reason }) =>
-      this.fail(`The process of the page ended (${reason}).`),
-    );
+    app.on('render-process-gone', (_event, _page, { reason }) => this.fail(`The renderer process exited (${reason}).`));
     // Ctrl-C and SIGTERM come here too, and would end the app with 0.
     app.on('before-quit', () => this.fail('The app was told to quit.'));
     app.on('browser-window-created', (_event, window) => window.on('close', () => this.fail('The window was closed.')));

@@ -64,7 +64,7 @@ export interface NodeState {
 export const downError = ({ status, trouble, waysOut: ways }: NodeState): Error =>
   new Error(
     [
-      `this node is not in the ring: ${trouble === null ? reasonIn(status) : healthProblemWords(trouble)}`,
+      `this node is not a cluster member: ${trouble === null ? reasonIn(status) : healthProblemWords(trouble)}`,
       ...ways,
     ].join('\n'),
   );
@@ -72,7 +72,8 @@ export const downError = ({ status, trouble, waysOut: ways }: NodeState): Error 
 export const withoutQuorumWords = ({ trouble, waysOut: ways }: NodeState): string =>
   [`this node has no quorum${trouble === null ? '.' : `: ${healthProblemWords(trouble)}`}`, ...ways].join('\n');
 
-const reasonIn = ({ state }: EngineStatus): string => ('reason' in state ? state.reason : 'the ring is being formed');
+const reasonIn = ({ state }: EngineStatus): string =>
+  'reason' in state ? state.reason : 'a new membership is forming';
 
 export function openContext(layout: NodeLayout, signal: AbortSignal): PvecmContext {
   const engine = new NodeEngine(layout);
@@ -84,11 +85,11 @@ export function openContext(layout: NodeLayout, signal: AbortSignal): PvecmConte
     if (left?.state === 'removed') throw new NotInCluster(`${removedWords(left)}. ${WAYS_ON}`);
     if (left !== null)
       throw new NotInCluster(
-        `this node is leaving the cluster ${left.clusterName}. If that does not end, "pvecm leave" makes it a host of its own.`,
+        `this node is leaving the cluster ${left.clusterName}. If that does not finish, run "pvecm leave" to make it standalone.`,
       );
     if (status === null && node.files.readConf() !== null)
       throw new NotInCluster(
-        'this node belongs to no cluster: its corosync.conf is the example of the package corosync. Create one or join one.',
+        'this node is not in a cluster: its corosync.conf is the example file from the corosync package. Create or join a cluster first.',
       );
     if (status === null) throw new NotInCluster();
     return status;
@@ -145,7 +146,7 @@ export function openContext(layout: NodeLayout, signal: AbortSignal): PvecmConte
 }
 
 export class NotInCluster extends Error {
-  constructor(why = 'this node belongs to no cluster: there is no corosync.conf. Create one or join one.') {
+  constructor(why = 'this node is not in a cluster: there is no corosync.conf. Create or join a cluster first.') {
     super(why);
   }
 }

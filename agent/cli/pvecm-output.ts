@@ -37,7 +37,7 @@ export function formatStatus(status: EngineStatus, date: Date): string {
         line('Quorum provider', 'corosync_votequorum'),
         line('Nodes', String(members.length)),
         line('Node ID', hex(status.localNode)),
-        line('Ring ID', status.ringId === null ? 'none: the ring is being formed' : formatRingId(status.ringId)),
+        line('Ring ID', status.ringId === null ? 'none: a new membership is forming' : formatRingId(status.ringId)),
         line('Quorate', quorum.quorate ? 'Yes' : 'No'),
       ].join('\n'),
     heading('Votequorum information') +
@@ -78,7 +78,7 @@ export const formatWaiting = (sentence: string | null): string =>
 
 /** Added to the status and to the list of nodes: what is wrong on this node, although its engine runs. */
 export const formatHealthProblem = (trouble: HealthProblem | null): string =>
-  trouble === null ? '' : `\n${heading('Health of this node')}${healthProblemWords(trouble)}\n`;
+  trouble === null ? '' : `\n${heading('Node health')}${healthProblemWords(trouble)}\n`;
 
 /** Added to the status of a node without quorum. */
 export const formatWaysOut = (sentences: readonly string[]): string =>
@@ -88,7 +88,7 @@ export const formatWaysOut = (sentences: readonly string[]): string =>
 export function formatRefusal(refused: FileSystemStatus['confRefused']): string {
   if (refused === undefined) return '';
   const when = formatDate(new Date(refused.timeMs));
-  return `\n${heading('Configuration')}A change of corosync.conf was refused: ${visibleLine(refused.reason)} (${when})\n`;
+  return `\n${heading('Configuration')}A change to corosync.conf was rejected: ${visibleLine(refused.reason)} (${when})\n`;
 }
 
 /** Added to the status when this node does not run the newest corosync.conf. */
@@ -99,7 +99,7 @@ export function formatRejectedConf(conf: RejectedConf | null, hostname: string):
   return (
     `\n${heading('Configuration')}${hostname} runs version ${runs ?? 'unknown'} of corosync.conf. ` +
     `Version ${version ?? 'unknown'} cannot be used: ${reason}${at} (${formatDate(new Date(sinceMs))})\n` +
-    'Correct it in /etc/pve/corosync.conf with a higher config_version, or in the app. A file that the nodes have refused is kept as corosync.conf.refused.\n'
+    'Correct /etc/pve/corosync.conf and raise its config_version, or use the app. A rejected file is kept as corosync.conf.refused.\n'
   );
 }
 
@@ -111,7 +111,7 @@ export function formatReadOnly(
   // `trouble` has the same reason, so do not print it twice.
   const isTold = trouble?.part === 'files';
   if (tree === null)
-    return `\n${heading('File system')}/etc/pve cannot be written to${isTold ? '' : ': pmxcfs does not answer on this node'}.\n`;
+    return `\n${heading('File system')}/etc/pve is not writable${isTold ? '' : ': pmxcfs is not responding on this node'}.\n`;
   if (tree.writability.kind !== 'read-only') return '';
   if (isTold) return `\n${heading('File system')}/etc/pve is read-only on this node.\n`;
   return `\n${heading('File system')}/etc/pve is read-only on this node. ${tree.writability.reason}\n`;
@@ -128,7 +128,7 @@ export function formatAbsent(status: Pick<EngineStatus, 'members'>): string {
       ? []
       : `${String(nodeId).padStart(10)} ${name ?? `node ${nodeId}`}: ${left.reason} (${formatDate(new Date(left.atMs))})\n`,
   );
-  return lines.length === 0 ? '' : `\n${heading('Absent nodes')}${lines.join('')}`;
+  return lines.length === 0 ? '' : `\n${heading('Offline nodes')}${lines.join('')}`;
 }
 
 /** Added to the status when members reach each other only through a third one. */
@@ -174,16 +174,16 @@ export const formatChecks = (checks: readonly Check[]): string =>
   checks.map(({ state, title, detail }) => `${VERDICT[state].padEnd(8)} ${title}: ${detail}\n`).join('');
 
 const METHOD: Readonly<Record<ApplyPlan['method'], string>> = {
-  reload: 'Every node loads the file. Nothing restarts.',
-  'rolling-restart': 'The nodes restart their engine one after the other, while quorum holds.',
-  'whole-restart': 'ALL nodes restart their engine at once: there is no quorum until the ring is formed again.',
+  reload: 'All nodes reload the file. No restart is required.',
+  'rolling-restart': 'The engine restarts on one node at a time. The cluster keeps quorum.',
+  'whole-restart': 'The engine restarts on ALL nodes at once. There is no quorum until the nodes have rejoined.',
 };
 
 const EFFECT = {
-  none: 'changes nothing that runs',
+  none: 'no effect on the running cluster',
   live: 'live',
-  'rolling-restart': 'needs a restart of each node',
-  'whole-restart': 'needs a restart of all nodes at once',
+  'rolling-restart': 'requires a rolling restart',
+  'whole-restart': 'requires a restart of all nodes at once',
 } as const;
 
 /** One indented line for each: `Votes needed: 2 of 3 -> 4 of 7`. */
@@ -198,7 +198,7 @@ export function formatPlan(plan: ApplyPlan): string {
   const { dependents, fromVersion, version, changes, nodes, merged, method } = plan;
   const lines = [
     `corosync.conf version ${fromVersion} becomes version ${version}:`,
-    ...(changes.length === 0 ? ['  Comments or order only.'] : []),
+    ...(changes.length === 0 ? ['  Only comments or the order of lines change.'] : []),
     ...changes.flatMap(({ sentence, effect, advice }) => [
       `  ${sentence} [${EFFECT[effect]}]`,
       ...(advice ? [`    ${advice}`] : []),
@@ -208,7 +208,7 @@ export function formatPlan(plan: ApplyPlan): string {
     ...consequenceLines(plan.consequences?.filter(({ topic }) => topic !== 'restart') ?? []),
     METHOD[method],
     ...new Set(changes.flatMap(({ advice, effect }) => (effect === 'live' ? (advice ?? []) : []))),
-    ...(merged ? ['The file was changed since you opened it: both changes are merged.'] : []),
+    ...(merged ? ['The file has changed since you opened it. Both changes were merged.'] : []),
     ...nodes.map(({ name, effect, drift }) => `  ${name} ${effect}${drift === null ? '' : ` It ${drift}.`}`),
     ...answersAndWarnings(dependents, plan.warnings),
   ];
@@ -229,12 +229,12 @@ export const time = (ms: number): string => new Date(ms).toLocaleString('sv-SE')
 export function formatOpen(open: OpenApply): string {
   const { author, leader, version, phase, remainingMs, startedMs } = inLines(open);
   const left = remainingMs === null ? '' : `, rolls back in ${Math.ceil(remainingMs / 1000)} s`;
-  const state = phase === 'confirm' ? `waits for confirmation${left}` : `is under way (${phase})`;
+  const state = phase === 'confirm' ? `is waiting for confirmation${left}` : `is in progress (${phase})`;
   return `${time(startedMs)}  version ${version} by ${author} on ${leader} ${state}\n`;
 }
 
 export function formatHistory(ended: readonly EndedApply[]): string {
-  if (ended.length === 0) return 'Nothing was applied yet.\n';
+  if (ended.length === 0) return 'No changes have been applied yet.\n';
   const lines = inLines(ended).flatMap(
     ({ startedMs, fromVersion, version, author, leader, outcome, by, reason, changes }) => [
       `${time(startedMs)}  version ${fromVersion} -> ${version}  ${outcome} by ${by}${outcome === 'confirmed' ? '' : `: ${reason}`}`,

@@ -10,7 +10,7 @@ import { agentServer } from '../rpc/server.ts';
 
 export async function run(args: string[], layout: NodeLayout): Promise<number> {
   if (args.length > 0) {
-    process.stderr.write('rpc: takes no arguments; the desktop speaks to it over standard input and output\n');
+    process.stderr.write('rpc: takes no arguments; the desktop app uses it over standard input and output\n');
     return 2;
   }
   // Standard output carries the protocol only: a library's messages go to standard error.

@@ -6,7 +6,7 @@ export const MAX_CONF_BYTES = 1024 * 1024;
 
 /** The error completes a sentence that begins with the name of the file. */
 export function confTextOf(bytes: Uint8Array): Result<string, string> {
-  if (bytes.length > MAX_CONF_BYTES) return err('is larger than 1 MiB, so it is no corosync.conf.');
+  if (bytes.length > MAX_CONF_BYTES) return err('is larger than 1 MiB, which is too large for corosync.conf.');
   const wide = wideEncodingOf(bytes);
   if (wide !== null)
     return err(`is saved as ${wide}, which Corosync cannot read. Save it as UTF-8: iconv -f ${wide} -t UTF-8`);

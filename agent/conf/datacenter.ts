@@ -32,20 +32,20 @@ export const readReplication = (text: string): Result<MigrationSetting, string> 
 /** Reads `NAME: [type=]secure|insecure[,network=CIDR]`. */
 function readTransfer(text: string, name: string, isInsecure: boolean): Result<MigrationSetting, string> {
   const value = datacenterValue(text, name) ?? '';
-  const refused = (why: string) => err(`"${name}: ${value}" in /etc/pve/${DATACENTER_FILE} is wrong: ${why}`);
+  const refused = (why: string) => err(`invalid setting "${name}: ${value}" in /etc/pve/${DATACENTER_FILE}: ${why}`);
   const parts = new Map<string, string>();
   for (const part of value.split(',').map((one) => one.trim())) {
     if (part === '') continue;
     const [, key = 'type', word = ''] = /^(?:([^=]*?)\s*=\s*)?(.*)$/s.exec(part) ?? [];
-    if (key !== 'type' && key !== 'network') return refused(`it takes type and network, not "${key}"`);
-    if (parts.has(key)) return refused(`it has ${key} twice`);
+    if (key !== 'type' && key !== 'network') return refused(`the valid keys are type and network, not "${key}"`);
+    if (parts.has(key)) return refused(`${key} is set twice`);
     parts.set(key, word);
   }
   const type = parts.get('type');
   const network = parts.get('network') ?? null;
   if (type !== undefined && type !== 'secure' && type !== 'insecure')
-    return refused(`the type is secure or insecure, not "${type}"`);
-  if (network !== null && !isCidr(network)) return refused('write the network as a CIDR, such as 10.1.2.0/24');
+    return refused(`the type must be secure or insecure, not "${type}"`);
+  if (network !== null && !isCidr(network)) return refused('write the network in CIDR notation, such as 10.1.2.0/24');
   return ok({ network, isInsecure: type === undefined ? isInsecure : type === 'insecure' });
 }
 

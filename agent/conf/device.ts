@@ -26,7 +26,7 @@ export function withDevice(text: string, host: string): string {
   const counted = setValue(withoutDevice(text), 'quorum', 'provider', 'corosync_votequorum');
   const bare = removeKey(counted, 'quorum', 'two_node');
   const [section] = sectionsAt(parse(bare), 'quorum');
-  if (section === undefined) throw new Error('the file has no section quorum');
+  if (section === undefined) throw new Error('the file has no quorum section');
   return insertAtEnd(bare, section, [
     'device {',
     '  model: net',

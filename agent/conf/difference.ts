@@ -227,7 +227,7 @@ export function sentenceOf(change: Change, dialect: Dialect, transport: string):
       return `Node ${nameOf(node)} is added: nodeid ${node.nodeId ?? '?'}, ${votes(node.votes)}, ${addressesOf(node)}.`;
     }
     case 'node-removed':
-      return `Node ${nameOf(change.node)} is removed: the cluster loses ${votes(change.node.votes)}.`;
+      return `Node ${nameOf(change.node)} is removed, along with its ${votes(change.node.votes)}.`;
     case 'node-renamed':
       return `Node ${nameOf(change.before)} is renamed to ${change.node.name ?? 'nothing'}.`;
     case 'node-renumbered':
@@ -243,8 +243,8 @@ export function sentenceOf(change: Change, dialect: Dialect, transport: string):
 
 function addressSentence({ node, link, before, after }: Extract<Change, { kind: 'address' }>): string {
   const who = `Node ${nameOf(node)}`;
-  if (before === null) return `${who} gets ring${link}_addr ${after}.`;
-  if (after === null) return `${who} loses ring${link}_addr ${before}.`;
+  if (before === null) return `${who}: ring${link}_addr ${after} is added.`;
+  if (after === null) return `${who}: ring${link}_addr ${before} is removed.`;
   return `${who} changes ring${link}_addr from ${before} to ${after}.`;
 }
 

@@ -246,7 +246,7 @@ export function addLink(text: string, link: number, addresses: ReadonlyMap<numbe
     const who = node.name ?? `node ${node.nodeId ?? '?'}`;
     const address = node.nodeId === null ? undefined : addresses.get(node.nodeId);
     if (address === undefined) return err(`${who} needs an address on link ${link}: every node needs one`);
-    if (node.addresses.some((one) => one.link === link)) return err(`${who} has an address on link ${link} already`);
+    if (node.addresses.some((one) => one.link === link)) return err(`${who} already has an address on link ${link}`);
     const changed = setNodeKey(made, node.nodeId ?? 0, `ring${link}_addr`, address);
     if (!changed.ok) return changed;
     made = changed.value;
@@ -260,7 +260,7 @@ export function removeLink(text: string, link: number): Result<string, string> {
   const nodes = sectionsAt(document, 'nodelist.node');
   const links = linksOf(document);
   if (!links.includes(link)) return err(`no node has an address on link ${link}`);
-  if (links.length === 1) return err(`link ${link} is the only one: the nodes would not reach each other`);
+  if (links.length === 1) return err(`link ${link} is the only link: the nodes could not reach each other without it`);
   const addresses = nodes.flatMap(({ entries }) => entries.filter(({ name }) => linkOfKey(name) === link));
   const sections = interfacesOf(text, link);
   return ok(

@@ -23,7 +23,9 @@ export function nextIdRange(value: string): Result<{ readonly lower: number; rea
   for (const part of value.split(',').filter((one) => one.trim() !== '')) {
     const [, key, digits] = /^\s*(lower|upper)\s*=\s*([1-9][0-9]{2,8}|1000000000)\s*$/.exec(part) ?? [];
     if (key !== 'lower' && key !== 'upper')
-      return err(`"next-id: ${value}" in /etc/pve/${DATACENTER_FILE} is wrong: it takes lower=N and upper=N, from 100`);
+      return err(
+        `invalid setting "next-id: ${value}" in /etc/pve/${DATACENTER_FILE}: use lower=N and upper=N, with values of 100 or more`,
+      );
     range[key] = Number(digits);
   }
   return ok(range);

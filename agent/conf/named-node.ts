@@ -31,7 +31,7 @@ export function offerOf(names: readonly string[], wanted: string): string {
   const [host = ''] = wanted.split('.');
   const meant = names.filter((name) => plain(name) === plain(wanted) || plain(name) === plain(host));
   const [only] = meant;
-  return only !== undefined && meant.length === 1 ? `Did you mean ${only}?` : `Its nodes are ${names.join(', ')}`;
+  return only !== undefined && meant.length === 1 ? `Did you mean ${only}?` : `The nodes are ${names.join(', ')}`;
 }
 
 /** PVE2, pve-2 and "pve2 " are pve2. */

@@ -107,7 +107,7 @@ function validateForm(form: ClusterForm, addresses: readonly (readonly string[])
 function validateInSubnet(address: string, subnet: Subnet | null): string | null {
   if (subnet === null) return null;
   const cidr = `${subnet.network}/${subnet.prefix}`;
-  if (address === '') return `No next address in ${cidr}. Enter one.`;
+  if (address === '') return `There is no free address after the last one in ${cidr}. Enter one.`;
   if (familyOf(address) === null || !checkNodeAddress(address).ok || isHostOf(address, subnet)) return null;
   return `Not a host address in ${cidr}. Change it, or change or clear the subnet.`;
 }

@@ -38,7 +38,7 @@ export interface TwoQuorums {
 export function twoQuorumsOf(conf: CorosyncConf, dialect: Dialect): TwoQuorums | null {
   const { nodelist, quorum } = conf;
   if (dialect === 'bundled' || quorum.provider === null) return null;
-  const both = 'two parts of a divided cluster can both have quorum';
+  const both = 'both sides of a network split can have quorum (split brain)';
   if (quorum.twoNode && !quorum.autoTieBreaker && nodelist.length > 2)
     return {
       key: 'two_node',

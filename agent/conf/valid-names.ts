@@ -6,7 +6,7 @@ import { err, ok, type Result } from '../result.ts';
 
 /** `pvecm create` of Proxmox VE takes a DNS label of at most 15 characters. */
 export function checkClusterName(name: string): Result<null, string> {
-  if (name.length > 15) return err(`the cluster name ${name} has ${name.length} characters; 15 are allowed`);
+  if (name.length > 15) return err(`the cluster name ${name} has ${name.length} characters; the maximum is 15`);
   return checkLabel(name, 'cluster name');
 }
 
@@ -20,7 +20,9 @@ export function checkNodeName(name: string): Result<null, string> {
 export const checkPlainName = (name: string): Result<null, string> =>
   /^[A-Za-z0-9][A-Za-z0-9._-]*$/.test(name)
     ? ok(null)
-    : err(`"${name}" cannot be a name: letters, digits, dots, hyphens and underscores only, a letter or digit first`);
+    : err(
+        `"${name}" is not a valid name: use letters, digits, dots, hyphens and underscores, and start with a letter or digit`,
+      );
 
 /**
  * Says why a corosync.conf must not be used: it gives a node or the cluster a name that no command would give it. Corosync takes
@@ -55,7 +57,7 @@ const LABEL = /^[A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?$/;
 function checkLabel(name: string, what: string): Result<null, string> {
   return LABEL.test(name)
     ? ok(null)
-    : err(`"${name}" cannot be a ${what}: letters, digits and hyphens only, no hyphen first or last`);
+    : err(`"${name}" is not a valid ${what}: use letters, digits and hyphens, and do not start or end with a hyphen`);
 }
 
 /** A node's address as it is written into the nodelist: an IPv4 or IPv6 address or a host name, and nothing else. */
@@ -69,7 +71,7 @@ export function checkNodeAddress(address: string): Result<null, string> {
   const special = specialOf(address);
   return special === null || special === 'loopback'
     ? ok(null)
-    : err(`${address} is not the address of one machine (${special}): no other node could reach it`);
+    : err(`${address} is not a host address (${special}): other nodes could not reach it`);
 }
 
 export const isLoopback = (address: string): boolean => /^127\.|^::1$/.test(address);
@@ -77,11 +79,11 @@ export const isLoopback = (address: string): boolean => /^127\.|^::1$/.test(addr
 export function checkVotes(votes: number): Result<null, string> {
   return Number.isInteger(votes) && votes >= 0 && votes <= 255
     ? ok(null)
-    : err(`${votes} is not a number of votes; a node has 0 to 255`);
+    : err(`${votes} is not a valid number of votes: use 0 to 255`);
 }
 
 export function checkNodeId(id: number): Result<null, string> {
   return Number.isInteger(id) && id >= 1 && id <= 0xffffffff
     ? ok(null)
-    : err(`${id} cannot be a node id: it is a number from 1 to 4294967295`);
+    : err(`${id} is not a valid node ID: use a number from 1 to 4294967295`);
 }

@@ -13,7 +13,7 @@ export function readBackBundled(text: string, status: EngineStatus): string[] {
   const { clusterName, transport, nodes } = wanted.value;
   const found = versionAndState(text, status);
   const differs = (what: string, is: string | number | undefined, should: string | number): void => {
-    if (is !== should) found.push(`${what} is ${is ?? 'not there'} and should be ${should}`);
+    if (is !== should) found.push(`${what} is ${is ?? 'not set'} instead of ${should}`);
   };
   differs('the cluster name', status.clusterName, clusterName);
   differs('the transport', status.transport, transport);
@@ -53,7 +53,7 @@ export const differingSettings = (keys: ReadonlyMap<string, string>, cmap: (key:
 
 function compare(key: string, should: string, cmap: (key: string) => string | null): string[] {
   const is = cmap(key);
-  return is !== null && isStoredAs(key, should, is) ? [] : [`${key} is ${is ?? 'not there'} and should be ${should}`];
+  return is !== null && isStoredAs(key, should, is) ? [] : [`${key} is ${is ?? 'not set'} instead of ${should}`];
 }
 
 /** Corosync stores the keys that it knows as numbers, and all others as written. Which ones it knows depends on its version. */
@@ -77,11 +77,11 @@ const isIdle = (key: string): boolean => {
 };
 
 function versionAndState(text: string, status: EngineStatus): string[] {
-  if (status.state.kind === 'down') return [`the engine does not answer: ${status.state.reason}`];
-  if (status.state.kind === 'forming') return ['the ring is being formed'];
-  if (status.state.kind === 'outdated') return [`the node is out of the ring: ${status.state.reason}`];
+  if (status.state.kind === 'down') return [`the engine is not responding: ${status.state.reason}`];
+  if (status.state.kind === 'forming') return ['a new membership is forming'];
+  if (status.state.kind === 'outdated') return [`the node is not a cluster member: ${status.state.reason}`];
   const { configVersion } = listedNodes(text);
   return status.configVersion === configVersion
     ? []
-    : [`the engine runs version ${status.configVersion} and should run ${configVersion}`];
+    : [`the engine is running version ${status.configVersion} instead of ${configVersion}`];
 }

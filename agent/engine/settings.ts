@@ -98,7 +98,7 @@ export const engineSettings = remembered((text): Result<EngineSettings, string> 
   }
   if (nodes.length === 0) return err('the nodelist is empty');
   const transport = bundledTransport(document);
-  if (transport === null) return err(`the transport ${conf.totem.transport} is not known`);
+  if (transport === null) return err(`unknown transport ${conf.totem.transport}`);
   const links = linksOf(conf, transport);
   const { totem } = conf;
   return ok({

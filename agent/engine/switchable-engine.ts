@@ -124,9 +124,7 @@ class ChosenGroup implements Group {
   }
 
   multicast(payload: Uint8Array): Promise<void> {
-    return (
-      this.#group?.multicast(payload) ?? Promise.reject(new EngineDown('the engine of this node is being changed'))
-    );
+    return this.#group?.multicast(payload) ?? Promise.reject(new EngineDown('this node is switching engines'));
   }
   direct(to: NodeId, payload: Uint8Array): void {
     this.#group?.direct(to, payload);

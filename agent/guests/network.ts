@@ -28,7 +28,7 @@ export function whyNoBridge(links: readonly GuestLink[]): string | null {
   const link = links.find(({ bridge }) => bridge !== null && !isBridge(bridge));
   if (link === undefined) return links.map(whyVlanIsInUse).find((why) => why !== null) ?? null;
   const others = readdirSync(DEVICES).filter(isBridge);
-  return `${link.slot}: bridge '${link.bridge}' does not exist: this node has ${others.length === 0 ? 'none' : others.join(', ')}. "pvecm bridge ${link.bridge}" offers to make it`;
+  return `${link.slot}: bridge '${link.bridge}' does not exist: this node has ${others.length === 0 ? 'none' : others.join(', ')}. To create it, run "pvecm bridge ${link.bridge}"`;
 }
 
 /** The bridge of each slot that has one. Rejects with a sentence when this node lacks it. */
@@ -82,7 +82,7 @@ function whyVlanIsInUse({ bridge, slot, vlan }: GuestLink): string | null {
     if (master !== null)
       return `${taken} ${master}, which has that VLAN on this node. Use bridge=${master} without a tag`;
     if (hasAddress(device))
-      return `${taken} this node's address on ${device}. Make a bridge there with "pvecm bridge NAME --card ${device}", and use it without a tag`;
+      return `${taken} this node's address on ${device}. Create a bridge there with "pvecm bridge NAME --card ${device}", and use it without a tag`;
   }
   return null;
 }

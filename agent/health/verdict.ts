@@ -198,7 +198,7 @@ function whyHalted({ deciding, nodes, quorum, reporter }: ReportedFacts): string
     if (readOnly.reason === null) return ' while /etc/pve is synchronized';
     const repair = 'Some of them are still running: repair the network between the nodes, or their engines';
     const reason = isAbsentOn
-      ? readOnly.reason.replace(/If the absent nodes are really off.*/, repair)
+      ? readOnly.reason.replace(/If (?:you are sure that the missing|the absent) nodes are (?:really )?off.*/, repair)
       : readOnly.reason;
     return `: ${reason.replace(/\.$/, '')}`;
   }

@@ -277,7 +277,7 @@ export class Describer {
       where:
         parts.length === 2
           ? `, with ${parts[0]} on one side and ${parts[1]} on the other`
-          : ` into these parts: ${parts.join('; ')}`,
+          : ` into these partitions: ${parts.join('; ')}`,
     };
   }
 

@@ -174,13 +174,9 @@ export class LogFile {
     const { longLines } = this.#splitter;
     return [
       ...(this.#dropped > 0
-        ? [
-            `has too many events: ${percent} % of them were skipped, from the start of the file. Save a shorter time range.`,
-          ]
+        ? [`has too many events: the first ${percent} % were skipped. Save a shorter time range.`]
         : []),
-      ...(longLines > 0
-        ? [`has ${counted(longLines, 'line')} of more than 64 KiB. The rest of such a line is not read.`]
-        : []),
+      ...(longLines > 0 ? [`has ${counted(longLines, 'line')} longer than 64 KiB. Such lines are truncated.`] : []),
     ];
   }
 

@@ -17,11 +17,11 @@ export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): Fi
   const working = nodes.filter((one) => one.nodeId !== nodeId && isWorking(one));
   const { expectedVotes, quorum: needed, quorate, totalVotes } = quorum;
   if (!quorate) {
-    const sentence = `The cluster has no quorum now (${votesWords(totalVotes, expectedVotes, needed)}). Each node that stays on helps to regain it.`;
+    const sentence = `The cluster currently has no quorum (${votesWords(totalVotes, expectedVotes, needed)}). Keep all nodes running until it is restored.`;
     return [prevents('quorum', 'the cluster has no quorum', sentence)];
   }
   if (working.length === 0)
-    return [prevents('quorum', 'no other node is available', `The whole cluster would stop with ${name}.`)];
+    return [prevents('quorum', 'no other node is available', `Stopping ${name} would stop the whole cluster.`)];
   const after = partWithout(facts, [nodeId]);
   const votes = votesWords(after.votes, expectedVotes, needed);
   const cut = working.filter((one) => !after.nodeIds.includes(one.nodeId));

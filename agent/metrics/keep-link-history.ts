@@ -72,14 +72,11 @@ export class LinkKeeper {
     try {
       await this.#ports.write([...rows]);
       this.#unwritten = this.#unwritten.filter((row) => !rows.has(row));
-      if (this.#isFailing) this.#ports.log('notice', 'the history of the links is written again');
+      if (this.#isFailing) this.#ports.log('notice', 'the link history is being saved again');
       this.#isFailing = false;
     } catch (error) {
       if (!this.#isFailing)
-        this.#ports.log(
-          'warning',
-          `the history of the links cannot be written, and waits in memory: ${messageOf(error)}`,
-        );
+        this.#ports.log('warning', `the link history cannot be saved, and is kept in memory: ${messageOf(error)}`);
       this.#isFailing = true;
     }
   }

@@ -50,12 +50,12 @@ export function pacemakerMetrics(monitor: string, cib: string): Metric[] {
     ),
     untyped(
       'ha_cluster_pacemaker_fail_count',
-      'The failures of a resource on a node.',
+      'The number of failures of a resource on a node.',
       history((one) => scoreOf(valueOf(one, 'fail-count'))),
     ),
     gauge(
       'ha_cluster_pacemaker_migration_threshold',
-      'The failures after which a resource leaves a node.',
+      'The number of failures after which a resource moves off a node.',
       history((one) => Math.min(INFINITE, scoreOf(valueOf(one, 'migration-threshold')))),
     ),
     untyped(

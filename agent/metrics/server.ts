@@ -53,7 +53,7 @@ export async function serveMetrics(where: MetricsPort, collect: () => Promise<st
 function whyNotOpen(where: MetricsPort, error: unknown): string {
   const code = error instanceof Error && 'code' in error ? error.code : null;
   if (code === 'EADDRINUSE')
-    return `another program is listening on ${endpointOf(where)}: "ss -ltnp" shows which. Stop it, or choose another port.`;
+    return `another program is listening on ${endpointOf(where)}: find it with "ss -ltnp" and stop it, or choose another port.`;
   if (code === 'EADDRNOTAVAIL') return `${where.address} is not an address of this node`;
   return `${endpointOf(where)} cannot be opened: ${messageOf(error)}`;
 }

@@ -66,10 +66,10 @@ export async function replaceTreeConf(
   if (base !== null) {
     const kept = await node.tree.changeIf(held, { path: `${TREE_CONF}.bak`, contents: toBase64(base) });
     if (!kept) throw new ConfChanged();
-    say(`kept the current file as ${TREE_CONF}.bak`);
+    say(`backed up the current file as ${TREE_CONF}.bak`);
   }
   if (!(await node.tree.changeIf(held, { path: TREE_CONF, contents: toBase64(text) }))) throw new ConfChanged();
-  say(`${TREE_CONF} replaced, ${Buffer.byteLength(text)} bytes; every node takes it from here`);
+  say(`replaced ${TREE_CONF} (${Buffer.byteLength(text)} bytes); it is distributed to all nodes`);
 }
 
 /** Waits until this node's engine runs `version` (or a later one). Rejects with what it runs instead. */
@@ -78,11 +78,11 @@ export async function waitForRunningVersion(node: Node, signal: AbortSignal, ver
     node,
     signal,
     RELOAD_DEADLINE_MS + allowanceOf(node.engine.status()),
-    `this node did not take version ${version}`,
+    `this node did not load version ${version}`,
     () => {
       const refused = node.rejectedConf();
       if (refused?.version === version) {
-        const message = `version ${version} is installed on no node. ${refused.reason}`;
+        const message = `version ${version} was not installed on any node. ${refused.reason}`;
         throw new Failure(message, refused.line === null ? undefined : { code: 'conf', line: refused.line });
       }
       const status = node.engine.status();
@@ -90,13 +90,13 @@ export async function waitForRunningVersion(node: Node, signal: AbortSignal, ver
       const onDisk = versionOf(node.files.readConf());
       const running =
         status === null || status.state.kind === 'down'
-          ? 'the engine does not answer'
-          : `the engine runs version ${status.configVersion}`;
+          ? 'the engine is not responding'
+          : `the engine is running version ${status.configVersion}`;
       const file = onDisk === null ? 'has no readable version' : `has version ${onDisk}`;
       return { missing: `${running}, ${node.paths.conf} ${file}. The node's events show why it was rejected.` };
     },
   );
-  say(`this node runs version ${version}`);
+  say(`this node is running version ${version}`);
 }
 
 const versionIn = remembered((text) => modelOf(text).totem.configVersion);

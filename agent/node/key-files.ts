@@ -83,5 +83,5 @@ export function followKey(disk: KeyDisk, digest: string | null): string | null {
   if (digest === accepted) disk.seal();
   else if (digest === previous) disk.unseal();
   else return null;
-  return 'the cluster encrypts with another key than this node did: it uses that one now';
+  return 'the cluster uses a different key than this node did: this node has switched to that key';
 }

@@ -43,7 +43,7 @@ export class NodeEngine implements EngineControl {
 
   async setExpectedVotes(votes: number): Promise<void> {
     const engine = this.#engine();
-    if (engine === null) throw new Error('this node belongs to no cluster');
+    if (engine === null) throw new Error('this node is not in a cluster');
     await engine.setExpectedVotes(votes);
   }
 

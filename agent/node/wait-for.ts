@@ -71,7 +71,7 @@ export async function engineStatus(node: Pick<Node, 'engine' | 'clock'>): Promis
 /** Why the tree cannot be written to on this node at the moment, or null. */
 export async function whyNotWritable(node: Pick<Node, 'engine' | 'tree' | 'clock'>): Promise<string | null> {
   const status = await engineStatus(node);
-  if (status === null) return 'this node belongs to no cluster';
+  if (status === null) return 'this node is not in a cluster';
   if (status.state.kind === 'down') return `the cluster engine is not responding (${status.state.reason})`;
   if (!status.quorum.quorate) {
     return `no quorum: ${status.quorum.totalVotes} of ${status.quorum.quorum} needed votes are present`;

@@ -13,7 +13,7 @@ const SCRIPT_TIMEOUT_MS = 20_000;
 export function whyForeign({ root }: Pick<NodeLayout, 'root'>): string | null {
   if (root !== '') return null;
   let printed = '';
-  let why = 'the answer is incomplete';
+  let why = 'the response is incomplete';
   try {
     printed = runProgramSync('sh', ['-c', SIGNS_SCRIPT], { timeoutMs: SCRIPT_TIMEOUT_MS, inheritsEnv: true });
   } catch (error) {

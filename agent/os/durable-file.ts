@@ -115,7 +115,7 @@ export const putDamagedAside = (file: string): string => putAside(file, 'damaged
 
 /** Does the same for a file with a format that only a newer agent reads. */
 export const putNewerAside = (file: string, format: number, known: number): string =>
-  putAside(file, 'newer', `has format ${format}, and this agent reads format ${known}`);
+  putAside(file, 'newer', `has format ${format}, but this agent supports format ${known}`);
 
 function putAside(file: string, suffix: string, why: string): string {
   const aside = `${file}.${suffix}-${fileStamp(new Date())}`;
@@ -123,7 +123,7 @@ function putAside(file: string, suffix: string, why: string): string {
     renameSync(file, aside);
     return `${file} ${why}. It is kept as ${aside}.`;
   } catch (error) {
-    return `${file} ${why}, and cannot be kept under another name: ${messageOf(error)}`;
+    return `${file} ${why}, and cannot be renamed: ${messageOf(error)}`;
   }
 }
 

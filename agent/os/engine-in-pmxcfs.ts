@@ -31,7 +31,7 @@ export const SILENT_PMXCFS: ServiceState = {
   state: 'failed',
   pid: null,
   restarts: 0,
-  reason: 'pmxcfs, in which it runs, does not answer',
+  reason: 'it runs in pmxcfs, which is not responding',
 };
 
 /** pmxcfs answers at once, also on a busy machine, unless it stands still. */

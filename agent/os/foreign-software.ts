@@ -83,12 +83,12 @@ const bytesOf = (hex: string): Uint8Array =>
 export function foreignSoftware({ packages, files, process, database, mount }: HostSigns): ForeignSoftware | null {
   const proxmox = [
     ...packages.map((name) => `the package ${name} is installed`),
-    ...files.map((path) => `there is ${path}`),
-    ...(process === null ? [] : [`its pmxcfs runs (process ${process})`]),
+    ...files.map((path) => `${path} exists`),
+    ...(process === null ? [] : [`its pmxcfs is running (process ${process})`]),
   ];
   const others = [
-    ...(database ? [`${FOLDER}/config.db is not a database of Ringmaster`] : []),
-    ...(mount === null ? [] : [`a file system of somebody else (${mount}) is mounted at ${MOUNT_POINT}`]),
+    ...(database ? [`${FOLDER}/config.db is not a Ringmaster database`] : []),
+    ...(mount === null ? [] : [`another file system (${mount}) is mounted at ${MOUNT_POINT}`]),
   ];
   if (proxmox.length + others.length === 0) return null;
   const isThere =
@@ -103,11 +103,11 @@ export function foreignSoftware({ packages, files, process, database, mount }: H
 /** Explains why nothing is installed on this host, and what can be done instead. */
 export function refusal({ owner, found, remainsOnly }: ForeignSoftware): string {
   const removed = remainsOnly
-    ? ` If that software is no longer used here, move ${FOLDER} to another place and try again.`
+    ? ` If that software is no longer used here, move ${FOLDER} elsewhere and try again.`
     : '';
   return (
-    `This host belongs to ${owner}: ${found.join(', ')}. Ringmaster installs, mounts and writes nothing beside it. ` +
-    'The Ringmaster app works with such a host as it is: it shows its cluster, edits its corosync.conf, and adds and ' +
+    `This host is managed by ${owner}: ${found.join(', ')}. The Ringmaster agent does not install, mount or write anything on such a host. ` +
+    'The Ringmaster app needs no agent there: it shows the cluster, edits corosync.conf, and adds and ' +
     `removes nodes through Proxmox VE’s own tools.${removed}`
   );
 }

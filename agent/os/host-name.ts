@@ -31,7 +31,7 @@ export function hostNameOf({ home, hostname: known, root }: Pick<NodeLayout, 'ho
     whyFixed: () =>
       root === '' && process.env['RINGMASTER_HOSTNAME'] === undefined
         ? null
-        : 'the host name comes from RINGMASTER_HOSTNAME, which only its administrator can change',
+        : 'the host name is set by RINGMASTER_HOSTNAME, and must be changed there',
     change: (from, to) => {
       const hosts = read(HOSTS) ?? '';
       const changed = withHostName(hosts, from, to);

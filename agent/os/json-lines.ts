@@ -38,7 +38,7 @@ export const errorAsData = (_key: string, value: unknown): unknown =>
 /** Reads a message of birpc. Restores the Error in its answer to a failed call, which is in `e`. */
 function messageIn(line: string): object {
   const message = JSON.parse(line) as unknown;
-  if (typeof message !== 'object' || message === null) throw new Error('a message is an object');
+  if (typeof message !== 'object' || message === null) throw new Error('a message must be a JSON object');
   if (!('e' in message)) return message;
   const { e } = message;
   if (typeof e !== 'object' || e === null || !('message' in e) || typeof e.message !== 'string') return message;
@@ -63,7 +63,7 @@ export function jsonLines(input: Readable, output: Writable, onBroken: (reason: 
     try {
       await receive(line);
     } catch (error) {
-      breakOff(new Error('a line of the connection is not a message of Ringmaster', { cause: error }));
+      breakOff(new Error('the connection sent a line that is not a Ringmaster message', { cause: error }));
     }
   };
   return {
@@ -101,7 +101,9 @@ export function jsonLines(input: Readable, output: Writable, onBroken: (reason: 
         parts.push(chunk.slice(start));
         length += chunk.length - start;
         if (length > MAX_LINE_LENGTH)
-          return breakOff(new Error('a line of the connection is too long: the other side is not a Ringmaster agent'));
+          return breakOff(
+            new Error('the connection sent a line that is too long: the other side is not a Ringmaster agent'),
+          );
         takeSome();
       });
       input.on('error', (error: Error) => breakOff(error));

@@ -21,7 +21,7 @@ export const knockInWords = (host: string, port: number, withinMs: number): Prom
       resolve({ answer, words });
     };
     socket.on('connect', () => end('open', 'it accepts the connection'));
-    const late = patientTimer(() => end('silent', `no answer within ${withinMs / 1000} s`), withinMs);
+    const late = patientTimer(() => end('silent', `no response within ${withinMs / 1000} s`), withinMs);
     socket.on('error', ({ code, message }: NodeJS.ErrnoException) =>
       end(code === 'ECONNREFUSED' ? 'refused' : 'silent', message),
     );

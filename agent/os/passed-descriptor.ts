@@ -102,7 +102,7 @@ export class DescriptorInbox {
     const mask = process.umask(0o077);
     const bound = calls().bind(this.#socket, socketAddress(path));
     process.umask(mask);
-    if (bound < 0) throw new Error(`no socket can be made at ${path}`);
+    if (bound < 0) throw new Error(`cannot create a socket at ${path}`);
   }
 
   /** Returns the next descriptor that was passed, or null. Programs that this process starts do not inherit it. */

@@ -58,14 +58,14 @@ export function failureOf(program: string, ran: Partial<Ran>): ProgramError {
   const { code = null, stderr = '', stdout = '' } = ran;
   const said = stderr.trim() || (code === null ? '' : stdout.trim());
   const last = said.slice(said.lastIndexOf('\n') + 1).replace(/^error: /, '');
-  return new ProgramError(`${program}: ${last || `it ended with ${code ?? 'a signal'}`}`, 'failed', ran);
+  return new ProgramError(`${program}: ${last || `it exited with ${code ?? 'a signal'}`}`, 'failed', ran);
 }
 
 /** Returns the standard error of a failed program; empty for any other error. */
 export const stderrOf = (error: unknown): string => (error instanceof ProgramError ? error.stderr.trim() : '');
 
 const tooLate = (program: string, timeoutMs: number, ran: Partial<Ran>): ProgramError =>
-  new ProgramError(`${program} did not end within ${timeoutMs / 1000} s`, 'timeout', ran);
+  new ProgramError(`${program} timed out after ${timeoutMs / 1000} s`, 'timeout', ran);
 
 const notStarted = (program: string, { code, message }: NodeJS.ErrnoException): ProgramError =>
   code === 'ENOENT'
@@ -145,7 +145,7 @@ export async function outputOf({ child, ended }: Started): Promise<Omit<Ran, 'st
   });
   try {
     const end = await ended;
-    if (size > MAX_STDOUT_BYTES) throw new ProgramError(`${child.spawnfile} printed too much`, 'failed', end);
+    if (size > MAX_STDOUT_BYTES) throw new ProgramError(`the output of ${child.spawnfile} is too large`, 'failed', end);
     return { ...end, bytes: Buffer.concat(chunks) };
   } catch (error) {
     // A child of the program may keep the pipe open.

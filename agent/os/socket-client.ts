@@ -27,7 +27,7 @@ export function connectSocket<Remote extends object>(
       let ended = (): void => undefined;
       const closed = new Promise<void>((done) => (ended = done));
       const channel = jsonLines(socket, socket, () => {
-        remote.$close(new Error(`the connection to ${path} ended`));
+        remote.$close(new Error(`the connection to ${path} was closed`));
         socket.destroy();
         ended();
       });

@@ -125,17 +125,17 @@ export function refusalWords(refusal: RootRefusal, user: string, host: string): 
   switch (refusal.kind) {
     case 'password':
       return refusal.tried
-        ? `sudo at ${host} did not accept the password of ${user}.`
-        : `sudo at ${host} asks for the password of ${user}.`;
+        ? `sudo on ${host} did not accept the password of ${user}.`
+        : `sudo on ${host} requires the password of ${user}.`;
     case 'no-sudo':
-      return `${user} is not root at ${host}, and sudo is not installed there. Install sudo, or log in as root.`;
+      return `${user} is not root on ${host}, and sudo is not installed there. Install sudo, or log in as root.`;
     case 'not-allowed':
-      return `sudo at ${host} does not let ${user} work as root. Add this user to the group "sudo" there ("wheel" on Red Hat and SUSE), or log in as another.`;
+      return `${user} is not allowed to use sudo on ${host}. Add this user to the group "sudo" there ("wheel" on Red Hat and SUSE), or log in as another user.`;
     case 'needs-terminal':
-      return `sudo at ${host} requires a terminal. Run visudo there as root and remove "requiretty", or log in as root.`;
+      return `sudo on ${host} requires a terminal. Run visudo there as root and remove "requiretty", or log in as root.`;
     case 'failed': {
       const last = refusal.said.split('\n').at(-1) ?? '';
-      return `sudo at ${host} does not work for ${user}. ${last === '' ? 'It gives no reason.' : `It says: ${last}`}`;
+      return `sudo on ${host} failed for ${user}. ${last === '' ? 'There was no error message.' : `Its output: ${last}`}`;
     }
   }
 }

@@ -45,7 +45,7 @@ export function describeNodeReferences(cib: string, nodeId: number, fallbackName
   const attributes = node === undefined ? [] : allIn(node, 'nvpair').map((pair) => valueOf(pair, 'name'));
   return [
     ...remaining.flatMap(([kind, ids]) =>
-      ids.length === 0 ? [] : `${kind} that name ${name} stay in the CIB: ${listed(ids)}.`,
+      ids.length === 0 ? [] : `${kind} that refer to ${name} remain in the CIB: ${listed(ids)}.`,
     ),
     ...(attributes.length === 0 ? [] : [`The node attributes of ${name} are deleted: ${listed(attributes)}.`]),
   ];

@@ -120,9 +120,9 @@ export function treeCalls(port: ControlPort): TreeCalls {
 
 const ERRNO_TEXT: Readonly<Record<CheckedErrno, string>> = {
   EACCES: '/etc/pve is read-only: there is no quorum, or this entry cannot be changed',
-  EEXIST: 'it exists already',
+  EEXIST: 'it already exists',
   EFBIG: 'the maximum file size is 1 MiB',
-  EINVAL: 'this is not possible',
+  EINVAL: 'the operation is not permitted',
   EIO: 'the outcome is unknown; check the result before you try again',
   EISDIR: 'it is a directory',
   ENAMETOOLONG: 'the maximum name length is 255 bytes',
@@ -130,8 +130,8 @@ const ERRNO_TEXT: Readonly<Record<CheckedErrno, string>> = {
   ENOSPC: 'the cluster file system is full',
   ENOTDIR: 'it is not a directory',
   ENOTEMPTY: 'the directory is not empty',
-  EPERM: 'no node would install this corosync.conf; `pvecm status` says why',
-  ESTALE: 'it was changed at the same moment',
+  EPERM: 'no node would install this corosync.conf; run "pvecm status" for the reason',
+  ESTALE: 'it was changed concurrently',
 };
 
 const failure = (errno: CheckedErrno, path: string): Error => new Error(`${errno}: ${path}: ${ERRNO_TEXT[errno]}`);

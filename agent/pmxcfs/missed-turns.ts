@@ -20,12 +20,10 @@ export function betweenTurns(before: Turn, now: Turn): string[] {
   return [
     ...(passed - TURN_MS < NOTICEABLE_MS
       ? []
-      : [
-          `pmxcfs did nothing for ${seconds(passed)}: it was paused, its disk did not answer, or the machine was too busy`,
-        ]),
+      : [`pmxcfs stalled for ${seconds(passed)}: it was paused, its disk did not respond, or the host was overloaded`]),
     ...(Math.abs(jumped) < NOTICEABLE_MS
       ? []
-      : [`the clock of this machine was set ${jumped > 0 ? 'forward' : 'back'} by ${seconds(jumped)}`]),
+      : [`the system clock was set ${jumped > 0 ? 'forward' : 'back'} by ${seconds(jumped)}`]),
   ];
 }
 

@@ -102,7 +102,7 @@ export class PmxcfsProcess {
   static async start(options: PmxcfsOptions): Promise<PmxcfsProcess> {
     const { layout, engine, log } = options;
     if (engine !== null && replaceMissing(layout.home, layout.treeState))
-      log('warning', `the database in ${layout.treeState} is gone: this node takes the tree from the others`);
+      log('warning', `the database in ${layout.treeState} is missing: this node resynchronizes from the others`);
     const { store, image } = await StoreThread.open(layout.treeState);
     let started: PmxcfsProcess | null = null;
     try {
@@ -197,7 +197,7 @@ export class PmxcfsProcess {
         if (attempt.refusal === null) return;
         const reason = attempt.refusal;
         this.#confRefused = { reason, timeMs: Date.now() };
-        this.#log('error', `a change of corosync.conf in the tree is refused: ${reason}`);
+        this.#log('error', `a change to corosync.conf in /etc/pve was rejected: ${reason}`);
         this.#control.statusChanged(this.status());
       },
       now: () => performance.now(),
@@ -304,7 +304,7 @@ export class PmxcfsProcess {
     await this.#control.listen();
     tellReady();
     const where = why === null ? `mounted at ${layout.mountPoint}` : `not mounted: ${why}`;
-    this.#log('notice', `pmxcfs runs in ${engine === null ? 'local' : 'cluster'} mode, ${where}`);
+    this.#log('notice', `pmxcfs is running in ${engine === null ? 'local' : 'cluster'} mode, ${where}`);
     await this.#service.start();
     await this.#statusGroup.start();
   }
@@ -374,8 +374,8 @@ export class PmxcfsProcess {
   #logWritability({ accepting, writability }: ReplicaStatus): void {
     if (accepting === this.#accepting) return;
     this.#accepting = accepting;
-    if (accepting) this.#log('notice', 'the tree can be written to');
-    else if (writability.kind === 'read-only') this.#log('warning', `the tree is read-only. ${writability.reason}`);
+    if (accepting) this.#log('notice', '/etc/pve is writable');
+    else if (writability.kind === 'read-only') this.#log('warning', `/etc/pve is read-only. ${writability.reason}`);
   }
 
   #setMembers(engine: EngineStatus | null, force = false): void {

@@ -28,8 +28,8 @@ export function countUp(): { readonly count: SharedCount; readonly end: () => vo
 export const reasonOfEnd = (count: SharedCount): string | null =>
   Atomics.load(count, IS_ENDED) === 0
     ? null
-    : `pmxcfs stood still for ${(CHECKS * CHECK_EVERY_MS) / 1000} s. Either the disk did not answer, or a file that pmxcfs reads, such ` +
-      'as /etc/corosync/corosync.conf, is a link into the mount: replace it by a copy';
+    : `pmxcfs has been blocked for ${(CHECKS * CHECK_EVERY_MS) / 1000} s. Either the disk did not respond, or a file that pmxcfs reads, such ` +
+      'as /etc/corosync/corosync.conf, is a symbolic link into /etc/pve: replace it with a copy';
 
 /** Counts checks and not seconds: while the whole process is paused, it makes no checks, and the main thread is not to blame. */
 export class StandstillCheck {

@@ -39,7 +39,7 @@ const MAX_GATHERED = 1024 * 1024;
 const MAX_UNSTORED = 128 * 1024 * 1024;
 /** How long close() waits for a disk that hangs. */
 const CLOSE_MS = 5_000;
-const WAY_FORWARD = '`pmxcfs check` says more, `pmxcfs restore --list` shows the backups.';
+const WAY_FORWARD = 'Run "pmxcfs check" for details, and "pmxcfs restore --list" to list the backups.';
 /** How often the nodes compare their trees. */
 const COMPARE_MS = 300_000;
 const SPACE_POLL_MS = 2_000;
@@ -127,7 +127,7 @@ export class TreeService {
       agreementTimeoutMs: OPERATION_MS,
       image,
     });
-    if (!replica.ok) throw new StoreDamaged(`the stored tree cannot be one: ${replica.error}. ${WAY_FORWARD}`);
+    if (!replica.ok) throw new StoreDamaged(`the database is inconsistent: ${replica.error}. ${WAY_FORWARD}`);
     this.#replica = replica.value;
   }
 
@@ -283,8 +283,8 @@ export class TreeService {
         return events.changed(effect.change, effect.writer);
       case 'differs': {
         const { epoch, index } = effect.version;
-        const reason = `the tree of node ${effect.node} is another one than this node's at version ${epoch}.${index}`;
-        return events.log('error', `${reason}. Compare both, and restart pmxcfs on the node that is wrong.`);
+        const reason = `/etc/pve on node ${effect.node} differs from this node's copy at version ${epoch}.${index}`;
+        return events.log('error', `${reason}. Compare them, and restart pmxcfs on the node with the wrong copy.`);
       }
       case 'replaced':
         return events.replaced(this.#replica.tree);
@@ -311,7 +311,8 @@ export class TreeService {
     if (this.#diskFault !== null) return;
     this.#jobs.push(job);
     this.#unstored += sizeOf(job);
-    if (this.#unstored > MAX_UNSTORED) return this.#withoutDisk('its disk is slower than the cluster writes', false);
+    if (this.#unstored > MAX_UNSTORED)
+      return this.#withoutDisk("its disk cannot keep up with the cluster's writes", false);
   }
 
   /**
@@ -354,10 +355,10 @@ export class TreeService {
     this.#afterCommit?.();
     if (!stored.ok)
       return this.#withoutDisk(stored.error.message, stored.error instanceof DiskRefuses && stored.error.full);
-    if (this.#diskFault !== null) return this.#options.events.fault('the disk answers again');
+    if (this.#diskFault !== null) return this.#options.events.fault('the disk is responding again');
     for (const file of stored.value.aside) {
-      const reason = "what this node had written alone gives way to the cluster's";
-      this.#options.events.log('warning', `${reason}; it is kept in ${file}`);
+      const reason = "the changes that this node made on its own were replaced by the cluster's state";
+      this.#options.events.log('warning', `${reason}; they are backed up in ${file}`);
     }
     if (!this.#closed) this.#step({ kind: 'stored', ticket });
   }
@@ -367,7 +368,7 @@ export class TreeService {
     const failed = (reason: string): void => {
       if (this.#closed) return;
       const { log } = this.#options.events;
-      log('warning', `no backup of the database was made: ${reason}. The tree itself is not affected.`);
+      log('warning', `the database could not be backed up: ${reason}. /etc/pve is not affected.`);
     };
     try {
       const made = await this.#options.store.backUp();
@@ -388,7 +389,7 @@ export class TreeService {
       }
       this.#diskSeconds += 1;
       if (this.#diskSeconds * 1000 === DISK_MS)
-        this.#withoutDisk(`its disk has not answered for ${this.#diskSeconds} s`, false);
+        this.#withoutDisk(`its disk has not responded for ${this.#diskSeconds} s`, false);
     }, 1_000);
   }
 
@@ -400,9 +401,9 @@ export class TreeService {
   #withoutDisk(reason: string, full: boolean): void {
     if (this.#diskFault !== null || this.#closed) return;
     const then = full
-      ? 'It goes on by itself when there is space.'
-      : 'See to the disk, run `pmxcfs check`, and start pmxcfs again.';
-    this.#diskFault = `This node does not write any more: ${reason}. ${then}`;
+      ? 'Writing resumes automatically when space is available.'
+      : 'Fix the disk, run "pmxcfs check", and restart pmxcfs.';
+    this.#diskFault = `This node has stopped writing: ${reason}. ${then}`;
     const { events, store } = this.#options;
     events.log('error', this.#diskFault);
     this.#jobs = [];
@@ -418,7 +419,7 @@ export class TreeService {
     if (!full) return;
     this.#looking = setInterval(() => {
       void store.hasSpace().then((has) => {
-        if (has && !this.#closed) events.fault('there is space on the disk again: pmxcfs starts anew');
+        if (has && !this.#closed) events.fault('disk space is available again: pmxcfs is restarting');
       });
     }, SPACE_POLL_MS);
   }

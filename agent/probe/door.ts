@@ -86,7 +86,7 @@ export function openDoor({ self, answerCall, files, log, regularly }: DoorOption
     sockets.set(address, socket);
     socket.on('message', (bytes, from) => take(socket, bytes, from));
     socket.on('error', (error) => {
-      log('warning', `this node does not hear of network tests on ${address}: ${messageOf(error)}`);
+      log('warning', `this node cannot listen for network tests on ${address}: ${messageOf(error)}`);
       socket.close();
       // The next look tries again only when something has changed.
       sockets.delete(address);
@@ -121,7 +121,7 @@ export function openDoor({ self, answerCall, files, log, regularly }: DoorOption
     void look().then(
       () => (said = ''),
       (error: unknown) => {
-        const words = `this node does not hear of network tests: ${messageOf(error)}`;
+        const words = `this node cannot listen for network tests: ${messageOf(error)}`;
         if (words !== said) log('warning', words);
         said = words;
       },

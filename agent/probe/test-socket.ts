@@ -152,7 +152,7 @@ export async function openTestSocket(plan: TestSocketPlan): Promise<TestSocket> 
   const { ip, port, memberOn, sendsMulticast = false } = plan;
   const isV6 = isIP(ip) === 6;
   const fd = calls.socket(isV6 ? 6 : 4);
-  if (fd < 0) throw new Error(`no socket for ${ip}: error ${-fd}`);
+  if (fd < 0) throw new Error(`cannot create a socket for ${ip}: error ${-fd}`);
   const set = (level: number, name: number, value: Uint8Array): number => calls.setOption(fd, level, name, value);
   const options = isV6 ? SOL_IPV6 : SOL_IP;
   set(options.level, options.MTU_DISCOVER, int32(PMTUDISC.WANT));

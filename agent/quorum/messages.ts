@@ -87,7 +87,7 @@ function readMessage(input: ByteReader): QuorumMessage {
   if (kind === EXPECTED) return { kind: 'expected', votes: input.u32(), by: readNode(input) };
   if (kind === CANCEL_WAIT) return { kind: 'cancelWait', by: readNode(input) };
   if (kind === WITNESS) return { kind: 'witness', ring: readRing(input), votes: readFlag(input) };
-  throw new Malformed(`kind ${kind} is not known`);
+  throw new Malformed(`unknown message kind ${kind}`);
 }
 
 function readNode(input: ByteReader): NodeId {

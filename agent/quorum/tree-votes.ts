@@ -59,10 +59,10 @@ export function treeVotes(engine: EngineKind, quorum: Counted, voters: readonly 
 
 function whyRefused(here: number, all: number, has: (...flags: readonly string[]) => boolean): string {
   const votes = `${here} of ${counted(all, 'vote')} ${here === 1 ? 'is' : 'are'} here`;
-  const rule = `Corosync counts this part as quorate, but the absent nodes may go on too: ${votes}.`;
+  const rule = `Corosync considers this partition quorate, but the offline nodes may be running too: ${votes}.`;
   // With these rules Corosync lowers the expected votes by itself, and other nodes cannot tell who has lowered them.
-  const where = has('LastManStanding', 'AllowDownscale') && here > 1 ? ', run this on every node that is left' : '';
-  return `${rule} If the absent nodes are really off${where}: pvecm expected ${here}`;
+  const where = has('LastManStanding', 'AllowDownscale') && here > 1 ? ', run this on every remaining node' : '';
+  return `${rule} If you are sure that the missing nodes are off${where}: pvecm expected ${here}`;
 }
 
 /**

@@ -51,7 +51,7 @@ export function planKey(text: string, members: readonly Member[], main: Partitio
   const file = findKeyFile(text);
   const describeFault = ({ node: { key } }: Member): string => {
     if (key === null) return 'does not exist';
-    if (key.bytes < MIN_KEY_BYTES) return `has ${key.bytes} bytes, and needs ${MIN_KEY_BYTES}`;
+    if (key.bytes < MIN_KEY_BYTES) return `has ${key.bytes} bytes, but needs ${MIN_KEY_BYTES}`;
     return `differs from that on ${source?.name}`;
   };
   const details = [...Map.groupBy(wrong, describeFault)].map(

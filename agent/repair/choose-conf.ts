@@ -70,7 +70,7 @@ export function chooseConf(
     best(
       collect(
         nodes,
-        'Default settings, without further links or a QDevice, for the nodes in the CIB',
+        'Default settings for the nodes in the CIB, without additional links or a QDevice',
         ({ draftedConf }) => draftedConf,
       ),
     );

@@ -180,7 +180,7 @@ done`;
     case 'wait-for-qdevice':
       return waitUntil(
         `${status} 2>/dev/null | grep -q ' A,V,.*(local)'`,
-        'The QDevice does not vote. See "corosync-qdevice-tool -sv" and the log of corosync-qdevice.',
+        'The QDevice is not voting. Check "corosync-qdevice-tool -sv" and the corosync-qdevice log.',
       );
     case 'wait-for-pacemaker':
       return waitUntil(

@@ -110,7 +110,7 @@ export function planMajority(situation: Situation): Majority {
         const sign = findSignOfLife(node, evidence);
         return sign === null
           ? []
-          : `${node.name} is running: ${sign}. Going on without its vote could cause split brain. Power it off, or add it as a host so that it can be repaired.`;
+          : `${node.name} is running: ${sign}. Continuing without its vote could cause split brain. Power it off, or add it as a host so that it can be repaired.`;
       }),
       ...dropped.map(
         ({ name }) =>
@@ -193,7 +193,7 @@ function describeMissing(
         nodes,
         title: `No majority: ${unreachable}`,
         details: [...details, `Without ${votes}, the other nodes cannot have quorum.`],
-        advice: choice === 'wait' ? `${start} If that is not possible, choose how to go on without them.` : null,
+        advice: choice === 'wait' ? `${start} If that is not possible, choose how to continue without them.` : null,
       }
     : { kind: 'unreachable', nodes, title: unreachable, details, advice: choice === 'permanent' ? null : start };
 }

@@ -93,7 +93,7 @@ export function planMerge(
   const raiseTo = differing.some((copy) => isContested(copy) || kept.partition?.isQuorate !== true) ? raised : null;
   const winner = `The ${subject} of ${label(kept)} is kept, and replaces that of ${listed(others.flatMap((copy) => namesOf(copy.members)))}.`;
   // Other nodes with quorum can write while pve-cluster restarts on the keeper, and would then lose the merge.
-  const raising = ` It might not win by itself, so the repair raises its version first. Change nothing in ${evidence.kind === 'proxmox' ? '/etc/pve' : 'the CIB'} until the repair has finished.`;
+  const raising = ` It might not take precedence otherwise, so the repair raises its version first. Change nothing in ${evidence.kind === 'proxmox' ? '/etc/pve' : 'the CIB'} until the repair has finished.`;
   const versions = copies.map((copy) => ({
     node: copy.holder.name,
     label: `${label(copy)} (${describeVersion(copy.store, evidence)})`,

@@ -209,7 +209,7 @@ function checkPreconditions({ all, evidence }: Survey, members: readonly Member[
   return {
     blockers: [
       ...(evidence.hasOpenTrial
-        ? ['A change of corosync.conf is still on trial. Keep it or wait for its rollback first.']
+        ? ['A corosync.conf change is still waiting for confirmation. Keep it or wait for its rollback first.']
         : []),
       ...all.nodes.flatMap(({ gaps, hostname }) => gaps.map((gap) => `${shortName(hostname)}: ${gap}`)),
     ],
@@ -217,7 +217,7 @@ function checkPreconditions({ all, evidence }: Survey, members: readonly Member[
       ...proxmoxErrors.map(({ line, message }) => `Line ${line}: ${message}`),
       ...others.map(
         ({ hostname }) =>
-          `${shortName(hostname)} is not a member of this cluster, and is left alone. A host that was removed or reinstalled must join again.`,
+          `${shortName(hostname)} is not a member of this cluster, and is not changed. A host that was removed or reinstalled must join again.`,
       ),
     ],
   };
@@ -229,7 +229,7 @@ const isRefusedByCorosync = ({ node }: Member, text: string): boolean =>
 function describeRefusals(members: readonly Member[]): RepairCause[] {
   const nodes = namesOf(members);
   const details = members.map(({ name, node }) => `${name}: ${node.startCheck?.message}`);
-  const advice = 'Fix what the message names, until "corosync -t" succeeds on the node.';
+  const advice = 'Fix the reported error, until "corosync -t" succeeds on the node.';
   const title = `No known cause found: Corosync refuses to start on ${listed(nodes)}`;
   return nodes.length === 0 ? [] : [{ kind: 'unknown', nodes, title, details, advice }];
 }
@@ -241,5 +241,6 @@ const describeNoQuorum = (members: readonly Member[]): RepairCause => ({
   details: members.map(
     ({ name, node: { ring } }) => `${name} has ${ring?.totalVotes} of ${ring?.expectedVotes} expected votes.`,
   ),
-  advice: 'The online nodes have enough votes by corosync.conf. Check whether the expected votes were raised by hand.',
+  advice:
+    'According to corosync.conf, the online nodes have enough votes. Check whether the expected votes were raised manually.',
 });

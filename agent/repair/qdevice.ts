@@ -30,7 +30,7 @@ export function planQDevice(
   const report = (some: readonly Member[], detail: string, advice: string | null): RepairCause[] => {
     const nodes = namesOf(some);
     return [
-      { kind: 'qdevice', nodes, title: `The QDevice does not vote for ${listed(nodes)}`, details: [detail], advice },
+      { kind: 'qdevice', nodes, title: `The QDevice is not voting for ${listed(nodes)}`, details: [detail], advice },
     ];
   };
   if (silent.length === 0 && starting.length === 0) return { ...none, willVote: true };

@@ -99,7 +99,7 @@ export function planRestarts(situation: Situation): Restarts {
   const confirmations = confirmResourceStops([...pausing, ...starting], evidence);
   const warnings =
     first?.isQuorate === true && anchor === null
-      ? ['Corosync restarts on all nodes, so the cluster has no quorum for some seconds.']
+      ? ['Corosync restarts on all nodes, so the cluster has no quorum for a few seconds.']
       : [];
   return { anchor, staying, starting, pausing, needsReload, causes, blockers, confirmations, warnings };
 }

@@ -200,15 +200,16 @@ export function whyReadOnly(view: Agreement, quorum: Quorum, accepting: boolean,
   const incompatible = view.incompatibleMembers();
   if (incompatible.length > 0) {
     const nodes = `${incompatible.length === 1 ? 'node' : 'nodes'} ${incompatible.join(', ')}`;
-    return `The agent here and the one on ${nodes} are of incompatible versions: install the same version on all nodes.`;
+    return `The agent versions on this node and on ${nodes} are incompatible: install the same version on all nodes.`;
   }
-  if (!accepting && !view.awaitsMoreMembers(quorum)) return 'There is quorum, but pmxcfs runs on too few of the nodes.';
+  if (!accepting && !view.awaitsMoreMembers(quorum))
+    return 'The cluster has quorum, but pmxcfs is running on too few nodes.';
   const { plan } = view;
   if (plan !== null && view.awaitsMoreMembers(quorum)) {
     const nodes = [...plan.mayHaveLostWrites].sort((left, right) => left - right);
     const who = `${nodes.length === 1 ? 'Node' : 'Nodes'} ${nodes.join(', ')}`;
-    return `${who} may have lost writes: the database was restored or is new. Writing continues when more of the nodes that were not restored are present, or all nodes.`;
+    return `${who} may have lost writes, because the database was restored or is new. Writing resumes when all nodes are online, or enough of those that were not restored.`;
   }
   if (plan?.behind.has(self) === true) return `This node is receiving the state of node ${plan.leader}.`;
-  return 'The members are agreeing on the state.';
+  return 'The members are synchronizing their state.';
 }

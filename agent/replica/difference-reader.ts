@@ -62,7 +62,7 @@ export class DifferenceReader {
   /** Call this after the last piece. */
   done(): Result<ReplicatedState, string> {
     const { count, fault, head, rest, tree } = this;
-    if (head === null || tree === null || count < head.missing) return err('it ends too early, or is damaged');
+    if (head === null || tree === null || count < head.missing) return err('it is truncated or damaged');
     if (rest.length > 0) return err('it is too long');
     if (fault !== null) return err(`an entry ${fault}`);
     const whole = checked(tree, head.header.nextInode);

@@ -323,7 +323,7 @@ export class ViewReplication {
     if (!this.view.epochBegun) return this.requeue(sender, message);
     if (this.stateReceiver !== null) {
       if (this.stateReceiver.buffer(sender, message)) return;
-      const reason = 'The cluster writes faster than this node receives its state; it starts anew.';
+      const reason = 'The cluster is writing faster than this node can synchronize, so the synchronization restarts.';
       return this.port.effect({ kind: 'fault', reason });
     }
     const { config, nodeState, submissions } = this.port;

@@ -16,17 +16,14 @@ export function watchNodes(moment: TurnFacts): Step | null {
   for (const { name } of watched) {
     const own = nodeIn(seen, name);
     if (own.ok && own.value.boot !== boots[name])
-      return pause(
-        moment,
-        `${name} has rebooted, but the run did not request that. Find the cause before you continue.`,
-      );
+      return pause(moment, `${name} rebooted unexpectedly. Find the cause before you continue.`);
   }
   for (const { name } of watched.filter(({ state }) => state === 'away')) {
     const own = nodeIn(seen, name);
     const isUpdated = name === turn.node && run.kind === 'update' && /^(update|reboot)$/.test(turn.phase);
     // It has not died: the update has stopped its services, which the run starts again.
     if (isUpdated && own.ok) continue;
-    const reason = `${name} has gone offline, but the run did not request its reboot.`;
+    const reason = `${name} went offline unexpectedly.`;
     return waitForGate(moment, reason, { topic: 'crash', patienceS: isUpdated ? UPDATE_AWAY_S : AWAY_S });
   }
   return null;

@@ -46,7 +46,7 @@ export function whyAbsent(seen: SeenCluster, name: string): string | null {
   if (state === 'away') return `${name} is offline.`;
   const own = nodeIn(seen, name);
   if (!own.ok) return own.error;
-  if (own.value.isRebooting) return `${name} was told to reboot, but has not gone down yet.`;
+  if (own.value.isRebooting) return `${name} was told to reboot, but has not shut down yet.`;
   if (state === 'behind') return `/etc/pve is not up to date on ${name}.`;
   if (own.value.isStarting) return `${name} has not started its guests yet.`;
   if (seen.ha?.ok === false) return seen.ha.error;

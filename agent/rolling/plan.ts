@@ -171,7 +171,7 @@ function planNode(inquiry: Inquiry, request: RollingRequest, name: string, earli
     notes.push(`The run pauses when ${name} is drained, so that you can reboot it: ${own.value.rebootByHand}.`);
   if (own.ok && own.value.autostart !== undefined)
     notes.push(`A cluster service is not enabled on ${name}, so the run starts it after the reboot.`);
-  const after = own.ok && own.value.keepsGuestsOff ? 'stays off' : 'starts with its node, and is shut down again';
+  const after = own.ok && own.value.keepsGuestsOff ? 'stays off' : 'starts at boot, and is shut down again';
   for (const guest of wouldStartOn(seen, name))
     notes.push(`${guestName(guest)} is off and has onboot set. It ${after}.`);
   return { node: { name, guests, services, haSteps, notes }, stuck, obstacles, objections: gates.objections };

@@ -158,7 +158,7 @@ export function resumed(run: Run | null, asked: Resumption): Result<Run, string>
     const other = lists[choice].find((id) => id !== ALL && !idsOf(pause, choice).includes(id));
     if (other !== undefined) return err(`this pause is about ${listed(idsOf(pause, choice))}, not about ${other}`);
   }
-  if (asked.accepts && !pause.choices.includes('accept')) return err('this pause has no fault to accept');
+  if (asked.accepts && !pause.choices.includes('accept')) return err('there is no problem to accept in this pause');
   if (asked.skipsNode && !pause.choices.includes('skip-node')) return err(`${turn.node} cannot be skipped now`);
   const meant = (choice: keyof typeof lists): readonly string[] =>
     lists[choice].includes(ALL) ? idsOf(pause, choice) : lists[choice];

@@ -36,7 +36,7 @@ function stopSelfStarted(moment: TurnFacts): Step | null {
   if (started === undefined || (own.ok && own.value.keepsGuestsOff)) return goOn(moment, { staysOff: [] });
   if (started.busyWith !== null) return waitForGuest(moment, started);
   const action = { kind: 'shut-down', node: turn.node, vmid: started.vmid } as const;
-  return act(moment, action, `Shut down ${guestName(started)}, which has started with ${turn.node}`);
+  return act(moment, action, `Shut down ${guestName(started)}, which started when ${turn.node} booted`);
 }
 
 /** Any node can ask HA for it, also when the guest's own is dead. */
@@ -63,7 +63,7 @@ function waitForUp(moment: TurnFacts, place: Placement, { startup, vmid }: SeenG
   if (place.way !== 'shut-down' || !startup?.up || !turn.guests.some(isOff)) return null;
   return waitForTime(
     moment,
-    `${place.name} gets ${startup.up} s before the next guest starts.`,
+    `${place.name} has a startup delay of ${startup.up} s before the next guest starts.`,
     `up ${vmid}`,
     startup.up,
   );

@@ -14,7 +14,7 @@ export function titleOf({ kind, nodes }: { kind: Run['kind']; nodes: readonly { 
 function placeWords({ byHa, copiesDisks, name, orTargets = [], target, way }: Placement): string {
   if (way === 'shut-down') return `${name} is shut down, and started again afterwards.`;
   const how = `${way === 'live' ? 'live' : 'with a restart'}${copiesDisks ? ', with a copy of its disks,' : ''}`;
-  return `${byHa ? `HA moves ${name}` : `${name} migrates`} ${how} to ${[target, ...orTargets].join(' or ')}, and it moves back the same way.`;
+  return `${byHa ? `HA moves ${name}` : `${name} migrates`} ${how} to ${[target, ...orTargets].join(' or ')}, and back the same way.`;
 }
 
 export const turnWords = ({ guests, haSteps, notes, services }: PlannedNode): string[] => [
@@ -61,7 +61,7 @@ const PHASES: Readonly<Record<Turn['phase'], string>> = {
   update: 'is being updated',
   reboot: 'is rebooting',
   return: 'is rejoining',
-  home: 'gets its guests back',
+  home: 'is receiving its guests back',
   settle: 'is running its health check',
 };
 
@@ -87,11 +87,11 @@ function choiceLines({ abort, pause, turn }: Run): string[] {
   if (pause === null) return [];
   const ids = pause.ids.join(',');
   const choices: Readonly<Record<Choice, readonly [string, string]>> = {
-    resume: ['resume', pause.kind === 'planned' ? 'go on' : 'try again'],
+    resume: ['resume', pause.kind === 'planned' ? 'continue' : 'try again'],
     'copy-disks': [`resume --copy-disks ${ids}`, 'migrate with the disks'],
     migrate: [`resume --migrate ${idsOf(pause, 'migrate').join(',')}`, 'migrate anyway'],
     'shut-down': [`resume --shut-down ${ids}`, `keep ${ids} off until ${turn?.node} is back, and start it then`],
-    leave: [`resume --leave ${ids}`, 'leave the guest as it is'],
+    leave: [`resume --leave ${ids}`, 'leave the guest where it is'],
     accept: ['resume --accept', 'accept this and continue'],
     'skip-node': ['resume --skip', `migrate the guests of ${turn?.node} back, and continue with the next node`],
     abort: [

@@ -226,7 +226,7 @@ function byOwnClock(seen: SeenRollout, trial: Trial): NextStep | null {
     // While this node was away its rollout ended and another one began: the cluster's file tells how.
     return confirmedIn(rollout, treeConf) === trial.change.after
       ? { kind: 'end-trial', kept: true }
-      : { kind: 'undo', why: 'its rollout has ended and was not kept' };
+      : { kind: 'undo', why: 'its rollout ended without being confirmed' };
   }
   const joining = mine === null ? [] : isByHand(mine) ? addedBy(trial.change) : joiningOf(mine);
   if (deadline === null || now < Math.max(deadline, calledAt + SILENCE_MS) + allowedMs(joining, ring)) return null;
@@ -236,7 +236,7 @@ function byOwnClock(seen: SeenRollout, trial: Trial): NextStep | null {
   if (mine === null || !isWhole) return { kind: 'undo', why: 'not all nodes were online in time' };
   const late = mine.nodes.filter((node) => (seen.answers.get(node)?.stage ?? -1) < mine.stage).map(seen.nameOf);
   const who = late.length === 0 ? '' : `: ${late.join(', ')} had not reported "${WANTED[stageOf(mine).name]}"`;
-  return { kind: 'undo', why: `it did not come into effect in time${who}` };
+  return { kind: 'undo', why: `it did not take effect in time${who}` };
 }
 
 /** The corosync.conf that the cluster has confirmed. The tree may have another one, which is still to be proven. */

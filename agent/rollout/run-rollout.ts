@@ -93,7 +93,7 @@ export async function runRollout(
   } catch (error) {
     procedure.end();
     const isCancelled = error instanceof Cancelled;
-    if (isCancelled) await requestRollback(node, rollout.id, { by: rollout.author, reason: 'it was cancelled' });
+    if (isCancelled) await requestRollback(node, rollout.id, { by: rollout.author, reason: 'it was canceled' });
     const { undo } = (await findRollout(node.tree, rollout.id).catch(() => null)) ?? rollout;
     if (undo === null) {
       throw isCancelled
@@ -135,7 +135,7 @@ async function untilPast(
     const rollout = await findRollout(node.tree, id).catch(() => undefined);
     const facts = await allFacts(node.tree).catch(() => undefined);
     if (rollout === undefined || facts === undefined) continue;
-    if (rollout === null) throw new Error('its record is gone from /etc/pve');
+    if (rollout === null) throw new Error('its record was removed from /etc/pve');
     for (const { name, answer } of facts.values()) {
       const words = `${name}: ${answer?.detail ?? ''}`;
       if (answer?.id !== id || answer.stage !== index || answer.state !== 'done' || told.has(words)) continue;
@@ -153,7 +153,7 @@ export async function untilEnded({ clock, tree }: Ports, id: string, signal: Abo
   for await (const _ of looks(clock, ROLLBACK_WAIT_MS, signal)) {
     throwIfCancelled(signal);
     const rollout = await findRollout(tree, id).catch(() => undefined);
-    if (rollout === null) throw new Error('its record is gone from /etc/pve');
+    if (rollout === null) throw new Error('its record was removed from /etc/pve');
     if (rollout?.outcome) return rollout.outcome;
   }
   throw new Error(`the nodes did not finish it within ${ROLLBACK_WAIT_MS / 1_000} s; check quorum with "pvecm status"`);

@@ -135,7 +135,7 @@ export function refuseNewer({ contents }: ExpectedFile): void {
   const format = contents === null ? null : newerFormat(fromBase64(contents));
   if (format === null) return;
   throw new Error(
-    `the record of the last change of the cluster has format ${format}, and the agent of this node reads format ${ROLLOUT_FORMAT}: ` +
+    `the record of the last cluster change has format ${format}, but this node's agent supports format ${ROLLOUT_FORMAT}: ` +
       'install the newer agent here too, or make the change on a node that has it',
   );
 }

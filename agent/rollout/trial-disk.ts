@@ -102,5 +102,5 @@ export function putBackOverdue(layout: NodeLayout): string | null {
   if (conf.read() === before && preferredEngine(layout) === old) return null;
   conf.putBack(before);
   preferEngine(layout, old);
-  return 'the trial of a corosync.conf change expired while this node was off: starting with the previous file';
+  return 'an unconfirmed corosync.conf change expired while this node was off: starting with the previous file';
 }

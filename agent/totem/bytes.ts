@@ -88,13 +88,13 @@ export class Malformed extends Error {
 }
 
 // Made once: a stack trace for each damaged packet costs more than reading it.
-const ENDS_EARLY = new Malformed('it ends too soon');
-const NO_FLAG = new Malformed('a flag is 0 or 1');
-const NO_INTEGER = new Malformed('a number is no integer');
+const ENDS_EARLY = new Malformed('it is truncated');
+const NO_FLAG = new Malformed('a flag must be 0 or 1');
+const NO_INTEGER = new Malformed('a number is not an integer');
 const NEGATIVE = new Malformed('a count is negative');
 const LONG_FIELD = new Malformed('a field is too long');
 const LONG_LIST = new Malformed('a list is too long');
-const TRAILING = new Malformed('something follows the end');
+const TRAILING = new Malformed('it has trailing data');
 
 /** Turns eight bytes into a number. A view of its own for each reader would cost more than all that a packet has to read. */
 const double = new DataView(new ArrayBuffer(8));

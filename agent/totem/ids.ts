@@ -6,7 +6,7 @@ export type NodeId = number & { readonly [nodeIdBrand]: true };
 /** Throws a RangeError when the number is no node id. */
 export function nodeId(value: number): NodeId {
   if (!Number.isInteger(value) || value < 1 || value > 0xffffffff) {
-    throw new RangeError(`a node id is an integer from 1 to 4294967295, not ${value}`);
+    throw new RangeError(`a node ID must be an integer from 1 to 4294967295, not ${value}`);
   }
   return value as NodeId;
 }

@@ -128,7 +128,7 @@ function writeNodes(nodes: readonly NodeId[]): void {
 }
 
 // Made once: a stack trace for each damaged packet costs more than reading it.
-const MALFORMED = new Malformed('not a packet of a ring');
+const MALFORMED = new Malformed('not a cluster packet');
 
 function readNode(input: ByteReader): NodeId {
   const value = input.u32();

@@ -271,7 +271,7 @@ export function treeOf(nodes: Iterable<TreeNode>, nextInode: number): Result<Tre
   const tree = new Tree();
   const seen = new Set<number>();
   for (const node of nodes) {
-    const fault = entryFault(node) ?? (seen.has(node.inode) ? 'is there twice' : null);
+    const fault = entryFault(node) ?? (seen.has(node.inode) ? 'is a duplicate' : null);
     if (fault !== null) return err(`entry ${node.inode} ${fault}`);
     seen.add(node.inode);
     tree.put(node);
@@ -297,7 +297,7 @@ export function entryFault(node: TreeNode): string | null {
   if (node.inode === ROOT_INODE) {
     return node.kind === 'directory' && node.parent === 0 && node.name === '' ? null : 'is not a valid root';
   }
-  return nameFault(node.name) === null ? null : 'has a name that no entry may have';
+  return nameFault(node.name) === null ? null : 'has an invalid name';
 }
 
 /** Counts the entries that can be reached from the root; entries without a parent, or in a cycle, cannot. */

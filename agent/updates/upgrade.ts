@@ -131,7 +131,7 @@ tell_last() {
 }`;
 
 function folderOf(id: string): string {
-  if (!/^[A-Za-z0-9][\w.-]{0,63}$/.test(id)) throw new Error(`"${id}" is not the id of an update.`);
+  if (!/^[A-Za-z0-9][\w.-]{0,63}$/.test(id)) throw new Error(`"${id}" is not a valid update ID.`);
   return `dir=${FOLDER}/${id}`;
 }
 

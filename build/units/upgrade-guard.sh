@@ -61,6 +61,6 @@ is_replaced && leave
 
 # The installation ends the guard that is noted.
 rm -f "$noted"
-note warning "the node did not return to service with agent $new: it takes its former agent $former again"
+note warning "the node did not return to service with agent $new: rolling back to agent $former"
 RINGMASTER_AUTHOR='the node itself' "$home/agents/$former/ringmaster-agent" install ||
-  note error "the former agent $former could not be installed: install an agent from the app"
+  note error "the previous agent $former could not be installed: install an agent from the app"

@@ -162,7 +162,7 @@ export class Operations {
   cancel(id: string): void {
     const entry = this.#entries.get(id);
     if (entry?.view.state !== 'running') return;
-    if (!entry.view.cancellable) throw new Error(`"${entry.view.title}" cannot be cancelled.`);
+    if (!entry.view.cancellable) throw new Error(`"${entry.view.title}" cannot be canceled.`);
     entry.abort.abort();
     entry.view = { ...entry.view, cancellable: false };
     this.#changed();

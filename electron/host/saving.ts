@@ -58,7 +58,7 @@ export function saving<T>(path: string, work: () => T): T {
   try {
     return work();
   } catch (error) {
-    throw new Error(`${path} cannot be saved, and stays as it is: ${reasonOf(error)}.`, { cause: error });
+    throw new Error(`${path} could not be saved, and is unchanged: ${reasonOf(error)}.`, { cause: error });
   }
 }
 

@@ -92,7 +92,7 @@ async function reach(options: FormOptions, node: LabNode, open: SshConnection[])
     say(lowerFirst(stage));
   });
   if (!installed.ok) throw new Error(`${node.name}: ${installed.error} See ${options.logsOf(node.name)}.`);
-  say(`agent ${installed.value.version} runs`);
+  say(`agent ${installed.value.version} is running`);
   const agent = await openAgent(connection, progressOf(say));
   return { node, connection, agent };
 }

@@ -134,7 +134,7 @@ function statusOf(paths: LabPaths, state: LabState, starting: boolean): LabStatu
  * waits until every node is quorate. Rejects with what is missing.
  */
 export async function bringUp(options: BringUpOptions, onProgress: Progress): Promise<Lab> {
-  if (process.platform !== 'linux') throw new Error('The lab runs on Linux: its nodes are Linux machines.');
+  if (process.platform !== 'linux') throw new Error('The lab requires Linux.');
   // A failed build is reported when the bundle is needed.
   const bundle = Promise.resolve(options.bundleDirectory);
   bundle.catch(() => undefined);
@@ -226,7 +226,7 @@ async function chooseKind(options: BringUpOptions, onProgress: Progress): Promis
     throw new Error('Guests need nodes that are namespaces: run the lab as root, without --rootless.');
   if (had !== null && (had.kind !== kind || had.engine !== options.engine)) {
     throw new Error(
-      `A lab of ${had.kind} on the engine ${had.engine} is in ${options.directory}. Take it down first, or give another --dir.`,
+      `A lab of ${had.kind} with the engine ${had.engine} already exists in ${options.directory}. Take it down first, or specify another --dir.`,
     );
   }
   return kind;

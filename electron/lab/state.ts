@@ -114,8 +114,8 @@ export async function claimDirectory(directory: string): Promise<LabPaths> {
   }
   if (paths.directory.length > MAX_DIRECTORY_LENGTH) {
     throw new Error(
-      `The path ${paths.directory} is too long: a lab's directory may have ${MAX_DIRECTORY_LENGTH} characters, ` +
-        `because the sockets below it have to fit into 107 characters.`,
+      `The path ${paths.directory} is too long: the lab directory is limited to ${MAX_DIRECTORY_LENGTH} characters, ` +
+        'because socket paths are limited to 107 characters.',
     );
   }
   await writeFile(paths.mark, 'Made by "npm run lab -- up"; "npm run lab -- down" removes it.\n');
@@ -139,7 +139,7 @@ export function readState(paths: LabPaths): LabState | null {
   if (version > VERSION) {
     throw new NewerLab(
       `The lab in ${paths.directory} has format ${version}, and this version of Ringmaster reads format ${VERSION}. ` +
-        'Take it down with the newer version, or give another directory with --dir.',
+        'Take it down with the newer version, or specify another directory with --dir.',
     );
   }
   return labState.safeParse(found).data ?? null;

@@ -55,7 +55,7 @@ const rollBack = (): Promise<unknown> => backend.revertConf(cluster.id);
     @override="overridden = decision.losses"
   >
     <template v-if="decision.losses.length > 0" #question>
-      With version {{ trial.version }}, {{ cluster.name }} is in a worse state than planned.
+      With version {{ trial.version }}, {{ cluster.name }} has unexpected problems.
       {{ decision.keeping === 'never' ? 'This version cannot be kept.' : 'It will be rolled back unless you keep it.' }}
     </template>
     <template v-else #question>

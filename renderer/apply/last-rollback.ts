@@ -14,13 +14,14 @@ export interface RollbackCause {
   readonly diagnostics: readonly Diagnostic[];
 }
 
-// The reasons are stored as sentences, by agent/rollout/decide.ts and by the trial of adopted clusters.
-const BY_PERSON = /^\S.{0,200}? rolled it back\b|^it was cancelled|^Cancelled/;
+// The reasons are stored as sentences, by agent/rollout/decide.ts and by the trial of adopted clusters. The history still has
+// those of earlier releases.
+const BY_PERSON = /^\S.{0,200}? rolled it back\b|^it was cancell?ed|^Cancell?ed/;
 const UNCONFIRMED = /^nobody confirmed it in time/i;
 const BROKE_RING =
-  /not all nodes were online|did not rejoin the cluster|ring was not whole|did not come back into the ring|quorum is lost|ring has lost|Corosync does not answer|does not see|has no quorum/;
+  /not all nodes were online|did not rejoin the cluster|ring was not whole|did not come back into the ring|[Qq]uorum (?:is|was) lost|ring has lost|left the membership|Corosync (?:does not answer|is not responding)|does not see|has no quorum/;
 const DID_NOT_RUN =
-  /in effect|into effect|did not report "configuration loaded"|did not load it|did not answer "it runs"|did not take it/;
+  /in effect|into effect|take effect|did not report "configuration loaded"|did not load it|did not answer "it runs"|did not take it/;
 /** Ours end with `(line 7)`. Corosync writes `parser error: /etc/corosync/corosync.conf:7: …` (coroparse.c). */
 const LINE = /\(line (\d+)\)|parser error: \S+?:(\d+):/;
 

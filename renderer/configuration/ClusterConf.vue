@@ -117,7 +117,7 @@ const whyNotApply = computed(() => {
   if (readOnly.value) return 'The cluster is read-only.';
   if (store.failure !== null) return 'The cluster’s file cannot be read now.';
   if (store.isProcedureRunning) return 'Wait until the running procedure has finished.';
-  if (store.overtaken !== null) return 'Somebody else changed the file. Merge or discard your edit first.';
+  if (store.overtaken !== null) return 'Someone else changed the file. Merge or discard your edit first.';
   return null;
 });
 const rejectedConf = computed(() => (onTrial.value ? null : cluster.rejectedConf));

@@ -264,7 +264,7 @@ const applying = ref(false);
 const comparing = ref(false);
 const readOnly = computed(() => {
   if (fleet.whyReadOnly !== null) return fleet.whyReadOnly;
-  if (isApplying.value) return 'New rules are on trial. Keep them or roll them back first.';
+  if (isApplying.value) return 'New rules are waiting for confirmation. Keep them or roll them back first.';
   return readOnlyWords(cluster);
 });
 /** The edits. Without any, a file that a node or guest does not follow since an upgrade can be applied as it is. */

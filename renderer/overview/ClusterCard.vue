@@ -54,7 +54,7 @@ const about = computed(() =>
         >{{ cluster.reportedBy === null ? 'Last known: ' : '' }}{{ votesWords(cluster) }},
         {{ cluster.quorum.quorum }} needed</span
       >
-      <span v-if="isOnTrial(cluster)" class="headline">Version {{ cluster.trial?.version }} is on trial.</span>
+      <span v-if="isOnTrial(cluster)" class="headline">Version {{ cluster.trial?.version }} is not confirmed yet.</span>
       <span v-else-if="!cluster.health.isSound" class="headline">{{ cluster.health.headline }}</span>
     </a>
     <Button

@@ -102,7 +102,7 @@ async function planWithEdit(): Promise<void> {
               <template #action><Button size="s" @click="startOver()">Plan without it</Button></template>
             </Banner>
             <Banner v-else-if="draft !== null">
-              Configuration has an edit that is not applied.
+              There are unapplied changes under Configuration.
               <template #action>
                 <Button size="s" data-testid="repair-take-draft" @click="startOver(draft)">Plan with it</Button>
               </template>
@@ -168,7 +168,7 @@ async function planWithEdit(): Promise<void> {
         v-else
         variant="danger"
         :disabled="!isApproved || fleet.whyReadOnly !== null"
-        :title="fleet.whyReadOnly ?? (hasSteps && !isApproved ? 'Tick the confirmations first.' : undefined)"
+        :title="fleet.whyReadOnly ?? (hasSteps && !isApproved ? 'Select the confirmation boxes first.' : undefined)"
         :busy="starting.busy.value || (planning.busy.value && plan !== null)"
         data-testid="repair-confirm"
         @click="repair()"

@@ -103,7 +103,7 @@ function stateOf(
   }
   if (trouble !== null) {
     return trouble.part === 'files'
-      ? fact('bad', '/etc/pve down', '/etc/pve does not work.')
+      ? fact('bad', '/etc/pve down', '/etc/pve is not working.')
       : fact('bad', 'Engine down', 'The engine is down.');
   }
   if (runningVersion !== null && runningVersion !== configVersion) {

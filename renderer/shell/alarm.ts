@@ -54,7 +54,7 @@ export function useAlarm(): void {
         : `${worst.value.name}: ${worst.value.health.label.replace(/^[A-Z](?=[a-z]| )/, (letter) => letter.toLowerCase())}`;
     const page = `${screen.charAt(0).toUpperCase()}${screen.slice(1)}`;
     const tried = fleet.clusters.find(isOnTrial);
-    const trial = tried?.trial === undefined ? null : `${tried.name}: version ${tried.trial.version} on trial`;
+    const trial = tried?.trial === undefined ? null : `${tried.name}: version ${tried.trial.version} unconfirmed`;
     const alert = silentSince.value !== null ? 'No response' : (trouble ?? trial);
     // An unsaved file stays in the title on other screens too.
     const name = localConf.editor === 'file' || localConf.isModified ? localConf.document?.name : undefined;

@@ -56,7 +56,7 @@ export function trialStory(cluster: Told, trial: ConfTrial, nowMs: number, name:
 
   if (cluster.reportedBy === null) {
     const next = `Each node rolls back on its own timer${isBack || leftS === null ? '' : `, in ${leftS} s`}`;
-    return story('warn', `${version} was on trial when the nodes last responded.`, next);
+    return story('warn', `${version} was unconfirmed when the nodes last responded.`, next);
   }
   if (phase === 'stalled') return story('warn', `${version} was not kept.`, stalledWords(cluster));
   if (phase === 'prepare') return story('quiet', `${version} is being checked on every node.`, null);
@@ -70,14 +70,14 @@ export function trialStory(cluster: Told, trial: ConfTrial, nowMs: number, name:
   }
   if (isBack) return story('warn', `${version} will not be kept.`, rollback, harm);
   if (phase === 'confirm') {
-    const told = story('warn', `${version} is on trial.`, rollback, harm);
+    const told = story('warn', `${version} is not confirmed yet.`, rollback, harm);
     return { ...told, offers: !canEnd ? 'nothing' : cluster.quorum.quorate ? 'keep-or-roll-back' : 'roll-back' };
   }
   const doing = phase === 'install' ? 'all nodes are installing it' : LOADING[method];
   // Engines that restart leave the ring on purpose.
   const silent = harmWords(cluster, { lost: trial.lost.filter((id) => !answers(cluster, id)), linksLost: [] });
   const next = rollback === null ? null : `${rollback} if this step fails`;
-  return story(silent === '' ? 'quiet' : 'warn', `${version} is on trial: ${doing}.`, next, silent);
+  return story(silent === '' ? 'quiet' : 'warn', `${version} is being applied: ${doing}.`, next, silent);
 }
 
 export interface TrialDecision {

@@ -77,7 +77,7 @@ class NodesBench {
     const events = eventsOf(directory, 'pve1', since);
     row(
       '  times that pve1 was read-only',
-      `${events.filter((line) => line.startsWith('the tree is read-only')).length}`,
+      `${events.filter((line) => line.startsWith('/etc/pve is read-only')).length}`,
     );
     row(`the last node joins ${members.length} members`, seconds(joinMs));
     row('  processor time of the members', seconds(this.#usedMs(members) - used));

@@ -28,7 +28,7 @@ type FirewallCalls = Pick<
 export const LOGGED_IN_FROM = '10.10.10.250';
 const CUT_CONNECTIONS = ['pve1', 'pve2', 'pve3'].map(
   (node) =>
-    `Open now, but could not be opened again: node_exporter (tcp port 9100) from 10.0.0.50 to ${node}, by line 6 of cluster.fw.`,
+    `These connections are open now, but could not be reestablished: node_exporter (tcp port 9100) from 10.0.0.50 to ${node}, by line 6 of cluster.fw.`,
 );
 const CLUSTER_FILE = 'firewall/cluster.fw';
 const GUEST_FILE = 'firewall/102.fw';
@@ -140,7 +140,7 @@ export function inventedFirewall(
     },
     rollBackFirewall: async (clusterId) => {
       change(clusterId, null);
-      return 'Every node has its old rules again.';
+      return 'The previous rules were restored on all nodes.';
     },
     reaches: async (clusterId, { files: edited = [], node, port, source }) => {
       if (node === String(GUEST.vmid)) {

@@ -78,7 +78,12 @@ export function inventedHaCalls(): InventedHa {
             ? 'Each node has a watchdog.'
             : 'A node that does not answer may still run its guests. They may start elsewhere only after it was fenced, that is, switched off or restarted for certain.',
         },
-        { id: names.join().replace(':', '-'), title: names.join(), state: 'pass', detail: 'All nodes have its disks.' },
+        {
+          id: names.join().replace(':', '-'),
+          title: names.join(),
+          state: 'pass',
+          detail: 'Its disks are available on all nodes.',
+        },
       ],
       steps: [
         { id: 'ha-engine', title: 'Move the cluster to Corosync', command: 'pvecm move-engine corosync' },

@@ -28,7 +28,7 @@ export async function fillTreeDisk(nodes: LabNodes, node: string, writer: string
   // Write more than the 4 MiB that SQLite's log has already reserved.
   nodes.run(writer, 'for i in $(seq 20); do head -c 400000 /dev/zero > /etc/pve/full$i || exit 1; done');
   await until(`${node} says that its disk is full`, 20_000, () =>
-    /does not write any more: the disk of .* is full/.test(nodes.run(node, 'cat /var/log/ringmaster/events.jsonl')),
+    /has stopped writing: the disk that holds .* is full/.test(nodes.run(node, 'cat /var/log/ringmaster/events.jsonl')),
   );
 }
 

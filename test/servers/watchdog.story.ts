@@ -51,7 +51,7 @@ scene('the machine waits for an NFS server that is away, and nothing else does',
   const away = sleep(NFS_AWAY_MS);
   const stalled = await pulse();
   await home.shows('pvesm status', /^nas +nfs +inactive/m, NFS_AWAY_MS);
-  await home.shows('pvecm ha status', /its storage nas is AWAY/, NFS_AWAY_MS);
+  await home.shows('pvecm ha status', /storage nas is UNAVAILABLE/, NFS_AWAY_MS);
   await hasVotes(NODES, 3);
   await away;
   assert.deepEqual(await pulse(), stalled);

@@ -54,7 +54,7 @@ function planNode(
   if (nodelist.some((one) => one.name === to)) return err(`a node named ${to} already exists`);
   const member = status.members.find((one) => one.nodeId === nodeId);
   if (member?.state !== 'member')
-    return err(`${name} is offline, and its host name must be changed too. Start it first.`);
+    return err(`${name} is offline, but its host name must be changed too. Start it first.`);
   const left = filesOf(to);
   if (left.length > 0) {
     return err(

@@ -69,7 +69,7 @@ export async function planBridge(self: Node, layout: NodeLayout, request: Bridge
   const nodes = surveys.map(({ plan }) => plan);
   const changing = members.filter((_member, index) => nodes[index]?.state === 'possible');
   const risky = changing.filter(({ nodeId }) => restartRisk(status, self.files.readConf() ?? '', nodeId) !== null);
-  const risk = `The others have no quorum while the network of ${risky.map(({ name }) => name).join(' or ')} is interrupted.`;
+  const risk = `The other nodes would have no quorum while the network of ${risky.map(({ name }) => name).join(' or ')} is interrupted.`;
   const absent = members.filter(({ isInRing }) => !isInRing).map(({ name }) => name);
   const readOnly = await whyNotWritable(self);
   const refusal =
@@ -133,7 +133,7 @@ export async function createBridge(
           for (const warning of plan.warnings) say(warning);
           return tryOnNode(trial, say, watched.signal);
         });
-        self.log('notice', `${author} has created the bridge ${bridge} on ${card} of ${name}`);
+        self.log('notice', `${author} created the bridge ${bridge} on ${card} of ${name}`);
       }
     } finally {
       procedure.end();

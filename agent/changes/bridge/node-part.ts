@@ -75,7 +75,7 @@ export function bridgePart(self: Node, layout: NodeLayout): BridgeCall {
 
   const refuseInterruption = async (bridge: string, card: string | null): Promise<void> => {
     if (trialState(folder) !== 'none')
-      throw new Error(`A bridge is on trial on ${self.hostname}: wait until that has ended.`);
+      throw new Error(`A bridge is being tested on ${self.hostname}. Wait until it is confirmed or rolled back.`);
     const status = await engineStatus(self);
     const cards = { [self.hostname]: card ?? '' };
     if (status !== null) await consentOfDependents(self, status, [{ kind: 'bridge', bridge, cards }]);
@@ -87,7 +87,8 @@ export function bridgePart(self: Node, layout: NodeLayout): BridgeCall {
     const cards = choices.map(({ addresses, name }) => ({ name, addresses: addresses.map(({ cidr }) => cidr) }));
     const plan = { node: self.hostname, cards, card: null, reason: null, files: [] };
     // A bridge that is on trial exists, and may still go.
-    if (trialState(folder) !== 'none') return { ...plan, state: 'refused', reason: 'a bridge is on trial there' };
+    if (trialState(folder) !== 'none')
+      return { ...plan, state: 'refused', reason: 'a bridge change is waiting for confirmation there' };
     const namesake = all.find(({ name }) => name === bridge);
     if (namesake?.kind === 'bridge') return { ...plan, state: 'present' };
     if (namesake !== undefined) return { ...plan, state: 'refused', reason: `its interface ${bridge} is not a bridge` };
@@ -147,7 +148,7 @@ export function bridgePart(self: Node, layout: NodeLayout): BridgeCall {
     begin: async ({ bridge, card, withinS }) => {
       await refuseInterruption(bridge, card);
       await beginTrial({ ...(await trialOf(bridge, card)), withinS });
-      self.log('notice', `the bridge ${bridge} is on trial on ${card}, for ${withinS} s`);
+      self.log('notice', `the bridge ${bridge} is active on ${card} and waiting for confirmation, for ${withinS} s`);
       return null;
     },
     progress: async ({ before, bridge }) => {

@@ -46,7 +46,7 @@ function claimFolder(trial: Trial): void {
     moveFile(partial, trial.folder);
   } catch (error) {
     rmSync(partial, { recursive: true, force: true });
-    throw existsSync(trial.folder) ? new Error('another bridge is on trial') : error;
+    throw existsSync(trial.folder) ? new Error('another bridge change is waiting for confirmation') : error;
   }
 }
 

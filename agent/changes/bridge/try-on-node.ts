@@ -68,7 +68,7 @@ async function seeRollback(trial: NodeTrial, before: Before): Promise<string> {
     `the rollback of ${node} could not be verified`,
     async () => {
       const { lacks, log, state } = await call('progress', { bridge, before });
-      if (state !== 'none') return { missing: 'its trial is still open' };
+      if (state !== 'none') return { missing: 'the change is still waiting for confirmation' };
       if (lacks.length > 0) return { missing: `${card} lacks ${lacks.join(', ')}` };
       const broken = await trial.whyNotWhole();
       if (broken !== null) return { missing: broken };
@@ -91,7 +91,7 @@ export async function tryOnNode(trial: NodeTrial, say: Say, signal: AbortSignal)
   await call('begin', { bridge, card, withinS }).catch((error: unknown) => {
     throw new Error(`The start of the trial on ${node} could not be verified: ${messageOf(error)}`, { cause: error });
   });
-  say(`${node} rolls back in ${withinS} s unless it is reached`);
+  say(`${node} rolls back in ${withinS} s unless it is reachable by then`);
   try {
     await prove(trial, before, reached, signal);
   } catch (error) {
@@ -110,5 +110,5 @@ export async function tryOnNode(trial: NodeTrial, say: Say, signal: AbortSignal)
   if (reached.length > 0) say(`${peer?.name} reaches ${reached.join(', ')} on ${bridge}`);
   if (before.gateways.length > 0) say(`the gateway ${before.gateways.join(', ')} responds`);
   if (reached.length + before.gateways.length === 0)
-    say(`no node or gateway responded on ${card} before, so only its settings were compared`);
+    say(`no node or gateway responded on ${card} before the change, so only the settings were compared`);
 }

@@ -48,7 +48,7 @@ export async function askInEmergency(
   changes: readonly ShapeChange[],
 ): Promise<DependentAnswer[]> {
   return answersTo(changes, factsOf(node, status), (said) =>
-    within(said, EMERGENCY_MS, `no answer within ${EMERGENCY_MS / 1000} s`).catch((error: unknown) =>
+    within(said, EMERGENCY_MS, `no response within ${EMERGENCY_MS / 1000} s`).catch((error: unknown) =>
       warns(`This check is skipped: ${fullSentence(error)}`),
     ),
   );

@@ -36,7 +36,7 @@ const some = (names: readonly string[]): string =>
 function needsPause(what: string, ha: Ha): Said[] {
   if (ha.managed.length === 0) return [];
   return ha.isPaused
-    ? warns('HA is in maintenance mode. Run "pvecm ha resume" when this change is done.')
+    ? warns('HA is in maintenance mode. Run "pvecm ha resume" after this change.')
     : refuses(
         `${what}, and Pacemaker manages ${some(ha.managed)} on it. Run "pvecm ha pause" first, and "pvecm ha resume" when it is done.`,
       );
@@ -74,7 +74,7 @@ async function removal({ after, nodes }: ShapeChange<'remove'>, ha: Ha, facts: F
   const bound = seen.resources.find(({ onlyOn }) => onlyOn?.every((node) => names.includes(node)) === true);
   if (bound !== undefined)
     return refuses(
-      `Pacemaker runs ${bound.name} there, which has its disks on no other node: run "pvecm ha remove ${bound.name}" first.`,
+      `Pacemaker runs ${bound.name} there, and no other node has its disks: run "pvecm ha remove ${bound.name}" first.`,
     );
   const there = (await facts.guests()).filter(({ node }) => names.includes(node));
   const handedOver = (id: string, node: string): boolean =>
@@ -141,7 +141,9 @@ export const HA: Dependent = {
     ...unconcernedBy('rename-cluster'),
     conf: underHa(conf),
     join: underHa(({ names }, { seen }, facts) =>
-      seen === null ? silent(facts) : follows(`Pacemaker starts on ${listed(names)} as soon as it can be fenced.`),
+      seen === null
+        ? silent(facts)
+        : follows(`Pacemaker starts on ${listed(names)} as soon as fencing is set up for it.`),
     ),
     remove: underHa(removal),
     dissolve: underHa((_change, ha) => endsHa(ha)),
@@ -190,7 +192,7 @@ async function deviceOfNewNode(name: string, ha: Ha, facts: Facts): Promise<Said
     ? refuses(
         `${lack} HA cannot recover resources while it cannot fence a node. Run "pvecm ha pause", join ${name}, add its fence device with ${give}, and run "pvecm ha resume".`,
       )
-    : warns(`${lack} After the join, ${give} gives it one, and starts Pacemaker there.`);
+    : warns(`${lack} After the join, run ${give} to add one and start Pacemaker there.`);
 }
 
 const withDevices = <Kind extends ChangeKind>(answer: Parameters<typeof underHa<Kind>>[0]): Answering<Kind> =>
@@ -229,7 +231,9 @@ export const FENCE_DEVICES: Dependent = {
       const tried = await facts.tryDevice(device);
       return tried.ok
         ? follows(`The fence device of ${from} controls the same server under the name ${to}.`)
-        : refuses(`The fence device of ${from} must work before it is renamed, and ${tried.error}. Fix it first.`);
+        : refuses(
+            `The fence device of ${from} must work before the node is renamed, but ${tried.error}. Fix it first.`,
+          );
     }),
   },
 };

@@ -265,7 +265,7 @@ async function jobsOn({ text }: Facts, names: readonly string[], said: (ids: str
 
 const neverRuns = (ids: string): Said[] =>
   warns(
-    `${ids} is bound to a node that will no longer be in the cluster, and will back up nothing. Change "node" in jobs.cfg.`,
+    `${ids} is restricted to a node that is leaving the cluster, so it will back up nothing. Change "node" in jobs.cfg.`,
   );
 
 const BACKUP_JOBS: Dependent = {
@@ -367,7 +367,7 @@ const SERVICES: Dependent = {
         warns(`An edit does not change the host name of ${from}, which must be ${to} too.`),
       ),
     'leave-alone': () => follows('pmxcfs restarts in local mode. Running guests keep running.'),
-    upgrade: () => follows('They restart on one node at a time. Under systemd, Corosync keeps running.'),
+    upgrade: () => follows('The services restart on one node at a time. Under systemd, Corosync keeps running.'),
   },
 };
 

@@ -33,7 +33,7 @@ async function storagesOfRemoved(name: string, facts: Facts): Promise<Said[]> {
     // A reinstalled server usually rejoins under the same name.
     ...(limited.length === 0
       ? []
-      : follows(`${idsOf(limited)} keeps ${name} in its node list, for a new node of that name.`)),
+      : follows(`${idsOf(limited)} keeps ${name} in its node list, in case a new node reuses that name.`)),
   ];
 }
 

@@ -264,7 +264,7 @@ export async function startApply(self: Node, request: ApplyRequest, watcher: Wat
   const back = { id: 'back', title: 'Restore the previous corosync.conf on all nodes', command: 'pvecm conf revert' };
   const verify = async (words: string): Promise<string> => (await verifyRollback(self, apply, words)).words;
   await runRollout(self, apply.rollout, { procedure, signal: watcher.signal, verifyRollback: verify }, back);
-  self.log('notice', `${author} applied corosync.conf version ${plan.version}; it waits for confirmation`);
+  self.log('notice', `${author} applied corosync.conf version ${plan.version}; confirmation is pending`);
   return plan;
 }
 

@@ -108,10 +108,10 @@ export async function othersLeave(
     if (quorum.expectedVotes === votes) return null;
     log(
       'notice',
-      `${counted(votes, 'vote is', 'votes are')} expected from now on, because ${titleOf(rollout)} would otherwise cause a loss of quorum`,
+      `${counted(votes, 'vote is', 'votes are')} now expected, because ${titleOf(rollout)} would otherwise cause a loss of quorum`,
     );
     await engine.setExpectedVotes(votes);
     return null;
   }
-  return { state: 'done', detail: 'it can continue without them' };
+  return { state: 'done', detail: 'this node can continue without them' };
 }

@@ -173,7 +173,7 @@ export class ConfLoading {
     if (fault !== null)
       return log(
         'error',
-        `corosync.conf version ${versionOf(after) ?? '?'} stays on this node: the old file cannot work (${fault})`,
+        `corosync.conf version ${versionOf(after) ?? '?'} is kept on this node, because the previous file would not work (${fault})`,
       );
     // The other nodes must read the reason before this node leaves the ring.
     const isLeaving = change !== undefined || !keepsAddresses(disk.readConf() ?? after, before);

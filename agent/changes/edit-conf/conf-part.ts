@@ -138,7 +138,10 @@ export class ConfPart implements PartOnTrial {
     } catch (error) {
       return { state: 'failed', detail: `it cannot be installed here: ${messageOf(error)}` };
     }
-    log('notice', `corosync.conf version ${version} of ${rollout.author} is on trial on this node`);
+    log(
+      'notice',
+      `corosync.conf version ${version} by ${rollout.author} is active on this node and waiting for confirmation`,
+    );
     return { state: 'done', detail: `version ${version} is on disk` };
   }
 

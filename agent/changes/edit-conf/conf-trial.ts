@@ -103,7 +103,7 @@ export class ConfTrial {
       const { after, engine } = this.#present.change;
       // Note it before the trial is deleted. Afterwards nothing else on this node says that the cluster confirmed the file.
       await noteConfirmed(this.#ports, after, engine?.to, !isByHand(this.#present));
-      log('notice', `corosync.conf version ${versionOf(after) ?? '?'} is confirmed and stays`);
+      log('notice', `corosync.conf version ${versionOf(after) ?? '?'} is confirmed`);
     }
     this.#present = null;
     this.#deadline = null;

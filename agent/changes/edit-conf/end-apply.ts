@@ -50,7 +50,7 @@ export async function confirmApply(node: Node, author: string, accepted: readonl
     if (await changeRecord(node.tree, record, next, [{ path: TREE_CONF, contents: toBase64(after) }])) {
       node.log('notice', `${author} confirmed corosync.conf version ${version}`);
       if (baseline !== null) await removeBaseline(node.tree, rollout);
-      return { words: `Version ${version} stays.${losses === '' ? '' : ` Accepted: ${losses}`}`, health };
+      return { words: `Version ${version} is confirmed.${losses === '' ? '' : ` Accepted: ${losses}`}`, health };
     }
     if ((await readTreeConf(node)) !== after)
       throw new Error(`version ${version} cannot be confirmed: corosync.conf in /etc/pve was changed in the meantime`);
@@ -68,9 +68,10 @@ async function readTrialRecord({ tree }: Pick<Node, 'tree'>) {
     throw new Error(`no change is waiting for confirmation.${words}`);
   }
   const { version } = rollout.change;
-  if (joiningOf(rollout).length > 0) throw new Error(`${titleOf(rollout)} completes automatically`);
+  if (joiningOf(rollout).length > 0)
+    throw new Error(`${titleOf(rollout)} needs no confirmation and completes automatically`);
   if (rollout.undo !== null)
-    throw new Error(`it is too late: version ${version} is rolled back (${rollout.undo.reason})`);
+    throw new Error(`it is too late: version ${version} was rolled back (${rollout.undo.reason})`);
   if (stageOf(rollout).name !== 'confirm')
     throw new Error(`version ${version} cannot be confirmed yet: it is not in effect on every node`);
   return { record, rollout: rollout as ConfRollout };

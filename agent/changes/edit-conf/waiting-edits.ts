@@ -48,7 +48,7 @@ function waits(waiting: readonly string[], nodes: readonly string[]): Waits {
   const [edit, wait, it] =
     waiting.length === 1 ? (['An earlier edit', 'waits', 'it'] as const) : (['Earlier edits', 'wait', 'them'] as const);
   const where = listed(nodes);
-  const what = `${edit} of corosync.conf ${wait} for a restart of Corosync on ${where}: ${waiting.join(' ')}`;
+  const what = `${edit} of corosync.conf ${wait} for Corosync to be restarted on ${where}: ${waiting.join(' ')}`;
   return { what, where, it };
 }
 
@@ -57,7 +57,7 @@ export function waitingWarning(waiting: readonly string[], nodes: readonly strin
   if (waiting.length === 0) return [];
   const { it, what, where } = waits(waiting, nodes);
   return [
-    `${what} This change restarts Corosync and brings ${it} into effect, and a rollback keeps ${it}. To avoid the restart, revert ${it} in corosync.conf, or restart Corosync on ${where} first.`,
+    `${what} This change restarts Corosync, which activates ${it}, even if the change is rolled back. To avoid the restart, revert ${it} in corosync.conf, or restart Corosync on ${where} first.`,
   ];
 }
 

@@ -82,7 +82,7 @@ export async function restoreVersion(
   await tree.write(path, restored, { contents: present });
   if (now !== null)
     return [
-      `--skiplock bypassed the lock on ${now.guest} (${now.word}). It stays locked, and that operation may fail or undo this change.`,
+      `--skiplock bypassed the lock on ${now.guest} (${now.word}). The guest stays locked, and the operation that holds the lock may fail or undo this change.`,
     ];
   return then === null ? [] : [`The line "lock: ${then.word}" of that version was left out: its operation has ended.`];
 }

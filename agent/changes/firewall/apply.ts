@@ -107,7 +107,7 @@ export async function confirmFirewall(node: Node, author: string, trial: () => F
       throw new Error(`no firewall change is waiting for confirmation. ${lastWords(rollout)}`.trim());
     if (rollout.undo !== null) throw new Error(`it is too late: all nodes are rolling back (${rollout.undo.reason})`);
     if (stageOf(rollout).name !== 'confirm')
-      throw new Error('it cannot be confirmed yet: not every node has the new rules');
+      throw new Error('the change cannot be confirmed yet: not all nodes have the new rules');
     const here = trial();
     if (here?.id !== rollout.id)
       throw new Error(`${node.hostname} does not have the new rules: confirm them on another node`);

@@ -112,7 +112,7 @@ export class FirewallPart implements Part {
     const lost = isBlind ? [] : trial.ring.filter((node) => !present.includes(node));
     if (trial.id !== null) {
       if (rules.isOverdue) {
-        log('warning', 'the new firewall was not confirmed in time: the previous rules are restored on this node');
+        log('warning', 'the firewall change was not confirmed in time: the previous rules were restored on this node');
         await rules.rollBack();
       } else if (lost.length > 0) {
         // Without quorum this request fails, and the node rolls back when its own time is over.
@@ -178,7 +178,7 @@ export class FirewallPart implements Part {
     if (judged.refusal !== null) return { state: 'failed', detail: judged.refusal };
     this.#warnings = judged.warnings;
     this.#proof = ofNodes ? await this.#ports.beginProof(judged) : null;
-    return { state: 'done', detail: 'it can use these rules' };
+    return { state: 'done', detail: 'these rules are valid on this node' };
   }
 
   /** A failure of the check itself must not keep a node from its rules, so it is only said. */
@@ -201,10 +201,10 @@ export class FirewallPart implements Part {
         },
         patienceMs(rollout),
       );
-      log('notice', `the firewall of ${rollout.author} is on trial on this node`);
+      log('notice', `the firewall change by ${rollout.author} is active on this node and waiting for confirmation`);
       return null;
     }
-    const loaded = 'it has the new rules';
+    const loaded = 'the new rules are loaded';
     if (rollout.stages[rollout.stage + 1]?.name === 'load') return { state: 'done', detail: loaded };
     if (forMs < FIRST_POLL_MS) return null;
     if (this.#proof === null) return { state: 'done', detail: `${loaded}; no connections were tested` };

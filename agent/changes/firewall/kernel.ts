@@ -20,7 +20,7 @@ export interface Kernel {
 const ANSWER_MS = 30_000;
 
 /** A lab node without root shares its network with other nodes and with the machine. */
-const SHARED = 'this node shares its network with others, and has no firewall';
+const SHARED = 'this node shares its network stack with other nodes, so it has no firewall';
 export const noKernel: Kernel = {
   check: () => Promise.resolve(SHARED),
   load: () => Promise.reject(new Error(SHARED)),
@@ -78,7 +78,7 @@ interface Ended {
 async function nft(args: readonly string[], input = ''): Promise<Ended> {
   try {
     const { code, stderr, stdout } = await tryProgram('nft', args, { input, timeoutMs: ANSWER_MS });
-    const first = stderr.split('\n').find((line) => line !== '') ?? `it ended with ${code ?? 'a signal'}`;
+    const first = stderr.split('\n').find((line) => line !== '') ?? `it exited with ${code ?? 'a signal'}`;
     return { code, printed: stdout, said: `nft: ${first.replace(/^\S*:\d+:\d+-\d+: /, '')}` };
   } catch (error) {
     if (!(error instanceof ProgramError && error.kind === 'missing')) throw error;

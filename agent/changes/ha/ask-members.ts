@@ -22,7 +22,7 @@ for folder; do
     said=$(timeout -s KILL ${ANSWERS_WITHIN_MS / 1000} stat -f -- "$folder" 2>&1)
     case $? in
       0) echo "mount $index $(mount_of "$folder")" ;;
-      124 | 137) echo "away $index does not answer within ${ANSWERS_WITHIN_MS / 1000} s" ;;
+      124 | 137) echo "away $index did not respond within ${ANSWERS_WITHIN_MS / 1000} s" ;;
       *) echo "away $index fails with \\"\${said##*: }\\"" ;;
     esac
   ) 2>/dev/null &
@@ -85,12 +85,12 @@ export function whyNotInHa(
   if (fencing === 'watchdog' && /^(?:loadable|container|none)$/.test(watchdog)) {
     const why = whyNoSoftdog(watchdog);
     return why === null
-      ? `${node} is not in HA: it has no /dev/watchdog. "pvecm ha add --fence softdog" loads the kernel's softdog there and then starts Pacemaker.`
-      : `${node} is not in HA: it has no /dev/watchdog, and ${why}. Give it a watchdog, and set up fencing again.`;
+      ? `${node} is not in HA: it has no /dev/watchdog. Run "pvecm ha add --fence softdog" to load the softdog module and start Pacemaker there.`
+      : `${node} is not in HA: it has no /dev/watchdog, and ${why}. Add a watchdog, and set up fencing again.`;
   }
   return said(answer.value, 'pacemaker') === 'installed'
-    ? `${node} is not in HA: Pacemaker is stopped there, and "journalctl -u pacemaker -u sbd" may show why. Setting up fencing again starts it.`
-    : `${node} is not in HA: Pacemaker is not installed there. Setting up fencing again installs and starts it.`;
+    ? `${node} is not in HA: Pacemaker is stopped there. Check "journalctl -u pacemaker -u sbd", and set up fencing again to start it.`
+    : `${node} is not in HA: Pacemaker is not installed there. Set up fencing again to install and start it.`;
 }
 
 export function checkSoftdogs(answers: Answers): Check[] {
@@ -98,7 +98,7 @@ export function checkSoftdogs(answers: Answers): Check[] {
     answer.ok && readWatchdog(answer.value) === 'softdog until reboot' ? node : [],
   );
   const detail =
-    `Nothing loads softdog when ${nodes.join(', ')} boots, and without a watchdog neither sbd nor Corosync starts. ` +
+    `softdog is not loaded at boot on ${nodes.join(', ')}, and neither sbd nor Corosync starts without a watchdog. ` +
     'Run "pvecm ha add --fence softdog".';
   return nodes.length === 0 ? [] : [{ id: 'softdog', title: 'softdog at every boot', state: 'warn', detail }];
 }

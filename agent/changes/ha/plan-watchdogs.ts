@@ -61,7 +61,7 @@ export function planWatchdogs(
       'fail',
       `sbd is not running with a suitable timeout. ${needs} To set it, choose watchdogs for fencing: in the app, or with --fence watchdog.`,
     );
-  const effect = `A node resets itself ${watchdogS} s after it lost quorum, and the others take over after ${times.waitS} s.`;
+  const effect = `A node resets itself ${watchdogS} s after losing quorum, and the others take over after ${times.waitS} s.`;
   if (wanted.length === 0) return said('pass', effect);
   const names = wanted.map(({ node }) => node);
   const soft = wanted.flatMap(({ hasWatchdog, node, watchdog }) => (!hasWatchdog || isSoftdog(watchdog) ? node : []));
@@ -69,7 +69,7 @@ export function planWatchdogs(
     soft.length === 0 ? '' : ` From now on softdog is loaded at every boot of ${soft.join(', ')}. ${SOFTDOG_LIMIT}`;
   return said(
     'warn',
-    `${isRequested ? '' : `${names.join(', ')} gets sbd before Pacemaker starts there. `}${effect} sbd cannot be disarmed, so changes that may cause a loss of quorum are refused from then on.${limit}`,
+    `${isRequested ? '' : `sbd is set up on ${names.join(', ')} before Pacemaker starts there. `}${effect} sbd cannot be disarmed, so changes that may cause a loss of quorum are refused from then on.${limit}`,
     {
       times,
       nodes: names,
@@ -86,13 +86,13 @@ export const acceptsSoftdog = (request: FencingRequest | null, nodes: readonly H
   nodes.some(({ sbd, watchdog }) => isSoftdog(watchdog) && sbd?.runs === true);
 
 function whyNoSbd({ hasWatchdog, node, sbd, supervision, watchdog }: HaNodeFacts, mayLoad: boolean): string | null {
-  if (sbd === undefined) return `The agent of ${node} is older and would choose its own timeout: upgrade it first.`;
+  if (sbd === undefined) return `${node} has an older agent, which would choose its own timeout: upgrade it first.`;
   const why = whyNoSoftdog(watchdog);
   if (!hasWatchdog && (why !== null || !mayLoad))
     return `${node} has no /dev/watchdog, and Pacemaker would exit there without sbd. ${why === null ? `"pvecm ha add --fence softdog" loads the kernel's softdog there.` : `It ${why}.`}`;
   if (supervision !== 'systemd') return `${node} has no systemd, which starts sbd with Corosync.`;
   if (sbd?.hasDisk === true)
     return `sbd on ${node} has a disk (SBD_DEVICE), so the node would not reset itself without quorum. Remove the disk, or use fence_sbd.`;
-  if (sbd?.hasTimeoutOption === true) return `SBD_OPTS on ${node} sets a timeout of its own: remove -1 from it.`;
+  if (sbd?.hasTimeoutOption === true) return `SBD_OPTS on ${node} overrides the timeout: remove the -1 option.`;
   return null;
 }

@@ -60,7 +60,7 @@ export function checkVotes({ members, quorum }: Pick<EngineStatus, 'members' | '
   return fail(
     'votes',
     title,
-    `With ${voters === 1 ? 'one node that votes' : 'two nodes'} the cluster cannot survive a node failure. Add a node, or a QDevice: pvecm qdevice setup ADDRESS`,
+    `With ${voters === 1 ? 'only one voting node' : 'two nodes'} the cluster cannot survive a node failure. Add a node, or add a QDevice with "pvecm qdevice setup ADDRESS".`,
   );
 }
 
@@ -111,7 +111,7 @@ export function checkFencing(
   const unsupervised = nodes.filter(({ supervision }) => supervision !== 'systemd');
   if (unsupervised.length > 0)
     return fail('fencing', title, `${listed(unsupervised)} has no systemd, which starts sbd with Corosync.`);
-  return warn('fencing', title, 'sbd is set up on each node, which then resets itself when it loses the others.');
+  return warn('fencing', title, 'sbd is set up on each node, and resets a node that loses quorum.');
 }
 
 const withoutDevice = (configuration: Configuration, nodes: readonly HaNodeFacts[]): HaNodeFacts[] =>
@@ -273,7 +273,11 @@ function judgeService({ configuration, nodes }: HaKnown, unit: string): Judged {
   return without.length > 0
     ? { check: fail(id, title, `systemd has no such service on ${listed(without)}.`), item: null }
     : {
-        check: pass(id, title, 'Every node has it. It runs on one of them, and systemd no longer starts it.'),
+        check: pass(
+          id,
+          title,
+          'It is installed on all nodes. Pacemaker runs it on one of them, and systemd no longer starts it.',
+        ),
         item: { kind: 'service', id, unit },
       };
 }
@@ -300,7 +304,7 @@ function judgeGuest(
   if (configuration?.primitives.some((one) => guestOf(one)?.vmid === vmid) === true)
     return { check: pass(id, title, 'Pacemaker already manages it.'), item: null };
   if (isOn(guest.conf.options.get('template')))
-    return { check: fail(id, title, 'It is a template, which does not run.'), item: null };
+    return { check: fail(id, title, 'It is a template, which cannot be started.'), item: null };
   const all = status.members.flatMap(({ name }) => name ?? []);
   const { nodes, why } = possibleNodes(guest, storages, all);
   const unable = facts.find(({ cannotStart, node }) => nodes.includes(node) && cannotStart?.[vmid] !== undefined);
@@ -310,7 +314,7 @@ function judgeGuest(
     return { check: fail(id, title, `HA cannot rely on its disks: ${unproven.get(vmid)}.`), item: null };
   if (why === null)
     return {
-      check: pass(id, title, 'All nodes have its disks: it starts on another one when its node fails.'),
+      check: pass(id, title, 'Its disks are available on all nodes, so it restarts on another node after a failure.'),
       item: { kind: 'guest', id, guest, nodes: null },
     };
   return {

@@ -103,5 +103,5 @@ function sentenceOf(rule: HaRuleRequest, names: readonly string[], isWanted: boo
   if (rule.kind === 'prefer') return `${both} runs on ${rule.node} whenever that node is available.`;
   return rule.kind === 'together'
     ? `${both} run on the same node.`
-    : `${both} run on different nodes, as long as there are two.`;
+    : `${both} run on different nodes, as long as two nodes are available.`;
 }

@@ -53,7 +53,7 @@ export async function tryDevices(
 export async function useDevices(devices: readonly WrittenDevice[]): Promise<void> {
   await storeDevices(devices);
   await allowFencing();
-  await until('Pacemaker gets no response from all devices: see pvecm ha status', async () => {
+  await until('Some fence devices are not responding to Pacemaker: see pvecm ha status', async () => {
     const { fencing, isPaused } = await lookAtPacemaker();
     // In maintenance mode Pacemaker starts no device.
     if (isPaused) return true;

@@ -37,7 +37,7 @@ export async function useWatchdogs(
   const restarting = (await isKnown()) ? await unready() : own;
   if (restarting.length > 0) await restartInTurn(restarting, author, say);
   await until(
-    'sbd does not run on all nodes: see journalctl -u sbd',
+    'sbd is not running on all nodes: see journalctl -u sbd',
     async () => (await unready()).length === 0 && (await isKnown()),
   );
   if (!isRequested) return;

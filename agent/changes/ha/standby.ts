@@ -58,7 +58,7 @@ export async function standbyHa(self: Node, standby: Standby, say: Say = () => u
     );
   const moves = await handOver(movePorts(self), node, 'for good', say);
   await markIfWritable(self, standby);
-  self.log('notice', `${author} set ${node} to standby`);
+  self.log('notice', `${author} put ${node} into standby`);
   const names = (isStopped: boolean): string =>
     moves.flatMap(({ name, to }) => ((to === null) === isStopped ? name : [])).join(', ');
   const gone = names(false);

@@ -17,7 +17,7 @@ export function readFencing(words: readonly string[]): Result<FencingRequest, st
     const [, node, name, value = ''] = /^(?:([A-Za-z0-9][A-Za-z0-9.-]*):)?([a-z][a-z0-9_-]*)=(.*)$/s.exec(pair) ?? [];
     if (name === undefined)
       return err(`"${pair}" is not a valid option: use NAME=VALUE, or pve1:NAME=VALUE for one node`);
-    if (OURS.includes(name)) return err(`${name} is set automatically: each device is for one node`);
+    if (OURS.includes(name)) return err(`${name} is set automatically, because each fence device controls one node`);
     const own = node === undefined ? options : (nodeOptions[node] ??= {});
     if (Object.hasOwn(own, name)) return err(`${pair.slice(0, pair.indexOf('='))} is given twice`);
     own[name] = value;
@@ -30,9 +30,7 @@ function readWatchdog([first, ...more]: readonly string[], softdog: boolean): Re
   if (first === undefined) return ok(request);
   const seconds = /^timeout=([1-9][0-9]{0,2})$/.exec(first)?.[1];
   return seconds === undefined || more.length > 0
-    ? err(
-        `a watchdog takes only timeout=SECONDS, from 1 to 999, and not ${seconds === undefined ? first : more.join(' ')}`,
-      )
+    ? err(`a watchdog accepts only timeout=SECONDS (1 to 999), not ${seconds === undefined ? first : more.join(' ')}`)
     : ok({ ...request, timeoutS: Number(seconds) });
 }
 

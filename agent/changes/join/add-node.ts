@@ -229,11 +229,11 @@ async function isTaken(node: Node, rollout: ConfRollout, signal: AbortSignal, sa
     if (status === null || status.state.kind === 'down') return { missing: 'the engine is not responding' };
     return status.configVersion === version
       ? { found: true }
-      : { missing: `the engine runs version ${status.configVersion}` };
+      : { missing: `the engine is running version ${status.configVersion}` };
   });
   say(
     isRunning
-      ? `this node runs version ${node.engine.status()?.configVersion ?? version}`
+      ? `this node is running version ${node.engine.status()?.configVersion ?? version}`
       : 'corosync.conf was changed by someone else in the meantime',
   );
   return isRunning;

@@ -73,7 +73,7 @@ function withVotes(conf: string, voteless: readonly number[], voters: readonly n
     before: conf,
     after,
     method: 'reload',
-    sentences: names.map((name) => `${name} votes from now on.`),
+    sentences: names.map((name) => `${name} now has a vote.`),
     asked: `Give ${listed(names)} ${voters.length === 1 ? 'its vote' : 'their votes'}`,
     voteless: voteless.filter((nodeId) => !voters.includes(nodeId)),
   };

@@ -177,7 +177,7 @@ async function untilVoted(
     say(`${host} votes for this node`);
   } catch (error) {
     throwIfCancelled(signal);
-    const words = `${node.hostname} has joined, and ${fullSentence(error)} Until "pvecm qdevice status" shows its vote, the cluster may stop when half of the nodes fail.`;
+    const words = `${node.hostname} has joined, but ${fullSentence(error)} Until "pvecm qdevice status" shows the QDevice vote, the cluster may lose quorum when half of the nodes fail.`;
     node.log('warning', words);
     say(`warning: ${words}`);
   }
@@ -215,7 +215,7 @@ async function putBack(node: Node, procedure: Procedure): Promise<string> {
       files.rollBackJoin();
       await services.engineAtBoot();
       await services.start('pmxcfs');
-      say('the previous /etc/pve is restored; this node is standalone');
+      say('the previous /etc/pve was restored, and this node is standalone');
     });
     return 'This node was restored to its state before the join.';
   } catch (error) {

@@ -79,7 +79,7 @@ function chooseAddresses(
   const extra = given.find(({ link }) => !used.includes(link));
   if (extra !== undefined) {
     return err(
-      `the cluster does not use link ${extra.link}: only link ${used.join(', ')}. Omit ${extra.address}, or give every member an address on that link first.`,
+      `the cluster does not use link ${extra.link}, only link ${used.join(', ')}. Omit ${extra.address}, or give every member an address on that link first.`,
     );
   }
   const free = offered.filter(({ address }) => !members.some((one) => one.address === address));

@@ -71,7 +71,7 @@ export class Departure {
     const { clock, engine, log } = this.#ports;
     if (this.#ports.note.read() !== null || this.#isBusy) return;
     await this.#alone(async () => {
-      log('notice', `this node leaves the cluster ${note.clusterName}, as ${note.by} asked`);
+      log('notice', `this node leaves the cluster ${note.clusterName}, as requested by ${note.by}`);
       await clock.sleep(READ_BY_ALL_MS);
       this.#ports.note.write({ ...note, state: 'leaving' });
       await engine.stop();

@@ -3,10 +3,10 @@ import type { Part, Said } from '../../rollout/follower.ts';
 
 export class Dissolution implements Part {
   carryOut(): Promise<Said> {
-    return Promise.resolve({ state: 'done', detail: 'it can leave' });
+    return Promise.resolve({ state: 'done', detail: 'this node is ready to leave' });
   }
   rollBack(): Promise<string> {
-    return Promise.resolve('it stays');
+    return Promise.resolve('this node stays in the cluster');
   }
   beforeRecord(): Promise<readonly never[]> {
     return Promise.resolve([]);

@@ -170,7 +170,10 @@ async function untilTidy(self: Node, nodes: readonly number[], signal: AbortSign
     const away = (self.engine.status()?.members ?? []).filter(({ state }) => state === 'absent');
     if (away.length > 0)
       return {
-        found: [...traces, `the cluster gets its new key as soon as ${listed(away.map(nameOrId))} is back or removed`],
+        found: [
+          ...traces,
+          `the cluster key is replaced as soon as ${listed(away.map(nameOrId))} is back online or removed`,
+        ],
       };
     if (isKeyRefusedForSbd(rollout)) return { found: [...traces, OLD_KEY_STAYS] };
     const isReplaced = rollout?.change.kind === 'key' && rollout.outcome?.kind === 'confirmed';

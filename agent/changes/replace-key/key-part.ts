@@ -107,7 +107,7 @@ export class KeyPart implements Part {
     if (engine.kind() === 'corosync') disk.unseal();
     disk.forget('accepted');
     await this.#load();
-    return 'the old key stays';
+    return 'the old key is kept';
   }
 
   /** The key leaves the tree when no node needs it from there any more. */
@@ -149,9 +149,9 @@ export class KeyPart implements Part {
 }
 
 const DONE_WORDS = {
-  accept: 'it accepts the new key too',
-  seal: 'it encrypts with the new key',
-  load: 'its engine runs with the new key',
+  accept: 'the new key is also accepted',
+  seal: 'the new key is used for encryption',
+  load: 'the engine is running with the new key',
 } as const;
 
 const STEP_WORDS: Readonly<Record<KeyStep, string>> = {

@@ -82,7 +82,7 @@ export function watchRun(ports: WatchPorts, lead = runLeader): { treeChanged(pat
     if (lease.leader !== name) {
       if (isInRing && monotonic() - seen.sinceMs < EXPIRES_MS) return;
       if (!(await writeLease(tree, lease, run.id, name, 'starts'))) return;
-      log('info', `this node leads the rolling ${run.kind}`);
+      log('info', `this node is coordinating the rolling ${run.kind}`);
     }
     await lead(closed.signal);
   }
@@ -96,7 +96,7 @@ export function watchRun(ports: WatchPorts, lead = runLeader): { treeChanged(pat
         // An errno means that the ring changes, and the next look tries again.
         if (closed.signal.aborted || errnoOf(error) !== null || messageOf(error) === said) return;
         said = messageOf(error);
-        log('warning', `the leader of the rolling update or reboot is restarting: ${said}`);
+        log('warning', `the coordinator of the rolling update or reboot is restarting: ${said}`);
       })
       .finally(() => (isBusy = false));
   });

@@ -128,7 +128,9 @@ async function tryOut(self: Node, change: StorageChange, storage: Storage, say: 
   const refuseWithoutAccess = async (): Promise<void> => {
     const why = await whyNoAccess(proofPorts(self), { ...storage, path }, onlineNodes(self, storage));
     if (why !== null)
-      throw new Error(`${why}. A storage with "--content iso,vztmpl,import" needs none of this. Nothing was changed`);
+      throw new Error(
+        `${why}. This is not required for a storage with "--content iso,vztmpl,import". Nothing was changed`,
+      );
   };
   if (!isClaimed) {
     if (change.kind === 'set' && 'content' in change.options) await refuseWithoutAccess();

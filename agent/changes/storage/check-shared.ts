@@ -32,7 +32,7 @@ export async function prepareStorage({ packages }: Node, storage: Storage, say: 
     if (mounted !== undefined && plain(mounted) !== plain(nfsSource(nfs)))
       throw new Error(`${mounted} is mounted at ${path}: unmount it first`);
     if (mounted === undefined && (await namesInFolder(path)).length > 0)
-      throw new Error(`${path} has files, which the mount would hide`);
+      throw new Error(`${path} contains files, which the mount would hide`);
     if (!canMountNfs() && packages.hasProgram('apt-get'))
       await installByApt(packages, { names: ['nfs-common'], what: 'the NFS client' }, say, null);
   }

@@ -54,7 +54,7 @@ export async function downloadImage(
   if (!/^\w[\w.+=-]{0,254}$/.test(filename))
     throw new Error(`filename: ${quoted(filename)} may contain only letters, digits and -_.+=`);
   if (formatOfFile({ content, name: filename }) === null || /\.ov[af]$/i.test(filename))
-    throw new Error(`filename: wrong file extension: the content ${content} ends with ${ENDINGS[content]}`);
+    throw new Error(`filename: wrong file extension: content type ${content} requires ${ENDINGS[content]}`);
   const task = { kind: 'download-image', title: `Download ${filename} to ${id}`, by };
   const command = quoteAll(['pvesm', kind, id, ...words, '--filename', filename]);
   return oneStepTask(self, task, command, watcher, async (say) => {
@@ -65,7 +65,7 @@ export async function downloadImage(
     if (!taken.includes(content))
       throw new Error(
         `storage '${id}' is not configured for content-type '${content}': ` +
-          `"pvesm set ${id} --content ${[...taken, content].join(',')}" changes that`,
+          `to change that, run "pvesm set ${id} --content ${[...taken, content].join(',')}"`,
       );
     await activate(storage.value);
     const proxy = proxyIn((await readOrNull(self.tree, DATACENTER_FILE)) ?? '');
@@ -79,7 +79,7 @@ export async function downloadImage(
 function sourceFor(request: DownloadRequest): Source {
   if (request.kind === 'download') {
     const image = USUAL_IMAGES.find(({ name }) => name === request.name);
-    if (image === undefined) throw new Error(`no such image ${quoted(request.name)}: "pvesm available" lists them`);
+    if (image === undefined) throw new Error(`no such image ${quoted(request.name)}: run "pvesm available" for a list`);
     const mirror = request.mirror === undefined ? null : webUrl(request.mirror);
     return {
       content: image.content,

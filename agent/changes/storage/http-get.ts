@@ -110,7 +110,7 @@ export async function httpText(url: URL, settings: HttpSettings): Promise<string
   try {
     for await (const chunk of bodyOf(response, settings)) {
       size += chunk.length;
-      if (size > MAX_TEXT_BYTES) throw new Error('it is too large for a list');
+      if (size > MAX_TEXT_BYTES) throw new Error('the response is too large for a list of files');
       chunks.push(chunk);
     }
   } catch (error) {

@@ -164,7 +164,7 @@ function removed(storage: Storage, { file, guests }: Surroundings): Result<Plann
     );
   const section = sectionIn(file, id);
   if (id === 'local' || section === undefined)
-    return err(`the storage local always exists: "pvesm set local --disable 1" disables it`);
+    return err('the storage local cannot be removed: disable it with "pvesm set local --disable 1"');
   return ok({ file: withoutSection(file, section), storage });
 }
 

@@ -45,9 +45,9 @@ export function chooseTarget(
     isInferred,
     description: `${proxmox ? 'Proxmox VE' : PROGRAMS[dialect]}, ${why}`,
   });
-  if (options.dialect === 'proxmox') return target('corosync3', 'as --dialect says', false, true);
+  if (options.dialect === 'proxmox') return target('corosync3', 'as set by --dialect', false, true);
   if (options.dialect !== undefined)
-    return target(options.dialect === 'ringmaster' ? 'bundled' : options.dialect, 'as --dialect says');
+    return target(options.dialect === 'ringmaster' ? 'bundled' : options.dialect, 'as set by --dialect');
   // The nodes of Proxmox VE and Pacemaker have their file at the same path.
   const isOwn =
     files.hasTree() &&
@@ -58,9 +58,7 @@ export function chooseTarget(
   const { dialect, why } = recogniseDialect(text);
   if (dialect !== 'corosync3' || files.hasTree()) return target(dialect, why, true);
   if (resolve(file).startsWith('/etc/pve/')) return target(dialect, 'because the file is in /etc/pve', false, true);
-  return isFromProxmox(text)
-    ? target(dialect, 'because the file has its layout', true, true)
-    : target(dialect, why, true);
+  return isFromProxmox(text) ? target(dialect, "based on the file's layout", true, true) : target(dialect, why, true);
 }
 
 function isSameFile(path: string, other: string): boolean {

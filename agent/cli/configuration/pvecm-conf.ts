@@ -112,7 +112,7 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
       const ended = await endedApplies(node);
       answer(options, { open, ended }, `${open === null ? '' : formatOpen(open)}${formatHistory(ended)}`);
       for (const path of await unreadRecords(node.tree))
-        complain(`${node.paths.mount}/${path} is missing here: it is damaged, or of a newer agent.\n`);
+        complain(`${node.paths.mount}/${path} is not listed: it is damaged, or was written by a newer agent.\n`);
     });
 
   conf
@@ -158,7 +158,8 @@ async function apply(context: PvecmContext, request: PlanRequest, options: Apply
     context.exitCode = 1;
     if (process.stdin.isTTY !== true)
       return complain('pvecm: standard input is not a terminal: read the plan above and add --yes\n');
-    if (!(await agreed(`Apply this? ${capital(WORDS_OF[plan.method])}.`))) return print('Nothing was changed.\n');
+    if (!(await agreed(`Apply this change? ${capital(WORDS_OF[plan.method])}.`)))
+      return print('Nothing was changed.\n');
     context.exitCode = 0;
   }
   const confirmWithinMs = (options.confirmWithin ?? DEFAULT_CONFIRM_S) * SECOND;
@@ -178,7 +179,7 @@ async function confirmOrRollBack(
 ): Promise<{ confirmed: boolean; health: Ending['health'] }> {
   const { node } = context;
   const say = (words: string): void => void (options.json === true || print(`${words}\n`));
-  const runs = `Version ${plan.version} runs on every node of the ring.`;
+  const runs = `Version ${plan.version} is running on all online nodes.`;
   const seconds = confirmWithinMs / SECOND;
   if (options.yes === true && options.confirmWithin !== undefined) {
     say(`${runs} Run "pvecm conf confirm" within ${seconds} s on any node, or every node rolls back.`);
@@ -204,10 +205,10 @@ async function confirmOrRollBack(
   }
   const { losses } = kept.health;
   if (options.yes !== true) throw new Error(`${kept.message}${overrideHint(losses, 'pvecm conf confirm')}`);
-  const reason = `the cluster was worse than planned: ${describeLosses(losses)}`;
+  const reason = `the health check found unexpected problems: ${describeLosses(losses)}`;
   // Without quorum nobody can ask for the rollback.
   const { words } = await rollBackApply(node, authorOf(node), reason.slice(0, -1)).catch(() => ({
-    words: 'Every node rolls back by its own clock; see "pvecm status".',
+    words: 'Each node rolls back automatically when the time is up; see "pvecm status".',
   }));
   throw new Error(
     `version ${plan.version} was not kept, because ${reason} ${words}${overrideHint(losses, 'the apply')}`,
@@ -249,7 +250,7 @@ async function earlierFile(node: Node, version: string): Promise<PlanRequest> {
     const present = await readTreeConf(node);
     return { text, baseDigest: node.digest(present ?? ''), editedMs: null };
   }
-  throw new Error(`no version ${version} is in the history; see: pvecm conf history`);
+  throw new Error(`version ${version} is not in the history; see "pvecm conf history"`);
 }
 
 /** Compares each node's file and running version with the tree's file. The exit code is 1 when they differ. */
@@ -257,7 +258,7 @@ async function compareNodes(context: PvecmContext, options: JsonOption): Promise
   const { node } = context;
   const { members } = await context.clusterStatus();
   const tree = await readTreeConf(node);
-  if (tree === null) throw new Error('there is no corosync.conf in the configuration tree');
+  if (tree === null) throw new Error('there is no corosync.conf in /etc/pve');
   const digest = node.digest(tree);
   const version = versionOf(tree);
   const facts = await allFacts(node.tree);
@@ -271,12 +272,12 @@ async function compareNodes(context: PvecmContext, options: JsonOption): Promise
     local === null || local === tree ? [] : plannedChanges(tree, local).map(({ sentence }) => sentence);
   const lines = nodes.map(({ name, nodeId, state, disk, running, same }) => {
     const has = disk === null ? 'unknown on disk' : `version ${disk.version ?? 'none'} on disk`;
-    const other = disk !== null && disk.digest !== digest && disk.version === version ? ' (other contents)' : '';
-    const runs = state === 'absent' ? 'not in the ring' : `runs version ${running ?? 'unknown'}`;
+    const other = disk !== null && disk.digest !== digest && disk.version === version ? ' (different contents)' : '';
+    const runs = state === 'absent' ? 'offline' : `runs version ${running ?? 'unknown'}`;
     return `  ${same ? ' ' : '!'} ${name ?? `node ${nodeId}`}: ${has}${other}, ${runs}\n`;
   });
   const text = [
-    `The cluster's file has version ${version ?? 'none'}.\n`,
+    `The file in /etc/pve has version ${version ?? 'none'}.\n`,
     ...lines,
     ...differences.map((sentence) => `On this node: ${sentence}\n`),
   ];

@@ -27,7 +27,7 @@ export function addKeyCommands(program: Command, context: PvecmContext): void {
       const key = Buffer.from(node.newAuthkey(), 'base64');
       writeNewKey(path, key);
       const bits = key.length * 8;
-      answer(options, { file: path, bits }, `Wrote a key of ${bits} bits to ${path}.\n`);
+      answer(options, { file: path, bits }, `Wrote a ${bits}-bit key to ${path}.\n`);
     });
 
   program
@@ -50,8 +50,8 @@ export function addKeyCommands(program: Command, context: PvecmContext): void {
       const request = { without: options.without ?? [], author: authorOf(node) };
       const replaced = await replaceKey(node, request, context.watcher(options));
       const { without, fingerprint } = replaced;
-      const left = without.length === 0 ? '' : ` Copy ${node.paths.authkey} to ${without.join(', ')} by hand.`;
-      answer(options, replaced, `The cluster has the new key ${fingerprint}.${left}\n`);
+      const left = without.length === 0 ? '' : ` Copy ${node.paths.authkey} to ${without.join(', ')} manually.`;
+      answer(options, replaced, `The cluster key was replaced. New key: ${fingerprint}.${left}\n`);
     });
 }
 
@@ -63,7 +63,7 @@ function addUpdatecerts(program: Command, { clusterStatus, node }: PvecmContext)
     .action(async (options: JsonOption) => {
       await clusterStatus();
       const changed = await enterKeys(node);
-      answer(options, { changed }, changed ? `The other nodes know the SSH keys of ${node.hostname} again.\n` : '');
+      answer(options, { changed }, changed ? `Updated the SSH keys of ${node.hostname} on all nodes.\n` : '');
     });
 }
 
@@ -74,7 +74,7 @@ function writeNewKey(file: string, key: Uint8Array): void {
     writeNewFile(file, key, 0o400);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST')
-      throw new Error(`${file} exists already and is not overwritten`, { cause: error });
+      throw new Error(`${file} already exists and was not overwritten`, { cause: error });
     throw error;
   }
 }

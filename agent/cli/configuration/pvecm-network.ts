@@ -38,7 +38,7 @@ type Addresses = Readonly<Record<string, string>>;
 function nodeAddress(word: string, before: Addresses = {}): Addresses {
   const [, node, address] = /^([^=]+)=(.+)$/.exec(word) ?? [];
   if (node === undefined || address === undefined) throw new InvalidArgumentError('It must be NODE=ADDRESS.');
-  if (Object.hasOwn(before, node)) throw new InvalidArgumentError(`${node} is named twice.`);
+  if (Object.hasOwn(before, node)) throw new InvalidArgumentError(`${node} is specified twice.`);
   return { ...before, [node]: address };
 }
 
@@ -87,7 +87,7 @@ export function addNetworkCommands(program: Command, context: PvecmContext): voi
     .action(async (given: Addresses | undefined, options: ReaddressOptions) => {
       await context.clusterStatus();
       const addresses = { ...(await proposed(context, options)), ...(Array.isArray(given) ? {} : given) };
-      if (Object.keys(addresses).length === 0) throw new Error('name at least one NODE=ADDRESS, or a --network');
+      if (Object.keys(addresses).length === 0) throw new Error('specify at least one NODE=ADDRESS, or use --network');
       const request = { kind: 'readdress', link: options.link, addresses } as const;
       if (options.network !== undefined && options.dryRun !== true && options.yes !== true) {
         complain(formatPlan(await planLiveChange(context.node, request)));
@@ -155,7 +155,7 @@ async function change(context: PvecmContext, request: LiveRequest, options: Chan
     return answer(options, { changed: false, ...plan }, formatPlan(plan));
   }
   const plan = await changeLive(node, { order: request, author: authorOf(node) }, context.watcher(options));
-  answer(options, { changed: true, ...plan }, `${plan.done} corosync.conf has version ${plan.version}.\n`);
+  answer(options, { changed: true, ...plan }, `${plan.done} corosync.conf is now at version ${plan.version}.\n`);
 }
 
 function formatPlan(plan: LivePlan): string {
@@ -194,6 +194,6 @@ function addLinkStatus(link: Command, context: PvecmContext): void {
         const latency = latencyUs === null ? '' : `  ${(latencyUs / 1000).toFixed(2)} ms`;
         return `link ${number}  ${nameOf(peer).padEnd(15)}  ${address.padEnd(15)}  ${state}${latency}\n`;
       });
-      answer(options, links, lines.length === 0 ? 'This engine tells nothing of its links.\n' : lines.join(''));
+      answer(options, links, lines.length === 0 ? 'This engine does not report link states.\n' : lines.join(''));
     });
 }

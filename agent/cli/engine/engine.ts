@@ -31,6 +31,6 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
   if (engine === null) return 0;
   await signal;
   await engine.stop();
-  log('notice', 'this node has left the ring');
+  log('notice', 'this node has left the membership');
   return 0;
 }

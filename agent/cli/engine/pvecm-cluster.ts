@@ -106,7 +106,7 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
       if (options.dryRun !== true) await expectVotes(node, expectedVotes);
       const said =
         options.dryRun === true
-          ? `The cluster expects ${counted(quorum.expectedVotes, 'vote')}. Nothing was changed.\n`
+          ? `The cluster already expects ${counted(quorum.expectedVotes, 'vote')}. Nothing was changed.\n`
           : '';
       answer(options, { changed: changed && options.dryRun !== true, expectedVotes }, said);
     });
@@ -120,7 +120,7 @@ function formatVerdict({ headline }: Verdict, checkup: LastCheckup | null, watch
     ...(watchdog === null
       ? []
       : [
-          `If this node has had quorum since its start, ${watchdog.by} resets it ${watchdog.timeoutS} s after the loss.`,
+          `If this node has had quorum since it started, ${watchdog.by} resets it ${watchdog.timeoutS} s after quorum is lost.`,
         ]),
     checkup === null
       ? 'No health check has been run yet. Run "pvecm doctor".'
@@ -153,7 +153,7 @@ function addEngineCommands(program: Command, context: PvecmContext): void {
         );
       }
       const plan = await moveEngine(node, { to, author: authorOf(node) }, context.watcher(options));
-      answer(options, plan, `The cluster runs on the engine ${engine}, with corosync.conf version ${plan.version}.\n`);
+      answer(options, plan, `The cluster now uses the engine ${engine}, with corosync.conf version ${plan.version}.\n`);
     });
 
   program

@@ -33,7 +33,7 @@ export async function restore(
   layout: NodeLayout,
 ): Promise<number> {
   if ([list, fromCluster, backup !== undefined].filter(Boolean).length !== 1) {
-    complain('pmxcfs restore: one of FILE, --list and --from-cluster');
+    complain('pmxcfs restore: specify exactly one of FILE, --list and --from-cluster');
     return EXIT.usage;
   }
   if (list) return showBackups(layout);
@@ -48,29 +48,33 @@ async function fromBackup(backup: string, layout: NodeLayout): Promise<number> {
   const report = checkDatabase(backup);
   if (report.problems.length > 0) {
     say(backup, report);
-    complain('It is not restored.');
+    complain('The backup was not restored.');
     return EXIT.bad;
   }
-  const aside = await recorded(layout, `Replace the database of ${layout.hostname} by ${backup}`, () =>
+  const aside = await recorded(layout, `Replace the database of ${layout.hostname} with ${backup}`, () =>
     restoreFrom(backup, layout.treeState),
   );
-  note(layout, `the database was replaced by ${backup}; the former one is ${aside ?? 'not there: there was none'}`);
+  note(layout, `the database was replaced with ${backup}; previous database: ${aside ?? 'none'}`);
   say(backup, report);
-  out(`It is restored. ${aside === null ? 'There was no database before.' : `The former database is ${aside}.`}`);
+  out(
+    `The backup was restored. ${aside === null ? 'There was no previous database.' : `The previous database was saved as ${aside}.`}`,
+  );
   if (hasClusterConf(layout)) out(RESTORE_IN_CLUSTER);
   return EXIT.good;
 }
 
 async function fromOthers(layout: NodeLayout): Promise<number> {
   if (!hasClusterConf(layout)) {
-    complain(`This node is in no cluster (${layout.corosyncConf} names none): nobody could give it the tree.`);
+    complain(
+      `This node is not in a cluster according to ${layout.corosyncConf}, so there is no other node to resynchronize from.`,
+    );
     return EXIT.bad;
   }
-  const aside = await recorded(layout, `Empty the database of ${layout.hostname}`, () =>
+  const aside = await recorded(layout, `Reset the database of ${layout.hostname}`, () =>
     restoreFrom(null, layout.treeState),
   );
-  note(layout, `the node begins with an empty database; the former one is ${aside ?? 'not there: there was none'}`);
-  out(aside === null ? 'There was no database before.' : `The former database is ${aside}.`);
+  note(layout, `the node starts with an empty database; previous database: ${aside ?? 'none'}`);
+  out(aside === null ? 'There was no previous database.' : `The previous database was saved as ${aside}.`);
   out(RESTORE_FROM_CLUSTER);
   out(howToRollBack(aside));
   return EXIT.good;
@@ -79,7 +83,7 @@ async function fromOthers(layout: NodeLayout): Promise<number> {
 /** Says how to roll back the restore, if no other node has the tree. */
 function howToRollBack(aside: string | null): string {
   const damaged = aside !== null && isDamaged(aside);
-  const words = damaged ? 'The former database is damaged. ' : '';
+  const words = damaged ? 'The previous database is damaged. ' : '';
   const [file, which] =
     aside === null || damaged ? ['BACKUP', ' (`pmxcfs restore --list` shows what there is)'] : [aside, ''];
   return `${words}To roll back: stop pmxcfs, run \`pmxcfs restore ${file}\`${which}, and start pmxcfs.`;
@@ -119,10 +123,10 @@ function recorded<T>(layout: NodeLayout, title: string, work: () => T): Promise<
 const note = (layout: NodeLayout, message: string): void => eventLog(layout, 'pmxcfs')('warning', message);
 
 function missing(file: string): number {
-  complain(`There is no ${file}.`);
+  complain(`${file} does not exist.`);
   return EXIT.missing;
 }
 function inUse(file: string, pid: number): number {
-  complain(`${file} is in use: pmxcfs runs (process ${pid}). Stop it first.`);
+  complain(`${file} is in use: pmxcfs is running (process ${pid}). Stop it first.`);
   return EXIT.inUse;
 }

@@ -99,7 +99,7 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
 
 async function serve(args: readonly string[], options: ServeOptions, layout: NodeLayout): Promise<number> {
   if (layout.root === '' && process.getuid?.() !== 0) {
-    process.stderr.write('pmxcfs: only root can keep and mount the tree\n');
+    process.stderr.write('pmxcfs: root privileges are required to mount /etc/pve\n');
     return EXIT.notRoot;
   }
   // The process that starts the one in the background has checked this already.
@@ -110,7 +110,7 @@ async function serve(args: readonly string[], options: ServeOptions, layout: Nod
   }
   const running = await servedBy(layout);
   if (running !== null && !(await endsSoon(running))) {
-    process.stderr.write(`pmxcfs: it runs already (process ${running})\n`);
+    process.stderr.write(`pmxcfs: already running (process ${running})\n`);
     return EXIT.running;
   }
   if (options.foreground !== true && options.debug !== true) return inBackground(args, layout);
@@ -157,7 +157,7 @@ async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<
     if (pacemaker.hasConfiguration())
       await pacemaker
         .leavePacemaker(openServices(layout, () => preferredEngine(layout)))
-        .catch((error: unknown) => log('error', `Pacemaker does not stop: ${messageOf(error)}`));
+        .catch((error: unknown) => log('error', `Pacemaker could not be stopped: ${messageOf(error)}`));
     setClusterFilesAside(layout);
   }
   const conf = options.local === true ? null : restoreMissingConf(layout, log);
@@ -189,7 +189,7 @@ async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<
       });
     follower = following;
     if (takeOverDatabase(layout.formerTreeState, layout.treeState))
-      log('notice', `the tree's database has moved from ${layout.formerTreeState} to ${layout.treeState}`);
+      log('notice', `the /etc/pve database was moved from ${layout.formerTreeState} to ${layout.treeState}`);
     const unused = unusedDatabase(layout);
     if (unused !== null) log('warning', unusedWords(unused));
     if (!existsSync(join(layout.treeState, DATABASE))) holdNothing(layout);
@@ -252,7 +252,7 @@ async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<
       for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => resolve());
     });
     const fault = await Promise.race([signal.then(() => null), pmxcfs.fault]);
-    if (fault === null) log('info', 'pmxcfs ends in order');
+    if (fault === null) log('info', 'pmxcfs is shutting down');
     endReturning();
     endReading?.();
     keys.close();
@@ -283,7 +283,7 @@ async function endBrokenJoin(layout: NodeLayout, log: ReturnType<typeof eventLog
   if (join === null || isLiving(join.process) || !(join.isGoingBack || hasOwnConf(join, files))) return;
   files.rollBackJoin();
   await openServices(layout, () => preferredEngine(layout)).engineAtBoot();
-  log('notice', 'this node did not join the cluster, and is what it was before');
+  log('notice', 'this node did not join the cluster, and its previous state was restored');
 }
 
 /** This node has left its cluster, and keeps its own files. */
@@ -294,7 +294,7 @@ async function standAlone(
 ): Promise<void> {
   if (readLeftCluster(layout)?.isAlone === true)
     for (const id of await disableSharedStorages(ownTree(() => calls)))
-      log('notice', `the storage ${id} is disabled, because the cluster that this host has left may still use it`);
+      log('notice', `the storage ${id} is disabled, because this host's former cluster may still use it`);
   const others = await keepOwnFiles(
     ownTree(() => calls),
     layout.hostname,
@@ -303,8 +303,8 @@ async function standAlone(
   await openServices(layout, () => BUNDLED).engineAtBoot();
   withdrawNotice(layout);
   forgetLeftCluster(layout);
-  const files = others.length === 0 ? '' : `; the files of ${others.join(', ')} are in a copy in ${layout.treeState}`;
-  log('notice', `this node is a host of its own${files}`);
+  const files = others.length === 0 ? '' : `; the files of ${others.join(', ')} are backed up in ${layout.treeState}`;
+  log('notice', `this node is now standalone${files}`);
 }
 
 function exitOf(error: unknown): number {
@@ -331,8 +331,7 @@ async function selfIn(layout: NodeLayout): Promise<NodeId> {
   // Puts the last file that worked in place of a damaged one. Corosync has its own preparation.
   if (preferredEngine(layout) === BUNDLED) await prepareEngine(layout, eventLog(layout, 'engine'));
   const self = look();
-  if (self === undefined)
-    throw new Error(`no node of ${layout.corosyncConf} is this one: neither a name nor an address fits`);
+  if (self === undefined) throw new Error(`this node is not in ${layout.corosyncConf}: no name or address matches`);
   return self;
 }
 
@@ -375,7 +374,7 @@ async function started(child: ChildProcess, layout: NodeLayout): Promise<number>
     if (code !== null) return code;
     if ((await servedBy(layout)) === child.pid) return EXIT.good;
   }
-  process.stderr.write(`pmxcfs runs as process ${child.pid}, and has not answered within ${START_MS / 1000} s\n`);
+  process.stderr.write(`pmxcfs is running as process ${child.pid}, but did not respond within ${START_MS / 1000} s\n`);
   return EXIT.failed;
 }
 

@@ -40,11 +40,11 @@ export function addHistoryCommand(program: Command, { node }: PvecmContext): voi
 /** The path below /etc/pve of a file as it is typed: absolute, or below /etc/pve. */
 function pathIn({ hostname, paths }: Node, file: string): string {
   const path = relative(paths.mount, resolve(paths.mount, file));
-  if (path === '' || path.startsWith('..')) throw new Error(`${file} is no file in ${paths.mount}`);
+  if (path === '' || path.startsWith('..')) throw new Error(`${file} is not a file in ${paths.mount}`);
   return followLinks(path, hostname);
 }
 
-const UNKNOWN = 'this node has no such version; see: pvecm history FILE. Other nodes may have more.';
+const UNKNOWN = 'this version was not found on this node; see "pvecm history FILE". Other nodes may have it.';
 
 async function show(node: Node, id: string, options: JsonOption): Promise<void> {
   const version = await fileVersion(node, id);
@@ -61,14 +61,14 @@ async function restore(node: Node, id: string, path: string | null, options: His
   const to = path ?? version.path;
   for (const note of await restoreVersion(node, to, version.contents, { skipLock: options.skiplock === true }))
     complain(`${visibleLine(note)}\n`);
-  const words = `${node.paths.mount}/${visibleLine(to)} has the contents from ${time(version.writtenMs)} again.\n`;
+  const words = `${node.paths.mount}/${visibleLine(to)} was restored to the version of ${time(version.writtenMs)}.\n`;
   answer(options, { path: to, restored: id }, words);
 }
 
 const NO_HISTORY: Readonly<Record<Exclude<HistoryRule, 'kept'>, string>> = {
-  secret: 'No history is kept of files with keys and passwords.',
-  applies: 'corosync.conf has a history of its own: pvecm conf history',
-  volatile: 'No history is kept of locks, status files and temporary files.',
+  secret: 'No history is kept for files that contain keys or passwords.',
+  applies: 'corosync.conf has its own history: run "pvecm conf history"',
+  volatile: 'No history is kept for locks, status files and temporary files.',
 };
 
 export function formatFile(
@@ -79,24 +79,24 @@ export function formatFile(
 ): string {
   if (rule !== 'kept') return `${NO_HISTORY[rule]}\n`;
   const name = visibleLine(path);
-  const present = writtenMs === null ? `${name} does not exist now` : `now         ${time(writtenMs)}  ${name}`;
+  const present = writtenMs === null ? `${name} no longer exists` : `now         ${time(writtenMs)}  ${name}`;
   const former = inLines(versions).flatMap((version) => [
     `${version.id}  ${time(version.writtenMs)}  by ${version.writer}, ${version.bytes} bytes; ${endWords(version)}`,
     ...lineWords(version.lines),
   ]);
-  return `${[present, ...former, ...(versions.length === 0 ? ['It has no former versions on this node.'] : [])].join('\n')}\n`;
+  return `${[present, ...former, ...(versions.length === 0 ? ['There are no previous versions on this node.'] : [])].join('\n')}\n`;
 }
 
 export function formatRecent(versions: readonly FormerVersion[]): string {
-  if (versions.length === 0) return 'No file was changed yet.\n';
+  if (versions.length === 0) return 'No files have been changed yet.\n';
   const lines = inLines(versions).map((version) => `${version.id}  ${version.path}  ${endWords(version)}`);
   return `${lines.join('\n')}\n`;
 }
 
 function endWords({ end, endedMs, endedBy, renamedTo, leftOut }: FormerVersion): string {
-  const before = leftOut === 0 ? '' : ` (${leftOut} versions before it were not kept)`;
+  const before = leftOut === 0 ? '' : ` (${leftOut} earlier versions were not kept)`;
   if (end === 'replaced')
-    return `replaced while this node was away until ${time(endedMs)}: other nodes know more${before}`;
+    return `changed while this node was offline (until ${time(endedMs)}); check the other nodes for details${before}`;
   const to = renamedTo === null ? '' : ` to ${renamedTo}`;
   return `${end}${to} ${time(endedMs)} by ${endedBy ?? 'unknown'}${before}`;
 }

@@ -69,7 +69,7 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
       const words = plan === 'off' ? `The firewall of ${name} is off.\n` : formatRules(found);
       answer(options, { node: name, isOn: plan !== 'off', rules: found, refusal }, words);
       if (refusal === null) return;
-      complain(`warning: ${name} has older rules than these: ${visibleLine(refusal.reason)}\n`);
+      complain(`warning: ${name} is still using older rules: ${visibleLine(refusal.reason)}\n`);
       context.exitCode = 1;
     });
 
@@ -83,11 +83,12 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
       const guests = file === undefined ? texts.flatMap(({ path }) => guestOfFile(path) ?? []) : [];
       const found = [...(await problemsOf(node, texts)), ...(await heldFiles(node, guests))];
       const words = found.map(problemLine);
-      const checked = guests.length === 0 ? '' : `The files of these guests were checked too: ${guests.join(', ')}\n`;
+      const checked =
+        guests.length === 0 ? '' : `The firewall files of these guests were also checked: ${guests.join(', ')}\n`;
       answer(
         options,
         { problems: found, guests },
-        `${words.length === 0 ? 'No problems.\n' : words.join('')}${checked}`,
+        `${words.length === 0 ? 'No problems found.\n' : words.join('')}${checked}`,
       );
       if (found.some(({ severity }) => severity === 'error')) context.exitCode = 1;
     });
@@ -123,7 +124,7 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
       answer(
         options,
         { outcome: 'on-trial', confirmWithin, files: changed.map(({ path }) => path), warnings },
-        `Every node has the new rules. Connect to a node anew, and run "pvecm firewall confirm" there within ${confirmWithin} s, or every node rolls back.\n`,
+        `The new rules are active on all nodes. Open a new SSH connection to a node and run "pvecm firewall confirm" within ${confirmWithin} s, or all nodes roll back.\n`,
       );
     });
 
@@ -228,7 +229,9 @@ function givenText({ hostname, paths }: Node, file: string, { node }: FileOption
   if (basename(file).startsWith('host.fw')) return { path: hostFile(hostname), text };
   const vmid = guestOfFile(`firewall/${basename(file).replace(/(?<=\.fw)\..*$/, '')}`);
   if (vmid !== null) return { path: guestFile(vmid), text };
-  throw new Error(`is ${file} for all nodes or for one? Call it cluster.fw, host.fw or VMID.fw, or add --node NAME`);
+  throw new Error(
+    `cannot tell whether ${file} applies to the cluster or to one node. Name it cluster.fw, host.fw or VMID.fw, or add --node NAME`,
+  );
 }
 
 const presentCluster = async ({ tree }: Node): Promise<string> =>
@@ -257,7 +260,7 @@ function formatFirewall({ change, guests = [], lastChange, nodes }: FirewallStat
     const phase = {
       check: 'is being checked',
       load: 'is being loaded',
-      confirm: 'waits for its confirmation',
+      confirm: 'is waiting for confirmation',
       undo: 'is being rolled back',
     };
     lines.push(
@@ -273,16 +276,17 @@ function formatFirewall({ change, guests = [], lastChange, nodes }: FirewallStat
 }
 
 function guestWords({ cards, refusal, state }: GuestFirewall): string {
-  if (state === 'unknown') return 'not known: its node has not reported on these files, is away, or has an older agent';
-  if (refusal !== null) return `${state}. It does not follow the files: ${visibleLine(refusalWords(refusal))}`;
+  if (state === 'unknown')
+    return 'unknown: its node is offline, has an older agent, or has not reported on these files yet';
+  if (refusal !== null) return `${state}. The firewall files are not applied: ${visibleLine(refusalWords(refusal))}`;
   const open = cards.filter(({ hasFirewall }) => !hasFirewall).map(({ slot }) => slot);
-  return open.length === 0 ? state : `${state}. These cards lack firewall=1: ${open.join(', ')}`;
+  return open.length === 0 ? state : `${state}. These NICs do not have firewall=1: ${open.join(', ')}`;
 }
 
 function wordsOf({ refusal, sinceMs, state }: NodeFirewall): string {
-  if (state === 'unknown') return 'not known: the node is away, or its agent is older';
+  if (state === 'unknown') return 'unknown: the node is offline or has an older agent';
   const since = sinceMs === null ? '' : ` since ${formatDate(new Date(sinceMs))}`;
   if (refusal === null) return `${state}${since}`;
   const place = refusal.path === null ? '' : `${refusal.path}${refusal.line === null ? '' : ` line ${refusal.line}`}: `;
-  return `${state}${since}. It does not follow the files: ${place}${visibleLine(refusal.reason)}`;
+  return `${state}${since}. The firewall files are not applied: ${place}${visibleLine(refusal.reason)}`;
 }

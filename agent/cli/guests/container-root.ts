@@ -16,7 +16,7 @@ import { complain, print } from '../terminal.ts';
 
 export async function run(args: string[]): Promise<number> {
   if (args.length > 0 || process.stdin.isTTY) {
-    complain('container-root: the agent calls it when it creates, clones or starts a container\n');
+    complain('container-root: internal command, used when a container is created, cloned or started\n');
     return 2;
   }
   try {

@@ -67,7 +67,7 @@ export function addChangingCommands(program: Command, context: GuestContext, kin
       const seen = digest === undefined ? {} : { seen: isSeen ? guest.text : '' };
       const change = { set: await typedIn(set, kind), remove: wordsOf(names), skipLock: skiplock, ...seen };
       if (Object.keys(change.set).length + change.remove.length === 0) throw new Error('no options specified');
-      noteUnused({ force }, 'the disk of a removed drive stays as unusedN, which --delete unusedN deletes');
+      noteUnused({ force }, 'the disk of a removed drive is kept as unusedN; use --delete unusedN to delete it');
       notes(await changeGuestOptions(node, ports, guest, change, watcher));
     });
   addGuestOptions(set, kind);
@@ -147,7 +147,7 @@ function keysInFile(file: string): string {
 /** `--cipassword` without a value asks for it. */
 async function askedPassword(): Promise<string> {
   const password = await askPassword('New cloud-init user password: ');
-  if (password === null) throw new Error('cipassword: it has no value, and there is no terminal to ask for one');
+  if (password === null) throw new Error('cipassword: no value was given, and there is no terminal to prompt for one');
   if ((await askPassword('Repeat password: ')) !== password) throw new Error('passwords do not match');
   return password;
 }

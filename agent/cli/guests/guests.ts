@@ -130,7 +130,7 @@ function repeat(what: string, { log }: GuestPorts, work: () => Promise<void>, ev
       .then(() => (said = null))
       .catch((error: unknown) => {
         const message = messageOf(error);
-        if (message !== said) log('warning', `the service for guests (${what}): ${message}`);
+        if (message !== said) log('warning', `guest service (${what}): ${message}`);
         said = message;
       })
       .finally(() => (isBusy = false));

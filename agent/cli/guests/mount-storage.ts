@@ -10,7 +10,9 @@ import { openContext } from '../pvecm-context.ts';
 
 export async function run([id, ...rest]: string[], layout: NodeLayout): Promise<number> {
   if (id === undefined || rest.length > 0) {
-    process.stderr.write('mount-storage: other nodes of the cluster call it; "pvesm status" mounts all storages\n');
+    process.stderr.write(
+      'mount-storage: internal command, used by other cluster nodes; "pvesm status" mounts all storages\n',
+    );
     return 2;
   }
   const storage = readStorages(await text(process.stdin)).find((one) => one.id === id);

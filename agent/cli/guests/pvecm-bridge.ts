@@ -36,12 +36,12 @@ function nodeText(
 ): string {
   const printed = files.map(({ path, text }) => `\n--- ${node}: ${path}\n${text}`).join('');
   if (state === 'present') return `${node} has ${bridge}.\n`;
-  if (state === 'refused') return `${node} cannot get ${bridge}: ${reason}.\n`;
+  if (state === 'refused') return `${bridge} cannot be created on ${node}: ${reason}.\n`;
   if (state === 'by-hand')
-    return `${node} is not changed: ${reason}. Compare these files with the current settings of ${card}, and write them by hand:\n${printed}\n`;
+    return `${node} was not changed: ${reason}. Compare these files with the current settings of ${card}, and write them manually:\n${printed}\n`;
   if (withFiles) return `${node} would get ${bridge} on ${card}, with these files:\n${printed}\n`;
   const choices = cards.map(({ addresses, name }) => `  ${name.padEnd(16)}${addresses.join(', ') || 'no address'}\n`);
-  return `${node} lacks ${bridge}. Its cards:\n${choices.join('')}`;
+  return `${node} does not have ${bridge}. Available NICs:\n${choices.join('')}`;
 }
 
 function offerText({ bridge, nodes }: BridgePlan): string {

@@ -62,7 +62,7 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
         await receiveHaGuest(ports, named);
         return 0;
       default:
-        throw new Error(`there is no action "${action}"`);
+        throw new Error(`unknown action "${action}"`);
     }
   } catch (error) {
     // Pacemaker shows this line beside the failure.

@@ -6,16 +6,16 @@ export function haText(state: HaState): string {
   const missing = state.checks.filter(({ state: verdict }) => verdict !== 'pass');
   if (state.runsElsewhere === true) return formatChecks(missing);
   if (state.pacemaker === 'absent')
-    return `High availability is not set up: "pvecm ha add GUEST --plan" says what it takes.\n${formatChecks(missing)}`;
-  if (state.pacemaker === 'stopped') return `Pacemaker does not run on this node: ${state.reason ?? ''}\n`;
+    return `High availability is not set up. Run "pvecm ha add GUEST --plan" to see the prerequisites.\n${formatChecks(missing)}`;
+  if (state.pacemaker === 'stopped') return `Pacemaker is not running on this node: ${state.reason ?? ''}\n`;
   const { fencing, isPaused, isQuorate, nodes, resources, rules } = state;
   const names = new Map(resources.map(({ id, name }) => [id, name]));
   return [
     ...(isPaused
-      ? ['Pacemaker is in maintenance mode: it starts, stops and fences nothing until "pvecm ha resume".']
+      ? ['Pacemaker is in maintenance mode: it does not start, stop or fence anything until you run "pvecm ha resume".']
       : []),
     ...(isPaused && fencing.kind === 'watchdog' ? ['The watchdog still resets a node that loses quorum.'] : []),
-    ...(isQuorate ? [] : ['Without quorum Pacemaker starts nothing.']),
+    ...(isQuorate ? [] : ['Pacemaker does not start resources without quorum.']),
     formatChecks(missing).trimEnd(),
     table(nodes.map(({ isOutside = false, name, state: node }) => [name, isOutside ? 'not in HA' : NODE_WORDS[node]])),
     table(resources.map((one) => [one.name, resourceWords(one), one.group === null ? '' : `in ${one.group}`])),
@@ -27,7 +27,7 @@ export function haText(state: HaState): string {
     ...rules.flatMap((rule) => ruleWords(rule, names) ?? []),
     ...fencing.devices.map(({ agent, id, runsOn, targets }) => {
       const resets = targets.length === 0 ? 'fences failed nodes' : `fences ${targets.join(', ')}`;
-      return `${id} (${agent}) ${resets}${runsOn === null ? ', and does NOT answer now' : `, watched by ${runsOn}`}`;
+      return `${id} (${agent}) ${resets}${runsOn === null ? ', NOT responding' : `, monitored by ${runsOn}`}`;
     }),
     ...fencing.resets.map(
       ({ atMs, node, state: reset }) => `${node} ${FENCING_WORDS[reset]}${atMs === null ? '' : `, ${time(atMs)}`}`,
@@ -41,10 +41,10 @@ export function haText(state: HaState): string {
 const NODE_WORDS: Readonly<Record<HaNode['state'], string>> = {
   online: 'online',
   pending: 'starts',
-  standby: 'standby: gives away what it runs',
-  maintenance: 'maintenance mode: is left alone',
+  standby: 'standby: runs no resources',
+  maintenance: 'maintenance mode: not managed',
   offline: 'off',
-  unclean: 'failed; it is about to be fenced',
+  unclean: 'failed; fencing is pending',
 };
 
 const FENCING_WORDS = { done: 'was fenced', failed: 'could NOT be fenced', running: 'is being fenced' } as const;
@@ -56,16 +56,16 @@ const STATE_WORDS: Readonly<Record<HaResource['state'], string>> = {
   moving: 'migrates',
   stopped: 'off',
   failed: 'FAILED',
-  blocked: 'FAILED, and needs a person',
+  blocked: 'FAILED, manual intervention required',
 };
 
 function resourceWords({ awayStorages = [], isManaged, isWanted, nodes, onlyOn, state }: HaResource): string {
   const place = nodes.length === 0 ? '' : ` on ${nodes.join(', ')}`;
   return [
     `${STATE_WORDS[state]}${place}`,
-    ...awayStorages.map((id) => `its storage ${id} is AWAY`),
-    ...(isWanted ? [] : ['stopped by a person']),
-    ...(isManaged ? [] : ['left alone']),
+    ...awayStorages.map((id) => `storage ${id} is UNAVAILABLE`),
+    ...(isWanted ? [] : ['stopped by an administrator']),
+    ...(isManaged ? [] : ['unmanaged']),
     ...(onlyOn === null ? [] : [`can run on ${onlyOn.join(', ')} only`]),
   ].join('; ');
 }

@@ -12,7 +12,7 @@ import { openContext } from '../pvecm-context.ts';
 
 export async function run(args: string[], layout: NodeLayout): Promise<number> {
   if (args.length > 0) {
-    process.stderr.write('ha-part: takes no arguments; other nodes of the cluster speak to it\n');
+    process.stderr.write('ha-part: takes no arguments; it is used internally by other cluster nodes\n');
     return 2;
   }
   const context = openContext(layout, new AbortController().signal);

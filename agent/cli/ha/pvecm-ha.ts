@@ -56,7 +56,8 @@ function addAdd(group: Command, context: PvecmContext): void {
       }
       if (plan.steps.length > 0)
         await addToHa(node, { order: request, author: authorOf(node) }, context.watcher(options));
-      const done = plan.steps.length === 0 ? 'Pacemaker manages all of it already.\n' : 'Done. See: pvecm ha status\n';
+      const done =
+        plan.steps.length === 0 ? 'Pacemaker already manages these resources.\n' : 'Done. See: pvecm ha status\n';
       answer(options, { changed: plan.steps.length > 0, ...plan }, done);
     });
 }
@@ -72,15 +73,15 @@ type Fencing = Extract<ReturnType<typeof readFencing>, { ok: true }>['value'];
 /** Asks for the password of the fence device, because every user of this node can see the arguments of a command. */
 async function asked(fencing: Fencing, json: boolean): Promise<Fencing> {
   if (fencing.kind !== 'agent' || fencing.options['password'] !== '') return fencing;
-  const password = json ? null : await askPassword('Password of the devices: ');
-  if (password === null) throw new Error('the password of the devices is empty');
+  const password = json ? null : await askPassword('Fence device password: ');
+  if (password === null) throw new Error('the fence device password is empty');
   return { ...fencing, options: { ...fencing.options, password } };
 }
 
 function planText({ checks, isPossible, steps }: HaPlan): string {
   const then = isPossible
-    ? `Nothing was changed. This would be done:\n${formatSteps(steps)}\n`
-    : 'It cannot be done yet. Nothing was changed.\n';
+    ? `Nothing was changed. Planned steps:\n${formatSteps(steps)}\n`
+    : 'The prerequisites are not met. Nothing was changed.\n';
   return `${formatChecks(checks)}${isPossible && steps.length === 0 ? 'There is nothing to do.\n' : then}`;
 }
 
@@ -92,7 +93,7 @@ function addRest(group: Command, context: PvecmContext): void {
     .addOption(jsonOption)
     .action(async (names: readonly string[], options: JsonOption) => {
       await removeFromHa(node, { names, author: authorOf(node) }, context.watcher(options));
-      answer(options, { changed: true }, `Pacemaker leaves ${names.join(', ')} alone from now on.\n`);
+      answer(options, { changed: true }, `Pacemaker no longer manages ${names.join(', ')}.\n`);
     });
   group
     .command('status')
@@ -137,8 +138,8 @@ function addRest(group: Command, context: PvecmContext): void {
         const sbd = await ownSbd();
         const stillArmed = sbd !== null && isArmed(sbd) ? `${cannotBeDisarmed(sbd.timeoutS)}\n` : '';
         const text = isPaused
-          ? `Maintenance mode is on: Pacemaker starts, stops and fences nothing until "pvecm ha resume".\n${stillArmed}`
-          : 'Maintenance mode is off: Pacemaker manages everything again.\n';
+          ? `Maintenance mode is on: Pacemaker does not start, stop or fence anything until you run "pvecm ha resume".\n${stillArmed}`
+          : 'Maintenance mode is off: Pacemaker manages all resources again.\n';
         answer(options, { isPaused }, text);
       });
 }

@@ -101,9 +101,9 @@ function formatTest({ plan, result, findings }: TestedNetwork): string {
         const cell = result.cells.find((one) => one.link === link && one.from === from.id && one.to === to.id);
         if (cell === undefined) return '-';
         if (cell.loss === null) return 'unknown';
-        if (cell.loss === 1) return 'nothing arrives';
+        if (cell.loss === 1) return 'no packets';
         const loss = `${(cell.loss * 100).toFixed(1)}%`;
-        if (cell.latency === null) return `no answer ${loss}`;
+        if (cell.latency === null) return `no reply ${loss}`;
         return [cell.latency.median, cell.latency.p99].map((us) => `${(us / 1000).toFixed(2)} `).join('') + loss;
       });
       lines.push(`${from.name.padEnd(width)}${row.map((text) => text.padStart(width)).join('')}`);

@@ -62,11 +62,11 @@ const SHUTDOWN_MS = 30_000;
 export async function run(args: string[], layout: NodeLayout): Promise<number> {
   const onlyWitness = args[0] === '--witness';
   if (args.length > (onlyWitness ? 1 : 0)) {
-    process.stderr.write('install: there is only --witness\n');
+    process.stderr.write('install: the only valid option is --witness\n');
     return 2;
   }
   if (onlyWitness && !underSystemd(layout)) {
-    process.stderr.write('install: without systemd the witness needs the whole agent: install that from the app\n');
+    process.stderr.write('install: without systemd, a QDevice host needs the full agent: install it from the app\n');
     return 1;
   }
   const foreign = whyForeign(layout);
@@ -96,7 +96,9 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
     return 0;
   }
   if (isPackaged() && !underSystemd(layout)) {
-    process.stdout.write('ringmaster-agent: without systemd, start it by "ringmaster-agent supervise --detach"\n');
+    process.stdout.write(
+      'ringmaster-agent: this host has no systemd; start the agent with "ringmaster-agent supervise --detach"\n',
+    );
     return 0;
   }
   if (!isPackaged()) for (const note of installFiles(layout)) process.stderr.write(`install: note: ${note}\n`);
@@ -191,7 +193,7 @@ async function replace<T>(layout: NodeLayout, restart: () => Promise<T>): Promis
   for (const signal of ['SIGHUP', 'SIGINT', 'SIGTERM'] as const) process.on(signal, () => undefined);
   const keeper = await MountKeeper.begin(layout).catch((error: unknown) => {
     process.stderr.write(
-      `install: ${layout.mountPoint} answers with errors until pmxcfs is back: ${messageOf(error)}\n`,
+      `install: ${layout.mountPoint} is unavailable until pmxcfs has restarted: ${messageOf(error)}\n`,
     );
     return null;
   });
@@ -229,7 +231,7 @@ export async function endSupervisor(layout: NodeLayout, pid: number): Promise<vo
   await client.remote.shutdown().catch(() => undefined);
   client.close();
   if (await until(() => !alive(pid), SHUTDOWN_MS, 50)) return;
-  throw new Error(`the supervisor (process ${pid}) did not end within ${SHUTDOWN_MS / 1000} s`);
+  throw new Error(`the supervisor (process ${pid}) did not exit within ${SHUTDOWN_MS / 1000} s`);
 }
 
 function alive(pid: number): boolean {

@@ -49,7 +49,9 @@ export function installFiles(layout: NodeLayout): string[] {
     if (other === undefined) {
       replaceFile(place, text, mode);
     } else if (path.startsWith('bin/')) {
-      notes.push(`${other} is not ours and stays; use ${layout.home}/current/ringmaster-agent ${basename(path)}`);
+      notes.push(
+        `${other} belongs to another program and was not replaced; use ${layout.home}/current/ringmaster-agent ${basename(path)}`,
+      );
     }
   }
   return notes;

@@ -21,7 +21,7 @@ export function agentParts(machine: string | undefined): AgentParts {
     throw new Error('this agent was not installed, so it cannot be copied: install the agent on the host first');
   if (machine !== machineName())
     throw new Error(
-      `the host has another processor (${machine ?? 'unknown'}): install the agent there from the app first`,
+      `the host has a different CPU architecture (${machine ?? 'unknown'}): install the agent there from the app first`,
     );
   const version = agentVersion();
   return { version, home, program: `agents/${version}`, runtime: `runtimes/${basename(runtime)}` };

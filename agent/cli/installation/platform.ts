@@ -49,14 +49,14 @@ function ofDistribution({ hasApt, release }: Platform): string[] {
   const { ID: id = '', PRETTY_NAME: name = 'this distribution', VERSION_ID: version = '' } = release;
   if (id === 'debian' && TESTED_DEBIANS.includes(version)) return [];
   const packages = hasApt
-    ? "Corosync, HA and the programs for guests are installed with apt-get, by the names of Debian's packages."
-    : 'Without apt-get nothing is installed automatically: install by hand what you use of Corosync, Pacemaker, sbd, nftables, lxc and the client for NFS.';
+    ? "Corosync, HA and the guest software are installed with apt-get, using Debian's package names."
+    : 'Without apt-get, nothing is installed automatically. Install the packages that you need manually: Corosync, Pacemaker, sbd, nftables, lxc and the NFS client.';
   return [
-    `Ringmaster was never tried on ${name}, only on Debian ${TESTED_DEBIANS.join(' and ')}. A cluster on the bundled engine and /etc/pve need no package of the distribution. ${packages}`,
+    `Ringmaster is untested on ${name}; it is tested on Debian ${TESTED_DEBIANS.join(' and ')}. The bundled engine and /etc/pve do not need any distribution packages. ${packages}`,
     ...(id === 'debian'
       ? []
       : [
-          'Where netplan or NetworkManager configures the network, "pvecm bridge" changes nothing, and prints the files to write.',
+          'If netplan or NetworkManager manages the network, "pvecm bridge" only prints the files to write and changes nothing.',
         ]),
   ];
 }
@@ -66,17 +66,17 @@ function ofMachines({ hasApt, hasOtherQemu, hasVmPrograms, isArm, release }: Pla
   const isEnterprise = hasOtherQemu || /\b(rhel|centos)\b/.test(`${release['ID']} ${release['ID_LIKE']}`);
   if (!hasVmPrograms && isEnterprise)
     return [
-      `Virtual machines do not run here: Ringmaster needs /usr/bin/qemu-system-x86_64, and this distribution has its QEMU in ${OTHER_QEMU}.`,
+      `Virtual machines cannot run here: Ringmaster needs /usr/bin/qemu-system-x86_64, but this distribution installs QEMU as ${OTHER_QEMU}.`,
     ];
   return [
     ...(hasVmPrograms || hasApt
       ? []
       : [
-          "Virtual machines need libvirtd, virsh, qemu-system-x86_64 and qemu-img, and for UEFI the firmware at Debian's paths.",
+          "Virtual machines need libvirtd, virsh, qemu-system-x86_64 and qemu-img. UEFI also needs the firmware files at Debian's paths.",
         ]),
     ...(isArm
       ? [
-          'This host is arm64, which has never been a node. Virtual machines are x86 and get no KVM here: they are emulated, and slow. Containers need templates for arm64.',
+          'This host is arm64, which is untested as a node. Virtual machines are x86, so they run in slow emulation without KVM. Containers need arm64 templates.',
         ]
       : []),
   ];
@@ -102,7 +102,7 @@ export function platformNotes(platform: Platform, { home, isWitness }: { home: s
     ...(firewall === null
       ? []
       : [
-          `${firewall} is on, and Ringmaster neither changes nor overrides its rules. Unless it lets the other nodes in already, open the ports of the cluster: ${OPEN_PORTS[firewall]}`,
+          `${firewall} is active, and Ringmaster does not change or override its rules. If it does not allow the other nodes yet, open the cluster ports: ${OPEN_PORTS[firewall]}`,
         ]),
   ];
 }

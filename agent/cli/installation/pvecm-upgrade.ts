@@ -63,7 +63,7 @@ async function upgradeOthers(node: Node, { members }: EngineStatus, watcher: Wat
         const { code, stderr, stdout } = await new Peers(node).run(name, script, { input, timeoutMs: SCRIPT_MS });
         complain(stderr);
         if (code === 0) return stdout;
-        throw new Error(`the upgrade of ${name} failed (exit code ${code ?? 'unknown'}); its message is above`);
+        throw new Error(`the upgrade of ${name} failed (exit code ${code ?? 'unknown'}); see the output above`);
       };
       return { member, name, asRoot };
     });
@@ -84,7 +84,7 @@ async function upgradeOthers(node: Node, { members }: EngineStatus, watcher: Wat
 }
 
 const stepsOf = ({ name }: OtherNode): PlannedStep[] => [
-  { id: `others-${name}`, title: `Check that the others go on without ${name}`, command: 'pvecm status' },
+  { id: `others-${name}`, title: `Check that the cluster keeps quorum without ${name}`, command: 'pvecm status' },
   { id: `install-${name}`, title: `Upgrade ${name}`, command: null },
   { id: `back-${name}`, title: `Check that ${name} is back and in sync`, command: IN_SYNC },
 ];
@@ -95,9 +95,9 @@ async function goOnWithout(
   other: OtherNode,
   rest: readonly OtherNode[],
 ): Promise<void> {
-  await waitAtMost(node, signal, WITHIN_MS, 'the cluster was not whole', () => isWhole(node, rest));
+  await waitAtMost(node, signal, WITHIN_MS, 'not all nodes were online and in sync', () => isWhole(node, rest));
   const status = await engineStatus(node);
-  if (status === null) throw new Error('this node belongs to no cluster');
+  if (status === null) throw new Error('this node is not in a cluster');
   const { quorate } = afterFailures(
     [other.member.nodeId],
     status.members,
@@ -106,7 +106,7 @@ async function goOnWithout(
   );
   if (!quorate)
     throw new Error(
-      `without ${other.name} the others have no quorum: upgrade it from the app, under Hosts, while writes may pause`,
+      `the cluster has no quorum without ${other.name}: upgrade it from the Hosts page of the app, at a time when writes can pause`,
     );
 }
 
@@ -115,7 +115,7 @@ async function isWhole(node: Node, others: readonly OtherNode[]): Promise<Look<n
   const reason = await whyNotWritable(node);
   if (reason !== null) return { missing: reason };
   const absent = (await engineStatus(node))?.members.find(({ state }) => state === 'absent');
-  if (absent !== undefined) return { missing: `${absent.name ?? `node ${absent.nodeId}`} is not in the ring` };
+  if (absent !== undefined) return { missing: `${absent.name ?? `node ${absent.nodeId}`} is offline` };
   for (const { name, asRoot } of others)
     if ((await asRoot(ASK_SYNC)).trim() !== 'yes') return { missing: `/etc/pve is not in sync on ${name}` };
   return { found: null };
@@ -133,7 +133,7 @@ async function upgradeOne(
   const former = target.split('/').at(-1) ?? '';
   if (former === agentVersion()) return false;
   if (target.includes('usr/lib/ringmaster/'))
-    throw new Error(`the agent of ${name} belongs to the package ringmaster-agent: upgrade that`);
+    throw new Error(`the agent on ${name} was installed by the package ringmaster-agent: upgrade that package instead`);
   const parts = agentParts(machine);
   await procedure.step(`others-${name}`, () => goOnWithout(node, watcher, other, rest));
   try {
@@ -143,15 +143,15 @@ async function upgradeOne(
       await asRoot(installScript(parts.version, folders), await packedAgent(parts, folders));
     });
     await procedure.step(`back-${name}`, () =>
-      waitAtMost(node, watcher.signal, WITHIN_MS, `${name} did not return`, () => isWhole(node, [other])),
+      waitAtMost(node, watcher.signal, WITHIN_MS, `${name} did not come back online`, () => isWhole(node, [other])),
     );
     return true;
   } catch (error) {
     const now = await asRoot(`readlink ${HOME}/current`).catch(() => '');
     if (former === '' || now.trim() === '' || now.trim().endsWith(`/${former}`)) throw error;
-    const rollback = { id: `former-${name}`, title: `Give ${name} its former agent ${former} again`, command: null };
+    const rollback = { id: `former-${name}`, title: `Roll ${name} back to agent ${former}`, command: null };
     await procedure.rollBack(rollback, () => asRoot(`${HOME}/agents/${quote(former)}/ringmaster-agent install >&2`));
-    throw new Error(`${fullSentence(error)} ${name} has its former agent ${former} again.`, { cause: error });
+    throw new Error(`${fullSentence(error)} ${name} was rolled back to agent ${former}.`, { cause: error });
   }
 }
 

@@ -83,7 +83,7 @@ export class ServiceKeeper {
     if (child === null) return;
     child.process.kill('SIGTERM');
     const kill = setTimeout(() => {
-      this.#log('warning', `${this.name} did not end within ${this.#times.killAfterMs / 1000} s and was killed`);
+      this.#log('warning', `${this.name} did not stop within ${this.#times.killAfterMs / 1000} s and was killed`);
       child.process.kill('SIGKILL');
     }, this.#times.killAfterMs);
     await child.exited;
@@ -120,7 +120,7 @@ export class ServiceKeeper {
       // 'close' comes after the end of its standard error, or never while a grandchild keeps that open.
       child.once('exit', (code, signal) => {
         this.#lastExit = this.#wanted ? code : null;
-        const how = signal === null ? `ended with exit code ${code ?? 'unknown'}` : `was ended by ${signal}`;
+        const how = signal === null ? `exited with code ${code ?? 'unknown'}` : `was killed by ${signal}`;
         child.once('close', () => end(how));
         setTimeout(() => end(how), 500);
       });
@@ -136,7 +136,7 @@ export class ServiceKeeper {
     const message = this.#lastErrors.trim().split('\n').at(-1) ?? '';
     this.#reason = message === '' ? how : `${how}: ${message}`;
     if (ranMs >= this.#times.healthyAfterMs) this.#delayMs = this.#times.firstDelayMs;
-    this.#log('error', `${this.name} ${this.#reason}; it is started again in ${this.#delayMs / 1000} s`);
+    this.#log('error', `${this.name} ${this.#reason}; restarting it in ${this.#delayMs / 1000} s`);
     this.#retry = setTimeout(() => {
       this.#retry = null;
       this.#restarts += 1;

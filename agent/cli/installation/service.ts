@@ -31,7 +31,7 @@ async function reload(layout: NodeLayout): Promise<number> {
   try {
     await until(() => engine.status().state.kind !== 'down', CONNECT_MS, 50);
     const { configVersion, live, needsRestart } = await engine.reload();
-    const lines = [`The engine runs version ${configVersion}.`, ...live, ...needsRestart];
+    const lines = [`The engine is running version ${configVersion}.`, ...live, ...needsRestart];
     process.stdout.write(`${lines.join('\n')}\n`);
     return 0;
   } finally {

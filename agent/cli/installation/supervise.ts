@@ -37,7 +37,7 @@ const DETACH_DEADLINE_MS = 60_000;
 export async function run(args: string[], layout: NodeLayout): Promise<number> {
   const unknown = args.filter((arg) => arg !== '--detach');
   if (unknown.length > 0) {
-    process.stderr.write(`supervise: unknown argument ${unknown.join(' ')}; there is only --detach\n`);
+    process.stderr.write(`supervise: unknown argument ${unknown.join(' ')}; the only valid option is --detach\n`);
     return 2;
   }
   const detach = args.includes('--detach');
@@ -73,7 +73,7 @@ export async function startDetached(
     spawn(program, args, { detached: true, stdio: ['ignore', log, log], cwd: '/' }),
   );
   let ended: string | null = null;
-  child.once('exit', (code) => (ended = `it ended with exit code ${code ?? 'unknown'}`));
+  child.once('exit', (code) => (ended = `it exited with code ${code ?? 'unknown'}`));
   child.once('error', (error) => (ended = error.message));
   child.unref();
   const end = monotonicMs() + DETACH_DEADLINE_MS;
@@ -82,7 +82,7 @@ export async function startDetached(
     await sleep(50);
   }
   process.stderr.write(
-    `supervise: the supervisor did not start: ${ended ?? 'no answer'}. See ${supervisorLog(layout)}.\n`,
+    `supervise: the supervisor did not start: ${ended ?? 'no response'}. See ${supervisorLog(layout)}.\n`,
   );
   return 1;
 }
@@ -94,7 +94,7 @@ function serviceCommands(
   return {
     engine: (lastExit) => {
       if (restoreMissingConf(layout, log) === null) {
-        return { kind: 'idle', reason: `there is no ${layout.corosyncConf}: this node belongs to no cluster` };
+        return { kind: 'idle', reason: `this node is not in a cluster: ${layout.corosyncConf} does not exist` };
       }
       if (readLeftCluster(layout) !== null) return { kind: 'idle', reason: 'this node has left its cluster' };
       if (preferredEngine(layout) !== 'corosync') return { kind: 'idle', reason: 'it runs in pmxcfs' };
@@ -115,7 +115,7 @@ function serviceCommands(
     },
     witness: () =>
       witnessedClusters(layout).length === 0
-        ? { kind: 'idle', reason: 'this host is the witness of no cluster' }
+        ? { kind: 'idle', reason: 'this host is not a QDevice' }
         : { kind: 'run', command: ownCommand('witness', 'serve') },
     guests: () =>
       readGuestsNote(layout) === null
@@ -123,12 +123,12 @@ function serviceCommands(
         : { kind: 'run', command: ownCommand('guests') },
     metrics: () =>
       readMetricsPort(layout) === null
-        ? { kind: 'idle', reason: 'the port for metrics is off' }
+        ? { kind: 'idle', reason: 'the metrics endpoint is disabled' }
         : { kind: 'run', command: ownCommand('metrics') },
     pacemaker: () =>
       hasPacemakerNote(layout) && preferredEngine(layout) === 'corosync'
         ? { kind: 'run', command: PACEMAKER_COMMAND }
-        : { kind: 'idle', reason: 'Pacemaker manages nothing here' },
+        : { kind: 'idle', reason: 'Pacemaker manages no resources here' },
   };
 }
 
@@ -165,7 +165,7 @@ async function supervise(layout: NodeLayout): Promise<number> {
       await keepers.witness.stop();
       await keepers.engine.stop();
       await keepers.metrics.stop();
-      log('info', 'the supervisor ended');
+      log('info', 'the supervisor has stopped');
     })());
 
   const control: SupervisorControl = {
@@ -208,7 +208,7 @@ async function supervise(layout: NodeLayout): Promise<number> {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => void (ending ??= endWithGuests()));
   process.on('SIGHUP', () => undefined);
 
-  log('info', `the supervisor runs, version ${agentVersion()}`);
+  log('info', `the supervisor has started, version ${agentVersion()}`);
   const overdue = putBackOverdue(layout);
   if (overdue !== null) log('warning', overdue);
   keepers.engine.start();
@@ -238,7 +238,7 @@ function runToEnd([program = '', ...args]: readonly string[]): Promise<void> {
 
 function keeper(keepers: Record<ServiceName, ServiceKeeper>, name: ServiceName): ServiceKeeper {
   if (!Object.hasOwn(keepers, name))
-    throw new Error(`there is no service ${String(name)}: ${Object.keys(keepers).join(', ')} are`);
+    throw new Error(`unknown service ${String(name)}. Valid services: ${Object.keys(keepers).join(', ')}`);
   return keepers[name];
 }
 

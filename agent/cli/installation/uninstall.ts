@@ -40,11 +40,13 @@ const DATA = [
 export async function run(args: string[], layout: NodeLayout): Promise<number> {
   const unknown = args.filter((arg) => arg !== '--keep-data');
   if (unknown.length > 0) {
-    process.stderr.write(`uninstall: unknown argument ${unknown.join(' ')}; there is only --keep-data\n`);
+    process.stderr.write(`uninstall: unknown argument ${unknown.join(' ')}; the only valid option is --keep-data\n`);
     return 2;
   }
   if (isPackaged() && process.env['DPKG_MAINTSCRIPT_PACKAGE'] === undefined) {
-    process.stderr.write('uninstall: the agent belongs to a package; remove it by "apt-get remove ringmaster-agent"\n');
+    process.stderr.write(
+      'uninstall: the agent was installed by a package; remove it with "apt-get remove ringmaster-agent"\n',
+    );
     return 1;
   }
   const keepData = args.includes('--keep-data');

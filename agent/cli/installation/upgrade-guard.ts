@@ -46,7 +46,7 @@ export async function guardUpgrade(layout: NodeLayout, before: string): Promise<
     writeFileSync(noteOf(layout), JSON.stringify(guard));
     return former;
   } catch (error) {
-    process.stderr.write(`install: the node would not return to ${former} by itself: ${messageOf(error)}\n`);
+    process.stderr.write(`install: automatic rollback to ${former} could not be set up: ${messageOf(error)}\n`);
     return null;
   }
 }
@@ -69,7 +69,7 @@ export function tellGuard(layout: NodeLayout): void {
 /** Resolves to the mark of the guard's process; null under systemd. */
 async function start(layout: NodeLayout, command: readonly string[]): Promise<string | null> {
   if (underSystemd(layout)) {
-    await systemdRun(UNIT, 'Returns to the former agent of Ringmaster if the new one does not serve', command);
+    await systemdRun(UNIT, 'Roll back the Ringmaster agent if the new version fails to start', command);
     return null;
   }
   const [program = '', ...args] = command;

@@ -60,7 +60,7 @@ const facts = (): Record<string, string> => ({
   'options of a job': optionsOf(JOB_TABLE),
   'options of a storage': optionsOf(STORAGE_TABLE),
   'limits of corosync.conf': blocks(CONF_LIMITS.map((limit) => `- ${limit}`).join('\n')),
-  'limits of the tree': `${grouped(TREE_LIMITS.entries)} files and folders, ${TREE_LIMITS.file / MIB} MiB a file, ${TREE_LIMITS.bytes / MIB} MiB together`,
+  'limits of the tree': `${grouped(TREE_LIMITS.entries)} files and directories, ${TREE_LIMITS.file / MIB} MiB per file, ${TREE_LIMITS.bytes / MIB} MiB in total`,
   'limits of the history': `${MAX_BYTES / MIB} MiB of compressed text and ${MAX_AGE_MS / DAY_MS} days`,
   'limit of firewall rules': grouped(MAX_RULES),
   'warning about shared storage': blocks(SHARED_STORAGE_WARNING),

@@ -67,7 +67,7 @@ export function digestOf(fingerprint: string): string {
   const base64 = /^SHA256:([A-Za-z0-9+/]{43})=?$/.exec(text)?.[1];
   if (base64 !== undefined) return base64;
   throw new Error(
-    `"${fingerprint}" is not a SHA-256 fingerprint. On the member, this prints it: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub`,
+    `"${fingerprint}" is not a SHA-256 fingerprint. To print it, run this on the member: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub`,
   );
 }
 

@@ -148,7 +148,11 @@ function witnessText({ members, quorum }: EngineStatus, host: string | null, res
   if (witness === undefined) return `The QDevice ${host} is in corosync.conf, but the engine has not loaded it yet.\n`;
   const lines = witness.members.map(({ nodeId, client, votes }) => {
     const name = members.find((member) => member.nodeId === nodeId)?.name ?? `node ${nodeId}`;
-    const state = votes ? 'votes for it' : client === 'answers' ? 'does not vote for it' : 'is not queried by it';
+    const state = votes
+      ? 'QDevice vote received'
+      : client === 'answers'
+        ? 'no QDevice vote'
+        : 'not connected to the QDevice';
     return `  ${name}: the QDevice ${state}`;
   });
   return `The QDevice is ${host}, with ${witness.votes} ${witness.votes === 1 ? 'vote' : 'votes'}.\n${lines.join('\n')}\n`;

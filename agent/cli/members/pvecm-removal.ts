@@ -200,7 +200,7 @@ async function leaveUntold(context: PvecmContext, options: LeaveOptions): Promis
         `Otherwise run "pvecm delnode ${quote(name)}" in the cluster afterwards.`,
       ]
     : [
-        'If this host is a node that has lost its name and its address, restore them instead: it would not keep the files of its guests.',
+        'If this host is an existing node that lost its name and address, restore those instead. Otherwise it loses its guest configurations.',
       ];
   const as = isListed ? 'member' : 'stranger';
   const dependents = await planLeavingAlone(node, as);
@@ -275,7 +275,7 @@ async function isAgreed(plan: RemovalPlan | null, options: LeaveOptions, command
   return agrees(text, command, plan?.mayGoOnElsewhere === true ? 'Are they permanently powered off?' : undefined);
 }
 
-async function agrees(text: string, command: string, question = 'Go on?'): Promise<boolean> {
+async function agrees(text: string, command: string, question = 'Continue?'): Promise<boolean> {
   complain(text);
   if (process.stdin.isTTY !== true)
     throw new Error(`standard input is not a terminal: read the warnings above, and then run: ${command}`);

@@ -61,11 +61,13 @@ export function rootAt(
     if (code === 0 && refusal === null) return output;
     if (code === 255) {
       const other =
-        member === host ? ` If root may not log in there, name a user who may use sudo: ${command} USER@${host}` : '';
-      throw new Error(`ssh could not log in at ${member}; its message is above.${other}`);
+        member === host
+          ? ` If root login is disabled there, specify a user with sudo rights: ${command} USER@${host}`
+          : '';
+      throw new Error(`SSH login to ${member} failed; see the output above.${other}`);
     }
     if (refusal === null)
-      throw new Error(`${what} at ${member} failed (exit code ${code ?? 'unknown'}); its message is above`);
+      throw new Error(`${what} on ${member} failed (exit code ${code ?? 'unknown'}); see the output above`);
     const reason = refusalWords(refusal, user, host);
     if (refusal.kind !== 'password' || refusal.tried) throw new Error(reason);
     const why = mayAsk ? 'No password was entered at a terminal.' : 'There is no password prompt with --json.';

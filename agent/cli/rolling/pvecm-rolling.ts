@@ -176,7 +176,7 @@ async function status({ node }: PvecmContext, run: Run, options: JsonOption): Pr
   const output = await updateOutput(node, run, 'last');
   const readOnly = run.outcome === null ? await whyNotWritable(node) : null;
   const more = [
-    ...(leader === null ? [] : [`${leader} leads the run.`]),
+    ...(leader === null ? [] : [`${leader} is coordinating the run.`]),
     ...(readOnly === null ? [] : [`This state may be outdated: ${readOnly}.`]),
     ...(output.length === 0 ? [] : ['The last lines of the update:', ...output.map((line) => `  ${line}`)]),
   ];

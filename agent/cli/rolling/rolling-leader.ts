@@ -13,7 +13,7 @@ const POLL_MS = 1_500;
 
 export async function run(args: string[], layout: NodeLayout): Promise<number> {
   if (args.length > 0) {
-    process.stderr.write('rolling-leader: takes no arguments; "pvecm rolling" starts a run\n');
+    process.stderr.write('rolling-leader: takes no arguments; use "pvecm rolling" to start a run\n');
     return 2;
   }
   // It has inherited the priority of pmxcfs, which the ring needs for itself.

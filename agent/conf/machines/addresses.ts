@@ -125,14 +125,14 @@ function checkResolved(list: Nodelist, given: Given, report: Report): boolean {
   const isOneMachine = list.running.nodelist.some((node) => specialOf(node.addresses[0]?.address ?? '') === 'loopback');
   const local = answers.find(isLoopback);
   if (local !== undefined) {
-    const words = `is ${local.addresses[0]} on ${local.name}, where no other node can reach it`;
+    const words = `resolves to ${local.addresses[0]} on ${local.name}, which no other node can reach`;
     return isOneMachine || reportName('name-loopback', words, 'Fix /etc/hosts on that node, or use the IP address.');
   }
   const first = answers.find(({ machine }) => machine === one.machine) ?? answers[0];
   const known = new Set(first?.addresses.map(plainAddress));
   const other = answers.find(({ addresses }) => !addresses.some((address) => known.has(plainAddress(address))));
   if (first === undefined || other === undefined) return false;
-  const words = `is ${first.addresses[0]} on ${first.name} and ${other.addresses[0]} on ${other.name}`;
+  const words = `resolves to ${first.addresses[0]} on ${first.name}, but to ${other.addresses[0]} on ${other.name}`;
   return reportName(
     'name-differs',
     words,
@@ -160,7 +160,7 @@ function checkOwned(list: Nodelist, given: Given, report: Report): boolean {
   (isNew && machine.isCurrent ? report.error : report.warn)({
     rule: 'address-not-on-node',
     at,
-    message: `${word} is on no interface of ${machine.name}.`,
+    message: `${word} is not assigned to any interface of ${machine.name}.`,
     why: `${whose}${machine.name} ${machine.isCurrent ? 'has' : 'last had'} ${listed(has)}.`,
     fix: fixTo(given, rightFor(list, given)),
   });

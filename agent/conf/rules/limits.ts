@@ -8,9 +8,9 @@ export const MAX_NODES = 384;
 
 export const LIMITS = [
   `At most ${MAX_NODES} nodes.`,
-  'At most 510 bytes in a line.',
-  `Less than ${MAX_PATH_LENGTH} characters in the names of nested sections together, with a dot between them.`,
-  'At most 1 MiB in all.',
+  'At most 510 bytes per line.',
+  `Fewer than ${MAX_PATH_LENGTH} characters in the dotted path of a nested section.`,
+  'At most 1 MiB in total.',
 ];
 
 /** Null for a file within the limits. */

@@ -58,7 +58,7 @@ function lostAddress(ring: Ring, old: CorosyncConf, next: CorosyncConf): string 
     const lost = addresses.find(
       ({ address, link }) => !kept.some((one) => one.link === link && one.address === address),
     );
-    if (lost !== undefined) return `${name ?? `node ${nodeId}`} gives up its address on link ${lost.link}`;
+    if (lost !== undefined) return `the address of ${name ?? `node ${nodeId}`} on link ${lost.link} is removed`;
   }
   return null;
 }
@@ -81,7 +81,7 @@ function lacking(ring: Ring, conf: CorosyncConf, nodes: readonly number[], withW
   const sure =
     sum(conf.nodelist.filter(({ nodeId }) => nodes.includes(nodeId ?? 0))) +
     (withWitness ? Math.min(deviceVotes, witnessVotes(ring, nodes)) : 0);
-  return sure >= needed ? null : `${needed} votes are needed, and only ${sure} ${sure === 1 ? 'is' : 'are'} certain`;
+  return sure >= needed ? null : `${needed} votes are needed, and only ${sure} ${sure === 1 ? 'is' : 'are'} guaranteed`;
 }
 
 /** The votes that the witness gives to each of these nodes now. */

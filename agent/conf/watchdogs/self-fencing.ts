@@ -44,13 +44,14 @@ export const watchdogOfSbd = (sbd: SbdState | null): ArmedWatchdog | null =>
   sbd !== null && isArmed(sbd) ? { by: 'sbd', timeoutS: sbd.timeoutS } : null;
 
 export const cannotBeDisarmed = (timeoutS: number): string =>
-  `sbd resets a node ${timeoutS} s after it lost quorum, and cannot be disarmed: it ignores Pacemaker's maintenance mode.`;
+  `sbd resets a node ${timeoutS} s after it loses quorum. It cannot be disarmed, and ignores Pacemaker's maintenance mode.`;
 
 const SWITCH_SBD_OFF =
-  'To do it all the same, switch sbd off first: set stonith-enabled=false and stonith-watchdog-timeout=0 in Pacemaker, then run "systemctl disable sbd" and restart Corosync on one node after the other.';
+  'To make this change anyway, disable sbd first: set stonith-enabled=false and stonith-watchdog-timeout=0 in Pacemaker, then run "systemctl disable sbd" and restart Corosync on one node at a time.';
 
 /** Tells whether sbd is the reason why a change was refused. */
-export const isRefusedForSbd = (reason: string): boolean => /sbd resets a node \d+ s after it lost quorum/.test(reason);
+export const isRefusedForSbd = (reason: string): boolean =>
+  /sbd resets a node \d+ s after it los(?:es|t) quorum/.test(reason);
 
 /** Why a change that may cost the quorum is refused beside this sbd, or null. `harm`: a sentence that says how it would be lost. */
 export const whyNotBeside = (sbd: SbdState | null, harm: string): string | null =>
@@ -66,31 +67,29 @@ export function judgeSelfFencing(ring: Ring, step: ConfStep, { keeper, nodes }: 
   const refused = (refusal: string): Verdict => ({ refusal, warnings: [] });
   const risk = nodes.some(({ sbd }) => isArmed(sbd)) ? quorumRisk(ring, step) : null;
   if (risk !== null)
-    return refused(`This change may cost the quorum: ${risk}. ${cannotBeDisarmed(timeoutS)} ${SWITCH_SBD_OFF}`);
+    return refused(`This change may cause a loss of quorum: ${risk}. ${cannotBeDisarmed(timeoutS)} ${SWITCH_SBD_OFF}`);
   const old = fencingTimes({ conf: step.before });
   const next = fencingTimes({ conf: step.after, presentS: nodes.flatMap(({ sbd }) => sbd?.timeoutS ?? []) });
   const remedy =
     keeper === 'agent'
-      ? `"pvecm ha add --fence watchdog timeout=${next.watchdogS}" lengthens it.`
-      : `To lengthen it, set stonith-watchdog-timeout=${next.waitS} and stonith-timeout=${next.giveUpS} in Pacemaker, then set SBD_WATCHDOG_TIMEOUT=${next.watchdogS} and restart Corosync on one node after the other.`;
+      ? `To increase it, run "pvecm ha add --fence watchdog timeout=${next.watchdogS}".`
+      : `To increase it, set stonith-watchdog-timeout=${next.waitS} and stonith-timeout=${next.giveUpS} in Pacemaker, then set SBD_WATCHDOG_TIMEOUT=${next.watchdogS} and restart Corosync on one node at a time.`;
   const watchdog = `the watchdog timeout of ${weakest.node} (${timeoutS} s)`;
   const witnessGrows = (next.witnessS ?? 0) > (old.witnessS ?? 0);
   // sbd_cpg_membership_health_update in sbd-cluster.c
   if ((witnessGrows || step.restarts) && (next.witnessS ?? 0) > timeoutS)
     return refused(
-      `Every node would reset itself: sbd counts it as lost quorum when the sync_timeout of the witness (${next.witnessS} s) is longer than ${watchdog}. ${remedy}`,
+      `All nodes would reset themselves: sbd assumes that quorum is lost when the QDevice sync_timeout (${next.witnessS} s) is longer than ${watchdog}. ${remedy}`,
     );
   const ringGrows = next.ringS > old.ringS;
   const stale = nodes.find(({ sbd }) => isArmed(sbd) && sbd?.isStale === true);
   if (stale !== undefined && (witnessGrows || (ringGrows && !isJoin(step))))
     return refused(
-      `The settings of sbd on ${stale.node} were edited after it started, so its watchdog timeout is not known. ${
-        keeper === 'agent' ? 'Run "pvecm ha add --fence watchdog" first.' : 'Restart Corosync there first.'
-      }`,
+      `The sbd settings on ${stale.node} were changed after sbd started, so its watchdog timeout is unknown. ${keeper === 'agent' ? 'Run "pvecm ha add --fence watchdog" first.' : 'Restart Corosync there first.'}`,
     );
   if (!ringGrows || next.ringS <= timeoutS) return SAFE;
   // Pacemaker cannot elect a controller while the ring stands still, and sbd feeds no watchdog without one (compute_status).
-  const slow = `After a failure the ring would stand still for ${next.ringS} s (token and consensus), longer than ${watchdog}: healthy nodes may reset themselves meanwhile. ${remedy}`;
+  const slow = `After a node failure, the cluster would stall for ${next.ringS} s (token plus consensus), which is longer than ${watchdog}. Healthy nodes may reset themselves during that time. ${remedy}`;
   return isJoin(step) ? { refusal: null, warnings: [slow] } : refused(slow);
 }
 
@@ -107,20 +106,20 @@ export const PROXMOX_RING_S = 50;
 
 /** HA feeds the watchdog once in each round of 10 s (do_one_iteration in src/PVE/HA/LRM.pm). */
 const PROXMOX_ROUND_S = 10;
-const USE_MAINTENANCE_MODE = 'Put HA into maintenance mode first, and end that mode afterwards.';
+const USE_MAINTENANCE_MODE = 'Put HA into maintenance mode for the duration of the change.';
 
 /** The same question where HA of Proxmox VE is active. It is armed again after a trial, so disarming does not help. */
 export function judgeProxmoxFencing(ring: Ring, step: ConfStep): Verdict {
   // pvecm has no rollback timer: the quorum would stay lost if the new node did not come.
   const risk = isJoin(step) && !step.restarts ? quorumRisk(ring, step) : null;
   if (risk !== null) {
-    const refusal = `This change may cost the quorum: ${risk}. HA fences a node 60 s after it lost quorum. ${USE_MAINTENANCE_MODE}`;
+    const refusal = `This change may cause a loss of quorum: ${risk}. HA fences a node 60 s after it loses quorum. ${USE_MAINTENANCE_MODE}`;
     return { refusal, warnings: [] };
   }
   const old = fencingTimes({ conf: step.before });
   const next = fencingTimes({ conf: step.after });
   if (next.ringS <= Math.max(old.ringS, PROXMOX_RING_S)) return SAFE;
-  const slow = `After a failure the ring would stand still for ${next.ringS} s (token and consensus), and HA fences healthy nodes after 60 s. Keep it within ${PROXMOX_RING_S} s: lower token or token_coefficient.`;
+  const slow = `After a node failure, the cluster would stall for ${next.ringS} s (token plus consensus), and HA fences healthy nodes after 60 s. Lower token or token_coefficient to stay within ${PROXMOX_RING_S} s.`;
   return isJoin(step) ? { refusal: null, warnings: [slow] } : { refusal: slow, warnings: [] };
 }
 
@@ -134,5 +133,5 @@ export function whyRollbackTooLate(confs: readonly string[], patienceS: number):
   const mostS = 60 - PROXMOX_ROUND_S;
   return lostS <= mostS
     ? null
-    : `If this change cut the ring, its rollback would take ${lostS} s, and HA may fence a node after ${mostS} s without quorum. ${USE_MAINTENANCE_MODE}`;
+    : `If this change broke cluster communication, the rollback would take ${lostS} s, but HA may fence a node after ${mostS} s without quorum. ${USE_MAINTENANCE_MODE}`;
 }

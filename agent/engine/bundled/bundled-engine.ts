@@ -111,8 +111,7 @@ export class BundledEngine {
     const keys = readClusterKeys(layout, settings);
     const endpoints = await endpointsOf(settings.nodes, settings.ipVersion);
     const self = localNode(settings.nodes, layout.hostname, localAddresses());
-    if (self === null)
-      throw new ConfRefused(`no node of ${layout.corosyncConf} is this one: neither a name nor an address fits`);
+    if (self === null) throw new ConfRefused(`this node is not in ${layout.corosyncConf}: no name or address matches`);
     const wiring = wireConfig(settings, endpoints, keys, self.nodeId);
     const engine = new BundledEngine(layout, log, options, settings, wiring, self);
     try {
@@ -486,11 +485,11 @@ export class BundledEngine {
   async #load(): Promise<ReloadReport> {
     const settings = readSettings(this.#layout);
     const self = settings.nodes.find((node) => node.nodeId === this.#self.nodeId);
-    if (self === undefined) throw new ConfRefused(`node ${this.#self.nodeId}, this one, is not in the nodelist`);
+    if (self === undefined) throw new ConfRefused(`this node (ID ${this.#self.nodeId}) is not in the nodelist`);
     const { live, needsRestart, effective } = compareSettings(this.#settings, settings, this.#self.nodeId);
     const keys = readClusterKeys(this.#layout, effective);
     const endpoints = await endpointsOf(effective.nodes, effective.ipVersion);
-    if (this.#isReleased) throw new Error('the engine was stopped meanwhile');
+    if (this.#isReleased) throw new Error('the engine was stopped in the meantime');
     await this.#wire.reconfigure(wireConfig(effective, endpoints, keys, this.#self.nodeId), performance.now());
     this.#settings = effective;
     this.#votes.settings(effective.quorum);

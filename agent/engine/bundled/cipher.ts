@@ -133,7 +133,7 @@ export function readKeys(layout: Pick<NodeLayout, 'authkey'>): Result<KeyFiles, 
   const sealing = readKey(layout.authkey);
   if (!sealing.ok) return sealing;
   if (sealing.value === null)
-    return err(`${layout.authkey} is missing, and crypto_cipher or secauth asks for it: ${COPY}`);
+    return err(`${layout.authkey} is missing, but crypto_cipher or secauth requires it: ${COPY}`);
   const accepted: Uint8Array[] = [];
   for (const file of [acceptedKeyFile(layout), previousKeyFile(layout)]) {
     const key = readKey(file);
@@ -156,8 +156,8 @@ function readKey(file: string): Result<Uint8Array | null, string> {
     return err(`${file} cannot be read (${messageOf(error)}): ${COPY}`);
   }
   if (bytes.length < MIN_KEY_LENGTH)
-    return err(`${file} has ${bytes.length * 8} bits, and a cluster key has at least ${MIN_KEY_LENGTH * 8}: ${COPY}`);
+    return err(`${file} has ${bytes.length * 8} bits, but a cluster key needs at least ${MIN_KEY_LENGTH * 8}: ${COPY}`);
   if (bytes.length > MAX_KEY_LENGTH)
-    return err(`${file} has ${bytes.length} bytes, and a cluster key has at most ${MAX_KEY_LENGTH}: ${COPY}`);
+    return err(`${file} has ${bytes.length} bytes, but a cluster key can have at most ${MAX_KEY_LENGTH}: ${COPY}`);
   return ok(bytes);
 }

@@ -34,7 +34,7 @@ export class FrameReader {
       const size = this.#bytes.readUInt32BE(0);
       const type = this.#bytes[4];
       if (size > MAX_FRAME_SIZE || type !== JSON_FRAME)
-        throw new NotFrames(`a frame of type ${type} and ${size} bytes is not of this protocol`);
+        throw new NotFrames(`invalid frame: type ${type}, ${size} bytes`);
       if (this.#bytes.length < HEAD + size) return;
       const text = this.#bytes.toString('utf8', HEAD, HEAD + size);
       this.#bytes = this.#bytes.subarray(HEAD + size);
@@ -47,7 +47,7 @@ function valueOf(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    throw new NotFrames('a frame is not JSON');
+    throw new NotFrames('invalid frame: it is not JSON');
   }
 }
 

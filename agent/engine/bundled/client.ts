@@ -32,7 +32,7 @@ export class BundledEngineClient implements Engine {
   #retry: NodeJS.Timeout | null = null;
   #closed = false;
   #lastId = 0;
-  #reason = 'not asked yet';
+  #reason = 'not queried yet';
   #status: EngineStatus;
 
   constructor(layout: NodeLayout) {
@@ -55,7 +55,7 @@ export class BundledEngineClient implements Engine {
 
   async reload(): Promise<ReloadReport> {
     const report = await this.#call({ call: 'reload' });
-    if (report === null) throw new Error('the engine answered without a report');
+    if (report === null) throw new Error("the engine's response contained no report");
     return report;
   }
 
@@ -74,9 +74,9 @@ export class BundledEngineClient implements Engine {
   #connect(): void {
     const socket = connect(this.#layout.engineSocket);
     const reader = new FrameReader();
-    let reason = 'the engine does not run on this node';
+    let reason = 'the engine is not running on this node';
     socket.once('connect', () => {
-      reason = 'the engine of this node has ended';
+      reason = 'the engine on this node has exited';
       this.#socket = socket;
     });
     socket.on('data', (chunk) => {
@@ -89,9 +89,10 @@ export class BundledEngineClient implements Engine {
       }
     });
     socket.on('error', (error: NodeJS.ErrnoException) => {
-      if (error.code === 'EACCES') reason = `${this.#layout.engineSocket} may not be opened: this needs root`;
+      if (error.code === 'EACCES')
+        reason = `permission denied for ${this.#layout.engineSocket}: root privileges are required`;
     });
-    const watch = this.#watch(socket, () => (reason = 'the engine of this node hangs: it says nothing any more'));
+    const watch = this.#watch(socket, () => (reason = 'the engine on this node is hung'));
     socket.on('close', () => {
       clearInterval(watch);
       this.#lost(socket, reason);
@@ -148,7 +149,7 @@ export class BundledEngineClient implements Engine {
       if (this.#socket === null) return reject(new EngineDown(this.#reason));
       const timer = setTimeout(() => {
         this.#waiting.delete(id);
-        reject(new EngineDown('the engine does not answer'));
+        reject(new EngineDown('the engine is not responding'));
       }, CALL_TIMEOUT_MS);
       const done = (then: () => void): void => {
         clearTimeout(timer);

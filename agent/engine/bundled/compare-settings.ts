@@ -48,17 +48,17 @@ const OF_LINK = {
 
 const TIMEOUTS = {
   token: 'the token timeout',
-  retransmit: 'the pause before a token is sent again',
-  hold: 'the hold of an idle token',
-  join: 'the interval of join packets',
+  retransmit: 'the token retransmit timeout',
+  hold: 'the token hold time',
+  join: 'the join interval',
   consensus: 'the consensus timeout',
-  merge: 'the interval of merge packets',
+  merge: 'the merge interval',
 } as const satisfies Record<keyof RingTimeouts, string>;
 
 const WHEN = {
   live: '',
-  'whole-restart': 'when the engine restarts on every node; until then it stays as it is',
-  'rolling-restart': 'when the engine of each node has restarted, one after the other',
+  'whole-restart': 'after the engine is restarted on all nodes',
+  'rolling-restart': 'after a rolling restart of the engine',
 } as const;
 const when = (key: BundledKey): string => WHEN[BUNDLED_KEYS[key]];
 
@@ -80,7 +80,7 @@ export function compareSettings(before: EngineSettings, after: EngineSettings, s
     if (old !== next) needsRestart.push(`${what} changes from ${old} to ${next} ${when(SETTINGS[name])}`);
   };
   const tell = (what: string, old: string | number | null, next: string | number | null, unit = ''): void => {
-    if (old !== next) live.push(`${what} is ${next === null ? 'the engine’s own' : `${next}${unit}`}`);
+    if (old !== next) live.push(`${what} is ${next === null ? 'the engine’s default' : `${next}${unit}`}`);
   };
   waits('cluster_name', 'clusterName');
   // udpu and knet send the same packets, so the ring can go on where every link keeps its port.
@@ -90,24 +90,28 @@ export function compareSettings(before: EngineSettings, after: EngineSettings, s
       before.links.every((old) => after.links.every(({ link, port }) => link !== old.link || port === old.port)));
   if (keepsSockets) tell('the transport', before.transport, after.transport);
   else waits('transport', 'transport');
-  tell('the use of several links', before.linkMode, after.linkMode);
+  tell('the link mode', before.linkMode, after.linkMode);
   waits('ip_version', 'ipVersion');
   const encrypted = before.crypto !== 'none' || after.crypto !== 'none';
   if (before.crypto !== after.crypto && encrypted) {
     const off = after.crypto === 'none';
     const on = before.crypto === 'none';
-    const what = on ? 'encryption starts' : off ? 'encryption ends' : `the cipher changes to ${after.crypto}`;
+    const what = on
+      ? 'encryption is enabled'
+      : off
+        ? 'encryption is disabled'
+        : `the cipher changes to ${after.crypto}`;
     needsRestart.push(
-      `${what} when the engine restarts on every node at once; nodes with it and nodes without do not hear each other`,
+      `${what} after the engine is restarted on all nodes at once; nodes with different encryption settings cannot communicate`,
     );
   }
   if (after.crypto !== 'none') {
     if (before.keyFile !== after.keyFile)
-      live.push(`the cluster key is read from ${after.keyFile ?? 'its usual file'}`);
-    if (before.key !== after.key) live.push('the cluster key in the file is in use');
+      live.push(`the cluster key is read from ${after.keyFile ?? 'the default file'}`);
+    if (before.key !== after.key) live.push('the inline cluster key is used');
   }
-  tell('the largest packet', before.netmtu, after.netmtu, ' bytes');
-  tell('the witness', before.witness?.host ?? 'none', after.witness?.host ?? 'none');
+  tell('the maximum packet size', before.netmtu, after.netmtu, ' bytes');
+  tell('the QDevice', before.witness?.host ?? 'none', after.witness?.host ?? 'none');
   waits('window_size', 'windowSize');
   waits('max_messages', 'maxMessages');
 
@@ -140,9 +144,9 @@ function compareLinks(
     if (old.priority !== link.priority) live.push(`link ${link.link} has priority ${link.priority}`);
     if (old.pingInterval !== link.pingInterval) live.push(`link ${link.link} is probed every ${link.pingInterval} ms`);
     if (old.pingTimeout !== link.pingTimeout) {
-      live.push(`link ${link.link} is down after ${link.pingTimeout} ms of silence`);
+      live.push(`link ${link.link} is marked down after ${link.pingTimeout} ms without a reply`);
     }
-    if (old.pongCount !== link.pongCount) live.push(`link ${link.link} is up after ${link.pongCount} answers`);
+    if (old.pongCount !== link.pongCount) live.push(`link ${link.link} is marked up after ${link.pongCount} replies`);
     const { port, group, ttl } = old;
     if (port !== link.port) {
       needsRestart.push(`the port of link ${link.link} changes from ${port} to ${link.port} ${when(OF_LINK.port)}`);
@@ -172,7 +176,7 @@ function compareNodes(
       return node;
     }
     if (old.votes !== node.votes) live.push(`node ${nameOf(node)} has ${counted(node.votes, 'vote')}`);
-    if (old.name !== node.name) live.push(`node ${node.nodeId} is called ${nameOf(node)}`);
+    if (old.name !== node.name) live.push(`node ${node.nodeId} is named ${nameOf(node)}`);
     for (const entry of node.addresses) {
       if (old.addresses.some(({ link, address }) => link === entry.link && address === entry.address)) continue;
       const place = entry.link === 0 ? '' : ` on link ${entry.link}`;

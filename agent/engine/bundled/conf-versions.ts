@@ -62,7 +62,7 @@ export class ConfVersions {
   outdated(peer: NodeId, version: number, now: number): void {
     const { log, nameOf } = this.#ports;
     const by = `${nameOf(peer)} has version ${version} of corosync.conf and this node has ${this.#announced}`;
-    if (this.#outdatedBy === null) log('warning', `${by}: it stays out of the ring until it has the newer one`);
+    if (this.#outdatedBy === null) log('warning', `${by}: this node cannot join until it has the newer file`);
     this.#outdatedBy = by;
     this.#carryOut(this.#exchange.outdated(peer, version, this.#announced, now));
   }
@@ -77,10 +77,10 @@ export class ConfVersions {
     const mine = this.#announced;
     const words =
       version < mine
-        ? 'it is kept out until it has the newer file, which it can ask for'
-        : 'the cluster has quorum with its own: put the cluster’s file there, or apply the change through the cluster';
+        ? 'it cannot join until it has fetched the newer file'
+        : 'the cluster is quorate with its own version: copy the cluster’s file to that node, or apply the change on the cluster';
     const { log, nameOf } = this.#ports;
-    log('warning', `${nameOf(peer)} has version ${version} of corosync.conf and this ring ${mine}: ${words}`);
+    log('warning', `${nameOf(peer)} has version ${version} of corosync.conf and this partition has ${mine}: ${words}`);
   }
 
   receive(sender: NodeId, payload: Uint8Array): void {
@@ -126,15 +126,15 @@ export class ConfVersions {
   async #install(by: NodeId, conf: string): Promise<void> {
     const { file, log, nameOf } = this.#ports;
     const refusal = this.#refusal(conf) ?? (await this.#ports.whyNotTake(conf));
-    if (refusal !== null) return log('warning', `corosync.conf as ${nameOf(by)} has it is not installed: ${refusal}`);
+    if (refusal !== null) return log('warning', `corosync.conf from ${nameOf(by)} was not installed: ${refusal}`);
     try {
       file.backUp();
       file.replace(conf);
-      log('notice', `corosync.conf of ${nameOf(by)} is installed; the one before is corosync.conf.bak`);
+      log('notice', `corosync.conf from ${nameOf(by)} was installed; the previous file is corosync.conf.bak`);
       await this.#ports.reload();
     } catch (error) {
       const words = messageOf(error);
-      log('error', `corosync.conf of ${nameOf(by)} could not be taken over: ${words}`);
+      log('error', `corosync.conf from ${nameOf(by)} could not be installed: ${words}`);
     }
   }
 
@@ -144,7 +144,7 @@ export class ConfVersions {
     const { configVersion, clusterName, nodes } = offered.value;
     const running = this.#ports.settings();
     if (configVersion <= running.configVersion) return `it has version ${configVersion}`;
-    if (clusterName !== running.clusterName) return `it is of the cluster ${clusterName}`;
+    if (clusterName !== running.clusterName) return `it belongs to the cluster ${clusterName}`;
     if (!nodes.some((node) => node.nodeId === this.#ports.self))
       return 'this node is no longer in its nodelist: it was removed from the cluster';
     return null;

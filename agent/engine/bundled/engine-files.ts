@@ -26,7 +26,7 @@ export function readSettings(layout: NodeLayout): EngineSettings {
     throw new ConfRefused(`${layout.corosyncConf} cannot be read: ${messageOf(error)}`);
   }
   const settings = engineSettings(text);
-  if (!settings.ok) throw new ConfRefused(`${layout.corosyncConf} is refused:\n${settings.error}`);
+  if (!settings.ok) throw new ConfRefused(`${layout.corosyncConf} is invalid:\n${settings.error}`);
   return settings.value;
 }
 

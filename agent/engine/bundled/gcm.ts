@@ -137,5 +137,5 @@ class NativeKey implements GcmKey {
 const ended = new FinalizationRegistry((context: Pointer) => loaded?.free(context));
 
 function well(result: number): void {
-  if (result !== 1) throw new Error('OpenSSL does not encrypt');
+  if (result !== 1) throw new Error('OpenSSL encryption failed');
 }

@@ -60,7 +60,7 @@ export class LinkNews {
     if (path.isLossy || path.lostAt.length < ROWS || tookMs > WINDOW_MS) return;
     path.isLossy = true;
     const detail = `probes were lost ${ROWS} times in ${Math.ceil(tookMs / 1000)} s`;
-    this.#ports.log('warning', `${this.#name(link, peer)} loses packets: ${detail}`);
+    this.#ports.log('warning', `${this.#name(link, peer)} is losing packets: ${detail}`);
   }
 
   /** Whether a link that has just gone down still works from the peer to this node, as a clause. */
@@ -79,7 +79,7 @@ export class LinkNews {
       const quietMs = now - (path.lostAt.at(-1) ?? 0);
       if (path.isLossy && quietMs > QUIET_MS && state === 'up') {
         Object.assign(path, { isLossy: false, lostAt: [] });
-        log('notice', `${this.#name(link, peer)} has lost no packet for ${Math.round(quietMs / 1000)} s`);
+        log('notice', `${this.#name(link, peer)} has had no packet loss for ${Math.round(quietMs / 1000)} s`);
       }
       if (mtu === null || mtu === path.mtu) continue;
       if (mtu < path.mtu)

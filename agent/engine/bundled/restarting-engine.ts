@@ -117,7 +117,7 @@ export class RestartingEngine implements GroupEngine {
     } catch (error) {
       this.#hasFailed = this.#running === null;
       this.#isDown(messageOf(error));
-      this.#ports.log('error', `the engine did not start: ${this.#reason}; next try in ${this.#delayMs / 1000} s`);
+      this.#ports.log('error', `the engine did not start: ${this.#reason}; retrying in ${this.#delayMs / 1000} s`);
       if (!this.#wanted) return;
       this.#retry = setTimeout(() => {
         this.#restarts += 1;
@@ -132,7 +132,7 @@ export class RestartingEngine implements GroupEngine {
     if (engine === null) return;
     this.#running = null;
     await engine.stop();
-    this.#ports.log('notice', 'this node has left the ring');
+    this.#ports.log('notice', 'this node has left the membership');
     for (const group of this.#groups.values()) group.connection(false);
     this.#isDown('the engine was stopped on request');
   }
@@ -152,11 +152,11 @@ export class RestartingEngine implements GroupEngine {
   }
 
   group(name: string): Promise<Group> {
-    if (this.#groups.has(name)) return Promise.reject(new Error(`this process is in the group ${name} already`));
+    if (this.#groups.has(name)) return Promise.reject(new Error(`this process is already in the group ${name}`));
     const group: JoinedGroup = new JoinedGroup(name, {
       send: (payload) => this.#send(name, payload),
       direct: (to, payload) => {
-        if (payload.length > MAX_DIRECT) throw new RangeError(`a direct message has at most ${MAX_DIRECT} bytes`);
+        if (payload.length > MAX_DIRECT) throw new RangeError(`a direct message is limited to ${MAX_DIRECT} bytes`);
         this.#running?.core.direct(to, groupMessage(DATA, name, payload));
       },
       leave: () => {
@@ -186,7 +186,7 @@ export class RestartingEngine implements GroupEngine {
 
   #send(group: string, payload: Uint8Array): Promise<void> {
     if (payload.length > MAX_PAYLOAD_SIZE)
-      return Promise.reject(new RangeError(`a group message has at most ${MAX_PAYLOAD_SIZE} bytes`));
+      return Promise.reject(new RangeError(`a group message is limited to ${MAX_PAYLOAD_SIZE} bytes`));
     const core = this.#running?.core;
     if (core === undefined) return Promise.reject(new EngineDown(this.#reason));
     core.multicast(groupMessage(DATA, group, payload));

@@ -38,12 +38,12 @@ export class RingHistory {
   ): string {
     const { nameOf, log } = this.#ports;
     const words = cause === null ? 'unknown cause' : this.#causeWords(cause);
-    const noAnswer = cause?.kind === 'token-lost' || cause?.kind === 'stood-still' ? words : 'it did not answer';
+    const noAnswer = cause?.kind === 'token-lost' || cause?.kind === 'stood-still' ? words : 'it did not respond';
     for (const node of members) this.#departures.delete(node);
     for (const { node, absence } of lost) {
       const reason = this.#reason(node, absence, noAnswer, now);
       this.#departures.set(node, { atMs, reason });
-      log('warning', `${nameOf(node)} (node ${node}) left the ring: ${reason}`);
+      log('warning', `${nameOf(node)} (node ${node}) left the membership: ${reason}`);
     }
     return words;
   }
@@ -56,17 +56,17 @@ export class RingHistory {
       case 'token-lost':
         return `token lost after ${tokenTimeout()} ms`;
       case 'stood-still':
-        return `this node stood still for ${cause.ms} ms`;
+        return `this node stalled for ${cause.ms} ms`;
       case 'joined':
         return `${nameOf(cause.node)} asked to join`;
       case 'merged':
-        return `merged with the ring of ${nameOf(cause.node)}`;
+        return `merged with the partition of ${nameOf(cause.node)}`;
       case 'restarted':
-        return `the engine of ${nameOf(cause.node)} started again`;
+        return `the engine of ${nameOf(cause.node)} restarted`;
       case 'stopped':
         return `the engine of ${nameOf(cause.node)} was stopped`;
       case 'left-behind':
-        return `${nameOf(cause.node)} formed a newer ring without this node`;
+        return `${nameOf(cause.node)} formed a new membership without this node`;
       case 'outdated':
         return `${nameOf(cause.node)} had a newer corosync.conf`;
       case 'reconfigured':
@@ -81,11 +81,11 @@ export class RingHistory {
       case 'removed':
         return 'it is no longer in the nodelist';
       case 'other-version':
-        return 'it has another version of corosync.conf';
+        return 'it has a different version of corosync.conf';
       case 'deaf':
-        return 'it does not hear this node';
+        return 'it receives no packets from this node';
       case 'unheard':
-        return `${this.#ports.nameOf(absence.by)} does not hear it`;
+        return `${this.#ports.nameOf(absence.by)} receives no packets from it`;
       case 'silent':
         return `${noAnswer}; ${this.#lastHeard(node, now)}`;
     }
@@ -96,7 +96,7 @@ export class RingHistory {
       .links()
       .filter(({ peer, heardAt }) => peer === node && heardAt !== null)
       .sort((a, b) => (b.heardAt ?? 0) - (a.heardAt ?? 0));
-    if (last === undefined || last.heardAt === null) return 'it was not heard on any link';
+    if (last === undefined || last.heardAt === null) return 'no packets were received from it on any link';
     return `last heard ${Math.round(now - last.heardAt)} ms earlier, on link ${last.link}`;
   }
 }

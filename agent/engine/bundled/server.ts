@@ -74,7 +74,7 @@ export class EngineServer {
       try {
         for (const value of reader.read(chunk)) this.#take(client, value);
       } catch (error) {
-        this.#log('warning', `a client was cut off: ${messageOf(error)}`);
+        this.#log('warning', `a client was disconnected: ${messageOf(error)}`);
         client.destroy();
       }
     });
@@ -83,7 +83,7 @@ export class EngineServer {
 
   #take(client: Socket, value: unknown): void {
     const { data: request, success } = requestForm.safeParse(value);
-    if (!success) throw new Error('it sent what is no call');
+    if (!success) throw new Error('it sent an invalid request');
     if (request.call === 'packets')
       return this.#tell(client, frameOf({ kind: 'packets', counts: this.#engine.packets() }));
     const answer = (error: string | null, report: ReloadReport | null): void =>
@@ -100,7 +100,7 @@ export class EngineServer {
       return null;
     }
     if (request.call === 'reload') return this.#engine.reload();
-    throw new Error('the engine does not know this call: agent and engine are of different versions');
+    throw new Error('unknown request: the agent and the engine have different versions');
   }
 
   #tellAll(event: EngineEvent): void {
@@ -113,7 +113,7 @@ export class EngineServer {
     if (client.destroyed) return;
     client.write(frame);
     if (client.writableLength < MAX_UNREAD) return;
-    this.#log('error', 'a client does not read what the engine tells it and was cut off');
+    this.#log('error', "a client was disconnected, because it stopped reading the engine's messages");
     client.destroy();
   }
 }

@@ -80,7 +80,7 @@ export class Votes {
     if (!decoded.ok) {
       this.#ports.log(
         'warning',
-        `${nameOf(sender)} says of its votes what this version does not know: ${decoded.error}`,
+        `${nameOf(sender)} sent vote information that this version does not understand: ${decoded.error}`,
       );
       return true;
     }
@@ -90,14 +90,14 @@ export class Votes {
         this.#step({ kind: 'report', node: sender, report: said.report, now: this.#ports.now() });
         break;
       case 'expected':
-        this.#ports.log('warning', `expected votes are set to ${said.votes} by hand on ${nameOf(said.by)}`);
+        this.#ports.log('warning', `expected votes were manually set to ${said.votes} on ${nameOf(said.by)}`);
         this.#step({ kind: 'expected', votes: said.votes });
         break;
       case 'witness':
         this.#step({ ...said, node: sender });
         break;
       case 'cancelWait':
-        this.#ports.log('warning', `waiting for all nodes is ended by hand on ${nameOf(said.by)}`);
+        this.#ports.log('warning', `wait_for_all was manually canceled on ${nameOf(said.by)}`);
         this.#step({ kind: 'cancelWait' });
     }
     return true;
@@ -138,7 +138,7 @@ export class Votes {
     if (memory !== remembered) this.#store.persist(memory);
     this.#state = next.value;
     if (before.quorate === this.status.quorate) return;
-    if (input.kind === 'leave') this.#ports.log('notice', 'this node leaves the ring in order');
+    if (input.kind === 'leave') this.#ports.log('notice', 'this node is leaving the membership');
     else if (this.status.quorate) this.#ports.log('notice', quorumWon(this.status));
     else this.#ports.log('warning', quorumLost(this.status));
     this.#ports.quorate(this.status.quorate);
@@ -146,16 +146,16 @@ export class Votes {
 }
 
 const quorumWon = ({ totalVotes, expectedVotes }: QuorumStatus): string =>
-  `this node is within the part that has quorum: ${totalVotes} of ${counted(expectedVotes, 'vote')}`;
+  `this node is in the quorate partition: ${totalVotes} of ${counted(expectedVotes, 'vote')}`;
 
 function quorumLost({ totalVotes, quorum, flags }: QuorumStatus): string {
   if (totalVotes < quorum) return `quorum is lost: ${counted(totalVotes, 'vote')}, ${quorum} needed`;
   if (flags.includes('2Node')) {
-    return 'quorum is lost: the other of the two nodes may go on alone. If it is really off: pvecm expected 1';
+    return 'quorum is lost: the other node may be running alone. If you are sure that it is off, run "pvecm expected 1"';
   }
   return flags.includes('WaitForAll')
-    ? `quorum is lost: ${counted(totalVotes, 'vote is', 'votes are')} enough, but wait_for_all waits until all nodes have been seen at once`
-    : `quorum is lost: ${counted(totalVotes, 'vote is', 'votes are')} enough, but nodes that this one does not see may have gone on`;
+    ? `quorum is lost: ${counted(totalVotes, 'vote is', 'votes are')} enough, but wait_for_all requires all nodes to be online together first`
+    : `quorum is lost: ${counted(totalVotes, 'vote is', 'votes are')} enough, but unreachable nodes may have continued without this one`;
 }
 
 /** A node's message about its own votes belongs to one view and is not repeated in the next. */

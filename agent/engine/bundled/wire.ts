@@ -246,7 +246,7 @@ export class Wire {
     // The address may have moved to another card, such as a new bridge.
     const present = networkAddresses().find(({ address }) => address === card?.address);
     if (present !== undefined) this.#cards.set(link, present);
-    else if (card !== undefined) return `; the network card ${card.interface} is down`;
+    else if (card !== undefined) return `; the interface ${card.interface} is down`;
     return `; ${this.linkNews.direction(path, performance.now())}`;
   }
 
@@ -254,7 +254,7 @@ export class Wire {
     const name = this.#events.nameOf(peer) ?? `node ${peer}`;
     if (works) this.#events.log('notice', `${name} receives multicast on link ${link} again`);
     else {
-      const sentence = `${name} does not receive multicast on link ${link} and gets unicast instead: check IGMP snooping in the network`;
+      const sentence = `${name} receives no multicast on link ${link}, so unicast is used instead: check IGMP snooping on the switches`;
       this.#events.log('warning', sentence);
     }
   }

@@ -24,9 +24,9 @@ const REASONS: Readonly<Record<Exclude<RingAnswer, { votes: true }>['because'], 
   late: null,
   minority: null,
   outdated: 'other nodes have a newer corosync.conf',
-  learning: 'all nodes have to be together once since it is there',
-  taken: 'the other half has its vote',
-  behind: 'the other half may have written since, and this one does not have that',
+  learning: 'all nodes must be online together once after the QDevice is added',
+  taken: 'it is voting for the other partition',
+  behind: 'the other partition may have newer writes',
 };
 
 export class EngineWitness {
@@ -92,8 +92,8 @@ export class EngineWitness {
     // The ring has changed while the answer was on its way.
     if (matter === null || !sameRing(matter.ring, answer.ring)) return;
     const reason = answer.votes || matter.part !== 'half' ? null : REASONS[answer.because];
-    if (reason !== null) this.#say(() => log('warning', `the witness does not vote for this node: ${reason}`), reason);
-    else if (this.#said === 'away') this.#say(() => log('notice', 'the witness is back'), 'back');
+    if (reason !== null) this.#say(() => log('warning', `the QDevice is not voting for this node: ${reason}`), reason);
+    else if (this.#said === 'away') this.#say(() => log('notice', 'the QDevice is reachable again'), 'back');
     if (votes.contacts.get(self) !== answer.votes) tell(votes.witness(answer.ring, answer.votes));
   }
 
@@ -101,7 +101,7 @@ export class EngineWitness {
     const { log, self, settings, tell, votes } = this.#ports;
     const { matter } = votes;
     const host = settings().witness?.host ?? '';
-    if (host !== '') this.#say(() => log('warning', `the witness ${host} is away: ${reason}`), 'away');
+    if (host !== '') this.#say(() => log('warning', `the QDevice ${host} is unreachable: ${reason}`), 'away');
     if (matter !== null && votes.contacts.get(self) === true) tell(votes.witness(matter.ring, false));
   }
 

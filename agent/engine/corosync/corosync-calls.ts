@@ -46,18 +46,18 @@ export function openService(calls: OpeningCalls): Opened | { readonly error: num
 /** Describes a cs_error_t (include/corosync/corotypes.h). */
 export function csError(code: number): string {
   const words: Readonly<Record<number, string>> = {
-    2: 'Corosync does not run',
+    2: 'Corosync is not running',
     5: 'timeout',
     6: 'Corosync is busy',
     7: 'invalid parameter',
-    9: 'the connection to Corosync is gone',
-    11: 'access denied: this needs root',
+    9: 'the connection to Corosync was lost',
+    11: 'access denied: root privileges are required',
     12: 'it does not exist',
-    14: 'it exists already',
+    14: 'it already exists',
     21: 'the operation failed',
-    100: 'security error: this needs root',
+    100: 'security error: root privileges are required',
   };
-  return words[code] ?? `Corosync's error ${code}`;
+  return words[code] ?? `Corosync error ${code}`;
 }
 
 /**

@@ -51,7 +51,7 @@ const RETRY_MS = 250;
 const LATENCY_MS = 5000;
 /** Milliseconds without an answer after which Corosync counts as hung (SIGSTOP, or a hung disk). */
 const ANSWER_MS = 2500;
-export const STANDS_STILL = 'Corosync runs on this node and does not answer';
+export const STANDS_STILL = 'Corosync is running on this node, but is not responding';
 /** Milliseconds until Corosync must show the new version after a reload. */
 const RELOAD_MS = 5000;
 
@@ -92,7 +92,7 @@ class CorosyncEngine implements GroupEngine {
   /** The files that Corosync started with and read last, where this process saw them: see reloadReport. */
   #started: string | null = null;
   #loaded: string | null = null;
-  #reason = 'not asked yet';
+  #reason = 'not queried yet';
   #status: EngineStatus;
   #closed = false;
   readonly #running: Promise<void>;
@@ -111,7 +111,7 @@ class CorosyncEngine implements GroupEngine {
   }
 
   group(name: string, { withDirect = false }: GroupOptions = {}): Promise<Group> {
-    if (this.#groups.has(name)) return Promise.reject(new Error(`this process is in the group ${name} already`));
+    if (this.#groups.has(name)) return Promise.reject(new Error(`this process is already in the group ${name}`));
     const group: CpgGroup = new CpgGroup(name, {
       settledRing: () => this.#ring,
       readRingEnds: () => {
@@ -153,12 +153,12 @@ class CorosyncEngine implements GroupEngine {
       await sleep(RETRY_MS);
       code = await corosync.reload();
     }
-    if (code === CS.tryAgain) throw new EngineDown(`Corosync was too busy to take the file: ${csError(code)}`);
-    if (code !== CS.ok) throw new Error(`Corosync did not take the file: ${csError(code)}`);
+    if (code === CS.tryAgain) throw new EngineDown(`Corosync was too busy to reload the file: ${csError(code)}`);
+    if (code !== CS.ok) throw new Error(`Corosync rejected the file: ${csError(code)}`);
     // Corosync also reports "Done" for changes that it ignores (measured), so read back what it runs.
     if (!(await this.#reaches(wanted))) {
       throw new Error(
-        `Corosync was told to reload and still runs version ${this.#status.configVersion}, not ${wanted}`,
+        `Corosync is still running version ${this.#status.configVersion} instead of ${wanted} after the reload`,
       );
     }
     this.#loaded = text;
@@ -180,7 +180,7 @@ class CorosyncEngine implements GroupEngine {
   treeInSync(): void {}
 
   async readBack(text: string): Promise<readonly string[]> {
-    if (!(await this.#answers())) return [`the engine does not answer: ${STANDS_STILL}`];
+    if (!(await this.#answers())) return [`the engine is not responding: ${STANDS_STILL}`];
     this.#refresh();
     const connections = this.#connections;
     return readBackCorosync(text, this.#status, (key) => connections?.configuration.get(key) ?? null);
@@ -300,8 +300,8 @@ class CorosyncEngine implements GroupEngine {
       const down = this.#links.filter(({ peer, connected }) => peer === node && !connected).map(({ link }) => link);
       const links = down.length === 0 ? '' : `; link ${down.join(', ')} to it is down`;
       const reason = silent
-        ? `token lost, and it did not answer${links}`
-        : 'its Corosync was stopped, or did not answer another node';
+        ? `token lost, and it did not respond${links}`
+        : 'Corosync was stopped there, or did not respond to another node';
       this.#departures.set(node, { atMs: Date.now(), reason });
     }
     for (const node of members) this.#departures.delete(node);
@@ -445,7 +445,7 @@ class CorosyncEngine implements GroupEngine {
       const silentSinceMs = this.#answeredMs;
       return { kind: 'down', reason: STANDS_STILL, ...(silentSinceMs !== null && { silentSinceMs }) };
     }
-    if (this.#votes === null) return { kind: 'down', reason: 'Corosync has not told its votes yet' };
+    if (this.#votes === null) return { kind: 'down', reason: 'Corosync has not reported its votes yet' };
     const settled = this.#ring !== null && this.#newest !== null && sameRing(this.#ring, this.#newest);
     return { kind: settled ? 'operational' : 'forming' };
   }

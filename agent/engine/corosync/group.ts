@@ -14,7 +14,7 @@ const SETTLE_MS = 1500;
 /** Milliseconds between attempts to join: cpg_join fails while a ring is formed, and there is no event for its end. */
 const JOIN_AGAIN_MS = 50;
 
-const GONE = 'Corosync is gone';
+const GONE = 'the connection to Corosync was lost';
 
 type GroupEvent =
   | { readonly kind: 'deliver'; readonly sender: NodeId; readonly payload: Uint8Array }
@@ -90,7 +90,7 @@ export class CpgGroup implements Group {
   multicast(payload: Uint8Array): Promise<void> {
     if (!this.#joined) return Promise.reject(new EngineDown(GONE));
     if (payload.length > MAX_PAYLOAD_SIZE)
-      return Promise.reject(new RangeError(`a group message has at most ${MAX_PAYLOAD_SIZE} bytes`));
+      return Promise.reject(new RangeError(`a group message is limited to ${MAX_PAYLOAD_SIZE} bytes`));
     return this.#outbox.put(payload);
   }
 
@@ -115,7 +115,7 @@ export class CpgGroup implements Group {
     this.#left = true;
     this.#ports.forget();
     if (this.#connection !== null && this.#joined) this.#corosync?.cpg.leave(this.#connection.handle, this.name);
-    this.#drop('the group was left');
+    this.#drop('this process has left the group');
     this.#ports.wake();
     return Promise.resolve();
   }

@@ -30,7 +30,7 @@ function load(): Corosync {
     try {
       return koffi.load(file);
     } catch {
-      throw new Error(`${file} is not on this node: install Debian's corosync (${debianPackage})`);
+      throw new Error(`${file} is missing on this node: install the corosync package (${debianPackage})`);
     }
   };
   // Open all libraries first: koffi's types are global, and a second attempt could not define them again.
@@ -102,7 +102,7 @@ function pollingOf(koffi: Koffi): Polling {
       }),
     waker: () => {
       const fd = eventfd(0, EVENT_FLAGS) as number;
-      if (fd < 0) throw new Error('no descriptor is left for waking the engine');
+      if (fd < 0) throw new Error('out of file descriptors: cannot signal the engine');
       const one = Buffer.alloc(8);
       one.writeBigUInt64LE(1n);
       const wake = (): void => void write(fd, one, one.length);

@@ -19,6 +19,6 @@ export function reloadReport(started: string, loaded: string, text: string, conf
 const WHEN: Readonly<Record<Effect, string>> = {
   none: '',
   live: '',
-  'rolling-restart': 'In effect when Corosync of each node has restarted, one after the other.',
-  'whole-restart': 'In effect when Corosync has restarted on all nodes together.',
+  'rolling-restart': 'Takes effect after a rolling restart of Corosync.',
+  'whole-restart': 'Takes effect after Corosync is restarted on all nodes at once.',
 };

@@ -64,7 +64,7 @@ export class WitnessLink {
       if (now >= this.#retryAt) this.#open(target, now);
       return;
     }
-    if (now - this.#heard > SILENT_MS) return void this.#socket.destroy(new Error('it does not answer'));
+    if (now - this.#heard > SILENT_MS) return void this.#socket.destroy(new Error('it is not responding'));
     const question = this.#send === null ? null : this.#ports.question();
     if (question === null) return;
     const text = JSON.stringify(question);
@@ -88,7 +88,7 @@ export class WitnessLink {
       // The shared key proves the identity; there is no certificate.
       checkServerIdentity: () => undefined,
     });
-    let reason = 'it has closed the connection';
+    let reason = 'it closed the connection';
     this.#socket = socket;
     this.#heard = now;
     const channel = jsonLines(socket, socket, (error) => {
@@ -117,7 +117,7 @@ export class WitnessLink {
       this.#answers = true;
       this.#ports.answered(answer);
     } catch (error) {
-      socket.destroy(new Error('it answers what this version does not know', { cause: error }));
+      socket.destroy(new Error('it sent a response that this version does not understand', { cause: error }));
     }
   }
 }

@@ -32,7 +32,7 @@ export function witnessedClusters(layout: NodeLayout): string[] {
 
 /** Begins to vote for a cluster. With a new key it knows nothing of earlier votes. Base64. */
 export function acceptCluster(layout: NodeLayout, clusterName: string, key: string): void {
-  if (!isName(clusterName)) throw new Error(`"${clusterName}" is not the name of a cluster`);
+  if (!isName(clusterName)) throw new Error(`"${clusterName}" is not a valid cluster name`);
   rmSync(fileOf(layout, clusterName, 'json'), { force: true });
   replaceFile(fileOf(layout, clusterName, 'key'), key, 0o600);
 }
@@ -72,7 +72,7 @@ export async function serveWitness(layout: NodeLayout, log: Log): Promise<Server
     const before = memory?.halves.length ?? 0;
     const half = state.memory?.halves.at(-1);
     if (half !== undefined && (state.memory?.halves.length ?? 0) > before)
-      log('notice', `cluster ${clusterName}: the half with node ${half.members.join(', ')} goes on with this vote`);
+      log('notice', `cluster ${clusterName}: voting for the partition with node ${half.members.join(', ')}`);
     return { ...answer, ring: question.ring };
   };
 
@@ -95,7 +95,7 @@ export async function serveWitness(layout: NodeLayout, log: Log): Promise<Server
           else channel.post(JSON.stringify(answer));
         } catch (error) {
           // Without its memory on the disk it must not vote.
-          log('error', `a question is not answered: ${messageOf(error)}`);
+          log('error', `a vote request could not be answered: ${messageOf(error)}`);
           socket.destroy();
         }
       });
@@ -106,6 +106,6 @@ export async function serveWitness(layout: NodeLayout, log: Log): Promise<Server
     server.once('error', reject);
     server.listen(PORT, resolve);
   });
-  log('notice', `the witness listens on TCP port ${PORT}, for ${witnessedClusters(layout).join(', ')}`);
+  log('notice', `the QDevice service is listening on TCP port ${PORT}, for ${witnessedClusters(layout).join(', ')}`);
   return server;
 }

@@ -89,7 +89,8 @@ function options({ options: written }: FirewallFile, file: Match['file'], onProx
     seen.add(key.text);
     const wrong = wrongValue(fact, value.text);
     if (wrong !== null) return finding('error', 'wrong-value', value.text === '' ? key : value, wrong, NOTHING_CHANGES);
-    if (isRepeated) return finding('warning', 'option-twice', key, `${key.text} is set twice.`, 'The last one counts.');
+    if (isRepeated)
+      return finding('warning', 'option-twice', key, `${key.text} is set twice.`, 'The last value is used.');
     if (fact.isIgnored !== true || onProxmox) return [];
     return finding(
       'info',
@@ -119,7 +120,7 @@ function aliases({ aliases: written }: FirewallFile): Diagnostic[] {
     const isTaken = seen.has(name.text.toLowerCase());
     seen.add(name.text.toLowerCase());
     if (isTaken)
-      return finding('error', 'alias-twice', name, `There is another alias "${name.text}".`, NOTHING_CHANGES);
+      return finding('error', 'alias-twice', name, `The alias "${name.text}" is already defined.`, NOTHING_CHANGES);
     if (readRange(address.text) !== null) return [];
     return finding(
       'error',
@@ -152,7 +153,7 @@ function replaced(sections: readonly { readonly name: Word }[], kind: 'group' | 
   return sections.flatMap(({ name }) => {
     const { line } = last.get(name.text.toLowerCase()) ?? name;
     const message = `The ${kind} "${name.text}" in line ${line} replaces this one.`;
-    return line === name.line ? [] : finding('warning', `${kind}-twice`, name, message, 'These lines do nothing.');
+    return line === name.line ? [] : finding('warning', `${kind}-twice`, name, message, 'These lines have no effect.');
   });
 }
 
@@ -168,7 +169,7 @@ function unlikeProxmox({ groups, rules: written }: FirewallFile, onProxmox: bool
     ...warn(
       words(all, 'source', 'dest').filter(({ text }) => isSdnSet(text)),
       'sdn-set',
-      'Only Proxmox VE fills the sets of its SDN.',
+      'Only Proxmox VE populates SDN IP sets.',
       onProxmox
         ? 'Ringmaster does not know the addresses in it, so its checks ignore this rule.'
         : 'On a Ringmaster node the set is empty, and this rule matches nothing.',
@@ -177,7 +178,7 @@ function unlikeProxmox({ groups, rules: written }: FirewallFile, onProxmox: bool
       words(inGroups, 'iface'),
       'interface-in-group',
       'Proxmox VE skips a group rule that names an interface.',
-      'Ringmaster uses it on this interface, whichever the GROUP line names.',
+      'Ringmaster applies it to this interface, regardless of the interface in the GROUP line.',
     ),
     ...warn(
       words(all, 'dport', 'sport').filter(({ text }) => text === '0'),
@@ -238,7 +239,7 @@ function isMixed({ source, target }: Match): boolean {
 function mixedFamilies(rule: Rule, matches: readonly Match[]): Diagnostic[] {
   const isImpossible = knownMixed.get(matches) ?? matches.some(isMixed);
   knownMixed.set(matches, isImpossible);
-  const why = 'No packet goes from an IPv4 address to an IPv6 address.';
+  const why = 'The rule mixes IPv4 and IPv6 addresses.';
   return isImpossible ? [finding('warning', 'mixed-families', rule, 'This rule never matches.', why)] : [];
 }
 
@@ -262,7 +263,7 @@ function isOff({ options: written, rules: all, sections }: FirewallFile, file: M
   const enable = written.findLast(({ key }) => key.text === 'enable');
   if (all.length === 0 || Number(enable?.value.text ?? 0) > 0) return [];
   const at: Word | Range = enable?.key ?? sections[0]?.header ?? { line: 1, column: 1, endLine: 1, endColumn: 1 };
-  const why = `Without "enable: 1" in [OPTIONS], ${file === 'guest.fw' ? 'the guest has none' : 'no node has any'} of these rules.`;
+  const why = `Without "enable: 1" in [OPTIONS], ${file === 'guest.fw' ? 'the guest uses none' : 'the nodes use none'} of these rules.`;
   return [finding('info', 'firewall-off', at, 'The firewall is off.', why)];
 }
 

@@ -24,7 +24,10 @@ export function newMeaning(names: Names, host: FirewallFile): NewMeaning | null 
     return inCluster(returned.name, 'In this set a smaller entry now wins over a larger one with "!".');
   const management = sets.find(({ name }) => name.text.toLowerCase() === 'management');
   if (management !== undefined && hasGrown(names, management))
-    return inCluster(management.name, 'The set "management" now holds the local network too, which opens SSH to it.');
+    return inCluster(
+      management.name,
+      'The set "management" now also includes the local network, which allows SSH from there.',
+    );
   const all = [
     ...[...rules, ...groups.flatMap((group) => group.rules)].map((rule) => ({ rule, file: 'cluster.fw' as const })),
     ...host.rules.map((rule) => ({ rule, file: 'host.fw' as const })),

@@ -56,10 +56,10 @@ export function openSsh(subject: SshSubject): Diagnostic[] {
   const edits = closing(subject);
   const advice =
     edits === null
-      ? 'Refuse it after the last rule that allows it for some, and before any rule that allows it for all.'
-      : `Write "${refusal(sshPorts)}" after the rules that allow it for some.`;
-  const warning = finding('warning', 'ssh-open', at, 'SSH is open to all.', `${opening.why} ${advice}`);
-  return [{ ...warning, fix: edits === null ? null : { title: 'Refuse SSH from all others', edits } }];
+      ? 'Block it after the last rule that allows specific sources, and before any rule that allows all sources.'
+      : `Add "${refusal(sshPorts)}" after the rules that allow specific sources.`;
+  const warning = finding('warning', 'ssh-open', at, 'SSH is open to all sources.', `${opening.why} ${advice}`);
+  return [{ ...warning, fix: edits === null ? null : { title: 'Block SSH from all other sources', edits } }];
 }
 
 /** Says what lets a stranger reach SSH; null when nothing does. */
@@ -72,7 +72,7 @@ function openingOf({ later, lines, names, onProxmox, sshPorts }: SshSubject): { 
   if (by !== undefined) return { why: `Line ${by.line} of ${by.file} allows all sources.`, isGiven: false };
   if (!deciding.includes(undefined)) return null;
   if (optionIn(names.cluster, 'policy_in')?.toUpperCase() === 'ACCEPT')
-    return { why: 'No rule refuses it, and policy_in is ACCEPT.', isGiven: false };
+    return { why: 'No rule blocks it, and policy_in is ACCEPT.', isGiven: false };
   if (onProxmox || membersOf(names, 'management') !== null) return null;
   return { why: 'A built-in rule allows all sources while there is no set "management".', isGiven: true };
 }

@@ -124,7 +124,7 @@ export function parseFirewall(text: string): FirewallFile {
     } else if (section.kind === 'aliases') {
       const [name, address, more] = words;
       if (name === undefined || address === undefined || more !== undefined)
-        refuse('An alias is a name and an address: "office 10.1.0.0/24".');
+        refuse('An alias needs a name and an address, such as "office 10.1.0.0/24".');
       else file.aliases.push({ name, address });
     } else if (section.kind === 'ipset') {
       const member = memberOf(words);
@@ -193,7 +193,7 @@ function ruleOf(words: readonly Word[], all: Word): Rule | Unreadable {
   const rest = begin === undefined || isOn ? [...words] : [...withoutBar(begin), ...others];
   const [direction, what, ...options] = rest;
   if (direction === undefined || what === undefined)
-    return { at: all, message: 'A rule is a direction and an action: "IN ACCEPT", or "GROUP name".' };
+    return { at: all, message: 'A rule needs a direction and an action, such as "IN ACCEPT" or "GROUP name".' };
   const isGroup = direction.text.toLowerCase() === 'group';
   const macro = /^([^()]+)\(([^()]*)\)$/.exec(what.text);
   const [, macroName = '', macroAction = ''] = macro ?? [];

@@ -279,7 +279,7 @@ function trafficOf(rule: Rule): Result<readonly (Traffic | null)[], Unknown> {
     if (kind === null) return unknown(type, 'unknown-icmp-type', `"${type.text}" is not a valid ${proto.text} type.`);
     return ok([{ protocol, ...kind, toPorts: null, fromPorts: null }]);
   }
-  if (icmp !== undefined) return unknown(icmp, 'icmp-type-without-icmp', '-icmp-type is for -p icmp and -p icmpv6.');
+  if (icmp !== undefined) return unknown(icmp, 'icmp-type-without-icmp', '-icmp-type requires -p icmp or -p icmpv6.');
   const lonely = toPort ?? fromPort;
   if (lonely !== undefined && !WITH_PORTS.includes(protocol))
     return unknown(lonely, 'protocol-without-ports', `${proto.text} has no ports.`);

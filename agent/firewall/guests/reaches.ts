@@ -39,7 +39,7 @@ export function guestReached(plan: GuestPlan | 'off', asked: AskedOfGuest): Resu
     const doubts = [
       ...(anywhere === null || anywhere.action === action ? [] : [[anywhere, 'guest addresses'] as const]),
       ...(unless === null || unless.why !== undefined ? [] : [[unless, 'source ports'] as const]),
-    ].map(([match, some]) => ` But ${placeOf(match)} may decide otherwise: it applies to some ${some}.`);
+    ].map(([match, some]) => ` However, ${placeOf(match)} may change the result: it applies to some ${some}.`);
     return {
       action,
       sentence: `${ANSWERS[action]}: ${why}.${doubts.join('')}`,
@@ -48,7 +48,7 @@ export function guestReached(plan: GuestPlan | 'off', asked: AskedOfGuest): Resu
   });
 
   const chosen = answers.find(({ action }) => action === 'ACCEPT') ?? answers[0];
-  if (chosen === undefined) return ok({ action: 'DROP', sentence: `No: guest ${vmid} has no network card.`, by: null });
+  if (chosen === undefined) return ok({ action: 'DROP', sentence: `No: guest ${vmid} has no NIC.`, by: null });
   if (answers.every(({ sentence }) => sentence === chosen.sentence)) return ok(chosen);
   const each = answers.map(({ sentence }, index) => sentence.replace(':', ` on ${cards[index]?.slot}:`));
   return ok({ ...chosen, sentence: each.join(' ') });

@@ -28,15 +28,15 @@ const KNOWN: FirstRule = {
 const BRIDGED: FirstRule = {
   conditions: [isMarked('bridged')],
   action: 'ACCEPT',
-  packets: 'packets that stay on a bridge, while a guest here has a firewall',
-  why: 'The node does not route them. The rules of the guests decide.',
+  packets: 'bridged packets, while a guest on this node has a firewall',
+  why: 'The node does not route these packets. The guest firewall rules apply to them.',
 };
 
 const loopback = (side: 'iifname' | 'oifname'): FirstRule => ({
   conditions: [`${side} "lo"`],
   action: 'ACCEPT',
   packets: 'all traffic on lo',
-  why: 'A node always reaches itself.',
+  why: 'Loopback traffic is always allowed.',
 });
 
 const INVALID: FirstRule = {
@@ -47,7 +47,7 @@ const INVALID: FirstRule = {
 };
 
 /** enable_host_firewall in Firewall.pm does not ask nf_conntrack_allow_invalid. */
-const INVALID_ON_PROXMOX: FirstRule = { ...INVALID, why: 'Proxmox VE always refuses them on a node.' };
+const INVALID_ON_PROXMOX: FirstRule = { ...INVALID, why: 'Proxmox VE always blocks these packets on a node.' };
 
 const SMURFS: FirstRule = {
   conditions: ['fib saddr type broadcast', 'ip saddr 224.0.0.0/4'],
@@ -59,7 +59,7 @@ const SMURFS: FirstRule = {
 const FLAGS: FirstRule = {
   conditions: BAD_FLAGS.map((flags) => `tcp flags ${flags}`),
   action: 'DROP',
-  packets: 'tcp with impossible flags',
+  packets: 'TCP packets with invalid flags',
   why: 'The option tcpflags is 1.',
 };
 

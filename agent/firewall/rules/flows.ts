@@ -65,7 +65,7 @@ function linksOf(facts: FlowFacts): { link: number; ends: NodeEnd[]; flows: Flow
     );
     const protocol = keys.get(`totem.interface.${link}.knet_transport`) === 'sctp' ? 'sctp' : 'udp';
     const mutual = isKnet && protocol === 'udp' && { isMutual: true as const };
-    return { link, ends, flows: between(ends, { purpose: `link ${link} of the ring`, protocol, port, ...mutual }) };
+    return { link, ends, flows: between(ends, { purpose: `cluster link ${link}`, protocol, port, ...mutual }) };
   });
 }
 
@@ -77,7 +77,7 @@ function ringAndWitness(facts: FlowFacts): Flow[] {
       ? []
       : addressOf(facts, device.host).flatMap((address) =>
           (links[0]?.ends ?? []).map((from): Flow => ({
-            purpose: 'the witness',
+            purpose: 'the QDevice',
             from,
             to: { node: null, address },
             protocol: 'tcp',
@@ -136,12 +136,12 @@ export function proxmoxFlows(facts: FlowFacts, named: readonly NodeEnd[]): Flow[
   const migration = { purpose: 'migration', protocol: 'tcp' } as const;
   return [
     ...ringAndWitness(facts),
-    ...between(named, { purpose: migrating === null ? 'SSH with migration' : 'SSH', protocol: 'tcp', port: 22 }),
+    ...between(named, { purpose: migrating === null ? 'SSH and migration' : 'SSH', protocol: 'tcp', port: 22 }),
     ...between(migrating ?? [], { ...migration, port: 22 }),
     ...(isInsecure ? between(migrating ?? named, { ...migration, ...INSECURE_PORTS }) : []),
     ...replicationFlows(facts, [22]),
     ...insecureReplication(facts, named),
-    ...between(named, { purpose: 'the API of Proxmox VE', protocol: 'tcp', port: 8006 }),
+    ...between(named, { purpose: 'the Proxmox VE API', protocol: 'tcp', port: 8006 }),
   ];
 }
 

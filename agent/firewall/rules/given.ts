@@ -26,7 +26,7 @@ export const NEIGHBOURS = 'IPv6 neighbor and router discovery is allowed (ndp).'
 const OWN_ADDRESS = "DHCP replies for this node's own address are always allowed.";
 export const CLUSTER = 'Cluster traffic is always allowed.';
 const VOTES = 'Cluster nodes are always allowed to reach their QDevice.';
-const REMOVED = 'A node that was removed while it was off may ask whether it is a member.';
+const REMOVED = 'A node that was removed while offline is allowed to query its membership.';
 /** See rollout/news/exchange.ts. A question needs a key of the cluster, and changes nothing. */
 const NEWS_PORT = 5405;
 /** The port of the witness, for both engines. */
@@ -141,7 +141,7 @@ export function alwaysLetThrough(around: Surroundings, ndp: boolean): Match[] {
 
 /** `log`: the level with which the packets are logged, or null. */
 export const blacklisted = (source: AddressMatch, log: Match['log']): Match => ({
-  ...given('in', 'The set "blacklist" is refused.', { source }, 'DROP'),
+  ...given('in', 'The set "blacklist" is blocked.', { source }, 'DROP'),
   log,
 });
 

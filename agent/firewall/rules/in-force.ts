@@ -45,7 +45,7 @@ export function rulesInForce(plan: FirewallPlan): RuleInForce[] {
       hiddenBy:
         shadow === null || shadow.why === LOGGED_IN
           ? null
-          : (shadow.why ?? `Line ${shadow.line} of ${shadow.file} decides first.`),
+          : (shadow.why ?? `Line ${shadow.line} of ${shadow.file} takes precedence.`),
     };
   });
   return (['in', 'out', 'forward'] as const).flatMap((direction): RuleInForce[] => {

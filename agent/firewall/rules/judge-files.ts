@@ -78,8 +78,10 @@ function connectionWords(blocked: readonly BlockedFlow[]): string[] {
   const kinds = [...Map.groupBy(blocked, ({ flow }) => [flow.purpose, flow.protocol, flow.port].join()).values()];
   const more = kinds.slice(MAX_KINDS).flat().length;
   return [
-    ...kinds.slice(0, MAX_KINDS).map((all) => `Open now, but could not be opened again: ${blockedWords(all)}.`),
-    ...(more === 0 ? [] : [`More open connections could not be opened again: ${more}.`]),
+    ...kinds
+      .slice(0, MAX_KINDS)
+      .map((all) => `These connections are open now, but could not be reestablished: ${blockedWords(all)}.`),
+    ...(more === 0 ? [] : [`Additional open connections that could not be reestablished: ${more}.`]),
   ];
 }
 
@@ -112,9 +114,9 @@ export function judgeFiles(
     added: [...added, ...parts.filter(isInUse)],
     old,
     warnings: [
-      ...(old.length === 0 ? [] : [`The files block ${blockedWords(old)}, as the old ones do.`]),
+      ...(old.length === 0 ? [] : [`The new rules block ${blockedWords(old)}, as the old rules do.`]),
       ...connectionWords(blockedByPlans(open, after)),
-      ...(later.length === 0 ? [] : [`The files close ports that may be needed later: ${blockedWords(later)}.`]),
+      ...(later.length === 0 ? [] : [`The new rules close ports that may be needed later: ${blockedWords(later)}.`]),
       ...(seen.silent.length === 0
         ? []
         : [`The open connections of ${listed(seen.silent)} were not checked: "ss" did not list them.`]),

@@ -58,7 +58,7 @@ const givenByNftables = (management: AddressMatch): Match[] => [
     traffic: traffic(UDP, { toPorts: [{ first: 5405, last: 5412 }] }),
   }),
   ...NOISE.map(([one, action]) =>
-    given('in', 'Proxmox VE refuses SMB and UPnP before all rules.', { traffic: one }, action),
+    given('in', 'Proxmox VE blocks SMB and UPnP before all other rules.', { traffic: one }, action),
   ),
 ];
 

@@ -80,7 +80,7 @@ export function reached(plan: FirewallPlan | 'off', asked: Asked): Result<Reache
     iface: near[0]?.iface,
   });
   const why = by === null ? `no rule matches, and policy_in is ${action}` : (by.why?.replace(/\.$/, '') ?? placeOf(by));
-  const perhaps = unless === null ? '' : ` ${placeOf(unless)} may decide otherwise: ${conditionOf(unless)}.`;
+  const perhaps = unless === null ? '' : ` ${placeOf(unless)} may change the result: ${conditionOf(unless)}.`;
   return ok({
     action,
     sentence: `${ANSWERS[action]}: ${why}.${perhaps}`,

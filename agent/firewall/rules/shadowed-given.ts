@@ -211,10 +211,13 @@ function cuts({ file, ours, proxmox }: EditedFile, own: FirewallFile, ruleOf: Ru
         'warning',
         'cuts-nodes',
         at,
-        `${subject} ${isOfServices ? 'blocks what the cluster needs' : 'cuts the nodes off'}.`,
+        `${subject} ${isOfServices ? 'blocks traffic that the cluster needs' : 'blocks traffic between the nodes'}.`,
         why,
       ),
-      fix: edit === null ? null : { title: isOfServices ? 'Let it through' : 'Let the nodes through', edits: [edit] },
+      fix:
+        edit === null
+          ? null
+          : { title: isOfServices ? 'Allow this traffic' : 'Allow the cluster nodes', edits: [edit] },
     };
   });
 }

@@ -60,7 +60,7 @@ async function sourcesOf({ guest, ports, say }: ArchiveWork): Promise<Source[]> 
   const named = namedVolumes(guest.conf, 'vm').filter(({ isCdrom }) => !isCdrom);
   for (const { isBackedUp, slot } of named)
     if (!isBackedUp) say(`exclude disk '${slot}' (${/^unused|^vmstate/.test(slot) ? 'not attached' : 'backup=no'})`);
-  if (guest.conf.snapshots.length > 0) say('snapshots found (not included into backup): they stay with the guest');
+  if (guest.conf.snapshots.length > 0) say('snapshots found (not included into backup): they are kept with the guest');
   const wanted = named.filter(({ isBackedUp }) => isBackedUp);
   const paths = await pathsOf(await storagesOf(ports.tree), ports.node, wanted);
   return Promise.all(

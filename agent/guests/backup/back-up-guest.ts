@@ -94,7 +94,7 @@ async function backUp(
   const own = `${stem}.tmp`;
   const reach = (phase: BackupPhase): Promise<void> => hook(phase, path);
   const archive = async (locked: HeldGuest, say: Say): Promise<void> => {
-    if (await exists(path)) throw new Error(`${path} exists already`);
+    if (await exists(path)) throw new Error(`${path} already exists`);
     // The lock of the guest keeps other backups from writing temporary files, so these are of a backup that was killed.
     await deleteTemporary(folder, guest);
     await ensureFolder(own, 0o711);

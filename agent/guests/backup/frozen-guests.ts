@@ -61,7 +61,7 @@ async function endCopy(vmid: number): Promise<void> {
   const name = domainName(vmid);
   if (/^Operation:\s+Backup/m.test(await virsh('domjobinfo', name))) {
     await virsh('domjobabort', name);
-    throw new Error('the copy has not ended yet');
+    throw new Error('the backup copy is still running');
   }
   if ((await virsh('domstate', name, '--reason')).includes('paused (I/O error)')) await virsh('resume', name);
 }
@@ -75,7 +75,7 @@ export async function thawAbandoned(ports: Ports): Promise<void> {
     if (found === undefined || (found.process !== null && isLiving(found.process))) return;
     await thaw(ports, found);
     const left = found.how === 'copying' ? 'a copy of its disks running' : `it ${found.how}`;
-    ports.log('warning', `${nameOf(found)} goes on: its backup had left ${left}`);
+    ports.log('warning', `${nameOf(found)} was resumed: its backup had left ${left}`);
   });
   await Promise.all(thawed);
 }

@@ -53,12 +53,12 @@ export function backupSchedule(ports: GuestPorts, home: string): () => Promise<v
           .catch(() => undefined);
         continue;
       }
-      log('notice', `the backup "${job.id}" of jobs.cfg begins`);
+      log('notice', `starting the backup job "${job.id}"`);
       const [program = '', ...args] = ownCommand('vzdump', ...commandOf(job));
       const child = spawn(program, args, { detached: true, stdio: 'ignore' });
-      child.once('error', (error) => log('error', `the backup "${job.id}" did not begin: ${error.message}`));
+      child.once('error', (error) => log('error', `the backup job "${job.id}" did not start: ${error.message}`));
       child.once('exit', (code) => {
-        if (code !== 0) log('error', `the backup "${job.id}" of jobs.cfg had failures: "pvecm log failed" says which`);
+        if (code !== 0) log('error', `the backup job "${job.id}" had failures: run "pvecm log failed" for details`);
       });
       child.unref();
     }

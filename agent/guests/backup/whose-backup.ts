@@ -132,7 +132,7 @@ export function whyNotOwn(
   // People rename their guests.
   return marks.isSame || (marks.by === 'name' && isRecorded)
     ? null
-    : `the guest in the archive has another ${marks.by}`;
+    : `the guest in the archive has a different ${marks.by}`;
 }
 
 /** Both kinds of archive begin with the guest's file (pve-container, PVE/VZDump/LXC.pm), so little of them is read. */

@@ -91,12 +91,12 @@ class Extent {
 }
 
 function headerOf({ atMs, disks, files, uuid }: VmaContents): Buffer {
-  if (disks.length > MAX_DISKS) throw new Error(`an archive can hold at most ${MAX_DISKS} disks`);
+  if (disks.length > MAX_DISKS) throw new Error(`an archive is limited to ${MAX_DISKS} disks`);
   // The first byte stays unused, because 0 stands for "no text".
   const texts: Buffer[] = [Buffer.alloc(1)];
   let length = 1;
   const place = (data: Buffer): number => {
-    if (data.length > 65_535) throw new Error('a file in the archive is longer than 64 KiB');
+    if (data.length > 65_535) throw new Error('a configuration file in the archive is larger than 64 KiB');
     const size = Buffer.alloc(2);
     size.writeUInt16LE(data.length);
     texts.push(size, data);

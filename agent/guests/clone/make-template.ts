@@ -48,7 +48,7 @@ export async function asTemplate(ports: GuestPorts, guest: HeldGuest): Promise<H
     const shared = whyNotAlone(view, path, vmid);
     if (shared !== null) throw new Error(`${slot}: ${shared}`);
     if (!(await exists(path))) throw new Error(`${slot}: ${path} does not exist on ${ports.node}`);
-    if (await exists(basePath)) throw new Error(`${slot}: ${basePath} exists already`);
+    if (await exists(basePath)) throw new Error(`${slot}: ${basePath} already exists`);
   }
   const renamed = Object.fromEntries(bases.map(({ becomes, volume }) => [volume, becomes]));
   return whileLocked(ports, guest, {

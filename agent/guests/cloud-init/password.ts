@@ -14,7 +14,7 @@ export function withHashedPassword(
   if (cipassword === undefined || cipassword === '' || KNOWN_HASH.test(cipassword.trim())) return options;
   if (OTHER_HASH.test(cipassword))
     throw new Error(
-      'cipassword: cloud-init does not know this kind of hash: give the password, or "openssl passwd -6"',
+      'cipassword: cloud-init does not support this hash type: specify the password, or a hash from "openssl passwd -6"',
     );
   if (/[\r\n\0]/.test(cipassword)) throw new Error('cipassword: it must be one line');
   const former = present.get('cipassword') ?? '';

@@ -35,13 +35,13 @@ export function updateCloudInit(
     if (!settings.ok) throw new Error(`${file}: ${settings.error}`);
     const drive = settings.value.disks.find(({ isCloudInit }) => isCloudInit);
     if (drive === undefined)
-      throw new Error(`${nameOf(guest)} has no cloud-init drive: "qm set ${vmid} --ide2 local:cloudinit" adds one`);
+      throw new Error(`${nameOf(guest)} has no cloud-init drive: add one with "qm set ${vmid} --ide2 local:cloudinit"`);
     await prepareNode(self, ports, guest, say, watcher.signal);
     const place = await seedPlace(self, ports, vmid);
     await writeDrive(settings.value, drive, place);
     if (!(await runs(ports, guest))) return [];
     if (!(await reinsertDisc(vmid, await drivePath(drive, place), ports.run)))
-      return [`${nameOf(guest)} is running: it gets the drive at its next start`];
+      return [`${nameOf(guest)} is running: the drive is attached at its next start`];
     const started = await startedFile(vmid);
     const keys = [...conf.options.keys(), ...readGuest(started ?? '').options.keys()].filter(isCloudInitOption);
     if (started !== null)

@@ -69,7 +69,7 @@ function jobOf({ id, options: written }: Section, unread: string | null): Backup
 }
 
 export const unreadJobs = (unread: string): string =>
-  `jobs.cfg: ${unread} cannot be read: no job removes a backup until that is fixed`;
+  `jobs.cfg: ${unread} cannot be parsed: no backups are pruned until this is fixed`;
 
 /** A node remembers for each job the time from which its next run is counted. */
 export interface JobMemory {

@@ -54,7 +54,7 @@ export function readCalendarEvent(text: string): Result<CalendarEvent, string> {
     seconds: numbersIn(second, 0, 59),
   };
   if (parts.length > 0 || date.length > 3 || time.length > 3 || Object.values(lists).some((one) => one?.length === 0))
-    return err(`"${text}" is not a time like "sat 18:15", "mon..fri 02:00", "0/15" or "daily"`);
+    return err(`"${text}" is not a valid schedule. Examples: "sat 18:15", "mon..fri 02:00", "0/15", "daily"`);
   return ok({ ...lists, isUtc });
 }
 

@@ -97,7 +97,7 @@ export function whyNoKeys(value: string): string | null {
   const keys = keysIn(value);
   if (keys.some((line) => /PRIVATE KEY|^PuTTY-User-Key-File/.test(line)))
     return 'this is a private key: specify the public key, which ends in .pub';
-  if (keys.length === 0) return 'it has no key';
+  if (keys.length === 0) return 'it contains no key';
   const wrong = keys.findIndex((line) => !PUBLIC_KEY.test(line));
   return wrong === -1 ? null : `key ${wrong + 1} is not a public key in OpenSSH format`;
 }

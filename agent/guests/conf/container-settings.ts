@@ -121,9 +121,9 @@ function pointOf(slot: string, part: Reading): MountPoint {
   const isRoot = slot === 'rootfs';
   const volume = part.text('volume');
   const names = isRoot ? [] : (part.text('mp') ?? '').split('/').filter((name) => name !== '' && name !== '.');
-  if (volume === null && part.faults.length === 0) part.fault('it names no volume');
+  if (volume === null && part.faults.length === 0) part.fault('no volume is specified');
   if (!isRoot && (part.text('mp')?.startsWith('/') !== true || names.length === 0 || names.includes('..')))
-    part.fault('it needs mp=/PATH');
+    part.fault('mp=/PATH is required');
   return {
     slot,
     volume: volume ?? '',

@@ -27,5 +27,5 @@ export function whyNotSet(kind: GuestKind, ignored: string): string | null {
   const entry = entryOf(TABLES[kind], option);
   if (entry?.handling === 'refused') return `${option} is not supported here, and nothing was changed`;
   if (part === undefined || entry?.parts === undefined || Object.hasOwn(entry.parts, part)) return null;
-  return `${option}: there is no part "${part}", and nothing was changed. It has ${Object.keys(entry.parts).join(', ')}`;
+  return `${option}: unknown property "${part}", and nothing was changed. Valid properties: ${Object.keys(entry.parts).join(', ')}`;
 }

@@ -39,7 +39,7 @@ export function findSnapshot(text: string, name: string): Result<Snapshot, strin
 /** Null when a new snapshot may have this name. */
 export function whyNotName(text: string, name: string): string | null {
   if (!/^[a-z][a-z0-9_-]{1,39}$/i.test(name))
-    return `snapname: ${quoted(name)} is not a name of 2 to 40 letters, digits, - and _ that begins with a letter`;
+    return `snapname: ${quoted(name)} is not a valid name: use 2 to 40 letters, digits, - and _, and start with a letter`;
   if (/^(?:current|pending)$/i.test(name)) return `unable to use snapshot name '${name}' (reserved name)`;
   return findSnapshot(text, name).ok ? `snapshot name '${name}' already used` : null;
 }

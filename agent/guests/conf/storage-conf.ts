@@ -109,7 +109,7 @@ function nfsIn(reading: Reading): Storage['nfs'] {
 export function storageNotes(storages: readonly Storage[]): string[] {
   const unread = storages[0]?.unread ?? null;
   return [
-    ...(unread === null ? [] : [`storage.cfg: ${unread} cannot be read: nothing is deleted until that is fixed`]),
+    ...(unread === null ? [] : [`storage.cfg: ${unread} cannot be parsed: nothing is deleted until this is fixed`]),
     ...storages.flatMap(({ fault, id, ignored }) => [
       ...(fault === null ? [] : [`storage.cfg: ${id}: ${fault}`]),
       ...(ignored.length === 0 ? [] : [`storage.cfg: ${id}: ${listed(ignored)} has no effect here`]),
@@ -184,13 +184,15 @@ export function usableStorage(storages: readonly Storage[], id: string, node: st
   if (storage === undefined) {
     const unread = storages[0]?.unread ?? null;
     const hint = unread === null ? '' : `, and ${unread} cannot be read`;
-    return err(`there is no storage "${id}" in storage.cfg: it has ${listed(storages.map((one) => one.id))}${hint}`);
+    return err(
+      `there is no storage "${id}" in storage.cfg. Defined storages: ${listed(storages.map((one) => one.id))}${hint}`,
+    );
   }
   const { fault, isDisabled, nodes, path, type } = storage;
   if (fault !== null) return err(`the storage ${id} is misconfigured in storage.cfg: ${fault}`);
   if (isDisabled) return err(`the storage ${id} is disabled`);
-  if (nodes.length > 0 && !nodes.includes(node)) return err(`the storage ${id} is for ${nodes.join(', ')} only`);
+  if (nodes.length > 0 && !nodes.includes(node)) return err(`the storage ${id} is restricted to ${nodes.join(', ')}`);
   return path === null
-    ? err(`the storage ${id} is of the type ${type}, which is not supported: only ${USABLE_KINDS.join(' and ')} are`)
+    ? err(`the storage ${id} has the unsupported type ${type}. Supported types: ${USABLE_KINDS.join(' and ')}`)
     : ok({ ...storage, path });
 }

@@ -34,13 +34,16 @@ export function typedOptions(
     const value = name === 'sshkeys' ? encodedKeys(text) : text.trim();
     // eslint-disable-next-line no-control-regex -- they are what is looked for
     if (name !== 'description' && /[\u0000-\u001f\u007f]/.test(value)) return err(`${name}: it must be one line`);
-    if (value === '' && name !== 'description') return err(`${name}: it has no value; --delete ${name} removes it`);
+    if (value === '' && name !== 'description')
+      return err(`${name}: a value is required; use --delete ${name} to remove the option`);
     if (name !== 'description' && withoutComment(` ${value}`) !== ` ${value}`)
       return err(`${name}: ${quoted(value)} contains a #, which would start a comment in the configuration file`);
     const isSwitch = option.check === onOff && !/[0-9]$/.test(name);
     if (isSwitch && onOff(value) !== null) return err(`${name}: ${quoted(value)} ${onOff(value)}`);
     if ((name === 'name' || name === 'hostname') && (!NAME.test(value) || value.length > 253))
-      return err(`${name}: "${value}" is not a host name: letters, digits and dashes, with dots between its parts`);
+      return err(
+        `${name}: "${value}" is not a valid host name: use letters, digits and hyphens, with dots between the labels`,
+      );
     if (isSwitch) options.set(name, isOn(value) ? '1' : '0');
     else if (name === 'cdrom') options.set('ide2', value.includes('media=') ? value : `${value},media=cdrom`);
     else if (kind === 'vm' && value === 'none' && /^(?:ide|sata|scsi)[0-9]+$/.test(name))

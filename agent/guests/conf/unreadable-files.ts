@@ -27,11 +27,13 @@ export function faultsOfFile(path: string, text: string, behind: string): string
     );
     return wrong === undefined
       ? []
-      : [`line ${wrong.line} keeps the file from taking effect: ${wrong.message.replace(/\.$/, '')}`];
+      : [`the file cannot take effect because of line ${wrong.line}: ${wrong.message.replace(/\.$/, '')}`];
   }
   // A line may hold a password, and findings go into the report for support.
   const lines = guestOfPath(path) === null ? [] : readGuest(text).unread.map((line) => line.replace(/ \(.*/s, ''));
-  return lines.length === 0 ? [] : [`${listed(lines)} cannot be read, so nothing of this guest is deleted or cloned`];
+  return lines.length === 0
+    ? []
+    : [`${listed(lines)} cannot be parsed, so this guest cannot be cloned, and none of its disks can be deleted`];
 }
 
 function jobFaults(text: string, userCfg: string): string[] {
@@ -43,13 +45,13 @@ function jobFaults(text: string, userCfg: string): string[] {
     const why = fault ?? (event.ok ? noPool : event.error);
     return why === null || !isEnabled ? [] : [`the job ${id} creates no backups: ${why}`];
   });
-  return [...(unread === null ? [] : [`${unread} cannot be read, so no job removes a backup`]), ...ofJobs];
+  return [...(unread === null ? [] : [`${unread} cannot be parsed, so no backups are pruned`]), ...ofJobs];
 }
 
 function storageFaults(text: string): string[] {
   const { unread } = readSections(text);
   return [
-    ...(unread === null ? [] : [`${unread} cannot be read, so no disk and no backup is deleted`]),
+    ...(unread === null ? [] : [`${unread} cannot be parsed, so no disks or backups are deleted`]),
     ...readStorages(text).flatMap(({ fault, id, isDisabled }) =>
       fault === null || isDisabled ? [] : [`the storage ${id} cannot be used: ${fault}`],
     ),
@@ -64,7 +66,7 @@ function datacenterFaults(text: string): string[] {
     /^\s*(?:#|$|[\w-]+\s*:)/.test(line) ? [] : [`line ${index + 1}`],
   );
   return [
-    ...(lines.length === 0 ? [] : [`${listed(lines)} cannot be read, and has no effect`]),
+    ...(lines.length === 0 ? [] : [`${listed(lines)} cannot be parsed, and has no effect`]),
     ...(range.ok ? [] : [`no VMID can be chosen for a new guest: ${range.error}`]),
   ];
 }

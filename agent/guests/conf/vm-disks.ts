@@ -50,14 +50,14 @@ function diskOf(slot: string, bus: DiskBus, index: number, part: Reading): VmDis
   const isCdrom = media === 'cdrom' || file === 'none' || isCloudInit;
   const isReadOnly = part.isOn('ro') || isCdrom;
   const isTransient = part.isOn('snapshot') && !isReadOnly;
-  if (file === '') part.fault('it names no disk');
+  if (file === '') part.fault('no disk is specified');
   if (file === 'cdrom')
     part.fault('the physical CD/DVD drive of the host is not supported: specify an ISO file, or none');
   if (media === null && /\.iso$/i.test(file))
     part.fault('specify media=cdrom for a CD/DVD, or media=disk to let the guest write to it');
   if (isCdrom && bus === 'virtio') part.fault('a CD/DVD drive needs ide, sata or scsi');
   if (isReadOnly && !isCdrom && (bus === 'ide' || bus === 'sata'))
-    part.fault(`QEMU has no read-only disk on ${bus}: use scsi or virtio`);
+    part.fault(`QEMU does not support read-only disks on ${bus}: use scsi or virtio`);
   return {
     slot,
     bus,

@@ -143,7 +143,7 @@ export function vmSettings(conf: GuestConf): Result<VmSettings, string> {
   };
   const [drive, second] = disks.filter(({ isCloudInit }) => isCloudInit);
   if (second !== undefined) reading.fault(`${second.slot}: a cloud-init drive is already attached at '${drive?.slot}'`);
-  if (own.isUefi && !own.hasAcpi) reading.fault('acpi: UEFI needs it');
+  if (own.isUefi && !own.hasAcpi) reading.fault('acpi: UEFI requires ACPI');
   const settings = withGuestSettings(own, reading, conf);
   if (!settings.ok || conf.raw.length === 0) return settings;
   return {
@@ -200,7 +200,9 @@ function firmwareIn(reading: Reading, isQ35: boolean): Firmware {
   const efiDisk = part.text('file');
   // libvirt opens it as a raw image before version 9.2, and the firmware would overwrite its header.
   if (efiDisk !== null && formatOf(efiDisk, part.text('format')) !== 'raw')
-    part.fault(`UEFI needs a raw image here: "qm set VMID --efidisk0 STORAGE:0,import-from=${efiDisk}" makes one`);
+    part.fault(
+      `UEFI needs a raw image here: create one with "qm set VMID --efidisk0 STORAGE:0,import-from=${efiDisk}"`,
+    );
   // Release 4ab355c8 made disks of the large kind without saying so.
   const hasSmallFirmware =
     efiDisk !== null && (part.text('efitype') ?? (part.text('size') === '528K' ? '4m' : '2m')) === '2m';
@@ -216,7 +218,7 @@ function networkOf(slot: string, index: number, part: Reading): VmNetwork {
   const named = part.text('model');
   const model = CARD_MODELS.find((one) => one === named || part.text(one) !== null);
   if (model === undefined && part.faults.length === 0)
-    part.fault(`it names none of the models ${CARD_MODELS.join(', ')}`);
+    part.fault(`specify one of the models ${CARD_MODELS.join(', ')}`);
   const mac = part.text(model ?? 'macaddr') || part.text('macaddr');
   const bridge = part.text('bridge');
   const mtu = bridge === null ? null : part.number('mtu');

@@ -28,7 +28,8 @@ export async function mountPointIn(root: string, at: string): Promise<string> {
   for (const name of at.split('/').filter((one) => one !== '')) {
     place = join(place, name);
     const facts = await findFile(place, { followsLink: false });
-    if (facts?.kind === 'link') throw new Error(`${at} is a link in the container, and cannot be a mount point`);
+    if (facts?.kind === 'link')
+      throw new Error(`${at} is a symbolic link in the container, and cannot be a mount point`);
     if (facts !== null) continue;
     if (!(await createNew(place, 'folder', 0o755))) throw new Error(`${at} was just changed in the container`);
     await setOwner(place, uid, gid, { followsLink: false });
@@ -57,6 +58,7 @@ export async function unmountAll(folder: string): Promise<void> {
   // A process with a mount namespace of its own can keep the file system alive after umount.
   await until(() => openLoops(folder).length === 0, CLOSE_MS, 50);
   const [open] = openLoops(folder);
-  if (open !== undefined) throw new Error(`${open[0]} still has ${open[1]}: a process of this node uses it`);
+  if (open !== undefined)
+    throw new Error(`${open[0]} is still mounted at ${open[1]}: a process on this node is using it`);
   rmSync(loopsFile(folder), { force: true });
 }

@@ -160,8 +160,8 @@ export function containerRunner(host: GuestHost): GuestRunner {
     const { allowsNesting, hasOwnProfile, idMap } = settings;
     if (place.hasAppArmor && hasSystemd && idMap.length === 0 && !allowsNesting && !hasOwnProfile)
       notes.push(
-        'AppArmor denies the mounts of systemd in a privileged container, so its journal or logins may fail. An unprivileged ' +
-          `container allows them. So does this one after "pct set ${vmid} --features nesting=1", with which its root can take over the node`,
+        "AppArmor denies systemd's mounts in a privileged container, so its journal or logins may fail. Use an unprivileged " +
+          `container, or run "pct set ${vmid} --features nesting=1". With nesting, root in this container can take over the node`,
       );
     return [...settings.ignored.map(withoutEffect), ...notes, ...unlimited];
   };

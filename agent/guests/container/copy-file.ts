@@ -134,7 +134,7 @@ export async function pullFile(pid: number, copy: FileCopy, signal: AbortSignal)
   if (!(await exists(dirname(path)))) throw new Error(`${dirname(path)} does not exist on this node`);
   const draft = join(dirname(path), draftName());
   try {
-    if (!(await createNew(draft, 'file', 0o600))) throw new Error(`${draft} exists already`);
+    if (!(await createNew(draft, 'file', 0o600))) throw new Error(`${draft} already exists`);
     await inContainer(pid, PULL, draft, copy, signal);
     // chown refuses a number with a colon and no group behind it.
     const owner = `${user ?? former?.uid ?? ''}:${group ?? former?.gid ?? ''}`.replace(/:$/, '');

@@ -20,8 +20,8 @@ const answers = (): boolean => existsSync(`${FOLDER}/proc/meminfo`);
 
 /** Resolves to null when it runs, and else to a sentence: a container starts without it too. */
 export async function ensureLxcfs(): Promise<string | null> {
-  const effect = 'the container sees the memory and the processors of the node';
-  if (!hasLxcfs()) return `${effect}: "apt-get install lxcfs"`;
+  const effect = "the container sees the node's memory and CPUs instead of its own limits";
+  if (!hasLxcfs()) return `${effect}: run "apt-get install lxcfs"`;
   try {
     await withProcessLock('lxcfs', 'lxcfs', async () => answers() || start());
     return null;
@@ -44,5 +44,5 @@ async function start(): Promise<void> {
     if ((await systemctl('show', '--value', '--property=ConditionResult', 'lxcfs.service')).trim() === 'no')
       await runProgram('systemd-run', ['--collect', '--unit=ringmaster-lxcfs', PROGRAM, FOLDER]);
   }
-  if (!(await until(answers, START_MS, 50))) throw new Error('lxcfs does not start');
+  if (!(await until(answers, START_MS, 50))) throw new Error('lxcfs failed to start');
 }

@@ -81,10 +81,10 @@ export function createGuest(self: Node, ports: GuestPorts, guest: NewGuest, watc
 
 const steps = (kind: GuestKind, start: boolean): PlannedStep[] => [
   { id: 'check', title: 'Check the options', command: null },
-  { id: 'install', title: `Check that ${kind === 'vm' ? 'libvirt' : 'lxc'} is there`, command: null },
+  { id: 'install', title: `Check that ${kind === 'vm' ? 'libvirt' : 'lxc'} exists`, command: null },
   { id: 'disks', title: 'Create the disks', command: null },
   ...(kind === 'vm' ? [] : [{ id: 'unpack', title: 'Unpack the template', command: null }]),
-  ...(start ? [{ id: 'start', title: 'Start it', command: null }] : []),
+  ...(start ? [{ id: 'start', title: 'Start the guest', command: null }] : []),
 ];
 
 async function create(

@@ -50,7 +50,7 @@ export async function fillRoot(
   return withContainerFiles(vmid, volumes, async (folder) => {
     if (!isMade(root) && (await namesInFolder(folder)).some((name) => name !== 'lost+found'))
       throw new Error(
-        `rootfs: ${root.volume} has files, which would be overwritten: specify a new volume, as in local:8`,
+        `rootfs: ${root.volume} contains files, which would be overwritten: specify a new volume, such as local:8`,
       );
     await unpackRoot(await decompressed(archive), folder, idMap, signal);
     return (await prepareRoot({ job: isNew ? 'new' : 'own', root: folder, text, keys, password })).notes;

@@ -28,12 +28,12 @@ import {
 export type DeletionPorts = Pick<GuestPorts, 'log' | 'node' | 'peers' | 'present' | 'tree'>;
 
 const BECAUSE: Readonly<Record<Cause, string>> = {
-  destroyed: 'its guest is destroyed',
-  removed: 'a person has removed it from its guest',
-  restored: 'its backup was restored in its place',
-  migrated: 'the other node of a migration has the guest',
-  unfinished: 'the operation that made it has failed, or needs it no more',
-  freed: 'a person has freed it',
+  destroyed: 'its guest was destroyed',
+  removed: 'an administrator removed it from its guest',
+  restored: 'it was replaced by a restored backup',
+  migrated: 'the guest was migrated to another node',
+  unfinished: 'the operation that created it failed, or no longer needs it',
+  freed: 'an administrator freed it',
 };
 
 /** Asks the other nodes about `paths`, which the caller is to delete or change. `counts`: the guests that the caller considers. */
@@ -65,7 +65,7 @@ export async function deletionView(
   );
   return {
     ...files,
-    sightOf: (one) => sights.get(keyOf(one)) ?? { kind: 'unasked', why: `${one.node} was not asked` },
+    sightOf: (one) => sights.get(keyOf(one)) ?? { kind: 'unasked', why: `${one.node} was not queried` },
   };
 }
 
@@ -166,7 +166,7 @@ export async function pruneBackups(
     say(`${listed(group.map(([{ name }]) => name))} ${group.length === 1 ? 'stays' : 'stay'} in ${folder}: ${why}`);
   const others = numbered.filter((one) => !strangers.has(one));
   for (const { name } of others.filter(({ atMs }) => atMs > made.atMs))
-    say(`${join(folder, name)} stays: it is dated after this backup, so a clock was wrong`);
+    say(`${join(folder, name)} is kept: its date is later than this backup, so a clock was wrong`);
   const old = superseded(others, isProtected(made) ? null : made, made.atMs, retention).map(({ name }) =>
     join(folder, name),
   );
@@ -174,7 +174,7 @@ export async function pruneBackups(
     for (const file of [path, `${path}.notes`, path.replace(/\.(?:vma|tar|tgz)[.a-z0-9]*$/, '.log')]) {
       if (!names.includes(basename(file))) continue;
       await runProgram('rm', ['-f', '--', file], { timeoutMs: DISK_JOB_MS });
-      ports.log('notice', `${file} was deleted: the rules for old backups do not keep it`);
+      ports.log('notice', `${file} was deleted by the backup retention settings`);
     }
     say(`${path} was removed`);
   }

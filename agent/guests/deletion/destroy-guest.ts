@@ -58,9 +58,9 @@ async function destroy(
   const { kind, vmid } = guest;
   const procedure = new Procedure(
     [
-      { id: 'check', title: 'Check that it can be destroyed', command: null },
-      { id: 'disks', title: 'Delete its disks', command: null },
-      { id: 'file', title: 'Remove its file', command: null },
+      { id: 'check', title: 'Check that the guest can be destroyed', command: null },
+      { id: 'disks', title: 'Delete the disks', command: null },
+      { id: 'file', title: 'Remove the configuration file', command: null },
     ],
     watcher,
   );

@@ -75,7 +75,7 @@ export const wayOut = (users: readonly User[]): string =>
     .map(
       ({ node, path, vmid }) =>
         `. Guest ${vmid} belongs to the removed node ${node}: "pvecm restore-files ${quote(node)}" brings its file back. ` +
-        `If ${node} no longer runs it and nobody needs its disks, "rm ${quote(`/etc/pve/${path}`)}" discards it`,
+        `If ${node} no longer runs it and its disks are not needed, discard it with "rm ${quote(`/etc/pve/${path}`)}"`,
     )
     .join('');
 
@@ -131,7 +131,7 @@ function usesInWords(uses: readonly Use[], what: string, consequence = ''): stri
   const elsewhere = uses.flatMap(({ sight, user: { node, vmid } }) => {
     if (sight === null) return [];
     if (sight.kind === 'same') return [`guest ${vmid} on ${node} uses ${what} (both nodes share this directory)`];
-    const why = sight.kind === 'unasked' ? sight.why : `${node} has no such file of its own`;
+    const why = sight.kind === 'unasked' ? sight.why : `${node} has no local copy of this file`;
     return [`guest ${vmid} on ${node} may use ${what} (${why})`];
   });
   const clauses = [...(certain.length === 0 ? [] : [`guest ${numbersOf(certain)} uses ${what}`]), ...elsewhere];
@@ -154,7 +154,7 @@ export function whyUnreadable(
     guest !== null && guest.conf.unread.length > 0
       ? [guest.path, listed(guest.conf.unread)]
       : ['storage.cfg', ofStorages];
-  return lines === null ? null : `${file}: ${lines} cannot be read, so nothing is deleted: fix or remove that first`;
+  return lines === null ? null : `${file}: ${lines} cannot be parsed, so nothing was deleted: fix or remove that first`;
 }
 
 /** Why a machine is destroyed only with --with-snapshots; null when it has none. No command deletes the snapshots of a container. */
@@ -163,7 +163,7 @@ export function whyKeepSnapshots({ conf, kind, vmid }: Pick<GuestFile, 'conf' | 
   if (kind !== 'vm' || conf.snapshots.length === 0 || conf.options.get('lock') === 'destroyed') return null;
   return (
     `can't remove VM ${vmid} - it has snapshots: ${conf.snapshots.join(', ')}. ` +
-    `"qm delsnapshot ${vmid} NAME" deletes one. If you need none of them, "qm destroy ${vmid} --with-snapshots" deletes them with the VM`
+    `Delete each with "qm delsnapshot ${vmid} NAME", or delete them along with the VM with "qm destroy ${vmid} --with-snapshots"`
   );
 }
 

@@ -54,7 +54,9 @@ export async function fitFirmwareDisk(
   const isCopied = asRawFirmwareDisk(value) !== value;
   const isOwn = owner === vmid && base === null;
   if (isCopied && !isOwn)
-    throw new Error(`efidisk0: UEFI needs a raw image here: "--efidisk0 STORAGE:0,import-from=${volume}" makes one`);
+    throw new Error(
+      `efidisk0: UEFI needs a raw image here: create one with "--efidisk0 STORAGE:0,import-from=${volume}"`,
+    );
   if (!isOwn) return null;
   const { size } = await imageInfo(path, formatOf(volume, parts.get('format')));
   if (size > MAX_BYTES) throw new Error(`efidisk0: ${volume} is larger than 4M, which the firmware cannot use`);
@@ -65,7 +67,7 @@ export async function fitFirmwareDisk(
   const written = new Map<string, string>();
   if (isCopied && readProperties(present.get('efidisk0') ?? '', 'file').get('file') !== own.volume) {
     await copyAsRaw(place, path, own);
-    say(`efidisk0: UEFI needs a raw image, so it gets the copy ${own.volume}; ${volume} stays unused`);
+    say(`efidisk0: UEFI needs a raw image, so the copy ${own.volume} is used; ${volume} is kept as an unused disk`);
     let index = 0;
     while (present.has(`unused${index}`) || options.has(`unused${index}`)) index++;
     if (![...present.values(), ...options.values()].some((one) => one !== value && one.split(',')[0] === volume))

@@ -66,7 +66,7 @@ export async function importImage(
   if (packer !== null) throw new Error(`${source} is compressed with ${packer}: unpack it, and import the image in it`);
   // An image with a backing file would copy another file of this node into the guest.
   if (info.backing !== null)
-    throw new Error(`${source} needs another image, ${info.backing}: convert it to a standalone image first`);
+    throw new Error(`${source} depends on the backing file ${info.backing}: convert it to a standalone image first`);
   // VMware keeps the data of disk.vmdk beside it, in disk-flat.vmdk or disk-s001.vmdk.
   const stem = `${source.replace(/\.vmdk$/i, '')}-`;
   const isOwn = (file: string): boolean =>
@@ -84,7 +84,7 @@ export async function importImage(
 
 /** `variables`: the file of ovmf with its first contents. */
 export const makeFirmwareDisk = async ({ path }: MadeDisk, variables: string): Promise<void> => {
-  if (!(await exists(variables))) throw new Error(`UEFI needs ${variables}: "apt-get install ovmf"`);
+  if (!(await exists(variables))) throw new Error(`UEFI needs ${variables}: run "apt-get install ovmf"`);
   await copyInto(variables, path);
 };
 

@@ -63,7 +63,8 @@ async function resize(ports: GuestPorts, guest: HeldGuest, { size, slot }: Resiz
   const format = formatOf(volume, parts.get('format'));
   const present = kind === 'vm' ? (await imageInfo(path, format)).size : facts.size;
   const bytes = size.startsWith('+') ? present + wanted : wanted;
-  if (bytes < present) throw new Error(`shrinking disks is not supported: ${slot} has ${writeSize(present)}`);
+  if (bytes < present)
+    throw new Error(`shrinking disks is not supported: the size of ${slot} is ${writeSize(present)}`);
   if (bytes > present) {
     const isRunning = await runs(ports, guest);
     refuse(resizeObstacle({ ...guest, isOff: !isRunning }, slot));

@@ -43,7 +43,7 @@ export class FirewallFollower {
       this.#lookedMs = monotonicMs();
       await alone(async () => {
         if (kernel.loaded().size === 0 || (await kernel.isWhole())) return;
-        this.#ports.log('warning', 'somebody has removed the firewalls of guests: this node loads them again');
+        this.#ports.log('warning', 'the guest firewall rules were removed externally: this node is loading them again');
         await kernel.load(kernel.loaded());
       });
     }
@@ -58,7 +58,7 @@ export class FirewallFollower {
       await publishGuests(tree, node, (before) => ({ ...before, firewalls }));
     for (const [vmid, { refusal }] of Object.entries(firewalls))
       if (refusal !== null && refusal.reason !== this.#published[vmid]?.refusal?.reason)
-        this.#ports.log('error', `guest ${vmid} keeps the firewall that it has: ${refusalWords(refusal)}`);
+        this.#ports.log('error', `guest ${vmid} keeps its current firewall rules: ${refusalWords(refusal)}`);
     this.#published = firewalls;
   }
 

@@ -70,14 +70,14 @@ async function trackBridgedConnections(): Promise<void> {
     if (!SWITCHES.every((path) => existsSync(path))) await runProgram('modprobe', ['br_netfilter']);
     for (const path of SWITCHES) if (!isSwitchedOn(path)) writeFileSync(path, '1\n');
   } catch (error) {
-    throw new Error(`the kernel's br_netfilter cannot be switched on: ${messageOf(error)}`, { cause: error });
+    throw new Error(`the kernel module br_netfilter cannot be enabled: ${messageOf(error)}`, { cause: error });
   }
 }
 
 /** nft prints its complaint first, and then the line with a mark under it. */
 function complaintOf(error: unknown): string {
   if (error instanceof ProgramError && error.kind === 'missing')
-    return 'nftables is not installed: "apt-get install nftables"';
+    return 'nftables is not installed: run "apt-get install nftables"';
   const [, said] = /Error: (.*)/.exec(stderrOf(error)) ?? [];
   return said === undefined ? messageOf(error) : `nft: ${said}`;
 }

@@ -30,7 +30,7 @@ export function openFirewalls(layout: Pick<NodeLayout, 'home' | 'run'>, node: No
       return localNetwork;
     },
     holdEarlierFiles: () => holdEarlierFiles(layout, node),
-    alone: (work) => withProcessLock('guest-firewalls', 'the firewalls of guests', work),
+    alone: (work) => withProcessLock('guest-firewalls', 'guest firewalls', work),
   };
 }
 

@@ -116,7 +116,7 @@ async function withLockInFile(
     await publishGuests(tree, node, abandoning(entry))
       .then(() => endInterrupted(ports, guest.vmid))
       .catch((failure: unknown) =>
-        ports.log('warning', `guest ${guest.vmid} is not repaired yet: ${messageOf(failure)}`),
+        ports.log('warning', `guest ${guest.vmid} has not been recovered yet: ${messageOf(failure)}`),
       );
     // A backup or a clone is whole, also when the node has lost its quorum since.
     if (hasWorked && begun === undefined) return guest;
@@ -145,7 +145,7 @@ export async function putNewGuest(
       const files = [...sources, { path, text: held }];
       const expected = files.map((file) => ({ path: file.path, contents: toBase64(file.text) }));
       if (!(await tree.changeIf(expected, { path, contents: toBase64(text) })))
-        throw new Error(`${files.map((file) => file.path).join(' or ')} was changed meanwhile`);
+        throw new Error(`${files.map((file) => file.path).join(' or ')} was changed in the meantime`);
       return { ...number, text, conf: readGuest(text) };
     } catch (error) {
       // The lock kept others from writing into this file, so it can be removed or restored.

@@ -114,7 +114,7 @@ export function holdForTakeOver<T>(
   work: (guest: HeldGuest) => Promise<T>,
 ): Promise<T> {
   return inTurn(ports, named, { operation: 'takeover', waitMs }, UNWATCHED, async (found, held) => {
-    if (found === null) throw new NoSuchGuest(`${nameOf(named)} does not exist: no node has its file`);
+    if (found === null) throw new NoSuchGuest(`${nameOf(named)} does not exist: no node has its configuration file`);
     return work(await checked(ports, found, held));
   });
 }

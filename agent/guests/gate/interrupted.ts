@@ -50,10 +50,7 @@ async function tidySnapshots(ports: GuestPorts, guest: GuestFile): Promise<strin
       attempts.set(vmid, attempt);
       throw error;
     }
-    ports.log(
-      'warning',
-      `VM ${vmid} keeps an incomplete snapshot, which "qm delsnapshot" removes: ${messageOf(error)}`,
-    );
+    ports.log('warning', `VM ${vmid} has an incomplete snapshot; remove it with "qm delsnapshot": ${messageOf(error)}`);
     return text;
   }
 }

@@ -91,7 +91,7 @@ export function templateObstacle(guest: HaGuest): Obstacle | null {
     };
   if (guest.isInHa)
     return {
-      refusal: `Pacemaker manages ${name} (HA), and a template never starts: "pvecm ha remove ${guest.vmid}" removes it from HA`,
+      refusal: `Pacemaker manages ${name} (HA), but a template cannot be started: remove it from HA with "pvecm ha remove ${guest.vmid}"`,
       advice: LEAVE_HA,
     };
   return guest.isOff
@@ -103,7 +103,7 @@ export function destroyObstacle(guest: HaGuest, storages: readonly Storage[]): O
   const name = nameOf(guest);
   if (guest.isInHa)
     return {
-      refusal: `can't remove ${name} - Pacemaker manages it (HA): "pvecm ha remove ${guest.vmid}" removes it from HA`,
+      refusal: `can't remove ${name} - Pacemaker manages it (HA): remove it from HA with "pvecm ha remove ${guest.vmid}"`,
       advice: LEAVE_HA,
     };
   const unreadable = whyUnreadable(guest, storages);
@@ -113,7 +113,7 @@ export function destroyObstacle(guest: HaGuest, storages: readonly Storage[]): O
 
 export function cloneObstacle({ conf, isOff, kind, path, vmid }: Guest): Obstacle | null {
   if (conf.unread.length > 0) {
-    const refusal = `${path}: ${listed(conf.unread)} cannot be read, and the clone would lack it: fix that first`;
+    const refusal = `${path}: ${listed(conf.unread)} cannot be parsed, and would be missing from the clone: fix that first`;
     return { refusal, advice: `${refusal}.` };
   }
   const foreign = namedVolumes(conf, kind).find(

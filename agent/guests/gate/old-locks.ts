@@ -57,7 +57,7 @@ export async function removeOldLocks(
           : publishGuests(tree, guest.node, withLock({ ...lock, process: ABANDONED })));
       await publishGuests(tree, node, withoutLock(lock));
     } catch (error) {
-      const sentence = `guest ${lock.vmid} stays locked (${lock.word}) until this is mended: ${messageOf(error)}`;
+      const sentence = `guest ${lock.vmid} stays locked (${lock.word}) until this is fixed: ${messageOf(error)}`;
       if (!failures.has(sentence)) log('warning', sentence);
       failures.add(sentence);
     }
@@ -68,8 +68,8 @@ async function unlock({ log, tree }: Ports, guest: GuestFile, { word }: Publishe
   const contents = toBase64(guest.text);
   if (guest.text === RESERVED) {
     await tree.remove(guest.path, { contents });
-    return log('notice', `${nameOf(guest)} was removed: its creation was broken off`);
+    return log('notice', `${nameOf(guest)} was removed, because its creation was interrupted`);
   }
   await tree.write(guest.path, toBase64(changeGuest(await repair(guest), new Map([['lock', null]]))), { contents });
-  log('notice', `${nameOf(guest)} is not locked any more: the operation "${word}" was broken off`);
+  log('notice', `${nameOf(guest)} was unlocked, because the operation "${word}" was interrupted`);
 }

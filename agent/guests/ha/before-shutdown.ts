@@ -22,7 +22,7 @@ export async function beforeShutdown(
     await handOverForShutdown({ clock, node }, tell('notice'), tell('warning'));
   } catch (error) {
     // Log only, because nothing stops the machine from shutting down.
-    log('warning', `what Pacemaker manages here was not handed over: ${messageOf(error)}`);
+    log('warning', `the HA resources on this node could not be moved away: ${messageOf(error)}`);
   } finally {
     await unlock?.();
   }

@@ -56,9 +56,9 @@ export async function startHaAware(
     const { failures, isWanted, nodes, state } = await lookAt(id);
     if (state === 'running') {
       const [place = ''] = nodes;
-      return place === node ? [] : [`${nameOf(guest)} runs on ${place}, which Pacemaker has chosen`];
+      return place === node ? [] : [`${nameOf(guest)} is running on ${place}, the node that Pacemaker chose`];
     }
-    if (!isWanted) throw new Error(`another command has stopped ${nameOf(guest)} before it ran`);
+    if (!isWanted) throw new Error(`another command stopped ${nameOf(guest)} before it had started`);
     if (state === 'failed' || state === 'blocked')
       throw new Error(`${nameOf(guest)} did not start: ${failures[0]?.reason ?? 'see pvecm ha status'}`);
     if (clock.monotonic() > begunMs + START_MS)
@@ -136,7 +136,7 @@ async function migrate(
   if (isWhole) return migrateThroughPacemaker(ports, guest, id, request, watcher);
   if (managed.resource.group !== null)
     throw new Error(
-      `${nameOf(guest)} is in ${managed.resource.group}, and has disks that do not migrate with the others`,
+      `${nameOf(guest)} is in ${managed.resource.group}, and has disks that cannot migrate with the group`,
     );
   await migrateUnmanaged(ports, guest, id, request, watcher);
 }

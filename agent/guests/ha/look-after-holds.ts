@@ -80,7 +80,10 @@ export function lookAfterHolds(ports: GuestPorts): () => Promise<void> {
       if (await mayEnd(hold)) {
         if (hold.target !== null && hold.kind === 'unmanaged') await followDisks(ports, hold);
         await endHold(ports, hold);
-        log('notice', `Pacemaker controls ${hold.resource} again: what held it on ${hold.node} has ended`);
+        log(
+          'notice',
+          `Pacemaker manages ${hold.resource} again: the operation that held it on ${hold.node} has finished`,
+        );
       } else if (isOfMove(hold) && hold.node === ports.node) await tryAgain(hold);
     }
   };

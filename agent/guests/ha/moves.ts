@@ -91,7 +91,7 @@ export function movesOf(
 export async function checkMove({ node, peers }: MovePorts, { from, name, to, vmid }: Move): Promise<Verdict> {
   const said = (reason: string | null): Verdict => ({ reason, busyWith: null });
   if (vmid === null) return said(null);
-  if (to === null) return said('no other node may run it. Shut it down first, or migrate it with its disks');
+  if (to === null) return said('no other node is allowed to run it. Shut it down first, or migrate it with its disks');
   const command = ['check-move', name, to] as const;
   const options = { timeoutMs: CHECK_MS };
   try {
@@ -100,7 +100,7 @@ export async function checkMove({ node, peers }: MovePorts, { from, name, to, vm
       : peers?.runAgent(from, command, options));
     if (ran === undefined) return said(null);
     if (ran.code === 0) return verdict.parse(JSON.parse(ran.stdout));
-    return said(`its check on ${from} has failed: ${ran.stderr.trim()}`);
+    return said(`its migration check on ${from} failed: ${ran.stderr.trim()}`);
   } catch (error) {
     if (!(error instanceof OlderAgent)) return said(messageOf(error));
     // An administrator empties a node to upgrade it, so an older agent must not block the move. Check at least the guest's lock.
@@ -144,7 +144,7 @@ async function planOnce(ports: MovePorts, order: Omit<Order, 'takeBack'>): Promi
     .filter(({ id }) => !moves.some((move) => move.id === id))
     .map((move) => ({
       move,
-      reason: `the migration of ${move.name} still has its constraint. If none runs: crm_resource --clear --resource ${move.id}`,
+      reason: `the migration constraint of ${move.name} is still set. If no migration is running, remove it: crm_resource --clear --resource ${move.id}`,
       busyWith: 'unknown',
     }));
   for (let next = 0; next < moves.length; next += CHECKS_AT_ONCE) {
@@ -201,7 +201,9 @@ export async function moveByOrder(ports: MovePorts, order: Order, say: Say): Pro
   if (obstacles.length > 0) throw new Error(`${obstacles.map(wordsOf).join('. ')}. Nothing was moved`);
   const { needs } = order;
   if (needs !== undefined && !moves.some(({ id, to }) => id === needs.id && to === needs.to))
-    throw new Error(`Pacemaker would not move it to ${needs.to}: "pvecm ha status" shows its rules and failures`);
+    throw new Error(
+      `Pacemaker would not move it to ${needs.to}: check its constraints and failures with "pvecm ha status"`,
+    );
   await order.give();
   try {
     for (const hold of holdsOfMoves(seen, moves)) await endHold(ports, hold);
@@ -372,16 +374,16 @@ export async function handOverForShutdown(ports: MovePorts, say: Say, warn: Say)
   const order = standbyOrder(ports, node, 'until it restarts');
   try {
     const { moves, obstacles } = await planMoves(ports, order, say, true);
-    if (moves.length > 0) say(`${node} hands over ${moves.map(({ name }) => name).join(', ')}`);
-    for (const one of obstacles) warn(`${wordsOf(one)}. It is shut down, and HA starts it where it can`);
+    if (moves.length > 0) say(`moving ${moves.map(({ name }) => name).join(', ')} away from ${node}`);
+    for (const one of obstacles) warn(`${wordsOf(one)}. It is shut down, and HA starts it on an available node`);
   } catch (error) {
-    warn(`the moves of the guests of ${node} could not be checked: ${messageOf(error)}`);
+    warn(`cannot check whether the guests on ${node} can migrate: ${messageOf(error)}`);
   }
   await order.give();
   for (const hold of holdsIn((await lookAtPacemaker()).configuration))
     if (isOfMove(hold) && hold.node === node) await endHold(ports, hold);
   const left = await untilEmpty(ports, node);
-  if (left.length > 0) warn(`${node} could not hand over ${left.join(', ')}`);
+  if (left.length > 0) warn(`could not move ${left.join(', ')} away from ${node}`);
 }
 
 /**
@@ -395,5 +397,5 @@ export async function orderWithoutWaiting(ports: MovePorts, order: Omit<Order, '
     if (vmid !== null) await beginHold({ kind: 'postponed-move', resource, vmid, node, target, reason: reason ?? '' });
   }
   await order.give();
-  return obstacles.map((one) => `${wordsOf(one)}. It stays on ${one.move.from} until it can.`);
+  return obstacles.map((one) => `${wordsOf(one)}. It stays on ${one.move.from} until it can be moved.`);
 }

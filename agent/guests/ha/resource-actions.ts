@@ -47,14 +47,15 @@ export async function startHaGuest(ports: HaPorts, named: Named): Promise<void> 
       const readOnly = await whyReadOnly(tree);
       if (readOnly !== null) throw new Error(readOnly);
       const guest = await findGuest(tree, named.vmid);
-      if (guest === null) throw new CannotRunHere(`${nameOf(named)} does not exist: no node has its file`);
+      if (guest === null)
+        throw new CannotRunHere(`${nameOf(named)} does not exist: no node has its configuration file`);
       const own = await takeOver(ports, guest, () => ports.look());
       return await holdGuest(ports, own, { operation: 'recover', waitMs: AGAIN_MS }, UNWATCHED, async (held) => {
         await startGuest(ports, held, { isUnattended: true });
       });
     } catch (error) {
       if (error instanceof CannotRunHere || clock.monotonic() + AGAIN_MS >= deadlineMs) throw error;
-      ports.log('info', `${nameOf(named)} does not start yet: ${messageOf(error)}`);
+      ports.log('info', `${nameOf(named)} cannot be started yet: ${messageOf(error)}`);
     }
     await clock.sleep(AGAIN_MS);
   }
@@ -78,7 +79,7 @@ export async function stopHaGuest(ports: HaPorts, named: Named): Promise<void> {
   const wished = (startup.ok ? startup.value.down : null) ?? DOWN_S;
   const withinS = Math.max(1, Math.min(wished, (deadlineMs - clock.monotonic() - END_MS) / 1000));
   await stopPastGate(ports, named, { withinS, force: true }).catch((error: unknown) => {
-    ports.log('warning', `${nameOf(named)} is ended at once: ${messageOf(error)}`);
+    ports.log('warning', `${nameOf(named)} is being stopped immediately: ${messageOf(error)}`);
     return endForCertain(ports, named);
   });
 }
@@ -92,7 +93,7 @@ async function endForCertain({ clock, deadlineMs, runners }: HaPorts, { kind, vm
     try {
       const found = (await runners[kind].list()).find((one) => one.vmid === vmid);
       if (found === undefined || found.state === 'off') return;
-      if (clock.monotonic() >= deadlineMs) throw new Error(`${nameOf({ kind, vmid })} does not end`);
+      if (clock.monotonic() >= deadlineMs) throw new Error(`${nameOf({ kind, vmid })} did not stop`);
       await runners[kind].stop(vmid);
     } catch (error) {
       if (clock.monotonic() + AGAIN_MS >= deadlineMs) throw error;

@@ -41,13 +41,13 @@ export function formerNodes(view: TakeOverView): Result<readonly string[], strin
   const gone: string[] = [];
   for (const node of concerned) {
     if (present.has(node)) {
-      if (running.includes(node)) return err(`guest ${vmid} still runs on ${node}`);
+      if (running.includes(node)) return err(`guest ${vmid} is still running on ${node}`);
       continue;
     }
     if (pacemaker.fencing.kind === 'none')
-      return err(`${node} is away and may still run guest ${vmid}, and Pacemaker has no way to fence it`);
+      return err(`${node} is unreachable and may still be running guest ${vmid}, and Pacemaker cannot fence it`);
     if (pacemaker.nodes.find(({ name }) => name === node)?.state !== 'offline')
-      return err(`${node} is away and may still run guest ${vmid}: it was not fenced yet`);
+      return err(`${node} is unreachable and may still be running guest ${vmid}: it has not been fenced yet`);
     gone.push(node);
   }
   return ok(gone);
@@ -55,7 +55,7 @@ export function formerNodes(view: TakeOverView): Result<readonly string[], strin
 
 const TURN_MS = 1_000;
 
-const movedNow = (guest: GuestFile): string => `${nameOf(guest)} was moved at this moment: try again`;
+const movedNow = (guest: GuestFile): string => `${nameOf(guest)} has just been moved: try again`;
 
 /**
  * Resolves to the guest's file in the folder of this node. Rejects with a sentence when the guest cannot be taken over.
@@ -81,7 +81,7 @@ export async function takeOver(
     );
   if (isOwnerGone) await asJudged((held) => endOperations(ports, held, published));
   // End a migration that was sending the guest here, which removes the paused copy.
-  if (!(await hasEndedMigration(ports, vmid))) throw new Error(`a migration of ${nameOf(guest)} has not ended yet`);
+  if (!(await hasEndedMigration(ports, vmid))) throw new Error(`a migration of ${nameOf(guest)} is still in progress`);
   if (guest.node === node) return guest;
   await asJudged((held) => {
     const lock = held.conf.options.get('lock');
@@ -119,14 +119,14 @@ async function endOperations(
   if (lock === LOCK) {
     for (const [id, record] of await allRecords(tree))
       if (record.vmid === vmid && record.state === 'open' && !(await decide(tree, id, 'kept', record, guest)))
-        throw new Error(`the migration of ${nameOf(guest)} to ${record.target} is being ended: try again`);
+        throw new Error(`the migration of ${nameOf(guest)} to ${record.target} is being cleaned up: try again`);
   }
   if (lock === LOCK || entries.some(({ word }) => word === lock)) {
     // Some of its disks may be rolled back, and others not yet. When this fails, a start would harm its data.
     if (lock === 'rollback') await finishRollback(ports, guest);
     const text = lock?.startsWith('snapshot')
       ? await withoutHalfSnapshots(ports, guest).catch((error: unknown) => {
-          log('warning', `${nameOf(guest)} keeps an incomplete snapshot, which does it no harm: ${messageOf(error)}`);
+          log('warning', `${nameOf(guest)} has an incomplete snapshot, which is harmless: ${messageOf(error)}`);
           return guest.text;
         })
       : guest.text;

@@ -241,7 +241,7 @@ async function clear(ports: GuestPorts, journal: StoredMigration, { machine }: S
   // Ending the machine took some time, so look again before any disk is deleted.
   const { seen } = await lookAt(ports, journal, null);
   if (!seen.isCurrent || !mayDelete(seen))
-    throw new Error(`the disks of guest ${vmid} stay: ${node} cannot see who has it`);
+    throw new Error(`the disks of guest ${vmid} are kept: ${node} cannot determine which node owns the guest`);
   await deleteVolumes(ports, { vmid, paths: disks, cause: 'migrated' });
   for (const path of disks) {
     await deleteArrival(arrivalFolder(path, id));

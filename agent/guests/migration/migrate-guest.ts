@@ -188,7 +188,7 @@ async function check(
   refuseAbsentTarget(ports, request.target);
   await endMigration(ports, vmid, null);
   if (readJournal(ports, vmid) !== null)
-    throw new Error(`an earlier migration of ${nameOf(guest)} has not ended yet: try again`);
+    throw new Error(`an earlier migration of ${nameOf(guest)} is still in progress: try again`);
   const state = (await runners[kind].list()).find((one) => one.vmid === vmid)?.state ?? 'off';
   const isLive = kind === 'vm' && state !== 'off';
   if (isLive && !request.online) throw new Error("can't migrate running VM without --online");
@@ -281,7 +281,7 @@ async function protectAtTarget(ports: GuestPorts, guest: GuestFile, target: Targ
   const started = isLive ? await ports.runners.vm.startedFile(guest.vmid) : null;
   if (target.can('receive-guest protect')) await target.calls.protect(guest.vmid, started);
   else if (await wantsFirewall(ports, { guest, started }))
-    throw new Error(`the agent of ${target.node} is older and has no firewall for guests: upgrade it first`);
+    throw new Error(`${target.node} has an older agent without guest firewalls: upgrade it first`);
 }
 
 async function copy({ arrival, guest, plan, ports, target }: Migration, say: Say, signal: AbortSignal): Promise<void> {
@@ -290,7 +290,7 @@ async function copy({ arrival, guest, plan, ports, target }: Migration, say: Say
   throwIfCancelled(signal);
   if (runs && !isLive) {
     await stopGuest(ports, guest, { force: true });
-    say('it is stopped for the copy');
+    say('the guest is stopped while it is copied');
   }
   // A killed backup may have left its images mounted.
   if (guest.kind === 'container') await ports.runners.container.forget(vmid);
@@ -340,7 +340,7 @@ async function end({ arrival, guest, request, ports, target }: Migration, failur
     if (clock.monotonic() < last) continue;
     const owner = (await findGuest(tree, vmid).catch(() => null))?.node ?? node;
     throw new Error(
-      `${name} belongs to ${owner} now, and the migration has not ended${trouble}. The nodes end it as soon as they reach each other`,
+      `${name} now belongs to ${owner}, but the migration is incomplete${trouble}. The nodes complete it as soon as they can reach each other`,
       { cause: failure },
     );
   }

@@ -70,7 +70,7 @@ export function readJournal(
   if (read.success) return read.data;
   const format = z.object({ format: z.number() }).safeParse(found).data?.format ?? FORMAT;
   const aside = format > FORMAT ? putNewerAside(file, format, FORMAT) : putDamagedAside(file);
-  log('error', `the journal of a migration: ${aside} Disks of guest ${vmid} may stay on this node.`);
+  log('error', `migration journal: ${aside} Disks of guest ${vmid} may be left on this node.`);
   return null;
 }
 

@@ -34,12 +34,12 @@ export async function reachForData(
   const setting = readMigration((await readOrNull(ports.tree, DATACENTER_FILE)) ?? '');
   if (!setting.ok) throw new Error(setting.error);
   if (setting.value.isInsecure)
-    say(`${DATACENTER_FILE} asks for an insecure migration, which has no effect: the data goes through SSH`);
+    say(`insecure migration in ${DATACENTER_FILE} has no effect: the data is sent over SSH`);
   const network = wanted ?? setting.value.network;
   if (network === null) return reachTarget(ports, node, { forwards });
   const wayOut =
     wanted === undefined
-      ? `. Change "migration:" in /etc/pve/${DATACENTER_FILE}, or name another network with --migration_network`
+      ? `. Change "migration:" in /etc/pve/${DATACENTER_FILE}, or specify another network with --migration_network`
       : '';
   const through = await ports.peers.addressesIn(node, network);
   if (through.length === 0) throw new Error(`${node} has no address in the migration network ${network}${wayOut}`);
@@ -47,6 +47,6 @@ export async function reachForData(
     if (!(error instanceof Unreachable)) throw error;
     throw new Error(`${node} cannot be reached in the migration network ${network} (${error.reason})${wayOut}`);
   });
-  say(`the data goes to ${target.address} in the migration network ${network}`);
+  say(`sending the data to ${target.address} in the migration network ${network}`);
   return target;
 }

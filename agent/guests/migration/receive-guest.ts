@@ -73,7 +73,7 @@ export const receiver = (ports: GuestPorts, { firewalls, install, startService }
   },
   protect: async (vmid, started) => {
     const guest = await findGuest(ports.tree, vmid);
-    if (guest === null) throw new Error(`${ports.node} does not see the file of guest ${vmid}`);
+    if (guest === null) throw new Error(`${ports.node} cannot find the configuration of guest ${vmid}`);
     await protect(firewalls, { guest, started });
   },
   place: (vmid, id, path, measure) => locked(ports, vmid, () => place(journalOf(ports, vmid, id), path, measure)),
@@ -83,7 +83,7 @@ export const receiver = (ports: GuestPorts, { firewalls, install, startService }
     for (const last = clock.monotonic() + END_MS; ; await clock.sleep(POLL_MS)) {
       await locked(ports, vmid, () => endMigration(ports, vmid, null));
       if (readJournal(ports, vmid) === null) return;
-      if (clock.monotonic() > last) throw new Error(`${node} waits for the end of the migration`);
+      if (clock.monotonic() > last) throw new Error(`${node} is waiting for the migration to finish`);
     }
   },
 });
@@ -119,7 +119,7 @@ async function whyNoArrival(
   // First remove the remains of an earlier migration.
   await locked(ports, vmid, () => endMigration(ports, vmid, null));
   const guest = await findGuest(tree, vmid);
-  if (guest === null) return `${node} does not see the file of ${nameOf(arrival)} yet: try again`;
+  if (guest === null) return `the configuration of ${nameOf(arrival)} has not reached ${node} yet: try again`;
   try {
     if (!onlyLooks) await install(guest);
     if (!onlyLooks && kind === 'vm') await ensureLibvirt();
@@ -143,8 +143,8 @@ async function whyNoArrival(
   const taken = disks.find(({ path }) => present.includes(path) && !isCloudInitDrive(path));
   if (taken !== undefined)
     return (
-      `${taken.slot}: ${taken.path} exists on ${node} already. If both nodes see the same files there, set "shared 1" for ` +
-      `the storage. Otherwise, if no guest on ${node} uses it and you do not need its data, remove it, or rename it. ` +
+      `${taken.slot}: ${taken.path} already exists on ${node}. If both nodes see the same files there, set "shared 1" for ` +
+      `the storage. Otherwise remove or rename it, provided that no guest on ${node} uses it and you do not need its data. ` +
       `The guest stays on ${source}`
     );
   // A failover leaves the guest's cloud-init drive on the node that had it.
@@ -159,13 +159,14 @@ async function whyNotRunning(ports: GuestPorts, { onlyLooks, running, source }: 
   const { log, node } = ports;
   const [lack] = lacksOf(running, await ownSupport(), node);
   if (lack?.option === 'machine')
-    return `${lack.reason}, which the running guest uses. At its next start it gets a type that all nodes have, unless its file pins one. The guest stays on ${source}`;
+    return `${lack.reason}, which the running guest uses. At its next start it gets a type that all nodes support, unless its configuration pins one. The guest stays on ${source}`;
   if (lack !== undefined)
     return `${lack.reason}, which the running guest uses. ${lack.remedy} The guest stays on ${source}`;
   if (onlyLooks === true || running.hostId === '' || running.hostId !== (await hostId())) return null;
-  const same = `libvirt has the same id on ${source} and ${node}, ${running.hostId}, and would treat them as the same host`;
+  const same = `libvirt has the same host UUID on ${source} and ${node} (${running.hostId}), and would treat them as one host`;
   // A restart of the daemon would break those migrations.
-  if (migratingGuests(ports).size > 0) return `${same}. ${node} gets a new id when no guest migrates there: try again`;
+  if (migratingGuests(ports).size > 0)
+    return `${same}. ${node} gets a new UUID as soon as no migration to it is running: try again`;
   const file = await replaceHostId();
   if (running.hostId === (await hostId())) return `${same}. Restart libvirt on ${node}: ${file} has a new host_uuid`;
   log('notice', `${same}. ${node} now has its own host_uuid in ${file}`);
@@ -209,7 +210,7 @@ async function prepare(ports: GuestPorts, arrival: Arrival): Promise<void> {
     (await readRecord(tree, id))?.state !== 'open';
     await clock.sleep(POLL_MS)
   )
-    if (clock.monotonic() > last) throw new Error(`${node} does not see the record of this migration`);
+    if (clock.monotonic() > last) throw new Error(`the record of this migration has not reached ${node}`);
   const refusal = present === null ? await whyNoPlace(ports, arrival) : null;
   if (refusal !== null) throw new Error(refusal);
   const paths = disks.map(({ path }) => path);
@@ -243,7 +244,7 @@ async function prepare(ports: GuestPorts, arrival: Arrival): Promise<void> {
 /** Checks again whether there is room and nothing in the way, because that may have changed since `check`. */
 const whyNoPlace = async ({ node, runners }: GuestPorts, { disks, kind, vmid }: Arrival): Promise<string | null> => {
   const [taken] = await existing(disks.map(({ path }) => path));
-  if (taken !== undefined) return `${taken} exists on ${node} already`;
+  if (taken !== undefined) return `${taken} already exists on ${node}`;
   const other = (await runners[kind].list()).find((one) => one.vmid === vmid);
   if (other === undefined) return null;
   if (other.state !== 'off') return `${node} is already running guest ${vmid}`;
@@ -269,7 +270,7 @@ async function settle(ports: GuestPorts, vmid: number, id: string): Promise<'who
   if (journal.isWhole) return 'whole';
   if ((await existing(journal.disks)).length < journal.disks.length) return 'missing';
   const machine = await machineOf(ports, journal);
-  if (machine === 'unknown') throw new Error(`the guests of ${ports.node} cannot be seen now`);
+  if (machine === 'unknown') throw new Error(`the guests on ${ports.node} cannot be listed now`);
   if (journal.isLive && (machine !== 'paused' || !(await hasArrivedWhole(vmid)))) return 'missing';
   for (const path of journal.disks) await flushDisk({ path });
   writeJournal(ports, { ...journal, isWhole: true });

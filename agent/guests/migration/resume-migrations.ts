@@ -35,7 +35,7 @@ async function lookAfter(ports: GuestPorts, vmid: number): Promise<void> {
     const journal = readJournal(ports, vmid);
     if (journal !== null && journal.trouble !== trouble) {
       writeJournal(ports, { ...journal, trouble });
-      ports.log('warning', `the migration of guest ${vmid} cannot be ended yet: ${trouble}`);
+      ports.log('warning', `the migration of guest ${vmid} cannot be completed yet: ${trouble}`);
     }
   } finally {
     await unlock();
@@ -47,7 +47,7 @@ async function noteEnd({ node, tasks, tree }: GuestPorts, vmid: number, target: 
   const guest = await findGuest(tree, vmid);
   if (guest === null) return;
   const end = guest.node === node ? `${nameOf(guest)} stays on ${node}` : `${nameOf(guest)} is on ${guest.node}`;
-  const title = `End the broken-off migration to ${target}: ${end}`;
+  const title = `Clean up the interrupted migration to ${target}: ${end}`;
   await tasks.record({ kind: 'end-guest-move', title, by: `root@${node}` }, UNWATCHED, () => Promise.resolve());
 }
 

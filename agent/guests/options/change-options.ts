@@ -192,7 +192,7 @@ async function keepBases(ports: GuestPorts, guest: GuestFile, next: GuestConf): 
   const base = kept.find(isBaseImage);
   if (base !== undefined && isOn(guest.conf.options.get('template')) && !isOn(next.options.get('template')))
     throw new Error(
-      `${base} is a read-only base image: "qm clone ${guest.vmid} NEWID --full" makes a guest that can start`,
+      `${base} is a read-only base image: create a bootable guest with "qm clone ${guest.vmid} NEWID --full"`,
     );
 }
 

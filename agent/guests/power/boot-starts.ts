@@ -74,7 +74,7 @@ export function waitingForQuorum({ members, quorum }: SeenVotes, count: number, 
   const away = members.filter(({ state, votes }) => state !== 'member' && votes >= missing);
   const names = away.length > MAX_NAMED ? '' : away.map(({ name, nodeId }) => name ?? `node ${nodeId}`).join(', ');
   const votes = missing === 1 ? 'one more vote' : `${missing} more votes`;
-  const guests = count === 1 ? '1 guest waits' : `${count} guests wait`;
+  const guests = count === 1 ? '1 guest is waiting' : `${count} guests are waiting`;
   const wanted = names === '' ? votes : `${names} or ${votes}`;
   return `${quorum.totalVotes} of ${quorum.quorum} votes; ${guests} for ${wanted}, since ${durationOf(sinceMs)}`;
 }

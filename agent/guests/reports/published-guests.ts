@@ -140,7 +140,7 @@ export function runningElsewhere(
           isPresent: false,
           reason:
             `guest ${vmid} ran on ${other}, which is offline and may still be running it. ` +
-            `Make sure that ${other} is switched off, then start the guest with --skiplock`,
+            `Make sure that ${other} is powered off, then start the guest with --skiplock`,
         },
   );
 }

@@ -69,9 +69,9 @@ async function restore(
   const procedure = new Procedure(
     [
       { id: 'check', title: 'Check the backup and the VMID', command: null },
-      { id: 'install', title: `Check that ${kind === 'vm' ? 'libvirt' : 'lxc'} is there`, command: null },
+      { id: 'install', title: `Check that ${kind === 'vm' ? 'libvirt' : 'lxc'} exists`, command: null },
       { id: 'unpack', title: 'Unpack the backup', command: null },
-      ...(start ? [{ id: 'start', title: 'Start it', command: null }] : []),
+      ...(start ? [{ id: 'start', title: 'Start the guest', command: null }] : []),
     ],
     watcher,
   );
@@ -91,7 +91,7 @@ async function restore(
   if (!start) return { vmid, notes };
   const started = await procedure.step('start', () =>
     startHaAware(ports, made).catch((error: unknown) => {
-      throw new Error(`${nameOf(made)} was restored, and did not start: ${messageOf(error)}`, { cause: error });
+      throw new Error(`${nameOf(made)} was restored, but did not start: ${messageOf(error)}`, { cause: error });
     }),
   );
   return { vmid, notes: [...new Set([...notes, ...started])] };
@@ -113,7 +113,7 @@ async function putInPlace(unpacking: Unpacking, number: HeldNumber): Promise<{ m
       notes.push(
         ...unpacked.notes,
         ...twinNotes(unpacked, vmid),
-        ...over.kept.map((volume) => `${volume} stays: the backup has not replaced it`),
+        ...over.kept.map((volume) => `${volume} is kept, because the backup did not replace it`),
       );
       [firewall, replaced] = [unpacked.firewall, over.replaced];
       const backup = readBackupName(basename(unpacking.path));
@@ -141,7 +141,7 @@ function twinNotes({ sources, text }: Unpacked, vmid: number): string[] {
   const isOriginal = sources.size > 0 && [...sources.values()].every((volume) => volume.includes(`-${vmid}-`));
   return isOriginal || !isOn(readGuest(text).options.get('onboot'))
     ? []
-    : ['it starts with its node, as the guest in the backup does: set --onboot 0 unless both are to run'];
+    : ['it starts at boot, like the original guest: set --onboot 0 unless both should run'];
 }
 
 async function refuseReplacing(ports: GuestPorts, former: GuestFile, storages: readonly Storage[]): Promise<void> {

@@ -53,7 +53,7 @@ export async function unpackVm({ former: replaced, request, path, place, ports, 
     const lost = withoutData('vm', text, [...sources.keys(), ...typed.value.keys()], replaced);
     for (const { slot } of lost) changes.set(slot, null);
     const taken = [...typed.value.keys()].find((slot) => sources.has(slot));
-    if (taken !== undefined) throw new Error(`${taken}: the backup has this disk; change it after the restore`);
+    if (taken !== undefined) throw new Error(`${taken}: the backup contains this disk; change it after the restore`);
     // No backup holds a cloud-init drive, and the one that it names belongs to the original.
     for (const { slot, volume } of volumesAmong(options, 'vm')) {
       if (!isCloudInitDrive(volume) || typed.value.has(slot)) continue;
@@ -77,7 +77,7 @@ export async function unpackVm({ former: replaced, request, path, place, ports, 
       firewall: archive.files.get('qemu-server.fw') ?? '',
       notes: [
         ...lost.map(
-          ({ slot, volume }) => `${slot} (${volume}) is not in the backup: the restored guest does not have it`,
+          ({ slot, volume }) => `${slot} (${volume}) is not in the backup, so the restored guest does not have it`,
         ),
         ...checkOptions('vm', whole, [...typed.value.keys()], nodeFacts()),
         ...identity.notes,

@@ -32,8 +32,9 @@ export function strayGuests(ports: GuestPorts): StrayGuests {
     if (kind === 'shut-down') await stopPastGate(ports, guest, { force: true });
     await runner.forget(guest.vmid);
     await publishGuests(tree, ports.node, withGuest(guest.vmid, null));
-    if (kind === 'stop') log('warning', `${nameOf(guest)} was ended here: its file is on ${owner ?? 'no node'}`);
-    if (kind === 'shut-down') log('warning', `${nameOf(guest)} was shut down: nobody has its file any more`);
+    if (kind === 'stop')
+      log('warning', `${nameOf(guest)} was stopped on this node: its configuration is on ${owner ?? 'no node'}`);
+    if (kind === 'shut-down') log('warning', `${nameOf(guest)} was shut down: its configuration no longer exists`);
   }
 
   return {
@@ -46,7 +47,7 @@ export function strayGuests(ports: GuestPorts): StrayGuests {
         if (busy.has(vmid) || !isDue(step, nowMs)) continue;
         busy.add(vmid);
         end(step)
-          .catch((error: unknown) => log('error', `${nameOf(step.guest)} could not be ended: ${messageOf(error)}`))
+          .catch((error: unknown) => log('error', `${nameOf(step.guest)} could not be stopped: ${messageOf(error)}`))
           .finally(() => busy.delete(vmid));
       }
     },

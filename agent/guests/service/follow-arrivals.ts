@@ -38,7 +38,7 @@ export function followArrivals(
     if (isOver) return;
     timer ??= setTimeout(() => {
       timer = null;
-      look().catch((error: unknown) => log('warning', `the service for guests did not start: ${messageOf(error)}`));
+      look().catch((error: unknown) => log('warning', `the guest service did not start: ${messageOf(error)}`));
     }, PAUSE_MS);
   };
   later();

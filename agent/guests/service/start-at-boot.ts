@@ -150,7 +150,10 @@ export class BootStarter {
       // The guests behind this one do not wait for it.
       await publishGuests(tree, node, withGuest(vmid, { state: 'failed', sinceMs: clock.now(), detail }));
       const isLast = count > AGAIN_AFTER_MS.length;
-      log('error', `${nameOf(guest)} did not start with ${node}${isLast ? '' : ', which tries again'}: ${detail}`);
+      log(
+        'error',
+        `${nameOf(guest)} did not start at the boot of ${node}${isLast ? '' : ', and will be retried'}: ${detail}`,
+      );
       if (isLast) this.#done(vmid);
       return true;
     }

@@ -59,7 +59,7 @@ export function deleteSnapshot(
           work: () =>
             deleteFromDisks(ports, guest, snapshot).catch((error: unknown) => {
               if (!force) throw error;
-              say(`a disk may keep the snapshot: ${messageOf(error)}`);
+              say(`the snapshot may remain on a disk: ${messageOf(error)}`);
             }),
           end: (locked) => withoutSnapshot(locked, snapshot),
         });

@@ -58,7 +58,7 @@ export function rollBackGuest(
       });
       if (!start && snapshot.vmstate === null) return notes;
       const started = await startGuest(ports, rolled, { memory }).catch((error: unknown) => {
-        throw new Error(`${nameOf(guest)} was rolled back, and did not start: ${messageOf(error)}`, { cause: error });
+        throw new Error(`${nameOf(guest)} was rolled back, but did not start: ${messageOf(error)}`, { cause: error });
       });
       await markStarted(guest);
       return [...notes, ...started];

@@ -40,7 +40,7 @@ export async function runLimited(
   return ran.stdout;
 }
 
-const noAnswer = (what: string, ms: number): string => `${what} does not answer within ${ms / 1000} s`;
+const noAnswer = (what: string, ms: number): string => `${what} did not respond within ${ms / 1000} s`;
 export const silent = (id: string, ms: number): string => noAnswer(`the storage ${id}`, ms);
 
 export interface Space {

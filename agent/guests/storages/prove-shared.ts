@@ -82,7 +82,7 @@ export async function whyShared(
   const only = seeing.length === others.length ? '' : ` --nodes ${[writer, ...seeing].join(',')}`;
   return (
     `the storage ${id} is not marked as shared, but ${seeing.join(', ')} ${seeing.length === 1 ? 'sees' : 'see'} a file that ` +
-    `${writer} wrote to ${path}. Its guests can neither migrate nor fail over until "pvesm set ${id} --shared 1${only}" marks it`
+    `${writer} wrote to ${path}. Its guests cannot migrate or fail over until you run "pvesm set ${id} --shared 1${only}"`
   );
 }
 
@@ -109,10 +109,10 @@ export async function proveShared(
   const { id, path } = storage;
   const [writer, ...others] = nodes;
   if (writer === undefined || others.length === 0)
-    return { verdict: 'open', sentence: `the storage ${id} is not proven to be shared: the test needs two nodes` };
+    return { verdict: 'open', sentence: `cannot verify that the storage ${id} is shared: the test needs two nodes` };
   const open = (why: string): SharedProof => ({
     verdict: 'open',
-    sentence: `the storage ${id} is not proven to be shared: ${why}`,
+    sentence: `cannot verify that the storage ${id} is shared: ${why}`,
   });
 
   const looked = await lookOn(ports, storage, writer, others);

@@ -65,7 +65,8 @@ const hasMount = async (path: string): Promise<boolean> => isMounted(await realP
 async function mountNfs({ id, nfs }: Storage, path: string): Promise<void> {
   // The list of mounts first, because a look at the folder hangs while its server is down.
   if (nfs === null || isMounted(path) || (await hasMount(path))) return;
-  if (!canMountNfs()) throw new Error(`the storage ${id} needs the package nfs-common: "apt-get install nfs-common"`);
+  if (!canMountNfs())
+    throw new Error(`the storage ${id} needs the package nfs-common: run "apt-get install nfs-common"`);
   await ensureFolder(path);
   const options = nfs.options === null ? [] : ['-o', nfs.options];
   try {

@@ -48,7 +48,7 @@ export async function copyRunning(
   if (missing !== undefined) throw new Error(`the running guest does not have ${missing[0]} yet: restart it first`);
   for (const [slot, { size }] of disks) {
     const copy = copies.get(slot) ?? '';
-    if (!(await createNew(copy, 'file', 0o600))) throw new Error(`${copy} exists already`);
+    if (!(await createNew(copy, 'file', 0o600))) throw new Error(`${copy} already exists`);
     await setSize(copy, size);
   }
   const xml = join(folder, 'backup.xml');

@@ -110,7 +110,7 @@ export function checkSupport(cluster: ClusterSupport, set: ReadonlyMap<string, s
   const fatal = lacks.find(preventsStart);
   if (fatal !== undefined) throw new Error(`${refusalOf(fatal)}. Nothing was changed`);
   return [
-    ...lacks.map(({ reason }) => `machine: ${reason}, so the guest gets another type here`),
+    ...lacks.map(({ reason }) => `machine: ${reason}, so the guest gets a different type here`),
     ...notesOfOthers(cluster, needs),
     ...(needs.hasSmallFirmware ? ['efidisk0: Debian 13 has no firmware for efitype=2m: prefer efitype=4m'] : []),
   ];
@@ -135,7 +135,7 @@ export function fitNewMachine(
   else options.set('cpu', writeProperties(new Map([['cputype', level], ...parts]), 'cputype'));
   if (level !== null && silent.length > 0)
     notes.push(
-      `cpu: the guest gets ${level}. Whether ${listed(silent)} can run it is not known: no response was received`,
+      `cpu: the guest gets ${level}. It is unknown whether ${listed(silent)} supports that: no response was received`,
     );
   return { options, notes };
 }

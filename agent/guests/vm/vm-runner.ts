@@ -127,7 +127,8 @@ export function vmRunner(host: GuestHost): GuestRunner {
       const place = { vmid: guest.vmid, cluster, hasKvm: hasKvm(), sockets, paths, bridges };
       const file = join(sockets, `${guest.vmid}.xml`);
       const text = first === null ? guest.text : await pinMachine(host, guest, first);
-      if (text !== guest.text) notes.push(`machine: the file now has ${first}, so that Windows keeps this hardware`);
+      if (text !== guest.text)
+        notes.push(`machine: pinned to ${first}, so that Windows keeps the same virtual hardware`);
       writeFileSync(file, domainXml(settings, { ...place, startedFile: text }), { mode: 0o600 });
       await virsh('define', file).catch(async (error: unknown) => {
         // libvirt keeps the definition of the last start, and a restore or "qm set --smbios1" may have changed the id since.
@@ -160,7 +161,9 @@ async function addCloudInit(
   if (drive === undefined)
     return user === null && password === null && addresses.length + keys.length + snippets.length === 0
       ? []
-      : [`cloud-init options have no effect without a cloud-init drive: "qm set ${place.vmid} --ide2 local:cloudinit"`];
+      : [
+          `cloud-init options have no effect without a cloud-init drive: add one with "qm set ${place.vmid} --ide2 local:cloudinit"`,
+        ];
   const notes = addresses
     .filter(({ index }) => !networks.some((card) => card.index === index))
     .map(({ index }) => `ipconfig${index} has no effect: there is no net${index}`);
@@ -191,14 +194,18 @@ async function onThisNode(
   const fatal = lacks.find(preventsStart);
   if (fatal !== undefined) throw new Error(refusalOf(fatal));
   const machine = (lacks.length === 0 ? pinnedMachine : null) ?? machineForAll(cluster, isQ35);
-  const notes = lacks.map(({ reason }) => `machine: ${reason}, so the guest gets ${machine ?? 'its newest'}`);
+  const notes = lacks.map(
+    ({ reason }) => `machine: ${reason}, so the guest gets ${machine ?? 'the newest available type'}`,
+  );
   const missing = process.arch === 'x64' ? '/dev/kvm' : 'KVM for x86 machines';
-  if (wantsKvm && !hasKvm()) notes.push(`${node} has no ${missing}: the guest is emulated, and slow`);
+  if (wantsKvm && !hasKvm()) notes.push(`${node} has no ${missing}: the guest runs in slow emulation`);
   if (!usesKvm && cpu.model !== null && !canEmulate(cpu.model)) notes.push('cpu has no effect on an emulated guest');
   else if (!usesKvm && Object.keys(cpu.flags).length > 0) notes.push('cpu: flags have no effect on an emulated guest');
   const settings = { ...wanted, hasSmallFirmware, pinnedMachine: machine };
   if (isUefi && !existsSync(firmwareFile(settings)))
-    throw new Error(`bios: UEFI needs ${firmwareFile(settings)}, which ${node} lacks: "apt-get install ovmf"`);
+    throw new Error(
+      `bios: UEFI needs ${firmwareFile(settings)}, which is missing on ${node}: run "apt-get install ovmf"`,
+    );
   return { settings, notes: [...notes, ...notesOfOthers(cluster, { ...needs, machine })] };
 }
 

@@ -69,7 +69,7 @@ export function whyNotKept({ losses }: HealthComparison, accepted: readonly stri
   const advice = open.every(({ canOverride }) => canOverride)
     ? 'Roll back, or accept each loss to keep the change.'
     : 'The change cannot be kept in this state.';
-  return `The cluster is worse than planned. ${describeLosses(open)} ${advice}`;
+  return `The health check found unexpected problems. ${describeLosses(open)} ${advice}`;
 }
 
 export const describeLosses = (losses: readonly Loss[]): string => losses.map(({ text }) => text).join(' ');
@@ -224,7 +224,7 @@ const checkQDevice: Check = ({ baseline, now, pairs, promises }) => {
     label: 'QDevice vote',
     before: hadDevice ? countNodes(baseline, ({ qdeviceVote }) => qdeviceVote) : 'none',
     after: isRemoved ? 'removed' : countNodes(now, ({ qdeviceVote }) => qdeviceVote),
-    losses: isRemoved ? [] : lossOn(without, 'qdevice', (names) => `The QDevice does not vote for ${names}.`),
+    losses: isRemoved ? [] : lossOn(without, 'qdevice', (names) => `The QDevice is not voting for ${names}.`),
   };
 };
 

@@ -83,7 +83,7 @@ const RULES: readonly Rule[] = [
 
 /** The beginning of a plan's warning, before the reasons. */
 export const NO_SAFE_ROLLBACK =
-  'No safe rollback: the present configuration would not work after a restart, so the new file may stay even if you do not keep it.';
+  'No safe rollback: the current configuration would not work after a restart, so the new file may remain even if you do not confirm it.';
 
 export const hasSafeRollback = ({ warnings }: { readonly warnings: readonly string[] }): boolean =>
   !warnings.some((warning) => warning.startsWith(NO_SAFE_ROLLBACK));

@@ -49,7 +49,7 @@ const leftFlags: CheckupRule = ({ examined, members }) => {
   return [...Map.groupBy(seen, ({ target }) => target).values()].flatMap(([flag]) => {
     if (flag === undefined) return [];
     const { by, setFor, target } = flag;
-    const message = `Ceph has the noout flag set on ${target ?? 'the whole cluster'}, though its OSDs are up: it will not rebalance data if one of them fails.`;
+    const message = `Ceph has the noout flag set on ${target ?? 'the whole cluster'}, although its OSDs are up: it will not rebalance data if one of them fails.`;
     const origin = setFor === null ? '' : ` A rolling operation set it for ${setFor}.`;
     const unset = target === null ? 'ceph osd unset noout' : `ceph osd unset-group noout ${quote(target)}`;
     return finding('ceph-noout', 'warning', message, {

@@ -73,13 +73,15 @@ function lostLargePackets(facts: CheckupFacts, link: number): Finding[] {
       const found = node.links.find((one) => one.peer === nodeId && one.link === link)?.mtu ?? 0;
       const own = interfaceOf(facts, node, link)?.mtu ?? 0;
       const isSmall = pinged?.passes !== 'all' && found > FIRST_MTU && found < Math.min(own, USUAL_MTU) - OVERHEAD;
-      return isSmall ? way(`The engine gets only ${found} bytes through to ${to}; the interface has MTU ${own}.`) : [];
+      return isSmall
+        ? way(`The engine's path MTU to ${to} is only ${found} bytes, but the interface has MTU ${own}.`)
+        : [];
     }),
   );
   if (ways.length === 0) return [];
   const common = (ways[0]?.ends ?? []).filter((name) => ways.every(({ ends }) => ends.includes(name)));
   const where = common.length === 0 ? '' : ` ${common.length === 1 ? 'of' : 'between'} ${listed(common)}`;
-  const message = `Link ${link}${where} loses large packets but carries small ones. All nodes may stay online while writes hang.`;
+  const message = `Link ${link}${where} drops large packets but not small ones. All nodes may stay online while writes hang.`;
   const evidence = ways.slice(0, MAX_EVIDENCE).map((one) => one.evidence);
   return [finding('mtu', 'warning', message, { nodes: common, evidence, remedy: MTU_REMEDY })];
 }
@@ -211,7 +213,7 @@ const migrationSetting: CheckupRule = ({ examined }) => {
     return [finding('migration-setting', 'warning', message, details)];
   }
   if (!own.some(({ migration }) => migration.ok && migration.value.isInsecure)) return [];
-  const message = 'datacenter.cfg asks for an insecure migration, which has no effect: the data goes through SSH.';
+  const message = 'Insecure migration in datacenter.cfg has no effect: the data is sent over SSH.';
   return [finding('migration-setting', 'info', message, { remedy })];
 };
 
@@ -221,7 +223,7 @@ const oneLink: CheckupRule = (facts) => {
   const remedy = { text: 'Add a link that uses a different NIC and switch.', action: { kind: 'add-link' } } as const;
   if (others.length === 0) {
     const node = facts.examined[0]?.name ?? facts.members[0]?.name ?? '';
-    const evidence = [{ node, text: `corosync.conf gives the nodes an address on link ${first} only.` }];
+    const evidence = [{ node, text: `corosync.conf defines only link ${first}.` }];
     const message = 'The cluster has only one link: if that network fails, all nodes lose contact with each other.';
     return [finding('one-link', 'info', message, { evidence, remedy })];
   }

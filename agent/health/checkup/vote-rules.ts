@@ -38,7 +38,7 @@ const twoNodes: CheckupRule = ({ examined, members }) => {
   if (device !== null || provider === null) return [];
   const message = twoNode
     ? 'The cluster has two nodes and no QDevice: when the link between them fails, neither knows whether the other is still running.'
-    : 'The cluster has two nodes and no QDevice: the failure of one node can cost the other its quorum.';
+    : 'The cluster has two nodes and no QDevice: if one node fails, the other can lose quorum.';
   const text = `corosync.conf lists two nodes, has no quorum device, and ${twoNode ? 'sets' : 'does not set'} two_node.`;
   const hasCommand = own.hasAgent || own.proxmox !== null;
   // With two_node and fencing, two nodes are a usual cluster of Pacemaker (votequorum(5)).
@@ -76,7 +76,7 @@ const witnessWithoutVote: CheckupRule = (facts) => {
       })),
       remedy: isClientMissing
         ? {
-            text: 'corosync-qdevice is stopped, or has exited because it rejects its configuration. Its log says which. Fix that, and then start it.',
+            text: 'corosync-qdevice is stopped, or has exited because of an invalid configuration. Check its log, fix the cause, and start it.',
             command: 'journalctl -b -u corosync-qdevice -n 20',
           }
         : {

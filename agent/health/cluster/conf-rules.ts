@@ -39,7 +39,7 @@ const invalidFile: Rule<Facts> = (facts) => {
 const listComparable = (facts: Facts): InspectedHost[] =>
   notStranded(facts).filter((host) => !host.isLive || !hasInvalidCopy(host.facts));
 
-const NO_APPLY = `An apply is not possible while the cluster is in this state. ${USE_REPAIR}`;
+const NO_APPLY = `Changes cannot be applied while the cluster is in this state. ${USE_REPAIR}`;
 
 const localCopyDiffers: Rule<Facts> = (facts) =>
   listComparable(facts).flatMap(({ name, facts: { conf, manager, treeConf } }) => {
@@ -77,7 +77,7 @@ export function differingFiles(files: readonly { readonly name: string; readonly
   return others.map(([text, nodes]) => {
     const own = versionOf(text) ?? 'none';
     const usual = versionOf(most[0]) ?? 'none';
-    const versions = own === usual ? `both say version ${own}` : `version ${own} and ${usual}`;
+    const versions = own === usual ? `both are version ${own}` : `version ${own} and ${usual}`;
     const message = `${listed(nodes)} ${nodes.length === 1 ? 'has' : 'have'} a different corosync.conf than ${listed(most[1])}: ${versions}.`;
     return finding('drift', 'error', message, {
       nodes,
@@ -118,8 +118,8 @@ const notLoaded: Rule<Facts> = (facts) =>
     ({ diskVersion, inspection, isLive, name, runningVersion }) => {
       if (!isLive || runningVersion === null || diskVersion === null || runningVersion === diskVersion) return [];
       if (inspection !== null && hasInvalidCopy(inspection)) return [];
-      const message = `${inspection === null ? 'The engine' : 'Corosync'} on ${name} runs version ${runningVersion}, but its disk has version ${diskVersion}.`;
-      const remedy = 'Apply the file under Configuration: every node loads it, and Ringmaster checks what they run.';
+      const message = `${inspection === null ? 'The engine' : 'Corosync'} on ${name} is running version ${runningVersion}, but the file on disk is version ${diskVersion}.`;
+      const remedy = 'Apply the file under Configuration: all nodes load it, and Ringmaster verifies the result.';
       const text = `/etc/corosync/corosync.conf has config_version ${diskVersion}, and the engine reports ${runningVersion}.`;
       return finding('stale', 'warning', message, {
         nodes: [name],
@@ -140,7 +140,7 @@ const oldDialect: Rule<Facts> = (facts) => {
     return [finding('old-dialect', 'warning', message, { remedy })];
   }
   const remedy =
-    'They work as they are. When you upgrade to Corosync 3, convert them into knet links under Configuration, and restart all nodes together with the new file.';
+    'They work as they are. When you upgrade to Corosync 3, convert them to knet links under Configuration, and restart all nodes together with the new file.';
   return [finding('old-dialect', 'info', 'This cluster uses the redundant rings of Corosync 2.', { remedy })];
 };
 

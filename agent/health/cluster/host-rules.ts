@@ -38,7 +38,7 @@ function describeStart(facts: Facts, host: InspectedHost): string {
   const error = major === 3 && conf !== null ? describeFirstError(conf) : null;
   if (error !== null) return `corosync.conf has an error in ${error} ${describeCorrection(facts, host)}`;
   return systemd
-    ? 'Look at "journalctl -b -u corosync" there, then start it: systemctl start corosync.'
+    ? 'Check "journalctl -b -u corosync" there, then run "systemctl start corosync".'
     : 'Start it there: service corosync start.';
 }
 
@@ -69,7 +69,7 @@ const pacemakerStopped: Rule<Facts> = (facts) => {
   const severity = stopped.every(({ inStandby }) => inStandby === true) ? 'warning' : 'error';
   const message = `Pacemaker is not running on ${listed(nodes)}. Resources cannot run there, and failover may be blocked.`;
   const evidence = nodes.map((node) => ({ node, text: 'corosync is running, and pacemakerd is not.' }));
-  const remedy = 'Look at "journalctl -b -u pacemaker" there, then start it: systemctl start pacemaker.';
+  const remedy = 'Check "journalctl -b -u pacemaker" there, then run "systemctl start pacemaker".';
   return [finding('pacemaker-stopped', severity, message, { nodes, evidence, remedy })];
 };
 
@@ -78,7 +78,7 @@ const treeNotMounted: Rule<Facts> = (facts) =>
     .filter(({ facts: { manager, treeMounted } }) => manager === 'proxmox' && !treeMounted)
     .map(({ name }) => {
       const message = `/etc/pve is not mounted on ${name}: pve-cluster is not running. No guest can be started or changed there.`;
-      const remedy = 'Look at "journalctl -b -u pve-cluster" there, then start it: systemctl start pve-cluster.';
+      const remedy = 'Check "journalctl -b -u pve-cluster" there, then run "systemctl start pve-cluster".';
       const evidence = [{ node: name, text: '/proc/mounts has no FUSE mount at /etc/pve.' }];
       return finding('no-tree', 'error', message, { nodes: [name], evidence, remedy });
     });
@@ -95,7 +95,7 @@ const gaps: Rule<Facts> = (facts) =>
 const notCompared: Rule<Facts> = (facts) => {
   const { unlisted: nodes } = facts;
   if (nodes.length === 0 || inspected(facts).length === 0) return [];
-  const message = `${listed(nodes)} ${nodes.length === 1 ? 'is' : 'are'} known by name only: files and versions there are not compared.`;
+  const message = `${listed(nodes)} ${nodes.length === 1 ? 'is' : 'are'} not connected to this app, so files and versions there are not compared.`;
   const remedy = 'Add them as hosts to monitor them and to make cluster changes.';
   return [finding('unseen', 'info', message, { nodes, remedy })];
 };

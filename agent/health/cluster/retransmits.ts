@@ -24,11 +24,11 @@ export function manyRetransmits(
 ): Finding[] {
   const evidence = nodes.flatMap(({ name, retransmits }) => {
     const rate = Math.round(lastingRate(retransmits) ?? 0);
-    return rate < MANY_PER_SECOND ? [] : { node: name, text: `stats.srp.mcast_retx keeps rising by ${rate} a second.` };
+    return rate < MANY_PER_SECOND ? [] : { node: name, text: `stats.srp.mcast_retx is rising by ${rate} per second.` };
   });
   if (evidence.length === 0) return [];
   const remedy =
-    'A link loses packets, perhaps only the large ones. Compare the MTU of its interfaces and switch ports.';
+    'A link is losing packets, possibly only large ones. Compare the MTU of its interfaces and switch ports.';
   return [
     finding('retransmits', 'warning', 'The cluster keeps retransmitting messages, so writes may hang.', {
       evidence,

@@ -38,7 +38,7 @@ const mixedCorosync: Rule<Facts> = (facts) => {
   const hosts = inspected(facts);
   const majors = [...new Set(hosts.flatMap((one) => one.facts.major ?? []))].sort().map(String);
   if (majors.length < 2) return mixedWithinRelease(groupsBy(hosts, corosyncOf));
-  const message = `Corosync ${listed(majors)} are in one cluster: ${groupWords(groupsBy(hosts, corosyncOf))}. These releases are incompatible.`;
+  const message = `The cluster mixes Corosync ${listed(majors)}: ${groupWords(groupsBy(hosts, corosyncOf))}. These releases are incompatible.`;
   const remedy =
     'Bring all nodes to the same release in one maintenance window. Until then the cluster cannot be changed from here.';
   return [finding('mixed-majors', 'error', message, { remedy })];

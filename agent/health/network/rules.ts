@@ -153,7 +153,7 @@ const CELL_RULES: readonly CellRule[] = [
     applies: (cell, back) =>
       !isCut(cell) && back !== undefined && !isCut(back) && cell.engineHears === false && cell.reachesEngine === null,
     say: (place, on) => ({
-      message: `The cluster has no link ${place.words}${on.words}, although the packets of this test arrive.`,
+      message: `The cluster link is down ${place.words}${on.words}, although the test packets arrive.`,
       remedy: `Check that the cluster engine is running on both nodes, and that UDP port ${enginePort(place, on)} is open.`,
     }),
   },
@@ -173,7 +173,7 @@ const CELL_RULES: readonly CellRule[] = [
     provenWhenDisturbed: true,
     applies: (cell) => cell.areAcksBlocked === true && !isCut(cell),
     say: (place, on) => ({
-      message: `Nothing answers on UDP port ${ACK_PORT} ${place.words}${on.words}. Writes to /etc/pve work, but are slower.`,
+      message: `There is no response on UDP port ${ACK_PORT} ${place.words}${on.words}. Writes to /etc/pve work, but are slower.`,
       remedy: `Allow that port between the nodes, in both directions. If it is open, check with "ss -ulpn" that pmxcfs is listening on it.`,
     }),
   },
@@ -192,7 +192,7 @@ const CELL_RULES: readonly CellRule[] = [
     applies: (cell) => usual(cell) >= LIMITS.tooSlowUs,
     say: (place, on) => ({
       message: `A round trip ${place.words}${on.words} takes ${ms(worst(place.cells, usual))}.`,
-      remedy: 'A cluster of more than three nodes does not work over such a distance. Use a local network.',
+      remedy: 'A cluster of more than three nodes does not work with this latency. Use a local network.',
     }),
   },
   {
@@ -210,7 +210,7 @@ const CELL_RULES: readonly CellRule[] = [
     isAboutTime: true,
     applies: (cell) => usual(cell) < LIMITS.slowUs && (cell.latency?.p99 ?? 0) >= LIMITS.tooSlowUs,
     say: (place, on) => ({
-      message: `One packet in a hundred takes ${ms(worst(place.cells, ({ latency }) => latency?.p99 ?? 0))} ${place.words}${on.words}.`,
+      message: `The 99th percentile of the round-trip time is ${ms(worst(place.cells, ({ latency }) => latency?.p99 ?? 0))} ${place.words}${on.words}.`,
       remedy: 'Other traffic or a busy host is delaying packets. Give the cluster a dedicated network.',
     }),
   },
@@ -401,7 +401,7 @@ function absentHosts(
       hosts: [id],
       message: `${name} did not take part${reasons.has(id) ? `: ${reasons.get(id)}` : '.'}`,
       remedy: reasons.has(id)
-        ? 'Test again when this is solved.'
+        ? 'Fix this, and test again.'
         : inRing.includes(id)
           ? 'The node is online, so it may have been busy. If this happens again, check that its firewall accepts UDP ports 5411 and 5412.'
           : plan.leader === null
@@ -455,7 +455,7 @@ function subnets(plan: TestedHosts, { links }: ProbeResult, link: number): Found
       message: `The hosts are in different networks${on.words}: ${smallFirst
         .map(([network, hosts]) => `${list(hosts.map(on.name))} in ${network}`)
         .join(', ')}.`,
-      remedy: 'Give all of them addresses in one subnet, so that no router is between them.',
+      remedy: 'Give all of them addresses in the same subnet, so that no router is between them.',
     },
   ];
 }

@@ -100,8 +100,9 @@ function pmxcfsDown(part: Part, { state, reason }: ServiceFacts, facts: ProgramF
   // systemd knows the exit code only.
   const said = reason?.includes('exit-code') === true ? ask.lastError() : null;
   if (said !== null) return fault(part, 'failed', `${PMXCFS} does not start: ${said}`);
-  // A reason from the supervisor begins with a verb, such as "ended with exit code 5". Other reasons are whole sentences.
-  if (reason === null || !/^(ended|was ended|could not be started)\b/.test(reason))
+  // A reason from the supervisor begins with a verb, such as "exited with code 5". Other reasons are whole sentences.
+  // The supervisor of release 0.1.0 says "ended".
+  if (reason === null || !/^(exited|was killed|ended|was ended|could not be started)\b/.test(reason))
     return fault(part, 'failed', `${PMXCFS} is not running${reason === null ? '' : `: ${reason}`}`);
   return fault(part, 'failed', `${PMXCFS} ${reason.replace(/: pmxcfs: (error: )?/, ': ')}`);
 }

@@ -31,7 +31,7 @@ export function peerFault(facts: PeerFacts): NodeFinding | null {
   }
   if (answers.some(({ kind }) => kind !== 'silent')) return null;
   const names = answers.map(({ name }) => name).join(', ');
-  return fault('ring', 'no-answer', `no answer comes from ${names}: they are off, or the network between is down`);
+  return fault('ring', 'no-answer', `no response from ${names}: they are off, or the network is down`);
 }
 
 function faultIn({ conf: theirs, kind, linksAreDown, name }: PeerAnswer, facts: PeerFacts): NodeFinding | null {
@@ -48,5 +48,5 @@ function faultIn({ conf: theirs, kind, linksAreDown, name }: PeerAnswer, facts: 
   }
   if (!linksAreDown) return null;
   const cause = `this node reaches ${name}, but not on UDP port ${port}, which the cluster uses`;
-  return fault('ring', 'port-blocked', cause, '"pvecm probe" shows where packets are lost');
+  return fault('ring', 'port-blocked', cause, 'run "pvecm probe" to see where packets are lost');
 }

@@ -160,8 +160,7 @@ export function lacksOf(needs: VmNeeds, support: VmSupport, node: string): Lack[
     lacks.push({
       option: 'efidisk0',
       reason: `ovmf on ${node} has no firmware for efitype=2m`,
-      remedy:
-        'Add an EFI disk with efitype=4m: "From Debian 12 to 13" in the manual says how to keep its boot entries.',
+      remedy: 'Add an EFI disk with efitype=4m. To keep the boot entries, see "From Debian 12 to 13" in the manual.',
     });
   return lacks;
 }

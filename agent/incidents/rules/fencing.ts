@@ -103,7 +103,7 @@ function storyOf(timeline: Timeline, node: string, lines: Lines<'fence' | 'watch
   const error = orders.find(({ sign }) => sign.state === 'failed')?.sign.why;
   if (has('told'))
     return told(
-      'it learned that the cluster had fenced it while it was running, which makes Pacemaker stop there',
+      'it was notified that it had been fenced while it was still running, which makes Pacemaker stop there',
       'they learned that the cluster had fenced them',
       {
         isReset: false,
@@ -117,7 +117,7 @@ function storyOf(timeline: Timeline, node: string, lines: Lines<'fence' | 'watch
       'the cluster fenced them with messages on sbd’s disk',
       {
         ...(orders.every((line) => line.node === node) && {
-          decide: 'The log of the node that ordered it has the reason.',
+          decide: 'The reason is in the log of the node that requested the fencing.',
         }),
       },
     );
@@ -150,10 +150,10 @@ function storyOf(timeline: Timeline, node: string, lines: Lines<'fence' | 'watch
       evidence: [...lines, ...ofAgent],
       causes: ['fenced', 'fence-failed'],
       isReset: false,
-      remedy: `Its resources stay blocked until fencing succeeds. ${/No such device|No fence device/i.test(error) ? 'Give it a fence device whose host list has its name' : 'Check the address, password and timeout of its fence device'}, and test that with stonith_admin --reboot.`,
+      remedy: `Its resources stay blocked until fencing succeeds. ${/No such device|No fence device/i.test(error) ? 'Add a fence device that has this node in its host list' : 'Check the address, password and timeout of its fence device'}, and test that with stonith_admin --reboot.`,
     });
   if (has('ordered'))
-    return told('the cluster ordered its fencing', 'the cluster ordered their fencing', { isReset: false });
+    return told('the cluster requested its fencing', 'the cluster requested their fencing', { isReset: false });
   return byWatchdog(lines);
 }
 
@@ -221,12 +221,12 @@ const isFencing = ({ causes }: Reason): boolean => causes.includes('fenced');
 
 function raceOf(a: Fencing, b: Fencing): Reason {
   const [loser] = [a, b].filter(({ lines }) => lines.some(({ sign }) => sign.state === 'done'));
-  const text = `${listed([a.node, b.node].sort())} each ordered the fencing of the other${loser === undefined ? '' : `, and ${loser.node} was fenced`}`;
+  const text = `${listed([a.node, b.node].sort())} each tried to fence the other${loser === undefined ? '' : `, and ${loser.node} was fenced`}`;
   return {
     causes: ['fenced', 'fence-race'],
     text,
     remedy:
-      'Let one of them win: set priority-fencing-delay, or pcmk_delay_base on the fence device of one node. A QDevice avoids the race.',
+      'Give one node priority: set priority-fencing-delay, or pcmk_delay_base on the fence device of one node. A QDevice avoids the race.',
     evidence: [...a.lines, ...b.lines],
   };
 }

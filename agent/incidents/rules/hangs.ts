@@ -70,7 +70,7 @@ function hangOf(timeline: Timeline, waits: readonly [Wait, ...Wait[]]): Episode 
   const effect = `/etc/pve hung on ${listed(waiting)} for ${isOver ? '' : 'at least '}${duration(endMs - beginMs)}`;
   const stuck = timeline.find('retransmit', null, beginMs, endMs);
   let reason: Reason = {
-    ...reasons.unknown('pmxcfs waited for a member that did not respond', [first.lines[0], ...lines]),
+    ...reasons.unknown('pmxcfs was waiting for a member that did not respond', [first.lines[0], ...lines]),
     decide: 'Look for the node whose pmxcfs did not log "starting data syncronisation" at that time.',
   };
   if (late !== undefined && silence && stuck.length === 0)

@@ -76,7 +76,7 @@ function downReason(timeline: Timeline, run: readonly Symptom[], lines: Lines, i
       isBrief,
       lines,
     );
-  const text = 'the network did not carry its packets in one direction or both';
+  const text = 'the network dropped its packets in one or both directions';
   return { ...reasons.cutSomehow(lines), text, plural: text, silences };
 }
 
@@ -165,7 +165,7 @@ export function faultyRings(timeline: Timeline): Episode[] {
     const reason: Reason = {
       ...reasons.lostPackets(false, lines),
       causes: ['link-down', 'packet-loss'],
-      text: 'Corosync marked it as faulty, because it lost packets or a link of it was down on some node',
+      text: 'Corosync marked it as faulty, because of packet loss or a failed link on one of the nodes',
       remedy: `Check the NICs and the switch of ring ${link}. Corosync re-enables it automatically, and corosync-cfgtool -s shows its state.`,
     };
     return {

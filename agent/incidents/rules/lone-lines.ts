@@ -90,12 +90,12 @@ function sbdLate(node: string, lines: Lines<'sbd-late'>, timeline: Timeline): [s
     .find('watchdog', node, lines[0].timeMs - 60_000, lines[0].timeMs)
     .filter(({ text }) => text.includes('is outdated'));
   if (outdated === undefined) {
-    const reason = reasons.unknown(`none of sbd’s servants had reported good health${time}`, lines);
+    const reason = reasons.unknown(`none of sbd’s servants had reported a healthy state${time}`, lines);
     return [effect, { ...reason, causes: ['disk', 'stall', 'unknown'], remedy }];
   }
   const watched = outdated.text.includes('pcmk') ? 'Pacemaker' : 'Corosync’s membership';
   const why = whyArmed(timeline, node, lines[0].timeMs);
-  const text = `its servant that watches ${watched} did not report good health${time}${why === undefined ? '' : `, because ${why.sign.why}`}`;
+  const text = `the servant that monitors ${watched} did not report a healthy state${time}${why === undefined ? '' : `, because ${why.sign.why}`}`;
   return [effect, { ...reasons.unknown(text, [outdated, ...lines, ...(why === undefined ? [] : [why])]), remedy }];
 }
 
@@ -160,7 +160,7 @@ const DECISIVE: readonly Rule[] = [
     `knet could not measure the MTU on ${node}`,
     {
       ...reasons.tooLarge(null, lines),
-      text: 'its probes gave no consistent size',
+      text: 'the path MTU probes gave inconsistent results',
       remedy:
         'Set the same MTU on all NICs, bridges and switch ports of the cluster network. If it is very large, as on InfiniBand, lower it or set knet_mtu.',
     },
@@ -169,7 +169,7 @@ const DECISIVE: readonly Rule[] = [
     `${node} could not form a membership`,
     {
       ...reasons.unknown('Corosync kept retrying', lines),
-      ...(countOf(lines) < 2 && { text: 'the nodes did not agree in time' }),
+      ...(countOf(lines) < 2 && { text: 'the nodes did not reach consensus in time' }),
       causes: ['firewall', 'unknown'],
       remedy:
         'Check that the firewalls allow the cluster’s UDP ports, and that the node’s address is the one in corosync.conf.',
@@ -200,7 +200,7 @@ const LESSER: readonly Rule[] = [
   rule('anyNode', ['no-engine'], isInService, (node, lines) => [
     `${lines[0].program === 'pmxcfs' ? 'pmxcfs' : 'Pacemaker'} could not connect to Corosync on ${node}`,
     {
-      ...reasons.unknown('Corosync was not running, which is normal for some seconds after a boot', lines),
+      ...reasons.unknown('Corosync was not running, which is normal for a few seconds after a boot', lines),
       decide: 'The Corosync log would show why.',
     },
   ]),

@@ -263,8 +263,8 @@ class SplitJudge {
         ? reason
         : {
             ...reason,
-            text: `${other} lost it${isAlone ? ' and was alone' : ''}, and no known cause was found on either side`,
-            plural: `${other} lost them all at once, so it may have been cut off itself, and no known cause was found on either side`,
+            text: `${other} lost contact with it${isAlone ? ' and was alone' : ''}, and no known cause was found on either side`,
+            plural: `${other} lost contact with all of them at once, so it may have been cut off itself, and no known cause was found on either side`,
             needs: [other],
           };
     // The lines that show a power loss are those of the next boot. It came after the node's last line.

@@ -26,7 +26,7 @@ export const stalled = (daemon: string, ms: number, tokenMs: number | undefined,
 
 export const sleptThrough = (daemon: string, evidence: Lines, silence: Silence): Reason => ({
   ...stalled(daemon, 0, undefined, evidence),
-  text: `its ${daemon} noticed nothing until later, so it stalled`,
+  text: `its ${daemon} reacted too late, so it must have stalled`,
   silences: [silence],
 });
 
@@ -123,8 +123,8 @@ const BMC = 'the event log of its BMC (ipmitool sel list)';
 
 export const lostPower = (evidence: Lines, silence: Silence): Reason => ({
   causes: ['power-loss'],
-  text: 'it lost power or was reset, since it started again without a shutdown',
-  plural: 'they lost power or were reset, since they started again without a shutdown',
+  text: 'it lost power or was reset, because it booted without a preceding shutdown',
+  plural: 'they lost power or were reset, because they booted without a preceding shutdown',
   remedy: `Check the power supply, and ${BMC}. A kernel crash may leave nothing in the log; kdump or netconsole would catch the next one.`,
   isReset: true,
   evidence,
@@ -157,7 +157,7 @@ export const cutOrDead = (evidence: Lines): Reason => ({
 
 export const crashedOrLostPower = (daemon: string, evidence: Lines, silence: Silence): Reason => ({
   causes: ['power-loss', 'crash'],
-  text: `its ${daemon} started again without a stop, so the node lost power or the process crashed`,
+  text: `its ${daemon} started again without having been stopped, so the node lost power or the process crashed`,
   remedy: null,
   decide: 'Check when the node booted: journalctl --list-boots.',
   evidence,
@@ -166,8 +166,8 @@ export const crashedOrLostPower = (daemon: string, evidence: Lines, silence: Sil
 
 export const wentSilent = (evidence: Lines, silence: Silence): Reason => ({
   causes: ['power-loss', 'stall'],
-  text: 'its log has nothing more until its next start, so it lost power or froze',
-  plural: 'their logs have nothing more until their next start, so they lost power or froze',
+  text: 'its log is empty until the next boot, so it lost power or froze',
+  plural: 'their logs are empty until the next boot, so they lost power or froze',
   remedy: null,
   decide: `Check ${BMC}.`,
   evidence,
@@ -259,8 +259,8 @@ export const cardDown = (card: string, evidence: Lines): Reason => ({
 
 export const cutBothWays = (evidence: Lines): Reason => ({
   causes: ['link-down'],
-  text: 'no packet passed in either direction',
-  plural: 'no packet passed in either direction',
+  text: 'no packets passed in either direction',
+  plural: 'no packets passed in either direction',
   remedy: 'Check the switches and firewalls between the nodes.',
   advice: 'links',
   evidence,
@@ -280,8 +280,8 @@ const CARD_DECIDES =
 /** `evidence` must show that the node ran meanwhile. */
 export const cutSomehow = (evidence: Lines, peer?: string): Reason => ({
   causes: ['link-down', 'one-way'],
-  text: `it kept running, but the network${peer === undefined ? '' : ` to ${peer}`} did not carry its packets in one direction or both`,
-  plural: 'they kept running, but the network did not carry their packets in one direction or both',
+  text: `it kept running, but the network${peer === undefined ? '' : ` to ${peer}`} dropped its packets in one or both directions`,
+  plural: 'they kept running, but the network dropped their packets in one or both directions',
   remedy: 'Check the cable, the switch port and the firewall.',
   pluralRemedy: 'Check the switches and firewalls between them.',
   advice: 'links',
@@ -314,7 +314,7 @@ export const linkSilent = (peers: readonly string[], isBrief: boolean, evidence:
 });
 
 export const failedOver = (link: number, { choice, wasActive }: Failover, isBack: boolean, evidence: Lines): Reason => {
-  const text = `the network did not carry its packets in one direction or both, so link ${choice.sign.link} ${wasActive ? 'stayed active' : 'took over'}${isBack && !wasActive ? ` until link ${link} returned` : ''}`;
+  const text = `the network dropped its packets in one or both directions, so link ${choice.sign.link} ${wasActive ? 'stayed active' : 'took over'}${isBack && !wasActive ? ` until link ${link} returned` : ''}`;
   return { ...cutSomehow(evidence), text, plural: text };
 };
 

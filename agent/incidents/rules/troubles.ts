@@ -108,7 +108,7 @@ export function shortStalls(timeline: Timeline, covered: Covered): Episode[] {
 }
 
 /** Our own pmxcfs also ends like this when a host creates or joins a cluster. */
-const OWN_STOP = 'pmxcfs ends in order';
+const OWN_STOP = /^pmxcfs (?:is shutting down|ends in order)$/;
 
 /** pmxcfs has ended while Corosync went on, so /etc/pve was away on that node. */
 function pmxcfsEnds(timeline: Timeline, rings: Rings, covered: Covered): Episode[] {
@@ -119,7 +119,7 @@ function pmxcfsEnds(timeline: Timeline, rings: Rings, covered: Covered): Episode
       ({ node, sign, timeMs, text }) =>
         sign.daemon === 'pmxcfs' &&
         timeline.engineOf(node, timeMs) === 'Corosync' &&
-        (lastBefore(rings.views.get(node) ?? [], timeMs)?.members.length ?? (text === OWN_STOP ? 1 : 2)) > 1 &&
+        (lastBefore(rings.views.get(node) ?? [], timeMs)?.members.length ?? (OWN_STOP.test(text) ? 1 : 2)) > 1 &&
         !covered(node, timeMs),
     );
   const firstMs = Math.min(
@@ -235,7 +235,7 @@ function keptOut(timeline: Timeline, rings: Rings, covered: Covered): Episode[] 
     const effect =
       alone.length > 0 || nodes.length === 1
         ? `${listed(nodes)} could not join the cluster`
-        : `${listed(nodes)} could not talk to each other`;
+        : `${listed(nodes)} could not communicate with each other`;
     return [episodeOf(nodes, { beginMs, endMs }, effect, reasons.wrongKey(lines))];
   });
   const odd = timeline.all('version').filter((entry) => !covered(oddNodeOf(timeline, entry), entry.timeMs));

@@ -120,7 +120,7 @@ export const LESSER_TRIGGERS = {
     (error) => `while Corosync could not send (${error})`,
     (error) =>
       error.includes('permitted')
-        ? 'The node’s own firewall refuses these packets: allow UDP 5405 to 5412 outbound.'
+        ? 'The node’s own firewall blocks these packets: allow outbound UDP ports 5405 to 5412.'
         : 'Check the address and the route of the cluster NIC.',
   ),
   'bond-no-partner': known(
@@ -136,7 +136,7 @@ export const LESSER_TRIGGERS = {
     'lead',
     ['loop'],
     30,
-    (card) => `while its own packets came back on ${card}, which is the sign of a loop`,
+    (card) => `while it received its own packets on ${card}, which indicates a network loop`,
     'Look for a loop between the switches, or a bond whose switch ports are not in a port channel.',
   ),
   'conntrack-full': known(
@@ -153,7 +153,7 @@ export const LESSER_TRIGGERS = {
     ['firewall'],
     10,
     (from) => `while its firewall dropped cluster packets from ${from}`,
-    'Let UDP 5405 to 5412 pass between all nodes.',
+    'Allow UDP ports 5405 to 5412 between all nodes.',
   ),
   'unknown-sender': known(
     'cut',
@@ -224,8 +224,8 @@ export const LESSER_TRIGGERS = {
     'lead',
     [],
     0,
-    () => 'a second Corosync was started and gave up, because one was already running',
-    'Start Corosync in one way only.',
+    () => 'a second Corosync instance was started, and exited because one was already running',
+    'Make sure that only one service or script starts Corosync.',
   ),
   'witness-dropped': known(
     'nothing',
@@ -271,7 +271,8 @@ export const TRIGGERS = {
     ['firewall'],
     20,
     (name) => `just after ${name} had started`,
-    (name) => `Check first that the rules of ${name} let UDP 5405 to 5412 pass between all nodes, in both directions.`,
+    (name) =>
+      `First check that the rules of ${name} allow UDP ports 5405 to 5412 between all nodes, in both directions.`,
   ),
   suspended: known(
     'stall',
@@ -279,14 +280,14 @@ export const TRIGGERS = {
     ['stall', 'paused-machine'],
     30,
     () => 'it was suspended',
-    'Keep a node from sleeping: systemctl mask sleep.target suspend.target.',
+    'Disable sleep on the node: systemctl mask sleep.target suspend.target.',
   ),
   'machine-paused': known(
     'stall',
     'lead',
     ['paused-machine'],
     5,
-    () => 'and the kernel also missed that time, so the whole machine was paused',
+    () => 'and the kernel was paused too, so the whole machine was paused',
     VIRTUAL_REMEDY,
   ),
   'power-key': known(

@@ -41,7 +41,10 @@ export const PMXCFS: readonly Pattern[] = [
 
 export const HA: readonly Pattern[] = [
   [/^(?:client (?:\(PID \d+\) )?)?(?:watchdog expired|did not stop watchdog)/i, { kind: 'watchdog', state: 'expired' }],
-  [/watchdog is about to expire/, { kind: 'watchdog', state: 'armed', why: 'an HA service had stopped feeding it' }],
+  [
+    /watchdog is about to expire/,
+    { kind: 'watchdog', state: 'armed', why: 'an HA service had stopped updating the watchdog' },
+  ],
   [
     /lost lock 'ha_(?:agent_\S+|manager)_lock|=> lost_(?:agent|manager)_lock/,
     { kind: 'watchdog', state: 'armed', why: 'HA had lost its lock in /etc/pve' },

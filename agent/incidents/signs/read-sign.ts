@@ -78,7 +78,7 @@ function readerOf(program: string, patterns: readonly Pattern[]): Reader {
 }
 
 /** Each program has its own reader, because several daemons of Pacemaker log the same words. */
-export function signReader(): (line: LogLine) => Meaning | null {
+export function signReader(): (line: Pick<LogLine, 'program' | 'message'>) => Meaning | null {
   const readOwn = readerOf('', RINGMASTER);
   const readers = new Map<string, Reader | null>();
   return ({ program, message }) => {

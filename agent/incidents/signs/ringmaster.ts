@@ -1,4 +1,7 @@
-/** The messages of the agent's own daemons, also those of earlier releases. They follow `source: severity: `. */
+/**
+ * The messages of the agent's own daemons. They follow `source: severity: `. Where a pattern has two wordings, the second is that of
+ * release 0.1.0, whose logs must stay readable.
+ */
 import { trigger, type Daemon, type Pattern, type Sign, type SignOf } from './sign.ts';
 
 export const OWN_PREFIX = /^(?:engine|pmxcfs|supervisor|cluster): (?:info|notice|warning|error): /;
@@ -9,33 +12,33 @@ export const mayBeOwn = ({ 0: first }: string): boolean =>
 const numberIn = (pattern: RegExp, text: string): number => Number(pattern.exec(text)?.[1] ?? 0);
 
 function ring(id: string, names: string, why: string): Sign {
-  const again = /^the engine of (\S+) started again/.exec(why)?.slice(1) ?? [];
-  const stalledMs = numberIn(/stood still for (\d+) ms/, why);
+  const again = /^the engine of (\S+) (?:restarted|started again)/.exec(why)?.slice(1) ?? [];
+  const stalledMs = numberIn(/(?:stalled|stood still) for (\d+) ms/, why);
   const isTokenLost = why.startsWith('token lost');
   return { kind: 'ring', id, members: names.split(', '), joined: again, left: again, stalledMs, isTokenLost };
 }
 
 function left(peer: string, why: string): Sign {
-  if (why.includes('another version')) return { kind: 'version', peer, odd: null, usual: null };
+  if (/a different version|another version/.test(why)) return { kind: 'version', peer, odd: null, usual: null };
   const how = /was stopped/.test(why)
     ? 'stopped'
     : /nodelist/.test(why)
       ? 'removed'
-      : /not hear/.test(why)
+      : /receives no packets|not hear/.test(why)
         ? 'deaf'
         : 'failed';
   return { kind: 'left', peers: [peer], how, silentMs: numberIn(/last heard (\d+) ms/, why) };
 }
 
 function link(number: string, peer: string, state: string, why: string): Sign | null {
-  if (why.includes('has not answered yet')) return null;
-  const card = /the network card (\S+) is down/.exec(why)?.[1];
+  if (/has not (?:replied|answered) yet/.test(why)) return null;
+  const card = /the (?:interface|network card) (\S+) is down/.exec(why)?.[1];
   return {
     kind: 'link',
     peer,
     link: Number(number),
     isUp: state === 'up',
-    silentMs: numberIn(/no answer for (\d+) ms/, why),
+    silentMs: numberIn(/no (?:reply|answer) for (\d+) ms/, why),
     ...(/still arrive|nothing arrives/.test(why) && { arrives: why.includes('still arrive') }),
     ...(card !== undefined && { card }),
   };
@@ -72,28 +75,31 @@ export const RINGMASTER: readonly Pattern[] = [
   // A first installation restarts nothing.
   [/^agent (\S+) installed in place of/, (version) => change('upgrade', `installed its version ${version}`)],
   [
-    /^the bridge (\S+) is on trial on ([^\s,]+)/,
-    (bridge, card) => change('network', `put the bridge ${bridge} on ${card}`),
+    /^the bridge (\S+) is (?:active|on trial) on ([^\s,]+)/,
+    (bridge, card) => change('network', `created the bridge ${bridge} on ${card}`),
   ],
   [
-    /^corosync.conf version (\d+) of .* is on trial on this node/,
+    /^corosync.conf version (\d+) (?:by|of) .* is (?:active|on trial) on this node/,
     (version) => change('conf', `tried version ${version} of corosync.conf`),
   ],
   [
     /^corosync.conf version (\d+) is rolled back on this node/,
     (version) => change('rollback', `tried version ${version} of corosync.conf and rolled it back`),
   ],
-  [/ changed the firewall; it waits for confirmation$/, () => trigger('firewall-loaded')('a new firewall on trial')],
+  [
+    / changed the firewall; it waits for confirmation$/,
+    () => trigger('firewall-loaded')('an unconfirmed firewall change'),
+  ],
   [/^ring (\S+): (.+?); \d+ of \d+ votes; (.*)/, ring],
-  [/^(\S+) \(node \d+\) left the ring: (.*)/, left],
+  [/^(\S+) \(node \d+\) left the (?:membership|ring): (.*)/, left],
   [/^link (\d+) to (\S+) is (up|down): (.*)/, link],
   [
-    /^link (\d+) to (\S+) (loses packets|has lost no packet).* (\d+) s$/,
+    /^link (\d+) to (\S+) (is losing packets|loses packets|has had no packet loss|has lost no packet).* (\d+) s$/,
     (number, peer, state, seconds) => ({
       kind: 'loss',
       peer,
       link: Number(number),
-      isOver: state !== 'loses packets',
+      isOver: state.startsWith('has'),
       ms: Number(seconds) * 1000,
     }),
   ],
@@ -102,47 +108,60 @@ export const RINGMASTER: readonly Pattern[] = [
     (number, peer, bytes) => ({ kind: 'mtu', peer, link: Number(number), bytes: Number(bytes), isOver: bytes === '' }),
   ],
   [/^quorum is lost/, { kind: 'quorum', has: false }],
-  [/^this node is within the part that has quorum/, { kind: 'quorum', has: true }],
+  [/^this node is (?:in the quorate partition|within the part that has quorum)/, { kind: 'quorum', has: true }],
   [
     /^node (\d+) of cluster \S+ listens on/,
     (id) => ({ kind: 'start', daemon: 'engine', isBundled: true, id: Number(id) }),
   ],
-  [/^this node (?:leaves the ring in order|has left the ring)/, { kind: 'stop', daemon: 'engine' }],
-  [/^pmxcfs runs in cluster mode/, { kind: 'start', daemon: 'pmxcfs' }],
-  [/^pmxcfs ends in order/, { kind: 'stop', daemon: 'pmxcfs' }],
-  [/^the supervisor runs/, { kind: 'start', daemon: 'supervisor' }],
-  [/^the supervisor ended/, { kind: 'stop', daemon: 'supervisor' }],
+  [/^this node (?:is leaving|has left|leaves) the (?:membership|ring)/, { kind: 'stop', daemon: 'engine' }],
+  [/^pmxcfs (?:is running|runs) in cluster mode/, { kind: 'start', daemon: 'pmxcfs' }],
+  [/^pmxcfs (?:is shutting down|ends in order)/, { kind: 'stop', daemon: 'pmxcfs' }],
+  [/^the supervisor (?:has started|runs)/, { kind: 'start', daemon: 'supervisor' }],
+  [/^the supervisor (?:has stopped|ended)/, { kind: 'stop', daemon: 'supervisor' }],
   [
     /^(engine|pmxcfs) .*heap out of memory/,
     (name) => ({ kind: 'out-of-memory', daemon: daemonOf(name), process: name }),
   ],
   [
-    /^(engine|pmxcfs) (was ended by SIG\w+|ended with exit code [1-9]\d*)/,
+    /^(engine|pmxcfs) (was (?:killed|ended) by SIG\w+|(?:exited with|ended with exit) code [1-9]\d*)/,
     (name, how) => ({ kind: 'died', daemon: daemonOf(name), how }),
   ],
   [
-    /^pmxcfs did nothing for (\d+) s/,
+    /^pmxcfs (?:stalled|did nothing) for (\d+) s/,
     (seconds) => ({ kind: 'stall', daemon: 'pmxcfs', ms: (Number(seconds) - 1) * 1000 }),
   ],
-  [/^the clock of this machine was set/, { kind: 'clock' }],
-  [/^node (\S+) (?:seals with a key|sends without encryption|sends encrypted, and)/, (from) => ({ kind: 'key', from })],
-  [/^packets in the name of node (\S+) were not sealed/, (from) => ({ kind: 'key', from })],
+  [/^the (?:system clock|clock of this machine) was set/, { kind: 'clock' }],
+  [
+    /^node (\S+) (?:uses a different key|sends (?:un)?encrypted|seals with a key|sends without encryption)/,
+    (from) => ({ kind: 'key', from }),
+  ],
+  [
+    /^packets (?:claiming to be from|in the name of) node (\S+) (?:failed authentication|were not sealed)/,
+    (from) => ({ kind: 'key', from }),
+  ],
   [
     /^\S+ has version (\d+) of corosync.conf and this node has (\d+)/,
     (usual, odd) => ({ kind: 'version', peer: null, odd: Number(odd), usual: Number(usual) }),
   ],
   [
-    /^(\S+) has version (\d+) of corosync.conf and this ring (\d+)/,
+    /^(\S+) has version (\d+) of corosync.conf and this (?:partition has|ring) (\d+)/,
     (peer, odd, usual) => ({ kind: 'version', peer, odd: Number(odd), usual: Number(usual) }),
   ],
-  [/^corosync.conf has changed while this node was away/, { kind: 'version', peer: null, odd: null, usual: null }],
   [
-    /^This node does not write any more: (.*)/,
-    (why) => ({ kind: 'disk', fault: /is full|there is space/.test(why) ? 'full' : 'failing', hits: true }),
+    /^corosync.conf has changed while this node was (?:offline|away)/,
+    { kind: 'version', peer: null, odd: null, usual: null },
   ],
-  [/^the tree can be written to/, { kind: 'writes', work: true }],
-  [/^the witness \S+ is away/, { kind: 'witness', isUp: false }],
-  [/^the witness is back/, { kind: 'witness', isUp: true }],
+  [
+    /^This node (?:has stopped writing|does not write any more): (.*)/,
+    (why) => ({
+      kind: 'disk',
+      fault: /is full|space is available|there is space/.test(why) ? 'full' : 'failing',
+      hits: true,
+    }),
+  ],
+  [/^(?:\/etc\/pve is writable|the tree can be written to)/, { kind: 'writes', work: true }],
+  [/^the (?:QDevice|witness) \S+ is (?:unreachable|away)/, { kind: 'witness', isUp: false }],
+  [/^the (?:QDevice is reachable again|witness is back)/, { kind: 'witness', isUp: true }],
   [
     /^task (begins|has ended): (Back|Migrate) (\w+ \d+) /,
     (state, verb, guest) => ({

@@ -141,7 +141,7 @@ printf '</cib>\\f'
 crm_mon --one-shot --inactive --output-as=xml 2>/dev/null || crm_mon --inactive --as-xml`;
 
 const PAUSES = `cat "$RINGMASTER_ROOT"/var/log/ringmaster/events.jsonl* 2>/dev/null |
-  grep -E 'this node stood still for|pmxcfs did nothing for' | tail -n 200`;
+  grep -E '(this node|pmxcfs) stalled for|this node stood still for|pmxcfs did nothing for' | tail -n 200`;
 
 export function pingedAddresses({ members, node }: Subject): string[] {
   const at = members.findIndex(({ nodeId }) => nodeId === node.nodeId);

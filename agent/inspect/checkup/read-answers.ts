@@ -177,7 +177,7 @@ function readUnreadable(texts: ReadonlyMap<string, string>): Examination['unread
 function treeHangOf(answers: NodeAnswers['answers']): string | null {
   if (answers.get('tree')?.kind === 'late') return `Accessing /etc/pve did not complete within ${QUESTION_S} s.`;
   if (textOf(answers, 'tree-waits')?.trim() !== 'yes') return null;
-  return 'The kernel had requests waiting for pmxcfs for two seconds without a break, and its database did not change.';
+  return 'The kernel had requests waiting for pmxcfs for two full seconds, and its database did not change.';
 }
 
 function timersOf(conf: string, cmap: ReadonlyMap<string, string>, usesCorosync: boolean): Examination['timers'] {

@@ -90,7 +90,7 @@ const SAME_PAUSE_MS = 3_000;
 /** Reads lines of events.jsonl: engine/bundled/ring-history.ts and pmxcfs/missed-turns.ts write them. The newest comes first. */
 export function readLoggedPauses(text: string): Pause[] {
   const pauses = text.split('\n').flatMap((line) => {
-    const [, amount, unit] = /(?:stood still|did nothing) for (\d+) (ms|s)\b/.exec(line) ?? [];
+    const [, amount, unit] = /(?:stalled|stood still|did nothing) for (\d+) (ms|s)\b/.exec(line) ?? [];
     const atMs = Number(/"timeMs":(\d+)/.exec(line)?.[1]);
     return amount === undefined || Number.isNaN(atMs) ? [] : { atMs, ms: Number(amount) * (unit === 's' ? 1000 : 1) };
   });

@@ -49,4 +49,4 @@ export const removedWords = ({ clusterName, by, atMs }: LeftCluster): string =>
   `this node was removed from the cluster ${clusterName} by ${by} on ${new Date(atMs).toISOString().slice(0, 10)}`;
 
 export const WAYS_ON =
-  'To use it again, run "pvecm leave" (it keeps its own files and guests) or "pvecm add ADDRESS" (it joins a cluster anew).';
+  'To use it again, run "pvecm leave" to make it standalone with its own files and guests, or "pvecm add ADDRESS" to join a cluster.';

@@ -14,7 +14,7 @@ export function takeNotice(
 ): void {
   const note = { state: 'removed', clusterName, by, atMs: atMs ?? Date.now(), isDissolution: false } as const;
   writeLeftCluster(layout, note);
-  const words = `${removedWords(note)}. It neither votes nor writes. ${WAYS_ON}`;
+  const words = `${removedWords(note)}. It does not vote, and /etc/pve is read-only. ${WAYS_ON}`;
   log('error', words);
   consoleNotice(layout, NOTICE).show(words);
   // For people who are logged in. Not every system has it.

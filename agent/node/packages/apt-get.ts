@@ -102,19 +102,19 @@ const CAUSES: readonly (readonly [printed: RegExp, sentence: (names: readonly st
   [
     /unmet dependencies|held broken packages/,
     (names) =>
-      `its packages conflict with what is installed. "apt-get install ${names.join(' ')}" shows which; a held package or a mixture of releases is the usual reason.`,
+      `its packages conflict with installed ones. Run "apt-get install ${names.join(' ')}" for details. The usual cause is a held package or a mix of releases.`,
   ],
   [
     /Temporary failure resolving|Could not resolve|Could not connect|Failed to fetch|Unable to fetch|Network is unreachable|connection timed out/i,
     (names) =>
-      `no package repository is reachable. Check the network, DNS and the proxy of this node, or install the ${listed(names)} from a medium.`,
+      `no package repository is reachable. Check the network, DNS and proxy settings of this node, or install the ${listed(names)} from local media.`,
   ],
   [
     /Unable to locate package|has no installation candidate/,
     (names) =>
-      `no repository of this node has the ${listed(names)}. It is in the section "main" of Debian and "universe" of Ubuntu: add that to /etc/apt/sources.list, or see why "apt-get update" finds nothing.`,
+      `no configured repository has the ${listed(names)}. Enable the "main" component on Debian or "universe" on Ubuntu in /etc/apt/sources.list, and check the output of "apt-get update".`,
   ],
-  [/Permission denied|are you root/, () => 'it needs root.'],
+  [/Permission denied|are you root/, () => 'root privileges are required.'],
 ];
 
 const listed = (names: readonly string[]): string => `package${names.length === 1 ? '' : 's'} ${names.join(', ')}`;
@@ -123,5 +123,5 @@ export function whyFailed(output: string, command: string, code: number | null, 
   const known = CAUSES.find(([printed]) => printed.test(output));
   if (known !== undefined) return known[1](names);
   const last = output.trim().split('\n').slice(-3).join(' / ');
-  return `"${command}" ended with code ${code ?? 'unknown'}${last === '' ? '' : `: ${last}`}`;
+  return `"${command}" exited with code ${code ?? 'unknown'}${last === '' ? '' : `: ${last}`}`;
 }

@@ -33,7 +33,7 @@ const BY_HAND: readonly (readonly [tool: string, command: string])[] = [
 /** Why Corosync cannot be installed from here and what to do instead; null where apt-get is there. */
 function whyByHand({ osName, hasProgram }: Pick<Packages, 'osName' | 'hasProgram'>): string | null {
   if (hasProgram('apt-get')) return null;
-  const [, command = 'version 3 of the package corosync by hand'] = BY_HAND.find(([tool]) => hasProgram(tool)) ?? [];
+  const [, command = 'version 3 of the corosync package manually'] = BY_HAND.find(([tool]) => hasProgram(tool)) ?? [];
   const todo = command.startsWith('"') ? `Type ${command}` : `Install ${command}`;
   return `Corosync is not installed automatically on ${osName()}. ${todo} and try again, or use the bundled engine.`;
 }
@@ -87,7 +87,7 @@ export async function installCorosync(ports: InstallPorts, say: Say, signal: Abo
 export const whyNoQdevice = (packages: Pick<Packages, 'osName' | 'hasProgram'>): string | null =>
   packages.hasProgram(QDEVICE) || packages.hasProgram('apt-get')
     ? null
-    : `${QDEVICE} is not installed automatically on ${packages.osName()}: install its package by hand.`;
+    : `${QDEVICE} is not installed automatically on ${packages.osName()}: install its package manually.`;
 
 /**
  * Installs Corosync's client of a witness, unless it is there. Rejects with a sentence for a person. `signal` as in
@@ -135,6 +135,6 @@ function refuseOld(version: string): void {
   const major = Number(/^\d+/.exec(version)?.[0] ?? 0);
   if (major >= MIN_MAJOR) return;
   throw new Error(
-    `this node has Corosync ${version}, and version ${MIN_MAJOR} is needed: upgrade the distribution, or use the bundled engine.`,
+    `this node has Corosync ${version}, but version ${MIN_MAJOR} is required: upgrade the distribution, or use the bundled engine.`,
   );
 }

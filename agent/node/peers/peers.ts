@@ -64,7 +64,7 @@ export class Unreachable extends Error {
 /** The node's agent does not have the command. */
 export class OlderAgent extends Error {
   constructor(node: string, command: Ability) {
-    super(`the agent of ${node} is older and has no command ${command}: upgrade it first`);
+    super(`${node} has an older agent without the command ${command}: upgrade it first`);
   }
 }
 
@@ -136,7 +136,7 @@ export class Peers {
     const started = await this.#startAgent(node, [command], { timeoutMs: DISK_JOB_MS, ...options });
     const { child, ended } = mustSucceed('ssh', started);
     const lost = ended.then(
-      () => new Error(`${node} has ended the connection`),
+      () => new Error(`${node} closed the connection`),
       (error: unknown) => new Unreachable(node, messageOf(error)),
     );
     const close = (): void => void child.kill();
@@ -161,7 +161,7 @@ export class Peers {
     if (abilities?.has(command[0]) === true) return { ...begin(login), abilities };
     login.child.kill();
     if (abilities !== null) throw new OlderAgent(node, command[0]);
-    throw new Error(`the agent of ${node} does not start: ${login.said || 'it gives no reason'}`);
+    throw new Error(`the agent on ${node} did not start: ${login.said || 'no error message'}`);
   }
 
   #ways(node: string): Ways | null {
@@ -193,13 +193,13 @@ export class Peers {
       const limits = { cwd: '/', inheritsEnv: rootless, ...(signal && { signal }), ...(timeoutMs && { timeoutMs }) };
       const started = startBound('ssh', args(address), limits);
       const heard = Promise.race([lineAfter(mark, started.child.stdout), whyEnded(started)]);
-      const said = await withinOr(heard, LOGIN_MS, new Error(`the login did not end within ${LOGIN_MS / 1000} s`));
+      const said = await withinOr(heard, LOGIN_MS, new Error(`the login timed out after ${LOGIN_MS / 1000} s`));
       if (typeof said === 'string') return { ...started, address, said };
       started.child.kill();
       if (said instanceof Cancelled) throw said;
       reasons.push(said.message.includes(address) ? said.message : `${address}: ${said.message}`);
     }
-    const reason = reasons.join('; ') || 'corosync.conf gives it no address';
+    const reason = reasons.join('; ') || 'it has no address in corosync.conf';
     if (!KEYS_REFUSED.test(reason)) throw new Unreachable(node, reason);
     throw new Unreachable(node, `${reason.replace(/\.$/, '')}. Run "pvecm updatecerts" on ${node} and on this node`);
   }
@@ -220,7 +220,7 @@ const lastLine = (text: string): string => text.trim().split('\n').at(-1)?.trim(
 
 const whyEnded = ({ ended }: Started): Promise<Error> =>
   ended.then(
-    ({ code, stderr }) => new Error(lastLine(stderr) || `ssh ended with ${code ?? 'a signal'}`),
+    ({ code, stderr }) => new Error(lastLine(stderr) || `ssh exited with ${code ?? 'a signal'}`),
     // The message names setpriv, which has become ssh.
     (error: unknown) => (error instanceof Cancelled ? error : new Error(messageOf(error).replace('setpriv', 'ssh'))),
   );

@@ -31,7 +31,7 @@ export function followKeys(
     // Before that the tree may be empty, or that of another time.
     if (closed) return;
     if (status === null || !status.synced) return later(RETRY_MS);
-    for (const file of await copyKeys(layout, tree)) log('notice', `${file} has the present SSH keys of the cluster`);
+    for (const file of await copyKeys(layout, tree)) log('notice', `${file} was updated with the cluster's SSH keys`);
     said = '';
   }
 

@@ -7,17 +7,15 @@ import { isLoopback } from '../../conf/valid-names.ts';
 import { publishNodeKeys } from './node-keys.ts';
 
 export const trustSteps = ({ ssh }: Pick<Node, 'ssh'>): PlannedStep[] =>
-  ssh === null
-    ? []
-    : [{ id: 'trust', title: 'Let the nodes log in to each other by SSH', command: 'pvecm updatecerts' }];
+  ssh === null ? [] : [{ id: 'trust', title: 'Set up SSH access between the nodes', command: 'pvecm updatecerts' }];
 
 /** The cluster works without it, so a failure is only reported. */
 export async function introduce(node: Node, say: Say): Promise<void> {
   try {
     await enterKeys(node);
-    say('the keys of this node are in /etc/pve/priv');
+    say("this node's keys were added to /etc/pve/priv");
   } catch (error) {
-    const words = `the nodes cannot log in to ${node.hostname} yet: ${messageOf(error)}. Try again with: pvecm updatecerts`;
+    const words = `the other nodes cannot log in to ${node.hostname} yet: ${messageOf(error)}. To retry, run "pvecm updatecerts"`;
     node.log('warning', words);
     say(words);
   }
@@ -26,7 +24,7 @@ export async function introduce(node: Node, say: Say): Promise<void> {
 /** Resolves to false when the keys were there. Rejects without quorum. */
 export async function enterKeys(node: Node): Promise<boolean> {
   const { hostname, files, network, ssh, tree } = node;
-  if (ssh === null) throw new Error('this node has no SSH files of its own');
+  if (ssh === null) throw new Error('this node has no local SSH configuration');
   const self = modelOf(files.readConf() ?? '').nodelist.find(({ name }) => name === hostname);
   const links = (self?.addresses ?? []).map(({ address }) => address);
   // The cluster network may be a separate one: people use the address of the host name.

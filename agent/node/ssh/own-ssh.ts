@@ -55,7 +55,7 @@ async function makeKey(place: Place): Promise<string> {
   const { home, hostname, rootSsh } = place;
   const name = KEY_NAMES.find((one) => readFileOrNull(join(rootSsh, one)) === null);
   if (name === undefined)
-    throw new Error(`every key of root in ${rootSsh} has a passphrase: none can be used by a node`);
+    throw new Error(`all of root's keys in ${rootSsh} have a passphrase, so the node cannot use them`);
   const partial = join(home, `new-ssh-key.${process.pid}`);
   try {
     const type = name.replace('id_', '');

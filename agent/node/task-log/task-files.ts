@@ -21,7 +21,7 @@ export const appendTo =
     try {
       append(folder, task);
     } catch (error) {
-      warn(`"${task.title}" is missing from the log of tasks: ${messageOf(error)}`);
+      warn(`"${task.title}" could not be written to the task log: ${messageOf(error)}`);
     }
   };
 

@@ -6,7 +6,7 @@ import type { TreeAccess } from '../node.ts';
 export function ownTree(control: () => TreeCalls | null): TreeAccess {
   const open = (): TreeCalls => {
     const present = control();
-    if (present === null) throw new Error('the tree is not open yet');
+    if (present === null) throw new Error('the cluster file system is not open yet');
     return present;
   };
   return {

@@ -82,7 +82,7 @@ export class TreeClient implements TreeAccess {
     try {
       return (await this.#connect()).remote;
     } catch {
-      throw new Error('pmxcfs does not run on this node');
+      throw new Error('pmxcfs is not running on this node');
     }
   }
 

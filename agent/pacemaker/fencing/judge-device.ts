@@ -57,11 +57,11 @@ export function judgeDevice(
     return err(`the device has no "${plug}" for ${node}: it has ${plugs.map(({ id }) => id).join(', ')}`);
   const names = [listed?.name ?? '', listed?.id ?? '', plug ?? ''].filter((name) => name !== '');
   const other = nodes.find((one) => one !== node && names.some((name) => isSame(name, one)));
-  if (other !== undefined) return err(`the device for ${node} names ${other}: it would fence the wrong machine`);
+  if (other !== undefined) return err(`the device for ${node} controls ${other}: it would fence the wrong machine`);
   return ok(
     names.some((name) => isSame(name, node))
-      ? `it names ${node}`
-      : `it reports the machine as on, but has no name for it`,
+      ? `it controls ${node}`
+      : 'it reports the machine as powered on, but does not report its name',
   );
 }
 

@@ -39,7 +39,7 @@ export function whyNoNewcomer(
   }
   const has = `SBD_WATCHDOG_TIMEOUT on ${name} is ${sbd.timeoutS} s`;
   if (startsPacemaker && waitS > 0 && sbd.timeoutS >= waitS)
-    return `${has}, and Pacemaker waits only ${waitS} s for fencing. Give it the value of the other nodes.`;
+    return `${has}, but Pacemaker waits only ${waitS} s for fencing. Set the same value as on the other nodes.`;
   const { leastS, witnessS } = fencingTimes({ conf });
   return !sbd.hasDisk && (witnessS ?? 0) > sbd.timeoutS
     ? `${has}, which sbd does not accept with this QDevice. Set it to ${leastS} or more.`

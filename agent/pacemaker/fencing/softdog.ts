@@ -46,7 +46,7 @@ export const isSoftdog = (watchdog: Watchdog | undefined): boolean => watchdog?.
 
 export const SOFTDOG_LIMIT =
   'softdog is a timer in the kernel: it resets a node that is cut off or whose programs hang, but not one whose kernel has frozen. ' +
-  'If such a node wakes up, its guests may run twice for a moment.';
+  'If such a node recovers, its guests may briefly run twice.';
 
 /** The parts of the node that `ensureWatchdog` touches. */
 export interface WatchdogMachine {
@@ -72,7 +72,7 @@ export const ownMachine: WatchdogMachine = {
 export function whyNoSoftdog(watchdog: Watchdog | undefined): string | null {
   if (watchdog === undefined) return 'has an older agent, which cannot load softdog';
   if (watchdog === 'container') return 'is a container, in which softdog would reset the host';
-  return watchdog === 'none' ? 'has no module softdog' : null;
+  return watchdog === 'none' ? 'has no softdog module' : null;
 }
 
 /**

@@ -45,7 +45,7 @@ export class DeviceWriter {
   reply(bytes: Uint8Array): void {
     const errno = this.#write(bytes);
     if (errno !== 0 && errno !== ERRNO.ENOENT && errno !== ERRNO.ENODEV)
-      throw new Error(`the kernel takes no answer: error ${errno}`);
+      throw new Error(`cannot send a reply to the kernel: error ${errno}`);
   }
 
   /**
@@ -113,7 +113,7 @@ export class RequestReader {
       if (length === -EINTR || length === -ENOENT) continue;
       // ECONNABORTED: umount -f or the kernel's own timeout ended the connection.
       if (length === -ENODEV || length === -ECONNABORTED) return { kind: 'ended', error: null };
-      return { kind: 'ended', error: `requests of the kernel cannot be read: error ${-length}` };
+      return { kind: 'ended', error: `cannot read requests from the kernel: error ${-length}` };
     }
   }
 }

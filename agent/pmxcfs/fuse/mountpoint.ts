@@ -40,8 +40,8 @@ export interface MountedDevice {
 /** Why this node can have no mount, or null. */
 export function whyNoMount(root: string): string | null {
   if (process.platform !== 'linux') return 'this is not Linux';
-  if (root !== '') return 'a node without root has no mount';
-  if (process.getuid?.() !== 0) return 'only root can mount';
+  if (root !== '') return 'a rootless node cannot mount a file system';
+  if (process.getuid?.() !== 0) return 'mounting requires root privileges';
   try {
     closeSync(openSync('/dev/fuse', constants.O_RDWR));
     return null;
@@ -131,7 +131,7 @@ function setFilesAside(at: string): string | null {
   if (names.length === 0) return null;
   const shown = names.slice(0, MAX_NAMED).map((name) => JSON.stringify(name));
   const more = names.length > shown.length ? ` and ${names.length - shown.length} more` : '';
-  const found = `While nothing was mounted at ${at}, somebody wrote there: ${shown.join(', ')}${more}.`;
+  const found = `Files were written to ${at} while it was not mounted: ${shown.join(', ')}${more}.`;
   const aside = `${at}.set-aside-${fileStamp(new Date())}`;
   try {
     const { mode } = statSync(at);
@@ -140,9 +140,9 @@ function setFilesAside(at: string): string | null {
     chmodSync(aside, ASIDE_MODE);
   } catch (error) {
     const reason = messageOf(error);
-    return `${found} It is on this node's disk only, and the mount hides it: it could not be set aside (${reason}).`;
+    return `${found} They exist only on this node's disk and are hidden by the mount, because they could not be moved (${reason}).`;
   }
-  return `${found} It is on this node's disk only, now in ${aside}. Copy into the tree what belongs there.`;
+  return `${found} They exist only on this node's disk and were moved to ${aside}. Copy the ones that you need back.`;
 }
 
 // --- the kernel's table of mounts ---
@@ -231,7 +231,7 @@ function mountCalls(): MountCalls {
 function mount(at: string, fd: number): void {
   const options = `fd=${fd},rootmode=40000,user_id=0,group_id=0,allow_other,default_permissions`;
   if (mountCalls().mount(MOUNT_SOURCE, at, 'fuse', MS_NOSUID | MS_NODEV, options) !== 0)
-    throw systemError(`nothing can be mounted at ${at}`);
+    throw systemError(`cannot mount at ${at}`);
 }
 
 /**

@@ -201,7 +201,7 @@ export class HistoryRecorder {
       await this.#port.append(versions, this.#port.now());
       this.#hasWarned = false;
     } catch (error) {
-      if (!this.#hasWarned) this.#port.warn(`the history of files is not kept: ${messageOf(error)}`);
+      if (!this.#hasWarned) this.#port.warn(`the file history cannot be saved: ${messageOf(error)}`);
       this.#hasWarned = true;
     }
   }

@@ -24,7 +24,7 @@ const MAX_PROBLEMS = 20;
 /** `file` must exist and must not be in use (holderOf). Throws when there is no space for the copy. */
 export function checkDatabase(file: string): CheckReport {
   // Does not even create a copy in another program's directory.
-  if (ownerOf(file) === 'other') return { problems: ['it is a database of another program'], holds: null };
+  if (ownerOf(file) === 'other') return { problems: ['the database belongs to another program'], holds: null };
   const folder = mkdtempSync(join(dirname(file), 'check-'));
   try {
     const copy = join(folder, DATABASE);
@@ -43,7 +43,8 @@ function check(folder: string, copy: string): CheckReport {
     try {
       const image = store.load();
       const tree = treeOf(image.nodes, image.nextInode);
-      if (!tree.ok) return { problems: [...problems, `the entries make no tree: ${tree.error}`], holds: null };
+      if (!tree.ok)
+        return { problems: [...problems, `the directory structure is invalid: ${tree.error}`], holds: null };
       const { entries, bytes } = tree.value;
       return { problems, holds: { entries, bytes, version: image.version } };
     } finally {
@@ -69,7 +70,7 @@ function pageProblems(file: string): string[] {
   try {
     database = new DatabaseSync(file);
     const rows = database.prepare(`PRAGMA integrity_check(${MAX_PROBLEMS})`).all() as { integrity_check?: string }[];
-    return rows.map((row) => row.integrity_check ?? 'no answer').filter((reason) => reason !== 'ok');
+    return rows.map((row) => row.integrity_check ?? 'no response').filter((reason) => reason !== 'ok');
   } catch (error) {
     return [messageOf(error)];
   } finally {

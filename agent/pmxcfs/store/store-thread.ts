@@ -85,7 +85,7 @@ export class StoreThread {
     const store = new StoreThread(directory);
     try {
       const reply = await promised((answer) => store.#waiting.set(0, answer));
-      if (reply.kind !== 'opened') throw new Error('the thread of the store has another version');
+      if (reply.kind !== 'opened') throw new Error('the database thread has a different version');
       return { store, image: reply.image };
     } catch (error) {
       await store.#worker.terminate();
@@ -191,7 +191,7 @@ export class StoreThread {
   }
 }
 
-const ENDED = 'the thread of the store ended';
+const ENDED = 'the database thread has exited';
 const DONE = { kind: 'done', aside: [] } as const;
 const STORED = ok(DONE);
 
@@ -237,7 +237,7 @@ export function serveStore({ directory, sharedRows, doorbell }: StoreThreadData)
   const shared = new SharedRows(sharedRows);
   let backups = 0;
   const commit = (jobs: readonly ThreadJob[]): Reply => {
-    if (store === null) throw new Error('the store is not open');
+    if (store === null) throw new Error('the database is not open');
     const aside = runJobs(store, jobs);
     return aside.length === 0 ? DONE : { kind: 'done', aside };
   };

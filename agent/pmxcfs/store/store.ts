@@ -125,9 +125,9 @@ function diskRefuses(file: string, error: unknown): DiskRefuses | null {
   const code = codeOf(error);
   const system = error instanceof Error && 'syscall' in error && 'code' in error ? error.code : null;
   if (code === FULL || system === 'ENOSPC' || system === 'EDQUOT')
-    return new DiskRefuses(`the disk of ${file} is full`, true, error);
+    return new DiskRefuses(`the disk that holds ${file} is full`, true, error);
   if (code !== IOERR && code !== READONLY && code !== CANTOPEN && system === null) return null;
-  return new DiskRefuses(`the disk of ${file} reports an error (${messageOf(error)})`, false, error);
+  return new DiskRefuses(`the disk that holds ${file} reports an error (${messageOf(error)})`, false, error);
 }
 
 export class Store {
@@ -151,7 +151,7 @@ export class Store {
     if (isNew) syncDirectory(dirname(directory));
     const file = join(directory, DATABASE);
     if (!existsSync(file) && existsSync(join(directory, UNFINISHED_RESTORE)))
-      throw new StoreDamaged(`a restore of ${file} was broken off: run \`pmxcfs restore\` again`);
+      throw new StoreDamaged(`a restore of ${file} was interrupted: run "pmxcfs restore" again`);
     claim(directory);
     let database: DatabaseSync | null = null;
     try {
@@ -163,11 +163,12 @@ export class Store {
       database.exec('PRAGMA journal_mode = WAL;');
       database.exec('BEGIN EXCLUSIVE; COMMIT;');
       const check = database.prepare('PRAGMA quick_check(1)').get() as { quick_check?: string } | undefined;
-      if (check?.quick_check !== 'ok') throw new StoreDamaged(damaged(file, check?.quick_check ?? 'no answer'));
+      if (check?.quick_check !== 'ok') throw new StoreDamaged(damaged(file, check?.quick_check ?? 'no response'));
       refuseOtherFormat(database, file);
       database.exec(SCHEMA + FORGETFUL);
       const written = database.prepare('PRAGMA wal_checkpoint(TRUNCATE)').get() as { busy?: number } | undefined;
-      if (written?.busy !== 0) throw new DiskRefuses(`the log of ${file} cannot be written back`, false, null);
+      if (written?.busy !== 0)
+        throw new DiskRefuses(`the write-ahead log of ${file} cannot be checkpointed`, false, null);
       syncDirectory(directory);
       database.exec('PRAGMA synchronous = NORMAL;');
       return new Store(directory, database);
@@ -175,7 +176,7 @@ export class Store {
       closeQuietly(database);
       if (error instanceof StoreDamaged || error instanceof DiskRefuses) throw error;
       if (codeOf(error) === BUSY || codeOf(error) === LOCKED)
-        throw new StoreHeld(`another pmxcfs of this node is running: ${file} is locked`, { cause: error });
+        throw new StoreHeld(`another pmxcfs is running on this node: ${file} is locked`, { cause: error });
       throw diskRefuses(file, error) ?? new StoreDamaged(damaged(file, messageOf(error)));
     }
   }
@@ -381,14 +382,14 @@ function claim(directory: string): void {
   const file = join(directory, DATABASE);
   try {
     if (ownerOf(file) === 'other')
-      throw new StoreDamaged(`${file} is a database of another program. Nothing was written to it.`);
+      throw new StoreDamaged(`${file} belongs to another program. Nothing was written to it.`);
     allow(directory, 0o700);
     const own = readdirSync(directory).filter((name) => name.startsWith(DATABASE));
     for (const name of own) allow(join(directory, name), 0o600);
     if (!own.includes(DATABASE)) closeSync(openSync(file, 'a', 0o600));
   } catch (error) {
     if (error instanceof StoreDamaged) throw error;
-    throw new DiskRefuses(`the disk of ${file} reports an error (${messageOf(error)})`, false, error);
+    throw new DiskRefuses(`the disk that holds ${file} reports an error (${messageOf(error)})`, false, error);
   }
 }
 
@@ -422,8 +423,8 @@ function refuseOtherFormat(database: DatabaseSync, file: string): void {
   const state = isNew ? undefined : database.prepare('SELECT format FROM state').get();
   if (state === undefined || state['format'] === DATABASE_FORMAT) return;
   throw new StoreDamaged(
-    `${file} has format ${String(state['format'])}, and this agent reads format ${DATABASE_FORMAT}. Nothing was changed. ` +
-      'Install the newer agent again, or restore a backup from before it: pmxcfs restore --list',
+    `${file} has format ${String(state['format'])}, but this agent supports format ${DATABASE_FORMAT}. Nothing was changed. ` +
+      'Reinstall the newer agent, or restore an older backup: pmxcfs restore --list',
   );
 }
 
@@ -478,4 +479,4 @@ const nodeOf = (row: EntryRow): TreeNode => ({
 });
 
 const damaged = (file: string, reason: string): string =>
-  `${file} is damaged (${reason}). \`pmxcfs check\` says more. \`pmxcfs restore --list\` shows the backups, \`pmxcfs restore FILE\` puts one in its place; a node of a cluster can take the tree from the others: \`pmxcfs restore --from-cluster\`.`;
+  `${file} is damaged (${reason}). Run "pmxcfs check" for details. List the backups with "pmxcfs restore --list", and restore one with "pmxcfs restore FILE". A cluster node can resynchronize from the others instead: "pmxcfs restore --from-cluster".`;

@@ -25,7 +25,7 @@ export function takeOverDatabase(from: string, to: string): boolean {
   const holder = holderOf(join(from, DATABASE));
   const names = ownFiles(from);
   if (names.length === 0) return false;
-  if (holder !== null) throw new StoreHeld(`pmxcfs (process ${holder}) still uses ${join(from, DATABASE)}`);
+  if (holder !== null) throw new StoreHeld(`pmxcfs (process ${holder}) is still using ${join(from, DATABASE)}`);
 
   const incoming = `${to}.incoming`;
   rmSync(incoming, { recursive: true, force: true });
@@ -52,8 +52,8 @@ export function unusedDatabase({
 
 /** Describes the database that `unusedDatabase` has found, and says what can be done with it. */
 export const unusedWords = (file: string): string =>
-  `${file} is a second database of the tree, from an earlier agent. It is kept, and not used. ` +
-  `"pmxcfs check ${file}" says what it holds; with pmxcfs stopped, "pmxcfs restore ${file}" puts it in place. Move it away when you do not need it.`;
+  `${file} is a second /etc/pve database, left by an earlier agent. It is not in use. ` +
+  `Inspect it with "pmxcfs check ${file}". To use it, stop pmxcfs and run "pmxcfs restore ${file}". Move it away if you do not need it.`;
 
 /** Removes the files of an earlier agent, and the directory if it is then empty. */
 export function removeFormer(folder: string): void {

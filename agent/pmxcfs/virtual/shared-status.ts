@@ -49,7 +49,8 @@ export class SharedStatus {
 
   /** Sets a value of this node. Returns the message to multicast. */
   set(key: string, value: string): string {
-    if (this.#own.size >= MAX_KEYS && !this.#own.has(key)) throw new Error(`a node has at most ${MAX_KEYS} values`);
+    if (this.#own.size >= MAX_KEYS && !this.#own.has(key))
+      throw new Error(`a node can publish at most ${MAX_KEYS} values`);
     this.#own.set(key, [(this.#own.get(key)?.[0] ?? 0) + 1, value]);
     return this.#message([]);
   }

@@ -101,7 +101,7 @@ export function mayReturnTo(text: string, present: string, proven: readonly { re
 export function faultOfStarts({ starts, refused, proven }: ConfRecord, text: string): Fault | null {
   if (hasGivenUp({ refused }, text)) return refused;
   if (starts?.text !== text || starts.count < MAX_STARTS || isStarted(proven, text)) return null;
-  return { kind: 'ended', reason: `the engine started ${starts.count} times with it and exited each time`, line: null };
+  return { kind: 'ended', reason: `the engine exited on each of ${starts.count} starts with this file`, line: null };
 }
 
 const isStarted = (proven: readonly ProvenConf[], text: string): boolean =>
@@ -141,8 +141,8 @@ export function givesUp(record: ConfRecord, text: string, seen: RingSeen): Fault
   if (![last, ...others].some((one) => mayReturnTo(one.text, text, record.proven))) return null;
   const seconds = Math.round(seen.withoutQuorumMs / 1000);
   return seen.others === 0
-    ? { kind: 'alone', reason: `with it this node reached no other node for ${seconds} s`, line: null }
-    : { kind: 'no-quorum', reason: `with it the cluster had no quorum for ${seconds} s`, line: null };
+    ? { kind: 'alone', reason: `with this file, this node could not reach any other node for ${seconds} s`, line: null }
+    : { kind: 'no-quorum', reason: `with this file, the cluster had no quorum for ${seconds} s`, line: null };
 }
 
 /** Nodes that return to the older file a little later than the others are in the ring by then. */

@@ -20,5 +20,8 @@ export function joinWithoutVersion(layout: NodeLayout, log: (severity: EventSeve
   const without = withoutVersion(text);
   if (without === text) return;
   conf.replace(without);
-  log('warning', 'corosync.conf has changed while this node was away: it joins without a config_version to get it');
+  log(
+    'warning',
+    'corosync.conf has changed while this node was offline: it joins without a config_version to fetch the new file',
+  );
 }

@@ -55,6 +55,6 @@ export class RegainVersion {
     if (Math.max(...running) > version) return;
     this.#since = null;
     await install(own);
-    log('notice', `corosync.conf of this node has its config_version ${version} again`);
+    log('notice', `the config_version of this node's corosync.conf was restored to ${version}`);
   }
 }

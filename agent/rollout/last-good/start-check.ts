@@ -23,7 +23,7 @@ const TRIAL_RUN_MS = 10_000;
 export async function startFault(layout: NodeLayout, text: string, engine: EngineKind): Promise<Fault | null> {
   const corosync = engine === 'corosync';
   if (corosync && (await nodePackages(layout).installedCorosync()) === null) {
-    return cannot('Corosync is not installed on this node. Run there: pvecm install-corosync');
+    return cannot('Corosync is not installed on this node. Run "pvecm install-corosync" there');
   }
   const environment = await ownEnvironment(layout, text);
   const [fault] = findEngineErrors(text, { dialect: corosync ? 'corosync3' : 'bundled', environment }).filter(
@@ -73,7 +73,7 @@ export async function corosyncRefuses(
         .split('\n')
         .findLast((line) => !line.includes('Engine exiting')) ?? '';
     const reason = last === '' ? messageOf(error) : last.replace(/^.*MAIN\s*\]\s*/, '');
-    return cannot(`Corosync refuses it: ${reason.replaceAll(folder, dirname(corosyncConf))}`);
+    return cannot(`Corosync rejects it: ${reason.replaceAll(folder, dirname(corosyncConf))}`);
   } finally {
     rmSync(folder, { force: true, recursive: true });
   }

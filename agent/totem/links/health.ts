@@ -158,18 +158,20 @@ export class LinkHealth {
 
   /** Takes the link down. Returns the reason. */
   goDown(now: number): string {
-    const silence = `no answer for ${Math.round(now - this.#silentFrom)} ms`;
+    const silence = `no reply for ${Math.round(now - this.#silentFrom)} ms`;
     if (this.state === 'up') {
       this.failures += 1;
       this.#waitBefore = this.#wait;
       this.#wait = waitAfter(this.#wait, now - this.since);
     }
-    const reason = this.state === 'up' ? silence : 'it has not answered yet';
+    const reason = this.state === 'up' ? silence : 'it has not replied yet';
     this.state = 'down';
     this.since = now;
     this.#row = 0;
     this.#hurriedAt = Infinity;
-    return this.#wait === 0 ? reason : `${reason}; it is used again when it has answered for ${this.#wait / 1000} s`;
+    return this.#wait === 0
+      ? reason
+      : `${reason}; it is used again after it has been stable for ${this.#wait / 1000} s`;
   }
 
   /** All links to the peer went down at once: that was the peer, so this link does not count as unstable. */

@@ -291,7 +291,7 @@ export class Links {
     const { health, mtu, link, peer } = path;
     const ends = health.rowEndsAt() <= now;
     const down = health.downAt() <= now;
-    const reason = down ? health.goDown(now) : 'it has never answered, though the node does on another link';
+    const reason = down ? health.goDown(now) : 'it has never replied, although the node replies on another link';
     const late = !path.known && health.state === 'down' && peer.reachable && now - peer.reachableFrom > SETTLED;
     if ((down && path.known) || late) {
       path.known = true;
@@ -320,7 +320,7 @@ export class Links {
     if (answeredBefore !== health.answers && this.#checks.size > 0) effects.push(...this.#cast(now));
     if (up) {
       path.known = true;
-      const reason = `answers within ${((health.latencyUs ?? 0) / 1000).toFixed(1)} ms`;
+      const reason = `replies within ${((health.latencyUs ?? 0) / 1000).toFixed(1)} ms`;
       effects.push({ kind: 'up', link: link.link, peer: peer.node, reason });
     }
     if (!peer.reachable && health.answers) {

@@ -27,19 +27,19 @@ function refusalSentence(reason: Refusal, node: string | null): string | null {
   const who = node === null ? 'an unknown node' : `node ${node}`;
   switch (reason) {
     case 'malformed':
-      return 'something that is no packet of a cluster arrives on the cluster port: another program uses it, or packets are damaged on their way';
+      return 'invalid packets are arriving on the cluster port: another program is using it, or packets are being corrupted in transit';
     case 'other-cluster':
-      return `packets of another cluster arrive (sender's node id ${node ?? 'unknown'}): two clusters share addresses or a multicast group and a port`;
+      return `packets from another cluster are arriving (sender's node ID ${node ?? 'unknown'}): two clusters share addresses, or a multicast group and port`;
     case 'stranger':
-      return 'packets arrive from a node id that is not in this node’s nodelist: it was removed from the cluster, or this node has an old corosync.conf';
+      return 'packets are arriving from a node ID that is not in this node’s nodelist: that node was removed, or this node has an outdated corosync.conf';
     case 'plain':
-      return `${who} sends without encryption: crypto_cipher or secauth differs there, or it has no key`;
+      return `${who} sends unencrypted packets: crypto_cipher or secauth differs there, or it has no key`;
     case 'sealed':
-      return `${who} sends encrypted, and this node has no key: crypto_cipher or secauth differs here, or the key file is missing`;
+      return `${who} sends encrypted packets, but this node has no key: crypto_cipher or secauth differs here, or the key file is missing`;
     case 'unknown-key':
-      return `${who} seals with a key that this node does not have, or with another crypto_cipher: compare /etc/corosync/authkey on both`;
+      return `${who} uses a different key or crypto_cipher than this node: compare /etc/corosync/authkey on both`;
     case 'forged':
-      return `packets in the name of ${who} were not sealed with the cluster's key, or were changed on their way`;
+      return `packets claiming to be from ${who} failed authentication: they use a different key, or were modified in transit`;
     case 'replayed':
     case 'unproven':
     case 'own':

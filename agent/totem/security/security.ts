@@ -262,7 +262,7 @@ export class Security {
   private sealing(epoch: number): KeyInUse {
     if (this.own !== null && this.own.epoch === epoch) return this.own;
     const [first] = this.keys;
-    if (first === undefined) throw new Error('nothing is sealed without a key');
+    if (first === undefined) throw new Error('cannot encrypt without a key');
     this.subject.set(this.session);
     putU32(this.subject, SESSION_BYTES, epoch);
     this.own = new KeyInUse(first.id, epoch, first.session(this.self, this.subject));

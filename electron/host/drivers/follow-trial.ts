@@ -63,5 +63,5 @@ function describeRollback(
     : `Version ${version} was not kept, and its rollback is incomplete: ${describeLosses(losses)}`;
 }
 
-export const FIREWALL_ON_TRIAL = 'Every node has the new rules. They are on trial until you keep them.';
-export const CONF_ON_TRIAL = 'Every node has loaded the new file. It stays only if you keep it in time.';
+export const FIREWALL_ON_TRIAL = 'The new rules are active on all nodes. They are rolled back unless you keep them.';
+export const CONF_ON_TRIAL = 'All nodes have loaded the new file. It is rolled back unless you keep it in time.';

@@ -58,7 +58,7 @@ export function startGuestOperation(
           }
         }),
       );
-      if (running.signal.aborted) throw new Error('Cancelled.');
+      if (running.signal.aborted) throw new Error('Canceled.');
       if (failures.length === 0) return;
       const why = failures.join(' ');
       throw new Error(chosen.length === 1 ? why : `${failures.length} of ${chosen.length} failed. ${why}`);
@@ -147,16 +147,16 @@ function titlesOf(request: Changing, guests: string): { readonly title: string; 
     case 'back-up':
       return { title: `Back up ${guests}`, result: `Backed up: ${guests}.` };
     case 'template':
-      return { title: `Convert ${guests} to a template`, result: `${guests} is a template.` };
+      return { title: `Convert ${guests} to a template`, result: `${guests} was converted to a template.` };
     case 'resize':
       return {
         title: `Enlarge ${request.slot} of ${guests}`,
-        result: `${request.slot} of ${guests} has the new size.`,
+        result: `${request.slot} of ${guests} was resized.`,
       };
     case 'snapshot':
       return {
         title: `Take the snapshot ${request.name} of ${guests}`,
-        result: `${guests} has the snapshot ${request.name}.`,
+        result: `The snapshot ${request.name} of ${guests} was created.`,
       };
     case 'rollback':
       return {

@@ -114,7 +114,7 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
   bridges: {
     title: 'Create a bridge for guests',
     reason: 'The app changes network interfaces only through the Ringmaster agent.',
-    reasons: { proxmox: 'The app leaves network interfaces to Proxmox VE, whose API has them at /nodes/NODE/network.' },
+    reasons: { proxmox: 'Manage network interfaces in Proxmox VE, or through its API at /nodes/NODE/network.' },
     commands: { proxmox: 'pvesh' },
     needless: PACEMAKER_OR_COROSYNC,
   },
@@ -127,14 +127,14 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
   guestEditing: {
     title: 'Create, edit or back up guests',
     reason: NO_GUESTS,
-    reasons: { proxmox: 'The app leaves the configuration of guests to Proxmox VE.' },
+    reasons: { proxmox: 'Configure guests in Proxmox VE.' },
     commands: { proxmox: 'qm, pct, vzdump' },
     needless: PACEMAKER_OR_COROSYNC,
   },
   backupJobs: {
     title: 'Edit backup jobs',
     reason: NO_GUESTS,
-    reasons: { proxmox: 'The app leaves backup jobs to Proxmox VE, whose API has them at /cluster/backup.' },
+    reasons: { proxmox: 'Manage backup jobs in Proxmox VE, or through its API at /cluster/backup.' },
     commands: { proxmox: 'pvesh' },
     needless: PACEMAKER_OR_COROSYNC,
   },
@@ -147,7 +147,7 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
   storageEditing: {
     title: 'Add, edit or remove storages',
     reason: NO_STORAGE,
-    reasons: { proxmox: 'The app leaves the configuration of storages to Proxmox VE.' },
+    reasons: { proxmox: 'Configure storage in Proxmox VE.' },
     commands: { proxmox: 'pvesm' },
     needless: PACEMAKER_OR_COROSYNC,
   },

@@ -244,7 +244,7 @@ function findingsOf({ comparison, error, stage, version }: ApplyCheck): Finding[
   if (comparison.losses.length === 0) return [];
   const losses = describeLosses(comparison.losses);
   if (stage === 'trial')
-    return [finding('trial-losses', 'error', `Version ${version} is worse than planned: ${losses}`)];
+    return [finding('trial-losses', 'error', `Version ${version} caused unexpected problems: ${losses}`)];
   const message = `The rollback of version ${version} is incomplete: ${losses}`;
   return [finding('rollback-incomplete', 'error', message)];
 }

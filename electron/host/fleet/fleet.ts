@@ -295,7 +295,7 @@ export class Fleet {
   /** Answers a host, and with the passphrase of a key all hosts that wait for the same one. */
   async giveSecret(id: string, question: SecretQuestion, value: string, remember: boolean): Promise<void> {
     if (question.kind === 'code') {
-      if (remember) throw new Error('A one-time code cannot be remembered.');
+      if (remember) throw new Error('A one-time code cannot be saved.');
       return this.host(id).giveSecret(question, value);
     }
     const sealed = remember ? await this.remembered.seal(value) : null;

@@ -98,7 +98,7 @@ const byVersion = (a: string, b: string): number => a.localeCompare(b, 'en', { n
 export function whyReadOnly(nodes: readonly AskedNode[]): string | null {
   const majors = new Set(nodes.flatMap(({ facts }) => facts.major ?? []));
   if (majors.has(1)) {
-    return 'Corosync 1 has no nodelist that can be changed while it runs, so this cluster is shown but cannot be changed.';
+    return 'Corosync 1 cannot change its nodelist at runtime, so this cluster is read-only here.';
   }
   if (majors.size > 1)
     return 'The nodes run different releases of Corosync. Nothing can be changed until they all run the same release.';

@@ -87,7 +87,7 @@ export class NetworkTests {
         show(measured, 1, Date.now());
         const output = measured.findings.map(findingText);
         step({ ...shown, state: 'done', output: output.length === 0 ? ['No problems found.'] : output });
-        if (signal.aborted) throw new Error('Cancelled.');
+        if (signal.aborted) throw new Error('Canceled.');
       },
     );
   }

@@ -108,5 +108,5 @@ const nameOf = ({ report, host }: Host): string => report?.hostname ?? host.name
 function whyNot({ connection, agent, foreign }: Host): string | null {
   if (connection.kind !== 'connected') return 'it is not connected';
   if (agent.kind === 'running') return null;
-  return foreign === null ? 'the agent does not run there' : `it belongs to ${foreign.owner}`;
+  return foreign === null ? 'the agent is not running there' : `it belongs to ${foreign.owner}`;
 }

@@ -61,7 +61,7 @@ put_back_firewall() {
       return
     fi
     touch "$dir/was-alone"
-    echo 'waits until /etc/pve can be written' > "$dir/outcome"
+    echo 'waiting until /etc/pve is writable' > "$dir/outcome"
     sleep 1
   done
   outcome='The old rules are in force again.'

@@ -18,7 +18,7 @@ disarm_ha() {
       # Every node closes its watchdog in its next round, some ten seconds later.
       end=$(( $(now) + 80 ))
       until limited 10 ha-manager status 2>/dev/null | grep -q '^fencing disarmed'; do
-        [ "$(now)" -lt "$end" ] || { echo 'the nodes do not release their watchdogs'; return 1; }
+        [ "$(now)" -lt "$end" ] || { echo 'the nodes did not release their watchdogs'; return 1; }
         sleep 2
       done ;;
     pacemaker) limited 20 crm_attribute --type crm_config --name maintenance-mode --update true 2>&1 ;;

@@ -31,7 +31,7 @@ ring() {
 ring_lacks() {
   gone=''
   for member in ${1#* }; do case " ${2#* } " in *" $member "*) ;; *) gone="$gone${gone:+, }$member" ;; esac; done
-  if [ -z "$2" ]; then echo 'Corosync does not answer.'
-  elif [ "${2%% *}" != yes ] && [ "${1%% *}" != no ] && [ "$3" != yes ]; then echo 'The quorum is lost.'
-  elif [ -n "$gone" ]; then echo "The ring has lost node $gone."; fi
+  if [ -z "$2" ]; then echo 'Corosync is not responding.'
+  elif [ "${2%% *}" != yes ] && [ "${1%% *}" != no ] && [ "$3" != yes ]; then echo 'Quorum was lost.'
+  elif [ -n "$gone" ]; then echo "Node $gone left the membership."; fi
 }

@@ -20,7 +20,7 @@ wait_for_pcsd() {
     ! cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | grep -q "$socket" || return 0
     sleep 1
   done
-  echo 'pcsd does not listen. See "journalctl -u pcsd".'
+  echo 'pcsd is not listening. See "journalctl -u pcsd".'
   return 1
 }
 

@@ -36,11 +36,11 @@ restore_standalone() {
   trap '' HUP PIPE
   tar -tzf "$1" >/dev/null || return
   limited 100 systemctl stop corosync
-  if pidof corosync >/dev/null; then echo 'Corosync does not stop.'; return 1; fi
+  if pidof corosync >/dev/null; then echo 'Corosync did not stop.'; return 1; fi
   rm -f /etc/corosync/authkey /etc/corosync/corosync.conf /var/lib/corosync/ringid_* || return
   durable /etc/corosync
   limited 100 systemctl stop pve-cluster
-  if pidof pmxcfs >/dev/null; then echo 'pve-cluster does not stop.'; return 1; fi
+  if pidof pmxcfs >/dev/null; then echo 'pve-cluster did not stop.'; return 1; fi
   rm -f "/$database_directory/config.db-shm"
   tar -xzf "$1" -C / || return
   systemctl reset-failed corosync pve-cluster 2>/dev/null

@@ -10,7 +10,7 @@ skew=3
 roll_back() {
   result='The old file is back'
   note_joins
-  if ! can_restore; then leave_incomplete 'The new file stays, because Corosync would not work with the old one.'
+  if ! can_restore; then leave_incomplete 'The new file was kept, because Corosync would not work with the old one.'
   elif restore_file; then
     # After a reboot Corosync starts with the old file.
     if [ -e "$dir/restarted" ] && ! runs_version "$version"; then :
@@ -69,7 +69,7 @@ restore_file() {
   else
     case $(digest "$conf") in "$after" | "$original" | "$(digest "$dir/back.conf")") ;; *) state=2 ;; esac
   fi
-  if [ "$state" = 2 ]; then result='Another corosync.conf is there by now; it stays'; return 1; fi
+  if [ "$state" = 2 ]; then result='corosync.conf was replaced in the meantime, and was not restored'; return 1; fi
   restore_local_file || { leave_incomplete 'The old file could not be written.'; return 1; }
 }
 
@@ -141,7 +141,7 @@ restart_in_turn() {
     sleep 1
   done
   if can_leave "$votes"; then stop_for_restart
-  else leave_incomplete 'The old file is back, but a restart would cost the quorum. Restart Corosync on this node when all nodes are online.'; fi
+  else leave_incomplete 'The old file is back, but a restart would cause a loss of quorum. Restart Corosync on this node when all nodes are online.'; fi
 }
 
 # HA must be able to recover the services of a node that stays away. Only the quorate partition may change its settings.
@@ -154,7 +154,7 @@ is_missing() { ran_before "$1" && ! is_running "$1"; }
 find_missing() {
   ring_lacks "$before" "$(ring)" "$quorum_later" | grep . && return
   for unit in corosync-qdevice pacemaker; do ! is_missing "$unit" || { echo "$unit is not running."; return; }; done
-  if [ -e "$dir/qdevice-vote" ] && ! has_qdevice_vote; then echo 'The QDevice does not vote.'; return; fi
+  if [ -e "$dir/qdevice-vote" ] && ! has_qdevice_vote; then echo 'The QDevice is not voting.'; return; fi
   [ ! -s "$dir/pacemaker-nodes" ] ||
     grep -vxF -e "$(pacemaker_nodes)" "$dir/pacemaker-nodes" | sed -n '1s/.*/Pacemaker is not running on node &./p'
 }
@@ -192,7 +192,7 @@ restore_stack() {
     fi
     missing=$(find_missing)
     if [ -n "$shared_pending" ]; then
-      echo 'waits until /etc/pve can be written' > "$dir/outcome"
+      echo 'waiting until /etc/pve is writable' > "$dir/outcome"
       if [ "$elapsed" -ge "$linger" ]; then
         leave_incomplete "/etc/pve could not be written. Copy $local to $conf when the cluster has quorum."
         report "$result."; break
@@ -206,7 +206,7 @@ restore_stack() {
     elif [ "$pacemaker_starts" -ge 5 ] && is_missing pacemaker && [ -e "$dir/restarted" ] && can_leave "$votes"; then
       # A member without Pacemaker stays "pending", which blocks failover.
       stop_stack
-      leave_incomplete "$result. Pacemaker does not start, so Corosync was stopped too."
+      leave_incomplete "$result. Pacemaker did not start, so Corosync was stopped too."
       report "$result."; break
     else
       [ -z "$complete_since" ] || begun=$(now) elapsed=0

@@ -30,7 +30,7 @@ stop_service() {
   if has_systemd; then limited "$limit" systemctl stop "$1"; else limited "$limit" service "$1" stop >/dev/null 2>&1; fi
   # An init script may return before the process has ended.
   for _ in 1 2 3 4 5 6 7 8 9 10; do has_process "$1" || return 0; sleep 1; done
-  echo "$1 does not stop"
+  echo "$1 did not stop"
   return 1
 }
 
@@ -53,7 +53,7 @@ check_file() (
   try() {
     output=$(limited 20 corosync -t -c "$folder/corosync.conf" 2>&1 </dev/null) && return
     reason=$(echo "$output" | grep -v 'Engine exiting' | tail -n 1 | sed "s/^.*MAIN *] *//; s|$folder/||")
-    echo "Corosync refuses $1: ${reason:-\"corosync -t\" failed without a message}"
+    echo "Corosync rejects $1: ${reason:-\"corosync -t\" failed without a message}"
     exit 1
   }
   cat "$1" > "$folder/corosync.conf" && mkdir "$folder/uidgid.d" || exit 1

@@ -37,7 +37,8 @@ export interface AppLedPorts {
 const POLL_MS = 3_000;
 /** After so long without a leader the run asks before it goes on: a laptop that is opened days later must reboot no node. */
 const UNATTENDED_MS = 3_600_000;
-const UNATTENDED = 'The app has not seen the cluster for over an hour, so the run continues only when you resume it.';
+const UNATTENDED =
+  'The app has not been connected to the cluster for over an hour, so the run continues only when you resume it.';
 const SAVE_EVERY_MS = 60_000;
 
 const isOf = ({ cluster, hosts }: Owner, { members, name }: Cluster): boolean =>
@@ -72,7 +73,7 @@ export class AppLedRuns {
 
   whyHeld(cluster: Cluster): string | null {
     const fault = this.faultOf(cluster);
-    if (fault !== null) return `A rolling update or reboot may be under way. ${fault}`;
+    if (fault !== null) return `A rolling update or reboot may be in progress. ${fault}`;
     const run = this.#lastOf(cluster);
     return isUnderWay(run)
       ? `${run.author} is running a rolling ${run.kind} of the nodes. Wait until it finishes, or abort it.`
@@ -129,7 +130,7 @@ export class AppLedRuns {
 
   #change(clusterId: string, change: (run: Run | null) => Result<Run, string>): void {
     const last = this.#lastOf(this.#ports.fleet.cluster(clusterId));
-    if (last === null) throw new Error('No rolling update or reboot is under way.');
+    if (last === null) throw new Error('No rolling update or reboot is in progress.');
     this.#files.change(last.id, (led) => {
       const next = change(led?.run ?? null);
       if (!next.ok) throw new Error(next.error);

@@ -199,13 +199,13 @@ export class Authentication implements LoginListener {
       const label = lines.pop()?.replace(/\s*:$/, '') ?? '';
       const target = accountOf(this.#target);
       const question = { kind: 'code', target, prompt: label, echo: prompt.echo === true } as const;
-      return this.#ask(question, `The login of ${user} at ${address} needs a code.`, lines);
+      return this.#ask(question, `The login of ${user} at ${address} requires a verification code.`, lines);
     }
     round.hasPassword = true;
     const known = this.#refusal === null ? this.#around.secrets(this.#passwordQuestion) : null;
     // A login that has cost the user nothing yet ends here, and begins again with the password.
     if (known !== null || !this.neededUser) return known;
-    return this.#ask(this.#passwordQuestion, `The login of ${user} at ${address} also needs the password.`, []);
+    return this.#ask(this.#passwordQuestion, `The login of ${user} at ${address} also requires the password.`, []);
   }
 
   async #ask(question: SecretQuestion, why: string, more: readonly string[]): Promise<string | null> {

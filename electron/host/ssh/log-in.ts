@@ -106,7 +106,7 @@ export async function openSession(
   if (large !== null)
     return err({
       kind: 'unreachable',
-      reason: `${large} is larger than 16 MiB. Remove the keys of hosts that are gone: ssh-keygen -R HOST -f ${quote(large)}`,
+      reason: `${large} is larger than 16 MiB. Remove the keys of hosts that no longer exist: ssh-keygen -R HOST -f ${quote(large)}`,
     });
 
   const requested = typesOnRecord(resolved, options).join();

@@ -64,7 +64,7 @@ export function refusalOf(
   }
   const refusal = refusedLogin(target.address, target.user, credentials.offered.join(', '));
   // Ubuntu installs root without a password, and the app logs in as root unless a user is named.
-  const advice = target.user === 'root' ? ['If root may not log in there, enter a user who may use sudo.'] : [];
+  const advice = target.user === 'root' ? ['If root login is disabled there, enter a user with sudo rights.'] : [];
   const reason = [refusal, ...credentials.problems, ...credentials.unsigned, ...advice].join(' ');
   if (takesPassword) return ask({ kind: 'password', target: accountOf(target) }, reason);
   if (credentials.unsigned.length > 0) return { kind: 'login-refused', reason: credentials.unsigned.join(' ') };

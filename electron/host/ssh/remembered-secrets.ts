@@ -86,8 +86,8 @@ export class RememberedSecrets {
     const outcome =
       this.#inMemory.length === 0
         ? 'The keychain protects them now.'
-        : 'They are removed from the file, and are asked for at the next start.';
-    return `${fault} ${outcome} Change them if a backup has that file.`;
+        : 'They were removed from the file, and you will be asked for them at the next start.';
+    return `${fault} ${outcome} Change these passwords if that file was ever backed up.`;
   }
 
   get isAvailable(): boolean {

@@ -80,7 +80,7 @@ export class Logins {
     const verdict = tooMany ? 'too many failures' : await this.#check(account, password);
     const accepted = verdict === 'accepted';
     if (accepted) this.#failures = this.#failures.filter((one) => one !== failure);
-    const who = ACCOUNT.test(account) ? account : 'an impossible name';
+    const who = ACCOUNT.test(account) ? account : 'an invalid user name';
     this.#audit(`login of ${who} from ${address}: ${accepted ? verdict : `refused, ${verdict}`}`);
     return accepted ? 'accepted' : tooMany ? 'too-many' : 'refused';
   }

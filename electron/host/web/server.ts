@@ -298,7 +298,7 @@ const HOW_TO_START_AGAIN = 'Start Ringmaster again (npm start), or open the newe
 
 const USED = messagePage(
   'This link has been used',
-  `Each link works once, so that nobody can log in with a link from a history or a log. ${HOW_TO_START_AGAIN}`,
+  `Each link works only once, so that nobody can log in with a link from a browser history or a log. ${HOW_TO_START_AGAIN}`,
 );
 const NOT_LOGGED_IN = messagePage(
   'Not logged in',

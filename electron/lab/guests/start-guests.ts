@@ -25,7 +25,7 @@ export async function startGuests(
     const started = made.code === 0 ? await onNode(node, `${program} start ${vmid}`) : made;
     if (started.code !== 0)
       throw new Error(`The guest ${vmid} did not start on ${node}: ${started.stderr.trim() || started.stdout.trim()}`);
-    onProgress(`${node}: guest ${vmid} runs`);
+    onProgress(`${node}: guest ${vmid} is running`);
   };
   const added = await onNode('pve1', SHARED_STORAGE_SCRIPT);
   if (added.code !== 0) throw new Error(`The shared storage was not added: ${added.stderr.trim()}`);

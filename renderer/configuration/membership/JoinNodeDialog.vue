@@ -106,7 +106,7 @@ function proceed(): void {
         mono
       />
       <Banner v-if="typed?.name && name !== null && name !== typed.name" tone="warn">
-        A node has the name of its host, so it joins as {{ name }}. To use {{ typed.name }}, rename the host first.
+        A node is named after its host, so it joins as {{ name }}. To use {{ typed.name }}, rename the host first.
       </Banner>
       <p v-if="typed !== null" class="muted small-text">
         The cluster assigns the node ID.

@@ -83,8 +83,8 @@ export const useProcedures = defineStore('conf-procedures', () => {
     const algorithm = suggestAlgorithm(origin, { dialect: cluster.adopted?.dialect ?? 'corosync3' });
     const note =
       typed?.algorithm === algorithm
-        ? `The setup uses ${algorithm}, as your draft does. Other typed settings stay in the draft, to be applied afterwards.`
-        : `The setup uses ${algorithm}. Your ${typed?.algorithm} and other typed settings stay in the draft, to be applied afterwards.`;
+        ? `The setup uses ${algorithm}, as your draft does. Other settings that you entered stay in the draft, to be applied afterwards.`
+        : `The setup uses ${algorithm}. Your ${typed?.algorithm} and other settings that you entered stay in the draft, to be applied afterwards.`;
     keepDraft();
     dialogs.open({ kind: 'add-witness', clusterId: cluster.id, ...(typed && { typed: { host: typed.host, note } }) });
   }

@@ -29,7 +29,7 @@ const SCENARIOS = [
     >
       <TriangleAlert class="icon-14" aria-hidden="true" />
       <span class="truncate"
-        >Line {{ syntaxError.line }} does not parse.{{
+        >Line {{ syntaxError.line }} has a syntax error.{{
           nodeCount > 0 ? ' The diagram shows the last valid text.' : ''
         }}</span
       >

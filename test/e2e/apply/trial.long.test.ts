@@ -198,7 +198,7 @@ describe('on the demo', () => {
     for (const name of ['demo2', 'demo3']) await demo.api.labKill(name);
     await page
       .getByTestId('trial-story')
-      .getByText(/is on trial\. Rolling back in \d+ s\./)
+      .getByText(/is not confirmed yet\. Rolling back in \d+ s\./)
       .waitFor();
     await page.getByTestId('trial-harm').getByText('demo2 and demo3 left the cluster').waitFor();
     assert.deepEqual(await page.getByTestId('cluster-trouble').allInnerTexts(), []);

@@ -23,7 +23,7 @@ const addGhost = (text: string): string =>
 
 test('a harmless edit is kept without an override', async () => {
   const id = await applyEdit((text) => text.replace(/token: \d+/, 'token: 3500'));
-  assert.match(await demo.api.confirmConf(id), /^Version \d+ stays\.$/);
+  assert.match(await demo.api.confirmConf(id), /^Version \d+ is confirmed\.$/);
 });
 
 test('a node that never joins is a loss, and the rollback is verified', async () => {
@@ -34,6 +34,6 @@ test('a node that never joins is a loss, and the rollback is verified', async ()
 
 test('only an override that names the loss keeps it', async () => {
   const id = await applyEdit(addGhost);
-  await assert.rejects(demo.api.confirmConf(id, ['link:1']), /worse than planned/);
-  assert.match(await demo.api.confirmConf(id, ['member:ghost']), /stays\. Accepted: ghost is in corosync\.conf/);
+  await assert.rejects(demo.api.confirmConf(id, ['link:1']), /found unexpected problems/);
+  assert.match(await demo.api.confirmConf(id, ['member:ghost']), /is confirmed\. Accepted: ghost is in corosync\.conf/);
 });

@@ -81,7 +81,7 @@ test('SSH that is open although a rule names one address is shown, and one click
   await view.screenshot('firewall-given-rules');
   await at('given-first').getByRole('button').click();
 
-  await at('problems').getByRole('button', { name: 'Refuse SSH from all others' }).click();
+  await at('problems').getByRole('button', { name: 'Block SSH from all other sources' }).click();
   await at('problems').getByText('No problems found').waitFor();
   await at('given-last').getByText('Never reached: Line 5 of cluster.fw decides first.').waitFor();
   await at('firewall-discard').click();
@@ -90,7 +90,7 @@ test('SSH that is open although a rule names one address is shown, and one click
   await at('firewall-apply').click();
   await at('firewall-warning').getByText('SSH is open to all.').waitFor();
   await view.screenshot('firewall-apply-warning');
-  await at('firewall-warning').getByRole('button', { name: 'Refuse SSH from all others' }).click();
+  await at('firewall-warning').getByRole('button', { name: 'Block SSH from all other sources' }).click();
   await at('firewall-warning').waitFor({ state: 'detached' });
   await at('firewall-go').click();
   await at('trial-keep').click();
@@ -111,9 +111,9 @@ test('a rule that blocks a storage gets a fix, and the trial names the connectio
   await page.reload();
   await at('firewall-rules-tab').click();
   await at('policy_out').selectOption('DROP');
-  await at('problems').getByText('The policy blocks what the cluster needs.').waitFor();
+  await at('problems').getByText('The policy blocks traffic that the cluster needs.').waitFor();
   await view.screenshot('firewall-blocks-storage');
-  await at('problems').getByRole('button', { name: 'Let it through' }).click();
+  await at('problems').getByRole('button', { name: 'Allow this traffic' }).click();
   await at('problems').getByText('No problems found').waitFor();
   await at('firewall-apply').click();
   await at('firewall-go').click();

@@ -176,7 +176,7 @@ test('a guest is added to HA once the person has chosen the fencing, and a rule 
   await dialog.getByText('whose kernel has frozen').waitFor();
   await view.screenshot('ha-softdog');
   await page.getByTestId('ha-next').click();
-  await page.getByTestId('ha-storage').getByText('All nodes have its disks').waitFor();
+  await page.getByTestId('ha-storage').getByText('Its disks are available on all nodes').waitFor();
   await page.getByTestId('ha-next').click();
   await dialog.getByText('Move the cluster to Corosync').waitFor();
   assert.equal(await dialog.getByRole('alert').count(), 0, 'what the plan does itself is no alarm');

@@ -101,7 +101,7 @@ describe('one address gives the whole cluster', { skip: whyNoLab }, () => {
 
   test('the editor, the plan and the command name a mistyped address of a node that is no host', async () => {
     const { page } = view;
-    const words = `ring0_addr ${network}.33 is on no interface of pve3.`;
+    const words = `ring0_addr ${network}.33 is not assigned to any interface of pve3.`;
     await goTo('Configuration');
     await page.getByTestId('form-tab').click();
     await page

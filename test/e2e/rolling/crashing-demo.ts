@@ -105,7 +105,7 @@ export function testEachStep(victim: 'the node in turn' | 'the target'): void {
       await untilRun(step, isDue);
       await demo.api.labKill(node);
       await untilRun('the pause', rests);
-      assert.equal(run().pause?.reason, `${node} has gone offline, but the run did not request its reboot.`);
+      assert.equal(run().pause?.reason, `${node} went offline unexpectedly.`);
       await demo.waitFor(`the alarm of ${node}`, () => hasAlarm(node), WITHIN_MS);
       await restart(node);
       await release?.();

@@ -40,7 +40,7 @@ test('the node in turn dies in a migration: it raises its alarm, and the run can
   await begin();
   await untilRun('the migration', migrates);
   await demo.api.labKill('demo1');
-  await shown('run-pause').getByText('demo1 has gone offline').waitFor();
+  await shown('run-pause').getByText('demo1 went offline').waitFor();
   await shown('cluster-trouble').waitFor();
   await shown('node-demo1').getByText('Down for').waitFor();
   await pictures(view, 'crash-1-pause');
@@ -73,7 +73,7 @@ test('an abort while the target is dead warns of the stranded guest, and a butto
   const target = await begin();
   await untilRun('the return', isBack);
   await demo.api.labKill(target);
-  await shown('run-pause').getByText(`${target} has gone offline`).waitFor();
+  await shown('run-pause').getByText(`${target} went offline`).waitFor();
   await shown('run-abort').click();
   assert.doesNotMatch(await page.getByRole('dialog').innerText(), /Ceph/);
   await shown('abort-confirm').click();

@@ -224,10 +224,10 @@ exec bindfs -o "fsname=$1" /var/lib/shared "$2" > /dev/null 2>&1 < /dev/null`;
       );
       assert.equal(status?.code, 0);
       assert.match(status.out, /^dead +dir +inactive .*\nfast +lvmthin +inactive .*\nlocal +dir +active /m);
-      assert.match(status.err, /dead does not answer within 5 s\n.*type lvmthin, which is not supported/);
+      assert.match(status.err, /dead did not respond within 5 s\n.*unsupported type lvmthin/);
       assert.equal(destroy?.code, 0, 'the disk of another guest is on that server');
       assert.equal(create?.code, 255);
-      for (const failed of [create, set]) assert.match(failed?.err ?? '', /the storage dead does not answer/);
+      for (const failed of [create, set]) assert.match(failed?.err ?? '', /the storage dead did not respond/);
     } finally {
       run('kill -KILL $(cat /var/tmp/pid)');
     }

@@ -205,7 +205,7 @@ cibadmin --modify --allow-create --scope constraints --xml-text '<rsc_location i
 ${PACEMAKER_AT_REST}`);
     const plan = (await app.api.planRemoval(id, [3]))?.procedure ?? assert.fail('no plan');
     assert.equal(failuresOf(plan), '');
-    assert.match(plan.losses.join('\n'), /Rules that name hp3 .*: not-hp3\.\nFence devices .*: power\./);
+    assert.match(plan.losses.join('\n'), /Rules that refer to hp3 .*: not-hp3\.\nFence devices .*: power\./);
     assert.match((await finish(app.api.removeNodes(id, [3], false))).error ?? '', /^Confirm this first: Stop dongle,/);
     const answers = { confirmed: plan.confirmations.map((confirmation) => confirmation.id), passwords: {} };
     const blocked = '/var/lib/ringmaster-trial';
@@ -214,7 +214,10 @@ ${PACEMAKER_AT_REST}`);
     );
     const failed = await finish(app.api.removeNodes(id, [3], false, answers));
     await hp2.run(`kill $(cat /run/ringmaster-trial.pid); rm -r ${blocked} /run/ringmaster-trial.pid`);
-    assert.match(failed.error ?? '', /another change is on trial.*The cluster is as healthy as before\.$/);
+    assert.match(
+      failed.error ?? '',
+      /another change is waiting for confirmation.*The cluster is as healthy as before\.$/,
+    );
     assert.equal((await hp3.attempt('systemctl is-enabled corosync pacemaker')).stdout, 'disabled\ndisabled\n');
     await hp1.run(PACEMAKER_AT_REST);
     assert.equal((await finish(app.api.removeNodes(id, [3], false, answers))).error, null);

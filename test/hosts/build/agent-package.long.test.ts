@@ -163,7 +163,7 @@ describe('the Debian package of the agent', { skip: whyNoHosts() }, () => {
     await host.run(`systemctl start ${PMXCFS} && echo own > /etc/pve/own`);
     const { code, stderr } = await host.attempt('pvecm status');
     assert.equal(code, 2);
-    assert.match(stderr, /this node belongs to no cluster: its corosync\.conf is the example/);
+    assert.match(stderr, /this node is not in a cluster: its corosync\.conf is the example/);
     await host.run('pvecm create packaged && grep -qx own /etc/pve/own');
   });
 
@@ -172,6 +172,6 @@ describe('the Debian package of the agent', { skip: whyNoHosts() }, () => {
     await host.run(
       `printf 'ID=ubuntu\\nID_LIKE=debian\\nPRETTY_NAME="Ubuntu 24.04 LTS"\\n' > /tmp/os && mv /tmp/os /etc/os-release`,
     );
-    assert.match(await host.run(INSTALL), /note: Ringmaster was never tried on Ubuntu 24\.04 LTS/);
+    assert.match(await host.run(INSTALL), /note: Ringmaster is untested on Ubuntu 24\.04 LTS/);
   });
 });

@@ -108,7 +108,7 @@ export function clusterOnRealHosts(engine: EngineKind): void {
         const masked = await apply(toActive);
         await hp2.run('systemctl unmask corosync');
         assert.match(masked.stdout, /corosync, which is masked on hp2.*Nothing was changed/);
-        assert.match((await apply(toActive)).stdout, /Cluster services: (\d+) running -> \1 running\n[^]*stays/);
+        assert.match((await apply(toActive)).stdout, /Cluster services: (\d+) running -> \1 running\n[^]*is confirmed/);
       });
 
     test('systemd restarts an engine that crashed', async () => {

@@ -102,7 +102,7 @@ describe('the agent on a real host', { skip: whyNoHosts() }, () => {
         const seen = () => app.snapshot().operations.find(({ id }) => id === operation);
         await until(() => seen()?.state !== 'running', 180_000, 200);
         const warnings = seen()?.steps.flatMap(({ checks = [] }) => checks.map(({ detail }) => detail));
-        assert.match(`${warnings}`, /never tried on Rocky Linux 9\.4.*Virtual machines do not run here/);
+        assert.match(`${warnings}`, /untested on Rocky Linux 9\.4.*Virtual machines cannot run here/);
         app.close();
       });
     } finally {

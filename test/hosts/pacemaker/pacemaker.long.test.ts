@@ -134,7 +134,7 @@ describe('standby of a node with Pacemaker', { skip: whyNoHosts() }, () => {
     await setStandby(hp2, true);
     await setStandby(hp2, false);
     assert.equal(await hp1.run(`${standby} --query --quiet`), 'on\n');
-    await assert.rejects(setStandby(hp1, true), /Pacemaker has no other node for what hp1 runs/);
+    await assert.rejects(setStandby(hp1, true), /Pacemaker has no other node for the resources on hp1/);
     assert.equal(cluster()?.members.find(({ name }) => name === 'hp1')?.maintenanceMs, null);
     await runsOn(hp1);
   });
@@ -148,9 +148,9 @@ describe('standby of a node with Pacemaker', { skip: whyNoHosts() }, () => {
     try {
       const { ha } = await plan('token_warning: 50');
       assert.equal(ha?.canDisarm, false);
-      assert.match(ha.sentence, /sbd resets a node 5 s after it lost quorum, and cannot be disarmed/);
+      assert.match(ha.sentence, /sbd resets a node 5 s after it loses quorum\. It cannot be disarmed/);
       await assert.rejects(plan('token: 10000'), /watchdog timeout of hp2 \(5 s\).*SBD_WATCHDOG_TIMEOUT=27/);
-      await assert.rejects(plan('netmtu: 1400'), /may cost the quorum/);
+      await assert.rejects(plan('netmtu: 1400'), /may cause a loss of quorum/);
     } finally {
       await hp2.run(NO_SBD);
     }
@@ -187,7 +187,7 @@ describe('standby of a node with Pacemaker', { skip: whyNoHosts() }, () => {
 printf '[Unit]\\nRefuseManualStop=yes\\n' > /run/systemd/system/pacemaker.service.d/stuck.conf
 systemctl daemon-reload
 ${stop}`);
-    assert.deepEqual([stuck.code, stuck.stdout], [1, 'pacemaker does not stop\n']);
+    assert.deepEqual([stuck.code, stuck.stdout], [1, 'pacemaker did not stop\n']);
     await hp1.run('pidof corosync && rm -r /run/systemd/system/pacemaker.service.d && systemctl daemon-reload');
     assert.equal(await hp1.run('systemctl show --property=TimeoutStopUSec --value pacemaker'), '30min\n');
     assert.ok(PACEMAKER_STOP_S > 30 * 60);

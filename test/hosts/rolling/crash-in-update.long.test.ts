@@ -47,11 +47,7 @@ describe('a node dies in its update', { skip: whyNoHosts() }, () => {
     await victim.cutPower();
     await victim.start();
     const run = await restingRun();
-    assert.match(
-      run.pause?.reason ?? '',
-      /^hp3 has (gone offline|rebooted), but the run did not request/,
-      runText(run),
-    );
+    assert.match(run.pause?.reason ?? '', /^hp3 (went offline|rebooted) unexpectedly/, runText(run));
     await soon(victim, 'touch /root/go-on; mountpoint -q /etc/pve && echo x | dd of=/etc/pve/back conv=fsync');
     assert.equal(await installed(), `${version} half-configured`);
   }

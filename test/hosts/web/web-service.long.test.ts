@@ -103,7 +103,7 @@ describe('the browser mode as a service', { skip: whyNoHosts() }, () => {
   after(() => lab?.down());
 
   test('the journal names its address and certificate; before a login there is only the login page, and no WebSocket', async () => {
-    assert.match(journal, /Ringmaster serves https:\/\/hp1:8443\//);
+    assert.match(journal, /Ringmaster is listening on https:\/\/hp1:8443\//);
     for (const path of ['/', '/index.html', '/assets/', '/logout', '/rpc']) {
       const { status, body, fingerprint } = await ask(path);
       assert.equal(status, 401, path);

@@ -113,11 +113,14 @@ describe('a cluster that runs Corosync and not our agent', { skip: whyNoCorosync
   test('the plan names a wrong address, a name that one node lacks, and what Corosync itself refuses', async () => {
     const third = (address: string) =>
       on.plan((text) => text.replace(`_addr: ${hosts.address('db3')}`, `_addr: ${address}`));
-    await assert.rejects(third(`${hosts.address('db3')}3`), /ring0_addr \S+ is on no interface of db3\. db3 has /);
+    await assert.rejects(
+      third(`${hosts.address('db3')}3`),
+      /ring0_addr \S+ is not assigned to any interface of db3\. db3 has /,
+    );
     for (const name of ['db1', 'db3']) await hosts.run(name, `echo ${hosts.address('db3')} ring3 >> /etc/hosts`);
     await assert.rejects(third('ring3'), /ring0_addr ring3 cannot be resolved on db2\./);
     const noKey = on.plan((text) => setValue(text, 'totem', 'keyfile', '/etc/corosync/nokey'));
-    await assert.rejects(noKey, /db\d: Corosync refuses it: .*nokey/);
+    await assert.rejects(noKey, /db\d: Corosync rejects it: .*nokey/);
   });
 
   test('the app names a node whose corosync.conf differs, and says what to do', async () => {
@@ -128,7 +131,7 @@ describe('a cluster that runs Corosync and not our agent', { skip: whyNoCorosync
       20_000,
       () => on.cluster.findings.find(({ id, nodes }) => id === 'drift' && nodes.join() === 'db3') ?? null,
     );
-    assert.equal(found.message, 'db3 has a different corosync.conf than db1 and db2: both say version 1.');
+    assert.equal(found.message, 'db3 has a different corosync.conf than db1 and db2: both are version 1.');
     assert.match(found.remedy?.text ?? '', /apply the correct one/);
     await hosts.run('db3', `sed -i 's/token: 2500/token: 2000/' /${LOCAL_CONF}`);
     await until('no finding', 20_000, () => on.cluster.findings.every(({ id }) => id !== 'drift'));
@@ -165,7 +168,7 @@ describe('a cluster that runs Corosync and not our agent', { skip: whyNoCorosync
     }
     const plan = await on.plan(withToken(3000));
     assert.equal(plan.method, 'whole-restart');
-    assert.match(plan.warnings.join(' '), /waits for a restart of Corosync on db1, db2 and db3/);
+    assert.match(plan.warnings.join(' '), /wait(s|ing) for Corosync to be restarted on db1, db2 and db3/);
     await on.succeeded(await on.apply(plan, 60_000));
     await on.app.api.confirmConf(on.cluster.id);
     for (const name of MEMBERS) assert.match(await running(name, 'totem.ip_version'), /= ipv4$/);
@@ -227,7 +230,7 @@ describe('a cluster that runs Corosync and not our agent', { skip: whyNoCorosync
     );
     const view = await on.ended((await on.apply(plan, 10_000)).operation);
     assert.equal(view.state, 'failed');
-    assert.match(view.error ?? '', /db2: another change is on trial here/);
+    assert.match(view.error ?? '', /db2: another change is waiting for confirmation here/);
     await hosts.run(
       'db2',
       'kill $(cat /run/ringmaster-trial.pid); rm -rf /var/lib/ringmaster-trial /run/ringmaster-trial.pid',

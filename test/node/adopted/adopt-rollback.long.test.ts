@@ -91,7 +91,7 @@ describe('a change that costs an adopted cluster its quorum', { skip: whyNoCoros
       return older.length > 0 && newest !== undefined ? newest : null;
     });
     assert.equal(last.outcome, 'reverted');
-    assert.match(last.reason, /^The quorum is lost\. The old file is back/);
+    assert.match(last.reason, /^Quorum was lost\. The old file is back/);
     for (const name of MEMBERS) await until(`no trace on ${name}`, 25_000, () => hasNoTrace(name));
   });
 

@@ -86,9 +86,9 @@ describe('the check-up of an adopted cluster', { skip: whyNoCorosyncLab, timeout
     await everywhere(`sed -i 's/token: 2500/token: 2000/' /${LOCAL_CONF}`);
     assert.match(
       foundIn(checkup, 'stale', 'warning'),
-      /db1, db2 and db3 run with settings that differ.*totem.token is 2000 and should be 2500/,
+      /db1, db2 and db3 run with settings that differ.*totem.token is 2000 instead of 2500/,
     );
-    assert.match(foundIn(checkup, 'mtu', 'warning'), /Link 0 of db3 loses large packets.*but not pings of 1500 bytes/);
+    assert.match(foundIn(checkup, 'mtu', 'warning'), /Link 0 of db3 drops large packets.*but not pings of 1500 bytes/);
     assert.match(foundIn(checkup, 'storage', 'warning'), /on db1\..*eth0 carries link 0, and also NFS with/);
     assert.match(foundIn(checkup, 'clock', 'error'), /The clock of db2 is [45]\.\d s ahead of the others/);
     assert.match(foundIn(checkup, 'disk-slow', 'warning'), /on db1 is slow/);

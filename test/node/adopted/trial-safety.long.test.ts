@@ -86,9 +86,12 @@ nft add rule inet fault in udp dport ${port} drop`);
   test('says when no safe rollback exists, and then does not restore a file that cannot work', () =>
     withFault('mv /var/log/corosync /var/log/gone', 'mv /var/log/gone /var/log/corosync', async () => {
       const moveLog = (text: string): string => setValue(text, 'logging', 'logfile', '/var/log/corosync.log');
-      assert.match((await on.plan(moveLog)).warnings.join('\n'), /No safe rollback: .* db2: Corosync refuses it/);
+      assert.match((await on.plan(moveLog)).warnings.join('\n'), /No safe rollback: .* db2: Corosync rejects it/);
       await tryOut(moveLog);
-      await assert.rejects(on.app.api.revertConf(on.cluster.id), /not complete.*db1, db2 and db3: The new file stays/);
+      await assert.rejects(
+        on.app.api.revertConf(on.cluster.id),
+        /not complete.*db1, db2 and db3: The new file was kept/,
+      );
       await onAll('corosync -t');
       await until('the difference in the verdict', 20_000, () => !on.cluster.health.isSound);
     }));
@@ -99,9 +102,12 @@ nft add rule inet fault in udp dport ${port} drop`);
       const source = join(import.meta.dirname, '../../../electron/host/node-scripts', name);
       assert.equal(readFileSync(hosts.path('db1', `${TRIAL}/${name}`), 'utf8'), readFileSync(source, 'utf8'));
     }
-    await assert.rejects(on.app.api.confirmConf(on.cluster.id), /worse than planned.*knet_pmtud_interval/);
-    await assert.rejects(on.app.api.confirmConf(on.cluster.id, ['link:0']), /worse than planned/);
-    assert.match(await on.app.api.confirmConf(on.cluster.id, ['settings']), /stays on db1, db2 and db3\. Accepted: /);
+    await assert.rejects(on.app.api.confirmConf(on.cluster.id), /found unexpected problems.*knet_pmtud_interval/);
+    await assert.rejects(on.app.api.confirmConf(on.cluster.id, ['link:0']), /found unexpected problems/);
+    assert.match(
+      await on.app.api.confirmConf(on.cluster.id, ['settings']),
+      /was kept on db1, db2 and db3\. Accepted: /,
+    );
   });
 
   test('that d93dd647 has opened is confirmed, or rolled back', { skip: whyNoRelease }, async (t) => {
@@ -111,7 +117,7 @@ nft add rule inet fault in udp dport ${port} drop`);
     await connect(released);
     await tryOut(setToken(3100), released);
     await hosts.run('db1', `test -e ${TRIAL}/watchdog`);
-    assert.match(await on.app.api.confirmConf(on.cluster.id), /stays on db1, db2 and db3/);
+    assert.match(await on.app.api.confirmConf(on.cluster.id), /was kept on db1, db2 and db3/);
     await seesNoTrial(released);
     await tryOut(setToken(3200), released);
     assert.match(await on.app.api.revertConf(on.cluster.id), /db1, db2 and db3 have the old file again/);

@@ -39,7 +39,7 @@ describe('an apply on Corosync', { skip: whyNoCorosyncLab }, () => {
       );
     assert.match(cmap('pve2', 'totem.ip_version'), /= ipv4-6$/);
     const out = lab.run('pve1', `${edit('s/token: 1600/token: 1650/')} && pvecm conf apply /root/new.conf --yes`);
-    assert.match(out.replace(/\s+/g, ' '), /waits for a restart of Corosync on pve1, pve2 and pve3/);
+    assert.match(out.replace(/\s+/g, ' '), /wait(s|ing) for Corosync to be restarted on pve1, pve2 and pve3/);
     for (const name of NODES) assert.match(cmap(name, 'totem.ip_version'), /= ipv4$/, name);
     lab.run('pve1', `${edit('s/token: 1650/token: 1600/')} && pvecm conf apply /root/new.conf --yes`);
   });

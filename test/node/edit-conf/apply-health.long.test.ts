@@ -68,7 +68,7 @@ describe('the health of a pair with a QDevice during an apply', { skip: whyNoCor
     assert.equal(code, 1);
     assert.match(out, /Link 1: none -> down \[worse\]/);
     assert.match(err, /Link 1 has not connected between pve1 and pve2.*--accept-loss link:1/);
-    assert.match(lab.run('pve2', 'pvecm conf confirm --accept-loss link:1'), /stays\. Accepted: Link 1/);
+    assert.match(lab.run('pve2', 'pvecm conf confirm --accept-loss link:1'), /is confirmed\. Accepted: Link 1/);
     assert.equal(applyEdit(inTotem('join: 60')).code, 0);
   });
 

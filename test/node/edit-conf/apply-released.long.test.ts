@@ -20,7 +20,7 @@ describe('an apply beside the agent of the last release', { skip: whyNoLab || wh
 
   test('keeps its baseline, and is confirmed and rolled back on both releases', () => {
     beginTrial('pve2');
-    assert.match(lab.run('pve2', 'pvecm conf confirm'), /Nodes online: 3 -> 3[^]*stays\.$/m);
+    assert.match(lab.run('pve2', 'pvecm conf confirm'), /Nodes online: 3 -> 3[^]*is confirmed\.$/m);
     for (const node of ['pve1', 'pve2']) {
       beginTrial('pve2');
       assert.match(
@@ -34,7 +34,7 @@ describe('an apply beside the agent of the last release', { skip: whyNoLab || wh
 
   test('that the older agent has begun is confirmed and rolled back without a baseline', () => {
     beginTrial('pve1');
-    assert.match(lab.run('pve2', 'pvecm conf confirm'), /^Version \d+ stays\.$/m);
+    assert.match(lab.run('pve2', 'pvecm conf confirm'), /^Version \d+ is confirmed\.$/m);
     beginTrial('pve1');
     assert.match(lab.run('pve2', 'pvecm conf revert'), /is running again on all nodes/);
   });

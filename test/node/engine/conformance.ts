@@ -187,7 +187,7 @@ export function conformance(name: string, variant: Variant, skip: string | false
         assert.ok(one.status.quorum.quorate && one.status.quorum.totalVotes === 2);
         for (const { status } of [one, two]) {
           const reason = status.members.find(({ nodeId }) => nodeId === 3)?.left?.reason ?? '';
-          assert.match(reason, how === 'dies' ? /last heard|did not answer/ : /was stopped/);
+          assert.match(reason, how === 'dies' ? /last heard|did not respond/ : /was stopped/);
         }
         assertAgreement([one.history, two.history]);
 
@@ -244,7 +244,7 @@ export function conformance(name: string, variant: Variant, skip: string | false
       // Calls are answered even now: no process may wait for an engine that hangs.
       if (variant.engine === 'totem')
         await assert.rejects(three.client.reload(), { name: 'EngineDown', message: /hangs/ });
-      else assert.match(String(await three.ask({ do: 'read-back', text: confOf(options) })), /does not answer/);
+      else assert.match(String(await three.ask({ do: 'read-back', text: confOf(options) })), /is not responding/);
       three.signal('SIGCONT');
       await cluster.together(all());
       assertAgreement(all().map(({ history }) => history));

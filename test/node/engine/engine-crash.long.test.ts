@@ -79,8 +79,8 @@ describe('an engine that fails under a mount in use', { skip: whyNoCorosyncLab }
     assert.ok(reads > 10, `${reads} reads`);
     assert.equal(failures, 0);
     const events = run('tail -n 40 /var/log/ringmaster/events.jsonl').join('\n');
-    assert.match(events, /engine was ended by SIGKILL/);
-    assert.match(events, /"source":"pmxcfs"[^\n]*the tree is read-only\./);
+    assert.match(events, /engine was killed by SIGKILL/);
+    assert.match(events, /"source":"pmxcfs"[^\n]*\/etc\/pve is read-only\./);
   });
 
   test('stays down: the mount stays and is read, writes fail, and pvecm status says what is missing', async () => {
@@ -93,7 +93,7 @@ describe('an engine that fails under a mount in use', { skip: whyNoCorosyncLab }
       assert.equal(run('cat /etc/pve/kept').join(), 'kept');
       const status = lab.on('pve1', 'pvecm status');
       assert.notEqual(status.code, 0);
-      assert.match(`${status.out}${status.err}`, /this node is not in the ring: /);
+      assert.match(`${status.out}${status.err}`, /this node is not a cluster member: /);
       lab.run('pve2', 'echo meanwhile > /etc/pve/meanwhile');
     } finally {
       run('kill -CONT $(agent supervise)');

@@ -118,7 +118,7 @@ describe('the bundled engine on loopback', () => {
     assert.match(report.live.join('\n'), /n4 is in the nodelist[\s\S]*token timeout/);
     await oneSees('four expected votes', ({ quorum }) => quorum.expectedVotes === 4);
     one.write('totem {\n');
-    await assert.rejects(one.client.reload(), /refused/);
+    await assert.rejects(one.client.reload(), /is invalid/);
     assert.equal(one.status.configVersion, 2);
   });
 

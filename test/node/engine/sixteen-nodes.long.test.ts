@@ -29,7 +29,7 @@ describe('sixteen nodes', { skip: whyNoLab }, () => {
       const lost = all[index - 1]?.filter((name) => !ring.includes(name)) ?? [];
       assert.deepEqual(lost, [], `ring ${index + 1} lacks members of the one before`);
     }
-    const readOnly = eventsOf(lab.directory, 'pve1').filter((line) => line.startsWith('the tree is read-only'));
+    const readOnly = eventsOf(lab.directory, 'pve1').filter((line) => line.startsWith('/etc/pve is read-only'));
     assert.deepEqual(readOnly, []);
   });
 

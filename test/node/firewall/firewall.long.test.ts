@@ -180,7 +180,11 @@ describe('the firewall of a cluster', { skip: whyNoLab }, () => {
         assert.equal(code, 0, out + err);
         assert.match(out + err, /new connections work for .*the storage nas.*Ceph on its cluster network/);
         assert.match(err, /may be needed later: .*cluster network \(tcp port 7301 to 7568\)/);
-        const named = [...err.matchAll(/^warning: Open now, but could not be opened again: .*? port (\d+)\)/gm)];
+        const named = [
+          ...err.matchAll(
+            /^warning: These connections are open now, but could not be reestablished: .*? port (\d+)\)/gm,
+          ),
+        ];
         const closed: number[] = [];
         for (const [node, packet] of HELD) {
           const [outcome] = await sendFrom(networkOf(node), [{ protocol: 'tcp', ...packet }]);
@@ -190,7 +194,10 @@ describe('the firewall of a cluster', { skip: whyNoLab }, () => {
         assert.deepEqual(named.map(([, port]) => Number(port)).sort(), closed.sort(), err);
         assert.ok(err.includes(`(tcp port 9100) from ${NAS} to pve2, by policy_in.`), err);
         assert.ok(err.includes(`(tcp port 5432) from pve3 to ${NAS}, by line 5 of cluster.fw.`), err);
-        assert.equal(firewall('pve2').change?.warnings?.filter((one) => one.startsWith('Open now')).length, 3);
+        assert.equal(
+          firewall('pve2').change?.warnings?.filter((one) => one.startsWith('These connections are open now')).length,
+          3,
+        );
       } finally {
         lab.on('pve1', 'pvecm firewall undo');
       }

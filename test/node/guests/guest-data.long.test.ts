@@ -207,7 +207,7 @@ describe('the data of guests', { skip: whyNoGuests }, () => {
     lab.run('pve1', `qm create 900 --memory 16 --scsi0 ${NEW} && qm destroy 900`);
     assert.match(
       readFileSync(onHost('pve1', 'var/log/ringmaster/events.jsonl'), 'utf8'),
-      /900\/vm-900-disk-0\.raw was deleted: its guest is destroyed/,
+      /900\/vm-900-disk-0\.raw was deleted: its guest was destroyed/,
     );
   });
 
@@ -216,7 +216,7 @@ describe('the data of guests', { skip: whyNoGuests }, () => {
     const file = '/etc/pve/qemu-server/901.conf';
     assert.match(
       lab.on('pve1', `echo 'protection 1' >> ${file}; qm destroy 901`).err,
-      /"protection 1"\)? cannot be read, so nothing is deleted/,
+      /"protection 1"\)? cannot be parsed, so nothing was deleted/,
     );
     assert.match(
       lab.on('pve1', `sed -i 's/^protection 1/  protection: 1 # mine/' ${file}; qm destroy 901`).err,
@@ -316,7 +316,7 @@ describe('the data of guests', { skip: whyNoGuests }, () => {
     // Earlier releases have kept no record.
     lab.run('pve1', 'rm /etc/pve/ringmaster/numbers/310.json');
     const [other, own] = backups(310);
-    assert.match(backUp(310), new RegExp(`${other} stays in .* has another id\n.*${own} was removed`));
+    assert.match(backUp(310), new RegExp(`${other} stays in .* has a different id\n.*${own} was removed`));
   });
 
   test('a fault in jobs.cfg is in the check-up and in the log of tasks', async () => {

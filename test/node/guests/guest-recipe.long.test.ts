@@ -68,7 +68,8 @@ exec /root/qemu-img "$@"
     run('qm create 9000 --memory 16 --core 1 --net0 virtio,bridge=vmbr0');
     run('qemu-img create -q -f qcow2 -F raw -b /root/tiny.img backed.qcow2');
     run('qemu-img create -q -f qcow2 -o data_file=/root/data.raw split.qcow2 1M');
-    for (const image of ['backed', 'split']) refused(`qm disk import 9000 ${image}.qcow2 local`, /needs another image/);
+    for (const image of ['backed', 'split'])
+      refused(`qm disk import 9000 ${image}.qcow2 local`, /depends on the backing file/);
     assert.equal(
       run('qm importdisk 9000 tiny.img local'),
       "unused0: successfully imported disk 'local:9000/vm-9000-disk-0.qcow2'\n",

@@ -45,11 +45,14 @@ export function testGuestsAtBoot(engine: EngineKind): void {
     void test('without quorum they wait, and pvecm, the console and libvirt say so', async () => {
       await nodes.together(['kill', 'pve1'], ['kill', 'pve2'], ['kill', 'pve3']);
       nodes.good('start', 'pve1');
-      const words = /^1 of 2 votes; 2 guests wait for pve2, pve3 or one more vote, since \d+ s$/m;
+      const words = /^1 of 2 votes; 2 guests are waiting for pve2, pve3 or one more vote, since \d+ s$/m;
       await until('the status', 30_000, () => words.test(nodes.on('pve1', 'pvecm status').out));
       const { guestsWaiting } = JSON.parse(nodes.run('pve1', 'pvecm status --json')) as { guestsWaiting: string };
       assert.match(guestsWaiting, words);
-      assert.match(nodes.run('pve1', 'cat /etc/issue.d/ringmaster-guests.issue'), /^pve1: 1 of 2 votes; 2 guests wait/);
+      assert.match(
+        nodes.run('pve1', 'cat /etc/issue.d/ringmaster-guests.issue'),
+        /^pve1: 1 of 2 votes; 2 guests are waiting/,
+      );
       const refused = nodes.on('pve1', 'virsh start vm-102');
       assert.match(refused.err, /vm-102 does not start: pve1 has no quorum/);
       assert.equal(nodes.pulse('pve1', 100), null);

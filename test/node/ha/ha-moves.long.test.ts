@@ -75,7 +75,10 @@ void describe('moves of guests under HA', { skip: whyNoFencedLab }, () => {
     lab.run(source, `qm stop ${GUEST} && mv ${file} /var/tmp/kept.conf`);
     lab.run(source, `crm_resource -r vm-${GUEST} --meta -d target-role && crm_resource --wait --timeout 60s`);
     lab.run(source, `cp /var/tmp/kept.conf ${file}`);
-    assert.match((await listed('error')).haNote ?? '', /^Its start failed on pve\d: .*no node has its file/);
+    assert.match(
+      (await listed('error')).haNote ?? '',
+      /^Its start failed on pve\d: .*no node has its configuration file/,
+    );
     assert.deepEqual(lab.runsOn(), []);
     const boots = lab.diskOf(GUEST)?.boots ?? 0;
     assert.match(await app.api.clearHaError(id, `vm:${GUEST}`), /is cleared\. HA starts it/);
@@ -142,7 +145,7 @@ void describe('moves of guests under HA', { skip: whyNoFencedLab }, () => {
     lab.run(source, 'crm_resource --wait --timeout 120s');
     const { code, err } = await lab.begin(source, `pvecm ha prefer ${GUEST} ${third}`).ended;
     lab.run(source, `crm_resource --clear --resource vm-${GUEST}`);
-    assert.match(err, /still has its constraint.*crm_resource --clear --resource vm-\d+\. Nothing was moved/);
+    assert.match(err, /constraint of \S+ is still set.*crm_resource --clear --resource vm-\d+\. Nothing was moved/);
     assert.deepEqual([code, lab.ordersInForce(), lab.runsOn()], [1, [], [second]]);
   });
 
@@ -194,7 +197,7 @@ void describe('moves of guests under HA', { skip: whyNoFencedLab }, () => {
     lab.run(source, `pvecm ha add ${LOCAL} && crm_resource --wait`);
     const { code, err } = lab.on(source, `pvecm ha standby ${source}`);
     assert.equal(code, 1);
-    assert.match(err, new RegExp(`vm:${LOCAL} cannot leave ${source}: no other node may run it`));
+    assert.match(err, new RegExp(`vm:${LOCAL} cannot leave ${source}: no other node is allowed to run it`));
     assert.equal(lab.run(source, `qm status ${LOCAL}`), 'status: running\n');
     isUntouched();
     lab.run(source, `qm stop ${LOCAL}`);

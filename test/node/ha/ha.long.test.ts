@@ -54,7 +54,7 @@ void describe('guests that HA manages', { skip: whyNoFencedLab }, () => {
     assert.equal(plan.code, 1);
     assert.match(plan.out, /warning +Corosync as the engine: Pacemaker needs Corosync/);
     assert.match(plan.out, /FAILED +Fencing: .*two running copies would corrupt the disk/);
-    assert.match(plan.out, /ok +VM 7310: All nodes have its disks/);
+    assert.match(plan.out, /ok +VM 7310: Its disks are available on all nodes/);
     assert.equal(lab.on('pve2', `pvecm ha add ${SHARED}`).code, 1);
     assert.equal(lab.status('pve1')?.engine, 'totem');
   });
@@ -123,7 +123,7 @@ void describe('guests that HA manages', { skip: whyNoFencedLab }, () => {
     assert.match(lab.run('pve3', 'pvecm conf revert'), /is running again on all nodes/);
     for (const node of NODES) {
       assert.equal(state(node).nodes.filter((member) => member.state === 'online').length, 3);
-      assert.doesNotMatch(lab.run(node, 'cat /var/log/ringmaster/events.jsonl'), /pacemaker (ended|was ended)/);
+      assert.doesNotMatch(lab.run(node, 'cat /var/log/ringmaster/events.jsonl'), /pacemaker (exited|was killed)/);
     }
     assert.equal(guest(), pid);
     lab.run('pve1', 'pvecm ha resume');
@@ -151,7 +151,7 @@ void describe('guests that HA manages', { skip: whyNoFencedLab }, () => {
     lab.run('pve2', `qm stop ${LOCAL} && ${drive} && qm start ${LOCAL} && qm snapshot ${LOCAL} warm --vmstate`);
     lab.run('pve2', `qm stop ${LOCAL} && qm rollback ${LOCAL} warm`);
     await until('the guest in Pacemaker', 30_000, () => placeOf('pve1', LOCAL) === 'pve2');
-    assert.doesNotMatch(lab.run('pve1', 'pvecm ha status'), /stopped by a person/);
+    assert.doesNotMatch(lab.run('pve1', 'pvecm ha status'), /stopped by an administrator/);
   });
 
   void test('the guest of a killed node is back within 60 s elsewhere; one on a local disk is not', async () => {

@@ -37,7 +37,7 @@ describe('a node of the first release', { skip: process.platform !== 'linux' }, 
   });
 
   test('names a second database of an earlier agent, and keeps it', () => {
-    const words = `${second}/config.db is a second database of the tree`;
+    const words = `${second}/config.db is a second /etc/pve database`;
     assert.ok(read('status').includes(words));
     assert.ok(readFileSync(join(node.root, 'var/log/ringmaster/events.jsonl'), 'utf8').includes(words));
     assert.ok(existsSync(join(second, 'config.db')));
@@ -52,7 +52,7 @@ describe('a node of the first release', { skip: process.platform !== 'linux' }, 
         [3, 4, 'confirmed', 'root@desk'],
       ],
     );
-    assert.match(read('conf', 'revert', '3', '--yes'), /Version 7 stays/);
+    assert.match(read('conf', 'revert', '3', '--yes'), /Version 7 is confirmed/);
     const [newest, ...others] = applies();
     assert.match(newest?.after ?? '', /token: 2000/);
     assert.equal(others.length, 3);

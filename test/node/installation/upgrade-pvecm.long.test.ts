@@ -35,7 +35,7 @@ function failureTests(lab: ReleasedLab, writers: () => Writers): void {
     const former = lab.versionOn('pve2');
     const { code, err } = await lab.begin('pve1', 'pvecm upgrade').ended;
     assert.equal(code, 1, err);
-    assert.match(err, /pve2 did not return within 90 s: .* pve2 has its former agent .* again\.$/m);
+    assert.match(err, /pve2 did not come back online within 90 s: .* pve2 was rolled back to agent .*\.$/m);
     assert.deepEqual([lab.versionOn('pve2'), lab.versionOn('pve3')], [former, former]);
     await until('three votes', 30_000, () => lab.quorate('pve2', 3));
     assert.ok(!isGuarded('pve2'));
@@ -55,7 +55,7 @@ function failureTests(lab: ReleasedLab, writers: () => Writers): void {
     assert.ok(isGuarded('pve3'));
     await until('three votes', 30_000, () => lab.versionOn('pve3') === former && lab.quorate('pve3', 3));
     const [events, tasks] = ['cat /var/log/ringmaster/events.jsonl', 'pvecm log'].map((one) => lab.run('pve3', one));
-    assert.match(events ?? '', /did not return to service with agent 0\.1\.0-broken: it takes its former agent/);
+    assert.match(events ?? '', /did not return to service with agent 0\.1\.0-broken: rolling back to agent/);
     assert.match(tasks ?? '', /Install agent .* in place of 0\.1\.0-broken/);
   });
 }

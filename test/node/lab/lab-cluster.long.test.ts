@@ -96,7 +96,7 @@ describe('a lab of three nodes', { skip: whyNoLab }, () => {
     );
     assert.match(broken.err, /Operation not permitted/);
     await until('the refusal in the log of the cluster', 20_000, () =>
-      /corosync\.conf in the tree is refused: line \d+/.test(lab.run('pve2', 'cat /etc/pve/.clusterlog')),
+      /corosync\.conf in \/etc\/pve was rejected: line \d+/.test(lab.run('pve2', 'cat /etc/pve/.clusterlog')),
     );
     assert.ok(lab.run('pve2', 'cat /etc/corosync/corosync.conf').includes(`config_version: ${version + 1}`));
     lab.run('pve1', 'rm /etc/pve/c.new');
@@ -113,7 +113,7 @@ describe('a lab of three nodes', { skip: whyNoLab }, () => {
       for (const line of ['hello', 'null'])
         lab.run('pve2', `${runtime} -e "${send}" /run/ringmaster/${name}.sock "$(printf '${line}\\n.')"`);
     const { code, err } = lab.on('pve2', 'echo hello | /var/lib/ringmaster/current/ringmaster-agent rpc');
-    assert.deepEqual([code, err], [0, 'rpc: a line of the connection is not a message of Ringmaster\n']);
+    assert.deepEqual([code, err], [0, 'rpc: the connection sent a line that is not a Ringmaster message\n']);
     assert.equal(lab.run('pve2', daemons), before);
   });
 

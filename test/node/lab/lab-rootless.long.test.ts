@@ -38,7 +38,7 @@ describe('a lab without root', { skip }, () => {
   test('"pvecm status" on a host without a cluster says so, and exits with 2', () => {
     const { code, err } = lab.on('spare1', 'pvecm status');
     assert.equal(code, 2);
-    assert.match(err, /belongs to no cluster/);
+    assert.match(err, /is not in a cluster/);
   });
 
   test('"pvecm add" makes the free host a member', async () => {

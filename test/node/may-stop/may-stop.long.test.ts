@@ -73,7 +73,7 @@ describe('may a node be switched off', { skip: whyNoLab }, () => {
     assert.match(unknown.err, /no node of the cluster is named pve9/);
     const free = lab.on('spare1', 'pvecm may-stop pve1');
     assert.equal(free.code, 2);
-    assert.match(free.err, /belongs to no cluster/);
+    assert.match(free.err, /is not in a cluster/);
     assert.equal(lab.on('pve1', 'pvecm may-stop').code, 2);
   });
 });

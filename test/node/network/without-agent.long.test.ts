@@ -196,7 +196,7 @@ describe('the network test without the agent', { skip: whyNoCorosyncLab, timeout
       return added.ok ? added.value : assert.fail(added.error);
     };
     const listWarnings = async (): Promise<string[]> =>
-      (await on.plan(withLink)).warnings.filter((text) => /^Network test: (?!One packet in)/.test(text));
+      (await on.plan(withLink)).warnings.filter((text) => /^Network test: (?!The 99th percentile)/.test(text));
     assert.deepEqual(await listWarnings(), []);
     await filter('two', 'input', 'udp dport 5406 drop');
     assert.match(
@@ -216,7 +216,7 @@ describe('the network test without the agent', { skip: whyNoCorosyncLab, timeout
         .map((text) => text.split(/\. /)[0])
         .sort(),
       [
-        'Multicast between one and two was not measured: the test does not send it without the agent',
+        'Multicast between one and two was not measured: this test requires the agent',
         'The network between new and all others was not measured: new has neither Perl nor Python 3',
       ],
     );

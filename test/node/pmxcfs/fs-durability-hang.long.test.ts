@@ -33,7 +33,7 @@ describe('a disk that hangs', { skip: whyNoLab }, () => {
       written += 1;
       await sleep(250);
     }
-    await until('the watchdog speaks', 15_000, () => /its disk has not answered for 30 s/.test(events('pve3')));
+    await until('the watchdog speaks', 15_000, () => /its disk has not responded for 30 s/.test(events('pve3')));
     const refused = nodes.on('pve3', 'timeout 10 sh -c "echo x > /etc/pve/second"');
     assert.match(refused.err, /Permission denied/);
     assert.equal(nodes.run('pve3', PMXCFS).trim(), hanging, 'it still serves what it has');
@@ -45,7 +45,7 @@ describe('a disk that hangs', { skip: whyNoLab }, () => {
       );
       return code === 0 && nodes.on('pve3', PMXCFS).out.trim() !== hanging;
     });
-    assert.match(events('pve3'), /the disk answers again/);
+    assert.match(events('pve3'), /the disk is responding again/);
     const last = `on-${written - 1}`;
     assert.equal(nodes.run('pve3', `cat /etc/pve/${last}`).trim(), String(written - 1));
     assert.equal(nodes.run('pve3', 'ls /etc/pve | grep -c "^on-"').trim(), String(written));

@@ -31,12 +31,12 @@ describe('a node that may have lost writes', { skip: whyNoLab }, () => {
     [
       'is gone',
       'rm -r /var/lib/ringmaster/tree',
-      /the database in \S+ is gone: this node takes the tree from the others/,
+      /the database in \S+ is missing: this node resynchronizes from the others/,
     ],
     [
       'is an old backup',
       'pmxcfs restore /root/old.db | grep "count for /etc/pve"',
-      /the database was replaced by \S+old\.db/,
+      /the database was replaced with \S+old\.db/,
     ],
   ] as const) {
     test(`the database ${what}: nothing is written before those who know are there, and nothing acknowledged is lost`, async () => {

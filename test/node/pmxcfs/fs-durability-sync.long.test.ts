@@ -37,12 +37,12 @@ describe('a disk that does not sync', { skip: whyNoLab }, () => {
     assert.match(refused.err, /I\/O error|Input\/output error/);
     assert.match(
       events('pve2'),
-      /"error".*This node does not write any more: the disk of \S+config\.db reports an error .*See to the disk, run `pmxcfs check`, and start pmxcfs again/,
+      /"error".*This node has stopped writing: the disk that holds \S+config\.db reports an error .*Fix the disk, run "pmxcfs check", and restart pmxcfs/,
     );
     assert.match(nodes.on('pve2', 'echo y > /etc/pve/later').err, /Permission denied/);
     assert.match(
       nodes.run('pve2', 'pvecm status'),
-      /File system\n~+\n\/etc\/pve is read-only on this node\. .*the disk of \S+config\.db reports an error/,
+      /File system\n~+\n\/etc\/pve is read-only on this node\. .*the disk that holds \S+config\.db reports an error/,
     );
     assert.equal(reads('pve2', 'before'), 'kept', 'it can still be read');
     for (const node of ['pve1', 'pve3']) assert.ok(write(node, `while-${node}`, node), `${node} goes on`);
@@ -66,7 +66,7 @@ describe('a disk that does not sync', { skip: whyNoLab }, () => {
     );
     assert.ok(!write('pve1', 'lonely', 'x'), 'one disk of three is no majority');
     await until('both say so', 10_000, () =>
-      ['pve2', 'pve3'].every((node) => /does not write any more/.test(events(node))),
+      ['pve2', 'pve3'].every((node) => /has stopped writing/.test(events(node))),
     );
     assert.ok(!write('pve1', 'lonely2', 'x'), 'nor later');
     for (const heal of heals) await heal();

@@ -45,7 +45,7 @@ describe('a node and its disk', { skip: whyNoLab }, () => {
     await until('pmxcfs refuses to start', 20_000, () => /is damaged .*pmxcfs restore/.test(events('pve3')));
     assert.ok(!serves('pve3'));
     const said = nodes.run('pve3', 'pmxcfs restore --from-cluster');
-    assert.match(said, /The former database is .*config\.db\.given-up-/);
+    assert.match(said, /The previous database was saved as .*config\.db\.given-up-/);
     await until('pve3 has the tree again', 40_000, () => nodes.on('pve3', 'cat /etc/pve/kept').out === 'kept\n');
     assert.equal(nodes.run('pve3', 'ls /var/lib/ringmaster/tree | grep -c given-up').trim() !== '0', true);
   });
@@ -58,7 +58,7 @@ describe('a node and its disk', { skip: whyNoLab }, () => {
     assert.equal(nodes.run('pve1', `pmxcfs check ${backup} > /dev/null; echo $?`), '0\n');
     const { code, err } = nodes.on('pve1', `pmxcfs restore ${backup}`);
     assert.equal(code, 4);
-    assert.match(err, /pmxcfs runs \(process \d+\)/);
+    assert.match(err, /pmxcfs is running \(process \d+\)/);
     assert.equal(nodes.on('pve1', 'pmxcfs restore').code, 2);
     assert.equal(nodes.on('pve1', 'pmxcfs restore /nowhere').code, 4);
   });

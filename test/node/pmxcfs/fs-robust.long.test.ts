@@ -128,7 +128,7 @@ describe('the mount under fault', { skip: whyNoLab }, () => {
     assert.equal(pidOf('pve1'), pid);
     const events = nodes
       .run('pve1', 'cat /var/log/ringmaster/events.jsonl')
-      .split('this node has left the ring')
+      .split('this node has left the membership')
       .at(-1);
     assert.doesNotMatch(events ?? '', /link 0 to \w+ is down/, 'the stopped engine still watches its links');
   });
@@ -138,7 +138,7 @@ describe('the mount under fault', { skip: whyNoLab }, () => {
     nodes.run('pve3', `cp ${conf} /root/kept; ln -sf /etc/pve/corosync.conf ${conf}`);
     try {
       await until('it says why', 60_000, () =>
-        /pmxcfs stood still .* is a link into the mount/.test(
+        /pmxcfs has been blocked .* is a symbolic link into \/etc\/pve/.test(
           nodes.run('pve3', 'cat /var/log/ringmaster/events.jsonl'),
         ),
       );

@@ -249,7 +249,7 @@ describe('the behaviour of the file system', { skip: whyNoLab }, () => {
       'corosync.conf',
       'the reason is in .clusterlog of every node',
       'true',
-      String(/corosync.conf in the tree is refused: line \d+/.test(log)),
+      String(/corosync.conf in \/etc\/pve was rejected: line \d+/.test(log)),
     );
     found(
       'corosync.conf',

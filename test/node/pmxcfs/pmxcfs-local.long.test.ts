@@ -20,7 +20,7 @@ describe('the program pmxcfs', { skip: whyNoLab }, () => {
     // Its standard error is a pipe: this call would not return while the process in the background kept it open.
     const { code, err } = on('cd /root && timeout 20 pmxcfs --local');
     assert.equal(code, 0, err);
-    assert.match(err, /pmxcfs runs in local mode, mounted at \/etc\/pve/);
+    assert.match(err, /pmxcfs is running in local mode, mounted at \/etc\/pve/);
     assert.ok(isMounted() && isRunning());
     assert.equal(run(`readlink /proc/$(${PMXCFS})/cwd`).trim(), '/');
     assert.match(run('cat /etc/pve/.members'), /^\{\n"nodename": "pve3",\n"version": 0\n\}\n$/);
@@ -31,7 +31,7 @@ describe('the program pmxcfs', { skip: whyNoLab }, () => {
     for (const options of ['--local', '--local --foreground']) {
       const { code, err } = on(`pmxcfs ${options}`);
       assert.equal(code, 4, err);
-      assert.match(err, /runs already \(process \d+\)/);
+      assert.match(err, /already running \(process \d+\)/);
     }
     assert.equal(run(PMXCFS), before);
     assert.ok(isMounted());
@@ -82,7 +82,7 @@ describe('the program pmxcfs', { skip: whyNoLab }, () => {
         ['one\n', 'changed', NODE],
       ],
     );
-    assert.match(run(`pvecm history --restore ${versions[1]?.id}`), /plan has the contents from/);
+    assert.match(run(`pvecm history --restore ${versions[1]?.id}`), /plan was restored to the version of/);
     assert.equal(run('cat /etc/pve/plan'), 'two\n');
     assert.match(run('pvecm history priv/own.key'), /No history is kept/);
     assert.doesNotMatch(run('zcat /var/lib/ringmaster/tree/history/*.gz'), /own\.key/);
@@ -141,7 +141,7 @@ describe('the program pmxcfs', { skip: whyNoLab }, () => {
 
     const user = start('setpriv --reuid 65534 --regid 65534 --clear-groups');
     assert.equal(user.code, 7, user.err);
-    assert.match(user.err, /only root/);
+    assert.match(user.err, /root privileges are required/);
 
     run('mount -i -c -t tmpfs tmpfs /etc/pve');
     const { code: busy, err: why } = on('timeout 20 pmxcfs --local');
@@ -167,7 +167,9 @@ describe('the program pmxcfs', { skip: whyNoLab }, () => {
     assert.equal(run('cat /etc/pve/went-on'), 'went-on\n');
     for (const node of ['pve1', NODE]) assert.notEqual(nodes.on(node, 'cat /etc/pve/local-only').code, 0, node);
     const [, aside = ''] =
-      /gives way to the cluster's; it is kept in ([^"]+)/.exec(run('cat /var/log/ringmaster/events.jsonl')) ?? [];
+      /replaced by the cluster's state; they are backed up in ([^"]+)/.exec(
+        run('cat /var/log/ringmaster/events.jsonl'),
+      ) ?? [];
     assert.match(aside, /config\.db\.set-aside-/);
     assert.equal(on(`pmxcfs check ${aside}`).code, 0);
     assert.match(run('pmxcfs restore --list'), new RegExp(aside.replaceAll('.', '\\.')));

@@ -59,7 +59,8 @@ describe('pmxcfs', { skip: whyNoLab }, () => {
     run('mkdir -p /etc/pve/qemu-server; echo lost > /etc/pve/qemu-server/100.conf; echo x > /etc/pve/probe');
     const { code, err } = on('timeout 20 pmxcfs --local');
     assert.equal(code, 0, err);
-    const [, aside = ''] = /somebody wrote there: "probe", "qemu-server"\. .*now in (\S+)\. /.exec(err) ?? [];
+    const [, aside = ''] =
+      /while it was not mounted: "probe", "qemu-server"\. .*were moved to (\S+)\. /.exec(err) ?? [];
     assert.match(aside, /^\/etc\/pve\.set-aside-/, err);
     assert.equal(run(`cat ${aside}/qemu-server/100.conf; stat -c %a ${aside}`), 'lost\n700\n');
     assert.equal(on('test -e /etc/pve/probe').code, 1);

@@ -108,7 +108,7 @@ describe('the direct acks beside Corosync', { skip: whyNoCorosyncLab }, () => {
     filter('drop');
     await until('the test names the port', 60_000, () => {
       assert.equal(write(), '50\n');
-      return /Nothing answers on UDP port 5404 .*pve1.* Writes to \/etc\/pve work/.test(findings());
+      return /There is no response on UDP port 5404 .*pve1.* Writes to \/etc\/pve work/.test(findings());
     });
   });
 });

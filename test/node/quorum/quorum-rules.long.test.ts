@@ -71,7 +71,7 @@ for (const { engine, lastOnes } of [
         await expectQuorate(lastOnes);
         if (lastOnes.pve1) return;
         // Run the command that the refusal names.
-        assert.match(lab.run('pve1', 'pvecm status'), /are really off: pvecm expected 1$/m);
+        assert.match(lab.run('pve1', 'pvecm status'), /missing nodes are off: pvecm expected 1$/m);
         lab.run('pve1', 'pvecm expected 1');
         await expectQuorate({ pve1: true });
       });

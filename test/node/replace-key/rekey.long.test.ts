@@ -232,7 +232,7 @@ describe('a new key on a running cluster', () => {
     three.putKey(FIRST_KEY);
     await until('two members', 60_000, () => one.members() === 2);
     three.start();
-    const words = /node n3 seals with a key that this node does not have/;
+    const words = /node n3 uses a different key or crypto_cipher than this node/;
     await until('the reason in the events', 60_000, () =>
       readEvents(one.layout, 200).some(({ message }) => words.test(message)),
     );
@@ -261,7 +261,7 @@ describe('a new key on a running cluster', () => {
     three.signal('SIGCONT');
     const ran = await command.ran;
     assert.equal(ran.code, 1);
-    assert.match(ran.stderr, /It was cancelled. Nothing was changed/);
+    assert.match(ran.stderr, /It was canceled. Nothing was changed/);
     await until('one key file each', 60_000, () => nodes.every((node) => node.keyFiles().length === 1));
     assert.ok(one.key.equals(present));
     oneKeyEach();
@@ -297,7 +297,7 @@ describe('pvecm keygen', () => {
       assert.equal(statSync(file).mode & 0o777, 0o400);
       const again = await pvecm(node, 'keygen', file).ran;
       assert.equal(again.code, 1);
-      assert.match(again.stderr, /exists already and is not overwritten/);
+      assert.match(again.stderr, /already exists and was not overwritten/);
     } finally {
       rmSync(folder, { recursive: true, force: true });
     }

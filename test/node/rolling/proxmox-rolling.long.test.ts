@@ -156,10 +156,7 @@ describe('a rolling reboot on Proxmox VE', { skip: whyNoCorosyncLab }, () => {
   test('the plan asks Proxmox VE about each machine, and changes nothing', async () => {
     const text = planText(await on.app.api.planRolling(on.cluster.id, request));
     assert.match(text, /VM 102 .*on pve1: It uses hostpci0 on its node\.\n +Choose: --shut-down 102, or --skip pve1/);
-    assert.match(
-      text,
-      /VM 100 \(web\) migrates live to pve\d[^]*VM 103 .*starts with its node, and is shut down again/,
-    );
+    assert.match(text, /VM 100 \(web\) migrates live to pve\d[^]*VM 103 .*starts at boot, and is shut down again/);
     assert.deepEqual(commands, []);
   });
 

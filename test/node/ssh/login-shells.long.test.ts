@@ -99,7 +99,7 @@ describe('a remote command', { skip: whyNoSudoHost }, () => {
   test('cannot be run by a locked root account that may not log in, and the advice is sudo', async () => {
     const opened = await openConnection(host.target('root', null), host.options());
     assert.ok(!opened.ok && opened.error.kind === 'needs-credentials', JSON.stringify(opened));
-    assert.match(opened.error.reason, /If root may not log in there, enter a user who may use sudo/);
+    assert.match(opened.error.reason, /If root login is disabled there, enter a user with sudo rights/);
   });
 
   test('is refused with the words of a login shell that runs none', async () => {

@@ -138,7 +138,7 @@ describe('a login with a second factor', { skip }, () => {
     const { question } = await answer(id, 'code', '000000');
     assert.match(question.kind === 'code' ? question.prompt : '', OATH_PROMPT);
     await reaches(id, 'needs-credentials');
-    await assert.rejects(fleet.giveSecret(id, question, '1', true), /cannot be remembered/);
+    await assert.rejects(fleet.giveSecret(id, question, '1', true), /cannot be saved/);
     fleet.host(id).reconnect();
     assert.match((await answer(id, 'code', nextCode('admin'))).reason, /refused the code/);
     await answer(id, 'sudo', passwordOf('admin'));
@@ -153,7 +153,7 @@ describe('a login with a second factor', { skip }, () => {
     await answer(id, 'code', nextCode('free'));
     await isRoot(id);
     cut();
-    assert.match((await answer(id, 'code', nextCode('free'))).reason, /needs a code/);
+    assert.match((await answer(id, 'code', nextCode('free'))).reason, /requires a verification code/);
     await isRoot(id);
     assert.equal(host.failedPasswords().length, failures);
   });

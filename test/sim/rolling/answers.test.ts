@@ -326,7 +326,7 @@ describe('a node that dies at any step', () => {
           if (crash.atS < 0) continue;
           assert.match(
             pause?.reason ?? '',
-            new RegExp(`^${name} has (gone offline|rebooted), but the run did not request`),
+            new RegExp(`^${name} (went offline|rebooted) unexpectedly`),
             `step ${step}`,
           );
           assert.equal(world.actions.length, crash.actions);
@@ -352,7 +352,7 @@ describe('a node that dies at any step', () => {
       () => sim.run.turn?.node === 'pve2',
       () => world.crash(world.node('pve1')),
     );
-    assert.match(await reasonOf(sim.lead()), /^pve1 has gone offline/);
+    assert.match(await reasonOf(sim.lead()), /^pve1 went offline/);
     const asked: string[] = [];
     sim.killLeader();
     // A question to a dead node takes as long as the timeouts of SSH.

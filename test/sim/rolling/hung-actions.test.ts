@@ -50,7 +50,7 @@ test('the time counts from its last progress', async () => {
 test('the crash of a third node pauses the run while the action still runs', async () => {
   const { sim, world } = await hanging();
   sim.duringAction = () => world.crash(world.node('pve3'));
-  assert.match((await sim.lead()).pause?.reason ?? '', /^pve3 has gone offline/);
+  assert.match((await sim.lead()).pause?.reason ?? '', /^pve3 went offline/);
   assert.ok(world.nowS <= 20, `${world.nowS} s`);
 });
 
@@ -77,7 +77,7 @@ for (const during of ['question', 'action'])
     const { pause } = await sim.lead();
     assert.deepEqual(
       [pause?.reason, pause?.choices],
-      ['pve2 has gone offline, but the run did not request its reboot.', ['resume', 'skip-node', 'abort']],
+      ['pve2 went offline unexpectedly.', ['resume', 'skip-node', 'abort']],
     );
   });
 
@@ -86,7 +86,7 @@ test('a guest whose target has crashed comes home only after that node has start
   const guest = world.add(100, 'pve1', { onBoot: true });
   const sim = await SimulatedRun.begin(world, { nodes: ['pve1'] });
   sim.beforeStep = () => void (sim.run.turn?.phase === 'home' && world.crash(world.node('pve2')));
-  assert.match((await sim.lead()).pause?.reason ?? '', /^pve2 has gone offline/);
+  assert.match((await sim.lead()).pause?.reason ?? '', /^pve2 went offline/);
   sim.beforeStep = () => undefined;
   Object.assign(world.node('pve2'), { isUp: true, isStarting: true });
   world.after(30, () => {
@@ -113,7 +113,7 @@ for (const isInHa of [true, false])
         return false;
       },
     });
-    assert.match((await sim.lead()).pause?.reason ?? '', /^pve1 has gone offline/);
+    assert.match((await sim.lead()).pause?.reason ?? '', /^pve1 went offline/);
     assert.equal((await sim.abort().lead()).outcome?.kind, 'aborted');
     assert.deepEqual(world.actions, isInHa ? [{ kind: 'mend', node: 'pve2', command: ignored.backToHa }] : []);
   });

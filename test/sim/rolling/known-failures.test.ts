@@ -86,7 +86,7 @@ describe('the plan', () => {
     assert.match((await obstacles({ deciding: 'tree' })).join('\n'), /^Without pve1 .*Add a QDevice.*skip pve1\.$/);
     assert.deepEqual(await obstacles({ deciding: 'tree', hasWitness: true }), []);
     assert.deepEqual(await obstacles({ deciding: 'totem' }), []);
-    assert.match((await obstacles({ nodes: 1 }))[0] ?? '', /The whole cluster would stop/);
+    assert.match((await obstacles({ nodes: 1 }))[0] ?? '', /would stop the whole cluster/);
   });
 
   test('refuses mistakes, an absent node, a silent one, and an update that removes too much', async () => {
@@ -249,7 +249,7 @@ describe('a run', () => {
       err('the choice leave is not available for this pause'),
     );
     assert.deepEqual(resumed(run, { ...none, shutDown: ['7'] }), err('this pause is about 100, not about 7'));
-    assert.deepEqual(resumed(run, { ...none, accepts: true }), err('this pause has no fault to accept'));
+    assert.deepEqual(resumed(run, { ...none, accepts: true }), err('there is no problem to accept in this pause'));
   });
 });
 

@@ -176,7 +176,7 @@ describe('what is said of an adopted cluster', () => {
     const other = said(setValue(conf, 'totem', 'token', '9000'));
     const found = FINDINGS(three((name) => facts(name, name === 'db3' ? { conf: other } : {})));
     assert.ok(
-      found.includes('db3 has a different corosync.conf than db1 and db2: both say version 1.'),
+      found.includes('db3 has a different corosync.conf than db1 and db2: both are version 1.'),
       found.join('\n'),
     );
   });
@@ -184,7 +184,7 @@ describe('what is said of an adopted cluster', () => {
     const moved = conf.replace('ring0_addr: 10.243.114.1\n', 'ring0_addr: 10.243.114.11\n');
     const stats = recorded('knet.stats').replace(/(node2\.link0\.connected .* = )1/, '$10');
     const found = FINDINGS([{ name: 'db1', facts: facts('db1', { conf: said(moved), stats: said(stats) }) }]);
-    assert.equal(found[0], 'corosync.conf gives db1 the address 10.243.114.11 on link 0, but db1 does not have it.');
+    assert.equal(found[0], 'corosync.conf lists 10.243.114.11 for db1 on link 0, but db1 does not have that address.');
     assert.doesNotMatch(found.join(' '), /Link 0 /);
     const [down] = FINDINGS([{ name: 'db1', facts: facts('db1', { stats: said(stats) }) }]);
     assert.equal(down, 'Link 0 between db1 and db2 is down.');
@@ -192,7 +192,10 @@ describe('what is said of an adopted cluster', () => {
   test('a file that lies on the disk and was never loaded', () => {
     const newer = said(setConfigVersion(conf, 2));
     const found = FINDINGS(three((name) => facts(name, { conf: newer })));
-    assert.ok(found.includes('Corosync on db2 runs version 1, but its disk has version 2.'), found.join('\n'));
+    assert.ok(
+      found.includes('Corosync on db2 is running version 1, but the file on disk is version 2.'),
+      found.join('\n'),
+    );
   });
   test('mixed versions within one release are a note; of two releases nothing is changed', () => {
     const version = (text: string) => said(`Corosync Cluster Engine, version '${text}'`);
@@ -240,7 +243,7 @@ describe('what is said of an adopted cluster', () => {
     const old = facts('db1', { 'corosync-version': said("Corosync Cluster Engine, version '1.4.8'") });
     const { cluster } = adopted([{ name: 'db1', facts: old }]);
     assert.equal(cluster.dialect, 'corosync2');
-    assert.match(cluster.readOnly ?? '', /shown but cannot be changed/);
+    assert.match(cluster.readOnly ?? '', /this cluster is read-only here/);
   });
 });
 
@@ -302,7 +305,7 @@ describe('a change of an adopted cluster', () => {
     const plan = planAdopted(survey(facts('db1'), present), edit, [], digest);
     assert.ok(plan.ok);
     assert.equal(plan.value.method, 'whole-restart');
-    assert.match(plan.value.warnings.join(' '), /waits for a restart of Corosync on db1, db2 and db3/);
+    assert.match(plan.value.warnings.join(' '), /wait(s|ing) for Corosync to be restarted on db1, db2 and db3/);
   });
   test('that restarts Corosync under Pacemaker says what becomes of the resources', () => {
     const own = facts('db1', { running: said('corosync\npacemakerd\n') });
@@ -337,7 +340,7 @@ describe('a change of an adopted cluster', () => {
     const plan = planAdopted({ ...survey(own), nodes }, wanted(moved), [], digest);
     assert.match(
       plan.ok ? '' : plan.error,
-      /ring0_addr 10\.243\.114\.22 is on no interface of db2\. db2 has 10\.243\.114\.2 \(line \d+\)/,
+      /ring0_addr 10\.243\.114\.22 is not assigned to any interface of db2\. db2 has 10\.243\.114\.2 \(line \d+\)/,
     );
   });
 });

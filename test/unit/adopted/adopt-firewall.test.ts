@@ -43,7 +43,7 @@ describe('the firewall of Proxmox VE', () => {
       ),
       'udp port 5404-5405 from 10.0.0.1',
     ]);
-    assert.equal(incoming.filter(({ hiddenBy }) => hiddenBy === 'Line 6 of cluster.fw decides first.').length, 1);
+    assert.equal(incoming.filter(({ hiddenBy }) => hiddenBy === 'Line 6 of cluster.fw takes precedence.').length, 1);
   });
 
   test('lets nobody else in by SSH, as our own nodes would', () => {

@@ -77,7 +77,7 @@ describe('the members’ addresses, as a new host sees them', () => {
     assert.equal(state, 'fail');
     assert.match(detail, /^No response from 10\.0\.0\.1, the address of pve1\./);
     assert.match(detail, /A host responds at 10\.0\.0\.2, the address of pve2, but refuses SSH\./);
-    assert.match(detail, /A different host responds at 10\.0\.0\.3: it does not have the SSH host key of pve3\./);
+    assert.match(detail, /A different host is responding at 10\.0\.0\.3: it does not have the SSH host key of pve3\./);
   });
 });
 

@@ -72,9 +72,9 @@ describe('a node on trial', () => {
     assert.equal(sh('verdict', '130', '130', '', '0', '12'), 'Nobody confirmed it in time.');
   });
   for (const [what, now, words] of [
-    ['without quorum', 'no 1', 'The quorum is lost.'],
-    ['that has lost a node', 'yes 1 3', 'The ring has lost node 2.'],
-    ['of which Corosync tells nothing', '', 'Corosync does not answer.'],
+    ['without quorum', 'no 1', 'Quorum was lost.'],
+    ['that has lost a node', 'yes 1 3', 'Node 2 left the membership.'],
+    ['of which Corosync tells nothing', '', 'Corosync is not responding.'],
     ['with a node more', 'yes 1 2 3 10', ''],
   ] as const) {
     test(`sees a ring ${what}`, () => assert.equal(sh('ring_lacks', 'yes 1 2 3', now), words));

@@ -62,7 +62,10 @@ test('after more than an hour it asks first, and the tray tells that once', asyn
   };
   assert.deepEqual(news(), []);
   await sees(() => view()?.run.pause !== null);
-  assert.match(news().join(), /^The rolling reboot is paused\. The app has not seen the cluster for over an hour/);
+  assert.match(
+    news().join(),
+    /^The rolling reboot is paused\. The app has not been connected to the cluster for over an hour/,
+  );
   assert.deepEqual([news(), world.actions.length, runs.whyHeld(CLUSTER)], [[], 0, null]);
   await runs.resume('a', RESUME);
   await sees(() => world.actions.length > 0);
@@ -88,10 +91,10 @@ test('a record that is damaged or newer holds changes and runs off until it is r
     assert.equal(view(), null);
     assert.match(
       runs.whyHeld(CLUSTER) ?? '',
-      /may be under way.*run\.json is damaged or was written by a newer version/,
+      /may be in progress.*run\.json is damaged or was written by a newer version/,
     );
     assert.equal(runs.faultOf(other) !== null, isOfAll);
-    await assert.rejects(runs.plan('a', REQUEST), /may be under way/);
+    await assert.rejects(runs.plan('a', REQUEST), /may be in progress/);
     assert.equal(readFileSync(file, 'utf8'), edit(readFileSync(join(STORED, 'rolling/run.json'), 'utf8')));
     rmSync(file);
     assert.equal(runs.whyHeld(CLUSTER), null);

@@ -89,7 +89,7 @@ describe('a join with crmsh', () => {
     [{ seed: host('hp1', 'unresolved hp3') }, /hp1 cannot resolve hp3/],
     [{ seed: host('hp1', 'hostname hp1.example.com') }, /host name of hp1 is hp1.example.com/],
     [{ seed: host('hp1', 'active csync2.socket') }, /lacks csync2.cfg/],
-    [{ joining: [joining(host('hp3', 'sh-has-arrays no'))] }, /another shell on hp3/],
+    [{ joining: [joining(host('hp3', 'sh-has-arrays no'))] }, /a different shell on hp3/],
     [{ joining: old.joining }, /hp3 has crmsh 4, and hp1 has crmsh 5/],
     [{ joining: [joining(host('hp3'), ['10.0.0.3', '10.0.1.3'])] }, /separate NIC/],
     [{ conf: conf({ address: (id) => `ring1_addr: 10.0.0.${id}` }) }, /cluster has link 1/],

@@ -52,7 +52,7 @@ describe('a membership procedure', () => {
       const { error, ran } = await play(script);
       assert.deepEqual([ran, error], ['record a b c compare', null]);
     }
-    assert.equal((await play('a.~ b.')).error, 'It was cancelled. The steps that are done stay in effect.');
+    assert.equal((await play('a.~ b.')).error, 'It was canceled. The completed steps remain in effect.');
   });
 
   test('runs no step without its checks, confirmations and passwords', async () => {

@@ -24,7 +24,7 @@ test('an undecided trial is refused while its rollback timer runs, and reported 
   writeFileSync(join(trial, 'meta.json'), '{}');
   assert.equal(answer(), '0 left');
   writeFileSync(pid, String(process.pid));
-  assert.equal(answer(), '73 another change is on trial here');
+  assert.equal(answer(), '73 another change is waiting for confirmation here');
   writeFileSync(join(trial, 'decided'), 'confirmed');
   assert.equal(answer(), '0');
 });

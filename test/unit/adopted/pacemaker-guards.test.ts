@@ -168,11 +168,11 @@ test('a removal names everything that mentions the node, and nothing of a node w
     `<primitive id="db" class="ocf" provider="heartbeat" type="pgsql"><instance_attributes id="i">${pairs({ node_list: 'n1 n3' })}</instance_attributes></primitive>`,
   ].join('');
   assert.deepEqual(describeNodeReferences(cibOf(resources, {}, rest), 3, 'node 3'), [
-    'Location constraints that name n3 stay in the CIB: prefers.',
-    'Rules that name n3 stay in the CIB: not-there.',
-    'Fence devices (pcmk_host_list, pcmk_host_map) that name n3 stay in the CIB: ipmi and pdu.',
-    'Fencing levels that name n3 stay in the CIB: level-1.',
-    'Resource parameters that name n3 stay in the CIB: node_list of db.',
+    'Location constraints that refer to n3 remain in the CIB: prefers.',
+    'Rules that refer to n3 remain in the CIB: not-there.',
+    'Fence devices (pcmk_host_list, pcmk_host_map) that refer to n3 remain in the CIB: ipmi and pdu.',
+    'Fencing levels that refer to n3 remain in the CIB: level-1.',
+    'Resource parameters that refer to n3 remain in the CIB: node_list of db.',
     'The node attributes of n3 are deleted: rack.',
   ]);
 });

@@ -192,7 +192,7 @@ test('a QDevice is refused where pcs would fail or drop a setting', () => {
   assert.match(check(confOf(4), { offline: [nodeOf(4)] }), /^fail: n4 is offline/);
   assert.match(
     check(setValue(confOf(4), 'quorum', 'auto_tie_breaker', '1')),
-    /^fail: A QDevice excludes auto_tie_breaker/,
+    /^fail: A QDevice cannot be combined with auto_tie_breaker/,
   );
   assert.match(check(confOf(2).replace('quorum_votes: 1', 'quorum_votes: 2')), /^fail: .*would drop "quorum_votes"/);
   assert.match(

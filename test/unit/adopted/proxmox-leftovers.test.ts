@@ -110,7 +110,7 @@ describe('the guests of a former node', () => {
         'mv /etc/pve/nodes/pve4/lxc/101.conf /etc/pve/nodes/pve2/lxc/101.conf',
       ],
     );
-    for (const { text } of moves(OFF)) assert.match(text, /^Make sure first that pve4 is powered off/);
+    for (const { text } of moves(OFF)) assert.match(text, /^First make sure that pve4 is powered off/);
     assert.match(found('local guests', { ...node, ...OFF })?.text ?? '', /all disks of qemu-server\/102\.conf\./);
     assert.equal(found('folder', { ...node, ...OFF })?.how, null);
   });
@@ -134,7 +134,7 @@ describe('the guests of a former node', () => {
   test('get no command while the node is on, whatever its Corosync does', () => {
     for (const corosync of ['runs', 'starts-at-boot', 'quorate', 'masked', 'separated', 'unknown'] as const) {
       assert.deepEqual(moves({ corosync }), []);
-      assert.match(found('folder', { ...node, corosync })?.text ?? '', /may (still )?run/);
+      assert.match(found('folder', { ...node, corosync })?.text ?? '', /may (still be )?run/);
     }
   });
 });

@@ -150,7 +150,7 @@ describe('pvecm create', () => {
     assert.match(refusal({ linkMode: 'active' }), /always writes link_mode: passive/);
     assert.match(refusal({ votes: 0 }), /at least one vote/);
     assert.match(refusal({ nodeId: 65_536 }), /at most 65535/);
-    assert.match(refusal({ clusterName: 'a-name-of-sixteen' }), /15 are allowed/);
+    assert.match(refusal({ clusterName: 'a-name-of-sixteen' }), /the maximum is 15/);
     assert.match(refusal(linksTo('192.0.2.2')), /not an address of pve1/);
     assert.match(refusal(linksTo('local')), /loopback/);
     assert.match(refusal(linksTo('unknown')), /does not resolve/);
@@ -190,7 +190,7 @@ describe('a separation', () => {
     assert.match(refusal({ haResourcesCfg: 'ct: 300\n\tstate stopped\n' }), /HA manages guest 300/);
     assert.match(refusal({ haResourcesCfg: 'vm:300\n' }), /HA manages guest 300/);
     assert.match(refusal({ isWatchdogArmed: true }), /watchdog of pve3/);
-    assert.match(refusal({ clusterGuests: [{ id: '300', node: 'pve1' }] }), /guest 300 on another node now/);
+    assert.match(refusal({ clusterGuests: [{ id: '300', node: 'pve1' }] }), /moved guest 300 to another node/);
     assert.match(refusal({ wouldFenceOthers: true }), /remaining nodes lose quorum/);
     assert.match(refusal({ cephServices: ['osd.3'] }), /osd\.3/);
     assert.match(
@@ -235,7 +235,7 @@ describe('a separation', () => {
       { ...step('more'), commits: true },
     ];
     const watch = { onStep: (shown: object) => void structuredClone(shown), signal: cancel.signal, author: '' };
-    await assert.rejects(prepareProcedure({ tool: 'pvecm', steps }).run(watch, NO_ANSWERS), /cancelled/);
+    await assert.rejects(prepareProcedure({ tool: 'pvecm', steps }).run(watch, NO_ANSWERS), /canceled/);
     assert.deepEqual(ran, ['separate', 'delnode']);
   });
 });

@@ -110,7 +110,7 @@ describe('the tray', () => {
       { connection: { kind: 'connected' } },
     ] as const;
     const view = trayView({ clusters: [], hosts });
-    assert.deepEqual([view.isTroubled, texts(view)], [true, ['1 host cannot connect without you']]);
+    assert.deepEqual([view.isTroubled, texts(view)], [true, ['1 host cannot connect: action required']]);
     assert.deepEqual(texts(trayView({ clusters: [], hosts: [] })), ['No cluster is connected']);
   });
 });

@@ -43,7 +43,7 @@ describe('on a disk of 64 KB', { skip: process.getuid?.() === 0 ? false : 'only 
     leave(8192);
     assert.throws(
       () => saveSettings(disk, many, listOf('old')),
-      /hosts\.json cannot be saved.*: no space left on device\.$/,
+      /hosts\.json could not be saved.*: no space left on device\.$/,
     );
     assert.deepEqual(saved(disk), ['old']);
     assert.deepEqual(readdirSync(disk).sort(), ['filler', 'hosts.json']);
@@ -61,7 +61,7 @@ describe('on a disk of 64 KB', { skip: process.getuid?.() === 0 ? false : 'only 
       for (; count < 100; count += 1) appendLine(at('lines'), line);
     }, /ENOSPC/);
     assert.equal(readFileSync(at('lines'), 'utf8'), `${line}\n`.repeat(count));
-    assert.throws(() => saveLine(at('lines'), line), /lines cannot be saved.*no space left on device\.$/);
+    assert.throws(() => saveLine(at('lines'), line), /lines could not be saved.*no space left on device\.$/);
   });
 
   test('a new key that does not fit is not there', () => {
@@ -92,7 +92,7 @@ describe('on a disk of 64 KB', { skip: process.getuid?.() === 0 ? false : 'only 
     };
     leave(4096);
     history.add('virt', ended);
-    assert.match(warned.join(), /adopted-applies\.jsonl cannot be saved/);
+    assert.match(warned.join(), /adopted-applies\.jsonl could not be saved/);
     assert.equal(history.of('virt').length, 1);
     rmSync(at('filler'));
     history.add('virt', { ...ended, id: 'b' });
@@ -115,7 +115,7 @@ describe('on a disk of 64 KB', { skip: process.getuid?.() === 0 ? false : 'only 
     try {
       await assert.rejects(
         app.api.addHost(hostNamed('new').host),
-        /hosts\.json cannot be saved.*: read-only file system\.$/,
+        /hosts\.json could not be saved.*: read-only file system\.$/,
       );
       assert.deepEqual(app.snapshot().hosts, []);
     } finally {

@@ -29,7 +29,7 @@ test('after five failures an address has to wait, also with the right password, 
   now += 16 * 60_000;
   assert.equal(await logins.attempt('ann', 'right', '10.0.0.5'), 'accepted');
   await logins.attempt('x\nlogin of root from 10.0.0.1: accepted', 'wrong', '10.0.0.7');
-  assert.equal(audit.at(-1), 'login of an impossible name from 10.0.0.7: refused, wrong password');
+  assert.equal(audit.at(-1), 'login of an invalid user name from 10.0.0.7: refused, wrong password');
 });
 
 const hasOpenssl = spawnSync('openssl', ['version']).status === 0;

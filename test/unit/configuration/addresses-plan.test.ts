@@ -109,7 +109,10 @@ test('is refused while an edit waits for a restart of Corosync: its reloads woul
   const kept = { cluster_name: 'c', ip_version: 'ipv6', netmtu: null, transport: 'knet', version: '2' };
   const facts = new Map([...state.facts].map(([id, one]) => [id, id === 2 ? { ...one, kept } : one]));
   const made = planAddresses({ ...state, facts }, move());
-  assert.match(made.ok ? '' : made.error, /waits for a restart of Corosync on n2: .* Restart Corosync on n2 first/);
+  assert.match(
+    made.ok ? '' : made.error,
+    /wait(s|ing) for Corosync to be restarted on n2: .* Restart Corosync on n2 first/,
+  );
 });
 
 const refusal = (shape: Shape, request: AddressRequest): string => {
@@ -209,7 +212,7 @@ describe('new addresses for a running ring', () => {
   test('are refused for a node that is not there, an address that is none, and no change at all', () => {
     assert.match(
       refusal({}, move({ n4: '10.9.0.4' })),
-      /no node of the cluster is named n4\. Its nodes are n1, n2, n3/,
+      /no node of the cluster is named n4\. The nodes are n1, n2, n3/,
     );
     assert.match(refusal({}, move({ n1: '10.9.0' })), /neither an IP address nor a host name/);
     assert.match(refusal({}, move({ n1: '10.0.0.1' })), /nothing to apply/);
@@ -274,7 +277,7 @@ describe('a link', () => {
   test('is removed also while a node is away: that one returns on a link that stays', () => {
     const request = { kind: 'remove-link', link: 1 } as const;
     assert.doesNotMatch(plan({ links: 2, away: [3] }, request).after, /ring1_addr|rrp_mode/);
-    assert.match(refusal({}, { kind: 'remove-link', link: 0 }), /link 0 is the only one/);
+    assert.match(refusal({}, { kind: 'remove-link', link: 0 }), /link 0 is the only link/);
   });
 
   test('is not left by a node that reaches another one nowhere else', () => {

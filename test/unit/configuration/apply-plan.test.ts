@@ -80,13 +80,13 @@ describe('the plan of an apply', () => {
   test('brings no name that a command would refuse, and keeps those that the cluster has', () => {
     const named = (name: string) => (text: string) => text.replace('name: n2', () => `name: ${name}`);
     for (const name of ['x$(touch /tmp/y)', 'büro', "o'neill", 'a b', '-n', 'n2;reboot', 'n\u202e2']) {
-      assert.match(refusal(known(3), named(name)), /cannot be a node name/, name);
+      assert.match(refusal(known(3), named(name)), /is not a valid node name/, name);
       const old = known(3);
       const odd = { ...old, present: named(name)(old.present) };
       assert.equal(good(odd, set('token: 4000')).method, 'reload', name);
       assert.match(
         refusal(odd, (text) => text.replace('name: n3', 'name: $HOME')),
-        /"\$HOME" cannot be/,
+        /"\$HOME" is not a valid/,
         name,
       );
       const past = { version: 1, fromVersion: 0, startedMs: 0, outcome: 'confirmed' as const };
@@ -99,7 +99,7 @@ describe('the plan of an apply', () => {
     );
     const withoutTree = { ...known(3), hasTree: false };
     assert.ok(plan(withoutTree, named('n2.example_lan.com')).ok);
-    assert.match(refusal(withoutTree, named('n2;reboot')), /cannot be a name/);
+    assert.match(refusal(withoutTree, named('n2;reboot')), /is not a valid name/);
   });
 
   test('restarts one after the other where every node must, and all at once where nothing else works', () => {
@@ -132,7 +132,7 @@ describe('the plan of an apply', () => {
       assert.match(changes.map(({ sentence }) => sentence).join(' '), /ip_version changes from ipv4-6 to ipv4\./);
       assert.match(
         warnings[0] ?? '',
-        /An earlier edit .* waits for a restart of Corosync on n1, n2 and n3: .*ip_version/,
+        /An earlier edit .* wait(s|ing) for Corosync to be restarted on n1, n2 and n3: .*ip_version/,
       );
       assert.match(warnings[0] ?? '', /revert it in corosync\.conf, or restart Corosync on n1, n2 and n3 first/);
     });

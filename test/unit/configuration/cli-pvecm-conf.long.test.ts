@@ -203,7 +203,7 @@ describe('pvecm conf check', () => {
     const commented = file('pve.conf', `# was config_version: 15\n${GOOD.replace('  transport: knet\n', '')}`);
     const { status, stdout } = check(commented);
     assert.equal(status, 0);
-    assert.match(stdout, /warning: .*\[proxmox-version\][^]*checked for Proxmox VE, because the file has its layout/);
+    assert.match(stdout, /warning: .*\[proxmox-version\][^]*checked for Proxmox VE, based on the file's layout/);
     assert.equal(check('--dialect', 'proxmox', commented).status, 1);
   });
 

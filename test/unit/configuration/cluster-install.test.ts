@@ -16,7 +16,7 @@ describe('where Corosync cannot be installed automatically', () => {
       /Corosync is not installed automatically on Fedora Linux 41\. Type "dnf install corosync"/,
     ],
     ['openSUSE Leap 15.6', ['zypper'], /Type "zypper install corosync" .* and try again, or use the bundled engine\.$/],
-    ['Arch Linux', ['pacman'], /Install version 3 of the package corosync by hand and try again/],
+    ['Arch Linux', ['pacman'], /Install version 3 of the corosync package manually and try again/],
   ] as const) {
     test(`${system}: the message says what to type`, async () => {
       const node = memoryNode('pve1');
@@ -45,14 +45,14 @@ describe('why an installation failed', () => {
     [
       'a lock that may not be opened',
       'E: Could not open lock file /var/lib/dpkg/lock-frontend - open (13: Permission denied)\nE: Unable to acquire the dpkg frontend lock (/var/lib/dpkg/lock-frontend), are you root?',
-      /^it needs root/,
+      /^root privileges are required/,
     ],
     [
       'no network',
       "E: Failed to fetch http://packages.example/x.deb  Temporary failure resolving 'packages.example'",
       /no package repository is reachable/,
     ],
-    ['no package', 'E: Unable to locate package corosync', /section "main"/],
+    ['no package', 'E: Unable to locate package corosync', /"main" component/],
     [
       'a broken installation',
       "E: dpkg was interrupted, you must manually run 'dpkg --configure -a'",
@@ -62,7 +62,7 @@ describe('why an installation failed', () => {
     [
       'an unknown cause',
       'first\nE: something new',
-      /^"apt-get install" ended with code 100: first \/ E: something new$/,
+      /^"apt-get install" exited with code 100: first \/ E: something new$/,
     ],
   ] as const) {
     test(what, () => assert.match(whyFailed(output, 'apt-get install', 100, ['corosync']), words));
@@ -133,14 +133,17 @@ describe('the step that installs', () => {
     const cancel = new AbortController();
     node.printed.push({ code: 0, output: '' }, { code: 0, output: 'Need to get 1,024 kB of archives.' });
     const whenFetching = (line: string): void => (/^Need to get/.test(line) ? cancel.abort() : undefined);
-    await assert.rejects(installCorosync(node.ports, whenFetching, cancel.signal), /cancelled/);
+    await assert.rejects(installCorosync(node.ports, whenFetching, cancel.signal), /canceled/);
     assert.ok(!node.calls.includes('apt-get install'));
   });
 
   test('refuses a Corosync that is too old', async () => {
     const node = memoryNode('pve1');
     node.corosync = '2.4.5';
-    await assert.rejects(installCorosync(node.ports, say([]), never), /has Corosync 2\.4\.5, and version 3 is needed/);
+    await assert.rejects(
+      installCorosync(node.ports, say([]), never),
+      /has Corosync 2\.4\.5, but version 3 is required/,
+    );
   });
 
   test('is part of "create" and of "join" on Corosync, before anything of the node is touched', async () => {
@@ -166,7 +169,7 @@ describe('the step that installs', () => {
     const ticket = { clusterName: 'lab', engine: 'corosync', nodeId: 1, conf, authkey: 'a2V5' } as const;
     await assert.rejects(
       joinCluster(newcomer.ports, ticket, stepWatcher()),
-      /no repository of this node has the package/,
+      /no configured repository has the package/,
     );
     assert.deepEqual(newcomer.calls, ['apt-get update', 'apt-get download']);
   });
@@ -226,7 +229,7 @@ test('a fence agent comes from its own package where it has one', async () => {
     // No package installs an agent here.
     await assert.rejects(
       installFenceAgent({ ...packages, aptGet }, agent, 'pve1', () => undefined),
-      /install its package by hand/,
+      /install its package manually/,
     );
     return names;
   };

@@ -69,8 +69,8 @@ describe('the key files', () => {
       const read = readKeys({ authkey });
       return read.ok ? 'taken' : read.error;
     };
-    assert.match(refused(null), /authkey is missing, and crypto_cipher or secauth asks for it/);
-    assert.match(refused(127), /has 1016 bits, and a cluster key has at least 1024/);
+    assert.match(refused(null), /authkey is missing, but crypto_cipher or secauth requires it/);
+    assert.match(refused(127), /has 1016 bits, but a cluster key needs at least 1024/);
     assert.equal(refused(128), 'taken');
     assert.equal(refused(4096), 'taken');
     assert.match(refused(4097), /at most 4096/);

@@ -122,7 +122,7 @@ describe('an edit', () => {
     assert.deepEqual(linksOf(made), [0]);
     assert.doesNotMatch(made, /knet_link_priority/);
     const last = removeLink(made, 0);
-    assert.match(last.ok ? '' : last.error, /is the only one/);
+    assert.match(last.ok ? '' : last.error, /is the only link/);
   });
 
   test('refuses values with line breaks or braces', () => {

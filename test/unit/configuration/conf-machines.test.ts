@@ -46,12 +46,15 @@ const third = (address: string): string => CONF.replace('10.0.0.3', address);
 test('a mistyped address is an error with the right one as its fix, and the plan says the same', () => {
   assert.deepEqual(said(CONF), []);
   for (const typo of ['10.0.0.33', '192.168.5.33', '11.0.0.3']) {
-    assert.deepEqual(said(third(typo)), [`error: ring0_addr ${typo} is on no interface of n3.`]);
+    assert.deepEqual(said(third(typo)), [`error: ring0_addr ${typo} is not assigned to any interface of n3.`]);
     assert.equal(fixed(third(typo)), CONF);
   }
   const cluster = { running: CONF, dialect: 'corosync3', machines: machines() } as const;
   const plan = heldAgainstMachines({ text: third('10.0.0.33'), method: 'reload', warnings: [] }, cluster);
-  assert.match(plan.ok ? '' : plan.error, /^ring0_addr 10\.0\.0\.33 is on no interface of n3\. n3 has .*\(line \d+\)$/);
+  assert.match(
+    plan.ok ? '' : plan.error,
+    /^ring0_addr 10\.0\.0\.33 is not assigned to any interface of n3\. n3 has .*\(line \d+\)$/,
+  );
 });
 
 test('IPv6 addresses are compared whatever their spelling', () => {
@@ -71,7 +74,7 @@ test('nodes that were not asked, old facts, and a mistake that runs already give
     [],
   );
   assert.deepEqual(said(third('n3')), []);
-  const warning = ['warning: ring0_addr 10.0.0.33 is on no interface of n3.'];
+  const warning = ['warning: ring0_addr 10.0.0.33 is not assigned to any interface of n3.'];
   assert.deepEqual(
     said(
       typo,
@@ -99,9 +102,15 @@ test('a name must give an address of its node, on every node', () => {
   const right = ['10.0.0.3'];
   assert.equal(resolving(right, ['fd00::3', '10.0.0.3'], right), '');
   assert.equal(resolving(right, [], right), 'error: ring0_addr ring3 cannot be resolved on n2.');
-  assert.equal(resolving(['10.0.0.9'], right, right), 'error: ring0_addr ring3 is 10.0.0.3 on n3 and 10.0.0.9 on n1.');
-  assert.match(resolving(right, right, ['127.0.1.1']), /^error: ring0_addr ring3 is 127\.0\.1\.1 on n3/);
-  assert.match(resolving(['10.0.0.9'], ['10.0.0.9'], ['10.0.0.9']), /ring3 \(10\.0\.0\.9\) is on no interface of n3/);
+  assert.equal(
+    resolving(['10.0.0.9'], right, right),
+    'error: ring0_addr ring3 resolves to 10.0.0.3 on n3, but to 10.0.0.9 on n1.',
+  );
+  assert.match(resolving(right, right, ['127.0.1.1']), /^error: ring0_addr ring3 resolves to 127\.0\.1\.1 on n3/);
+  assert.match(
+    resolving(['10.0.0.9'], ['10.0.0.9'], ['10.0.0.9']),
+    /ring3 \(10\.0\.0\.9\) is not assigned to any interface of n3/,
+  );
 });
 
 test('the name of a node is held against its host name', () => {

@@ -86,7 +86,7 @@ describe('a new corosync.conf', () => {
     [{ subnets: ['10.0.0.0/33'] }, 'subnet 0', /such as/],
     [{ subnets: ['127.0.0.0/8'] }, 'subnet 0', /such as/],
     [{ subnets: ['10.0.0.0/16', '10.0.1.0/24'] }, 'subnet 1', /Overlaps link 0/],
-    [{ subnets: ['10.0.0.0/30'], nodes: nodesNamed('a', 'b', 'c') }, 'address 2 0', /No next address/],
+    [{ subnets: ['10.0.0.0/30'], nodes: nodesNamed('a', 'b', 'c') }, 'address 2 0', /no free address after/],
     [withAddress('10.0.0.256'), 'address 1 0', /valid IP address/],
     [withAddress('10.0.0.2/24'), 'address 1 0', /without a prefix length/],
     [withAddress('10.0.0.255'), 'address 1 0', /Not a host address in 10\.0\.0\.0\/24/],

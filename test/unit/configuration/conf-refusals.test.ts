@@ -105,7 +105,7 @@ test('an absent node may be removed, but Proxmox VE takes no edit without it', (
 test('the editor refuses what the nodes would: by their watchdog, their guests and their links', () => {
   const slow = setValue(THREE, 'totem', 'token', '30000');
   const sbd = factsOf(THREE, { hasTree: false, watchdog: { by: 'sbd', timeoutS: 15 } });
-  assert.match(refused(slow, sbd, 'watchdog', 'token: 30000').message, /stand still for 68 s.*\(15 s\)/);
+  assert.match(refused(slow, sbd, 'watchdog', 'token: 30000').message, /stall for 68 s.*\(15 s\)/);
   refused(setValue(THREE, 'totem', 'link_mode', 'active'), sbd, 'watchdog', 'link_mode: active');
   refused(
     slow,

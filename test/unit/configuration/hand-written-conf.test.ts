@@ -93,7 +93,7 @@ describe('a corosync.conf that is written into the tree', () => {
 
   test('brings no name that no command would give, unless it returns with an earlier file', () => {
     const odd = setConfigVersion(CONF, 9).replace('name: pve1', () => 'name: x$(touch /tmp/y)');
-    assert.match(whyNotInTree(odd, CONF, 'totem') ?? '', /cannot be a node name/);
+    assert.match(whyNotInTree(odd, CONF, 'totem') ?? '', /is not a valid node name/);
     assert.equal(
       whyNotInTree(odd, CONF, 'totem', () => [odd]),
       null,

@@ -40,7 +40,7 @@ const check = (text: string, method: Method, wrong: string) =>
 
 test('a name that has come to resolve differently refuses a restart, and only warns of a reload', () => {
   const restart = check(byName, 'whole-restart', '10.0.0.33');
-  assert.match(restart.ok ? '' : restart.error, /n3 is 10\.0\.0\.3 on n3 and 10\.0\.0\.33 on n1/);
+  assert.match(restart.ok ? '' : restart.error, /n3 resolves to 10\.0\.0\.3 on n3, but to 10\.0\.0\.33 on n1/);
   assert.equal(check(byName, 'reload', '10.0.0.33').ok, true);
 });
 

@@ -36,7 +36,7 @@ test('no change begins over the record of a newer agent', async () => {
   const node = nodeWith(newer);
   await assert.rejects(
     beginRollout(node.ports.tree, { ...rollout, id: 'r2' }),
-    /has format 2, and the agent of this node reads format 1: install the newer agent/,
+    /has format 2, but this node's agent supports format 1: install the newer agent/,
   );
   assert.equal(node.tree?.get(RECORD), newer);
   assert.deepEqual(await unreadRecords(node.ports.tree), [RECORD]);

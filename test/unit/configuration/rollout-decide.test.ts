@@ -194,6 +194,6 @@ describe('the record goes on', () => {
 test('a node that rolls back by its own clock names the nodes that were late', () => {
   const answers = new Map([...answered(1), ...answered(2, 'done', [1, 2])]);
   const seen = { ...SEEN, rollout: { ...ROLLOUT, stage: 2 }, trial: { ...TRIAL, confirming: false }, answers };
-  const why = 'it did not come into effect in time: n3 had not reported "configuration loaded"';
+  const why = 'it did not take effect in time: n3 had not reported "configuration loaded"';
   assert.deepEqual(nextStep({ ...seen, now: 100_000 }), { kind: 'undo', why });
 });

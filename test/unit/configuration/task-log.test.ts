@@ -91,7 +91,7 @@ describe('a task', () => {
     );
     const ends = latest(disk).map(({ detail, outcome }) => [outcome, detail]);
     assert.deepEqual(ends, [
-      ['cancelled', 'It was cancelled.'],
+      ['cancelled', 'It was canceled.'],
       ['failed', 'no such unit'],
     ]);
   });

@@ -30,7 +30,7 @@ test('for a silent node the link on which it was heard last is reported, until i
   const cause = { kind: 'token-lost', by: one } as const;
   ring.changed([one, two], cause, [{ node: three, absence: { kind: 'silent' } }], 10_000, 5);
   const reason = 'token lost after 1000 ms; last heard 1240 ms earlier, on link 1';
-  assert.deepEqual(logged, [`pve3 (node 3) left the ring: ${reason}`]);
+  assert.deepEqual(logged, [`pve3 (node 3) left the membership: ${reason}`]);
   assert.deepEqual(ring.departure(three), { atMs: 5, reason });
   assert.equal(ring.changed([one, two, three], { kind: 'joined', node: three }, [], 11_000, 6), 'pve3 asked to join');
   assert.equal(ring.departure(three), undefined);

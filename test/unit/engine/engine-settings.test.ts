@@ -262,7 +262,7 @@ describe('a reload', () => {
       { totem: ['transport: udpu', 'token: 2000', 'netmtu: 9000'] },
     );
     assert.deepEqual(needsRestart, []);
-    assert.ok(live.includes('the token timeout is 2020 ms') && live.includes('the largest packet is 9000 bytes'));
+    assert.ok(live.includes('the token timeout is 2020 ms') && live.includes('the maximum packet size is 9000 bytes'));
     assert.equal(effective.timeouts.token, 2_020);
   });
 
@@ -283,10 +283,10 @@ describe('a reload', () => {
 
   test('does not apply what all nodes must change together, and says when it takes effect', () => {
     const cases: [Shape, RegExp][] = [
-      [{ totem: ['transport: udp'] }, /transport changes from udpu to udp when the engine restarts on every node/],
+      [{ totem: ['transport: udp'] }, /transport changes from udpu to udp after the engine is restarted on all nodes/],
       [
         { totem: ['transport: udpu', 'secauth: on'] },
-        /encryption starts when the engine restarts on every node at once/,
+        /encryption is enabled after the engine is restarted on all nodes at once/,
       ],
       [{ interfaces: [['linknumber: 0', 'mcastport: 6000']] }, /the port of link 0 changes from 5405 to 6000/],
     ];

@@ -57,11 +57,11 @@ describe('the socket of the engine', () => {
     test(`ends the connection that sent ${JSON.stringify(value)}`, async () => {
       complaints.length = 0;
       assert.equal(await send(value), null);
-      assert.deepEqual(complaints, ['a client was cut off: it sent what is no call']);
+      assert.deepEqual(complaints, ['a client was disconnected: it sent an invalid request']);
       assert.equal((await send({ id: 2, call: 'expected', votes: 3 }))?.error, null);
     });
 
   test('answers a call of a newer version', async () => {
-    assert.match((await send({ id: 3, call: 'dance' }))?.error ?? '', /does not know this call/);
+    assert.match((await send({ id: 3, call: 'dance' }))?.error ?? '', /unknown request/);
   });
 });

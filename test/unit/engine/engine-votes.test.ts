@@ -30,7 +30,7 @@ describe('the log of the votes', () => {
     for (const nodes of [2, 3, 4]) {
       const { votes, log } = inWholeRing(nodes, nodes === 2 ? { twoNode: true } : {});
       votes.leave();
-      assert.deepEqual(log, ['notice: this node leaves the ring in order'], `${nodes} nodes`);
+      assert.deepEqual(log, ['notice: this node is leaving the membership'], `${nodes} nodes`);
     }
   });
 
@@ -43,7 +43,7 @@ describe('the log of the votes', () => {
     };
     const two = inWholeRing(2, { twoNode: true });
     two.votes.view(alone);
-    assert.match(two.log.join(), /^warning: quorum is lost: the other of the two nodes .* pvecm expected 1$/);
+    assert.match(two.log.join(), /^warning: quorum is lost: the other node may be running alone.* "pvecm expected 1"$/);
     const four = inWholeRing(4);
     four.votes.view(alone);
     assert.deepEqual(four.log, ['warning: quorum is lost: 1 vote, 3 needed']);

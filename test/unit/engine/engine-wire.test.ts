@@ -78,7 +78,7 @@ test('a member logs a stranger on its port, and not the network test of its own 
     assert.deepEqual(said, []);
     await send(Buffer.from('GET / HTTP/1.1\r\n'.repeat(10)));
     assert.equal(said.length, 1);
-    assert.match(said[0] ?? '', /^something that is no packet of a cluster arrives/);
+    assert.match(said[0] ?? '', /^invalid packets are arriving/);
   } finally {
     member.close();
     await wire.close();

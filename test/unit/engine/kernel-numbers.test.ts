@@ -41,7 +41,10 @@ test('errno(3)', () => {
 });
 
 test('cs_error_t (corotypes.h): 21 is CS_ERR_FAILED_OPERATION, 100 is CS_ERR_SECURITY', () => {
-  assert.deepEqual([csError(21), csError(100)], ['the operation failed', 'security error: this needs root']);
+  assert.deepEqual(
+    [csError(21), csError(100)],
+    ['the operation failed', 'security error: root privileges are required'],
+  );
 });
 
 /** This program waits in io_uring_enter(2) for a completion that never comes. */

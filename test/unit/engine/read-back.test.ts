@@ -33,10 +33,7 @@ const faults = (text: string): string =>
 
 test('a setting that Corosync 3 does not use is no difference, though cmap keeps its old value', () => {
   assert.equal(faults(setValue(conf, 'totem', 'rrp_mode', 'passive')), '');
-  assert.match(
-    faults(setValue(conf, 'totem', 'ip_version', 'ipv4')),
-    /^totem\.ip_version is ipv4-6 and should be ipv4$/,
-  );
+  assert.match(faults(setValue(conf, 'totem', 'ip_version', 'ipv4')), /^totem\.ip_version is ipv4-6 instead of ipv4$/);
 });
 
 test('ip_dscp is read back as a number since 3.1.10, and as written before', () => {
@@ -45,7 +42,7 @@ test('ip_dscp is read back as a number since 3.1.10, and as written before', () 
   const stored = { ef: '46', af41: '34', cs6: '48', '0x2e': '46', '056': '46', '010': '8', '46': '46' };
   for (const [written, number] of Object.entries(stored))
     assert.deepEqual([...differences(written, number), ...differences(written, written)], [], written);
-  assert.deepEqual(differences('ef', '0'), ['totem.ip_dscp is 0 and should be ef']);
+  assert.deepEqual(differences('ef', '0'), ['totem.ip_dscp is 0 instead of ef']);
   assert.equal(differences('010', '10').length, 1);
 });
 

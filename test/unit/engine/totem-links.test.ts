@@ -125,7 +125,7 @@ describe('health', () => {
     assert.deepEqual(network.ways(1, 2), [1]);
     const [down] = events(network, 'down', 1);
     assert.ok(down?.kind === 'down' && down.link === 0 && down.at - died <= TIMEOUT);
-    assert.match(down.reason, /no answer for \d+ ms/);
+    assert.match(down.reason, /no reply for \d+ ms/);
   });
 
   test('a link that is cut in one direction is down on both sides', () => {

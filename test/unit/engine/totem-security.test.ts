@@ -400,7 +400,7 @@ describe('without a key', () => {
     assert.equal(said(clear.open(sealing.seal(text('')), 0)), 'refused sealed');
     assert.equal(said(sealing.open(clear.seal(text('')), 0)), 'refused plain');
     const reports = new RefusalReports();
-    assert.match(reports.note('plain', ONE, 'pve1', 0) ?? '', /node pve1 sends without encryption: crypto_cipher/);
+    assert.match(reports.note('plain', ONE, 'pve1', 0) ?? '', /node pve1 sends unencrypted packets: crypto_cipher/);
     assert.equal(reports.note('plain', ONE, 'pve1', 59_000), null, 'not again within a minute');
     assert.match(reports.note('plain', TWO, 'pve2', 59_000) ?? '', /node pve2/);
     assert.match(reports.note('plain', ONE, 'pve1', 61_000) ?? '', /node pve1/);

@@ -73,14 +73,14 @@ describe('pmxcfs restore --from-cluster', () => {
     const { code, out } = restore(layout, '--from-cluster');
     assert.equal(code, 0);
     assert.equal(backTo(out), 'BACKUP', out);
-    assert.match(out, /^The former database is damaged\. .*`pmxcfs restore --list` shows/m);
+    assert.match(out, /^The previous database is damaged\. .*`pmxcfs restore --list` shows/m);
   });
 
   test('without a former database the backups are offered', () => {
     const layout = stoppedNode();
     rmSync(layout.treeState, { recursive: true });
     const { out } = restore(layout, '--from-cluster');
-    assert.match(out, /There was no database before/);
+    assert.match(out, /There was no previous database/);
     assert.equal(backTo(out), 'BACKUP', out);
     assert.doesNotMatch(out, /is damaged/);
   });

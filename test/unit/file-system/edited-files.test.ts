@@ -58,17 +58,22 @@ describe('a file that a service cannot read', () => {
 
   test('each kind of file has its faults, and a correct one has none', () => {
     for (const [path, right, wrong, fault] of [
-      ['jobs.cfg', JOB, `${JOB}storage nas\n`, /^line 4 \("storage nas"\) cannot be read, so no job removes a backup$/],
+      ['jobs.cfg', JOB, `${JOB}storage nas\n`, /^line 4 \("storage nas"\) cannot be parsed, so no backups are pruned$/],
       ['jobs.cfg', JOB, JOB.replace('02:00', '25:00'), /^the job nightly creates no backups: /],
       ['jobs.cfg', JOB.replace('all 1', 'pool web'), JOB.replace('all 1', 'pool db'), /user\.cfg has no pool db$/],
       ['storage.cfg', 'lvm: big\n\tvgname big\n', 'dir: data\n', /^the storage data cannot be used: it has no path$/],
-      ['storage.cfg', '', 'dir data\n', /^line 1 .* no disk and no backup is deleted$/],
+      ['storage.cfg', '', 'dir data\n', /^line 1 .* no disks or backups are deleted$/],
       ['datacenter.cfg', '# mine\nnext-id: lower=200\n', 'next-id: lower=2\n', /^no VMID can be chosen/],
-      ['datacenter.cfg', 'keyboard: de\n', 'migration secure\n', /^line 1 cannot be read/],
-      [PATH, 'cipassword: secret\n', 'cipassword secret\n', /^line 1 cannot be read, so nothing of this guest/],
+      ['datacenter.cfg', 'keyboard: de\n', 'migration secure\n', /^line 1 cannot be parsed/],
+      [PATH, 'cipassword: secret\n', 'cipassword secret\n', /^line 1 cannot be parsed, so this guest cannot be cloned/],
       ...['firewall/cluster.fw', 'nodes/pve1/host.fw', 'firewall/100.fw'].map(
         (one) =>
-          [one, '[RULES]\nIN ACCEPT -p tcp\n', '[RULES]\nIN ACEPT -p tcp\n', /^line 2 keeps the file from/] as const,
+          [
+            one,
+            '[RULES]\nIN ACCEPT -p tcp\n',
+            '[RULES]\nIN ACEPT -p tcp\n',
+            /^the file cannot take effect because of line 2/,
+          ] as const,
       ),
     ] as const) {
       const behind = path === 'jobs.cfg' ? 'pool:web::100::\n' : '';

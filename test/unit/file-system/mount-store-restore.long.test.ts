@@ -181,7 +181,7 @@ describe('restore', () => {
     filled(directory, 2);
     moveAside(directory, 'before-restore');
     writeFileSync(join(directory, UNFINISHED_RESTORE), 'half of it');
-    assert.throws(() => Store.open(directory), /was broken off/);
+    assert.throws(() => Store.open(directory), /was interrupted/);
   });
 });
 

@@ -103,7 +103,7 @@ test('a database of Proxmox VE is neither moved nor opened, even if an earlier a
     database.close();
     const before = contents(from);
     assert.equal(takeOverDatabase(from, to), false);
-    assert.throws(() => Store.open(from), /is a database of another program/);
+    assert.throws(() => Store.open(from), /belongs to another program/);
     assert.deepEqual(contents(from), before);
   }
 });

@@ -377,7 +377,7 @@ describe('a group of replicas', () => {
     group.settle();
     group.submit(group.node(1));
     const reason =
-      'The agent here and the one on node 2 are of incompatible versions: install the same version on all nodes.';
+      'The agent versions on this node and on node 2 are incompatible: install the same version on all nodes.';
     assert.deepEqual(group.node(1).replica?.status().writability, { kind: 'read-only', reason });
     assert.deepEqual(outcomes(group), ['EACCES'], 'at once: the status says that nothing can be written');
   });
@@ -401,7 +401,7 @@ describe('a group of replicas', () => {
     assert.deepEqual(outcomes(group), ['ok', 'EACCES']);
     assert.deepEqual(group.node(3).replica?.status().writability, {
       kind: 'read-only',
-      reason: 'There is quorum, but pmxcfs runs on too few of the nodes.',
+      reason: 'The cluster has quorum, but pmxcfs is running on too few nodes.',
     });
     group.heal();
     assert.ok(has(group.node(3), path));

@@ -50,7 +50,10 @@ describe('a replica that may have lost writes', () => {
       group.partition([[one, three], [two]], 0);
       group.settle();
       assert.equal(group.synced().length, 0);
-      assert.match(reason(three), /^Node 1 may have lost writes.*or all nodes\.$/);
+      assert.match(
+        reason(three),
+        /^Node 1 may have lost writes.*when all nodes are online, or enough of those that were not restored\.$/,
+      );
       group.submit(three);
       group.settle();
       assert.equal(last(group), 'EACCES', 'refused at once');

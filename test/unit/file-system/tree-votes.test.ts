@@ -68,7 +68,7 @@ describe('Corosync', () => {
     const flags = ['LastManStanding'];
     assert.equal(votes('corosync', { here: [1, 2, 3], nodes: 5, expected: 3, flags }).needed, 3);
     const rest = votes('corosync', { here: [1, 2], nodes: 5, expected: 2, flags });
-    assert.match(rest.refused ?? '', /run this on every node that is left: pvecm expected \d/);
+    assert.match(rest.refused ?? '', /run this on every remaining node: pvecm expected \d/);
   });
 });
 

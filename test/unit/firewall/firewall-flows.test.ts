@@ -45,10 +45,10 @@ const warnings = (cluster: string) =>
     proxmox: { node: null, blocked: blocked(cluster) },
   });
 
-const LINK_0 = 'link 0 of the ring';
-const LINK_1 = 'link 1 of the ring';
-const SSH = 'SSH with migration';
-const API = 'the API of Proxmox VE';
+const LINK_0 = 'cluster link 0';
+const LINK_1 = 'cluster link 1';
+const SSH = 'SSH and migration';
+const API = 'the Proxmox VE API';
 
 describe('the flows between nodes of Proxmox VE', () => {
   test('are blocked by rules that come before the given ones', () => {
@@ -67,7 +67,7 @@ describe('the flows between nodes of Proxmox VE', () => {
   });
 
   test('include the witness and the network of migration', () => {
-    assert.deepEqual(purposes(NO_WAY_OUT, { conf: withDevice(CONF, '10.0.0.9') }), [LINK_1, 'the witness']);
+    assert.deepEqual(purposes(NO_WAY_OUT, { conf: withDevice(CONF, '10.0.0.9') }), [LINK_1, 'the QDevice']);
     const datacenter = 'migration: insecure,network=10.0.9.0/24\n';
     assert.equal(
       flowWords(blocked(rules(), { datacenter }).map(({ flow }) => flow)),

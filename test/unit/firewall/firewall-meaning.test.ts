@@ -135,7 +135,7 @@ describe('SSH that is open to all', () => {
 
   test('has no fix in the file of a node that would shut out the friends of cluster.fw', () => {
     const fixIn = (cluster: string) => check(`[RULES]\n${FRIEND}`, { file: 'host.fw', cluster })[0]?.fix?.title ?? null;
-    assert.equal(fixIn(ON), 'Refuse SSH from all others');
+    assert.equal(fixIn(ON), 'Block SSH from all other sources');
     assert.equal(fixIn(`${ON}[RULES]\nIN SSH(ACCEPT) -source 10.0.0.2`), null);
   });
 });

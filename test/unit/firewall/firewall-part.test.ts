@@ -458,7 +458,7 @@ describe('an upgrade of the agent', () => {
     await node.pass(2);
     assert.equal(node.stored.trial, null);
     assert.ok(node.kernel.startsWith(OLD_RULES));
-    assert.match(node.part.facts().firewall?.refusal?.reason ?? '', /opens SSH/);
+    assert.match(node.part.facts().firewall?.refusal?.reason ?? '', /allows SSH/);
   });
 
   test('follows a file that means the same as before', async () => {

@@ -188,7 +188,7 @@ for (const isOurs of [true, false])
         'Ceph on its cluster network (tcp port 6800 to 7568) between pve1, pve2 and pve3, by policy_in',
       );
       const same = await judged(rules('IN SSH(ACCEPT)'), { before: rules() });
-      assert.deepEqual([same.refused, same.warnings[0]?.endsWith('as the old ones do.')], ['', true]);
+      assert.deepEqual([same.refused, same.warnings[0]?.endsWith('as the old rules do.')], ['', true]);
     });
 
     test('are refused when they close a port that a daemon of Ceph uses, also in a network that no file names', async () => {
@@ -209,10 +209,10 @@ for (const isOurs of [true, false])
       assert.deepEqual(await judged(after), {
         refused: '',
         warnings: [
-          'Open now, but could not be opened again: psql (tcp port 5432) from pve2 to fd00::5, by line 6 of cluster.fw.',
-          'Open now, but could not be opened again: a recent exchange (udp port 51820) from 10.0.0.70 to pve2, by policy_in.',
-          'Open now, but could not be opened again: node_exporter (tcp port 9100) from 10.0.0.50 to pve2, by policy_in.',
-          'The files close ports that may be needed later: Ceph on its public network (tcp port 7301 to 7568) and Ceph on its cluster network (tcp port 7301 to 7568) between pve1, pve2 and pve3, by policy_in.',
+          'These connections are open now, but could not be reestablished: psql (tcp port 5432) from pve2 to fd00::5, by line 6 of cluster.fw.',
+          'These connections are open now, but could not be reestablished: a recent exchange (udp port 51820) from 10.0.0.70 to pve2, by policy_in.',
+          'These connections are open now, but could not be reestablished: node_exporter (tcp port 9100) from 10.0.0.50 to pve2, by policy_in.',
+          'The new rules close ports that may be needed later: Ceph on its public network (tcp port 7301 to 7568) and Ceph on its cluster network (tcp port 7301 to 7568) between pve1, pve2 and pve3, by policy_in.',
         ],
       });
       assert.doesNotMatch((await judged(after.replace('vmbr1', 'vmbr0'))).warnings.join(), /9100/);
@@ -231,7 +231,7 @@ for (const isOurs of [true, false])
       for (let turn = 0; turn < 2; turn += 1) {
         const found = { [isOurs ? 'ours' : 'proxmox']: { node: null, blocked: blocked(text) } };
         const [first] = shadowedGiven({ texts: { cluster: text, host: '' }, file: 'cluster.fw', around, ...found });
-        assert.match(first?.message ?? '', /blocks what the cluster needs/);
+        assert.match(first?.message ?? '', /blocks traffic that the cluster needs/);
         text = applyEdits(text, first?.fix?.edits ?? []);
       }
       assert.deepEqual(blocked(text), [], text);

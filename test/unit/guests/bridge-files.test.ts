@@ -144,7 +144,7 @@ iface eno10 inet dhcp
 
   test('an address that did not start at boot is not started with the bridge', () => {
     const failover = 'iface eno1:0 inet static\n address 192.0.2.11/32\n';
-    assert.match(whyNot(rewrite(installed + failover)), /no line starts eno1:0 at boot/);
+    assert.match(whyNot(rewrite(installed + failover)), /eno1:0 is not set to start at boot/);
     assert.match(rewritten(`${head}iface eno1 inet manual\n`), /auto vmbr0/);
   });
 

@@ -68,7 +68,7 @@ describe('a schedule that cannot be read', () => {
     test(text, () =>
       assert.deepEqual(readCalendarEvent(text), {
         ok: false,
-        error: `"${text}" is not a time like "sat 18:15", "mon..fri 02:00", "0/15" or "daily"`,
+        error: `"${text}" is not a valid schedule. Examples: "sat 18:15", "mon..fri 02:00", "0/15", "daily"`,
       }),
     );
 });

@@ -231,14 +231,18 @@ describe('the network of a container', () => {
   });
 
   for (const [what, files, sentence] of [
-    ['an unknown distribution', { 'etc/os-release': 'ID=homemade\n' }, /network of this distribution is not set up/],
+    ['an unknown distribution', { 'etc/os-release': 'ID=homemade\n' }, /network was not configured/],
     ['Debian without ifupdown', { 'etc/debian_version': '12\n' }, /does not start ifupdown/],
     [
       'a file of netplan',
       { ...UBUNTU, 'etc/netplan/10-a.yaml': 'network:\n  ethernets:\n    eth0: {}\n' },
-      /10-a\.yaml .* sets up eth0/,
+      /10-a\.yaml .* overrides the configuration of eth0/,
     ],
-    ['a link', { ...DEBIAN, [INTERFACES]: '-> mine' }, /interfaces in the container is a link and was left alone/],
+    [
+      'a link',
+      { ...DEBIAN, [INTERFACES]: '-> mine' },
+      /interfaces in the container is a symbolic link and was not changed/,
+    ],
   ] as const)
     test(`${what} gets a sentence, and lxc must set the addresses`, () => {
       const root = rootWith(files);
@@ -333,7 +337,7 @@ describe('the secrets of a container', () => {
   test('a way in that cannot be made is an error', () => {
     assert.throws(
       () => addLoginKeys(rootWith({ 'root/.ssh/authorized_keys': '-> other' }), 'ssh-ed25519 B'),
-      /is a link/,
+      /is a symbolic link/,
     );
     assert.throws(() => setRootPassword(rootWith({ 'etc/shadow': 'bin:*:1::::::\n' }), 'secret'), /root entry/);
   });
@@ -351,7 +355,9 @@ describe('links in a container', () => {
       assert.doesNotMatch(read(root, `${outside}/hosts`), /outside/);
     }
     const root = rootWith({ 'etc/hosts': `-> ${outside}/hosts`, 'etc/ssh': `-> ${outside}/ssh` });
-    assert.deepEqual(setUpRoot(root, settingsOf(), true), ['/etc/hosts in the container is a link and was left alone']);
+    assert.deepEqual(setUpRoot(root, settingsOf(), true), [
+      '/etc/hosts in the container is a symbolic link and was not changed',
+    ]);
     assert.deepEqual(readdirSync(outside, { recursive: true }), before);
     for (const [path, text] of Object.entries(kept)) assert.equal(read(outside, path), text);
   });

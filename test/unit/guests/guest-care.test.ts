@@ -93,11 +93,11 @@ void describe('why guests have not started', () => {
     ];
     assert.equal(
       waitingForQuorum(status(2, 3, five), 4, 40_000),
-      '2 of 3 votes; 4 guests wait for pve3 or one more vote, since 40 s',
+      '2 of 3 votes; 4 guests are waiting for pve3 or one more vote, since 40 s',
     );
     assert.equal(
       waitingForQuorum(status(1, 3, five), 1, 200_000),
-      '1 of 3 votes; 1 guest waits for 2 more votes, since 3 min',
+      '1 of 3 votes; 1 guest is waiting for 2 more votes, since 3 min',
     );
   });
 

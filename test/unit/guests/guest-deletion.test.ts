@@ -66,7 +66,7 @@ test('on a storage that is not marked as shared, a volume goes only when the oth
   const [same, away] = [{ kind: 'same' }, { kind: 'unasked', why: 'it is off' }] as const;
   assert.equal(seen({ kind: 'apart' }), null);
   assert.equal(seen(same), 'guest 101 on pve2 uses it (both nodes share this directory)');
-  assert.equal(seen({ kind: 'missing' }), 'guest 101 on pve2 may use it (pve2 has no such file of its own)');
+  assert.equal(seen({ kind: 'missing' }), 'guest 101 on pve2 may use it (pve2 has no local copy of this file)');
   assert.equal(seen(away), 'guest 101 on pve2 may use it (it is off)');
   assert.equal(seen(away, `scsi0: ${volume(0)}/101/vm-101-disk-0.qcow2\n`), 'guest 101 on pve2 may use it (it is off)');
   assert.equal(seen(away, `scsi0: ${volume(1)}\n`), null);
@@ -80,7 +80,7 @@ test('a guest of a removed node keeps a volume, also against a newer guest with 
   assert.equal(
     kept({ 100: `scsi0: ${volume(0)}\n` }, 'destroyed', { isArchived: true }),
     'guest 100 uses it. Guest 100 belongs to the removed node pve1: "pvecm restore-files pve1" brings its file back. ' +
-      'If pve1 no longer runs it and nobody needs its disks, "rm /etc/pve/priv/ringmaster/removed/pve1/qemu-server/100.conf" discards it',
+      'If pve1 no longer runs it and its disks are not needed, discard it with "rm /etc/pve/priv/ringmaster/removed/pve1/qemu-server/100.conf"',
   );
 });
 
@@ -144,7 +144,10 @@ test('no sequence of changes and restores forgets a disk that nobody asked to de
 test('snapshots keep a machine from being destroyed, unless its destruction has begun', () => {
   const why = (text: string, kind: 'vm' | 'container' = 'vm') =>
     whyKeepSnapshots({ kind, vmid: 100, conf: readGuest(text) });
-  assert.match(why('[one]\n[two]\n') ?? '', /snapshots: one, two\. "qm delsnapshot 100 .*--with-snapshots/);
+  assert.match(
+    why('[one]\n[two]\n') ?? '',
+    /snapshots: one, two\. Delete each with "qm delsnapshot 100 .*--with-snapshots/,
+  );
   assert.equal(why('[PENDING]\nmemory: 16\n'), null);
   assert.equal(why('lock: destroyed\n[one]\n'), null);
   assert.equal(why('[one]\n', 'container'), null);

@@ -50,7 +50,7 @@ test('the answer names each card, and a rule that depends on an address which no
   const cards = `${CARD}net1: virtio,bridge=vmbr1\n`;
   assert.match(answer(ON, ON, '10.0.0.1', '22', cards), /^No on net0: .* Yes on net1: .* firewall=1\.$/);
   const guest = `${ON}[RULES]\nIN SSH(ACCEPT) -dest 10.0.0.2\n`;
-  assert.match(answer(guest, ON, '10.0.0.1', '22'), /^No: .* But line 4 of 100\.fw may decide otherwise/);
+  assert.match(answer(guest, ON, '10.0.0.1', '22'), /^No: .* However, line 4 of 100\.fw may change the result/);
 });
 
 test('only a correct file switches the firewall off', () => {
@@ -170,7 +170,7 @@ test('a typo stops a person, but a failover takes the last correct files, or clo
   await keep();
   await assert.rejects(start(), /cannot be loaded on pve2: firewall\/100\.fw line 4/);
   const closed = await start(true);
-  assert.match(closed.said ?? '', /^guest 100 starts with its cards closed: firewall\/100\.fw line 4/);
+  assert.match(closed.said ?? '', /^guest 100 starts with all network traffic blocked: firewall\/100\.fw line 4/);
   assert.match(closed.rules, /drop comment "policy_in"[^]*drop comment "policy_out"/);
   assert.doesNotMatch(closed.rules, /dport/);
 
@@ -183,7 +183,7 @@ test('a typo stops a person, but a failover takes the last correct files, or clo
     write(name, text);
     await keep();
     const { rules, said } = await start(true);
-    assert.match(said ?? '', new RegExp(`last correct firewall files: firewall/${name}\\.fw`));
+    assert.match(said ?? '', new RegExp(`last valid firewall rules: firewall/${name}\\.fw`));
     assert.match(rules, /dport \{ 443/);
   }
 });

@@ -84,7 +84,7 @@ test('a volume that cannot migrate is refused in the words of Proxmox VE', () =>
   assert.match(refused([disk, '[before]', disk]), /^online storage migration not possible if snapshot exists$/);
   assert.ok(plan([disk, '[before]', disk], { isLive: false }).ok);
   assert.match(refused(['scsi0: local:100/a.raw', '[before]'], { isLive: false }), /non-migratable snapshot exists$/);
-  assert.match(refused([disk], { storage: 'big', target: 'pve3' }), /^scsi0: the storage big is for pve2 only$/);
+  assert.match(refused([disk], { storage: 'big', target: 'pve3' }), /^scsi0: the storage big is restricted to pve2$/);
   assert.match(refused(['mp0: /srv/data,mp=/data'], {}, 'container'), /^cannot migrate local bind mount point 'mp0'$/);
   assert.ok(plan(['mp0: /srv/data,mp=/data,shared=1'], {}, 'container').ok);
 });
@@ -135,7 +135,7 @@ test('a journal of format 1 is read whole; one of a newer agent is kept under an
   );
   writeFileSync(join(folder, '100.json'), '{"format":2}');
   assert.equal(readJournal(ports, 100), null);
-  assert.match(said.join(), /has format 2, and this agent reads format 1/);
+  assert.match(said.join(), /has format 2, but this agent supports format 1/);
   assert.ok(readdirSync(folder).some((name) => name.startsWith('100.json.newer-')));
   assert.deepEqual([...migratingGuests(ports)], []);
 });

@@ -16,7 +16,7 @@ describe('the next free number', () => {
   test('is the lowest of the range of next-id, and a wrong or full range is refused', () => {
     assert.deepEqual([next(''), next('', 100, 101, 103), next('upper=300, lower=200', 200)], [100, 102, 201]);
     assert.equal(next('lower=200,upper=201', 200), 'unable to get any free VMID in range [200, 201]');
-    for (const wrong of ['lower=5', 'lowr=200', '200']) assert.match(String(next(wrong)), /is wrong/, wrong);
+    for (const wrong of ['lower=5', 'lowr=200', '200']) assert.match(String(next(wrong)), /^invalid setting/, wrong);
   });
 
   test('skips every number that the tree names, and former ones while a storage cannot be searched', async () => {
@@ -73,7 +73,7 @@ describe('whose a backup is', () => {
   });
 
   test("without a record, the guest's file in the archive decides", () => {
-    const another = (mark: string): string => `the guest in the archive has another ${mark}`;
+    const another = (mark: string): string => `the guest in the archive has a different ${mark}`;
     assert.equal(why([], 5, `${id(1)}${card(1)}`, `${id(1)}${card(2)}`), null);
     assert.equal(why([], 5, `${id(1)}${card(1)}`, `${id(2)}${card(1)}`), another('id'));
     assert.equal(why([], 5, `${card(1)}hostname: a\n`, `${card(1)}hostname: b\n`), null);
@@ -88,7 +88,7 @@ describe('whose a backup is', () => {
     assert.equal(why(periods, 15, 'hostname: a\n', 'hostname: b\n'), null);
     assert.equal(why(periods, 15, id(1), null), null);
     // Another cluster writes to the same folder.
-    assert.match(why(periods, 15, id(1), id(2)) ?? '', /another id/);
+    assert.match(why(periods, 15, id(1), id(2)) ?? '', /a different id/);
   });
 
   test('a wrong clock neither gives a guest the backups of another one, nor ends its pruning', () => {

@@ -54,10 +54,10 @@ describe('typed options', () => {
   for (const [options, error] of [
     [{ memroy: '512' }, /^Unknown option: memroy$/],
     [{ onboot: '2' }, /^onboot: "2" is neither 0 nor 1$/],
-    [{ name: 'web server' }, /^name: "web server" is not a host name/],
-    [{ name: `${'a'.repeat(64)}` }, /is not a host name/],
+    [{ name: 'web server' }, /^name: "web server" is not a valid host name/],
+    [{ name: `${'a'.repeat(64)}` }, /is not a valid host name/],
     [{ memory: '512\nlock: backup' }, /^memory: it must be one line$/],
-    [{ scsi0: '' }, /^scsi0: it has no value/],
+    [{ scsi0: '' }, /^scsi0: a value is required/],
   ] as const)
     test(`refused: ${JSON.stringify(options).slice(0, 40)}`, () =>
       assert.match(String(typed('vm', { ...options })), error));
@@ -66,9 +66,9 @@ describe('typed options', () => {
     const options = 'hostpci0: 00:02.0\nballoon: 512\n';
     assert.throws(() => checkOptions('vm', options, ['hostpci0'], node), /^Error: hostpci0 is not supported here/);
     assert.deepEqual(checkOptions('vm', options, ['balloon'], node), [
-      'balloon has no effect here: it stays in the file',
+      'balloon has no effect here, and is kept in the file',
     ]);
-    assert.throws(() => checkOptions('vm', 'scsi31: local:8\n', [], node), /only scsi0 to scsi30/);
+    assert.throws(() => checkOptions('vm', 'scsi31: local:8\n', [], node), /valid range is scsi0 to scsi30/);
   });
 
   test('what the node cannot give is said when it is set', () => {
@@ -83,8 +83,8 @@ describe('typed options', () => {
 
   test('a part of an option is named like an option, and a misspelt one is refused', () => {
     const set = (value: string): string[] => checkOptions('vm', `net0: virtio,bridge=vmbr0,${value}\n`, ['net0'], node);
-    assert.deepEqual(set('rate=10'), ['net0.rate has no effect here: it stays in the file']);
-    assert.throws(() => set('link-down=1'), /there is no part "link-down"/);
+    assert.deepEqual(set('rate=10'), ['net0.rate has no effect here, and is kept in the file']);
+    assert.throws(() => set('link-down=1'), /unknown property "link-down"/);
   });
 
   test('one dash is enough for an option, and other words stay', () => {

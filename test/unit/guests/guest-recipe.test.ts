@@ -61,7 +61,7 @@ describe('cloud-init', () => {
     assert.deepEqual(withHashedPassword({ cipassword: '$5$salt$abc' }, new Map()), { cipassword: '$5$salt$abc' });
     assert.throws(
       () => withHashedPassword({ cipassword: '$y$j9T$salt$abc' }, new Map()),
-      /does not know this kind of hash/,
+      /does not support this hash type/,
     );
   });
 
@@ -222,6 +222,6 @@ describe('the features of a container', () => {
       assert.deepEqual(rights(true, `features: ${wrong}`), PLAIN);
       assert.deepEqual(settingsOf(`features: ${wrong}`).ignored, ['features']);
     }
-    assert.throws(() => set('features: nestin=1'), /there is no part "nestin"/);
+    assert.throws(() => set('features: nestin=1'), /unknown property "nestin"/);
   });
 });

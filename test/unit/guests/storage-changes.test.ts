@@ -90,7 +90,7 @@ test('a wrong change is refused with its reason', () => {
     [remove('data'), /guest 100 uses it/, `memory: 16\n\n[old]\n${disk}`],
     [remove('data'), /guest 100 uses it/, 'cicustom: user=data:snippets/a.yaml\n'],
     [remove('nas'), /guest 100 uses it/, 'scsi0: /mnt/pve/nas/a.raw\n'],
-    [remove('local'), /always exists/],
+    [remove('local'), /cannot be removed/],
     [remove('none'), /storage 'none' does not exist/],
   ];
   for (const [change, reason, text] of cases) assert.match(changed(change, FILE, text), reason);

@@ -62,7 +62,7 @@ test('a download that fails or is cancelled leaves nothing', async () => {
   await assert.rejects(download('stalls', {}, { silenceMs: 100 }), /no data received for|does not answer/);
   const cancel = new AbortController();
   onHalf = () => cancel.abort();
-  await assert.rejects(download('stalls', {}, { signal: cancel.signal }), /It was cancelled/);
+  await assert.rejects(download('stalls', {}, { signal: cancel.signal }), /It was canceled/);
   assert.deepEqual(readdirSync(folder), []);
 });
 

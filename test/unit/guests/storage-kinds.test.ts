@@ -57,7 +57,7 @@ test('an unknown kind gets the careful answers', () => {
   assert.deepEqual(USABLE_KINDS, ['dir', 'nfs']);
   assert.deepEqual(findVolume(storages, 'san:100/vm-100-disk-0.raw', 'pve1'), {
     ok: false,
-    error: 'the storage san is of the type starlvm, which is not supported: only dir and nfs are',
+    error: 'the storage san has the unsupported type starlvm. Supported types: dir and nfs',
   });
   const whyStays = (storage: string): string | null =>
     whyVolumesStay(

@@ -117,9 +117,9 @@ test('the status of HA names a storage that is away, stale or on NFS 3, and a no
   assert.deepEqual([...away.keys()], ['vm:102', 'vm:103']);
   const lines = checks.map(({ detail, state, title }) => `${state} ${title}: ${detail}`);
   const wanted = [
-    /^fail .*vm:102: On pve2, nas \(NFS from 192\.0\.2\.4\) does not answer within 5 s/,
+    /^fail .*vm:102: On pve2, nas \(NFS from 192\.0\.2\.4\) did not respond within 5 s/,
     /^fail .*vm:103: .*"Stale file handle"/,
-    /^fail .*vm:104: .*NFS 3/,
+    /^fail .*vm:104: .*NFSv3/,
     /^warn .*vm:105: It is not known .*cannot be reached/,
   ];
   assert.equal(lines.length, wanted.length, lines.join('\n'));

@@ -240,7 +240,7 @@ void test('a device that would fence another machine is refused', () => {
   };
   assert.match(refused(device('pve1', { power: 'off' })), /pve1 as off although it is running/);
   assert.match(refused(device('pve1', { power: null, trouble: 'timeout' })), /is not responding: timeout/);
-  assert.match(refused(device('pve1', { plug: '2', plugs })), /names pve2/);
+  assert.match(refused(device('pve1', { plug: '2', plugs })), /controls pve2/);
   assert.match(refused(device('pve1', { plug: '9', plugs })), /has no "9"/);
   assert.match(refused(device('pve1', {}, { ownController: '10.0.0.2' })), /not the management controller of pve1/);
   assert.equal(refused(device('pve1', {}, { ownController: '10.0.0.1' })), 'accepted');
@@ -383,7 +383,7 @@ void test('softdog is refused in a container, without the module, and beside an 
   const able = withWatchdogs('loadable', 'loadable');
   for (const [more, why] of [
     [{ watchdog: 'container' }, /pve3 is a container/],
-    [{ watchdog: 'none' }, /pve3 has no module softdog/],
+    [{ watchdog: 'none' }, /pve3 has no softdog module/],
     [{}, /pve3 has an older agent/],
   ] as const) {
     const { checks, isPossible, offer } = plan({ nodes: [...able, facts('pve3', more)] }, ['100'], SOFTDOG);
@@ -435,7 +435,7 @@ void test('the status says why a node of the ring is not in HA, and which softdo
   assert.match(why(ok('watchdog card\npacemaker runs\n')), /has not joined the others yet/);
   assert.match(why(err('timed out')), /could not be queried: timed out/);
   const answers = new Map(Object.entries({ a: ok('watchdog softdog\n'), b: ok('watchdog softdog until reboot\n') }));
-  assert.match(checkSoftdogs(answers)[0]?.detail ?? '', /^Nothing loads softdog when b boots/);
+  assert.match(checkSoftdogs(answers)[0]?.detail ?? '', /^softdog is not loaded at boot on b/);
 });
 
 void test('Pacemaker waits longer before any node has the longer timeout', async () => {

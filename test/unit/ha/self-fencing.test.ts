@@ -95,32 +95,35 @@ void test('the times for a witness are those of crmsh, also while it rests', () 
 });
 
 void test('a witness is refused until the shortest watchdog outlasts it', () => {
-  assert.match(said(TWO, WITNESSED, sbd()), /^Every node would reset itself.*\(30 s\).*pve2 \(5 s\)/);
-  assert.match(said(TWO, WITNESSED, sbd({ timeoutS: 29 })), /^Every node/);
-  assert.match(said(TWO, WITNESSED, sbd({ runs: false })), /^Every node/, 'it starts with the next Corosync');
-  assert.match(said(WITNESSED, WITNESSED, sbd({ runs: false }), { restarts: true }), /^Every node/);
-  assert.match(said(TWO, WITNESSED, { ...LONG, isStale: true }), /edited after it started/);
+  assert.match(said(TWO, WITNESSED, sbd()), /^All nodes would reset themselves.*\(30 s\).*pve2 \(5 s\)/);
+  assert.match(said(TWO, WITNESSED, sbd({ timeoutS: 29 })), /^All nodes/);
+  assert.match(said(TWO, WITNESSED, sbd({ runs: false })), /^All nodes/, 'it starts with the next Corosync');
+  assert.match(said(WITNESSED, WITNESSED, sbd({ runs: false }), { restarts: true }), /^All nodes/);
+  assert.match(said(TWO, WITNESSED, { ...LONG, isStale: true }), /changed after sbd started/);
   for (const own of [null, sbd({ timeoutS: 30 }), sbd({ hasDisk: true }), sbd({ runs: false, isEnabled: false })])
     assert.equal(said(TWO, WITNESSED, own), 'safe');
   assert.equal(said(WITNESSED, TWO, LONG), 'safe');
-  assert.match(said(WITNESSED, TWO, LONG, { away: [2] }), /may cost the quorum: 2 votes are needed, and only 1 is/);
+  assert.match(
+    said(WITNESSED, TWO, LONG, { away: [2] }),
+    /may cause a loss of quorum: 2 votes are needed, and only 1 is/,
+  );
 });
 
 void test('a join and a removal may wake the witness', () => {
   const resting = joined(WITNESSED, 3);
   for (const after of [joined(resting, 4), without(resting, 3)]) {
-    assert.match(said(resting, after, sbd({ timeoutS: 14 })), /^Every node would reset itself/);
+    assert.match(said(resting, after, sbd({ timeoutS: 14 })), /^All nodes would reset themselves/);
     assert.equal(said(resting, after, LONG), 'safe');
   }
 });
 
 void test('the nodes that stay need a majority', () => {
-  assert.match(said(ONE, TWO, LONG), /may cost the quorum/);
+  assert.match(said(ONE, TWO, LONG), /may cause a loss of quorum/);
   assert.equal(said(TWO, THREE, LONG), 'safe');
   assert.match(said(THREE, confOf(4), LONG, { away: [3] }), /3 votes are needed, and only 2 are/);
   assert.equal(said(THREE, TWO, LONG), 'safe');
   assert.equal(said(THREE, TWO, LONG, { away: [3] }), 'safe');
-  assert.match(said(setValue(TWO, 'quorum', 'two_node', '1'), ONE, LONG), /may cost the quorum/);
+  assert.match(said(setValue(TWO, 'quorum', 'two_node', '1'), ONE, LONG), /may cause a loss of quorum/);
   assert.equal(said(WITNESSED, without(WITNESSED, 2), LONG), 'safe');
   assert.equal(restartRisk(ringOf(THREE), THREE, 1), null);
   assert.equal(restartRisk(ringOf(WITNESSED), WITNESSED, 1), null);
@@ -135,21 +138,21 @@ void test('a trial that may cost the quorum is refused, and a harmless one is no
     totem(THREE, 'token', '100'),
   ];
   for (const after of risky) {
-    assert.match(said(THREE, after, LONG), /may cost the quorum.*cannot be disarmed/);
+    assert.match(said(THREE, after, LONG), /may cause a loss of quorum.*cannot be disarmed/);
     assert.equal(said(THREE, after, sbd({ hasDisk: true })), 'safe');
   }
   assert.match(said(THREE, THREE, LONG, { restarts: true }), /Corosync restarts/);
-  assert.match(said(linked, THREE, LONG), /gives up its address on link 1/);
+  assert.match(said(linked, THREE, LONG), /the address of \S+ on link 1 is removed/);
   for (const after of [linked, `${THREE}logging {\n  debug: on\n}\n`, totem(THREE, 'config_version', '9')])
     assert.equal(said(THREE, after, sbd()), 'safe');
 });
 
 void test('a longer token must end before the watchdog', () => {
   assert.equal(said(THREE, totem(THREE, 'token', '10000'), LONG), 'safe');
-  assert.match(said(THREE, totem(THREE, 'token', '20000'), LONG), /^After a failure.* 46 s.*pve2 \(35 s\)/);
-  assert.match(said(THREE, totem(THREE, 'consensus', '40000'), LONG), /^After a failure/);
+  assert.match(said(THREE, totem(THREE, 'token', '20000'), LONG), /^After a node failure.* 46 s.*pve2 \(35 s\)/);
+  assert.match(said(THREE, totem(THREE, 'consensus', '40000'), LONG), /^After a node failure/);
   assert.equal(said(totem(THREE, 'token', '20000'), totem(THREE, 'token', '19000'), LONG), 'safe');
-  assert.match(said(THREE, confOf(4), sbd()), /^warning: After a failure/);
+  assert.match(said(THREE, confOf(4), sbd()), /^warning: After a node failure/);
   const onProxmox = (token: string) =>
     judgeProxmoxFencing(ringOf(THREE), { before: THREE, after: totem(THREE, 'token', token), restarts: false }).refusal;
   assert.equal(onProxmox('10000'), null);
@@ -197,7 +200,7 @@ void test('on our own cluster a new node needs sbd only if Pacemaker would start
 });
 
 void test('only an armed sbd refuses a change, and its refusal is recognised in a record', () => {
-  assert.ok(isRefusedForSbd(`pve2: ${whyNotBeside(sbd(), 'A new key may cost the quorum.')}`));
+  assert.ok(isRefusedForSbd(`pve2: ${whyNotBeside(sbd(), 'A new key may cause a loss of quorum.')}`));
   assert.ok(!isRefusedForSbd('pve2: the new key in the tree is damaged'));
   for (const own of [null, sbd({ runs: false }), sbd({ hasDisk: true })]) assert.equal(whyNotBeside(own, ''), null);
 });
@@ -207,14 +210,14 @@ void test('while HA of Proxmox VE is armed, a trial must be rolled back before t
   for (const nodes of [2, 3, 9]) assert.equal(firewall(confOf(nodes)), null);
   const slow = totem(THREE, 'token', '10000');
   for (const conf of [confOf(16), slow])
-    assert.match(firewall(conf) ?? '', /would take \d+ s.*Put HA into maintenance mode first/);
+    assert.match(firewall(conf) ?? '', /would take \d+ s.*Put HA into maintenance mode for the duration/);
   const apply = (before: string, key: string) =>
     whyNotWhileArmed({ status: ringOf(before) }, { before, after: totem(before, key, '50'), restarts: false });
   assert.equal(apply(THREE, 'max_messages'), null);
   assert.equal(apply(slow, 'token_warning'), null);
-  assert.match(apply(slow, 'max_messages') ?? '', /Put HA into maintenance mode first/);
+  assert.match(apply(slow, 'max_messages') ?? '', /Put HA into maintenance mode for the duration/);
   const join = (before: string, after: string) =>
     judgeProxmoxFencing(ringOf(before), { before, after, restarts: false }).refusal;
-  assert.match(join(ONE, TWO) ?? '', /2 votes are needed.*Put HA into maintenance mode first/);
+  assert.match(join(ONE, TWO) ?? '', /2 votes are needed.*Put HA into maintenance mode for the duration/);
   assert.equal(join(TWO, THREE), null);
 });

@@ -90,7 +90,7 @@ test('an added node must join, and an added QDevice must vote', () => {
       onNode(cluster(), 2, () => ({ qdeviceVote: false })),
       { qdevice: 'added' },
     ),
-    ['qdevice | The QDevice does not vote for n2.'],
+    ['qdevice | The QDevice is not voting for n2.'],
   );
 });
 
@@ -124,7 +124,7 @@ test('an override must name each loss, and some losses have none', () => {
   const twoLosses = compareHealth(cluster(), { ...onAll(cluster(), cut(0)), ha: null }, NO_PROMISES);
   assert.equal(
     whyNotKept(twoLosses, ['link:0']),
-    'The cluster is worse than planned. The HA manager is not responding. Roll back, or accept each loss to keep the change.',
+    'The health check found unexpected problems. The HA manager is not responding. Roll back, or accept each loss to keep the change.',
   );
   assert.equal(whyNotKept(twoLosses, ['ha', 'link:0']), null);
   for (const now of [

@@ -193,7 +193,7 @@ test('on our nodes a migration setting that would refuse, or has no effect, is n
     found('migration: network=10.70.0.0/24').join(),
     /^warning: .* to db1, db2 and db3: there is no address/,
   );
-  assert.match(found('migration: network=storage').join(), /^warning: .*write the network as a CIDR/);
+  assert.match(found('migration: network=storage').join(), /^warning: .*write the network in CIDR notation/);
   assert.match(found('migration_unsecure: 1').join(), /^info: .*has no effect/);
 });
 
@@ -265,7 +265,7 @@ test('a pause is a warning for a day, retransmits while they last, and a disk be
       'retransmits',
       'warning',
     ),
-    /rising by 17 a second/,
+    /rising by 17 per second/,
   );
   const withFree = (blocks: number): Checkup =>
     checked((id) => (id === 2 ? { disks: `64768 4096 1000000 ${blocks} 9000 800 rw /var/lib/corosync` } : {}));
@@ -424,7 +424,10 @@ test('a flag of Ceph that was left behind is one finding, however many nodes tel
   node.answer('osd dump', osdDump({}, { crush_node_flags: { h1: ['noout'] } }));
   const ceph = await node.shell(leftFlagsScript(20));
   const checkup = checked(() => ({ ceph }));
-  assert.match(foundIn(checkup, 'ceph-noout', 'warning'), /^Ceph has the noout flag set on h1, though its OSDs are up/);
+  assert.match(
+    foundIn(checkup, 'ceph-noout', 'warning'),
+    /^Ceph has the noout flag set on h1, although its OSDs are up/,
+  );
   assert.deepEqual(
     checkup.findings.flatMap(({ id, remedy }) => (id === 'ceph-noout' ? remedy?.text : [])),
     ['If the maintenance is over, run "ceph osd unset-group noout h1" on db1.'],

@@ -30,7 +30,10 @@ test('a link that is down is one finding, however many pairs it parts', () => {
 
 test('a file that was never loaded is a finding, except while a change is under way', () => {
   const report = { localConfigVersion: 15 };
-  assert.equal(messages({ report })[0], 'The engine on pve1 runs version 14, but its disk has version 15.');
+  assert.equal(
+    messages({ report })[0],
+    'The engine on pve1 is running version 14, but the file on disk is version 15.',
+  );
   assert.deepEqual(messages({ report: { ...report, underWay: 'ann is applying version 15.' } }), []);
 });
 

@@ -120,7 +120,7 @@ describe('the health of a node', () => {
   });
   test('is a disk on which /etc/pve cannot be written, while the others can', async () => {
     const { status } = aloneNode();
-    const reason = 'This node does not write any more: the disk is full.';
+    const reason = 'This node has stopped writing: the disk is full.';
     const fileSystem = {
       mode: 'cluster',
       pid: 1,
@@ -188,10 +188,10 @@ describe('a node that runs without the others', () => {
     const other = await why(silent, () => undefined, { pid: 7, program: 'nc' });
     assert.match(other ?? '', /^the program nc \(process 7\) is using UDP port 5405/);
     assert.match((await why(silent, () => undefined, null)) ?? '', /^the engine is not listening on its UDP port 5405/);
-    assert.match((await why(silent, () => undefined, { pid: 8, program: 'corosync' })) ?? '', /^no answer comes/);
+    assert.match((await why(silent, () => undefined, { pid: 8, program: 'corosync' })) ?? '', /^no response from/);
   });
   test('hears nobody, or does not know more', async () => {
-    assert.match((await why(silent)) ?? '', /^no answer comes from pve2, pve3/);
+    assert.match((await why(silent)) ?? '', /^no response from pve2, pve3/);
     assert.equal(await why({ kind: 'closed' }), null);
     assert.equal(await why(member(CONF)), null, 'the links are not down: the ring may just be forming');
   });

@@ -236,9 +236,9 @@ test('lost quorum leads to the repair, and names the native command with its con
   assert.match(NO_QUORUM_FOR_TREE, /"Repair…".*Only if they are powered off, "pvecm expected/);
   assert.match(findAdvice('pcs', 'every node alone', 'no-quorum'), /"Repair…".*"corosync-quorumtool -e/);
   assert.match(listRefusals('pcs', MOVED, [1]).join(), /"Repair…".*"corosync-quorumtool -e/);
-  assert.match(findAdvice('pcs', 'every node alone', 'drift'), /^An apply is not possible/);
+  assert.match(findAdvice('pcs', 'every node alone', 'drift'), /^Changes cannot be applied/);
 });
 
 test('a QDevice without a client is not blamed on the network', () => {
-  assert.match(findAdvice('proxmox', 'stopped', 'witness-no-vote'), /rejects its configuration.*-u corosync-qdevice/);
+  assert.match(findAdvice('proxmox', 'stopped', 'witness-no-vote'), /invalid configuration.*-u corosync-qdevice/);
 });

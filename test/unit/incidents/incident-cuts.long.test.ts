@@ -47,8 +47,8 @@ const CLAIMS = [
   'no guest stopped',
   'stayed in the cluster',
   'same nodes',
-  'without a shutdown',
-  'without a stop',
+  'without a preceding shutdown',
+  'without having been stopped',
   'exited unexpectedly',
   'still offline',
   'rebooted cleanly',
@@ -159,8 +159,8 @@ function assertInOrder({ steps, summary }: Incident): void {
 const isImplied = (claim: string, { causes, during }: Incident): boolean =>
   (claim === 'kept quorum' && during.quorate === true) ||
   (claim === 'same nodes' && causes.includes('packet-loss')) ||
-  (['without a stop', 'exited unexpectedly'].includes(claim) && !causes.includes('restart')) ||
-  (['without a shutdown', 'guests on'].includes(claim) &&
+  (['without having been stopped', 'exited unexpectedly'].includes(claim) && !causes.includes('restart')) ||
+  (['without a preceding shutdown', 'guests on'].includes(claim) &&
     causes.some((cause) => BEHIND['power-loss']?.includes(cause)));
 
 const shared = existsSync(PROXMOX)

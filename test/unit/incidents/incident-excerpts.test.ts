@@ -245,7 +245,7 @@ test('a node left in order only if the log covers the time in which a failure wo
 test('a node that hears of its own fencing was not reset by it', async () => {
   const [incident] = (await explained(pasted('crmd[1]: crit: We were allegedly just fenced by birch for birch!')))
     .incidents;
-  assert.match(incident?.summary ?? '', /learned that the cluster had fenced it while it was running/);
+  assert.match(incident?.summary ?? '', /was notified that it had been fenced while it was still running/);
   assert.doesNotMatch(incident?.summary ?? '', /reset|guests/);
 });
 
@@ -257,7 +257,7 @@ test('a warning of sbd names the servant that has failed', async () => {
   const { incidents } = await explained(pasted(...lines.map((line) => `sbd[1]: warning: inquisitor_child: ${line}`)));
   assert.deepEqual(
     incidents.map(({ summary: text }) => text),
-    ['sbd warned on ash: its servant that watches Corosync’s membership did not report good health for 4 s.'],
+    ['sbd warned on ash: the servant that monitors Corosync’s membership did not report a healthy state for 4 s.'],
   );
 });
 

@@ -15,7 +15,7 @@ test('an early incident outlasts more events than a file may keep', async () => 
   assert.deepEqual(verdicts(explanation), ['pve3: stall']);
   assert.equal(
     explanation.notes[0],
-    'pve3.log has too many events: 49 % of them were skipped, from the start of the file. Save a shorter time range.',
+    'pve3.log has too many events: the first 49 % were skipped. Save a shorter time range.',
   );
 });
 

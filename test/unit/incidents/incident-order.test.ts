@@ -155,6 +155,6 @@ test('a note names a line that was cut, and shows the control characters of a na
   const notes = found.ok ? found.value.notes : [];
   assert.deepEqual(
     notes.map((note) => note.slice(0, 46)),
-    ['a\\u001b[2J.log has 1 line of more than 64 KiB.', 'b\\u202e.txt has no log lines from cluster soft'],
+    ['a\\u001b[2J.log has 1 line longer than 64 KiB. ', 'b\\u202e.txt has no log lines from cluster soft'],
   );
 });

@@ -87,8 +87,11 @@ test('a node whose log goes on after sbd’s order is not called reset', async (
 
 test('a node is called alone only by a list of members, and lesser lines stand beside an unknown cause', async () => {
   const ring = at(9, 'db1 corosync[7]: [TOTEM ] A new membership (1.9) was formed. Members left: 2');
-  assert.match(await said(ring), /db1 lost it, and/);
-  assert.match(await said(ring, at(9, 'db1 corosync[7]: [QUORUM] Members[1]: 1')), /db1 lost it and was alone/);
+  assert.match(await said(ring), /db1 lost contact with it, and/);
+  assert.match(
+    await said(ring, at(9, 'db1 corosync[7]: [QUORUM] Members[1]: 1')),
+    /db1 lost contact with it and was alone/,
+  );
   const lockup = at(1, 'db1 kernel: watchdog: BUG: soft lockup - CPU#1 stuck for 22s! [kvm:8]');
   assert.match(await said(lockup, ring), /just before: kernel on db1 wrote .watchdog: BUG: soft lockup/);
 });
@@ -104,7 +107,7 @@ test('an error that no rule knows is quoted, also in a whole log', async () => {
 
 test('a node that loses all the nodes that its log names may be the one that was cut off', async () => {
   const lost = ['db2', 'db3'].map((node) => at(1, `db1 crmd[7]: notice: Node ${node} state is now lost`));
-  assert.match(await said(...lost), /db1 lost them all at once, so it may have been cut off itself/);
+  assert.match(await said(...lost), /db1 lost contact with all of them at once, so it may have been cut off itself/);
 });
 
 test('an excerpt that ends before the new ring tells who has left', async () => {
@@ -159,7 +162,7 @@ test('a lesser incident does not hide the line that says more', async () => {
       at(1, 'db1 corosync[7]: [TOTEM ] A processor failed, forming new configuration.'),
       at(5, 'db1 corosync[7]: [TOTEM ] Failed to receive the leave message. failed: 2 3'),
     ),
-    'node 2 and node 3 dropped out: db1 lost them all at once, so it may have been cut off itself, and no known cause was found on either side.',
+    'node 2 and node 3 dropped out: db1 lost contact with all of them at once, so it may have been cut off itself, and no known cause was found on either side.',
   );
   const error = at(1, 'db1 /fence_ipmilan: Failed: Timed out waiting to power ON');
   assert.match(await said(error), /a fence device failed \(Timed out waiting to power ON\)/);
@@ -172,7 +175,7 @@ test('a lesser incident does not hide the line that says more', async () => {
 test('an exit status of Corosync is no crash, also when only systemd logs it', async () => {
   const exit = (status: number): string =>
     at(1, `db1 systemd[1]: corosync.service: Main process exited, code=exited, status=${status}/n/a`);
-  assert.match(await said(exit(18)), /a second Corosync was started and gave up/);
+  assert.match(await said(exit(18)), /a second Corosync instance was started, and exited/);
   assert.match(await said(exit(8)), /refused to start \(it could not use its configuration\)/);
   const [other] = (await explained({ paste: exit(15) })).incidents;
   assert.match(`${other?.summary} ${other?.remedy}`, /with status 15\. The process exited on its own/);

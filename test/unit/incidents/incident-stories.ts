@@ -51,7 +51,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
   'a lease runs out': story('pve3: link-down, address', /static addresses/, () =>
     cut().say(3, 100, 'systemd-networkd', 'eth0: DHCP lease lost'),
   ),
-  'the switches have a loop': story('pve3: link-down, one-way, loop', /sign of a loop/, () =>
+  'the switches have a loop': story('pve3: link-down, one-way, loop', /indicates a network loop/, () =>
     cut().say(
       3,
       99,
@@ -71,7 +71,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
   'a virtual node is paused': story('pve3: stall, paused-machine', /whole machine was paused.*hypervisor/, () =>
     paused().say(3, 110.4, 'kernel', 'hrtimer: interrupt took 10399667000 ns'),
   ),
-  'the power fails': story('pve3: power-loss', /without a shutdown/, () => reset(gone())),
+  'the power fails': story('pve3: power-loss', /without a preceding shutdown/, () => reset(gone())),
   'a node overheats': story('pve3: hardware, power-loss', /it overheated/, () =>
     reset(gone().say(3, 99, 'kernel', 'thermal thermal_zone0: acpitz: critical temperature reached, shutting down')),
   ),
@@ -193,7 +193,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
   ),
   'Ringmaster makes a bridge': story(
     'pve3: planned',
-    /^Ringmaster put the bridge vmbr0 on ens3: that took pve3 offline for 30 s\.$/,
+    /^Ringmaster created the bridge vmbr0 on ens3: that took pve3 offline for 30 s\.$/,
     () =>
       cut()
         .say(3, 99, 'ringmaster', 'cluster: notice: the bridge vmbr0 is on trial on ens3, for 120 s')

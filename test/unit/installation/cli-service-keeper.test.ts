@@ -60,8 +60,8 @@ describe('a kept service', () => {
     keeper.start();
     await until('two restarts', () => keeper.state().restarts >= 2);
     await keeper.stop();
-    assert.match(events[0] ?? '', /^pmxcfs ended with exit code 3: the disk is full; it is started again in 0\.02 s$/);
-    assert.match(events[1] ?? '', /again in 0\.04 s$/, 'the delay doubles');
+    assert.match(events[0] ?? '', /^pmxcfs exited with code 3: the disk is full; restarting it in 0\.02 s$/);
+    assert.match(events[1] ?? '', /restarting it in 0\.04 s$/, 'the delay doubles');
     const after = keeper.state().restarts;
     await sleep(150);
     assert.equal(keeper.state().restarts, after, 'no restart after stop');
@@ -78,7 +78,7 @@ describe('a kept service', () => {
     keeper.start();
     await sleep(200);
     await keeper.stop();
-    assert.deepEqual(events, ['engine did not end within 0.2 s and was killed']);
+    assert.deepEqual(events, ['engine did not stop within 0.2 s and was killed']);
   });
 
   test('is stopped with a reason while there is no command, and starts once there is one', async () => {

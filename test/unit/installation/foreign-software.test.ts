@@ -27,10 +27,10 @@ const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 describe('a host of Proxmox VE', () => {
   for (const [sign, words] of [
     [{ packages: ['pve-cluster 9.1.6'] }, 'the package pve-cluster 9.1.6 is installed'],
-    [{ files: ['/usr/bin/pmxcfs'] }, 'there is /usr/bin/pmxcfs'],
-    [{ process: 812 }, 'its pmxcfs runs (process 812)'],
-    [{ database: true }, '/var/lib/pve-cluster/config.db is not a database of Ringmaster'],
-    [{ mount: '/dev/fuse' }, 'a file system of somebody else (/dev/fuse) is mounted at /etc/pve'],
+    [{ files: ['/usr/bin/pmxcfs'] }, '/usr/bin/pmxcfs exists'],
+    [{ process: 812 }, 'its pmxcfs is running (process 812)'],
+    [{ database: true }, '/var/lib/pve-cluster/config.db is not a Ringmaster database'],
+    [{ mount: '/dev/fuse' }, 'another file system (/dev/fuse) is mounted at /etc/pve'],
   ] as const)
     test(`is recognised by one sign: ${words}`, () => {
       const found = foreignSoftware({ ...FREE, ...sign });
@@ -43,7 +43,7 @@ describe('a host of Proxmox VE', () => {
   test('that was removed has left data, and the message says what to do with it', () => {
     const found = foreignSoftware({ ...FREE, database: true, files: ['/var/lib/pve-cluster/.pmxcfs.lockfile'] });
     assert.ok(found);
-    assert.match(refusal(found), /no longer used here, move \/var\/lib\/pve-cluster to another place/);
+    assert.match(refusal(found), /no longer used here, move \/var\/lib\/pve-cluster elsewhere/);
   });
 });
 

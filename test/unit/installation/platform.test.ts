@@ -23,15 +23,15 @@ const said = (platform: Partial<Platform>, isWitness = false): string =>
 
 test('a tested Debian gets no note, and another one is called untried', () => {
   assert.equal(said({}), '');
-  assert.match(said({ release: { ID: 'debian', VERSION_ID: '11' } }), /never tried .* with apt-get/);
+  assert.match(said({ release: { ID: 'debian', VERSION_ID: '11' } }), /is untested .* with apt-get/);
 });
 
 test('Rocky Linux hears of its packages, its QEMU, SELinux and firewalld', () => {
   const notes = said(ROCKY);
-  assert.match(notes, /never tried on Rocky Linux 9\.4.* nothing is installed automatically/);
-  assert.match(notes, /Virtual machines do not run here: .*\/usr\/libexec\/qemu-kvm/);
+  assert.match(notes, /untested on Rocky Linux 9\.4.* nothing is installed automatically/);
+  assert.match(notes, /Virtual machines cannot run here: .*\/usr\/libexec\/qemu-kvm/);
   assert.match(notes, /SELinux is enforcing.*restorecon -R \/var\/lib\/ringmaster/);
-  assert.match(notes, /firewalld is on.*5404-5412\/udp/);
+  assert.match(notes, /firewalld is active.*5404-5412\/udp/);
   assert.doesNotMatch(said({ ...ROCKY, isSelinuxEnforcing: false, firewall: null }), /SELinux|firewalld/);
   assert.doesNotMatch(said(ROCKY, true), /machines|packages/);
 });
@@ -41,5 +41,5 @@ test('other hosts hear only what holds for them', () => {
   assert.match(ubuntu, /with apt-get[^]*netplan[^]*ufw allow/);
   assert.doesNotMatch(ubuntu, /Virtual machines/);
   assert.match(said({ release: { ID: 'fedora' }, hasApt: false }), /Virtual machines need libvirtd/);
-  assert.match(said({ isArm: true }), /^This host is arm64.*emulated[^\n]*$/);
+  assert.match(said({ isArm: true }), /^This host is arm64.*emulation[^\n]*$/);
 });

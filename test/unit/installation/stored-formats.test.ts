@@ -100,7 +100,10 @@ describe('a database of a newer format', () => {
     const database = new DatabaseSync(file);
     database.exec('PRAGMA journal_mode = DELETE; UPDATE state SET format = 2; DROP TABLE forgetful');
     database.close();
-    assert.throws(() => Store.open(directory), /has format 2, and this agent reads format 1.*Install the newer agent/);
+    assert.throws(
+      () => Store.open(directory),
+      /has format 2, but this agent supports format 1.*Reinstall the newer agent/,
+    );
     const after = new DatabaseSync(file);
     const tables = after.prepare("SELECT name FROM sqlite_schema WHERE name = 'forgetful'").all();
     after.close();

@@ -104,7 +104,7 @@ test('no node is upgraded when the others have no quorum without it', async () =
 
 test('a cancelled upgrade begins with no further node', async () => {
   const cluster = new Cluster(['a', 'b', 'c']);
-  await assert.rejects(cluster.run(AbortSignal.abort()), /Cancelled/);
+  await assert.rejects(cluster.run(AbortSignal.abort()), /Canceled/);
   assert.deepEqual(cluster.log, []);
 });
 

@@ -97,7 +97,7 @@ describe('may a node stop', () => {
       'no: there is no quorum, and it helps to regain it',
       { away: [2, 3] },
       `No: the cluster has no quorum.
-  The cluster has no quorum now (1 of 3 votes, 2 needed). Each node that stays on helps to regain it.
+  The cluster currently has no quorum (1 of 3 votes, 2 needed). Keep all nodes running until it is restored.
   pve2 and pve3 are already down.
 `,
     ],
@@ -105,7 +105,7 @@ describe('may a node stop', () => {
       'no: it is alone',
       { nodes: 1 },
       `No: no other node is available.
-  The whole cluster would stop with pve1.
+  Stopping pve1 would stop the whole cluster.
 `,
     ],
     [

@@ -98,7 +98,7 @@ describe('pvecm output', () => {
     );
     assert.equal(
       formatAbsent({ members }),
-      '\nAbsent nodes\n~~~~~~~~~~~~\n         4 hp4: its engine was stopped (Mon Apr 20 03:00:07 2015)\n',
+      '\nOffline nodes\n~~~~~~~~~~~~~\n         4 hp4: its engine was stopped (Mon Apr 20 03:00:07 2015)\n',
     );
     assert.equal(formatAbsent(status), '');
   });
@@ -117,7 +117,7 @@ describe('pvecm output', () => {
       '\nFile system\n~~~~~~~~~~~\n/etc/pve is read-only on this node. The disk failed.\n',
     );
     assert.equal(formatReadOnly({ writability: { kind: 'writable' } }), '');
-    assert.match(formatReadOnly(null), /pmxcfs does not answer on this node/);
+    assert.match(formatReadOnly(null), /pmxcfs is not responding on this node/);
   });
 
   test('days below ten are padded with a space, as asctime does', () => {

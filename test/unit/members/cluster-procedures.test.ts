@@ -99,7 +99,7 @@ describe('creating a cluster', () => {
   }
 
   for (const [what, change, reason] of [
-    ['a name of 16 characters', { clusterName: 'abcdefghijklmnop' }, /16 characters; 15 are allowed/],
+    ['a name of 16 characters', { clusterName: 'abcdefghijklmnop' }, /16 characters; the maximum is 15/],
     ['a name with a space', { clusterName: 'my lab' }, /letters, digits and hyphens/],
     ['a name that begins with a hyphen', { clusterName: '-lab' }, /letters, digits and hyphens/],
     ['no votes', { votes: 0 }, /at least one vote/],
@@ -202,7 +202,7 @@ describe('adding a node, on a member', () => {
     node.takesReloads = false;
     await assert.rejects(
       addNodeToCluster(node.ports, addPve2, stepWatcher()),
-      /did not load version 2 within 45 s: the engine runs version 1\. Version 1 is running again on all nodes\./,
+      /did not load version 2 within 45 s: the engine is running version 1\. Version 1 is running again on all nodes\./,
     );
     assert.deepEqual(modelOf(node.tree?.get('corosync.conf') ?? '').nodelist.length, 1);
   });
@@ -282,7 +282,7 @@ describe('joining, on the new node', () => {
     assert.equal(watcher.states().at(-1), 'witness done');
     assert.match(
       node.events.join('\n'),
-      /pve2 has joined, and the QDevice 10\.0\.0\.9 did not vote for it.* TCP port 5403/,
+      /pve2 has joined, but the QDevice 10\.0\.0\.9 did not vote for it.* TCP port 5403/,
     );
   });
 
@@ -352,7 +352,7 @@ describe('joining, on the new node', () => {
         if (step.id === 'conf' && step.state === 'done') controller.abort();
       },
     };
-    await assert.rejects(joinCluster(node.ports, await ticketFor('pve2'), watcher), /cancelled.*restored to its state/);
+    await assert.rejects(joinCluster(node.ports, await ticketFor('pve2'), watcher), /canceled.*restored to its state/);
     assert.equal(node.conf, null);
     assert.deepEqual(inner.states().filter((state) => state.endsWith('skipped')).length, 5);
   });
@@ -442,7 +442,7 @@ describe('a corosync.conf that is installed without quorum', () => {
 
   test('goes on when the tree does not answer, and does not call the guests unconcerned', async () => {
     const said = await installed((node) => (node.running.pmxcfs = false));
-    assert.match(said, /^warning: Guests: This check is skipped: pmxcfs does not run on this node\.$/m);
+    assert.match(said, /^warning: Guests: This check is skipped: pmxcfs is not running on this node\.$/m);
     assert.doesNotMatch(said, /^Not affected: .*Guests/m);
   });
 });

@@ -64,7 +64,7 @@ export function memoryNode(hostname: string): MemoryNode {
     if (node.failing.has(name)) throw new Error(`${name} failed`);
   };
   const inTree = (): Map<string, string> => {
-    if (!node.running.pmxcfs || node.tree === null) throw new Error('pmxcfs does not run on this node');
+    if (!node.running.pmxcfs || node.tree === null) throw new Error('pmxcfs is not running on this node');
     return node.tree;
   };
   const writable = (): void => {

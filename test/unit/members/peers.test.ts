@@ -73,7 +73,7 @@ test('a wrong migration setting is refused, and never taken for none', () => {
     const read = readMigration(`migration: ${value}`);
     assert.match(
       read.ok ? 'accepted' : read.error,
-      /^"migration: .*" in \/etc\/pve\/datacenter\.cfg is wrong: /,
+      /^invalid setting "migration: .*" in \/etc\/pve\/datacenter\.cfg: /,
       value,
     );
   }

@@ -71,7 +71,7 @@ test('a removal that restarts Corosync, because an earlier edit waits for that, 
   const status: EngineStatus = { ...state.status, engine: 'corosync' };
   const { apply, plan } = planned({ ...state, status, facts }, 'pve4');
   assert.equal(apply.method, 'whole-restart');
-  assert.match(plan.warnings[0] ?? '', /waits for a restart of Corosync on pve1, pve2 and pve3/);
+  assert.match(plan.warnings[0] ?? '', /wait(s|ing) for Corosync to be restarted on pve1, pve2 and pve3/);
 });
 
 describe('the last survivor', () => {
@@ -138,6 +138,6 @@ describe('a removal', () => {
     const state = known(3, 3);
     for (const wanted of ['PVE2', 'pve-2', 'pve2.example.org', '10.0.0.2'])
       assert.match(refusal(state, wanted), /Did you mean pve2\?$/, wanted);
-    assert.match(refusal(state, 'pve9'), /Its nodes are pve1, pve2, pve3$/);
+    assert.match(refusal(state, 'pve9'), /The nodes are pve1, pve2, pve3$/);
   });
 });

@@ -19,7 +19,7 @@ test('the error of a failed program has its last line, its code and its output',
   await assert.rejects(runProgram('sh', FAILS), FAILURE);
   assert.throws(() => runProgramSync('sh', FAILS), FAILURE);
   assert.equal((await tryProgram('sh', FAILS)).code, 3);
-  await assert.rejects(runProgram('sh', ['-c', 'kill -9 $$']), { message: 'sh: it ended with a signal', code: null });
+  await assert.rejects(runProgram('sh', ['-c', 'kill -9 $$']), { message: 'sh: it exited with a signal', code: null });
 });
 
 test('a missing program is named', async () => {
@@ -35,7 +35,7 @@ test('a program may end without reading its input', async () => {
 });
 
 test('a program is ended at its time limit, or when it is cancelled', async () => {
-  const late = { message: 'sleep did not end within 0.02 s', kind: 'timeout' };
+  const late = { message: 'sleep timed out after 0.02 s', kind: 'timeout' };
   await assert.rejects(tryProgram('sleep', ['20'], { timeoutMs: 20 }), late);
   assert.throws(() => runProgramSync('sleep', ['20'], { timeoutMs: 20 }), late);
   await assert.rejects(runProgram('sleep', ['20'], { signal: AbortSignal.abort() }), Cancelled);
@@ -52,7 +52,7 @@ test('a program that ignores SIGTERM is killed', async (t) => {
   await once(child.stdout, 'data');
   t.mock.timers.tick(60_000);
   t.mock.timers.tick(2_000);
-  await assert.rejects(ended, { message: 'sh did not end within 60 s' });
+  await assert.rejects(ended, { message: 'sh timed out after 60 s' });
   child.ref();
   assert.deepEqual(await once(child, 'exit'), [null, 'SIGKILL']);
 });

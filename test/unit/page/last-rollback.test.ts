@@ -44,6 +44,9 @@ test('a broken ring makes the port a suspect, in the words of our agent and of t
   for (const reason of [
     'not all nodes were online in time',
     'pve2 did not rejoin the cluster within 15 s',
+    'Quorum was lost. The old file is back.',
+    'Node 2 left the membership. The old file is back.',
+    'Corosync is not responding. The old file is back.',
     'the ring was not whole in time',
     'pve2 did not come back into the ring within 15 s',
     'The quorum is lost. The old file is back, and the ring is whole.',

@@ -64,7 +64,7 @@ function watching() {
 test('a ring that is still forming is not called broken, and one that stays apart is', () => {
   const { at, view } = watching();
   assert.equal(at(0, { apply: ['prepare', null] }), 'Version 14 is being checked on every node. [nothing]');
-  assert.match(at(1, { apply: ['effect', 24], apart: [3] }), /^Version 14 is on trial: all nodes are restarting/);
+  assert.match(at(1, { apply: ['effect', 24], apart: [3] }), /^Version 14 is being applied: all nodes are restarting/);
   assert.equal(
     at(6, { apply: ['effect', 24], apart: [3] }),
     'Version 14 broke cluster communication. Rolling back in 18 s. pve3 is running, but no longer in the cluster. [nothing]',
@@ -90,14 +90,17 @@ test('a ring that forms late takes the blame off the version', () => {
   const { at } = watching();
   at(0, { apply: ['effect', 20], apart: [3] });
   assert.match(at(9, { apply: ['effect', 20], apart: [3] }), /broke cluster communication/);
-  assert.equal(at(10, { apply: ['confirm', 70] }), 'Version 14 is on trial. Rolling back in 60 s. [keep-or-roll-back]');
+  assert.equal(
+    at(10, { apply: ['confirm', 70] }),
+    'Version 14 is not confirmed yet. Rolling back in 60 s. [keep-or-roll-back]',
+  );
   assert.equal(at(11, {}), 'no trial');
 });
 
 test('the trial goes on while no pmxcfs can tell of it', () => {
   const { at } = watching();
   at(0, { apply: ['effect', 20] });
-  assert.match(at(2, { report: { fileSystem: null } }), /is on trial.* Rolling back in 18 s/);
+  assert.match(at(2, { report: { fileSystem: null } }), /is being applied.* Rolling back in 18 s/);
 });
 
 test('a node that dies is not blamed on the version, and a lost link is told before the question', () => {
@@ -107,7 +110,7 @@ test('a node that dies is not blamed on the version, and a lost link is told bef
   at(11, { apply: ['confirm', 60], off: [3] });
   assert.match(
     at(30, { apply: ['confirm', 60], off: [3] }),
-    /^Version 14 is on trial\..* pve3 left the cluster.* \[keep/,
+    /^Version 14 is not confirmed yet\..* pve3 left the cluster.* \[keep/,
   );
   assert.equal(at(31, { off: [3] }), 'no trial');
 });
@@ -117,7 +120,7 @@ test('a node and a link that were down before do not count', () => {
   at(0, { apply: ['prepare', null], off: [3], brokenLink: [2] });
   assert.equal(
     at(20, { apply: ['confirm', 60], off: [3], brokenLink: [2] }),
-    'Version 14 is on trial. Rolling back in 40 s. [keep-or-roll-back]',
+    'Version 14 is not confirmed yet. Rolling back in 40 s. [keep-or-roll-back]',
   );
 });
 

@@ -241,7 +241,7 @@ test('an open trial, an unread fact, and a member that the app cannot change blo
   FAULTS['typo while running'](cluster);
   const evidence = cluster.evidence();
   for (const [changed, reason] of [
-    [{ ...evidence, hasOpenTrial: true }, /on trial/],
+    [{ ...evidence, hasOpenTrial: true }, /waiting for confirmation/],
     [cluster.evidence(() => ({ gaps: ['Could not read config.db.'] })), /^n1: Could not read/],
     [{ ...evidence, nodes: evidence.nodes.slice(1) }, /^n1 is online, but the app cannot log in/],
   ] as const) {

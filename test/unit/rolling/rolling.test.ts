@@ -66,7 +66,10 @@ describe('the record', () => {
   test('holds other changes off while it cannot be read, unless it has ended', async () => {
     const { ports, tree } = memoryNode('pve1');
     const held = (text: string): Promise<string | null> => (tree?.set(RUN_FILE, text), changeUnderWay(ports.tree));
-    assert.match((await held(STORED.slice(0, 100))) ?? '', /^A rolling update or reboot may be under way.*is damaged/);
+    assert.match(
+      (await held(STORED.slice(0, 100))) ?? '',
+      /^A rolling update or reboot may be in progress.*is damaged/,
+    );
     assert.match((await held('{"format":2,"outcome":null}')) ?? '', /has format 2/);
     assert.equal(await held('{"format":2,"outcome":{"kind":"done"}}'), null);
   });

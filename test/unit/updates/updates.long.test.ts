@@ -256,7 +256,7 @@ test('a long output comes in parts that the app takes, and its last lines are th
 });
 
 test('an id that is no plain word is refused, and an answer that broke off is no state', () => {
-  for (const id of ['', '..', 'a b', 'a/b', '$(id)']) assert.throws(() => startScript(id), /is not the id/);
+  for (const id of ['', '..', 'a b', 'a/b', '$(id)']) assert.throws(() => startScript(id), /is not a valid update ID/);
   assert.match(errorOf(readUpgrade('')), /is unknown/);
   assert.ok(!readSoftware('').ok && !readRefresh('').ok);
 });

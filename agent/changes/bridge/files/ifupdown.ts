@@ -112,7 +112,7 @@ export function bridgeByIfupdown(files: readonly NetworkFile[], card: Card, brid
         if (!METHOD.test(rest.join(' '))) return unknown;
         // Such an address may be in use on another machine, as a failover address is.
         if (rest[1] !== 'manual' && !started.includes(name))
-          return err(`${place} gives ${name} an address, and no line starts ${name} at boot`);
+          return err(`${place} assigns an address to ${name}, but ${name} is not set to start at boot`);
         const alias = name.slice(card.name.length);
         const isFirst = alias === '' && !hasPort;
         if (alias !== '' && !hasPort) return err(`${place} defines an alias before its interface`);
@@ -195,7 +195,7 @@ export function ifupdownByHand(
     ...(isSecond ? [] : ['# The bridge needs the package bridge-utils.']),
     ...(hasAutostart || card.addresses.length === 0
       ? [`auto ${bridge}`]
-      : [`# No line started ${card.name} at boot. Guests need the bridge then: "auto ${bridge}".`]),
+      : [`# ${card.name} was not set to start at boot. Guests need the bridge at boot: "auto ${bridge}".`]),
   ];
   return all.flatMap(({ file, lines }) => {
     const written = lines.flatMap((line) => {

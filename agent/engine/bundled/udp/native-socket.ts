@@ -41,7 +41,7 @@ export const int32 = (value: number): Uint8Array => {
 export function openNative(calls: SystemCalls, plan: SocketPlan, interfaceIndex: (ip: string) => number): UdpSocket {
   const family = isIP(plan.ip.split('%')[0] ?? '') === 6 ? 6 : 4;
   const fd = calls.socket(family);
-  if (fd < 0) throw new Error(`no socket for ${plan.ip}: error ${-fd}`);
+  if (fd < 0) throw new Error(`cannot create a socket for ${plan.ip}: error ${-fd}`);
   const set = (level: number, name: number, value: Uint8Array): number => calls.setOption(fd, level, name, value);
   const ip = family === 6 ? SOL_IPV6 : SOL_IP;
   if (family === 6) set(SOL_IPV6.level, SOL_IPV6.V6ONLY, int32(1));

@@ -37,7 +37,7 @@ export interface SocketPlan {
 
 export const cannotListen = (plan: Pick<SocketPlan, 'ip' | 'port'>, errno: number): Error => {
   const where = `cannot listen on ${plan.ip} port ${plan.port}`;
-  if (errno === ERRNO.EADDRINUSE) return new Error(`${where}: another process listens there`);
-  if (errno === ERRNO.EADDRNOTAVAIL) return new AddressNotLocal(`${where}: this machine does not have the address`);
+  if (errno === ERRNO.EADDRINUSE) return new Error(`${where}: the port is in use by another process`);
+  if (errno === ERRNO.EADDRNOTAVAIL) return new AddressNotLocal(`${where}: the address is not assigned to this host`);
   return new Error(`${where}: error ${errno}`);
 };

@@ -42,7 +42,7 @@ export const wordsOf = (list: string): string[] => list.split(/[\s,;]+/).filter(
 export const macAddress = matching(/^[0-9a-f][02468ace](?::[0-9a-f]{2}){5}$/i, 'a MAC address');
 export const uuid = matching(/^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i, 'a UUID');
 /** The kernel takes 15 characters (IFNAMSIZ). */
-export const interfaceName = matching(/^[A-Za-z0-9_.-]{1,15}$/, 'the name of an interface');
+export const interfaceName = matching(/^[A-Za-z0-9_.-]{1,15}$/, 'a valid interface name');
 export const absolutePath = matching(/^\//, 'an absolute path');
 
 const BYTE = '(?:25[0-5]|2[0-4]\\d|1?\\d?\\d)';

@@ -21,10 +21,10 @@ const ROOT: Table = {
   mountoptions: carriedOut('noexec;nosuid;nodev;noatime;lazytime;discard', {
     check: each(oneOf('noexec', 'nosuid', 'nodev', 'noatime', 'lazytime', 'discard')),
   }),
-  shared: kept('all nodes see the same files at this path, so the container may migrate'),
+  shared: kept('the path has the same contents on all nodes, so the container can migrate'),
   replicate: kept("for Proxmox VE's replication"),
   acl: named('access control lists', ON_ANYWAY),
-  quota: named('quotas for users', OFF_ANYWAY),
+  quota: named('user quotas', OFF_ANYWAY),
 };
 
 const MOUNT_POINT: Table = {
@@ -48,16 +48,16 @@ const CARD: Table = {
   firewall: carriedOut('apply the rules in /etc/pve/firewall/VMID.fw to this interface', SWITCH),
   rate: named('rate limit in MB/s', { anyway: ['0'] }),
   trunks: named('VLAN trunks'),
-  'host-managed': named('the node runs DHCP for it', OFF_ANYWAY),
+  'host-managed': named('DHCP is handled by the node', OFF_ANYWAY),
 };
 
 const FEATURES: Table = {
   nesting: carriedOut("allow mounts and nested containers; exposes the host's /proc and /sys", SWITCH),
   force_rw_sys: carriedOut('make /sys writable in an unprivileged container', SWITCH),
-  keyctl: named('0: it cannot call keyctl(2)', ON_ANYWAY),
-  fuse: named('it gets /dev/fuse', OFF_ANYWAY),
+  keyctl: named('0 blocks the keyctl(2) system call', ON_ANYWAY),
+  fuse: named('allow access to /dev/fuse', OFF_ANYWAY),
   mknod: named('allow creating device nodes', OFF_ANYWAY),
-  mount: named('the types of file systems that it may mount'),
+  mount: named('file system types that the container may mount'),
 };
 
 export const CONTAINER_TABLE: Table = {
@@ -91,9 +91,9 @@ export const CONTAINER_TABLE: Table = {
   tty: carriedOut('number of TTYs', { value: 'number', check: whole(0, 6) }),
   ...GUEST_TABLE,
   console: named('0: no console', ON_ANYWAY),
-  cmode: named('what "pct console" opens', { anyway: ['console'] }),
+  cmode: named('console mode for "pct console"', { anyway: ['console'] }),
   debug: named('verbose logging', OFF_ANYWAY),
-  timezone: named('its time zone'),
+  timezone: named('time zone'),
   dev: refused('host device passthrough', { count: 256 }),
   entrypoint: refused('init command', { anyway: ['/sbin/init'] }),
   env: refused('environment of the init process'),

@@ -22,7 +22,7 @@ export const GUEST_TABLE: Table = {
   cpulimit: named('CPU limit', { anyway: ['0'] }),
   cpuunits: named('CPU weight'),
   hookscript: refused('hook script for start and stop'),
-  lock: carriedOut('the operation that has locked it', { isInternal: true }),
+  lock: carriedOut('the operation that holds the lock', { isInternal: true }),
   parent: kept('parent snapshot', { isInternal: true }),
   digest: kept('a checksum', { isInternal: true }),
 };

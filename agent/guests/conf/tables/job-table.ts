@@ -53,14 +53,14 @@ export const VZDUMP_TABLE: Table = {
   'notification-target': named('mail'),
   bwlimit: named('bandwidth limit', { anyway: ['0'] }),
   ionice: named('a priority'),
-  stopwait: named('how long to wait'),
+  stopwait: named('maximum time to wait'),
   pigz: named('threads', { anyway: ['0'] }),
   zstd: named('threads', { anyway: ['1'] }),
   performance: named('threads'),
   fleecing: named('backup fleecing for running VMs', { anyway: ['0', 'enabled=0'] }),
   tmpdir: named('directory for temporary files'),
   stdexcludes: named('0 includes temporary files', ON_ANYWAY),
-  stop: named('end running backups first', OFF_ANYWAY),
+  stop: named('stop running backups first', OFF_ANYWAY),
   'pbs-change-detection-mode': named('for Proxmox Backup Server'),
 };
 

@@ -42,8 +42,8 @@ export const STORAGE_TABLE: Table = {
   options: carriedOut('NFS mount options; see mount.nfs(8)'),
   comment: kept('description or notes'),
   'create-subdirs': named('0 does not create subdirectories', ON_ANYWAY),
-  'max-protected-backups': named('a limit for protected backups', { anyway: ['-1'] }),
+  'max-protected-backups': named('maximum number of protected backups', { anyway: ['-1'] }),
   preallocation: named('preallocation for new disks', { anyway: ['0'] }),
   bwlimit: named('bandwidth limits'),
-  'snapshot-as-volume-chain': named('how snapshots are kept', OFF_ANYWAY),
+  'snapshot-as-volume-chain': named('snapshot storage method', OFF_ANYWAY),
 };

@@ -105,7 +105,7 @@ export class Reading {
     const table = entryOf(this.#table, key)?.parts ?? {};
     const values = new Map<string, string>();
     for (const [name, value] of partsOf(this.#values.get(key) ?? '', Object.keys(table)[0] ?? '')) {
-      if (values.has(name)) this.faults.push(`${key}: it has two values for ${name}, the second is ${quoted(value)}`);
+      if (values.has(name)) this.faults.push(`${key}: ${name} is set twice; the second value is ${quoted(value)}`);
       values.set(name, value);
     }
     const reading = new Reading(table, values, { option: key, faults: this.faults });
@@ -120,7 +120,7 @@ export class Reading {
       .filter((key) => key.startsWith(name) && /^(?:0|[1-9][0-9]*)$/.test(key.slice(name.length)))
       .map((slot) => ({ slot, index: Number(slot.slice(name.length)) }));
     const beyond = slots.find(({ index }) => index >= count);
-    if (beyond !== undefined) this.faults.push(`${beyond.slot}: there are only ${name}0 to ${name}${count - 1}`);
+    if (beyond !== undefined) this.faults.push(`${beyond.slot}: the valid range is ${name}0 to ${name}${count - 1}`);
     return slots.filter(({ index }) => index < count).sort((a, b) => a.index - b.index);
   }
 

@@ -62,14 +62,11 @@ export function setUpNetwork(files: RootFiles, settings: ContainerSettings, isNe
   // Later, a service that is off is the choice of the container's owner.
   if (isNew && system.service !== null) notes.push(...enableService(files, system.service));
   if (!system.startsAtBoot(files))
-    notes.push(
-      `the container does not start ${system.name}, so nothing in it reads the network files that the node wrote`,
-    );
+    notes.push(`the container does not start ${system.name}, so the generated network configuration is not used`);
   return notes;
 }
 
-const UNKNOWN =
-  'the network of this distribution is not set up: it has none of ifupdown, systemd-networkd and NetworkManager';
+const UNKNOWN = "the container's network was not configured: it has no ifupdown, systemd-networkd or NetworkManager";
 
 /** The program that will bring up all cards from our files; null when there is none. Changes nothing. */
 export function systemInCharge(files: RootFiles, settings: ContainerSettings): NetworkSystem | null {

@@ -32,7 +32,9 @@ function plan({ cards, dns, files, isNew }: NetworkRequest): NetworkPlan {
         ({ path }) => `the container has its own ${path}: delete that file to let the node configure the interface`,
       ),
       ...cards.flatMap(({ name }) =>
-        rivalsOf(name).map((path) => `${path} in the container sets up ${name} instead: remove it there`),
+        rivalsOf(name).map(
+          (path) => `${path} in the container overrides the configuration of ${name}: remove it there`,
+        ),
       ),
     ],
     isTakenOver: owners.length > 0 || cards.some(({ name }) => rivalsOf(name).length > 0),

@@ -74,7 +74,7 @@ export class RootFiles {
     if (place === null) return 'is behind a symbolic link loop';
     const facts = factsOf(place);
     if (facts === null) return null;
-    if (facts.isSymbolicLink()) return 'is a link';
+    if (facts.isSymbolicLink()) return 'is a symbolic link';
     if (!facts.isFile()) return 'is not a regular file';
     return isHuge(facts) ? `is larger than ${MAX_MIB} MiB` : null;
   }
@@ -85,7 +85,7 @@ export class RootFiles {
    */
   write(path: string, text: string, mode?: number): Result<null, string> {
     const obstacle = this.obstacle(path);
-    if (obstacle !== null) return err(`${path} in the container ${obstacle} and was left alone`);
+    if (obstacle !== null) return err(`${path} in the container ${obstacle} and was not changed`);
     if (this.read(path) === text) return ok(null);
     return this.#change(path, (place) => {
       makeFolder(dirname(place), 0o755);
@@ -126,7 +126,7 @@ export class RootFiles {
   #change(path: string, act: (place: string) => void): Result<null, string> {
     const place = this.#entry(path);
     try {
-      if (place === null) return err(`${path} in the container is behind a symbolic link loop and was left alone`);
+      if (place === null) return err(`${path} in the container is behind a symbolic link loop and was not changed`);
       act(place);
       return ok(null);
     } catch (error) {

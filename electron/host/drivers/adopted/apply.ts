@@ -33,7 +33,9 @@ async function askOtherTrials({ nodes }: Pick<Survey, 'nodes'>): Promise<string[
   const answers = await Promise.all(running.map(({ host }) => host.shell(OTHER_TRIAL_CHECK, ASK_MS)));
   return running.flatMap(({ name }, at) =>
     answers[at]?.endsWith('left') === true
-      ? [`${name} has an earlier trial without a rollback timer. Applying restarts that timer and rejects this change.`]
+      ? [
+          `${name} has an earlier unconfirmed change without a rollback timer. Applying restarts that timer and rejects this change.`,
+        ]
       : [],
   );
 }
@@ -72,7 +74,9 @@ export async function planAdoptedConf(
   const survey = await surveyCluster(fleet, clusterId, [wanted.text]);
   const open = survey.view.apply;
   if (open !== null)
-    throw new Error(`Version ${open.version} by ${open.author} is on trial. Confirm it or roll it back first.`);
+    throw new Error(
+      `Version ${open.version} by ${open.author} is waiting for confirmation. Confirm it or roll it back first.`,
+    );
   if (survey.view.firewallChange) throw new Error(ANOTHER_TRIAL_IS_OPEN);
   const why = whyNotChanged(survey);
   if (why !== null) throw new Error(why);

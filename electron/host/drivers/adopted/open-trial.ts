@@ -64,7 +64,8 @@ async function findOpenTrial({ fleet, history }: Context, clusterId: string): Pr
 
 async function requireOpenTrial(context: Context, clusterId: string): Promise<OpenTrial> {
   const trial = await findOpenTrial(context, clusterId);
-  if (trial === null) throw new Error('No file is on trial: it has already been confirmed or rolled back.');
+  if (trial === null)
+    throw new Error('No change is waiting for confirmation: it has already been confirmed or rolled back.');
   return trial;
 }
 
@@ -140,7 +141,7 @@ export async function confirmAdopted(
     meta.disarmed ? armHa(survey, nodes, meta.id) : [],
     inspectNodes(survey.nodes.map(({ link }) => link)),
   ]);
-  return [`The new corosync.conf stays on ${listed(nodes.map(({ name }) => name))}.`, accepted, ha].flat().join(' ');
+  return [`The new corosync.conf was kept on ${listed(nodes.map(({ name }) => name))}.`, accepted, ha].flat().join(' ');
 }
 
 /** HA of Proxmox VE needs some rounds of 10 s. Milliseconds. */

@@ -99,8 +99,8 @@ function describeFileOnDisk({ nodes, present, status }: PlanSurvey, facts: Reado
   const waiting = waitingEdits(present, status.members, facts).nodes;
   return [
     `corosync.conf on disk differs from the configuration that Corosync is running${keys.length === 0 ? '' : `, in ${listed(keys)}`}.`,
-    ...(waiting.length === 0 ? [] : [`An earlier edit waits for a restart of Corosync on ${listed(waiting)}.`]),
-    'This plan compares with the running configuration, and a rollback restores that. The file on disk is kept as corosync.conf.bak.',
+    ...(waiting.length === 0 ? [] : [`An earlier edit is waiting for Corosync to be restarted on ${listed(waiting)}.`]),
+    'This plan is based on the running configuration, which a rollback restores. The file on disk is kept as corosync.conf.bak.',
   ].join(' ');
 }
 

@@ -86,7 +86,7 @@ const nobodyAt = (address: string, name = ''): string =>
   `No response from ${address}${name === '' ? '' : `, the address of ${name}`}.`;
 
 const otherHostAt = (address: string, name: string): string =>
-  `A different host responds at ${address}: it does not have the SSH host key of ${name}. Correct the address, or the host that uses it too.`;
+  `A different host is responding at ${address}: it does not have the SSH host key of ${name}. Correct the address, or resolve the address conflict.`;
 
 const refusesSsh = (address: string, name = ''): string =>
   `A host responds at ${address}${name === '' ? '' : `, the address of ${name},`} but refuses SSH.`;

@@ -112,7 +112,7 @@ export function whyNotChanged({ nodes, status, manager }: Survey): string | null
   if (readOnly !== null) return readOnly;
   const lacking = nodes.find(({ facts }) => facts.toolsMissing.length > 0);
   if (lacking !== undefined) {
-    return `${lacking.name} lacks ${lacking.facts.toolsMissing.join(', ')}, which a trial needs there.`;
+    return `${lacking.name} is missing ${lacking.facts.toolsMissing.join(', ')}, which the automatic rollback needs.`;
   }
   const slow = nodes.find(({ facts }) => facts.isRunningUnknown === true);
   if (slow !== undefined) return `${slow.name} is not responding.`;

@@ -46,7 +46,7 @@ export async function untilSeen(
     const progress = await look().catch(messageOf);
     const now = clock.now();
     if (typeof progress === 'string') {
-      if (now - readMs > UNREADABLE_MS) throw new Error(`The request was made, and its result is unknown. ${progress}`);
+      if (now - readMs > UNREADABLE_MS) throw new Error(`The request was sent, but its result is unknown. ${progress}`);
       continue;
     }
     readMs = now;

@@ -73,7 +73,7 @@ async function followTrial(
       operation,
       outcome === 'confirmed'
         ? { state: 'done', result: `The new rules are kept on every node. Confirmed by ${by}.` }
-        : { state: 'cancelled', error: `Every node has its old rules again: ${reason.replace(/\.$/, '')}.` },
+        : { state: 'cancelled', error: `The previous rules were restored on all nodes: ${reason.replace(/\.$/, '')}.` },
     );
     return;
   }

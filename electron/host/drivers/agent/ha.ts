@@ -17,7 +17,7 @@ const withoutFlags = (detail: string): string =>
   detail
     .replace(/Add --fence watchdog, which sets it\./, 'Select watchdog fencing, which sets it.')
     .replace(/ ?Add --fence .*$/s, '')
-    .replace(/: pvecm qdevice setup ADDRESS$/, '.')
+    .replace(/(?:: pvecm qdevice setup ADDRESS| with "pvecm qdevice setup ADDRESS"\.)$/, '.')
     // Earlier agents said this of the nodes that lack it.
     .replace(/^(It|fence_\w+) is installed on /, '$1 will be installed on ');
 

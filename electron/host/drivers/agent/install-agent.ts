@@ -26,7 +26,7 @@ export async function installStep({ step }: Pick<Running, 'step'>, host: RemoteH
     });
     const version = host.agent.kind === 'running' ? host.agent.version : 'unknown';
     const checks = notes.map((detail, at) => ({ id: `note-${at}`, title: entry.name, state: 'warn', detail }) as const);
-    step({ ...shown, state: 'done', output: [`version ${version} runs`], checks });
+    step({ ...shown, state: 'done', output: [`version ${version} is running`], checks });
   } catch (error) {
     step({ ...shown, state: 'failed', output: [messageOf(error)] });
     throw error;

@@ -43,11 +43,11 @@ export async function makeGuest(context: DriverContext, id: string, request: Mak
     if (kind !== 'clone') return;
     try {
       for (const next of afterClone(request, vmid)) {
-        if (running.signal.aborted) throw new Error('Cancelled.');
+        if (running.signal.aborted) throw new Error('Canceled.');
         await throughAgent(context, running, targetId, next.kind, next);
       }
     } catch (error) {
-      throw new Error(`${guestName(name, vmid)} was cloned, but it is not set up: ${messageOf(error)}`, {
+      throw new Error(`${guestName(name, vmid)} was cloned, but could not be configured: ${messageOf(error)}`, {
         cause: error,
       });
     }

@@ -44,5 +44,5 @@ export async function cancellable<T>(
 }
 
 export function stopWhenCancelled(signal: AbortSignal): void {
-  if (signal.aborted) throw new Error('Cancelled.');
+  if (signal.aborted) throw new Error('Canceled.');
 }

@@ -21,11 +21,11 @@ export function upgradeAgents(context: DriverContext, clusterId: string): string
     );
   if (absent.length > 0)
     throw new Error(
-      `Every node has to be connected, and ${joinNames(absent)} is not. Start it, or remove it from the cluster, and try again.`,
+      `All nodes must be connected, but ${joinNames(absent)} is not. Start it, or remove it from the cluster, and try again.`,
     );
   if (away.length > 0)
     throw new Error(
-      `The upgrade needs a connection to every node, and this app has none to ${joinNames(away)}. See the Hosts page for the reason.`,
+      `The upgrade needs a connection to every node, but ${joinNames(away)} is not connected. See the Hosts page for the reason.`,
     );
   return operations.start(
     {

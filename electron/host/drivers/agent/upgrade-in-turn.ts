@@ -39,7 +39,7 @@ const POLL_MS = 500;
 export async function upgradeInTurn(options: UpgradeOptions): Promise<void> {
   await askDependents(options);
   for (const node of options.nodes) {
-    if (options.signal.aborted) throw new Error('Cancelled.');
+    if (options.signal.aborted) throw new Error('Canceled.');
     const former = await node.version();
     if (former === options.version) continue;
     await awaitOthers(options, node);
@@ -74,7 +74,7 @@ async function awaitOthers(options: UpgradeOptions, node: UpgradedNode): Promise
   const others = nodes.filter((one) => one !== node);
   const { nodeId } = (await node.report()).engine?.members.find(({ local }) => local) ?? { nodeId: 0 };
   const look = async (): Promise<string | null> => {
-    if (signal.aborted) throw new Error('Cancelled.');
+    if (signal.aborted) throw new Error('Canceled.');
     const missing = await whyNotServing(others);
     if (missing !== null) return missing;
     // This reason does not go away by waiting.

@@ -79,7 +79,7 @@ async function runOn(
   { id, title, command, script }: HostStep & { readonly id: string },
   input = '',
 ): Promise<string> {
-  if (signal.aborted) throw new Error('Cancelled.');
+  if (signal.aborted) throw new Error('Canceled.');
   if (ssh === null) throw new Error(notConnected(entry.name));
   const shown = { id, title, command, where: entry.name, hostId };
   step({ ...shown, state: 'running', output: [] });

@@ -101,7 +101,7 @@ async function execute(
   input = '',
 ): Promise<Executed> {
   const { ssh } = fleet.host(hostId);
-  if (ssh === null) throw new Error('The SSH connection is lost.');
+  if (ssh === null) throw new Error('The SSH connection was lost.');
   return within(ssh.exec(`${COMMAND_PREAMBLE}\n${command}`, Buffer.from(input)), timeoutMs, 'The command timed out.');
 }
 

@@ -25,7 +25,7 @@ const MIN_COUNTED = 25;
 
 const CLUSTER_FIREWALL_GAP = createGap(
   'The network',
-  'no packet arrives, and the cluster firewall allows Corosync only between the addresses in corosync.conf',
+  'no packets arrive, and the cluster firewall allows Corosync only between the addresses in corosync.conf',
   'It allows the new addresses once the file lists them. Check that nothing else blocks them.',
 );
 

@@ -164,7 +164,7 @@ test('the page Firewall writes no file itself, but starts a trial', async () => 
 test('a rule that cuts the nodes off has a warning', async () => {
   const { page } = view;
   served.files.write(FILE, '[OPTIONS]\nenable: 1\n[RULES]\nIN SSH(ACCEPT) -source 192.0.2.7\nIN DROP\n');
-  await page.getByText('This rule cuts the nodes off.').first().waitFor();
+  await page.getByText('This rule blocks traffic between the nodes.').first().waitFor();
   await view.screenshot('proxmox-firewall-warning');
 });
 

@@ -181,7 +181,7 @@ export function chapter(engine: EngineKind): void {
 
     test('Separate A Node Without Reinstalling; Write Configuration When Not Quorate', async () => {
       await types(hp3, SEPARATE);
-      assert.match((await hp3?.attempt('pvecm status'))?.stderr ?? '', /belongs to no cluster/);
+      assert.match((await hp3?.attempt('pvecm status'))?.stderr ?? '', /is not in a cluster/);
       await together(hp1, hp2);
       assert.equal(await types(hp1, 'pvecm delnode hp3'), '');
       await shows(hp1, 'pvecm nodes', 'Membership information ~ Nodeid Votes Name 1 1 hp1 (local) 2 1 hp2');

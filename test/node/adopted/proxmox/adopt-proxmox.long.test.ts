@@ -213,7 +213,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
     assert.equal(removal.state, 'done', JSON.stringify(removal, null, 1));
     assert.match(
       JSON.stringify(removal),
-      /Make sure first that pve3 is powered off.*mv \/etc\/pve\/nodes\/pve3\/qemu-server\/100\.conf/,
+      /First make sure that pve3 is powered off.*mv \/etc\/pve\/nodes\/pve3\/qemu-server\/100\.conf/,
     );
     const logs = await Promise.all(NAMES.map((name) => hosts.on(name, 'cat /root/pvecm.log')));
     assert.match(logs.map(({ stdout }) => stdout).join(''), /delnode pve3/);
@@ -359,7 +359,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
     assert.equal(NAMES.map((name) => read(name, 'root/ha').trim()).join(), 'armed,armed');
     const slow = await on.plan((text) => toDeafPort(setValue(text, 'totem', 'token', '15000')));
     const { error } = await on.ended((await on.apply(slow, 30_000)).operation, 30_000);
-    assert.match(error ?? '', /HA may fence a node.*Put HA into maintenance mode first/);
+    assert.match(error ?? '', /HA may fence a node.*Put HA into maintenance mode for the duration/);
     assert.equal(token('pve1'), '3200');
   });
 

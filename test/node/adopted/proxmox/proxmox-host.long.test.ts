@@ -67,7 +67,10 @@ pidof pmxcfs`);
     const before = await state();
     const outcome = await bootstrapAgent(connection, bundle, () => undefined);
     assert.ok(!outcome.ok);
-    assert.match(outcome.error, /belongs to Proxmox VE: .*pmxcfs runs.*shows its cluster, edits its corosync\.conf/);
+    assert.match(
+      outcome.error,
+      /is managed by Proxmox VE: .*pmxcfs is running.*shows the cluster, edits corosync\.conf/,
+    );
     await untouched(before);
   });
 

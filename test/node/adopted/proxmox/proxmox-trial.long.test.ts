@@ -99,7 +99,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 600_00
     const { error } = await apply(rules('IN SSH(ACCEPT)', 'IN DROP', 'OUT DROP'));
     assert.match(
       error ?? '',
-      /^These files block link 0 of the ring \(udp port 5405\), SSH with migration .* between pve1, pve2 and pve3, by line 6 of cluster\.fw/,
+      /^These files block cluster link 0 \(udp port 5405\), SSH and migration .* between pve1, pve2 and pve3, by line 6 of cluster\.fw/,
     );
     assert.ok(everywhere(null));
   });
@@ -148,7 +148,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 600_00
         /New connections succeed for [^"]*Ceph on its cluster network/,
       );
       assert.deepEqual(on.cluster.firewallChange?.warnings, [
-        'Open now, but could not be opened again: perl (tcp port 9100) from pve3 to pve2, by line 8 of cluster.fw.',
+        'These connections are open now, but could not be reestablished: perl (tcp port 9100) from pve3 to pve2, by line 8 of cluster.fw.',
       ]);
       const reopened = (): Promise<string> => hosts.run('pve3', perl(`print((${connect}) ? "open" : "closed")`));
       assert.equal(await reopened(), 'closed');
@@ -171,7 +171,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 600_00
     );
     assert.match(
       error ?? '',
-      /new rules block new connections for link 0 of the ring \(udp port 5405\) between pve1, pve2 and pve3; SSH with migration \(tcp port 22\) .*from pve3 to pve1 and pve2\. .*old rules are in force again/,
+      /new rules block new connections for cluster link 0 \(udp port 5405\) between pve1, pve2 and pve3; SSH and migration \(tcp port 22\) .*from pve3 to pve1 and pve2\. .*old rules are in force again/,
     );
     assert.deepEqual(await logs(), before);
     assert.ok(everywhere(null));
@@ -179,19 +179,19 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 600_00
 
   test('rules are in force when the question comes, and are kept only over a new login', async () => {
     const operation = await onTrial(CONFIRMED);
-    assert.match(JSON.stringify(on.endedOperation(operation)), /New connections succeed for link 0 of the ring .*SSH/);
+    assert.match(JSON.stringify(on.endedOperation(operation)), /New connections succeed for cluster link 0 .*SSH/);
     for (const loaded of await kernel()) assert.match(loaded, /3128 -j DROP/);
     assert.deepEqual([on.cluster.firewallChange?.phase, on.cluster.apply], ['confirm', null]);
-    await assert.rejects(on.app.api.confirmConf(on.cluster.id), /No file is on trial/);
+    await assert.rejects(on.app.api.confirmConf(on.cluster.id), /No change is waiting for confirmation/);
     await assert.rejects(
       on.plan((text) => text),
-      /Another change is on trial/,
+      /Another change is waiting for confirmation/,
     );
     const shut = 'INPUT -p tcp --syn --dport 22 -j REJECT --reject-with tcp-reset';
     await hosts.run('pve3', `iptables -I ${shut}`);
     await assert.rejects(on.app.api.confirmFirewall(on.cluster.id), /cannot log in to pve3/);
     await hosts.run('pve3', `iptables -D ${shut}`);
-    assert.match(await on.app.api.confirmFirewall(on.cluster.id), /The new rules stay/);
+    assert.match(await on.app.api.confirmFirewall(on.cluster.id), /The new rules are confirmed/);
     await until('the result', 20_000, () => on.endedOperation(operation)?.result === 'The new rules are kept.');
     const traces = (): boolean => NAMES.some((name) => existsSync(hosts.path(name, 'var/lib/ringmaster-trial')));
     await until('no trace of the trial', 20_000, () => !traces());
@@ -203,7 +203,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 600_00
     await until('the file', 5_000, () => everywhere(read('pve1', FILE)));
     await assert.rejects(
       on.plan((text) => setValue(text, 'totem.interface', 'mcastport', '5407')),
-      /The firewall would block link 0 of the ring \(udp port 5407\) between pve1, pve2 and pve3, by line 4/,
+      /The firewall would block cluster link 0 \(udp port 5407\) between pve1, pve2 and pve3, by line 4/,
     );
     await write(FILE, CONFIRMED);
     await until('the old file', 5_000, () => everywhere(CONFIRMED));
@@ -219,13 +219,13 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 600_00
   });
 
   test('what cannot be tried is refused before anything is written', async () => {
-    assert.match((await apply('[OPTIONS]\nnftables: 1\n', 60_000, HOST_FILE)).error ?? '', /"nftables" of pve2/);
+    assert.match((await apply('[OPTIONS]\nnftables: 1\n', 60_000, HOST_FILE)).error ?? '', /"nftables" on pve2/);
     await hosts.run('pve3', 'rm /run/serves');
     assert.match((await apply(rules())).error ?? '', /pve-firewall is not running on pve3/);
     await hosts.run('pve3', 'touch /run/serves /run/slow');
     assert.match(
       (await apply(rules())).error ?? '',
-      /Could not check whether pve-firewall is running on pve3: it did not answer/,
+      /Could not check whether pve-firewall is running on pve3: it did not respond/,
     );
     await hosts.run('pve3', 'rm /run/slow');
     assert.ok(everywhere(CONFIRMED));
@@ -251,7 +251,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 600_00
     const theirs = `${CONFIRMED}# theirs\n`;
     await write(FILE, theirs);
     await until('their file', 5_000, () => everywhere(theirs));
-    await assert.rejects(on.app.api.confirmFirewall(on.cluster.id), /is not the file on trial/);
+    await assert.rejects(on.app.api.confirmFirewall(on.cluster.id), /has been replaced since this change was applied/);
     assert.match(await on.app.api.rollBackFirewall(on.cluster.id), /Somebody has changed firewall\/cluster\.fw since/);
     assert.ok(everywhere(theirs));
   });

@@ -168,7 +168,7 @@ async function play(lab: HeldNodes, hasHa: boolean, operation: Operation, meetin
   if (!isDeleted) assert.equal(lab.diskOf(GUEST)?.hasMark, true, story);
   const losesMemory = operation.restarts || (meeting.endsNode && (met === null || !hasHa));
   if (!losesMemory && !isDeleted) assert.equal(lab.diskOf(GUEST)?.boots, boots, `it was restarted. ${story}`);
-  const isDone = worked.code === 0 || (isStopped && worked.err.includes('was restored, and did not start'));
+  const isDone = worked.code === 0 || (isStopped && worked.err.includes('was restored, but did not start'));
   assert.ok(isDone || meeting.endsNode, story);
   if (!isDeleted) assert.equal(operation.hasWorked(scene), isDone, story);
   if (met !== null && met.code !== 0) assert.deepEqual(lab.ordersInForce(), [], story);

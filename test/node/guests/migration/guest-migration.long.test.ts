@@ -74,7 +74,7 @@ describe('guests that migrate', { skip: whyNoGuests }, () => {
     assert.equal(await refusal(migrate(LIVE, 'pve2', 'pve2')), 'target is local node.\n');
     mkdirSync(disk('pve3', '100'), { recursive: true });
     writeFileSync(disk('pve3', '100/vm-100-disk-0.raw'), 'precious');
-    assert.match(await refusal(migrate(LIVE, 'pve2', 'pve3')), /^scsi0: \S+ exists on pve3 already\./);
+    assert.match(await refusal(migrate(LIVE, 'pve2', 'pve3')), /^scsi0: \S+ already exists on pve3\./);
     assert.equal(lab.run('pve3', 'cat /var/lib/vz/images/100/*; rm -r /var/lib/vz/images/100'), 'precious');
     assert.equal(await cuts.ended(LIVE, 5_000), 'pve2');
   });
@@ -271,7 +271,10 @@ describe('guests that migrate', { skip: whyNoGuests }, () => {
     const { said, sent } = await counted();
     context.diagnostic(JSON.stringify(sent));
     assert.equal(busiest(sent), 'data');
-    assert.match(said, /insecure migration, which has no effect[^]*goes to 10\.77\.2\.\d in the migration network/);
+    assert.match(
+      said,
+      /insecure migration in datacenter\.cfg has no effect[^]*sending the data to 10\.77\.2\.\d in the migration network/,
+    );
 
     const source = await cuts.ended(LIVE, 5_000);
     const refusal = (options = ''): string =>

@@ -44,7 +44,7 @@ export function guardHealth(
   return {
     record: {
       id: 'baseline',
-      title: 'Record the health of the cluster',
+      title: 'Record the cluster health',
       where,
       command: null,
       async run() {
@@ -54,14 +54,16 @@ export function guardHealth(
     },
     compare: {
       id: 'health',
-      title: 'Compare the health of the cluster with the record',
+      title: 'Compare the cluster health with the earlier state',
       where,
       command: null,
       async run({ log }) {
         const { losses, rows } = await compare([...staying.map(({ link }) => link), ...joining], promises);
         for (const row of rows) log(`${row.label}: ${row.before} → ${row.after}`);
         if (losses.length > 0)
-          throw new Error(`The change was made, but the cluster is worse than planned. ${describeLosses(losses)}`);
+          throw new Error(
+            `The change was made, but the health check found unexpected problems. ${describeLosses(losses)}`,
+          );
       },
     },
     describeAfterUndo: () =>
@@ -69,7 +71,7 @@ export function guardHealth(
         ({ losses }) =>
           losses.length === 0
             ? 'The cluster is as healthy as before.'
-            : `The cluster is worse than before. ${describeLosses(losses)}`,
+            : `The cluster is less healthy than before. ${describeLosses(losses)}`,
         (error: unknown) => `The health of the cluster could not be checked: ${fullSentence(error)}`,
       ),
   };

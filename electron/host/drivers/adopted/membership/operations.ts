@@ -125,7 +125,7 @@ export const removeWith = (planRemoval: PlanRemoval): RemovalMethods => ({
       const prepared = await planRemoval(fleet, clusterId, nodeIds);
       if (prepared.removal.regainsQuorum === true && !isOff)
         throw new Error(
-          `${name} has no quorum. Confirm that ${listed(names)} cannot run: otherwise this causes split brain.`,
+          `${name} has no quorum. Confirm that ${listed(names)} cannot be running: otherwise this causes split brain.`,
         );
       return prepared;
     };

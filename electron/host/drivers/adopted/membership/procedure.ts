@@ -129,7 +129,7 @@ async function runSteps(
         sentences.push(`The rollback step "${undo.title}" failed: ${fullSentence(failure)}`);
       });
     }
-    if (isCommitted && error instanceof Cancelled) sentences.push('The steps that are done stay in effect.');
+    if (isCommitted && error instanceof Cancelled) sentences.push('The completed steps remain in effect.');
     if (health !== undefined && undos.length > 0 && !isCommitted) sentences.push(await health.describeAfterUndo());
     throw new Error(sentences.join(' '), { cause: error });
   }

@@ -91,7 +91,7 @@ function authorizeKeyStep({ from, keyFile = KEY_FILE, to }: Login): HostStep & {
       const publicKey = await readPublicKey(from, keyFile);
       if (publicKey === null) throw new Error(`${from.name} has no ${keyFile}.`);
       // The nodes of a Proxmox VE cluster share the file.
-      if (await isAuthorized(to, publicKey)) return log('The key is authorized already.');
+      if (await isAuthorized(to, publicKey)) return log('The key is already authorized.');
       added = [publicKey];
       await runScript(to, `append_lines ${AUTHORIZED_KEYS}`, added);
     },
@@ -151,14 +151,14 @@ function testLoginStep({ address, from, to }: Login): HostStep {
   const command = `ssh ${options.map((option) => `-o ${option}`).join(' ')} ${quote(`root@${address}`)} true`;
   return {
     id: `test-login-${from.name}-${address}`,
-    title: `Test the SSH login at ${to.name}`,
+    title: `Test the SSH login to ${to.name}`,
     where: from.name,
     command,
     run: () =>
       from.shell(`limited 40 ${command} 2>&1 </dev/null`, STEP_MS).catch((error: unknown) => {
         const advice = `Check that sshd on ${to.name} is reachable at that address, and allows root to log in by key.`;
         const reason = splitLines(messageOf(error)).at(-1) ?? '';
-        throw new Error(`root@${from.name} cannot log in at ${address} (${reason}). ${advice}`, { cause: error });
+        throw new Error(`root@${from.name} cannot log in to ${address} (${reason}). ${advice}`, { cause: error });
       }),
   };
 }
@@ -175,7 +175,7 @@ async function planLogin(login: Login): Promise<SshTrust> {
       revocations: authorize === null ? [] : [{ ...authorize.undo, id: `revoke-${from.name}-${to.name}` }],
     };
   } catch (error) {
-    const title = `root@${from.name} can log in at ${to.name}`;
+    const title = `root@${from.name} can log in to ${to.name}`;
     const check = { id: `ssh-${from.name}-${address}`, title, state: 'fail', detail: messageOf(error) } as const;
     return { checks: [check], steps: [], revocations: [] };
   }

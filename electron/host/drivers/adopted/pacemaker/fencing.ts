@@ -7,7 +7,7 @@ import type { SurveyedNode } from '../survey.ts';
 export async function askPacemakerFencing(node: SurveyedNode): Promise<Fencing | null> {
   const said = await node.host.shell(
     `${HA_SHELL}
-silent() { echo 'Pacemaker does not answer'; exit 1; }
+silent() { echo 'Pacemaker is not responding'; exit 1; }
 limited 8 cibadmin --query --scope crm_config >/dev/null 2>&1 || silent
 property() { value=$(ask_pacemaker crm_attribute --type crm_config --name "$1" --query --quiet) || silent; echo "$1=$value"; }
 resources=$(pacemaker_resources) || silent

@@ -56,7 +56,7 @@ async function giveConf(fleet: Fleet, clusterId: string, nodeId: number, watch: 
       const [strange] = strangeAddresses(text, [{ ...node, nodeId }]);
       if (strange !== undefined)
         throw new Error(
-          `corosync.conf gives ${name} the address ${strange.address} on link ${strange.link}, and ${name} does not have it.`,
+          `corosync.conf lists ${strange.address} for ${name} on link ${strange.link}, but ${name} does not have that address.`,
         );
       // The copy with the most changes replaces all others (dcdb_select_leader in src/pmxcfs/dcdb.c).
       if ((await treeVersion(node)) >= (await treeVersion(source)))
@@ -86,8 +86,8 @@ async function treeVersion({ host, name }: SurveyedNode): Promise<number> {
 const installScript = (before: string, after: string, kept: string): string => `new=${LOCAL_CONF}.ringmaster
 trap 'rm -f $new' EXIT
 cp -p ${LOCAL_CONF} $new && cat > $new || exit 74
-[ "$(digest $new)" = ${after} ] || { echo 'the file did not arrive whole'; exit 74; }
-[ "$(digest ${LOCAL_CONF})" = ${before} ] || { echo 'its corosync.conf is another by now'; exit 75; }
+[ "$(digest $new)" = ${after} ] || { echo 'the file did not arrive intact'; exit 74; }
+[ "$(digest ${LOCAL_CONF})" = ${before} ] || { echo 'its corosync.conf was changed in the meantime'; exit 75; }
 cp -p ${LOCAL_CONF} ${kept} && durable $new ${kept} && mv -f $new ${LOCAL_CONF}`;
 
 const notBack = (ring: readonly SurveyedNode[], nodeId: number, name: string, text: string): Promise<string | null> =>

@@ -188,7 +188,7 @@ async function cleanChosen(
         title: `${id}: ${cleaning?.replace(/\.(?: .*)?$/, '')}`,
         command,
       })),
-      { id: 'left', title: `Look for what is left of ${name}`, command: null },
+      { id: 'left', title: `Check for leftovers of ${name}`, command: null },
     ],
     { signal, onStep: (step) => onStep({ ...step, where: step.id === 'corosync' ? name : found.member.name }) },
   );

@@ -87,7 +87,7 @@ export function checkCreation(facts: CreationFacts, request: CreateRequest): Che
       'host',
       'Standalone host',
       whyNotHost(facts),
-      `${facts.name} is in no cluster. Its guests and settings stay.`,
+      `${facts.name} is not in a cluster. Its guests and settings are kept.`,
     ),
     ...failIf('name', 'Cluster name', name.ok ? null : fullSentence(name.error)),
     ...(facts.clusterNames.includes(clusterName) ? [duplicate] : []),

@@ -25,7 +25,7 @@ export function fencingOfProxmox(version: string, status: string): Fencing | nul
       ? /^(service |lrm \S+ \((active|lost_agent_lock)\b)/m.test(status)
       : fencing.startsWith('armed') || /^lrm .*\bwatchdog active\b/m.test(status);
   if (!isActive) return null;
-  const sentence = 'HA is active: Proxmox VE fences (resets) a node 60 s after it lost quorum.';
+  const sentence = 'HA is active: Proxmox VE fences (resets) a node 60 s after it loses quorum.';
   return isAtLeast(version, [5, 1, 3])
     ? { sentence, advice: null, canDisarm: true, disarm: { by: 'proxmox' } }
     : {

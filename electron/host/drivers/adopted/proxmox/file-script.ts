@@ -24,7 +24,7 @@ export const BACKUPS = '/var/lib/pve-cluster/backup';
 export const keepCopy = (path: string): string => `mkdir -p ${BACKUPS} || exit 1
 copy=$(mktemp ${BACKUPS}/${path.replaceAll(/[^\w.]/g, '-').slice(-200)}-"$(date +%s)".XXXXXX) || exit 1
 limited 10 cat ${quote(`/etc/pve/${path}`)} > "$copy" && durable "$copy" || exit 1
-echo "The file as it was is $copy on $(uname -n)."`;
+echo "The previous file is saved as $copy on $(uname -n)."`;
 
 /**
  * Its last line is one of: `done`, `changed` (the file is not the one that was seen), `unmounted`, `cut` (the contents did not

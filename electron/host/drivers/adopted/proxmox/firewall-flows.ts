@@ -165,7 +165,7 @@ export async function beginProof(
         const lost = (await once()).length === 0 ? [] : await once();
         if (lost.length > 0)
           throw new Error(
-            `With the new rules ${node.name} cannot resolve ${listed(lost)}, which it needs at its next start. Allow outgoing DNS, or use /etc/hosts.`,
+            `With the new rules, ${node.name} cannot resolve ${listed(lost)}, which it needs at its next start. Allow outgoing DNS, or use /etc/hosts.`,
           );
       }),
     );
@@ -180,9 +180,7 @@ export async function beginProof(
       ...(passed.length === 0 ? [] : [`New connections succeed for ${flowWords(passed)}.`]),
       ...(mutual.length === 0
         ? []
-        : [
-            `New connections do not get through for ${flowWords(mutual)}. knet still works, because it sends from both ends.`,
-          ]),
+        : [`New connections are blocked for ${flowWords(mutual)}. knet still works, because it sends from both ends.`]),
       ...(still.length === 0 ? [] : [`No reply with either the old or the new rules for ${flowWords(still)}.`]),
       ...(untried.length === 0 ? [] : [`Only the rule files were checked for ${flowWords(untried)}.`]),
     ];

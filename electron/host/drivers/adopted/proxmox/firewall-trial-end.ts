@@ -56,7 +56,8 @@ async function openTrial(
   const survey = await surveyCluster(fleet, clusterId);
   const trials = survey.nodes.flatMap(({ facts }) => facts.trial ?? []);
   const trial = trials.find(({ decided, meta }) => decided === 'open' && meta.firewall !== undefined);
-  if (trial === undefined) throw new Error('No rules are on trial: they have already been kept or rolled back.');
+  if (trial === undefined)
+    throw new Error('No rules are waiting for confirmation: they have already been kept or rolled back.');
   return { survey, trial, nodes: survey.nodes.filter(({ facts }) => facts.trial?.meta.id === trial.meta.id) };
 }
 
@@ -72,7 +73,7 @@ export async function confirmFirewallTrial(fleet: Fleet, clusterId: string): Pro
   await onAll(nodes, ({ host }) => host.seeFirewallFiles(meta.id));
   await confirmTrial(meta.id, nodes);
   await Promise.allSettled(nodes.map(({ link }) => link.inspect()));
-  return `The new rules stay. A new SSH connection reached ${listed(nodes.map(({ name }) => name))}.`;
+  return `The new rules are confirmed. A new SSH connection reached ${listed(nodes.map(({ name }) => name))}.`;
 }
 
 export async function rollBackFirewall(fleet: Fleet, clusterId: string, by: string): Promise<string> {

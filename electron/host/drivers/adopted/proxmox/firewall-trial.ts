@@ -43,7 +43,7 @@ const STATUS_S = 20;
 const STATUS_MS = (STATUS_S + 10) * 1000;
 /** timeout(1) ends with 124, or with 137 when it had to kill the program. */
 const STATUS = `limited ${STATUS_S} pve-firewall status 2>&1
-case $? in 124 | 137) echo 'it did not answer within ${STATUS_S} s' ;; esac`;
+case $? in 124 | 137) echo 'it did not respond within ${STATUS_S} s' ;; esac`;
 
 /** Null stands for no file. */
 interface Edit {
@@ -198,7 +198,7 @@ async function check(
     const texts = [await contentsOf(first, path), edits.find((edit) => edit.path === path)?.after];
     if (texts.some((text) => hostOption(text?.toString() ?? '', 'nftables') === true))
       throw new Error(
-        `The option "nftables" of ${name} hands its rules to proxmox-firewall. This app cannot see when proxmox-firewall has loaded them, so it cannot run a trial. Change the files under Files, or in Proxmox VE.`,
+        `The option "nftables" on ${name} makes proxmox-firewall load its rules. This app cannot detect when that has finished, so it cannot offer automatic rollback. Change the files under Files, or in Proxmox VE.`,
       );
     const loading = await askLoading({ host, name });
     // Rules that nobody loads now would come into force later, without a trial.

@@ -40,7 +40,7 @@ export function checkJoiningHost(conf: string, host: JoiningHost): Check[] {
       'name',
       'No cluster node has the same name',
       model(parse(conf)).nodelist.map(proxmoxName).includes(name)
-        ? `The cluster already has a node named ${name}, which this host would replace. Remove that node first, or install this host under another name.`
+        ? `The cluster already has a node named ${name}, which this host would replace. Remove that node first, or reinstall this host with another name.`
         : null,
     ),
     // pmxcfs connects to a cluster only with this file in its database, and then the database with more writes wins.
@@ -79,9 +79,9 @@ export function whyLinksRefused(conf: string): string | null {
   for (const link of [...links].sort((a, b) => a - b)) {
     const lacking = nodelist.find(({ addresses }) => !addresses.some((one) => one.link === link));
     if (lacking !== undefined)
-      return `${lacking.name ?? `node ${lacking.nodeId ?? 0}`} has no address on link ${link} in corosync.conf, and pvecm adds no node to such a file. Correct it under Configuration.`;
+      return `${lacking.name ?? `node ${lacking.nodeId ?? 0}`} has no address on link ${link} in corosync.conf, so pvecm would refuse to add a node. Correct it under Configuration.`;
     if (sections.length > 0 && !sections.includes(link))
-      return `corosync.conf has interface sections, and none for link ${link}: pvecm adds no node to such a file. Correct it under Configuration.`;
+      return `corosync.conf has no interface section for link ${link}, so pvecm would refuse to add a node. Correct it under Configuration.`;
   }
   return null;
 }

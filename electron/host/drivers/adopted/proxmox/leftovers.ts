@@ -132,14 +132,14 @@ function corosync({ corosync: state, name }: FormerNode): FoundLeftover[] {
     return [
       byHand(
         'corosync',
-        `${name} runs Corosync with the old corosync.conf and has a quorum of its own, so it may start guests that the cluster runs too. Shut it down. ${again}`,
+        `${name} is running Corosync with the old corosync.conf and is quorate on its own, so it may start guests that the cluster runs too. Shut it down. ${again}`,
       ),
     ];
   const does = state === 'runs' ? 'still runs Corosync' : 'starts Corosync at its next boot,';
   return [
     {
       id: 'corosync',
-      text: `${name} ${does} with the old corosync.conf and the cluster's key. It never learns of its removal. ${again}`,
+      text: `${name} ${does} with the old corosync.conf and the cluster's key. It is not notified of its removal. ${again}`,
       cleaning: 'Stop Corosync there permanently. Its /etc/pve stays read-only, so no guest starts.',
       goes: [],
       isCertain: true,
@@ -205,7 +205,7 @@ function rootKeys(node: KeyOwner): FoundLeftover[] {
     (key) => ({
       isCertain: own.includes(key),
       text: own.includes(key)
-        ? `The root SSH key of ${name} is in /etc/pve/${KEYS}: whoever has that machine or its disk can log in to every node.`
+        ? `The root SSH key of ${name} is in /etc/pve/${KEYS}: anyone with access to that machine or its disk can log in to every node.`
         : `A key in /etc/pve/${KEYS} names ${name} in its comment, and can log in to every node. It may belong to another machine of that name.`,
     }),
   );
@@ -309,14 +309,14 @@ function guestsOf(node: FormerNode, guests: ReadonlyMap<string, string>): FoundL
     return [
       byHand(
         'folder',
-        `${stays} ${name} has its own copies of them, and may run these guests. Do not move them to a member. If they are to stay on ${name}, delete their files in this cluster, but not their disks.`,
+        `${stays} ${name} has its own copies of them, and may run these guests. Do not move them to a member. To keep them on ${name}, delete their configuration files in this cluster, but not their disks.`,
       ),
     ];
   if (isOn)
     return [
       byHand(
         'folder',
-        `${stays} A host named ${name} is powered on, and may still run them. A second start would destroy their disks. Power it off before you move them to a member.`,
+        `${stays} A host named ${name} is powered on, and may still be running them. Starting them twice would corrupt their disks. Power it off before you move them to a member.`,
       ),
     ];
   const confs = [...guests].filter(([file]) => /^[^/]+\/\d+\.conf$/.test(file));
@@ -334,7 +334,7 @@ function guestsOf(node: FormerNode, guests: ReadonlyMap<string, string>): FoundL
   );
   const move = (file: string, home: string): string =>
     quoteAll(['mv', `${path}/${file}`, `/etc/pve/nodes/${home}/${file}`]);
-  const twice = `Make sure first that ${name} is powered off and stays off, not just unreachable: a guest that runs twice destroys its disks.`;
+  const twice = `First make sure that ${name} is powered off and stays off, not just unreachable: a guest that runs twice corrupts its disks.`;
   return [
     byHand('folder', stays),
     ...[...byHome].map(([home, found]) => {

@@ -9,7 +9,7 @@ import { hasFolder, listGuests, type PveContents } from './pve-contents.ts';
 type Cluster = Pick<Survey, 'present' | 'status'>;
 type Votes = { readonly present: string; readonly status: Pick<Survey['status'], 'members' | 'quorum'> };
 
-const STAYS_OFF = 'make sure that it never starts again as it is';
+const STAYS_OFF = 'make sure that it never starts again with its current configuration';
 
 /** The name by which pvecm knows the node. */
 const findNodeName = (conf: string, nodeId: number): string =>
@@ -37,7 +37,7 @@ export function whyNotRemoved(
   const advice = others.some(responds)
     ? 'Not all of them are off: bring those that respond back into the cluster first, with "Repair…".'
     : 'Start the nodes that are to stay first, and remove the others together.';
-  return `${listed(names)} ${isOrAre(names)} offline too, and could not return after this removal: Corosync exits where its corosync.conf is older than that of the others. ${advice}`;
+  return `${listed(names)} ${isOrAre(names)} offline too, and could not rejoin after this removal: Corosync exits if its corosync.conf is older than the cluster's. ${advice}`;
 }
 
 interface Deletion {
@@ -82,7 +82,7 @@ export function planDeletions(
 
 /** The reason for refusing this removal while HA is armed; null when the cluster keeps the quorum that it has or regains. */
 export function whyNotWithHa({ after, deletions }: ReturnType<typeof planDeletions>): string | null {
-  const fencing = 'and HA fences a node 60 s after it lost quorum';
+  const fencing = 'and HA fences a node 60 s after it loses quorum';
   const votes = deletions.slice(1).find(({ expectedVotes }) => expectedVotes !== null)?.expectedVotes ?? null;
   if (votes !== null)
     return `The cluster loses quorum again between two removals, ${fencing}. If the nodes are permanently off, run "pvecm expected ${votes}", put HA into maintenance mode, and remove them then.`;

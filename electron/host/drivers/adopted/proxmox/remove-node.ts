@@ -44,7 +44,7 @@ async function checkAddresses({ present }: Survey, member: SurveyedNode, nodeIds
     .split('\n')
     .filter((line) => line !== '');
   if (replying.length === 0) return [];
-  const detail = `A host replies to ping at ${listed(replying.sort())}. Make sure that it is not the node that you are removing, still running as it was.`;
+  const detail = `A host replies to ping at ${listed(replying.sort())}. Make sure that it is not the node that you are removing, still running with its old configuration.`;
   return [{ id: 'ping', title: 'An address is still in use', state: 'warn', detail }];
 }
 
@@ -57,7 +57,7 @@ async function checkSelfFencing(survey: Survey, reason: string | null): Promise<
 /** The lock would expire only after 120 s, and pvecm waits 10 s for it (seen with 9.1.6). */
 function releaseLockStep({ host }: SurveyedNode, name: string): HostStep {
   const lock = '/etc/pve/priv/lock/file-corosync_conf';
-  const title = 'Release the lock that the previous pvecm delnode has left';
+  const title = 'Release the lock left by the previous pvecm delnode';
   const step = commandStep(host, { id: `unlock-${name}`, title, command: `[ ! -d ${lock} ] || rmdir ${lock}` });
   return { ...step, ignoresCancel: true, run: (context) => waitForWritable(host).then(() => step.run(context)) };
 }
@@ -135,7 +135,7 @@ export const planProxmoxRemoval: PlanRemoval = async (fleet, clusterId, wanted) 
   const { after } = qdevice;
   const listLeftovers: HostStep = {
     id: 'left',
-    title: `Look for what is left of ${listed(names)}`,
+    title: `Check for leftovers of ${listed(names)}`,
     where: member.name,
     command: null,
     ignoresCancel: true,

@@ -97,7 +97,7 @@ export function checkSeparation(facts: SeparationFacts): Check[] {
       'Guests',
       moved.length === 0
         ? null
-        : `The cluster has ${describeGuests(moved)} on another node now. ${name} has not learned that, and may start a second copy as soon as it is standalone. Bring ${name} back into the cluster first, or reinstall it.`,
+        : `The cluster has moved ${describeGuests(moved)} to another node. ${name} does not know this, and may start a second copy as soon as it is standalone. Bring ${name} back into the cluster first, or reinstall it.`,
     ),
     ...failIf(
       'ceph',
@@ -128,7 +128,7 @@ function listSharedStorages({ name, others, storageCfg }: SeparationFacts): stri
 
 export function confirmSharedStorages(facts: SeparationFacts): Confirmation[] {
   const storages = listSharedStorages(facts);
-  const text = `Separate ${facts.name} although it shares ${listed(storages)} with the cluster. Storage locks do not work between the two, and equal VMIDs overwrite each other's disks and backups`;
+  const text = `Separate ${facts.name} although it shares ${listed(storages)} with the cluster. Storage locks do not work between the two, and guests with the same VMID overwrite each other's disks and backups`;
   return storages.length === 0 ? [] : [{ id: `shared-storages-${storages.join('-')}`.slice(0, 1000), text }];
 }
 
@@ -152,7 +152,7 @@ export function describeSeparationLosses(facts: SeparationFacts): string[] {
     ),
     ...when(
       foreign.length > 0,
-      `${name} keeps a copy of the configuration of the cluster's ${describeGuests(foreign)} in /etc/pve/nodes, and can join no cluster until it is gone. ${removal}`,
+      `${name} keeps a copy of the configuration of the cluster's ${describeGuests(foreign)} in /etc/pve/nodes, and cannot join a cluster until that is deleted. ${removal}`,
     ),
     `root can still log in by SSH key in both directions between ${name} and ${listed(others)}. Remove the keys of the other side from /etc/pve/priv/authorized_keys on both sides.`,
     `${name} keeps a copy of the cluster's users, API tokens, backup jobs, storage passwords and CA key.`,

@@ -106,8 +106,8 @@ interface Reboot {
 export const rebootScript = ({ boot, listsGuests, node, nodeIds }: Reboot, run: Run): string => `
 [ "$(${BOOT_ID_SCRIPT})" = ${quote(boot)} ] && [ ! -e ${FOLDER}/reboot-ordered ] || exit 0
 [ -z "$(${listsGuests}
-)" ] || { echo 'A guest runs on the node at this moment.'; exit 1; }
-[ -z "$(${INSTALLERS_SHELL})" ] || { echo 'A package manager has begun to work at this moment.'; exit 1; }
+)" ] || { echo 'A guest is running on the node.'; exit 1; }
+[ -z "$(${INSTALLERS_SHELL})" ] || { echo 'A package manager has just started.'; exit 1; }
 lacks=$(ring_lacks 'yes ${nodeIds.join(' ')}' "$(ring)")
 [ -z "$lacks" ] || { echo "$lacks"; exit 1; }
 logger -t ringmaster ${quote(`cluster: notice: ${rebootLine(node, run)}`)}

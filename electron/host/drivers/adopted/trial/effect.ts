@@ -64,7 +64,7 @@ async function restartTogether(trial: RunningTrial, say: Say): Promise<void> {
 async function restartInTurn(trial: RunningTrial, say: Say, signal: AbortSignal): Promise<void> {
   const { meta, nodes } = trial;
   for (const node of nodes) {
-    if (signal.aborted) throw new Error('Cancelled.');
+    if (signal.aborted) throw new Error('Canceled.');
     const { host, name } = node;
     await host.checkStart(meta.id);
     await host.stop(meta.id, 'pacemaker');
@@ -83,7 +83,7 @@ async function restartInTurn(trial: RunningTrial, say: Say, signal: AbortSignal)
 /** Every node runs what the file asks for, and all of them are members. */
 export async function readBackTrial(trial: RunningTrial, say: Say): Promise<void> {
   await until(effectMs(trial), () => findMissingMember(trial, true));
-  say(`${trial.nodes.map(({ name }) => name).join(', ')}: version ${trial.meta.version} runs`);
+  say(`${trial.nodes.map(({ name }) => name).join(', ')}: running version ${trial.meta.version}`);
 }
 
 export function throwIfRolledBack({ meta }: RunningTrial, name: string, { trial }: AdoptedFacts): void {

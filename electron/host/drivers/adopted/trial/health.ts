@@ -105,7 +105,10 @@ function findUnapplied(facts: AdoptedFacts, { after, before, expected }: HealthR
   const onDisk = clusterConf(facts) ?? '';
   if (expected === 'after') {
     const unread = running.corosync ? readBackCorosync(after, status, (key) => cmap.get(key) ?? null) : [];
-    return [...(onDisk === after ? [] : ['corosync.conf is no longer the file on trial']), ...unread.slice(0, 3)];
+    return [
+      ...(onDisk === after ? [] : ['corosync.conf has been replaced since this change was applied']),
+      ...unread.slice(0, 3),
+    ];
   }
   if (trial?.decided === 'reverted' && !isFinished(trial)) return ['the rollback is still in progress'];
   if (trial?.incomplete !== undefined) return [trial.incomplete];

@@ -38,7 +38,7 @@ export async function sendConfirmation(id: string, nodes: readonly Pick<Surveyed
   const failed = results.flatMap((result) => (result.status === 'rejected' ? [messageOf(result.reason)] : []));
   if (failed.length > 0) {
     throw new Error(
-      `Not every node received the confirmation: ${failed.join('; ')}. Such a node rolls back by itself. Apply the file again once every node is reachable.`,
+      `Not every node received the confirmation: ${failed.join('; ')}. Such a node rolls back automatically. Apply the file again once every node is reachable.`,
     );
   }
 }
@@ -79,7 +79,8 @@ export async function rollBackTrial(trial: EndingTrial, reason: string): Promise
     nodes.map(async ({ name, link }) => ({ name, facts: await link.inspect().catch(() => null) })),
   );
   await Promise.allSettled(nodes.filter((_, at) => seen[at]?.facts !== null).map(({ host }) => host.release(meta.id)));
-  const differences = losses.length === 0 ? '' : ` The cluster is not as it was before: ${describeLosses(losses)}`;
+  const differences =
+    losses.length === 0 ? '' : ` The cluster has not returned to its previous state: ${describeLosses(losses)}`;
   return {
     reports,
     state: `${fileState(seen, texts)}${differences}`,

@@ -45,7 +45,7 @@ const EXIT = { otherTrial: 72, rolledBack: 78 } as const;
 
 const NOT_ROLLED_BACK = `[ ! -e ${dir}/decided ] || { echo 'it has already rolled back'; exit ${EXIT.rolledBack}; }`;
 
-const ON_TRIAL = `echo 'another change is on trial here'; exit 73`;
+const ON_TRIAL = `echo 'another change is waiting for confirmation here'; exit 73`;
 
 /**
  * Shell that fails as `arm` would while another trial is undecided, and writes nothing. Where that trial's rollback timer has ended it
@@ -129,7 +129,7 @@ while read -r name data; do printf %s "$data" | base64 -d > "${dir}/$name" || gi
 (cd ${dir} && sha256sum --status -c sums) || give_up 74 'the files did not arrive whole'
 ${prepare}
 ring > ${dir}/ring
-[ -s ${dir}/ring ] || give_up 77 'Corosync does not answer'
+[ -s ${dir}/ring ] || give_up 77 'Corosync is not responding'
 echo effect > ${dir}/phase
 echo $(( $(now) + ${Math.ceil(withinS)} )) > ${dir}/deadline
 start_rollback_timer >/dev/null 2>&1 || give_up 77 'its rollback timer cannot be started'
@@ -149,7 +149,7 @@ give_up 77 'its rollback timer does not start'
     // corosync.conf.new is where the Proxmox VE manual has administrators keep their own edit.
     const next = `${conf}.ringmaster.$$`;
     const script = `${NOT_ROLLED_BACK}
-[ "$(digest ${conf})" = ${original} ] || { echo 'its corosync.conf has been changed meanwhile'; exit 75; }
+[ "$(digest ${conf})" = ${original} ] || { echo 'its corosync.conf was changed in the meantime'; exit 75; }
 touch ${dir}/installed; durable ${dir}
 ${proxmox ? `cat ${conf} > ${conf}.bak` : `cp -p ${conf} ${conf}.bak && cp -p ${conf} ${next}`} &&
   cat ${dir}/after.conf > ${next} && durable ${next} && mv -f ${next} ${conf} && exit 0
@@ -167,7 +167,7 @@ rm -f ${next}; exit 74`;
     const script = `${FIREWALL_SHELL}\n${NOT_ROLLED_BACK}
 while read -r _ _ new path; do
   found=$(state_of "$path") || { echo '/etc/pve does not answer'; exit 74; }
-  [ "$found" = "$new" ] || { echo "$path is not the file on trial"; exit 75; }
+  [ "$found" = "$new" ] || { echo "$path has been replaced since this change was applied"; exit 75; }
 done < ${dir}/files
 [ ! -e ${dir}/mtime.0 ] || exit 0
 # FUSE may answer with the attributes of the old file for a second (attr_timeout in mount.fuse(8)).
@@ -269,7 +269,7 @@ echo "$lacks"; exit 77`;
   async confirm(id: string): Promise<void> {
     await this.#step(
       id,
-      `${TIMER_SERVICE_SHELL}\ndecide ${dir} confirmed || [ "$(cat ${dir}/decided 2>/dev/null)" = confirmed ] || { echo 'it has rolled back already'; exit ${EXIT.rolledBack}; }`,
+      `${TIMER_SERVICE_SHELL}\ndecide ${dir} confirmed || [ "$(cat ${dir}/decided 2>/dev/null)" = confirmed ] || { echo 'it has already rolled back'; exit ${EXIT.rolledBack}; }`,
       STEP_MS,
     );
   }
@@ -307,7 +307,7 @@ rollback_timer_runs || leave_no_trace`;
 
   /** Only while this trial is the one on the node. */
   #step(id: string, script: string, withinMs: number): Promise<string> {
-    const mine = `grep -qx id=${quote(id)} ${dir}/settings 2>/dev/null || { echo 'this trial is over there'; exit ${EXIT.otherTrial}; }`;
+    const mine = `grep -qx id=${quote(id)} ${dir}/settings 2>/dev/null || { echo 'this change has already ended there'; exit ${EXIT.otherTrial}; }`;
     return this.#must(`${NODE_SHELL}\n${mine}\n${script}`, withinMs);
   }
 

@@ -85,9 +85,12 @@ export const HEALTH_STEP = {
 } as const;
 
 const DISARM_STEP = {
-  proxmox: { title: 'Disarm HA until the trial is over', command: 'ha-manager crm-command disarm-ha freeze' },
+  proxmox: {
+    title: 'Disarm HA until the change is confirmed or rolled back',
+    command: 'ha-manager crm-command disarm-ha freeze',
+  },
   pacemaker: {
-    title: 'Put Pacemaker into maintenance mode until the trial is over',
+    title: 'Put Pacemaker into maintenance mode until the change is confirmed or rolled back',
     command: 'crm_attribute --type crm_config --name maintenance-mode --update true',
   },
 } as const;
@@ -172,7 +175,7 @@ async function takeBaseline(
 
 function settingsOf({ settings }: RunningTrial, nodeId: number): TimerSettings {
   const found = settings.get(nodeId);
-  if (found === undefined) throw new Error(`node ${nodeId} is not part of this trial`);
+  if (found === undefined) throw new Error(`node ${nodeId} is not part of this change`);
   return found;
 }
 
@@ -211,7 +214,7 @@ async function compareTrial(trial: RunningTrial, say: Say, signal: AbortSignal):
     baseline,
     { stage: 'trial', isHaAffected: meta.method !== 'reload', inspected },
     (seen) => {
-      if (signal.aborted) throw new Error('Cancelled.');
+      if (signal.aborted) throw new Error('Canceled.');
       for (const { facts, name } of seen) throwIfRolledBack(trial, name, facts);
     },
   );
@@ -274,9 +277,9 @@ export async function runTrial(
   }
 }
 
-export const NOT_YET_ON_EVERY_NODE = 'Not every node runs the file yet. Wait until the countdown begins.';
+export const NOT_YET_ON_EVERY_NODE = 'Not every node is running the new file yet. Wait until the countdown begins.';
 
 export const wouldRollBackAlone = (names: readonly string[]): string =>
   `${listed(names)} ${isOrAre(names)} unreachable and would roll back alone. Bring every node back, or roll back.`;
 
-export const ANOTHER_TRIAL_IS_OPEN = 'Another change is on trial. Keep it or roll it back first.';
+export const ANOTHER_TRIAL_IS_OPEN = 'Another change is waiting for confirmation. Keep it or roll it back first.';

@@ -82,7 +82,9 @@ export const findCsync2Problems = (member: CrmFacts): string[] =>
 
 export const findVoteProblems = (member: CrmFacts, conf: string): string[] =>
   isAtLeast(member, 5) && model(parse(conf)).quorum.expectedVotes !== null
-    ? ['crmsh 5 does not update expected_votes. Remove that option from corosync.conf: the node list gives the number.']
+    ? [
+        'crmsh 5 does not update expected_votes. Remove that option from corosync.conf: the value is derived from the nodelist.',
+      ]
     : [];
 
 function findClusterProblems({ conf, joining, members, offline, seed }: JoinFacts): string[] {
@@ -100,7 +102,7 @@ function findClusterProblems({ conf, joining, members, offline, seed }: JoinFact
       `This version of crmsh needs csync2. Run "crm cluster init csync2" on ${seed.name}, or start csync2.socket there.`,
     isAtLeast(seed, 5) &&
       withoutBash.length > 0 &&
-      `crmsh 5 sends bash scripts to /bin/sh, which is another shell on ${listed(withoutBash.map(({ name }) => name))}. Make /bin/sh a link to bash there.`,
+      `crmsh 5 runs bash scripts with /bin/sh, which is a different shell on ${listed(withoutBash.map(({ name }) => name))}. Make /bin/sh a link to bash there.`,
     links.some((link, index) => link !== index) &&
       `crmsh numbers the links from 0 without gaps, but the cluster has ${listed(links.map((link) => `link ${link}`))}.`,
     !isAtLeast(seed, 5) &&

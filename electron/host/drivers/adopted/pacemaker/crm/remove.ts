@@ -147,7 +147,7 @@ function planNodeRemoval(
         command: `crm cluster remove -y -c ${quote(name)}`,
         timeoutS: STOP_MS / 1000,
       }),
-      undo: chainActions({ id: `undo-crm-remove-${name}`, title: `Take ${name} back into the cluster`, where: name }, [
+      undo: chainActions({ id: `undo-crm-remove-${name}`, title: `Return ${name} to the cluster`, where: name }, [
         ...saved.map(({ restore }) => restore),
         reloadStep(`undo-reload-${name}`, members),
         restoreEntry,
@@ -158,7 +158,7 @@ function planNodeRemoval(
     // Without csync2, crmsh 5.0 copies the new file to the removed node too. Every version leaves Pacemaker enabled there.
     commandStep(host, {
       id: `clear-${name}`,
-      title: `Remove the corosync.conf and the start at boot that crmsh leaves on ${name}`,
+      title: `Remove corosync.conf and disable the services that crmsh leaves enabled on ${name}`,
       command: `rm -f ${CONF} && systemctl disable pacemaker`,
     }),
   ];
@@ -199,7 +199,7 @@ function csync2Steps({ crm, host }: CrmHost, names: readonly string[]): HostStep
     backupStep(host, 'csync2', [path]),
     commandStep(host, {
       id: `csync2-${host.name}`,
-      title: `Remove ${listed(names)} from the hosts of csync2`,
+      title: `Remove ${listed(names)} from the csync2 hosts`,
       command: `kept=$(grep -vxF ${patterns} ${path}) && printf '%s\\n' "$kept" > ${path}`,
     }),
   ];

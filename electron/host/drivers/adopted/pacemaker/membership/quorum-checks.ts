@@ -23,7 +23,7 @@ export function checkJoinQuorum(
   const missing = [...absentOf(survey), ...joining].map(({ nodeId }) => nodeId);
   const { needed, quorate, votes } = quorumWithout(after, missing, READER);
   if (quorate || !survey.status.quorum.quorate) return [];
-  const pause = `The cluster has no quorum for some seconds, until ${listed(joining.map(({ name }) => name))} ${joining.length === 1 ? 'has' : 'have'} started: ${needed} votes are needed, and the members have ${votes}.`;
+  const pause = `The cluster has no quorum for a few seconds, until ${listed(joining.map(({ name }) => name))} ${joining.length === 1 ? 'has' : 'have'} started: ${needed} votes are needed, and the members have ${votes}.`;
   if (!runsPacemaker) return [{ ...QUORUM, state: 'warn', detail: pause }];
   const advice =
     joining.length > 1 ? 'Join the hosts one at a time.' : 'Bring the offline nodes back, or remove them first.';
@@ -34,7 +34,8 @@ export function checkJoinQuorum(
 export function checkTwoNode(before: string, after: string, cib: string | null): Check[] {
   if (model(parse(before)).quorum.twoNode || !model(parse(after)).quorum.twoNode) return [];
   const check = { id: 'two-node', title: 'Two nodes remain quorate when one fails' };
-  const detail = 'two_node is set: either node keeps quorum alone. After both have stopped, both must start.';
+  const detail =
+    'two_node is set: either node keeps quorum alone. After a full shutdown, both nodes must start before there is quorum.';
   return cib !== null && fencingKind(readConfiguration(cib)) !== 'none'
     ? [{ ...check, state: 'pass', detail }]
     : [
@@ -78,7 +79,7 @@ export function checkRemovalQuorum(
     ? {
         ...QUORUM,
         state: 'warn',
-        detail: `The cluster has no quorum from the stop of ${names} until the others load the new file.`,
+        detail: `The cluster has no quorum between stopping ${names} and loading the new file on the other nodes.`,
       }
     : { ...QUORUM, state: 'pass', detail: `Votes afterwards: ${final.votes} present, ${final.needed} needed.` };
 }

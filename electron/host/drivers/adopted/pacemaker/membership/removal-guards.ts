@@ -132,7 +132,7 @@ function describeOwnFiles({ name, node }: LeavingNode, hasCib: boolean): string 
   const files = hasCib ? 'corosync.conf, keys and copy of the CIB' : 'corosync.conf and key';
   return node === null
     ? `${name} is unreachable and keeps its ${files}. Delete them before Corosync starts there again.`
-    : `${name} loses its ${files}. A backup stays in ${BACKUP_DIRECTORY} there.`;
+    : `The ${files} of ${name} are removed. A backup is kept in ${BACKUP_DIRECTORY} there.`;
 }
 
 /** Without a name in corosync.conf Pacemaker uses the host name, so the node is then given by its id. */

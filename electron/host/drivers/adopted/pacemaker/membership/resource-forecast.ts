@@ -60,7 +60,7 @@ export function forecastResources(output: string, leaving: readonly Leaving[]): 
   );
   const checks: Check[] = [
     lost.length === 0
-      ? { ...RESOURCES, state: 'pass', detail: 'The remaining nodes can run every resource that runs now.' }
+      ? { ...RESOURCES, state: 'pass', detail: 'The remaining nodes can run all resources that are running now.' }
       : {
           ...RESOURCES,
           state: 'warn',
@@ -68,7 +68,7 @@ export function forecastResources(output: string, leaving: readonly Leaving[]): 
         },
   ];
   if (unmanaged.length > 0) {
-    const detail = `Pacemaker does not manage ${listed([...new Set(unmanaged)])} now, and would not stop what runs on ${listed([...new Set(names)])}. It could then run twice. End maintenance mode, or manage the resources again.`;
+    const detail = `Pacemaker is not managing ${listed([...new Set(unmanaged)])}, and would not stop resources on ${listed([...new Set(names)])}. They could then run twice. End maintenance mode, or manage the resources again.`;
     checks.push({ id: 'unmanaged', title: 'Pacemaker can move the resources', state: 'fail', detail });
   }
   return {

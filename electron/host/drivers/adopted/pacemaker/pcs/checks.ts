@@ -39,7 +39,7 @@ export function checkVersions(hosts: readonly PcsHost[]): Check[] {
   const versions = [...new Set(hosts.flatMap(({ facts }) => facts.version ?? []))];
   const detail = `pcs ${listed(versions)}.`;
   return versions.some((version) => isAtLeast(version, '0.13.0'))
-    ? [{ ...check, state: 'warn', detail: `${detail} The app knows the commands of pcs 0.10 to 0.12.` }]
+    ? [{ ...check, state: 'warn', detail: `${detail} The app supports pcs 0.10 to 0.12.` }]
     : [{ ...check, state: 'pass', detail }];
 }
 

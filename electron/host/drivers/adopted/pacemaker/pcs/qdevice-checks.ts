@@ -40,9 +40,9 @@ export function checkAddition({ isMember, offline, present, server }: Addition):
     nodelist.some(({ votes }) => votes !== 1) &&
       'A QDevice needs one vote per node, and pcs would drop "quorum_votes". Remove that key under Configuration first.',
     conflicts.length > 0 &&
-      `A QDevice excludes ${listed(conflicts)}, which pcs removes only from a stopped cluster. Change that under Configuration first.`,
+      `A QDevice cannot be combined with ${listed(conflicts)}, which pcs removes only from a stopped cluster. Change that under Configuration first.`,
     server.facts.servedClusters.includes(totem.clusterName ?? '') &&
-      `corosync-qnetd on ${name} already serves a cluster named ${totem.clusterName ?? ''}, and would take both for one. Choose another host.`,
+      `corosync-qnetd on ${name} already serves a cluster named ${totem.clusterName ?? ''}, and could not tell the two apart. Choose another host.`,
   ]);
   if (failed.length > 0) return failed;
   if (chooseAlgorithm(present) === 'ffsplit')

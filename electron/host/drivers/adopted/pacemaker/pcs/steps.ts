@@ -99,6 +99,6 @@ export const waitForVote = (hosts: readonly TrialHost[], id: string): HostAction
       const lacking = hosts.filter((_host, index) => answers[index] !== 'yes');
       return lacking.length === 0
         ? null
-        : `The QDevice does not vote for ${listHosts(lacking)}. See "journalctl -u corosync-qdevice" there`;
+        : `The QDevice is not voting for ${listHosts(lacking)}. See "journalctl -u corosync-qdevice" there`;
     }),
 });

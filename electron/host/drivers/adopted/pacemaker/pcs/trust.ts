@@ -124,7 +124,7 @@ function byToken(target: PcsHost): Authorization {
   const { host } = target;
   const token = randomBytes(24).toString('hex');
   const input = (): string => token;
-  const accept = { id: `token-${host.name}`, title: 'Let pcsd accept a new random token', input };
+  const accept = { id: `token-${host.name}`, title: 'Register a new random token with pcsd', input };
   return {
     checks: [],
     passwords: [],
