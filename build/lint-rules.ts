@@ -1,20 +1,20 @@
 /** The project's own rules for eslint.config.ts. */
 import type { Rule } from 'eslint';
 
-/** A spread object literal hides wrong and doubled fields from the compiler. The fix writes its fields out. */
+/** A spread object literal hides wrong and doubled fields from the compiler, and a spread array literal is noise. The fix writes them out. */
 export const noLiteralSpread: Rule.RuleModule = {
   meta: {
     type: 'suggestion',
     fixable: 'code',
     schema: [],
-    messages: { spread: 'Write the fields of this literal without the spread.' },
+    messages: { spread: 'Write the contents of this literal without the spread.' },
   },
   create(context) {
     const { sourceCode } = context;
     return {
       SpreadElement(node) {
         const literal = node.argument;
-        if (literal.type !== 'ObjectExpression') return;
+        if (literal.type !== 'ObjectExpression' && literal.type !== 'ArrayExpression') return;
         context.report({
           node,
           messageId: 'spread',

@@ -25,17 +25,38 @@ import { describeWeakening } from './weakening.ts';
 
 /** Errors that a reload does not check (seen on running clusters): it accepts the file, and the next start fails. */
 const TIME_BOMBS = new Set([
-  ...['totem-version', 'totem-missing', 'link-number', 'ttl-needs-udp', 'nodeid-twice', 'nodelist-missing'],
-  ...['local-missing', 'two-node-device', 'device-excludes', 'tie-breaker-odd', 'device-votes', 'device-majority'],
-  ...['priority', 'state-dir'],
+  'totem-version',
+  'totem-missing',
+  'link-number',
+  'ttl-needs-udp',
+  'nodeid-twice',
+  'nodelist-missing',
+  'local-missing',
+  'two-node-device',
+  'device-excludes',
+  'tie-breaker-odd',
+  'device-votes',
+  'device-majority',
+  'priority',
+  'state-dir',
 ]);
 
 /** Rules that need only a line and the section around it. */
 const LINE_RULES = [checkCharacters, checkLines, checkBraces, checkNames, checkTrailing, checkValues, checkSections];
 /** Rules that need all sections in their places. */
 const FILE_RULES = [
-  ...[checkRequired, checkNodes, checkAddresses, checkTotem, checkTimers, checkDotted, checkQuorum, checkQDevice],
-  ...[checkRareKeys, checkRings, checkEnvironment, checkProxmox],
+  checkRequired,
+  checkNodes,
+  checkAddresses,
+  checkTotem,
+  checkTimers,
+  checkDotted,
+  checkQuorum,
+  checkQDevice,
+  checkRareKeys,
+  checkRings,
+  checkEnvironment,
+  checkProxmox,
 ];
 
 /** The fixes to try when the first fix of a finding would cause another error. */
@@ -163,9 +184,18 @@ export function findingsOfLines(text: string): Diagnostic[] {
 
 /** With these errors the sections or keys of a file are not known. */
 const SYNTAX_RULES = new Set([
-  ...['missing-closing-brace', 'section-open-at-end', 'stray-closing-brace', 'section-without-name'],
-  ...['text-after-brace', 'text-after-closing-brace', 'not-a-line', 'nul-byte', 'line-ends'],
-  ...['file-too-large', 'sections-too-deep', 'strange-character'],
+  'missing-closing-brace',
+  'section-open-at-end',
+  'stray-closing-brace',
+  'section-without-name',
+  'text-after-brace',
+  'text-after-closing-brace',
+  'not-a-line',
+  'nul-byte',
+  'line-ends',
+  'file-too-large',
+  'sections-too-deep',
+  'strange-character',
 ]);
 
 const isSyntaxError = ({ rule, severity, rejectedBy }: Diagnostic): boolean =>

@@ -255,7 +255,15 @@ const SPOKEN: Readonly<Record<string, string>> = {
   'totem.join': 'Join timeout',
 };
 const MILLISECONDS = new Set([
-  ...['token', 'consensus', 'join', 'hold', 'merge', 'downcheck', 'token_coefficient', 'token_retransmit', 'send_join'],
+  'token',
+  'consensus',
+  'join',
+  'hold',
+  'merge',
+  'downcheck',
+  'token_coefficient',
+  'token_retransmit',
+  'send_join',
 ]);
 
 function valueSentence(

@@ -165,9 +165,19 @@ export function newConf(options: NewConfOptions): string {
   };
   const links = [...new Set(nodes.flatMap((node) => node.addresses.map(({ link }) => link)))].sort((a, b) => a - b);
   const lines = [
-    ...['logging {', '  debug: off', '  to_syslog: yes', '}', ''],
-    ...['nodelist {', ...nodes.flatMap((node) => nodeLines(node, '  ').map((line) => `  ${line}`)), '}', ''],
-    ...['quorum {', '  provider: corosync_votequorum', '}', ''],
+    'logging {',
+    '  debug: off',
+    '  to_syslog: yes',
+    '}',
+    '',
+    'nodelist {',
+    ...nodes.flatMap((node) => nodeLines(node, '  ').map((line) => `  ${line}`)),
+    '}',
+    '',
+    'quorum {',
+    '  provider: corosync_votequorum',
+    '}',
+    '',
     'totem {',
     `  cluster_name: ${mustBeValue(clusterName)}`,
     '  config_version: 1',

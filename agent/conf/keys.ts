@@ -74,8 +74,12 @@ export const keysOf = (section: string): KeyFact[] => KEYS.filter((fact) => fact
 
 /** Keys whose `restart` is one of all nodes together: Corosync with the old value and Corosync with the new one cannot talk. */
 export const WHOLE_RESTART_KEYS: ReadonlySet<string> = new Set([
-  ...['totem.transport', 'totem.cluster_name', 'totem.ip_version', 'totem.version', 'totem.clear_node_high_bit'],
-  ...['quorum.provider'],
+  'totem.transport',
+  'totem.cluster_name',
+  'totem.ip_version',
+  'totem.version',
+  'totem.clear_node_high_bit',
+  'quorum.provider',
 ]);
 
 /**

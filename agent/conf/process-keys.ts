@@ -5,8 +5,26 @@ const yesNo = choice('yes', 'no', 'on', 'off');
 const LEVELS = choice('alert', 'crit', 'debug', 'emerg', 'err', 'info', 'notice', 'warning');
 /** The facilities of libqb (qblog.h). */
 const FACILITIES = choice(
-  ...['auth', 'authpriv', 'cron', 'daemon', 'ftp', 'kern', 'lpr', 'mail', 'news', 'syslog', 'user', 'uucp'],
-  ...['local0', 'local1', 'local2', 'local3', 'local4', 'local5', 'local6', 'local7'],
+  'auth',
+  'authpriv',
+  'cron',
+  'daemon',
+  'ftp',
+  'kern',
+  'lpr',
+  'mail',
+  'news',
+  'syslog',
+  'user',
+  'uucp',
+  'local0',
+  'local1',
+  'local2',
+  'local3',
+  'local4',
+  'local5',
+  'local6',
+  'local7',
 );
 /** corosync_main_config_set and corosync_main_config_format_set (exec/logconfig.c). */
 export const LOGGING: readonly Row[] = [

@@ -139,14 +139,14 @@ export interface View {
 export interface Delivery {
   readonly sender: NodeId;
   readonly payload: Uint8Array;
-  readonly place: Place;
+  readonly place: DeliveryKind;
 }
 
 /**
  * `ordered`: in the common order. `remainder`: in that order too, but the ring has ended, and members that do not go on together
  * with this node may never get the message. `direct`: sent to this node alone.
  */
-export type Place = 'ordered' | 'remainder' | 'direct';
+export type DeliveryKind = 'ordered' | 'remainder' | 'direct';
 
 /**
  * A closed process group, after corosync's CPG: messages reach every member, the sender too, in one

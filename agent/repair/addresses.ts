@@ -3,7 +3,7 @@ import { familyOf, isInSubnet, isLinkLocalIpv6, networkOf, plainAddress, special
 import { linksOf, setNodeKey } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
 import type { NodeEvidence } from './evidence.ts';
-import { matchNodes, namesOf, ownsAddress, shortName, type Member } from './members.ts';
+import { matchNodes, nodeNames, ownsAddress, shortName, type Member } from './members.ts';
 import type { Findings, RepairCause } from './plan-types.ts';
 
 type Address = NodeEvidence['addresses'][number];
@@ -106,7 +106,7 @@ export function fixAddresses(text: string, hosts: readonly NodeEvidence[]): { te
     }
   }
   if (moved.size === 0) return { text, causes: [] };
-  const nodes = namesOf([...moved]);
+  const nodes = nodeNames([...moved]);
   const title = `corosync.conf has a wrong address for ${listed(nodes)}`;
   return { text: fixed, causes: [{ kind: 'address-changed', nodes, title, details, advice: null }] };
 }

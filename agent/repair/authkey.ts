@@ -3,7 +3,7 @@ import { model, parse, protectionOf } from '../conf/index.ts';
 import { HIDDEN_KEY } from '../conf/inline-key.ts';
 import { listed } from '../conf/named-node.ts';
 import { splitAtHiddenKey } from './conf-files.ts';
-import { namesOf, type Member, type Partition } from './members.ts';
+import { nodeNames, type Member, type Partition } from './members.ts';
 import type { Findings } from './plan-types.ts';
 
 /** KNET_MIN_KEY_LEN. */
@@ -55,9 +55,9 @@ export function planKey(text: string, members: readonly Member[], main: Partitio
     return `differs from that on ${source?.name}`;
   };
   const details = [...Map.groupBy(wrong, describeFault)].map(
-    ([fault, some]) => `${file} on ${listed(namesOf(some))} ${fault}.`,
+    ([fault, some]) => `${file} on ${listed(nodeNames(some))} ${fault}.`,
   );
-  const nodes = namesOf(wrong);
+  const nodes = nodeNames(wrong);
   const title = `The authkey is missing or different on ${listed(nodes)}`;
   return { ...repair, causes: [{ kind: 'authkey', nodes, title, details, advice: null }] };
 }
@@ -75,7 +75,7 @@ function planInlineKey(text: string, members: readonly Member[], main: Partition
     return { source: null, isNew: false, receivers: [], blockers: [blocker] };
   }
   const receivers = holders.filter(({ node }) => node.inlineKeyDigest !== source.node.inlineKeyDigest);
-  const nodes = namesOf(receivers);
+  const nodes = nodeNames(receivers);
   const details = [`totem.key in corosync.conf differs from that on ${source.name}.`];
   const cause = { kind: 'authkey', nodes, title: `The cluster key is different on ${listed(nodes)}`, details } as const;
   return { source, isNew: false, receivers, causes: nodes.length === 0 ? [] : [{ ...cause, advice: null }] };

@@ -1,7 +1,7 @@
 /** Says what HA will fence or start once the cluster has quorum again. */
 import { listed } from '../conf/named-node.ts';
 import type { ClusterEvidence, HaEvidence } from './evidence.ts';
-import { namesOf, type ListedNode } from './members.ts';
+import { nodeNames, type ListedNode } from './members.ts';
 import type { Findings } from './plan-types.ts';
 
 interface Outcome {
@@ -16,7 +16,7 @@ interface Outcome {
 export function forecastHa({ absent, ha, removed }: Outcome, { kind, nodes: hosts }: ClusterEvidence): Findings {
   const resources = ha?.resources ?? [];
   const ids = (some: typeof resources): string => listed(some.map(({ id }) => id));
-  const gone = namesOf([...absent, ...removed]);
+  const gone = nodeNames([...absent, ...removed]);
   if (kind === 'agent')
     return {
       notes: ['Guests that are waiting for quorum will start.'],
@@ -42,7 +42,7 @@ export function forecastHa({ absent, ha, removed }: Outcome, { kind, nodes: host
     };
   }
   if (ha === null || resources.length === 0) return {};
-  const names = listed(namesOf(absent));
+  const names = listed(nodeNames(absent));
   const fencing = ha.hasFencing
     ? `Once quorum returns, Pacemaker fences ${names} unless it was shut down cleanly, and starts no resource until that has succeeded. Fencing by reboot powers a node on.`
     : `Fencing is disabled, so Pacemaker assumes that nothing runs on ${names}.`;
@@ -53,7 +53,7 @@ export function forecastHa({ absent, ha, removed }: Outcome, { kind, nodes: host
       ...(removed.length === 0
         ? []
         : [
-            `Pacemaker does not fence ${listed(namesOf(removed))}, and assumes that nothing runs there. Constraints and fence devices that name a removed node stay in the CIB.`,
+            `Pacemaker does not fence ${listed(nodeNames(removed))}, and assumes that nothing runs there. Constraints and fence devices that name a removed node stay in the CIB.`,
           ]),
     ],
   };

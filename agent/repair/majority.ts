@@ -7,7 +7,7 @@ import { couldHaveQuorum, twoQuorumsOf } from '../conf/two-quorums.ts';
 import { counted, isOrAre } from '../counted.ts';
 import { isValid, listChanges } from './conf-files.ts';
 import type { ClusterEvidence } from './evidence.ts';
-import { listNodes, matchNodes, namesOf, ownsAddress, shortName, type ListedNode, type Roster } from './members.ts';
+import { listNodes, matchNodes, nodeNames, ownsAddress, shortName, type ListedNode, type Roster } from './members.ts';
 import type { Findings, MissingNodesChoice, RepairCause } from './plan-types.ts';
 import type { Restarts } from './restarts.ts';
 
@@ -85,11 +85,11 @@ export function planMajority(situation: Situation): Majority {
   const rewrites = listChanges(base, text).some(changesVotes);
   // A QDevice that gets its one vote takes nothing from the missing nodes that they could use.
   const excluded = lowers || (rewrites && choice !== 'wait') || gainsWeight(situation) ? before.missing : [];
-  const names = namesOf(before.missing);
+  const names = nodeNames(before.missing);
   const isLost = !staysQuorate && !reachesMajority(base, before, hasQDeviceVote) && names.length > 0;
   const split = rewrites ? twoQuorumsOf(model(parse(text)), evidence.dialect) : null;
-  const dropped = presentOf(before).filter(({ name }) => !namesOf(presentOf(roster)).includes(name));
-  const isGone = (name: string): boolean => choice === 'permanent' || !namesOf(roster.missing).includes(name);
+  const dropped = presentOf(before).filter(({ name }) => !nodeNames(presentOf(roster)).includes(name));
+  const isGone = (name: string): boolean => choice === 'permanent' || !nodeNames(roster.missing).includes(name);
   const omitted = staysQuorate ? [] : findOmitted(situation);
   const losesQuorum = !hasVotes && !lowers && roster.members.some(({ node }) => node.ring?.isQuorate);
   // Corosync keeps the expected votes at or above the votes present plus those of the QDevice, also when that casts none (measured).
@@ -150,7 +150,7 @@ function describeReturn(names: readonly string[], { kind }: ClusterEvidence): st
  * hand, and starting with that file is no safer than lowering the votes.
  */
 function findOmitted({ before, evidence, hasQDeviceVote }: Situation): ListedNode[] {
-  const known = namesOf([...presentOf(before), ...before.missing]);
+  const known = nodeNames([...presentOf(before), ...before.missing]);
   const hosts = before.members.map(({ node }) => node);
   const omitted = evidence.nodes
     .flatMap(({ diskConf, sharedConf }) => [diskConf, sharedConf])
@@ -174,9 +174,9 @@ function describeMissing(
   choice: MissingNodesChoice,
   evidence: ClusterEvidence,
 ): RepairCause {
-  const nodes = namesOf(missing);
+  const nodes = nodeNames(missing);
   const details = [...Map.groupBy(missing, (node) => findSignOfLife(node, evidence))].map(([sign, some]) => {
-    const names = namesOf(some);
+    const names = nodeNames(some);
     return sign === null
       ? `${listed(names)} may be off, or only cut off from the network.`
       : `${listed(names)} ${isOrAre(names)} running (${sign}), but not in the cluster, and the app cannot log in.`;

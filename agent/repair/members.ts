@@ -32,7 +32,7 @@ export interface Partition {
 
 export const shortName = (name: string): string => (/^[\d.]+$/.test(name) ? name : name.replace(/\..*/, ''));
 
-export const namesOf = (nodes: readonly { readonly name: string }[]): string[] => nodes.map(({ name }) => name);
+export const nodeNames = (nodes: readonly { readonly name: string }[]): string[] => nodes.map(({ name }) => name);
 
 /** `address` may be a host name. */
 export const ownsAddress = (node: NodeEvidence, address: string): boolean =>

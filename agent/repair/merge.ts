@@ -4,7 +4,7 @@
  */
 import { listed } from '../conf/named-node.ts';
 import { isRunning, type ClusterEvidence, type StoreEvidence } from './evidence.ts';
-import { namesOf, type Member, type Partition } from './members.ts';
+import { nodeNames, type Member, type Partition } from './members.ts';
 import type { DataChoice, Findings } from './plan-types.ts';
 import type { Restarts } from './restarts.ts';
 
@@ -67,7 +67,7 @@ export function planMerge(
     .sort((a, b) => compareStores(b.store, a.store));
   const [highest] = copies;
   if (highest === undefined || copies.length === 1) return none;
-  const chosen = copies.find((copy) => namesOf(copy.members).includes(wanted ?? ''));
+  const chosen = copies.find((copy) => nodeNames(copy.members).includes(wanted ?? ''));
   if (wanted !== undefined && chosen === undefined)
     return { ...none, blockers: [`${wanted} has no ${subject} to keep.`] };
   // A partition with quorum is in production, whatever the counters say.
@@ -88,10 +88,10 @@ export function planMerge(
     evidence.kind === 'proxmox'
       ? (Math.floor(highest.store.counter / COUNTER_STEP) + 2) * COUNTER_STEP
       : highest.store.generation + 1;
-  const label = (copy: Copy): string => listed(namesOf(copy.members));
+  const label = (copy: Copy): string => listed(nodeNames(copy.members));
   // Without quorum of its own, the kept copy may be overtaken by two other nodes that connect a few seconds before it.
   const raiseTo = differing.some((copy) => isContested(copy) || kept.partition?.isQuorate !== true) ? raised : null;
-  const winner = `The ${subject} of ${label(kept)} is kept, and replaces that of ${listed(others.flatMap((copy) => namesOf(copy.members)))}.`;
+  const winner = `The ${subject} of ${label(kept)} is kept, and replaces that of ${listed(others.flatMap((copy) => nodeNames(copy.members)))}.`;
   // Other nodes with quorum can write while pve-cluster restarts on the keeper, and would then lose the merge.
   const raising = ` It might not take precedence otherwise, so the repair raises its version first. Change nothing in ${evidence.kind === 'proxmox' ? '/etc/pve' : 'the CIB'} until the repair has finished.`;
   const versions = copies.map((copy) => ({
@@ -108,7 +108,7 @@ export function planMerge(
         ? { notes: [winner] }
         : { warnings: [`${winner}${raiseTo === null ? '' : raising}`] }),
     confirmations: [...Map.groupBy(losses, ({ lost }) => lost.join('\n'))].map(([lost, same]) => {
-      const names = same.flatMap(({ copy }) => namesOf(copy.members));
+      const names = same.flatMap(({ copy }) => nodeNames(copy.members));
       return {
         id: `discard:${names[0]}`,
         text: `Discard what only the ${subject} of ${listed(names)} has: ${abbreviate(lost.split('\n'))}. It remains in the backup.`,

@@ -10,7 +10,7 @@ import { isRunning, type ClusterEvidence, type NodeEvidence } from './evidence.t
 import { findFileCauses } from './file-causes.ts';
 import { forecastHa } from './ha-forecast.ts';
 import { planMajority, reachesMajority, removeNodes } from './majority.ts';
-import { findPartitions, matchNodes, namesOf, selectClusterHosts, shortName, type Member } from './members.ts';
+import { findPartitions, matchNodes, nodeNames, selectClusterHosts, shortName, type Member } from './members.ts';
 import { planMerge } from './merge.ts';
 import type { Findings, RepairCause, RepairPlan, RepairRequest } from './plan-types.ts';
 import { planQDevice } from './qdevice.ts';
@@ -95,14 +95,14 @@ function planWith(survey: Survey, request: RepairRequest, dropsQDevice = false):
   const isExplained = ({ name }: Member): boolean => known.some(({ nodes }) => nodes.includes(name));
   const refused = members.filter((member) => isRefusedByCorosync(member, text) && !isExplained(member));
   const decisions = { evidence, text, backupDirectory, members, services, key, restarts, qdevice, majority, merge };
-  const steps = listSteps({ ...decisions, removed: namesOf(removed) });
+  const steps = listSteps({ ...decisions, removed: nodeNames(removed) });
 
   const wakesHa =
     majority.willBeQuorate &&
     (restarts.anchor?.isQuorate !== true ||
       (services.includes('pacemaker') && !hosts.some((node) => isRunning(node, 'pacemaker'))));
   const ha = (merge.keeper ?? members.find(({ node }) => node.ha !== null))?.node.ha ?? null;
-  const absent = roster.missing.filter(({ name }) => !namesOf(removed).includes(name));
+  const absent = roster.missing.filter(({ name }) => !nodeNames(removed).includes(name));
   const installs = steps.some(({ action }) => action.kind === 'install-file');
   const found = combine([
     { causes: [...describeRefusals(refused), ...known] },
@@ -135,7 +135,7 @@ function planWith(survey: Survey, request: RepairRequest, dropsQDevice = false):
       warnings:
         roster.missing.length > removed.length && (key.isNew || !isCopyOf(original, text, evidence))
           ? [
-              `${listed(namesOf(roster.missing))} will miss this change. Run the repair again for a node that comes back.`,
+              `${listed(nodeNames(roster.missing))} will miss this change. Run the repair again for a node that comes back.`,
             ]
           : [],
     },
@@ -153,7 +153,7 @@ function planWith(survey: Survey, request: RepairRequest, dropsQDevice = false):
           : 'Your edit.',
       problems: [],
     },
-    missingNodes: needsChoice && !isDecidedByEdit ? { names: namesOf(before.missing), selected: choice } : null,
+    missingNodes: needsChoice && !isDecidedByEdit ? { names: nodeNames(before.missing), selected: choice } : null,
     keepData: merge.choice,
     backupDirectory,
     steps,
@@ -227,7 +227,7 @@ const isRefusedByCorosync = ({ node }: Member, text: string): boolean =>
   node.startCheck?.isAccepted === false && node.diskConf !== null && haveSameSettings(node.diskConf, text);
 
 function describeRefusals(members: readonly Member[]): RepairCause[] {
-  const nodes = namesOf(members);
+  const nodes = nodeNames(members);
   const details = members.map(({ name, node }) => `${name}: ${node.startCheck?.message}`);
   const advice = 'Fix the reported error, until "corosync -t" succeeds on the node.';
   const title = `No known cause found: Corosync refuses to start on ${listed(nodes)}`;
@@ -236,7 +236,7 @@ function describeRefusals(members: readonly Member[]): RepairCause[] {
 
 const describeNoQuorum = (members: readonly Member[]): RepairCause => ({
   kind: 'unknown',
-  nodes: namesOf(members),
+  nodes: nodeNames(members),
   title: 'No known cause found for the missing quorum',
   details: members.map(
     ({ name, node: { ring } }) => `${name} has ${ring?.totalVotes} of ${ring?.expectedVotes} expected votes.`,

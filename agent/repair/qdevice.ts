@@ -2,7 +2,7 @@
 import { model, parse } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
 import { isRunning, type ClusterEvidence } from './evidence.ts';
-import { namesOf, type Member } from './members.ts';
+import { nodeNames, type Member } from './members.ts';
 import type { Findings, RepairCause } from './plan-types.ts';
 import type { Restarts } from './restarts.ts';
 
@@ -28,7 +28,7 @@ export function planQDevice(
   const silent = staying.filter(({ node }) => node.ring?.hasQDeviceVote !== true);
   const isVoting = silent.length < staying.length;
   const report = (some: readonly Member[], detail: string, advice: string | null): RepairCause[] => {
-    const nodes = namesOf(some);
+    const nodes = nodeNames(some);
     return [
       { kind: 'qdevice', nodes, title: `The QDevice is not voting for ${listed(nodes)}`, details: [detail], advice },
     ];

@@ -7,7 +7,7 @@ import { isBoundToOldAddress } from './addresses.ts';
 import { hasHiddenKey, type KeyRepair } from './authkey.ts';
 import { haveSameSettings, listChanges } from './conf-files.ts';
 import { isRunning, type ClusterEvidence, type NodeEvidence } from './evidence.ts';
-import { namesOf, type Member, type Partition, type Roster } from './members.ts';
+import { nodeNames, type Member, type Partition, type Roster } from './members.ts';
 import type { Findings, RepairCause } from './plan-types.ts';
 
 export interface Restarts extends Findings {
@@ -130,7 +130,7 @@ function confirmResourceStops(
   if (affected.length === 0) return [];
   const ids = new Set(affected.flatMap(({ name, node }) => listResources(name, node)));
   const resources = kind === 'agent' ? 'the HA resources' : listed([...ids].sort());
-  const text = `Pacemaker restarts on ${listed(namesOf(affected))}, which stops ${resources} there until the cluster is back.`;
+  const text = `Pacemaker restarts on ${listed(nodeNames(affected))}, which stops ${resources} there until the cluster is back.`;
   return [{ id: 'stop-resources', text }];
 }
 
@@ -156,13 +156,13 @@ function describe(
   title: string,
   details: string[],
 ): RepairCause[] {
-  const nodes = namesOf(members);
+  const nodes = nodeNames(members);
   return nodes.length === 0 ? [] : [{ kind, nodes, title: `${title} ${listed(nodes)}`, details, advice: null }];
 }
 
 function describeIsolated(isolated: readonly Member[], staying: readonly Member[]): RepairCause[] {
   const details = [
-    `${listed(namesOf(isolated))} cannot reach ${listed(namesOf(staying))}, although the configuration, the authkey and the addresses match.`,
+    `${listed(nodeNames(isolated))} cannot reach ${listed(nodeNames(staying))}, although the configuration, the authkey and the addresses match.`,
     ...isolated.flatMap(({ name, node }) => node.log.slice(-3).map((line) => `${name}: ${line}`)),
   ];
   const advice =

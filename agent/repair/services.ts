@@ -2,7 +2,7 @@
 import { model, parse } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
 import { hasSharedConf, isRunning, type ClusterEvidence, type ServiceName } from './evidence.ts';
-import { namesOf, type Member } from './members.ts';
+import { nodeNames, type Member } from './members.ts';
 import type { Findings, RepairCause } from './plan-types.ts';
 
 export function describeService(service: ServiceName, { dialect, kind }: ClusterEvidence): string {
@@ -62,7 +62,7 @@ export function checkServices(
       return service === 'pmxcfs' || isRunning(node, 'corosync');
     });
     const describe = (kind: RepairCause['kind'], some: readonly Member[], state: string): RepairCause[] => {
-      const nodes = namesOf(some);
+      const nodes = nodeNames(some);
       const title = `${capitalize(label)} is ${state} on ${listed(nodes)}`;
       return some.length === 0 ? [] : [{ kind, nodes, title, details: [], advice: null }];
     };
@@ -93,6 +93,6 @@ export function checkServices(
   const notes =
     disabled.length === 0
       ? []
-      : [`The cluster does not start at boot on ${listed(namesOf(disabled))}. The repair does not change that.`];
+      : [`The cluster does not start at boot on ${listed(nodeNames(disabled))}. The repair does not change that.`];
   return { causes, blockers, notes };
 }

@@ -97,7 +97,7 @@ function withOneFragileNote(nodes: readonly PlannedNode[]): PlannedNode[] {
 function orderOf(seen: SeenCluster, request: RollingRequest): Record<'mistakes' | 'order' | 'skipped', string[]> {
   const members = seen.cluster.nodes.map(({ name, nodeId }) => ({ name, nodeId, addresses: [] }));
   const mistakes: string[] = [];
-  const namesOf = (words: readonly string[]): string[] => [
+  const resolveNodeNames = (words: readonly string[]): string[] => [
     ...new Set(
       words.flatMap((word) => {
         const found = nodeNamed(members, word);
@@ -108,8 +108,8 @@ function orderOf(seen: SeenCluster, request: RollingRequest): Record<'mistakes' 
   ];
   const load = (name: string): number => runningOn(seen, name).length;
   const all = members.toSorted((a, b) => load(a.name) - load(b.name) || a.nodeId - b.nodeId).map(({ name }) => name);
-  const named = request.nodes.length === 0 ? all : namesOf(request.nodes);
-  const skipped = namesOf(request.skip);
+  const named = request.nodes.length === 0 ? all : resolveNodeNames(request.nodes);
+  const skipped = resolveNodeNames(request.skip);
   return { mistakes, skipped, order: named.filter((name) => !skipped.includes(name)) };
 }
 

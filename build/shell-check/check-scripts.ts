@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import type { Need } from '../fresh-machine.ts';
 import { allows, exceptionsIn, EXCLUDED, type Exception } from './exceptions.ts';
-import { scriptsIn, scriptsOfFile, type Place, type Script } from './find-scripts.ts';
+import { scriptsIn, scriptsOfFile, type ScriptLocation, type Script } from './find-scripts.ts';
 import { parseSources } from './sources.ts';
 
 export const SHELLCHECK: Need = { command: 'shellcheck', debianPackage: 'shellcheck' };
@@ -32,7 +32,7 @@ const report = z.object({
 
 type Comment = z.infer<typeof report>['comments'][number];
 
-const at = ({ file, line }: Pick<Place, 'file' | 'line'>): string => `${file}:${line}`;
+const at = ({ file, line }: Pick<ScriptLocation, 'file' | 'line'>): string => `${file}:${line}`;
 
 /** A node runs a script without a first line of its own with `sh`. */
 const headOf = ({ text }: Script): string => (/^#!|\n# shellcheck shell=/.test(text) ? '' : '#!/bin/sh\n');

@@ -7,7 +7,7 @@ import { isSkipped } from './exceptions.ts';
 import { isFollowed, renderings, STAND_IN, textOf, type Piece } from './render.ts';
 import { declarationOf, lineOf, type Sources } from './sources.ts';
 
-export interface Place {
+export interface ScriptLocation {
   readonly file: string;
   readonly line: number;
   /** Null in a file that is not TypeScript. */
@@ -17,9 +17,9 @@ export interface Place {
 export interface Script {
   readonly text: string;
   /** The expression that builds it. */
-  readonly built: Place;
+  readonly built: ScriptLocation;
   /** The place in the source of the character at this offset, and how the text there was made. */
-  placeOf(offset: number): Place & Pick<Piece, 'kind'>;
+  placeOf(offset: number): ScriptLocation & Pick<Piece, 'kind'>;
 }
 
 const anyOf = (...patterns: RegExp[]): RegExp => new RegExp(patterns.map(({ source }) => source).join('|'));
@@ -153,7 +153,11 @@ export function scriptsIn(sources: Sources): Script[] {
     });
 }
 
-const placeOfNode = (node: ts.Node): Place => ({ file: node.getSourceFile().fileName, line: lineOf(node), node });
+const placeOfNode = (node: ts.Node): ScriptLocation => ({
+  file: node.getSourceFile().fileName,
+  line: lineOf(node),
+  node,
+});
 
 function placeIn(pieces: readonly Piece[], offset: number, builder: ts.Node): ReturnType<Script['placeOf']> {
   let start = 0;
@@ -176,7 +180,7 @@ function placeIn(pieces: readonly Piece[], offset: number, builder: ts.Node): Re
 /** A file of shell is one script. A unit of systemd has one in each line that calls `sh -c`. */
 export function scriptsOfFile(file: string, whole: string): Script[] {
   const scriptAt = (start: number, text: string): Script => {
-    const at = (offset: number): Place => ({
+    const at = (offset: number): ScriptLocation => ({
       file,
       line: whole.slice(0, start + offset).split('\n').length,
       node: null,

@@ -6,7 +6,7 @@ import { seeded } from './chance.ts';
 import { Clock } from './clock.ts';
 import type { Connection } from './machine/connection.ts';
 import { Network } from './network.ts';
-import type { Endpoint, Flow, PacketFilter, Verdict } from './packet-filter.ts';
+import type { Endpoint, Flow, PacketFilter, PacketVerdict } from './packet-filter.ts';
 
 /** The addresses of all networks have this prefix length. */
 export const PREFIX = 24;
@@ -92,7 +92,7 @@ export class Cabling {
   }
 
   /** Begins a flow through both firewalls. `drop` also stands for a station that is off, or cut off. */
-  begin(from: Station, protocol: Flow['protocol'], target: Endpoint): Station | Exclude<Verdict, 'accept'> {
+  begin(from: Station, protocol: Flow['protocol'], target: Endpoint): Station | Exclude<PacketVerdict, 'accept'> {
     const to = this.reached(from, target.address);
     const address = this.sourceFor(from, target.address);
     if (to === null || address === null) return 'drop';
@@ -139,5 +139,5 @@ export class Cabling {
 }
 
 /** Asks the firewall of a station about a flow at one of its addresses. */
-export const verdictOf = (station: Station, chain: 'input' | 'output', flow: Flow, own: string): Verdict =>
+export const verdictOf = (station: Station, chain: 'input' | 'output', flow: Flow, own: string): PacketVerdict =>
   station.filter.decide(chain, flow, station.cards[station.addresses.indexOf(own)] ?? '');

@@ -17,7 +17,7 @@ export interface Flow {
   readonly to: Endpoint;
 }
 
-export type Verdict = 'accept' | 'drop' | 'reject';
+export type PacketVerdict = 'accept' | 'drop' | 'reject';
 
 interface Table {
   /** The lines of each chain, and the elements of each set. */
@@ -66,13 +66,13 @@ export class PacketFilter {
   }
 
   /** `card`: the interface that the packet takes. */
-  decide(chain: 'input' | 'output', flow: Flow, card: string): Verdict {
+  decide(chain: 'input' | 'output', flow: Flow, card: string): PacketVerdict {
     const table = this.tables.get(TABLE);
     if (table === undefined) return 'accept';
     const { from, protocol, to } = flow;
     if (this.#tracked.has(keyOf(protocol, from, to))) return 'accept';
     const [head = '', ...rules] = table.chains.get(chain) ?? [];
-    let verdict: Verdict = head.endsWith('policy drop') ? 'drop' : 'accept';
+    let verdict: PacketVerdict = head.endsWith('policy drop') ? 'drop' : 'accept';
     for (const rule of rules) {
       const found = verdictOf(rule, table, flow, card);
       if (found === null) continue;
@@ -86,7 +86,7 @@ export class PacketFilter {
 }
 
 /** Null when the rule does not match, or only logs. */
-function verdictOf(rule: string, { sets }: Table, { from, protocol, to }: Flow, card: string): Verdict | null {
+function verdictOf(rule: string, { sets }: Table, { from, protocol, to }: Flow, card: string): PacketVerdict | null {
   const text = rule.replace(/ comment ".*"$/, '').replace(/update @\S+ \{ .*? \} /, '');
   const [, conditions, action] = /^(.*?) ?(accept|drop|goto refuse)$/.exec(text) ?? [];
   if (conditions === undefined) return null;

@@ -8,7 +8,7 @@ import Field from '../ui/Field.vue';
 import Loading from '../ui/Loading.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import { bytes } from '../words/time.ts';
-import { namesOf, runs } from '../words/guest-facts.ts';
+import { formatGuestNames, runs } from '../words/guest-facts.ts';
 import { storagesFor } from './images.ts';
 import { MODE_WORDS } from './jobs/job-form.ts';
 import { useMaterial } from './material.ts';
@@ -41,7 +41,7 @@ const backUp = (): Promise<boolean> =>
 </script>
 
 <template>
-  <Dialog :title="`Back up ${namesOf(guests, 8)}`" :width="480" @close="emit('close')">
+  <Dialog :title="`Back up ${formatGuestNames(guests, 8)}`" :width="480" @close="emit('close')">
     <Loading v-if="found === null" />
     <div v-else class="stack">
       <Banner v-for="sentence in faults" :key="sentence" tone="warn">{{ sentence }}</Banner>

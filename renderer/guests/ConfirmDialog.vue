@@ -6,7 +6,7 @@ import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
 import TextField from '../ui/TextField.vue';
 import { destructionOf } from './destruction.ts';
-import { namesOf } from '../words/guest-facts.ts';
+import { formatGuestNames } from '../words/guest-facts.ts';
 import { useRequest } from './request.ts';
 
 /** Asks before guests end, reboot, or are destroyed. */
@@ -18,7 +18,7 @@ const { change, clusterId, guests } = defineProps<{
 const emit = defineEmits<{ close: [] }>();
 const { busy, error, send } = useRequest(clusterId, () => emit('close'));
 
-const names = namesOf(guests, 8);
+const names = formatGuestNames(guests, 8);
 const words = {
   'shut-down': {
     title: `Shut down ${names}?`,

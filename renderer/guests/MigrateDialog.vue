@@ -8,7 +8,7 @@ import Dialog from '../ui/Dialog.vue';
 import Field from '../ui/Field.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import { bytes } from '../words/time.ts';
-import { CONTAINERS_PAUSE, nameOf, namesOf, runs } from '../words/guest-facts.ts';
+import { CONTAINERS_PAUSE, nameOf, formatGuestNames, runs } from '../words/guest-facts.ts';
 import { nodesByRoom } from './node-room.ts';
 import { useRequest } from './request.ts';
 import { whyNot } from './why-not.ts';
@@ -48,7 +48,12 @@ const migrate = (): Promise<boolean> =>
 </script>
 
 <template>
-  <Dialog :title="`Migrate ${namesOf(guests, 8)}`" :width="480" data-testid="guest-move-dialog" @close="emit('close')">
+  <Dialog
+    :title="`Migrate ${formatGuestNames(guests, 8)}`"
+    :width="480"
+    data-testid="guest-move-dialog"
+    @close="emit('close')"
+  >
     <div class="stack">
       <Field v-if="options.length > 0" v-slot="{ id }" label="Target node">
         <SelectInput :id="id" v-model="chosen" :options="options" autofocus data-testid="guest-move-to" />

@@ -3,7 +3,7 @@ import { Play, Power as PowerIcon, RotateCw, Zap } from '@lucide/vue';
 import type { GuestView } from '../../electron/host/api.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useToasts } from '../stores/toasts.ts';
-import { namesOf } from '../words/guest-facts.ts';
+import { formatGuestNames } from '../words/guest-facts.ts';
 import { sendRequest } from './request.ts';
 import type { Power } from './why-not.ts';
 
@@ -21,7 +21,7 @@ export function switchGuests(clusterId: string, power: Power, guests: readonly G
     const kind = power === 'shutdown' ? 'shut-down' : power;
     return useDialogs().open({ kind: 'guests', clusterId, ask: { kind, guests } });
   }
-  void useToasts().attempt(`Could not ${power} ${namesOf(guests)}`, () =>
+  void useToasts().attempt(`Could not ${power} ${formatGuestNames(guests)}`, () =>
     sendRequest(clusterId, { kind: power, vmids: guests.map(({ vmid }) => vmid) }),
   );
 }

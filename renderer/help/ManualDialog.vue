@@ -1,13 +1,13 @@
 <script setup lang="ts">
 import { useTemplateRef, watch } from 'vue';
-import type { Place } from '../../agent/cli/manual/links.ts';
+import type { LinkTarget } from '../../agent/cli/manual/links.ts';
 import Dialog from '../ui/Dialog.vue';
 import { CHAPTERS, CONTENTS, PAGES, wholePage } from './manual-pages.ts';
 import ManualText from './ManualText.vue';
 
 /** Shows the whole manual: its pages at the left, and one of them beside. */
-const { place } = defineProps<{ place: Place }>();
-const emit = defineEmits<{ follow: [place: Place]; close: [] }>();
+const { place } = defineProps<{ place: LinkTarget }>();
+const emit = defineEmits<{ follow: [place: LinkTarget]; close: [] }>();
 const article = useTemplateRef('article');
 
 function scrollToPlace(): void {

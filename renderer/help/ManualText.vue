@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { onMounted, onUpdated, useTemplateRef } from 'vue';
-import { placeOf, type Place } from '../../agent/cli/manual/links.ts';
+import { placeOf, type LinkTarget } from '../../agent/cli/manual/links.ts';
 
 /** Shows a part of the manual. */
 const { html, page } = defineProps<{
@@ -8,10 +8,10 @@ const { html, page } = defineProps<{
   /** The path of its page, from which its links start. */
   page: string;
 }>();
-const emit = defineEmits<{ follow: [place: Place] }>();
+const emit = defineEmits<{ follow: [place: LinkTarget] }>();
 const root = useTemplateRef('root');
 
-const targetOf = (link: Element): Place | null => placeOf(link.getAttribute('href') ?? '', page);
+const targetOf = (link: Element): LinkTarget | null => placeOf(link.getAttribute('href') ?? '', page);
 
 function markOutsideLinks(): void {
   for (const link of root.value?.querySelectorAll('a') ?? []) {

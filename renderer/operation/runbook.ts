@@ -42,7 +42,8 @@ function overSsh({ address, identityFile, jump, port, user }: HostAddress, comma
   const isRoot = user === '' || user === 'root';
   return quoteAll([
     // Without -n it would read the rest of the script.
-    ...['ssh', isRoot ? '-n' : '-t'],
+    'ssh',
+    isRoot ? '-n' : '-t',
     ...(port === 22 ? [] : ['-p', String(port)]),
     ...(identityFile === null ? [] : ['-i', identityFile]),
     ...(jump === undefined || jump === '' ? [] : ['-J', jump]),

@@ -17,7 +17,7 @@ export type Box = Point & Size;
 /** How much a node's card shows. */
 export type Density = 'full' | 'compact' | 'mark';
 
-export interface Place extends Point {
+export interface RingPosition extends Point {
   readonly angle: number;
 }
 
@@ -27,7 +27,7 @@ export interface RingLayout {
   /** Half the width and height of the ellipse on which the nodes are. */
   readonly radius: Point;
   readonly density: Density;
-  readonly places: readonly Place[];
+  readonly places: readonly RingPosition[];
   /** The middle of the text about the ring. */
   readonly text: Point;
   /** More marks than a ring has room for are in rows, without a line. */
@@ -139,7 +139,7 @@ function inRows(layout: RingLayout): RingLayout {
   return { ...layout, places: layout.places.map(({ angle }, index) => place(layout, angle, (index % rows) * ROW)) };
 }
 
-const place = (ring: Omit<RingLayout, 'places'>, angle: number, inwards = 0): Place => ({
+const place = (ring: Omit<RingLayout, 'places'>, angle: number, inwards = 0): RingPosition => ({
   angle,
   ...pointAt(ring, angle, inwards),
 });
@@ -241,7 +241,7 @@ export function hops(layout: RingLayout, live: readonly boolean[]): Hop[] {
 }
 
 /** How far inside of the ellipse the ring runs, every few degrees, to pass these places smoothly. */
-function depthsAround(layout: RingLayout, avoided: readonly Place[]): readonly number[] {
+function depthsAround(layout: RingLayout, avoided: readonly RingPosition[]): readonly number[] {
   const { radius, density } = layout;
   const { width, height } = CARD[density];
   const length = 360 / STEP;
@@ -300,8 +300,8 @@ const LABEL_PLACES = [0.5, 0.42, 0.58, 0.34, 0.66, 0.26, 0.74, 0.18, 0.82];
  */
 export function chord(
   layout: RingLayout,
-  a: Place,
-  b: Place,
+  a: RingPosition,
+  b: RingPosition,
   taken: readonly Point[],
 ): { path: string; label: Point | null } {
   const sweep = (b.angle - a.angle + 360) % 360;

@@ -45,7 +45,7 @@ export function nodeFacts(
   broken: readonly BrokenPair[],
   reportOf: (hostId: string | null) => ShownReport | null,
 ): NodeFacts[] {
-  const namesOf = namesOnCards(cluster.members.map(({ name }) => name));
+  const cardNames = namesOnCards(cluster.members.map(({ name }) => name));
   const latencies = fastest(cluster.links);
   const ring = cluster.members.filter(({ state }) => state === 'member').map(({ nodeId }) => nodeId);
   const blamed = linksToBlame(ring, broken);
@@ -55,7 +55,7 @@ export function nodeFacts(
     const links = blamed.get(nodeId) ?? [];
     return {
       nodeId,
-      ...namesOf(name),
+      ...cardNames(name),
       votes,
       state,
       guests,

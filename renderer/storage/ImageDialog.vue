@@ -10,11 +10,11 @@ import Field from '../ui/Field.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import TextField from '../ui/TextField.vue';
 import { bytes } from '../words/time.ts';
-import { contentByName, contentWords, readChecksum, type Place, type ShownStorage } from './storage-facts.ts';
+import { contentByName, contentWords, readChecksum, type StorageLocation, type ShownStorage } from './storage-facts.ts';
 
 const { available, clusterId, targets } = defineProps<{
   clusterId: string;
-  targets: readonly { readonly storage: ShownStorage; readonly place: Place }[];
+  targets: readonly { readonly storage: ShownStorage; readonly place: StorageLocation }[];
   available: readonly AvailableImage[];
 }>();
 const emit = defineEmits<{ close: []; uploaded: [] }>();

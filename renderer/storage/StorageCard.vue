@@ -8,12 +8,12 @@ import Menu, { type MenuEntry } from '../ui/Menu.vue';
 import RowMenuButton from '../ui/RowMenuButton.vue';
 import { bytes } from '../words/time.ts';
 import StorageContent from './StorageContent.vue';
-import { asSentence, summaryOf, type Place, type ShownStorage } from './storage-facts.ts';
+import { asSentence, summaryOf, type StorageLocation, type ShownStorage } from './storage-facts.ts';
 
 const { proof } = defineProps<{
   clusterId: string;
   storage: ShownStorage;
-  places: readonly Place[];
+  places: readonly StorageLocation[];
   /** Null when none was asked for. */
   proof: SharedProof | 'proving' | null;
   menu: readonly MenuEntry[];
@@ -25,8 +25,9 @@ const result = computed(() => (proof === 'proving' ? null : proof));
 const opened = ref<string | null>(null);
 
 /** As df(1) counts: the blocks that are reserved for root are not free. */
-const shareOf = ({ free, used }: Place): number => (used + free === 0 ? 0 : used / (used + free));
-const toneOf = (place: Place): string => (shareOf(place) >= 0.98 ? 'bad' : shareOf(place) >= 0.9 ? 'warn' : '');
+const shareOf = ({ free, used }: StorageLocation): number => (used + free === 0 ? 0 : used / (used + free));
+const toneOf = (place: StorageLocation): string =>
+  shareOf(place) >= 0.98 ? 'bad' : shareOf(place) >= 0.9 ? 'warn' : '';
 
 const SHARING_WORDS = { proven: 'Shared, verified', refuted: 'Not shared', open: 'Shared, not verified' };
 </script>

@@ -9,7 +9,7 @@ export interface ShownStorage extends Pick<StorageReport, 'id' | 'type' | 'isSha
 }
 
 /** A storage on one node, or on all nodes that share it. */
-export interface Place extends Pick<StorageReport, 'state' | 'why' | 'total' | 'used' | 'free'> {
+export interface StorageLocation extends Pick<StorageReport, 'state' | 'why' | 'total' | 'used' | 'free'> {
   /** The node that is asked. */
   readonly node: string;
   readonly label: string;
@@ -30,7 +30,7 @@ export function shownStorages({ nodes }: ClusterStorages): ShownStorage[] {
 }
 
 /** The nodes that share the storage are one place. `nodeCount`: of the cluster. */
-export function placesOf(storage: ShownStorage, proof: SharedProof | null, nodeCount: number): Place[] {
+export function placesOf(storage: ShownStorage, proof: SharedProof | null, nodeCount: number): StorageLocation[] {
   const each = storage.reports.map((one) => ({ ...one, label: one.node }));
   const active = each.filter(({ state }) => state === 'active');
   const [first] = active;

@@ -3,7 +3,7 @@ import { Check, FlaskConical, X } from '@lucide/vue';
 import { computed } from 'vue';
 import { linksOf } from '../addresses/choices.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
-import { namesOf, runs } from '../words/guest-facts.ts';
+import { formatGuestNames, runs } from '../words/guest-facts.ts';
 import { useGuests } from '../stores/guests.ts';
 import Badge from '../ui/Badge.vue';
 import Button from '../ui/Button.vue';
@@ -74,7 +74,7 @@ const outcome = computed(() => {
         <h3>Affected</h3>
         <ul>
           <li v-for="words in outcome.stops" :key="words">{{ words }}</li>
-          <li v-if="stopping.length > 0" data-testid="what-if-guests">{{ namesOf(stopping, 10) }}</li>
+          <li v-if="stopping.length > 0" data-testid="what-if-guests">{{ formatGuestNames(stopping, 10) }}</li>
         </ul>
       </template>
     </div>

@@ -4,7 +4,7 @@ import { computed, useTemplateRef, watch } from 'vue';
 import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
 import { openConsole } from '../console/consoles.ts';
 import NodeGuests from '../guests/NodeGuests.vue';
-import { namesOf, runs } from '../words/guest-facts.ts';
+import { formatGuestNames, runs } from '../words/guest-facts.ts';
 import { useGuests } from '../stores/guests.ts';
 import FindingList from '../health/FindingList.vue';
 import LinkGraphs from '../link-history/LinkGraphs.vue';
@@ -106,7 +106,7 @@ const state = computed(() => ringStateOf(member));
     >
       <h3>If {{ member.name }} fails</h3>
       <p class="muted">{{ ifItFailedWords(cluster, member.ifItFailed) }}</p>
-      <p v-if="running.length > 0" class="muted">These guests would stop: {{ namesOf(running, 6) }}.</p>
+      <p v-if="running.length > 0" class="muted">These guests would stop: {{ formatGuestNames(running, 6) }}.</p>
     </Banner>
   </section>
 </template>

@@ -10,7 +10,7 @@ import LinkLegend from './LinkLegend.vue';
 import NodeCard from '../ring/NodeCard.vue';
 import RingCentre from './RingCentre.vue';
 import RingLines from '../ring/RingLines.vue';
-import { CARD, STRAIT, divide, layOut, type Place, type Size } from '../ring/geometry.ts';
+import { CARD, STRAIT, divide, layOut, type RingPosition, type Size } from '../ring/geometry.ts';
 import { partsOf } from './islands.ts';
 import type { BrokenPair } from '../words/member-links.ts';
 import type { NodeFacts } from '../ring/node-facts.ts';
@@ -45,7 +45,7 @@ const emit = defineEmits<{
 
 defineSlots<{
   /** Draws over the ring. `cards` has the middle and the size of each card, by the name of its node. */
-  default(shown: { cards: ReadonlyMap<string, Place & Size>; size: Size }): unknown;
+  default(shown: { cards: ReadonlyMap<string, RingPosition & Size>; size: Size }): unknown;
 }>();
 
 const fleet = useFleet();
@@ -122,7 +122,7 @@ const boxes = computed(
 const wordless = computed(() => cards.value.filter(({ density }) => density === 'mark').map(({ node }) => node));
 defineExpose({ stage, wordless });
 
-const styleOf = ({ x, y }: Place, { width, height }: Size): Record<string, string> => ({
+const styleOf = ({ x, y }: RingPosition, { width, height }: Size): Record<string, string> => ({
   transform: `translate(${Math.round(x - width / 2)}px, ${Math.round(y - height / 2)}px)`,
 });
 

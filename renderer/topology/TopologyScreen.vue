@@ -104,7 +104,8 @@ const subtitle = computed(() => {
   const engine = softwareWords(shown);
   return [
     `${count(shown.members.length, 'node')}${links > 1 ? ` on ${links} links` : ''}`,
-    ...[engine, `config version ${shown.configVersion}`],
+    engine,
+    `config version ${shown.configVersion}`,
   ].join(' · ');
 });
 

@@ -176,7 +176,7 @@ export function keepSame(former: readonly GuestView[], fresh: readonly GuestView
 }
 
 /** `web1, web2 and 3 more`. */
-export function namesOf(guests: readonly Pick<GuestView, 'name' | 'vmid'>[], most = 3): string {
+export function formatGuestNames(guests: readonly Pick<GuestView, 'name' | 'vmid'>[], most = 3): string {
   const names = guests.map(nameOf);
   if (names.length > most + 1) return `${names.slice(0, most).join(', ')} and ${names.length - most} more`;
   return names.join(', ');

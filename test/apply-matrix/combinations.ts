@@ -2,12 +2,26 @@
 import { seeded, type Chance } from '../../electron/simulator/chance.ts';
 
 export const CHANGES = [
-  ...['comment', 'token', 'add-link', 'add-dead-link', 'remove-link', 'remove-last-working-link'],
-  ...['crypto', 'port', 'wait-for-all', 'tie-breaker'],
+  'comment',
+  'token',
+  'add-link',
+  'add-dead-link',
+  'remove-link',
+  'remove-last-working-link',
+  'crypto',
+  'port',
+  'wait-for-all',
+  'tie-breaker',
 ] as const;
 export const FAULTS = ['none', 'rollback', 'app-killed', 'node-rebooted', 'port-blocked', 'countdown-expired'] as const;
 export const STATES = [
-  ...['plain', 'no-config-version', 'host-names', 'not-enabled', 'qdevice', 'broken-file', 'token-30000'],
+  'plain',
+  'no-config-version',
+  'host-names',
+  'not-enabled',
+  'qdevice',
+  'broken-file',
+  'token-30000',
 ] as const;
 
 export interface Combination {

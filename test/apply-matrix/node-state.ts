@@ -26,9 +26,14 @@ export const LOCAL_CONF = '/etc/corosync/corosync.conf';
 
 /** Shell patterns for the files of a trial, with and without our agent. */
 export const TRIAL_FILES = [
-  ...['/var/lib/ringmaster-trial*', '/run/ringmaster-trial*', '/var/lib/ringmaster/apply.json*'],
-  ...['/etc/systemd/system/ringmaster-trial*', '/etc/systemd/system/*/ringmaster-trial*'],
-  ...['/etc/init.d/ringmaster-trial', '/etc/rc?.d/*ringmaster-trial', `${LOCAL_CONF}.*`],
+  '/var/lib/ringmaster-trial*',
+  '/run/ringmaster-trial*',
+  '/var/lib/ringmaster/apply.json*',
+  '/etc/systemd/system/ringmaster-trial*',
+  '/etc/systemd/system/*/ringmaster-trial*',
+  '/etc/init.d/ringmaster-trial',
+  '/etc/rc?.d/*ringmaster-trial',
+  `${LOCAL_CONF}.*`,
 ].join(' ');
 
 const COROSYNC_FACTS = String.raw`

@@ -30,10 +30,20 @@ const WITHIN_MS = 120_000;
 export async function openBareBrowser(address: string): Promise<BareBrowser> {
   const profile = mkdtempSync(join(tmpdir(), 'ringmaster-bare-browser-'));
   const options = [
-    ...['--headless=new', '--no-sandbox', '--disable-gpu', '--no-first-run', '--disable-extensions'],
-    ...['--disable-background-networking', '--disable-component-update', '--disable-sync', '--disable-quic'],
-    ...['--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1', '--no-proxy-server'],
-    ...['--window-size=1440,900', '--remote-debugging-port=0', `--user-data-dir=${profile}`],
+    '--headless=new',
+    '--no-sandbox',
+    '--disable-gpu',
+    '--no-first-run',
+    '--disable-extensions',
+    '--disable-background-networking',
+    '--disable-component-update',
+    '--disable-sync',
+    '--disable-quic',
+    '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1',
+    '--no-proxy-server',
+    '--window-size=1440,900',
+    '--remote-debugging-port=0',
+    `--user-data-dir=${profile}`,
   ];
   const child = spawn('/usr/bin/chromium', [...options, 'about:blank'], { stdio: 'ignore', detached: true });
   const group = child.pid ?? assert.fail('Chromium did not start');

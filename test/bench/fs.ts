@@ -324,9 +324,12 @@ class FileBench {
     const ratio = median(theirs.map((rate, round) => (ours[round]?.perSecond ?? NaN) / rate));
     this.#row(
       what,
-      ...[say(middle('perSecond')), middle('p50').toFixed(3), middle('p99').toFixed(3)],
+      say(middle('perSecond')),
+      middle('p50').toFixed(3),
+      middle('p99').toFixed(3),
       ...(etcd === null ? ['', ''] : [say(median(theirs)), ratio.toFixed(2)]),
-      ...[say(disk.perSecond), (middle('perSecond') / disk.perSecond).toFixed(2)],
+      say(disk.perSecond),
+      (middle('perSecond') / disk.perSecond).toFixed(2),
     );
   }
 

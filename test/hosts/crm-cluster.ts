@@ -19,8 +19,14 @@ import { PowerSwitch } from './power-switch.ts';
 
 /** `crm cluster remove` edits the file of the csync2 package even where csync2 is not in use. */
 const PACKAGES = [
-  ...['crmsh', 'cpio', 'csync2', 'pacemaker', 'pacemaker-cli-utils', 'pacemaker-resource-agents'],
-  ...['corosync', 'corosync-qdevice'],
+  'crmsh',
+  'cpio',
+  'csync2',
+  'pacemaker',
+  'pacemaker-cli-utils',
+  'pacemaker-resource-agents',
+  'corosync',
+  'corosync-qdevice',
 ];
 
 /**

@@ -17,8 +17,13 @@ import type { Host } from './lab/host.ts';
 import { PowerSwitch } from './power-switch.ts';
 
 const PACKAGES = [
-  ...['pcs', 'pacemaker', 'pacemaker-cli-utils', 'pacemaker-resource-agents'],
-  ...['corosync', 'corosync-qdevice', 'corosync-qnetd'],
+  'pcs',
+  'pacemaker',
+  'pacemaker-cli-utils',
+  'pacemaker-resource-agents',
+  'corosync',
+  'corosync-qdevice',
+  'corosync-qnetd',
 ];
 export const PASSWORD = 'only-for-tests';
 const FIRST_CIB = '/root/first-cib.xml';
@@ -82,8 +87,11 @@ for id in power address app db; do
 done`;
 
 export const PACEMAKER_READY = [
-  ...['maintenance mode=false', 'online nodes=hp1 hp2 hp3'],
-  ...['resource power=Started', 'resource address=Started', 'resource app=Started'],
+  'maintenance mode=false',
+  'online nodes=hp1 hp2 hp3',
+  'resource power=Started',
+  'resource address=Started',
+  'resource app=Started',
   'resource db=Promoted Unpromoted Unpromoted',
 ];
 

@@ -27,7 +27,7 @@ export type Action =
   /** Reads the place of each guest from .vmlist. */
   | { readonly f: 'locate'; readonly mode: ReadMode };
 
-export type Place = string;
+export type GuestLocation = string;
 
 /** The result of an action, where it has one. */
 export type Outcome =
@@ -36,7 +36,7 @@ export type Outcome =
   /** The contents of an exclusive create were acknowledged too. */
   | { readonly contents: boolean }
   /** By guest, all places listed for it. */
-  | { readonly places: Readonly<Record<string, readonly Place[]>> };
+  | { readonly places: Readonly<Record<string, readonly GuestLocation[]>> };
 
 interface Invoked {
   readonly type: 'invoke';
@@ -97,7 +97,7 @@ export interface History {
   /** Lines of the section `quorum` that let less than a majority go on. */
   readonly rules?: readonly string[];
   /** The place of each guest at the start. */
-  readonly placed: Readonly<Record<string, Place>>;
+  readonly placed: Readonly<Record<string, GuestLocation>>;
   readonly operations: readonly Operation[];
   readonly network: readonly NetworkEvent[];
   readonly faults: readonly FaultEvent[];
@@ -112,7 +112,7 @@ export interface Final {
   readonly logs: Readonly<Record<string, Records>>;
   /** The contents of exclusively created files, by name. */
   readonly created: Readonly<Record<string, string>>;
-  readonly guests: Readonly<Record<string, readonly Place[]>>;
+  readonly guests: Readonly<Record<string, readonly GuestLocation[]>>;
   /** A digest of each file of the tree, and a mark for each folder, by path. */
   readonly tree: Readonly<Record<string, string>>;
 }

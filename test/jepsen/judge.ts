@@ -23,13 +23,13 @@ export const CHECKERS = {
   'a minority acknowledges nothing': minorityNeverAcknowledges,
 } as const satisfies Readonly<Record<string, Checker>>;
 
-export interface Verdict {
+export interface JepsenResult {
   readonly name: string;
   /** The first few. */
   readonly violations: readonly string[];
 }
 
-export const judge = (history: History): Verdict[] =>
+export const judge = (history: History): JepsenResult[] =>
   Object.entries(CHECKERS).map(([name, check]) => ({ name, violations: first(check(history)) }));
 
 export interface Count {

@@ -1,7 +1,7 @@
 /** Generates histories of a store without defects, which all checkers must accept. */
 import type { Chance } from '../../electron/simulator/chance.ts';
 import { FIRST_VALUE } from './checkers/register-linearizable.ts';
-import type { Action, Final, History, NetworkEvent, Operation, Outcome, Place, ReadMode } from './history.ts';
+import type { Action, Final, History, NetworkEvent, Operation, Outcome, GuestLocation, ReadMode } from './history.ts';
 
 const NODES = ['pve1', 'pve2', 'pve3', 'pve4', 'pve5'];
 const GUESTS = ['100', '101'];
@@ -57,7 +57,7 @@ class Store {
     }
   }
 
-  places(): Record<string, Place[]> {
+  places(): Record<string, GuestLocation[]> {
     return Object.fromEntries([...this.guests].map(([guest, place]) => [guest, [place]]));
   }
 

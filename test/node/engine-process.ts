@@ -18,7 +18,7 @@ const PATIENCE = 60_000;
 const LINES = 10;
 
 /** A machine on which the programs of a node run: a host of a test network, or this machine. */
-export interface Place {
+export interface EngineHost {
   readonly number: number;
   spawn(program: string, args: readonly string[], options: SpawnOptions): ChildProcess;
   /** Starts a program with the priority that systemd gives to pmxcfs. */
@@ -37,7 +37,7 @@ export interface EngineOptions {
   readonly start?: 'spawn' | 'spawnService';
 }
 
-export class EngineProcess<Request, P extends Place = Host> {
+export class EngineProcess<Request, P extends EngineHost = Host> {
   readonly host: P;
   readonly layout: NodeLayout;
   readonly env: NodeJS.ProcessEnv;

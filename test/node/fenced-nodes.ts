@@ -50,7 +50,10 @@ export class FencedNodes extends GuestNodes {
     writeFileSync(join(folder, `vm-${vmid}-disk-0.raw`), tinyDisk());
     this.run(node, `chmod -R a+rwX /var/lib/shared`);
     this.writeConf(`nodes/${node}/qemu-server/${vmid}.conf`, node, [
-      ...[`name: kept${vmid}`, 'memory: 16', `scsi0: common:${vmid}/vm-${vmid}-disk-0.raw,size=1M`, 'onboot: 1'],
+      `name: kept${vmid}`,
+      'memory: 16',
+      `scsi0: common:${vmid}/vm-${vmid}-disk-0.raw,size=1M`,
+      'onboot: 1',
     ]);
   }
 

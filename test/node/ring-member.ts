@@ -1,6 +1,6 @@
 /** A program that uses the node's engine as pmxcfs does, for ring-node.ts. It tells the test what the engine tells it. */
 import { engineOfPmxcfs } from '../../agent/cli/file-system/pmxcfs.ts';
-import type { EngineStatus, Group, Place, View } from '../../agent/engine/engine.ts';
+import type { EngineStatus, Group, DeliveryKind, View } from '../../agent/engine/engine.ts';
 import type { ServiceVerb } from '../../agent/os/engine-in-pmxcfs.ts';
 import { nodeLayout } from '../../agent/os/layout.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
@@ -29,7 +29,7 @@ export interface Said {
 export type MemberTold =
   | { readonly kind: 'status'; readonly status: EngineStatus }
   | { readonly kind: 'view'; readonly view: View }
-  | { readonly kind: 'heard'; readonly line: string; readonly place: Place }
+  | { readonly kind: 'heard'; readonly line: string; readonly place: DeliveryKind }
   | { readonly kind: 'direct'; readonly text: string }
   | { readonly kind: 'unreached'; readonly members: readonly number[] }
   | { readonly kind: 'connection'; readonly connected: boolean };

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { engineSettings } from '../../agent/engine/settings.ts';
 import { builtProgram } from './built-program.ts';
-import { encloseCorosync, type Place } from './engine-process.ts';
+import { encloseCorosync, type EngineHost } from './engine-process.ts';
 import { TestNetwork, type Host, type NetworkOptions } from './namespaces.ts';
 import { confOf, type ConfOptions } from './ring-conf.ts';
 import { membersOf, RingNode } from './ring-node.ts';
@@ -27,7 +27,7 @@ export function whyRefused(options: RingOptions): string | false {
 }
 
 /** Nodes that form a ring and send messages in one group. */
-export class RingNodes<P extends Place = Host> {
+export class RingNodes<P extends EngineHost = Host> {
   readonly nodes: readonly RingNode<P>[];
 
   constructor(nodes: readonly RingNode<P>[]) {

@@ -3,12 +3,12 @@ import type { Delivery, Engine, EngineStatus, ReloadReport, View } from '../../a
 import { openEngine } from '../../agent/engine/open-engine.ts';
 import { downStatus } from '../../agent/engine/bundled/down-status.ts';
 import type { Answer } from './engine-requests.ts';
-import { EngineProcess, type EngineOptions, type Place } from './engine-process.ts';
+import { EngineProcess, type EngineOptions, type EngineHost } from './engine-process.ts';
 import type { Host } from './namespaces.ts';
 import { History } from './ring-history.ts';
 import type { MemberRequest, MemberTold, Said } from './ring-member.ts';
 
-export class RingNode<P extends Place = Host> extends EngineProcess<MemberRequest, P> {
+export class RingNode<P extends EngineHost = Host> extends EngineProcess<MemberRequest, P> {
   /** The deliveries since the program last connected to the engine. */
   history: History;
   readonly views: View[] = [];

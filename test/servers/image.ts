@@ -29,15 +29,18 @@ const NEEDS_OF_KERNEL = commands({ gcc: 'gcc', make: 'make', flex: 'flex', bison
 
 /** apt takes minutes inside a server. test/hosts shows that Ringmaster installs what it needs. */
 const PACKAGES = [
-  ...['corosync', 'corosync-qdevice', 'corosync-qnetd', 'pacemaker', 'pacemaker-cli-utils', 'sbd'],
-  ...[
-    ...GUEST_PACKAGES.vm,
-    ...GUEST_PACKAGES.container,
-    'nfs-common',
-    'nfs-kernel-server',
-    'bridge-utils',
-    'ifenslave',
-  ],
+  'corosync',
+  'corosync-qdevice',
+  'corosync-qnetd',
+  'pacemaker',
+  'pacemaker-cli-utils',
+  'sbd',
+  ...GUEST_PACKAGES.vm,
+  ...GUEST_PACKAGES.container,
+  'nfs-common',
+  'nfs-kernel-server',
+  'bridge-utils',
+  'ifenslave',
 ];
 /** Their packages enable these services. Ringmaster and the stories start those that they use. */
 const DISABLED = ['corosync', 'corosync-qdevice', 'corosync-qnetd', 'pacemaker', 'sbd', 'nfs-server'];
@@ -85,10 +88,15 @@ async function makeTemplate(): Promise<void> {
   const template = join(IMAGE, 'template.tar.zst');
   if (existsSync(template)) return;
   await must('mmdebstrap', [
-    ...['--quiet', '--mode=root', '--variant=minbase', '--keyring=/usr/share/keyrings'],
+    '--quiet',
+    '--mode=root',
+    '--variant=minbase',
+    '--keyring=/usr/share/keyrings',
     '--include=systemd,systemd-sysv,dbus,ifupdown,iproute2',
     ...['doc', 'locale', 'man'].map((folder) => `--dpkgopt=path-exclude=/usr/share/${folder}/*`),
-    ...[RELEASE, made, await ownRepository()],
+    RELEASE,
+    made,
+    await ownRepository(),
   ]);
   renameSync(made, template);
 }

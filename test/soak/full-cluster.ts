@@ -71,7 +71,11 @@ export class FullCluster extends FencedNodes {
     await this.must(HOME, `pvecm link add 1 ${this.addressesIn(NETWORKS[0])}`);
     this.#makeGuests();
     this.writeConf('jobs.cfg', HOME, [
-      ...['vzdump: minutely', '\tschedule *:*', `\tnode ${HOME}`, `\tvmid ${TEMPLATE}`, '\tstorage home'],
+      'vzdump: minutely',
+      '\tschedule *:*',
+      `\tnode ${HOME}`,
+      `\tvmid ${TEMPLATE}`,
+      '\tstorage home',
       '\tprune-backups keep-last=2',
     ]);
     await this.must(HOME, `qm start ${LOCAL_VM} && pct start ${CONTAINER} && qm start ${CLONE}`);

@@ -54,13 +54,13 @@ export type ShapeChange<Kind extends ChangeKind = ChangeKind> = {
 export type PlainChange = 'dissolve' | 'upgrade';
 
 /** `warns`: the change can be made, and leaves something for a person to do or to know. */
-export type Verdict = 'follows' | 'warns' | 'refuses';
+export type DependentVerdict = 'follows' | 'warns' | 'refuses';
 
 /** A dependent may have several answers to one plan, each with another verdict. */
 export interface DependentAnswer {
   readonly id: string;
   readonly title: string;
-  readonly verdict: Verdict | 'unconcerned';
+  readonly verdict: DependentVerdict | 'unconcerned';
   /** Sentences; empty for `unconcerned`. */
   readonly detail: string;
 }

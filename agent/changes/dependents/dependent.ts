@@ -9,7 +9,7 @@ import type { SeenState } from '../../pacemaker/monitor.ts';
 import type { WrittenDevice } from '../../pacemaker/written.ts';
 import type { Result } from '../../result.ts';
 import type { NodeFacts } from '../../rollout/record.ts';
-import type { AddressChange, ChangeKind, ShapeChange, Verdict } from './change.ts';
+import type { AddressChange, ChangeKind, ShapeChange, DependentVerdict } from './change.ts';
 
 export interface HaFacts {
   readonly configuration: Configuration;
@@ -40,7 +40,7 @@ export interface Facts {
 }
 
 export interface Said {
-  readonly verdict: Verdict;
+  readonly verdict: DependentVerdict;
   readonly sentence: string;
 }
 

@@ -1,7 +1,7 @@
 /** The pages of agent/manual, and which of them belong to each program. Only a checkout has them. */
 import { globSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { anchorOf, type Place } from './links.ts';
+import { anchorOf, type LinkTarget } from './links.ts';
 import { readPage, type Section } from './sections.ts';
 
 export const MANUAL_FOLDER = join(import.meta.dirname, '../../manual');
@@ -42,7 +42,7 @@ export class Manual {
     return [...this.pages.keys()].filter((page) => page.startsWith('commands/')).map((page) => basename(page, '.md'));
   }
 
-  find({ anchor, page }: Place): Section | undefined {
+  find({ anchor, page }: LinkTarget): Section | undefined {
     const top = this.pages.get(page);
     return top === undefined || anchor === '' ? top : allSections(top).find(({ title }) => anchorOf(title) === anchor);
   }
@@ -65,7 +65,7 @@ export class Manual {
     );
   }
 
-  #topicsOf(name: string): Place[] {
+  #topicsOf(name: string): LinkTarget[] {
     const [list] = this.find({ page: `commands/${name}.md`, anchor: 'topics' })?.blocks ?? [];
     const spans = list?.kind === 'list' ? list.items.flatMap(({ line }) => line) : [];
     return spans.flatMap((span) => (span.kind === 'link' && span.place !== null ? [span.place] : []));
@@ -82,7 +82,7 @@ export class Manual {
     };
   }
 
-  #need(place: Place): Section {
+  #need(place: LinkTarget): Section {
     const found = this.find(place);
     if (found === undefined) throw new Error(`the manual has no ${place.page}#${place.anchor}`);
     return found;

@@ -1,10 +1,10 @@
 /** Reads a page of the manual into the few kinds of blocks that a terminal can show. It refuses all other Markdown. */
 import { lexer, type MarkedToken, type Token } from 'marked';
-import { placeOf, type Place } from './links.ts';
+import { placeOf, type LinkTarget } from './links.ts';
 
 export type Span =
   | { readonly kind: 'text' | 'code' | 'strong' | 'em'; readonly text: string }
-  | { readonly kind: 'link'; readonly text: string; readonly href: string; readonly place: Place | null };
+  | { readonly kind: 'link'; readonly text: string; readonly href: string; readonly place: LinkTarget | null };
 export type Line = readonly Span[];
 
 /** A row of a table: its first cell, and a line for each other cell. */

@@ -28,8 +28,15 @@ const firesWatchdog: RefusalRule = ({ before, after, changes, restarts, facts: {
 };
 
 const OF_THE_PLAN: readonly RefusalRule[] = [
-  ...[hasStrangeName, cutsMemberOff, costsQuorum, allowsTwoQuorums],
-  ...[locksAbsentNodeOut, changesProxmoxWitness, renamesProxmoxNode, renamesPacemakerNode, outdatesQDeviceCertificate],
+  hasStrangeName,
+  cutsMemberOff,
+  costsQuorum,
+  allowsTwoQuorums,
+  locksAbsentNodeOut,
+  changesProxmoxWitness,
+  renamesProxmoxNode,
+  renamesPacemakerNode,
+  outdatesQDeviceCertificate,
 ];
 /** The apply asks the nodes themselves for these. The editor judges by their last reports. */
 const OF_THE_NODES: readonly RefusalRule[] = [strandsDependent, firesWatchdog, leavesMemberBehind, lacksQDeviceSetup];

@@ -6,8 +6,16 @@ import { editing, type Mistake, type Report, type Subject } from './report.ts';
 
 /** Its parser passes over what it does not understand, and it compares fewer values. */
 const NOT_REFUSED = new Set([
-  ...['text-after-brace', 'text-after-closing-brace', 'not-a-line', 'line-too-long', 'name-not-stored'],
-  ...['priority-needs-knet', 'link-missing', 'key-length', 'priority', 'state-dir'],
+  'text-after-brace',
+  'text-after-closing-brace',
+  'not-a-line',
+  'line-too-long',
+  'name-not-stored',
+  'priority-needs-knet',
+  'link-missing',
+  'key-length',
+  'priority',
+  'state-dir',
 ]);
 
 /** The rules were written for Corosync 3. This report turns its refusals into warnings where Corosync 2 starts. */

@@ -43,5 +43,10 @@ export function explainByPastedLines(document: ConfDocument, found: Diagnostic[]
 }
 
 const CAUSED_RULES = [
-  ...['not-a-line', 'name-not-stored', 'key-outside-section', 'trailing-comment', 'repeated-key', 'proxmox-words'],
+  'not-a-line',
+  'name-not-stored',
+  'key-outside-section',
+  'trailing-comment',
+  'repeated-key',
+  'proxmox-words',
 ];

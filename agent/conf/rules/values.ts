@@ -171,14 +171,23 @@ function normalizeChoice({ name }: KeyFact, value: string): string {
 
 /** Keys whose every line is checked. For all others Corosync checks only the value in effect (tried with corosync -t). */
 const CHECKED_WHEN_READ = new Set([
-  ...['totem.crypto_cipher', 'totem.crypto_hash', 'totem.crypto_model', 'totem.ip_version'],
-  ...['totem.knet_compression_model', 'system.qb_ipc_type', 'system.sched_rr', 'system.move_to_root_cgroup'],
+  'totem.crypto_cipher',
+  'totem.crypto_hash',
+  'totem.crypto_model',
+  'totem.ip_version',
+  'totem.knet_compression_model',
+  'system.qb_ipc_type',
+  'system.sched_rr',
+  'system.move_to_root_cgroup',
   'system.allow_knet_handle_fallback',
 ]);
 
 /** Keys for which Corosync silently accepts any word (each tried with corosync -t). */
 const UNCHECKED = new Set([
-  ...['totem.rrp_mode', 'totem.clear_node_high_bit', 'totem.interface.broadcast', 'totem.block_unlisted_ips'],
+  'totem.rrp_mode',
+  'totem.clear_node_high_bit',
+  'totem.interface.broadcast',
+  'totem.block_unlisted_ips',
   'totem.cancel_token_hold_on_retransmit',
   ...['timestamp', 'fileline', 'function_name', 'blackbox'].map((name) => `logging.logger_subsys.${name}`),
 ]);

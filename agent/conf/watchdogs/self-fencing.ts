@@ -29,13 +29,13 @@ export interface Watchdogs {
   readonly nodes: readonly NodeSbd[];
 }
 
-export interface Verdict {
+export interface FencingRisk {
   /** Sentences for a person; null when the change is safe. */
   readonly refusal: string | null;
   readonly warnings: readonly string[];
 }
 
-const SAFE: Verdict = { refusal: null, warnings: [] };
+const SAFE: FencingRisk = { refusal: null, warnings: [] };
 
 /** Without a disk, sbd resets a node that lost quorum. It ignores maintenance mode (compute_status in sbd-pacemaker.c). */
 export const isArmed = (sbd: SbdState | null): boolean => sbd !== null && sbd.runs && !sbd.hasDisk;
@@ -57,14 +57,14 @@ export const isRefusedForSbd = (reason: string): boolean =>
 export const whyNotBeside = (sbd: SbdState | null, harm: string): string | null =>
   sbd !== null && isArmed(sbd) ? `${harm} ${cannotBeDisarmed(sbd.timeoutS)} ${SWITCH_SBD_OFF}` : null;
 
-export function judgeSelfFencing(ring: Ring, step: ConfStep, { keeper, nodes }: Watchdogs): Verdict {
+export function judgeSelfFencing(ring: Ring, step: ConfStep, { keeper, nodes }: Watchdogs): FencingRisk {
   // An sbd that is only enabled starts with the next Corosync.
   const [weakest] = nodes
     .flatMap(({ node, sbd }) => (sbd !== null && !sbd.hasDisk && (sbd.runs || sbd.isEnabled) ? [{ node, sbd }] : []))
     .sort((one, other) => one.sbd.timeoutS - other.sbd.timeoutS);
   if (weakest === undefined) return SAFE;
   const { timeoutS } = weakest.sbd;
-  const refused = (refusal: string): Verdict => ({ refusal, warnings: [] });
+  const refused = (refusal: string): FencingRisk => ({ refusal, warnings: [] });
   const risk = nodes.some(({ sbd }) => isArmed(sbd)) ? quorumRisk(ring, step) : null;
   if (risk !== null)
     return refused(`This change may cause a loss of quorum: ${risk}. ${cannotBeDisarmed(timeoutS)} ${SWITCH_SBD_OFF}`);
@@ -109,7 +109,7 @@ const PROXMOX_ROUND_S = 10;
 const USE_MAINTENANCE_MODE = 'Put HA into maintenance mode for the duration of the change.';
 
 /** The same question where HA of Proxmox VE is active. It is armed again after a trial, so disarming does not help. */
-export function judgeProxmoxFencing(ring: Ring, step: ConfStep): Verdict {
+export function judgeProxmoxFencing(ring: Ring, step: ConfStep): FencingRisk {
   // pvecm has no rollback timer: the quorum would stay lost if the new node did not come.
   const risk = isJoin(step) && !step.restarts ? quorumRisk(ring, step) : null;
   if (risk !== null) {

@@ -4,7 +4,7 @@
  * until all have done so, no other message is sent. A state machine without clock.
  */
 import { Fifo } from '../../totem/fifo.ts';
-import type { Delivery, Place, View } from '../engine.ts';
+import type { Delivery, DeliveryKind, View } from '../engine.ts';
 import type { NodeId, RingId } from '../../totem/ids.ts';
 import { DATA, groupBytes, groupMessage, GroupNames, isGroupData, JOIN, LEAVE } from './group-messages.ts';
 
@@ -116,7 +116,7 @@ export class Groups {
     return isGroupData(message) ? this.handOver(sender, message, 'direct') : [];
   }
 
-  private handOver(sender: NodeId, message: Uint8Array, place: Place): GroupEvent[] {
+  private handOver(sender: NodeId, message: Uint8Array, place: DeliveryKind): GroupEvent[] {
     const group = this.names.of(message);
     const nodes = this.members.get(group);
     if (nodes?.has(sender) !== true || !nodes.has(this.self)) return [];

@@ -5,7 +5,7 @@ import { flowWords, keyOf, type Flow } from './flows.ts';
 import { OF_KERNEL, type SeenFlows } from './open-connections.ts';
 import { blockedByPlans, blockersOf, plansOf, type BlockedFlow, type FilesOf, type PlanOf } from './shadowed-given.ts';
 
-export interface Verdict {
+export interface FirewallVerdict {
   /** Needed flows that only the new files block. */
   readonly added: readonly BlockedFlow[];
   /** Needed flows that the old files block too. */
@@ -18,7 +18,7 @@ export const blockedWords = (blocked: readonly BlockedFlow[]): string =>
   `${flowWords(blocked.map(({ flow }) => flow))}, by ${blockersOf(blocked)}`;
 
 /** Splits what is blocked now into that which the change brings, and that which was blocked before it. */
-export function byAge(now: readonly BlockedFlow[], before: readonly BlockedFlow[]): Omit<Verdict, 'warnings'> {
+export function byAge(now: readonly BlockedFlow[], before: readonly BlockedFlow[]): Omit<FirewallVerdict, 'warnings'> {
   const known = new Set(before.map(({ flow }) => keyOf(flow)));
   return {
     added: now.filter(({ flow }) => !known.has(keyOf(flow))),
@@ -93,7 +93,7 @@ export function judgeFiles(
   seen: SeenFlows,
   nodes: readonly string[],
   files: Record<'before' | 'after', FilesOf>,
-): Verdict {
+): FirewallVerdict {
   const before = plansOf(files.before);
   const after = plansOf(files.after);
   const sure = seen.needed.filter(({ isUnsure }) => isUnsure !== true);

@@ -66,7 +66,7 @@ export function planFirewall(texts: FirewallTexts, around: Surroundings): Result
   const cluster = parseFirewall(texts.cluster);
   const host = parseFirewall(texts.host);
   if (!isOnIn(cluster, host)) return ok('off');
-  const names = namesOf(cluster, around);
+  const names = collectNames(cluster, around);
   const matches: Match[] = [];
   for (const [file, { rules }] of [
     ['host.fw', host],
@@ -83,7 +83,7 @@ export function planFirewall(texts: FirewallTexts, around: Surroundings): Result
 
 /** The plan of files that are being edited: it leaves out the lines with errors, and takes the firewall for switched on. */
 export function draftPlan(texts: FirewallTexts, around: Surroundings): FirewallPlan {
-  const names = namesOf(parseFirewall(texts.cluster), around);
+  const names = collectNames(parseFirewall(texts.cluster), around);
   const host = parseFirewall(texts.host);
   const lines = [...linesOf(names, 'host.fw', host.rules), ...linesOf(names, 'cluster.fw', names.cluster.rules)];
   return planWith(
@@ -96,9 +96,9 @@ export function draftPlan(texts: FirewallTexts, around: Surroundings): FirewallP
 
 /** The first line that earlier agents read in another way. */
 export const newMeaningOf = (texts: FirewallTexts, around: Pick<Surroundings, 'localNetwork'>): Mistake | null =>
-  newMeaning(namesOf(parseFirewall(texts.cluster), around), parseFirewall(texts.host));
+  newMeaning(collectNames(parseFirewall(texts.cluster), around), parseFirewall(texts.host));
 
-export const namesOf = (cluster: FirewallFile, { localNetwork }: Pick<Surroundings, 'localNetwork'>): Names => ({
+export const collectNames = (cluster: FirewallFile, { localNetwork }: Pick<Surroundings, 'localNetwork'>): Names => ({
   cluster,
   localNetwork: localNetwork.flatMap((text) => readRange(text) ?? []),
 });

@@ -16,7 +16,7 @@ import {
   type Match,
 } from '../conf/index.ts';
 import { given, IGMP, NEIGHBOURS, port, traffic } from './given.ts';
-import { namesOf, type FirewallPlan, type FirewallTexts } from './plan.ts';
+import { collectNames, type FirewallPlan, type FirewallTexts } from './plan.ts';
 
 const SERVICES = [
   { ports: port(8006), name: 'its web interface and API', goesOut: true },
@@ -70,7 +70,7 @@ const fromManagement = ({ name, ports }: (typeof SERVICES)[number], management: 
 
 /** `plan`: what our own nodes would make of `texts`. */
 export function asOnProxmox(plan: FirewallPlan, texts: FirewallTexts): FirewallPlan {
-  const names = namesOf(parseFirewall(texts.cluster), plan.around);
+  const names = collectNames(parseFirewall(texts.cluster), plan.around);
   const local = { within: aliasOf(names, 'local_network') ?? [], except: [] };
   const management = membersOf(names, 'management') ?? local;
   const nodes = { within: plan.around.nodes.flatMap((address) => readRange(address) ?? []), except: [] };

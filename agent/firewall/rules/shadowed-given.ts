@@ -18,7 +18,7 @@ import {
 } from '../conf/index.ts';
 import { blockedFlows, flowWords, type Flow } from './flows.ts';
 import { packetsOf } from './in-force.ts';
-import { draftPlan, namesOf, type FirewallPlan, type FirewallTexts } from './plan.ts';
+import { draftPlan, collectNames, type FirewallPlan, type FirewallTexts } from './plan.ts';
 import { asOnProxmox } from './proxmox-given.ts';
 import type { Surroundings } from './surroundings.ts';
 
@@ -131,7 +131,7 @@ export function shadowedGiven(edited: EditedFile): Diagnostic[] {
   const host = parseFirewall(edited.texts.host);
   if (!isOnIn(cluster, host)) return [];
   const own = edited.file === 'host.fw' ? host : cluster;
-  const lines = linesOf(namesOf(cluster, edited.around), edited.file, own.rules);
+  const lines = linesOf(collectNames(cluster, edited.around), edited.file, own.rules);
   // A match of a group has the place of its rule in the group. People look for the GROUP line.
   const ruleOf = ({ file, line }: Match) =>
     lines.find(({ matches }) => matches.some((one) => one.file === file && one.line === line))?.rule;

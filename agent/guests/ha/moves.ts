@@ -53,7 +53,7 @@ export interface Move extends Pick<HaResource, 'id' | 'name' | 'vmid'> {
 
 /** `ringmaster-agent check-move` prints this. `reason` is null when the guest may move. `busyWith` names a running operation. */
 const verdict = z.object({ reason: z.nullable(z.string()), busyWith: z.nullable(z.string()) });
-export type Verdict = z.infer<typeof verdict>;
+export type MoveVerdict = z.infer<typeof verdict>;
 
 const POLL_MS = 500;
 /** A person's command waits so long for another operation, and for Pacemaker. */
@@ -88,8 +88,8 @@ export function movesOf(
 }
 
 /** Runs the checks of `qm migrate` on the node that has the guest. */
-export async function checkMove({ node, peers }: MovePorts, { from, name, to, vmid }: Move): Promise<Verdict> {
-  const said = (reason: string | null): Verdict => ({ reason, busyWith: null });
+export async function checkMove({ node, peers }: MovePorts, { from, name, to, vmid }: Move): Promise<MoveVerdict> {
+  const said = (reason: string | null): MoveVerdict => ({ reason, busyWith: null });
   if (vmid === null) return said(null);
   if (to === null) return said('no other node is allowed to run it. Shut it down first, or migrate it with its disks');
   const command = ['check-move', name, to] as const;
@@ -112,7 +112,7 @@ export async function checkMove({ node, peers }: MovePorts, { from, name, to, vm
   }
 }
 
-interface Obstacle extends Verdict {
+interface Obstacle extends MoveVerdict {
   readonly move: Move;
 }
 

@@ -16,7 +16,7 @@ import { stopPastGate } from '../power/stop-guest.ts';
 import { isShuttingDown } from './before-shutdown.ts';
 import { haGuest } from './ha-guests.ts';
 import { beginHold } from './leave-alone.ts';
-import type { Verdict } from './moves.ts';
+import type { MoveVerdict } from './moves.ts';
 import { CannotRunHere, hasEndedMigration, takeOver } from './take-over.ts';
 
 export interface HaPorts extends GuestPorts {
@@ -112,7 +112,7 @@ export async function checkHaMove(
   named: Named,
   target: string,
   onlyLooks = false,
-): Promise<Verdict> {
+): Promise<MoveVerdict> {
   let hasPassed = false;
   try {
     await holdGuest(ports, named, { operation: 'migrate', waitMs: 0 }, UNWATCHED, (held) => {

@@ -1,7 +1,7 @@
 /** Names the places of a fault in few words: "between pve5 and all others" instead of one line for each cell. Pure. */
 import type { Cell } from './facts.ts';
 
-export interface Place {
+export interface PathGroup {
   readonly cells: readonly Cell[];
   /** `from pve2 to pve4`, `between pve5 and all others`. */
   readonly words: string;
@@ -11,12 +11,12 @@ export interface Place {
 }
 
 /** `all`: the cells that could have the fault. Both lists are of one link. */
-export function placesOf(faulty: readonly Cell[], all: readonly Cell[], nameOf: (host: number) => string): Place[] {
+export function placesOf(faulty: readonly Cell[], all: readonly Cell[], nameOf: (host: number) => string): PathGroup[] {
   const ids = [...new Set(all.flatMap(({ from, to }) => [from, to]))];
   // A test before a join has only the paths from and to the new host.
   if (ids.length > 2 && faulty.length === ids.length * (ids.length - 1))
     return [{ cells: faulty, words: 'between all hosts', hosts: ids, isOneWay: false }];
-  const places: Place[] = [];
+  const places: PathGroup[] = [];
   let rest = faulty;
   const take = (cells: readonly Cell[], words: string, hosts: readonly number[], isOneWay: boolean): void => {
     places.push({ cells, words, hosts, isOneWay });

@@ -2,7 +2,7 @@
 import { ACK_PORT, networkOf } from '../../conf/index.ts';
 import { finding, worstFirst, type Evidence, type Finding, type Severity } from '../finding.ts';
 import type { Cell, ProbeResult, TestedAddress, TestedHosts } from './facts.ts';
-import { placesOf, type Place } from './places.ts';
+import { placesOf, type PathGroup } from './places.ts';
 
 /**
  * "The final %loss number should be < 1%", "latencies under 2 milliseconds" (pvecm(1), Network Requirements). With more than
@@ -103,7 +103,7 @@ interface CellRule {
   readonly isAboutTime?: boolean;
   /** `back`: the opposite way. */
   readonly applies: (cell: Cell, back: Cell | undefined) => boolean;
-  readonly say: (place: Place, on: Link) => Said;
+  readonly say: (place: PathGroup, on: Link) => Said;
 }
 
 /** The link of a finding, with words for its sentences. */
@@ -301,7 +301,7 @@ function unmeasured(plan: TestedHosts, { cells, absent }: ProbeResult, link: num
     cell.loss === null
       ? cell.gaps === undefined
       : cell.worth.kind === 'unfinished' || (cell.worth.kind === 'disturbed' && isDoubtful(cell));
-  const findings = (faulty: readonly Cell[], what: (place: Place) => string, remedy: string): Found[] =>
+  const findings = (faulty: readonly Cell[], what: (place: PathGroup) => string, remedy: string): Found[] =>
     placesOf(faulty, all, on.name).map((place) => {
       const busy = new Set(place.cells.flatMap(({ worth }) => (worth.kind === 'whole' ? [] : worth.busy)));
       const why = busy.size === 0 ? '' : `: ${list([...busy].map(on.name))} ${busy.size === 1 ? 'was' : 'were'} busy`;
@@ -365,19 +365,19 @@ const list = (words: Iterable<string | number>): string => {
   const all = [...new Set(words)];
   return all.length < 3 ? all.join(' and ') : `${all.slice(0, -1).join(', ')} and ${all.at(-1)}`;
 };
-const receivers = ({ cells }: Place, on: Link): string => {
+const receivers = ({ cells }: PathGroup, on: Link): string => {
   const names = new Set(cells.map(({ to }) => on.name(to)));
   return names.size > 3 ? 'the other hosts' : list(names);
 };
 /** ` from 10.0.0.2`; nothing for several. */
-const senders = ({ cells }: Place, on: Link): string => {
+const senders = ({ cells }: PathGroup, on: Link): string => {
   const from = new Set(cells.map((cell) => on.address(cell.from)?.address ?? ''));
   return from.size === 1 ? ` from ${[...from].join()}` : '';
 };
-const enginePort = ({ cells }: Place, on: Link): string =>
+const enginePort = ({ cells }: PathGroup, on: Link): string =>
   list(cells.flatMap(({ to }) => on.address(to)?.enginePort ?? []));
 /** The ports that must be open: the engine's, and the test's where it has its own. */
-const ports = ({ cells }: Place, on: Link): string => {
+const ports = ({ cells }: PathGroup, on: Link): string => {
   const own = cells.flatMap(({ to }) => on.address(to) ?? []);
   const all = new Set(own.flatMap(({ port, enginePort: engine }) => (engine === null ? [port] : [engine, port])));
   return `UDP ${all.size === 1 ? 'port' : 'ports'} ${list([...all].sort((a, b) => a - b))}`;

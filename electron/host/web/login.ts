@@ -21,14 +21,14 @@ export function whyNoLogins(): string | null {
 const ACCOUNT = /^[a-z_][a-z0-9_.-]{0,31}$/i;
 
 /** The outcome of a checked login, for the journal. The login page says only that it was refused. */
-export type Verdict =
+export type LoginResult =
   | 'accepted'
   | 'wrong password'
   | 'expired account or password'
   | `not in the group ${typeof LOGIN_GROUP}`;
 
 /** Is it the account's password, and may the account use Ringmaster? */
-export async function checkSystemUser(account: string, password: string): Promise<Verdict> {
+export async function checkSystemUser(account: string, password: string): Promise<LoginResult> {
   if (CHECKER === null || !ACCOUNT.test(account) || password === '' || password.includes('\0')) return 'wrong password';
   if (!(await runs(CHECKER, [account, 'nonull'], `${password}\0`))) return 'wrong password';
   if (!(await runs(CHECKER, [account, 'chkexpiry']))) return 'expired account or password';
@@ -54,13 +54,13 @@ const REMEMBERED_MS = 15 * 60_000;
 
 /** Limits failed logins, and writes a line for each attempt and each logout. */
 export class Logins {
-  readonly #check: (account: string, password: string) => Promise<Verdict>;
+  readonly #check: (account: string, password: string) => Promise<LoginResult>;
   readonly #audit: (line: string) => void;
   readonly #now: () => number;
   #failures: { readonly atMs: number; readonly address: string; readonly account: string }[] = [];
 
   constructor(
-    check: (account: string, password: string) => Promise<Verdict>,
+    check: (account: string, password: string) => Promise<LoginResult>,
     audit: (line: string) => void,
     now: () => number = Date.now,
   ) {

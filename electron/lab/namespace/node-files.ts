@@ -59,8 +59,8 @@ async function ensureGuestFolders(home: string): Promise<void> {
 
 /** Appends the accounts that the node lacks. */
 async function addAccounts(machine: string, node: string): Promise<void> {
-  const namesOf = (text: string): Set<string> => new Set(text.split('\n').map((line) => line.split(':')[0] ?? ''));
-  const had = namesOf(readFileSync(node, 'utf8'));
+  const accountNames = (text: string): Set<string> => new Set(text.split('\n').map((line) => line.split(':')[0] ?? ''));
+  const had = accountNames(readFileSync(node, 'utf8'));
   const missing = readFileSync(machine, 'utf8')
     .split('\n')
     .filter((line) => line !== '' && !had.has(line.split(':')[0] ?? ''));

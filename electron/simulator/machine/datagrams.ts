@@ -2,24 +2,24 @@
 import { EventEmitter } from 'node:events';
 import { isLoopback, isMulticast, keyOf, type Receive } from '../cabling.ts';
 import type { Endpoint } from '../packet-filter.ts';
-import type { Place } from './place.ts';
+import type { ProcessContext } from './place.ts';
 import { systemError } from './process.ts';
 
 /** The numbers of Linux (errno(3)), by which the engine words its errors. */
 const EADDRINUSE = 98;
 const EADDRNOTAVAIL = 99;
 
-export const dgramModule = (place: Place): object => ({ createSocket: () => new DatagramSocket(place) });
+export const dgramModule = (place: ProcessContext): object => ({ createSocket: () => new DatagramSocket(place) });
 
 type Sent = (error: null) => void;
 
 export class DatagramSocket extends EventEmitter {
-  readonly #place: Place;
+  readonly #place: ProcessContext;
   #own: Endpoint = { address: '0.0.0.0', port: 0 };
   #peer: Endpoint | null = null;
   #unbind = (): void => undefined;
 
-  constructor(place: Place) {
+  constructor(place: ProcessContext) {
     super();
     this.#place = place;
   }

@@ -22,7 +22,7 @@ import * as zlib from 'node:zlib';
 import { PREFIX } from '../cabling.ts';
 import { dgramModule } from './datagrams.ts';
 import { KERNEL_HOSTNAME } from './disk.ts';
-import { CORES, MEMORY, type Place } from './place.ts';
+import { CORES, MEMORY, type ProcessContext } from './place.ts';
 import { systemError } from './process.ts';
 import { netModule, tlsModule } from './streams.ts';
 
@@ -34,7 +34,7 @@ type Call = (...args: unknown[]) => unknown;
 const UPTIME = '/proc/uptime';
 const OWNER_WRITES = 0o200;
 
-function fsModule({ computer, process }: Place): object {
+function fsModule({ computer, process }: ProcessContext): object {
   const { files } = computer.disk;
   const calls = wrapped(files, /Sync$/, (call) => (...args) => {
     if (!process.isAlive) throw systemError('EIO', 'the process has ended:');
@@ -56,7 +56,7 @@ function fsModule({ computer, process }: Place): object {
   return { ...calls, writeFileSync, constants: files.constants, watch };
 }
 
-const fsPromisesModule = ({ computer: { disk }, process }: Place): object => ({
+const fsPromisesModule = ({ computer: { disk }, process }: ProcessContext): object => ({
   ...wrapped(
     disk.files.promises,
     /^[a-z]/,
@@ -82,7 +82,7 @@ interface SpawnOptions {
 }
 
 /** node:child_process of a simulated process. Its machine has the agent, and the programs of ../programs/. */
-const childProcessModule = (place: Place): object => ({
+const childProcessModule = (place: ProcessContext): object => ({
   spawn: (program: string, args: readonly string[] = [], options: SpawnOptions = {}) =>
     spawn(place, program, args, options),
   // The programs take turns with their caller, so that none can run while the caller blocks. The agent hashes passwords in this way.
@@ -104,7 +104,12 @@ function cryptHash(input: string): string {
     .slice(0, 86)}`;
 }
 
-function spawn({ computer, process }: Place, program: string, args: readonly string[], options: SpawnOptions): object {
+function spawn(
+  { computer, process }: ProcessContext,
+  program: string,
+  args: readonly string[],
+  options: SpawnOptions,
+): object {
   const { cwd = '/', env = process.env, stdio = 'pipe' } = options;
   const started = process.isAlive ? computer.start([program, ...args], { cwd, env, parent: process }) : null;
   for (const [index, output] of [started?.stdout, started?.stderr].entries())
@@ -131,7 +136,7 @@ function spawn({ computer, process }: Place, program: string, args: readonly str
   return child;
 }
 
-const MODULES: Readonly<Record<string, (place: Place) => object>> = {
+const MODULES: Readonly<Record<string, (place: ProcessContext) => object>> = {
   async_hooks: () => asyncHooks,
   buffer: () => buffer,
   crypto: () => crypto,
@@ -164,7 +169,7 @@ const MODULES: Readonly<Record<string, (place: Place) => object>> = {
 };
 
 /** Returns a module by its name without `node:`. A function that the module lacks throws a sentence when it is called. */
-export function moduleOf(place: Place, name: string): object {
+export function moduleOf(place: ProcessContext, name: string): object {
   if (name === 'process') return place.process;
   const lacking = new Proxy(
     {},
@@ -180,7 +185,7 @@ export function moduleOf(place: Place, name: string): object {
   return Object.setPrototypeOf({ ...MODULES[name]?.(place) }, lacking) as object;
 }
 
-function dnsModule({ computer }: Place): object {
+function dnsModule({ computer }: ProcessContext): object {
   return {
     lookup: async (name: string, { all = false, family = 0 } = {}) => {
       const address = computer.cabling.resolve(name);
@@ -192,7 +197,7 @@ function dnsModule({ computer }: Place): object {
   };
 }
 
-function osModule({ computer: station }: Place): object {
+function osModule({ computer: station }: ProcessContext): object {
   const card = (address: string, prefix: number, internal: boolean): object[] => [
     { address, cidr: `${address}/${prefix}`, family: 'IPv4', internal },
   ];

@@ -7,7 +7,7 @@ import type { SimulatedProcess } from './process.ts';
 export const CORES = 8;
 export const MEMORY = 32 * 1024 ** 3;
 
-export interface Place {
+export interface ProcessContext {
   readonly process: SimulatedProcess;
   readonly computer: Computer;
 }

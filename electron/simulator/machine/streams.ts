@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events';
 import { isIP, isIPv4, isIPv6, SocketAddress } from 'node:net';
 import { keyOf, type Accept, type Proof } from '../cabling.ts';
 import { Connection } from './connection.ts';
-import type { Place } from './place.ts';
+import type { ProcessContext } from './place.ts';
 import { systemError } from './process.ts';
 
 interface Target {
@@ -19,7 +19,7 @@ const ANY_ADDRESS = '0.0.0.0';
 type KeyOf = (socket: Connection, identity: string) => Uint8Array | null;
 type Serve = (socket: Connection) => void;
 
-export const netModule = (place: Place): object => ({
+export const netModule = (place: ProcessContext): object => ({
   SocketAddress,
   isIP,
   isIPv4,
@@ -29,13 +29,13 @@ export const netModule = (place: Place): object => ({
   createServer: (serve: Serve) => new Server(place, serve, null),
 });
 
-export const tlsModule = (place: Place): object => ({
+export const tlsModule = (place: ProcessContext): object => ({
   connect: (target: Target) => connect(place, target),
   createServer: ({ pskCallback }: { readonly pskCallback?: KeyOf }, serve: Serve) =>
     new Server(place, serve, pskCallback ?? (() => null)),
 });
 
-function connect({ computer: station, process }: Place, target: string | Target): Connection {
+function connect({ computer: station, process }: ProcessContext, target: string | Target): Connection {
   const { cabling } = station;
   const socket = new Connection(process);
   const refuse = (code: string): Connection => socket.destroy(systemError(code, 'connect'));
@@ -61,11 +61,11 @@ function connect({ computer: station, process }: Place, target: string | Target)
 }
 
 class Server extends EventEmitter {
-  readonly #place: Place;
+  readonly #place: ProcessContext;
   readonly #accept: Accept;
   #stop = (): void => undefined;
 
-  constructor(place: Place, serve: Serve, keyFor: KeyOf | null) {
+  constructor(place: ProcessContext, serve: Serve, keyFor: KeyOf | null) {
     super();
     this.#place = place;
     this.#accept = (proof) => {

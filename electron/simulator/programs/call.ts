@@ -4,11 +4,11 @@ import { parseArgs } from 'node:util';
 import type { IFs } from 'memfs';
 import { messageOf } from '../../../agent/result.ts';
 import { imageIn, type Image } from '../machine/disk.ts';
-import type { Place } from '../machine/place.ts';
+import type { ProcessContext } from '../machine/place.ts';
 
 export type Write = (data: string | Buffer) => void;
 
-export interface Call extends Place {
+export interface Call extends ProcessContext {
   readonly args: readonly string[];
   readonly stdin: Pipe;
   readonly stdout: Write;

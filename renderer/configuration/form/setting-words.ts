@@ -107,9 +107,25 @@ export const nameOfSetting = ({ path, name, link }: Pick<Setting, 'path' | 'name
   link === null ? nameOfKey(path, name) : `Link ${link}: ${nameOfKey(path, name).toLowerCase()}`;
 
 const MILLISECONDS = new Set([
-  ...['token', 'token_coefficient', 'token_retransmit', 'hold', 'join', 'send_join', 'consensus', 'merge'],
-  ...['downcheck', 'max_network_delay', 'knet_ping_interval', 'knet_ping_timeout', 'last_man_standing_window'],
-  ...['leaving_timeout', 'timeout', 'sync_timeout', 'connect_timeout', 'interval', 'poll_period'],
+  'token',
+  'token_coefficient',
+  'token_retransmit',
+  'hold',
+  'join',
+  'send_join',
+  'consensus',
+  'merge',
+  'downcheck',
+  'max_network_delay',
+  'knet_ping_interval',
+  'knet_ping_timeout',
+  'last_man_standing_window',
+  'leaving_timeout',
+  'timeout',
+  'sync_timeout',
+  'connect_timeout',
+  'interval',
+  'poll_period',
 ]);
 /** Returns the unit of this setting; '' when that is in its name. */
 export const unitOf = ({ name }: Pick<Setting, 'name'>): string =>

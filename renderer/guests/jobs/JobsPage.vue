@@ -14,7 +14,7 @@ import IconButton from '../../ui/IconButton.vue';
 import Loading from '../../ui/Loading.vue';
 import Name from '../../ui/Name.vue';
 import Switch from '../../ui/Switch.vue';
-import { namesOf } from '../../words/guest-facts.ts';
+import { formatGuestNames } from '../../words/guest-facts.ts';
 import GuardedButton from '../GuardedButton.vue';
 import { useGuestsAt } from '../host-guests.ts';
 import type { GuestPlace } from '../place.ts';
@@ -40,7 +40,7 @@ watch(() => dialogs.current === null, look, { immediate: true });
 const why = computed(() => (place.writability === 'read-only' ? READ_ONLY : null));
 const ask = (question: GuestQuestion): void => dialogs.open({ kind: 'guests', clusterId: place.id, ask: question });
 const named = (vmids: readonly number[]): string =>
-  namesOf(
+  formatGuestNames(
     vmids.map((vmid) => guests.value.find((one) => one.vmid === vmid) ?? { vmid, name: null }),
     5,
   );

@@ -122,15 +122,15 @@ describe('a login from the window', { skip: await whyNoPackagedApp() }, () => {
     keygen(`${file}-host`, hostKey);
     const port = await freePort();
     const settings = [
-      ...[`ListenAddress 127.0.0.1:${port}`, `HostKey ${file}-host`, `AuthorizedKeysFile ${file}.pub`],
-      ...[
-        'PidFile none',
-        'StrictModes no',
-        'UsePAM no',
-        'AuthenticationMethods publickey',
-        `ForceCommand ${FORCED}`,
-        lines,
-      ],
+      `ListenAddress 127.0.0.1:${port}`,
+      `HostKey ${file}-host`,
+      `AuthorizedKeysFile ${file}.pub`,
+      'PidFile none',
+      'StrictModes no',
+      'UsePAM no',
+      'AuthenticationMethods publickey',
+      `ForceCommand ${FORCED}`,
+      lines,
     ];
     writeFileSync(`${file}.conf`, `${settings.join('\n')}\n`);
     server = spawn('/usr/sbin/sshd', ['-D', '-e', '-f', `${file}.conf`], { stdio: ['ignore', 'ignore', 'pipe'] });

@@ -28,8 +28,18 @@ export function debianOfRun(): Debian {
 
 /** The packages of a server on which the Debian installer was told to install an SSH server only. */
 const PACKAGES = [
-  ...['systemd', 'systemd-sysv', 'libpam-systemd', 'dbus', 'openssh-server', 'sudo', 'ca-certificates'],
-  ...['iproute2', 'iputils-ping', 'nftables', 'procps', 'less'],
+  'systemd',
+  'systemd-sysv',
+  'libpam-systemd',
+  'dbus',
+  'openssh-server',
+  'sudo',
+  'ca-certificates',
+  'iproute2',
+  'iputils-ping',
+  'nftables',
+  'procps',
+  'less',
 ];
 
 /** Resolves to its directory, which is read-only to callers. Makes it when it is missing or damaged: that takes minutes. */
@@ -67,9 +77,18 @@ async function make(codename: string, root: string): Promise<void> {
   try {
     // In its own namespaces, so that its mounts and processes end with it, also when it is killed.
     const [program, ...args] = endsWithUs([
-      ...['unshare', '--mount', '--pid', '--fork', '--kill-child=SIGKILL', '--mount-proc'],
-      ...['debootstrap', '--variant=minbase', `--include=${PACKAGES.join()}`],
-      ...[codename, root, `http://127.0.0.1:${mirror.port}/`],
+      'unshare',
+      '--mount',
+      '--pid',
+      '--fork',
+      '--kill-child=SIGKILL',
+      '--mount-proc',
+      'debootstrap',
+      '--variant=minbase',
+      `--include=${PACKAGES.join()}`,
+      codename,
+      root,
+      `http://127.0.0.1:${mirror.port}/`,
     ]);
     await must(program, args);
   } finally {

@@ -18,8 +18,11 @@ export const MIRROR_PORT = 3142;
 export async function ownRepository(): Promise<string> {
   const codename = /^VERSION_CODENAME="?(\w+)/m.exec(await readFile('/etc/os-release', 'utf8'))?.[1] ?? '';
   const listed = await must('apt-get', [
-    ...['indextargets', '--format', '$(RELEASE) $(REPO_URI)'],
-    ...['Created-By: Packages', 'Component: main'],
+    'indextargets',
+    '--format',
+    '$(RELEASE) $(REPO_URI)',
+    'Created-By: Packages',
+    'Component: main',
   ]);
   const line = listed.split('\n').find((one) => one.startsWith(`${codename} `));
   if (codename === '' || line === undefined)
@@ -60,8 +63,13 @@ async function serve(repository: string, request: IncomingMessage, response: Ser
   try {
     const file = join(folder, 'file');
     const { code, stdout, stderr } = await run('/usr/lib/apt/apt-helper', [
-      ...['-o', 'APT::Sandbox::User=root', '-o', 'Acquire::Retries=2'],
-      ...['download-file', `${repository}${path}`, file],
+      '-o',
+      'APT::Sandbox::User=root',
+      '-o',
+      'Acquire::Retries=2',
+      'download-file',
+      `${repository}${path}`,
+      file,
     ]);
     if (code !== 0) return void response.writeHead(404).end(`${stdout}${stderr}`);
     response.writeHead(200, { 'content-length': (await stat(file)).size });

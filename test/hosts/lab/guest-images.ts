@@ -73,8 +73,15 @@ export async function guestImages(
     for (const [name, text] of Object.entries(files)) await writeFile(join(scratch, name), text);
     // In its own namespaces, so that its mounts and processes end with it, also when it is killed.
     const [program, ...args] = endsWithUs([
-      ...['unshare', '--mount', '--pid', '--fork', '--kill-child=SIGKILL'],
-      ...['sh', '-s', `${layer}:${base}`, made],
+      'unshare',
+      '--mount',
+      '--pid',
+      '--fork',
+      '--kill-child=SIGKILL',
+      'sh',
+      '-s',
+      `${layer}:${base}`,
+      made,
     ]);
     await must(program, args, { input: OVERLAY + script });
     await rm(scratch, { recursive: true });

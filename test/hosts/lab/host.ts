@@ -109,8 +109,17 @@ export class Host {
     const [program, ...args] = endsWithUs(
       this.#rack.inside([
         // All processes of the host are in one namespace, so that they end at the same moment, as in a power cut.
-        ...['unshare', '--pid', '--fork', '--kill-child=SIGKILL', '--mount-proc'],
-        ...['sh', '-c', BOOT, 'sh', this.name, ...this.#rack.cgroups],
+        'unshare',
+        '--pid',
+        '--fork',
+        '--kill-child=SIGKILL',
+        '--mount-proc',
+        'sh',
+        '-c',
+        BOOT,
+        'sh',
+        this.name,
+        ...this.#rack.cgroups,
       ]),
     );
     const machine = spawn(program, args, { stdio: 'ignore', env: { PATH: SYSTEM_PATH } });
@@ -151,13 +160,19 @@ export class Host {
     const options = [
       // The usual key exchange, sntrup761, takes 0.1 s of processor time for each command.
       'KexAlgorithms=curve25519-sha256',
-      ...['IdentitiesOnly=yes', 'BatchMode=yes', 'LogLevel=ERROR', 'ConnectTimeout=5', 'ServerAliveInterval=5'],
-      ...['GlobalKnownHostsFile=/dev/null', `UserKnownHostsFile=${knownHostsFile}`],
+      'IdentitiesOnly=yes',
+      'BatchMode=yes',
+      'LogLevel=ERROR',
+      'ConnectTimeout=5',
+      'ServerAliveInterval=5',
+      'GlobalKnownHostsFile=/dev/null',
+      `UserKnownHostsFile=${knownHostsFile}`,
     ];
     return [
       ...(['ssh', '-F', 'none', '-i', identityFile] as const),
       ...options.flatMap((one) => ['-o', one]),
-      ...[`root@${this.address}`, script],
+      `root@${this.address}`,
+      script,
     ];
   }
 

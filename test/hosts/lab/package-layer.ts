@@ -46,8 +46,20 @@ export async function packageLayer(
     try {
       // In its own namespaces, so that its mounts and processes end with it, also when it is killed.
       const [program, ...args] = endsWithUs([
-        ...['unshare', '--mount', '--pid', '--fork', '--kill-child=SIGKILL', '--mount-proc'],
-        ...['sh', '-c', INSTALL, 'sh', base, made, `http://127.0.0.1:${mirror.port}/`, ...packages],
+        'unshare',
+        '--mount',
+        '--pid',
+        '--fork',
+        '--kill-child=SIGKILL',
+        '--mount-proc',
+        'sh',
+        '-c',
+        INSTALL,
+        'sh',
+        base,
+        made,
+        `http://127.0.0.1:${mirror.port}/`,
+        ...packages,
       ]);
       await must(program, args);
     } finally {

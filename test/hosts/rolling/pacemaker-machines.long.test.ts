@@ -113,8 +113,10 @@ describe('the plan under Pacemaker, and what Pacemaker then does', { skip: whyNo
         machine('vm2'),
       [
         location('db-clone', 'hp2', '-INFINITY', 'Promoted'),
-        ...[location('vm1', 'hp1', '100'), location('vm2', 'hp2', '100')],
-        ...[order('dlm-clone', 'files-clone'), order('files-clone', 'vm2')],
+        location('vm1', 'hp1', '100'),
+        location('vm2', 'hp2', '100'),
+        order('dlm-clone', 'files-clone'),
+        order('files-clone', 'vm2'),
       ].join(''),
     );
     await hp2.run('mv /srv/disc.iso /srv/away');

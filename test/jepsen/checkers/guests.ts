@@ -2,7 +2,7 @@
  * A guest is at one place. Its moves are compare-and-set on that place, and together with settled reads of .vmlist they
  * are linearizable. Searches as Wing and Gong do, with Lowe's cache of visited states (a guest's history is short).
  */
-import { grouped, only, told, type History, type Of, type Operation, type Place } from '../history.ts';
+import { grouped, only, told, type History, type Of, type Operation, type GuestLocation } from '../history.ts';
 import type { Checker } from './checker.ts';
 
 export const guestsAtOnePlace: Checker = (history) => [
@@ -47,7 +47,7 @@ interface Step {
   readonly begun: number;
   readonly ended: number;
   /** Null: the step is not possible in this state. */
-  readonly apply: (place: Place) => Place | null;
+  readonly apply: (place: GuestLocation) => GuestLocation | null;
   readonly operation: Operation;
 }
 
@@ -89,10 +89,10 @@ function stepOfRead(read: Of<'locate'>, key: string): Step[] {
 }
 
 /** Is there an order of these steps from `start` to `end`? Steps without a known outcome may be left out. */
-function linearizable(steps: readonly Step[], start: Place, end: Place | null): boolean {
+function linearizable(steps: readonly Step[], start: GuestLocation, end: GuestLocation | null): boolean {
   const certain = steps.filter(({ ended }) => ended !== Infinity).length;
   const tried = new Set<string>();
-  const search = (done: ReadonlySet<number>, place: Place, left: number): boolean => {
+  const search = (done: ReadonlySet<number>, place: GuestLocation, left: number): boolean => {
     if (left === 0 && (end === null || place === end)) return true;
     const key = `${place} ${[...done].sort((a, b) => a - b).join()}`;
     if (tried.has(key)) return false;

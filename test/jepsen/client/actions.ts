@@ -4,7 +4,7 @@
 import { open, mkdir, readdir, readFile, rename, rmdir, statfs, type FileHandle } from 'node:fs/promises';
 import { constants } from 'node:fs';
 import { createHash } from 'node:crypto';
-import type { Action, Completed, Final, Outcome, Place, ReadMode } from '../history.ts';
+import type { Action, Completed, Final, Outcome, GuestLocation, ReadMode } from '../history.ts';
 import { begin, codeOf, NotBegun } from './errors.ts';
 import { HeldMount, type MountedFolder } from './held-mount.ts';
 import { composeFile, composeRecord, parseFile, parseRecords } from './values.ts';
@@ -174,7 +174,7 @@ class Actions {
       else created[name] = text;
     }
     const tree: Record<string, string> = {};
-    const guests: Record<string, Place[]> = {};
+    const guests: Record<string, GuestLocation[]> = {};
     for (const path of (await readdir(this.#at(''), { recursive: true })).sort()) {
       const skip = /^(local|qemu-server|lxc|openvz)(\/|$)/.test(path) || /^\.[a-z_]+$/.test(path);
       if (skip) continue;
@@ -241,8 +241,8 @@ async function readWhole(path: string): Promise<string | null> {
 }
 
 /** Parses every line, because JSON.parse would hide a guest that is listed twice. */
-function placesOf(text: string): Record<string, Place[]> {
-  const places: Record<string, Place[]> = {};
+function placesOf(text: string): Record<string, GuestLocation[]> {
+  const places: Record<string, GuestLocation[]> = {};
   for (const [, id = '', node, type] of text.matchAll(/"(\d+)": \{ "node": "([^"]+)", "type": "([^"]+)"/g))
     (places[id] ??= []).push(`nodes/${node}/${type === 'qemu' ? 'qemu-server' : type}/${id}.conf`);
   return places;

@@ -18,18 +18,32 @@ const NAME = hostname();
 
 /** Stricter on purpose: Corosync accepts these files, but does something else than intended. */
 const STRICTER = new Set([
-  ...['name-twice', 'address-twice', 'address-missing', 'local-address-missing'],
+  'name-twice',
+  'address-twice',
+  'address-missing',
+  'local-address-missing',
   // Corosync checks for this machine only, and may refuse the same file on another node.
   'link-missing',
   // Corosync accepts these, and then forms no ring or crashes (test/fixtures/corosync-rings.jsonl).
-  ...['address-unreachable', 'address-broadcast', 'local-address-loopback', 'votes-none', 'quorum-out-of-reach'],
-  ...['netmtu-range', 'knet-mtu', 'dotted-place'],
+  'address-unreachable',
+  'address-broadcast',
+  'local-address-loopback',
+  'votes-none',
+  'quorum-out-of-reach',
+  'netmtu-range',
+  'knet-mtu',
+  'dotted-place',
   // Corosync 3.1.7 ignores ip_dscp. Version 3.1.10 reads it, and refuses an invalid value.
   'dscp',
 ]);
 /** Corosync checks these only when it starts, not with -t. */
 const AT_START = new Set([
-  ...['two-node-device', 'device-excludes', 'tie-breaker-odd', 'device-votes', 'device-majority', 'priority'],
+  'two-node-device',
+  'device-excludes',
+  'tie-breaker-odd',
+  'device-votes',
+  'device-majority',
+  'priority',
   'quorum-provider',
 ]);
 

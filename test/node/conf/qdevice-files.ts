@@ -73,24 +73,40 @@ export function generateQDeviceFile(seed: number): string {
   const pick = numbers(seed);
   const count = 1 + pick(4);
   const nodes = Array.from({ length: count }, (_, index) => index + 1).flatMap((id) => [
-    ...['node {', `name: n${id}`, `nodeid: ${id}`, `ring0_addr: 10.77.0.${id}`, '}'],
+    'node {',
+    `name: n${id}`,
+    `nodeid: ${id}`,
+    `ring0_addr: 10.77.0.${id}`,
+    '}',
   ]);
   const voting = count === 3 ? ['net {', 'algorithm: lms'] : ['votes: 1', 'net {', 'algorithm: ffsplit'];
   const text = [
-    ...['totem {', 'version: 2', `cluster_name: c${seed}`, 'config_version: 1', 'transport: udpu', '}'],
-    ...['nodelist {', ...nodes, '}'],
-    ...[
-      'quorum {',
-      'provider: corosync_votequorum',
-      'device {',
-      'model: net',
-      ...voting,
-      'host: 127.0.0.1',
-      '}',
-      '}',
-      '}',
-    ],
-    ...['logging {', 'to_syslog: no', '}', 'system {', 'sched_rr: no', 'move_to_root_cgroup: no', '}', ''],
+    'totem {',
+    'version: 2',
+    `cluster_name: c${seed}`,
+    'config_version: 1',
+    'transport: udpu',
+    '}',
+    'nodelist {',
+    ...nodes,
+    '}',
+    'quorum {',
+    'provider: corosync_votequorum',
+    'device {',
+    'model: net',
+    ...voting,
+    'host: 127.0.0.1',
+    '}',
+    '}',
+    '}',
+    'logging {',
+    'to_syslog: no',
+    '}',
+    'system {',
+    'sched_rr: no',
+    'move_to_root_cgroup: no',
+    '}',
+    '',
   ].join('\n');
   const chosen = [seed % MUTATIONS.length, ...(seed < SINGLE_MUTATIONS ? [] : [pick(MUTATIONS.length)])];
   return chosen.reduce((made, index) => mutate(made, MUTATIONS[index] ?? []), text);

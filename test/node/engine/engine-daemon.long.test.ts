@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import type { EngineStatus } from '../../../agent/engine/engine.ts';
-import type { EngineOptions, Place } from '../engine-process.ts';
+import type { EngineOptions, EngineHost } from '../engine-process.ts';
 import { confOf } from '../ring-conf.ts';
 import { RingNodes, until } from '../ring-network.ts';
 import { membersOf, RingNode } from '../ring-node.ts';
@@ -17,19 +17,19 @@ const conf = (nodes: number, version: number, totem: Record<string, string> = {}
   confOf({ nodes, version, totem, clusterName: 'loop', addresses: (node) => [addressOf(node)] });
 
 /** `ringmaster-agent engine` of a node. */
-const engineCommand = ({ env }: RingNode<Place>): ChildProcess =>
+const engineCommand = ({ env }: RingNode<EngineHost>): ChildProcess =>
   spawn(process.execPath, [command, 'engine'], { env, stdio: 'ignore' });
 const ended = (child: ChildProcess): Promise<number | null> => new Promise((resolve) => child.once('exit', resolve));
 
 describe('the bundled engine on loopback', () => {
   const directory = mkdtempSync(join(tmpdir(), 'ringmaster-engine-'));
-  const nodeOf = (number: number): RingNode<Place> => {
+  const nodeOf = (number: number): RingNode<EngineHost> => {
     const program = join(import.meta.dirname, '../ring-member.ts');
     const options: EngineOptions = { engine: 'totem', program, root: join(directory, `n${number}`) };
     return new RingNode({ number, spawn, spawnService: spawn }, options);
   };
   const ring = new RingNodes([1, 2, 3].map(nodeOf));
-  const [one, two, three] = ring.nodes as [RingNode<Place>, RingNode<Place>, RingNode<Place>];
+  const [one, two, three] = ring.nodes as [RingNode<EngineHost>, RingNode<EngineHost>, RingNode<EngineHost>];
 
   /** Why a node left the ring, as node 1 sees it. */
   const reasonOf = (id: number): string => one.status.members.find(({ nodeId }) => nodeId === id)?.left?.reason ?? '';

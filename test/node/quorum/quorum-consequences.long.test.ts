@@ -17,8 +17,17 @@ const READER = { running: null, dialect: 'corosync3', hasTree: false } as const;
 /** qnetd has its own address in the network namespace of node 1, which stays when that node's Corosync is killed. */
 const QNETD = '10.99.0.100';
 const witness = (algorithm: string, ...more: string[]): string[] => [
-  ...['device {', 'model: net', 'timeout: 3000', 'sync_timeout: 6000', ...more],
-  ...['net {', `host: ${QNETD}`, 'tls: off', `algorithm: ${algorithm}`, '}', '}'],
+  'device {',
+  'model: net',
+  'timeout: 3000',
+  'sync_timeout: 6000',
+  ...more,
+  'net {',
+  `host: ${QNETD}`,
+  'tls: off',
+  `algorithm: ${algorithm}`,
+  '}',
+  '}',
 ];
 const TIE = 'auto_tie_breaker: 1';
 

@@ -103,8 +103,16 @@ export class CorosyncLab {
       'nsenter',
       [
         `--net=/run/netns/${this.space(node)}`,
-        ...['unshare', '--mount', '--uts', '--ipc', '--propagation', 'private'],
-        ...['sh', '-c', script, home],
+        'unshare',
+        '--mount',
+        '--uts',
+        '--ipc',
+        '--propagation',
+        'private',
+        'sh',
+        '-c',
+        script,
+        home,
       ],
       { stdio: ['ignore', log, log] },
     );

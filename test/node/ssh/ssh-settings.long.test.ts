@@ -69,9 +69,18 @@ describe('the SSH settings of the user', { skip: whyNot }, () => {
       `${readFileSync(at('id.pub'), 'utf8')}${readFileSync(at('in-agent.pub'), 'utf8')}`,
     );
     const config = [
-      ...[`Port ${port}`, 'ListenAddress 127.0.0.1', `HostKey ${at('host')}`, 'PidFile none'],
-      ...[`AuthorizedKeysFile ${at('authorized_keys')}`, 'StrictModes no', 'UsePAM no', 'MaxAuthTries 3'],
-      ...['PasswordAuthentication no', 'KbdInteractiveAuthentication no', 'PermitRootLogin prohibit-password', ''],
+      `Port ${port}`,
+      'ListenAddress 127.0.0.1',
+      `HostKey ${at('host')}`,
+      'PidFile none',
+      `AuthorizedKeysFile ${at('authorized_keys')}`,
+      'StrictModes no',
+      'UsePAM no',
+      'MaxAuthTries 3',
+      'PasswordAuthentication no',
+      'KbdInteractiveAuthentication no',
+      'PermitRootLogin prohibit-password',
+      '',
     ];
     writeFileSync(at('sshd_config'), config.join('\n'));
     const server = spawn(SSHD, ['-D', '-e', '-f', at('sshd_config')], { stdio: ['ignore', 'ignore', 'pipe'] });

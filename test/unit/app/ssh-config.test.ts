@@ -33,7 +33,7 @@ describe('~/.ssh/config', () => {
     const typed = resolved(text, { port: 22022, user: 'root', identityFile: '/mine' });
     assert.deepEqual(
       [typed.address, typed.port, typed.user, typed.identityFiles],
-      [...['10.0.0.1', 22022, 'root'], ['/mine']],
+      ['10.0.0.1', 22022, 'root', ['/mine']],
     );
   });
   test('without a user anywhere it is root, and without keys the default ones are used', () => {

@@ -31,7 +31,9 @@ describe('a mistake is found, at its line', { skip }, () => {
     'in a line that is pushed': ["const a = [];\na.push('rm $1');", '2 SC2086'],
     'in each branch': [
       "const a = (b: number) => `true && ${\n  b === 1 ? 'rm $1'\n  : b === 2 ? 'rm $2'\n  : 'rm $3'}`;",
-      ...['2 SC2086', '3 SC2086', '4 SC2086'],
+      '2 SC2086',
+      '3 SC2086',
+      '4 SC2086',
     ],
     'in a script that is quoted inside another': [
       "import { quote } from './shell-word.ts';\nconst a = 'rm $1';\nconst b = `sh -c ${quote(a)} 2>/dev/null`;",

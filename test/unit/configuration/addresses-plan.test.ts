@@ -123,7 +123,10 @@ const confOf = (text: string): CorosyncConf => model(parse(text));
 const filesOf = ({ after, before, between }: AddressPlan): string[] => [before, ...between, after];
 
 const SHAPES: readonly Shape[] = [
-  ...[{ transport: 'udpu' }, { transport: 'udp' }, { transport: 'knet' }, { links: 2 }],
+  { transport: 'udpu' },
+  { transport: 'udp' },
+  { transport: 'knet' },
+  { links: 2 },
   ...([{ transport: 'knet', links: 2 }, { engine: 'corosync' }, { engine: 'corosync', links: 2 }] as Shape[]),
 ];
 

@@ -47,7 +47,11 @@ const cases = readFileSync(join(import.meta.dirname, '../../fixtures/corosync-co
  * them as errors on purpose.
  */
 const STRICTER = new Set([
-  ...['name-twice', 'address-twice', 'address-missing', 'address-unreachable', 'local-address-absent'],
+  'name-twice',
+  'address-twice',
+  'address-missing',
+  'address-unreachable',
+  'local-address-absent',
 ]);
 
 const errorsOf = ({ text, env, verdict }: Case) =>

@@ -17,14 +17,27 @@ interface Shape {
 function conf({ nodes = 3, links = 1, totem = ['transport: udpu'], interfaces = [], quorum = [] }: Shape = {}): string {
   const list = Array.from({ length: nodes }, (_, index) => [
     '  node {',
-    ...[`    name: pve${index + 1}`, `    nodeid: ${index + 1}`],
+    `    name: pve${index + 1}`,
+    `    nodeid: ${index + 1}`,
     ...Array.from({ length: links }, (_unused, link) => `    ring${link}_addr: 10.0.${link}.${index + 1}`),
     '  }',
   ]);
   return [
-    ...['totem {', '  version: 2', '  cluster_name: prod', '  config_version: 4', ...totem.map((line) => `  ${line}`)],
+    'totem {',
+    '  version: 2',
+    '  cluster_name: prod',
+    '  config_version: 4',
+    ...totem.map((line) => `  ${line}`),
     ...interfaces.flatMap((lines) => ['  interface {', ...lines.map((line) => `    ${line}`), '  }']),
-    ...['}', 'nodelist {', ...list.flat(), '}', 'quorum {', '  provider: corosync_votequorum', ...quorum, '}', ''],
+    '}',
+    'nodelist {',
+    ...list.flat(),
+    '}',
+    'quorum {',
+    '  provider: corosync_votequorum',
+    ...quorum,
+    '}',
+    '',
   ].join('\n');
 }
 

@@ -18,7 +18,10 @@ describe('a packet that one of them has sealed', () => {
     test(`is the same as that of the other, and is opened by both (${algorithm})`, () => {
       fc.assert(
         fc.property(
-          ...[bytes(keyBytes), bytes(12), fc.uint8Array({ maxLength: 3000 }), fc.integer({ min: 1, max: 60 })],
+          bytes(keyBytes),
+          bytes(12),
+          fc.uint8Array({ maxLength: 3000 }),
+          fc.integer({ min: 1, max: 60 }),
           (key: Uint8Array, nonce: Uint8Array, plain: Uint8Array, head: number) => {
             const ours = gcmKey(algorithm, key) ?? assert.fail('OpenSSL cannot be called');
             const theirs = cryptoKey(algorithm, createSecretKey(key));

@@ -172,9 +172,19 @@ describe('the schedule', () => {
   });
 
   const text = [
-    ...['vzdump: nightly', '\tschedule 02:00', '\tvmid 100,101', '\tstorage local', ''],
-    ...['vzdump: others', '\tschedule 02:00', '\texclude 100', '\tnode pve2', ''],
-    ...['realmsync: people', '\tschedule 02:00', ''],
+    'vzdump: nightly',
+    '\tschedule 02:00',
+    '\tvmid 100,101',
+    '\tstorage local',
+    '',
+    'vzdump: others',
+    '\tschedule 02:00',
+    '\texclude 100',
+    '\tnode pve2',
+    '',
+    'realmsync: people',
+    '\tschedule 02:00',
+    '',
   ].join('\n');
 
   test('a job is due once, on its nodes, and what a node has missed is left out', () => {

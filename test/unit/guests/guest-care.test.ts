@@ -22,7 +22,11 @@ void describe('guests run only where the tree has their file', () => {
       [104, 'pve2'],
     ]),
     local: [
-      ...[local(100, 'running'), local(101, 'running'), local(102, 'off'), local(103, 'paused'), local(104, 'running')],
+      local(100, 'running'),
+      local(101, 'running'),
+      local(102, 'off'),
+      local(103, 'paused'),
+      local(104, 'running'),
     ],
   };
 
@@ -88,8 +92,10 @@ void describe('why guests have not started', () => {
 
   void test('the sentence', () => {
     const five = [
-      ...[member('pve1', 'member'), member('pve2', 'member')],
-      ...[member('pve3', 'absent'), member('pve4', 'absent', 0)],
+      member('pve1', 'member'),
+      member('pve2', 'member'),
+      member('pve3', 'absent'),
+      member('pve4', 'absent', 0),
     ];
     assert.equal(
       waitingForQuorum(status(2, 3, five), 4, 40_000),

@@ -92,7 +92,15 @@ describe('typed options', () => {
     program.command('create').option('--net0 <card>').option('--description <text>');
     const words = ['create', '100', '-net0', 'virtio', '-net0=e1000', '--description', '-dear', '--', '-net0'];
     assert.deepEqual(asLongOptions(words, program), [
-      ...['create', '100', '--net0', 'virtio', '--net0=e1000', '--description', '-dear', '--', '-net0'],
+      'create',
+      '100',
+      '--net0',
+      'virtio',
+      '--net0=e1000',
+      '--description',
+      '-dear',
+      '--',
+      '-net0',
     ]);
   });
 });

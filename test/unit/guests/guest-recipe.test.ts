@@ -152,7 +152,12 @@ test('the beginning of an option is enough when only one has it', () => {
   const program = new Command('qm');
   program.command('set').option('--sshkeys <file>').option('--scsi0 <disk>').option('--scsihw <model>');
   assert.deepEqual(asLongOptions(['set', '100', '--sshkey', '--sshkey', '--scsi', 'x'], program), [
-    ...['set', '100', '--sshkeys', '--sshkey', '--scsi', 'x'],
+    'set',
+    '100',
+    '--sshkeys',
+    '--sshkey',
+    '--scsi',
+    'x',
   ]);
 });
 

@@ -402,7 +402,21 @@ async function play(seed: number, seen: Set<string>): Promise<void> {
   }
 
   const acts: (() => unknown)[] = [
-    ...[type, type, merge, merge, goOn, goOn, goOn, answer, answer, answer, answer, answer, apply, apply, check],
+    type,
+    type,
+    merge,
+    merge,
+    goOn,
+    goOn,
+    goOn,
+    answer,
+    answer,
+    answer,
+    answer,
+    answer,
+    apply,
+    apply,
+    check,
     () => chance.below(3) === 0 && throwAway(pick(['discarded', 'earlier-deleted'] as const))(),
     byUser(({ draft }) => draft.send({ kind: 'earlier-taken' })),
     () => pick(windows).reload(),

@@ -321,8 +321,12 @@ test('Pacemaker without quorum stops until all nodes are online, because it woul
   const cluster = new SimulatedCluster('pacemaker', 3);
   for (const index of [1, 2]) cluster.stop(cluster.node(index));
   assert.deepEqual(changesOf(cluster.plan()), [
-    ...['n1 stop pacemaker', 'n2 start corosync', 'n3 start corosync'],
-    ...['n1 start pacemaker', 'n2 start pacemaker', 'n3 start pacemaker'],
+    'n1 stop pacemaker',
+    'n2 start corosync',
+    'n3 start corosync',
+    'n1 start pacemaker',
+    'n2 start pacemaker',
+    'n3 start pacemaker',
   ]);
 });
 

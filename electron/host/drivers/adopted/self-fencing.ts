@@ -6,7 +6,7 @@ import {
   judgeSelfFencing,
   whyRollbackTooLate,
   type NodeSbd,
-  type Verdict,
+  type FencingRisk,
 } from '../../../../agent/conf/watchdogs/self-fencing.ts';
 import type { ApplyPlan, Check } from '../../api.ts';
 import { askFencing } from './fencing.ts';
@@ -24,7 +24,7 @@ export const askSbd = async ({ manager, nodes }: Survey): Promise<NodeSbd[]> =>
     ? []
     : Promise.all(nodes.map(async ({ host, name }) => ({ node: name, sbd: await sbdOf(host) })));
 
-export async function judgeFencing(survey: Survey, step: ConfStep, sbd?: readonly NodeSbd[]): Promise<Verdict> {
+export async function judgeFencing(survey: Survey, step: ConfStep, sbd?: readonly NodeSbd[]): Promise<FencingRisk> {
   if (survey.manager !== 'proxmox')
     return judgeSelfFencing(survey.status, step, { keeper: 'administrator', nodes: sbd ?? (await askSbd(survey)) });
   const verdict = judgeProxmoxFencing(survey.status, step);

@@ -52,8 +52,12 @@ echo 'user:root@pam:1:0:::root@example.com::' > /etc/pve/user.cfg`;
 /** A reinstallation empties these directories, and removes these files. */
 const STATE_DIRECTORIES = ['etc/pve', 'etc/corosync', 'var/lib/corosync', 'root/.ssh'];
 const STATE_FILES = [
-  ...['var/lib/pve-cluster', 'var/lib/ringmaster-backups', 'etc/ssh/ssh_known_hosts', 'etc/ssh/ssh_host_ed25519_key'],
-  ...['etc/systemd/system/corosync.service', 'etc/rc2.d/S03corosync-qdevice'],
+  'var/lib/pve-cluster',
+  'var/lib/ringmaster-backups',
+  'etc/ssh/ssh_known_hosts',
+  'etc/ssh/ssh_host_ed25519_key',
+  'etc/systemd/system/corosync.service',
+  'etc/rc2.d/S03corosync-qdevice',
 ];
 
 /** pve-cluster does not run yet afterwards. */

@@ -13,7 +13,12 @@ import {
   type Flow,
   type FlowFacts,
 } from '../../../../../agent/firewall/rules/flows.ts';
-import { blockedWords, byAge, judgeFiles, type Verdict } from '../../../../../agent/firewall/rules/judge-files.ts';
+import {
+  blockedWords,
+  byAge,
+  judgeFiles,
+  type FirewallVerdict,
+} from '../../../../../agent/firewall/rules/judge-files.ts';
 import { seeFlows } from '../../../../../agent/firewall/rules/open-connections.ts';
 import {
   CEPH_FILE,
@@ -40,7 +45,7 @@ export interface ClusterFlows {
   /** The flows that these files block for certain. */
   blockedBy(read: ReadText): Promise<BlockedFlow[]>;
   /** Asks these nodes for their routes and open connections, and holds the new files against all flows. */
-  judge(nodes: readonly SurveyedNode[], before: ReadText, after: ReadText): Promise<Verdict>;
+  judge(nodes: readonly SurveyedNode[], before: ReadText, after: ReadText): Promise<FirewallVerdict>;
 }
 
 const ASK_MS = 30_000;
