@@ -128,7 +128,7 @@ export class Procedure {
 
   #step(id: string): Step {
     const step = this.#steps.get(id);
-    if (step === undefined) throw new Error(`no step ${id} was planned`);
+    if (step === undefined) throw new Error(`internal error: no step ${id} was planned`);
     return step;
   }
 

@@ -52,7 +52,8 @@ function runningQuestion(
     if (led?.rolling === undefined) return null;
     return {
       message: `The rolling ${led.rolling.run.kind} of ${led.name} is still running. Close anyway?`,
-      detail: 'A migration or update that has started continues. The rest waits until you open Ringmaster again.',
+      detail:
+        'A migration or update that has already started will continue. The remaining steps wait until you open Ringmaster again.',
     };
   }
   const detail = 'Ringmaster runs it from this computer. If you close now, it may stop halfway.';

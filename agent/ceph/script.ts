@@ -130,7 +130,7 @@ export class Output {
     ];
     if (code === NOT_FOUND) throw new NoAnswer('The node has Ceph daemons, but the "ceph" command is missing.');
     if (!LATE.includes(code)) throw new NoAnswer(`"ceph ${name}" failed: ${lastWords(text) || 'it gave no reason'}.`);
-    const cause = OF_MANAGER.includes(name) ? 'no manager may be active' : 'the monitors may have no quorum';
+    const cause = OF_MANAGER.includes(name) ? 'there may be no active manager' : 'the monitors may have no quorum';
     throw new NoAnswer(`"ceph ${name}" timed out: ${cause}.`);
   }
 

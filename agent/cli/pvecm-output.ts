@@ -97,7 +97,7 @@ export function formatRejectedConf(conf: RejectedConf | null, hostname: string):
   const { version, runs, reason, line, sinceMs } = conf;
   const at = line === null ? '' : `, line ${line}`;
   return (
-    `\n${heading('Configuration')}${hostname} runs version ${runs ?? 'unknown'} of corosync.conf. ` +
+    `\n${heading('Configuration')}${hostname} is running version ${runs ?? 'unknown'} of corosync.conf. ` +
     `Version ${version ?? 'unknown'} cannot be used: ${reason}${at} (${formatDate(new Date(sinceMs))})\n` +
     'Correct /etc/pve/corosync.conf and raise its config_version, or use the app. A rejected file is kept as corosync.conf.refused.\n'
   );

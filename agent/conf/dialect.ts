@@ -44,7 +44,7 @@ export const recogniseDialect = remembered((text): { readonly dialect: Dialect; 
   if (two === undefined) {
     const isOnlyForTwo = isRefused && errorsOf(text, 'corosync2').length === 0;
     const hint = isOnlyForTwo ? '; Corosync 2 would accept it (--dialect corosync2)' : '';
-    return { dialect: 'corosync3', why: `because it has no option that only Corosync 2 has${hint}` };
+    return { dialect: 'corosync3', why: `because it does not use any option specific to Corosync 2${hint}` };
   }
   // Corosync 3 runs with some old lines, and a cluster that was upgraded may have gained links since.
   if (!isRefused && errorsOf(text, 'corosync2').length > 0)

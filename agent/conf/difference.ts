@@ -231,7 +231,7 @@ export function sentenceOf(change: Change, dialect: Dialect, transport: string):
     case 'node-renamed':
       return `Node ${nameOf(change.before)} is renamed to ${change.node.name ?? 'nothing'}.`;
     case 'node-renumbered':
-      return `Node ${nameOf(change.node)} changes its nodeid from ${change.before.nodeId ?? 'none'} to ${change.node.nodeId ?? 'none'}.`;
+      return `The nodeid of node ${nameOf(change.node)} changes from ${change.before.nodeId ?? 'none'} to ${change.node.nodeId ?? 'none'}.`;
     case 'votes':
       return `Node ${nameOf(change.node)} changes from ${votes(change.before.votes)} to ${votes(change.node.votes)}.`;
     case 'address':

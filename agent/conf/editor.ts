@@ -99,8 +99,8 @@ function values(fact: KeyFact, transport: string): Completion[] {
 }
 
 const EFFECT = {
-  live: 'A change takes effect without a restart.',
-  restart: 'A change requires a restart on every node.',
+  live: 'Changes to this option take effect without a restart.',
+  restart: 'Changing this option requires a restart on every node.',
   none: '',
 } as const;
 

@@ -46,7 +46,8 @@ const ROLLING: Outcome = { effect: 'rolling-restart', reload: 'ignores' };
 const WHOLE: Outcome = { effect: 'whole-restart', reload: 'ignores' };
 const QDEVICE: Outcome = {
   ...LIVE,
-  advice: 'corosync-qdevice reads this setting only at startup, so the apply restarts that service on every node.',
+  advice:
+    'corosync-qdevice reads this setting only at startup, so applying the change restarts that service on every node.',
 };
 
 /** The changes from the running file to a new one. */
@@ -106,16 +107,20 @@ interface Documents {
   readonly after: ConfDocument;
 }
 
-const TWO_STEPS = 'To avoid the restart, add a new link with the new addresses and apply. Then remove the old link.';
+const TWO_STEPS =
+  'To avoid the restart, add a new link with the new addresses and apply that change. Then remove the old link.';
 
 function outcomeOf(change: Change, documents: Documents): Outcome {
   switch (change.kind) {
     case 'node-added':
-      return { ...LIVE, advice: 'Start it after the other nodes have loaded the file.' };
+      return { ...LIVE, advice: 'Start the new node after the other nodes have loaded the file.' };
     case 'node-removed':
-      return { ...LIVE, advice: 'Stop it first. Otherwise it keeps running on its own, without quorum.' };
+      return { ...LIVE, advice: 'Stop the node first. Otherwise it keeps running on its own, without quorum.' };
     case 'node-renamed':
-      return { ...LIVE, advice: 'Change its host name too, or Corosync may not find its own entry at the next start.' };
+      return {
+        ...LIVE,
+        advice: "Change the node's host name too, or Corosync may not find its own entry at the next start.",
+      };
     case 'votes':
       return LIVE;
     case 'node-renumbered':
@@ -145,7 +150,7 @@ function addressOutcome(
     const advice =
       others.length === 0
         ? TWO_STEPS
-        : `To avoid the restart, remove link ${link} and apply. Then add it again with the new addresses.`;
+        : `To avoid the restart, remove link ${link} and apply that change. Then add the link again with the new addresses.`;
     return { effect: 'whole-restart', reload: 'refuses', advice };
   }
   // Corosync treats a node without addresses as missing (measured: "missing-addr").
@@ -167,7 +172,7 @@ function interfaceOutcome(change: ValueChange, { before, after }: Documents): Ou
       return {
         effect: 'whole-restart',
         reload: 'refuses',
-        advice: `To avoid the restart, remove link ${link} and apply. Then add it again with the new protocol.`,
+        advice: `To avoid the restart, remove link ${link} and apply that change. Then add the link again with the new protocol.`,
       };
     case 'mcastport':
       // The log and cmap show the new port, but the socket keeps the old one (seen with ss).
@@ -201,7 +206,7 @@ function tokenOutcome({ before, after }: Documents): Outcome {
     if (stale.length > 0)
       return {
         ...LIVE,
-        advice: `Corosync up to 3.1.10 keeps the ping timers of the old token until its next reload or restart: ${stale.join(', ')}. To update them, run "corosync-cfgtool -R" once after you keep the change.`,
+        advice: `Corosync up to 3.1.10 keeps the ping timers derived from the old token timeout until its next reload or restart: ${stale.join(', ')}. To update them, run "corosync-cfgtool -R" once after you keep the change.`,
       };
   }
   return LIVE;
@@ -333,7 +338,9 @@ export function reloadFindings(running: string, text: string, dialect: Dialect =
           ),
         ];
       case 'destroys':
-        return [made('reload-destroys', sentence, 'A reload accepts the change and disconnects the node.')];
+        return [
+          made('reload-destroys', sentence, 'Corosync accepts the change on reload, but the node is disconnected.'),
+        ];
     }
   });
 }

@@ -77,7 +77,7 @@ function validateSubnet(text: string, earlier: readonly string[]): string | null
     .findIndex(
       (other) => other !== null && isInSubnet(subnet.network, other.network, Math.min(subnet.prefix, other.prefix)),
     );
-  return overlapped < 0 ? null : `Overlaps link ${overlapped}. Each link needs its own network.`;
+  return overlapped < 0 ? null : `This subnet overlaps link ${overlapped}. Each link needs its own network.`;
 }
 
 function validateForm(form: ClusterForm, addresses: readonly (readonly string[])[]): FormErrors {
@@ -107,9 +107,9 @@ function validateForm(form: ClusterForm, addresses: readonly (readonly string[])
 function validateInSubnet(address: string, subnet: Subnet | null): string | null {
   if (subnet === null) return null;
   const cidr = `${subnet.network}/${subnet.prefix}`;
-  if (address === '') return `There is no free address after the last one in ${cidr}. Enter one.`;
+  if (address === '') return `There is no free address in ${cidr} after the last one used. Enter an address manually.`;
   if (familyOf(address) === null || !checkNodeAddress(address).ok || isHostOf(address, subnet)) return null;
-  return `Not a host address in ${cidr}. Change it, or change or clear the subnet.`;
+  return `This is not a host address in ${cidr}. Change the address, or change or clear the subnet.`;
 }
 
 /** `uuid`: 32 hexadecimal digits, for the `cluster_uuid` of a Pacemaker cluster. */

@@ -91,7 +91,7 @@ export function withoutNode(text: string, index: number, facts: EditFacts): Resu
   const { nodelist, quorum } = model(parse(text));
   if (sections.length === 2 && quorum.device !== null) return err('A QDevice needs two nodes. Remove it first.');
   if (nodelist.every(({ votes }, other) => other === index || votes === 0))
-    return err('No other node has a vote. Give one a vote first.');
+    return err('No other node has a vote. Assign a vote to another node first.');
   const removed = removeSection(text, section);
   return removed.ok ? ok(fitQuorum(removed.value, facts)) : removed;
 }

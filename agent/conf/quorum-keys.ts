@@ -8,20 +8,26 @@ export const QUORUM: readonly Row[] = [
     'expected_votes',
     number(U32),
     'live',
-    'the votes of all nodes',
-    'Total votes of the cluster. Leave it out to use the nodelist.',
+    'the sum of all node votes',
+    'Total votes in the cluster. Omit this option to calculate the total from the nodelist.',
   ],
   [
     'two_node',
     FLAG,
     'live',
     '0',
-    'For exactly two nodes: either node keeps quorum alone, once both have been online together.',
+    'For two-node clusters: either node keeps quorum on its own, once both have been online at the same time.',
   ],
   ['wait_for_all', FLAG, 'restart', '0', 'After a full cluster start, there is no quorum until all nodes are online.'],
   ['auto_tie_breaker', FLAG, 'restart', '0', 'After an even split, the half with the tie-breaker node keeps quorum.'],
   ['auto_tie_breaker_node', text, 'restart', 'lowest', 'Tie-breaker node: lowest, highest or a list of node IDs.'],
-  ['last_man_standing', FLAG, 'restart', '0', 'Lowers the expected votes to the remaining nodes after each failure.'],
+  [
+    'last_man_standing',
+    FLAG,
+    'restart',
+    '0',
+    'After each failure, lowers the expected votes to match the remaining nodes.',
+  ],
   [
     'last_man_standing_window',
     number(U32),
@@ -46,7 +52,7 @@ export const DEVICE: readonly Row[] = [
     '10000',
     'Milliseconds without a response from corosync-qdevice before its votes are dropped.',
   ],
-  ['sync_timeout', number(U32), 'live', '30000', 'The same timeout during a membership change, in milliseconds.'],
+  ['sync_timeout', number(U32), 'live', '30000', 'QDevice timeout during a membership change, in milliseconds.'],
   ['master_wins', FLAG, 'none', null, 'No effect: corosync-qdevice reads this only from its command line.'],
 ];
 
@@ -70,7 +76,7 @@ export const DEVICE_NET: readonly Row[] = [
     choice('on', 'off', 'required'),
     'live',
     'on',
-    'TLS to the server. With "on", it is used only if the server supports it.',
+    'Whether to use TLS for the connection to the server. With "on", TLS is used only if the server supports it.',
   ],
   ['connect_timeout', number(120_000, 1000), 'live', '0.8 * timeout', 'Connection timeout in milliseconds.'],
   ['force_ip_version', choice('0', '4', '6'), 'live', '0', 'IP version of the connection. 0 allows both.'],
@@ -80,7 +86,7 @@ export const DEVICE_NET: readonly Row[] = [
     'live',
     // corosync-qdevice switches it on, unlike corosync-qnetd (corosync-qdevice(8)).
     'on',
-    'In a tie, prefers the partition that has the vote already.',
+    'In a tie, prefers the partition that already has the QDevice vote.',
   ],
 ];
 
@@ -101,5 +107,11 @@ export const DEVICE_HEURISTICS: readonly Row[] = [
     '0.5 * sync_timeout',
     'Command timeout during a membership change, in milliseconds.',
   ],
-  ['interval', number(3_600_000, 1000), 'live', '3 * timeout', 'Milliseconds between regular runs.'],
+  [
+    'interval',
+    number(3_600_000, 1000),
+    'live',
+    '3 * timeout',
+    'Interval between regular runs of the commands, in milliseconds.',
+  ],
 ];

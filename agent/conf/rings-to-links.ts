@@ -53,7 +53,7 @@ export function rrpToKnet(text: string, from: Dialect = 'corosync2'): Result<Con
     notes.push('The transport changes from udp to knet, so all nodes must restart together.');
   if (totem.rrpMode === 'active' && totem.linkMode === null) {
     made = setValue(made, 'totem', 'link_mode', 'active');
-    notes.push('"link_mode: active" is added, so that all links keep carrying the traffic.');
+    notes.push('"link_mode: active" is added, so that all links continue to carry traffic.');
   }
   made = completeNodes(keepEncryption(made, from, notes), notes);
   if (quorum.provider === null) {
@@ -133,7 +133,9 @@ function completeNodes(text: string, notes: string[]): string {
     made = setInSection(made, section, 'nodeid', String(free));
   }
   if (numbered.length > 0)
-    notes.push(`knet needs a nodeid up to ${MAX_KNET_NODE_ID} for every node. New IDs: ${numbered.join(', ')}.`);
+    notes.push(
+      `knet requires every node to have a nodeid no higher than ${MAX_KNET_NODE_ID}. New IDs: ${numbered.join(', ')}.`,
+    );
   if (linksOf(made).length > 1 && model(parse(made)).nodelist.some(({ name }) => name === null))
     notes.push('Add a name to every node: Corosync 3 needs names for more than one link.');
   return made;

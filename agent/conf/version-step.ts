@@ -22,7 +22,7 @@ export function checkVersionStep(before: string, after: string): Diagnostic[] {
         : to === null
           ? `config_version ${from} is removed.`
           : `config_version goes down from ${from} to ${to}.`,
-    why: 'Corosync and Proxmox VE rely on a higher version to tell the new file from the old one. Raise it if you install the file by hand; an apply does that automatically.',
+    why: 'Corosync and Proxmox VE rely on a higher version to tell the new file from the old one. Raise the version if you install the file manually. Applying the file raises it automatically.',
     fix: editing(`Change to ${from + 1}`, document, (text) => setConfigVersion(text, from + 1)),
   });
   return found;

@@ -49,7 +49,7 @@ export interface GuestRunner {
   forget(vmid: number): Promise<void>;
 }
 
-export const withoutEffect = (ignored: string): string => `${ignored} has no effect here, and is kept in the file`;
+export const withoutEffect = (ignored: string): string => `${ignored} has no effect here, but is kept in the file`;
 
 type Runners = { readonly runners: Readonly<Record<GuestKind, GuestRunner>> };
 

@@ -80,7 +80,7 @@ function whyVlanIsInUse({ bridge, slot, vlan }: GuestLink): string | null {
     const master = masterOf(device);
     const taken = `${slot}: tag=${vlan} on ${bridge} would cut off`;
     if (master !== null)
-      return `${taken} ${master}, which has that VLAN on this node. Use bridge=${master} without a tag`;
+      return `${taken} ${master}, which already carries that VLAN on this node. Use bridge=${master} without a tag`;
     if (hasAddress(device))
       return `${taken} this node's address on ${device}. Create a bridge there with "pvecm bridge NAME --card ${device}", and use it without a tag`;
   }

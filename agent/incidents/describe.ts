@@ -421,11 +421,11 @@ export class Describer {
       timeline.all('witness').length === 0 &&
       [...timeline.logs.values()].some(({ isRead }) => isRead);
     return sentences([
-      hasLeads ? 'Read the unusual lines first.' : null,
+      hasLeads ? 'Review the unusual log lines first.' : null,
       isDuringJob
         ? timeline.hasMark('bwlimit')
           ? 'Lower the bandwidth limit of the backup, or move it off the cluster network.'
-          : 'If backups and migrations have no bandwidth limit (bwlimit), give them one.'
+          : 'If backups and migrations have no bandwidth limit (bwlimit), set one.'
         : null,
       ...chain.flatMap(({ nodes, reasons }) =>
         reasons
@@ -433,7 +433,7 @@ export class Describer {
           .map(({ remedy, pluralRemedy }) => (nodes.length > 1 ? (pluralRemedy ?? remedy) : remedy)),
       ),
       isCut ? ofLinks : null,
-      hasLostQuorum && lacksWitness ? 'A QDevice lets one of two nodes keep quorum.' : null,
+      hasLostQuorum && lacksWitness ? 'With a QDevice, a two-node cluster keeps quorum when one node fails.' : null,
     ]);
   }
 

@@ -110,7 +110,7 @@ class Findings implements TextHandlers {
       if (isLog) this.logs.set(file, path);
       else if (isWhole && parser.logLines > parser.otherLines) this.foreign.set(file, path);
       else if (isWhole && conf.isPveReport)
-        this.passOver(path, 'is a pvereport, which names the nodes but has no log.');
+        this.passOver(path, 'is a pvereport, which lists the nodes but contains no log.');
       else if (isWhole && conf.text === '')
         this.passOver(path, file.refusal === 'monotonic' ? REFUSALS.monotonic : NO_LOG);
     }
@@ -194,18 +194,18 @@ function settleUndated(found: Findings): string[] {
       undatedLines === 0
         ? []
         : [
-            `${path} has ${undatedLines === 1 ? 'a line' : `${undatedLines} lines`} without a date, which cannot be placed among the others.`,
+            `${path} has ${undatedLines === 1 ? 'a line' : `${undatedLines} lines`} without a date, which cannot be placed on the timeline.`,
           ];
     if (lacks === null) return passed;
     if (lacks === best)
       return [
         lacks === 'date'
           ? `${path} has timestamps without a date. The date of the file is used.`
-          : `${path} has no timestamps. Its lines are shown at the time of the file, and only their order is known.`,
+          : `${path} has no timestamps. Its lines are shown at the file's modification time, and only their order is known.`,
         ...passed,
       ];
     found.logs.delete(file);
-    found.passOver(path, `has lines without a ${lacks}, which cannot be placed among the others.`);
+    found.passOver(path, `has lines without a ${lacks}, which cannot be placed on the timeline.`);
     return [];
   });
 }
@@ -238,7 +238,7 @@ export async function explainFiles(
   const isEmpty = [...found.logs.keys()].every(({ parser }) => parser.logLines === 0);
   if (isEmpty) for (const path of found.logs.values()) found.passOver(path, 'is empty.');
   if (!hasWholeLog || isEmpty) {
-    const said = [...found.notes(), ...(hasDamaged ? [] : [`There is no log to explain. ${HOW_TO_SAVE}`])];
+    const said = [...found.notes(), ...(hasDamaged ? [] : [`There is no log to analyze. ${HOW_TO_SAVE}`])];
     return err({ code: found.passed.size > 0 ? 'unreadable' : 'no-logs', message: said.join(' ') });
   }
   const nodelist = nodelistOf(found.confs);

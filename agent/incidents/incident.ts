@@ -139,8 +139,8 @@ export const sidesOf = ({ last, first }: LogGap): EvidenceLine[] => [last, first
 
 export function gapTitle({ node, kind, last, first }: LogGap): string {
   const gap = { boot: 'a boot', omission: 'omitted lines', silence: 'a gap' }[kind];
-  if (first === null) return `The last line of ${node}${kind === 'boot' ? ', before a boot marker' : ''}`;
+  if (first === null) return `The last log line from ${node}${kind === 'boot' ? ', before a boot marker' : ''}`;
   return last === null
-    ? `The first line of ${node}${kind === 'boot' ? ', at a boot' : ''}`
-    : `The last line of ${node} before ${gap}, and the first one after it`;
+    ? `The first log line from ${node}${kind === 'boot' ? ', at a boot' : ''}`
+    : `The last log line from ${node} before ${gap}, and the first one after it`;
 }

@@ -93,7 +93,7 @@ const GAP: Meaning = { sign: { kind: 'gap' }, program: 'log', text: 'Lines are o
 const NEW_PMXCFS: Meaning = {
   sign: { kind: 'start', daemon: 'pmxcfs' },
   program: 'pmxcfs',
-  text: 'It has a new process id.',
+  text: 'The process ID has changed.',
 };
 
 /** Where one kind of line floods a log, its older half goes, and early incidents stay. Null when no kind does. */

@@ -93,7 +93,7 @@ function stoppingGuests(
         ? []
         : fact(
             'disks',
-            `${nameOf(guest)} can start on ${guest.replicas.join(' or ')} only, with the data of its last replication.`,
+            `${nameOf(guest)} can start only on ${guest.replicas.join(' or ')}, using the data from its last replication.`,
           ),
     ),
     ...(bound.length === 0

@@ -36,7 +36,7 @@ export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): Fi
   }
   const behind = working.filter(({ state }) => state === 'behind');
   if (behind.length > 0 && !partWithout(facts, [nodeId, ...behind.map((one) => one.nodeId)]).quorate) {
-    const sentence = `/etc/pve is not up to date on ${listNames(behind)}. The cluster needs ${name} until it is.`;
+    const sentence = `/etc/pve is not up to date on ${listNames(behind)}. Keep ${name} running until synchronization has finished.`;
     return [prevents('behind', `/etc/pve is not working on ${listNames(behind)}`, sentence)];
   }
   const keeps = fact('quorum', `Without ${name} the others keep quorum: ${votes}.`);
@@ -81,7 +81,9 @@ export function stateOfOthers(facts: StopFacts, { name, nodeId }: NodeFacts): Fi
   const away = others.filter((one) => !isWorking(one));
   const links = linksDown.filter(({ nodes: pair }) => !pair.includes(nodeId));
   return [
-    ...(after.quorate && survives === 0 ? [fact('nodes', `Until ${name} is back, no other node may fail.`)] : []),
+    ...(after.quorate && survives === 0
+      ? [fact('nodes', `Until ${name} is back, the cluster cannot tolerate another node failure.`)]
+      : []),
     ...(away.length > 0 ? [fact('nodes', `${listNames(away)} ${away.length === 1 ? 'is' : 'are'} already down.`)] : []),
     ...(witnessAway ? [fact('witness', 'The QDevice is not voting.')] : []),
     ...(links.length > 0 ? [fact('links', linkWords(links, nodes))] : []),

@@ -96,7 +96,7 @@ export const ALERTS: readonly Alert[] = [
     after: '10m',
     expression:
       '1 - rate(ringmaster_link_answers_total[5m]) / rate(ringmaster_link_probes_total[5m]) > 0.02 and ringmaster_link_up == 1',
-    summary: `${LINK} loses {{ $value | humanizePercentage }} of its probes.`,
+    summary: `${LINK} is losing {{ $value | humanizePercentage }} of its probes.`,
     remedy: 'Run "pvecm probe" to test the network.',
   },
   {
@@ -104,8 +104,8 @@ export const ALERTS: readonly Alert[] = [
     severity: 'warning',
     after: '10m',
     expression: 'ringmaster_link_round_trip_seconds > 0.01',
-    summary: `${LINK} has a round trip of {{ $value | humanizeDuration }}.`,
-    remedy: 'Give the cluster a network that it does not share with storage or migration.',
+    summary: `${LINK} has a round-trip time of {{ $value | humanizeDuration }}.`,
+    remedy: 'Use a dedicated cluster network that carries no storage or migration traffic.',
   },
   {
     name: 'RingmasterFileSystemFilling',
@@ -121,7 +121,7 @@ export const ALERTS: readonly Alert[] = [
     severity: 'warning',
     after: '5m',
     expression: 'ringmaster_pmxcfs_disk_free_bytes < 512 * 1024 * 1024',
-    summary: `The disk with the database of /etc/pve on ${NODE} is nearly full.`,
+    summary: `The disk that holds the /etc/pve database on ${NODE} is nearly full.`,
     remedy: 'Free up space on the disk that holds /var/lib/ringmaster.',
   },
   {
@@ -146,7 +146,7 @@ export const ALERTS: readonly Alert[] = [
     severity: 'critical',
     after: '2m',
     expression: 'ha_cluster_pacemaker_nodes{status="unclean"} == 1',
-    summary: '{{ $labels.node }} has failed and is not fenced, so its guests do not start elsewhere.',
+    summary: '{{ $labels.node }} has failed and has not been fenced, so its guests cannot start on another node.',
     remedy: 'Check its fence device.',
   },
   {

@@ -101,7 +101,7 @@ function treeMetrics(tree: FileSystemStatus | null): Metric[] {
 
 async function diskMetrics({ treeState }: NodeLayout): Promise<Metric[]> {
   const disk = await statfs(treeState).catch(() => null);
-  const help = 'The free space on the disk that has the database of /etc/pve.';
+  const help = 'The free space on the disk that holds the /etc/pve database.';
   return disk === null ? [] : [gauge('ringmaster_pmxcfs_disk_free_bytes', help, disk.bavail * disk.bsize)];
 }
 

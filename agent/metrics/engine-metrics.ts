@@ -23,7 +23,11 @@ export function engineMetrics(status: EngineStatus, reading: LinkReading | null)
     ...always,
     ...voteMetrics(status),
     ...ringMetrics(status),
-    gauge('ringmaster_config_version', 'The config_version of the corosync.conf that the engine runs.', configVersion),
+    gauge(
+      'ringmaster_config_version',
+      'The config_version of the corosync.conf that the engine is using.',
+      configVersion,
+    ),
     gauge(
       'ringmaster_member_up',
       'Whether a node in corosync.conf is online, as seen from this node.',
@@ -90,7 +94,7 @@ function linkMetrics(status: EngineStatus, reading: LinkReading | null): Metric[
   return [
     gauge(
       'ringmaster_link_up',
-      'Whether a link to another node works.',
+      'Whether a link to another node is up.',
       paths.map(({ labels, one }) => [labels, one.connected]),
     ),
     gauge(

@@ -60,7 +60,7 @@ export function pacemakerMetrics(monitor: string, cib: string): Metric[] {
     ),
     untyped(
       'ha_cluster_pacemaker_config_last_change',
-      'The last change of the configuration, in seconds since 1970.',
+      'The time of the last configuration change, in seconds since 1970.',
       Number.isNaN(changedS) ? [] : changedS,
     ),
     gauge(

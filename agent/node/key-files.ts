@@ -83,5 +83,5 @@ export function followKey(disk: KeyDisk, digest: string | null): string | null {
   if (digest === accepted) disk.seal();
   else if (digest === previous) disk.unseal();
   else return null;
-  return 'the cluster uses a different key than this node did: this node has switched to that key';
+  return "this node's key differed from the cluster's key, so the node has switched to the cluster's key";
 }

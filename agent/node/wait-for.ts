@@ -78,7 +78,7 @@ export async function whyNotWritable(node: Pick<Node, 'engine' | 'tree' | 'clock
   }
   const tree = await node.tree.status();
   if (tree === null) return 'pmxcfs is not running';
-  if (tree.mode === 'local') return 'pmxcfs runs in local mode';
+  if (tree.mode === 'local') return 'pmxcfs is running in local mode';
   if (!tree.synced) return 'the cluster file system is not in sync yet';
   return tree.writability.kind === 'writable' ? null : tree.writability.reason;
 }

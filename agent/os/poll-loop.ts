@@ -140,7 +140,8 @@ class LoopAlarm implements Alarm {
 function load(): NativeCalls {
   // Node has no public function that runs pending promises. This one is deprecated (DEP0134), but the agent ships its own Node.
   const runPromises = (process as { _tickCallback?: () => void })._tickCallback;
-  if (!isMainThread || runPromises === undefined) throw new Error('this thread cannot wait outside of the event loop');
+  if (!isMainThread || runPromises === undefined)
+    throw new Error('internal error: this thread cannot wait outside of the event loop');
   const program = loadKoffi().load(null);
   const loop: unknown = program.func('void *uv_default_loop()')();
   const updateTime = program.func('void uv_update_time(void *)');

@@ -55,7 +55,7 @@ async function whyNoStart(cluster: Cluster, node: string, config: string): Promi
     return null;
   }
   const definition = await onHolder(config, `timeout 10 cat ${quote(config)}`);
-  if (definition === null) return `${node} does not have its definition ${config}.`;
+  if (definition === null) return `${node} does not have the VM definition ${config}.`;
   // A block device may appear only when another resource has activated it.
   const sources = allIn(readXml(definition, config), 'source').filter(
     (one) => valueOf(one, 'startupPolicy') !== 'optional',

@@ -171,6 +171,6 @@ export function clearedWords({ failures: [again], isManaged, isWanted, name }: H
   const cleared = `The error of ${name} is cleared`;
   if (again !== undefined)
     return `${cleared}, but ${again.operation} has failed again on ${again.node}: ${again.reason}`;
-  if (isPaused || !isManaged) return `${cleared}. HA does not start or stop it for now.`;
-  return `${cleared}. ${isWanted ? 'HA starts it if it is not running.' : 'It stays off until you start it.'}`;
+  if (isPaused || !isManaged) return `${cleared}. HA is currently not managing it, and will not start or stop it.`;
+  return `${cleared}. ${isWanted ? 'HA starts it if it is not running.' : 'It remains stopped until you start it.'}`;
 }

@@ -76,7 +76,7 @@ export function readForecast(printed: string): Forecast | string | null {
   } catch {
     // Every unreadable answer gets the same sentence.
   }
-  return `Pacemaker runs, and ${NO_ANSWER}.`;
+  return `Pacemaker is running, but ${NO_ANSWER}.`;
 }
 
 type Resources = ReturnType<typeof resourcesIn>;

@@ -63,7 +63,7 @@ const hasMeasured = ({ cells, clocks }: ProbeResult, fault: NetworkFinding): boo
 const asWarning = (fault: NetworkFinding): NetworkFinding => ({
   ...fault,
   severity: 'warning',
-  message: `${fault.message} This was found in one test and could not be confirmed by a second.`,
+  message: `${fault.message} This was found in one test but could not be confirmed by a second.`,
 });
 
 const stops = ({ id, severity }: NetworkFinding): boolean => severity === 'error' && STOPS.has(id);

@@ -87,7 +87,8 @@ interface Ticket {
 export const checkBeforeJoin = (ticket: Ticket, signal: AbortSignal): Promise<Check[]> =>
   checksOf(() => {
     const { conf, authkey, inRing = [], nodeId: self } = ticket;
-    if (authkey === null) throw new Error('the cluster has no key, which its nodes need to authenticate the test');
+    if (authkey === null)
+      throw new Error('the nodes need a cluster key to authenticate the test, but the cluster has no key');
     return { conf, authkey, self, newcomer: self, engineLinks: () => [], inRing: () => inRing };
   }, signal);
 
@@ -129,7 +130,7 @@ function clusterOf(node: TestingNode): TestedCluster {
     );
   if (authkey === null)
     throw new Error(
-      `there is no ${node.paths.authkey}, which the nodes need to authenticate the test. ` +
+      `the nodes need ${node.paths.authkey} to authenticate the test, but there is no such file. ` +
         'The Network page in the app can test this cluster too.',
     );
   const self = localNode(listedNodes(conf).nodes, node.hostname, new Set(localAddresses()));

@@ -70,7 +70,7 @@ let loaded: Promise<Libc | null> | null = null;
 
 async function libc(): Promise<Libc> {
   const found = await (loaded ??= load());
-  if (found === null) throw new Error('this system has no GNU C library, which the network test needs');
+  if (found === null) throw new Error('the network test needs the GNU C library, but this system does not have it');
   return found;
 }
 

@@ -114,7 +114,8 @@ function readReport(input: ByteReader): QuorumReport {
   if (flags > (HAS_BASE | INCOMPLETE | FORCED)) throw new Malformed(`flags ${flags}`);
   const expected = input.u32();
   const forced = input.u32();
-  if ((flags & FORCED) === 0 && forced !== 0) throw new Malformed('forced votes without their flag');
+  if ((flags & FORCED) === 0 && forced !== 0)
+    throw new Malformed('forced votes are set without the corresponding flag');
   const base = (flags & HAS_BASE) === 0 ? null : readElectorate(input);
   const count = input.u8();
   if (count > MAX_VIEWS) throw new Malformed(`${count} undecided views`);

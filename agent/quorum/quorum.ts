@@ -475,8 +475,8 @@ function forceExpected(state: QuorumState, votes: number): Result<QuorumState, s
   const total = votesOf(rules, members);
   const most = Math.max(fullExpected(state), total);
   if (!Number.isInteger(votes) || votes < 1 || votes > most)
-    return err(`expected votes must be a whole number from 1 to ${most}, the votes of all configured nodes`);
-  if (votes < total) return err(`expected votes must be at least ${total}, the votes that are present`);
+    return err(`expected votes must be a whole number from 1 to ${most}, the total votes of all configured nodes`);
+  if (votes < total) return err(`expected votes must be at least ${total}, the number of votes currently present`);
   const enough = total * 2 > votes && (!rules.waitForAll || state.quorate || total >= votes);
   if (state.quorate && !enough) return err(`with ${votes} expected votes, the ${total} online votes would lose quorum`);
   const forced = { ...state, forced: votes, lowerAt: Infinity };

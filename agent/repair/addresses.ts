@@ -95,7 +95,7 @@ export function fixAddresses(text: string, hosts: readonly NodeEvidence[]): { te
     moved.add(member);
     const fault = familyOf(address) === null ? 'does not resolve to it on every node' : 'is not one of its addresses';
     details.push(
-      `ring${link}_addr ${address} of ${name} ${fault}. It has ${describeOwnAddresses(member)}.${found === null ? '' : ` The proposed file uses ${found}.`}`,
+      `ring${link}_addr ${address} of ${name} ${fault}. The node has ${describeOwnAddresses(member)}.${found === null ? '' : ` The proposed file uses ${found}.`}`,
     );
     if (found === null) continue;
     // Without a name, ring0_addr is the name of the node.
@@ -115,13 +115,13 @@ export function fixAddresses(text: string, hosts: readonly NodeEvidence[]): { te
 export function checkAddresses(text: string, members: readonly Member[]): Findings {
   const wrong = listWrongAddresses(members).map(({ address, link, member }) => ({
     isFatal: !hasWorkingLink(member, members),
-    text: `${member.name} cannot be reached at ring${link}_addr ${address}. It has ${describeOwnAddresses(member)}.`,
+    text: `${member.name} cannot be reached at ring${link}_addr ${address}. The node has ${describeOwnAddresses(member)}.`,
   }));
   const hasSpareLink = linksOf(text).length > 1;
   return {
     blockers: wrong.flatMap((found) => (found.isFatal ? `${found.text} Enter the right address in the file.` : [])),
     warnings: [
-      ...wrong.flatMap((found) => (found.isFatal || !hasSpareLink ? [] : `${found.text} That link stays down.`)),
+      ...wrong.flatMap((found) => (found.isFatal || !hasSpareLink ? [] : `${found.text} That link will remain down.`)),
       ...members.flatMap((member) => findStaleHosts(member, members)),
     ],
   };

@@ -52,7 +52,7 @@ export function planKey(text: string, members: readonly Member[], main: Partitio
   const describeFault = ({ node: { key } }: Member): string => {
     if (key === null) return 'does not exist';
     if (key.bytes < MIN_KEY_BYTES) return `has ${key.bytes} bytes, but needs ${MIN_KEY_BYTES}`;
-    return `differs from that on ${source?.name}`;
+    return `differs from the one on ${source?.name}`;
   };
   const details = [...Map.groupBy(wrong, describeFault)].map(
     ([fault, some]) => `${file} on ${listed(nodeNames(some))} ${fault}.`,
@@ -76,7 +76,7 @@ function planInlineKey(text: string, members: readonly Member[], main: Partition
   }
   const receivers = holders.filter(({ node }) => node.inlineKeyDigest !== source.node.inlineKeyDigest);
   const nodes = nodeNames(receivers);
-  const details = [`totem.key in corosync.conf differs from that on ${source.name}.`];
+  const details = [`totem.key in corosync.conf differs from the key on ${source.name}.`];
   const cause = { kind: 'authkey', nodes, title: `The cluster key is different on ${listed(nodes)}`, details } as const;
   return { source, isNew: false, receivers, causes: nodes.length === 0 ? [] : [{ ...cause, advice: null }] };
 }

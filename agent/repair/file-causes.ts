@@ -31,7 +31,7 @@ export function findFileCauses(
     const text =
       version === wanted
         ? `differs from the cluster's configuration. To match it: ${describeChanges(copy, base.text, evidence.dialect).join(' ')}`
-        : `has config_version ${version ?? 'unset'}, and the cluster has ${wanted ?? 'none'}.`;
+        : `has config_version ${version ?? 'unset'}, but the cluster has ${wanted ?? 'none'}.`;
     different.push({ name, subject, text });
   };
   for (const { name, node } of members) {

@@ -30,14 +30,14 @@ export function forecastHa({ absent, ha, removed }: Outcome, { kind, nodes: host
     const others = resources.filter((resource) => !stranded.includes(resource));
     return {
       notes: [
-        'Once quorum returns, a node that has booted without it starts its guests that are set to start at boot.',
+        'Once quorum returns, any node that booted without quorum starts the guests that are set to start at boot.',
         ...(others.length === 0 ? [] : [`HA starts ${ids(others)} unless already running.`]),
       ],
       warnings:
         stranded.length === 0
           ? []
           : [
-              `About two minutes after quorum returns, HA considers ${listed(gone)} fenced and starts ${ids(stranded)} on the other nodes. A guest that still runs there would then run twice and corrupt its disks.`,
+              `About two minutes after quorum returns, HA considers ${listed(gone)} fenced and starts ${ids(stranded)} on the other nodes. A guest that is still running there would then run twice and corrupt its disks.`,
             ],
     };
   }
@@ -45,7 +45,7 @@ export function forecastHa({ absent, ha, removed }: Outcome, { kind, nodes: host
   const names = listed(nodeNames(absent));
   const fencing = ha.hasFencing
     ? `Once quorum returns, Pacemaker fences ${names} unless it was shut down cleanly, and starts no resource until that has succeeded. Fencing by reboot powers a node on.`
-    : `Fencing is disabled, so Pacemaker assumes that nothing runs on ${names}.`;
+    : `Fencing is disabled, so Pacemaker assumes that nothing is running on ${names}.`;
   return {
     notes: [`With quorum, Pacemaker starts ${ids(resources)}, except those that are disabled or unmanaged.`],
     warnings: [
@@ -53,7 +53,7 @@ export function forecastHa({ absent, ha, removed }: Outcome, { kind, nodes: host
       ...(removed.length === 0
         ? []
         : [
-            `Pacemaker does not fence ${listed(nodeNames(removed))}, and assumes that nothing runs there. Constraints and fence devices that name a removed node stay in the CIB.`,
+            `Pacemaker does not fence ${listed(nodeNames(removed))} and assumes that nothing is running there. Constraints and fence devices that refer to a removed node remain in the CIB.`,
           ]),
     ],
   };

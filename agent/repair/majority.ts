@@ -122,7 +122,7 @@ export function planMajority(situation: Situation): Majority {
       id: `powered-off:${name}`,
       text: isGone(name)
         ? `${name} is powered off or has left the cluster, and will never start again with its old cluster configuration.`
-        : `${name} is powered off, and stays off until it can reach the other nodes.`,
+        : `${name} is powered off and will remain off until it can reach the other nodes.`,
     })),
     warnings: [
       ...((lowers && choice === 'temporary') || (isForced && names.length > 0)
@@ -141,7 +141,7 @@ function describeReturn(names: readonly string[], { kind }: ClusterEvidence): st
   if (kind !== 'proxmox' && kind !== 'pacemaker') return [];
   const [subject, measure] = kind === 'proxmox' ? ['config.db', 'most writes'] : ['CIB', 'highest epoch'];
   return [
-    `When ${listed(names)} ${isOrAre(names)} back, the ${subject} with the ${measure} replaces all others. If both sides have changes, those of one side are lost.`,
+    `When ${listed(names)} ${isOrAre(names)} back, the ${subject} with the ${measure} replaces all others. If both sides have made changes, one side's changes are lost.`,
   ];
 }
 
@@ -178,7 +178,7 @@ function describeMissing(
   const details = [...Map.groupBy(missing, (node) => findSignOfLife(node, evidence))].map(([sign, some]) => {
     const names = nodeNames(some);
     return sign === null
-      ? `${listed(names)} may be off, or only cut off from the network.`
+      ? `${listed(names)} may be powered off, or still running but cut off from the network.`
       : `${listed(names)} ${isOrAre(names)} running (${sign}), but not in the cluster, and the app cannot log in.`;
   });
   const start = `Start ${listed(nodes)}, and make sure that the app can log in.`;

@@ -48,7 +48,7 @@ export function planMerge(
   if (evidence.kind === 'agent') {
     const split = partitions.filter(({ isQuorate }) => isQuorate).length > 1;
     const text =
-      'Two partitions have quorum. When they merge, the changes of one of them in /etc/pve are set aside, and the log of its nodes names the file.';
+      "Two partitions have quorum. When they merge, one partition's changes to /etc/pve are moved to a backup file. The log on its nodes shows the file name.";
     return split ? { ...none, confirmations: [{ id: 'merge', text }] } : none;
   }
   const service = evidence.kind === 'proxmox' ? 'pmxcfs' : 'pacemaker';
@@ -91,9 +91,9 @@ export function planMerge(
   const label = (copy: Copy): string => listed(nodeNames(copy.members));
   // Without quorum of its own, the kept copy may be overtaken by two other nodes that connect a few seconds before it.
   const raiseTo = differing.some((copy) => isContested(copy) || kept.partition?.isQuorate !== true) ? raised : null;
-  const winner = `The ${subject} of ${label(kept)} is kept, and replaces that of ${listed(others.flatMap((copy) => nodeNames(copy.members)))}.`;
+  const winner = `The ${subject} of ${label(kept)} is kept and replaces the copy on ${listed(others.flatMap((copy) => nodeNames(copy.members)))}.`;
   // Other nodes with quorum can write while pve-cluster restarts on the keeper, and would then lose the merge.
-  const raising = ` It might not take precedence otherwise, so the repair raises its version first. Change nothing in ${evidence.kind === 'proxmox' ? '/etc/pve' : 'the CIB'} until the repair has finished.`;
+  const raising = ` To make sure that the kept copy takes precedence, the repair raises its version first. Change nothing in ${evidence.kind === 'proxmox' ? '/etc/pve' : 'the CIB'} until the repair has finished.`;
   const versions = copies.map((copy) => ({
     node: copy.holder.name,
     label: `${label(copy)} (${describeVersion(copy.store, evidence)})`,
@@ -111,7 +111,7 @@ export function planMerge(
       const names = same.flatMap(({ copy }) => nodeNames(copy.members));
       return {
         id: `discard:${names[0]}`,
-        text: `Discard what only the ${subject} of ${listed(names)} has: ${abbreviate(lost.split('\n'))}. It remains in the backup.`,
+        text: `Discard the changes that exist only in the ${subject} of ${listed(names)}: ${abbreviate(lost.split('\n'))}. They remain in the backup.`,
       };
     }),
   };

@@ -135,7 +135,7 @@ function planWith(survey: Survey, request: RepairRequest, dropsQDevice = false):
       warnings:
         roster.missing.length > removed.length && (key.isNew || !isCopyOf(original, text, evidence))
           ? [
-              `${listed(nodeNames(roster.missing))} will miss this change. Run the repair again for a node that comes back.`,
+              `${listed(nodeNames(roster.missing))} will miss this change. Run the repair again when a missing node comes back.`,
             ]
           : [],
     },
@@ -217,7 +217,7 @@ function checkPreconditions({ all, evidence }: Survey, members: readonly Member[
       ...proxmoxErrors.map(({ line, message }) => `Line ${line}: ${message}`),
       ...others.map(
         ({ hostname }) =>
-          `${shortName(hostname)} is not a member of this cluster, and is not changed. A host that was removed or reinstalled must join again.`,
+          `${shortName(hostname)} is not a member of this cluster and will not be changed. A host that was removed or reinstalled must join again.`,
       ),
     ],
   };
@@ -229,7 +229,7 @@ const isRefusedByCorosync = ({ node }: Member, text: string): boolean =>
 function describeRefusals(members: readonly Member[]): RepairCause[] {
   const nodes = nodeNames(members);
   const details = members.map(({ name, node }) => `${name}: ${node.startCheck?.message}`);
-  const advice = 'Fix the reported error, until "corosync -t" succeeds on the node.';
+  const advice = 'Fix the reported error so that "corosync -t" succeeds on the node.';
   const title = `No known cause found: Corosync refuses to start on ${listed(nodes)}`;
   return nodes.length === 0 ? [] : [{ kind: 'unknown', nodes, title, details, advice }];
 }

@@ -37,8 +37,7 @@ export function planQDevice(
 
   const weighted = nodelist.filter(({ votes }) => votes !== 1);
   if (!isVoting && device.algorithm === 'ffsplit' && weighted.length > 0) {
-    const detail =
-      'The algorithm ffsplit needs exactly one vote for each node, and the QDevice client exits otherwise.';
+    const detail = 'The ffsplit algorithm needs exactly one vote for each node. Otherwise, the QDevice client exits.';
     return { ...none, causes: report(members, detail, 'Set quorum_votes to 1 for every node.') };
   }
   const { qnetd } = evidence;
@@ -61,7 +60,11 @@ export function planQDevice(
   const causes = startsServer
     ? report(members, `corosync-qnetd is not running on ${qnetd.hostname}.`, null)
     : oldVotes !== device.votes
-      ? report(members, `The algorithm ffsplit needs "votes: 1" in the device section, which has ${oldVotes}.`, null)
+      ? report(
+          members,
+          `The ffsplit algorithm needs "votes: 1" in the device section, but that section has ${oldVotes}.`,
+          null,
+        )
       : restarting.length > 0 && isEntitled && starting.length === 0
         ? report(restarting, `The QDevice client is running, and ${device.host} accepts connections.`, null)
         : [];

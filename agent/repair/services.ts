@@ -78,11 +78,13 @@ export function checkServices(
         : [],
     ),
     ...(node.isLocalMode
-      ? [`pmxcfs runs in local mode on ${name}. End that process and start the service pve-cluster, then plan again.`]
+      ? [
+          `pmxcfs is running in local mode on ${name}. Stop that process, start the pve-cluster service, and then regenerate the plan.`,
+        ]
       : []),
     ...(evidence.kind === 'proxmox' && node.sharedConf === null && !isRunning(node, 'pmxcfs')
       ? [
-          `config.db on ${name} has no corosync.conf, so pve-cluster would start there without the cluster. Join ${name} again.`,
+          `config.db on ${name} has no corosync.conf, so pve-cluster would start there in standalone mode. Join ${name} to the cluster again.`,
         ]
       : []),
   ]);

@@ -259,7 +259,7 @@ const node: Codec<NodeId> = {
   write: u32.write,
   read: (input) => {
     const value = input.u32();
-    if (value === 0) throw new Malformed('no node has the id 0');
+    if (value === 0) throw new Malformed('0 is not a valid node ID');
     return nodeId(value);
   },
 };

@@ -37,8 +37,8 @@ export function planGates(inquiry: Inquiry, node: string, isUpdate: boolean): Pl
   const noteOf = ({ ends, isMendedByUpdate, isOfRefresh, message }: GateFinding): string => {
     if (isOfRefresh === true)
       return `${message} The run asks for confirmation if this persists after it refreshes the package lists.`;
-    if (isMendedByUpdate === true) return `${message} The update finishes that first.`;
-    return ends === 'itself' ? `The run waits: ${message}` : message;
+    if (isMendedByUpdate === true) return `${message} The update completes the interrupted installation first.`;
+    return ends === 'itself' ? `The run will wait: ${message}` : message;
   };
   return {
     notes: found.filter(passes).map(noteOf),

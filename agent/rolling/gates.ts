@@ -25,7 +25,7 @@ export function faultsIn({ cluster, ha, nodes }: SeenCluster): Fault[] {
   );
   const resources = (ha?.ok === true ? ha.value.resources : [])
     .filter(({ state }) => state === 'failed' || state === 'blocked')
-    .map(({ id }) => ({ key: `resource ${id}`, text: `${id} has failed in HA.` }));
+    .map(({ id }) => ({ key: `resource ${id}`, text: `The HA resource ${id} has failed.` }));
   const witness = cluster.witnessAway ? [{ key: 'witness', text: 'The QDevice is not voting.' }] : [];
   return [...links, ...storages, ...resources, ...witness];
 }
@@ -46,7 +46,7 @@ export function whyAbsent(seen: SeenCluster, name: string): string | null {
   if (state === 'away') return `${name} is offline.`;
   const own = nodeIn(seen, name);
   if (!own.ok) return own.error;
-  if (own.value.isRebooting) return `${name} was told to reboot, but has not shut down yet.`;
+  if (own.value.isRebooting) return `${name} was told to reboot but has not shut down yet.`;
   if (state === 'behind') return `/etc/pve is not up to date on ${name}.`;
   if (own.value.isStarting) return `${name} has not started its guests yet.`;
   if (seen.ha?.ok === false) return seen.ha.error;

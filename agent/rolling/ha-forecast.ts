@@ -71,7 +71,7 @@ export function effectWords(effect: HaEffect, inTurn: string): string {
     stays: `does not manage ${resource} or cannot stop it, and leaves it on ${node}`,
     acts: `carries out "${operation}" for ${resource} on ${node}`,
   };
-  const lasts = isLasting === true && when === 'begin' ? ' Ending the standby does not undo that.' : '';
+  const lasts = isLasting === true && when === 'begin' ? ' Taking the node out of standby does not undo this.' : '';
   return `${when === 'end' ? 'When the standby ends, ' : ''}HA ${clauses[kind]}.${lasts}${obstacle === undefined ? '' : ` That would fail: ${obstacle}`}`;
 }
 

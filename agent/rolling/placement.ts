@@ -128,9 +128,10 @@ interface GuestQuestion {
 /** Null for a guest that may migrate without a question. */
 function questionOn(guest: SeenGuest, { copyDisks, migrate }: Choices): GuestQuestion | null {
   const { node, ownStorages, unchecked = [], vmid } = guest;
-  const disks = ownStorages.length === 0 ? [] : [`Its disks are on ${listed(ownStorages)}, which only ${node} has.`];
+  const disks =
+    ownStorages.length === 0 ? [] : [`Its disks are on ${listed(ownStorages)}, which only ${node} can access.`];
   if (unchecked.length > 0) {
-    const lines = `Its configuration has ${listed(unchecked)}, and the plan cannot tell whether that works on another node.`;
+    const lines = `The guest's configuration contains ${listed(unchecked)}, and the plan cannot tell whether that works on another node.`;
     return {
       choice: 'migrate',
       reason: [lines, ...disks].join(' '),
@@ -159,7 +160,7 @@ function fatesOf(
   for (const { ha, vmid } of running.filter((guest) => targets.get(guest.vmid)?.ok === true)) {
     const needed = off.find((one) => one.ha !== null && ha?.needs?.includes(one.ha.id) === true);
     if (needed === undefined) continue;
-    const why = err(`HA stops it together with ${guestName(needed)}, which is shut down.`);
+    const why = err(`HA stops this guest together with ${guestName(needed)}, which is shut down.`);
     return fatesOf(inquiry, running, choices, new Map(targets).set(vmid, why));
   }
   return fates;

@@ -81,7 +81,7 @@ export function planRun(inquiry: Inquiry, request: RollingRequest): RollingPlan 
 const absenceRemedy = ({ cluster }: SeenCluster): string[] =>
   cluster.nodes.some(({ state }) => state === 'away')
     ? [
-        'A run takes a node down only while all others are online, including skipped ones. Start each offline node, or remove it from the cluster.',
+        'A rolling update or reboot takes a node down only while all others are online, including skipped ones. Start each offline node, or remove it from the cluster.',
       ]
     : [];
 
@@ -164,7 +164,7 @@ function planNode(inquiry: Inquiry, request: RollingRequest, name: string, earli
     const { byHand, refusal, waiting } = software.value;
     if (refusal !== null) obstacles.push(`${name} cannot be updated. ${refusal}`);
     if (byHand !== null) notes.push(`The run pauses when ${name} is drained, so that you can update it. ${byHand}`);
-    else if (waiting !== null) notes.push(`Its package lists have ${counted(waiting, 'update')} so far.`);
+    else if (waiting !== null) notes.push(`The current package lists show ${counted(waiting, 'update')}.`);
   }
   if (request.holds) notes.push(`The run pauses before the reboot of ${name}.`);
   if (own.ok && own.value.rebootByHand !== null)

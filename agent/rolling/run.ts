@@ -156,7 +156,7 @@ export function resumed(run: Run | null, asked: Resumption): Result<Run, string>
     if (lists[choice].length > 0 && !choicesOf(pause).includes(choice))
       return err(`the choice ${choice} is not available for this pause`);
     const other = lists[choice].find((id) => id !== ALL && !idsOf(pause, choice).includes(id));
-    if (other !== undefined) return err(`this pause is about ${listed(idsOf(pause, choice))}, not about ${other}`);
+    if (other !== undefined) return err(`this pause applies to ${listed(idsOf(pause, choice))}, not to ${other}`);
   }
   if (asked.accepts && !pause.choices.includes('accept')) return err('there is no problem to accept in this pause');
   if (asked.skipsNode && !pause.choices.includes('skip-node')) return err(`${turn.node} cannot be skipped now`);

@@ -25,7 +25,7 @@ export interface Shells {
 
 /** incidents/signs/ringmaster.ts tells the reboot as maintenance by this line of the node's log. */
 export const rebootLine = (node: string, { author, kind }: Pick<Run, 'author' | 'kind'>): string =>
-  `${node} reboots for the rolling ${kind} of ${author}`;
+  `${node} reboots for the rolling ${kind} started by ${author}`;
 
 /** The scripts have shorter limits of their own. */
 const PACKAGES_MS = 120_000;

@@ -93,7 +93,9 @@ function leftToHa(search: Search, guests: readonly SeenGuest[], free: FreeMemory
 
 function whyNotByHa({ ownStorages }: SeenGuest, nodes: readonly string[]): string | null {
   if (nodes.length === 0) return 'The HA rules do not allow it on any other node.';
-  return ownStorages.length > 0 ? `HA decides its node, and its disks are on ${listed(ownStorages)}.` : null;
+  return ownStorages.length > 0
+    ? `HA decides which node runs the guest, but its disks are on ${listed(ownStorages)}.`
+    : null;
 }
 
 /** A copy may fill a thin volume, so the whole size counts. */

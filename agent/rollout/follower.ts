@@ -286,7 +286,7 @@ export class Follower {
     const held = await this.#partOf(rollout).beforeRecord(record, next);
     if (await changeRecord(tree, record, next, held)) {
       if (next.undo !== null && rollout.undo === null)
-        log('warning', `${titleOf(next)} is rolled back on every node: ${next.undo.reason}`);
+        log('warning', `${titleOf(next)} is being rolled back on every node: ${next.undo.reason}`);
       this.#again = true;
     } else if (held.length > 0 && JSON.stringify((await readRecord(tree)).rollout) === JSON.stringify(rollout)) {
       const undo = { kind: 'undo', by: null, reason: REPLACED } as const;

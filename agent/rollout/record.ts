@@ -109,7 +109,7 @@ export const wordsOf = (one: Rollout): ReturnType<KindWords<Change>> =>
 export const titleOf = (one: Rollout): string => wordsOf(one).title;
 export const stageOf = ({ stages, stage: index }: Rollout): Stage => {
   const found = stages[index];
-  if (found === undefined) throw new Error(`a rollout has no stage ${index}`);
+  if (found === undefined) throw new Error(`internal error: the rollout has no stage ${index}`);
   return found;
 };
 

@@ -176,7 +176,7 @@ function readme(contents: ReportContents, { incidents }: Explanation, findings: 
   return [
     `# Support bundle for cluster ${visibleLine(contents.cluster)}\n`,
     `Collected at ${contents.created}, with the logs since ${contents.since}. Passwords, tokens and keys are replaced with "${REMOVED}".`,
-    "For the evidence of the incidents, drop this bundle on Ringmaster's window, or run `pvecm explain --logs BUNDLE` on a node.\n",
+    'To see the evidence for the incidents, drop this bundle on the Ringmaster window, or run `pvecm explain --logs BUNDLE` on a node.\n',
     section(
       'Incidents',
       incidents.map(({ begin, summary }) => `${begin} ${summary}`),

@@ -264,7 +264,7 @@ export function oneOf<Union extends { readonly kind: string }>(kinds: Kinds<Unio
   return {
     write: (out, value) => {
       const found = byKind.get(value.kind);
-      if (found === undefined) throw new Error(`the kind ${value.kind} has no encoding`);
+      if (found === undefined) throw new Error(`internal error: the kind ${value.kind} has no encoding`);
       out.u8(found.position);
       found.codec.write(out, value);
     },

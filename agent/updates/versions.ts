@@ -98,11 +98,11 @@ export function readKernels(printed: string): { kernel: Kernel; rebootReason: st
 
 function whyReboot({ isPinned, next, running }: Kernel, printed: string): string | null {
   if (next !== null && (isPinned ? next !== running : byAge(next, running) > 0))
-    return `Kernel ${next} is ${isPinned ? 'pinned' : 'installed'}, and ${running} is running.`;
+    return `Kernel ${next} is ${isPinned ? 'pinned' : 'installed'}, but ${running} is running.`;
   const [built] = valuesOf(printed, 'built');
   const [packaged] = valuesOf(printed, 'packaged');
   if (built !== undefined && packaged !== undefined && built !== packaged)
-    return `Kernel ${running} is installed in version ${packaged}, and ${built} is running.`;
+    return `Version ${packaged} of kernel ${running} is installed, but ${built} is running.`;
   if (valuesOf(printed, 'flag').length === 0) return null;
   const asking = [...new Set(valuesOf(printed, 'asks'))];
   if (asking.length === 0) return 'An update requires a reboot.';

@@ -241,7 +241,7 @@ function missingInRing(report: NodeReport, away: readonly string[]): string | nu
   if (engine.state.kind === 'outdated') return `its corosync.conf is outdated: ${engine.state.reason}`;
   if (!engine.quorum.quorate) {
     const { totalVotes, quorum } = engine.quorum;
-    return `it is not quorate: it sees ${totalVotes} of the ${quorum} votes it needs`;
+    return `it is not quorate: it has ${totalVotes} of the ${quorum} votes it needs`;
   }
   const absent = engine.members.filter(({ name, state }) => state === 'absent' && !away.includes(name ?? ''));
   if (absent.length === 0) return null;

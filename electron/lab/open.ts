@@ -218,12 +218,14 @@ async function chooseKind(options: BringUpOptions, onProgress: Progress): Promis
     if (missing.length > 0) throw new Error(missing.join('\n'));
     const why = await whyNoNamespaces();
     if (why !== null) {
-      onProgress(`Cannot create namespaces as this root user (${why}): the nodes are processes on loopback instead.`);
+      onProgress(
+        `Cannot create namespaces as this root user (${why}): the nodes will run as processes on loopback addresses instead.`,
+      );
       kind = 'processes';
     }
   }
   if (options.guests === true && kind === 'processes')
-    throw new Error('Guests need nodes that are namespaces: run the lab as root, without --rootless.');
+    throw new Error('Guests require nodes that run in namespaces: run the lab as root, without --rootless.');
   if (had !== null && (had.kind !== kind || had.engine !== options.engine)) {
     throw new Error(
       `A lab of ${had.kind} with the engine ${had.engine} already exists in ${options.directory}. Take it down first, or specify another --dir.`,

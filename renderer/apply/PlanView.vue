@@ -51,7 +51,7 @@ const METHODS = {
       <p v-if="plan.ha.advice !== null">{{ plan.ha.advice }}</p>
       <label v-if="plan.ha.canDisarm" class="disarm">
         <input v-model="disarmHa" type="checkbox" data-testid="disarm-ha" />
-        Disarm HA during the trial. It is armed again automatically.
+        Disarm HA during the confirmation period. It is rearmed automatically.
       </label>
     </Banner>
     <p class="method">

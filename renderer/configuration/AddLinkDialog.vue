@@ -57,10 +57,11 @@ function add(): void {
     <div class="stack-3">
       <Banner v-if="without.length > 0" tone="warn" data-testid="no-second-network">
         {{ without.map(({ name }) => name).join(', ') }} {{ without.length === 1 ? 'has' : 'have' }} no free address:
-        other links use all of them. A new link needs another network that connects every node.
+        all addresses are used by other links. A new link needs another network that connects every node.
       </Banner>
       <p v-if="isUnknown" class="muted">
-        Enter the first address. If its last number matches that node’s existing address, the others are filled in.
+        Enter the first address. If it ends in the same number as that node’s existing address, the other addresses are
+        filled in.
       </p>
       <label v-for="{ node, name, offers, addresses, old } in rows" :key="node.nodeId ?? 0" class="row">
         <span class="name">{{ name }}</span>

@@ -41,7 +41,7 @@ const shown = (lines: readonly string[]): string => lines.map((line) => line.tri
       </table>
       <p v-if="overtaken.conflicts.length > MOST_SHOWN" class="muted">The Compare tab shows all of them.</p>
       <p v-if="overtaken.conflicts.length > 0 && overtaken.winners.length === 0">
-        The two cannot be merged. Copy what you need, then discard your edit and make it again.
+        The two versions cannot be merged. Copy what you need, then discard your edit and make it again.
       </p>
       <div class="row-2 wraps">
         <Button v-if="overtaken.conflicts.length === 0" size="s" data-testid="conf-merge" @click="emit('merge', null)">

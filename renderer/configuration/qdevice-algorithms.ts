@@ -5,6 +5,6 @@ export const ALGORITHMS = [
 ] as const;
 
 export const ALGORITHM_HINTS: Readonly<Record<string, string>> = {
-  ffsplit: 'One vote, which decides between two equal halves. For an even number of nodes.',
-  lms: 'The last node keeps quorum. While the QDevice is down, no node may fail.',
+  ffsplit: 'Provides one vote, which breaks the tie in an even split. For an even number of nodes.',
+  lms: 'The last remaining node keeps quorum. While the QDevice is down, any node failure causes a loss of quorum.',
 };

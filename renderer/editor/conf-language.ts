@@ -5,7 +5,7 @@ import { valueRange } from '../../agent/conf/syntax.ts';
 import { useToasts } from '../stores/toasts.ts';
 import { rangeOf, registerHelp } from './text-help.ts';
 
-const ONLY_NODE_CAN_BE_RENAMED = 'Only a node can be renamed: go to its name.';
+const ONLY_NODE_CAN_BE_RENAMED = 'Only nodes can be renamed. Place the cursor on a node name.';
 
 export function registerLanguage(monaco: typeof Monaco, id: string): void {
   monaco.languages.register({ id });

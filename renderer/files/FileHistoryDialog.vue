@@ -138,7 +138,7 @@ async function restore(): Promise<void> {
     :description="
       history === null || history.rule === 'proxmox'
         ? ''
-        : 'Each node keeps the versions it has seen. Restoring a version is a new change, which you can also undo here.'
+        : 'Each node keeps the versions it has received. Restoring a version is a new change, which you can also undo here.'
     "
     :width="1120"
     data-testid="file-history"

@@ -367,8 +367,8 @@ function compareTheirs(): void {
         The Proxmox VE firewall enforces these rules. Ringmaster applies changes with automatic rollback.
       </Banner>
       <Banner v-if="held.length > 0" tone="warn" class="banner" data-testid="firewall-held">
-        The rules of {{ held.map((vmid) => guestWords(vmid)).join(', ') }} are not active. They predate an upgrade, and
-        the previous agent ignored them. Review them, then apply them.
+        The rules for {{ held.map((vmid) => guestWords(vmid)).join(', ') }} are not active: they were written before an
+        upgrade, and the previous agent ignored them. Review them, then apply them.
         <template v-if="guest === null || !held.includes(guest)" #action>
           <Button size="s" @click="shownNode = String(held[0])">Show guest {{ held[0] }}</Button>
         </template>

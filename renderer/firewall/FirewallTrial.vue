@@ -25,7 +25,7 @@ const PHASES = {
       All nodes of {{ cluster.name }} have loaded the new firewall rules. Can you still reach everything you need?
     </template>
     <template #otherwise>
-      Otherwise all nodes restore the old rules automatically, even if this computer is offline.
+      Unless you keep the new rules, all nodes restore the old ones automatically, even if this computer is offline.
     </template>
     <template v-if="open.warnings?.length" #warnings>
       <ul class="warnings" tabindex="0" aria-label="Firewall trial" data-testid="trial-warnings">

@@ -100,7 +100,8 @@ const givenToGuest = (dhcp: boolean, ndp: boolean): string =>
       >
         <p class="whose">
           <template v-if="given.node === null">
-            No node is reporting its addresses and ports. These are the defaults, without networks and login addresses.
+            No node is reporting its addresses and ports. The default rules are shown, without networks or login
+            addresses.
           </template>
           <template v-else>Showing the addresses and ports of {{ given.node }}.</template>
         </p>

@@ -48,7 +48,7 @@ const clone = (): Promise<void> =>
     <label v-if="canLink" class="row-2"><Switch v-model="full" />Full clone</label>
     <p class="muted">
       <template v-if="full">
-        The clone gets a copy of each disk and new MAC addresses. It is not started automatically.
+        The clone receives a copy of each disk and new MAC addresses. It is not started automatically.
       </template>
       <template v-else>
         A linked clone stores only its differences from the template, and depends on it. It is not started

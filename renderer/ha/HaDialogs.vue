@@ -71,6 +71,6 @@ async function clear(name: string): Promise<void> {
     :act="() => removeFromHa(ask.kind === 'remove' ? ask.about.name : '')"
     @close="emit('close')"
   >
-    <p>It keeps running, but is no longer restarted if it or its node fails.</p>
+    <p>The resource keeps running, but HA will no longer restart it after a resource or node failure.</p>
   </ActionDialog>
 </template>

@@ -37,12 +37,16 @@ export function haVerdict(
   if (fencing.kind === 'none') return { tone: 'warn', text: FENCING_EFFECTS.none };
   if (resources.some(({ doubt }) => doubt === 'unknown'))
     return { tone: 'warn', text: 'HA is not reporting the state of all its resources.' };
-  if (namesIn('offline') !== '') return { tone: 'warn', text: `HA is running without ${namesIn('offline')}.` };
+  if (namesIn('offline') !== '')
+    return { tone: 'warn', text: `HA is running, but reports ${namesIn('offline')} as offline.` };
   if (namesIn('pending') !== '') return { tone: 'warn', text: `HA is waiting for ${namesIn('pending')}.` };
   if (checks.some(({ state }) => state !== 'pass'))
     return { tone: 'warn', text: 'HA may not recover from a node failure.' };
   if (fencing.devices.some(({ runsOn }) => runsOn === null))
-    return { tone: 'warn', text: 'A fence device is not responding, so HA may not recover if its node fails.' };
+    return {
+      tone: 'warn',
+      text: 'A fence device is not responding, so HA may not recover from the failure of a node that it fences.',
+    };
   const gap = gaps.find(({ id }) => id !== 'ha-paused');
   if (gap !== undefined) return { tone: 'warn', text: gap.message };
   const wanted = resources.filter(({ isWanted }) => isWanted);

@@ -94,8 +94,8 @@ const byHand = (node: OfferedNode): void =>
               {{ node.key.fingerprint }}, matches {{ node.key.source }}
             </template>
             <template v-else>
-              If you have not verified this key before, you will be asked to under Hosts. No password is sent until
-              then.
+              If you have not verified this key before, you will be asked to verify it under Hosts. No password is sent
+              until then.
             </template>
           </p>
         </li>

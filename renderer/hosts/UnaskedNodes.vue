@@ -41,7 +41,7 @@ const shown = (names: readonly string[]): string =>
   );
 
 const knownThroughOthers = (nodes: number): string =>
-  `Only what the other nodes report about ${nodes === 1 ? 'it' : 'them'} is shown.`;
+  `The information shown about ${nodes === 1 ? 'it' : 'them'} comes only from the other nodes.`;
 
 const addButtonText = (nodes: number): string => (nodes === 1 ? 'Add this node…' : 'Add these nodes…');
 </script>

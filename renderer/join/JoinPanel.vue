@@ -153,7 +153,7 @@ const cancel = (): Promise<boolean> =>
         </li>
       </ul>
       <p v-if="rule !== null" class="muted small-text" data-testid="join-rule">{{ rule }}</p>
-      <Loading v-if="isChecking" text="Running preflight checks. Nothing is changed yet" />
+      <Loading v-if="isChecking" text="Running preflight checks. No changes are made yet" />
       <template v-if="proposed.preflight !== null">
         <p class="verdict" :class="{ bad: having('fail') > 0 }" role="status">{{ verdict }}</p>
         <ProcedureView

@@ -16,6 +16,6 @@ const { operation } = defineProps<{ operation: OperationView }>();
     data-testid="repair-again"
     @click="openRepair(operation.clusterId)"
   >
-    Plan again…
+    Regenerate plan…
   </Button>
 </template>

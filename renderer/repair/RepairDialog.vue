@@ -85,7 +85,7 @@ async function planWithEdit(): Promise<void> {
     <div class="stack-3">
       <Banner v-if="starting.error.value !== null" tone="bad">{{ starting.error.value }}</Banner>
       <Banner v-if="planning.error.value !== null" tone="bad">{{ planning.error.value }}</Banner>
-      <Loading v-else-if="plan === null" text="Reading the nodes. Nothing changes yet" />
+      <Loading v-else-if="plan === null" text="Reading the node state. No changes are made yet" />
       <Tabs
         v-if="plan !== null"
         v-model="tab"
@@ -98,7 +98,7 @@ async function planWithEdit(): Promise<void> {
         <template #steps>
           <div class="pane stack">
             <Banner v-if="hasOwnFile" data-testid="repair-own-file">
-              This plan installs your edit of corosync.conf.
+              This plan installs your edited corosync.conf.
               <template #action><Button size="s" @click="startOver()">Plan without it</Button></template>
             </Banner>
             <Banner v-else-if="draft !== null">

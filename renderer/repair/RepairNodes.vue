@@ -38,7 +38,7 @@ const differences = computed(() => {
   );
   return [...Map.groupBy(copies, ({ copy }) => copy.differences.join('\n'))].map(([lines, same]) => ({
     lines,
-    title: same[0]?.copy.state === 'invalid' ? 'Errors' : 'Changes by the proposed file',
+    title: same[0]?.copy.state === 'invalid' ? 'Errors' : 'Changes made by the proposed file',
     places: [...Map.groupBy(same, ({ label }) => label)]
       .map(([label, some]) => `${label}: ${some.map(({ name }) => name).join(', ')}`)
       .join(' · '),

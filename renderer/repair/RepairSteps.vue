@@ -15,7 +15,7 @@ const confirmed = defineModel<string[]>('confirmed', { required: true });
 const emit = defineEmits<{ choose: [choices: RepairRequest] }>();
 
 const MISSING_CHOICES: readonly { value: MissingNodesChoice; text: string; hint: string }[] = [
-  { value: 'wait', text: 'Wait', hint: 'The votes stay as they are.' },
+  { value: 'wait', text: 'Wait', hint: 'The votes are not changed.' },
   { value: 'temporary', text: 'Lower the expected votes', hint: 'For nodes that will return.' },
   { value: 'permanent', text: 'Remove from the cluster', hint: 'For nodes that will never return.' },
 ];
@@ -72,7 +72,8 @@ const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.star
     </Banner>
     <div v-if="plan.confirmations.length > 0" class="stack-2">
       <p v-if="excludesNodes" class="risk">
-        Unreachable does not mean off. If a missing node still runs, two nodes may run the same guest or resource.
+        An unreachable node is not necessarily powered off. If it is still running, two nodes may run the same guest or
+        resource.
       </p>
       <label v-for="{ id, text } in plan.confirmations" :key="id" class="choice">
         <input

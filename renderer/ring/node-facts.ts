@@ -107,7 +107,7 @@ function stateOf(
       : fact('bad', 'Engine down', 'The engine is down.');
   }
   if (runningVersion !== null && runningVersion !== configVersion) {
-    const words = `Runs configuration version ${runningVersion}; the other nodes run ${configVersion}.`;
+    const words = `This node is running configuration version ${runningVersion}. The other nodes are running version ${configVersion}.`;
     return fact('warn', 'Version mismatch', words, `Configuration ${runningVersion}, not ${configVersion}`);
   }
   if (links.length > 0) {

@@ -129,8 +129,8 @@ const isPossible = computed(() => planned.plan?.isPossible === true && asking.er
       label="Maintenance type"
     />
     <p class="muted small-text">
-      One at a time, each node is drained, {{ kind === 'update' ? 'updated and rebooted' : 'rebooted' }}, and gets its
-      guests back. Nothing changes until you start.
+      Each node in turn is drained and then {{ kind === 'update' ? 'updated and rebooted' : 'rebooted' }}. Its guests
+      are migrated back afterward. Nothing changes until you start.
       <template v-if="!cluster.capabilities.realMachines">Simulated nodes have no packages to update.</template>
       <template v-if="cluster.capabilities.rollingBy === 'app'">The run pauses while this app is closed.</template>
     </p>
@@ -191,7 +191,9 @@ const isPossible = computed(() => planned.plan?.isPossible === true && asking.er
       </li>
     </ul>
     <details v-if="faults.length > 0" class="small-text">
-      <summary class="muted">The run ignores {{ count(faults.length, 'fault') }} that the cluster already has</summary>
+      <summary class="muted">
+        The run ignores {{ count(faults.length, 'fault') }} already present in the cluster
+      </summary>
       <p v-for="fault in faults" :key="fault" class="line breaks">{{ fault }}</p>
     </details>
     <label class="row-2"

@@ -12,7 +12,7 @@ const now = useNow();
 const since = computed(() => silentSince.value ?? fleet.cluster?.asOfMs ?? null);
 const text = computed(() => (since.value === null ? 'Live' : `${duration(now.value - since.value)} old`));
 const about = computed(() =>
-  since.value === null ? 'Changes appear within a second.' : 'This page shows outdated data.',
+  since.value === null ? 'This page is updated within a second of a change.' : 'This page shows outdated data.',
 );
 </script>
 

@@ -11,8 +11,8 @@ const fleet = useFleet();
 <template>
   <div v-if="fleet.missing !== null && fleet.cluster !== null" class="missing">
     <Banner tone="warn" data-testid="missing-cluster">
-      This link refers to the cluster <strong>{{ fleet.missing }}</strong>, which none of your hosts is in. Currently
-      showing <strong>{{ fleet.cluster.name }}</strong>.
+      This link refers to the cluster <strong>{{ fleet.missing }}</strong>, but none of your hosts belongs to it.
+      Currently showing <strong>{{ fleet.cluster.name }}</strong>.
       <template #action>
         <Button size="s" @click="goTo({ ...route, cluster: fleet.cluster.id }, true)">
           Stay on {{ fleet.cluster.name }}

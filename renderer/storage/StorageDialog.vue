@@ -89,7 +89,7 @@ function save(): Promise<void> {
     />
     <div v-if="form.type === 'dir' || before !== null" class="stack-2">
       <template v-if="form.type === 'dir'">
-        <label class="row-2" title="To verify this, one node writes a test file that the others must see."
+        <label class="row-2" title="To verify this, one node writes a test file and the other nodes check for it."
           ><Switch v-model="form.isShared" />Shared between nodes</label
         >
         <label class="row-2"><Switch v-model="form.isMountPoint" />Require a mounted file system</label>

@@ -23,7 +23,7 @@ const remark = computed(() => {
     return error.value === null ? 'Reading the node logs' : `Could not read the logs: ${error.value}`;
   if (unread.value.length === answer.value.nodes.length) return 'No logs could be read.';
   const gap = unread.value.length === 0 ? '' : `No logs from ${unread.value.join(', ')}.`;
-  return own.value.length > 0 ? gap : `None in the last 7 days. ${gap}`;
+  return own.value.length > 0 ? gap : `No incidents in the last 7 days. ${gap}`;
 });
 const addressOf = (query: Record<string, string>): string =>
   fragmentOf({ screen: 'timeline', rest: '', cluster: clusterId, query });

@@ -36,7 +36,7 @@ const outcome = computed(() => {
       <h2 id="what-if-title">Failure simulation</h2>
       <IconButton label="Close" :icon="X" @click="whatIf = null" />
     </header>
-    <p class="muted small-text">Select the nodes or the link that fail. The cluster is not changed.</p>
+    <p class="muted small-text">Select nodes or a link to simulate their failure. The cluster is not changed.</p>
     <p class="chips">
       <button
         v-for="{ nodeId, name } in chosen"

@@ -31,7 +31,7 @@ const begin = (): Promise<void> => backend.setStandby(clusterId, nodeId, true);
       Ringmaster raises no alerts while {{ name }} is down. The node keeps running until you reboot it or shut it down.
     </p>
     <p v-if="manager !== null">
-      {{ manager }} now moves its resources from {{ name }} to other nodes. They may move back when standby ends.
+      {{ manager }} will move the resources on {{ name }} to other nodes. They may move back when standby ends.
     </p>
     <h3>Is it safe to shut down {{ name }}?</h3>
     <MayStop :cluster-id="clusterId" :node-id="nodeId" />

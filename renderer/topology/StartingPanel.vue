@@ -9,7 +9,7 @@ import { LoaderCircle } from '@lucide/vue';
       <span class="spinner"><LoaderCircle class="icon-16" aria-hidden="true" /></span>
     </header>
     <p class="muted">
-      The nodes first simulate one day, so that there are guests, backups and a power outage to explore.
+      The demo first simulates one day of operation, so that there are guests, backups and a power outage to explore.
     </p>
     <p class="muted">The cluster will be ready in a few seconds.</p>
   </section>

@@ -17,7 +17,7 @@ const versions = computed(() =>
 
 <template>
   <section class="stack-2 side-section" aria-labelledby="trial-title" data-testid="trial-panel">
-    <h2 id="trial-title">Trial of version {{ trial.version }}</h2>
+    <h2 id="trial-title">Unconfirmed version {{ trial.version }}</h2>
     <ul class="stack-1 breaks">
       <li v-for="change in trial.changes.slice(0, MAX_CHANGES)" :key="change">{{ change }}</li>
       <li v-if="trial.changes.length > MAX_CHANGES" class="muted">

@@ -61,7 +61,7 @@ export function outcomeOf(cluster: ClusterView, broken: readonly BrokenPair[], {
   const stops = [
     ...(guests > 0 ? [`${count(guests, 'guest')} on ${lost.length === 1 ? 'this node' : 'these nodes'}.`] : []),
     ...(quorate && lost.length > 0
-      ? health.haGaps.slice(0, 1).map(({ message }) => `Possibly HA as well: ${message}`)
+      ? health.haGaps.slice(0, 1).map(({ message }) => `HA may also be affected: ${message}`)
       : []),
     ...(quorate && cut > 0 ? [`Changes on ${count(cut, 'node')} isolated from the rest of the cluster.`] : []),
     ...(quorate

@@ -87,7 +87,8 @@ const add = async (): Promise<void> => drawer.follow(await backend.addWitness(cl
     @close="emit('close')"
   >
     <Banner v-if="typed?.host && hostId === ''" tone="quiet">
-      {{ typed.host }} is not a connected host outside of {{ name }}. The setup needs SSH access to it.
+      {{ typed.host }} is not among the connected hosts outside {{ name }}. The QDevice setup requires SSH access to
+      this host.
       <template #action>
         <Button size="s" @click="dialogs.open({ kind: 'add-host', known: { address: typed.host } })"
           >Add a host…</Button

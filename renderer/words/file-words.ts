@@ -16,7 +16,7 @@ const ERRORS: Readonly<Record<string, string>> = {
   ENOENT: 'The file or its parent folder does not exist.',
   ENOSPC: '/etc/pve is full: its total size is limited to 128 MiB. Delete some files first.',
   ENOTDIR: 'A part of this path is a file, not a folder.',
-  ENOTEMPTY: 'The folder contains new files. Review them first.',
+  ENOTEMPTY: 'Files have been added to this folder in the meantime. Review them first.',
   EROFS: 'The cluster has no quorum, so /etc/pve is read-only. Nothing was written.',
   EPERM: 'This file is invalid: no node would accept it.',
 };

@@ -69,7 +69,7 @@ export function stateOf(guest: GuestView, doing: Doing | null = null, waits = fa
     case 'off':
       if (isTemplate) return fact('quiet', 'Template');
       return onBoot && waits
-        ? fact('warn', 'Waiting', 'Starts when the cluster has quorum.')
+        ? fact('warn', 'Waiting', 'The guest will start when the cluster has quorum.')
         : fact('quiet', 'Stopped', locked);
   }
 }

@@ -145,7 +145,7 @@ function harmWords(cluster: Told, { linksLost, lost }: Pick<ConfTrial, 'linksLos
       ? []
       : [`${nameList(apart)} ${apart.length === 1 ? 'is' : 'are'} running, but no longer in the cluster.`]),
     ...(silent.length === 0 ? [] : [`${nameList(silent)} left the cluster and cannot be reached.`]),
-    ...(linksLost.length === 0 ? [] : [sentence(`${linkNames(linksLost)} went down during the trial`)]),
+    ...(linksLost.length === 0 ? [] : [sentence(`${linkNames(linksLost)} went down while the change was unconfirmed`)]),
     ...(gone.length > 0 && !cluster.quorum.quorate ? ['The cluster has no quorum.'] : []),
   ].join(' ');
 }
@@ -153,5 +153,5 @@ function harmWords(cluster: Told, { linksLost, lost }: Pick<ConfTrial, 'linksLos
 function stalledWords({ members }: Told): string {
   const running = [...new Set(members.flatMap(({ runningVersion }) => runningVersion ?? []))];
   const runs = running.length === 1 ? `The reachable nodes are running version ${running.join()}. ` : '';
-  return `${runs}The trial ends when the cluster regains quorum`;
+  return `${runs}The rollback will be completed when the cluster regains quorum`;
 }

@@ -54,7 +54,7 @@ export function witnessWords(
   if (witness.members.length > 0 && witness.members.every(({ client }) => client === 'none'))
     return warn(
       'No client',
-      'No node has a QDevice client registered: corosync-qdevice is stopped, or rejects its configuration.',
+      'No QDevice client is registered on any node: corosync-qdevice is stopped or has rejected its configuration.',
     );
   if (present < members.length) return warn('No vote', 'The QDevice is unreachable, or is voting for the other nodes.');
   // Only the bundled engine reports whether the server responds. Corosync knows only its local client.

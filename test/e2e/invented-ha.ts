@@ -66,7 +66,8 @@ export function inventedHaCalls(): InventedHa {
           id: 'engine',
           title: 'Corosync as the engine',
           state: 'warn',
-          detail: 'Pacemaker needs Corosync: the cluster moves to it first. Writes to /etc/pve pause for a moment.',
+          detail:
+            'Pacemaker requires Corosync, so the cluster is switched to Corosync first. Writes to /etc/pve pause for a moment.',
         },
         { id: 'votes', title: 'A majority without any one node', state: 'pass', detail: '3 nodes vote.' },
         { id: 'nodes', title: 'Pacemaker on every node', state: 'pass', detail: 'It is installed everywhere.' },

@@ -164,7 +164,7 @@ function whyNotNow({ status }: Known, { kind }: AddressRequest): string | null {
     );
   }
   return status.engine === 'corosync' && status.transport !== 'knet'
-    ? `Corosync has only one link with transport ${status.transport}, so it cannot change its addresses while it runs. Change them in corosync.conf and apply that ("pvecm conf apply"): all nodes restart the engine.`
+    ? `With transport ${status.transport}, Corosync has only one link, so its addresses cannot be changed while it is running. Change them in corosync.conf and apply the file ("pvecm conf apply"): all nodes restart the engine.`
     : null;
 }
 
@@ -206,7 +206,8 @@ export function proposedIn(
       .map((one) => one.replace(/\/.*/, ''))
       .filter((address) => isIn(address));
     if (first === undefined) faults.push(`${who} has no address in ${network}`);
-    else if (more.length > 0) faults.push(`${who} has ${[first, ...more].join(' and ')} there: specify the one to use`);
+    else if (more.length > 0)
+      faults.push(`${who} has ${[first, ...more].join(' and ')} in that network: specify the one to use`);
     else proposed[who] = first;
   }
   return faults.length > 0 ? err(faults.join('; ')) : ok(proposed);
@@ -274,7 +275,7 @@ function asKnet(text: string, hasPriority: boolean): Result<string, string> {
   if (transport === 'knet') return ok(text);
   if (transport === 'udp')
     return err(
-      'a priority, or a third link, needs the transport knet. Set it in corosync.conf and apply that first ("pvecm conf apply"): all nodes restart the engine.',
+      'a link priority or a third link requires the knet transport. Set it in corosync.conf and apply the file first ("pvecm conf apply"): all nodes restart the engine.',
     );
   const converted = rrpToKnet(text, 'bundled');
   if (!converted.ok) return converted;

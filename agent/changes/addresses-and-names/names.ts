@@ -58,7 +58,7 @@ function planNode(
   const left = filesOf(to);
   if (left.length > 0) {
     return err(
-      `/etc/pve/nodes/${to} has ${counted(left.length, 'file')} of a former node (${left.slice(0, 3).join(', ')}). If that node is permanently off, move what you still need to a member's directory, and remove the rest.`,
+      `/etc/pve/nodes/${to} contains ${counted(left.length, 'file')} from a former node (${left.slice(0, 3).join(', ')}). If that node is permanently off, move what you still need to a member's directory, and remove the rest.`,
     );
   }
   const renamed = setNodeKey(present, nodeId, 'name', to);
@@ -75,7 +75,7 @@ function planNode(
     sentences: [
       `${name} becomes ${to}: in corosync.conf, as its host name, and as its directory in /etc/pve/nodes.`,
       ...(usesName.length > 0
-        ? [`${usesName.join(', ')} stays ${name}: all nodes must still be able to resolve that name.`]
+        ? [`${usesName.join(', ')} remains set to ${name}: all nodes must still be able to resolve that name.`]
         : []),
       ...(others.length > 0 ? [`These files also refer to ${name} and are not changed: ${others.join(', ')}.`] : []),
     ],

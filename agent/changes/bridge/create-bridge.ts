@@ -61,7 +61,7 @@ export async function planBridge(self: Node, layout: NodeLayout, request: Bridge
       `"${bridge}" is not a valid bridge name: use a letter and up to 14 letters or digits, such as vmbr0`,
     );
   if (!Number.isInteger(withinS) || withinS < TRIAL_S.least || withinS > TRIAL_S.most)
-    throw new Error(`the trial must last between ${TRIAL_S.least} and ${TRIAL_S.most} seconds`);
+    throw new Error(`the confirmation period must be between ${TRIAL_S.least} and ${TRIAL_S.most} seconds`);
   const { members, status } = await ringOf(self, layout);
   const stranger = Object.keys(cards).find((node) => !members.some(({ name }) => name === node));
   if (stranger !== undefined) throw new Error(`no such cluster node '${stranger}'`);
@@ -148,5 +148,7 @@ export function expectBridge(done: BridgePlan, order: BridgeRequest): void {
   const lacking = done.nodes.filter(({ node, state }) => state !== 'present' && chosenFor(order, node) !== null);
   if (lacking.length === 0) return;
   const names = lacking.map(({ node }) => node).join(', ');
-  throw new Error(`${order.bridge} is still missing on ${names}. Run the plan again to see the files to write there.`);
+  throw new Error(
+    `${order.bridge} is still missing on ${names}. Regenerate the plan to see which files must be written there.`,
+  );
 }

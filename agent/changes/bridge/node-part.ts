@@ -148,7 +148,10 @@ export function bridgePart(self: Node, layout: NodeLayout): BridgeCall {
     begin: async ({ bridge, card, withinS }) => {
       await refuseInterruption(bridge, card);
       await beginTrial({ ...(await trialOf(bridge, card)), withinS });
-      self.log('notice', `the bridge ${bridge} is active on ${card} and waiting for confirmation, for ${withinS} s`);
+      self.log(
+        'notice',
+        `the bridge ${bridge} is active on ${card} and waiting for confirmation (timeout: ${withinS} s)`,
+      );
       return null;
     },
     progress: async ({ before, bridge }) => {

@@ -89,7 +89,9 @@ export async function tryOnNode(trial: NodeTrial, say: Say, signal: AbortSignal)
   if (broken !== null) unchanged(broken);
   throwIfCancelled(signal);
   await call('begin', { bridge, card, withinS }).catch((error: unknown) => {
-    throw new Error(`The start of the trial on ${node} could not be verified: ${messageOf(error)}`, { cause: error });
+    throw new Error(`It could not be verified that the network change started on ${node}: ${messageOf(error)}`, {
+      cause: error,
+    });
   });
   say(`${node} rolls back in ${withinS} s unless it is reachable by then`);
   try {

@@ -164,7 +164,7 @@ async function check(node: Node, request: CreateRequest, say: Say): Promise<stri
     const other = links.slice(0, index).find((one) => one.address === address);
     if (other !== undefined) {
       throw new Error(
-        `${address} was given for link ${other.link} and link ${link}: both would fail together. Use an address of another network.`,
+        `${address} was given for link ${other.link} and link ${link}: both would fail together. Use an address in another network.`,
       );
     }
   }

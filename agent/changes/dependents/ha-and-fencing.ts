@@ -38,13 +38,13 @@ function needsPause(what: string, ha: Ha): Said[] {
   return ha.isPaused
     ? warns('HA is in maintenance mode. Run "pvecm ha resume" after this change.')
     : refuses(
-        `${what}, and Pacemaker manages ${some(ha.managed)} on it. Run "pvecm ha pause" first, and "pvecm ha resume" when it is done.`,
+        `${what}, and Pacemaker manages ${some(ha.managed)} on it. Run "pvecm ha pause" first, and "pvecm ha resume" after the change.`,
       );
 }
 
 const silent = ({ self }: Facts): Said[] =>
   refuses(
-    `HA is set up, and Pacemaker is not responding on ${self}. Start it there, or make this change on a node where "pvecm ha status" works.`,
+    `HA is set up, but Pacemaker is not responding on ${self}. Start it there, or make this change on a node where "pvecm ha status" works.`,
   );
 
 const endsHa = ({ managed }: Ha): Said[] =>
@@ -67,7 +67,7 @@ async function removal({ after, nodes }: ShapeChange<'remove'>, ha: Ha, facts: F
   if (unclean !== undefined && isActing(ha)) {
     const { name } = unclean;
     const wayOut = nodes.some((one) => one.name === name && one.state === 'member')
-      ? 'It is online and may be running its guests: start Pacemaker there, or power it off.'
+      ? 'The node is online and may be running its guests: start Pacemaker there, or power the node off.'
       : `If its fence device cannot fence it, make sure that ${name} is powered off, not just unreachable: its guests start elsewhere immediately. Then run "stonith_admin --confirm ${quote(name)}".`;
     return refuses(`Pacemaker has not fenced ${name} yet. Wait for this to finish. ${wayOut}`);
   }
@@ -86,7 +86,7 @@ async function removal({ after, nodes }: ShapeChange<'remove'>, ha: Ha, facts: F
     .map(nameOfResource);
   if (staying.length > 0)
     return refuses(
-      `HA has not moved ${listed(staying)} away from ${listed(names)}, and would lose the configuration. Have HA start it on another node, or run "pvecm ha remove ${quoteAll(staying)}".`,
+      `HA has not moved ${listed(staying)} away from ${listed(names)}, so the guest configuration would be lost. Have HA start it on another node, or run "pvecm ha remove ${quoteAll(staying)}".`,
     );
   const moves = follows(
     `Pacemaker moves its guests and services to other nodes, and removes ${listed(names)} from its configuration.`,
@@ -123,7 +123,9 @@ function conf({ after, before, restarts }: ShapeChange<'conf'>, ha: Ha): Said[] 
     ({ name, nodeId }) => name !== null && next.some((one) => one.nodeId === nodeId && one.name !== name),
   );
   return renamed !== undefined && isActing(ha)
-    ? refuses(`Pacemaker would lose ${renamed.name}. Use "pvecm rename-node", on a node where Pacemaker runs.`)
+    ? refuses(
+        `Pacemaker would lose track of ${renamed.name}. Run "pvecm rename-node" on a node where Pacemaker is running.`,
+      )
     : [];
 }
 
@@ -159,7 +161,7 @@ export const HA: Dependent = {
     'edit-nodes': underHa(({ added, removed }, ha) => {
       const names = [...added, ...removed];
       if (names.length === 0) return [];
-      const harm = `Pacemaker is not updated by an edit that adds or removes ${listed(names)}.`;
+      const harm = `Adding or removing ${listed(names)} by editing corosync.conf does not update Pacemaker.`;
       return isActing(ha)
         ? refuses(`${harm} Use "pvecm add" and "pvecm delnode", or run "pvecm ha pause" first.`)
         : warns(`${harm} See "pvecm ha status" afterwards.`);
@@ -179,7 +181,7 @@ async function deviceOfNewNode(name: string, ha: Ha, facts: Facts): Promise<Said
   const members = facts.status.members.flatMap((one) => one.name ?? []);
   const fencing = await fencingOfNewNode(ha.configuration, name, members, (device) => facts.tryDevice(device));
   if (fencing.kind === 'new')
-    return follows(`${name} gets a ${fencing.device.agent} fence device, like the other nodes.`);
+    return follows(`${name} is assigned a ${fencing.device.agent} fence device, like the other nodes.`);
   const faults = fencing.faults.join('; ');
   if (fencing.kind === 'present') {
     const works = `The fence device ${fencing.id} responds for ${name}.`;
@@ -225,7 +227,7 @@ export const FENCE_DEVICES: Dependent = {
       const foreign = devicesOf(configuration, from).find(({ id }) => id !== device?.id);
       if (foreign !== undefined)
         return refuses(
-          `The device ${foreign.id} was not created by Ringmaster, and would not know ${to}. Replace it with "pvecm ha add --fence" first.`,
+          `The device ${foreign.id} was not created by Ringmaster and would not recognize the name ${to}. Replace it with "pvecm ha add --fence" first.`,
         );
       if (device === null) return [];
       const tried = await facts.tryDevice(device);
@@ -260,7 +262,7 @@ export const SBD: Dependent = {
     join: underHa(({ names }, { configuration }) =>
       fencingKind(configuration) === 'watchdog'
         ? follows(
-            `${listed(names)} gets sbd with the same timeout as the other nodes, and needs /dev/watchdog or softdog for it.`,
+            `sbd is set up on ${listed(names)} with the same timeout as on the other nodes. It requires /dev/watchdog or softdog.`,
           )
         : [],
     ),

@@ -101,7 +101,7 @@ const GUESTS: Dependent = {
       return numbers.length === 0
         ? []
         : warns(
-            `${facts.self} keeps guest ${numbers.join(', ')}. The cluster has the same files, and may run such a guest elsewhere.`,
+            `${facts.self} keeps guest ${numbers.join(', ')}. The cluster retains a copy of the configuration and may run the same guest on another node.`,
           );
     },
     'edit-nodes': async ({ removed, renamed }, facts) => {
@@ -136,7 +136,7 @@ const WITNESS: Dependent = {
     ...unconcernedBy('addresses', 'bridge', 'conf', 'key', 'rename-node', 'restart', 'upgrade', 'witness'),
     join: withWitness(({ names }, host) =>
       follows(
-        `${listed(names)} gets the credentials for ${host}. A QDevice is inactive while the number of votes is odd.`,
+        `The credentials for ${host} are installed on ${listed(names)}. A QDevice is inactive while the number of votes is odd.`,
       ),
     ),
     remove: withWitness(({ after }, host) =>
@@ -149,14 +149,16 @@ const WITNESS: Dependent = {
     'edit-nodes': withWitness(({ added, removed }, host) =>
       added.length === removed.length
         ? []
-        : warns(`An edit does not adjust the votes of ${host} to the number of nodes.`),
+        : warns(`Editing corosync.conf does not adjust the votes of ${host} to match the number of nodes.`),
     ),
-    dissolve: withWitness((_change, host) => warns(`${host} keeps its service, but this cluster no longer uses it.`)),
+    dissolve: withWitness((_change, host) =>
+      warns(`The QDevice service keeps running on ${host}, but this cluster no longer uses it.`),
+    ),
     'leave-alone': withWitness((_change, host) => follows(`This host deletes its credentials for ${host}.`)),
     'rename-cluster': withWitness((_change, host) => refuses(witnessKnowsNameWords(host))),
     engine: withWitness((_change, host, { status }) =>
       refuses(
-        `The QDevice ${host} can vote for ${ENGINE_NAMES[status.engine]} only. Remove it ("pvecm qdevice remove"), switch the engine, and set it up again.`,
+        `The QDevice ${host} works only with ${ENGINE_NAMES[status.engine]}. Remove the QDevice ("pvecm qdevice remove"), switch the engine, and then set up the QDevice again.`,
       ),
     ),
   },
@@ -205,7 +207,8 @@ const NODE_FIREWALL: Dependent = {
   to: {
     // Its given rules let the ports of every corosync.conf through, also of one on trial, and those of both engines.
     ...unconcernedBy('conf', 'engine', 'key', 'rename-cluster', 'restart', 'upgrade'),
-    join: ({ names }, facts) => ifFirewall(facts, `It allows traffic from ${listed(names)}, and is enabled there too.`),
+    join: ({ names }, facts) =>
+      ifFirewall(facts, `The firewall allows traffic from ${listed(names)} and is enabled there too.`),
     remove: ({ nodes }, facts) =>
       leavingFirewall(
         facts,
@@ -213,7 +216,8 @@ const NODE_FIREWALL: Dependent = {
       ),
     dissolve: (_change, facts) => leavingFirewall(facts, allNames(facts.status)),
     'leave-alone': (_change, facts) => leavingFirewall(facts, [facts.self]),
-    witness: ({ host }, facts) => (host === null ? [] : ifFirewall(facts, `It lets the nodes reach ${host}.`)),
+    witness: ({ host }, facts) =>
+      host === null ? [] : ifFirewall(facts, `The firewall allows the nodes to reach ${host}.`),
     'rename-node': async ({ from }, { text }) =>
       (await text(`nodes/${from}/host.fw`)) === '' ? [] : follows(`The host.fw of ${from} moves with its directory.`),
     'edit-nodes': async ({ renamed }, { text }) => {
@@ -221,7 +225,10 @@ const NODE_FIREWALL: Dependent = {
       return renamed.flatMap(({ from }, index) => (texts[index] ? warns(`host.fw stays in nodes/${from}.`) : []));
     },
     addresses: async ({ changes }, facts) => [
-      ...(await ifFirewall(facts, 'Its built-in rules and the alias local_network are updated to match the links.')),
+      ...(await ifFirewall(
+        facts,
+        'The built-in firewall rules and the alias local_network are updated to match the links.',
+      )),
       ...(await oldAddressesIn(facts, false, changes)),
     ],
     // Each node holds all its firewalls against the card, also foreign ones (changes/bridge/plan-node.ts).
@@ -364,7 +371,7 @@ const SERVICES: Dependent = {
       ),
     'edit-nodes': ({ renamed }) =>
       renamed.flatMap(({ from, to }) =>
-        warns(`An edit does not change the host name of ${from}, which must be ${to} too.`),
+        warns(`Editing corosync.conf does not change the host name of ${from}, which must also be changed to ${to}.`),
       ),
     'leave-alone': () => follows('pmxcfs restarts in local mode. Running guests keep running.'),
     upgrade: () => follows('The services restart on one node at a time. Under systemd, Corosync keeps running.'),

@@ -71,7 +71,7 @@ export const STORAGES: Dependent = {
           abilities.isSharedByHand && isShared && (nodes.length === 0 || names.some((name) => nodes.includes(name))),
       );
       return folders.flatMap(({ id, path }) =>
-        warns(`${id} counts as shared. Mount it at ${path} on ${listed(names)} too, before guests move there.`),
+        warns(`${id} is marked as shared. Mount it at ${path} on ${listed(names)} too, before guests are moved there.`),
       );
     },
     remove: async ({ nodes }, facts) =>
@@ -82,7 +82,9 @@ export const STORAGES: Dependent = {
     },
     'leave-alone': async (_change, facts) => {
       const shared = await sharedOf(facts);
-      return shared.length === 0 ? [] : warns(`This host disables ${idsOf(shared)}, and starts no guest from there.`);
+      return shared.length === 0
+        ? []
+        : warns(`This host disables ${idsOf(shared)} and does not start guests stored there.`);
     },
     'rename-node': async ({ from, to }, facts) => {
       const served = await servedBy(facts, [from]);
@@ -91,7 +93,7 @@ export const STORAGES: Dependent = {
         ...(limited.length === 0 ? [] : follows(`The node list of ${idsOf(limited)} is updated to ${to}.`)),
         ...(served.length === 0
           ? []
-          : warns(`The NFS server of ${idsOf(served)} stays ${from}: keep that name in DNS.`)),
+          : warns(`The NFS server for ${idsOf(served)} remains set to ${from}: keep that name in DNS.`)),
       ];
     },
     'edit-nodes': async ({ renamed }, facts) => {

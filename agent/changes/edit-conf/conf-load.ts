@@ -101,7 +101,7 @@ export class ConfLoading {
     const silent = silentLinks(text, engine.status(), rollout.nodes);
     this.#steadySince = silent.length > 0 ? null : (this.#steadySince ?? monotonic());
     if (this.#steadySince === null) {
-      const detail = `${silent.join('; ')}. This change needs every link: check the address, cable and firewall there, and try again`;
+      const detail = `${silent.join('; ')}. This change requires all links to be up: check the address, cable and firewall for that link, and try again`;
       return lateMs < MEET_MS || !isLate ? null : { state: 'failed', detail };
     }
     if (monotonic() - this.#steadySince < steadyMs) return null;

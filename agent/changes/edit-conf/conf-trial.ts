@@ -93,7 +93,7 @@ export class ConfTrial {
     try {
       this.#ports.disk.writeTrial(this.#present);
     } catch (error) {
-      this.#ports.log('warning', `the trial of corosync.conf cannot be recorded: ${messageOf(error)}`);
+      this.#ports.log('warning', `the unconfirmed corosync.conf change cannot be recorded: ${messageOf(error)}`);
     }
   }
 

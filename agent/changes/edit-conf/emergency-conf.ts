@@ -67,12 +67,14 @@ async function replaceLocalConf(
       const own = versionOf(present) ?? 0;
       const next = versionOf(request.text) ?? 0;
       if (next < own)
-        throw new Error(`config_version ${next} is lower than this node's ${own}: its engine would not join`);
+        throw new Error(
+          `config_version ${next} is lower than this node's version (${own}): the engine would not join the cluster`,
+        );
       say(status === null ? 'there is no corosync.conf here' : 'no quorum');
       return { before: present, status };
     });
     await procedure.step('dependents', async (say) => {
-      say('Skipped without quorum: the check on the other nodes, the trial, and the rollback.');
+      say('Without quorum, the check on the other nodes, the confirmation period and the rollback are skipped.');
       if (before === null || status === null)
         return say('Dependent services cannot be checked without the previous file.');
       const answers = await askInEmergency(

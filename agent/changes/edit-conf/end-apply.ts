@@ -40,7 +40,8 @@ export async function confirmApply(node: Node, author: string, accepted: readonl
   const health = baseline === null ? null : await examineTrial(node, { rollout, baseline }, accepted);
   for (;;) {
     const { record, rollout: present } = await readTrialRecord(node);
-    if (present.id !== rollout.id) throw new Error(`it is too late: the trial of version ${version} has ended`);
+    if (present.id !== rollout.id)
+      throw new Error(`it is too late: the confirmation period for version ${version} has ended`);
     const refusal = health === null ? null : whyNotKept(health, accepted);
     if (health !== null && refusal !== null) throw new NotKept(refusal, health);
     const losses = describeLosses(health?.losses ?? []);

@@ -38,7 +38,7 @@ const STEPS: readonly PlannedStep[] = [
   },
   {
     id: 'load',
-    title: 'Load the rules on all nodes for a trial, and test new connections between them',
+    title: 'Load the rules provisionally on all nodes, and test new connections between the nodes',
     command: 'nft -f -',
   },
 ];
@@ -83,7 +83,7 @@ export async function startFirewall(node: Node, request: FirewallRequest, watche
     await untilRolledBack(node, rollout.id);
     throw new Error(reason);
   }
-  node.log('notice', `${request.author} changed the firewall; it waits for confirmation`);
+  node.log('notice', `${request.author} changed the firewall; confirmation is pending`);
 }
 
 async function changedFile(

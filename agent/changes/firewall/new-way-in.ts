@@ -39,10 +39,10 @@ export function whyNoNewWayIn(
     if (SERVERS.includes(read(`/proc/${at}/comm`).trimEnd()))
       return startTimeIn(stat) >= since
         ? null
-        : 'this SSH connection is older than the new rules, and does not prove that you can still log in. Open a new connection, and confirm there.';
+        : 'this SSH connection was opened before the new rules were loaded, so it does not prove that you can still log in. Open a new connection, and confirm there.';
     at = Number(stat.slice(stat.lastIndexOf(')')).split(' ')[2] ?? 0);
   }
   return from === null
     ? null
-    : 'this terminal is older than its SSH connection (tmux or screen). Open a new connection, and confirm outside of it.';
+    : 'this terminal was started before the current SSH connection (tmux or screen). Open a new connection, and confirm outside tmux or screen.';
 }

@@ -80,17 +80,17 @@ export function whyNotInHa(
 ): string {
   if (answer?.ok !== true)
     return `Pacemaker has not heard from ${node}, which could not be queried${answer === undefined ? '' : `: ${answer.error}`}.`;
-  if (runsPacemaker(answer)) return `Pacemaker runs on ${node}, and has not joined the others yet.`;
+  if (runsPacemaker(answer)) return `Pacemaker is running on ${node} but has not joined the others yet.`;
   const watchdog = readWatchdog(answer.value);
   if (fencing === 'watchdog' && /^(?:loadable|container|none)$/.test(watchdog)) {
     const why = whyNoSoftdog(watchdog);
     return why === null
-      ? `${node} is not in HA: it has no /dev/watchdog. Run "pvecm ha add --fence softdog" to load the softdog module and start Pacemaker there.`
-      : `${node} is not in HA: it has no /dev/watchdog, and ${why}. Add a watchdog, and set up fencing again.`;
+      ? `${node} is not available for HA: /dev/watchdog is missing. Run "pvecm ha add --fence softdog" to load the softdog module and start Pacemaker there.`
+      : `${node} is not available for HA: /dev/watchdog is missing, and ${why}. Add a watchdog, and set up fencing again.`;
   }
   return said(answer.value, 'pacemaker') === 'installed'
-    ? `${node} is not in HA: Pacemaker is stopped there. Check "journalctl -u pacemaker -u sbd", and set up fencing again to start it.`
-    : `${node} is not in HA: Pacemaker is not installed there. Set up fencing again to install and start it.`;
+    ? `${node} is not available for HA: Pacemaker is stopped there. Check "journalctl -u pacemaker -u sbd", and set up fencing again to start it.`
+    : `${node} is not available for HA: Pacemaker is not installed there. Set up fencing again to install and start it.`;
 }
 
 export function checkSoftdogs(answers: Answers): Check[] {
@@ -131,7 +131,7 @@ export function checkStorages(
         add(
           'fail',
           own,
-          `On ${node}, ${id} (${source}) ${fault}. Disk I/O on it is stalled, and HA does not move guests because of that.`,
+          `On ${node}, ${id} (${source}) ${fault}. Disk I/O on this storage is stalled. HA does not move guests in response to a storage failure.`,
         );
         for (const { name } of own) away.set(name, [...(away.get(name) ?? []), id]);
         continue;

@@ -74,7 +74,7 @@ export async function enterHa(self: Node, say: Say): Promise<void> {
       close();
     }
   }
-  throw failures[0] ?? new Error('Pacemaker runs on no other node');
+  throw failures[0] ?? new Error('Pacemaker is not running on any other node');
 }
 
 /** The next call tells the reason when it stays unreachable. */
@@ -106,7 +106,7 @@ async function admitToHa(self: Node, name: string, say: Say): Promise<boolean> {
     await part.startPacemaker();
     if (watchdogs?.work) await useWatchdogs(reached, watchdogs.work, authorOf(self), say);
   });
-  say(`Pacemaker runs on ${name}${kind === 'none' ? '' : ', and can fence it'}`);
+  say(`Pacemaker is running on ${name}${kind === 'none' ? '' : ', and can fence it'}`);
   return true;
 }
 
@@ -175,7 +175,7 @@ export async function followNames(self: Node, say: Say): Promise<void> {
   const isStale = renamings.some(({ from }) => seen.nodes.some(({ name }) => name === from));
   if (isStale) await onEach(self, names, 'stopPacemaker', say);
   await onEach(self, isStale ? names : names.filter((name) => !runsOn(seen, name)), 'startPacemaker', say);
-  say(`Pacemaker runs on ${listed(names)}`);
+  say(`Pacemaker is running on ${listed(names)}`);
 }
 
 async function onEach(

@@ -113,10 +113,11 @@ export function nodePart(node: Node, say: Say): HaNodePart {
     useWatchdog: async (timeoutS, softdog = false) => {
       if (timeoutS === undefined)
         throw new Error(
-          `this agent is older than that of ${hostname}, and would choose unsafe timeouts: upgrade it first`,
+          `this agent is older than the agent on ${hostname} and would choose unsafe timeouts: upgrade this agent first`,
         );
       // A node of a lab has no systemd of its own, and shares the kernel of its host.
-      if (services.supervision !== 'systemd') throw new Error(`${hostname} has no systemd, which starts sbd`);
+      if (services.supervision !== 'systemd')
+        throw new Error(`sbd requires systemd, which is not running on ${hostname}`);
       if (await ensureWatchdog(ownMachine, hostname, softdog)) say(`${hostname} loads softdog at every boot`);
       if (!packages.hasProgram('sbd')) await installByApt(packages, SBD, say, null);
       const text = readFileOrNull(SBD_FILE)?.toString('utf8') ?? '';

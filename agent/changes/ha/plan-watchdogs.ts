@@ -89,8 +89,9 @@ function whyNoSbd({ hasWatchdog, node, sbd, supervision, watchdog }: HaNodeFacts
   if (sbd === undefined) return `${node} has an older agent, which would choose its own timeout: upgrade it first.`;
   const why = whyNoSoftdog(watchdog);
   if (!hasWatchdog && (why !== null || !mayLoad))
-    return `${node} has no /dev/watchdog, and Pacemaker would exit there without sbd. ${why === null ? `"pvecm ha add --fence softdog" loads the kernel's softdog there.` : `It ${why}.`}`;
-  if (supervision !== 'systemd') return `${node} has no systemd, which starts sbd with Corosync.`;
+    return `${node} has no /dev/watchdog. sbd requires this device, and Pacemaker would exit there without sbd. ${why === null ? `"pvecm ha add --fence softdog" loads the kernel's softdog there.` : `It ${why}.`}`;
+  if (supervision !== 'systemd')
+    return `sbd must be started with Corosync by systemd, but ${node} does not use systemd.`;
   if (sbd?.hasDisk === true)
     return `sbd on ${node} has a disk (SBD_DEVICE), so the node would not reset itself without quorum. Remove the disk, or use fence_sbd.`;
   if (sbd?.hasTimeoutOption === true) return `SBD_OPTS on ${node} overrides the timeout: remove the -1 option.`;

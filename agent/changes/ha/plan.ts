@@ -47,7 +47,7 @@ export function checkEngine({ engine }: Pick<EngineStatus, 'engine'>, whyNoMove:
     ? warn(
         'engine',
         title,
-        'Pacemaker needs Corosync: the cluster moves to it first. Writes to /etc/pve pause for a moment.',
+        'Pacemaker requires Corosync, so the cluster is switched to Corosync first. Writes to /etc/pve pause for a moment.',
       )
     : fail('engine', title, `Pacemaker needs Corosync, and the cluster cannot move to it: ${whyNoMove}`);
 }
@@ -77,7 +77,8 @@ export function checkFencing(
   const present = configuration === null ? 'none' : fencingKind(configuration);
   if (request === null) {
     const alone = present === 'devices' && configuration !== null ? withoutDevice(configuration, nodes) : [];
-    if (alone.length > 0) return fail('fencing', title, `No device fences ${listed(alone)}. ${waysToFence(nodes)}`);
+    if (alone.length > 0)
+      return fail('fencing', title, `No fence device is configured for ${listed(alone)}. ${waysToFence(nodes)}`);
     if (present !== 'none')
       return pass(
         'fencing',
@@ -110,7 +111,11 @@ export function checkFencing(
     );
   const unsupervised = nodes.filter(({ supervision }) => supervision !== 'systemd');
   if (unsupervised.length > 0)
-    return fail('fencing', title, `${listed(unsupervised)} has no systemd, which starts sbd with Corosync.`);
+    return fail(
+      'fencing',
+      title,
+      `sbd must be started with Corosync by systemd, but ${listed(unsupervised)} does not use systemd.`,
+    );
   return warn('fencing', title, 'sbd is set up on each node, and resets a node that loses quorum.');
 }
 
@@ -141,10 +146,10 @@ export function checkMembers(
       : fail(
           'fencing',
           'Fencing',
-          `No device fences ${bare.join(', ')}. Add --fence AGENT ${bare[0]}:OPTION=VALUE to "pvecm ha add".`,
+          `No fence device is configured for ${bare.join(', ')}. Add --fence AGENT ${bare[0]}:OPTION=VALUE to "pvecm ha add".`,
         ),
     lacking.length === 0
-      ? pass('nodes', title, 'Pacemaker knows all online nodes.')
+      ? pass('nodes', title, 'All online nodes are known to Pacemaker.')
       : fail(
           'nodes',
           title,
@@ -276,7 +281,7 @@ function judgeService({ configuration, nodes }: HaKnown, unit: string): Judged {
         check: pass(
           id,
           title,
-          'It is installed on all nodes. Pacemaker runs it on one of them, and systemd no longer starts it.',
+          'The service is installed on all nodes. Pacemaker runs it on one of them, and systemd no longer starts it.',
         ),
         item: { kind: 'service', id, unit },
       };
@@ -314,7 +319,11 @@ function judgeGuest(
     return { check: fail(id, title, `HA cannot rely on its disks: ${unproven.get(vmid)}.`), item: null };
   if (why === null)
     return {
-      check: pass(id, title, 'Its disks are available on all nodes, so it restarts on another node after a failure.'),
+      check: pass(
+        id,
+        title,
+        'Its disks are available on all nodes, so the guest is restarted on another node after a failure.',
+      ),
       item: { kind: 'guest', id, guest, nodes: null },
     };
   return {

@@ -79,7 +79,9 @@ export async function storeDevices(devices: readonly WrittenDevice[]): Promise<v
         await removeFromConfiguration('resources', 'nvpair', deviceOptionId(node, name));
     const changed = Object.keys(wanted).find((name) => stored.get(name) !== wanted[name]);
     if (changed !== undefined)
-      throw new Error(`Pacemaker has changed ${changed} of the device for ${node}: choose another value`);
+      throw new Error(
+        `Pacemaker has changed ${changed} in the fence device configuration for ${node}: choose another value`,
+      );
   }
 }
 

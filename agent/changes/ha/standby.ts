@@ -67,7 +67,7 @@ export async function standbyHa(self: Node, standby: Standby, say: Say = () => u
   const sentences = [
     gone && `${node} has handed over ${gone}.`,
     stopped && `Pacemaker has stopped ${stopped}, which no other node may run.`,
-    left && `${node} still runs ${left}, which Pacemaker does not manage.`,
+    left && `${node} is still running ${left}, which Pacemaker does not manage.`,
   ];
   return sentences.filter((one) => one !== '').join(' ') || `${node} runs no Pacemaker resources.`;
 }

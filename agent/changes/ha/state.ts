@@ -144,7 +144,7 @@ const checkMoves = ({ configuration }: SeenPacemaker): HaState['checks'] =>
       title: `Migration of guest ${vmid}`,
       state: 'warn',
       detail:
-        `It stays on ${node}, and moves to ${target ?? 'another node'} when this is fixed: ${reason}.` +
+        `The guest remains on ${node} and will move to ${target ?? 'another node'} when this problem is fixed: ${reason}.` +
         (kind === 'failed-move' ? ' Until then HA does not restart it after a crash.' : ''),
     }));
 

@@ -40,7 +40,7 @@ export function isMemberAsWanted(
   ].flatMap((one) => one ?? []);
   if (differences.length === 0) return true;
   throw new Error(
-    `this node is already in the cluster ${name}, but with different settings: ${differences.join('; ')}. Change a member with "pvecm conf apply".`,
+    `this node is already in the cluster ${name}, but with different settings: ${differences.join('; ')}. To change a member's settings, use "pvecm conf apply".`,
   );
 }
 

@@ -63,7 +63,7 @@ export function untilMember({ allowance, calls, node, signal, ticket }: Arrival)
     const startMs = (answeredAt ?? clock.monotonic()) - calls.begunAt;
     const late =
       calls.answers().length === 0 && startMs > ARRIVAL_MS - RING_MS
-        ? `This node needed ${seconds(startMs)} to start. No member responded on UDP port ${DOOR_PORT}, and members that receive no progress reports, such as older agents, wait only ${seconds(ARRIVAL_MS)}. Try again.`
+        ? `This node took ${seconds(startMs)} to start. No member responded on UDP port ${DOOR_PORT}. Members that receive no progress reports, such as those with older agents, wait only ${seconds(ARRIVAL_MS)}. Try again.`
         : ownPause(calls);
     const hadTime = late === null && answeredAt !== null && clock.monotonic() - answeredAt >= RING_MS;
     const check = `Check that UDP port ${enginePorts(ticket.conf)(0)} is open between the nodes, in both directions.`;
@@ -114,7 +114,7 @@ export function untilInSync({ allowance, calls, node, signal, ticket: { nodeId }
 async function lookForTree(node: Node, nodeId: number): Promise<Look<number>> {
   const tree = await node.tree.status();
   if (tree === null) return { missing: 'pmxcfs is not responding' };
-  if (tree.mode === 'local') return { missing: 'pmxcfs runs in local mode' };
+  if (tree.mode === 'local') return { missing: 'pmxcfs is running in local mode' };
   const rollout = await lastRollout(node.tree);
   const isOpenJoin = isOpen(rollout) && joiningOf(rollout).some((one) => one.nodeId === nodeId);
   // The members drop this node when they roll back, so it may be out of sync when it reads their reason.

@@ -72,7 +72,7 @@ export function planArrival(paths: readonly string[], taken: Taken): ArrivalPlan
     numbers.set(vmid, free);
     moves.push({ from: path, to: path.replace(/[0-9]+\.conf$/, `${free}.conf`) });
     sentences.push(
-      `guest ${vmid} is imported as ${free}, because the cluster already has a guest ${vmid}. Its disks keep their names; on storage that both use, back it up with vzdump and restore it as ${free} instead`,
+      `guest ${vmid} is imported as ${free}, because the cluster already has a guest ${vmid}. Its disks keep their names. If both guests use the same storage, back up the guest with vzdump and restore it as ${free} instead`,
     );
   }
   for (const path of own.filter((one) => !guests.some((guest) => guest.path === one))) {

@@ -187,7 +187,7 @@ async function enterOrWarn(node: Node, say: Say): Promise<void> {
   try {
     await enterHa(node, say);
   } catch (error) {
-    const words = `${node.hostname} has joined, but is not in HA yet: ${fullSentence(error)} To add it, run "pvecm ha add --fence" on another node.`;
+    const words = `${node.hostname} has joined, but is not available for HA yet: ${fullSentence(error)} To add it, run "pvecm ha add --fence" on another node.`;
     node.log('warning', words);
     say(`warning: ${words}`);
   }

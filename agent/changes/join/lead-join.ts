@@ -185,7 +185,7 @@ async function untilSeen(
 ): Promise<void> {
   if (onlookers.length === 0) return;
   const names = listNames(nodes);
-  const step = { id: 'verify', title: `Check that every member sees ${names}`, command: 'pvecm nodes' };
+  const step = { id: 'verify', title: `Check that every member lists ${names}`, command: 'pvecm nodes' };
   const output: string[] = [];
   const say = (state: Step['state']): void => onStep(member.name, { ...step, state, output: [...output] });
   say('running');

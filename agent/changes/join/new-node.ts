@@ -93,7 +93,7 @@ function chooseAddresses(
       given.find((one) => one.link === link)?.address ?? (near ?? (link === used[0] ? free[0] : undefined))?.address;
     if (address === undefined) {
       return err(
-        `${name} has no address in the network of link ${link}, where the members have ${names.join(', ')}. Give it one first.`,
+        `${name} has no address in the network of link ${link}, where the members have ${names.join(', ')}. Assign an address in that network first.`,
       );
     }
     chosen.push({ link, address });

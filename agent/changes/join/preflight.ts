@@ -113,7 +113,7 @@ export async function preflightAdd(
       () =>
         requests.length === 1
           ? quorumMeanwhile(node, first.votes)
-          : pass('quorum does not change during the join: each node gets its vote after it has joined'),
+          : pass('quorum does not change during the join: each node receives its vote after it has joined'),
     ],
   ]);
   const [place = null] = places;
@@ -212,7 +212,7 @@ async function guests(self: Node, comeAlong: boolean): Promise<Verdict> {
     );
   // This node does not know the cluster's guests yet.
   const renumbered =
-    'A guest whose VMID is already used in the cluster gets a free VMID, or is not imported if the cluster’s guest uses its shared disk.';
+    'A guest whose VMID is already used in the cluster is assigned a free VMID. It is not imported if the cluster’s guest uses the same shared disk.';
   return comeAlong
     ? warn(`it has guest ${found}, which the join imports. ${renumbered}`)
     : fail(
@@ -222,7 +222,9 @@ async function guests(self: Node, comeAlong: boolean): Promise<Verdict> {
 
 async function cib(node: Node): Promise<Verdict> {
   await refuseOwnCib(node);
-  return pass('the join stops Pacemaker here and deletes its CIB, which could replace the cluster’s');
+  return pass(
+    'the join stops Pacemaker here and deletes the local CIB, which could otherwise overwrite the cluster’s CIB',
+  );
 }
 
 async function contents(node: Node): Promise<Verdict> {

@@ -74,7 +74,7 @@ export function planRemoval(known: RemovalKnown, wanted: readonly string[]): Res
     return err(`${nameOfMember(first)} is the last node. "pvecm leave" makes it standalone and dissolves the cluster.`);
   const local = leaving.find((one) => one.local);
   if (local !== undefined && leaving.length > 1)
-    return err(`${nameOfMember(local)} is this node: it cannot leave together with others`);
+    return err(`${nameOfMember(local)} is the local node and cannot be removed together with other nodes`);
   const text = withoutNodes(present, leaving);
   if (!text.ok) return err(`corosync.conf: ${text.error}`);
   const applied = planApply(
@@ -184,7 +184,7 @@ function sentencesOf(nodes: readonly LeavingNode[], before: Votes, after: Votes,
     ...absentWords(nodes.filter(({ state }) => state === 'absent').map(({ name }) => name)),
     keepsKey
       ? 'The cluster keeps its key, because sbd is armed and a new key could cause a loss of quorum.'
-      : `The cluster gets a new key, so that ${nodes.length === 1 ? 'it cannot' : 'none of them can'} rejoin with the old one.`,
+      : `The cluster key is replaced, so that ${nodes.length === 1 ? 'it cannot' : 'none of them can'} rejoin with the old one.`,
     nodes.length === 1
       ? `Its directory nodes/${names.join()} is moved to an archive that can be restored; its keys and its status are removed.`
       : `Their directories ${listed(names.map((name) => `nodes/${name}`))} are moved to an archive that can be restored; their keys and their status are removed.`,

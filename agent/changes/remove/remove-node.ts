@@ -172,7 +172,7 @@ async function untilTidy(self: Node, nodes: readonly number[], signal: AbortSign
       return {
         found: [
           ...traces,
-          `the cluster key is replaced as soon as ${listed(away.map(nameOrId))} is back online or removed`,
+          `the cluster key will be replaced as soon as ${listed(away.map(nameOrId))} is back online or removed`,
         ],
       };
     if (isKeyRefusedForSbd(rollout)) return { found: [...traces, OLD_KEY_STAYS] };

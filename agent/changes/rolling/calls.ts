@@ -49,12 +49,12 @@ async function endedRun(self: Node): Promise<RunRead> {
   const read = await writableRun(self);
   if (read.run?.outcome !== null) return read;
   throw new Error(
-    `the rolling ${read.run.kind} of ${read.run.author} is still in progress: see "pvecm rolling status"`,
+    `the rolling ${read.run.kind} started by ${read.run.author} is still in progress: see "pvecm rolling status"`,
   );
 }
 
 async function planRolling(self: Node, asked: RollingRequest): Promise<RollingPlan> {
-  if (self.rootless) throw new Error('the nodes of a lab without root cannot reboot');
+  if (self.rootless) throw new Error('nodes in a lab that runs without root privileges cannot be rebooted');
   await endedRun(self);
   const ports = new ClusterPorts(self, { heedsLock: false });
   return makePlan(ports, requestSchema.parse(asked)).finally(() => ports.close());

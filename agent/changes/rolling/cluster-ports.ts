@@ -130,12 +130,14 @@ export class ClusterPorts implements LeaderPorts {
       if (hostname !== name)
         return err(`${name} has the host name ${hostname}, so its guests cannot be identified reliably.`);
       const isAlone = engine.members.filter(({ state }) => state === 'member').length < 2;
-      return isAlone || engine.links.length > 0 ? ok(look) : err(`${name} does not know the state of its links yet.`);
+      return isAlone || engine.links.length > 0
+        ? ok(look)
+        : err(`${name} has not determined the state of its links yet.`);
     } catch (error) {
       // The connection may hang.
       this.#drop(name);
       if (error instanceof OlderAgent)
-        return err(`The agent of ${name} is older, and cannot take part: run "pvecm upgrade" first.`);
+        return err(`The agent on ${name} is older and cannot take part: run "pvecm upgrade" first.`);
       return err(sentence(`${name} is not reporting its state: ${messageOf(error)}`));
     }
   }

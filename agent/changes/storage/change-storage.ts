@@ -155,7 +155,9 @@ async function leftBehind({ tree }: Node, { id, nfs, path }: Storage): Promise<s
   return [
     ...(path === null
       ? []
-      : [`the files in ${path} are kept${nfs === null ? '' : ', and so is the mount until a reboot'}`]),
+      : [
+          `the files in ${path} are kept${nfs === null ? '' : ', and the storage remains mounted until the next reboot'}`,
+        ]),
     ...jobs.map(
       (job) => `the backup job ${job.id} in jobs.cfg uses ${id}, and will fail until you assign another storage`,
     ),

@@ -41,7 +41,7 @@ export async function httpGet(first: URL, settings: HttpSettings, hasChecksum: b
       throw new Error(`${shownUrl(url)} returned ${statusCode} ${statusMessage}`.trim());
     const next = webUrl(headers.location, url);
     if (url.protocol === 'https:' && next.protocol === 'http:' && !hasChecksum)
-      throw new Error(`${shownUrl(url)} redirects to plain HTTP, and no checksum protects the file`);
+      throw new Error(`${shownUrl(url)} redirects to plain HTTP, and there is no checksum to verify the file`);
     url = next;
   }
   throw new Error(`${shownUrl(first)} redirects more than ${MAX_REDIRECTS} times`);

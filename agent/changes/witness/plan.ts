@@ -26,7 +26,7 @@ export function withWitness(
   );
   if (own !== undefined)
     return err(
-      `${host} is a node of this cluster, so its failure would lose both its own vote and the QDevice vote: choose another host`,
+      `${host} is a node of this cluster: if it failed, both its own vote and the QDevice vote would be lost. Choose another host`,
     );
   if (status.members.length < 2) return err('a single node does not need a QDevice: add a second node first');
   const away = status.members.filter(({ state }) => state === 'absent');
@@ -71,7 +71,7 @@ export function witnessSentences(text: string, nodes: number): readonly string[]
         'If the QDevice fails, the cluster stays quorate while all nodes are online, but one more failure causes a loss of quorum.',
       ]
     : [
-        `The last of ${nodes} nodes can keep quorum alone, with the ${counted(most, 'vote')} of the QDevice.`,
+        `With the ${counted(most, 'vote')} from the QDevice, a single remaining node out of ${nodes} can keep quorum.`,
         'While the QDevice is down, a single node failure causes a loss of quorum.',
       ];
 }

@@ -60,7 +60,7 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
   );
   const acceptLoss = new Option(
     '--accept-loss <key>',
-    'keep the change despite this loss, such as link:1; may be repeated',
+    'keep the change despite this health check finding, such as link:1 (repeatable)',
   ).argParser((key, earlier: readonly string[] | undefined) => [...(earlier ?? []), key]);
 
   addCheck(conf, context);
@@ -118,7 +118,7 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
   conf
     .command('diff [file] [new-file]')
     .description(
-      "compare the nodes' versions; with one file, show the plan for applying it; with two, compare them without a cluster (- for standard input)",
+      'compare the corosync.conf versions on the nodes; with one file, show the plan for applying it; with two files, compare them without a cluster (- for standard input)',
     )
     .addOption(formatOption)
     .addOption(dialectOption)
@@ -208,7 +208,7 @@ async function confirmOrRollBack(
   const reason = `the health check found unexpected problems: ${describeLosses(losses)}`;
   // Without quorum nobody can ask for the rollback.
   const { words } = await rollBackApply(node, authorOf(node), reason.slice(0, -1)).catch(() => ({
-    words: 'Each node rolls back automatically when the time is up; see "pvecm status".',
+    words: 'Each node rolls back automatically when the confirmation period ends; see "pvecm status".',
   }));
   throw new Error(
     `version ${plan.version} was not kept, because ${reason} ${words}${overrideHint(losses, 'the apply')}`,

@@ -120,12 +120,12 @@ function formatVerdict({ headline }: Verdict, checkup: LastCheckup | null, watch
     ...(watchdog === null
       ? []
       : [
-          `If this node has had quorum since it started, ${watchdog.by} resets it ${watchdog.timeoutS} s after quorum is lost.`,
+          `If this node has had quorum since it started, ${watchdog.by} resets the node ${watchdog.timeoutS} s after quorum is lost.`,
         ]),
     checkup === null
       ? 'No health check has been run yet. Run "pvecm doctor".'
       : checkup.isOld
-        ? `This includes ${made}, which is outdated. Run "pvecm doctor" to repeat it.`
+        ? `This result includes ${made}, which is outdated. Run "pvecm doctor" to repeat the check.`
         : `This includes ${made}.${checkup.findings.length > 0 ? ' Run "pvecm doctor" for details.' : ''}`,
   ];
   return `\n${heading('Verdict')}${lines.map((line) => `${visibleLine(line)}\n`).join('')}`;

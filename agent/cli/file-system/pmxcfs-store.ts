@@ -85,7 +85,7 @@ function howToRollBack(aside: string | null): string {
   const damaged = aside !== null && isDamaged(aside);
   const words = damaged ? 'The previous database is damaged. ' : '';
   const [file, which] =
-    aside === null || damaged ? ['BACKUP', ' (`pmxcfs restore --list` shows what there is)'] : [aside, ''];
+    aside === null || damaged ? ['BACKUP', ' (`pmxcfs restore --list` lists the backups)'] : [aside, ''];
   return `${words}To roll back: stop pmxcfs, run \`pmxcfs restore ${file}\`${which}, and start pmxcfs.`;
 }
 

@@ -294,7 +294,7 @@ async function standAlone(
 ): Promise<void> {
   if (readLeftCluster(layout)?.isAlone === true)
     for (const id of await disableSharedStorages(ownTree(() => calls)))
-      log('notice', `the storage ${id} is disabled, because this host's former cluster may still use it`);
+      log('notice', `the storage ${id} is disabled, because this host's former cluster may still be using it`);
   const others = await keepOwnFiles(
     ownTree(() => calls),
     layout.hostname,
@@ -331,7 +331,8 @@ async function selfIn(layout: NodeLayout): Promise<NodeId> {
   // Puts the last file that worked in place of a damaged one. Corosync has its own preparation.
   if (preferredEngine(layout) === BUNDLED) await prepareEngine(layout, eventLog(layout, 'engine'));
   const self = look();
-  if (self === undefined) throw new Error(`this node is not in ${layout.corosyncConf}: no name or address matches`);
+  if (self === undefined)
+    throw new Error(`this node is not listed in ${layout.corosyncConf}: no entry matches its name or addresses`);
   return self;
 }
 

@@ -280,7 +280,7 @@ function guestWords({ cards, refusal, state }: GuestFirewall): string {
     return 'unknown: its node is offline, has an older agent, or has not reported on these files yet';
   if (refusal !== null) return `${state}. The firewall files are not applied: ${visibleLine(refusalWords(refusal))}`;
   const open = cards.filter(({ hasFirewall }) => !hasFirewall).map(({ slot }) => slot);
-  return open.length === 0 ? state : `${state}. These NICs do not have firewall=1: ${open.join(', ')}`;
+  return open.length === 0 ? state : `${state}. These NICs do not have firewall=1 set: ${open.join(', ')}`;
 }
 
 function wordsOf({ refusal, sinceMs, state }: NodeFirewall): string {

@@ -140,7 +140,7 @@ function keysInFile(file: string): string {
   const facts = statSync(file, { throwIfNoEntry: false });
   if (facts === undefined) throw new Error(`sshkeys: there is no file ${file}`);
   if (facts.isDirectory() || facts.size > MAX_KEYS_BYTES)
-    throw new Error(`sshkeys: ${file} is not a file of at most 256 KiB`);
+    throw new Error(`sshkeys: ${file} must be a file of at most 256 KiB`);
   return readSavedText(file);
 }
 

@@ -40,7 +40,7 @@ export function addRunningCommands(program: Command, context: GuestContext, kind
     .addOption(timeout('maximum time to wait for another operation on the guest'))
     .addOption(skipLock())
     .addOption(keepActive())
-    .addOption(flag('overrule-shutdown', '0 waits for a shutdown in progress instead of overriding it'));
+    .addOption(flag('overrule-shutdown', 'set to 0 to wait for a shutdown in progress instead of overriding it'));
   power('reboot', 'shut down and restart a guest, applying pending changes').addOption(timeout());
   if (kind === 'vm') power('reset', 'reset a virtual machine, like pressing its reset button').addOption(skipLock());
   power('suspend', 'pause a guest, keeping its state in memory').addOption(skipLock());

@@ -16,7 +16,7 @@ export async function run([id, ...rest]: string[], layout: NodeLayout): Promise<
     return 2;
   }
   const storage = readStorages(await text(process.stdin)).find((one) => one.id === id);
-  if (storage === undefined) throw new Error(`the input has no section ${id}`);
+  if (storage === undefined) throw new Error(`internal error: the input does not define the storage ${id}`);
   const context = openContext(layout, new AbortController().signal);
   try {
     await prepareStorage(context.node, storage, () => undefined);

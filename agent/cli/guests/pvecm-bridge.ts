@@ -39,7 +39,7 @@ function nodeText(
   if (state === 'refused') return `${bridge} cannot be created on ${node}: ${reason}.\n`;
   if (state === 'by-hand')
     return `${node} was not changed: ${reason}. Compare these files with the current settings of ${card}, and write them manually:\n${printed}\n`;
-  if (withFiles) return `${node} would get ${bridge} on ${card}, with these files:\n${printed}\n`;
+  if (withFiles) return `On ${node}, ${bridge} would be created on ${card} with these files:\n${printed}\n`;
   const choices = cards.map(({ addresses, name }) => `  ${name.padEnd(16)}${addresses.join(', ') || 'no address'}\n`);
   return `${node} does not have ${bridge}. Available NICs:\n${choices.join('')}`;
 }

@@ -30,7 +30,7 @@ export function pveshProgram(context: GuestContext): Command {
     .addOption(new Option('--output-format <format>', 'output format').choices(OUTPUT_FORMATS))
     .addOption(flag('noborder', 'omit the table borders'))
     .addOption(flag('noheader', 'omit the column headers'))
-    .addOption(flag('human-readable', '0 prints bytes and seconds as plain numbers'))
+    .addOption(flag('human-readable', 'set to 0 to print bytes and seconds as plain numbers'))
     .addOption(flag('quiet', 'suppress the output'))
     .allowUnknownOption()
     .allowExcessArguments();
@@ -58,7 +58,7 @@ export function pveshProgram(context: GuestContext): Command {
 function pathOf([typed = '', stray]: readonly string[]): ApiPath {
   const found = API_PATHS[`/${typed.split('/').filter(Boolean).join('/')}`];
   if (found === undefined)
-    throw new Error(`pvesh get ${typed} is not supported here: only ${Object.keys(API_PATHS).join(', ')} are`);
+    throw new Error(`pvesh get ${typed} is not supported here. Supported paths: ${Object.keys(API_PATHS).join(', ')}`);
   if (stray !== undefined) throw new Error(`${typed} has no option '${stray}'`);
   return found;
 }

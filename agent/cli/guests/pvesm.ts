@@ -245,7 +245,7 @@ function addDownloading(command: NewCommand, context: GuestContext): void {
     const whole = { ...request, filename: options.filename, verifiesCertificates: options.verifyCertificates };
     answerIn(options, await downloadImage(context.node, whole, undefined, printing(context, options)), '');
   };
-  const certificates = (): Option => flag('verify-certificates', '0 disables TLS certificate verification');
+  const certificates = (): Option => flag('verify-certificates', 'set to 0 to disable TLS certificate verification');
 
   command('download-url', 'download an image or template from a URL to a storage on this node')
     .addArgument(storageArgument())

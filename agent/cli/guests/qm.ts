@@ -162,9 +162,10 @@ function addDiskCommands(program: Command, context: GuestContext): void {
       .argument('<source>', 'path or volume ID of the image')
       .argument('<storage>', 'target storage')
       .addOption(
-        new Option('--format <format>', 'target format, by default that of the storage or else qcow2').choices(
-          IMAGE_FORMATS,
-        ),
+        new Option(
+          '--format <format>',
+          "target format (default: the storage's format if set, otherwise qcow2)",
+        ).choices(IMAGE_FORMATS),
       )
       .option('--target-disk <slot>', 'attach the disk to this slot, such as scsi0')
       .action(async (vmid: number, image: string, storage: string, { format, targetDisk: slot }: ImportTyped) => {

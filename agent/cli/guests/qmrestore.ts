@@ -20,7 +20,10 @@ export function qmrestoreProgram({ node, ports, watcher }: GuestContext): Comman
   const program = guestProgram('qmrestore', 'restore a virtual machine from a backup')
     .argument('<file>', 'backup, as local:backup/FILE or a path; Proxmox VE backups are supported')
     .addArgument(vmidArgument())
-    .option('--storage <storage>', "target storage (default: each disk's original storage, or else local)")
+    .option(
+      '--storage <storage>',
+      "target storage (default: each disk's original storage if available, otherwise local)",
+    )
     .addOption(flag('force', 'overwrite an existing VM with this VMID'))
     .addOption(flag('unique', 'assign new MAC addresses and a new UUID'))
     .addOption(flag('start', 'start the VM afterwards'))

@@ -38,7 +38,7 @@ function addAdd(group: Command, context: PvecmContext): void {
   group
     .command('add [names...]')
     .description(
-      'add guests or services to HA; several form a group that runs on one node and starts in the given order',
+      'put guests or services under HA management; if several are given, they form a group that runs on one node and starts in the given order',
     )
     .option(
       '--fence <method...>',

@@ -105,10 +105,11 @@ function portWords(
   const url = `http://${endpointOf(where)}/metrics`;
   if (!answers)
     return [`${url} is enabled but not responding. Run "pvecm metrics enable" with this address to see why.`];
-  const served = `The metrics of ${hostname} are at ${url}.`;
+  const served = `The metrics for ${hostname} are available at ${url}.`;
   if (/^(127\.|::1$)/.test(where.address))
-    return [served, 'They are only reachable from this node. Use --address to allow other hosts.'];
-  if (!firewall) return [served, 'The cluster firewall is disabled: anyone who can reach the address can read them.'];
+    return [served, 'The metrics are only reachable from this node. Use --address to allow access from other hosts.'];
+  if (!firewall)
+    return [served, 'The cluster firewall is disabled: anyone who can reach the address can read the metrics.'];
   return [
     served,
     'The cluster firewall is enabled and does not open this port automatically. To allow Prometheus, add this line to cluster.fw:',

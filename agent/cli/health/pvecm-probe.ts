@@ -43,7 +43,7 @@ export function addProbeCommand(program: Command, context: PvecmContext): void {
     )
     .option(
       '--interval <time>',
-      'interval between packets, such as 10ms; the default is in milliseconds',
+      'interval between packets, such as 10ms; the default unit is milliseconds',
       durationFrom(1, 10_000),
       1,
     )
@@ -77,7 +77,7 @@ function progressWords(plan: ProbePlan, reports: readonly HostReport[]): string 
   const formatNodeIds = (ids: readonly number[]): string =>
     plan.hosts.flatMap(({ id, name }) => (ids.includes(id) ? name : [])).join(', ');
   const late = reports.filter(({ isFinal }) => !isFinal).map(({ host }) => host);
-  if (percent === 100 && late.length > 0) return `Waiting for the measurements of ${formatNodeIds(late)}`;
+  if (percent === 100 && late.length > 0) return `Waiting for the measurements from ${formatNodeIds(late)}`;
   const names = formatNodeIds(silent);
   return percent > 0 || names.length === 0 ? `Testing the network: ${percent} %` : `Waiting for ${names}`;
 }

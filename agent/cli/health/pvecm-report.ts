@@ -79,7 +79,7 @@ async function placeOf(output: string | undefined, name: string, mountPoint: str
   const path = resolve(output ?? '.');
   if (`${path}/`.startsWith(`${mountPoint}/`)) {
     if (output === undefined) return join('/var/tmp', name);
-    throw new Error(`${mountPoint} cannot hold a support bundle. Choose another location with --output.`);
+    throw new Error(`A support bundle cannot be saved in ${mountPoint}. Choose another location with --output.`);
   }
   return (await stat(path).catch(() => null))?.isDirectory() === true ? join(path, name) : path;
 }

@@ -18,7 +18,9 @@ export function agentParts(machine: string | undefined): AgentParts {
   const runtime = dirname(process.execPath);
   const home = dirname(agents);
   if (basename(agents) !== 'agents' || dirname(dirname(runtime)) !== home)
-    throw new Error('this agent was not installed, so it cannot be copied: install the agent on the host first');
+    throw new Error(
+      'this agent is not an installed version, so it cannot be copied: install the agent on the host first',
+    );
   if (machine !== machineName())
     throw new Error(
       `the host has a different CPU architecture (${machine ?? 'unknown'}): install the agent there from the app first`,

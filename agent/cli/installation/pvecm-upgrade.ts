@@ -106,7 +106,7 @@ async function goOnWithout(
   );
   if (!quorate)
     throw new Error(
-      `the cluster has no quorum without ${other.name}: upgrade it from the Hosts page of the app, at a time when writes can pause`,
+      `the cluster would lose quorum without ${other.name}: upgrade that node from the Hosts page of the app, at a time when writes can be paused`,
     );
 }
 

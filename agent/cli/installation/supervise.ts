@@ -97,7 +97,7 @@ function serviceCommands(
         return { kind: 'idle', reason: `this node is not in a cluster: ${layout.corosyncConf} does not exist` };
       }
       if (readLeftCluster(layout) !== null) return { kind: 'idle', reason: 'this node has left its cluster' };
-      if (preferredEngine(layout) !== 'corosync') return { kind: 'idle', reason: 'it runs in pmxcfs' };
+      if (preferredEngine(layout) !== 'corosync') return { kind: 'idle', reason: 'the engine runs inside pmxcfs' };
       if (lastExit === 0) joinWithoutVersion(layout, log);
       // `exec` replaces the shell by Corosync, so that signals reach it.
       return {
@@ -109,7 +109,7 @@ function serviceCommands(
     qdevice: () => {
       const text = preferredEngine(layout) === 'corosync' ? localConf(layout).read() : null;
       if (text === null || deviceOf(text) === null)
-        return { kind: 'idle', reason: 'corosync.conf has no quorum device for Corosync' };
+        return { kind: 'idle', reason: 'no Corosync quorum device is configured in corosync.conf' };
       mkdirSync('/run/corosync-qdevice', { recursive: true, mode: 0o770 });
       return { kind: 'run', command: ['corosync-qdevice', '-f'] };
     },

@@ -33,7 +33,10 @@ export function withGenerated(markdown: string, parts: Parts): string {
     /(<!-- generated: (.+?) -->)[^]*?(<!-- end -->)/g,
     (_, begin: string, name: string, end: string) => {
       const part = parts.get(name);
-      if (part === undefined) throw new Error(`the manual asks for "${name}", which is no command and no known fact`);
+      if (part === undefined)
+        throw new Error(
+          `internal error: the manual refers to "${name}", which is not a known command or generated section`,
+        );
       return `${begin}${part}${end}`;
     },
   );

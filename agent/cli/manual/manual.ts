@@ -84,7 +84,8 @@ export class Manual {
 
   #need(place: LinkTarget): Section {
     const found = this.find(place);
-    if (found === undefined) throw new Error(`the manual has no ${place.page}#${place.anchor}`);
+    if (found === undefined)
+      throw new Error(`internal error: the manual does not contain ${place.page}#${place.anchor}`);
     return found;
   }
 }

@@ -106,4 +106,4 @@ function spansOf(token: MarkedToken, page: string): Line {
 }
 
 const unsupported = ({ raw, type }: MarkedToken, page: string): Error =>
-  new Error(`${page}: a manual page cannot show this ${type}: ${raw.slice(0, 60)}`);
+  new Error(`internal error: ${page}: a manual page cannot show this ${type}: ${raw.slice(0, 60)}`);

@@ -203,7 +203,7 @@ async function ownChecks(ports: Node, { addresses, member, withGuests }: AddThis
 
 function refuseOtherEngine(request: AddThisNode, cluster: Pick<AddPlan, 'clusterName' | 'engine'>): void {
   if (request.engine === null || cluster.engine === request.engine) return;
-  throw new Error(`the cluster ${cluster.clusterName} runs on the engine ${cluster.engine}, not on ${request.engine}.`);
+  throw new Error(`the cluster ${cluster.clusterName} uses the engine ${cluster.engine}, not ${request.engine}.`);
 }
 
 /** Throws unless this node and `member` are in the same cluster. Asks the member only when its address is not known here. */

@@ -112,7 +112,7 @@ function addAdd(program: Command, context: PvecmContext): void {
       '--fingerprint <fingerprint>',
       'expected SSH host key fingerprint of the member, as SHA256:... or in hexadecimal',
     )
-    .option('--with-guests', "keep this node's guests; a guest whose VMID is already in use gets a new one")
+    .option('--with-guests', "keep this node's guests; a guest whose VMID is already in use is assigned a new one")
     .option('--port <number>', 'SSH port of the member', wholeNumberFrom(1, 65_535))
     .option('--ssh-option <option...>', 'pass an option to ssh as -o OPTION')
     .addOption(dryRun)
@@ -181,7 +181,7 @@ function addMemberSide(program: Command, context: PvecmContext): void {
         return answer(options, { changed: false, clusterName, engine, ...found }, formatChecks(found.checks));
       }
       const ticket = await addNodeToCluster(node, request, context.watcher(options));
-      const words = `${name} was added as node ${ticket.nodeId}. It is removed again unless it joins immediately. "pvecm add" on that node does both steps.`;
+      const words = `${name} was added as node ${ticket.nodeId}. It is removed again unless it joins immediately. To add and join a node in one step, run "pvecm add" on that node.`;
       answer(options, { changed: true, ...ticket }, `${words}\n`);
     });
 

@@ -37,7 +37,7 @@ export function addWitnessCommands(program: Command, context: PvecmContext): voi
   group
     .command('setup <address>')
     .description('set up a QDevice on a host outside the cluster')
-    .option('--force', 'allow an odd number of nodes, which does not need a QDevice')
+    .option('--force', 'allow a QDevice with an odd number of nodes, although it is not needed')
     .option('--dry-run', 'show the plan without changing anything')
     .option('--port <number>', 'SSH port of the QDevice host', wholeNumberFrom(1, 65_535))
     .option('--ssh-option <option...>', 'pass an option to ssh as -o OPTION')

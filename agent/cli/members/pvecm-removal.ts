@@ -49,7 +49,7 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
     .command('delnode')
     .description('remove online or dead nodes from the cluster')
     .addArgument(new Argument('<node...>', 'node name or ID; several nodes are removed in one change of corosync.conf'))
-    .option('--off', 'confirm that the nodes are permanently off, even though their addresses still respond')
+    .option('--off', 'confirm that the nodes are permanently powered off, even though their addresses still respond')
     .addOption(yes)
     .addOption(dryRun)
     .addOption(jsonOption)
@@ -149,7 +149,7 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
       const archived = await archivedNodes(node.tree);
       const nodes = (await removedNodes(node.tree)).map((one) => ({ ...one, hasFiles: archived.includes(one.name) }));
       const lines = nodes.map(({ nodeId, name, by, atMs, hasFiles }) => {
-        const files = hasFiles ? `; its files: pvecm restore-files ${name}` : '';
+        const files = hasFiles ? `; to restore its files: pvecm restore-files ${name}` : '';
         return `${String(nodeId).padStart(10)} ${name}: removed by ${by}, ${formatDate(new Date(atMs))}${files}\n`;
       });
       answer(options, nodes, lines.length === 0 ? 'No nodes have been removed.\n' : lines.join(''));
@@ -165,7 +165,9 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
       const left = await restoreFiles(node.tree, name);
       const words = `The files of ${name} were restored to /etc/pve/nodes/${name}.`;
       const rest =
-        left.length === 0 ? '' : ` These stay in the archive, because their path or VMID is in use: ${left.join(', ')}`;
+        left.length === 0
+          ? ''
+          : ` These files remain in the archive, because their path or VMID is in use: ${left.join(', ')}`;
       answer(options, { changed: true, left }, `${words}${rest}\n`);
     });
 }
@@ -190,14 +192,14 @@ async function leaveUntold(context: PvecmContext, options: LeaveOptions): Promis
   const name = members.find(({ local }) => local)?.name ?? node.hostname;
   const sentences = [
     `${node.hostname} becomes standalone. The cluster is not notified, and nothing changes there.`,
-    `It keeps /etc/pve/nodes/${node.hostname}. The files of other nodes are moved to a backup in ${node.paths.tree}, and no disk is deleted.`,
-    'Its shared storages are disabled, because the cluster may still use them.',
+    `This node keeps /etc/pve/nodes/${node.hostname}. The files of other nodes are moved to a backup in ${node.paths.tree}. No disks are deleted.`,
+    'Shared storages are disabled on this node, because the cluster may still be using them.',
     'Only this node is checked. It has no quorum, so the results are based on files that may be outdated.',
   ];
   const warnings = isListed
     ? [
-        `If this host is a clone of ${name}, rename it first: it would keep the guests of ${name}, and run them a second time.`,
-        `Otherwise run "pvecm delnode ${quote(name)}" in the cluster afterwards.`,
+        `If this host is a clone of ${name}, rename it first. Otherwise it would keep the guests of ${name} and run a second copy of each.`,
+        `If it is not a clone, run "pvecm delnode ${quote(name)}" on a cluster node afterwards.`,
       ]
     : [
         'If this host is an existing node that lost its name and address, restore those instead. Otherwise it loses its guest configurations.',

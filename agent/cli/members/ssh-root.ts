@@ -71,6 +71,6 @@ export function rootAt(
     const reason = refusalWords(refusal, user, host);
     if (refusal.kind !== 'password' || refusal.tried) throw new Error(reason);
     const why = mayAsk ? 'No password was entered at a terminal.' : 'There is no password prompt with --json.';
-    throw new Error(`${reason} ${why} Run this command at a terminal without --json, or reach ${host} as root.`);
+    throw new Error(`${reason} ${why} Run this command at a terminal without --json, or connect to ${host} as root.`);
   };
 }

@@ -62,7 +62,7 @@ const choosing = (command: Command): Command =>
     .option('--copy-disks <guests>', 'migrate these guests with their local disks, such as 100,101 or all', list)
     .option(
       '--shut-down <guests>',
-      'shut down these guests or services while their node is drained; all means every one that cannot migrate',
+      'shut down these guests or services while their node is drained; "all" selects all that cannot be migrated',
       list,
     )
     .option(

@@ -44,7 +44,7 @@ function describeSingleLink(
     rule: 'single-link',
     line: findLine(nodes[0], link) ?? sectionsAt(document, 'totem.interface')[0]?.line ?? null,
     message: 'All cluster traffic uses one link.',
-    why: 'Unless it is bonded, one failed NIC cuts off a node, and one failed switch stops the cluster.',
+    why: 'Unless the link is bonded, a NIC failure isolates a node, and a switch failure stops the cluster.',
     remedy: canAdd
       ? 'Add a second link on a separate NIC and switch.'
       : dialect === 'corosync2'
@@ -108,8 +108,8 @@ function checkSharedNic(nodes: readonly PlacedNode[], links: readonly number[]):
     line: findLine(first, links[1]),
     message: `${nameLinks(links)} share ${nics.length === 1 ? `interface ${nics.join()}` : 'one interface'} on ${affected.length === nodes.length ? 'every node' : nameAll(affected)}.`,
     why: isBonded
-      ? 'A fault or congestion of that bond affects all of them.'
-      : 'They fail together when that interface, its cable or its switch fails.',
+      ? 'A failure or congestion on that bond affects all of these links.'
+      : 'The links fail together if that interface, its cable or its switch fails.',
     remedy: 'Put one link on a separate NIC and switch.',
     isSinglePointOfFailure: !isBonded,
     actions: ['add-link'],
@@ -135,7 +135,7 @@ function checkSharedSubnet(nodes: readonly PlacedNode[], links: readonly number[
     rule: 'links-share-subnet',
     line: findLine(first, links[1]),
     message: `${nameLinks(links)} ${isKnown ? 'share' : 'appear to share'} subnet ${findCommon(first)}.`,
-    why: `Linux normally sends all traffic for a subnet through one NIC, so they fail together.${isKnown ? '' : ' The file has no netmasks, so this is a guess.'}`,
+    why: `Linux normally sends all traffic for a subnet through one NIC, so the links would fail together.${isKnown ? '' : ' The subnet is an estimate, because the file does not contain netmasks.'}`,
     remedy: 'Put one link in a separate subnet, on its own NIC and switch.',
     isSinglePointOfFailure: true,
     actions: ['add-link'],
@@ -152,7 +152,7 @@ function checkStorageNetwork(document: ConfDocument, { machines = [] }: DesignFa
     line: entry.line,
     message: `Link ${link} shares ${subnet} with the ${server.protocol} server ${server.address}.`,
     why: STORAGE_RISK,
-    remedy: 'Give a link on a dedicated network the highest knet_link_priority, and keep this one as a fallback.',
+    remedy: 'Assign the highest knet_link_priority to a link on a dedicated network, and keep this link as a fallback.',
     isSinglePointOfFailure: false,
     coveredBy: ['link-on-storage-network'],
   };

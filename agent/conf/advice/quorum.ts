@@ -41,7 +41,7 @@ const describeSingleNode = ({ document }: Subject): Weakness => ({
   rule: 'single-node',
   line: sectionsAt(document, 'nodelist')[0]?.line ?? null,
   message: 'The cluster has only one node.',
-  why: 'No other node can take over when it fails.',
+  why: 'If the node fails, no other node can take over.',
   remedy: 'Add two more nodes, or one node and a QDevice.',
   isSinglePointOfFailure: true,
   actions: ['add-node'],
@@ -85,7 +85,7 @@ function checkCriticalNodes(subject: Subject): Weakness | null {
       ...shared,
       ...ADD_VOTE,
       rule: 'two-nodes-no-qdevice',
-      message: 'Two nodes without a QDevice tolerate no failure.',
+      message: 'A two-node cluster without a QDevice cannot tolerate a node failure.',
       why: 'When either node fails or reboots, the other one loses quorum.',
       remedy: `${ADD_VOTE.remedy}${allowsTwoNode ? ' With Pacemaker and working fencing, "two_node: 1" is an alternative.' : ''}`,
     };
@@ -104,7 +104,7 @@ function checkCriticalNodes(subject: Subject): Weakness | null {
       rule: 'no-failure-tolerated',
       message: 'The cluster loses quorum when any node fails.',
       why: `Quorum needs ${quorum.quorum} of ${quorum.totalVotes} votes.`,
-      remedy: 'Remove expected_votes, so that the votes of the nodelist count.',
+      remedy: 'Remove expected_votes, so that the expected votes are calculated from the nodelist.',
     };
   const holder = critical.find(({ votes }) => votes >= quorum.quorum);
   const needsVote = ring.length === 2 && witness === 0;
@@ -121,8 +121,8 @@ function checkCriticalNodes(subject: Subject): Weakness | null {
         : `${holder.name} holds the majority: ${holder.votes} of ${quorum.totalVotes} votes.`,
     why:
       holder === undefined
-        ? `The votes are uneven, and the remaining nodes have fewer than the ${quorum.quorum} that quorum needs.`
-        : 'When it fails or reboots, all other nodes lose quorum.',
+        ? `The votes are unevenly distributed, so the remaining nodes would have fewer than the ${quorum.quorum} votes required for quorum.`
+        : 'If that node fails or reboots, all other nodes lose quorum.',
     remedy: `Give every node one vote${needsVote ? ', and add a QDevice or a third node' : ''}.`,
     // With two nodes, equal votes alone would make both of them required.
     ...(needsVote ? { actions: ADD_VOTE.actions } : { fix: equalizeVotes(subject) }),
@@ -148,7 +148,7 @@ function checkTwoNodeMode({ facts, line, voting }: Subject): Weakness | null {
     line,
     message: 'With two_node, both nodes keep quorum in a network split.',
     why: isProxmox
-      ? 'Both can then write to /etc/pve. Proxmox VE HA fences only a node that has lost quorum, so a guest can run twice.'
+      ? 'Both nodes can then write to /etc/pve. Proxmox VE HA fences only a node that has lost quorum, so a guest can run on both nodes at once.'
       : 'Only fencing prevents a split brain, and the nodes race to fence each other. Proxmox VE has no such fencing.',
     remedy: isProxmox
       ? 'Replace two_node with a QDevice on a host outside the cluster, or with a third node.'
@@ -187,8 +187,8 @@ function checkOddDevice({ document, line, voting: { quorum, ring, witness } }: S
     line,
     message: `A QDevice ${isLastMan ? 'is a trade-off' : 'does not help'} with an odd number of nodes.`,
     why: isLastMan
-      ? 'One node alone can keep quorum, but while the QDevice is down no node may fail. Proxmox VE discourages this setup.'
-      : `It raises quorum to ${quorum.quorum} votes, so the cluster tolerates fewer failures while the QDevice is down.`,
+      ? 'A single node can keep quorum, but while the QDevice is down, any node failure causes a loss of quorum. Proxmox VE discourages this setup.'
+      : `The QDevice raises quorum to ${quorum.quorum} votes, so the cluster tolerates fewer failures while the QDevice is down.`,
     remedy: isLastMan
       ? 'Remove the QDevice, unless a single node must be able to run the cluster.'
       : 'Remove the QDevice, or add a node.',
@@ -204,7 +204,7 @@ function checkLastManStanding({ document, voting }: Subject): Weakness | null {
     rule: 'last-man-without-wait',
     line: entryAt(document, 'quorum', 'last_man_standing')?.line ?? null,
     message: 'last_man_standing is set without wait_for_all.',
-    why: 'Nodes that restart while cut off can gain quorum next to the last running nodes: a split brain.',
+    why: 'Nodes that restart while isolated can gain quorum separately from the nodes that are still running, which causes a split brain.',
     remedy:
       'Set "wait_for_all: 1". After a full shutdown, all nodes must then be online before the cluster has quorum.',
     isSinglePointOfFailure: false,

@@ -47,7 +47,8 @@ function summarize({ findings, fromVersion, method, names, version }: ChangeRepo
 
 function listChanges({ changes, diff, method }: ChangeReport): Item[] {
   if (method === null) return [];
-  if (changes.length === 0) return [{ text: diff.length === 0 ? 'The files are identical.' : 'No setting changes.' }];
+  if (changes.length === 0)
+    return [{ text: diff.length === 0 ? 'The files are identical.' : 'No settings are changed.' }];
   return changes.map(({ advice, effect, sentence }) => ({ text: sentence, detail: advice, tag: EFFECT_TAGS[effect] }));
 }
 

@@ -41,8 +41,8 @@ export function describeRollback(rollback: Rollback, facts: ConfFacts): string[]
   const { confirmWithinS, method } = rollback;
   const time = confirmWithinS === null ? 'before the countdown ends' : `within ${confirmWithinS} s`;
   return [
-    `Automatic: if the change is applied with Ringmaster and not kept ${time}, every node restores the previous file by itself, even without network or quorum.`,
-    'After the change was kept: in Ringmaster, open Configuration > History, restore the previous version, and apply it.',
+    `Automatic: if the change is applied with Ringmaster and not kept ${time}, every node restores the previous file, even without network access or quorum.`,
+    'If the change has already been kept: in Ringmaster, open Configuration > History, restore the previous version, and apply it.',
     `Without the app: ${describeManualRollback(rollback, facts)}`,
     `Impact of a rollback: ${describeRestarts(method, facts)}`,
   ];

@@ -112,9 +112,14 @@ export const SECURITY: Topic<Exposure> = {
     );
     const line = place?.line ?? null;
     if (hash === 'none')
-      return { level: 2, words: 'unencrypted', detail: 'Anyone on the network can read and forge it.', line };
+      return {
+        level: 2,
+        words: 'unencrypted',
+        detail: 'Anyone on the network can read and forge cluster traffic.',
+        line,
+      };
     return cipher === 'none'
-      ? { level: 1, words: 'signed only', detail: 'Anyone on the network can read it.', line }
+      ? { level: 1, words: 'signed only', detail: 'Anyone on the network can read cluster traffic.', line }
       : { level: 0, words: 'encrypted', detail: null, line };
   },
   harm: (before, after) =>

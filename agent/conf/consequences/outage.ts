@@ -38,7 +38,7 @@ export const OUTAGE: Topic<Outage> = {
         ? proxmox === true && ms > PROXMOX_RING_S * 1000
           ? 'With HA, the Proxmox VE watchdog (60 s) may reset healthy nodes first.'
           : null
-        : `The ${watchdog.by} watchdog (${watchdog.timeoutS} s) ${outlastsWatchdog ? 'may reset healthy nodes first' : 'allows for that'}.`;
+        : `The ${watchdog.by} watchdog (${watchdog.timeoutS} s) ${outlastsWatchdog ? 'may reset healthy nodes first' : 'is long enough for this recovery time'}.`;
     const given = [totem.token, totem.consensus, totem.tokenCoefficient].join();
     return { words: seconds(ms), detail, line: place?.line ?? null, ms, given, outlastsWatchdog };
   },

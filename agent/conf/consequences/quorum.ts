@@ -34,7 +34,7 @@ function describeTolerance({ atOnce, critical, inTurn, spare, unjoined, voting }
   if (critical.length > 0 && spare.length > 0) return `Quorum depends on ${nameNodes(critical)}.`;
   if (quorum.flags.includes('2Node') && deciding === 'corosync')
     return 'In a network split both sides keep quorum, so fencing is required.';
-  if (inTurn > atOnce) return `Up to ${inTurn} if they fail one at a time.`;
+  if (inTurn > atOnce) return `Up to ${inTurn} if the nodes fail one at a time.`;
   return witness > 0 && atOnce > 0 ? 'As long as the QDevice is reachable.' : null;
 }
 
@@ -90,7 +90,7 @@ export const NODES: Topic<Survival> = {
     return after.inTurn < before.inTurn
       ? {
           message: `Only ${counted(after.inTurn, 'node')} could fail one at a time.`,
-          why: `Without this change, ${before.inTurn} can.`,
+          why: `Without this change, ${before.inTurn} can fail one at a time.`,
         }
       : null;
   },

@@ -136,7 +136,7 @@ function checkResolved(list: Nodelist, given: Given, report: Report): boolean {
   return reportName(
     'name-differs',
     words,
-    'Each node resolves the name itself, and drops packets from any other address.',
+    'Each node resolves the name itself and drops packets from any other address.',
   );
 }
 
@@ -177,7 +177,7 @@ function checkSubnet(list: Nodelist, given: Given, report: Report): void {
     rule: 'address-other-subnet',
     at: valueRange(entry),
     message: `${entry.name} ${entry.value} is outside ${subnet}, the subnet of link ${link}.`,
-    why: `The other nodes reach ${whoIs(one)} there only through a router.`,
+    why: `On this link, the other nodes can reach ${whoIs(one)} only through a router.`,
     fix: fixTo(given, right !== undefined && isIn(right.address, subnet) ? right : undefined),
   });
 }
@@ -200,8 +200,8 @@ function checkNextBoot({ machines }: Nodelist, { one: { machine }, entry }: Give
     rule: 'address-transient',
     at,
     message: transient.isLeased
-      ? `${entry.name} ${entry.value} is a DHCP lease of ${machine.name}, and may change after a reboot.`
-      : `${entry.name} ${entry.value} is not in the network configuration files of ${machine.name}, and may be gone after a reboot.`,
+      ? `${entry.name} ${entry.value} is assigned to ${machine.name} by DHCP and may change after a reboot.`
+      : `${entry.name} ${entry.value} is not in the network configuration files on ${machine.name} and may be lost after a reboot.`,
     why: 'The node cannot rejoin without this address. Configure it as a static address on that node first.',
   });
 }
@@ -215,7 +215,7 @@ function checkHostName({ machine, section }: PlacedNode, report: Report): void {
     rule: 'name-not-host-name',
     at: valueRange(entry),
     message: `This node's host name is ${machine.hostname}, not ${entry.value}.`,
-    why: 'A node finds its own entry and its files by its host name. Editing this file does not rename the host.',
+    why: 'A node uses its host name to find its nodelist entry and its files. Editing this file does not rename the host.',
     fix: replacing(`Change to ${short(machine.hostname)}`, valueRange(entry), short(machine.hostname)),
   });
 }

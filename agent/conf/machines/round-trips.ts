@@ -55,7 +55,7 @@ export function checkRoundTrips(
   };
   const ofLinks = links.flatMap(({ link }) => slowest(paths.filter((path) => path.link === link)) ?? []);
   for (const path of ofLinks) {
-    const why = 'The link would count as down whenever a reply is slightly late.';
+    const why = 'The link would be marked as down whenever a reply is slightly late.';
     checkTimeout(entryOfLink(document, path.link, 'knet_ping_timeout'), path, 2 * path.ms, why);
   }
   // The ring must also work on its slowest link, when the others have failed.
@@ -77,7 +77,7 @@ export function checkRoundTrips(
     totem('token_retransmit'),
     path,
     rotation,
-    `${takes}, and would be retransmitted while still in transit.`,
+    `${takes}, so it would be retransmitted while still in transit.`,
   );
   checkTimeout(totem('join'), path, path.ms, 'A node would resend its join message before any reply can arrive.');
   checkTimeout(

@@ -7,7 +7,7 @@ import { CHANGE_ADDRESS_ON_PROXMOX, USE_REPAIR } from '../repair-advice.ts';
 import type { Proposal, RefusalRule } from './refusal.ts';
 
 export const couldNotReturn = (names: string, count: number): string =>
-  `${names} ${count === 1 ? 'is' : 'are'} offline, and could not rejoin after this change: Corosync exits when its corosync.conf is older than the cluster's. Power on a node that is off, or remove it from the cluster. For a node that is running but cannot join, choose "Repair…" in the app.`;
+  `${names} ${count === 1 ? 'is' : 'are'} offline and could not rejoin after this change: Corosync exits when its corosync.conf is older than the cluster's. If a node is powered off, start it or remove it from the cluster. For a node that is running but cannot join, choose "Repair…" in the app.`;
 
 /** Corosync exits on a node whose file is older than that of the others (seen with 3.1.7). */
 export const locksAbsentNodeOut: RefusalRule = ({ before, after, facts: { proxmox, ring } }) => {
@@ -25,7 +25,7 @@ export const locksAbsentNodeOut: RefusalRule = ({ before, after, facts: { proxmo
   const reason =
     moved.length === 0
       ? couldNotReturn(listNames(away), away.length)
-      : `An apply cannot change the address of an offline node (${listNames(moved)}): the new file would not reach it. ${USE_REPAIR} By hand: ${CHANGE_ADDRESS_ON_PROXMOX}`;
+      : `Applying a file cannot change the address of an offline node (${listNames(moved)}): the node would not receive the new file. ${USE_REPAIR} By hand: ${CHANGE_ADDRESS_ON_PROXMOX}`;
   return { rule: 'proxmox-node-away', reason, causes: [] };
 };
 
@@ -63,7 +63,7 @@ export const renamesProxmoxNode: RefusalRule = ({ before, after, changes, facts 
 export const PROXMOX_RENAME =
   'Proxmox VE identifies a node by its host name. Remove the node, rename the host, and join it again.';
 export const PACEMAKER_RENAME =
-  'Pacemaker would see a new node that constraints and fence devices do not know. Remove the node, rename the host, and join it again.';
+  'Pacemaker would treat it as a new node, which existing constraints and fence devices do not cover. Remove the node, rename the host, and join it again.';
 
 export const renamesPacemakerNode: RefusalRule = ({ changes, facts }) => {
   const cause = changes.find((change) => change.kind === 'node-renamed' && change.before.name !== null);

@@ -31,7 +31,7 @@ export const outdatesQDeviceCertificate: RefusalRule = ({ before, after, changes
   const host = deviceOf(print(after))?.host;
   if (host === undefined || deviceOf(print(before)) === null) return null;
   if (/^(?:off|no|0)$/i.test(cmapOf(after).get('quorum.device.net.tls') ?? '')) return null;
-  const reason = `The certificate for the QDevice on ${host} carries the cluster's name, so the QDevice would stop voting. Remove the QDevice, rename the cluster, and add the QDevice again.`;
+  const reason = `The certificate for the QDevice on ${host} contains the cluster name, so the QDevice would stop voting. Remove the QDevice, rename the cluster, and add the QDevice again.`;
   return { rule: 'qdevice-certificate', reason, causes };
 };
 

@@ -32,6 +32,6 @@ export function findQDeviceWarning(proposal: Proposal): Mistake | null {
     rule: 'qdevice-not-set-up',
     at: placeOfSection(section),
     message: 'This edit does not set up the QDevice.',
-    why: 'It votes only if corosync-qnetd runs on its host, and every node has corosync-qdevice and a certificate. Otherwise the cluster expects votes that never arrive.',
+    why: 'The QDevice votes only if corosync-qnetd is running on its host and every node has corosync-qdevice and a certificate. Otherwise, the cluster expects votes that are never cast.',
   };
 }

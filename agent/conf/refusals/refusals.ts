@@ -93,6 +93,6 @@ function sentencesOf(reason: string): { readonly message: string; readonly why: 
   const whole = `${reason.replace(/^(the|two|with) /, (word) => word.charAt(0).toUpperCase() + word.slice(1)).replace(/\.$/, '')}.`;
   const end = whole.indexOf('. ');
   return end < 0
-    ? { message: whole, why: 'The apply would refuse this file.' }
+    ? { message: whole, why: 'This file would be rejected when you apply it.' }
     : { message: whole.slice(0, end + 1), why: whole.slice(end + 2) };
 }

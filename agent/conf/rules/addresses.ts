@@ -60,7 +60,7 @@ function checkLinkLocal(placed: readonly Placed[], report: Report): void {
     report.warn({
       rule: 'address-link-local',
       at,
-      message: `${address} is a link-local address: Corosync ${zone}always uses the interface with index 2 in "ip link", so link ${link} stays down on any other.`,
+      message: `${address} is a link-local address: Corosync ${zone}always uses the interface with index 2 in "ip link", so link ${link} stays down on any other interface.`,
       why: 'Corosync reports no error. Give the nodes unique local addresses (fd00::/8) or IPv4 addresses on this link.',
     });
   }
@@ -102,7 +102,7 @@ function checkTwice(placed: readonly Placed[], reportFault: Report['error'], rep
         rule: 'address-on-two-links',
         at: here.at,
         message: `${whoIs(here.one)} uses ${here.address} for both link ${before.link} and link ${here.link}.`,
-        why: 'The links are not redundant: both fail with that interface.',
+        why: 'The links are not redundant: if that interface fails, both links fail.',
       });
     }
   }

@@ -41,7 +41,7 @@ export function checkBraces({ document, dialect }: Subject, report: Report): voi
       rule: 'missing-closing-brace',
       at: lineRange(document, inside ? before : named),
       message: `The "${open.name}" section on line ${open.line} is not closed: its "}" is missing ${where}.`,
-      why: 'Corosync rejects the file. It always reports the last line, wherever the brace is missing.',
+      why: 'Corosync rejects the file. It always reports the error on the last line, regardless of where the brace is missing.',
       fix: insertion(document, open, before),
     });
   }

@@ -57,7 +57,7 @@ export function checkBundled({ document }: Subject, transport: string, report: R
       rule: 'timer-very-long',
       at: valueRange(long),
       message: `A node failure is detected only after a token timeout of ${Math.round(token / 1000)} s.`,
-      why: 'Writes to /etc/pve stall until then.',
+      why: 'Writes to /etc/pve stall until the failure is detected.',
     });
   }
   for (const section of sectionsAt(document, 'totem.interface')) checkInterface(section, transport, report);
@@ -116,7 +116,7 @@ function checkInterface(section: Section, transport: string, report: Report): vo
       rule: 'bundled-sctp',
       at: valueRange(protocol),
       message: `The bundled engine supports only UDP, not ${protocol.value}.`,
-      why: 'It does not start with this setting. Use Corosync as the engine, or remove the line.',
+      why: 'The bundled engine does not start with this setting. Use Corosync as the engine, or remove the line.',
       fix: removingLine(protocol),
     });
   }
@@ -126,7 +126,7 @@ function checkInterface(section: Section, transport: string, report: Report): vo
     rule: 'bundled-broadcast',
     at: valueRange(broadcast),
     message: 'The bundled engine does not support broadcast.',
-    why: 'Without this line it uses multicast. If the network has no multicast, use the udpu transport.',
+    why: 'Without this line, the engine uses multicast. If the network does not support multicast, use the udpu transport.',
     fix: removingLine(broadcast),
   });
 }

@@ -83,7 +83,7 @@ function checkLocalNode({ document, dialect }: Subject, environment: Environment
       rule: 'local-missing',
       at: nameRange(list),
       message: `This host (${hostname}) is not in the nodelist.`,
-      why: 'Corosync does not start unless a node has the name or an address of this host.',
+      why: 'Corosync starts only if a nodelist entry matches the name or an address of this host.',
     });
     return;
   }
@@ -138,7 +138,7 @@ function checkOwnAddresses({ here, nodes, isLocal, environment }: Local, transpo
         why:
           transport === 'knet'
             ? 'This node would start but stay isolated. "corosync -t" does not detect this.'
-            : `With the ${transport} transport, Corosync does not start without this address. "corosync -t" does not detect this.`,
+            : `With the ${transport} transport, Corosync does not start unless this address is assigned. "corosync -t" does not detect this.`,
         timeBomb: true,
       });
     }
@@ -161,7 +161,7 @@ function checkNetworkEdges(nodes: readonly StoredNode[], { ips }: Environment, r
         rule: 'address-broadcast',
         at: addressRange(one, link),
         message: `${address} is the broadcast address of a subnet of this host (${network}).`,
-        why: 'Corosync accepts it, but the whole cluster then fails to form.',
+        why: 'Corosync accepts the address, but the whole cluster then fails to form.',
       });
     }
   }

@@ -31,7 +31,7 @@ export function checkNodes(subject: Subject, report: Report): void {
       rule: 'second-nodelist',
       at: nameRange(second),
       message: 'The file has a second nodelist.',
-      why: 'Its nodes silently overwrite those of the first one, by position.',
+      why: 'Its entries silently overwrite the entries at the same positions in the first nodelist.',
     });
   }
   const transport = transportOf(subject);
@@ -92,7 +92,7 @@ function checkNode(one: StoredNode, transport: string, { dialect }: Subject, rep
       rule: 'address-missing',
       at: nameRange(section),
       message: `${capital(whoIs(one))} has no ring0_addr.`,
-      why: 'Corosync silently expects its votes, but the node can never join.',
+      why: 'Corosync silently includes this node in the expected votes, but the node can never join.',
     };
     report.error(dialect === 'corosync2' ? { ...finding, why: 'Corosync 2 rejects the file.' } : finding);
   }
@@ -132,7 +132,12 @@ function checkNodeNames(listed: readonly StoredNode[], subject: Subject, report:
       why: 'Corosync 3 rejects the file: with more than one link, every node needs a name.',
     });
   else if (hasTree || proxmox) report.warn({ ...finding, rule, why: '/etc/pve identifies nodes by name.' });
-  else report.info({ ...finding, rule, why: 'Names are optional with one link, and required for a second one.' });
+  else
+    report.info({
+      ...finding,
+      rule,
+      why: 'Node names are optional with one link, but are required to add a second link.',
+    });
 }
 
 function checkNodeIds(listed: readonly StoredNode[], transport: string, subject: Subject, report: Report): void {
@@ -187,7 +192,7 @@ export function checkAddress(entry: Entry, report: Report): void {
     report.warn({
       rule: 'address-odd',
       at: range,
-      message: `"${value}" is probably not the address that you intend.`,
+      message: `"${value}" is probably not the address that you intended.`,
       why: 'Missing parts are filled with zeros, and a leading zero makes a number octal.',
     });
   }
@@ -214,7 +219,7 @@ function checkUnique(listed: readonly StoredNode[], dialect: Subject['dialect'],
         rule: 'name-twice',
         at: at(section, 'name'),
         message: `Two nodes are named ${node.name}.`,
-        why: 'A node finds its entry by name, so one of them would use the wrong entry. Corosync does not check this.',
+        why: 'Each node finds its nodelist entry by name, so one of the two would use the wrong entry. Corosync does not check this.',
       });
     } else if (node.name !== null) names.set(node.name, one);
   }

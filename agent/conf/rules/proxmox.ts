@@ -38,7 +38,7 @@ function checkVersionMatches(document: ConfDocument, report: Report): void {
       rule: 'proxmox-version',
       at: valueRange(real),
       message: 'pmxcfs cannot read a config_version with a plus sign.',
-      why: 'It does not install the file on the nodes.',
+      why: 'As a result, the file is not installed on the nodes.',
       fix: replacing(`Change to ${real.value.slice(1)}`, valueRange(real), real.value.slice(1)),
     });
   for (const { at, version } of findVersionMatches(document.text)) {
@@ -72,7 +72,7 @@ function checkWords(document: ConfDocument, line: Line, report: Report): void {
         rule: 'proxmox-comment',
         at,
         message: `Proxmox VE reads "${second}" here, and Corosync reads "${line.value}".`,
-        why: 'Proxmox VE treats "#" as the start of a comment, and drops the rest the next time it writes the file.',
+        why: 'Proxmox VE treats "#" as the start of a comment and drops the rest of the line the next time it writes the file.',
       });
     return;
   }
@@ -81,13 +81,14 @@ function checkWords(document: ConfDocument, line: Line, report: Report): void {
       rule: 'proxmox-words',
       at,
       message,
-      why: 'Corosync accepts this, but Proxmox VE misreads the line or cannot parse the file at all, so that pvecm fails.',
+      why: 'Corosync accepts this, but Proxmox VE misreads the line or cannot parse the file at all, which causes pvecm to fail.',
       fix: fixed === null ? null : replacing(`Change to "${fixed}"`, at, fixed),
     });
   if (line.kind === 'open')
     return reject(`Proxmox VE needs a section to start as "${line.name} {", with a space.`, `${line.name} {`);
   const value = wordsOf(line.value);
-  if (value.length === 0) return reject(`${line.name} has no value, so Proxmox VE takes the next word for it.`, null);
+  if (value.length === 0)
+    return reject(`${line.name} has no value, so Proxmox VE reads the next word as its value.`, null);
   if (value.length > 1) return reject(`Proxmox VE does not support spaces in the value of ${line.name}.`, null);
   reject(`Proxmox VE needs "${line.name}:" followed by a space and the value.`, `${line.name}: ${line.value}`);
 }
@@ -143,7 +144,7 @@ function checkInterfaces(document: ConfDocument, report: Report): void {
       report.error({
         rule: 'proxmox-interface-unused',
         at: nameRange(section),
-        message: `This section is for link ${number}, but no node has an address on it.`,
+        message: `This section is for link ${number}, but no node has an address on that link.`,
         why: NO_JOIN,
         fix: removingLines('Remove the section', section.line, section.closeLine),
       });
@@ -152,7 +153,7 @@ function checkInterfaces(document: ConfDocument, report: Report): void {
         rule: 'proxmox-interface-twice',
         at: nameRange(section),
         message: `Link ${number} has another interface section on line ${later.line}. Merge the two.`,
-        why: 'Proxmox VE keeps only the last one the next time it writes the file, for example when a node joins.',
+        why: 'Proxmox VE keeps only the last of these sections the next time it writes the file, for example when a node joins.',
       });
   }
   const keys = sectionsAt(document, 'nodelist.node').flatMap(({ entries }) => entries);

@@ -118,7 +118,7 @@ function explainFault(document: ConfDocument, fault: QDeviceFault): Mistake {
         rule: 'no-quorum',
         at: placeOfKey(document, 'quorum', 'provider'),
         message: 'A QDevice needs "provider: corosync_votequorum".',
-        why: 'Without it, votes are not counted and corosync-qdevice exits. A network partition causes split brain.',
+        why: 'Without a quorum provider, votes are not counted and corosync-qdevice exits. A network partition causes split brain.',
         fix: set('quorum', 'provider', 'corosync_votequorum'),
         fallbacks: [
           editing('Set the provider and adjust the quorum options', document, (text) =>
@@ -138,7 +138,7 @@ function explainFault(document: ConfDocument, fault: QDeviceFault): Mistake {
       return {
         rule: 'cluster-name-missing',
         at: placeOfKey(document, 'totem', 'cluster_name'),
-        message: 'cluster_name is missing, and a QDevice needs it.',
+        message: 'A QDevice requires cluster_name, but cluster_name is missing.',
         why: `${EXITS} With TLS, the name must match the client certificate.`,
         fix: set('totem', 'cluster_name', 'cluster'),
       };
@@ -147,7 +147,7 @@ function explainFault(document: ConfDocument, fault: QDeviceFault): Mistake {
         rule: 'qdevice-host',
         at: placeOf(document, NET, 'host'),
         message: 'The QDevice has no host. Set "host" in its net section to the address of the corosync-qnetd server.',
-        why: 'Without it, the QDevice casts no vote.',
+        why: 'Without a host, the QDevice casts no vote.',
         fix: adoptMisplacedHost(document),
         fallbacks: [removal],
       };
@@ -160,7 +160,7 @@ function explainFault(document: ConfDocument, fault: QDeviceFault): Mistake {
         rule: 'qdevice-host',
         at: placeOf(document, NET, 'host'),
         message: `"${host}" is not an IP address or host name.`,
-        why: `${NEVER_CONNECTS} A port belongs in the "port" key.`,
+        why: `${NEVER_CONNECTS} Specify the port in the "port" key.`,
         fix: isHost(bare)
           ? editing(`Change to "${bare}"${port === undefined ? '' : ` with port ${port}`}`, document, (text) =>
               withPort(setValue(text, NET, 'host', bare)),
@@ -285,8 +285,9 @@ function checkHeuristics(document: ConfDocument, report: Report): void {
     report.warn({
       rule: 'qdevice-heuristics',
       at: placeOf(document, DEVICE, 'timeout'),
-      message: 'Heuristics run every three timeouts, which is longer than corosync-qdevice can schedule.',
-      why: 'It can exit at startup or at a membership change.',
+      message:
+        'The default heuristics interval is three times this timeout, which is longer than corosync-qdevice can schedule.',
+      why: 'corosync-qdevice may exit at startup or during a membership change.',
       fix: useDefault(document, DEVICE, 'timeout'),
     });
   for (const name of commands.slice(0, MAX_HEURISTICS)) {

@@ -43,7 +43,7 @@ export function checkQuorum(subject: Subject, report: Report): void {
     report.error({
       rule: 'tie-breaker-odd',
       at: at('auto_tie_breaker'),
-      message: 'auto_tie_breaker with last_man_standing and an odd number of votes needs wait_for_all.',
+      message: 'With an odd number of votes, auto_tie_breaker combined with last_man_standing requires wait_for_all.',
       why: NO_START,
       fix: waitingForAll(document),
     });
@@ -58,11 +58,11 @@ export function checkQuorum(subject: Subject, report: Report): void {
     (isRejected ? report.error : report.warn)({
       rule: 'two-node-count',
       at: at('two_node'),
-      message: `two_node needs exactly two nodes with one vote each, but ${count === 2 ? 'they have other votes' : actual}.`,
+      message: `two_node needs exactly two nodes with one vote each, but ${count === 2 ? 'the nodes do not have one vote each' : actual}.`,
       why: isRejected
         ? 'The bundled engine rejects the file.'
         : count < 2
-          ? 'It has no effect until a second node joins.'
+          ? 'two_node has no effect until a second node joins.'
           : 'A single vote can then be enough for quorum, so a network partition causes split brain.',
       fix: removingOption(document, 'two_node'),
     });
@@ -78,7 +78,8 @@ export function checkQuorum(subject: Subject, report: Report): void {
     report.warn({
       rule: 'two-node-wait',
       at: at('wait_for_all'),
-      message: 'With two_node and "wait_for_all: 0", both nodes get quorum if they start without reaching each other.',
+      message:
+        'With two_node and "wait_for_all: 0", both nodes become quorate if they cannot reach each other at startup.',
       why:
         dialect === 'bundled'
           ? 'The bundled engine waits for both nodes anyway.'
@@ -89,8 +90,8 @@ export function checkQuorum(subject: Subject, report: Report): void {
     report.warn({
       rule: 'tie-breaker-off',
       at: at('auto_tie_breaker'),
-      message: `auto_tie_breaker has no effect with an odd number of votes (${votes}) and no wait_for_all.`,
-      why: 'Corosync disables it and only logs a message.',
+      message: `auto_tie_breaker has no effect with an odd number of votes (${votes}) unless wait_for_all is set.`,
+      why: 'Corosync disables the option and only logs a message.',
       fix: waitingForAll(document),
     });
   }
@@ -100,7 +101,7 @@ export function checkQuorum(subject: Subject, report: Report): void {
       rule: 'last-man-votes',
       at: at('last_man_standing'),
       message: 'last_man_standing has no effect unless every node has one vote.',
-      why: 'It counts nodes, not votes. See votequorum(5).',
+      why: 'The option counts nodes, not votes. See votequorum(5).',
     });
   }
   checkTreeVotes(subject, quorum, report);
@@ -117,8 +118,8 @@ export function checkQuorum(subject: Subject, report: Report): void {
       message: `expected_votes is ${expected}, but the nodes ${device ? 'and the QDevice ' : ''}have ${counted(total, 'vote')}.`,
       why:
         dialect === 'bundled' && expected < votes
-          ? 'The bundled engine uses the sum of the votes to prevent split brain. The value is only the lower limit for allow_downscale.'
-          : 'It overrides the nodelist, so quorum is calculated from the wrong total.',
+          ? 'The bundled engine uses the sum of the votes to prevent split brain. expected_votes only sets the lower limit for allow_downscale.'
+          : 'expected_votes overrides the votes in the nodelist, so quorum is calculated from the wrong total.',
       fix: entry === null ? null : replacing(`Change to ${total}`, valueRange(entry), String(total)),
     });
   }
@@ -176,7 +177,7 @@ function checkTreeVotes(
       rule: 'tree-needs-majority',
       at: placeOfKey(document, 'quorum', key),
       message: `With ${key}, Corosync keeps quorum without a majority of all nodes, but /etc/pve becomes read-only.`,
-      why: 'This protects /etc/pve from split brain. The bundled engine rules that out itself and keeps /etc/pve writable.',
+      why: 'This protects /etc/pve from split brain. The bundled engine has its own split-brain protection and keeps /etc/pve writable.',
     });
   }
   if (!twoNode) return;
@@ -184,7 +185,7 @@ function checkTreeVotes(
     rule: 'tree-needs-majority',
     at: placeOfKey(document, 'quorum', 'two_node'),
     message: 'When the two nodes lose contact, only the one with the lower nodeid can write to /etc/pve.',
-    why: 'Corosync gives quorum to both. If that node is really powered off, run "pvecm expected 1" on the other.',
+    why: 'Corosync gives quorum to both nodes. If you are sure that the node with the lower nodeid is powered off, run "pvecm expected 1" on the other node.',
   });
 }
 
@@ -215,7 +216,7 @@ function checkBundledDevice({ document }: Subject, { algorithm, host, votes }: Q
       rule: 'device-not-bundled',
       at: placeOfKey(document, 'quorum', 'wait_for_all'),
       message: 'The bundled engine does not support wait_for_all together with a QDevice.',
-      why: 'Half of the nodes could never get quorum. The QDevice already prevents split brain at startup.',
+      why: 'With wait_for_all, a partition with half of the nodes could never become quorate. The QDevice already prevents split brain at startup.',
     });
   }
 }
@@ -255,7 +256,7 @@ function checkReachable({ document }: Subject, device: boolean, votes: number, r
     report.warn({
       rule: 'device-outweighs',
       at: valueRange(deviceVotes),
-      message: `The QDevice has ${counted(ofDevice, 'vote')} and all nodes together have ${votes}, so there is no quorum without it.`,
+      message: `The QDevice has ${counted(ofDevice, 'vote')} and all nodes together have ${votes}, so there is no quorum without the QDevice.`,
       why: 'The cluster loses quorum whenever the QDevice is unreachable, even with all nodes online.',
       fix: editing('Lower the votes of the QDevice', document, withDeviceVotes),
     });
@@ -282,6 +283,9 @@ function checkTieBreakerNode({ document }: Subject, autoTieBreaker: boolean, rep
   const known = model(document).nodelist.map((node) => node.nodeId);
   const strange = words.filter((word) => !known.includes(Number(word)));
   if (strange.length > 0) {
-    found(`No node in the nodelist has nodeid ${strange.join(', ')}.`, 'An unknown node never breaks a tie.');
+    found(
+      `No node in the nodelist has nodeid ${strange.join(', ')}.`,
+      'A node that is not in the nodelist cannot act as the tie-breaker.',
+    );
   }
 }

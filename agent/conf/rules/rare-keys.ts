@@ -149,10 +149,10 @@ export function checkDotted({ document }: Subject, report: Report): void {
       (isNode ? report.error : report.warn)({
         rule: 'dotted-place',
         at: nameRange(entry),
-        message: `"${entry.name}" overrides the section of that ${isNode ? 'node' : 'link'}.`,
+        message: `"${entry.name}" overrides the section for that ${isNode ? 'node' : 'link'}.`,
         why: isNode
-          ? 'In this notation, a nodeid prevents Corosync from starting and an address disconnects the node. Move the value into the section.'
-          : 'Corosync ignores a number in this notation and uses the default. Move the value into the section.',
+          ? 'In this dotted notation, setting a nodeid prevents Corosync from starting, and setting an address disconnects the node. Move the value into the section.'
+          : 'Corosync ignores a number that is set in this dotted notation and uses the default. Move the value into the section.',
         fix,
       });
       continue;
@@ -163,7 +163,7 @@ export function checkDotted({ document }: Subject, report: Report): void {
         rule: 'dotted-number',
         at: nameRange(entry),
         message: `"${entry.name}" has no effect: Corosync reads numbers only inside their section.`,
-        why: 'If it comes after the section, it also hides the value there, and the default applies.',
+        why: 'If this line comes after the section, it also hides the value set in the section, so the default applies.',
         fix,
       });
     } else if (fact?.type.kind === 'choice' && !fact.type.values.includes(entry.value)) {
@@ -171,7 +171,7 @@ export function checkDotted({ document }: Subject, report: Report): void {
         rule: 'choice',
         at: valueRange(entry),
         message: `${entry.name} must be one of ${fact.type.values.map((value) => `"${value}"`).join(', ')}, not "${entry.value}".`,
-        why: 'Corosync reads it like a key inside the section, and does not start.',
+        why: 'Corosync treats this line as a key inside the section and does not start.',
       });
     }
   }

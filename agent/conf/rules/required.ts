@@ -24,7 +24,7 @@ export function checkRequired({ document, dialect, hasTree, proxmox }: Subject, 
       rule: 'totem-version',
       at: version === null ? at : valueRange(version),
       message: version === null ? 'totem needs "version: 2".' : `totem.version must be 2, not "${version.value}".`,
-      why: 'Corosync does not start without it.',
+      why: 'Corosync does not start without "version: 2".',
       fix: version === null ? insert('version', '2') : replacing('Change to 2', valueRange(version), '2'),
     });
   }
@@ -47,7 +47,7 @@ export function checkRequired({ document, dialect, hasTree, proxmox }: Subject, 
       report.info({
         ...finding,
         message: 'config_version is not set.',
-        why: 'This is normal for pcs and crmsh. With it, Corosync keeps a node with an outdated file from joining.',
+        why: 'This is normal for pcs and crmsh. If config_version is set, Corosync prevents a node with an outdated file from joining.',
       });
   }
   if (entryAt(document, 'totem', 'cluster_name') !== null) return;
@@ -56,7 +56,11 @@ export function checkRequired({ document, dialect, hasTree, proxmox }: Subject, 
   // qdevice.ts reports it for a QDevice.
   else if (model(document).quorum.device !== null) return;
   else if (proxmox)
-    report.error({ ...finding, why: 'pmxcfs cannot load the node list without it.', rejectedBy: 'Proxmox VE' });
+    report.error({
+      ...finding,
+      why: 'pmxcfs cannot load the node list without a cluster name.',
+      rejectedBy: 'Proxmox VE',
+    });
   else
     (hasTree ? report.warn : report.info)({
       ...finding,

@@ -61,7 +61,7 @@ function checkShortTimers({ document, dialect }: Subject, report: Report): void 
       rule: 'token-very-short',
       at: valueRange(tokenEntry),
       message: `With a token timeout of ${token} ms, a briefly overloaded node is declared failed.`,
-      why: 'Each false alarm forms a new membership, and the cluster stalls meanwhile.',
+      why: 'Each false alarm triggers a membership change, during which the cluster stalls.',
     });
   }
   const consensus = entry('consensus');
@@ -117,7 +117,7 @@ function checkPacketSizes(document: ConfDocument, report: Report): void {
       rule: 'netmtu-range',
       at: valueRange(netmtu),
       message: `With a netmtu of ${packet}, Corosync crashes or hangs at startup.`,
-      why: 'Neither "corosync -t" nor a reload detects this. The default suits the transport.',
+      why: 'Neither "corosync -t" nor a reload detects this. The default value is suitable for the transport.',
       fix: removingLine(netmtu),
       timeBomb: true,
     });
@@ -132,7 +132,7 @@ function checkPacketSizes(document: ConfDocument, report: Report): void {
         frame < MIN_KNET_MTU
           ? `A knet_mtu of ${frame} is too small for any cluster traffic.`
           : `A knet_mtu of ${frame} works only if every network between the nodes supports this MTU.`,
-      why: 'Corosync reports no error when the nodes cannot connect. Without this line it discovers the path MTU.',
+      why: 'Corosync reports no error when the nodes cannot connect. Without this line, the path MTU is discovered automatically.',
       fix: removingLine(knetMtu),
     });
   }
@@ -152,14 +152,14 @@ function checkLongTimers(subject: Subject, report: Report): void {
       rule: 'timer-very-long',
       at: valueRange(tokenEntry),
       message: `A node failure is detected only after a token timeout of ${seconds(token)} s.`,
-      why: 'The cluster stalls until then, and no failover starts.',
+      why: 'Until the failure is detected, the cluster stalls and no failover starts.',
     });
   } else if (tokenEntry !== null && token > SLOW.token && pingsSlowly) {
     report.info({
       rule: 'timer-very-long',
       at: valueRange(tokenEntry),
       message: `With a token timeout of ${seconds(token)} s, knet links can take ${seconds(token / 2)} s or more to come up.`,
-      why: 'knet derives its ping interval from the token timeout, so a node joins later after a start.',
+      why: 'knet derives its ping interval from the token timeout, so a node takes longer to join after it starts.',
     });
   }
   for (const name of ['merge', 'send_join'] as const) {
@@ -168,8 +168,8 @@ function checkLongTimers(subject: Subject, report: Report): void {
     report.warn({
       rule: 'timer-very-long',
       at: valueRange(entry),
-      message: `With this ${name}, the nodes can take ${seconds(numberOf(entry))} s or more to form a cluster.`,
-      why: 'There is no quorum until then.',
+      message: `With this ${name} value, the nodes can take ${seconds(numberOf(entry))} s or more to form a cluster.`,
+      why: 'There is no quorum until the cluster has formed.',
     });
   }
 }
@@ -189,7 +189,7 @@ function checkPings(document: ConfDocument, report: Report): void {
         rule: 'sctp',
         at: valueRange(protocol),
         message: 'SCTP needs the sctp kernel module on every node.',
-        why: 'Without the module Corosync starts, but the link stays down. Newer versions deprecate SCTP; the default is UDP.',
+        why: 'Without the module, Corosync starts, but the link stays down. SCTP is deprecated in newer versions; the default is UDP.',
         fix: removingLine(protocol),
       });
     }

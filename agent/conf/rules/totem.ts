@@ -18,7 +18,7 @@ export function checkTotem(subject: Subject, report: Report): void {
       rule: 'rrp-ignored',
       at: placeOfKey(document, 'totem', 'rrp_mode'),
       message: 'Corosync 3 ignores rrp_mode.',
-      why: 'It provides redundancy through multiple knet links instead.',
+      why: 'Corosync 3 provides redundancy through multiple knet links instead.',
       fix: removingLine(rrpMode),
     });
   }
@@ -59,7 +59,7 @@ function checkEncryption(subject: Subject, transport: string, report: Report): v
       rule: 'crypto-needs-knet',
       at: at(totem.secauth === 'on' ? 'secauth' : totem.cryptoCipher === null ? 'crypto_hash' : 'crypto_cipher'),
       message: `Corosync 3 supports encryption only with the knet transport, not with ${transport}.`,
-      why: 'Corosync 3 rejects the file. Corosync 2 accepts this combination: if the cluster runs it (SLES 12 and 15, RHEL 7), validate for Corosync 2.',
+      why: 'Corosync 3 rejects the file. Corosync 2 accepts this combination: if the cluster runs Corosync 2 (SLES 12 and 15, RHEL 7), validate for that version.',
       fix: switchingToKnet(subject),
     });
   }

@@ -60,7 +60,7 @@ function checkPlace(section: Section, report: Report): void {
       elsewhere === undefined
         ? `Unknown section "${section.path}".${name === null ? '' : ` Did you mean "${name}"?`}`
         : `The "${section.name}" section is valid only as ${describePath(elsewhere)}.`,
-    why: 'Corosync silently ignores it and its contents. Check for a missing or misplaced "}".',
+    why: 'Corosync silently ignores the section and its contents. Check for a missing or misplaced "}".',
     fix: elsewhere === undefined && name !== null ? replacing(`Change to "${name}"`, nameRange(section), name) : null,
   });
 }

@@ -44,14 +44,13 @@ export const watchdogOfSbd = (sbd: SbdState | null): ArmedWatchdog | null =>
   sbd !== null && isArmed(sbd) ? { by: 'sbd', timeoutS: sbd.timeoutS } : null;
 
 export const cannotBeDisarmed = (timeoutS: number): string =>
-  `sbd resets a node ${timeoutS} s after it loses quorum. It cannot be disarmed, and ignores Pacemaker's maintenance mode.`;
+  `sbd resets a node ${timeoutS} s after the node loses quorum. sbd cannot be disarmed and ignores Pacemaker's maintenance mode.`;
 
 const SWITCH_SBD_OFF =
   'To make this change anyway, disable sbd first: set stonith-enabled=false and stonith-watchdog-timeout=0 in Pacemaker, then run "systemctl disable sbd" and restart Corosync on one node at a time.';
 
 /** Tells whether sbd is the reason why a change was refused. */
-export const isRefusedForSbd = (reason: string): boolean =>
-  /sbd resets a node \d+ s after it los(?:es|t) quorum/.test(reason);
+export const isRefusedForSbd = (reason: string): boolean => /sbd resets a node \d+ s after /.test(reason);
 
 /** Why a change that may cost the quorum is refused beside this sbd, or null. `harm`: a sentence that says how it would be lost. */
 export const whyNotBeside = (sbd: SbdState | null, harm: string): string | null =>
@@ -72,9 +71,9 @@ export function judgeSelfFencing(ring: Ring, step: ConfStep, { keeper, nodes }: 
   const next = fencingTimes({ conf: step.after, presentS: nodes.flatMap(({ sbd }) => sbd?.timeoutS ?? []) });
   const remedy =
     keeper === 'agent'
-      ? `To increase it, run "pvecm ha add --fence watchdog timeout=${next.watchdogS}".`
-      : `To increase it, set stonith-watchdog-timeout=${next.waitS} and stonith-timeout=${next.giveUpS} in Pacemaker, then set SBD_WATCHDOG_TIMEOUT=${next.watchdogS} and restart Corosync on one node at a time.`;
-  const watchdog = `the watchdog timeout of ${weakest.node} (${timeoutS} s)`;
+      ? `To increase the watchdog timeout, run "pvecm ha add --fence watchdog timeout=${next.watchdogS}".`
+      : `To increase the watchdog timeout, set stonith-watchdog-timeout=${next.waitS} and stonith-timeout=${next.giveUpS} in Pacemaker, then set SBD_WATCHDOG_TIMEOUT=${next.watchdogS} and restart Corosync on one node at a time.`;
+  const watchdog = `the watchdog timeout on ${weakest.node} (${timeoutS} s)`;
   const witnessGrows = (next.witnessS ?? 0) > (old.witnessS ?? 0);
   // sbd_cpg_membership_health_update in sbd-cluster.c
   if ((witnessGrows || step.restarts) && (next.witnessS ?? 0) > timeoutS)
@@ -85,7 +84,7 @@ export function judgeSelfFencing(ring: Ring, step: ConfStep, { keeper, nodes }: 
   const stale = nodes.find(({ sbd }) => isArmed(sbd) && sbd?.isStale === true);
   if (stale !== undefined && (witnessGrows || (ringGrows && !isJoin(step))))
     return refused(
-      `The sbd settings on ${stale.node} were changed after sbd started, so its watchdog timeout is unknown. ${keeper === 'agent' ? 'Run "pvecm ha add --fence watchdog" first.' : 'Restart Corosync there first.'}`,
+      `The sbd settings on ${stale.node} were changed after sbd started, so its watchdog timeout is unknown. ${keeper === 'agent' ? 'Run "pvecm ha add --fence watchdog" first.' : 'Restart Corosync on that node first.'}`,
     );
   if (!ringGrows || next.ringS <= timeoutS) return SAFE;
   // Pacemaker cannot elect a controller while the ring stands still, and sbd feeds no watchdog without one (compute_status).

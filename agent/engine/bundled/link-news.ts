@@ -83,7 +83,10 @@ export class LinkNews {
       }
       if (mtu === null || mtu === path.mtu) continue;
       if (mtu < path.mtu)
-        log('warning', `${this.#name(link, peer)} no longer carries packets of ${path.mtu} bytes, only of ${mtu}`);
+        log(
+          'warning',
+          `${this.#name(link, peer)} no longer carries packets of ${path.mtu} bytes, but only of ${mtu} bytes or less`,
+        );
       else if (mtu >= path.fullMtu && path.mtu < path.fullMtu)
         log('notice', `${this.#name(link, peer)} carries packets of ${mtu} bytes again`);
       Object.assign(path, { mtu, fullMtu: Math.max(mtu, path.fullMtu) });

@@ -113,7 +113,7 @@ export class EngineServer {
     if (client.destroyed) return;
     client.write(frame);
     if (client.writableLength < MAX_UNREAD) return;
-    this.#log('error', "a client was disconnected, because it stopped reading the engine's messages");
+    this.#log('error', "a client was disconnected because it stopped reading the engine's messages");
     client.destroy();
   }
 }

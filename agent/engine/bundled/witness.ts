@@ -24,7 +24,7 @@ const REASONS: Readonly<Record<Exclude<RingAnswer, { votes: true }>['because'], 
   late: null,
   minority: null,
   outdated: 'other nodes have a newer corosync.conf',
-  learning: 'all nodes must be online together once after the QDevice is added',
+  learning: 'after a QDevice is added, all nodes must be online together at least once',
   taken: 'it is voting for the other partition',
   behind: 'the other partition may have newer writes',
 };

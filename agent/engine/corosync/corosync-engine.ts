@@ -300,8 +300,8 @@ class CorosyncEngine implements GroupEngine {
       const down = this.#links.filter(({ peer, connected }) => peer === node && !connected).map(({ link }) => link);
       const links = down.length === 0 ? '' : `; link ${down.join(', ')} to it is down`;
       const reason = silent
-        ? `token lost, and it did not respond${links}`
-        : 'Corosync was stopped there, or did not respond to another node';
+        ? `token lost, and the node did not respond${links}`
+        : 'Corosync was stopped on that node or did not respond to another node';
       this.#departures.set(node, { atMs: Date.now(), reason });
     }
     for (const node of members) this.#departures.delete(node);

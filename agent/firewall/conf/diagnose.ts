@@ -97,7 +97,7 @@ function options({ options: written }: FirewallFile, file: Match['file'], onProx
       'not-used-here',
       key,
       `${key.text} has no effect here.`,
-      'It stays in the file for Proxmox VE.',
+      'The option is kept in the file for Proxmox VE.',
     );
   });
 }
@@ -152,7 +152,7 @@ function replaced(sections: readonly { readonly name: Word }[], kind: 'group' | 
   const last = new Map(sections.map(({ name }) => [name.text.toLowerCase(), name]));
   return sections.flatMap(({ name }) => {
     const { line } = last.get(name.text.toLowerCase()) ?? name;
-    const message = `The ${kind} "${name.text}" in line ${line} replaces this one.`;
+    const message = `The ${kind} "${name.text}" on line ${line} replaces this one.`;
     return line === name.line ? [] : finding('warning', `${kind}-twice`, name, message, 'These lines have no effect.');
   });
 }
@@ -171,19 +171,19 @@ function unlikeProxmox({ groups, rules: written }: FirewallFile, onProxmox: bool
       'sdn-set',
       'Only Proxmox VE populates SDN IP sets.',
       onProxmox
-        ? 'Ringmaster does not know the addresses in it, so its checks ignore this rule.'
+        ? 'The addresses in this set are unknown to Ringmaster, so its checks ignore this rule.'
         : 'On a Ringmaster node the set is empty, and this rule matches nothing.',
     ),
     ...warn(
       words(inGroups, 'iface'),
       'interface-in-group',
-      'Proxmox VE skips a group rule that names an interface.',
-      'Ringmaster applies it to this interface, regardless of the interface in the GROUP line.',
+      'Proxmox VE skips a group rule that specifies an interface.',
+      'Ringmaster applies the rule to this interface, regardless of the interface in the GROUP line.',
     ),
     ...warn(
       words(all, 'dport', 'sport').filter(({ text }) => text === '0'),
       'port-zero',
-      'Proxmox VE may read a single 0 as any port or type.',
+      'Proxmox VE may interpret the value 0 as "any port" or "any type".',
       'Ringmaster reads it as the number 0.',
     ),
   ];
@@ -214,7 +214,7 @@ const tooMany = (rule: Rule): Diagnostic =>
     'error',
     'too-many-rules',
     rule,
-    `This line exceeds the limit of ${MAX_RULES} rules in a file. A group or a macro counts with all of its rules at each use.`,
+    `This line exceeds the limit of ${MAX_RULES} rules per file. Each use of a group or macro adds all of its rules to the count.`,
     NOTHING_CHANGES,
   );
 

@@ -21,12 +21,15 @@ export function newMeaning(names: Names, host: FirewallFile): NewMeaning | null 
   if (again !== undefined) return inCluster(again, `This section now replaces the earlier "${again.text}".`);
   const returned = sets.find((set) => hasReturned(names, set));
   if (returned !== undefined)
-    return inCluster(returned.name, 'In this set a smaller entry now wins over a larger one with "!".');
+    return inCluster(
+      returned.name,
+      'In this set, a more specific entry now takes precedence over a broader entry that is negated with "!".',
+    );
   const management = sets.find(({ name }) => name.text.toLowerCase() === 'management');
   if (management !== undefined && hasGrown(names, management))
     return inCluster(
       management.name,
-      'The set "management" now also includes the local network, which allows SSH from there.',
+      'The set "management" now also includes the local network, which allows SSH from that network.',
     );
   const all = [
     ...[...rules, ...groups.flatMap((group) => group.rules)].map((rule) => ({ rule, file: 'cluster.fw' as const })),
@@ -71,5 +74,5 @@ function hasGrown(names: Names, set: IpSet): boolean {
 function ofRule({ action, macro, options }: Rule): string | null {
   if (readProtocol(options.get('proto')?.text ?? '') === 0) return 'Protocol 0 now matches all protocols.';
   if (action?.text.toUpperCase() === 'ACCEPT') return null;
-  return macro?.text.toLowerCase() === 'trcrt' ? 'Trcrt now matches IPv6 ping too.' : null;
+  return macro?.text.toLowerCase() === 'trcrt' ? 'The Trcrt macro now matches IPv6 ping too.' : null;
 }

@@ -56,7 +56,7 @@ export function openSsh(subject: SshSubject): Diagnostic[] {
   const edits = closing(subject);
   const advice =
     edits === null
-      ? 'Block it after the last rule that allows specific sources, and before any rule that allows all sources.'
+      ? 'Block SSH after the last rule that allows specific sources and before any rule that allows all sources.'
       : `Add "${refusal(sshPorts)}" after the rules that allow specific sources.`;
   const warning = finding('warning', 'ssh-open', at, 'SSH is open to all sources.', `${opening.why} ${advice}`);
   return [{ ...warning, fix: edits === null ? null : { title: 'Block SSH from all other sources', edits } }];
@@ -72,9 +72,9 @@ function openingOf({ later, lines, names, onProxmox, sshPorts }: SshSubject): { 
   if (by !== undefined) return { why: `Line ${by.line} of ${by.file} allows all sources.`, isGiven: false };
   if (!deciding.includes(undefined)) return null;
   if (optionIn(names.cluster, 'policy_in')?.toUpperCase() === 'ACCEPT')
-    return { why: 'No rule blocks it, and policy_in is ACCEPT.', isGiven: false };
+    return { why: 'No rule blocks SSH, and policy_in is ACCEPT.', isGiven: false };
   if (onProxmox || membersOf(names, 'management') !== null) return null;
-  return { why: 'A built-in rule allows all sources while there is no set "management".', isGiven: true };
+  return { why: 'A built-in rule allows all sources as long as there is no set "management".', isGiven: true };
 }
 
 const traffic = (action: string, ports: readonly number[]): string =>

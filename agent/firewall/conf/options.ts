@@ -73,7 +73,7 @@ const HOST_OPTIONS: readonly OptionFact[] = [
     values: FLAG,
     standard: '0',
   },
-  { name: 'nftables', about: 'which firewall Proxmox VE uses', values: FLAG, standard: '0', isIgnored: true },
+  { name: 'nftables', about: 'firewall backend that Proxmox VE uses', values: FLAG, standard: '0', isIgnored: true },
   {
     name: 'nf_conntrack_max',
     about: 'maximum number of tracked connections',

@@ -128,7 +128,7 @@ export function parseFirewall(text: string): FirewallFile {
       else file.aliases.push({ name, address });
     } else if (section.kind === 'ipset') {
       const member = memberOf(words);
-      if (member === null) refuse('Each line of a set has one address, network or alias.');
+      if (member === null) refuse('Each line of a set must contain one address, network or alias.');
       else file.sets.at(-1)?.members.push(member);
     } else {
       const rule = ruleOf(words, all);

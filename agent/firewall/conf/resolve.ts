@@ -176,7 +176,7 @@ export function resolveGroupLine(names: Names, rule: Rule, group: Word): Result<
       return unknown(
         word,
         'group-with-option',
-        `A GROUP line takes only -i. Write -${option} in the rules of the group.`,
+        `A GROUP line accepts only -i. Specify -${option} in the rules of the group instead.`,
       );
     if (readInterfaceName(word.text) === null) return noInterface(word);
   }

@@ -132,7 +132,7 @@ export function planGuest({
     const mac = readMac(card.mac ?? '');
     if (device === null)
       return refuse(`${slot} has firewall=1 but is not attached to a bridge, so the rules cannot apply`);
-    if (mac === null && filtersMac) return refuse(`${slot} has no hwaddr, which the MAC filter needs`);
+    if (mac === null && filtersMac) return refuse(`the MAC filter requires a MAC address, but ${slot} has no hwaddr`);
     planned.push({
       slot,
       device,
@@ -170,7 +170,7 @@ const ADVERTISE_NEIGHBOUR = 136;
 
 const NO_ROUTER = given(
   'out',
-  'The guest may not advertise itself as a router (radv).',
+  'The guest is not allowed to advertise itself as a router (radv).',
   { traffic: traffic(ICMPV6, { icmpType: ADVERTISE_ROUTER }) },
   'DROP',
 );

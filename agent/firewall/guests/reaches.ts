@@ -27,7 +27,7 @@ export function guestReached(plan: GuestPlan | 'off', asked: AskedOfGuest): Resu
     if (!hasFirewall) return open(`${slot} of guest ${vmid} does not have firewall=1`);
     const matches = plan === 'off' ? undefined : plan.cards.find((card) => card.slot === slot)?.matches;
     if (plan === 'off' || matches === undefined)
-      return open(`guest ${vmid} has no firewall without "enable: 1" in both cluster.fw and ${vmid}.fw`);
+      return open(`guest ${vmid} has no firewall unless "enable: 1" is set in both cluster.fw and ${vmid}.fw`);
     const target = addresses.find((address) => addressBits(address)?.family === from.family);
     const ask = (rules: readonly Match[]): ReturnType<typeof wouldPass> =>
       wouldPass(rules, plan.policy.in, { ...destination, direction: 'in', source, target: target ?? source });

@@ -151,7 +151,7 @@ const MANAGEMENT_PORT = 8006;
 export function wayOfManagement({ sshPorts }: Surroundings, management: AddressMatch | null): Match {
   const ssh = sshPorts.map(port);
   return management === null
-    ? given('in', 'SSH is allowed from anywhere while there is no set "management".', {
+    ? given('in', 'SSH is allowed from anywhere as long as there is no set "management".', {
         traffic: traffic(TCP, { toPorts: ssh }),
       })
     : given('in', 'SSH and port 8006 are allowed from the set "management", which includes the local network.', {

@@ -119,11 +119,11 @@ export function judgeFiles(
       ...(later.length === 0 ? [] : [`The new rules close ports that may be needed later: ${blockedWords(later)}.`]),
       ...(seen.silent.length === 0
         ? []
-        : [`The open connections of ${listed(seen.silent)} were not checked: "ss" did not list them.`]),
+        : [`The open connections on ${listed(seen.silent)} were not checked: "ss" did not list them.`]),
       ...(unjudged.length === 0
         ? []
         : [
-            `The open connections of ${listed(unjudged)} were not checked: the files alone do not show which traffic is allowed there.`,
+            `The open connections on ${listed(unjudged)} were not checked: the firewall files alone do not show which traffic is allowed there.`,
           ]),
     ],
   };

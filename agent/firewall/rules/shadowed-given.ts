@@ -204,7 +204,7 @@ function cuts({ file, ours, proxmox }: EditedFile, own: FirewallFile, ruleOf: Ru
               `It comes before ${isOfServices ? 'every rule that allows this traffic' : 'the built-in rules of Proxmox VE'}.`,
             ]
           : ['This set', 'It comes before all rules.'];
-    const why = `It blocks ${flowWords(all.map(({ flow }) => flow))}. ${order} Established connections stay open, so this may show only after a reboot.`;
+    const why = `It blocks ${flowWords(all.map(({ flow }) => flow))}. ${order} Established connections stay open, so the problem may appear only after a reboot.`;
     const edit = by?.why === undefined ? inserting(own, by === null ? null : at.line, allowing(all)) : null;
     return {
       ...finding(

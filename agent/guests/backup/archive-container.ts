@@ -47,7 +47,7 @@ export async function archiveContainer(work: ArchiveWork): Promise<void> {
   if (mode === 'stop') return whileStopped(work, packStopped);
   // A folder has no snapshots. Proxmox VE uses the mode "suspend" there too.
   if (mode === 'snapshot')
-    say("its storage has no snapshots: the container is paused while it is backed up ('suspend' mode)");
+    say("its storage does not support snapshots: the container is paused while it is backed up ('suspend' mode)");
   const root = `/proc/${local.pid}/root`;
   // One that a person has paused stays paused.
   if (local.state === 'paused') return pack(root);
@@ -56,7 +56,7 @@ export async function archiveContainer(work: ArchiveWork): Promise<void> {
     await runner
       .pause(guest.vmid)
       .catch((error: unknown) =>
-        say(`it keeps running during the backup, because it cannot be paused: ${messageOf(error)}`),
+        say(`the container keeps running during the backup because it cannot be paused: ${messageOf(error)}`),
       );
     await pack(root);
     await reach('pre-restart');

@@ -65,7 +65,7 @@ export function backUpGuest(
   watcher: Watcher,
   hook: BackupHook = () => Promise.resolve(),
 ): Promise<Backup> {
-  const task = { operation: 'backup', title: `Back ${nameOf(named)} up to ${request.to}`, by: request.by } as const;
+  const task = { operation: 'backup', title: `Back up ${nameOf(named)} to ${request.to}`, by: request.by } as const;
   return throughGate(ports, named, task, watcher, (guest, watched) => backUp(ports, guest, request, watched, hook));
 }
 

@@ -39,7 +39,9 @@ function unpackedBy(program: string, path: string): Readable {
   const output = child.stdout;
   child.stderr.on('data', (text: string) => process.stderr.write(text));
   ended.catch((error: Error) => output.destroy(error));
-  child.once('error', () => output.destroy(new Error(`${path} needs the program ${program}, which is not installed`)));
+  child.once('error', () =>
+    output.destroy(new Error(`unpacking ${path} requires ${program}, but that program is not installed`)),
+  );
   child.once('exit', (code) => {
     if (code !== 0 && code !== null) output.destroy(new Error(`${program} could not unpack ${path}`));
   });

@@ -74,8 +74,8 @@ export async function thawAbandoned(ports: Ports): Promise<void> {
     const found = note.safeParse(JSON.parse(readFileOrNull(join(folder, name))?.toString('utf8') ?? 'null')).data;
     if (found === undefined || (found.process !== null && isLiving(found.process))) return;
     await thaw(ports, found);
-    const left = found.how === 'copying' ? 'a copy of its disks running' : `it ${found.how}`;
-    ports.log('warning', `${nameOf(found)} was resumed: its backup had left ${left}`);
+    const left = found.how === 'copying' ? 'a disk copy job running' : `it ${found.how}`;
+    ports.log('warning', `${nameOf(found)} was resumed: an interrupted backup had left ${left}`);
   });
   await Promise.all(thawed);
 }

@@ -263,4 +263,7 @@ export function clonedOptions(kind: GuestKind, source: GuestConf, dice: Dice): M
 const sharedAddresses = (options: ReadonlyMap<string, string>): string[] =>
   [...options]
     .filter(([slot, value]) => /^(?:net|ipconfig)[0-9]+$/.test(slot) && /(?:^|,)ip6?=[^,]*\//.test(value))
-    .map(([slot]) => `${slot} has the same IP address as the source of the clone: set another one before both run`);
+    .map(
+      ([slot]) =>
+        `${slot} has the same IP address as the source of the clone: change the address before you run both guests`,
+    );

@@ -16,7 +16,7 @@ export function withHashedPassword(
     throw new Error(
       'cipassword: cloud-init does not support this hash type: specify the password, or a hash from "openssl passwd -6"',
     );
-  if (/[\r\n\0]/.test(cipassword)) throw new Error('cipassword: it must be one line');
+  if (/[\r\n\0]/.test(cipassword)) throw new Error('cipassword: the password must be one line');
   const former = present.get('cipassword') ?? '';
   const isSame = KNOWN_HASH.test(former) && isHashOf(former, cipassword);
   return { ...options, cipassword: isSame ? former : cryptPassword(cipassword) };

@@ -41,7 +41,7 @@ export function updateCloudInit(
     await writeDrive(settings.value, drive, place);
     if (!(await runs(ports, guest))) return [];
     if (!(await reinsertDisc(vmid, await drivePath(drive, place), ports.run)))
-      return [`${nameOf(guest)} is running: the drive is attached at its next start`];
+      return [`${nameOf(guest)} is running: the drive will be attached at the next start`];
     const started = await startedFile(vmid);
     const keys = [...conf.options.keys(), ...readGuest(started ?? '').options.keys()].filter(isCloudInitOption);
     if (started !== null)
@@ -49,6 +49,6 @@ export function updateCloudInit(
         vmid,
         changeGuest(started, new Map(keys.map((key) => [key, conf.options.get(key) ?? null]))),
       );
-    return [`${nameOf(guest)} is running: cloud-init reads the new drive at its next boot`];
+    return [`${nameOf(guest)} is running: cloud-init will read the new drive at the next boot`];
   });
 }

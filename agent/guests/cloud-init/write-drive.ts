@@ -48,7 +48,7 @@ export async function readSnippets(
     const path = (await pathsOf(storages, node, [{ slot: 'cicustom', volume }])).get(volume) ?? volume;
     const facts = await factsOf(path);
     if (facts.kind !== 'file' || facts.size > MAX_SNIPPET_BYTES)
-      throw new Error(`cicustom: ${path} is not a file of at most 1 MiB`);
+      throw new Error(`cicustom: ${path} must be a regular file of at most 1 MiB`);
     texts[part] = savedText(await firstBytes(path, MAX_SNIPPET_BYTES), path);
   }
   return texts;

@@ -50,7 +50,7 @@ function jobOf({ id, options: written }: Section, unread: string | null): Backup
   );
   const isChosen = reading.isOn('all') || options.has('exclude') || options.has('pool');
   const vmids = isChosen ? null : wordsOf(reading.text('vmid') ?? '').map(Number);
-  if (vmids?.length === 0 && reading.faults.length === 0) reading.fault('it needs vmid, pool or all');
+  if (vmids?.length === 0 && reading.faults.length === 0) reading.fault('one of vmid, pool or all is required');
   if (options.get('compress') === 'lzo') reading.drop('compress lzo');
   // A job never prints.
   reading.text('quiet');

@@ -96,7 +96,7 @@ const PUBLIC_KEY = /(?:^|\s)(?:ssh|ecdsa|sk)-[\w@.-]{1,64}\s+AAAA[A-Za-z0-9+/]{1
 export function whyNoKeys(value: string): string | null {
   const keys = keysIn(value);
   if (keys.some((line) => /PRIVATE KEY|^PuTTY-User-Key-File/.test(line)))
-    return 'this is a private key: specify the public key, which ends in .pub';
+    return 'this is a private key: specify the public key, whose file name ends in .pub';
   if (keys.length === 0) return 'it contains no key';
   const wrong = keys.findIndex((line) => !PUBLIC_KEY.test(line));
   return wrong === -1 ? null : `key ${wrong + 1} is not a public key in OpenSSH format`;

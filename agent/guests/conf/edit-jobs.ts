@@ -51,7 +51,8 @@ export function editJob(file: Buffer, { id, options, seen }: JobChange, storageC
   const written = sectionIn(next, id)?.options;
   const [lost] = [...changes].find(([key, value]) => (written?.get(key) ?? null) !== value) ?? [];
   const job = readJobs(next.toString('utf8')).find((one) => one.id === id);
-  if (lost !== undefined || job === undefined) return err(`jobs.cfg cannot hold this value of ${lost ?? 'the name'}.`);
+  if (lost !== undefined || job === undefined)
+    return err(`This value for ${lost ?? 'the name'} cannot be stored in jobs.cfg.`);
   // A job with a fault can still be switched off.
   if (changes.size === 1 && changes.get('enabled') === '0' && section !== undefined) return ok(next);
   const fault = faultOf(job) ?? storageFault(job, storageCfg);

@@ -25,7 +25,7 @@ export const optionOf = (ignored: string): string => ignored.split('.')[0] ?? ig
 export function whyNotSet(kind: GuestKind, ignored: string): string | null {
   const [option = '', part] = ignored.split('.');
   const entry = entryOf(TABLES[kind], option);
-  if (entry?.handling === 'refused') return `${option} is not supported here, and nothing was changed`;
+  if (entry?.handling === 'refused') return `${option} is not supported here, so nothing was changed`;
   if (part === undefined || entry?.parts === undefined || Object.hasOwn(entry.parts, part)) return null;
-  return `${option}: unknown property "${part}", and nothing was changed. Valid properties: ${Object.keys(entry.parts).join(', ')}`;
+  return `${option}: unknown property "${part}", so nothing was changed. Valid properties: ${Object.keys(entry.parts).join(', ')}`;
 }

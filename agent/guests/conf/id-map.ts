@@ -35,7 +35,7 @@ export function idMapOf({ options, raw }: Pick<GuestConf, 'options' | 'raw'>): R
   }
   if (own.length === 0) return ok(isOn(options.get('unprivileged')) ? USUAL_MAP : []);
   const hasRoot = (wanted: IdRange['kind']): boolean => own.some(({ inside, kind }) => kind === wanted && inside === 0);
-  return hasRoot('u') && hasRoot('g') ? ok(own) : err('lxc.idmap: it needs a line for user 0 and one for group 0');
+  return hasRoot('u') && hasRoot('g') ? ok(own) : err('lxc.idmap: the map needs a line for user 0 and one for group 0');
 }
 
 /** The id on the node of the container's root, or of its group. */

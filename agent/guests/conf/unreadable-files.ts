@@ -41,7 +41,8 @@ function jobFaults(text: string, userCfg: string): string[] {
   const ofJobs = readJobs(text).flatMap(({ fault, id, isEnabled, options, schedule }) => {
     const event = readCalendarEvent(schedule);
     const pool = options.get('pool');
-    const noPool = pool !== undefined && guestsOfPool(userCfg, pool) === null ? `user.cfg has no pool ${pool}` : null;
+    const noPool =
+      pool !== undefined && guestsOfPool(userCfg, pool) === null ? `the pool ${pool} is not defined in user.cfg` : null;
     const why = fault ?? (event.ok ? noPool : event.error);
     return why === null || !isEnabled ? [] : [`the job ${id} creates no backups: ${why}`];
   });
@@ -66,7 +67,7 @@ function datacenterFaults(text: string): string[] {
     /^\s*(?:#|$|[\w-]+\s*:)/.test(line) ? [] : [`line ${index + 1}`],
   );
   return [
-    ...(lines.length === 0 ? [] : [`${listed(lines)} cannot be parsed, and has no effect`]),
+    ...(lines.length === 0 ? [] : [`${listed(lines)} cannot be parsed and has no effect`]),
     ...(range.ok ? [] : [`no VMID can be chosen for a new guest: ${range.error}`]),
   ];
 }

@@ -77,7 +77,7 @@ export function withMeantDisks(
     )?.volume;
     if (own === undefined || own === volume || exists(volume)) continue;
     meant.set(slot, options.get(slot)?.replace(volume, () => own) ?? own);
-    notes.push(`${slot} is set to ${own}, the name of that disk on this node`);
+    notes.push(`${slot} is set to ${own}, which is the name of the specified disk on this node`);
   }
   return { options: meant, notes };
 }
@@ -110,7 +110,9 @@ export function withKeptDisks(
     const parts = new Map(wanted.parts);
     if (has.has('efitype')) parts.set('efitype', has.get('efitype') ?? '');
     kept.set(slot, diskValue({ parts }, first, volume, size));
-    notes.push(`${slot} keeps the existing disk ${volume}. To get an empty one, use "--delete ${slot}" first`);
+    notes.push(
+      `${slot} keeps the existing disk ${volume}. To replace it with an empty disk, use "--delete ${slot}" first`,
+    );
   }
   return { options: kept, notes };
 }

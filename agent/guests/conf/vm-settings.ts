@@ -105,7 +105,7 @@ export function vmSettings(conf: GuestConf): Result<VmSettings, string> {
   const cores = reading.number('cores') ?? 1;
   const sockets = reading.number('sockets') ?? 1;
   if (cores * sockets > MAX_PROCESSORS)
-    reading.fault(`cores: a VM can have at most ${MAX_PROCESSORS} across all sockets`);
+    reading.fault(`cores: a VM can have at most ${MAX_PROCESSORS} cores across all sockets`);
   const disks = disksIn(reading);
   const networks = reading.numbered('net').map(({ index, slot }) => networkOf(slot, index, reading.parts(slot)));
   const machine = machineIn(reading.parts('machine'));

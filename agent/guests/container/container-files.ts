@@ -39,7 +39,7 @@ export const withContainerFiles = <T>(
 export async function releaseContainerFiles(vmid: number): Promise<void> {
   if (!isHeld(folderOf(vmid))) return;
   const unlock = await tryLock(lockOf(vmid));
-  if (unlock === null) throw new Error(`a backup or a restore has mounted the disks of CT ${vmid}`);
+  if (unlock === null) throw new Error(`a backup or restore task has mounted the disks of CT ${vmid}`);
   await unmountAll(folderOf(vmid)).finally(unlock);
 }
 

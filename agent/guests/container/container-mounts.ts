@@ -29,7 +29,7 @@ export async function mountPointIn(root: string, at: string): Promise<string> {
     place = join(place, name);
     const facts = await findFile(place, { followsLink: false });
     if (facts?.kind === 'link')
-      throw new Error(`${at} is a symbolic link in the container, and cannot be a mount point`);
+      throw new Error(`${at} is a symbolic link in the container and cannot be a mount point`);
     if (facts !== null) continue;
     if (!(await createNew(place, 'folder', 0o755))) throw new Error(`${at} was just changed in the container`);
     await setOwner(place, uid, gid, { followsLink: false });

@@ -238,9 +238,11 @@ function hasMonitor(home: string, vmid: number): boolean {
 }
 
 function withoutLimits(node: string, { controllers, version }: Cgroups): string | null {
-  if (controllers.length === 0) return `${node} has no cgroups: memory, swap and cores have no effect`;
-  if (!controllers.includes('memory')) return `${node} has no memory cgroup: memory and swap have no effect`;
-  return version === 1 ? `${node} uses cgroup v1: swap has no effect` : null;
+  if (controllers.length === 0)
+    return `cgroups are not available on ${node}, so the memory, swap and cores limits have no effect`;
+  if (!controllers.includes('memory'))
+    return `the memory cgroup is not available on ${node}, so the memory and swap limits have no effect`;
+  return version === 1 ? `${node} uses cgroup v1, so the swap limit has no effect` : null;
 }
 
 /** Reads what the container uses from its cgroup, or from its first process where there is no cgroup. */

@@ -74,8 +74,8 @@ export const wayOut = (users: readonly User[]): string =>
     .filter(({ isArchived }) => isArchived)
     .map(
       ({ node, path, vmid }) =>
-        `. Guest ${vmid} belongs to the removed node ${node}: "pvecm restore-files ${quote(node)}" brings its file back. ` +
-        `If ${node} no longer runs it and its disks are not needed, discard it with "rm ${quote(`/etc/pve/${path}`)}"`,
+        `. Guest ${vmid} belongs to the removed node ${node}: "pvecm restore-files ${quote(node)}" restores its configuration file. ` +
+        `If the guest is no longer running on ${node} and its disks are not needed, discard it with "rm ${quote(`/etc/pve/${path}`)}"`,
     )
     .join('');
 
@@ -154,7 +154,7 @@ export function whyUnreadable(
     guest !== null && guest.conf.unread.length > 0
       ? [guest.path, listed(guest.conf.unread)]
       : ['storage.cfg', ofStorages];
-  return lines === null ? null : `${file}: ${lines} cannot be parsed, so nothing was deleted: fix or remove that first`;
+  return lines === null ? null : `${file}: ${lines} cannot be parsed, so nothing was deleted: correct the file first`;
 }
 
 /** Why a machine is destroyed only with --with-snapshots; null when it has none. No command deletes the snapshots of a container. */

@@ -73,7 +73,7 @@ export async function importImage(
     file.startsWith(stem) && /^(?:flat|[sf][0-9]+)\.vmdk$/.test(file.slice(stem.length));
   const extent = info.extents.find((file) => file !== source && !isOwn(file));
   if (extent !== undefined)
-    throw new Error(`${source} has its data in another file, ${extent}: convert it to a standalone image first`);
+    throw new Error(`${source} stores its data in another file, ${extent}: convert it to a standalone image first`);
   await runCopy(
     'qemu-img',
     ['convert', '-f', info.format, '-O', formatOf(path), '-t', 'writeback', source, path],

@@ -61,7 +61,8 @@ export function wantedDisk(kind: GuestKind, slot: string, value: string): NewDis
     throw new Error(`${slot}: a disk needs a size, as in ${disk.storage}:32`);
   if (slot === 'efidisk0' && disk.format !== null && disk.format !== 'raw')
     throw new Error(`${slot}: UEFI variables need a raw image: omit format=${disk.format}`);
-  if (kind === 'container' && disk.importFrom !== null) throw new Error(`${slot}: import-from is for virtual machines`);
+  if (kind === 'container' && disk.importFrom !== null)
+    throw new Error(`${slot}: import-from is supported only for virtual machines`);
   if (kind === 'container' && disk.format !== null && disk.format !== 'raw' && disk.format !== 'subvol')
     throw new Error(`${slot}: containers use raw images or directories (subvol)`);
   return disk;

@@ -58,7 +58,10 @@ export class FirewallFollower {
       await publishGuests(tree, node, (before) => ({ ...before, firewalls }));
     for (const [vmid, { refusal }] of Object.entries(firewalls))
       if (refusal !== null && refusal.reason !== this.#published[vmid]?.refusal?.reason)
-        this.#ports.log('error', `guest ${vmid} keeps its current firewall rules: ${refusalWords(refusal)}`);
+        this.#ports.log(
+          'error',
+          `the current firewall rules of guest ${vmid} remain in effect: ${refusalWords(refusal)}`,
+        );
     this.#published = firewalls;
   }
 

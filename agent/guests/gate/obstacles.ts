@@ -31,7 +31,7 @@ type Guest = SeenGuest & Pick<GuestFile, 'node' | 'path'>;
 type HaGuest = Guest & { readonly isInHa: boolean };
 
 const SHUT_DOWN = 'The guest is running. Shut it down first.';
-const LEAVE_HA = 'HA manages it. Remove it from HA first.';
+const LEAVE_HA = 'The guest is managed by HA. Remove it from HA first.';
 const isTemplate = ({ conf }: Pick<Guest, 'conf'>): boolean => isOn(conf.options.get('template'));
 
 /** A guest with a wrong option cannot start, and cannot be backed up. */
@@ -40,7 +40,7 @@ export function settingsObstacle({ conf, kind, path }: Pick<Guest, 'conf' | 'kin
   if (read.ok) return null;
   return {
     refusal: `${path}: ${read.error}`,
-    advice: `Its configuration file has an error: ${read.error}. Correct ${path}.`,
+    advice: `The guest's configuration file has an error: ${read.error}. Correct ${path}.`,
   };
 }
 
@@ -77,8 +77,8 @@ export function snapshotObstacle(guest: Guest, storages: readonly Storage[]): Ob
   const fixed = settings.value.disks.find((one) => !one.isCdrom && (one.isReadOnly || one.isTransient));
   if (fixed === undefined || isOff) return null;
   return {
-    refusal: `${nameOf(guest)} cannot write to ${fixed.slot}: shut it down for the snapshot`,
-    advice: `It cannot write to ${fixed.slot}. Shut it down for the snapshot.`,
+    refusal: `${nameOf(guest)} cannot write to ${fixed.slot}: shut it down before taking the snapshot`,
+    advice: `The VM cannot write to ${fixed.slot}. Shut it down before taking the snapshot.`,
   };
 }
 
@@ -87,7 +87,7 @@ export function templateObstacle(guest: HaGuest): Obstacle | null {
   if (guest.conf.snapshots.length > 0)
     return {
       refusal: `unable to create template, because ${name} contains snapshots`,
-      advice: 'It has snapshots. Delete them first, or convert a clone.',
+      advice: 'The guest has snapshots. Delete them first, or convert a clone.',
     };
   if (guest.isInHa)
     return {
@@ -113,7 +113,7 @@ export function destroyObstacle(guest: HaGuest, storages: readonly Storage[]): O
 
 export function cloneObstacle({ conf, isOff, kind, path, vmid }: Guest): Obstacle | null {
   if (conf.unread.length > 0) {
-    const refusal = `${path}: ${listed(conf.unread)} cannot be parsed, and would be missing from the clone: fix that first`;
+    const refusal = `${path}: ${listed(conf.unread)} cannot be parsed and would be missing from the clone: correct the file first`;
     return { refusal, advice: `${refusal}.` };
   }
   const foreign = namedVolumes(conf, kind).find(
@@ -156,13 +156,13 @@ export const removalObstacle = (guest: Guest, slot: string): Obstacle | null =>
 export const conversionObstacle = (guest: Guest, slot: string): Obstacle | null =>
   guest.isOff
     ? null
-    : { refusal: `${nameOf(guest)} is running and writes to ${slot}: shut it down first`, advice: SHUT_DOWN };
+    : { refusal: `${nameOf(guest)} is running and writing to ${slot}: shut it down first`, advice: SHUT_DOWN };
 
 function gateAdvice(intent: Intent, guest: Guest): string | null {
   const refusal = whyRefused(intent, guest);
   if (refusal === null) return null;
   if (whyRefused({ ...intent, skipLock: true }, guest) !== null)
-    return 'It is protected. Disable protection in its options first.';
+    return 'The guest is protected. Disable protection in its options first.';
   if (guest.conf.options.has('vmstate') && intent.operation === 'start') return `${refusal}.`;
   return (
     `It is locked (${guest.conf.options.get('lock') ?? ''}). Wait for that operation to finish. ` +
@@ -173,9 +173,10 @@ function gateAdvice(intent: Intent, guest: Guest): string | null {
 function migrationAdvice(guest: Guest, storages: readonly Storage[], target: string): string | null {
   const plan = (isLive: boolean) => planVolumes(guest, storages, { source: guest.node, target, storage: null, isLive });
   const whileOff = plan(false);
-  if (!whileOff.ok) return `Its disks cannot migrate (${whileOff.error}). Change the disk or its storage first.`;
+  if (!whileOff.ok)
+    return `The guest's disks cannot be migrated (${whileOff.error}). Change the disk or its storage first.`;
   if (guest.kind !== 'vm' || guest.isOff || plan(true).ok) return null;
-  return 'It has snapshots on a local storage, which cannot migrate live. Shut it down, or delete the snapshots.';
+  return 'The guest has snapshots on local storage, which prevents live migration. Shut it down, or delete the snapshots.';
 }
 
 const POWER: readonly Operation[] = ['shutdown', 'stop', 'resume'];

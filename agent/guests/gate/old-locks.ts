@@ -57,7 +57,7 @@ export async function removeOldLocks(
           : publishGuests(tree, guest.node, withLock({ ...lock, process: ABANDONED })));
       await publishGuests(tree, node, withoutLock(lock));
     } catch (error) {
-      const sentence = `guest ${lock.vmid} stays locked (${lock.word}) until this is fixed: ${messageOf(error)}`;
+      const sentence = `guest ${lock.vmid} remains locked (${lock.word}) until this error is fixed: ${messageOf(error)}`;
       if (!failures.has(sentence)) log('warning', sentence);
       failures.add(sentence);
     }

@@ -136,7 +136,7 @@ async function migrate(
   if (isWhole) return migrateThroughPacemaker(ports, guest, id, request, watcher);
   if (managed.resource.group !== null)
     throw new Error(
-      `${nameOf(guest)} is in ${managed.resource.group}, and has disks that cannot migrate with the group`,
+      `${nameOf(guest)} belongs to ${managed.resource.group} and has disks that cannot migrate with the group`,
     );
   await migrateUnmanaged(ports, guest, id, request, watcher);
 }
@@ -165,7 +165,7 @@ async function migrateThroughPacemaker(
   await procedure.step('move', async (say) => {
     const place = (await moveByOrder(ports, order, say)).find((move) => move.id === id)?.to;
     await clearMove(id);
-    if (place !== target) throw new Error(`${nameOf(guest)} did not start on ${target}, and runs on ${place} now`);
+    if (place !== target) throw new Error(`${nameOf(guest)} did not start on ${target} and is now running on ${place}`);
   });
 }
 

@@ -38,7 +38,7 @@ export async function endHold({ clock }: Pick<Ports, 'clock'>, hold: Hold): Prom
 /** A hold that cannot be ended goes to the node's service, also when this process lives on (look-after-holds.ts). */
 const endOwn = (ports: Ports, hold: Hold): Promise<void> =>
   endHold(ports, hold).catch(async (error: unknown) => {
-    ports.log('warning', `Pacemaker is not moving ${hold.resource} for now: ${messageOf(error)}`);
+    ports.log('warning', `Pacemaker temporarily cannot move ${hold.resource}: ${messageOf(error)}`);
     await putHold({ ...hold, process: null }).catch(() => undefined);
   });
 

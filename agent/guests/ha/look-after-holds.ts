@@ -66,7 +66,7 @@ export function lookAfterHolds(ports: GuestPorts): () => Promise<void> {
     const move = await settleMove(ports, hold);
     if (move === null || (await checkMove(ports, move)).reason !== null) return;
     tries.set(hold.vmid, { atMs: clock.monotonic() + pauseMs, pauseMs });
-    log('notice', `${move.name} can move to ${move.to} now`);
+    log('notice', `${move.name} can now be moved to ${move.to}`);
     for (const one of holdsIn((await lookAtPacemaker()).configuration))
       if (isOfMove(one) && one.vmid === hold.vmid) await endHold(ports, one);
   }
@@ -82,7 +82,7 @@ export function lookAfterHolds(ports: GuestPorts): () => Promise<void> {
         await endHold(ports, hold);
         log(
           'notice',
-          `Pacemaker manages ${hold.resource} again: the operation that held it on ${hold.node} has finished`,
+          `Pacemaker is managing ${hold.resource} again: the operation that held it on ${hold.node} has finished`,
         );
       } else if (isOfMove(hold) && hold.node === ports.node) await tryAgain(hold);
     }

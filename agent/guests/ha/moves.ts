@@ -362,7 +362,8 @@ export async function handOver(
 ): Promise<readonly Move[]> {
   const moved = await moveByOrder(ports, standbyOrder(ports, node, how), say);
   const left = await untilEmpty(ports, node);
-  if (left.length > 0) throw new Error(`${node} is in standby, and still runs ${listed(left)}: see pvecm ha status`);
+  if (left.length > 0)
+    throw new Error(`${node} is in standby, but is still running ${listed(left)}: see pvecm ha status`);
   return moved;
 }
 
@@ -375,7 +376,8 @@ export async function handOverForShutdown(ports: MovePorts, say: Say, warn: Say)
   try {
     const { moves, obstacles } = await planMoves(ports, order, say, true);
     if (moves.length > 0) say(`moving ${moves.map(({ name }) => name).join(', ')} away from ${node}`);
-    for (const one of obstacles) warn(`${wordsOf(one)}. It is shut down, and HA starts it on an available node`);
+    for (const one of obstacles)
+      warn(`${wordsOf(one)}. The guest will be shut down, and HA will start it on an available node`);
   } catch (error) {
     warn(`cannot check whether the guests on ${node} can migrate: ${messageOf(error)}`);
   }
@@ -397,5 +399,5 @@ export async function orderWithoutWaiting(ports: MovePorts, order: Omit<Order, '
     if (vmid !== null) await beginHold({ kind: 'postponed-move', resource, vmid, node, target, reason: reason ?? '' });
   }
   await order.give();
-  return obstacles.map((one) => `${wordsOf(one)}. It stays on ${one.move.from} until it can be moved.`);
+  return obstacles.map((one) => `${wordsOf(one)}. The guest remains on ${one.move.from} until it can be moved.`);
 }

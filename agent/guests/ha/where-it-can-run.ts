@@ -21,7 +21,7 @@ export function canRunOn(
   // Each start generates the cloud-init drive, and only a rollback needs the memory of a snapshot.
   const local = planned.value.copied.find(({ slot, volume }) => slot !== 'vmstate' && !isCloudInitDrive(volume));
   if (local === undefined) return ok(null);
-  return { ok: false, error: `${local.slot} is ${local.volume}, which only ${guest.node} has` };
+  return { ok: false, error: `${local.slot} uses ${local.volume}, which exists only on ${guest.node}` };
 }
 
 export interface PossibleNodes {

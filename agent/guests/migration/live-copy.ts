@@ -128,7 +128,9 @@ function targetsOf(attached: readonly AttachedDisk[], disks: readonly MigratingV
   return disks.map(({ from, slot }) => {
     const name = attached.find(({ path }) => path === from)?.target;
     if (name === undefined)
-      throw new Error(`the running guest does not use ${slot}, ${from}: restart it, then migrate it`);
+      throw new Error(
+        `the running guest is not using the configured disk ${slot} (${from}): restart it, then migrate it`,
+      );
     return name;
   });
 }

@@ -173,7 +173,7 @@ export async function refuseStandby({ tree }: Pick<GuestPorts, 'tree'>, target: 
   const standby = marked.find(({ nodeId }) => nodelist.some((one) => one.nodeId === nodeId && one.name === target));
   if (standby !== undefined)
     throw new Error(
-      `target node '${target}' is in standby, set by ${standby.by}: it accepts guests again once standby ends`,
+      `target node '${target}' is in standby, set by ${standby.by}: it will accept guests again once standby ends`,
     );
 }
 
@@ -295,7 +295,7 @@ async function copy({ arrival, guest, plan, ports, target }: Migration, say: Say
   // A killed backup may have left its images mounted.
   if (guest.kind === 'container') await ports.runners.container.forget(vmid);
   for (const { base, slot } of plan.copied)
-    if (base !== null) say(`${slot} is a linked clone: ${target.node} gets a full copy`);
+    if (base !== null) say(`${slot} is a linked clone: ${target.node} receives a full copy`);
   const files = plan.copied.filter(({ isAttached }) => !isAttached);
   const total = disks.reduce((sum, { bytes, image }) => sum + (image === null ? bytes : 0), 0);
   const progress = new Progress(clock.monotonic());
@@ -309,7 +309,7 @@ async function copy({ arrival, guest, plan, ports, target }: Migration, say: Say
       if (line !== null) say(line);
     };
     await sendFile(ports.peers, target, { from, to, id }, onBytes, signal);
-    if ((await factsOf(from)).written !== written) throw new Error(`${from} was changed while it was copied`);
+    if ((await factsOf(from)).written !== written) throw new Error(`${from} was changed while it was being copied`);
     await target.calls.place(vmid, id, to, measure);
   }
   if (isLive) {
@@ -319,7 +319,7 @@ async function copy({ arrival, guest, plan, ports, target }: Migration, say: Say
     return copyLive({ vmid, folder, copied: plan.copied, trustsShared, clock }, say, signal);
   }
   throwIfCancelled(signal);
-  if ((await target.calls.settle(vmid, id)) !== 'whole') throw new Error(`${target.node} does not have all disks`);
+  if ((await target.calls.settle(vmid, id)) !== 'whole') throw new Error(`${target.node} has not received all disks`);
   const journal = readJournal(ports, vmid);
   if (journal !== null) writeJournal(ports, { ...journal, isWhole: true });
 }
@@ -340,7 +340,7 @@ async function end({ arrival, guest, request, ports, target }: Migration, failur
     if (clock.monotonic() < last) continue;
     const owner = (await findGuest(tree, vmid).catch(() => null))?.node ?? node;
     throw new Error(
-      `${name} now belongs to ${owner}, but the migration is incomplete${trouble}. The nodes complete it as soon as they can reach each other`,
+      `${name} now belongs to ${owner}, but the migration is incomplete${trouble}. The nodes will complete it as soon as they can reach each other`,
       { cause: failure },
     );
   }
@@ -350,7 +350,7 @@ async function end({ arrival, guest, request, ports, target }: Migration, failur
   if (!arrival.runs) return;
   if (!isLost)
     await target.calls.end(vmid).catch((error: unknown) => {
-      throw new Error(`${name} is on ${owner} now, and is not running there yet: ${messageOf(error)}`, {
+      throw new Error(`${name} is now on ${owner}, but is not running there yet: ${messageOf(error)}`, {
         cause: error,
       });
     });
@@ -363,7 +363,7 @@ async function untilItRuns({ clock, tree }: GuestPorts, guest: GuestFile, node: 
     if (found?.state === 'running') return;
     if (found === undefined && clock.monotonic() < last) continue;
     throw new Error(
-      `${nameOf(guest)} is on ${node} now, and is not running there: ${found?.detail ?? `${node} is not responding`}`,
+      `${nameOf(guest)} is now on ${node}, but is not running there: ${found?.detail ?? `${node} is not responding`}`,
     );
   }
 }

@@ -85,7 +85,7 @@ export function planVolumes(
       continue;
     }
     if (base !== null && conf.snapshots.length > 0)
-      return refuse(`it is a linked clone, and its snapshots need ${base}: delete them first`);
+      return refuse(`it is a linked clone, and its snapshots depend on ${base}: delete the snapshots first`);
     if (owner !== vmid)
       return refuse(owner === null ? 'it is not a guest disk' : `owned by other VM (owner = VM ${owner})`);
     const isAttached = route.isLive && !NOT_ATTACHED.test(slot) && !isDisc;

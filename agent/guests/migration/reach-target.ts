@@ -16,7 +16,7 @@ export const reachTarget = (
 ): Promise<Target> =>
   peers.connect<Receiver>(node, 'receive-guest', {}, options).catch((error: unknown) => {
     if (!(error instanceof OlderAgent)) throw error;
-    throw new Error(`the agent of ${node} is older and cannot receive guests: upgrade it first`);
+    throw new Error(`the agent on ${node} is too old to receive guests: upgrade it first`);
   });
 
 /**
@@ -34,7 +34,7 @@ export async function reachForData(
   const setting = readMigration((await readOrNull(ports.tree, DATACENTER_FILE)) ?? '');
   if (!setting.ok) throw new Error(setting.error);
   if (setting.value.isInsecure)
-    say(`insecure migration in ${DATACENTER_FILE} has no effect: the data is sent over SSH`);
+    say(`the insecure migration setting in ${DATACENTER_FILE} has no effect: the data is sent over SSH`);
   const network = wanted ?? setting.value.network;
   if (network === null) return reachTarget(ports, node, { forwards });
   const wayOut =

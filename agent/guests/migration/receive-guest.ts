@@ -115,7 +115,7 @@ async function whyNoArrival(
   const status = await tree.status();
   if (status?.writability.kind !== 'writable') return `${node} has no quorum`;
   if (isLive && arrival.hasKvm && !hasKvm())
-    return `${node} has no /dev/kvm, which the running guest uses: stop it first`;
+    return `the running guest requires /dev/kvm, which is missing on ${node}: stop the guest first`;
   // First remove the remains of an earlier migration.
   await locked(ports, vmid, () => endMigration(ports, vmid, null));
   const guest = await findGuest(tree, vmid);
@@ -143,7 +143,7 @@ async function whyNoArrival(
   const taken = disks.find(({ path }) => present.includes(path) && !isCloudInitDrive(path));
   if (taken !== undefined)
     return (
-      `${taken.slot}: ${taken.path} already exists on ${node}. If both nodes see the same files there, set "shared 1" for ` +
+      `${taken.slot}: ${taken.path} already exists on ${node}. If both nodes access the same files there, set "shared 1" for ` +
       `the storage. Otherwise remove or rename it, provided that no guest on ${node} uses it and you do not need its data. ` +
       `The guest stays on ${source}`
     );
@@ -159,14 +159,14 @@ async function whyNotRunning(ports: GuestPorts, { onlyLooks, running, source }: 
   const { log, node } = ports;
   const [lack] = lacksOf(running, await ownSupport(), node);
   if (lack?.option === 'machine')
-    return `${lack.reason}, which the running guest uses. At its next start it gets a type that all nodes support, unless its configuration pins one. The guest stays on ${source}`;
+    return `${lack.reason}, which the running guest uses. At its next start, the guest is assigned a machine type that all nodes support, unless its configuration pins one. The guest stays on ${source}`;
   if (lack !== undefined)
     return `${lack.reason}, which the running guest uses. ${lack.remedy} The guest stays on ${source}`;
   if (onlyLooks === true || running.hostId === '' || running.hostId !== (await hostId())) return null;
   const same = `libvirt has the same host UUID on ${source} and ${node} (${running.hostId}), and would treat them as one host`;
   // A restart of the daemon would break those migrations.
   if (migratingGuests(ports).size > 0)
-    return `${same}. ${node} gets a new UUID as soon as no migration to it is running: try again`;
+    return `${same}. ${node} will be assigned a new UUID once no migration to it is running: try again`;
   const file = await replaceHostId();
   if (running.hostId === (await hostId())) return `${same}. Restart libvirt on ${node}: ${file} has a new host_uuid`;
   log('notice', `${same}. ${node} now has its own host_uuid in ${file}`);

@@ -86,7 +86,7 @@ export async function checkVolumes(
     }
     if (volume === null || volume === undefined || volume === 'none' || volume === 'cdrom') continue;
     if (isCloudInitDrive(volume)) {
-      if (kind !== 'vm') throw new Error(`${slot}: cloud-init drives are for virtual machines`);
+      if (kind !== 'vm') throw new Error(`${slot}: cloud-init drives are supported only for virtual machines`);
       const storage = usableStorage(storages, volume.split(':')[0] ?? '', node);
       if (!storage.ok) throw new Error(`${slot}: ${storage.error}`);
       continue;

@@ -139,7 +139,7 @@ export function runningElsewhere(
       : {
           isPresent: false,
           reason:
-            `guest ${vmid} ran on ${other}, which is offline and may still be running it. ` +
+            `guest ${vmid} was running on ${other}, which is offline and may still be running it. ` +
             `Make sure that ${other} is powered off, then start the guest with --skiplock`,
         },
   );

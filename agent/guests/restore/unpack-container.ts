@@ -17,7 +17,10 @@ import type { RestoreRequest, Unpacked, Unpacking } from './unpacking.ts';
 
 export async function unpackContainer({ former, request, path, place, say }: Unpacking): Promise<Unpacked> {
   const conf = await readFromArchive(await decompressed(path), './etc/vzdump/pct.conf');
-  if (conf === null) throw new Error('the archive has no etc/vzdump/pct.conf: to use a template, run "pct create"');
+  if (conf === null)
+    throw new Error(
+      'a container backup must contain etc/vzdump/pct.conf, but this archive does not: to use a template, run "pct create"',
+    );
   const { text } = readArchivedConf(conf);
   const { password = null, 'ssh-public-keys': keys = null, ...plain } = request.options ?? {};
   const typed = typedOptions('container', plain, readGuest(text).options, randomBytes);

@@ -136,7 +136,7 @@ function ownIdentity(
     if (mac === undefined) continue;
     if (isUnique) changes.set(slot, value.replace(mac, newMac(randomBytes)));
     else if (others.toUpperCase().includes(mac.toUpperCase()))
-      notes.push(`${slot} has the same address as another guest: restore with --unique to run both`);
+      notes.push(`${slot} has the same MAC address as another guest: restore with --unique to run both`);
   }
   return { changes, notes };
 }

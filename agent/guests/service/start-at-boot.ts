@@ -152,7 +152,7 @@ export class BootStarter {
       const isLast = count > AGAIN_AFTER_MS.length;
       log(
         'error',
-        `${nameOf(guest)} did not start at the boot of ${node}${isLast ? '' : ', and will be retried'}: ${detail}`,
+        `${nameOf(guest)} did not start when ${node} booted${isLast ? '' : ', and will be retried'}: ${detail}`,
       );
       if (isLast) this.#done(vmid);
       return true;

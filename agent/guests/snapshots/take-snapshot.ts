@@ -81,7 +81,7 @@ async function take(ports: GuestPorts, guest: HeldGuest, request: SnapshotReques
   return [
     ...(vmstate && memory === null ? [`${nameOf(guest)} is not running, so the snapshot does not include RAM`] : []),
     ...(conf.options.has('efidisk0')
-      ? ['efidisk0 is not in the snapshot: a rollback keeps the current UEFI variables']
+      ? ['efidisk0 is not included in the snapshot: a rollback keeps the current UEFI variables']
       : []),
   ];
 }

@@ -97,7 +97,7 @@ function accessFault({ id }: FolderStorage, all: readonly Access[]): string | nu
       ? `${server} exports the storage ${id} read-only to ${nodes}`
       : `${server} denies access to the files of the storage ${id} on ${nodes}, as an export with root_squash does`;
   const line = [folder, ...all.map(({ client }) => `${client}(rw,no_root_squash,no_subtree_check)`)].join(' ');
-  return `${cause}. Set rw and no_root_squash in /etc/exports there, for example "${line}". Then run "exportfs -ra"`;
+  return `${cause}. Set rw and no_root_squash in /etc/exports on the server, for example "${line}". Then run "exportfs -ra"`;
 }
 
 /** Says why the nodes cannot keep the storage's content on its NFS; null when none was seen to fail. Images are only read. */
@@ -123,7 +123,7 @@ export function whyLockStays({ id, nfs }: Storage, { options }: NfsMount, node: 
   const remedy =
     nfs === null
       ? 'Mount it on every node with vers=4, or with nolock'
-      : `Run ${set('vers=4')}, or ${set('vers=3', 'nolock')} if the server has no NFS 4`;
+      : `Run ${set('vers=4')}, or ${set('vers=3', 'nolock')} if the server does not support NFSv4`;
   return `${node} has mounted the storage ${id} with NFSv3. An NFSv3 server keeps the locks of a failed node, so no other node could start the VM. ${remedy}`;
 }
 

@@ -45,7 +45,8 @@ export async function copyRunning(
     return `<disk name='${target}' backup='yes' type='file'><driver type='raw'/><target file='${escaped(copy)}'/></disk>`;
   });
   const missing = [...disks].find(([, { path }]) => !lines.some((line) => line.path === path));
-  if (missing !== undefined) throw new Error(`the running guest does not have ${missing[0]} yet: restart it first`);
+  if (missing !== undefined)
+    throw new Error(`${missing[0]} is not attached to the running guest yet: restart the guest first`);
   for (const [slot, { size }] of disks) {
     const copy = copies.get(slot) ?? '';
     if (!(await createNew(copy, 'file', 0o600))) throw new Error(`${copy} already exists`);

@@ -110,7 +110,7 @@ export function checkSupport(cluster: ClusterSupport, set: ReadonlyMap<string, s
   const fatal = lacks.find(preventsStart);
   if (fatal !== undefined) throw new Error(`${refusalOf(fatal)}. Nothing was changed`);
   return [
-    ...lacks.map(({ reason }) => `machine: ${reason}, so the guest gets a different type here`),
+    ...lacks.map(({ reason }) => `machine: ${reason}, so the guest uses a different type on this node`),
     ...notesOfOthers(cluster, needs),
     ...(needs.hasSmallFirmware ? ['efidisk0: Debian 13 has no firmware for efitype=2m: prefer efitype=4m'] : []),
   ];
@@ -131,11 +131,11 @@ export function fitNewMachine(
   const level = commonLevel([cluster.own, ...[...cluster.others.values()].flatMap((other) => other ?? [])]);
   const silent = [...cluster.others].flatMap(([name, other]) => (other === null ? [name] : []));
   if (level === null)
-    notes.push('cpu: not all nodes have x86-64-v2, so the guest gets kvm64, on which RHEL 9 does not boot');
+    notes.push('cpu: not all nodes support x86-64-v2, so the guest is assigned kvm64, on which RHEL 9 does not boot');
   else options.set('cpu', writeProperties(new Map([['cputype', level], ...parts]), 'cputype'));
   if (level !== null && silent.length > 0)
     notes.push(
-      `cpu: the guest gets ${level}. It is unknown whether ${listed(silent)} supports that: no response was received`,
+      `cpu: the guest is assigned ${level}. Support on ${listed(silent)} could not be verified: no response was received`,
     );
   return { options, notes };
 }
@@ -151,7 +151,7 @@ export function withKeptMachine(
   if (!isWindows || pinnedMachine !== null || isQ35 !== kept.includes('q35')) return { options: set, notes: [] };
   return {
     options: new Map(set).set('machine', pinnedOption(set.get('machine'), kept)),
-    notes: [`machine: Windows keeps ${kept}. Specify another version to change it`],
+    notes: [`machine: pinned to ${kept} because this is a Windows guest. Specify another version to change it`],
   };
 }
 

@@ -195,10 +195,10 @@ async function onThisNode(
   if (fatal !== undefined) throw new Error(refusalOf(fatal));
   const machine = (lacks.length === 0 ? pinnedMachine : null) ?? machineForAll(cluster, isQ35);
   const notes = lacks.map(
-    ({ reason }) => `machine: ${reason}, so the guest gets ${machine ?? 'the newest available type'}`,
+    ({ reason }) => `machine: ${reason}, so the guest uses ${machine ?? 'the newest available type'}`,
   );
   const missing = process.arch === 'x64' ? '/dev/kvm' : 'KVM for x86 machines';
-  if (wantsKvm && !hasKvm()) notes.push(`${node} has no ${missing}: the guest runs in slow emulation`);
+  if (wantsKvm && !hasKvm()) notes.push(`${missing} is not available on ${node}, so the guest runs in slow emulation`);
   if (!usesKvm && cpu.model !== null && !canEmulate(cpu.model)) notes.push('cpu has no effect on an emulated guest');
   else if (!usesKvm && Object.keys(cpu.flags).length > 0) notes.push('cpu: flags have no effect on an emulated guest');
   const settings = { ...wanted, hasSmallFirmware, pinnedMachine: machine };

@@ -146,7 +146,7 @@ const checkToken: Check = ({ pairs }) => {
   const missed = pairs.filter(
     ({ is, was }) => was.members.length > 0 && is.members.length > 0 && is.tokenSeen === false,
   );
-  const losses = lossOn(missed, 'token', (names) => `The token was not seen on ${names}.`, false);
+  const losses = lossOn(missed, 'token', (names) => `The Corosync token was not received on ${names}.`, false);
   return losses.length === 0 ? null : { label: 'Token', before: 'circulating', after: 'stalled', losses };
 };
 
@@ -282,7 +282,9 @@ const checkHa: Check = ({ baseline, nameOf, now, promises }) => {
   return {
     ...row,
     losses: [
-      ...(offline.length === 0 ? [] : [loss('ha-nodes', `${listed(offline)} ${isOrAre(offline)} not online in HA.`)]),
+      ...(offline.length === 0
+        ? []
+        : [loss('ha-nodes', `HA reports that ${listed(offline)} ${isOrAre(offline)} not online.`)]),
       ...(isLeftPaused ? [loss('ha-maintenance', 'HA is in maintenance mode.')] : []),
     ],
   };

@@ -46,7 +46,7 @@ const refuseDifferentKeys: Rule = ({ after, nodes }) => {
   const usesAuthkey = (cipher !== 'none' || hash !== 'none') && totem.key === null && totem.keyFile === null;
   const [most, ...others] = groupsBy(nodes, ({ keyDigest }) => keyDigest ?? null);
   if (!usesAuthkey || most === undefined || others.length === 0) return null;
-  return `/etc/corosync/authkey on ${listed(others.flatMap(([, names]) => names))} differs from the one on ${listed(most[1])}. Corosync would load it and split the cluster. Copy the same key to all nodes first.`;
+  return `/etc/corosync/authkey on ${listed(others.flatMap(([, names]) => names))} differs from the one on ${listed(most[1])}. Loading different keys would split the cluster. Copy the same key to all nodes first.`;
 };
 
 const refuseMaskedService: Rule = ({ after, before, method, nodes }) => {
@@ -70,7 +70,7 @@ const refuseRestartUnderDlm: Rule = ({ method, nodes }) => {
 
 const refuseQDeviceRestartWithoutSpareVote: Rule = ({ after, before, needsQDeviceVote }) =>
   needsQDeviceVote && changesQDevice(before, after)
-    ? 'This change restarts the QDevice client, and the cluster has quorum only with its vote. Bring the offline nodes back first.'
+    ? 'This change restarts the QDevice client, but the cluster currently needs the QDevice vote for quorum. Bring the offline nodes back first.'
     : null;
 
 const RULES: readonly Rule[] = [
@@ -83,7 +83,7 @@ const RULES: readonly Rule[] = [
 
 /** The beginning of a plan's warning, before the reasons. */
 export const NO_SAFE_ROLLBACK =
-  'No safe rollback: the current configuration would not work after a restart, so the new file may remain even if you do not confirm it.';
+  'No safe rollback: the current configuration would not work after a restart, so the new file may remain in effect even if you do not confirm the change.';
 
 export const hasSafeRollback = ({ warnings }: { readonly warnings: readonly string[] }): boolean =>
   !warnings.some((warning) => warning.startsWith(NO_SAFE_ROLLBACK));

@@ -30,7 +30,9 @@ function fencingFaults(node: string, pacemaker: PacemakerFacts, examined: readon
   }
   if (devices.length === 0 && !usesWatchdog) {
     const message = 'Pacemaker has no way to fence a node, so it cannot recover resources.';
-    return [found('error', message, 'Its configuration has no fence device, and no watchdog timeout.', setUp)];
+    return [
+      found('error', message, 'The Pacemaker configuration has neither a fence device nor a watchdog timeout.', setUp),
+    ];
   }
   const faults: Finding[] = [];
   const broken = isActing ? devices.filter(({ runs }) => !runs).map(({ id }) => id) : [];
@@ -48,7 +50,9 @@ function fencingFaults(node: string, pacemaker: PacemakerFacts, examined: readon
   const bare = pacemaker.nodes.filter((name) => !isCovered(name));
   if (bare.length > 0) {
     const text = `No fence device covers ${listed(bare)}${usesWatchdog ? ', and sbd is not running there' : ''}.`;
-    const step = usesWatchdog ? 'Start sbd there: it starts with Corosync.' : 'Add a fence device for every node.';
+    const step = usesWatchdog
+      ? 'Start sbd there. The sbd service starts together with Corosync.'
+      : 'Add a fence device for every node.';
     faults.push(found('error', `Pacemaker cannot fence ${listed(bare)}.`, text, step, bare));
   }
   // On other people's clusters Pacemaker may know a node by another name than corosync.conf.
@@ -61,7 +65,7 @@ function fencingFaults(node: string, pacemaker: PacemakerFacts, examined: readon
   );
   if (unknown.length > 0) {
     const step =
-      'Set up fencing again, in the app or with "pvecm ha add --fence": that starts Pacemaker on every node.';
+      'Set up fencing again, in the app or with "pvecm ha add --fence". This starts Pacemaker on every node.';
     const message = `Pacemaker is not running on ${listed(unknown)}, so HA cannot start guests there.`;
     faults.push(
       found('warning', message, `Pacemaker responds on ${node}, but not on ${listed(unknown)}.`, step, unknown),
@@ -70,11 +74,19 @@ function fencingFaults(node: string, pacemaker: PacemakerFacts, examined: readon
   if (strangers.length > 0) {
     const step = 'If a node was renamed, run "pvecm ha pause" and "pvecm ha resume" to update its name in Pacemaker.';
     const text = `crm_mon lists the nodes ${listed(pacemaker.nodes)}.`;
-    faults.push(found('error', `Pacemaker does not know ${listed(strangers)} by that name.`, text, step, strangers));
+    faults.push(
+      found(
+        'error',
+        `Pacemaker does not list ${listed(strangers)} under the expected node name.`,
+        text,
+        step,
+        strangers,
+      ),
+    );
   }
   if (unfenced.length > 0) {
     const step = 'Repair the fence device and test it. "stonith_admin --cleanup --history=*" then clears the history.';
-    const text = 'The fencing history of crm_mon ends with a failure.';
+    const text = 'The fencing history in crm_mon ends with a failure.';
     faults.push(found('warning', `The last fencing of ${listed(unfenced)} failed.`, text, step, unfenced));
   }
   return faults;

@@ -44,7 +44,7 @@ const notRunning: CheckupRule = (facts) => {
   );
   if (nodes.length === 0) return [];
   const names = nodes.map(({ name }) => name);
-  const message = `${listed(names)} ${verbFor(names, 'runs', 'run')} with settings that differ from the local corosync.conf. They will change at the next restart.`;
+  const message = `${listed(names)} ${verbFor(names, 'runs', 'run')} with settings that differ from the local corosync.conf. The settings in the file take effect at the next restart.`;
   return [
     finding('stale', 'warning', message, {
       nodes: names,

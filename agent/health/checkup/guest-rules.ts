@@ -87,7 +87,7 @@ const beforeUpgrade: CheckupRule = ({ examined }) => {
   );
   return findingsOf('debian-upgrade', 'warning', lacks, ({ option }) =>
     option === 'machine'
-      ? 'will get a different machine type on Debian 13, and cannot be live-migrated there'
+      ? 'will be assigned a different machine type on Debian 13 and cannot be live-migrated there'
       : `will not start after an upgrade to Debian 13, because of ${option}`,
   );
 };
@@ -161,7 +161,7 @@ const replicationFailed: CheckupRule = ({ examined }) =>
   examined.flatMap(({ failedReplication, name: node }) =>
     [...Map.groupBy(failedReplication, ({ target }) => target)].map(([target, jobs]) => {
       const guests = `${verbFor(jobs, 'guest', 'guests')} ${listed(jobs.map(({ vmid }) => `${vmid}`))}`;
-      const message = `The replication of ${guests} from ${node} to ${target} is failing, so a failover would find outdated data there, or none.`;
+      const message = `The replication of ${guests} from ${node} to ${target} is failing, so the data on the target would be outdated or missing after a failover.`;
       return finding('replication-failed', 'warning', message, {
         nodes: [node],
         evidence: jobs.slice(0, MAX_EVIDENCE).map(({ error, failures, id, lastSyncMs }) => ({
@@ -169,7 +169,7 @@ const replicationFailed: CheckupRule = ({ examined }) =>
           text: `Job ${id} has failed ${counted(failures, 'time')}, and ${lastSyncMs === null ? 'has never succeeded' : `last succeeded at ${utc(lastSyncMs)}`}: ${asSentence(error)}`,
         })),
         remedy: {
-          text: `Check that ${target} is reachable, and has the same storage with free space. Proxmox VE tries again within 30 minutes.`,
+          text: `Check that ${target} is reachable and has the same storage, with enough free space. Proxmox VE retries within 30 minutes.`,
           command: `cat ${quote(`/var/log/pve/replicate/${jobs[0]?.id ?? ''}`)}`,
         },
       });

@@ -88,7 +88,7 @@ function stoppedResources({ by, isPaused, resources }: HaFacts): Finding[] {
   if (names.length === 0) return [];
   const which = names.length > MAX_NAMES ? `${names.length} resources` : listed(names);
   const remedy = { text: 'Check for pending nodes and for constraints.', command: 'crm_mon --one-shot --inactive' };
-  const message = `${which} should be running, and Pacemaker does not report ${names.length === 1 ? 'it' : 'them'} on any online node.`;
+  const message = `${which} should be running, but Pacemaker does not report ${names.length === 1 ? 'it' : 'them'} on any online node.`;
   return [finding('ha-not-running', 'warning', message, { remedy })];
 }
 

@@ -74,7 +74,9 @@ function lostLargePackets(facts: CheckupFacts, link: number): Finding[] {
       const own = interfaceOf(facts, node, link)?.mtu ?? 0;
       const isSmall = pinged?.passes !== 'all' && found > FIRST_MTU && found < Math.min(own, USUAL_MTU) - OVERHEAD;
       return isSmall
-        ? way(`The engine's path MTU to ${to} is only ${found} bytes, but the interface has MTU ${own}.`)
+        ? way(
+            `The cluster engine reports a path MTU of only ${found} bytes to ${to}, but the interface has MTU ${own}.`,
+          )
         : [];
     }),
   );
@@ -152,7 +154,7 @@ function sharedWith(id: string, load: string, isWarning: boolean, shared: Return
   if (nodes.length === 0) return [];
   const harm = everywhere
     ? 'That load delays cluster traffic, and nodes may drop out.'
-    : 'Another link does not carry that load.';
+    : 'Another cluster link is not affected by that load.';
   const message = `Cluster traffic shares a NIC with ${load} on ${listed(nodes)}. ${harm}`;
   const remedy = everywhere ? OWN_CARD : 'Give that link the highest knet_link_priority.';
   return [finding(id, everywhere && isWarning ? 'warning' : 'info', message, { nodes, evidence, remedy })];
@@ -205,15 +207,15 @@ const migrationSetting: CheckupRule = ({ examined }) => {
     !interfaces.some(({ addresses }) => addresses.some(({ address }) => isInNetwork(address, network)));
   const nodes = own.filter(isOutside).map(({ name }) => name);
   if (nodes.length > 0) {
-    const message = `Guest data cannot be migrated to ${listed(nodes)}: there is no address in the migration network ${network}.`;
+    const message = `Guest data cannot be migrated to ${listed(nodes)}: no address in the migration network ${network} is configured there.`;
     const details = {
       nodes,
-      remedy: `Give every node an address there, or change "migration:" in /etc/pve/datacenter.cfg.`,
+      remedy: 'Assign every node an address in that network, or change "migration:" in /etc/pve/datacenter.cfg.',
     };
     return [finding('migration-setting', 'warning', message, details)];
   }
   if (!own.some(({ migration }) => migration.ok && migration.value.isInsecure)) return [];
-  const message = 'Insecure migration in datacenter.cfg has no effect: the data is sent over SSH.';
+  const message = 'The insecure migration setting in datacenter.cfg has no effect: the data is sent over SSH.';
   return [finding('migration-setting', 'info', message, { remedy })];
 };
 

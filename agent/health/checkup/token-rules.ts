@@ -52,16 +52,19 @@ const tooLong: CheckupRule = ({ examined }) => {
   const { by, mostRingS, name, timeoutS, timers } = weakest;
   const ringMs = timers.token + timers.consensus;
   if (ringMs <= mostRingS * 1000) return [];
-  const message = `After a failure the cluster is blocked for ${seconds(ringMs)}, and the watchdog of ${by} resets a node after ${timeoutS} s. One failure may reset the healthy nodes too.`;
+  const message = `After a failure, the cluster is blocked for ${seconds(ringMs)}, but the ${by} watchdog resets a node after ${timeoutS} s. One failure may reset the healthy nodes too.`;
   const ways = ['Lower token or token_coefficient', ...(by === 'sbd' ? ['increase the sbd watchdog timeout'] : [])];
   return [
     finding('token-long', ringMs >= timeoutS * 1000 && by !== 'sbd' ? 'error' : 'warning', message, {
       evidence: [
-        { node: name, text: `The engine runs with token ${timers.token} ms and consensus ${timers.consensus} ms.` },
+        {
+          node: name,
+          text: `The engine is running with token ${timers.token} ms and consensus ${timers.consensus} ms.`,
+        },
         { node: name, text: `The watchdog timeout is ${timeoutS} s.` },
       ],
       remedy: {
-        text: `Token and consensus together must stay within ${mostRingS} s. ${ways.join(', or ')}.`,
+        text: `The sum of token and consensus must not exceed ${mostRingS} s. ${ways.join(', or ')}.`,
         action: { kind: 'edit-conf' },
       },
     }),

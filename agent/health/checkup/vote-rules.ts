@@ -37,7 +37,7 @@ const twoNodes: CheckupRule = ({ examined, members }) => {
   const { device, provider, twoNode } = model(parse(own.conf ?? '')).quorum;
   if (device !== null || provider === null) return [];
   const message = twoNode
-    ? 'The cluster has two nodes and no QDevice: when the link between them fails, neither knows whether the other is still running.'
+    ? 'The cluster has two nodes and no QDevice: if the link between them fails, neither can determine whether the other is still running.'
     : 'The cluster has two nodes and no QDevice: if one node fails, the other can lose quorum.';
   const text = `corosync.conf lists two nodes, has no quorum device, and ${twoNode ? 'sets' : 'does not set'} two_node.`;
   const hasCommand = own.hasAgent || own.proxmox !== null;
@@ -72,7 +72,7 @@ const witnessWithoutVote: CheckupRule = (facts) => {
       nodes: whom === '' ? [] : names,
       evidence: lacking.map(({ client, nodeId }) => ({
         node: nameIn(facts, nodeId),
-        text: CLIENT_WORDS[client] ?? 'The QDevice client is running, but gets no vote from the server.',
+        text: CLIENT_WORDS[client] ?? 'The QDevice client is running, but is not receiving a vote from the server.',
       })),
       remedy: isClientMissing
         ? {

@@ -24,7 +24,7 @@ const invalidFile: Rule<Facts> = (facts) => {
     if (first === undefined) return [];
     const nodes = [...new Set(found.map(({ host }) => host.name))];
     const risk = found.some(({ host }) => host.facts.running.corosync)
-      ? ' Do not restart it or reboot before the file is fixed.'
+      ? ' Do not restart Corosync or reboot before the file is fixed.'
       : '';
     return finding('invalid-conf', 'error', `corosync.conf on ${listed(nodes)} ${fault}`, {
       nodes,
@@ -55,7 +55,7 @@ const localCopyDiffers: Rule<Facts> = (facts) =>
       evidence: [{ node: name, text: `/etc/corosync/corosync.conf: ${firstLineNotIn(conf, treeConf)}` }],
       remedy:
         tree > local
-          ? 'pmxcfs installs it automatically once the node is in the quorate partition. If it does not, look at "journalctl -u pve-cluster" there.'
+          ? 'pmxcfs installs the file automatically once the node is in the quorate partition. If it does not, check "journalctl -u pve-cluster" there.'
           : canApply(facts)
             ? 'Apply the file again under Configuration: its version is raised, and pmxcfs installs it on every node.'
             : NO_APPLY,
@@ -86,7 +86,7 @@ export function differingFiles(files: readonly { readonly name: string; readonly
         { node: listed(most[1]), text: firstLineNotIn(most[0], text) },
       ],
       remedy: {
-        text: 'Compare them under Configuration and apply the correct one to all nodes. A node that restarts with a different file may fail to rejoin the cluster.',
+        text: 'Compare the files under Configuration and apply the correct one to all nodes. A node that restarts with a different file may fail to rejoin the cluster.',
         action: { kind: 'edit-conf' },
       },
     });
@@ -140,7 +140,7 @@ const oldDialect: Rule<Facts> = (facts) => {
     return [finding('old-dialect', 'warning', message, { remedy })];
   }
   const remedy =
-    'They work as they are. When you upgrade to Corosync 3, convert them to knet links under Configuration, and restart all nodes together with the new file.';
+    'The rings need no changes for now. When you upgrade to Corosync 3, convert them to knet links under Configuration, and restart all nodes together with the new file.';
   return [finding('old-dialect', 'info', 'This cluster uses the redundant rings of Corosync 2.', { remedy })];
 };
 

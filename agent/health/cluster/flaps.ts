@@ -68,14 +68,14 @@ export function flappingLinks(
         ? `between ${some.length} pairs of nodes`
         : `${common.length === 1 ? 'of' : 'between'} ${listed(common)}`;
     const times = Math.max(...some.map((one) => one.times));
-    const message = `Link ${link} ${where} has gone down ${times} times without a restart or a recorded pause of a node.`;
+    const message = `Link ${link} ${where} has gone down ${times} times, although no node restart or pause was recorded.`;
     return finding('link-flaps', some.every(isRare) ? 'info' : 'warning', message, {
       nodes: common,
       evidence: some.slice(0, MAX_EVIDENCE).map(({ ends: [own], pair: [, peer] }) => ({
         node: own.name,
         text: `The node has lost link ${link} to ${nameOf(peer)} ${downsOf(own, peer, link)} times since its engine started.`,
       })),
-      remedy: 'Check the cable, the switch and the load of that network.',
+      remedy: 'Check the cable, the switch and the load on that network.',
     });
   });
 }

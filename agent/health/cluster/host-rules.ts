@@ -17,7 +17,10 @@ const stranded: Rule<Facts> = (facts) =>
       nodes: [name],
       evidence: [
         { node: name, text: `/etc/corosync/corosync.conf has config_version ${version}.` },
-        { node: source.name, text: `It has quorum, and /etc/pve/corosync.conf has config_version ${clusterVersion}.` },
+        {
+          node: source.name,
+          text: `The node has quorum, and /etc/pve/corosync.conf has config_version ${clusterVersion}.`,
+        },
       ],
       remedy: canRejoin
         ? {
@@ -33,7 +36,7 @@ function describeStart(facts: Facts, host: InspectedHost): string {
   const { conf, major, systemd } = host.facts;
   const outdated = findOutdatedNodes(facts);
   if (outdated?.names.includes(host.name) === true)
-    return `corosync.conf differs from that of the cluster. ${outdated.remedy}`;
+    return `corosync.conf differs from the cluster’s version. ${outdated.remedy}`;
   if (hasInvalidCopy(host.facts)) return `corosync.conf is invalid. ${describeCorrection(facts, host)}`;
   const error = major === 3 && conf !== null ? describeFirstError(conf) : null;
   if (error !== null) return `corosync.conf has an error in ${error} ${describeCorrection(facts, host)}`;
@@ -68,7 +71,7 @@ const pacemakerStopped: Rule<Facts> = (facts) => {
   const nodes = stopped.map(({ name }) => name);
   const severity = stopped.every(({ inStandby }) => inStandby === true) ? 'warning' : 'error';
   const message = `Pacemaker is not running on ${listed(nodes)}. Resources cannot run there, and failover may be blocked.`;
-  const evidence = nodes.map((node) => ({ node, text: 'corosync is running, and pacemakerd is not.' }));
+  const evidence = nodes.map((node) => ({ node, text: 'corosync is running, but pacemakerd is not.' }));
   const remedy = 'Check "journalctl -b -u pacemaker" there, then run "systemctl start pacemaker".';
   return [finding('pacemaker-stopped', severity, message, { nodes, evidence, remedy })];
 };

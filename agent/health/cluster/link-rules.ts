@@ -35,7 +35,7 @@ function describeAddressFix(facts: Facts, nodeId: number): string {
     ? quorum.quorate
       ? CHANGE_ADDRESS_ON_PROXMOX
       : REPLACE_CONF_ON_PROXMOX
-    : 'correct /etc/corosync/corosync.conf on every node, and restart Corosync on all of them. If Pacemaker runs, put it into maintenance mode first.';
+    : 'correct /etc/corosync/corosync.conf on every node, and restart Corosync on all of them. If Pacemaker is running, put it into maintenance mode first.';
   return `Otherwise corosync.conf needs the new address. ${USE_REPAIR} By hand: ${byHand}`;
 }
 
@@ -76,8 +76,8 @@ const linksDown: Rule<Facts> = (facts) => {
       evidence: shown.map(({ nodes: [a, b] }) => ({ node: nameOf(a), text: `No connection to ${nameOf(b)}.` })),
       // Only another link that works proves that both nodes run and have the same key.
       remedy: isLast
-        ? 'No link between them works. A node that is paused, is restarting or has a different key looks the same as a broken network.'
-        : `Check the network of link ${link} between them.`,
+        ? 'No link between these nodes works. A node that is paused, is restarting or has a different key causes the same symptoms as a network failure.'
+        : `Check the network that link ${link} uses between these nodes.`,
     });
   });
 };

@@ -31,7 +31,7 @@ export const mixedWithinRelease = (groups: readonly Group[]): Finding[] =>
     'info',
     'Corosync',
     groups,
-    'A difference within one release is fine while you upgrade node by node. Finish the upgrade.',
+    'Different minor versions can run together during a rolling upgrade. Finish the upgrade.',
   );
 
 const mixedCorosync: Rule<Facts> = (facts) => {
@@ -63,7 +63,7 @@ const MANAGERS = { proxmox: 'Proxmox VE', pacemaker: 'Pacemaker', plain: 'nothin
 const mixedManagers: Rule<Facts> = (facts) => {
   const groups = groupsBy(inspected(facts), ({ manager }) => MANAGERS[manager]);
   if (groups.length < 2) return [];
-  return [finding('mixed-managers', 'warning', `Different programs manage the nodes: ${groupWords(groups)}.`)];
+  return [finding('mixed-managers', 'warning', `The nodes are managed by different software: ${groupWords(groups)}.`)];
 };
 
 export const VERSION_RULES = [mixedCorosync, mixedProxmox, mixedPacemaker, mixedManagers];

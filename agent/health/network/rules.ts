@@ -132,7 +132,7 @@ const CELL_RULES: readonly CellRule[] = [
       message: `No packets arrive ${place.words}${on.words}${place.isOneWay ? '; the opposite direction works' : ''}.`,
       remedy: place.isOneWay
         ? `Check the firewall on ${receivers(place, on)}: it must accept ${ports(place, on)}${senders(place, on)}.`
-        : `Check cables, VLANs and firewalls: ${ports(place, on)} must pass both ways.`,
+        : `Check cables, VLANs and firewalls: ${ports(place, on)} must be open in both directions.`,
     }),
   },
   {
@@ -163,8 +163,8 @@ const CELL_RULES: readonly CellRule[] = [
     provenWhenDisturbed: true,
     applies: (cell) => isCut(cell) && worksForEngine(cell),
     say: (place, on) => ({
-      message: `Nothing could be measured ${place.words}${on.words}. The cluster itself works there.`,
-      remedy: `To measure, allow UDP port ${list(place.cells.flatMap(({ to }) => on.address(to)?.port ?? []))} between the nodes.`,
+      message: `Nothing could be measured ${place.words}${on.words}. Cluster traffic itself is not affected.`,
+      remedy: `To run the measurement, allow UDP port ${list(place.cells.flatMap(({ to }) => on.address(to)?.port ?? []))} between the nodes.`,
     }),
   },
   {
@@ -183,7 +183,8 @@ const CELL_RULES: readonly CellRule[] = [
     applies: (cell) => !isCut(cell) && losesTooMuch(cell.loss ?? 0, cell.counted),
     say: (place, on) => ({
       message: `${percent(worst(place.cells, ({ loss }) => loss ?? 0))} of the packets are lost ${place.words}${on.words}.`,
-      remedy: 'Look for a bad cable, a duplex mismatch or an overloaded switch. A cluster needs less than 1 %.',
+      remedy:
+        'Look for a bad cable, a duplex mismatch or an overloaded switch. A cluster needs less than 1 % packet loss.',
     }),
   },
   {
@@ -201,7 +202,7 @@ const CELL_RULES: readonly CellRule[] = [
     applies: (cell) => usual(cell) >= LIMITS.slowUs && usual(cell) < LIMITS.tooSlowUs,
     say: (place, on) => ({
       message: `A round trip ${place.words}${on.words} takes ${ms(worst(place.cells, usual))}.`,
-      remedy: 'A cluster needs less than 2 ms: use a local network that is not saturated by other traffic.',
+      remedy: 'A cluster needs less than 2 ms of latency: use a local network that is not saturated by other traffic.',
     }),
   },
   {
@@ -227,7 +228,7 @@ const CELL_RULES: readonly CellRule[] = [
       const arrived = Math.min(...place.cells.map(({ largest }) => largest?.arrived ?? 0));
       return {
         message: `Packets of ${sent} bytes are lost ${place.words}${on.words}; packets of ${arrived} bytes arrive.`,
-        remedy: `Set the same MTU on all interfaces and switch ports, or ${arrived} on the interfaces of this link.`,
+        remedy: `Set the same MTU on all interfaces and switch ports, or set the MTU to ${arrived} on the interfaces of this link.`,
       };
     },
   },
@@ -252,7 +253,7 @@ const CELL_RULES: readonly CellRule[] = [
       !isForgotten(cell),
     say: (place, on) => ({
       message: `${percent(worst(place.cells, ({ multicast }) => multicast?.loss ?? 0))} of the multicast packets are lost ${place.words}${on.words}.`,
-      remedy: 'Allow multicast on the switches, or use a transport without it: knet or udpu.',
+      remedy: 'Allow multicast on the switches, or use a unicast transport: knet or udpu.',
     }),
   },
 ];
@@ -405,8 +406,8 @@ function absentHosts(
         : inRing.includes(id)
           ? 'The node is online, so it may have been busy. If this happens again, check that its firewall accepts UDP ports 5411 and 5412.'
           : plan.leader === null
-            ? 'Check that the host is up, that the same command runs there, and that its firewall accepts UDP port 5405.'
-            : 'Check that the host is up, that pmxcfs runs there, and that its firewall accepts UDP ports 5405, 5411 and 5412.',
+            ? 'Check that the host is up, that the same command is running there, and that its firewall accepts UDP port 5405.'
+            : 'Check that the host is up, that pmxcfs is running there, and that its firewall accepts UDP ports 5405, 5411 and 5412.',
     }));
 }
 
@@ -455,7 +456,7 @@ function subnets(plan: TestedHosts, { links }: ProbeResult, link: number): Found
       message: `The hosts are in different networks${on.words}: ${smallFirst
         .map(([network, hosts]) => `${list(hosts.map(on.name))} in ${network}`)
         .join(', ')}.`,
-      remedy: 'Give all of them addresses in the same subnet, so that no router is between them.',
+      remedy: 'Assign all hosts addresses in the same subnet, so that there is no router between them.',
     },
   ];
 }

@@ -38,9 +38,9 @@ export const unwritableDisks: Rule<Pick<MachineFacts, 'disks' | 'hostname'>, Nod
 const STEPS: Readonly<Record<string, string>> = {
   unresolvable: 'add it to /etc/hosts',
   'local-address-loopback': 'map the name to its network address in /etc/hosts',
-  'local-address-absent': 'check "ip address", or /etc/hosts if it is a name',
+  'local-address-absent': 'check "ip address", or /etc/hosts if the address is a host name',
   'local-missing': 'see "hostname" and "ip address"',
-  'address-broadcast': 'see the prefix in "ip address"',
+  'address-broadcast': 'check the prefix length with "ip address"',
   'folder-missing': 'create it',
 };
 

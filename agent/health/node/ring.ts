@@ -37,16 +37,16 @@ export function peerFault(facts: PeerFacts): NodeFinding | null {
 function faultIn({ conf: theirs, kind, linksAreDown, name }: PeerAnswer, facts: PeerFacts): NodeFinding | null {
   const { conf, confPath, keyPath, port, restart } = facts;
   if (kind === 'other-key') {
-    const step = `copy ${keyPath} from there, then run "${restart}"`;
+    const step = `copy ${keyPath} from that node, then run "${restart}"`;
     return fault('ring', 'wrong-key', `the cluster key on this node differs from the one on ${name}`, step);
   }
   if (theirs === null) return null;
   const [difference] = plannedChanges(theirs, conf).filter(({ effect }) => effect !== 'none');
   if (difference !== undefined) {
     const cause = `${confPath} on this node differs from the one on ${name} (${difference.sentence.replace(/\.$/, '')})`;
-    return fault('ring', 'conf-differs', cause, `copy it from there, then run "${restart}"`);
+    return fault('ring', 'conf-differs', cause, `copy the file from that node, then run "${restart}"`);
   }
   if (!linksAreDown) return null;
-  const cause = `this node reaches ${name}, but not on UDP port ${port}, which the cluster uses`;
+  const cause = `this node can reach ${name}, but not on UDP port ${port}, which the cluster uses`;
   return fault('ring', 'port-blocked', cause, 'run "pvecm probe" to see where packets are lost');
 }

@@ -141,7 +141,7 @@ export function lacksOf(needs: VmNeeds, support: VmSupport, node: string): Lack[
     lacks.push({
       option: 'cpu',
       reason: `the CPU of ${node} lacks ${missing.join(', ')}, which ${model} needs`,
-      remedy: 'Choose a lower level with --cpu.',
+      remedy: 'Choose a lower CPU level with --cpu.',
     });
   if (
     model !== null &&
@@ -153,7 +153,7 @@ export function lacksOf(needs: VmNeeds, support: VmSupport, node: string): Lack[
     lacks.push({
       option: 'cpu',
       reason: `libvirt and QEMU on ${node} do not support the CPU model ${model}`,
-      remedy: `Choose another one with --cpu, such as ${[...related, 'x86-64-v2-AES'].join(', ')}.`,
+      remedy: `Choose another model with --cpu, such as ${[...related, 'x86-64-v2-AES'].join(', ')}.`,
     });
   }
   if (needs.hasSmallFirmware && (support.hasSmallFirmware ?? PACKAGES[support.system]?.hasSmallFirmware) === false)

@@ -371,7 +371,7 @@ export class Unpacker {
     const parts: Uint8Array[] = [];
     for await (const chunk of chunks) {
       if ((this.#bytes.held += chunk.length) > MAX_HELD)
-        this.#refuse(`has more than ${MAX_HELD / MIB} MiB of xz in xz`);
+        this.#refuse(`has more than ${MAX_HELD / MIB} MiB of nested xz data`);
       parts.push(chunk.slice());
     }
     return { name, writtenMs, read: () => parts.splice(0) };

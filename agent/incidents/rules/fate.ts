@@ -389,8 +389,8 @@ export function resetDuring(
   return {
     ...lostPower,
     causes: ['fenced'],
-    text: 'it was reset, as its watchdog does to a node without quorum',
-    plural: 'they were reset, as their watchdogs do to nodes without quorum',
+    text: 'it was reset, which is how its watchdog handles a node without quorum',
+    plural: 'they were reset, which is how their watchdogs handle nodes without quorum',
     remedy: byWatchdog(boot).remedy,
   };
 }

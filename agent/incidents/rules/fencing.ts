@@ -84,7 +84,7 @@ function withWhy(timeline: Timeline, reason: Reason, node: string, orders: reado
     text: `${reason.text}, ${resource === undefined ? 'after' : 'because'} ${failure === undefined ? why : `the ${action} of ${name} had failed there (${result})`}`,
     remedy: /time/i.test(result ?? '')
       ? `Find out why the ${action} of ${name} took so long, and set a suitable timeout.`
-      : 'The resource agent’s log on that node shows why it failed. Pacemaker fences a node on which a stop fails, because the resource may still run there.',
+      : 'The resource agent’s log on that node shows why it failed. Pacemaker fences a node on which a stop fails, because the resource may still be running there.',
     evidence: [...reason.evidence, ...(failure === undefined ? [] : [failure])],
   };
 }
@@ -108,7 +108,7 @@ function storyOf(timeline: Timeline, node: string, lines: Lines<'fence' | 'watch
       {
         isReset: false,
         remedy:
-          'The node was back before its fencing was confirmed, or the fence device did not reset it. Test the device; fence_scsi and fence_mpath only cut the storage off. Delay the start of Corosync after a boot, or with sbd set SBD_DELAY_START.',
+          'The node was back before its fencing was confirmed, or the fence device did not reset it. Test the device; fence_scsi and fence_mpath only block storage access. Delay the start of Corosync after a boot, or set SBD_DELAY_START if you use sbd.',
       },
     );
   if (pill !== undefined)
@@ -150,7 +150,7 @@ function storyOf(timeline: Timeline, node: string, lines: Lines<'fence' | 'watch
       evidence: [...lines, ...ofAgent],
       causes: ['fenced', 'fence-failed'],
       isReset: false,
-      remedy: `Its resources stay blocked until fencing succeeds. ${/No such device|No fence device/i.test(error) ? 'Add a fence device that has this node in its host list' : 'Check the address, password and timeout of its fence device'}, and test that with stonith_admin --reboot.`,
+      remedy: `Its resources remain blocked until fencing succeeds. ${/No such device|No fence device/i.test(error) ? 'Add a fence device that has this node in its host list' : 'Check the address, password and timeout of its fence device'}, and test that with stonith_admin --reboot.`,
     });
   if (has('ordered'))
     return told('the cluster requested its fencing', 'the cluster requested their fencing', { isReset: false });

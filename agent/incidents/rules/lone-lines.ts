@@ -81,11 +81,11 @@ function sbdLate(node: string, lines: Lines<'sbd-late'>, timeline: Timeline): [s
   if (device !== null) {
     const text = `sbd’s disk ${device === '' ? '' : `${device} `}did not respond${time}`;
     const remedy =
-      'Check the storage and the paths to it. sbd’s watchdog timeout must be longer than multipath needs to change paths, and with three disks one may fail.';
+      'Check the storage and the paths to it. sbd’s watchdog timeout must be longer than a multipath failover takes. With three disks, sbd tolerates the loss of one.';
     return [effect, { causes: ['disk'], text, remedy, evidence: lines }];
   }
   const remedy =
-    'sbd resets the node when that lasts for its watchdog timeout. Its lines "Servant … is outdated" name the one that failed: a disk, pcmk for Pacemaker and its quorum, or cluster for Corosync and, in a two-node cluster, the other node.';
+    'sbd resets the node if this lasts as long as its watchdog timeout. The log lines "Servant … is outdated" show which check failed: a disk, pcmk (Pacemaker and its quorum), or cluster (Corosync and, in a two-node cluster, the other node).';
   const [outdated] = timeline
     .find('watchdog', node, lines[0].timeMs - 60_000, lines[0].timeMs)
     .filter(({ text }) => text.includes('is outdated'));
@@ -118,7 +118,7 @@ function unseenBoot(node: string, lines: Lines<'boot'>, timeline: Timeline): [st
   if (silence === null && timeMs - lastMs > 3_600_000) return null;
   const reason =
     silence === null
-      ? reasons.unexplained('this excerpt has no shutdown before that', lines)
+      ? reasons.unexplained('this log excerpt shows no preceding shutdown', lines)
       : reasons.lostPower(lines, silence);
   return [`${node} booted`, { ...reason, atMs: lastMs }];
 }
@@ -201,7 +201,7 @@ const LESSER: readonly Rule[] = [
     `${lines[0].program === 'pmxcfs' ? 'pmxcfs' : 'Pacemaker'} could not connect to Corosync on ${node}`,
     {
       ...reasons.unknown('Corosync was not running, which is normal for a few seconds after a boot', lines),
-      decide: 'The Corosync log would show why.',
+      decide: 'The Corosync log would show the cause.',
     },
   ]),
   rule('anyNode', ['token'], always, (node, lines) => [

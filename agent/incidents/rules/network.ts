@@ -230,7 +230,7 @@ function lossIn(timeline: Timeline, rings: Rings, run: readonly Symptom[]): Epis
   if (lacks.length > 0 && reason.decide === undefined)
     reason = {
       ...reason,
-      decide: 'The logs of all nodes would show at which end of the path the fault is.',
+      decide: 'The logs of all nodes would show which end of the path is faulty.',
       needs: lacks,
     };
   const isLocated =

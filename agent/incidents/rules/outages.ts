@@ -263,7 +263,7 @@ class SplitJudge {
         ? reason
         : {
             ...reason,
-            text: `${other} lost contact with it${isAlone ? ' and was alone' : ''}, and no known cause was found on either side`,
+            text: `${other} lost contact with it${isAlone ? ' and was left isolated' : ''}, and no known cause was found on either side`,
             plural: `${other} lost contact with all of them at once, so it may have been cut off itself, and no known cause was found on either side`,
             needs: [other],
           };

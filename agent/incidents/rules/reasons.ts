@@ -20,7 +20,7 @@ export const stalled = (daemon: string, ms: number, tokenMs: number | undefined,
   remedy:
     tokenMs === undefined || ms < tokenMs
       ? PAUSE_REMEDY
-      : `${PAUSE_REMEDY} The token timeout is ${seconds(tokenMs)}${ms < 30_000 ? '; a longer one tolerates such a pause, but delays every failover by the same amount' : ''}.`,
+      : `${PAUSE_REMEDY} The token timeout is ${seconds(tokenMs)}${ms < 30_000 ? '; a longer timeout tolerates such a pause, but delays every failover by the same amount' : ''}.`,
   evidence,
 });
 
@@ -89,7 +89,7 @@ function startRemedy(why: string): string {
   if (OF_DATABASE.test(why))
     return 'Check the disk and its free space, and keep a copy of /var/lib/pve-cluster before you repair config.db.';
   if (/authkey|Could (?:only read|not open|not read)|key is too/.test(why))
-    return 'Copy the key file (/etc/corosync/authkey, unless corosync.conf names another) from a working node, and start Corosync.';
+    return 'Copy the key file (/etc/corosync/authkey, unless corosync.conf specifies another) from a working node, and start Corosync.';
   if (why.includes('logfile')) return 'Create the directory of that log file, or correct logfile in corosync.conf.';
   return 'Run corosync -t on that node: it checks corosync.conf and the authkey. "Repair…" in the app can correct the file on all nodes. On Proxmox VE it must also be corrected in /etc/pve, with a higher config_version.';
 }
@@ -145,9 +145,9 @@ export const mayHaveLostPower = (what: string, evidence: Lines): Reason => ({
 /** sbd's watchdog fires within seconds, and the journal loses the lines that it had not written to the disk by then. */
 export const cutOrDead = (evidence: Lines): Reason => ({
   causes: ['link-down', 'power-loss'],
-  text: 'it stopped responding and was reset, and a reset loses the last lines of a log. Either it was cut off and sbd’s watchdog reset it, or it lost power or froze',
+  text: 'it stopped responding and was reset. A reset loses the last log lines, so the cause is uncertain: either it was cut off and sbd’s watchdog reset it, or it lost power or froze',
   plural:
-    'they stopped responding and were reset, and a reset loses the last lines of a log. Either they were cut off and sbd’s watchdogs reset them, or they lost power',
+    'they stopped responding and were reset. A reset loses the last log lines, so the cause is uncertain: either they were cut off and sbd’s watchdogs reset them, or they lost power',
   remedy: 'Check its network first.',
   advice: 'links',
   decide: `Check the log of its switch port, or ${BMC}.`,
@@ -219,7 +219,7 @@ export const diskFault = (fault: 'full' | 'failing', evidence: Lines): Reason =>
   text: fault === 'full' ? 'its disk was full' : 'its disk failed or did not respond',
   remedy:
     fault === 'full'
-      ? 'Free space on its root file system, and keep backups and images off it. Then restart pmxcfs unless it recovers on its own.'
+      ? 'Free up space on its root file system, and store backups and images elsewhere. Then restart pmxcfs unless it recovers on its own.'
       : 'Check the disk with smartctl, and its cable and controller.',
   evidence,
 });
@@ -293,16 +293,17 @@ export const cutSomehow = (evidence: Lines, peer?: string): Reason => ({
 export const lostTheOthers = (others: readonly string[], evidence: Lines): Reason => ({
   ...cutSomehow(evidence),
   causes: ['link-down', 'one-way', 'unknown'],
-  text: `it kept running and lost ${listed(others.length > 4 ? [`${others.length} nodes`] : others)} at once, so the network failed, unless ${others.length > 1 ? 'they all' : 'that node'} stopped`,
-  plural: 'they kept running and lost the other nodes at once, so the network failed, unless those all stopped',
+  text: `it kept running and lost contact with ${listed(others.length > 4 ? [`${others.length} nodes`] : others)} at once, so the network failed, unless ${others.length > 1 ? 'they all' : 'that node'} stopped`,
+  plural:
+    'they kept running and lost contact with the other nodes at once, so the network failed, unless all of those nodes stopped',
   needs: others.slice(0, 1),
 });
 
 export const cutOrPaused = (evidence: Lines): Reason => ({
   ...unknown(
-    `it lost the other nodes, and no known cause was found (the network may have failed, or it stalled)`,
+    'it lost contact with the other nodes, and no known cause was found (the network may have failed, or it stalled)',
     evidence,
-    `they lost the other nodes, and no known cause was found (the network may have failed, or they stalled)`,
+    'they lost contact with the other nodes, and no known cause was found (the network may have failed, or they stalled)',
   ),
   causes: ['link-down', 'stall', 'unknown'],
 });
@@ -321,7 +322,7 @@ export const failedOver = (link: number, { choice, wasActive }: Failover, isBack
 export const deadSwitch = (link: number, evidence: Lines): Reason => ({
   causes: ['link-down', 'switch'],
   text: 'all its paths went down at once, which points to the network that they share',
-  remedy: `Check the switch of link ${link}: its power, its uptime, spanning tree and its VLAN. A firewall rule on all nodes looks the same.`,
+  remedy: `Check the switch of link ${link}: its power, its uptime, spanning tree and its VLAN. A firewall rule on all nodes can cause the same symptoms.`,
   evidence,
 });
 
@@ -349,7 +350,7 @@ export const neverArrived = (evidence: Lines): Reason => ({
   causes: ['mtu', 'multicast', 'packet-loss'],
   text: 'the token passed, but the same message was lost repeatedly',
   remedy: `${MTU_REMEDY} If the cluster uses multicast, give the switch an IGMP querier or change to unicast.`,
-  decide: 'Run that ping. For multicast, run omping for ten minutes.',
+  decide: 'Run the ping test. For multicast, run omping for ten minutes.',
   evidence,
 });
 

@@ -50,7 +50,7 @@ export const DECISIVE_TRIGGERS = {
     ['link-down', 'bond'],
     5,
     (bond) => `its bond ${bond} had no working NIC left`,
-    'Check the switches of the bond’s NICs. NICs that fail together share a switch or a power supply.',
+    'Check the switches that the bond’s NICs are connected to. NICs that fail together usually share a switch or a power supply.',
   ),
   overheated: known(
     'reset',
@@ -82,7 +82,7 @@ export const DECISIVE_TRIGGERS = {
     ['bad-config'],
     0,
     (error) => `HA could not open its watchdog (${error})`,
-    'Load the driver of its watchdog, or softdog, and check that no other program holds /dev/watchdog, as systemd does with RuntimeWatchdogSec.',
+    'Load the node’s watchdog driver or softdog. Check that no other program holds /dev/watchdog open, as systemd does with RuntimeWatchdogSec.',
   ),
   'fence-device': known(
     'nothing',
@@ -90,7 +90,7 @@ export const DECISIVE_TRIGGERS = {
     ['fence-failed'],
     0,
     (error) => `a fence device failed (${error})`,
-    'Check the address, password and timeout of that device, and run its agent by hand with the status action. Resources stay blocked when fencing fails.',
+    'Check the address, password and timeout of that device, and run its agent manually with the status action. Resources remain blocked when fencing fails.',
   ),
   'witness-certificate': known(
     'nothing',
@@ -145,7 +145,7 @@ export const LESSER_TRIGGERS = {
     ['firewall'],
     30,
     () => 'while its connection tracking table was full and dropped packets',
-    'Raise net.netfilter.nf_conntrack_max, and find what opens so many connections.',
+    'Raise net.netfilter.nf_conntrack_max, and find out what is opening so many connections.',
   ),
   'firewall-drop': known(
     'cut',
@@ -185,7 +185,7 @@ export const LESSER_TRIGGERS = {
     [],
     120,
     (seconds) => `after a round of its HA service had taken ${seconds} s`,
-    'The watchdog expires when a round takes 60 s. Slow writes to /etc/pve or a slow system disk can delay it.',
+    'The watchdog expires if one round of the HA service takes 60 s. Slow writes to /etc/pve or a slow system disk can delay a round.',
   ),
   'waits-for-all': known(
     'nothing',
@@ -201,7 +201,7 @@ export const LESSER_TRIGGERS = {
     ['disk'],
     120,
     (device) => `while it had no path to ${device}`,
-    'Check the storage and its network. The timeouts of sbd and of the resources must be longer than multipath needs to change paths.',
+    'Check the storage and its network. The sbd and resource timeouts must be longer than a multipath failover takes.',
   ),
   loopback: known(
     'cut',
@@ -217,7 +217,7 @@ export const LESSER_TRIGGERS = {
     [],
     0,
     () => 'Pacemaker had no quorum, so it neither fenced nor started resources',
-    'Compare the votes that corosync-quorumtool expects with the nodes that run. A former node may still be in corosync.conf.',
+    'Compare the expected votes in corosync-quorumtool with the number of running nodes. A former node may still be listed in corosync.conf.',
   ),
   'started-twice': known(
     'nothing',
@@ -232,7 +232,7 @@ export const LESSER_TRIGGERS = {
     'lead',
     ['witness'],
     0,
-    (client) => `as the QDevice server it dropped the node at ${client}, which had stopped responding`,
+    (client) => `its QDevice server disconnected the node at ${client}, which had stopped responding`,
     'Check corosync-qdevice on that node, and its connection to TCP port 5403 on the QDevice host.',
   ),
 };
@@ -255,7 +255,7 @@ export const TRIGGERS = {
     ['bond'],
     10,
     (bond) => `just as its bond ${bond} failed over to another NIC`,
-    'A bond may fail over more slowly than the token times out. Set bond-miimon 100, and use separate cluster links instead of a bond.',
+    'A bond failover can take longer than the token timeout. Set bond-miimon 100, and use separate cluster links instead of a bond.',
   ),
   'address-twice': known(
     'cut',
@@ -287,7 +287,7 @@ export const TRIGGERS = {
     'lead',
     ['paused-machine'],
     5,
-    () => 'and the kernel was paused too, so the whole machine was paused',
+    () => 'and the kernel also stalled, so the whole machine was paused',
     VIRTUAL_REMEDY,
   ),
   'power-key': known(
@@ -304,7 +304,7 @@ export const TRIGGERS = {
     [],
     600,
     () => 'during an automatic package upgrade',
-    'Keep the cluster’s packages out of automatic upgrades.',
+    'Exclude the cluster packages from automatic upgrades.',
   ),
 };
 

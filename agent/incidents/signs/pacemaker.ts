@@ -17,7 +17,7 @@ function ordered(peer: string, why: string): Sign {
   if (/no longer part|unexpectedly down/.test(why)) return { ...order, hasLeft: true };
   if (/is unclean|^$/.test(why)) return order;
   if (/process is no longer available/.test(why)) return { ...order, why: 'its Pacemaker no longer responded' };
-  if (/has not been seen/.test(why)) return { ...order, why: 'the cluster had not seen it since its start' };
+  if (/has not been seen/.test(why)) return { ...order, why: 'it had not been online since the cluster started' };
   return { ...order, why: /was requested/.test(why) ? 'someone had requested it' : `of this: ${why.slice(0, 100)}` };
 }
 
@@ -188,7 +188,7 @@ export const SBD: readonly Pattern[] = [
     (...devices) => ({ kind: 'sbd-late', device: devices.join(''), seconds: null }),
   ],
   [/Quorum lost(?:$|: Self-fence)/, armed('Pacemaker had lost quorum')],
-  [/but requires both nodes present/, armed('the other node of the pair was missing')],
+  [/but requires both nodes present/, armed('the other node of the two-node cluster was missing')],
   [/Node state: UNCLEAN/, armed('the cluster had marked it for fencing')],
   [
     /Servant (?:pcmk|cluster) is outdated|(?:pcmk|cluster) health check: UNHEALTHY/,
@@ -208,7 +208,7 @@ export const DLM: readonly Pattern[] = [
       kind: 'fence',
       peer: Number(id),
       state: 'failed',
-      why: `the agent of dlm_controld returned ${result}`,
+      why: `the dlm_controld fence agent returned ${result}`,
     }),
   ],
 ];

@@ -87,7 +87,7 @@ export const RINGMASTER: readonly Pattern[] = [
     (version) => change('rollback', `tried version ${version} of corosync.conf and rolled it back`),
   ],
   [
-    / changed the firewall; it waits for confirmation$/,
+    / changed the firewall; (?:confirmation is pending|it waits for confirmation)$/,
     () => trigger('firewall-loaded')('an unconfirmed firewall change'),
   ],
   [/^ring (\S+): (.+?); \d+ of \d+ votes; (.*)/, ring],
@@ -163,7 +163,7 @@ export const RINGMASTER: readonly Pattern[] = [
   [/^the (?:QDevice|witness) \S+ is (?:unreachable|away)/, { kind: 'witness', isUp: false }],
   [/^the (?:QDevice is reachable again|witness is back)/, { kind: 'witness', isUp: true }],
   [
-    /^task (begins|has ended): (Back|Migrate) (\w+ \d+) /,
+    /^task (begins|has ended): (Back|Migrate)(?: up)? (\w+ \d+) /,
     (state, verb, guest) => ({
       kind: 'job',
       name: `the ${verb === 'Back' ? 'backup' : 'migration'} of ${guest}`,

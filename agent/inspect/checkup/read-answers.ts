@@ -60,8 +60,8 @@ export function readExamination(subject: Subject, told: NodeAnswers, status: Eng
   const note = (check: string, reason: string | null): void =>
     void (reason !== null && unchecked.push({ check, node: node.name, reason }));
   for (const [name, [check, program]] of Object.entries(CHECKS)) note(check, whyMissing(answers.get(name), program));
-  if (clock === null) note('the clock', 'date prints no fractions of a second');
-  if (status === null) note('links and votes', 'its engine has not reported');
+  if (clock === null) note('the clock', 'the date command does not report fractions of a second');
+  if (status === null) note('links and votes', 'its engine has not reported its status');
 
   const conf = textOf(answers, 'conf');
   const cmap = readCmap(text('corosync'));
@@ -177,7 +177,7 @@ function readUnreadable(texts: ReadonlyMap<string, string>): Examination['unread
 function treeHangOf(answers: NodeAnswers['answers']): string | null {
   if (answers.get('tree')?.kind === 'late') return `Accessing /etc/pve did not complete within ${QUESTION_S} s.`;
   if (textOf(answers, 'tree-waits')?.trim() !== 'yes') return null;
-  return 'The kernel had requests waiting for pmxcfs for two full seconds, and its database did not change.';
+  return 'Kernel requests were waiting for pmxcfs for two full seconds, and the pmxcfs database did not change in that time.';
 }
 
 function timersOf(conf: string, cmap: ReadonlyMap<string, string>, usesCorosync: boolean): Examination['timers'] {
@@ -198,6 +198,6 @@ function notRunning(conf: string, cmap: ReadonlyMap<string, string>, status: Eng
   const deleted = [...cmap].filter(([key]) => ONLY_FROM_FILE.test(key) && !written.has(key));
   return [
     ...differingSettings(written, (key) => cmap.get(key) ?? null),
-    ...deleted.map(([key, value]) => `${key} is ${value} and is not in the file`),
+    ...deleted.map(([key, value]) => `${key} is ${value} but is not in the file`),
   ];
 }

@@ -75,7 +75,7 @@ export function readDiskWait(
       ? [
           {
             ms: rise(7) / rise(4),
-            how: `The kernel counted ${rise(7)} ms for ${rise(4)} writes during the health check.`,
+            how: `The kernel recorded ${rise(7)} ms for ${rise(4)} writes during the health check.`,
           },
         ]
       : []),

@@ -50,7 +50,7 @@ export const locks: Gate<readonly StaleLock[]> = {
       ...costs(
         'stale-lock',
         'a guest has a stale lock',
-        `No task holds the lock "${lock}" of ${guestOf(vmid)}, so it can neither migrate nor start.`,
+        `The lock "${lock}" of ${guestOf(vmid)} is not held by any task, but it prevents the guest from migrating or starting.`,
         `If its disks and snapshots are intact, run "${tool} unlock ${vmid}" on ${name}.`,
       ),
       key: `lock:${vmid}`,

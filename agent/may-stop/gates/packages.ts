@@ -55,7 +55,7 @@ export const packages: Gate<Packages> = {
     if (unfinished.length === 0) return [];
     const more = unfinished.length - NAMED;
     const names = listed(more > 1 ? [...unfinished.slice(0, NAMED), `${more} more packages`] : unfinished);
-    const message = `dpkg has not finished ${names} on ${name}, so the node may not boot.`;
+    const message = `dpkg has not finished installing ${names} on ${name}, so the node may not boot.`;
     const finding = costs('packages', 'dpkg was interrupted', message, 'Run "dpkg --configure -a" there.');
     return [{ ...finding, key: `dpkg:${name}`, ends: 'never', isMendedByUpdate: true }];
   },

@@ -36,7 +36,7 @@ function judgeJob({ error, from, id, ticks, to }: Replication, guest: string): G
 export const replication: Gate<Around> = {
   before: 'stop',
   guardsCopies: true,
-  unknown: (name) => `The replication state of ${name} is unknown`,
+  unknown: (name) => `The replication state on ${name} is unknown`,
 
   ask: async ({ isProxmox, node, others }) => {
     if (!isProxmox) return { jobs: [], doubts: [] };
@@ -46,7 +46,7 @@ export const replication: Gate<Around> = {
       try {
         return (await tasksOn(source)).replications.filter(({ to }) => to === node.name);
       } catch (error) {
-        doubts.push(`The jobs of ${source.name} are unknown: ${messageOf(error).replace(/\.$/, '')}.`);
+        doubts.push(`The jobs on ${source.name} are unknown: ${messageOf(error).replace(/\.$/, '')}.`);
         return [];
       }
     });

@@ -16,7 +16,7 @@ cat "$file"`;
 
 export const repositories: Gate<readonly string[]> = {
   before: 'update',
-  unknown: (name) => `The state of the repositories of ${name} is unknown`,
+  unknown: (name) => `The state of the repositories on ${name} is unknown`,
 
   ask: async ({ node }) => {
     const printed = await wholeOutput(node, `${FILE}\n[ ! -e "$file" ] || cat "$file"`);

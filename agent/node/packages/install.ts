@@ -35,7 +35,7 @@ function whyByHand({ osName, hasProgram }: Pick<Packages, 'osName' | 'hasProgram
   if (hasProgram('apt-get')) return null;
   const [, command = 'version 3 of the corosync package manually'] = BY_HAND.find(([tool]) => hasProgram(tool)) ?? [];
   const todo = command.startsWith('"') ? `Type ${command}` : `Install ${command}`;
-  return `Corosync is not installed automatically on ${osName()}. ${todo} and try again, or use the bundled engine.`;
+  return `Corosync cannot be installed automatically on ${osName()}. ${todo} and try again, or use the bundled engine.`;
 }
 
 export function installStep({ packages }: Pick<InstallPorts, 'packages'>): PlannedStep {
@@ -87,7 +87,7 @@ export async function installCorosync(ports: InstallPorts, say: Say, signal: Abo
 export const whyNoQdevice = (packages: Pick<Packages, 'osName' | 'hasProgram'>): string | null =>
   packages.hasProgram(QDEVICE) || packages.hasProgram('apt-get')
     ? null
-    : `${QDEVICE} is not installed automatically on ${packages.osName()}: install its package manually.`;
+    : `${QDEVICE} cannot be installed automatically on ${packages.osName()}: install its package manually.`;
 
 /**
  * Installs Corosync's client of a witness, unless it is there. Rejects with a sentence for a person. `signal` as in

@@ -148,6 +148,6 @@ async function edit(tree: TreeAccess, path: string, change: (text: string) => st
       // EIO: the ring changed before the answer came. The next look at the file tells whether it was written.
       if (errnoOf(error) !== 'EIO') throw error;
     }
-    if (attempt === MAX_ATTEMPTS) throw new Error(`/etc/pve/${path} keeps being changed by other writers`);
+    if (attempt === MAX_ATTEMPTS) throw new Error(`/etc/pve/${path} is repeatedly being changed by other processes`);
   }
 }

@@ -42,7 +42,7 @@ const OTHER_PACKAGES: readonly (readonly [agent: RegExp, name: string])[] = [
  */
 export async function installFenceAgent(packages: Packages, agent: string, node: string, say: Say): Promise<void> {
   if (hasFenceAgent(agent)) return;
-  const missing = new Error(`${packages.osName()} has no ${agent} on ${node}: install its package manually`);
+  const missing = new Error(`${packages.osName()} does not provide ${agent} on ${node}: install its package manually`);
   const succeeds = async (...args: string[]): Promise<boolean> =>
     (await packages.aptGet(args, () => undefined, null)).code === 0;
   const has = (name: string): Promise<boolean> => succeeds('install', '--simulate', '--no-install-recommends', name);

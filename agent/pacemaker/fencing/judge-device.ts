@@ -49,12 +49,16 @@ export function judgeDevice(
     return err(`the device reports ${node} as off although it is running: it would fence a different machine`);
   if (ownController !== null && address !== null && /^[0-9.]+$/.test(address)) {
     if (ownController !== address)
-      return err(`${address} is not the management controller of ${node}, which has the address ${ownController}`);
+      return err(
+        `${address} is not the management controller of ${node}; that controller has the address ${ownController}`,
+      );
     return ok(`${address} is the controller of ${node}`);
   }
   const listed = plugs.find(({ id, name }) => id === plug || (name !== '' && name === plug));
   if (plug !== null && plugs.length > 0 && listed === undefined)
-    return err(`the device has no "${plug}" for ${node}: it has ${plugs.map(({ id }) => id).join(', ')}`);
+    return err(
+      `the device does not list the plug "${plug}" for ${node}: it has ${plugs.map(({ id }) => id).join(', ')}`,
+    );
   const names = [listed?.name ?? '', listed?.id ?? '', plug ?? ''].filter((name) => name !== '');
   const other = nodes.find((one) => one !== node && names.some((name) => isSame(name, one)));
   if (other !== undefined) return err(`the device for ${node} controls ${other}: it would fence the wrong machine`);
@@ -72,7 +76,7 @@ export function sharedDevice(devices: readonly Device[]): string | null {
   for (const [index, device] of devices.entries()) {
     const former = devices.slice(0, index).find((one) => isSameMachine(one, device));
     if (former !== undefined)
-      return `${former.node} and ${device.node} have the same device: each needs one that fences only that node`;
+      return `${former.node} and ${device.node} have the same device: each node needs a device that fences only that node`;
   }
   return null;
 }

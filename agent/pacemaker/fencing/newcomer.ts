@@ -18,7 +18,8 @@ export interface WatchdogCluster {
   readonly waitS: number;
 }
 
-const AFTER_THE_JOIN = 'Run "systemctl disable --now pacemaker" there. The join sets up sbd, and then Pacemaker.';
+const AFTER_THE_JOIN =
+  'Run "systemctl disable --now pacemaker" there. Joining the cluster sets up sbd first, and then Pacemaker.';
 
 /**
  * Pacemaker ends on a node without sbd, or with a longer timeout than it waits for (pcmk__valid_sbd_timeout in

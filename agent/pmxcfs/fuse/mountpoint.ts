@@ -142,7 +142,7 @@ function setFilesAside(at: string): string | null {
     const reason = messageOf(error);
     return `${found} They exist only on this node's disk and are hidden by the mount, because they could not be moved (${reason}).`;
   }
-  return `${found} They exist only on this node's disk and were moved to ${aside}. Copy the ones that you need back.`;
+  return `${found} They exist only on this node's disk and were moved to ${aside}. Copy back any that you need.`;
 }
 
 // --- the kernel's table of mounts ---

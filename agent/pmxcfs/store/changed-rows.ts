@@ -25,7 +25,7 @@ export const ENTRY_COLUMNS = 9;
 /** `run` has at least one operation. */
 export function changedRows(run: readonly OperationRecord[]): ChangedRows {
   const last = run.at(-1);
-  if (last === undefined) throw new Error('an empty list of operations changes nothing');
+  if (last === undefined) throw new Error('internal error: the list of operations is empty');
   const { nextInode, version } = last;
   const place = [version.epoch, version.index, nextInode] as const;
   const entries: Value[] = [];

@@ -215,7 +215,7 @@ function errorOf({ kind, reason }: Failure): Error {
 /** Runs in the thread: opens the store, and does what the main thread asks for. */
 export function serveStore({ directory, sharedRows, doorbell }: StoreThreadData): void {
   const port = parentPort;
-  if (port === null) throw new Error('this runs in a worker thread only');
+  if (port === null) throw new Error('internal error: this code must run in a worker thread');
   const send = (id: number, reply: Reply): void =>
     port.postMessage((reply === DONE ? id : { id, reply }) satisfies ReplyMessage);
   const ring = doorbell === null ? send : (): void => ringDoorbell(doorbell);

@@ -43,7 +43,7 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
   removal: { title: 'Remove nodes' },
   separation: {
     title: 'Separate a node without reinstalling',
-    reason: 'Remove the node instead: that leaves it standalone.',
+    reason: 'Remove the node instead. A removed node becomes standalone.',
     needless: [...AGENT, ...PACEMAKER_OR_COROSYNC],
   },
   leftovers: {

@@ -170,7 +170,12 @@ export class ApplyChecks {
       const isSuperseded = now.trial !== undefined && now.trial.id !== id;
       if (isPending && !isSuperseded) continue;
       entry.waiting = entry.waiting.filter((other) => other !== waiter);
-      const unknown: ApplyCheck = { stage: 'rollback', version, comparison: null, error: 'Another apply has started.' };
+      const unknown: ApplyCheck = {
+        stage: 'rollback',
+        version,
+        comparison: null,
+        error: 'Another configuration change has started.',
+      };
       waiter.resolve(isRestored ? null : isSuperseded ? unknown : check);
     }
   }

@@ -196,7 +196,7 @@ export class Checkups {
       const found = ha === null ? [] : haFindings(ha, facts, checkup.findings);
       return { ...withFindings(checkup, found), news: worstFirst([...checkup.news, ...found]) };
     } catch (error) {
-      const unchecked = { check: 'the state of HA', node: name, reason: messageOf(error) };
+      const unchecked = { check: 'the HA state', node: name, reason: messageOf(error) };
       return { ...checkup, unchecked: [...checkup.unchecked, unchecked] };
     }
   }

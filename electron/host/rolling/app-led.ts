@@ -38,7 +38,7 @@ const POLL_MS = 3_000;
 /** After so long without a leader the run asks before it goes on: a laptop that is opened days later must reboot no node. */
 const UNATTENDED_MS = 3_600_000;
 const UNATTENDED =
-  'The app has not been connected to the cluster for over an hour, so the run continues only when you resume it.';
+  'The app has not been connected to the cluster for over an hour, so you must resume the operation manually.';
 const SAVE_EVERY_MS = 60_000;
 
 const isOf = ({ cluster, hosts }: Owner, { members, name }: Cluster): boolean =>
@@ -68,7 +68,7 @@ export class AppLedRuns {
     const found = this.#files.unreadable().find(({ owner }) => owner === null || isOf(owner, cluster));
     return found === undefined
       ? null
-      : `${found.file} is damaged or was written by a newer version of the app. Use that version, or end any standby and noout of the run by hand and remove the file.`;
+      : `${found.file} is damaged or was written by a newer version of the app. Use that version, or remove the file after manually clearing any node standby and Ceph noout flag that the run set.`;
   }
 
   whyHeld(cluster: Cluster): string | null {

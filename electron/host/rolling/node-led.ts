@@ -83,7 +83,7 @@ export class NodeLedRuns {
     const clients = this.#fleet.reachableMembers(clusterId).flatMap(({ client }) => client ?? []);
     if (clients.length === 0) throw new Error(noMemberReachable(name));
     const able = clients.find((client) => client.can('rollingRun'));
-    if (able === undefined) throw new Error(`The agents of ${name} are too old for a rolling update. Upgrade them.`);
+    if (able === undefined) throw new Error(`The agents in ${name} are too old for a rolling update. Upgrade them.`);
     return able;
   }
 

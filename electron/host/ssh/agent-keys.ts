@@ -131,8 +131,8 @@ class OneKeyAgent extends ssh2.BaseAgent {
     const flags = Buffer.from([0, 0, 0, RSA_FLAGS[usesSha512 ? 'sha512' : hash] ?? 0]);
     const request = Buffer.concat([Buffer.from([SIGN_REQUEST]), asField(held), asField(data), flags]);
     const problem = isHardwareKey(held)
-      ? `The hardware key ${name} did not sign. Plug it in, try again, and touch it when it blinks.`
-      : `The SSH agent did not sign with the key ${name}.`;
+      ? `The hardware key ${name} did not sign the login request. Plug it in, try again, and touch it when it blinks.`
+      : `The SSH agent did not sign the login request with the key ${name}.`;
     listener.signs(isHardwareKey(held) ? name : null);
     signatures += 1;
     void askAgent(this.#socket, request, SIGN_RESPONSE, listener.over)

@@ -199,13 +199,13 @@ export class Authentication implements LoginListener {
       const label = lines.pop()?.replace(/\s*:$/, '') ?? '';
       const target = accountOf(this.#target);
       const question = { kind: 'code', target, prompt: label, echo: prompt.echo === true } as const;
-      return this.#ask(question, `The login of ${user} at ${address} requires a verification code.`, lines);
+      return this.#ask(question, `Logging in as ${user} at ${address} requires a verification code.`, lines);
     }
     round.hasPassword = true;
     const known = this.#refusal === null ? this.#around.secrets(this.#passwordQuestion) : null;
     // A login that has cost the user nothing yet ends here, and begins again with the password.
     if (known !== null || !this.neededUser) return known;
-    return this.#ask(this.#passwordQuestion, `The login of ${user} at ${address} also requires the password.`, []);
+    return this.#ask(this.#passwordQuestion, `Logging in as ${user} at ${address} also requires the password.`, []);
   }
 
   async #ask(question: SecretQuestion, why: string, more: readonly string[]): Promise<string | null> {
@@ -249,7 +249,7 @@ export class Authentication implements LoginListener {
     if (this.#unanswered !== null) return this.refused();
     const { address } = this.#target;
     if (this.#hardwareKey !== null) {
-      const reason = `The hardware key ${this.#hardwareKey} did not sign in time for the login at ${address}.`;
+      const reason = `The hardware key ${this.#hardwareKey} did not sign the login request for ${address} in time.`;
       return this.#attended({ kind: 'login-refused', reason });
     }
     if (otherwise.kind !== 'unreachable' || !this.#hasPassedOne) return this.#attended(otherwise);

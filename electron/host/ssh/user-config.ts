@@ -52,7 +52,9 @@ export function resolveTarget(
 ): ResolvedTarget | string {
   const { settings, ignored } = settingsFor(target, config);
   const notes =
-    ignored.length === 0 ? [] : [`It cannot apply these settings there: ${[...new Set(ignored)].join(', ')}.`];
+    ignored.length === 0
+      ? []
+      : [`The app cannot apply these settings from that file: ${[...new Set(ignored)].join(', ')}.`];
   return resolvedTarget(target, settings, defaultUser, note === undefined ? notes : [note, ...notes]);
 }
 

@@ -103,7 +103,7 @@ async function refuseUsed(network: string): Promise<void> {
   const used = await usedNetworks();
   if (used.some((text) => text.startsWith(`${network}.`))) {
     throw new Error(
-      `The lab's network ${network}.0/24 is now used by this machine. Take the lab down and up again to get another one.`,
+      `The lab's network ${network}.0/24 is now used by this machine. Take the lab down and bring it up again to assign a different network.`,
     );
   }
 }

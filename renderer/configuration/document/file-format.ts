@@ -56,7 +56,9 @@ export function encodeFile({ format, text }: FileText): Result<string, string> {
   const foreign = format.encoding === 'latin1' ? /[\u{100}-\u{10FFFF}]/u.exec(text) : null;
   if (foreign !== null) {
     const line = text.slice(0, foreign.index).split('\n').length;
-    return err(`The file's encoding has no "${foreign[0]}" (line ${line}). Remove it, or convert the file to UTF-8.`);
+    return err(
+      `The file's encoding cannot represent "${foreign[0]}" (line ${line}). Remove the character, or convert the file to UTF-8.`,
+    );
   }
   const lines = text.replace(/\r?\n/g, format.lineEnding === 'crlf' ? '\r\n' : '\n');
   const bytes = format.encoding === 'latin1' ? lines : bytesToString(new TextEncoder().encode(lines));

@@ -171,11 +171,12 @@ function twoNodeWords({ conf: { nodelist, quorum }, dialect }: Situation): strin
       ? 'Turn this off: it cannot be combined with a QDevice.'
       : 'Not needed: the QDevice decides which node keeps quorum.';
   if (quorum.autoTieBreaker) return 'Has no effect: the automatic tie-breaker decides which node keeps quorum.';
-  if (!quorum.twoNode) return 'Lets one of two nodes keep quorum alone. Now off: if one fails, the other loses quorum.';
+  if (!quorum.twoNode)
+    return 'Lets one of two nodes keep quorum alone. Currently off: if one node fails, the other loses quorum.';
   const [first = '', second = ''] = nodelist.toSorted((a, b) => (a.nodeId ?? 0) - (b.nodeId ?? 0)).map(nameOfNode);
   return dialect === 'bundled'
-    ? `${first} keeps quorum without ${second}. ${second} keeps it alone only after a clean shutdown of ${first}.`
-    : 'Either node keeps quorum alone. If only the network between them fails, both do: use fencing.';
+    ? `${first} keeps quorum without ${second}. ${second} keeps quorum alone only after a clean shutdown of ${first}.`
+    : 'Either node keeps quorum alone. If only the network between them fails, both remain quorate, so use fencing.';
 }
 
 /** Describes the option when it is on, as its label does. */

@@ -83,7 +83,7 @@ function proceed(): void {
 <template>
   <Dialog
     :title="`Join ${typed?.name || 'a node'} to ${cluster.name}`"
-    description="Next, both sides are checked. Nothing changes until you confirm the join."
+    description="The host and the cluster are checked next. Nothing changes until you confirm the join."
     :width="520"
     data-testid="join-node-dialog"
     @close="emit('close')"

@@ -61,7 +61,12 @@ export const useProcedures = defineStore('conf-procedures', () => {
   function keepDraft(): void {
     editor.mergeAfterProcedure();
     if (editor.view?.isChanged === true)
-      toasts.show('good', 'Your draft is kept', 'Its other changes are not applied by this procedure.', 'conf-draft');
+      toasts.show(
+        'good',
+        'Your draft is kept',
+        'This procedure does not apply the other changes in your draft.',
+        'conf-draft',
+      );
   }
 
   function join(cluster: ClusterView, hostId: string, addresses: JoinAddresses[string] = []): void {
@@ -83,8 +88,8 @@ export const useProcedures = defineStore('conf-procedures', () => {
     const algorithm = suggestAlgorithm(origin, { dialect: cluster.adopted?.dialect ?? 'corosync3' });
     const note =
       typed?.algorithm === algorithm
-        ? `The setup uses ${algorithm}, as your draft does. Other settings that you entered stay in the draft, to be applied afterwards.`
-        : `The setup uses ${algorithm}. Your ${typed?.algorithm} and other settings that you entered stay in the draft, to be applied afterwards.`;
+        ? `The setup uses ${algorithm}, as set in your draft. Your other settings remain in the draft and can be applied afterward.`
+        : `The setup uses ${algorithm}. Your choice of ${typed?.algorithm} and your other settings remain in the draft and can be applied afterward.`;
     keepDraft();
     dialogs.open({ kind: 'add-witness', clusterId: cluster.id, ...(typed && { typed: { host: typed.host, note } }) });
   }

@@ -18,10 +18,10 @@ const emit = defineEmits<{ pick: [key: string]; hover: [key: string | null] }>()
 const MAX_ROWS = 3;
 const CHARACTER_WIDTH = 6.7;
 const ROLE_HINTS: Readonly<Record<LinkState['role'], string>> = {
-  active: 'It carries the cluster traffic.',
-  'partly active': 'It carries the traffic between some of the nodes.',
-  standby: 'It takes over when the active link fails.',
-  unused: 'It carries no traffic.',
+  active: 'This link carries the cluster traffic.',
+  'partly active': 'This link carries the traffic between some of the nodes.',
+  standby: 'This link takes over when the active link fails.',
+  unused: 'This link carries no traffic.',
 };
 
 const isDense = computed(() => links.length > MAX_ROWS);

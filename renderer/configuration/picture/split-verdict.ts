@@ -45,23 +45,24 @@ function explainSplitBrain({ isCounted, device, partitions }: Outcome): string {
   const writable = SIDE_NAMES[partitions.findIndex(({ quorate }) => quorate)];
   return partitions.some(({ isReadOnly }) => isReadOnly) && writable !== undefined
     ? `With two_node, Corosync gives quorum to each node. /etc/pve accepts writes only on side ${writable}.`
-    : 'With two_node, each node has quorum alone. Only fencing stops one of them. A QDevice prevents this.';
+    : 'With two_node, each node keeps quorum on its own. Only fencing can stop one of them. A QDevice prevents this split brain.';
 }
 
 function explainWinner(ring: DraftRing, { device, quorum, expectedVotes }: Outcome, side: PartitionVotes): string {
   const ownVotes = side.votes - side.deviceVotes;
-  if (ownVotes >= quorum && 2 * ownVotes > expectedVotes) return 'Its nodes have the majority of the votes.';
+  if (ownVotes >= quorum && 2 * ownVotes > expectedVotes)
+    return 'The nodes on this side have the majority of the votes.';
   if (side.deviceVotes === 0)
     return ring.conf.quorum.autoTieBreaker
-      ? `It has the auto_tie_breaker node (${ring.conf.quorum.autoTieBreakerNode ?? 'lowest'}).`
-      : 'With two_node, the node with the lower ID continues.';
+      ? `This side contains the auto_tie_breaker node (${ring.conf.quorum.autoTieBreakerNode ?? 'lowest'}).`
+      : 'With two_node, the node with the lower ID keeps quorum.';
   const hasHeuristics = listHeuristics(ring.conf).length > 0;
-  const caveat = hasHeuristics ? ' Heuristics that fail on one side can change this.' : '';
+  const caveat = hasHeuristics ? ' The result can differ if the heuristics fail on one side.' : '';
   if (device?.reason === 'tie-breaker')
     return `The QDevice votes for the side with ${nameOf(ring, device.nodeId)}, its tie_breaker node.${caveat}`;
   return device?.reason === 'largest'
     ? `The QDevice votes for the larger side.${caveat}`
-    : 'It is the only side that reaches the QDevice.';
+    : 'This is the only side that reaches the QDevice.';
 }
 
 function explainLoss(ring: DraftRing, { device, quorum }: Outcome): string {
@@ -71,7 +72,7 @@ function explainLoss(ring: DraftRing, { device, quorum }: Outcome): string {
   if (device.reason === 'unreachable') return `${needed} Neither side reaches the QDevice.`;
   return device.reason === 'minority'
     ? `${needed} The QDevice votes for neither side.`
-    : `${needed} The side that the QDevice votes for still has too few.`;
+    : `${needed} The side that the QDevice votes for still has too few votes.`;
 }
 
 export function describeSplit(ring: DraftRing, outcome: Outcome): SplitVerdict {
@@ -87,7 +88,8 @@ export function describeSplit(ring: DraftRing, outcome: Outcome): SplitVerdict {
     return verdict('warn', 'One side keeps quorum', 'The QDevice votes for the side that contacts it first.');
   const loneNode = findLoneNode(outcome, winner);
   if (loneNode !== null) {
-    const reason = 'With lms and a node ID as tie_breaker, only that node gets the votes. Use lowest or highest.';
+    const reason =
+      'With lms and a node ID as tie_breaker, only that node receives the QDevice votes. Set tie_breaker to lowest or highest.';
     return verdict('warn', `Only ${nameOf(ring, loneNode)} keeps quorum`, reason);
   }
   return verdict('good', `Side ${SIDE_NAMES[index]} keeps quorum`, explainWinner(ring, outcome, winner));

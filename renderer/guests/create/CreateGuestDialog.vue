@@ -67,7 +67,7 @@ const takesLogin = computed(() =>
 
 const IMAGE_HINTS = {
   iso: 'An installation image. The guest boots from it.',
-  disk: 'A cloud image or another bootable disk image. The guest gets a copy.',
+  disk: 'A cloud image or another bootable disk image. The guest uses a copy of it.',
   template: 'A container template. The container starts within a second.',
 };
 

@@ -60,7 +60,8 @@ function showPage(): void {
           <template v-if="kind === 'container'">Open its console, which does not require a password.</template>
           <template v-else-if="hasPassword">Log in on the VNC console with the password.</template>
           <template v-else
-            >It also has no password for the VNC console, so add a network interface on a bridge.</template
+            >No password is set for the VNC console either. To log in, add a network interface that is connected to a
+            bridge.</template
           >
         </p>
         <template v-else>

@@ -69,7 +69,7 @@ const isNewInstance = computed(
       />
     </div>
     <Banner v-if="form.bridge !== '' && bridges?.includes(form.bridge) === false" tone="warn">
-      {{ guest.node }} has no bridge {{ form.bridge }}, so the guest cannot start there.
+      Bridge {{ form.bridge }} does not exist on {{ guest.node }}, so the guest cannot start there.
     </Banner>
     <Banner v-for="sentence in faults" :key="sentence" tone="warn">{{ sentence }}</Banner>
     <div v-if="takesAddress(device)" class="field-pair">

@@ -90,7 +90,7 @@ const ADDRESS_SOURCES = {
 
 const ADDRESS_SETTINGS = {
   vm: 'From the cloud-init settings. The guest agent is not responding.',
-  container: 'From the container configuration. The container has not confirmed it.',
+  container: 'From the container configuration. The container has not reported this address.',
 };
 
 const source = computed(() => {

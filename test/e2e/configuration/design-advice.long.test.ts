@@ -65,7 +65,7 @@ test('a fragile file gets advice instead of a green check mark, and the buttons 
     });
   await at('apply').waitFor({ state: 'detached' });
   await open([1, 1], 1);
-  await shows('advice-two-nodes-no-qdevice', 'tolerate no failure');
+  await shows('advice-two-nodes-no-qdevice', 'cannot tolerate a node failure');
   await shows('problems', 'No errors or warnings');
   await checkLooks('two-nodes');
   await at('advice-single-link').getByRole('button', { name: 'Add link' }).click();

@@ -93,7 +93,7 @@ describe('one address gives the whole cluster', { skip: whyNoLab }, () => {
     for (const name of ['Timeline', 'Hosts', 'Topology']) {
       await goTo(name);
       await view.page.getByTestId('unasked').getByText('is not connected to pve2 and pve3').waitFor(WAIT);
-      assert.doesNotMatch(await view.page.locator('main').innerText(), /from all nodes/);
+      assert.doesNotMatch(await view.page.locator('main').innerText(), /\b(from|of) all nodes/);
     }
     await view.screenshot('o1-unasked');
     await assert.rejects(app.api.upgradeAgents(clusterId()), /does not include pve2, pve3\. Add the other nodes/);

@@ -111,7 +111,7 @@ describe('standby of a node with Pacemaker', { skip: whyNoHosts() }, () => {
   test('a resource that Pacemaker does not move is named, and the standby can be ended', async () => {
     const managed = 'crm_resource --resource dummy --meta --set-parameter is-managed --parameter-value';
     await hp1.run(`${managed} false`);
-    await assert.rejects(setStandby(hp1, true), /hp1 still runs dummy, which Pacemaker does not manage/);
+    await assert.rejects(setStandby(hp1, true), /hp1 is still running dummy, which Pacemaker does not manage/);
     assert.ok(cluster()?.members.find(({ name }) => name === 'hp1')?.maintenanceMs);
     await setStandby(hp1, false);
     await hp1.run(`${managed} true`);
@@ -148,8 +148,8 @@ describe('standby of a node with Pacemaker', { skip: whyNoHosts() }, () => {
     try {
       const { ha } = await plan('token_warning: 50');
       assert.equal(ha?.canDisarm, false);
-      assert.match(ha.sentence, /sbd resets a node 5 s after it loses quorum\. It cannot be disarmed/);
-      await assert.rejects(plan('token: 10000'), /watchdog timeout of hp2 \(5 s\).*SBD_WATCHDOG_TIMEOUT=27/);
+      assert.match(ha.sentence, /sbd resets a node 5 s after the node loses quorum\. sbd cannot be disarmed/);
+      await assert.rejects(plan('token: 10000'), /watchdog timeout on hp2 \(5 s\).*SBD_WATCHDOG_TIMEOUT=27/);
       await assert.rejects(plan('netmtu: 1400'), /may cause a loss of quorum/);
     } finally {
       await hp2.run(NO_SBD);

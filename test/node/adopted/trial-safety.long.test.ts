@@ -137,7 +137,7 @@ nft add rule inet fault in udp dport ${port} drop`);
     assert.match(await hosts.run('db1', 'corosync-quorumtool -s'), /^Total votes: +3$/m);
     await assert.rejects(
       on.app.api.confirmConf(on.cluster.id, ['token', 'link:1']),
-      /token was not seen on db1, db2 and db3/,
+      /token was not received on db1, db2 and db3/,
     );
     // Link 1 worked before the change, and is still blocked.
     await assert.rejects(

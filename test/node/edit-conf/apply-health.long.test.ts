@@ -50,7 +50,7 @@ describe('the health of a pair with a QDevice during an apply', { skip: whyNoCor
 
   test('qnetd gets a new tie_breaker, and the old one again after the rollback', () => {
     const plan = beginTrial('s/algorithm: .*/&\\n      tie_breaker: highest/');
-    assert.match(plan, /corosync-qdevice .* the apply restarts that service/);
+    assert.match(plan, /corosync-qdevice .* applying the change restarts that service/);
     assert.equal(tieBreaker(), 'highest');
     assert.match(lab.run('pve2', 'pvecm conf revert'), /is running again on all nodes/);
     assert.equal(tieBreaker(), 'lowest');
@@ -95,6 +95,6 @@ describe('the health of a pair with a QDevice during an apply', { skip: whyNoCor
     const { code, err } = lab.on('pve1', 'pvecm conf confirm');
     assert.match(lab.run('pve1', 'corosync-quorumtool -s'), /Nodes: +2/);
     assert.equal(code, 1);
-    assert.match(err, /The token was not seen on pve1 and pve2/);
+    assert.match(err, /The Corosync token was not received on pve1 and pve2/);
   });
 });

@@ -342,7 +342,7 @@ IN ACCEPT -p tcp -dport 9104`);
     assert.equal(applyMarked(60).code, 0);
     early.stdin.end('\n');
     await new Promise((resolve) => early.once('close', resolve));
-    assert.match(said, /this SSH connection is older than the new rules/);
+    assert.match(said, /this SSH connection was opened before the new rules/);
     assert.match(lab.on('pve1', 'ssh pve3 pvecm firewall confirm').err, /comes from another node/);
     const confirmed = through('pve2', 'pvecm firewall confirm');
     assert.equal(confirmed.out, 'The new rules are confirmed on all nodes.\n', confirmed.err);

@@ -134,7 +134,7 @@ exec /root/qemu-img "$@"
     assert.match(conf(123) + run(`qemu-img info ${diskOf(123)}`), /^(?!.*size=2M).*virtual size: 1 MiB/s);
     run('qm rollback 123 warm');
     await beats(123, 1, warm.beats + 4);
-    refused('qm migrate 123 pve2 --online', /its snapshots need .*base-9000/);
+    refused('qm migrate 123 pve2 --online', /its snapshots depend on .*base-9000/);
     run('qm delsnapshot 123 warm; qm delsnapshot 123 cold');
     assert.doesNotMatch(conf(123) + run(`qemu-img snapshot -U -l ${diskOf(123)}; ls ${IMAGES}/123`), /warm|cold/);
   });

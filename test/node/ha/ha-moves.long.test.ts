@@ -158,7 +158,10 @@ void describe('moves of guests under HA', { skip: whyNoFencedLab }, () => {
       const ids = state(source).checks.map(({ id }) => id);
       return ids.some((id) => id.endsWith('postponed-move')) && !ids.some((id) => id.endsWith('failed-move'));
     });
-    assert.match(lab.run(second, 'pvecm ha status'), /stays on pve\d, and moves to pve\d when .*migration network/s);
+    assert.match(
+      lab.run(second, 'pvecm ha status'),
+      /remains on pve\d and will move to pve\d when .*migration network/s,
+    );
     isUntouched();
     lab.run(source, 'rm /etc/pve/datacenter.cfg');
     await until('the move', 120_000, () => lab.runsOn().join() === second);

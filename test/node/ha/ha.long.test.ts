@@ -52,7 +52,7 @@ void describe('guests that HA manages', { skip: whyNoFencedLab }, () => {
   void test('without fencing it is refused, and the plan says what is missing', () => {
     const plan = lab.on('pve2', `pvecm ha add ${SHARED} --plan`);
     assert.equal(plan.code, 1);
-    assert.match(plan.out, /warning +Corosync as the engine: Pacemaker needs Corosync/);
+    assert.match(plan.out, /warning +Corosync as the engine: Pacemaker requires Corosync/);
     assert.match(plan.out, /FAILED +Fencing: .*two running copies would corrupt the disk/);
     assert.match(plan.out, /ok +VM 7310: Its disks are available on all nodes/);
     assert.equal(lab.on('pve2', `pvecm ha add ${SHARED}`).code, 1);
@@ -104,7 +104,7 @@ void describe('guests that HA manages', { skip: whyNoFencedLab }, () => {
           `echo ${slow} | base64 -d > /root/slow && pvecm conf apply /root/slow --yes`,
         );
         assert.notEqual(code, 0, err);
-        assert.match(err, /watchdog timeout of pve2 \(5 s\).*--fence watchdog timeout=\d+/s);
+        assert.match(err, /watchdog timeout on pve2 \(5 s\).*--fence watchdog timeout=\d+/s);
       }
     } finally {
       lab.run('pve2', NO_SBD);

@@ -79,7 +79,7 @@ function upgradeTests(release: string): void {
   if (WITHOUT_ROLLING.includes(release))
     test('a rolling reboot does not begin while a node has the older agent', () => {
       const { code, out } = lab.on('pve1', 'pvecm rolling reboot');
-      assert.match(out, /The agent of pve2 is older, and cannot take part[^]*Nothing was changed/);
+      assert.match(out, /The agent on pve2 is older and cannot take part[^]*Nothing was changed/);
       assert.equal(code, 1);
     });
 

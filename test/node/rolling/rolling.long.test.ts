@@ -69,7 +69,10 @@ void describe('a rolling reboot', { skip: whyNoGuests }, () => {
     const [, leader = '', pid = ''] = lab.read('ringmaster/rolling-leader').split(' ');
     lab.run(leader, `grep -q rolling-leader /proc/${pid}/cmdline && kill -KILL ${pid}`);
     assert.match(lab.on('pve3', 'pvecm may-stop pve2').out, /^No: a cluster change .*is running a rolling reboot/s);
-    assert.match(lab.on('pve3', 'pvecm rolling reboot').err, /rolling reboot of root@pve1 is still in progress/);
+    assert.match(
+      lab.on('pve3', 'pvecm rolling reboot').err,
+      /rolling reboot started by root@pve1 is still in progress/,
+    );
     await lab.untilRun('the second turn', ({ turn }) => turn?.node === 'pve2');
     await lab.untilRun('the last turn', ({ turn }) => turn?.node === 'pve3');
   });

@@ -240,7 +240,10 @@ describe('the SSH settings of the user', { skip: whyNot }, () => {
       configure('IdentityFile none', 'Match exec "true"', '  Port 1');
       const opened = await open('barn');
       assert.ok(!opened.ok && opened.error.kind === 'login-refused', JSON.stringify(opened));
-      assert.match(opened.error.reason, /has no ssh program.* It cannot apply these settings there: Match exec/);
+      assert.match(
+        opened.error.reason,
+        /has no ssh program.* The app cannot apply these settings from that file: Match exec/,
+      );
     } finally {
       process.env['PATH'] = before;
     }

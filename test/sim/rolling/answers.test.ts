@@ -386,5 +386,8 @@ describe('a node that dies at any step', () => {
 });
 
 test('the plan says once that no other node may fail', async () => {
-  assert.equal(planText(await planOf(cluster())).match(/no other node may fail/g)?.length, 1);
+  assert.equal(
+    planText(await planOf(cluster())).match(/no other node may fail|cannot tolerate another node failure/g)?.length,
+    1,
+  );
 });

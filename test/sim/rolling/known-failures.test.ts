@@ -248,7 +248,7 @@ describe('a run', () => {
       resumed(run, { ...none, leave: ['100'] }),
       err('the choice leave is not available for this pause'),
     );
-    assert.deepEqual(resumed(run, { ...none, shutDown: ['7'] }), err('this pause is about 100, not about 7'));
+    assert.deepEqual(resumed(run, { ...none, shutDown: ['7'] }), err('this pause applies to 100, not to 7'));
     assert.deepEqual(resumed(run, { ...none, accepts: true }), err('there is no problem to accept in this pause'));
   });
 });

@@ -321,7 +321,7 @@ describe('a change of an adopted cluster', () => {
     const status = { ...own.status, members: [...others, { ...first, state: 'absent' as const }] };
     const token = wanted(setValue(conf, 'totem', 'token', '9000'));
     const late = planAdopted({ ...proxmox, status }, token, [], digest);
-    assert.match(late.ok ? '' : late.error, /is offline, and could not rejoin after this change/);
+    assert.match(late.ok ? '' : late.error, /is offline and could not rejoin after this change/);
     const [name = ''] = NAMES;
     const renamed = planAdopted(proxmox, wanted(conf.replace(`name: ${name}\n`, 'name: other\n')), [], digest);
     assert.match(renamed.ok ? '' : renamed.error, /cannot be renamed here/);

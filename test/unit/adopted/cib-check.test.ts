@@ -48,7 +48,7 @@ test('a CIB with resources is named as a loss at any epoch', async () => {
   for (const epoch of [3, 40])
     assert.match(
       await check(host('hp4', { 'cib.xml': cib(epoch, WEB) })),
-      /^warn: .*The old CIB of hp4, which has resources, is removed .*A backup stays in \/var\/lib\/ringmaster-backups/,
+      /^warn: .*The old CIB of hp4, which has resources, is removed .*A backup is kept in \/var\/lib\/ringmaster-backups/,
     );
 });
 
@@ -59,14 +59,14 @@ test('an empty CIB is removed too, because its epoch could win', async () => {
 
 test('a backup of cib.xml counts too, and a Pacemaker that manages resources is not stopped', async () => {
   assert.match(await check(host('hp4', { 'cib-7.raw': cib(40, WEB) })), /^warn: .*which has resources/);
-  assert.match(await check(host('hp4', {}, cib(40, WEB))), /^fail: Pacemaker runs on hp4 and manages resources/);
+  assert.match(await check(host('hp4', {}, cib(40, WEB))), /^fail: Pacemaker is running on hp4 and manages resources/);
 });
 
 test('no answer is not "no CIB"', async () => {
   assert.match(await check({ name: 'hp4', shell: () => Promise.reject(new Error('timeout')) }), /^fail: .*timeout/);
   assert.match(await check({ name: 'hp4', shell: async () => '' }), /^fail: .*incomplete/);
   assert.match(await check(host('hp4', { 'cib.xml': 'damaged' })), /^warn: .*is removed/);
-  assert.match(await check(host('hp4', {}, '')), /^fail: Pacemaker runs on hp4 and is not responding/);
+  assert.match(await check(host('hp4', {}, '')), /^fail: Pacemaker is running on hp4 and is not responding/);
 });
 
 test('Pacemaker must run on the members if they have resources', async () => {

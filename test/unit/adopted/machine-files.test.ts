@@ -32,7 +32,7 @@ async function obstacleWith(...files: string[]): Promise<string | undefined> {
 
 test('a machine needs its definition and its files on the target, unless Pacemaker mounts them there', async () => {
   assert.equal(await obstacleWith('b/vm1.xml', 'b/a.iso', 'a/drbd/disk.raw'), undefined);
-  assert.equal(await obstacleWith('a/vm1.xml'), 'b does not have its definition /NODE/vm1.xml.');
+  assert.equal(await obstacleWith('a/vm1.xml'), 'b does not have the VM definition /NODE/vm1.xml.');
   assert.equal(await obstacleWith('b/vm1.xml', 'a/a.iso', 'a/drbd/disk.raw'), 'b does not have /NODE/a.iso.');
   assert.equal(await obstacleWith('b/vm1.xml', 'b/a.iso'), 'b does not have /NODE/drbd/disk.raw.');
 });

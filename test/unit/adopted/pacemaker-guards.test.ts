@@ -130,7 +130,7 @@ test('a host without the sbd disk cannot join a cluster that fences through it',
   for (const own of ['', DISKLESS, WITH_DISK.replace('sbd-enabled\n', '')])
     assert.match(
       checkHostSbd('n3', readSbd(own), cluster)[0]?.detail ?? '',
-      /shared sbd disk, and n3 would not read it/,
+      /shared sbd disk, but n3 is not set up to use it/,
     );
   assert.deepEqual(checkHostSbd('n3', readSbd(WITH_DISK), cluster), []);
 });

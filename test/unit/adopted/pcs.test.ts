@@ -87,7 +87,7 @@ test('a new host gets a token that every member receives, on standard input only
     'n1: pcs status pcsd n1 n2 n3 --request-timeout=20',
   ]);
   assert.deepEqual(trust.passwords, []);
-  assert.match(trust.losses.join(), /^hacluster stays without a password on n3/);
+  assert.match(trust.losses.join(), /^No password is set for hacluster on n3/);
   await run(trust);
   const fed = sent.filter(({ stdin }) => stdin !== '');
   const token = fed[0]?.stdin ?? '';
@@ -110,7 +110,7 @@ test('a member that pcs does not know is authenticated, and one whose pcsd is st
   const stopped = planTrust({ members: [hostOf('n1', offline), hostOf('n2', { ...offline, pcsd: STOPPED })] });
   assert.deepEqual([stopped.checks, listSteps(stopped.steps).slice(0, -1)], [[], ['n2: systemctl start pcsd']]);
   const blocked = planTrust({ members: [hostOf('n1', offline), hostOf('n2', seeing())] });
-  assert.match(summarize(blocked.checks), /^fail: pcsd runs on n2, but n1 cannot reach it.*TCP port 2224/);
+  assert.match(summarize(blocked.checks), /^fail: pcsd is running on n2, but n1 cannot reach it.*TCP port 2224/);
 });
 
 test('hosts that join together get tokens for each other and for the QDevice host, at their own ports', () => {
@@ -185,9 +185,9 @@ test('a QDevice is refused where pcs would fail or drop a setting', () => {
       }),
     );
   assert.match(check(confOf(2)), /^pass: .*ffsplit/);
-  assert.match(check(confOf(3)), /^warn: .*lms, and has 2 votes/);
+  assert.match(check(confOf(3)), /^warn: .*lms and has 2 votes/);
   assert.match(check(confOf(1)), /^fail: A single node/);
-  assert.match(check(withDevice(confOf(2), 'q2')), /^fail: It already has one on q2/);
+  assert.match(check(withDevice(confOf(2), 'q2')), /^fail: The cluster already has a QDevice on q2/);
   assert.match(check(confOf(2), { isMember: true }), /^fail: q is a node of this cluster/);
   assert.match(check(confOf(4), { offline: [nodeOf(4)] }), /^fail: n4 is offline/);
   assert.match(
@@ -220,7 +220,10 @@ test('joins and removals check the QDevice that is configured', () => {
     summarize(qdevice.checkQDeviceAccess(hostOf('n1', facts), 'q', isListed));
   assert.deepEqual([access({}, true), access(seeing({ q: 'online' }), false)], ['', '']);
   assert.match(access(seeing({ q: 'rejected' }), false), /^fail: .*Add that host to the app/);
-  assert.match(access({ version: '0.11.4' }, true), /^fail: n1 has no QDevice certificates/);
+  assert.match(
+    access({ version: '0.11.4' }, true),
+    /^fail: pcs needs the existing QDevice certificates to request a new one, but n1 has no QDevice certificates/,
+  );
   const odd = setValue(withDevice(confOf(3), 'q'), 'quorum.device.net', 'algorithm', 'ffsplit');
   assert.deepEqual(
     [odd, withDevice(confOf(3), 'q'), withDevice(confOf(4), 'q')].map((conf) => qdevice.checkAlgorithm(conf).length),

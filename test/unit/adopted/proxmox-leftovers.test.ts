@@ -125,7 +125,8 @@ describe('the guests of a former node', () => {
     assert.doesNotMatch(plain?.command ?? '100', /10[01]/);
     assert.deepEqual(
       warned.map(
-        ({ text }) => /^\S+ has (\w+), written for pve4\. On pve1 the guest may not start.*powered off/.exec(text)?.[1],
+        ({ text }) =>
+          /^\S+ has (\w+), configured for pve4\. On pve1 the guest may not start.*powered off/.exec(text)?.[1],
       ),
       ['hostpci0', 'dev0'],
     );

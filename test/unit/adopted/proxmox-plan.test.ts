@@ -53,7 +53,7 @@ ide0: lvm:vm-100-cloudinit,media=cdrom\nipconfig0: ip=dhcp\n${SHARED}\n[one]\nho
       const [key] = line.split(':');
       assert.equal(
         await ofMachine(`${line}\n`),
-        `Its configuration has ${key}, and the plan cannot tell whether that works on another node. [migrate shut-down skip-node]`,
+        `The guest's configuration contains ${key}, and the plan cannot tell whether that works on another node. [migrate shut-down skip-node]`,
       );
       const cluster = new InventedProxmox({ guests: { 'vm:100': `${line}\n` } });
       assert.equal((await cluster.plan({ copyDisks: ['all'] })).isPossible, false);
@@ -65,7 +65,7 @@ ide0: lvm:vm-100-cloudinit,media=cdrom\nipconfig0: ip=dhcp\n${SHARED}\n[one]\nho
     assert.equal(await ofMachine('cpu: x86-64-v3\n'), null);
     assert.match(
       (await ofMachine('cpu: x86-64-v3\n', { processors: { pve2: 'Atom' } })) ?? '',
-      /^Its configuration has cpu,/,
+      /^The guest's configuration contains cpu,/,
     );
   });
 
@@ -73,12 +73,15 @@ ide0: lvm:vm-100-cloudinit,media=cdrom\nipconfig0: ip=dhcp\n${SHARED}\n[one]\nho
     const device = 'dev0: /dev/ttyUSB0,gid=20\n';
     assert.equal(
       await ofContainer(device, { paths: { pve1: ['/dev/ttyUSB0'] } }, { migrate: ['100'] }),
-      'pve2 does not have /dev/ttyUSB0, which is its dev0. pve3 does not have /dev/ttyUSB0, which is its dev0. [shut-down skip-node]',
+      'pve2 does not have /dev/ttyUSB0, which the guest uses as dev0. pve3 does not have /dev/ttyUSB0, which the guest uses as dev0. [shut-down skip-node]',
     );
     const paths = { pve1: ['/dev/ttyUSB0'], pve3: ['/dev/ttyUSB0'] };
-    assert.match((await ofContainer(device, { paths })) ?? '', /^Its configuration has dev0,.*\[migrate shut-down/);
+    assert.match(
+      (await ofContainer(device, { paths })) ?? '',
+      /^The guest's configuration contains dev0,.*\[migrate shut-down/,
+    );
     const mount = 'lxc.mount.entry: /dev/dri dev/dri none bind,optional,create=dir\n';
-    assert.match((await ofContainer(mount)) ?? '', /^Its configuration has lxc\.mount\.entry,/);
+    assert.match((await ofContainer(mount)) ?? '', /^The guest's configuration contains lxc\.mount\.entry,/);
   });
 
   test('a container gets its pending changes on the way, and a machine does not', async () => {
@@ -93,7 +96,7 @@ ide0: lvm:vm-100-cloudinit,media=cdrom\nipconfig0: ip=dhcp\n${SHARED}\n[one]\nho
 
 describe('the volumes', () => {
   test('an unused disk and the memory of a snapshot are copied only by choice', async () => {
-    const question = 'Its disks are on lvm, which only pve1 has. [copy-disks shut-down skip-node]';
+    const question = 'Its disks are on lvm, which only pve1 can access. [copy-disks shut-down skip-node]';
     assert.equal(await ofMachine(`${SHARED}unused0: lvm:vm-100-disk-1\n`), question);
     assert.equal(await ofMachine(`${SHARED}\n[one]\n${SHARED}vmstate: lvm:vm-100-state-one\n`), question);
   });
@@ -152,7 +155,7 @@ describe('the volumes', () => {
     assert.equal(await ofMachine('', { qemu, machine: 'pc-i440fx-9.2+pve1' }), null);
     assert.match(
       (await ofMachine('', { qemu, machine: 'pc-q35-10.0+pve0' })) ?? '',
-      /^It runs with the machine version of QEMU 10\.0, but pve2 has QEMU 9\.2\. .*pve3 has QEMU 8\.1\. \[shut-down/,
+      /^The guest is running with the machine version of QEMU 10\.0, but pve2 has QEMU 9\.2\. .*pve3 has QEMU 8\.1\. \[shut-down/,
     );
   });
 
@@ -176,15 +179,15 @@ describe('a guest is stopped only when it would start again', () => {
     assert.equal(await ofMachine(conf, CARD, stop), null);
     assert.equal(
       await ofMachine(conf, { ...CARD, deleted: ['nas:iso/a.iso'] }, stop),
-      'It would not start again on pve1: pve1 does not have nas:iso/a.iso, which is its ide2. [skip-node]',
+      'It would not start again on pve1: pve1 does not have nas:iso/a.iso, which the guest uses as ide2. [skip-node]',
     );
     assert.match(
       (await ofMachine(conf, { ...CARD, deleted: ['nas:snippets/hook.sh'] }, stop)) ?? '',
-      /its hookscript\. \[skip/,
+      /uses as hookscript\. \[skip/,
     );
     assert.match(
       (await ofMachine(conf, {}, { shutDown: ['all'] })) ?? '',
-      /0000:01:00\.0, which is its hostpci0\. \[skip/,
+      /0000:01:00\.0, which the guest uses as hostpci0\. \[skip/,
     );
   });
 
@@ -199,7 +202,7 @@ describe('a guest is stopped only when it would start again', () => {
 
   test('on every node on which HA may start it', async () => {
     const more = { ...CARD, ha: ['vm:100'], datacenter: 'crs: ha-rebalance-on-start=1\n' };
-    assert.match((await ofMachine('hostpci0: 01:00\n', more, stop)) ?? '', /HA may start it on pve2 or pve3/);
+    assert.match((await ofMachine('hostpci0: 01:00\n', more, stop)) ?? '', /HA may start the guest on pve2 or pve3/);
     assert.equal(await ofMachine('hostpci0: 01:00\n', { ...more, rules: [prefers('pve1')] }, stop), null);
   });
 });
@@ -255,7 +258,7 @@ describe('where HA chooses', () => {
     assert.equal(await ofContainer('startup: down=300\n'), null);
     assert.match(
       (await ofContainer('startup: down=300\n', { ha: ['ct:100'] })) ?? '',
-      /300 s to shut down, and HA gives it 60 s/,
+      /300 s to shut down, but HA allows only 60 s/,
     );
   });
 });
@@ -275,7 +278,7 @@ test('may-stop knows replicas, devices of containers, and lines that it cannot c
       .join(' ');
   };
   const replicated = { guests: { 'vm:100': ZFS }, replication: TO_PVE3, ha: ['vm:100'] };
-  const replica = '100 can start on pve3 only, with the data of its last replication.';
+  const replica = '100 can start only on pve3, using the data from its last replication.';
   assert.equal(said(replicated), `100 stops with pve1. ${replica}`);
   assert.equal(
     said({ ...replicated, rules: [prefers('pve1:2,pve3:1')] }),

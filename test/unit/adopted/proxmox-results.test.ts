@@ -102,16 +102,16 @@ test('a migration is refused where the real manager undid it, and allowed where 
     assert.equal(why(stateAt(play, 0), guestIn(stateAt(play, 0)).vmid) === null, stayed, play);
   }
   const ruled = stateAt('against-strict', 0);
-  assert.equal(why(ruled, 107), 'The HA rule "licence" allows it on pve1, pve3 only.');
+  assert.equal(why(ruled, 107), 'The HA rule "licence" allows the guest on pve1, pve3 only.');
   assert.equal(why(ruled, 100, 'pve3'), null);
-  assert.match(why(ruled, 101) ?? '', /"near" prefers pve1, and HA would migrate it back/);
-  assert.equal(why(ruled, 105), 'The HA rule "spread" keeps it apart from vm:106, which is on pve2.');
+  assert.match(why(ruled, 101) ?? '', /"near" prefers pve1, so HA would migrate the guest back/);
+  assert.equal(why(ruled, 105), 'The HA rule "spread" keeps the guest apart from vm:106, which is on pve2.');
   assert.match(why(stateAt('maintenance', 8), 100) ?? '', /pve2 is in standby/);
   assert.match(why(stateAt('pause', 4), 100) ?? '', /HA is in maintenance mode/);
   // Proxmox VE 8 has groups only. The format is that of src/test/test-group-migrate1/groups in pve-ha-manager.
   const grouped = (options: string) =>
     stateAt('group', 0, { rules: '', groups: `group: fast\n\tnodes pve1,pve3\n${options}` });
-  assert.equal(why(grouped('\trestricted 1\n'), 100), 'The HA group "fast" allows it on pve1, pve3 only.');
+  assert.equal(why(grouped('\trestricted 1\n'), 100), 'The HA group "fast" allows the guest on pve1, pve3 only.');
   assert.match(why(grouped(''), 100) ?? '', /prefers pve1, pve3/);
   assert.equal(why(grouped('\tnofailback 1\n'), 100), null);
 });
@@ -169,7 +169,7 @@ test('standby has begun when the guests run elsewhere, and names one that must s
   );
   assert.match(
     course(statesOf('maintenance-strict'), proxmoxBegins('pve2')),
-    /pve2 still runs vm:100: the HA rules allow no other/,
+    /pve2 is still running vm:100: the HA rules allow no other/,
   );
 });
 

@@ -104,7 +104,10 @@ test('the preconditions of a live migration name devices, local images and missi
   const why = (answer: object) => checks.whyNotLive(JSON.stringify(answer), 'pve2');
   const mapped = (more: object) => ({ 'mapped-resources': ['hostpci0'], 'mapped-resource-info': { hostpci0: more } });
   assert.equal(why({ running: 1, local_disks: [{ volid: 'local:100/vm-100-cloudinit.qcow2', cdrom: 1 }] }), null);
-  assert.match(why({ local_disks: [{ volid: 'local:iso/debian.iso', cdrom: 1 }] }) ?? '', /debian\.iso\. Eject it/);
+  assert.match(
+    why({ local_disks: [{ volid: 'local:iso/debian.iso', cdrom: 1 }] }) ?? '',
+    /debian\.iso\. Eject the image/,
+  );
   assert.equal(why({ local_resources: ['usb0'], ...mapped({ name: 'gpu' }) }), 'It uses usb0, hostpci0 on its node.');
   const live = mapped({ name: 'gpu', 'live-migration': 1 });
   assert.equal(why(live), null);

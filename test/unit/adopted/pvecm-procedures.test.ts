@@ -45,7 +45,7 @@ describe('a QDevice', () => {
 
   test('needs a confirmation only with an odd node count', () => {
     assert.deepEqual(qdevice.confirmOddNodeCount(confOf(4)), []);
-    assert.match(qdevice.confirmOddNodeCount(confOf(5))[0]?.text ?? '', /It gets 4 votes/);
+    assert.match(qdevice.confirmOddNodeCount(confOf(5))[0]?.text ?? '', /The QDevice is assigned 4 votes/);
   });
 
   test('shares its host with other clusters, but not with one of the same name', () => {

@@ -75,7 +75,7 @@ describe('~/.ssh/config', () => {
   test('our reader never runs a Match exec, and says so', () => {
     const found = resolved('Match exec "exit 0"\n  HostName evil\n');
     assert.equal(found.address, 'pve1');
-    assert.match(found.notes.join(), /cannot apply these settings there: Match exec/);
+    assert.match(found.notes.join(), /cannot apply these settings from that file: Match exec/);
   });
   test('names with characters for a shell are refused', () => {
     for (const address of ['a;b', '$(id)', '-oProxyCommand=x', 'a b', 'a`b`']) {

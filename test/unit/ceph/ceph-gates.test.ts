@@ -59,7 +59,7 @@ test("Ceph's refusal is no, and every other failure is unknown", async (context)
   );
   assert.match(await said(), /^unknown: "ceph osd ok-to-stop" failed: 2 pgs have unknown state/);
   node.answer('pg ls', '', 124);
-  assert.equal(await said(), 'unknown: "ceph pg ls" timed out: no manager may be active.');
+  assert.equal(await said(), 'unknown: "ceph pg ls" timed out: there may be no active manager.');
   node.answer('osd dump', '{"osds":7}');
   assert.equal(await said(), 'unknown: The output of "ceph osd dump" has an unknown format.');
   node.answer('quorum_status', '[errno 13] RADOS permission denied (error connecting to the cluster)', 13);

@@ -228,7 +228,7 @@ describe('new addresses for a running ring', () => {
   test('are refused where Corosync has one link only, with the other way', () => {
     assert.match(
       refusal({ engine: 'corosync', transport: 'udpu' }, move()),
-      /only one link with transport udpu.*pvecm conf apply/,
+      /transport udpu, Corosync has only one link.*pvecm conf apply/,
     );
   });
 
@@ -241,7 +241,7 @@ describe('new addresses for a running ring', () => {
     const none = proposedIn('10.8.0.0/24', state, () => false);
     assert.match(none.ok ? '' : none.error, /n1 has no address in 10\.8\.0\.0\/24; n2/);
     const two = proposedIn('10.0.0.0/8', state, () => true);
-    assert.match(two.ok ? '' : two.error, /n1 has 10\.0\.0\.1 and .* there: specify the one to use/);
+    assert.match(two.ok ? '' : two.error, /n1 has 10\.0\.0\.1 and .* in that network: specify the one to use/);
   });
 });
 
@@ -274,7 +274,7 @@ describe('a link', () => {
       assert.deepEqual([transport, linkMode, links.map(({ port }) => port)], ['knet', mode, [5405, 5405, 5407]]);
       assert.equal(links[2]?.priority, priority ?? 1);
     }
-    assert.match(refusal({ transport: 'udp' }, request), /needs the transport knet\. Set it in corosync\.conf/);
+    assert.match(refusal({ transport: 'udp' }, request), /requires the knet transport\. Set it in corosync\.conf/);
   });
 
   test('is removed also while a node is away: that one returns on a link that stays', () => {

@@ -13,7 +13,7 @@ describe('where Corosync cannot be installed automatically', () => {
     [
       'Fedora Linux 41',
       ['dnf'],
-      /Corosync is not installed automatically on Fedora Linux 41\. Type "dnf install corosync"/,
+      /Corosync cannot be installed automatically on Fedora Linux 41\. Type "dnf install corosync"/,
     ],
     ['openSUSE Leap 15.6', ['zypper'], /Type "zypper install corosync" .* and try again, or use the bundled engine\.$/],
     ['Arch Linux', ['pacman'], /Install version 3 of the corosync package manually and try again/],
@@ -213,7 +213,7 @@ nodelist {
 
 test('the client of a witness is refused only where it is missing and apt-get is too', () => {
   const why = (tool: string) => whyNoQdevice({ osName: () => 'Rocky Linux 9', hasProgram: (name) => name === tool });
-  assert.match(why('dnf') ?? '', /^corosync-qdevice is not installed automatically on Rocky Linux 9/);
+  assert.match(why('dnf') ?? '', /^corosync-qdevice cannot be installed automatically on Rocky Linux 9/);
   assert.deepEqual([why('apt-get'), why('corosync-qdevice')], [null, null]);
 });
 

@@ -69,7 +69,7 @@ test('each weak design gets one piece of advice, on its line', () => {
 
 test('two_node is explained for the program that reads the file', () => {
   const text = withQuorum(PAIR, { two_node: '1' });
-  assert.match(review(text, { proxmox: true })[0]?.why ?? '', /a guest can run twice/);
+  assert.match(review(text, { proxmox: true })[0]?.why ?? '', /a guest can run on both nodes at once/);
   assert.match(review(text)[0]?.remedy ?? '', /fencing delay/);
   assert.equal(rulesOf(text, { hasTree: true }), 'tie-breaker-required!');
   assert.doesNotMatch(review(PAIR, { proxmox: true })[0]?.remedy ?? '', /two_node/);

@@ -132,10 +132,16 @@ describe('the measured effect of an edit', () => {
 
   test('the advice for moving a network avoids the restart', () => {
     const [one] = plannedChanges(BEFORE, BEFORE.replaceAll('10.20.1.', '10.30.1.'));
-    assert.match(one?.advice ?? '', /remove link 1 and apply\. Then add it again with the new addresses/);
+    assert.match(
+      one?.advice ?? '',
+      /remove link 1 and apply that change\. Then add the link again with the new addresses/,
+    );
     const single = BEFORE.replace(/ +ring1_addr.*\n/g, '');
     const [other] = plannedChanges(single, single.replaceAll('10.20.0.', '10.30.0.'));
-    assert.match(other?.advice ?? '', /add a new link with the new addresses and apply\. Then remove the old link/);
+    assert.match(
+      other?.advice ?? '',
+      /add a new link with the new addresses and apply that change\. Then remove the old link/,
+    );
   });
 });
 

@@ -167,9 +167,9 @@ test('a new address that the next boot may lack gets a warning', () => {
   const unfiled = 'origin 192.168.5.3 none\n';
   assert.match(
     said(moved, told(filed + unfiled)).join(),
-    /^warning: .*192\.168\.5\.3 is not in the network configuration files of n3/,
+    /^warning: .*192\.168\.5\.3 is not in the network configuration files on n3/,
   );
-  assert.match(said(moved, told('origin 192.168.5.3 lease\n')).join(), /^warning: .*a DHCP lease of n3/);
+  assert.match(said(moved, told('origin 192.168.5.3 lease\n')).join(), /^warning: .*assigned to n3 by DHCP/);
   assert.deepEqual(said(moved, told(unfiled)), [], 'something else configures that machine');
   assert.deepEqual(said(moved, told(filed + unfiled), moved), []);
   assert.match(said(third('n3'), told('name n3 10.0.0.3\ndns n3\n')).join(), /^warning: .*not in \/etc\/hosts on n3/);

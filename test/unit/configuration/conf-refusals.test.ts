@@ -87,7 +87,7 @@ test('a cluster without our agent is not renamed while the certificate for its Q
   refused(rename(present), factsOf(present, { hasTree: false }), 'qdevice-certificate', 'cluster_name: other');
   for (const proxmox of [false, true]) {
     const planned = plan(present, rename(present), proxmox);
-    assert.match(planned.ok ? '' : planned.error, /certificate for the QDevice on w carries the cluster's name/);
+    assert.match(planned.ok ? '' : planned.error, /certificate for the QDevice on w contains the cluster name/);
   }
   const withoutTls = present.replace('tls: on', 'tls: off');
   assert.deepEqual(errorsOf(rename(withoutTls), factsOf(withoutTls, { hasTree: false })), []);

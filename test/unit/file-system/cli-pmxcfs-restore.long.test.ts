@@ -73,7 +73,7 @@ describe('pmxcfs restore --from-cluster', () => {
     const { code, out } = restore(layout, '--from-cluster');
     assert.equal(code, 0);
     assert.equal(backTo(out), 'BACKUP', out);
-    assert.match(out, /^The previous database is damaged\. .*`pmxcfs restore --list` shows/m);
+    assert.match(out, /^The previous database is damaged\. .*`pmxcfs restore --list` lists the backups/m);
   });
 
   test('without a former database the backups are offered', () => {

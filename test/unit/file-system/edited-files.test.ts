@@ -60,7 +60,12 @@ describe('a file that a service cannot read', () => {
     for (const [path, right, wrong, fault] of [
       ['jobs.cfg', JOB, `${JOB}storage nas\n`, /^line 4 \("storage nas"\) cannot be parsed, so no backups are pruned$/],
       ['jobs.cfg', JOB, JOB.replace('02:00', '25:00'), /^the job nightly creates no backups: /],
-      ['jobs.cfg', JOB.replace('all 1', 'pool web'), JOB.replace('all 1', 'pool db'), /user\.cfg has no pool db$/],
+      [
+        'jobs.cfg',
+        JOB.replace('all 1', 'pool web'),
+        JOB.replace('all 1', 'pool db'),
+        /the pool db is not defined in user\.cfg$/,
+      ],
       ['storage.cfg', 'lvm: big\n\tvgname big\n', 'dir: data\n', /^the storage data cannot be used: it has no path$/],
       ['storage.cfg', '', 'dir data\n', /^line 1 .* no disks or backups are deleted$/],
       ['datacenter.cfg', '# mine\nnext-id: lower=200\n', 'next-id: lower=2\n', /^no VMID can be chosen/],

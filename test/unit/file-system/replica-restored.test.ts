@@ -52,7 +52,7 @@ describe('a replica that may have lost writes', () => {
       assert.equal(group.synced().length, 0);
       assert.match(
         reason(three),
-        /^Node 1 may have lost writes.*when all nodes are online, or enough of those that were not restored\.$/,
+        /^Node 1 may have lost writes.*when all nodes are online, or when enough nodes that were not restored are online\.$/,
       );
       group.submit(three);
       group.settle();

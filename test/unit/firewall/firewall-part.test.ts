@@ -366,7 +366,7 @@ describe('the way in', () => {
     const why = (pid: number, since: number, nodes: string[] = []): string | null =>
       whyNoNewWayIn(pid, { since, nodes }, read);
     assert.equal(why(30, 400), null);
-    assert.match(why(30, 401) ?? '', /older than the new rules/);
+    assert.match(why(30, 401) ?? '', /opened before the new rules/);
     assert.match(why(30, 400, ['192.168.7.7']) ?? '', /from another node/);
     assert.equal(why(40, 400), null, 'a person at the machine');
     assert.match(why(50, 400) ?? '', /tmux/);

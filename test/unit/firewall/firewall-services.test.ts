@@ -220,7 +220,7 @@ for (const isOurs of [true, false])
 
     test('say when a node has not listed its connections', async () => {
       assert.deepEqual((await judged(rules(), { needed: [], sockets: '' })).warnings, [
-        'The open connections of pve2 were not checked: "ss" did not list them.',
+        'The open connections on pve2 were not checked: "ss" did not list them.',
       ]);
     });
 

@@ -79,8 +79,8 @@ test('on a storage that is not marked as shared, a volume goes only when the oth
 test('a guest of a removed node keeps a volume, also against a newer guest with its number', () => {
   assert.equal(
     kept({ 100: `scsi0: ${volume(0)}\n` }, 'destroyed', { isArchived: true }),
-    'guest 100 uses it. Guest 100 belongs to the removed node pve1: "pvecm restore-files pve1" brings its file back. ' +
-      'If pve1 no longer runs it and its disks are not needed, discard it with "rm /etc/pve/priv/ringmaster/removed/pve1/qemu-server/100.conf"',
+    'guest 100 uses it. Guest 100 belongs to the removed node pve1: "pvecm restore-files pve1" restores its configuration file. ' +
+      'If the guest is no longer running on pve1 and its disks are not needed, discard it with "rm /etc/pve/priv/ringmaster/removed/pve1/qemu-server/100.conf"',
   );
 });
 

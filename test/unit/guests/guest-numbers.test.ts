@@ -37,7 +37,7 @@ describe('the next free number', () => {
 
 describe('whose a backup is', () => {
   const DAY = 86_400_000;
-  const EARLIER = 'an earlier guest had this VMID at that time';
+  const EARLIER = 'an earlier guest had this VMID when the backup was made';
   const [MADE, DESTROYED] = [{ kind: 'made' }, { kind: 'destroyed' }] as const;
   const restored = (day: number): NumberEvent => ({ kind: 'restored', backupMs: day * DAY });
   const record = (...events: (readonly [day: number, event: NumberEvent])[]): readonly Period[] =>
@@ -79,7 +79,7 @@ describe('whose a backup is', () => {
     assert.equal(why([], 5, `${card(1)}hostname: a\n`, `${card(1)}hostname: b\n`), null);
     assert.equal(why([], 5, card(1), card(2)), another('MAC address'));
     assert.equal(why([], 5, 'hostname: a\n', 'hostname: b\n'), another('name'));
-    assert.equal(why([], 5, id(1), null), 'the archive cannot be read, so its guest is not known');
+    assert.equal(why([], 5, id(1), null), 'the archive cannot be read, so the guest that it belongs to is unknown');
   });
 
   test('from its first backup on, a guest may be renamed and its archives encrypted', () => {

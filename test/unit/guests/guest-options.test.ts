@@ -66,7 +66,7 @@ describe('typed options', () => {
     const options = 'hostpci0: 00:02.0\nballoon: 512\n';
     assert.throws(() => checkOptions('vm', options, ['hostpci0'], node), /^Error: hostpci0 is not supported here/);
     assert.deepEqual(checkOptions('vm', options, ['balloon'], node), [
-      'balloon has no effect here, and is kept in the file',
+      'balloon has no effect here, but is kept in the file',
     ]);
     assert.throws(() => checkOptions('vm', 'scsi31: local:8\n', [], node), /valid range is scsi0 to scsi30/);
   });
@@ -83,7 +83,7 @@ describe('typed options', () => {
 
   test('a part of an option is named like an option, and a misspelt one is refused', () => {
     const set = (value: string): string[] => checkOptions('vm', `net0: virtio,bridge=vmbr0,${value}\n`, ['net0'], node);
-    assert.deepEqual(set('rate=10'), ['net0.rate has no effect here, and is kept in the file']);
+    assert.deepEqual(set('rate=10'), ['net0.rate has no effect here, but is kept in the file']);
     assert.throws(() => set('link-down=1'), /unknown property "link-down"/);
   });
 

@@ -47,7 +47,7 @@ test('a new machine gets the better level that all processors have, unless it na
   for (const cpu of ['kvm64', 'custom-own']) assert.equal(fitted({ cpu }).options.get('cpu'), cpu);
   const old = fitted({}, debian(12, 'features cx16 pni'));
   assert.deepEqual([old.options.get('cpu'), old.notes.length], [undefined, 1]);
-  assert.match(fitted({}, null).notes.join(), /It is unknown whether pve2 supports that/);
+  assert.match(fitted({}, null).notes.join(), /Support on pve2 could not be verified/);
   assert.match(fitted({ cpu: 'x86-64-v2-AES' }, debian(12, V2)).notes.join(), /CPU of pve2 lacks aes/);
 });
 

@@ -241,7 +241,7 @@ void test('a device that would fence another machine is refused', () => {
   assert.match(refused(device('pve1', { power: 'off' })), /pve1 as off although it is running/);
   assert.match(refused(device('pve1', { power: null, trouble: 'timeout' })), /is not responding: timeout/);
   assert.match(refused(device('pve1', { plug: '2', plugs })), /controls pve2/);
-  assert.match(refused(device('pve1', { plug: '9', plugs })), /has no "9"/);
+  assert.match(refused(device('pve1', { plug: '9', plugs })), /does not list the plug "9"/);
   assert.match(refused(device('pve1', {}, { ownController: '10.0.0.2' })), /not the management controller of pve1/);
   assert.equal(refused(device('pve1', {}, { ownController: '10.0.0.1' })), 'accepted');
   assert.equal(refused(device('pve2', { plug: '2', plugs })), 'accepted');
@@ -429,9 +429,12 @@ void test('the status says why a node of the ring is not in HA, and which softdo
     const seen = { configuration: waiting('28s'), nodes };
     return checkMembers(status('corosync'), seen, new Map([['pve3', answer]])).at(-1)?.detail ?? '';
   };
-  assert.match(why(ok('watchdog loadable\n')), /^pve3 is not in HA: it has no \/dev\/watchdog.*--fence softdog/);
-  assert.match(why(ok('watchdog card\n')), /^pve3 is not in HA: Pacemaker is not installed/);
-  assert.match(why(ok('watchdog card\npacemaker installed\n')), /^pve3 is not in HA: Pacemaker is stopped/);
+  assert.match(
+    why(ok('watchdog loadable\n')),
+    /^pve3 is not available for HA: \/dev\/watchdog is missing.*--fence softdog/,
+  );
+  assert.match(why(ok('watchdog card\n')), /^pve3 is not available for HA: Pacemaker is not installed/);
+  assert.match(why(ok('watchdog card\npacemaker installed\n')), /^pve3 is not available for HA: Pacemaker is stopped/);
   assert.match(why(ok('watchdog card\npacemaker runs\n')), /has not joined the others yet/);
   assert.match(why(err('timed out')), /could not be queried: timed out/);
   const answers = new Map(Object.entries({ a: ok('watchdog softdog\n'), b: ok('watchdog softdog until reboot\n') }));

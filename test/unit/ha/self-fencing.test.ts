@@ -194,7 +194,7 @@ void test('on our own cluster a new node needs sbd only if Pacemaker would start
   assert.equal(unfit(sbd({ runs: false, timeoutS: 14 }), true), null);
   assert.match(
     unfit(sbd({ runs: false, isEnabled: false }), true) ?? '',
-    /disable --now pacemaker.*The join sets up sbd/,
+    /disable --now pacemaker.*Joining the cluster sets up sbd/,
   );
   assert.match(unfit(sbd({ runs: false }), false, WITNESSED) ?? '', /Set it to 35/);
 });

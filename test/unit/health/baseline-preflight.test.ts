@@ -99,5 +99,5 @@ test('the QDevice client is not restarted while quorum depends on its vote', () 
   assert.deepEqual([needsQDeviceVote(pair('member')), needsQDeviceVote(pair('absent'))], [false, true]);
   assert.equal(preflight({}, QDEVICE_EDIT), 'ok');
   assert.equal(preflight({}, { needsQDeviceVote: true }), 'ok');
-  assert.match(preflight({}, { ...QDEVICE_EDIT, needsQDeviceVote: true }), /has quorum only with its vote/);
+  assert.match(preflight({}, { ...QDEVICE_EDIT, needsQDeviceVote: true }), /needs the QDevice vote for quorum/);
 });

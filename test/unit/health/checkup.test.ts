@@ -191,7 +191,7 @@ test('on our nodes a migration setting that would refuse, or has no effect, is n
   assert.deepEqual(found('migration: network=10.60.0.0/24'), []);
   assert.match(
     found('migration: network=10.70.0.0/24').join(),
-    /^warning: .* to db1, db2 and db3: there is no address/,
+    /^warning: .* to db1, db2 and db3: no address in the migration network/,
   );
   assert.match(found('migration: network=storage').join(), /^warning: .*write the network in CIDR notation/);
   assert.match(found('migration_unsecure: 1').join(), /^info: .*has no effect/);
@@ -325,7 +325,7 @@ test('machines that a node cannot run are found, also before its upgrade to Debi
   assert.deepEqual(found(12, 12, 12), [
     'error: VM 104 cannot start, because of cpu.',
     'warning: VM 100 will not start after an upgrade to Debian 13, because of efidisk0.',
-    'warning: VM 102 will get a different machine type on Debian 13, and cannot be live-migrated there.',
+    'warning: VM 102 will be assigned a different machine type on Debian 13 and cannot be live-migrated there.',
     'info: Windows in VM 103 may detect different hardware after an upgrade to Debian 13.',
     'info: VM 104 cannot migrate to all nodes, because of cpu.',
   ]);

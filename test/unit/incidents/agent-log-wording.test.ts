@@ -53,9 +53,11 @@ const LINES: readonly (readonly [current: string, released: string])[] = [
   ],
   ['/etc/pve is writable', 'the tree can be written to'],
   ['the QDevice 10.0.0.9 is unreachable: it is not responding', 'the witness 10.0.0.9 is away: it does not answer'],
+  ['task begins: Back up VM 100 to nas', 'task begins: Back VM 100 up to nas'],
+  ['ann changed the firewall; confirmation is pending', 'ann changed the firewall; it waits for confirmation'],
   ['the QDevice is reachable again', 'the witness is back'],
   [
-    'the bridge vmbr0 is active on ens3 and waiting for confirmation, for 120 s',
+    'the bridge vmbr0 is active on ens3 and waiting for confirmation (timeout: 120 s)',
     'the bridge vmbr0 is on trial on ens3, for 120 s',
   ],
   [

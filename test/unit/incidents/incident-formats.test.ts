@@ -276,7 +276,7 @@ test('what cannot be read is refused with the reason', async () => {
     /^notes.log has no log lines from cluster.* journalctl /,
   );
   assert.match(await refusal({ 'pve1.log': '' }), /^pve1.log is empty/);
-  assert.match(await refusal({}), /^There is no log to explain/);
+  assert.match(await refusal({}), /^There is no log to analyze/);
 });
 
 test('--since takes the times of journalctl', () => {

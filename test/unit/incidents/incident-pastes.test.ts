@@ -37,7 +37,7 @@ test('a message is read without its program, and in the form of dmesg', async ()
 test('lines without a date beside others are named', async () => {
   const paste = `${at(1, `db1 corosync[7]: [MAIN  ] ${PAUSE}`)}\n[ 47.1] igb 0000:01:00.0 eno1: NIC Link is Down\n`;
   assert.deepEqual((await explained({ paste })).notes, [
-    'paste has a line without a date, which cannot be placed among the others.',
+    'paste has a line without a date, which cannot be placed on the timeline.',
   ]);
 });
 
@@ -90,7 +90,7 @@ test('a node is called alone only by a list of members, and lesser lines stand b
   assert.match(await said(ring), /db1 lost contact with it, and/);
   assert.match(
     await said(ring, at(9, 'db1 corosync[7]: [QUORUM] Members[1]: 1')),
-    /db1 lost contact with it and was alone/,
+    /db1 lost contact with it and was left isolated/,
   );
   const lockup = at(1, 'db1 kernel: watchdog: BUG: soft lockup - CPU#1 stuck for 22s! [kvm:8]');
   assert.match(await said(lockup, ring), /just before: kernel on db1 wrote .watchdog: BUG: soft lockup/);

@@ -101,7 +101,7 @@ test('a command, an installation, a login and errors are shown, and quoted besid
     incident.summary,
     /Unrecognized messages .* "COMMAND=\/usr\/sbin\/iptables -P INPUT DROP", and kernel .*Fatal/,
   );
-  assert.match(incident.remedy ?? '', /^Read the unusual lines first/);
+  assert.match(incident.remedy ?? '', /^Review the unusual log lines first/);
 });
 
 test('commands and packages whose names have digits do not hide each other', async () => {

@@ -66,7 +66,7 @@ describe('may a node stop', () => {
       {},
       `Yes.
   Without pve1 the others keep quorum: 2 of 3 votes, 2 needed.
-  Until pve1 is back, no other node may fail.
+  Until pve1 is back, the cluster cannot tolerate another node failure.
 `,
     ],
     [
@@ -119,8 +119,8 @@ describe('may a node stop', () => {
       'no: the only other one in sync is down',
       { behind: [2] },
       `No: /etc/pve is not working on pve2.
-  /etc/pve is not up to date on pve2. The cluster needs pve1 until it is.
-  Until pve1 is back, no other node may fail.
+  /etc/pve is not up to date on pve2. Keep pve1 running until synchronization has finished.
+  Until pve1 is back, the cluster cannot tolerate another node failure.
 `,
     ],
     [
@@ -137,7 +137,7 @@ describe('may a node stop', () => {
       `Yes, but pve5 would be cut off.
   pve5 reaches the others only through pve1.
   Without pve1 the others keep quorum: 3 of 5 votes, 3 needed.
-  Until pve1 is back, no other node may fail.
+  Until pve1 is back, the cluster cannot tolerate another node failure.
 `,
     ],
     [
@@ -152,7 +152,7 @@ describe('may a node stop', () => {
       { nodes: 2, flags: ['2Node', 'WaitForAll'] },
       `Yes.
   Without pve1 the others keep quorum: 1 of 2 votes, 1 needed.
-  Until pve1 is back, no other node may fail.
+  Until pve1 is back, the cluster cannot tolerate another node failure.
 `,
     ],
     [
@@ -177,7 +177,7 @@ describe('may a node stop', () => {
       },
       `Yes.
   Without pve1 the others keep quorum: 3 of 4 votes, 3 needed.
-  Until pve1 is back, no other node may fail.
+  Until pve1 is back, the cluster cannot tolerate another node failure.
   The QDevice is not voting.
   Link 1 between pve2 and pve3 and 1 more are down.
 `,

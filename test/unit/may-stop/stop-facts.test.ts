@@ -57,7 +57,7 @@ test('the answer follows from the files of the tree', async () => {
   The other nodes do not have enough memory for db (102).
   Only pve2 has the disks of db (102): no other node can start it until pve2 is back.
   Without pve2 the others keep quorum: 2 of 3 votes, 2 needed.
-  Until pve2 is back, no other node may fail.
+  Until pve2 is back, the cluster cannot tolerate another node failure.
 `,
   );
   // Both were started with 2 GiB, and the 4 GiB of their files wait for a restart.

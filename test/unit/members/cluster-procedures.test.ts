@@ -311,7 +311,7 @@ describe('joining, on the new node', () => {
 
   test('that was too slow for members that hear no calls says so, and does not suspect the network', async () => {
     const failure = await joinCluster(slowNode(40_000).ports, await ticketFor('pve2'), stepWatcher()).catch(String);
-    assert.match(`${failure}`, /This node needed 40 s to start\. .* older agents, wait only 25 s/);
+    assert.match(`${failure}`, /This node took 40 s to start\. .* older agents, wait only 25 s/);
     assert.doesNotMatch(`${failure}`, /5405|firewall/);
   });
 
@@ -433,7 +433,10 @@ describe('a corosync.conf that is installed without quorum', () => {
 
   test('names the checks that it skips, and the dependents that it overrules', async () => {
     const said = await installed(() => undefined);
-    assert.match(said, /^Skipped without quorum: the check on the other nodes, the trial, and the rollback\.$/m);
+    assert.match(
+      said,
+      /^Without quorum, the check on the other nodes, the confirmation period and the rollback are skipped\.$/m,
+    );
     assert.match(
       said,
       /^warning: Guests: with quorum, the file would be rejected for this reason\. An edit does not move the guests of pve1 /m,

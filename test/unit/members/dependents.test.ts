@@ -232,7 +232,7 @@ void describe('a join under HA', () => {
   const ownAddress = (node: string) => ({ ip: `bmc-${node}` });
 
   void test('gives the node a device where one device knows all machines by name', async () => {
-    assert.match(await ask({ ha: {} }, JOIN), /^fence-devices follows: pve4 gets a fence_x fence device/m);
+    assert.match(await ask({ ha: {} }, JOIN), /^fence-devices follows: pve4 is assigned a fence_x fence device/m);
     const oneRenamed = (node: string): Record<string, string> => (node === 'pve1' ? { plug: 'old' } : {});
     assert.match(await ask({ ha: { optionsOf: oneRenamed } }, JOIN), /^fence-devices follows/m);
   });
@@ -260,7 +260,7 @@ void describe('a join under HA', () => {
         .filter(({ state }) => state === 'fail')
         .map(({ detail }) => detail.split(/[.,]/)[0] ?? '');
     assert.deepEqual(failed(3), []);
-    assert.deepEqual(failed(4), ['No device fences pve4', 'Pacemaker has not heard from pve4']);
+    assert.deepEqual(failed(4), ['No fence device is configured for pve4', 'Pacemaker has not heard from pve4']);
   });
 });
 
@@ -270,7 +270,7 @@ void describe('a removal', () => {
   void test('offers to confirm a fencing only for a node that is not in the ring', async () => {
     const cluster = { ...four, ha: { states: { pve2: 'unclean' } } } as const;
     assert.match(await ask(cluster, removal(4, 'absent', 'pve2')), /sure that pve2 is powered off.*--confirm pve2/);
-    assert.match(await ask(cluster, removal(4, 'member', 'pve2')), /^ha refuses: (?!.*--confirm).*It is online/m);
+    assert.match(await ask(cluster, removal(4, 'member', 'pve2')), /^ha refuses: (?!.*--confirm).*The node is online/m);
   });
 
   void test('says where the guests go', async () => {
@@ -328,7 +328,7 @@ void test('a witness refuses another engine and another name of the cluster', as
   const conf = withDevice(confOf(2), '10.0.0.9');
   const renamed = changesOfEdit({ before: conf, after: setValue(conf, 'totem', 'cluster_name', 'd'), restarts: true });
   assert.match(await ask({ conf }, ...renamed), /witness refuses: .*pvecm qdevice remove/);
-  assert.match(await ask({ conf }, { kind: 'engine', to: 'totem' }), /witness refuses: .*Corosync only/);
+  assert.match(await ask({ conf }, { kind: 'engine', to: 'totem' }), /witness refuses: .*only with Corosync/);
   assert.match(await ask({ conf, ha: {} }, { kind: 'witness', host: null }), /ha refuses: Without the QDevice/);
 });
 
@@ -343,7 +343,7 @@ void test('a node that leaves alone learns what it loses, and what the cluster m
   assert.match(said, /^ha warns: .*manage vm:100/m);
   assert.match(said, /^fence-devices warns: The cluster may reset this host/m);
   assert.match(said, /^firewall warns: pve1 loses its firewall/m);
-  assert.match(said, /^storages warns: This host disables nas,/m);
+  assert.match(said, /^storages warns: This host disables nas and/m);
   assert.match(said, /^backup-jobs warns: night writes/m);
   assert.doesNotMatch(await ask(cluster, { kind: 'leave-alone', as: 'removed' }), /fence-devices/);
 });

@@ -144,7 +144,7 @@ describe('the format', () => {
     assert.equal(resave('# M\xfcller \x80\r\na\r\n', 'b\n'), '# M\xfcller \x80\r\na\r\nb\r\n');
     assert.equal(resave('# M\xc3\xbcller\n', '€'), '# M\xc3\xbcller\n\xe2\x82\xac');
     assert.equal(resave('\xef\xbb\xbf# \xfc\r\na\n'), '# \xfc\na\n');
-    assert.match(resave('# \xfc\n', '€'), /no "€" \(line 2\)/);
+    assert.match(resave('# \xfc\n', '€'), /cannot represent "€" \(line 2\)/);
   });
 
   test('changes no byte without a notice', () => {

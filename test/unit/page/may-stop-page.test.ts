@@ -32,7 +32,7 @@ function answer({ adopted, cluster, details = {}, guests = [], kind = 'off', ope
 }
 
 const QUORUM = '  Without pve1 the others keep quorum: 2 of 3 votes, 2 needed.\n';
-const FRAGILE = '  Until pve1 is back, no other node may fail.\n';
+const FRAGILE = '  Until pve1 is back, the cluster cannot tolerate another node failure.\n';
 
 test('a cluster with our agent', () => {
   assert.equal(answer({}), `Yes.\n${QUORUM}${FRAGILE}`);

@@ -124,7 +124,7 @@ test('the reason names the rule that decides', () => {
   assert.match(split(createConf(FOUR, HIGHEST), '12|34').reason, /auto_tie_breaker node \(highest\)/);
   assert.match(split(createConf([1, 1], device('ffsplit')), '1!|2').reason, /only side that reaches/);
   const heuristics = device('ffsplit', '', 'votes: 1\nheuristics {\nmode: on\nexec_ping: /bin/true\n}');
-  assert.match(split(createConf([1, 1], heuristics), '1|2').reason, /Heuristics that fail on one side/);
+  assert.match(split(createConf([1, 1], heuristics), '1|2').reason, /if the heuristics fail on one side/);
 });
 
 test('with our agent and two_node, only the lower node id can write', () => {

@@ -106,7 +106,10 @@ test('the trial goes on while no pmxcfs can tell of it', () => {
 test('a node that dies is not blamed on the version, and a lost link is told before the question', () => {
   const { at } = watching();
   at(0, { apply: ['confirm', 60] });
-  assert.match(at(10, { apply: ['confirm', 60], brokenLink: [2] }), /Link 1 went down during the trial\. \[keep/);
+  assert.match(
+    at(10, { apply: ['confirm', 60], brokenLink: [2] }),
+    /Link 1 went down while the change was unconfirmed\. \[keep/,
+  );
   at(11, { apply: ['confirm', 60], off: [3] });
   assert.match(
     at(30, { apply: ['confirm', 60], off: [3] }),

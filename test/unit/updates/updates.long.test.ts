@@ -202,7 +202,7 @@ describe('with apt', { skip: !existsSync('/usr/bin/apt-get') && 'needs apt' }, (
     await once(apt, 'close');
     assert.deepEqual(whileLocked, ['undefined: A package manager is running on pve1: apt-get.']);
     assert.deepEqual(await labNode([['kernel', '1', 'install ok half-configured']]).gates('stop'), [
-      'dpkg:pve1: dpkg has not finished kernel on pve1, so the node may not boot.',
+      'dpkg:pve1: dpkg has not finished installing kernel on pve1, so the node may not boot.',
     ]);
   });
 
@@ -272,10 +272,10 @@ test('a reboot is needed when another kernel would start, or an update has asked
     ['5.14.0-427.el9.x86_64', '5.14.0-427.13.1.el9_4.x86_64'],
     ['6.4.0-150600.23.7-default', '6.4.0-150600.23.25-default'],
   ] as const) {
-    assert.equal(reason(old, [newer, old]), `Kernel ${newer} is installed, and ${old} is running.`);
+    assert.equal(reason(old, [newer, old]), `Kernel ${newer} is installed, but ${old} is running.`);
     assert.equal(reason(newer, [newer, old]), null);
     assert.equal(reason(old, [newer, old], `pinned ${old}`), null);
-    assert.equal(reason(newer, [newer, old], `pinned ${old}`), `Kernel ${old} is pinned, and ${newer} is running.`);
+    assert.equal(reason(newer, [newer, old], `pinned ${old}`), `Kernel ${old} is pinned, but ${newer} is running.`);
   }
   const debian = '6.1.0-28-amd64';
   assert.equal(reason(debian, [debian, '6.1.0-28-rt-amd64', '7-rescue-4f2a']), null);

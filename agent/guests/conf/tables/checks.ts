@@ -33,7 +33,7 @@ export const each =
   (check: Check): Check =>
   (value) => {
     const wrong = wordsOf(value).find((word) => check(word) !== null);
-    return wrong === undefined ? null : `has a word that ${check(wrong)}`;
+    return wrong === undefined ? null : `contains an entry that ${check(wrong)}`;
   };
 
 export const wordsOf = (list: string): string[] => list.split(/[\s,;]+/).filter((word) => word !== '');

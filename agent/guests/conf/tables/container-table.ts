@@ -81,7 +81,9 @@ export const CONTAINER_TABLE: Table = {
   }),
   unprivileged: carriedOut("map the container's root to an unprivileged user on the host", SWITCH),
   features: carriedOut('advanced features, such as nesting=1', { value: 'list', parts: FEATURES }),
-  ostype: carriedOut('distribution; with unmanaged, no files in the container are modified', { value: 'name' }),
+  ostype: carriedOut('Linux distribution; if set to unmanaged, no files in the container are modified', {
+    value: 'name',
+  }),
   arch: carriedOut('CPU architecture', {
     value: 'name',
     check: oneOf('amd64', 'i386', 'arm64', 'armhf', 'riscv32', 'riscv64', 'x86_64', 'i686', 'aarch64'),

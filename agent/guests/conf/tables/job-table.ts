@@ -59,7 +59,7 @@ export const VZDUMP_TABLE: Table = {
   performance: named('threads'),
   fleecing: named('backup fleecing for running VMs', { anyway: ['0', 'enabled=0'] }),
   tmpdir: named('directory for temporary files'),
-  stdexcludes: named('0 includes temporary files', ON_ANYWAY),
+  stdexcludes: named('set to 0 to include temporary files', ON_ANYWAY),
   stop: named('stop running backups first', OFF_ANYWAY),
   'pbs-change-detection-mode': named('for Proxmox Backup Server'),
 };

@@ -41,7 +41,7 @@ export const STORAGE_TABLE: Table = {
   export: carriedOut('NFS export path'),
   options: carriedOut('NFS mount options; see mount.nfs(8)'),
   comment: kept('description or notes'),
-  'create-subdirs': named('0 does not create subdirectories', ON_ANYWAY),
+  'create-subdirs': named('0 skips the creation of subdirectories', ON_ANYWAY),
   'max-protected-backups': named('maximum number of protected backups', { anyway: ['-1'] }),
   preallocation: named('preallocation for new disks', { anyway: ['0'] }),
   bwlimit: named('bandwidth limits'),

@@ -43,7 +43,7 @@ const DISK: Table = {
   cache: carriedOut('host cache mode', {
     check: oneOf('none', 'writethrough', 'writeback', 'unsafe', 'directsync'),
   }),
-  discard: carriedOut('on passes discard (TRIM) requests to the storage', { check: oneOf('on', 'ignore') }),
+  discard: carriedOut('if set to on, pass discard (TRIM) requests to the storage', { check: oneOf('on', 'ignore') }),
   ssd: carriedOut('present the disk as an SSD; not for virtio', SWITCH),
   serial: carriedOut('serial number reported to the guest', {
     check: matching(/^[\w.+-]{1,36}$/, 'a serial number'),
@@ -131,7 +131,7 @@ export const VM_TABLE: Table = {
   }),
   cores: carriedOut('number of CPU cores per socket', { value: 'number', check: whole(1, 512) }),
   sockets: carriedOut('number of CPU sockets', { value: 'number', check: whole(1, 4) }),
-  cpu: carriedOut('CPU model, or host; new VMs get x86-64-v2-AES if all nodes support it', {
+  cpu: carriedOut('CPU model, or host; new VMs use x86-64-v2-AES if all nodes support it', {
     value: 'model',
     parts: {
       cputype: carriedOut('CPU model', { check: matching(CPU_MODEL, 'a known CPU model') }),
@@ -149,7 +149,7 @@ export const VM_TABLE: Table = {
   virtio: disk('VirtIO disk, with the same syntax as scsi0', 16),
   sata: disk('SATA disk, with the same syntax as scsi0', 6),
   ide: disk(
-    'IDE disk as for scsi0, STORAGE:iso/FILE,media=cdrom for a CD/DVD, or STORAGE:cloudinit for a cloud-init drive',
+    'IDE disk (same syntax as scsi0), STORAGE:iso/FILE,media=cdrom for a CD/DVD, or STORAGE:cloudinit for a cloud-init drive',
     4,
   ),
   cdrom: named('CD/DVD image for ide2; in a configuration file, use ide2', { value: 'volume' }),
@@ -163,7 +163,7 @@ export const VM_TABLE: Table = {
       order: carriedOut('disks and NICs, separated by semicolons'),
     },
   }),
-  bootdisk: carriedOut('boot disk for the letter c in a legacy boot order', { value: 'slot' }),
+  bootdisk: carriedOut('disk that the letter c refers to in a legacy boot order', { value: 'slot' }),
   scsihw: carriedOut('SCSI controller: virtio-scsi-pci (set for new VMs), lsi (used if unset), pvscsi or megasas', {
     value: 'model',
     check: oneOf('lsi', 'lsi53c810', 'virtio-scsi-pci', 'virtio-scsi-single', 'megasas', 'pvscsi'),
@@ -203,12 +203,17 @@ export const VM_TABLE: Table = {
       fstrim_cloned_disks: named('trim the disks after a migration', OFF_ANYWAY),
     },
   }),
-  serial: carriedOut('socket adds a serial port; "qm terminal" uses only serial0', { value: 'socket', count: 4 }),
+  serial: carriedOut('set to socket to add a serial port; "qm terminal" uses only serial0', {
+    value: 'socket',
+    count: 4,
+  }),
   acpi: carriedOut('enable ACPI, which is used for shutdown', SWITCH),
   kvm: carriedOut('0 disables hardware virtualization and emulates the CPU', SWITCH),
   tablet: carriedOut('enable the tablet device, for an absolute mouse pointer in the console', SWITCH),
   localtime: carriedOut('set the real-time clock to local time (default: on if ostype is Windows)', SWITCH),
-  ostype: carriedOut('guest operating system; Windows gets local time and Hyper-V enlightenments', { value: 'name' }),
+  ostype: carriedOut('guest operating system; Windows types enable local time and Hyper-V enlightenments', {
+    value: 'name',
+  }),
   balloon: carriedOut('0 disables the balloon device; other values are ignored with a warning', { value: 'MiB' }),
   vmgenid: carriedOut('VM generation ID; 1 generates a new one at each start', {
     value: 'id',
@@ -218,7 +223,7 @@ export const VM_TABLE: Table = {
     value: 'uuid=ID',
     parts: {
       uuid: carriedOut('UUID', { check: uuid }),
-      ...all('manufacturer product version serial sku family', named('SMBIOS strings that the guest sees')),
+      ...all('manufacturer product version serial sku family', named('SMBIOS strings reported to the guest')),
       base64: kept('the SMBIOS strings are base64-encoded'),
     },
   }),
@@ -228,7 +233,7 @@ export const VM_TABLE: Table = {
   meta: kept('creation metadata', { isInternal: true }),
   numa: named('NUMA in the guest', { ...OFF_ANYWAY, count: 8 }),
   ...all('autostart freeze tdf keephugepages', named('QEMU startup options', OFF_ANYWAY)),
-  reboot: named('0 stops the VM when it reboots', ON_ANYWAY),
+  reboot: named('0 stops the VM instead of rebooting it', ON_ANYWAY),
   hotplug: named('hotplug features', { anyway: ['0'] }),
   // Every machine has the serial port. It keeps its screen too, because the boot loader of some images needs one.
   vga: named('display adapter', { anyway: ['std', 'serial0', 'type=std', 'type=serial0'] }),
@@ -241,5 +246,5 @@ export const VM_TABLE: Table = {
   usb: refused('host device passthrough', { count: 14 }),
   parallel: refused('host device passthrough', { count: 3 }),
   virtiofs: refused('shared host directory', { count: 10 }),
-  ...all('amd-sev intel-tdx args ivshmem tpmstate0', refused('other devices and modes of QEMU')),
+  ...all('amd-sev intel-tdx args ivshmem tpmstate0', refused('other QEMU devices and modes')),
 };

@@ -78,7 +78,8 @@ export function setRootPassword(root: string, password: string): void {
   const hash = cryptPassword(password);
   const present = files.read('/etc/shadow') ?? '';
   const entry = /^root:[^:\n]*:/m;
-  if (!entry.test(present)) throw new Error('the template has no /etc/shadow with a root entry to store the password');
+  if (!entry.test(present))
+    throw new Error('the password is stored in the root entry of /etc/shadow, but the template has no such entry');
   const text = present.replace(entry, () => `root:${hash}:`);
   insist(files.write('/etc/shadow', text), 'the password was not set');
 }

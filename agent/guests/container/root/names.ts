@@ -85,6 +85,6 @@ export function setUpResolver(
   return asked.every((line) => present.includes(line))
     ? []
     : [
-        `nameserver and searchdomain have no effect: the container has its own ${RESOLVER}. Delete that file to use them`,
+        `nameserver and searchdomain have no effect: the container has its own ${RESOLVER}. Delete that file to apply these options`,
       ];
 }

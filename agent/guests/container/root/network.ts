@@ -66,7 +66,8 @@ export function setUpNetwork(files: RootFiles, settings: ContainerSettings, isNe
   return notes;
 }
 
-const UNKNOWN = "the container's network was not configured: it has no ifupdown, systemd-networkd or NetworkManager";
+const UNKNOWN =
+  "the container's network was not configured: ifupdown, systemd-networkd or NetworkManager is required, but none is installed";
 
 /** The program that will bring up all cards from our files; null when there is none. Changes nothing. */
 export function systemInCharge(files: RootFiles, settings: ContainerSettings): NetworkSystem | null {

@@ -34,7 +34,7 @@ async function askOtherTrials({ nodes }: Pick<Survey, 'nodes'>): Promise<string[
   return running.flatMap(({ name }, at) =>
     answers[at]?.endsWith('left') === true
       ? [
-          `${name} has an earlier unconfirmed change without a rollback timer. Applying restarts that timer and rejects this change.`,
+          `${name} has an earlier unconfirmed change without a rollback timer. If you apply now, that timer is restarted and the new change is rejected.`,
         ]
       : [],
   );
@@ -119,7 +119,8 @@ export async function applyAdopted(
   const { survey, plan, fencing } = await planAdoptedConf(fleet, history, clusterId, request, { testsLinks: false });
   if (plan.method !== request.method)
     throw new Error('The change now needs a different apply method than planned. Review the plan again.');
-  if (digestOf(survey.present) !== plan.baseDigest) throw new Error('corosync.conf has changed since it was planned.');
+  if (digestOf(survey.present) !== plan.baseDigest)
+    throw new Error('corosync.conf has changed since the plan was created.');
   const renumbered = whyNotAnnounced(plan, request.version);
   if (renumbered !== null) throw new Error(renumbered);
   const where = survey.nodes[0]?.name ?? survey.view.name;

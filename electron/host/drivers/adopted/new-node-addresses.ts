@@ -88,7 +88,7 @@ export function chooseLinkAddresses(
     const peers = peersOn(link);
     const written = onLink(nodelist, link).map(({ address }) => address);
     if (peers.length === 0)
-      return err(`The members cannot resolve ${listed(written)}, their addresses on link ${link}.`);
+      return err(`The members cannot resolve ${listed(written)}, which they use as addresses on link ${link}.`);
     const wanted = requested.find((entry) => entry.link === link)?.address;
     if (wanted !== undefined) {
       const answers = [...onMembers, ...onNewHosts].map((resolved) => resolved.get(wanted)?.[0]);
@@ -125,7 +125,7 @@ export function chooseLinkAddresses(
     const numeric = named.map((entry) => entry.numeric).find(isUsable) ?? findInSubnet(link) ?? routed.find(isUsable);
     if (numeric === undefined)
       return err(
-        `${host.name} has no address in the network of link ${link}, where the members have ${written.join(', ')}, and no separate route to it. Give it one first.`,
+        `${host.name} has no address in the network of link ${link}, where the members have ${written.join(', ')}, and no separate route to that network. Add an address or a route first.`,
       );
     chosen.push({ link, numeric, address: named.find((entry) => entry.numeric === numeric)?.name ?? numeric });
   }

@@ -45,8 +45,8 @@ export function noteEnded(
       const isKnown =
         stayed || [begun.before, baseline?.before ?? begun.before].some((text) => sameSettings(present, text));
       const reason = isKnown
-        ? 'This app was not running when the trial ended.'
-        : `This app was not running when the trial ended, and ${nodeName} has neither the old nor the new file now.`;
+        ? 'This app was not running when the confirmation period ended.'
+        : `This app was not running when the confirmation period ended, and ${nodeName} has neither the old nor the new file now.`;
       history.add(cluster, {
         ...what,
         endedMs: nowMs,

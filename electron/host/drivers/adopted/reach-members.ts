@@ -92,7 +92,7 @@ const refusesSsh = (address: string, name = ''): string =>
   `A host responds at ${address}${name === '' ? '' : `, the address of ${name},`} but refuses SSH.`;
 
 export function reachResult(cluster: string, output: string, expected: readonly Expected[]): Check {
-  const check = { id: 'network', title: 'It reaches the members' };
+  const check = { id: 'network', title: 'The host can reach the cluster members' };
   const sentences = { expected: null, refused: refusesSsh, other: otherHostAt, nobody: nobodyAt };
   const found = expected.map((one) => ({ ...one, answering: whoAnswers(output, one) }));
   const faults = found.flatMap(({ address, answering, name }) => sentences[answering]?.(address, name) ?? []);
@@ -113,7 +113,7 @@ async function checkHostKeys(survey: Survey, joining: readonly JoiningHost[]): P
   return Promise.all(
     joining.map(async ({ name, link: { ssh } }, index): Promise<Check> => {
       const id = index === 0 ? 'network' : `network-${index + 1}`;
-      const title = `${joining.length === 1 ? 'It' : name} reaches the members`;
+      const title = `${joining.length === 1 ? 'It' : name} can reach the cluster members`;
       try {
         if (ssh === null) throw new Error(notConnected(name));
         return { ...(await reachCheck(survey.view.name, new TrialHost(name, 0, ssh), expected)), id, title };

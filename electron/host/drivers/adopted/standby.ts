@@ -43,7 +43,7 @@ export const standbyThrough =
       operations.start(plan, ({ step }) => {
         const shown = {
           id: 'seen',
-          title: 'Wait until HA shows the result',
+          title: 'Wait until the HA status shows the change',
           command: null,
           where: name,
           hostId,
@@ -52,7 +52,9 @@ export const standbyThrough =
           () => step({ ...shown, state: 'done', output: [] }),
           (error: unknown) => {
             throw begins
-              ? new Error(`${messageOf(error)} ${name} stays in standby until you end it.`, { cause: error })
+              ? new Error(`${messageOf(error)} ${name} remains in standby until you take it out of standby.`, {
+                  cause: error,
+                })
               : error;
           },
         );

@@ -98,7 +98,7 @@ export const absentOf = ({ status }: Pick<Survey, 'status'>): { nodeId: number; 
 export const NO_QUORUM_FOR_TREE = `The cluster has no quorum, so /etc/pve is read-only. ${describeQuorumRecovery(true)}`;
 
 const unreachableInRing = (names: readonly string[]): string =>
-  `${listed(names)} ${isOrAre(names)} online but unreachable from here. Add every node as a host first: each needs the same file.`;
+  `${listed(names)} ${isOrAre(names)} online but unreachable from this app. Add every node as a host first, because all nodes must receive the same file.`;
 
 export const treeNotMounted = (name: string): string =>
   `/etc/pve is not mounted on ${name}: pve-cluster is not running. No guest can be started or changed there.`;

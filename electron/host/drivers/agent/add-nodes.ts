@@ -131,7 +131,7 @@ async function agentCheck(
   host: RemoteHost,
   { bundleDirectory, fetchRuntime }: Omit<DriverContext, 'fleet'>,
 ): Promise<Check> {
-  const check = { id: 'agent', title: 'The agent can run there' };
+  const check = { id: 'agent', title: 'The host can run the agent' };
   if (host.ssh === null) return { ...check, state: 'fail', detail: notConnected(host.entry.name) };
   try {
     const [found, runtimes] = await Promise.all([
@@ -140,7 +140,7 @@ async function agentCheck(
     ]);
     const problem = whyUnsupported(found, runtimes);
     if (problem !== null) return { ...check, state: 'fail', detail: problem };
-    const detail = `${found.system} on ${found.machine}. The agent is not running there: the join installs it first.`;
+    const detail = `${found.system} on ${found.machine}. The agent is not running on this host, and will be installed before the join.`;
     return { ...check, state: 'pass', detail };
   } catch (error) {
     return { ...check, state: 'fail', detail: messageOf(error) };

@@ -13,7 +13,7 @@ import { agentsOf, cancellable, memberOf } from './members.ts';
 function leaderOf(fleet: Fleet, clusterId: string): AgentClient {
   const member = memberOf(fleet, clusterId);
   if (!member.can('createBridge'))
-    throw new Error(`The agent of ${fleet.cluster(clusterId).name} is too old to create a bridge. Upgrade it first.`);
+    throw new Error(`The agent on ${fleet.cluster(clusterId).name} is too old to create a bridge. Upgrade it first.`);
   return member;
 }
 

@@ -15,7 +15,7 @@ const TRIAL_POLL_MS = 1_000;
 /** The member that is asked. Throws when it cannot be reached, or has an older agent. */
 function firewallAgent({ fleet }: DriverContext, clusterId: string, member = memberOf(fleet, clusterId)): AgentClient {
   if (!member.can('firewall'))
-    throw new Error(`The agents of ${fleet.cluster(clusterId).name} are too old to manage the firewall. Upgrade them.`);
+    throw new Error(`The agents in ${fleet.cluster(clusterId).name} are too old to manage the firewall. Upgrade them.`);
   return member;
 }
 

@@ -25,7 +25,7 @@ export async function haState({ fleet }: DriverContext, clusterId: string): Prom
   const member = memberOf(fleet, clusterId);
   if (!member.can('haState'))
     throw new Error(
-      `The agents of ${fleet.cluster(clusterId).name} are too old for high availability (HA). Upgrade them.`,
+      `The agents in ${fleet.cluster(clusterId).name} are too old for high availability (HA). Upgrade them.`,
     );
   const state = sanitized(await member.haState());
   return { ...state, checks: forTheWindow(state.checks), by: 'pacemaker', canChange: true };
@@ -45,7 +45,10 @@ export const addToHa: Starts<'addToHa'> = (context, clusterId, request) => {
   const about =
     request.names.length === 0
       ? { title: 'Set up fencing', result: 'The cluster can fence each of its nodes.' }
-      : { title: `Add ${request.names.join(', ')} to HA`, result: 'It is restarted if it or its node fails.' };
+      : {
+          title: `Add ${request.names.join(', ')} to HA`,
+          result: 'HA restarts a managed resource if the resource or its node fails.',
+        };
   return start(context, clusterId, about, (agent, id) =>
     agent.addToHa(id, { order: request, author: author() }).catch((error: unknown) => {
       const said = withoutFlags(messageOf(error));
@@ -57,7 +60,7 @@ export const addToHa: Starts<'addToHa'> = (context, clusterId, request) => {
 export const removeFromHa: Starts<'removeFromHa'> = (context, clusterId, names) => {
   const about = {
     title: `Remove ${names.join(', ')} from HA`,
-    result: 'It keeps running, but is not restarted if it or its node fails.',
+    result: 'The resource keeps running, but HA will not restart it if the resource or its node fails.',
   };
   return start(context, clusterId, about, (agent, id) => agent.removeFromHa(id, { names, author: author() }));
 };
@@ -66,7 +69,7 @@ export const clearHaError: Answers<'clearHaError'> = async ({ fleet }, clusterId
   const able = fleet.reachableMembers(clusterId).find(({ client }) => client?.can('clearHaError'))?.client;
   const member = able ?? memberOf(fleet, clusterId);
   if (!member.can('clearHaError'))
-    throw new Error(`The agents of ${fleet.cluster(clusterId).name} are too old to clear an HA error. Upgrade them.`);
+    throw new Error(`The agents in ${fleet.cluster(clusterId).name} are too old to clear an HA error. Upgrade them.`);
   return sanitized(await member.clearHaError({ name, author: author() }));
 };
 

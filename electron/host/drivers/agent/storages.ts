@@ -25,7 +25,7 @@ export async function listStorages({ fleet }: DriverContext, clusterId: string):
       if (!agent.can('storages')) return without(agentTooOldForStorage(node));
       return agent.storages().then(
         (answer) => ({ node, ...answer }),
-        (error: unknown) => without(`The storages of ${node} cannot be read: ${messageOf(error)}`),
+        (error: unknown) => without(`The storages on ${node} cannot be read: ${messageOf(error)}`),
       );
     }),
   );
@@ -58,7 +58,7 @@ export function changeStorage(
     ({
       kind: 'download-image',
       title: `Download ${name} to ${id} on ${node}`,
-      result: `${name} is on the storage ${id} of ${node}`,
+      result: `${name} is now in the storage ${id} on ${node}`,
       locks: [],
     }) as const;
   const plan =

@@ -174,7 +174,7 @@ function listGaps(answers: Answers, asked: readonly string[]): string[] {
         : answer?.kind === 'missing'
           ? 'a command is not installed'
           : 'timeout';
-    return `Could not read ${subject} (${visibleText(reason.slice(0, 200))}). Plan again when the node responds.`;
+    return `Could not read ${subject} (${visibleText(reason.slice(0, 200))}). Regenerate the plan when the node responds.`;
   });
 }
 
@@ -231,7 +231,11 @@ export function readEvidence(
     log: linesOf(textOf(answers, 'log') ?? '').map((line) => visibleText(line.slice(0, 400))),
     gaps: [
       ...listGaps(answers, asked),
-      ...(isSilent ? ['Corosync is running, but not responding. Plan again in a moment, or stop it there first.'] : []),
+      ...(isSilent
+        ? [
+            'Corosync is running, but not responding. Regenerate the plan in a moment, or stop Corosync on that node first.',
+          ]
+        : []),
     ],
   };
 }

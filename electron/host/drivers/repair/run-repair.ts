@@ -125,7 +125,7 @@ async function runStep(
   } catch (error) {
     const reason = messageOf(error).replace(/\.?$/, '.');
     throw new Error(
-      `"${title}" failed on ${where}: ${reason} The earlier steps stay in effect. Plan the repair again to continue.`,
+      `"${title}" failed on ${where}: ${reason} The earlier steps remain in effect. Regenerate the repair plan to continue.`,
       { cause: error },
     );
   }

@@ -35,7 +35,7 @@ export async function addOtherNodes(fleet: Fleet, clusterId: string, nodeIds: re
       throw new Error(`Node ${nodeId} is already in the host list, or is not a node of this cluster.`);
     if (node.key.kind === 'differs')
       throw new Error(
-        `The host key of ${node.name} differs from the one that its cluster knows (${node.key.source}). It may have been reinstalled, or someone may be intercepting the connection. No node was added.`,
+        `The host key of ${node.name} differs from the one recorded in its cluster (${node.key.source}). The node may have been reinstalled, or someone may be intercepting the connection. No node was added.`,
       );
     return node;
   });

@@ -26,7 +26,7 @@ const MIN_COUNTED = 25;
 const CLUSTER_FIREWALL_GAP = createGap(
   'The network',
   'no packets arrive, and the cluster firewall allows Corosync only between the addresses in corosync.conf',
-  'It allows the new addresses once the file lists them. Check that nothing else blocks them.',
+  'The firewall allows the new addresses once corosync.conf lists them. Check that nothing else blocks them.',
 );
 
 const getName = ({ hosts }: PathPlan, id: number): string => hosts.find((host) => host.id === id)?.name ?? `host ${id}`;
@@ -58,7 +58,7 @@ function findFailures(plan: PathPlan, { from, to }: Path, { source, target }: Fl
 function findLatencyGap({ from, to }: Path, { outputs }: Observations): Gap {
   return [from, to].some((host) => outputs.get(host)?.hasClock === false)
     ? createGap('Latency', 'Perl lacks Time::HiRes', 'Install the package perl or python3 on these hosts.')
-    : createGap('Latency', 'the hosts were too busy', 'Test again under less load.');
+    : createGap('Latency', 'the hosts were too busy', 'Repeat the test when the load is lower.');
 }
 
 function evaluatePath(plan: PathPlan, path: Path, seen: Observations, timing: Timing | null): Cell {

@@ -115,7 +115,7 @@ function findPortGap({ host, link, facts }: End, conf: string | null): Gap | nul
     return createGap('The Corosync port', 'the link uses SCTP', 'Check that the firewalls allow SCTP on that port.');
   // Corosync before 2.4.4 can crash on a short datagram (CVE-2018-1084).
   return facts?.runsOldCorosync === true
-    ? createGap('The Corosync port', `${host.name} runs a Corosync older than version 3`, 'Check its firewall.')
+    ? createGap('The Corosync port', `${host.name} is running a Corosync version older than 3`, 'Check its firewall.')
     : null;
 }
 

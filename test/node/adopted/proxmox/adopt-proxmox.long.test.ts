@@ -162,7 +162,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
     const migrate = (vmid: number) =>
       on.app.api.changeGuests(on.cluster.id, { kind: 'move', vmids: [vmid], target: 'pve2' });
     show('against-strict', 0);
-    await assert.rejects(migrate(100), /The HA rule "licence" allows it on pve1, pve3 only/);
+    await assert.rejects(migrate(100), /The HA rule "licence" allows the guest on pve1, pve3 only/);
     assert.ok(!existsSync(hosts.path('pve1', 'root/qm.log')));
     for (const name of NAMES) {
       mkdirSync(hosts.path(name, 'etc/pve/nodes/pve1/qemu-server'), { recursive: true });
@@ -188,7 +188,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
   });
 
   test('an apply waits for a node that is off: its Corosync would refuse the newer version', async () => {
-    await assert.rejects(withToken(3000), /pve3 is offline, and could not rejoin/);
+    await assert.rejects(withToken(3000), /pve3 is offline and could not rejoin/);
   });
 
   test('a join waits for a node that is off, too', async () => {
@@ -197,7 +197,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
       return on.app.snapshot().hosts.some((one) => one.id === newcomer && (one.adopted?.corosync ?? null) !== null);
     });
     const join = await on.ended((await on.app.api.join(on.cluster.id, [newcomer])).operation, 60_000);
-    assert.match(join.error ?? '', /pve3 is offline, and could not rejoin/);
+    assert.match(join.error ?? '', /pve3 is offline and could not rejoin/);
     assert.equal(existsSync(hosts.path('pve4', 'root/pvecm.log')), false);
   });
 

@@ -325,7 +325,7 @@ CREATE TABLE IF NOT EXISTS tree (inode INTEGER PRIMARY KEY NOT NULL, version INT
     for (const name of NAMES) await hosts.run(name, 'rm /var/lib/pve-cluster/config.db*');
     assert.match((await bringBack(3)).error ?? '', /cannot be read/);
     await Promise.all(NAMES.map((name) => changes(name, name === 'pve3' ? 900 : 500)));
-    assert.match((await bringBack(3)).error ?? '', /its copy would replace that of the cluster/);
+    assert.match((await bringBack(3)).error ?? '', /its copy would replace the cluster's copy/);
     assert.equal(on.onDisk('pve3'), old);
 
     await changes('pve3', 400);

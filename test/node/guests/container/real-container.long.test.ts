@@ -153,6 +153,6 @@ void describe('a real container under HA', { skip: whyNoContainerLab || whyNoRea
   void test('the status of HA names a node of the ring without Pacemaker, on that node too', () => {
     lab.run('pve3', '/var/lib/ringmaster/current/ringmaster-agent service stop pacemaker');
     for (const node of ['pve1', 'pve3'])
-      assert.match(lab.run(node, 'pvecm ha status'), /pve3 is not in HA: Pacemaker is stopped there/);
+      assert.match(lab.run(node, 'pvecm ha status'), /pve3 is not available for HA: Pacemaker is stopped there/);
   });
 });

@@ -273,7 +273,7 @@ describe('guests that migrate', { skip: whyNoGuests }, () => {
     assert.equal(busiest(sent), 'data');
     assert.match(
       said,
-      /insecure migration in datacenter\.cfg has no effect[^]*sending the data to 10\.77\.2\.\d in the migration network/,
+      /the insecure migration setting in datacenter\.cfg has no effect[^]*sending the data to 10\.77\.2\.\d in the migration network/,
     );
 
     const source = await cuts.ended(LIVE, 5_000);

@@ -38,7 +38,7 @@ done`;
   const id = `install-${host.name}-${names.join('-')}`;
   const installer = Object.entries(INSTALLERS).find(([program]) => found.includes(program))?.[1];
   if (installer === undefined) {
-    const detail = `Install ${listed(names)} on ${host.name}. It has none of apt-get, dnf and zypper.`;
+    const detail = `Install ${listed(names)} on ${host.name} manually: apt-get, dnf and zypper were not found there.`;
     return { checks: [{ id, title: 'Required packages', state: 'fail', detail }], confirmations: [], steps: [] };
   }
   const title = `Install ${listed(names)}`;

@@ -21,12 +21,12 @@ property fencing-enabled`,
 }
 
 const pacemakerFencesNodes = (resources: number): string =>
-  `Pacemaker runs ${resources === 1 ? 'a resource' : `${resources} resources`}, and fences (resets) nodes that drop out of the cluster.`;
+  `Pacemaker is running ${resources === 1 ? 'a resource' : `${resources} resources`}, and it fences (resets) nodes that drop out of the cluster.`;
 
 const pacemakerStops = (resources: number): string =>
   resources === 1
-    ? 'Pacemaker runs a resource, and stops it if quorum is lost.'
-    : `Pacemaker runs ${counted(resources, 'resource')}, and stops them if quorum is lost.`;
+    ? 'Pacemaker is running a resource and stops it if quorum is lost.'
+    : `Pacemaker is running ${counted(resources, 'resource')} and stops them if quorum is lost.`;
 
 /** Lines `resources=3`, `maintenance-mode=`, `stonith-enabled=false`; a property that is not set is empty. */
 export function fencingOfPacemaker(answer: string): Fencing | null {

@@ -42,7 +42,9 @@ function nodeOf(look: NodeLook, managed: number): SeenNode {
   return {
     ...look.node,
     ...(autostart !== undefined && { autostart }),
-    ...(others > 0 && { rebootByHand: `it runs ${counted(others, 'virtual machine')} that Pacemaker does not manage` }),
+    ...(others > 0 && {
+      rebootByHand: `it is running ${counted(others, 'virtual machine')} that Pacemaker does not manage`,
+    }),
   };
 }
 

@@ -26,7 +26,7 @@ function pacemakerBegins(before: HaView, { nodes, resources }: HaView, node: str
   }
   const stuck = left.filter((one) => !one.isManaged || one.state === 'blocked');
   if (stuck.length > 0)
-    return failed(`${node} still runs ${ids(stuck).join(', ')}, which Pacemaker does not manage, or cannot stop.`);
+    return failed(`${node} is still running ${ids(stuck).join(', ')}, which Pacemaker does not manage or cannot stop.`);
   if (left.length > 0) return working(haLeftOn(ids(left), node), START_STOP_MS);
   const lost = moved.filter((one) => one.isWanted && one.state !== 'running');
   return lost.length === 0 ? SEEN : working(`No other node has started ${ids(lost).join(', ')}.`, IDLE_MS);

@@ -61,7 +61,7 @@ async function giveConf(fleet: Fleet, clusterId: string, nodeId: number, watch: 
       // The copy with the most changes replaces all others (dcdb_select_leader in src/pmxcfs/dcdb.c).
       if ((await treeVersion(node)) >= (await treeVersion(source)))
         throw new Error(
-          `/etc/pve was changed on ${name} while it was isolated, and its copy would replace that of the cluster. Nothing was changed. Save /var/lib/pve-cluster/config.db on both sides, and decide by hand which one to keep.`,
+          `/etc/pve was changed on ${name} while it was isolated, and its copy would replace the cluster's copy. Nothing was changed. Save /var/lib/pve-cluster/config.db on both sides, and decide by hand which one to keep.`,
         );
     });
     await procedure.step('install', async (say) => {

@@ -65,7 +65,7 @@ function whyNotLinks(facts: CreationFacts, { links }: CreateRequest): string | n
 
 function whyNotHost({ isInCluster, isMounted, isWatchdogArmed, name, version }: CreationFacts): string | null {
   if (Number.parseInt(version ?? '6', 10) < 6)
-    return `${name} runs Proxmox VE ${version}, whose Corosync 2 this app does not change. Run "pvecm create" there, or upgrade it.`;
+    return `${name} runs Proxmox VE ${version} with Corosync 2, which this app cannot configure. Run "pvecm create" there, or upgrade the host.`;
   if (!isMounted) return `/etc/pve is not mounted on ${name}. Run "systemctl start pve-cluster" there.`;
   if (isInCluster) return `${name} has the corosync.conf of a cluster. Separate it from that cluster first.`;
   return isWatchdogArmed
@@ -91,15 +91,20 @@ export function checkCreation(facts: CreationFacts, request: CreateRequest): Che
     ),
     ...failIf('name', 'Cluster name', name.ok ? null : fullSentence(name.error)),
     ...(facts.clusterNames.includes(clusterName) ? [duplicate] : []),
-    passOrFail('links', 'Links', whyNotLinks(facts, request), `Every link has an address of ${facts.name}.`),
+    passOrFail(
+      'links',
+      'Links',
+      whyNotLinks(facts, request),
+      `Every link uses an address that belongs to ${facts.name}.`,
+    ),
     ...failIf(
       'link-mode',
       'Link mode',
       linkMode === 'active'
-        ? 'pvecm always writes link_mode: passive. Create the cluster with that, and change it under Configuration.'
+        ? 'pvecm always writes link_mode: passive. Create the cluster in that mode, then change the mode under Configuration.'
         : null,
     ),
-    ...failIf('votes', 'Votes', votes >= 1 ? null : 'The first node needs at least one vote, or it has no quorum.'),
+    ...failIf('votes', 'Votes', votes >= 1 ? null : 'The first node needs at least one vote to be quorate.'),
     ...failIf(
       'node-id',
       'Node ID',

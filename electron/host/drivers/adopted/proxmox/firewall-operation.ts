@@ -49,7 +49,10 @@ async function follow(
         operation,
         (await hasFilesOf(fleet, clusterId, meta))
           ? { state: 'done', result: 'The new rules are kept.' }
-          : { state: 'cancelled', error: 'The trial has ended, and its rules are no longer active in the cluster.' },
+          : {
+              state: 'cancelled',
+              error: 'The confirmation period has ended, and the new rules are no longer active in the cluster.',
+            },
       );
     } catch {
       // No node may be reachable at this moment.

@@ -178,7 +178,7 @@ async function check(
     .map(({ name, nodeId }) => name ?? `node ${nodeId}`);
   if (unguarded.length > 0)
     throw new Error(
-      `Every online node needs a rollback timer, and this app is not connected to ${listed(unguarded)}. Add every node as a host first.`,
+      `Every online node needs a rollback timer, but this app is not connected to ${listed(unguarded)}. Add every node as a host first.`,
     );
   const untried = absentOf({ status }).map(({ name }) => name);
   const edits: Edit[] = [];
@@ -216,7 +216,7 @@ async function check(
     say('HA stays armed. If the rules block cluster traffic, the nodes roll back before HA resets them.');
   }
   if (untried.length > 0)
-    say(`The rules are not tested on ${listed(untried)}. An offline node gets them when it returns.`);
+    say(`The rules are not tested on ${listed(untried)}. An offline node receives them when it returns.`);
   return { edits, skipped };
 }
 

@@ -64,7 +64,9 @@ function stateOf(
     ? {
         state: 'unknown',
         detail:
-          status === 'unknown' ? `${node} does not report it: see pvestatd there.` : `${node} reports "${status}".`,
+          status === 'unknown'
+            ? `${node} does not report the guest's status: check pvestatd there.`
+            : `${node} reports "${status}".`,
       }
     : { state, detail: null };
 }

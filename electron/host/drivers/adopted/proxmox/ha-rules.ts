@@ -113,11 +113,11 @@ export function whyBarred(ha: RuledHa, { sid }: Service, target: string): string
   for (const rule of rulesOf(ha, sid)) {
     const name = haRuleName(rule.id, rule.isGroup);
     if (rule.kind === 'only' && !listRuleNodes(rule).includes(target))
-      return `${name} allows it on ${listRuleNodes(rule).join(', ')} only.`;
+      return `${name} allows the guest on ${listRuleNodes(rule).join(', ')} only.`;
     const isRival = (one: Service): boolean =>
       one.node === target && !one.isIgnored && !partners.has(one.sid) && rule.sids.includes(one.sid);
     const rival = rule.kind === 'apart' ? ha.services.find(isRival) : undefined;
-    if (rival !== undefined) return `${name} keeps it apart from ${rival.sid}, which is on ${target}.`;
+    if (rival !== undefined) return `${name} keeps the guest apart from ${rival.sid}, which is on ${target}.`;
   }
   const state = ha.nodes.find(({ name }) => name === target)?.state ?? 'online';
   if (state === 'standby') return `${target} is in standby, so HA cannot migrate guests to it.`;
@@ -155,7 +155,7 @@ export function whyNotMigrated(ha: RuledHa, service: Service, target: string): s
     const best = online.filter(({ priority }) => priority === online[0]?.priority).map(({ name }) => name);
     const free = best.filter((node) => whyBarred(ha, service, node) === null);
     if (free.length > 0 && !best.includes(target))
-      return `${haRuleName(rule.id, rule.isGroup)} prefers ${free.join(', ')}, and HA would migrate it back there. Change that, or turn off its failback.`;
+      return `${haRuleName(rule.id, rule.isGroup)} prefers ${free.join(', ')}, so HA would migrate the guest back there. Change that preference, or turn off failback.`;
   }
   return null;
 }

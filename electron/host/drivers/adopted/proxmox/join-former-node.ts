@@ -66,7 +66,7 @@ export function planRejoin(member: Member, name: string, cluster: PveContents, i
     ...(guests.length === 0
       ? []
       : [
-          `${name} takes over the configuration of ${guests.length === 1 ? 'guest' : 'guests'} ${listed(guests)} from the former node of the same name, and may start them. Make sure that they run nowhere else. Disks on local storage are gone if it was reinstalled.`,
+          `${name} takes over the configuration of ${guests.length === 1 ? 'guest' : 'guests'} ${listed(guests)} from the former node of the same name and may start them. Make sure that they are not running elsewhere. Disks on local storage are gone if the host was reinstalled.`,
         ]),
     ...(former.some(({ how }) => how === null)
       ? [

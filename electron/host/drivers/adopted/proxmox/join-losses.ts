@@ -68,7 +68,7 @@ export function describeHostLosses(name: string, host: HostState, cluster: PveCo
   const named = [...files, ...(hasCronJobs ? ['vzdump.cron'] : [])];
   const keys = findLostKeys(host, cluster);
   return [
-    `The cluster's /etc/pve replaces that of ${name}, including its storages, users and TLS certificate. Its files and its database are first backed up to ${BACKUP_DIRECTORY} on ${name}.`,
+    `The cluster's /etc/pve replaces the one on ${name}, including the host's storages, users and TLS certificate. Its files and its database are first backed up to ${BACKUP_DIRECTORY} on ${name}.`,
     ...describeStorages(name, host, cluster),
     ...describeAccounts(name, host),
     ...(named.length === 0 ? [] : [`${name} loses these files of /etc/pve: ${formatList(named)}.`]),

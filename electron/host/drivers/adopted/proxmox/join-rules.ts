@@ -48,7 +48,7 @@ export function checkJoiningHost(conf: string, host: JoiningHost): Check[] {
       'database',
       'Its database belongs to no cluster',
       paths.includes('corosync.conf')
-        ? `${name} has /etc/pve/corosync.conf, so its database could replace that of the cluster. Reinstall it, or separate it as pvecm(1) describes.`
+        ? `${name} has /etc/pve/corosync.conf, so its database could replace the cluster's database. Reinstall the host, or separate it as pvecm(1) describes.`
         : null,
     ),
     ...failIf(
@@ -62,7 +62,7 @@ export function checkJoiningHost(conf: string, host: JoiningHost): Check[] {
       'running',
       'Corosync is not running there yet',
       runsCorosync
-        ? `Corosync runs on ${name}, and pvecm refuses such a host. Stop it there: systemctl stop corosync.`
+        ? `Corosync is running on ${name}, so pvecm would refuse the join. Stop it there: systemctl stop corosync.`
         : null,
     ),
   ];

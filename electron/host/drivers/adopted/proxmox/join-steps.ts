@@ -124,7 +124,8 @@ function restoreStep({ host, member }: HostJoin, database: Backup): HostAction {
       try {
         const readKey = (node: TrialHost): Promise<string> => node.shell('digest /etc/corosync/authkey', ASK_MS);
         const key = await readKey(host);
-        if (key === '' || key !== (await readKey(member.host))) return log('pvecm has not replaced its /etc/pve.');
+        if (key === '' || key !== (await readKey(member.host)))
+          return log('pvecm has not replaced /etc/pve on the host.');
         const output = await host.shell(
           `${PROXMOX_DATABASE_SHELL}\nrestore_standalone ${quote(archive)} 2>&1`,
           RESTORE_MS,

@@ -96,7 +96,7 @@ export function leftoversOf(node: FormerNode): FoundLeftover[] {
     return [
       byHand(
         'unplaced',
-        `corosync.conf has no name for ${listed(unplaced)}, so ${name} may be a member. Add that host to this app, or give its entry its name. No cleanup is offered until then.`,
+        `corosync.conf has no name for ${listed(unplaced)}, so ${name} may be a member. Add that host to this app, or set the name in its nodelist entry. No cleanup is offered until then.`,
       ),
     ];
   const keys = wasNode ? findFormerKeys(node) : [];
@@ -123,7 +123,7 @@ function corosync({ corosync: state, name }: FormerNode): FoundLeftover[] {
     return [
       byHand(
         'corosync',
-        `This app cannot see the state of ${name}. If it was neither reinstalled nor separated as pvecm(1) describes, it starts Corosync with the old corosync.conf at every boot. In that case, keep it off, or run this there:`,
+        `This app cannot determine the state of ${name}. If it was neither reinstalled nor separated as pvecm(1) describes, it starts Corosync with the old corosync.conf at every boot. In that case, keep it off, or run this there:`,
         MASK,
       ),
     ];
@@ -135,7 +135,7 @@ function corosync({ corosync: state, name }: FormerNode): FoundLeftover[] {
         `${name} is running Corosync with the old corosync.conf and is quorate on its own, so it may start guests that the cluster runs too. Shut it down. ${again}`,
       ),
     ];
-  const does = state === 'runs' ? 'still runs Corosync' : 'starts Corosync at its next boot,';
+  const does = state === 'runs' ? 'is still running Corosync' : 'starts Corosync at its next boot,';
   return [
     {
       id: 'corosync',
@@ -206,7 +206,7 @@ function rootKeys(node: KeyOwner): FoundLeftover[] {
       isCertain: own.includes(key),
       text: own.includes(key)
         ? `The root SSH key of ${name} is in /etc/pve/${KEYS}: anyone with access to that machine or its disk can log in to every node.`
-        : `A key in /etc/pve/${KEYS} names ${name} in its comment, and can log in to every node. It may belong to another machine of that name.`,
+        : `A key in /etc/pve/${KEYS} mentions ${name} in its comment and can log in to every node. It may belong to another machine of that name.`,
     }),
   );
 }
@@ -278,7 +278,7 @@ function jobs(node: FormerNode): FoundLeftover[] {
         const said = {
           id: `replication.cfg ${id}`,
           text: `The replication job ${id} has ${name} as its target, and fails.`,
-          cleaning: 'Remove the job. Its volumes and snapshots stay.',
+          cleaning: 'Remove the job. Its volumes and snapshots are kept.',
           goes: [`${type}: ${id}`, ...[...options].map((option) => `  ${option.join(' ')}`)],
         };
         // Without --force the job would wait for its target, to delete the volumes there (pvesr(1)).
@@ -356,7 +356,7 @@ function guestsOf(node: FormerNode, guests: ReadonlyMap<string, string>): FoundL
       const home = homeOf(conf) ?? '';
       return byHand(
         `guest ${file}`,
-        `${file} has ${listed(tiesOf(conf))}, written for ${name}. On ${home} the guest may not start, or may take another device of the same address: correct its file first. ${twice} This command then moves it to ${home}:`,
+        `${file} has ${listed(tiesOf(conf))}, configured for ${name}. On ${home} the guest may not start, or may use a different device at the same address: correct its file first. ${twice} This command then moves it to ${home}:`,
         move(file, home),
       );
     }),

@@ -41,7 +41,7 @@ export async function prepareNodes(
 
 export async function prepareLogin(from: TrialHost, to: TrialHost, address: string): Promise<Preparation> {
   const { checks, revocations, steps } = await planSshTrust([{ from, to, address }]);
-  const loss = `root@${from.name} can log in to ${to.name} by key afterwards. pvecm needs that again when a node joins or leaves.`;
+  const loss = `Afterwards, root@${from.name} can log in to ${to.name} with its SSH key. pvecm needs this access again when a node joins or leaves.`;
   return { checks, confirmations: [], losses: revocations.length > 0 ? [loss] : [], steps };
 }
 
@@ -65,7 +65,7 @@ function qnetdSteps(server: TrialHost, { hasCertificates, hasSystemd, isEnabled,
       // A cluster that was set up earlier reconnects as soon as the daemon runs.
       run: async (context) =>
         /^cluster/m.test(await runQDeviceShell(server, 'describe_qnetd'))
-          ? context.log('It keeps running, because it may serve another cluster.')
+          ? context.log('The service keeps running, because it may serve another cluster.')
           : stop.run(context),
     },
   };

@@ -57,7 +57,7 @@ async function planLogin(
     );
   if (server !== undefined && server.ssh !== null && fleet.refusal(server.id) === null)
     return { runner: first, ...(await prepareLogin(first, new TrialHost(server.entry.name, 0, server.ssh), address)) };
-  const reason = `No remaining node can log in to the QDevice host ${address}, which pvecm needs to set the QDevice up again. Add that host to this app, or run "ssh-copy-id root@${address}" on ${first.name}, or remove the QDevice first.`;
+  const reason = `No remaining node can log in to the QDevice host ${address}. pvecm needs this access to set up the QDevice again. Add that host to this app, run "ssh-copy-id root@${address}" on ${first.name}, or remove the QDevice first.`;
   return { runner: first, checks: failIf('qdevice-login', 'SSH login to the QDevice host', reason) };
 }
 
@@ -117,7 +117,7 @@ export async function planQDeviceRenewal(
     checks: [...removalChecks, ...checkQDeviceConf(without), ...checks],
     confirmations,
     losses: [
-      `The QDevice on ${device.host} is removed and set up again with new certificates. It has no vote in between.`,
+      `The QDevice on ${device.host} is removed and set up again with new certificates. It provides no vote in the meantime.`,
       ...lostSettings,
       ...losses,
     ],

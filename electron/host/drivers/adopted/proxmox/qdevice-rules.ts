@@ -36,7 +36,7 @@ export function checkQDeviceConf(conf: string): Check[] {
       'Node votes',
       weighted.length === 0
         ? null
-        : `${listed(weighted)} ${hasOrHave(weighted)} a quorum_votes other than 1. pvecm accepts that, but ${consequence}. Set quorum_votes to 1 under Configuration first.`,
+        : `${listed(weighted)} ${hasOrHave(weighted)} a quorum_votes other than 1. pvecm accepts this setting, but ${consequence}. Set quorum_votes to 1 under Configuration first.`,
       'Every node has one vote.',
     ),
     ...failIf(
@@ -52,7 +52,7 @@ export function checkQDeviceConf(conf: string): Check[] {
 export function confirmOddNodeCount(conf: string): Confirmation[] {
   const count = model(parse(conf)).nodelist.length;
   if (count === 1 || !hasOddNodeCount(conf)) return [];
-  const text = `Add the QDevice although the node count is odd, which Proxmox VE does not support. It gets ${counted(count - 1, 'vote')} with the lms algorithm, so while it is down, the failure of any one node causes loss of quorum`;
+  const text = `Add the QDevice although the node count is odd, which Proxmox VE does not support. The QDevice is assigned ${counted(count - 1, 'vote')} with the lms algorithm, so while it is down, the failure of any one node causes loss of quorum`;
   return [{ id: 'qdevice-odd-node-count', text }];
 }
 
@@ -156,9 +156,9 @@ export const listCustomSettings = (conf: string): string[] =>
 /** Says why the QDevice of `before` is not set up again for the nodes of `after`; null when it is. */
 export function whyNotRenewed(before: string, after: string): string | null {
   const count = model(parse(after)).nodelist.length;
-  if (count === 1) return 'a single node needs none';
+  if (count === 1) return 'a single node does not need a QDevice';
   const wasForced = model(parse(before)).quorum.device?.algorithm === 'lms';
   return hasOddNodeCount(after) && !wasForced
-    ? `Proxmox VE does not support one with an odd node count, and there will be ${count} nodes`
+    ? `Proxmox VE does not support a QDevice with an odd node count, and there will be ${count} nodes`
     : null;
 }

@@ -48,7 +48,9 @@ const waitForMembers = ({ nodes, runner }: QDeviceNodes): Promise<void> =>
       `${HEALTH_SHELL}\n! has_all_members ${nodes.length} || print_writable`,
     );
     if (output === 'writable yes') return null;
-    return output === '' ? `${runner.name} does not see all nodes online` : `/etc/pve is read-only on ${runner.name}`;
+    return output === ''
+      ? `${runner.name} does not report all nodes as online`
+      : `/etc/pve is read-only on ${runner.name}`;
   });
 
 const readSharedConf = (host: TrialHost): Promise<string> => host.shell(`limited 10 cat ${TREE_CONF}`, READ_MS);

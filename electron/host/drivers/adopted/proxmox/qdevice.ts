@@ -119,7 +119,7 @@ async function planRemoval(fleet: Fleet, clusterId: string): Promise<PreparedPro
     tool: 'pvecm',
     checks: [await tryMemberLogins(runner, nodes)],
     losses: [
-      '/etc/corosync/qdevice with the certificates is backed up and deleted on every node.',
+      'The certificate directory /etc/corosync/qdevice is backed up and deleted on every node.',
       ...(settings.length === 0 ? [] : [`These settings are removed with the QDevice: ${listed(settings)}.`]),
       ...describeLostComments(present),
       `Nothing changes on ${device.host}: corosync-qnetd keeps running, and SSH keys of the nodes stay authorized there.`,

@@ -29,14 +29,14 @@ export function whyNotRemoved(
     if (!absent.includes(id))
       return `${name} is running. First migrate its guests away, power it off, and ${STAYS_OFF}: Proxmox VE removes only nodes that are off.`;
     if (responds(id))
-      return `${name} is not a cluster member now, but it responds over SSH: it is not off. Power it off, and ${STAYS_OFF}.`;
+      return `${name} is not currently a cluster member, but it is still running: it responds over SSH. Power it off, and ${STAYS_OFF}.`;
   }
   const others = absent.filter((id) => !nodeIds.includes(id));
   if (others.length === 0) return null;
   const names = others.map((id) => findNodeName(present, id));
   const advice = others.some(responds)
     ? 'Not all of them are off: bring those that respond back into the cluster first, with "Repair…".'
-    : 'Start the nodes that are to stay first, and remove the others together.';
+    : 'First start the nodes that you want to keep, then remove the others together.';
   return `${listed(names)} ${isOrAre(names)} offline too, and could not rejoin after this removal: Corosync exits if its corosync.conf is older than the cluster's. ${advice}`;
 }
 
@@ -85,11 +85,11 @@ export function whyNotWithHa({ after, deletions }: ReturnType<typeof planDeletio
   const fencing = 'and HA fences a node 60 s after it loses quorum';
   const votes = deletions.slice(1).find(({ expectedVotes }) => expectedVotes !== null)?.expectedVotes ?? null;
   if (votes !== null)
-    return `The cluster loses quorum again between two removals, ${fencing}. If the nodes are permanently off, run "pvecm expected ${votes}", put HA into maintenance mode, and remove them then.`;
+    return `The cluster would lose quorum again between two removals, ${fencing}. If the nodes are permanently off, run "pvecm expected ${votes}", put HA into maintenance mode, and then remove the nodes.`;
   const { nodelist, quorum } = model(parse(after));
   // Seen with pvecm 9.1.6 and Corosync 3.1.7.
   return nodelist.length === 1 && (quorum.device?.votes ?? 0) > 0
-    ? `The last node loses quorum for a moment while its QDevice is removed, ${fencing}. Put HA into maintenance mode first, and end that mode afterwards.`
+    ? `The last node briefly loses quorum while its QDevice is removed, ${fencing}. Put HA into maintenance mode first, and end maintenance mode afterwards.`
     : null;
 }
 
@@ -100,7 +100,7 @@ export function describeStaleVotes(after: string): string[] {
   return (quorum.expectedVotes ?? 0) <= votes
     ? []
     : [
-        `corosync.conf keeps "expected_votes: ${quorum.expectedVotes}", so the removed votes stay expected. Remove that line afterwards.`,
+        `corosync.conf keeps "expected_votes: ${quorum.expectedVotes}", so the cluster will still expect the removed votes. Remove that line afterwards.`,
       ];
 }
 

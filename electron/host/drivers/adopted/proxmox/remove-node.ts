@@ -118,7 +118,7 @@ export const planProxmoxRemoval: PlanRemoval = async (fleet, clusterId, wanted) 
       'off',
       'The nodes to remove are offline',
       whyNotRemoved(survey, nodeIds),
-      `No member sees ${listed(names)}.`,
+      `No cluster member reports ${listed(names)} as online.`,
     ),
   ];
   const [member] = nodes;

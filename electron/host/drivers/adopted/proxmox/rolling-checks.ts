@@ -45,7 +45,7 @@ export function whyNoTarget(look: ProxmoxLook, guest: GuestView, target: string)
   if (why !== null || service === undefined) return why;
   const seconds = shutdownSeconds(conf) ?? 0;
   if (guest.kind === 'container' && seconds > HA_SHUTDOWN_S)
-    return `It may take ${seconds} s to shut down, and HA gives it ${HA_SHUTDOWN_S} s for a migration.`;
+    return `The guest may take ${seconds} s to shut down, but HA allows only ${HA_SHUTDOWN_S} s during a migration.`;
   const nodes = ha.nodes.map((one) => (one.name === guest.node ? { ...one, state: 'standby' as const } : one));
   return whyNotMigrated({ ...ha, nodes }, service, target);
 }
@@ -72,7 +72,7 @@ async function whyMissing(
     const path = quote(`/nodes/${node}/storage/${storageOf(need)}/content`);
     const content = readStorageContent(await ask(node, `limited 40 pvesh get ${path} --output-format json`));
     if (!content.some(({ volume }) => fileOf(volume) === fileOf(need.volume)))
-      return `${node} does not have ${need.volume}, which is its ${need.slot}.`;
+      return `${node} does not have ${need.volume}, which the guest uses as ${need.slot}.`;
   }
   if (paths.length === 0) return null;
   const script = `for path in ${quoteAll(paths.map(({ path }) => path))}; do
@@ -80,7 +80,9 @@ async function whyMissing(
 done`;
   const answers = (await ask(node, script)).split('\n');
   const missing = paths.find((_, index) => answers[index] !== 'there');
-  return missing === undefined ? null : `${node} does not have ${missing.path}, which is its ${missing.slot}.`;
+  return missing === undefined
+    ? null
+    : `${node} does not have ${missing.path}, which the guest uses as ${missing.slot}.`;
 }
 
 export async function whyNoMigration(
@@ -126,7 +128,7 @@ async function whyQemuIsOld(
   const status = await ask(node, `limited 40 pvesh get ${path} --output-format json`);
   const version = /"running-machine"\s*:\s*"[^"]*?-(\d+\.\d+)/.exec(status)?.[1] ?? here;
   return isTooNew(version)
-    ? `It runs with the machine version of QEMU ${version}, but ${target} has QEMU ${there}.`
+    ? `The guest is running with the machine version of QEMU ${version}, but ${target} has QEMU ${there}.`
     : null;
 }
 
@@ -156,9 +158,9 @@ export async function whyNoStart(look: ProxmoxLook, ask: AskNode, guest: GuestVi
   const { devices, unchecked } = judgeLines(pendingIn(text), kind);
   const untried = [...devices.map(({ key }) => key), ...unchecked].filter((key) => key !== 'delete');
   if (untried.length > 0)
-    return `A pending change to ${listed(untried)} takes effect at that start, and the plan cannot check it. Revert it, or restart the guest first.`;
+    return `A pending change to ${listed(untried)} takes effect when the guest next starts, and cannot be checked in advance. Revert the change, or restart the guest first.`;
   if (kind === 'vm' && own.allMemory !== null && memoryOf(conf) > Math.max(own.allMemory, memoryOf(readGuest(text))))
-    return `A pending change to ${memoryOf(conf) / 2 ** 20} MiB of memory takes effect at that start, and ${node} has less.`;
+    return `A pending change to ${memoryOf(conf) / 2 ** 20} MiB of memory takes effect when the guest next starts, but ${node} does not have that much memory.`;
   const needs = needsOf(conf, kind);
   const why =
     whyNotThere(node, own, [], needs) ??
@@ -193,7 +195,7 @@ function whyHaStartsElsewhere(
   const keys = [...devices.map(({ key }) => key), ...unchecked];
   return others.length === 0 || keys.length === 0
     ? null
-    : `With ha-rebalance-on-start, HA may start it on ${others.join(' or ')}, where ${listed(keys)} may not work. Let a rule prefer ${guest.node}.`;
+    : `With ha-rebalance-on-start, HA may start the guest on ${others.join(' or ')}, where ${listed(keys)} may not work. Add an HA rule that prefers ${guest.node}.`;
 }
 
 const preconditionScript = ({ node, vmid }: GuestView): string =>
@@ -217,7 +219,7 @@ export function whyNotLive(printed: string, target: string): string | null {
   const devices = [...new Set([...told.local_resources, ...told['mapped-resources']])].filter((key) => !isLive(key));
   if (devices.length > 0) return `It uses ${devices.join(', ')} on its node.`;
   const image = told.local_disks.find(({ cdrom, volid }) => cdrom === true && !/cloudinit/.test(volid));
-  if (image !== undefined) return `Its drive has the local image ${image.volid}. Eject it.`;
+  if (image !== undefined) return `The guest's CD/DVD drive contains the local image ${image.volid}. Eject the image.`;
   const missing = told.not_allowed_nodes[target]?.['unavailable-resources'] ?? [];
   return missing.length === 0 ? null : `${target} has no mapping for ${missing.join(', ')}.`;
 }

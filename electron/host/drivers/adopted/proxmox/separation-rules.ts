@@ -97,7 +97,7 @@ export function checkSeparation(facts: SeparationFacts): Check[] {
       'Guests',
       moved.length === 0
         ? null
-        : `The cluster has moved ${describeGuests(moved)} to another node. ${name} does not know this, and may start a second copy as soon as it is standalone. Bring ${name} back into the cluster first, or reinstall it.`,
+        : `The cluster has moved ${describeGuests(moved)} to another node. ${name} has no record of this, and may start a second copy as soon as it is standalone. Bring ${name} back into the cluster first, or reinstall it.`,
     ),
     ...failIf(
       'ceph',

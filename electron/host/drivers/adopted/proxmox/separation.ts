@@ -150,14 +150,14 @@ async function planSeparation(fleet: Fleet, clusterId: string, nodeId: number): 
     ...failIf(
       'votes',
       'Votes',
-      votes > 0 ? null : 'The remaining nodes have no votes. Give them one under Configuration first.',
+      votes > 0 ? null : 'The remaining nodes have no votes. Assign them a vote under Configuration first.',
     ),
     ...failIf(
       'expected-votes',
       'Expected votes',
       quorum.expectedVotes === null
         ? null
-        : `pvecm keeps "expected_votes: ${quorum.expectedVotes}" in corosync.conf, so the vote of ${leaving.name} would stay expected. Remove that line under Configuration first.`,
+        : `pvecm keeps "expected_votes: ${quorum.expectedVotes}" in corosync.conf, so the cluster would still expect the vote of ${leaving.name}. Remove that line under Configuration first.`,
     ),
   ];
   if (checks.length > 0 || first === undefined || !after.ok) return refuse(checks);
@@ -210,7 +210,7 @@ export const proxmoxSeparation: Features['separation'] = {
     const operation = {
       kind: 'remove-node',
       title: `Separate ${name} from ${cluster}`,
-      result: `${name} has left ${cluster}, and is standalone.`,
+      result: `${name} has left ${cluster} and is now standalone.`,
       clusterId,
       hostIds: hostId === undefined || hostId === null ? [] : [hostId],
     } as const;

@@ -40,7 +40,7 @@ export function readStorageResources(text: string, silent: ReadonlySet<string>):
         id: storage,
         type: plugintype,
         state: isActive ? 'active' : 'inactive',
-        why: isActive ? null : `Proxmox VE has no status for it from ${node}`,
+        why: isActive ? null : `Proxmox VE reports no status for this storage on ${node}`,
         isShared: shared !== 0,
         content: content.split(',').filter((one) => one !== ''),
         options: {},

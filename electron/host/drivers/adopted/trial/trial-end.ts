@@ -38,7 +38,7 @@ export async function sendConfirmation(id: string, nodes: readonly Pick<Surveyed
   const failed = results.flatMap((result) => (result.status === 'rejected' ? [messageOf(result.reason)] : []));
   if (failed.length > 0) {
     throw new Error(
-      `Not every node received the confirmation: ${failed.join('; ')}. Such a node rolls back automatically. Apply the file again once every node is reachable.`,
+      `Not every node received the confirmation: ${failed.join('; ')}. Nodes that missed it roll back automatically. Apply the file again once every node is reachable.`,
     );
   }
 }

@@ -80,7 +80,7 @@ export function trialSteps(
 
 export const HEALTH_STEP = {
   id: 'health',
-  title: 'Wait for the token on every node, and compare the health of the cluster',
+  title: 'Wait for the Corosync token on every node, and compare the cluster health before and after the change',
   command: 'corosync-cmapctl -m stats -g stats.srp.orf_token_rx && corosync-cfgtool -s',
 } as const;
 
@@ -280,6 +280,6 @@ export async function runTrial(
 export const NOT_YET_ON_EVERY_NODE = 'Not every node is running the new file yet. Wait until the countdown begins.';
 
 export const wouldRollBackAlone = (names: readonly string[]): string =>
-  `${listed(names)} ${isOrAre(names)} unreachable and would roll back alone. Bring every node back, or roll back.`;
+  `${listed(names)} ${isOrAre(names)} unreachable and would roll back while the other nodes keep the change. Bring every node back online, or roll back.`;
 
 export const ANOTHER_TRIAL_IS_OPEN = 'Another change is waiting for confirmation. Keep it or roll it back first.';

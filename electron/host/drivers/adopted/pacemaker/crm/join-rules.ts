@@ -65,7 +65,9 @@ export function findLoginProblems(hosts: readonly CrmFacts[]): string[] {
         ]),
     ...hosts.flatMap(({ forbidsSsh, hostname, name, unresolvedNames }) => [
       ...(forbidsSsh ? [`crmsh needs SSH, which core.no_ssh forbids on ${name}. Set that option to "no".`] : []),
-      ...(hostname === name ? [] : [`The host name of ${name} is ${hostname}. crmsh needs both names to be equal.`]),
+      ...(hostname === name
+        ? []
+        : [`The host name of ${name} is ${hostname}. crmsh requires the host name to match the node name.`]),
       ...(unresolvedNames.length === 0
         ? []
         : [`${name} cannot resolve ${listed(unresolvedNames)}. crmsh logs in by node name: fix DNS or /etc/hosts.`]),
@@ -107,7 +109,7 @@ function findClusterProblems({ conf, joining, members, offline, seed }: JoinFact
       `crmsh numbers the links from 0 without gaps, but the cluster has ${listed(links.map((link) => `link ${link}`))}.`,
     !isAtLeast(seed, 5) &&
       links.length !== linksOfVersion4 &&
-      `crmsh 4 would give the node ${linksOfVersion4 === 1 ? 'one address' : 'two addresses'}, which does not match the links of the cluster.`,
+      `crmsh 4 would assign the node ${linksOfVersion4 === 1 ? 'one address' : 'two addresses'}, which does not match the number of cluster links.`,
     ...findVoteProblems(seed, conf),
     keyFile !== null &&
       keyFile !== '/etc/corosync/authkey' &&
@@ -167,7 +169,7 @@ function describeOverwrites(seed: CrmFacts, { digests, name }: CrmFacts): string
   const paths = SYNCED_PATHS.filter(
     (path) => digests.has(path) && seed.digests.has(path) && digests.get(path) !== seed.digests.get(path),
   );
-  return paths.length === 0 ? [] : [`On ${name}, crmsh replaces ${listed(paths)} with the version of ${seed.name}.`];
+  return paths.length === 0 ? [] : [`On ${name}, crmsh replaces ${listed(paths)} with the version from ${seed.name}.`];
 }
 
 function describeHostChanges(seed: CrmFacts, { crm }: JoiningHost): string[] {
@@ -178,7 +180,7 @@ function describeHostChanges(seed: CrmFacts, { crm }: JoiningHost): string[] {
     `On ${name}, crmsh gives the user hacluster a login shell and an SSH key.`,
     units.length > 0 && `On ${name}, crmsh enables and starts ${listed(units)}.`,
     !hacluster.hasPassword &&
-      `hacluster gets a random password on ${name}, because crmsh would set it to "linux". To log in to Hawk, set one with "passwd hacluster".`,
+      `hacluster is assigned a random password on ${name}, because crmsh would set it to "linux". To log in to Hawk, set one with "passwd hacluster".`,
     hasFirewall && `crmsh may open the cluster's ports in the firewall of ${name}. A failed join does not close them.`,
     !usesCsync2(seed) &&
       usesCsync2(crm) &&

@@ -120,7 +120,7 @@ export function planHostJoin(join: HostJoin): HostStep[] {
     script: `wait_until_left ${quote(name)} && rm -rf ${CRM_LOCK}`,
   });
   const restoreMembers: HostAction = chainActions(
-    { id: `undo-members-${name}`, title: 'Restore and reload the files of the members', where: seed.host.name },
+    { id: `undo-members-${name}`, title: 'Restore and reload the files on the members', where: seed.host.name },
     [waitUntilLeft, ...onMembers.map(({ restore }) => restore), reloadStep(`undo-reload-${name}`, members)],
   );
   const timeoutS = JOIN_S + Math.ceil(startTimeoutMs / 1000);

@@ -91,7 +91,7 @@ async function planWithCrm({ cib, guards, leaving, settings, staying }: Removal)
     confirmations: guards.confirmations,
     losses: [
       ...guards.losses,
-      `On ${listed(leaving.map(({ host }) => host.name))}, crmsh also deletes the configuration of sbd, csync2 and the QDevice client, and the scheduler's history. A backup stays in ${BACKUP_DIRECTORY} there.`,
+      `On ${listed(leaving.map(({ host }) => host.name))}, crmsh also deletes the configuration of sbd, csync2 and the QDevice client, and the scheduler's history. A backup is kept in ${BACKUP_DIRECTORY} there.`,
       ...describeRewrites(runner.crm, settings, guards.after),
     ],
     tolerance: guards.tolerance,

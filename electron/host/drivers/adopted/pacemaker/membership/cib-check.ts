@@ -37,7 +37,7 @@ export async function checkCib(host: Host, members: readonly Host[]): Promise<{ 
     const state = running.hasResources ? 'manages resources' : 'is not responding';
     return conclude(
       'fail',
-      `Pacemaker runs on ${name} and ${state}. The join would stop it. If nothing there is needed, run there: systemctl stop pacemaker`,
+      `Pacemaker is running on ${name} and ${state}. The join would stop it. If it is no longer needed, run this on that host: systemctl stop pacemaker`,
     );
   }
   if (isStoppedWithResources(ofMembers.flat()))
@@ -48,7 +48,7 @@ export async function checkCib(host: Host, members: readonly Host[]): Promise<{ 
   if (own.length === 0) return conclude('pass', 'It has no CIB.');
   const mayMatter = own.some(({ hasResources, version }) => hasResources || version === null);
   const content = own.some(({ hasResources }) => hasResources) ? ', which has resources,' : '';
-  const loss = `The old CIB of ${name}${content} is removed from /var/lib/pacemaker/cib. A backup stays in ${BACKUP_DIRECTORY} there.`;
+  const loss = `The old CIB of ${name}${content} is removed from /var/lib/pacemaker/cib. A backup is kept in ${BACKUP_DIRECTORY} there.`;
   return conclude(mayMatter ? 'warn' : 'pass', 'Its old CIB is backed up and removed before Pacemaker starts there.', [
     loss,
   ]);

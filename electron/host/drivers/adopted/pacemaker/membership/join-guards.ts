@@ -148,7 +148,7 @@ export async function prepareJoinGuards(
 
 function checkManager({ facts, name }: NewNode, isRemoteNode: boolean, lacksPacemaker: boolean): Check[] {
   if (isRemoteNode) {
-    const detail = `Pacemaker Remote runs on ${name}. Remove it as a remote node first, and run there: systemctl disable --now pacemaker_remote`;
+    const detail = `Pacemaker Remote is running on ${name}. Remove the host as a remote node first, then run there: systemctl disable --now pacemaker_remote`;
     return [{ id: 'foreign', title: 'It is not a remote node', state: 'fail', detail }];
   }
   if (facts?.manager === 'proxmox') {

@@ -131,7 +131,7 @@ function checkMembers(survey: Survey): Check {
 function describeOwnFiles({ name, node }: LeavingNode, hasCib: boolean): string {
   const files = hasCib ? 'corosync.conf, keys and copy of the CIB' : 'corosync.conf and key';
   return node === null
-    ? `${name} is unreachable and keeps its ${files}. Delete them before Corosync starts there again.`
+    ? `${name} is unreachable, so its ${files} cannot be removed. Delete them before Corosync starts there again.`
     : `The ${files} of ${name} are removed. A backup is kept in ${BACKUP_DIRECTORY} there.`;
 }
 

@@ -33,7 +33,7 @@ export function checkHostSbd(
 ): Check[] {
   const lacksDisk = startsPacemaker && cluster?.hasDisk === true && (sbd?.isEnabled !== true || !sbd.hasDisk);
   const detail = lacksDisk
-    ? `The cluster fences through a shared sbd disk, and ${name} would not read it. Install sbd there with the settings of the other nodes, including SBD_DEVICE, and run "systemctl enable sbd".`
+    ? `The cluster fences through a shared sbd disk, but ${name} is not set up to use it. Install sbd there with the settings of the other nodes, including SBD_DEVICE, and run "systemctl enable sbd".`
     : whyNoNewcomer({ name, sbd, startsPacemaker }, { keeper: 'administrator', conf: after, waitS });
-  return detail === null ? [] : [{ id: 'sbd', title: 'It has sbd like the members', state: 'fail', detail }];
+  return detail === null ? [] : [{ id: 'sbd', title: 'sbd is configured as on the members', state: 'fail', detail }];
 }

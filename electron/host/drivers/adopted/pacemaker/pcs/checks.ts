@@ -28,7 +28,7 @@ function findVersionProblem({ facts: { hasSystemd, version }, host: { name } }: 
     return `${name} does not run systemd, which the app needs to start pcsd. Run the pcs commands by hand.`;
   if (version === null || isAtLeast(version, '0.10.0')) return null;
   return /^\d/.test(version)
-    ? `${name} has pcs ${version}, which manages Corosync 2 and has other commands. Upgrade to pcs 0.10 or later, or run pcs by hand.`
+    ? `${name} has pcs ${version}, which manages Corosync 2 and uses different commands. Upgrade to pcs 0.10 or later, or run pcs by hand.`
     : `"pcs --version" fails on ${name}: ${version}`;
 }
 

@@ -29,14 +29,16 @@ export function checkAddition({ isMember, offline, present, server }: Addition):
   const check = { id: 'qdevice', title: 'The cluster can use a QDevice' };
   const { name } = server.host;
   if (quorum.device !== null)
-    return failOn(check.id, check.title, [`It already has one on ${quorum.device.host}. Remove that first.`]);
+    return failOn(check.id, check.title, [
+      `The cluster already has a QDevice on ${quorum.device.host}. Remove that first.`,
+    ]);
   const conflicts = listSetOptions(present, NEED_STOPPED_CLUSTER);
   const names = offline.map((node) => node.name);
   const failed = failOn(check.id, check.title, [
     isMember && `${name} is a node of this cluster. A QDevice must run on a host outside of it.`,
     nodelist.length < 2 && 'A single node gains nothing from a QDevice. Add a second node first.',
     names.length > 0 &&
-      `${listed(names)} ${isOrAre(names)} offline, and every node needs a certificate. Bring all nodes online first.`,
+      `${listed(names)} ${isOrAre(names)} offline, but every node needs a certificate. Bring all nodes online first.`,
     nodelist.some(({ votes }) => votes !== 1) &&
       'A QDevice needs one vote per node, and pcs would drop "quorum_votes". Remove that key under Configuration first.',
     conflicts.length > 0 &&
@@ -46,8 +48,14 @@ export function checkAddition({ isMember, offline, present, server }: Addition):
   ]);
   if (failed.length > 0) return failed;
   if (chooseAlgorithm(present) === 'ffsplit')
-    return [{ ...check, state: 'pass', detail: 'With an even number of nodes it uses ffsplit, and has one vote.' }];
-  const detail = `With an odd number of nodes it uses lms, and has ${nodelist.length - 1} votes. The last node can then run alone, but while ${name} is down, the failure of any node stops the cluster.`;
+    return [
+      {
+        ...check,
+        state: 'pass',
+        detail: 'With an even number of nodes, the QDevice uses the ffsplit algorithm and has one vote.',
+      },
+    ];
+  const detail = `With an odd number of nodes, the QDevice uses lms and has ${nodelist.length - 1} votes. The last node can then run alone, but while ${name} is down, the failure of any node stops the cluster.`;
   return [{ ...check, state: 'warn', detail }];
 }
 
@@ -86,7 +94,7 @@ export const checkQDeviceAccess = (leader: PcsHost, server: string, isListed: bo
       `pcs on ${leader.name} cannot use pcsd on the QDevice host ${server}. Add that host to the app, or start pcsd there and run "pcs host auth ${server}" on ${leader.name}.`,
     !leader.facts.hasQDeviceCertificates &&
       !isAtLeast(leader.facts.version, '0.11.5') &&
-      `${leader.name} has no QDevice certificates, which pcs needs to request one. Remove the QDevice, and add it again after the join.`,
+      `pcs needs the existing QDevice certificates to request a new one, but ${leader.name} has no QDevice certificates. Remove the QDevice, and add it again after the join.`,
   ]);
 
 /** pcs keeps the algorithm when the number of nodes changes. */

@@ -101,9 +101,11 @@ const add: QDevicePlanners['add'] = async (fleet, clusterId, link) => {
 };
 
 const describeServerAccess = ({ facts, host }: PcsHost): string[] => [
-  `The nodes keep a token for pcsd on ${host.name}, which gives them full control of it. pcs needs it for each later join.`,
+  `The nodes keep a token for pcsd on ${host.name}, which gives them full control of that host. pcs needs the token whenever a node joins.`,
   ...(facts.hasApt && facts.version === null
-    ? [`With pcs, apt may install Pacemaker and Corosync on ${host.name}, which start an unused example cluster.`]
+    ? [
+        `When installing pcs, apt may install Pacemaker and Corosync on ${host.name} as well, which start an unused example cluster.`,
+      ]
     : []),
 ];
 

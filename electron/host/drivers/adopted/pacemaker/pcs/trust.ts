@@ -81,14 +81,14 @@ export function planTrust({ joining = [], members, others = [] }: TrustRequest):
 const lacksPassword = ({ facts }: PcsHost): boolean => facts.account === 'missing' || facts.account === 'no-password';
 
 const describeMissingPassword = ({ host }: PcsHost): string =>
-  `hacluster stays without a password on ${host.name}. pcs works without one; the pcsd web UI and a manual "pcs host auth" need "passwd hacluster" there first.`;
+  `No password is set for hacluster on ${host.name}. pcs works without one; the pcsd web UI and a manual "pcs host auth" need "passwd hacluster" there first.`;
 
 function checkReach(source: PcsHost, all: readonly PcsHost[], targets: readonly PcsHost[]): Check[] {
   const blocked = all.filter(
     (host) => host.facts.pcsd.isActive && !targets.includes(host) && statusOf(source, host.name) === 'offline',
   );
   if (blocked.length === 0) return [];
-  const detail = `pcsd runs on ${listed(blocked.map(({ name }) => name))}, but ${source.name} cannot reach it. ${describePorts(blocked)}`;
+  const detail = `pcsd is running on ${listed(blocked.map(({ name }) => name))}, but ${source.name} cannot reach it. ${describePorts(blocked)}`;
   return [{ id: 'pcsd', title: 'pcsd is reachable', state: 'fail', detail }];
 }
 
