@@ -2,6 +2,7 @@
  * The keys that Corosync stores when it reads a file (cmap_keys(7)). An apply compares them with the keys of the running
  * Corosync. Tested against the keys of 291 real starts of Corosync 3.1.7.
  */
+import { lookupTable } from '../lookup-table.ts';
 import { keyFact } from './keys.ts';
 import { type ConfNode, nodeOf, wholeNumber } from './model.ts';
 import { perDocument } from './remembered.ts';
@@ -35,14 +36,14 @@ function valueOf(path: string, { name, value }: Entry): string {
  */
 type Kind = 'plain' | 'interface' | 'member' | 'node' | 'subsystem' | 'daemon' | 'uidgid';
 
-const KINDS: Readonly<Record<string, Kind>> = {
+const KINDS: Readonly<Record<string, Kind>> = lookupTable({
   'totem.interface': 'interface',
   'totem.interface.member': 'member',
   'nodelist.node': 'node',
   'logging.logger_subsys': 'subsystem',
   'logging.logging_daemon': 'daemon',
   uidgid: 'uidgid',
-};
+});
 
 export interface StoredEntry {
   readonly entry: Entry;

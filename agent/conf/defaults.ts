@@ -1,4 +1,5 @@
 /** The transport, timers and links that each engine uses where the file leaves them out. */
+import { lookupTable } from '../lookup-table.ts';
 import { type CorosyncConf, model, wholeNumber } from './model.ts';
 import { type ConfDocument, entryAt } from './syntax.ts';
 import { storedEntries } from './cmap.ts';
@@ -189,10 +190,10 @@ const OTHER_STANDARDS: Readonly<Partial<Record<Dialect, Readonly<Record<string, 
   },
 };
 /** Corosync 3 has these defaults with another transport than knet: totem_config_validate and totem_config_get_ip_version (exec/totemconfig.c). */
-const WITHOUT_KNET: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+const WITHOUT_KNET: Readonly<Record<string, Readonly<Record<string, string>>>> = lookupTable({
   udp: { 'totem.netmtu': '1500', 'totem.ip_version': 'ipv4' },
   udpu: { 'totem.netmtu': '1500' },
-};
+});
 const ofTransport = (dialect: Dialect, transport: string): Readonly<Record<string, string>> =>
   (dialect === 'corosync3' ? WITHOUT_KNET[transport] : undefined) ?? {};
 

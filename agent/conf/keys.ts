@@ -2,6 +2,7 @@
  * The keys of corosync.conf: their sections, values and defaults, and whether a change needs a restart. From the sources of Corosync
  * 3.1.7 and 3.1.9, corosync.conf(5), votequorum(5) and trials on 3.1.7.
  */
+import { lookupTable } from '../lookup-table.ts';
 import { text, type KeyFact, type Row } from './key-facts.ts';
 import { LOGGING, MONITORED, RESOURCES, SUBSYSTEM, SYSTEM } from './process-keys.ts';
 import { DEVICE, DEVICE_HEURISTICS, DEVICE_NET, QUORUM } from './quorum-keys.ts';
@@ -45,7 +46,7 @@ export const KEYS: readonly KeyFact[] = [
 ];
 
 /** The sections that Corosync reads, by path. */
-export const SECTIONS: Readonly<Record<string, string>> = {
+export const SECTIONS: Readonly<Record<string, string>> = lookupTable({
   totem: 'Cluster communication: name, transport, encryption and timeouts.',
   'totem.interface': 'Port and options of one link.',
   nodelist: 'The nodes of the cluster.',
@@ -61,7 +62,7 @@ export const SECTIONS: Readonly<Record<string, string>> = {
   uidgid: 'Users and groups besides root that may connect to Corosync.',
   resources: 'Watchdog and monitored resources.',
   nozzle: 'A virtual network interface that runs over the knet links.',
-};
+});
 
 /** Sections with keys of other programs: unknown keys are no mistake there. */
 const OPEN_SECTIONS = ['resources.', 'nozzle', 'pload', 'service', 'amf', 'aisexec', 'event'];

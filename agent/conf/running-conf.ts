@@ -2,6 +2,7 @@
  * Recovers the configuration that Corosync runs from its keys (cmap_keys(7)). The file on disk may have been edited or broken
  * since Corosync read it.
  */
+import { lookupTable } from '../lookup-table.ts';
 import { cmapOf, storedEntries } from './cmap.ts';
 import { findEngineErrors, syntaxErrorOf } from './diagnose.ts';
 import { setValue, whyNotValue } from './edits.ts';
@@ -114,7 +115,10 @@ interface Block {
 }
 
 /** The line that identifies one of several sections of the same name. */
-const INSTANCE_KEYS: Readonly<Record<string, string>> = { interface: 'linknumber', logger_subsys: 'subsys' };
+const INSTANCE_KEYS: Readonly<Record<string, string>> = lookupTable({
+  interface: 'linknumber',
+  logger_subsys: 'subsys',
+});
 
 function writeFromKeys(cmap: Keys, inlineKey: string | undefined): string {
   const root: Block = { name: '', lines: [], blocks: new Map() };

@@ -1,6 +1,7 @@
 /** Removes passwords, tokens and keys from the files and logs of a report. In doubt it removes too much. */
 import { REMOVED, rule, SECRET_NAME, withoutSecrets } from '../incidents/lines/secrets.ts';
 import { KNOWN_PROGRAMS } from '../incidents/signs/read-sign.ts';
+import { lookupTable } from '../lookup-table.ts';
 
 /** These commands explain drop-outs, and take no secret in plain words. */
 const HARMLESS = String.raw`(?:[\w/]*/)?(?:ip6?tables|ip (?:link|addr|route) (?:set|add|del|flush)|if(?:up|down|reload)|ethtool|systemctl|apt|apt-get)(?: [\w.:/,-]+)*$`;
@@ -91,5 +92,5 @@ function recordIn(line: string): object | null {
   }
 }
 
-const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
+const ENTITIES: Readonly<Record<string, string>> = lookupTable({ amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" });
 const fromXml = (value: string): string => value.replace(/&(\w+);/g, (all, name: string) => ENTITIES[name] ?? all);

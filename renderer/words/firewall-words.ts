@@ -10,6 +10,7 @@ import {
   type Rule,
 } from '../../agent/firewall/conf/index.ts';
 import type { RuleInForce } from '../../agent/firewall/rules/in-force.ts';
+import { lookupTable } from '../../agent/lookup-table.ts';
 import type { NodeFirewall } from '../../electron/host/api.ts';
 
 interface RuleWords {
@@ -21,11 +22,11 @@ interface RuleWords {
   readonly note: string;
 }
 
-const DIRECTIONS: Readonly<Record<string, string>> = {
+const DIRECTIONS: Readonly<Record<string, string>> = lookupTable({
   in: 'incoming',
   out: 'outgoing',
   forward: 'forwarded',
-};
+});
 
 export function ruleWords({ action, direction, group, macro, options }: Rule): RuleWords {
   const said = (name: Parameters<typeof options.get>[0]): string | null => options.get(name)?.text ?? null;

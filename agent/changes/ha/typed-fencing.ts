@@ -12,17 +12,18 @@ export function readFencing(words: readonly string[]): Result<FencingRequest, st
   if (!/^fence_[a-z0-9_]+$/.test(agent))
     return err(`"${agent}" is neither watchdog, softdog nor an agent such as fence_ipmilan`);
   const options: Record<string, string> = {};
-  const nodeOptions: Record<string, Record<string, string>> = {};
+  const nodeOptions = new Map<string, Record<string, string>>();
   for (const pair of pairs) {
     const [, node, name, value = ''] = /^(?:([A-Za-z0-9][A-Za-z0-9.-]*):)?([a-z][a-z0-9_-]*)=(.*)$/s.exec(pair) ?? [];
     if (name === undefined)
       return err(`"${pair}" is not a valid option: use NAME=VALUE, or pve1:NAME=VALUE for one node`);
     if (OURS.includes(name)) return err(`${name} is set automatically, because each fence device controls one node`);
-    const own = node === undefined ? options : (nodeOptions[node] ??= {});
+    const own = node === undefined ? options : (nodeOptions.get(node) ?? {});
+    if (node !== undefined) nodeOptions.set(node, own);
     if (Object.hasOwn(own, name)) return err(`${pair.slice(0, pair.indexOf('='))} is given twice`);
     own[name] = value;
   }
-  return ok({ kind: 'agent', agent, options, nodeOptions });
+  return ok({ kind: 'agent', agent, options, nodeOptions: Object.fromEntries(nodeOptions) });
 }
 
 function readWatchdog([first, ...more]: readonly string[], softdog: boolean): Result<FencingRequest, string> {

@@ -2,6 +2,7 @@
 import { readPort } from '../../conf/ceph.ts';
 import { datacenterValue } from '../../conf/datacenter.ts';
 import { linesOf } from '../../conf/saved-lines.ts';
+import { lookupTable } from '../../lookup-table.ts';
 
 export interface FenceDevice {
   readonly id: string;
@@ -63,7 +64,7 @@ export function fenceServers({ agent, options }: FenceDevice): FenceServer[] {
 export const FENCE_FILE = 'ha/fence.cfg';
 
 /** Proxmox VE passes the options on the agent's command line, where they have short names too. */
-const SHORT_OPTIONS: Readonly<Record<string, string>> = { a: 'ip', u: 'ipport', x: 'ssh', z: 'ssl' };
+const SHORT_OPTIONS: Readonly<Record<string, string>> = lookupTable({ a: 'ip', u: 'ipport', x: 'ssh', z: 'ssl' });
 
 /** Reads `device NAME AGENT OPTIONS` and `connect NAME node=NODE OPTIONS` (PVE/HA/FenceConfig.pm). `fencing:` switches them on. */
 export function proxmoxFenceDevices(text: string, datacenter: string): FenceDevice[] {

@@ -1,4 +1,5 @@
 /** Each lock of a guest has a living task. Proxmox VE keeps the lock of a task that was killed, and then neither moves nor starts the guest. */
+import { lookupTable } from '../../lookup-table.ts';
 import { quote } from '../../shell-word.ts';
 import { costs } from '../reasons.ts';
 import { wholeOutput, type Gate } from './gate.ts';
@@ -14,11 +15,11 @@ const script = (node: string): string =>
   `timeout -k 1 10 grep -sH '^lock:' "$RINGMASTER_ROOT"/etc/pve/nodes/${quote(node)}/*/[0-9]*.conf; [ $? -le 2 ]`;
 
 /** These tasks lock other guests than the one in their id: a backup job has none, and a clone has that of its source. */
-const LOCKS_OTHERS: Readonly<Record<string, RegExp>> = {
+const LOCKS_OTHERS: Readonly<Record<string, RegExp>> = lookupTable({
   backup: /^vzdump$/,
   clone: /clone$/,
   create: /clone$|tunnel$/,
-};
+});
 
 export const locks: Gate<readonly StaleLock[]> = {
   before: 'stop',

@@ -1,6 +1,7 @@
 /** Applies ~/.ssh/config as ssh(1) does, for the list of hosts in it, and on machines without the ssh program. */
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { lookupTable } from '../../../agent/lookup-table.ts';
 import type { HostAddress } from '../api.ts';
 import { type Condition, type ConfigFile, readConfig, stateOf } from './config-file.ts';
 import { matchesList } from './patterns.ts';
@@ -110,7 +111,10 @@ export function settingsFor(
 
 /** Settings that may occur several times. Of all others, the first occurrence counts. */
 const SEVERAL = new Set(['identityfile', 'certificatefile']);
-const OTHER_WAY: Readonly<Record<string, string>> = { proxyjump: 'proxycommand', proxycommand: 'proxyjump' };
+const OTHER_WAY: Readonly<Record<string, string>> = lookupTable({
+  proxyjump: 'proxycommand',
+  proxycommand: 'proxyjump',
+});
 
 /** `test` returns null for a criterion that is unknown here. The section then does not apply, not even with `!`. */
 function matchHolds(values: readonly string[], test: (criterion: string, value: string) => boolean | null): boolean {

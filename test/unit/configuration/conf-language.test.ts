@@ -73,6 +73,18 @@ describe('reading', () => {
     );
   });
 
+  test('a name that every JavaScript object inherits is an unknown name like any other', () => {
+    const shapes = ['NAME {\n  version: 2\n}\n', 'NAME: 1\n', 'totem {\n  NAME: 1\n  transport: NAME\n}\n'];
+    const results = (shape: string, name: string): string => {
+      const file = shape.replaceAll('NAME', name) + CONF.replace(/.*transport.*\n/, '');
+      const rules = diagnose(file, { dialect: 'corosync3' }).map(({ rule }) => rule);
+      return JSON.stringify([rules, hover(file, 1, 2) === null, plannedChanges(CONF, file).length]);
+    };
+    for (const shape of shapes)
+      for (const name of ['constructor', 'toString', '__proto__'])
+        assert.equal(results(shape, name), results(shape, 'unheard_of'), `${name} in ${shape}`);
+  });
+
   test('every finding is at a place within the text', () => {
     fc.assert(
       fc.property(text, (any) => {
