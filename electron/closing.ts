@@ -56,14 +56,14 @@ function runningQuestion(
         'A migration or update that has already started will continue. The remaining steps wait until you open Ringmaster again.',
     };
   }
-  const detail = 'Ringmaster runs it from this computer. If you close now, it may stop halfway.';
+  const detail = 'Ringmaster is running the operation from this computer. If you close now, it may stop halfway.';
   if (others.length === 0) return { message: `“${first.title}” is still running. Close anyway?`, detail };
   return {
     message: `${running.length} operations are still running. Close anyway?`,
     detail: [
       ...running.map(({ title }) => title),
       '',
-      'Ringmaster runs them from this computer. If you close now, they may stop halfway.',
+      'Ringmaster is running the operations from this computer. If you close now, they may stop halfway.',
     ].join('\n'),
   };
 }

@@ -134,7 +134,7 @@ async function checkBundle(directory: string): Promise<void> {
 
 async function awaitRing(page: PageDriver, state: () => Snapshot): Promise<void> {
   for (const name of ['demo1', 'demo2', 'demo3']) await page.until(member(name), STATE_WITHIN_MS);
-  await waitFor(async () => state().lab?.starting === false, STATE_WITHIN_MS, 'the end of its start');
+  await waitFor(async () => state().lab?.starting === false, STATE_WITHIN_MS, 'the demo has finished starting');
 }
 
 async function editConf(page: PageDriver, state: () => Snapshot): Promise<void> {

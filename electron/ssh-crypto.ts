@@ -16,7 +16,7 @@ function chachaOnce(key: Buffer, iv: Buffer): Stream {
   let isUsed = false;
   return {
     update: (data) => {
-      if (isUsed) throw new Error('A second update would use the same key stream again');
+      if (isUsed) throw new Error('internal error: a second cipher update would reuse the same key stream');
       isUsed = true;
       return Buffer.from(chacha20(key, iv.subarray(4), data, undefined, iv.readUInt32LE(0)).buffer);
     },

@@ -69,7 +69,7 @@ export function ownDaemons(output: Output): string[] {
   const strangers = traces.filter(([name, signs]) => signs.includes('socket') && !isKnown(name, signs));
   if (strangers.length > 0)
     throw new NoAnswer(
-      `The node runs ${listed(strangers.map(([name]) => name))}, which the Ceph cluster configured in its ceph.conf does not contain.`,
+      `The node runs ${listed(strangers.map(([name]) => name))}, which is not part of the Ceph cluster configured in the node's ceph.conf.`,
     );
   return traces.flatMap(([name, signs]) => (isKnown(name, signs) ? name : []));
 }

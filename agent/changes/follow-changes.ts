@@ -317,7 +317,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
         await services.restart('pmxcfs');
       },
     })
-      .catch((error: unknown) => log('warning', `the join of this node: ${messageOf(error)}`))
+      .catch((error: unknown) => log('warning', `error while monitoring the join of this node: ${messageOf(error)}`))
       .finally(() => (isLooking = false));
   });
   const lastGood = keepLastGood({

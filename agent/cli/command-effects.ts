@@ -45,7 +45,7 @@ export const COMMAND_EFFECTS: Readonly<Record<string, Declared>> = {
   'pvecm delnode': ROLLOUT,
   'pvecm leave': ROLLOUT,
   'pvecm dissolve': ROLLOUT,
-  'pvecm restore-tree': onNode('restore-tree', 'Restore /etc/pve from before the join'),
+  'pvecm restore-tree': onNode('restore-tree', 'Restore /etc/pve to its state before the join'),
   'pvecm removed': READS,
   'pvecm restore-files': ([name]) => ({ task: { kind: 'restore-files', title: `Restore the files of ${name}` } }),
   'pvecm may-stop': READS,

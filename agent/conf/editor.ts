@@ -110,8 +110,8 @@ function effectWords({ section, name, effect }: KeyFact): string {
   const bundled = isBundledKey(path) && BUNDLED_KEYS[path] !== 'live' ? 'restart' : 'live';
   if (!isBundledKey(path) || effect === 'none' || bundled === effect) return EFFECT[effect];
   return bundled === 'live'
-    ? 'A change requires a restart of Corosync on every node. The bundled engine applies it without a restart.'
-    : 'Corosync applies a change without a restart. The bundled engine requires a restart on every node.';
+    ? 'Changing this option requires a restart of Corosync on every node. The bundled engine applies the change without a restart.'
+    : 'Corosync applies changes to this option without a restart. The bundled engine requires a restart on every node.';
 }
 
 function defaultWords(fact: KeyFact, transport: string): string {

@@ -108,7 +108,8 @@ export function addNode(text: string, node: NewNode): Result<string, string> {
   const lists = sectionsAt(document, 'nodelist');
   const list = lists.at(-1);
   if (list === undefined) return err('the file has no nodelist');
-  if (lists.length > 1) return err('the file has more than one nodelist: their nodes would overwrite each other');
+  if (lists.length > 1)
+    return err('the file has more than one nodelist: their node entries would overwrite each other');
   if (list.closeLine === null) return err('the nodelist is not closed: add the missing "}"');
   for (const section of sectionsAt(document, 'nodelist.node')) {
     const other = nodeOf(section);
@@ -255,7 +256,8 @@ export function addLink(text: string, link: number, addresses: ReadonlyMap<numbe
     const node = nodeOf(section);
     const who = node.name ?? `node ${node.nodeId ?? '?'}`;
     const address = node.nodeId === null ? undefined : addresses.get(node.nodeId);
-    if (address === undefined) return err(`${who} needs an address on link ${link}: every node needs one`);
+    if (address === undefined)
+      return err(`${who} needs an address on link ${link}: every node must have an address on each link`);
     if (node.addresses.some((one) => one.link === link)) return err(`${who} already has an address on link ${link}`);
     const changed = setNodeKey(made, node.nodeId ?? 0, `ring${link}_addr`, address);
     if (!changed.ok) return changed;

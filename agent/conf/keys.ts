@@ -54,7 +54,7 @@ export const SECTIONS: Readonly<Record<string, string>> = lookupTable({
   quorum: 'Quorum options.',
   'quorum.device': 'The QDevice: an external host that provides additional votes.',
   'quorum.device.net': 'Connection to the corosync-qnetd server, and the voting algorithm.',
-  'quorum.device.heuristics': 'Commands whose results help the QDevice to pick a partition.',
+  'quorum.device.heuristics': 'Commands whose results help the QDevice decide which partition receives its votes.',
   logging: 'Log destinations and levels.',
   'logging.logger_subsys': 'Logging options for one Corosync subsystem.',
   'logging.logging_daemon': 'Logging options for one daemon.',

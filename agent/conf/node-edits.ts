@@ -34,7 +34,7 @@ export function suggestNode(text: string, { running }: EditFacts): NodeForm {
 /** Null when a node can be added. */
 export function whyNoNodeAdded(text: string): string | null {
   const lists = sectionsAt(parse(text), 'nodelist');
-  if (lists.length > 1) return 'The file has more than one nodelist. Merge them first.';
+  if (lists.length > 1) return 'The file has more than one nodelist. Merge the nodelist sections first.';
   return lists.length === 0 ? 'The file has no nodelist. Add an empty nodelist section in the text first.' : null;
 }
 
@@ -89,7 +89,8 @@ export function withoutNode(text: string, index: number, facts: EditFacts): Resu
   if (section === undefined) return err('This node is no longer in the file.');
   if (sections.length === 1) return err('A cluster needs at least one node.');
   const { nodelist, quorum } = model(parse(text));
-  if (sections.length === 2 && quorum.device !== null) return err('A QDevice needs two nodes. Remove it first.');
+  if (sections.length === 2 && quorum.device !== null)
+    return err('A QDevice needs two nodes. Remove the QDevice first.');
   if (nodelist.every(({ votes }, other) => other === index || votes === 0))
     return err('No other node has a vote. Assign a vote to another node first.');
   const removed = removeSection(text, section);

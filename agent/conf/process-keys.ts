@@ -51,7 +51,7 @@ const WHOLE_LOG = ['timestamp', 'fileline', 'function_name', 'blackbox', 'tags']
 const OWN_STANDARD = ['debug', 'syslog_facility'];
 export const SUBSYSTEM: readonly Row[] = LOGGING.map(([name, type, effect, standard, about]) =>
   WHOLE_LOG.includes(name)
-    ? [name, type, 'none', null, `${about} Valid only directly in the logging section.`]
+    ? [name, type, 'none', null, `${about} Valid only at the top level of the logging section.`]
     : [name, type, effect, standard === null || OWN_STANDARD.includes(name) ? standard : 'as in logging', about],
 );
 

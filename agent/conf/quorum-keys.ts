@@ -53,7 +53,7 @@ export const DEVICE: readonly Row[] = [
     'Milliseconds without a response from corosync-qdevice before its votes are dropped.',
   ],
   ['sync_timeout', number(U32), 'live', '30000', 'QDevice timeout during a membership change, in milliseconds.'],
-  ['master_wins', FLAG, 'none', null, 'No effect: corosync-qdevice reads this only from its command line.'],
+  ['master_wins', FLAG, 'none', null, 'Has no effect: corosync-qdevice reads this option only from its command line.'],
 ];
 
 /**

@@ -149,7 +149,7 @@ function restoringAll(causes: readonly Change[], edit: Edit): Fix | null {
   // All node IDs return with each of their changes.
   const distinct = new Map(edits.map((part) => [JSON.stringify(part), part]));
   const restored = applyEdits(after.text, [...distinct.values()]);
-  return fixOf('Undo the changes that cause this', editsBetween(after.text, restored));
+  return fixOf('Undo the changes that cause this problem', editsBetween(after.text, restored));
 }
 
 /** Each try reads a file, and the editor asks at every keystroke. */

@@ -121,7 +121,7 @@ function completeNodes(text: string, notes: string[]): string {
   const taken = new Set(nodes.map(({ nodeId }) => nodeId));
   const numbered: number[] = [];
   let made = addNodeNames(text);
-  if (made !== text) notes.push('Nodes without a name are named after the host name in their address.');
+  if (made !== text) notes.push('Each node without a name is assigned the host name from its address.');
   for (const [index, { nodeId }] of nodes.entries()) {
     if (nodeId !== null && nodeId > 0 && nodeId <= MAX_KNET_NODE_ID) continue;
     const section = sectionsAt(parse(made), 'nodelist.node')[index];
@@ -137,7 +137,7 @@ function completeNodes(text: string, notes: string[]): string {
       `knet requires every node to have a nodeid no higher than ${MAX_KNET_NODE_ID}. New IDs: ${numbered.join(', ')}.`,
     );
   if (linksOf(made).length > 1 && model(parse(made)).nodelist.some(({ name }) => name === null))
-    notes.push('Add a name to every node: Corosync 3 needs names for more than one link.');
+    notes.push('Add a name to every node: Corosync 3 requires node names when there is more than one link.');
   return made;
 }
 

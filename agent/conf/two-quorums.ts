@@ -48,7 +48,7 @@ export function twoQuorumsOf(conf: CorosyncConf, dialect: Dialect): TwoQuorums |
   if (hasFalseTie(conf))
     return {
       key: 'auto_tie_breaker',
-      clause: `with auto_tie_breaker and an odd sum of unequal votes, ${both}`,
+      clause: `because auto_tie_breaker is set, the nodes have unequal votes and the vote total is odd, ${both}`,
       remedy: 'Remove auto_tie_breaker.',
     };
   const { expectedVotes: expected, device } = quorum;
@@ -63,7 +63,7 @@ export function twoQuorumsOf(conf: CorosyncConf, dialect: Dialect): TwoQuorums |
   if (![...parts].some((part) => part > 0 && part + ofWitness >= needed && all - part >= needed)) return null;
   return {
     key: 'expected_votes',
-    clause: `with expected_votes ${expected} and ${all + ofWitness} votes, ${both} after a restart`,
+    clause: `because expected_votes is ${expected} but the cluster has ${all + ofWitness} votes, ${both} after a restart`,
     remedy: `Set expected_votes to ${all + ofWitness}.`,
   };
 }

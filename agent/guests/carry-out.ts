@@ -73,7 +73,7 @@ export async function carryOut(
   watcher: Watcher,
 ): Promise<readonly string[]> {
   if (!Object.hasOwn(KINDS, request.kind))
-    throw new Error(`the agent on ${ports.node} does not support the request "${request.kind}": upgrade it`);
+    throw new Error(`the agent on ${ports.node} does not support the request "${request.kind}": upgrade the agent`);
   if (request.kind === 'create') return (await createGuest(self, ports, request.guest, watcher)).notes;
   if (request.kind === 'restore') return (await restoreGuest(self, ports, request.restore, watcher)).notes;
   const guest = await ownGuest(ports, request.vmid);

@@ -197,7 +197,7 @@ function whyHalted({ deciding, nodes, quorum, reporter }: ReportedFacts): string
     if (readOnly === null) return null;
     if (readOnly.reason === null) return ' while /etc/pve is synchronized';
     const repair =
-      'Some of them are still running: repair the network between the nodes, or check their cluster engines';
+      'Some of the missing nodes are still running: repair the network between the nodes, or check their cluster engines';
     const reason = isAbsentOn
       ? readOnly.reason.replace(/If (?:you are sure that the missing|the absent) nodes are (?:really )?off.*/, repair)
       : readOnly.reason;
@@ -213,7 +213,7 @@ function whyHalted({ deciding, nodes, quorum, reporter }: ReportedFacts): string
     return ` on ${name}, whose /etc/pve is not working`;
   if (quorum.flags.includes('2Node') && deciding === BUNDLED) {
     return isAbsentOn
-      ? ', because the other node may be running on its own. It is powered on: repair the network between the two nodes, or check its cluster engine'
+      ? ', because the other node may be running on its own. That node is powered on: repair the network between the two nodes, or check its cluster engine'
       : ', because the other node may be running on its own. If it is powered off, run "pvecm expected 1"';
   }
   return quorum.flags.includes('WaitForAll')

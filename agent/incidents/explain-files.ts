@@ -200,7 +200,7 @@ function settleUndated(found: Findings): string[] {
     if (lacks === best)
       return [
         lacks === 'date'
-          ? `${path} has timestamps without a date. The date of the file is used.`
+          ? `${path} has timestamps without a date. The file's modification date is used.`
           : `${path} has no timestamps. Its lines are shown at the file's modification time, and only their order is known.`,
         ...passed,
       ];

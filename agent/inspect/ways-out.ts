@@ -40,7 +40,7 @@ export async function waysOut(node: Node, status: EngineStatus, findings: readon
   if (isOwnFault || absent.length === 0) return [LEAVE_ALONE];
   return [
     `Start ${listed(absent)}, or repair the network: quorum then returns automatically.`,
-    `If ${absent.length === 1 ? 'that node is' : 'those nodes are'} permanently offline, run here: pvecm delnode ${quoteAll(absent)}`,
+    `If ${absent.length === 1 ? 'that node is' : 'those nodes are'} permanently offline, run on this node: pvecm delnode ${quoteAll(absent)}`,
     LEAVE_ALONE,
   ];
 }

@@ -64,7 +64,7 @@ export function leavingVotes({ nodes, quorum }: StopFacts, { name, nodeId }: Nod
   const present = sum(others.filter(isWorking));
   const expected = sum(others);
   const needed = Math.floor(expected / 2) + 1;
-  const sentence = `Without ${name} the cluster has ${votesWords(present, expected, needed)}.`;
+  const sentence = `Without ${name}, the cluster would have ${votesWords(present, expected, needed)}.`;
   // Without quorum this prevents nothing here, because the removal itself then asks the person.
   return present >= needed || !quorum.quorate
     ? [fact('quorum', sentence)]

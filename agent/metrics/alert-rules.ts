@@ -80,7 +80,7 @@ export const ALERTS: readonly Alert[] = [
     after: '1m',
     expression: `ringmaster_link_up == 0 ${TO_MEMBERS}`,
     summary: `${LINK} is down.`,
-    remedy: 'Check its cable, switch and firewall. "pvecm link status" shows all links.',
+    remedy: 'Check the link\'s cable, switch and firewall. "pvecm link status" shows all links.',
   },
   {
     name: 'RingmasterLinkFlapping',
@@ -88,7 +88,7 @@ export const ALERTS: readonly Alert[] = [
     after: '0s',
     expression: 'increase(ringmaster_link_failures_total[15m]) > 2.9',
     summary: `${LINK} is flapping.`,
-    remedy: 'Check its cable and switch, and whether backups or migrations saturate it.',
+    remedy: "Check the link's cable and switch, and whether backups or migrations saturate the link.",
   },
   {
     name: 'RingmasterLinkLosesPackets',
@@ -114,7 +114,7 @@ export const ALERTS: readonly Alert[] = [
     expression:
       'ringmaster_pmxcfs_size_bytes / ringmaster_pmxcfs_max_size_bytes > 0.8 or ringmaster_pmxcfs_entries / ringmaster_pmxcfs_max_entries > 0.8',
     summary: `/etc/pve on ${NODE} is {{ $value | humanizePercentage }} full.`,
-    remedy: 'Remove files that are not configuration files.',
+    remedy: 'Remove everything other than configuration files from /etc/pve.',
   },
   {
     name: 'RingmasterDiskFilling',

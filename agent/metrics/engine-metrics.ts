@@ -12,7 +12,7 @@ export function engineMetrics(status: EngineStatus, reading: LinkReading | null)
   const { clusterName, configVersion, engine, members, quorum, state } = status;
   const isUp = state.kind !== 'down';
   const always = [
-    gauge('ringmaster_cluster_info', 'The cluster and the engine of this node; always 1.', [
+    gauge('ringmaster_cluster_info', 'The cluster name and the engine type of this node; always 1.', [
       [{ cluster_name: clusterName, engine }, 1],
     ]),
     gauge('ringmaster_engine_up', 'Whether the engine of this node is running and responding.', isUp),
@@ -105,9 +105,17 @@ function linkMetrics(status: EngineStatus, reading: LinkReading | null): Metric[
         return us === null || !one.connected ? [] : [[labels, us / 1e6]];
       }),
     ),
-    counter('ringmaster_link_probes_total', 'The probes that this node has sent on a link.', counted('probes')),
-    counter('ringmaster_link_answers_total', 'The probes that were answered.', counted('answers')),
+    counter(
+      'ringmaster_link_probes_total',
+      'The number of probes that this node has sent on a link.',
+      counted('probes'),
+    ),
+    counter('ringmaster_link_answers_total', 'The number of link probes that were answered.', counted('answers')),
     counter('ringmaster_link_failures_total', 'How often a link has gone down.', counted('failures')),
-    counter('ringmaster_retransmits_total', 'The cluster packets that this node has retransmitted.', retransmits ?? []),
+    counter(
+      'ringmaster_retransmits_total',
+      'The number of cluster packets that this node has retransmitted.',
+      retransmits ?? [],
+    ),
   ];
 }

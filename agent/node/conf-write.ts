@@ -46,7 +46,7 @@ export class ConfChanged extends Error {
   override readonly name = 'ConfChanged';
   constructor() {
     super(
-      'corosync.conf has changed since you opened it, so nothing was written. Open it again and repeat your change there.',
+      'corosync.conf has changed since you opened it, so nothing was written. Reopen the file and make your change again.',
     );
   }
 }

@@ -168,7 +168,7 @@ export const isCleared = (before: HaResource, now: HaResource): boolean =>
 
 /** Says what follows after the failures of a resource were cleared. */
 export function clearedWords({ failures: [again], isManaged, isWanted, name }: HaResource, isPaused: boolean): string {
-  const cleared = `The error of ${name} is cleared`;
+  const cleared = `The error state of ${name} is cleared`;
   if (again !== undefined)
     return `${cleared}, but ${again.operation} has failed again on ${again.node}: ${again.reason}`;
   if (isPaused || !isManaged) return `${cleared}. HA is currently not managing it, and will not start or stop it.`;

@@ -46,7 +46,8 @@ export function readStandbyForecast(
     const end = readXml(second, 'the output of crm_simulate');
     const nodes = allIn(begin, 'node').filter((node) => node.hasAttribute('standby'));
     const own = nodes.find((node) => valueOf(node, 'id') === String(nodeId));
-    if (own === undefined || valueOf(own, 'standby') !== 'true') throw new Error('the standby was not simulated');
+    if (own === undefined || valueOf(own, 'standby') !== 'true')
+      throw new Error('the simulation did not put the node into standby');
     const inTurn = valueOf(own, 'name');
     const ids = new Map(nodes.map((node) => [valueOf(node, 'name'), Number(valueOf(node, 'id'))]));
     const ours = (name: string): string => names.get(ids.get(name) ?? 0) ?? name;

@@ -123,7 +123,7 @@ const ERRNO_TEXT: Readonly<Record<CheckedErrno, string>> = {
   EEXIST: 'it already exists',
   EFBIG: 'the maximum file size is 1 MiB',
   EINVAL: 'the operation is not permitted',
-  EIO: 'the outcome is unknown; check the result before you try again',
+  EIO: 'the outcome is unknown; check whether the operation took effect before you try again',
   EISDIR: 'it is a directory',
   ENAMETOOLONG: 'the maximum name length is 255 bytes',
   ENOENT: 'there is no such file or directory',
@@ -131,7 +131,7 @@ const ERRNO_TEXT: Readonly<Record<CheckedErrno, string>> = {
   ENOTDIR: 'it is not a directory',
   ENOTEMPTY: 'the directory is not empty',
   EPERM: 'no node would install this corosync.conf; run "pvecm status" for the reason',
-  ESTALE: 'it was changed concurrently',
+  ESTALE: 'the file was changed concurrently',
 };
 
 const failure = (errno: CheckedErrno, path: string): Error => new Error(`${errno}: ${path}: ${ERRNO_TEXT[errno]}`);

@@ -284,7 +284,10 @@ export class TreeService {
       case 'differs': {
         const { epoch, index } = effect.version;
         const reason = `/etc/pve on node ${effect.node} differs from this node's copy at version ${epoch}.${index}`;
-        return events.log('error', `${reason}. Compare them, and restart pmxcfs on the node with the wrong copy.`);
+        return events.log(
+          'error',
+          `${reason}. Compare the two copies, and restart pmxcfs on the node with the wrong one.`,
+        );
       }
       case 'replaced':
         return events.replaced(this.#replica.tree);

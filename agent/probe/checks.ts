@@ -63,7 +63,7 @@ const hasMeasured = ({ cells, clocks }: ProbeResult, fault: NetworkFinding): boo
 const asWarning = (fault: NetworkFinding): NetworkFinding => ({
   ...fault,
   severity: 'warning',
-  message: `${fault.message} This was found in one test but could not be confirmed by a second.`,
+  message: `${fault.message} This problem was found in one test but could not be confirmed by a second.`,
 });
 
 const stops = ({ id, severity }: NetworkFinding): boolean => severity === 'error' && STOPS.has(id);
@@ -73,7 +73,7 @@ export const notTested = ({ message }: Error): Check => ({
   id: 'network',
   title,
   state: 'warn',
-  detail: `It could not be tested: ${message}`,
+  detail: `This could not be tested: ${message}`,
 });
 
 /** One check for each finding, or one that has passed. */

@@ -130,7 +130,7 @@ function clusterOf(node: TestingNode): TestedCluster {
     );
   if (authkey === null)
     throw new Error(
-      `the nodes need ${node.paths.authkey} to authenticate the test, but there is no such file. ` +
+      `the nodes need ${node.paths.authkey} to authenticate the test, but that file does not exist. ` +
         'The Network page in the app can test this cluster too.',
     );
   const self = localNode(listedNodes(conf).nodes, node.hostname, new Set(localAddresses()));

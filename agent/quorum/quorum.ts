@@ -478,7 +478,10 @@ function forceExpected(state: QuorumState, votes: number): Result<QuorumState, s
     return err(`expected votes must be a whole number from 1 to ${most}, the total votes of all configured nodes`);
   if (votes < total) return err(`expected votes must be at least ${total}, the number of votes currently present`);
   const enough = total * 2 > votes && (!rules.waitForAll || state.quorate || total >= votes);
-  if (state.quorate && !enough) return err(`with ${votes} expected votes, the ${total} online votes would lose quorum`);
+  if (state.quorate && !enough)
+    return err(
+      `with expected votes set to ${votes}, the votes currently present (${total}) would not be enough for quorum`,
+    );
   const forced = { ...state, forced: votes, lowerAt: Infinity };
   return ok(enough ? becomeQuorate(forced, votes) : trackHighest({ ...forced, reports: null, expected: votes }));
 }

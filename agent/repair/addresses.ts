@@ -93,7 +93,10 @@ export function fixAddresses(text: string, hosts: readonly NodeEvidence[]): { te
     const found = findNewAddress(member, link, members);
     if (found === null && hasWorkingLink(member, members)) continue;
     moved.add(member);
-    const fault = familyOf(address) === null ? 'does not resolve to it on every node' : 'is not one of its addresses';
+    const fault =
+      familyOf(address) === null
+        ? "does not resolve to that node's address on every node"
+        : "is not one of the node's addresses";
     details.push(
       `ring${link}_addr ${address} of ${name} ${fault}. The node has ${describeOwnAddresses(member)}.${found === null ? '' : ` The proposed file uses ${found}.`}`,
     );

@@ -30,7 +30,7 @@ export function findFileCauses(
     const wanted = configVersionOf(base.text);
     const text =
       version === wanted
-        ? `differs from the cluster's configuration. To match it: ${describeChanges(copy, base.text, evidence.dialect).join(' ')}`
+        ? `differs from the cluster's configuration. Changes needed to match it: ${describeChanges(copy, base.text, evidence.dialect).join(' ')}`
         : `has config_version ${version ?? 'unset'}, but the cluster has ${wanted ?? 'none'}.`;
     different.push({ name, subject, text });
   };

@@ -31,7 +31,7 @@ export function forecastHa({ absent, ha, removed }: Outcome, { kind, nodes: host
     return {
       notes: [
         'Once quorum returns, any node that booted without quorum starts the guests that are set to start at boot.',
-        ...(others.length === 0 ? [] : [`HA starts ${ids(others)} unless already running.`]),
+        ...(others.length === 0 ? [] : [`HA will start ${ids(others)}, if not already running.`]),
       ],
       warnings:
         stranded.length === 0
@@ -44,7 +44,7 @@ export function forecastHa({ absent, ha, removed }: Outcome, { kind, nodes: host
   if (ha === null || resources.length === 0) return {};
   const names = listed(nodeNames(absent));
   const fencing = ha.hasFencing
-    ? `Once quorum returns, Pacemaker fences ${names} unless it was shut down cleanly, and starts no resource until that has succeeded. Fencing by reboot powers a node on.`
+    ? `Once quorum returns, Pacemaker fences ${names} (except after a clean shutdown) and starts no resources until fencing has succeeded. Fencing by reboot also powers on a node that is off.`
     : `Fencing is disabled, so Pacemaker assumes that nothing is running on ${names}.`;
   return {
     notes: [`With quorum, Pacemaker starts ${ids(resources)}, except those that are disabled or unmanaged.`],

@@ -127,7 +127,7 @@ export function planMajority(situation: Situation): Majority {
     warnings: [
       ...((lowers && choice === 'temporary') || (isForced && names.length > 0)
         ? [
-            `The lowered expected votes last only until the cluster engine restarts or ${listed(names)} ${isOrAre(names)} back. After a reboot, the cluster has no quorum again.`,
+            `The lowered expected votes apply only until the cluster engine restarts or ${listed(names)} ${isOrAre(names)} back. After a reboot, the cluster will be without quorum again.`,
           ]
         : []),
       ...(lowers && choice === 'temporary' ? describeReturn(names, evidence) : []),
@@ -179,7 +179,7 @@ function describeMissing(
     const names = nodeNames(some);
     return sign === null
       ? `${listed(names)} may be powered off, or still running but cut off from the network.`
-      : `${listed(names)} ${isOrAre(names)} running (${sign}), but not in the cluster, and the app cannot log in.`;
+      : `${listed(names)} ${isOrAre(names)} running (${sign}) but not in the cluster, and the app cannot log in there.`;
   });
   const start = `Start ${listed(nodes)}, and make sure that the app can log in.`;
   const votes = counted(
@@ -192,7 +192,7 @@ function describeMissing(
         kind: 'no-majority',
         nodes,
         title: `No majority: ${unreachable}`,
-        details: [...details, `Without ${votes}, the other nodes cannot have quorum.`],
+        details: [...details, `Without ${votes}, the other nodes cannot reach quorum.`],
         advice: choice === 'wait' ? `${start} If that is not possible, choose how to continue without them.` : null,
       }
     : { kind: 'unreachable', nodes, title: unreachable, details, advice: choice === 'permanent' ? null : start };

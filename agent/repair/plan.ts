@@ -135,7 +135,7 @@ function planWith(survey: Survey, request: RepairRequest, dropsQDevice = false):
       warnings:
         roster.missing.length > removed.length && (key.isNew || !isCopyOf(original, text, evidence))
           ? [
-              `${listed(nodeNames(roster.missing))} will miss this change. Run the repair again when a missing node comes back.`,
+              `${listed(nodeNames(roster.missing))} will not receive this change. Run the repair again when a missing node is back online.`,
             ]
           : [],
     },
@@ -149,7 +149,7 @@ function planWith(survey: Survey, request: RepairRequest, dropsQDevice = false):
       text,
       source:
         request.text === undefined
-          ? `${base.source}${isFixed ? ' The repair has changed its settings.' : ''}`
+          ? `${base.source}${isFixed ? ' The repair has adjusted settings in this file.' : ''}`
           : 'Your edit.',
       problems: [],
     },
@@ -180,7 +180,8 @@ const combine = (parts: readonly Findings[]): Required<Findings> => ({
 function refuseFile({ all, backupDirectory, base, evidence, running }: Survey, text: string): RepairPlan {
   const problems = text.trim() === '' ? [] : findErrors(text, evidence);
   const [first] = problems;
-  const reason = first === undefined ? 'It lists none of the reachable nodes.' : `Line ${first.line}: ${first.message}`;
+  const reason =
+    first === undefined ? 'The file lists none of the reachable nodes.' : `Line ${first.line}: ${first.message}`;
   const named = evidence.nodes.map((node) => ({ name: shortName(node.hostname), node }));
   const roster = matchNodes(isValid(base.text, evidence) ? base.text : '', evidence.nodes);
   return {
@@ -209,7 +210,7 @@ function checkPreconditions({ all, evidence }: Survey, members: readonly Member[
   return {
     blockers: [
       ...(evidence.hasOpenTrial
-        ? ['A corosync.conf change is still waiting for confirmation. Keep it or wait for its rollback first.']
+        ? ['A corosync.conf change is still waiting for confirmation. Keep that change or wait for its rollback first.']
         : []),
       ...all.nodes.flatMap(({ gaps, hostname }) => gaps.map((gap) => `${shortName(hostname)}: ${gap}`)),
     ],
@@ -237,7 +238,7 @@ function describeRefusals(members: readonly Member[]): RepairCause[] {
 const describeNoQuorum = (members: readonly Member[]): RepairCause => ({
   kind: 'unknown',
   nodes: nodeNames(members),
-  title: 'No known cause found for the missing quorum',
+  title: 'No known cause found for the lack of quorum',
   details: members.map(
     ({ name, node: { ring } }) => `${name} has ${ring?.totalVotes} of ${ring?.expectedVotes} expected votes.`,
   ),

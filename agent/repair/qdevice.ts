@@ -62,7 +62,7 @@ export function planQDevice(
     : oldVotes !== device.votes
       ? report(
           members,
-          `The ffsplit algorithm needs "votes: 1" in the device section, but that section has ${oldVotes}.`,
+          `The ffsplit algorithm needs "votes: 1" in the device section, but the current value is ${oldVotes}.`,
           null,
         )
       : restarting.length > 0 && isEntitled && starting.length === 0

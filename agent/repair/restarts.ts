@@ -145,7 +145,7 @@ function findStopObstacles({ name, node }: Member, { agentProgram, kind }: Clust
     ];
   if (node.ha?.isWatchdogArmed === true && node.ring?.isQuorate === true)
     return [
-      `${subject}, whose HA watchdog resets it after 60 s without quorum. First run "systemctl stop pve-ha-lrm" on every node, then "systemctl stop pve-ha-crm". The guests keep running. Start both services after the repair.`,
+      `${subject}, whose HA watchdog resets the node after 60 s without quorum. First run "systemctl stop pve-ha-lrm" on every node, then "systemctl stop pve-ha-crm". The guests keep running. Start both services after the repair.`,
     ];
   return [];
 }

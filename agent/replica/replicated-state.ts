@@ -267,7 +267,8 @@ const branch: Codec<string> = {
   write: (out, value) => out.text(value),
   read: (input) => {
     const value = input.text(64);
-    if (!/^[0-9a-f]*$/.test(value)) throw new Malformed('the branch of an epoch is not hexadecimal');
+    if (!/^[0-9a-f]*$/.test(value))
+      throw new Malformed('the received state contains a branch ID that is not hexadecimal');
     return value;
   },
 };

@@ -36,9 +36,9 @@ export function planGates(inquiry: Inquiry, node: string, isUpdate: boolean): Pl
   const against = found.filter((one) => !passes(one));
   const noteOf = ({ ends, isMendedByUpdate, isOfRefresh, message }: GateFinding): string => {
     if (isOfRefresh === true)
-      return `${message} The run asks for confirmation if this persists after it refreshes the package lists.`;
+      return `${message} If this persists after the package lists are refreshed, you are asked for confirmation.`;
     if (isMendedByUpdate === true) return `${message} The update completes the interrupted installation first.`;
-    return ends === 'itself' ? `The run will wait: ${message}` : message;
+    return ends === 'itself' ? `Maintenance will wait: ${message}` : message;
   };
   return {
     notes: found.filter(passes).map(noteOf),

@@ -72,7 +72,7 @@ export function effectWords(effect: HaEffect, inTurn: string): string {
     acts: `carries out "${operation}" for ${resource} on ${node}`,
   };
   const lasts = isLasting === true && when === 'begin' ? ' Taking the node out of standby does not undo this.' : '';
-  return `${when === 'end' ? 'When the standby ends, ' : ''}HA ${clauses[kind]}.${lasts}${obstacle === undefined ? '' : ` That would fail: ${obstacle}`}`;
+  return `${when === 'end' ? 'When the node leaves standby, ' : ''}HA ${clauses[kind]}.${lasts}${obstacle === undefined ? '' : ` That would fail: ${obstacle}`}`;
 }
 
 /** An effect is harmless only when this list says so. A service that fails over, and is back at once, counts as harmless. */

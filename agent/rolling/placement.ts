@@ -131,7 +131,7 @@ function questionOn(guest: SeenGuest, { copyDisks, migrate }: Choices): GuestQue
   const disks =
     ownStorages.length === 0 ? [] : [`Its disks are on ${listed(ownStorages)}, which only ${node} can access.`];
   if (unchecked.length > 0) {
-    const lines = `The guest's configuration contains ${listed(unchecked)}, and the plan cannot tell whether that works on another node.`;
+    const lines = `The guest's configuration contains ${listed(unchecked)}, which may not work on another node.`;
     return {
       choice: 'migrate',
       reason: [lines, ...disks].join(' '),
@@ -145,7 +145,7 @@ function questionOn(guest: SeenGuest, { copyDisks, migrate }: Choices): GuestQue
 /** Why the guest would not start on its node; null when it would. */
 export function whyNoStart(inquiry: Inquiry, { node, vmid }: Pick<SeenGuest, 'node' | 'vmid'>): string | null {
   const checked = inquiry.ask({ kind: 'start', node, vmid });
-  return checked.ok ? null : `It would not start again on ${node}: ${sentence(checked.error)}`;
+  return checked.ok ? null : `The guest would not start again on ${node}: ${sentence(checked.error)}`;
 }
 
 /** A guest that needs another one cannot migrate while that one is shut down. */

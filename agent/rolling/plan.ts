@@ -85,7 +85,7 @@ const absenceRemedy = ({ cluster }: SeenCluster): string[] =>
       ]
     : [];
 
-const FRAGILE = 'While a node is down, no other node may fail.';
+const FRAGILE = 'While a node is down, the cluster cannot tolerate another node failure.';
 
 /** This note holds for the whole run, so it stands at its first node only. */
 function withOneFragileNote(nodes: readonly PlannedNode[]): PlannedNode[] {
@@ -163,16 +163,19 @@ function planNode(inquiry: Inquiry, request: RollingRequest, name: string, earli
   if (software?.ok === true) {
     const { byHand, refusal, waiting } = software.value;
     if (refusal !== null) obstacles.push(`${name} cannot be updated. ${refusal}`);
-    if (byHand !== null) notes.push(`The run pauses when ${name} is drained, so that you can update it. ${byHand}`);
+    if (byHand !== null)
+      notes.push(`The rolling update pauses when ${name} is drained, so that you can update the node. ${byHand}`);
     else if (waiting !== null) notes.push(`The current package lists show ${counted(waiting, 'update')}.`);
   }
-  if (request.holds) notes.push(`The run pauses before the reboot of ${name}.`);
+  if (request.holds) notes.push(`Maintenance pauses before the reboot of ${name}.`);
   if (own.ok && own.value.rebootByHand !== null)
-    notes.push(`The run pauses when ${name} is drained, so that you can reboot it: ${own.value.rebootByHand}.`);
+    notes.push(
+      `Maintenance pauses when ${name} is drained, so that you can reboot the node: ${own.value.rebootByHand}.`,
+    );
   if (own.ok && own.value.autostart !== undefined)
-    notes.push(`A cluster service is not enabled on ${name}, so the run starts it after the reboot.`);
+    notes.push(`A cluster service is not enabled on ${name}, so it will be started for you after the reboot.`);
   const after = own.ok && own.value.keepsGuestsOff ? 'stays off' : 'starts at boot, and is shut down again';
   for (const guest of wouldStartOn(seen, name))
-    notes.push(`${guestName(guest)} is off and has onboot set. It ${after}.`);
+    notes.push(`${guestName(guest)} is stopped and has onboot set. It ${after}.`);
   return { node: { name, guests, services, haSteps, notes }, stuck, obstacles, objections: gates.objections };
 }

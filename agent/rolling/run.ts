@@ -149,7 +149,7 @@ const withoutBoots = (run: Run): Run => (run.ledger ? { ...run, ledger: { ...run
 export function resumed(run: Run | null, asked: Resumption): Result<Run, string> {
   if (run?.outcome !== null) return err(ENDED);
   const { pause, turn } = run;
-  if (pause === null || turn === null) return err('the run is not paused');
+  if (pause === null || turn === null) return err('the rolling update or reboot is not paused');
   const { copyDisks, leave, migrate = [], shutDown } = asked;
   const lists = { 'copy-disks': copyDisks, migrate, 'shut-down': shutDown, leave };
   for (const choice of ['copy-disks', 'migrate', 'shut-down', 'leave'] as const) {
@@ -158,7 +158,8 @@ export function resumed(run: Run | null, asked: Resumption): Result<Run, string>
     const other = lists[choice].find((id) => id !== ALL && !idsOf(pause, choice).includes(id));
     if (other !== undefined) return err(`this pause applies to ${listed(idsOf(pause, choice))}, not to ${other}`);
   }
-  if (asked.accepts && !pause.choices.includes('accept')) return err('there is no problem to accept in this pause');
+  if (asked.accepts && !pause.choices.includes('accept'))
+    return err('the current pause has no problem that can be accepted');
   if (asked.skipsNode && !pause.choices.includes('skip-node')) return err(`${turn.node} cannot be skipped now`);
   const meant = (choice: keyof typeof lists): readonly string[] =>
     lists[choice].includes(ALL) ? idsOf(pause, choice) : lists[choice];

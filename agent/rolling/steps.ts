@@ -87,7 +87,7 @@ const waiting = (run: Run, reason: string, wait: Wait): Step => ({
 /** A reason may hold a count, a time or an id that changes while nothing gets better. */
 const topicOf = (reason: string): string => reason.replace(/\S*\d\S*/g, '');
 
-const NO_PROGRESS = 'The run is not making progress.';
+const NO_PROGRESS = 'Maintenance is not making progress.';
 
 type WaitDetails = PauseDetails & Partial<Wait> & { readonly patienceS?: number };
 

@@ -135,7 +135,9 @@ export function readStoredRun(json: string): Result<Run, string> {
     if (format === RUN_FORMAT) return ok(runSchema.parse(value));
     return err(`has format ${format}, and this agent reads format ${RUN_FORMAT}: use a node with the newer agent`);
   } catch {
-    return err('is damaged: end any standby and unset any noout flag left by the run, then remove the file');
+    return err(
+      'is damaged: take the affected nodes out of standby, unset any Ceph noout flag set for the maintenance, and then remove the file',
+    );
   }
 }
 

@@ -55,7 +55,7 @@ function whyNoTarget({ inquiry, node }: Search, guest: SeenGuest, target: string
   const here = nodeIn(inquiry.seen, node);
   const there = nodeIn(inquiry.seen, target);
   if (guest.needsSameProcessor && here.ok && there.ok && here.value.processor !== there.value.processor)
-    return `It uses the host CPU type, and ${target} has a different CPU.`;
+    return `The guest uses the host CPU type, but ${target} has a different CPU.`;
   const checked = inquiry.known({ kind: 'migration', node, vmid: guest.vmid, target });
   return checked?.ok === false ? sentence(checked.error) : null;
 }
@@ -66,7 +66,8 @@ function leftToHa(search: Search, guests: readonly SeenGuest[], free: FreeMemory
   const targets: Targets = new Map();
   for (const partners of Map.groupBy(guests, (guest) => choiceOf(guest)?.resources[0] ?? guest.vmid).values()) {
     const nodes = partners.map(choiceOf)[0]?.nodes ?? [...free.keys()];
-    const habit = nodes.length === 1 ? `HA would move it to ${nodes[0]}.` : `HA may choose any of ${listed(nodes)}.`;
+    const habit =
+      nodes.length === 1 ? `HA would move the guest to ${nodes[0]}.` : `HA may choose any of ${listed(nodes)}.`;
     const able = partners.filter((guest) => {
       const reasons = nodes.flatMap((node) =>
         free.has(node) ? (whyNoTarget(search, guest, node) ?? []) : `${node} is not accepting guests now.`,
@@ -92,7 +93,7 @@ function leftToHa(search: Search, guests: readonly SeenGuest[], free: FreeMemory
 }
 
 function whyNotByHa({ ownStorages }: SeenGuest, nodes: readonly string[]): string | null {
-  if (nodes.length === 0) return 'The HA rules do not allow it on any other node.';
+  if (nodes.length === 0) return 'The HA rules do not allow the guest on any other node.';
   return ownStorages.length > 0
     ? `HA decides which node runs the guest, but its disks are on ${listed(ownStorages)}.`
     : null;
@@ -140,7 +141,7 @@ function chosen(search: Search, guests: readonly SeenGuest[], free: FreeMemory, 
     );
   put(guests, nodes);
   for (const guest of guests.filter(({ vmid }) => !targets.has(vmid))) {
-    const reasons = nodes.map((node) => whyNot(guest, node) ?? `${node} does not have enough memory for it.`);
+    const reasons = nodes.map((node) => whyNot(guest, node) ?? `${node} does not have enough memory for the guest.`);
     targets.set(guest.vmid, err([...new Set(reasons)].join(' ') || 'No other node is accepting guests now.'));
   }
   return targets;

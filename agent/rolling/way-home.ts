@@ -103,7 +103,7 @@ function bringHome(moment: TurnFacts, place: Placement): Step {
   if (ha?.prefers === home && state === 'running')
     return waitForGate(moment, `HA has not moved ${name} back to ${home}.`, about);
   if (ha !== null && ha.prefers !== null && ha.prefers !== home)
-    return stays(`${name} stays on ${node}: HA prefers ${ha.prefers} for it.`);
+    return stays(`${name} stays on ${node}: its preferred HA node is ${ha.prefers}.`);
   const own = nodeIn(seen, home);
   // A node may have promised its guests more memory than it has, so the part in use counts.
   if (state === 'running' && own.ok && own.value.freeMemory < (memoryUsed ?? memory))
@@ -158,7 +158,7 @@ export function restore(moment: TurnFacts): Step {
     ...(absence === null ? homeOrder(moment) : []).map((place) => () => bringHome(moment, place)),
   ];
   const givenUp = run.abort?.givenUp ?? null;
-  const notes = absence === null ? [] : [`The run did not wait for ${node}. ${absence}`];
+  const notes = absence === null ? [] : [`Maintenance did not wait for ${node}. ${absence}`];
   for (const part of parts) {
     const step = part();
     if (step === null || step.kind === 'ask') continue;

@@ -48,10 +48,10 @@ export function planText(plan: RollingPlan): string {
   return [
     ...section('These cannot be migrated automatically:', stuckLines),
     ...section('These need your confirmation:', objectionLines),
-    ...section('The run cannot start:', indented(obstacles.filter((line) => !isObjection(line)))),
+    ...section('Maintenance cannot start:', indented(obstacles.filter((line) => !isObjection(line)))),
     ...section(`${titleOf(plan)}:`, nodes.flatMap(nodeLines)),
     ...(skipped.length === 0 ? [] : [`Skipped: ${listed(skipped)}.`, '']),
-    ...section('The run ignores these existing problems:', indented(known.map(({ text }) => text))),
+    ...section('These existing problems are ignored:', indented(known.map(({ text }) => text))),
   ].join('\n');
 }
 
@@ -73,7 +73,7 @@ export function stateWords({ abort, doing, outcome, pause, turn, waitsFor }: Run
   if (waitsFor !== null) return `${aborting}Waiting: ${waitsFor}`;
   if (doing !== null) return `${aborting}${doing} ...`;
   if (abort !== null)
-    return `${aborting}${turn === null ? 'Checking the nodes for the result' : `Checking what to restore on ${turn.node}`} ...`;
+    return `${aborting}${turn === null ? 'Checking the final state of the nodes' : `Checking what to restore on ${turn.node}`} ...`;
   return turn === null ? 'The run continues.' : `${turn.node} ${PHASES[turn.phase]}.`;
 }
 
@@ -90,15 +90,18 @@ function choiceLines({ abort, pause, turn }: Run): string[] {
     resume: ['resume', pause.kind === 'planned' ? 'continue' : 'try again'],
     'copy-disks': [`resume --copy-disks ${ids}`, 'migrate with the disks'],
     migrate: [`resume --migrate ${idsOf(pause, 'migrate').join(',')}`, 'migrate anyway'],
-    'shut-down': [`resume --shut-down ${ids}`, `keep ${ids} off until ${turn?.node} is back, and start it then`],
+    'shut-down': [
+      `resume --shut-down ${ids}`,
+      `keep ${ids} shut down, and start it again when ${turn?.node} is back online`,
+    ],
     leave: [`resume --leave ${ids}`, 'leave the guest where it is'],
     accept: ['resume --accept', 'accept this and continue'],
     'skip-node': ['resume --skip', `migrate the guests of ${turn?.node} back, and continue with the next node`],
     abort: [
       'abort',
       abort === null
-        ? 'migrate the guests back, and end the run'
-        : 'end the run, skipping the steps that cannot be completed',
+        ? 'migrate the guests back and end the maintenance'
+        : 'end the maintenance, skipping the steps that cannot be completed',
     ],
   };
   const rows = choicesOf(pause).map((choice) => choices[choice]);

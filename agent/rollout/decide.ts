@@ -132,7 +132,7 @@ const allowedMs = (joining: Joining, ring: ReadonlySet<number>): number =>
 function onward({ stage, stages }: Rollout): Course {
   return stage + 1 < stages.length
     ? { kind: 'stage', stage: stage + 1, turn: null }
-    : { kind: 'end', outcome: 'confirmed', by: null, reason: 'every node has it' };
+    : { kind: 'end', outcome: 'confirmed', by: null, reason: 'it has been applied on every node' };
 }
 
 function lateWords(

@@ -36,7 +36,9 @@ export async function asNextRollout<T>(node: Ports, waiting: Waiting, change: ()
     } catch (error) {
       const last = await lastRollout(node.tree).catch(() => null);
       if (turn.isBegun || waiting.signal.aborted || last === null || last.id === turn.after) throw error;
-      waiting.say('Another cluster change started first. This change will be planned again when it finishes.');
+      waiting.say(
+        'Another cluster change started first. When it finishes, the plan for this change will be regenerated.',
+      );
     }
   }
 }

@@ -264,13 +264,13 @@ export function oneOf<Union extends { readonly kind: string }>(kinds: Kinds<Unio
   return {
     write: (out, value) => {
       const found = byKind.get(value.kind);
-      if (found === undefined) throw new Error(`internal error: the kind ${value.kind} has no encoding`);
+      if (found === undefined) throw new Error(`internal error: the message type ${value.kind} has no encoding`);
       out.u8(found.position);
       found.codec.write(out, value);
     },
     read: (input) => {
       const found = all[input.u8()];
-      if (found === undefined) throw new Malformed('its kind is unknown');
+      if (found === undefined) throw new Malformed('its message type is unknown');
       // TypeScript cannot follow that this kind and these fields come from one entry of `kinds`.
       return found.codec.readKind(input, found.kind) as Union;
     },

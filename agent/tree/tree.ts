@@ -284,7 +284,7 @@ export function checked(tree: Tree, nextInode: number): Result<Tree, string> {
   const reachable = countReachable(tree);
   if (reachable !== tree.entries + 1) return err('an entry cannot be reached from the root');
   if (tree.bytes > LIMITS.bytes || tree.entries > LIMITS.entries) return err('it is larger than the limits allow');
-  if (!tree.setNextInode(nextInode)) return err('the next inode is in use');
+  if (!tree.setNextInode(nextInode)) return err('the next inode number is already in use');
   tree.indexGuests();
   return ok(tree);
 }

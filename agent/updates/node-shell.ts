@@ -107,7 +107,7 @@ export const APT_TROUBLES = {
   ],
   full: [
     /No space left on device|You don't have enough free space/,
-    'there is no space left on the disk. Free some, then try again.',
+    'there is no space left on the disk. Free some space, then try again.',
   ],
 } as const;
 

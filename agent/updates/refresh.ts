@@ -63,7 +63,7 @@ export function readRefresh(stdout: string): Result<Refreshed, string> {
   const problems = [...new Set([...rejected, ...unfetched])];
   const hasAnswer = last.some(([, kind]) => kind === 'Hit' || kind === 'Get');
   if (!hasAnswer && problems.length > 0) return err(`No package list was refreshed. ${problems.join(' ')}`);
-  if (!hasAnswer) return failed(code === 0 ? 'apt has no repository' : errorsIn(text));
+  if (!hasAnswer) return failed(code === 0 ? 'apt has no repository configured' : errorsIn(text));
   return ok({ problems: code !== 0 && problems.length === 0 ? [`${errorsIn(text)}.`] : problems });
 }
 
@@ -74,7 +74,7 @@ function problemOf(address: string, why: string): string {
     .replace(/\.$/, '');
   if (!reason.startsWith('401')) return `${address} failed: ${reason}.`;
   const remedy = address.includes('//enterprise.proxmox.com/')
-    ? 'It needs a subscription. Without one, use the no-subscription repository instead.'
-    : 'It needs a valid login.';
+    ? 'The repository needs a subscription. Without one, use the no-subscription repository instead.'
+    : 'The repository needs a valid login.';
   return `${address} returned ${reason}, so its updates are missing. ${remedy}`;
 }

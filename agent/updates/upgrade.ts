@@ -202,7 +202,7 @@ function upgradeIn(answers: Answers, name: string): Result<Upgrade, string> {
 
 function endingOf(head: string, end: string): Pick<Upgrade, 'state' | 'reason'> | null {
   const [, word, detail = ''] = /^(not-begun|running|interrupted|killed|ended|by-hand)(?: (\S+))?$/m.exec(head) ?? [];
-  const again = 'Packages may be half installed; the next update finishes them first.';
+  const again = 'Packages may be half installed; the next update completes their installation first.';
   switch (word) {
     case 'not-begun':
     case 'running':

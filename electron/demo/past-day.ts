@@ -132,7 +132,7 @@ class Day {
 
   async backUp(): Promise<void> {
     await this.#until(
-      'the nightly backups are made',
+      'the nightly backups are complete',
       async () => {
         const volumes = await this.#agent('demo1').storageContent('nas');
         return volumes.filter(({ content }) => content === 'backup').length === 2;

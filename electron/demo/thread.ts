@@ -170,5 +170,5 @@ async function begin(): Promise<void> {
 }
 
 begin().catch((error: unknown) =>
-  notify({ kind: 'failed', reason: `the simulation of its history failed: ${messageOf(error)}` }),
+  notify({ kind: 'failed', reason: `the simulation of the demo history failed: ${messageOf(error)}` }),
 );

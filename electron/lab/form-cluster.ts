@@ -245,7 +245,7 @@ function missingInRing(report: NodeReport, away: readonly string[]): string | nu
   }
   const absent = engine.members.filter(({ name, state }) => state === 'absent' && !away.includes(name ?? ''));
   if (absent.length === 0) return null;
-  return `it does not see ${absent.map(({ name, nodeId }) => name ?? `node ${nodeId}`).join(', ')} as a member`;
+  return `it does not report ${absent.map(({ name, nodeId }) => name ?? `node ${nodeId}`).join(', ')} as a member`;
 }
 
 /** The text of each node's corosync.conf; null where it has none. */

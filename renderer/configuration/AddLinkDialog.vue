@@ -49,7 +49,7 @@ function add(): void {
 <template>
   <Dialog
     :title="`Add link ${link}`"
-    description="A redundant network between the nodes, used when another link fails. Choose each node’s address on it."
+    description="A redundant network between the nodes, used when another link fails. Choose each node’s address on this network."
     :width="560"
     data-testid="add-link"
     @close="emit('close')"

@@ -233,7 +233,7 @@ watch(
     >
       <OldDialect v-if="!keepsRings" v-model="text" :engine="cluster.engine" class="banner" />
       <Banner v-if="isStuck" tone="quiet" class="banner" data-testid="conf-no-quorum">
-        Applying a change needs quorum. A repair can install your edit without it.
+        Applying a change requires quorum. A repair can install your edit without quorum.
         <template v-if="canRepair(cluster)" #action>
           <Button size="s" data-testid="conf-repair" @click="openRepair(cluster.id)">Repair…</Button>
         </template>
@@ -261,7 +261,7 @@ watch(
         />
       </div>
       <Banner v-if="store.isProcedureRunning && changed" tone="quiet" class="banner" data-testid="conf-procedure-runs">
-        A procedure is changing corosync.conf. Your draft is merged with the result when it has finished.
+        A procedure is changing corosync.conf. When it finishes, your draft is merged with the new file.
       </Banner>
       <OvertakenEdit
         v-else-if="store.overtaken !== null"
@@ -296,7 +296,7 @@ watch(
             v-if="cluster.capabilities.changeLive"
             size="s"
             :disabled="readOnly || changed"
-            :title="changed ? 'Apply or discard your edit first.' : 'In steps, while the cluster runs'"
+            :title="changed ? 'Apply or discard your edit first.' : 'Step by step, while the cluster keeps running'"
             data-testid="open-addresses"
             @click="(close(), dialogs.open({ kind: 'addresses', clusterId: cluster.id, link }))"
           >

@@ -32,10 +32,10 @@ function convert(): void {
     This file uses the redundant rings of Corosync 2.
     {{
       engine === BUNDLED
-        ? 'The bundled engine supports them, but Corosync 3 does not.'
-        : 'Corosync 3 replaces them with knet links.'
+        ? 'The bundled engine supports redundant rings, but Corosync 3 does not.'
+        : 'Corosync 3 replaces redundant rings with knet links.'
     }}
-    <template v-if="refusal !== null">It cannot be converted: {{ refusal }}.</template>
+    <template v-if="refusal !== null">The file cannot be converted: {{ refusal }}.</template>
     <template #action>
       <Button v-if="refusal === null" size="s" data-testid="convert-rrp" @click="convert()">Convert to links</Button>
     </template>

@@ -19,7 +19,7 @@ const shown = (lines: readonly string[]): string => lines.map((line) => line.tri
       <p>
         The cluster’s file changed while you were editing it{{ version === null ? '' : ` (now version ${version})` }}.
         <template v-if="overtaken.conflicts.length > 0">
-          Your edit conflicts with it in {{ count(overtaken.conflicts.length, 'place') }}.
+          Your edit conflicts with that change in {{ count(overtaken.conflicts.length, 'place') }}.
         </template>
         You can apply again after you merge or discard your edit.
       </p>
@@ -39,7 +39,7 @@ const shown = (lines: readonly string[]): string => lines.map((line) => line.tri
           </tr>
         </tbody>
       </table>
-      <p v-if="overtaken.conflicts.length > MOST_SHOWN" class="muted">The Compare tab shows all of them.</p>
+      <p v-if="overtaken.conflicts.length > MOST_SHOWN" class="muted">The Compare tab shows all conflicts.</p>
       <p v-if="overtaken.conflicts.length > 0 && overtaken.winners.length === 0">
         The two versions cannot be merged. Copy what you need, then discard your edit and make it again.
       </p>

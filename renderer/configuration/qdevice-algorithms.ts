@@ -7,6 +7,7 @@ export const ALGORITHMS = [
 ] as const;
 
 export const ALGORITHM_HINTS: Readonly<Record<string, string>> = lookupTable({
-  ffsplit: 'Provides one vote, which breaks the tie in an even split. For an even number of nodes.',
+  ffsplit:
+    'Provides one vote, which breaks the tie in an even split. Intended for clusters with an even number of nodes.',
   lms: 'The last remaining node keeps quorum. While the QDevice is down, any node failure causes a loss of quorum.',
 });

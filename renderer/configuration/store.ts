@@ -68,7 +68,12 @@ export const useConfEditor = defineStore('conf-editor', () => {
       if (overtaken.value?.conflicts.length !== 0) return;
       send({ kind: 'merged', winner: null });
       if (view.value?.isChanged === true)
-        useToasts().show('warn', 'Your draft has changes to apply', 'Review them under Configuration.', 'conf-draft');
+        useToasts().show(
+          'warn',
+          'Your draft has changes to apply',
+          'Review the changes under Configuration.',
+          'conf-draft',
+        );
     },
   );
 

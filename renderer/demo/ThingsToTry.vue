@@ -34,7 +34,7 @@ const STEPS: readonly { step: DemoStep; title: string; how: string; screen: Scre
   {
     step: 'rolling',
     title: 'Reboot all nodes',
-    how: 'Under Topology, click Update and start the run. The guests keep running.',
+    how: 'Under Topology, click Update and start the rolling update. The guests keep running.',
     screen: 'topology',
   },
   { step: 'network', title: 'Test the network', how: 'Under Network, start a test.', screen: 'network' },
@@ -92,7 +92,7 @@ function show(screen: Screen): void {
           </ol>
           <p class="past muted small-text">
             A node dropped out a few hours ago.
-            <button type="button" class="title" @click="show('timeline')">See why in the timeline.</button>
+            <button type="button" class="title" @click="show('timeline')">The timeline shows the cause.</button>
           </p>
         </div>
       </PopoverContent>

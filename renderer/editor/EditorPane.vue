@@ -83,7 +83,8 @@ function mark(): void {
 }
 
 /** Monaco uses Tab for indentation until this shortcut is pressed. On macOS it is another one. */
-const describeEditor = (): string => `${name}. Press ${isMac ? 'Ctrl+Shift+M' : 'Ctrl+M'} to leave with Tab.`;
+const describeEditor = (): string =>
+  `${name}. To leave the editor with the Tab key, press ${isMac ? 'Ctrl+Shift+M' : 'Ctrl+M'} first.`;
 
 /** The text as the notes show it; null when they announce no change. It follows the marks, so it is one step behind a new `text`. */
 let announced: string | null = null;

@@ -44,7 +44,8 @@ const LABEL = { error: 'Error', warning: 'Warning', info: 'Note' } as const;
         <template v-if="!brief" #why>
           {{ problem.why }}
           <template v-if="problem.timeBomb && !problems.some(({ rule }) => rule === 'reload-refused')"
-            >A running cluster accepts this configuration on reload, but will fail to start with it later.</template
+            >A running cluster accepts this configuration on reload, but the cluster engine will fail at its next
+            start.</template
           >
         </template>
         <template v-if="problem.fix !== null && !brief" #actions>

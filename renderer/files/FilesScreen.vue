@@ -62,7 +62,7 @@ const subtitle = computed(() => {
   if (source.value === null) return '';
   return cluster.value === null
     ? `/etc/pve on the standalone host ${source.value.host.name}`
-    : `/etc/pve of ${cluster.value.name}, replicated to all nodes`;
+    : `/etc/pve in cluster ${cluster.value.name}, replicated to all nodes`;
 });
 
 /** One node can be read-only while the cluster is not. */

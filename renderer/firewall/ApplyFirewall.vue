@@ -52,8 +52,8 @@ const nameOf = (path: string): string => {
       <Banner tone="accent">
         <template v-if="onProxmox">
           Proxmox VE loads the rules within about ten seconds. This computer then logs in to each node again, and the
-          nodes open new connections to each other and to their storage. If any of these fails, the old rules are
-          restored immediately.
+          nodes open new connections to each other and to their storage. If any of these connections fails, the old
+          rules are restored immediately.
         </template>
         <template v-else>{{ ALWAYS_LET_THROUGH }}</template>
       </Banner>

@@ -135,7 +135,9 @@ const STEP_TITLES = { fencing: 'Fencing', storage: 'Storage', confirm: 'Confirm'
               <dt>{{ STEP_TITLES.storage }}</dt>
               <dd>
                 <template v-if="storage.state === 'pass'">Shared: any node can take over</template>
-                <template v-else>Not on all nodes: only nodes that have its disks can run it</template>
+                <template v-else
+                  >Not available on all nodes: the guest can only run on nodes with access to its disks</template
+                >
               </dd>
             </template>
           </dl>

@@ -55,7 +55,7 @@ const WAY_HINTS: Readonly<Record<string, string>> = {
     v-if="isWatchdog(way)"
     :model-value="form.values[WATCHDOG_TIMEOUT] ?? ''"
     label="Timeout in seconds"
-    hint="Leave empty to derive it from the cluster timeouts."
+    hint="Leave empty to derive this value from the cluster timeouts."
     :error="faults[WATCHDOG_TIMEOUT] ?? null"
     data-testid="fence-timeout"
     @update:model-value="(text) => type(WATCHDOG_TIMEOUT, text)"

@@ -62,7 +62,7 @@ const empty = computed(() => {
         'HA restarts a guest on another node when its node fails. Add guests in the Proxmox VE web interface, or with "ha-manager add vm:100".',
     };
   return seen.canChange
-    ? { title: 'No guests are managed by HA yet', words: 'HA restarts a guest when it or its node fails.' }
+    ? { title: 'No guests are managed by HA yet', words: 'HA restarts a guest when the guest or its node fails.' }
     : {
         title: 'No resource manager',
         words:

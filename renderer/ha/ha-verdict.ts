@@ -45,7 +45,7 @@ export function haVerdict(
   if (fencing.devices.some(({ runsOn }) => runsOn === null))
     return {
       tone: 'warn',
-      text: 'A fence device is not responding, so HA may not recover from the failure of a node that it fences.',
+      text: 'A fence device is not responding. HA may not recover if a node that depends on this device fails.',
     };
   const gap = gaps.find(({ id }) => id !== 'ha-paused');
   if (gap !== undefined) return { tone: 'warn', text: gap.message };

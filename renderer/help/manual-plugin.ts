@@ -51,7 +51,7 @@ function htmlPage(markdown: string): HtmlPage {
     else parts.at(-1)?.body.push(token);
   }
   const [top, ...rest] = parts;
-  if (top === undefined) throw new Error('a page of the manual has no title');
+  if (top === undefined) throw new Error('internal error: a page of the manual has no title');
   return {
     title: top.title,
     lead: html(top.body),

@@ -141,7 +141,7 @@ const retry = (): Promise<boolean> => connectNow(host);
     </div>
     <div v-else-if="connected && isAdopted(host)" class="next row-3" data-testid="adopted-host">
       <p class="fills breaks">
-        Ringmaster uses the existing Corosync on this host and installs nothing. Topology lists the supported
+        Ringmaster uses the existing Corosync on this host and installs nothing. The Topology page lists the supported
         operations.
       </p>
     </div>
@@ -152,7 +152,9 @@ const retry = (): Promise<boolean> => connectNow(host);
     >
       <p>
         This host is managed by {{ host.foreign.owner }}, so the Ringmaster agent is never installed on it.
-        <template v-if="host.filesOverSsh">Create a cluster on it, or join it to a Proxmox VE cluster.</template>
+        <template v-if="host.filesOverSsh"
+          >Create a cluster on this host, or join the host to a Proxmox VE cluster.</template
+        >
       </p>
       <p class="muted">Detected: {{ host.foreign.found.join(', ') }}.</p>
     </div>

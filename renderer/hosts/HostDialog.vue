@@ -79,7 +79,7 @@ async function save(): Promise<void> {
       <TextField
         v-model="form.jump"
         label="Jump hosts (optional)"
-        hint="Comma-separated, in connection order. Leave empty to use the ones in ~/.ssh/config."
+        hint="Comma-separated, in connection order. Leave empty to use the jump hosts in ~/.ssh/config."
         :error="problems.jump ?? null"
         mono
         placeholder="admin@gate.example.org"

@@ -160,7 +160,7 @@ async function cancel(): Promise<void> {
         The test checks for packet loss, latency and blocked ports between all hosts{{
           cluster === null ? '' : ' while the cluster is running'
         }}.
-        <template v-if="!isPossible"> It requires at least two connected hosts.</template>
+        <template v-if="!isPossible"> The test requires at least two connected hosts.</template>
         <template #action>
           <Button
             variant="primary"

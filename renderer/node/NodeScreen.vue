@@ -30,7 +30,7 @@ watch([member, () => cluster.value?.id], ([now, clusterId], [before, formerId]) 
   />
   <ScreenFrame v-else title="Node">
     <EmptyState :icon="ServerOff" :title="route.rest === '' ? 'No node selected' : `Node ${route.rest} not found`">
-      {{ route.rest === '' ? 'Select a node under Topology.' : 'It was removed, or it belongs to another cluster.' }}
+      {{ route.rest === '' ? 'Select a node under Topology.' : 'The node was removed, or belongs to another cluster.' }}
       <template #action><Button @click="goTo({ screen: 'topology', rest: '' })">Show all nodes</Button></template>
     </EmptyState>
   </ScreenFrame>

@@ -16,8 +16,8 @@ const emit = defineEmits<{ choose: [choices: RepairRequest] }>();
 
 const MISSING_CHOICES: readonly { value: MissingNodesChoice; text: string; hint: string }[] = [
   { value: 'wait', text: 'Wait', hint: 'The votes are not changed.' },
-  { value: 'temporary', text: 'Lower the expected votes', hint: 'For nodes that will return.' },
-  { value: 'permanent', text: 'Remove from the cluster', hint: 'For nodes that will never return.' },
+  { value: 'temporary', text: 'Lower the expected votes', hint: 'Use this if the missing nodes will return.' },
+  { value: 'permanent', text: 'Remove from the cluster', hint: 'Use this if the missing nodes will never return.' },
 ];
 
 const excludesNodes = computed(() => plan.confirmations.some(({ id }) => id.startsWith('powered-off:')));

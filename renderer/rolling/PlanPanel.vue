@@ -129,10 +129,12 @@ const isPossible = computed(() => planned.plan?.isPossible === true && asking.er
       label="Maintenance type"
     />
     <p class="muted small-text">
-      Each node in turn is drained and then {{ kind === 'update' ? 'updated and rebooted' : 'rebooted' }}. Its guests
+      One node at a time is drained and then {{ kind === 'update' ? 'updated and rebooted' : 'rebooted' }}. Its guests
       are migrated back afterward. Nothing changes until you start.
       <template v-if="!cluster.capabilities.realMachines">Simulated nodes have no packages to update.</template>
-      <template v-if="cluster.capabilities.rollingBy === 'app'">The run pauses while this app is closed.</template>
+      <template v-if="cluster.capabilities.rollingBy === 'app'"
+        >The rolling update or reboot pauses while this app is closed.</template
+      >
     </p>
 
     <Banner v-if="asking.error.value !== null" tone="bad">{{ asking.error.value }}</Banner>
@@ -192,7 +194,7 @@ const isPossible = computed(() => planned.plan?.isPossible === true && asking.er
     </ul>
     <details v-if="faults.length > 0" class="small-text">
       <summary class="muted">
-        The run ignores {{ count(faults.length, 'fault') }} already present in the cluster
+        The rolling update or reboot ignores {{ count(faults.length, 'fault') }} already present in the cluster
       </summary>
       <p v-for="fault in faults" :key="fault" class="line breaks">{{ fault }}</p>
     </details>

@@ -125,11 +125,13 @@ function choose(choice: Choice): void {
     </ol>
 
     <Banner v-if="run.pause !== null" :tone="run.pause.kind === 'planned' ? 'accent' : 'warn'" data-testid="run-pause">
-      <p><template v-if="run.abort !== null">The abort is paused. </template>{{ run.pause.reason }}</p>
+      <p><template v-if="run.abort !== null">Aborting has been paused. </template>{{ run.pause.reason }}</p>
       <MendGuest v-for="vmid in lost" :key="vmid" :cluster="cluster" :vmid="vmid" />
       <MendLost :cluster="cluster" :run="run" />
     </Banner>
-    <Banner v-else-if="view.trouble !== null" tone="warn">The run is waiting. {{ view.trouble }}</Banner>
+    <Banner v-else-if="view.trouble !== null" tone="warn"
+      >The rolling update or reboot is waiting. {{ view.trouble }}</Banner
+    >
     <RunResult v-else-if="run.outcome !== null" :cluster="cluster" :run="run" />
     <p v-else class="state breaks" role="status">{{ stateWords(run) }}</p>
     <template v-if="run.outcome === null">
@@ -164,8 +166,8 @@ function choose(choice: Choice): void {
       @close="asksToShutDown = false"
     >
       <p>
-        The run shuts down {{ listed(about) }} instead of migrating, and continues. The downtime lasts until
-        {{ run.turn?.node }} has rebooted.
+        {{ listed(about) }} will be shut down instead of migrating, and the rolling update or reboot will continue. The
+        downtime lasts until {{ run.turn?.node }} has rebooted.
       </p>
     </ActionDialog>
     <ActionDialog
@@ -182,7 +184,8 @@ function choose(choice: Choice): void {
         are skipped.
       </p>
       <p v-else>
-        The run is already being aborted. This ends it immediately and lists everything that could not be reverted.
+        The rolling update or reboot is already being aborted. Aborting again ends it immediately and lists everything
+        that could not be reverted.
       </p>
     </ActionDialog>
   </section>

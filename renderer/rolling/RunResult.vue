@@ -27,7 +27,7 @@ const tone = computed(() => (run.notes.length > 0 ? 'warn' : run.outcome?.kind =
   <Banner :tone="tone" data-testid="run-end">
     <p>{{ stateWords(run) }} Duration: {{ durationWords((run.outcome?.atMs ?? 0) - run.startedMs) }}.</p>
     <template v-if="run.notes.length > 0">
-      <p class="heading"><strong>Differences from before the run:</strong></p>
+      <p class="heading"><strong>Differences from the state before the rolling update or reboot:</strong></p>
       <p v-for="note in run.notes" :key="note" class="line">{{ note }}</p>
     </template>
     <MendGuest v-for="{ home, vmid } in ledger.strays" :key="vmid" :cluster="cluster" :vmid="vmid" :home="home" />

@@ -26,7 +26,7 @@ async function switchTray(): Promise<void> {
     toasts.show(
       'good',
       'Ringmaster quits when you close the window',
-      'You will not receive alerts after that.',
+      'You will not receive alerts while Ringmaster is closed.',
       'tray',
     );
 }

@@ -51,7 +51,7 @@ const SHARING_WORDS = { proven: 'Shared, verified', refuted: 'Not shared', open:
           Only directory and NFS storage is supported. This entry is kept in storage.cfg.
         </p>
         <p v-else-if="storage.kind === 'usable' && places.length === 0" class="muted small-text">
-          None of the nodes with this storage is responding.
+          None of the nodes on which this storage is configured is responding.
         </p>
       </div>
       <Menu v-if="menu.length > 0" :entries="menu"><RowMenuButton :label="`Actions for ${storage.id}`" /></Menu>

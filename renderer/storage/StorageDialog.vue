@@ -89,7 +89,9 @@ function save(): Promise<void> {
     />
     <div v-if="form.type === 'dir' || before !== null" class="stack-2">
       <template v-if="form.type === 'dir'">
-        <label class="row-2" title="To verify this, one node writes a test file and the other nodes check for it."
+        <label
+          class="row-2"
+          title="To verify that the storage is shared, one node writes a test file and the other nodes check for it."
           ><Switch v-model="form.isShared" />Shared between nodes</label
         >
         <label class="row-2"><Switch v-model="form.isMountPoint" />Require a mounted file system</label>

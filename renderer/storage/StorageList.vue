@@ -155,7 +155,10 @@ function menuOf(storage: ShownStorage): MenuEntry[] {
       :act="remove.bind(null, asked.id)"
       @close="asked = null"
     >
-      <p>The nodes stop using this storage. Its files are not deleted. It cannot be removed while a guest uses it.</p>
+      <p>
+        The nodes will stop using this storage, but its files are not deleted. A storage cannot be removed while a guest
+        is using it.
+      </p>
     </ActionDialog>
   </ScreenFrame>
 </template>

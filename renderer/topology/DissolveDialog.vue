@@ -62,7 +62,7 @@ const dissolve = async (): Promise<void> => drawer.follow(await backend.dissolve
     <TextField
       v-model="typed"
       :label="`Type ${name} to confirm`"
-      hint="Entering the cluster name prevents dissolving it by accident."
+      hint="Enter the cluster name to confirm that you want to dissolve the cluster."
       data-testid="dissolve-name"
       autofocus
     />

@@ -70,9 +70,9 @@ const cleanUp = async (name: string): Promise<void> =>
     @close="shown = null"
   >
     <p class="muted">
-      Proxmox VE deletes a removed node only from corosync.conf. This cleanup deletes no guest configuration or disk,
-      and first backs up each file to /var/lib/pve-cluster/backup. Only items that definitely belong to
-      {{ shown.name }} are preselected.
+      When Proxmox VE removes a node, it only deletes the entry in corosync.conf. This cleanup deletes no guest
+      configuration or disk, and first backs up each file to /var/lib/pve-cluster/backup. Only items that definitely
+      belong to {{ shown.name }} are preselected.
     </p>
     <label v-for="{ cleaning, command, goes, id, text } in offered" :key="id" class="choice">
       <input v-model="ticked" type="checkbox" :value="id" />

@@ -92,7 +92,7 @@ const report = computed(() => fleet.reportOf(member.hostId));
     <template v-if="host === null || host.host.name !== member.name || !isConnected">
       <dt>Host</dt>
       <dd v-if="host !== null">{{ host.host.name }}<span class="sub">{{ hostWords(host).label }}</span></dd>
-      <dd v-else>not added<span class="sub">Add it under Hosts to manage it.</span></dd>
+      <dd v-else>not added<span class="sub">To manage this node, add it under Hosts.</span></dd>
     </template>
     <template v-for="service in report?.services" :key="service.name">
       <template v-if="service.state !== 'running' || service.restarts > 0">

@@ -111,7 +111,9 @@ const add = async (): Promise<void> => drawer.follow(await backend.addWitness(cl
         <SelectInput :id="id" v-model="hostId" :options="options" :aria-describedby="describedBy" />
       </Field>
       <p v-if="typed !== null" class="muted small-text" data-testid="witness-from-draft">
-        <template v-if="otherAddress !== null">The nodes will use {{ otherAddress }}, not {{ typed.host }}.</template>
+        <template v-if="otherAddress !== null"
+          >The nodes will connect to the QDevice at {{ otherAddress }}, not at {{ typed.host }}.</template
+        >
         {{ typed.note }}
       </p>
       <Banner v-if="planning.error.value !== null" tone="bad">{{ planning.error.value }}</Banner>

@@ -224,7 +224,7 @@ const CHANGES = {
     make: async ({ at, cluster }) => {
       const { code, out } = await cluster.attempt(at, 'pvecm bridge vmbr0 --card eth1');
       assert.equal(code, 1, out);
-      assert.match(out, /was not changed: .*write them manually/);
+      assert.match(out, /was not changed: .*create the files manually/);
     },
   },
   upgrade: {

@@ -207,7 +207,7 @@ export function proposedIn(
       .filter((address) => isIn(address));
     if (first === undefined) faults.push(`${who} has no address in ${network}`);
     else if (more.length > 0)
-      faults.push(`${who} has ${[first, ...more].join(' and ')} in that network: specify the one to use`);
+      faults.push(`${who} has ${[first, ...more].join(' and ')} in that network: specify which address to use`);
     else proposed[who] = first;
   }
   return faults.length > 0 ? err(faults.join('; ')) : ok(proposed);
@@ -236,7 +236,7 @@ function pathTo(
     const { linkMode } = model(parse(added.value)).totem;
     if (request.priority !== null && (linkMode === 'active' || linkMode === 'rr'))
       return err(
-        `a priority has no effect in the mode ${linkMode}, which uses all links: omit it, or set the mode to passive in corosync.conf first`,
+        `a link priority has no effect in link mode ${linkMode}, which uses all links: omit the priority, or set the mode to passive in corosync.conf first`,
       );
     const priority = request.priority === null ? {} : { knet_link_priority: String(request.priority) };
     const after = request.priority === null ? added.value : addInterface(added.value, link, priority);

@@ -58,7 +58,7 @@ function planNode(
   const left = filesOf(to);
   if (left.length > 0) {
     return err(
-      `/etc/pve/nodes/${to} contains ${counted(left.length, 'file')} from a former node (${left.slice(0, 3).join(', ')}). If that node is permanently off, move what you still need to a member's directory, and remove the rest.`,
+      `/etc/pve/nodes/${to} contains ${counted(left.length, 'file')} from a former node (${left.slice(0, 3).join(', ')}). If that node is permanently off, move the files you still need to the directory of a current member, and delete the rest.`,
     );
   }
   const renamed = setNodeKey(present, nodeId, 'name', to);
@@ -73,7 +73,7 @@ function planNode(
     rename: { nodeId, from: name, to },
     done: `The node ${name} was renamed to ${to}.`,
     sentences: [
-      `${name} becomes ${to}: in corosync.conf, as its host name, and as its directory in /etc/pve/nodes.`,
+      `${name} becomes ${to}. This changes its entry in corosync.conf, its host name, and its directory in /etc/pve/nodes.`,
       ...(usesName.length > 0
         ? [`${usesName.join(', ')} remains set to ${name}: all nodes must still be able to resolve that name.`]
         : []),
@@ -114,7 +114,7 @@ function planCluster(known: Known, { to }: Extract<NameRequest, { kind: 'rename-
     done: `The cluster ${from} was renamed to ${to}.`,
     sentences: [
       `The cluster ${from} becomes ${to}.`,
-      `All nodes restart their engine at the same time. Writes to /etc/pve pause for about ${seconds} s; it stays mounted.`,
+      `All nodes restart their engine at the same time. Writes to /etc/pve pause for about ${seconds} s; the file system stays mounted.`,
     ],
     stages: confStages(status.engine, 'whole-restart'),
     steps: [

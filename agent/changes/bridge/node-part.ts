@@ -88,7 +88,7 @@ export function bridgePart(self: Node, layout: NodeLayout): BridgeCall {
     const plan = { node: self.hostname, cards, card: null, reason: null, files: [] };
     // A bridge that is on trial exists, and may still go.
     if (trialState(folder) !== 'none')
-      return { ...plan, state: 'refused', reason: 'a bridge change is waiting for confirmation there' };
+      return { ...plan, state: 'refused', reason: 'a bridge change is waiting for confirmation on that node' };
     const namesake = all.find(({ name }) => name === bridge);
     if (namesake?.kind === 'bridge') return { ...plan, state: 'present' };
     if (namesake !== undefined) return { ...plan, state: 'refused', reason: `its interface ${bridge} is not a bridge` };

@@ -60,7 +60,7 @@ export async function beginTrial(trial: Trial): Promise<void> {
     rmSync(ROLLBACK_UNIT_LINK, { force: true });
     symlinkSync(ROLLBACK_UNIT_FILE, ROLLBACK_UNIT_LINK);
     syncDirectory(dirname(ROLLBACK_UNIT_LINK));
-    await systemdRun(`ringmaster-bridge-trial-${randomUUID().slice(0, 8)}`, `Trial of the bridge ${bridge}`, [
+    await systemdRun(`ringmaster-bridge-trial-${randomUUID().slice(0, 8)}`, `Unconfirmed change: bridge ${bridge}`, [
       // The DHCP client that ifup starts must outlive the trial.
       '--property=KillMode=process',
       // It runs however the trial ends.

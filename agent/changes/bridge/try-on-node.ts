@@ -89,7 +89,7 @@ export async function tryOnNode(trial: NodeTrial, say: Say, signal: AbortSignal)
   if (broken !== null) unchanged(broken);
   throwIfCancelled(signal);
   await call('begin', { bridge, card, withinS }).catch((error: unknown) => {
-    throw new Error(`It could not be verified that the network change started on ${node}: ${messageOf(error)}`, {
+    throw new Error(`Could not verify that the network change started on ${node}: ${messageOf(error)}`, {
       cause: error,
     });
   });

@@ -44,7 +44,7 @@ function needsPause(what: string, ha: Ha): Said[] {
 
 const silent = ({ self }: Facts): Said[] =>
   refuses(
-    `HA is set up, but Pacemaker is not responding on ${self}. Start it there, or make this change on a node where "pvecm ha status" works.`,
+    `HA is set up, but Pacemaker is not responding on ${self}. Start Pacemaker on that node, or make this change on a node where "pvecm ha status" works.`,
   );
 
 const endsHa = ({ managed }: Ha): Said[] =>
@@ -68,13 +68,13 @@ async function removal({ after, nodes }: ShapeChange<'remove'>, ha: Ha, facts: F
     const { name } = unclean;
     const wayOut = nodes.some((one) => one.name === name && one.state === 'member')
       ? 'The node is online and may be running its guests: start Pacemaker there, or power the node off.'
-      : `If its fence device cannot fence it, make sure that ${name} is powered off, not just unreachable: its guests start elsewhere immediately. Then run "stonith_admin --confirm ${quote(name)}".`;
+      : `If its fence device cannot fence it, make sure that ${name} is powered off, not just unreachable. Then run "stonith_admin --confirm ${quote(name)}", which lets its guests start on other nodes immediately.`;
     return refuses(`Pacemaker has not fenced ${name} yet. Wait for this to finish. ${wayOut}`);
   }
   const bound = seen.resources.find(({ onlyOn }) => onlyOn?.every((node) => names.includes(node)) === true);
   if (bound !== undefined)
     return refuses(
-      `Pacemaker runs ${bound.name} there, and no other node has its disks: run "pvecm ha remove ${bound.name}" first.`,
+      `Pacemaker runs ${bound.name} on that node, and no other node has the guest's disks: run "pvecm ha remove ${bound.name}" first.`,
     );
   const there = (await facts.guests()).filter(({ node }) => names.includes(node));
   const handedOver = (id: string, node: string): boolean =>
@@ -96,7 +96,7 @@ async function removal({ after, nodes }: ShapeChange<'remove'>, ha: Ha, facts: F
   // A node that is away has no vote to lose, so its removal makes nothing worse.
   const isWorse = nodes.some(({ state }) => state === 'member');
   const wayOut =
-    'Add another node first. Or, if the removal follows immediately, add a QDevice: pvecm qdevice setup ADDRESS --force.';
+    'Add another node first. Or, if you remove the node immediately afterwards, add a QDevice: pvecm qdevice setup ADDRESS --force.';
   return [...moves, ...tooFewVotes({ ...ha, isPaused: ha.isPaused || !isWorse }, `Without ${listed(names)}`, wayOut)];
 }
 
@@ -111,7 +111,7 @@ function renaming({ to }: ShapeChange<'rename-node'>, { seen }: Ha, facts: Facts
       `Pacemaker must restart, and would then fence ${listed(away)}. Start that node first, or remove it.`,
     );
   return follows(
-    `HA is in maintenance mode while Pacemaker restarts on all nodes. Its guests keep running, and its rules refer to ${to} afterwards.`,
+    `HA is in maintenance mode while Pacemaker restarts on all nodes. HA guests keep running, and HA rules are updated to refer to ${to}.`,
   );
 }
 
@@ -184,8 +184,8 @@ async function deviceOfNewNode(name: string, ha: Ha, facts: Facts): Promise<Said
     return follows(`${name} is assigned a ${fencing.device.agent} fence device, like the other nodes.`);
   const faults = fencing.faults.join('; ');
   if (fencing.kind === 'present') {
-    const works = `The fence device ${fencing.id} responds for ${name}.`;
-    return faults === '' ? follows(works) : warns(`${works} Pacemaker may try another one first: ${faults}.`);
+    const works = `The fence device ${fencing.id} for ${name} is responding.`;
+    return faults === '' ? follows(works) : warns(`${works} Pacemaker may try another fence device first: ${faults}.`);
   }
   const agent = ha.configuration.primitives.find(isDevice)?.agent.replace('stonith:', '');
   const lack = `${name} needs a fence device of its own${faults === '' ? '' : `: ${faults}`}.`;
@@ -219,7 +219,7 @@ export const FENCE_DEVICES: Dependent = {
     ),
     'leave-alone': withDevices<'leave-alone'>(({ as }, { configuration }, { self }) =>
       as === 'member' && devicesOf(configuration, self).length > 0
-        ? warns(`The cluster may reset this host through its fence device, until ${self} is removed there.`)
+        ? warns(`The cluster may reset this host through its fence device until ${self} is removed from the cluster.`)
         : [],
     ),
     'rename-node': withDevices<'rename-node'>(async ({ from, to }, { configuration }, facts) => {
@@ -232,7 +232,9 @@ export const FENCE_DEVICES: Dependent = {
       if (device === null) return [];
       const tried = await facts.tryDevice(device);
       return tried.ok
-        ? follows(`The fence device of ${from} controls the same server under the name ${to}.`)
+        ? follows(
+            `The fence device of ${from} is reassigned to the new node name ${to} and still controls the same server.`,
+          )
         : refuses(
             `The fence device of ${from} must work before the node is renamed, but ${tried.error}. Fix it first.`,
           );
@@ -270,7 +272,7 @@ export const SBD: Dependent = {
     dissolve: (_change, facts) => besideSbd(facts, 'The nodes that stop last would lose quorum.'),
     // The Corosync of a removed node has stopped already.
     'leave-alone': ({ as }, facts) =>
-      as === 'removed' ? [] : besideSbd(facts, 'It would reset this node when Corosync stops.'),
+      as === 'removed' ? [] : besideSbd(facts, 'sbd would reset this node when Corosync stops.'),
     engine: ({ to }, facts) => (to === 'corosync' ? [] : besideSbd(facts, 'Corosync would stop on all nodes.')),
     // Corosync knows one key only, and that stage has no rollback.
     key: (_change, facts) =>

@@ -142,14 +142,14 @@ const WITNESS: Dependent = {
     remove: withWitness(({ after }, host) =>
       follows(
         deviceOf(after) === null
-          ? `${host} becomes inactive, because the number of votes is odd.`
-          : `${host} votes for the remaining nodes.`,
+          ? `The QDevice ${host} becomes inactive, because the number of votes is odd.`
+          : `The QDevice ${host} continues to vote for the remaining nodes.`,
       ),
     ),
     'edit-nodes': withWitness(({ added, removed }, host) =>
       added.length === removed.length
         ? []
-        : warns(`Editing corosync.conf does not adjust the votes of ${host} to match the number of nodes.`),
+        : warns(`Editing corosync.conf does not adjust the votes of the QDevice ${host} to match the number of nodes.`),
     ),
     dissolve: withWitness((_change, host) =>
       warns(`The QDevice service keeps running on ${host}, but this cluster no longer uses it.`),
@@ -208,7 +208,7 @@ const NODE_FIREWALL: Dependent = {
     // Its given rules let the ports of every corosync.conf through, also of one on trial, and those of both engines.
     ...unconcernedBy('conf', 'engine', 'key', 'rename-cluster', 'restart', 'upgrade'),
     join: ({ names }, facts) =>
-      ifFirewall(facts, `The firewall allows traffic from ${listed(names)} and is enabled there too.`),
+      ifFirewall(facts, `The firewall allows traffic from ${listed(names)} and is also enabled on each new node.`),
     remove: ({ nodes }, facts) =>
       leavingFirewall(
         facts,
@@ -219,7 +219,9 @@ const NODE_FIREWALL: Dependent = {
     witness: ({ host }, facts) =>
       host === null ? [] : ifFirewall(facts, `The firewall allows the nodes to reach ${host}.`),
     'rename-node': async ({ from }, { text }) =>
-      (await text(`nodes/${from}/host.fw`)) === '' ? [] : follows(`The host.fw of ${from} moves with its directory.`),
+      (await text(`nodes/${from}/host.fw`)) === ''
+        ? []
+        : follows(`The host.fw file of ${from} is moved along with the node's directory.`),
     'edit-nodes': async ({ renamed }, { text }) => {
       const texts = await Promise.all(renamed.map(({ from }) => text(`nodes/${from}/host.fw`)));
       return renamed.flatMap(({ from }, index) => (texts[index] ? warns(`host.fw stays in nodes/${from}.`) : []));
@@ -329,7 +331,7 @@ const METRICS: Dependent = {
         .filter(({ metrics = '' }) => givenUp(changes).includes(metrics))
         .flatMap(({ metrics, name }) =>
           warns(
-            `${name} continues to serve metrics at ${metrics}. Before you remove that address, run "pvecm metrics enable --address" there.`,
+            `${name} continues to serve metrics at ${metrics}. Before you remove that address, run "pvecm metrics enable --address" on that node.`,
           ),
         ),
   },
@@ -346,9 +348,11 @@ const SSH_TRUST: Dependent = {
     dissolve: () => warns('The hosts can still log in to each other, using the keys in /etc/pve/priv/authorized_keys.'),
     'leave-alone': () =>
       warns('The nodes of the cluster can still log in to this host, using the keys in /etc/pve/priv/authorized_keys.'),
-    'rename-node': ({ to }) => follows(`The known host keys are updated to ${to}.`),
+    'rename-node': ({ to }) => follows(`The known SSH host keys are updated with the new node name ${to}.`),
     addresses: () =>
-      follows('The known host keys are updated to the new addresses, and every connection looks them up again.'),
+      follows(
+        'The known SSH host keys are updated with the new addresses, and the addresses are looked up again for every connection.',
+      ),
     'edit-nodes': ({ added, removed }) => [
       ...(added.length === 0 ? [] : warns(`Run "pvecm updatecerts" on ${listed(added)} when it is online.`)),
       ...(removed.length === 0

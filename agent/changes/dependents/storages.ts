@@ -90,7 +90,9 @@ export const STORAGES: Dependent = {
       const served = await servedBy(facts, [from]);
       const limited = await limitedTo(facts, from);
       return [
-        ...(limited.length === 0 ? [] : follows(`The node list of ${idsOf(limited)} is updated to ${to}.`)),
+        ...(limited.length === 0
+          ? []
+          : follows(`The node list of ${idsOf(limited)} is updated with the new node name ${to}.`)),
         ...(served.length === 0
           ? []
           : warns(`The NFS server for ${idsOf(served)} remains set to ${from}: keep that name in DNS.`)),

@@ -157,7 +157,10 @@ export async function planConf(node: Node, wanted: PlanRequest): Promise<ApplyPl
   }
   const silent = asked
     .filter(({ nodeId }) => !answers.has(nodeId))
-    .map(({ name }) => `${name} has not reported whether it can accept the file. It is checked again when you apply.`);
+    .map(
+      ({ name }) =>
+        `${name} has not reported whether it can accept the file. The check is repeated when you apply the change.`,
+    );
   const preflight = runPreflight({
     before: present,
     after,

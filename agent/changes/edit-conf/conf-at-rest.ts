@@ -133,7 +133,7 @@ export class ConfAtRest {
       this.#failed = { text, at: monotonic() };
       refused({ text, version, ...fault });
       if (!isKnown)
-        log('error', `corosync.conf version ${version} of the cluster is not installed here: ${faultWords(fault)}`);
+        log('error', `the cluster's corosync.conf (version ${version}) is not installed here: ${faultWords(fault)}`);
       return false;
     }
     // Do not restart the engine while that would cost the quorum.

@@ -74,7 +74,9 @@ async function replaceLocalConf(
       return { before: present, status };
     });
     await procedure.step('dependents', async (say) => {
-      say('Without quorum, the check on the other nodes, the confirmation period and the rollback are skipped.');
+      say(
+        'Because there is no quorum, the file is not validated on the other nodes, and there is no confirmation period or rollback.',
+      );
       if (before === null || status === null)
         return say('Dependent services cannot be checked without the previous file.');
       const answers = await askInEmergency(
@@ -84,7 +86,7 @@ async function replaceLocalConf(
       );
       answerLines(answers.filter(({ verdict }) => verdict !== 'refuses')).forEach(say);
       for (const { detail, title } of answers.filter(({ verdict }) => verdict === 'refuses')) {
-        const words = `${title}: with quorum, the file would be rejected for this reason. ${detail}`;
+        const words = `${title}: if the cluster had quorum, the file would be rejected for this reason. ${detail}`;
         say(`warning: ${words}`);
         node.log('warning', words);
       }

@@ -45,7 +45,8 @@ export async function confirmApply(node: Node, author: string, accepted: readonl
     const refusal = health === null ? null : whyNotKept(health, accepted);
     if (health !== null && refusal !== null) throw new NotKept(refusal, health);
     const losses = describeLosses(health?.losses ?? []);
-    const reason = losses === '' ? 'it was confirmed' : `it was confirmed with accepted losses: ${losses.slice(0, -1)}`;
+    const reason =
+      losses === '' ? 'it was confirmed' : `it was confirmed, and these problems were accepted: ${losses.slice(0, -1)}`;
     const course = { kind: 'end', outcome: 'confirmed', by: author, reason } as const;
     const next = steered(present, course, { by: author, atMs: node.clock.now() });
     if (await changeRecord(node.tree, record, next, [{ path: TREE_CONF, contents: toBase64(after) }])) {
@@ -65,7 +66,7 @@ async function readTrialRecord({ tree }: Pick<Node, 'tree'>) {
   if (!isOfConf(rollout) || !isOpen(rollout)) {
     const last = (await endedRollouts(tree)).find(isOfConf)?.outcome ?? null;
     const how = last?.kind === 'confirmed' ? 'confirmed' : 'rolled back';
-    const words = last === null ? '' : ` The last one was ${how} by ${last.by}: ${last.reason}.`;
+    const words = last === null ? '' : ` The last change was ${how} by ${last.by}: ${last.reason}.`;
     throw new Error(`no change is waiting for confirmation.${words}`);
   }
   const { version } = rollout.change;

@@ -84,7 +84,11 @@ export async function restoreVersion(
     return [
       `--skiplock bypassed the lock on ${now.guest} (${now.word}). The guest stays locked, and the operation that holds the lock may fail or undo this change.`,
     ];
-  return then === null ? [] : [`The line "lock: ${then.word}" of that version was left out: its operation has ended.`];
+  return then === null
+    ? []
+    : [
+        `The line "lock: ${then.word}" was omitted from the restored version, because the operation that set the lock has ended.`,
+      ];
 }
 
 /** Texts above this size are not compared, because that takes too long. */

@@ -132,7 +132,7 @@ async function nodeAddresses({ engine, tree }: Node): Promise<string[]> {
 const lastWords = (rollout: Rollout | null): string =>
   !isOfFirewall(rollout) || rollout.outcome === null
     ? ''
-    : `The last one was ${rollout.outcome.kind === 'confirmed' ? 'confirmed' : 'undone'} by ${rollout.outcome.by}: ${rollout.outcome.reason}.`;
+    : `The last change was ${rollout.outcome.kind === 'confirmed' ? 'confirmed' : 'undone'} by ${rollout.outcome.by}: ${rollout.outcome.reason}.`;
 
 /** Writes all files, or none when somebody has changed one meanwhile. */
 async function writeFiles({ tree }: Pick<Node, 'tree'>, { files }: FirewallChange): Promise<void> {
@@ -152,7 +152,7 @@ async function writeFiles({ tree }: Pick<Node, 'tree'>, { files }: FirewallChang
         path: one.path,
         contents: base64(one.before),
       });
-    throw new Error(`it cannot be confirmed: ${path} was changed in the meantime`);
+    throw new Error(`the change cannot be confirmed: ${path} was changed in the meantime`);
   }
 }
 

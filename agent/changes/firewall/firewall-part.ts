@@ -116,10 +116,12 @@ export class FirewallPart implements Part {
         await rules.rollBack();
       } else if (lost.length > 0) {
         // Without quorum this request fails, and the node rolls back when its own time is over.
-        await requestRollback(trial.id, 'a node has gone offline since then').catch(() => undefined);
+        await requestRollback(trial.id, 'a node has gone offline since the new rules were loaded').catch(
+          () => undefined,
+        );
       } else await rules.renew();
     } else if (lost.length > 0) {
-      const reason = `${lost.map(nameOf).join(', ')} went offline with the new rules`;
+      const reason = `${lost.map(nameOf).join(', ')} went offline after the new rules were loaded`;
       await rules.rollBack();
       rules.refuse(trial.texts, { path: null, line: null, reason }, true);
     } else if (rules.isOverdue && !isBlind) {

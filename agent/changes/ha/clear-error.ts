@@ -19,7 +19,7 @@ export async function clearHaError(node: Node, name: string): Promise<string> {
     const found = findResource(configuration, name);
     if (!found.ok) throw new Error(found.error);
     const resource = resources.find(({ id }) => id === found.value.id);
-    if (resource === undefined) throw new Error(`Pacemaker does not report ${name}: try again`);
+    if (resource === undefined) throw new Error(`Pacemaker does not report a status for ${name}: try again`);
     return { resource, isPaused };
   };
   const { resource: before } = await look();

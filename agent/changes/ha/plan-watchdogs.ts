@@ -59,14 +59,14 @@ export function planWatchdogs(
   if (!isRequested && isTooShort)
     return said(
       'fail',
-      `sbd is not running with a suitable timeout. ${needs} To set it, choose watchdogs for fencing: in the app, or with --fence watchdog.`,
+      `sbd is not running with a suitable timeout. ${needs} To set the timeout, choose watchdog fencing in the app, or use --fence watchdog.`,
     );
   const effect = `A node resets itself ${watchdogS} s after losing quorum, and the others take over after ${times.waitS} s.`;
   if (wanted.length === 0) return said('pass', effect);
   const names = wanted.map(({ node }) => node);
   const soft = wanted.flatMap(({ hasWatchdog, node, watchdog }) => (!hasWatchdog || isSoftdog(watchdog) ? node : []));
   const limit =
-    soft.length === 0 ? '' : ` From now on softdog is loaded at every boot of ${soft.join(', ')}. ${SOFTDOG_LIMIT}`;
+    soft.length === 0 ? '' : ` From now on, softdog is loaded on ${soft.join(', ')} at every boot. ${SOFTDOG_LIMIT}`;
   return said(
     'warn',
     `${isRequested ? '' : `sbd is set up on ${names.join(', ')} before Pacemaker starts there. `}${effect} sbd cannot be disarmed, so changes that may cause a loss of quorum are refused from then on.${limit}`,
@@ -93,7 +93,7 @@ function whyNoSbd({ hasWatchdog, node, sbd, supervision, watchdog }: HaNodeFacts
   if (supervision !== 'systemd')
     return `sbd must be started with Corosync by systemd, but ${node} does not use systemd.`;
   if (sbd?.hasDisk === true)
-    return `sbd on ${node} has a disk (SBD_DEVICE), so the node would not reset itself without quorum. Remove the disk, or use fence_sbd.`;
+    return `sbd on ${node} has a disk (SBD_DEVICE), so it would not reset the node when quorum is lost. Remove the disk from the sbd configuration, or use fence_sbd.`;
   if (sbd?.hasTimeoutOption === true) return `SBD_OPTS on ${node} overrides the timeout: remove the -1 option.`;
   return null;
 }

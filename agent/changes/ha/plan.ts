@@ -49,7 +49,7 @@ export function checkEngine({ engine }: Pick<EngineStatus, 'engine'>, whyNoMove:
         title,
         'Pacemaker requires Corosync, so the cluster is switched to Corosync first. Writes to /etc/pve pause for a moment.',
       )
-    : fail('engine', title, `Pacemaker needs Corosync, and the cluster cannot move to it: ${whyNoMove}`);
+    : fail('engine', title, `Pacemaker needs Corosync, but the cluster cannot move to it: ${whyNoMove}`);
 }
 
 export function checkVotes({ members, quorum }: Pick<EngineStatus, 'members' | 'quorum'>): Check {
@@ -193,8 +193,8 @@ function checkNodes({ nodes, status, unreached }: HaKnown): Check {
   const byHand = missing.find(({ whyByHand }) => whyByHand !== null);
   if (byHand !== undefined) return fail('nodes', title, `${byHand.node}: ${byHand.whyByHand ?? ''}`);
   return missing.length === 0
-    ? pass('nodes', title, 'It is installed on all nodes.')
-    : warn('nodes', title, `It is missing on ${listed(missing)}, and will be installed there.`);
+    ? pass('nodes', title, 'Pacemaker is installed on all nodes.')
+    : warn('nodes', title, `Pacemaker is missing on ${listed(missing)} and will be installed there.`);
 }
 
 /** A guest or a service that HA is to manage. */
@@ -314,9 +314,12 @@ function judgeGuest(
   const { nodes, why } = possibleNodes(guest, storages, all);
   const unable = facts.find(({ cannotStart, node }) => nodes.includes(node) && cannotStart?.[vmid] !== undefined);
   if (unable !== undefined)
-    return { check: fail(id, title, `${unable.node} could not start it: ${unable.cannotStart?.[vmid]}.`), item: null };
+    return {
+      check: fail(id, title, `${unable.node} would not be able to start the guest: ${unable.cannotStart?.[vmid]}.`),
+      item: null,
+    };
   if (unproven?.has(vmid) === true)
-    return { check: fail(id, title, `HA cannot rely on its disks: ${unproven.get(vmid)}.`), item: null };
+    return { check: fail(id, title, `HA cannot rely on the guest's disks: ${unproven.get(vmid)}.`), item: null };
   if (why === null)
     return {
       check: pass(
@@ -331,7 +334,7 @@ function judgeGuest(
       id,
       title,
       nodes.length === 1
-        ? `HA runs it on ${guest.node} only: ${why}. On another node it would start with outdated data. To avoid this, use shared storage (storage.cfg).`
+        ? `HA runs it on ${guest.node} only: ${why}. On another node the guest would start with outdated data. To avoid this, use shared storage (storage.cfg).`
         : `HA runs it on ${nodes.join(', ')} only: ${why}.`,
     ),
     item: { kind: 'guest', id, guest, nodes },

@@ -28,7 +28,7 @@ export async function markStandby(self: Node, { author, isStandby, node }: Stand
 /** Pacemaker has changed already, so a tree without quorum must not make the command fail. */
 const markIfWritable = (self: Node, standby: Standby): Promise<void> =>
   markStandby(self, standby).catch((error: unknown) =>
-    self.log('warning', `/etc/pve does not have the new standby state of ${standby.node}: ${messageOf(error)}`),
+    self.log('warning', `the new standby state of ${standby.node} could not be saved in /etc/pve: ${messageOf(error)}`),
   );
 
 /** Resolves to sentences. Rejects when a guest cannot leave, and the node then stays in use. */

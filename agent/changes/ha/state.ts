@@ -145,7 +145,7 @@ const checkMoves = ({ configuration }: SeenPacemaker): HaState['checks'] =>
       state: 'warn',
       detail:
         `The guest remains on ${node} and will move to ${target ?? 'another node'} when this problem is fixed: ${reason}.` +
-        (kind === 'failed-move' ? ' Until then HA does not restart it after a crash.' : ''),
+        (kind === 'failed-move' ? ' Until then, HA does not restart the guest after a crash.' : ''),
     }));
 
 /** In maintenance mode, Pacemaker starts, stops and fences nothing. */

@@ -218,7 +218,7 @@ async function untilSeen(
   say(blind.length + silent.length > 0 ? 'failed' : 'done');
   const it = nodes.length === 1 ? 'it' : 'all of them';
   const faults = [
-    ...(blind.length > 0 ? [`${listed(blind)} ${blind.length === 1 ? 'does' : 'do'} not see ${it} with a vote`] : []),
+    ...(blind.length > 0 ? [`${listed(blind)} ${blind.length === 1 ? 'does' : 'do'} not report a vote for ${it}`] : []),
     ...(silent.length > 0 ? [`${listed(silent)} could not be queried`] : []),
   ];
   if (faults.length > 0)

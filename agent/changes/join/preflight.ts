@@ -212,7 +212,7 @@ async function guests(self: Node, comeAlong: boolean): Promise<Verdict> {
     );
   // This node does not know the cluster's guests yet.
   const renumbered =
-    'A guest whose VMID is already used in the cluster is assigned a free VMID. It is not imported if the cluster’s guest uses the same shared disk.';
+    'A guest whose VMID is already used in the cluster is assigned a free VMID. It is not imported if the existing guest with that VMID uses the same shared disk.';
   return comeAlong
     ? warn(`it has guest ${found}, which the join imports. ${renumbered}`)
     : fail(
@@ -233,7 +233,7 @@ async function contents(node: Node): Promise<Verdict> {
   const own = (await node.tree.list('')).filter((entry) => entry.kind !== 'link' && !entry.name.startsWith('.'));
   if (own.length === 0) return pass('it is empty');
   return pass(
-    `it is replaced by the cluster’s /etc/pve. Files that the cluster does not have are imported, and a full backup is kept in ${node.paths.tree}`,
+    `the local /etc/pve is replaced by the cluster’s /etc/pve. Files that the cluster does not have are imported, and a full backup is kept in ${node.paths.tree}`,
   );
 }
 
@@ -271,7 +271,7 @@ function quorumMeanwhile(node: Node, votes: number): Verdict {
   if (quorum === undefined) return fail('this node is not in a cluster');
   const needed = Math.floor((quorum.expectedVotes + votes) / 2) + 1;
   return quorum.totalVotes >= needed
-    ? pass(`${counted(quorum.totalVotes, 'vote is', 'votes are')} present and ${needed} will be needed`)
+    ? pass(`${counted(quorum.totalVotes, 'vote is', 'votes are')} present and ${needed} will be needed for quorum`)
     : warn(
         `until the new node is online, the cluster has no quorum and is read-only: ` +
           `${needed} votes will be needed and ${counted(quorum.totalVotes, 'is', 'are')} present`,

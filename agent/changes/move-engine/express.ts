@@ -81,10 +81,10 @@ const KEY_BYTES = [128, 4096] as const;
 export function whyNotKey(text: string, to: EngineKind, key: string | null): string | null {
   if (!isEncrypted(text, to)) return null;
   if (key === null)
-    return 'the cluster is encrypted, and this node has no key: put the same authkey on every node first';
+    return 'the cluster is encrypted, but this node has no key: put the same authkey on every node first';
   const bytes = Buffer.from(key, 'base64').length;
   if (to === BUNDLED || (bytes >= KEY_BYTES[0] && bytes <= KEY_BYTES[1])) return null;
-  return `the cluster's key has ${bytes} bytes, and Corosync requires ${KEY_BYTES[0]} to ${KEY_BYTES[1]}: replace it first ("pvecm rekey")`;
+  return `the cluster's key has ${bytes} bytes, but Corosync requires ${KEY_BYTES[0]} to ${KEY_BYTES[1]}: replace it first ("pvecm rekey")`;
 }
 
 /**

@@ -91,7 +91,7 @@ export function planFrom(known: Known, to: EngineKind): Result<EngineMovePlan, s
     nodes: status.members.map(({ name, nodeId }) => name ?? `node ${nodeId}`),
     sentences: [
       `All ${status.members.length} nodes stop ${ENGINE_NAMES[status.engine]} at the same time and start ${ENGINE_NAMES[to]}.`,
-      `Writes to /etc/pve pause for about ${seconds} s; it stays mounted and can be read.`,
+      `Writes to /etc/pve pause for about ${seconds} s; the file system stays mounted and can be read.`,
       'If the nodes do not all rejoin on the new engine in time, each node rolls back automatically.',
     ],
   });

@@ -95,7 +95,7 @@ export class Traces {
 
   async #replaceKey({ name, by }: RemovedNode): Promise<void> {
     const { clock, key, log, newKey, self, status, tree } = this.#ports;
-    log('notice', `the cluster key is being replaced, because ${name} still has the current one`);
+    log('notice', `the cluster key is being replaced, because the removed node ${name} still has the current one`);
     const present = key()?.base64 ?? null;
     const node = { hostname: self.name, clock };
     const rollout = await newKeyRollout({ node, tree, status: status(), author: by, key: newKey(), present });

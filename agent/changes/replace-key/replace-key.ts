@@ -119,7 +119,7 @@ export const isKeyRefusedForSbd = (rollout: Rollout | null): boolean =>
 async function encryptedStatus(node: Node): Promise<EngineStatus> {
   const { present, status } = await changeableConf(node);
   if (!isEncrypted(present, node.engine.choice()))
-    throw new Error('this cluster does not encrypt (secauth: off): there is no key to replace');
+    throw new Error('this cluster does not encrypt its traffic (secauth: off): there is no key to replace');
   return status;
 }
 

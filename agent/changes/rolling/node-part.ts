@@ -242,7 +242,7 @@ export function rollingPart(
       // The run waits for the other operation, and checks again before the node's turn.
       if (busyWith === null && reason !== null) return reason;
       const closed = guest.kind === 'vm' ? await whyNoForwarding(self.hostname, target) : null;
-      return closed === null ? null : `It could not migrate back: ${closed}`;
+      return closed === null ? null : `The guest would not be able to migrate back: ${closed}`;
     },
     checkStart: async (vmid) => {
       const guest = await findGuest(tree, vmid);

@@ -42,7 +42,7 @@ const NO_FOLDERS = ['/etc/pve', '/proc', '/sys', '/dev'];
 const CHECKS: Readonly<Record<string, Check>> = {
   path: matching(
     /^(?!.*\/\.\.(?:\/|$))\/+[\w.@-][\w./@-]*$/,
-    'a directory like /srv/images, of letters, digits and -_.@',
+    'a directory like /srv/images, containing only letters, digits and -_.@',
   ),
   content: each(oneOf(...ALL_CONTENT, 'none')),
   server: matching(/^[A-Za-z0-9:][\w.:%-]*$/, 'a name or an address'),
@@ -68,7 +68,8 @@ export function planChange(change: StorageChange, around: Surroundings): Result<
     return options.ok ? added(withNewSection(file, change.type, id, options.value), id, storages) : options;
   }
   if (former === undefined) return err(`storage '${id}' does not exist`);
-  if (!former.abilities.isUsable) return err(`${unsupported(former.type)}. The section of ${id} stays as it is`);
+  if (!former.abilities.isUsable)
+    return err(`${unsupported(former.type)}. The section for ${id} in storage.cfg was not changed`);
   return change.kind === 'set' ? changed(former, change.options, around) : removed(former, around);
 }
 
@@ -109,7 +110,7 @@ function written(key: string, value: string): string | null {
 
 function readBack(file: Buffer, id: string): Result<PlannedChange, string> {
   const storage = readStorages(file.toString('utf8')).find((one) => one.id === id);
-  if (storage === undefined) throw new Error(`the new storage.cfg lacks ${id}`);
+  if (storage === undefined) throw new Error(`internal error: the new storage.cfg lacks ${id}`);
   return storage.fault === null ? ok({ file, storage }) : err(`storage '${id}': ${storage.fault}`);
 }
 
@@ -119,7 +120,7 @@ function added(file: Buffer, id: string, others: readonly Storage[]): Result<Pla
   const { nfs, path: own } = planned.value.storage;
   const path = own ?? '';
   if (NO_FOLDERS.some((folder) => isWithin(path, folder)) && !isWithin(path, '/dev/shm'))
-    return err(`path: ${path} cannot hold disks`);
+    return err(`path: ${path} is a system directory and cannot hold disks`);
   const hidden = nfs === null ? undefined : others.find((one) => one.path !== null && isWithin(one.path, path));
   return hidden === undefined ? planned : err(`path: a mount at ${path} would hide the storage ${hidden.id}`);
 }
@@ -150,7 +151,9 @@ function changed(former: Storage, options: Options, around: Surroundings): Resul
       const was = findVolume(before ?? [], volume, guest.node);
       const is = findVolume(after ?? [], volume, guest.node);
       if (was.ok && !(is.ok && is.value.path === was.value.path))
-        return err(`guest ${guest.vmid} on ${guest.node} would lose ${volume}${is.ok ? '' : `: ${is.error}`}`);
+        return err(
+          `guest ${guest.vmid} on ${guest.node} would lose access to ${volume}${is.ok ? '' : `: ${is.error}`}`,
+        );
     }
   return planned;
 }

@@ -71,7 +71,7 @@ export function witnessSentences(text: string, nodes: number): readonly string[]
         'If the QDevice fails, the cluster stays quorate while all nodes are online, but one more failure causes a loss of quorum.',
       ]
     : [
-        `With the ${counted(most, 'vote')} from the QDevice, a single remaining node out of ${nodes} can keep quorum.`,
+        `With the ${counted(most, 'vote')} from the QDevice, the cluster can keep quorum even if only one of its ${nodes} nodes remains.`,
         'While the QDevice is down, a single node failure causes a loss of quorum.',
       ];
 }

@@ -55,7 +55,10 @@ export function addCheck(conf: Command, context: PvecmContext): void {
     .description('validate corosync.conf files (- for standard input); needs no cluster and no root privileges')
     .addOption(dialectOption)
     .option('--env <file>', 'also validate against the host in this JSON file: hostname, ips, hosts, authkey')
-    .option('--against <file>', 'compare with the running file, and report what gets worse or requires a restart')
+    .option(
+      '--against <file>',
+      'compare with the running configuration, and report new risks and changes that require a restart',
+    )
     .addOption(jsonOption)
     .action((files: string[], options: CheckOptions) => void (context.exitCode = check(files, options, context.node)));
 }
@@ -176,7 +179,10 @@ function asText(file: string, found: readonly Diagnostic[]): string {
   if (found.length === 0) return `${file}: no problems found\n`;
   const isRefused = found.some(({ rule }) => rule === 'reload-refused');
   const lines = found.map(({ line, column, severity, rule, message, why, fix, timeBomb }) => {
-    const later = timeBomb && !isRefused ? ' A running cluster accepts it on reload, but fails at the next start.' : '';
+    const later =
+      timeBomb && !isRefused
+        ? ' A running cluster accepts the file on reload, but the cluster engine fails at the next start.'
+        : '';
     const way = fix === null ? '' : `\n    fix: ${fix.title}`;
     return `${file}:${line}:${column}: ${severity}: ${message} [${rule}]\n    ${why}${later}${way}\n`;
   });

@@ -34,7 +34,7 @@ export function addKeyCommands(program: Command, context: PvecmContext): void {
     .command('rekey')
     .description('rotate the cluster key on all nodes without downtime')
     .option('--without <node...>', 'do not wait for these nodes; copy the key to them manually')
-    .option('--cancel', 'cancel a rotation in progress, if no node encrypts with the new key yet')
+    .option('--cancel', 'cancel a key rotation in progress, provided that no node is encrypting with the new key yet')
     .addOption(
       new Option('--dry-run', 'show the effects on guests and HA without changing anything').conflicts('cancel'),
     )

@@ -130,7 +130,7 @@ interface Network {
 }
 
 function networkFrom(text: string): Network {
-  if (!isCidr(text)) throw new InvalidArgumentError('It must be a network such as 10.10.10.0/24.');
+  if (!isCidr(text)) throw new InvalidArgumentError('It must be a subnet such as 10.10.10.0/24.');
   return { text, has: (one) => isInNetwork(one, text) };
 }
 

@@ -120,7 +120,7 @@ function formatVerdict({ headline }: Verdict, checkup: LastCheckup | null, watch
     ...(watchdog === null
       ? []
       : [
-          `If this node has had quorum since it started, ${watchdog.by} resets the node ${watchdog.timeoutS} s after quorum is lost.`,
+          `If this node has had quorum at any time since it started, ${watchdog.by} resets the node ${watchdog.timeoutS} s after quorum is lost.`,
         ]),
     checkup === null
       ? 'No health check has been run yet. Run "pvecm doctor".'

@@ -61,7 +61,7 @@ async function restore(node: Node, id: string, path: string | null, options: His
   const to = path ?? version.path;
   for (const note of await restoreVersion(node, to, version.contents, { skipLock: options.skiplock === true }))
     complain(`${visibleLine(note)}\n`);
-  const words = `${node.paths.mount}/${visibleLine(to)} was restored to the version of ${time(version.writtenMs)}.\n`;
+  const words = `${node.paths.mount}/${visibleLine(to)} was restored to the version from ${time(version.writtenMs)}.\n`;
   answer(options, { path: to, restored: id }, words);
 }
 

@@ -230,7 +230,7 @@ function givenText({ hostname, paths }: Node, file: string, { node }: FileOption
   const vmid = guestOfFile(`firewall/${basename(file).replace(/(?<=\.fw)\..*$/, '')}`);
   if (vmid !== null) return { path: guestFile(vmid), text };
   throw new Error(
-    `cannot tell whether ${file} applies to the cluster or to one node. Name it cluster.fw, host.fw or VMID.fw, or add --node NAME`,
+    `cannot determine whether ${file} applies to the cluster or to one node. Name the file cluster.fw, host.fw or VMID.fw, or add --node NAME`,
   );
 }
 
@@ -277,7 +277,7 @@ function formatFirewall({ change, guests = [], lastChange, nodes }: FirewallStat
 
 function guestWords({ cards, refusal, state }: GuestFirewall): string {
   if (state === 'unknown')
-    return 'unknown: its node is offline, has an older agent, or has not reported on these files yet';
+    return "unknown: the guest's node is offline, has an older agent, or has not reported the status of these firewall files yet";
   if (refusal !== null) return `${state}. The firewall files are not applied: ${visibleLine(refusalWords(refusal))}`;
   const open = cards.filter(({ hasFirewall }) => !hasFirewall).map(({ slot }) => slot);
   return open.length === 0 ? state : `${state}. These NICs do not have firewall=1 set: ${open.join(', ')}`;

@@ -136,7 +136,7 @@ const MAX_KEYS_BYTES = 256 * 1024;
 
 function keysInFile(file: string): string {
   if (file.length > 4096 || /^(?:ssh|ecdsa)-\S+ AAAA/.test(file))
-    throw new Error('sshkeys: specify the file that contains the keys, not a key');
+    throw new Error('sshkeys: specify the file that contains the keys, not the key itself');
   const facts = statSync(file, { throwIfNoEntry: false });
   if (facts === undefined) throw new Error(`sshkeys: there is no file ${file}`);
   if (facts.isDirectory() || facts.size > MAX_KEYS_BYTES)

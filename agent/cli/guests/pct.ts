@@ -81,7 +81,7 @@ function addCreateCommands(program: Command, { node, ports, watcher }: GuestCont
       .action(async (vmid: number, file: string, typed: CreateTyped) => {
         const { force = false, restore = name === 'restore', start = false, storage = null } = typed;
         const options = { ...(await typedIn(command, 'container')), ...(await loginOf(typed)) };
-        if (!restore) noteUnused({ force, unique: typed.unique }, 'it applies only to a restore');
+        if (!restore) noteUnused({ force, unique: typed.unique }, 'this option applies only to a restore');
         const made = restore
           ? await restoreGuest(
               ...([node, ports] as const),

@@ -38,7 +38,7 @@ function nodeText(
   if (state === 'present') return `${node} has ${bridge}.\n`;
   if (state === 'refused') return `${bridge} cannot be created on ${node}: ${reason}.\n`;
   if (state === 'by-hand')
-    return `${node} was not changed: ${reason}. Compare these files with the current settings of ${card}, and write them manually:\n${printed}\n`;
+    return `${node} was not changed: ${reason}. Compare the following files with the current settings of ${card}, then create the files manually:\n${printed}\n`;
   if (withFiles) return `On ${node}, ${bridge} would be created on ${card} with these files:\n${printed}\n`;
   const choices = cards.map(({ addresses, name }) => `  ${name.padEnd(16)}${addresses.join(', ') || 'no address'}\n`);
   return `${node} does not have ${bridge}. Available NICs:\n${choices.join('')}`;
@@ -62,7 +62,7 @@ export function addBridgeCommand(program: Command, context: PvecmContext): void 
     .option('--dry-run', 'print the network configuration files without changing anything')
     .option(
       '--confirm-within <seconds>',
-      'roll back a node that is not reachable within this time',
+      'roll back the change on any node that is not reachable within this time',
       wholeNumberFrom(TRIAL_S.least, TRIAL_S.most),
       TRIAL_S.usual,
     )

@@ -55,7 +55,7 @@ export function qmProgram(context: GuestContext): Command {
     .action(async (vmid: number, typed: CreateTyped) => {
       const { archive, force = false, start = false, storage = null, unique = false } = typed;
       const options = await typedIn(create, 'vm');
-      if (archive === undefined) noteUnused({ force, storage, unique }, 'it applies only with --archive');
+      if (archive === undefined) noteUnused({ force, storage, unique }, 'this option applies only with --archive');
       const made =
         archive === undefined
           ? await createGuest(node, ports, { kind: 'vm', vmid, options, storage, start }, watcher)
@@ -183,7 +183,7 @@ function addCloudInitCommands(program: Command, context: GuestContext): void {
   const group = program.command('cloudinit').description("show or regenerate a virtual machine's cloud-init data");
   group
     .command('dump')
-    .description('print the cloud-init data that the next start will generate')
+    .description('print the cloud-init data that will be generated at the next start')
     .addArgument(vmidArgument())
     .addArgument(new Argument('<type>', 'type of data').choices(SEED_PARTS))
     .action(async (vmid: number, part: SeedPart) => {

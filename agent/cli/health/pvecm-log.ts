@@ -32,7 +32,7 @@ export function addLogCommand(program: Command, { node }: PvecmContext): void {
 }
 
 const newerTasks = (count: number): string =>
-  `${count} lines of the task log have a newer format than this agent can read (${TASK_FORMAT}). They are kept: upgrade the agent to see them.\n`;
+  `${count} lines of the task log have a newer format than this agent can read (${TASK_FORMAT}). These lines are preserved; upgrade the agent to see them.\n`;
 
 const STATE: Readonly<Record<Task['outcome'], string>> = {
   running: 'running',

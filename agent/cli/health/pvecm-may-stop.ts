@@ -36,7 +36,7 @@ import { ownFacts, ownVerdict } from './own-facts.ts';
 export function addMayStopCommand(program: Command, context: PvecmContext): void {
   program
     .command('may-stop <node>')
-    .description('check whether a node can be shut down safely, and show what would stop with it')
+    .description('check whether a node can be shut down safely, and show which guests and services would stop')
     .addOption(jsonOption)
     .action(async (wanted: string, options: JsonOption) => {
       try {

@@ -47,7 +47,11 @@ export function addProbeCommand(program: Command, context: PvecmContext): void {
       durationFrom(1, 10_000),
       1,
     )
-    .option('--soak <time>', 'afterwards, send one packet per second for this long', durationFrom(1_000, 86_400_000))
+    .option(
+      '--soak <time>',
+      'after the test, continue sending one packet per second for this long',
+      durationFrom(1_000, 86_400_000),
+    )
     .option('--link <number>', 'test this link only', wholeNumberFrom(0, 7))
     .option('--multicast', 'also test multicast, which the cluster itself does not use')
     .addOption(jsonOption)

@@ -23,7 +23,7 @@ export function agentParts(machine: string | undefined): AgentParts {
     );
   if (machine !== machineName())
     throw new Error(
-      `the host has a different CPU architecture (${machine ?? 'unknown'}): install the agent there from the app first`,
+      `the host has a different CPU architecture (${machine ?? 'unknown'}): first use the app to install the agent on that host`,
     );
   const version = agentVersion();
   return { version, home, program: `agents/${version}`, runtime: `runtimes/${basename(runtime)}` };

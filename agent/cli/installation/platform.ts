@@ -102,7 +102,7 @@ export function platformNotes(platform: Platform, { home, isWitness }: { home: s
     ...(firewall === null
       ? []
       : [
-          `${firewall} is active, and Ringmaster does not change or override its rules. If it does not allow traffic from the other nodes yet, open the cluster ports: ${OPEN_PORTS[firewall]}`,
+          `${firewall} is active, and Ringmaster does not change or override its rules. If traffic from the other nodes is not allowed yet, open the cluster ports: ${OPEN_PORTS[firewall]}`,
         ]),
   ];
 }

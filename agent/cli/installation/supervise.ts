@@ -128,7 +128,7 @@ function serviceCommands(
     pacemaker: () =>
       hasPacemakerNote(layout) && preferredEngine(layout) === 'corosync'
         ? { kind: 'run', command: PACEMAKER_COMMAND }
-        : { kind: 'idle', reason: 'Pacemaker manages no resources here' },
+        : { kind: 'idle', reason: 'Pacemaker manages no resources on this node' },
   };
 }
 

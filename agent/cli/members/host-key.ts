@@ -36,7 +36,7 @@ export async function pinHostKey(target: readonly string[], fingerprint: string)
   if (found === undefined) {
     const has = keys.map(({ type, key }) => `SHA256:${sha256(key)} (${type})`).join(', ');
     throw new Error(
-      `${host} does not have the expected host key. It has ${has}. To verify the fingerprint, run this on that server: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub`,
+      `${host} does not have the expected host key. It presented ${has}. To verify the fingerprint, run this on that server: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub`,
     );
   }
   const folder = mkdtempSync(join(tmpdir(), 'pvecm-'));

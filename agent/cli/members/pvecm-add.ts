@@ -153,7 +153,11 @@ export async function planAddThisNode(ports: Node, request: AddThisNode): Promis
   });
 }
 
-const NETWORK_STEP: PlannedStep = { id: 'network', title: 'Test the network to the members', command: 'pvecm probe' };
+const NETWORK_STEP: PlannedStep = {
+  id: 'network',
+  title: 'Test the network connection to the cluster members',
+  command: 'pvecm probe',
+};
 
 /** Stops a join that could not succeed, while only corosync.conf has to be put back. */
 const refuseBadNetwork = (ticket: JoinTicket, watcher: Watcher): Promise<void> =>

@@ -163,7 +163,7 @@ function addMemberSide(program: Command, context: PvecmContext): void {
   addLinkOptions(addnode)
     .option(
       '--offer <address/prefix,...>',
-      'addresses of the new node to choose from for the remaining links',
+      "the new node's addresses, from which those for the remaining links are selected",
       readOffer,
     )
     .addOption(nodeId)
@@ -181,7 +181,7 @@ function addMemberSide(program: Command, context: PvecmContext): void {
         return answer(options, { changed: false, clusterName, engine, ...found }, formatChecks(found.checks));
       }
       const ticket = await addNodeToCluster(node, request, context.watcher(options));
-      const words = `${name} was added as node ${ticket.nodeId}. It is removed again unless it joins immediately. To add and join a node in one step, run "pvecm add" on that node.`;
+      const words = `${name} was added as node ${ticket.nodeId}. The entry will be removed unless the node joins immediately. To add and join a node in one step, run "pvecm add" on that node.`;
       answer(options, { changed: true, ...ticket }, `${words}\n`);
     });
 

@@ -143,7 +143,8 @@ const dryRun = ({ changes, dependents, host, sentences, steps }: WitnessPlan): s
 
 function witnessText({ members, quorum }: EngineStatus, host: string | null, resting: string | null): string {
   const { witness } = quorum;
-  if (resting !== null) return `The QDevice ${resting} is inactive: it is not needed with an odd number of votes.\n`;
+  if (resting !== null)
+    return `The QDevice ${resting} is inactive: it is not needed while the nodes have an odd number of votes.\n`;
   if (host === null) return NO_WITNESS;
   if (witness === undefined) return `The QDevice ${host} is in corosync.conf, but the engine has not loaded it yet.\n`;
   const lines = witness.members.map(({ nodeId, client, votes }) => {

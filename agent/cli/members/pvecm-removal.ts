@@ -191,7 +191,7 @@ async function leaveUntold(context: PvecmContext, options: LeaveOptions): Promis
   const isListed = notListed(node) === null;
   const name = members.find(({ local }) => local)?.name ?? node.hostname;
   const sentences = [
-    `${node.hostname} becomes standalone. The cluster is not notified, and nothing changes there.`,
+    `${node.hostname} becomes standalone. The cluster is not notified, and the other nodes are not changed.`,
     `This node keeps /etc/pve/nodes/${node.hostname}. The files of other nodes are moved to a backup in ${node.paths.tree}. No disks are deleted.`,
     'Shared storages are disabled on this node, because the cluster may still be using them.',
     'Only this node is checked. It has no quorum, so the results are based on files that may be outdated.',
@@ -199,10 +199,10 @@ async function leaveUntold(context: PvecmContext, options: LeaveOptions): Promis
   const warnings = isListed
     ? [
         `If this host is a clone of ${name}, rename it first. Otherwise it would keep the guests of ${name} and run a second copy of each.`,
-        `If it is not a clone, run "pvecm delnode ${quote(name)}" on a cluster node afterwards.`,
+        `If this host is not a clone, run "pvecm delnode ${quote(name)}" on a cluster node afterwards.`,
       ]
     : [
-        'If this host is an existing node that lost its name and address, restore those instead. Otherwise it loses its guest configurations.',
+        'If this host is an existing node that lost its name and address, restore the name and address instead. Otherwise the host will lose its guest configurations.',
       ];
   const as = isListed ? 'member' : 'stranger';
   const dependents = await planLeavingAlone(node, as);
@@ -222,7 +222,7 @@ async function leaveUntold(context: PvecmContext, options: LeaveOptions): Promis
 function addRestoreTree(program: Command, { node, watcher }: PvecmContext): void {
   program
     .command('restore-tree')
-    .description("restore a standalone host's /etc/pve and guests from before it joined a cluster")
+    .description("restore a standalone host's /etc/pve and guests to their state before it joined a cluster")
     .addArgument(new Argument('[copy]', 'saved copy to restore (default: the one from the latest join)'))
     .addOption(jsonOption)
     .action(async (copy: string | undefined, options: JsonOption) => {

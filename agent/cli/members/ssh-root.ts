@@ -37,7 +37,7 @@ export function rootAt(
   let known: string | null = null;
   const password = async (asked: number): Promise<string | null> => {
     if (!mayAsk) return null;
-    if (asked > 1 || known === null) known = await askPassword(`Password of ${user} for sudo at ${host}: `);
+    if (asked > 1 || known === null) known = await askPassword(`Password for sudo at ${host} (user ${user}): `);
     return known;
   };
   return async (script, input = '') => {
@@ -62,7 +62,7 @@ export function rootAt(
     if (code === 255) {
       const other =
         member === host
-          ? ` If root login is disabled there, specify a user with sudo rights: ${command} USER@${host}`
+          ? ` If root login is disabled on that host, specify a user with sudo rights: ${command} USER@${host}`
           : '';
       throw new Error(`SSH login to ${member} failed; see the output above.${other}`);
     }

@@ -98,8 +98,8 @@ export function addRollingCommands(program: Command, context: PvecmContext): voi
   }
   group
     .command('status')
-    .description('show the state of the current or last run')
-    .option('--follow', 'wait until the run pauses or finishes')
+    .description('show the status of the current or last rolling update or reboot')
+    .option('--follow', 'wait until the rolling update or reboot pauses or finishes')
     .addOption(jsonOption)
     .action(async (options: JsonOption & { readonly follow?: boolean }) => {
       await context.clusterStatus();
@@ -107,9 +107,13 @@ export function addRollingCommands(program: Command, context: PvecmContext): voi
       if (run === null) return answer(options, { run, leader: null }, 'No rolling update or reboot has run yet.\n');
       await (options.follow === true ? follow(context, run, options) : status(context, run, options));
     });
-  const resume = choosing(group.command('resume').description('resume a paused run; without options, retry the step'))
+  const resume = choosing(
+    group
+      .command('resume')
+      .description('resume a paused rolling update or reboot; without options, retry the current step'),
+  )
     .option('--leave <guests>', 'leave these guests where they are', list)
-    .option('--accept', 'continue despite the problem that paused the run')
+    .option('--accept', 'continue despite the problem that caused the pause')
     .option('--skip', "migrate the current node's guests back and continue with the next node");
   following(resume).action(async (options: ResumeOptions) => {
     const { accept: accepts = false, copyDisks = [], leave = [], shutDown = [], skip: skipsNode = false } = options;
@@ -119,7 +123,7 @@ export function addRollingCommands(program: Command, context: PvecmContext): voi
   });
   const abort = group
     .command('abort')
-    .description('abort the run, migrate the guests back and revert its temporary settings');
+    .description('abort the rolling update or reboot, migrate the guests back and revert the temporary settings');
   following(abort).action(async (options: FollowOptions) => {
     await context.clusterStatus();
     await follow(context, await calls.abortRolling(authorOf(node)), options, 'aborted');
@@ -156,7 +160,7 @@ async function begin(context: PvecmContext, kind: Run['kind'], nodes: string[], 
   const run = await beginRolling(node, { ...request, author: authorOf(node), plan }, waiting);
   if (json !== true)
     complain(
-      'The run continues on the nodes after this command exits. Run "pvecm rolling status" on any node to follow it.\n',
+      'The rolling update or reboot continues on the nodes after this command exits. Run "pvecm rolling status" on any node to follow its progress.\n',
     );
   await follow(context, run, options);
 }
@@ -176,9 +180,9 @@ async function status({ node }: PvecmContext, run: Run, options: JsonOption): Pr
   const output = await updateOutput(node, run, 'last');
   const readOnly = run.outcome === null ? await whyNotWritable(node) : null;
   const more = [
-    ...(leader === null ? [] : [`${leader} is coordinating the run.`]),
+    ...(leader === null ? [] : [`${leader} is coordinating the rolling update or reboot.`]),
     ...(readOnly === null ? [] : [`This state may be outdated: ${readOnly}.`]),
-    ...(output.length === 0 ? [] : ['The last lines of the update:', ...output.map((line) => `  ${line}`)]),
+    ...(output.length === 0 ? [] : ['Last lines of the update output:', ...output.map((line) => `  ${line}`)]),
   ];
   answer(options, { run, leader, output }, runText(run) + more.map((line) => `${line}\n`).join(''));
 }
@@ -205,9 +209,10 @@ async function follow(context: PvecmContext, begun: Run, options: FollowOptions,
     await node.clock.sleep(POLL_MS, signal);
     // pmxcfs restarts during an update of this node.
     const read = await readRun(node.tree).catch(() => null);
-    if (read?.run === null) throw new Error(read.fault ?? 'the record of the run was removed');
+    if (read?.run === null) throw new Error(read.fault ?? 'the record of the rolling update or reboot was removed');
     const next = read?.run ?? run;
-    if (next.id !== run.id) throw new Error('the run has ended, and another one has started: see "pvecm log"');
+    if (next.id !== run.id)
+      throw new Error('the rolling update or reboot has ended, and another one has started: see "pvecm log"');
     const isOver = next.turn?.phase !== 'update' || next.pause !== null;
     if (isOver || node.clock.monotonic() - shown.atMs >= OUTPUT_MS) await showOutput(run);
     run = next;

@@ -13,7 +13,9 @@ const POLL_MS = 1_500;
 
 export async function run(args: string[], layout: NodeLayout): Promise<number> {
   if (args.length > 0) {
-    process.stderr.write('rolling-leader: takes no arguments; use "pvecm rolling" to start a run\n');
+    process.stderr.write(
+      'rolling-leader: takes no arguments; use "pvecm rolling" to start a rolling update or reboot\n',
+    );
     return 2;
   }
   // It has inherited the priority of pmxcfs, which the ring needs for itself.

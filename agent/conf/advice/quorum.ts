@@ -171,7 +171,7 @@ function checkEvenSplit({ line, spare, voting: { quorum, witness } }: Subject): 
     why:
       tieBreaker === undefined
         ? `If the nodes are spread evenly over two rooms or switches, losing either one stops the cluster.`
-        : 'If that side loses power, the other side stops too.',
+        : 'If the side with the tie-breaker node loses power, the other side loses quorum.',
     remedy: 'Add a QDevice in a third location.',
     isSinglePointOfFailure: false,
     actions: ['add-qdevice'],
@@ -188,7 +188,7 @@ function checkOddDevice({ document, line, voting: { quorum, ring, witness } }: S
     message: `A QDevice ${isLastMan ? 'is a trade-off' : 'does not help'} with an odd number of nodes.`,
     why: isLastMan
       ? 'A single node can keep quorum, but while the QDevice is down, any node failure causes a loss of quorum. Proxmox VE discourages this setup.'
-      : `The QDevice raises quorum to ${quorum.quorum} votes, so the cluster tolerates fewer failures while the QDevice is down.`,
+      : `The QDevice raises the number of votes required for quorum to ${quorum.quorum}, so the cluster tolerates fewer failures while the QDevice is down.`,
     remedy: isLastMan
       ? 'Remove the QDevice, unless a single node must be able to run the cluster.'
       : 'Remove the QDevice, or add a node.',
@@ -204,7 +204,7 @@ function checkLastManStanding({ document, voting }: Subject): Weakness | null {
     rule: 'last-man-without-wait',
     line: entryAt(document, 'quorum', 'last_man_standing')?.line ?? null,
     message: 'last_man_standing is set without wait_for_all.',
-    why: 'Nodes that restart while isolated can gain quorum separately from the nodes that are still running, which causes a split brain.',
+    why: 'Nodes that restart while isolated can form their own quorate partition alongside the running cluster, which causes a split brain.',
     remedy:
       'Set "wait_for_all: 1". After a full shutdown, all nodes must then be online before the cluster has quorum.',
     isSinglePointOfFailure: false,

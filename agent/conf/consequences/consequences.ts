@@ -133,7 +133,7 @@ function unjoinedWarnings({ after, changes }: Edit, facts: ConfFacts): Mistake[]
           rule: 'node-not-joined',
           at: placeOfChange(change, after),
           message: `${change.node.name ?? `Node ${change.node.nodeId}`} has not joined the cluster and would count as a failed node until it does.`,
-          why: 'This edit does not set up the host. Join it instead: joining adds the node entry, copies the key and starts Corosync on the host.',
+          why: 'This edit does not set up the host. Join the host to the cluster instead: joining adds the node entry, copies the key and starts Corosync on the host.',
         }
       : [],
   );

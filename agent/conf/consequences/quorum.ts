@@ -30,12 +30,12 @@ function describeTolerance({ atOnce, critical, inTurn, spare, unjoined, voting }
   const { deciding, isCounted, quorum, witness } = voting;
   if (!isCounted) return 'Votes are not counted, so a network split causes a split brain.';
   if (unjoined.length > 0)
-    return `Not counting ${nameNodes(unjoined)}, which ${unjoined.length === 1 ? 'has' : 'have'} not joined.`;
+    return `This excludes ${nameNodes(unjoined)}, which ${unjoined.length === 1 ? 'has' : 'have'} not joined the cluster.`;
   if (critical.length > 0 && spare.length > 0) return `Quorum depends on ${nameNodes(critical)}.`;
   if (quorum.flags.includes('2Node') && deciding === 'corosync')
     return 'In a network split both sides keep quorum, so fencing is required.';
-  if (inTurn > atOnce) return `Up to ${inTurn} if the nodes fail one at a time.`;
-  return witness > 0 && atOnce > 0 ? 'As long as the QDevice is reachable.' : null;
+  if (inTurn > atOnce) return `The number of tolerated failures rises to ${inTurn} if the nodes fail one at a time.`;
+  return witness > 0 && atOnce > 0 ? 'This applies as long as the QDevice is reachable.' : null;
 }
 
 /** Below 0 when there is no quorum now. */
@@ -73,7 +73,7 @@ export const NODES: Topic<Survival> = {
         ? `Without this change, quorum depends only on ${nameNodes(before.critical)}.`
         : `Without this change, the cluster tolerates ${counted(before.atOnce, 'node failure')}.`;
     const cause = after.degraded !== null && toleratedNow(after) < toleratedNow(before) ? after.degraded.cause : null;
-    const repair = 'Fix that before you change the votes.';
+    const repair = 'Fix that problem before you change the votes.';
     if (cause !== null && toleratedNow(after) < 0)
       return { message: `The cluster would have no quorum, because ${cause}.`, why: repair };
     if (before.spare.length > 0 && after.critical.some(isNew)) {
@@ -89,8 +89,8 @@ export const NODES: Topic<Survival> = {
     }
     return after.inTurn < before.inTurn
       ? {
-          message: `Only ${counted(after.inTurn, 'node')} could fail one at a time.`,
-          why: `Without this change, ${before.inTurn} can fail one at a time.`,
+          message: `The cluster would tolerate the loss of only ${counted(after.inTurn, 'node')}, even if the nodes fail one at a time.`,
+          why: `Without this change, the number of consecutive node failures tolerated is ${before.inTurn}.`,
         }
       : null;
   },
@@ -110,7 +110,7 @@ export const VOTES: Topic<Needed> = {
     const detail = !quorum.quorate
       ? 'The cluster can never reach quorum.'
       : quorum.flags.includes('AutoTieBreaker')
-        ? 'Half of the votes are enough if they include the tie-breaker node.'
+        ? 'Half of the votes are enough for quorum if they include the vote of the tie-breaker node.'
         : witness > 0
           ? `The QDevice has ${counted(witness, 'vote')}.`
           : null;
@@ -126,7 +126,7 @@ export const VOTES: Topic<Needed> = {
       Math.max(0, quorum.quorum - (Math.floor(quorum.totalVotes / 2) + 1));
     return excess(after) > excess(before)
       ? {
-          message: `Quorum would need ${after.words} votes, more than a majority.`,
+          message: `Quorum would need ${after.words} votes, which is more than a simple majority.`,
           why: `Without this change, quorum needs ${before.words}.`,
         }
       : null;

@@ -191,7 +191,7 @@ function checkNextBoot({ machines }: Nodelist, { one: { machine }, entry }: Give
       rule: 'name-only-in-dns',
       at,
       message: `${entry.name} ${entry.value} is not in /etc/hosts on ${listed(asking)}, so the cluster needs DNS at every boot.`,
-      why: 'A DNS server that runs on this cluster cannot start before there is quorum. Use the IP address.',
+      why: 'A DNS server that runs on this cluster cannot start until the cluster has quorum. Use the IP address.',
     });
   const own = ownOf(machine, resolvedOn(machine, entry.value));
   const transient = machine?.transient?.find(({ address }) => address === own?.address);

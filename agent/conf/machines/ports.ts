@@ -66,7 +66,7 @@ export function checkPorts(
       rule: 'port-in-use',
       at: valueRange(place),
       message: `UDP port ${port} of link ${link} is in use on ${listed(users)}.`,
-      why: 'The link could not bind that port. Set a different mcastport for it.',
+      why: 'The link would be unable to bind to that port. Set a different mcastport for the link.',
       fix: entry === undefined || free > MAX_PORT ? null : replacing(`Change to ${free}`, valueRange(entry), `${free}`),
     });
   }

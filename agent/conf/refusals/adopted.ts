@@ -7,7 +7,7 @@ import { CHANGE_ADDRESS_ON_PROXMOX, USE_REPAIR } from '../repair-advice.ts';
 import type { Proposal, RefusalRule } from './refusal.ts';
 
 export const couldNotReturn = (names: string, count: number): string =>
-  `${names} ${count === 1 ? 'is' : 'are'} offline and could not rejoin after this change: Corosync exits when its corosync.conf is older than the cluster's. If a node is powered off, start it or remove it from the cluster. For a node that is running but cannot join, choose "Repair…" in the app.`;
+  `${names} ${count === 1 ? 'is' : 'are'} offline and could not rejoin after this change: Corosync exits when its corosync.conf is older than the cluster's. If a node is powered off, start it or remove it from the cluster. If a node is running but cannot join, choose "Repair…" in the app.`;
 
 /** Corosync exits on a node whose file is older than that of the others (seen with 3.1.7). */
 export const locksAbsentNodeOut: RefusalRule = ({ before, after, facts: { proxmox, ring } }) => {
@@ -63,7 +63,7 @@ export const renamesProxmoxNode: RefusalRule = ({ before, after, changes, facts 
 export const PROXMOX_RENAME =
   'Proxmox VE identifies a node by its host name. Remove the node, rename the host, and join it again.';
 export const PACEMAKER_RENAME =
-  'Pacemaker would treat it as a new node, which existing constraints and fence devices do not cover. Remove the node, rename the host, and join it again.';
+  'Pacemaker would treat the renamed node as a new node, which existing constraints and fence devices do not cover. Remove the node, rename the host, and join it again.';
 
 export const renamesPacemakerNode: RefusalRule = ({ changes, facts }) => {
   const cause = changes.find((change) => change.kind === 'node-renamed' && change.before.name !== null);

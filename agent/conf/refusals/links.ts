@@ -35,7 +35,7 @@ export function losesLastLink(before: ConfDocument, after: ConfDocument): (pair:
 export const whyLost = (before: ConfDocument): string =>
   linksOf(before).length > 1
     ? 'the other links are down'
-    : 'the address on the only link changes. Add a second link first, or change the addresses of all nodes together';
+    : 'the address on the only link would change. Add a second link first, or change the addresses of all nodes together';
 
 const nameOf = ({ name, nodeId }: KnownMember): string => name ?? `node ${nodeId}`;
 

@@ -18,11 +18,11 @@ export const hasStrangeName: RefusalRule = ({ before, after, changes, earlier, f
 };
 
 export const guestsStayWords = (from: string, to: string): string =>
-  `An edit does not move the guests of ${from} to the new name. Use "pvecm rename-node ${from} ${to}".`;
+  `Editing the file does not move the guests of ${from} to the new node name. Use "pvecm rename-node ${from} ${to}".`;
 
 /** corosync-qnetd compares the name with the client's certificate, and the bundled witness finds its key by it. */
 export const witnessKnowsNameWords = (host: string): string =>
-  `The QDevice ${host} identifies the cluster by its name. Remove it ("pvecm qdevice remove"), rename the cluster, and set it up again.`;
+  `The QDevice ${host} identifies the cluster by its name. Remove the QDevice ("pvecm qdevice remove"), rename the cluster, and set up the QDevice again.`;
 
 /** Without our agent nothing renews the certificate. A QDevice with "tls: off" has none. */
 export const outdatesQDeviceCertificate: RefusalRule = ({ before, after, changes, facts }) => {

@@ -20,7 +20,7 @@ export const cutsMemberOff: RefusalRule = ({ changes, facts: { hasTree, proxmox,
     return change.kind === 'node-removed'
       ? {
           rule: 'member-removed',
-          reason: `${name} is online: it would be cut off. Use the node's Remove action in the app${alternative}.`,
+          reason: `${name} is online: it would be cut off from the cluster. Use the node's Remove action in the app${alternative}.`,
           causes: [change],
         }
       : {

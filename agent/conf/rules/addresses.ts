@@ -36,7 +36,7 @@ export function checkAddresses({ document, dialect }: Subject, report: Report): 
     (other ? report.warn : reportFault)({
       rule: 'address-unreachable',
       at,
-      message: `${address} ${DESCRIPTIONS[special]}, so no other node can reach ${whoIs(one)} there.`,
+      message: `${address} ${DESCRIPTIONS[special]}, so no other node can reach ${whoIs(one)} at this address.`,
       why: other
         ? `Link ${link} would never come up. Use the address of one of the node's interfaces.`
         : "Corosync accepts the file, but the node can never join. Use the address of one of the node's interfaces.",

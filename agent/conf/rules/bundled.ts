@@ -126,7 +126,7 @@ function checkInterface(section: Section, transport: string, report: Report): vo
     rule: 'bundled-broadcast',
     at: valueRange(broadcast),
     message: 'The bundled engine does not support broadcast.',
-    why: 'Without this line, the engine uses multicast. If the network does not support multicast, use the udpu transport.',
+    why: 'If you remove this line, the engine uses multicast. If the network does not support multicast, use the udpu transport.',
     fix: removingLine(broadcast),
   });
 }

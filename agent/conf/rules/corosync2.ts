@@ -78,6 +78,6 @@ export function checkRings({ document, dialect }: Subject, report: Report): void
       rule: 'knet-needs-corosync3',
       at: nameRange(transport),
       message: 'Corosync 2 does not support the knet transport.',
-      why: 'It silently uses multicast instead.',
+      why: 'Corosync 2 silently uses multicast instead.',
     });
 }

@@ -88,7 +88,7 @@ function checkLine(line: Line, at: ReturnType<typeof lineRange>, report: Report)
         message: 'Nothing may follow "{" on the same line.',
         why: 'Corosync rejects the file.',
         fix: replacing(
-          'Move it to the next line',
+          'Move the text to the next line',
           { ...at, column: line.text.indexOf('{') + 2 },
           splitAtBraces(line.after, /^[ \t]*/.exec(line.text)?.[0] ?? ''),
         ),

@@ -31,7 +31,7 @@ export function checkNodes(subject: Subject, report: Report): void {
       rule: 'second-nodelist',
       at: nameRange(second),
       message: 'The file has a second nodelist.',
-      why: 'Its entries silently overwrite the entries at the same positions in the first nodelist.',
+      why: 'The entries of the second nodelist silently overwrite those at the same positions in the first.',
     });
   }
   const transport = transportOf(subject);
@@ -178,7 +178,7 @@ export function checkAddress(entry: Entry, report: Report): void {
   if (/[/[\]]/.test(value)) return broken('Enter the address without a prefix length, brackets or port.');
   if (/[ \t,;]/.test(value)) return broken('Enter exactly one address.');
   if (value.includes(':')) {
-    if (!isIpv6(value)) broken('It contains a colon, but is not an IPv6 address. Do not add a port.');
+    if (!isIpv6(value)) broken('The value contains a colon, but is not an IPv6 address. Do not add a port.');
     return;
   }
   if (readIpv4(value) === null) {
@@ -193,7 +193,7 @@ export function checkAddress(entry: Entry, report: Report): void {
       rule: 'address-odd',
       at: range,
       message: `"${value}" is probably not the address that you intended.`,
-      why: 'Missing parts are filled with zeros, and a leading zero makes a number octal.',
+      why: 'Missing parts of an IPv4 address are filled with zeros, and a number with a leading zero is read as octal.',
     });
   }
 }

@@ -33,7 +33,7 @@ export function explainByPastedLines(document: ConfDocument, found: Diagnostic[]
     ...worst,
     ...lineRange(document, worst.line),
     message: `This line is a ${pasted.get(worst.line)}, not part of corosync.conf.`,
-    why: `It was probably copied along with the file. ${effect}`,
+    why: `The line was probably copied along with the file. ${effect}`,
     fix: {
       title: pasted.size === 1 ? 'Remove the line' : `Remove all ${pasted.size} copied lines`,
       edits: [...pasted.keys()].map((line) => deletionOfLines(line)),

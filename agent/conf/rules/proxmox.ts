@@ -20,7 +20,7 @@ import { addInterface, setInSection } from '../edits.ts';
 import { editing, removingLine, removingLines, replacing, type Report, type Subject } from './report.ts';
 
 const NO_JOIN =
-  'Corosync accepts this, but Proxmox VE needs exactly one interface section per link and refuses to add nodes.';
+  'Corosync accepts this, but Proxmox VE needs exactly one interface section per link and otherwise refuses to add nodes.';
 
 export function checkProxmox({ document, proxmox }: Subject, plain: Report): void {
   if (!proxmox) return;
@@ -48,7 +48,7 @@ function checkVersionMatches(document: ConfDocument, report: Report): void {
       rule: 'proxmox-version',
       at,
       message: `Proxmox VE would read config_version ${version} from this ${isComment ? 'comment' : 'line'}.`,
-      why: 'pmxcfs uses the first "config_version: N" anywhere in the file, and does not install a file whose version appears lower.',
+      why: 'pmxcfs uses the first "config_version: N" anywhere in the file, and does not install the file if that version is lower than the current one.',
       fix: isComment ? replacing(`Change to "${HARMLESS_WORDS}"`, at, HARMLESS_WORDS) : removingLine(at),
     });
   }

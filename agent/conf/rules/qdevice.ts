@@ -46,7 +46,7 @@ export function checkQDevice({ document, dialect }: Subject, report: Report): vo
       if (value !== undefined && !acceptsValue(fact, value))
         report.warn({
           ...explainValue(document, fact),
-          why: 'corosync-qdevice would exit after a switch to Corosync.',
+          why: 'corosync-qdevice would exit with this value if you switched the cluster engine to Corosync.',
         });
     }
     return;
@@ -139,7 +139,7 @@ function explainFault(document: ConfDocument, fault: QDeviceFault): Mistake {
         rule: 'cluster-name-missing',
         at: placeOfKey(document, 'totem', 'cluster_name'),
         message: 'A QDevice requires cluster_name, but cluster_name is missing.',
-        why: `${EXITS} With TLS, the name must match the client certificate.`,
+        why: `${EXITS} With TLS, the cluster name must match the client certificate.`,
         fix: set('totem', 'cluster_name', 'cluster'),
       };
     case 'host-missing':
@@ -195,7 +195,7 @@ function explainFault(document: ConfDocument, fault: QDeviceFault): Mistake {
       return {
         rule: 'qdevice-timeout',
         at: placeOf(document, DEVICE, fault.kind),
-        message: `corosync-qdevice cannot run its timers with a ${fault.kind} of ${read(DEVICE, fault.kind)} ms.`,
+        message: `corosync-qdevice cannot operate with a ${fault.kind} of ${read(DEVICE, fault.kind)} ms.`,
         why: EXITS,
         fix: useDefault(document, DEVICE, fault.kind),
       };
@@ -204,7 +204,7 @@ function explainFault(document: ConfDocument, fault: QDeviceFault): Mistake {
         rule: 'qdevice-ffsplit-votes',
         at: placeOf(document, DEVICE, 'votes'),
         message: `The ${deviceKeys.has(`${NET}.algorithm`) ? '' : 'default '}algorithm ffsplit needs "votes: 1" in the device section.`,
-        why: `${EXITS} Corosync still expects its votes.`,
+        why: `${EXITS} Corosync still expects the QDevice votes.`,
         fix: editing('Set "votes: 1"', document, withDeviceVotes),
       };
     case 'ffsplit-node-votes': {
@@ -215,7 +215,7 @@ function explainFault(document: ConfDocument, fault: QDeviceFault): Mistake {
         rule: 'qdevice-ffsplit-node-votes',
         at: entry === undefined ? placeOf(document, NET, 'algorithm') : valueRange(entry),
         message: `The QDevice algorithm ffsplit needs exactly 1 vote per node, but ${nodelist[index]?.name ?? 'this node'} has ${nodelist[index]?.votes}.`,
-        why: `${EXITS} Corosync still expects its votes.`,
+        why: `${EXITS} Corosync still expects the QDevice votes.`,
         fix: editing('Give every node 1 vote', document, withOneVotePerNode),
       };
     }
@@ -250,7 +250,7 @@ function checkDoubtfulValues(document: ConfDocument, faults: readonly QDeviceFau
       rule: 'qdevice-no-votes',
       at: placeOf(document, DEVICE, 'votes'),
       message: 'The QDevice has 0 votes.',
-      why: 'It has no effect on quorum.',
+      why: 'The QDevice has no effect on quorum.',
       fix: editing(`Set the votes for ${quorum.device?.algorithm}`, document, withDeviceVotes),
     });
   for (const name of ['timeout', 'sync_timeout'] as const) {
@@ -276,7 +276,7 @@ function checkHeuristics(document: ConfDocument, report: Report): void {
       rule: 'qdevice-heuristics',
       at: placeOf(document, HEURISTICS, 'mode'),
       message: `Heuristics need 1 to ${MAX_HEURISTICS} exec_NAME commands, but the section has ${commands.length}.`,
-      why: 'corosync-qdevice disables heuristics and votes without them.',
+      why: 'corosync-qdevice disables heuristics and continues to vote without them.',
       fix: editing('Set "mode: off"', document, (text) => setValue(text, HEURISTICS, 'mode', 'off')),
     });
   const timeout = wholeNumber(deviceKeys.get(`${DEVICE}.timeout`) ?? null) ?? 0;

@@ -43,7 +43,8 @@ export function checkQuorum(subject: Subject, report: Report): void {
     report.error({
       rule: 'tie-breaker-odd',
       at: at('auto_tie_breaker'),
-      message: 'With an odd number of votes, auto_tie_breaker combined with last_man_standing requires wait_for_all.',
+      message:
+        'If the total number of votes is odd, auto_tie_breaker can be combined with last_man_standing only when wait_for_all is set.',
       why: NO_START,
       fix: waitingForAll(document),
     });
@@ -63,7 +64,7 @@ export function checkQuorum(subject: Subject, report: Report): void {
         ? 'The bundled engine rejects the file.'
         : count < 2
           ? 'two_node has no effect until a second node joins.'
-          : 'A single vote can then be enough for quorum, so a network partition causes split brain.',
+          : 'With two_node, a single vote can be enough for quorum, so a network partition causes split brain.',
       fix: removingOption(document, 'two_node'),
     });
   }
@@ -83,7 +84,7 @@ export function checkQuorum(subject: Subject, report: Report): void {
       why:
         dialect === 'bundled'
           ? 'The bundled engine waits for both nodes anyway.'
-          : 'Only fencing then prevents split brain, and the nodes can fence each other after every boot.',
+          : 'In that case, only fencing prevents split brain, and the nodes can fence each other after every boot.',
     });
   }
   if (quorum.autoTieBreaker && !quorum.lastManStanding && !quorum.waitForAll && votes % 2 === 1) {
@@ -143,14 +144,14 @@ function checkDeviceOptions(document: ConfDocument, report: Report): void {
     reject(
       'device-votes',
       'expected_votes',
-      'The QDevice needs "votes" when expected_votes is set or a node does not have exactly one vote.',
+      '"votes" must be set in the device section if expected_votes is set or if any node does not have exactly one vote.',
       editing('Set the votes of the QDevice', document, withDeviceVotes),
     );
   } else if (quorum.expectedVotes !== null && deviceVotes !== null && quorum.expectedVotes - deviceVotes < 2) {
     reject(
       'device-majority',
       'expected_votes',
-      'expected_votes must exceed the votes of the QDevice by at least 2.',
+      'expected_votes must be at least 2 higher than the number of QDevice votes.',
       nodelist.length > 0
         ? removingOption(document, 'expected_votes')
         : editing('Lower the votes of the QDevice', document, withDeviceVotes),
@@ -177,7 +178,7 @@ function checkTreeVotes(
       rule: 'tree-needs-majority',
       at: placeOfKey(document, 'quorum', key),
       message: `With ${key}, Corosync keeps quorum without a majority of all nodes, but /etc/pve becomes read-only.`,
-      why: 'This protects /etc/pve from split brain. The bundled engine has its own split-brain protection and keeps /etc/pve writable.',
+      why: 'This restriction protects /etc/pve from split brain. The bundled engine has its own split-brain protection and keeps /etc/pve writable.',
     });
   }
   if (!twoNode) return;
@@ -248,7 +249,7 @@ function checkReachable({ document }: Subject, device: boolean, votes: number, r
     report.error({
       rule: 'quorum-out-of-reach',
       at: valueRange(given),
-      message: `With expected_votes ${expected}, quorum needs ${Math.floor(expected / 2) + 1} votes, but all nodes together have ${votes}.`,
+      message: `With expected_votes set to ${expected}, quorum needs ${Math.floor(expected / 2) + 1} votes, but all nodes together have ${votes}.`,
       why: 'The cluster can never have quorum, even with all nodes online. Corosync does not check this.',
       fix: removingOption(document, 'expected_votes'),
     });

@@ -151,7 +151,7 @@ export function checkDotted({ document }: Subject, report: Report): void {
         at: nameRange(entry),
         message: `"${entry.name}" overrides the section for that ${isNode ? 'node' : 'link'}.`,
         why: isNode
-          ? 'In this dotted notation, setting a nodeid prevents Corosync from starting, and setting an address disconnects the node. Move the value into the section.'
+          ? 'In this dotted notation, setting a nodeid prevents Corosync from starting, and setting an address disconnects the node. Move the value into the node section.'
           : 'Corosync ignores a number that is set in this dotted notation and uses the default. Move the value into the section.',
         fix,
       });
@@ -162,7 +162,7 @@ export function checkDotted({ document }: Subject, report: Report): void {
       report.warn({
         rule: 'dotted-number',
         at: nameRange(entry),
-        message: `"${entry.name}" has no effect: Corosync reads numbers only inside their section.`,
+        message: `"${entry.name}" has no effect: Corosync reads numeric options only inside their own section.`,
         why: 'If this line comes after the section, it also hides the value set in the section, so the default applies.',
         fix,
       });

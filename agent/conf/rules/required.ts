@@ -47,7 +47,7 @@ export function checkRequired({ document, dialect, hasTree, proxmox }: Subject, 
       report.info({
         ...finding,
         message: 'config_version is not set.',
-        why: 'This is normal for pcs and crmsh. If config_version is set, Corosync prevents a node with an outdated file from joining.',
+        why: 'This is normal for clusters managed with pcs or crmsh. If config_version is set, Corosync prevents a node with an outdated file from joining.',
       });
   }
   if (entryAt(document, 'totem', 'cluster_name') !== null) return;

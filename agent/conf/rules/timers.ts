@@ -84,7 +84,7 @@ function checkShortTimers({ document, dialect }: Subject, report: Report): void 
       message: `consensus should be at least ${recommended(token)} ms, which is 1.2 times the effective token timeout.`,
       why: followsToken
         ? `token_coefficient raises the token timeout to ${token} ms for this number of nodes.`
-        : 'Otherwise a slow node can be dropped before its token timeout expires. Corosync does not check this.',
+        : 'With a shorter consensus timeout, a slow node can be dropped before its token timeout expires. Corosync does not check this.',
       fix: replacing(`Change to ${recommended(token)}`, valueRange(consensus), String(recommended(token))),
     });
   }
@@ -132,7 +132,7 @@ function checkPacketSizes(document: ConfDocument, report: Report): void {
         frame < MIN_KNET_MTU
           ? `A knet_mtu of ${frame} is too small for any cluster traffic.`
           : `A knet_mtu of ${frame} works only if every network between the nodes supports this MTU.`,
-      why: 'Corosync reports no error when the nodes cannot connect. Without this line, the path MTU is discovered automatically.',
+      why: 'Corosync reports no error when the nodes cannot connect. If you remove this line, the path MTU is discovered automatically.',
       fix: removingLine(knetMtu),
     });
   }
@@ -202,7 +202,7 @@ function checkPings(document: ConfDocument, report: Report): void {
         intervalMs >= timeoutMs
           ? `The ping timeout (${timeoutMs} ms) must be longer than the ping interval (${intervalMs} ms).`
           : `A ping timeout of ${timeoutMs} ms is too short. Use at least ${MIN_PING_TIMEOUT} ms.`,
-      why: 'The link would be down most of the time. Corosync 3.1.8 and later reject impossible values at startup.',
+      why: 'The link would be down most of the time. Corosync 3.1.8 and later reject invalid ping timers at startup.',
     });
   }
 }

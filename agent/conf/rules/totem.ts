@@ -52,14 +52,14 @@ function checkEncryption(subject: Subject, transport: string, report: Report): v
       rule: 'no-crypto',
       at: { ...placeOfSection(sectionsAt(document, 'totem')[0]), key: 'totem.secauth' },
       message: 'Cluster traffic is neither encrypted nor authenticated.',
-      why: `Anyone on the cluster network can read and forge it. "secauth: on" needs ${transport === 'knet' ? '' : 'the knet transport and '}an authkey on every node.`,
+      why: `Anyone on the cluster network can read and forge cluster traffic. "secauth: on" needs ${transport === 'knet' ? '' : 'the knet transport and '}an authkey on every node.`,
     });
   } else if (transport !== 'knet') {
     report.error({
       rule: 'crypto-needs-knet',
       at: at(totem.secauth === 'on' ? 'secauth' : totem.cryptoCipher === null ? 'crypto_hash' : 'crypto_cipher'),
       message: `Corosync 3 supports encryption only with the knet transport, not with ${transport}.`,
-      why: 'Corosync 3 rejects the file. Corosync 2 accepts this combination: if the cluster runs Corosync 2 (SLES 12 and 15, RHEL 7), validate for that version.',
+      why: 'Corosync 3 rejects the file. Corosync 2 accepts this combination: if the cluster runs Corosync 2 (SLES 12 and 15, RHEL 7), validate the file for that version.',
       fix: switchingToKnet(subject),
     });
   }

@@ -124,7 +124,7 @@ function checkConfigVersion(entry: Entry, { hasTree, proxmox }: Subject, report:
         ...finding,
         why: hasTree
           ? '/etc/pve accepts a new file only with a higher config_version.'
-          : 'Corosync treats 0 as no version.',
+          : 'Corosync treats a config_version of 0 as not set.',
       });
   }
 }

@@ -81,7 +81,9 @@ function lacking(ring: Ring, conf: CorosyncConf, nodes: readonly number[], withW
   const sure =
     sum(conf.nodelist.filter(({ nodeId }) => nodes.includes(nodeId ?? 0))) +
     (withWitness ? Math.min(deviceVotes, witnessVotes(ring, nodes)) : 0);
-  return sure >= needed ? null : `${needed} votes are needed, and only ${sure} ${sure === 1 ? 'is' : 'are'} guaranteed`;
+  return sure >= needed
+    ? null
+    : `${needed} votes are needed for quorum, but only ${sure} ${sure === 1 ? 'is' : 'are'} guaranteed`;
 }
 
 /** The votes that the witness gives to each of these nodes now. */

@@ -111,7 +111,10 @@ export class BundledEngine {
     const keys = readClusterKeys(layout, settings);
     const endpoints = await endpointsOf(settings.nodes, settings.ipVersion);
     const self = localNode(settings.nodes, layout.hostname, localAddresses());
-    if (self === null) throw new ConfRefused(`this node is not in ${layout.corosyncConf}: no name or address matches`);
+    if (self === null)
+      throw new ConfRefused(
+        `this node is not in ${layout.corosyncConf}: no nodelist entry matches its name or addresses`,
+      );
     const wiring = wireConfig(settings, endpoints, keys, self.nodeId);
     const engine = new BundledEngine(layout, log, options, settings, wiring, self);
     try {

@@ -77,7 +77,7 @@ export class ConfVersions {
     const mine = this.#announced;
     const words =
       version < mine
-        ? 'it cannot join until it has fetched the newer file'
+        ? 'that node cannot join until it has fetched the newer file'
         : 'the cluster is quorate and keeps its own version. Copy the cluster’s file to that node, or apply the change on the cluster';
     const { log, nameOf } = this.#ports;
     log('warning', `${nameOf(peer)} has version ${version} of corosync.conf and this partition has ${mine}: ${words}`);
@@ -146,7 +146,7 @@ export class ConfVersions {
     if (configVersion <= running.configVersion) return `it has version ${configVersion}`;
     if (clusterName !== running.clusterName) return `it belongs to the cluster ${clusterName}`;
     if (!nodes.some((node) => node.nodeId === this.#ports.self))
-      return 'this node is no longer in its nodelist: it was removed from the cluster';
+      return "this node has been removed from the cluster and is no longer in the file's nodelist";
     return null;
   }
 }

@@ -149,13 +149,14 @@ const quorumWon = ({ totalVotes, expectedVotes }: QuorumStatus): string =>
   `this node is in the quorate partition: ${totalVotes} of ${counted(expectedVotes, 'vote')}`;
 
 function quorumLost({ totalVotes, quorum, flags }: QuorumStatus): string {
-  if (totalVotes < quorum) return `quorum is lost: ${counted(totalVotes, 'vote')}, ${quorum} needed`;
+  if (totalVotes < quorum)
+    return `quorum is lost: this partition has ${counted(totalVotes, 'vote')}, but needs ${quorum}`;
   if (flags.includes('2Node')) {
     return 'quorum is lost: the other node may be running alone. If you are sure that it is powered off, run "pvecm expected 1"';
   }
   return flags.includes('WaitForAll')
-    ? `quorum is lost: ${counted(totalVotes, 'vote is', 'votes are')} enough, but wait_for_all requires all nodes to be online together first`
-    : `quorum is lost: ${counted(totalVotes, 'vote is', 'votes are')} enough, but unreachable nodes may have continued without this node`;
+    ? `quorum is lost: although ${counted(totalVotes, 'vote is', 'votes are')} normally enough, wait_for_all requires all nodes to be online together first`
+    : `quorum is lost: although ${counted(totalVotes, 'vote is', 'votes are')} normally enough, the unreachable nodes may have continued to operate without this node`;
 }
 
 /** A node's message about its own votes belongs to one view and is not repeated in the next. */

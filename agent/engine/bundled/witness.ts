@@ -26,7 +26,7 @@ const REASONS: Readonly<Record<Exclude<RingAnswer, { votes: true }>['because'], 
   outdated: 'other nodes have a newer corosync.conf',
   learning: 'after a QDevice is added, all nodes must be online together at least once',
   taken: 'it is voting for the other partition',
-  behind: 'the other partition may have newer writes',
+  behind: 'the other partition may have newer data',
 };
 
 export class EngineWitness {

@@ -301,7 +301,7 @@ class CorosyncEngine implements GroupEngine {
       const links = down.length === 0 ? '' : `; link ${down.join(', ')} to it is down`;
       const reason = silent
         ? `token lost, and the node did not respond${links}`
-        : 'Corosync was stopped on that node or did not respond to another node';
+        : 'Corosync was stopped on that node, or the node did not respond to another cluster member';
       this.#departures.set(node, { atMs: Date.now(), reason });
     }
     for (const node of members) this.#departures.delete(node);

@@ -106,6 +106,9 @@ export async function serveWitness(layout: NodeLayout, log: Log): Promise<Server
     server.once('error', reject);
     server.listen(PORT, resolve);
   });
-  log('notice', `the QDevice service is listening on TCP port ${PORT}, for ${witnessedClusters(layout).join(', ')}`);
+  log(
+    'notice',
+    `the QDevice service is listening on TCP port ${PORT} for these clusters: ${witnessedClusters(layout).join(', ')}`,
+  );
   return server;
 }

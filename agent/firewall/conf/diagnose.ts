@@ -97,7 +97,7 @@ function options({ options: written }: FirewallFile, file: Match['file'], onProx
       'not-used-here',
       key,
       `${key.text} has no effect here.`,
-      'The option is kept in the file for Proxmox VE.',
+      'The option is kept in the file for compatibility with Proxmox VE.',
     );
   });
 }
@@ -307,7 +307,13 @@ function hidden(lines: readonly RuleLine[], before: readonly Match[]): Diagnosti
       : first.line === 0
         ? 'The set "blacklist" already matches'
         : `Line ${first.line} already matches`;
-    return finding('warning', 'never-asked', rule, 'This rule is never reached.', `${by} all of its packets.`);
+    return finding(
+      'warning',
+      'never-asked',
+      rule,
+      'This rule is never reached.',
+      `${by} all packets that this rule would match.`,
+    );
   });
 }
 
@@ -317,7 +323,13 @@ function hidingCluster(lines: readonly RuleLine[], later: readonly RuleLine[]): 
     matches.flatMap((match) => {
       if (!matchesAll(match) || !open.delete(match.direction)) return [];
       const message = `The ${match.direction.toUpperCase()} rules of cluster.fw are never reached on this node.`;
-      return finding('warning', 'hides-cluster', rule, message, 'This line matches every packet first.');
+      return finding(
+        'warning',
+        'hides-cluster',
+        rule,
+        message,
+        'This rule matches every packet before the cluster rules are evaluated.',
+      );
     }),
   );
 }

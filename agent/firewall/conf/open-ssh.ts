@@ -74,7 +74,7 @@ function openingOf({ later, lines, names, onProxmox, sshPorts }: SshSubject): { 
   if (optionIn(names.cluster, 'policy_in')?.toUpperCase() === 'ACCEPT')
     return { why: 'No rule blocks SSH, and policy_in is ACCEPT.', isGiven: false };
   if (onProxmox || membersOf(names, 'management') !== null) return null;
-  return { why: 'A built-in rule allows all sources as long as there is no set "management".', isGiven: true };
+  return { why: 'A built-in rule allows all sources unless an IP set named "management" is defined.', isGiven: true };
 }
 
 const traffic = (action: string, ports: readonly number[]): string =>

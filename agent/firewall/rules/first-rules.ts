@@ -28,7 +28,7 @@ const KNOWN: FirstRule = {
 const BRIDGED: FirstRule = {
   conditions: [isMarked('bridged')],
   action: 'ACCEPT',
-  packets: 'bridged packets, while a guest on this node has a firewall',
+  packets: 'bridged packets, if a guest on this node has its firewall enabled',
   why: 'The node does not route these packets. The guest firewall rules apply to them.',
 };
 
@@ -53,14 +53,14 @@ const SMURFS: FirstRule = {
   conditions: ['fib saddr type broadcast', 'ip saddr 224.0.0.0/4'],
   action: 'DROP',
   packets: 'packets from a broadcast or multicast address',
-  why: 'The option nosmurfs is 1.',
+  why: 'The nosmurfs option is enabled.',
 };
 
 const FLAGS: FirstRule = {
   conditions: BAD_FLAGS.map((flags) => `tcp flags ${flags}`),
   action: 'DROP',
   packets: 'TCP packets with invalid flags',
-  why: 'The option tcpflags is 1.',
+  why: 'The tcpflags option is enabled.',
 };
 
 export function firstRules(

@@ -20,7 +20,7 @@ type Traffic = NonNullable<Match['traffic']>;
 
 const SCTP = 132;
 
-export const LOGGED_IN = 'SSH is always allowed from addresses where an administrator has logged in.';
+export const LOGGED_IN = 'SSH is always allowed from addresses from which an administrator has logged in.';
 const ICMP_WHY = 'Essential ICMP and IGMP traffic is always allowed.';
 export const NEIGHBOURS = 'IPv6 neighbor and router discovery is allowed (ndp).';
 const OWN_ADDRESS = "DHCP replies for this node's own address are always allowed.";
@@ -151,7 +151,7 @@ const MANAGEMENT_PORT = 8006;
 export function wayOfManagement({ sshPorts }: Surroundings, management: AddressMatch | null): Match {
   const ssh = sshPorts.map(port);
   return management === null
-    ? given('in', 'SSH is allowed from anywhere as long as there is no set "management".', {
+    ? given('in', 'SSH is allowed from anywhere unless an IP set named "management" is defined.', {
         traffic: traffic(TCP, { toPorts: ssh }),
       })
     : given('in', 'SSH and port 8006 are allowed from the set "management", which includes the local network.', {

@@ -114,7 +114,7 @@ export function judgeFiles(
     added: [...added, ...parts.filter(isInUse)],
     old,
     warnings: [
-      ...(old.length === 0 ? [] : [`The new rules block ${blockedWords(old)}, as the old rules do.`]),
+      ...(old.length === 0 ? [] : [`The new rules block ${blockedWords(old)}, but so do the old rules.`]),
       ...connectionWords(blockedByPlans(open, after)),
       ...(later.length === 0 ? [] : [`The new rules close ports that may be needed later: ${blockedWords(later)}.`]),
       ...(seen.silent.length === 0
@@ -123,7 +123,7 @@ export function judgeFiles(
       ...(unjudged.length === 0
         ? []
         : [
-            `The open connections on ${listed(unjudged)} were not checked: the firewall files alone do not show which traffic is allowed there.`,
+            `The open connections on ${listed(unjudged)} were not checked: the allowed traffic cannot be determined from the firewall files alone.`,
           ]),
     ],
   };

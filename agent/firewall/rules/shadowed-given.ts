@@ -171,7 +171,7 @@ function shadows({ around, proxmox, texts }: EditedFile, ruleOf: RuleOf): Diagno
       'shadows-given',
       rule,
       message,
-      `It matches first, so only the rules above it can allow this traffic: ${packets}.`,
+      `This rule matches first, so only the rules above it can allow the following traffic: ${packets}.`,
     );
   });
 }
@@ -197,7 +197,7 @@ function cuts({ file, ours, proxmox }: EditedFile, own: FirewallFile, ruleOf: Ru
     const isOfServices = all.every(({ flow }) => flow.service !== undefined);
     const [subject, order] =
       by === null
-        ? ['The policy', 'No rule allows it.']
+        ? ['The policy', 'No rule allows this traffic.']
         : by.why === undefined
           ? [
               'This rule',

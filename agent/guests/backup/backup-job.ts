@@ -117,7 +117,7 @@ async function readJob(
   const elsewhere = wanted.filter((one) => one.node !== node && !isAll);
   if (elsewhere.length > 0)
     output.line('INFO', `skip external VMs: ${elsewhere.map((one) => `${one.vmid} (on ${one.node})`).join(', ')}`);
-  if (only !== null && only !== node) output.line('INFO', `the job is restricted to node ${only}`);
+  if (only !== null && only !== node) output.line('INFO', `the backup job is restricted to node ${only}`);
   return {
     request,
     notes,

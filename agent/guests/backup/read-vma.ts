@@ -46,7 +46,7 @@ export async function openVma(source: AsyncIterable<Buffer>): Promise<OpenVma> {
   const start = await input.take(HEADER);
   if (start === null || start.toString('latin1', 0, 4) !== MAGIC) throw new Error('it is not a VM backup archive');
   const version = start.readUInt32BE(AT.version);
-  if (version !== 1) throw new Error(`the archive has version ${version}, and only version 1 is supported`);
+  if (version !== 1) throw new Error(`the archive has format version ${version}, but only version 1 is supported`);
   const length = start.readUInt32BE(AT.length);
   const rest = length >= HEADER && length <= MAX_HEADER ? await input.take(length - HEADER) : null;
   if (rest === null) throw new Error(DAMAGED);

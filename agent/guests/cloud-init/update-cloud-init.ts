@@ -41,7 +41,7 @@ export function updateCloudInit(
     await writeDrive(settings.value, drive, place);
     if (!(await runs(ports, guest))) return [];
     if (!(await reinsertDisc(vmid, await drivePath(drive, place), ports.run)))
-      return [`${nameOf(guest)} is running: the drive will be attached at the next start`];
+      return [`${nameOf(guest)} is running: the cloud-init drive will be attached at the next start`];
     const started = await startedFile(vmid);
     const keys = [...conf.options.keys(), ...readGuest(started ?? '').options.keys()].filter(isCloudInitOption);
     if (started !== null)

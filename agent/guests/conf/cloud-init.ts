@@ -69,7 +69,7 @@ function ipConfigOf(index: number, part: Reading): IpConfig {
   const gateway = part.text('gw');
   const gateway6 = part.text('gw6');
   if (part.faults.length === 0 && gateway !== null && ip?.includes('/') !== true)
-    part.fault('a gateway needs a fixed address, as in ip=192.0.2.10/24,gw=192.0.2.1');
+    part.fault('a gateway needs a fixed address in ip, as in ip=192.0.2.10/24,gw=192.0.2.1');
   if (part.faults.length === 0 && gateway6 !== null && ip6?.includes('/') !== true)
     part.fault('gw6 needs a fixed address in ip6');
   return { index, ip: ip ?? (ip6 === null ? 'dhcp' : null), ip6, gateway, gateway6 };

@@ -43,7 +43,7 @@ export function editJob(file: Buffer, { id, options, seen }: JobChange, storageC
     section.options.size === Object.keys(seen ?? {}).length &&
     [...section.options].every(([key, value]) => seen?.[key] === visibleText(value));
   if (seen !== null && !isAsSeen)
-    return err(`Someone else has changed or removed the job ${id}. Nothing was changed. Open it again.`);
+    return err(`Someone else has changed or removed the job ${id}. Your changes were not saved. Open the job again.`);
   if (options === null) return ok(section === undefined ? file : withoutSection(file, section));
   const changes = new Map(Object.entries(options));
   const next =
@@ -56,7 +56,7 @@ export function editJob(file: Buffer, { id, options, seen }: JobChange, storageC
   // A job with a fault can still be switched off.
   if (changes.size === 1 && changes.get('enabled') === '0' && section !== undefined) return ok(next);
   const fault = faultOf(job) ?? storageFault(job, storageCfg);
-  return fault === null ? ok(next) : err(`The job could not run: ${fault}.`);
+  return fault === null ? ok(next) : err(`The job would not be able to run: ${fault}.`);
 }
 
 function storageFault({ node, options }: BackupJob, storageCfg: string): string | null {

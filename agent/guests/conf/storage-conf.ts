@@ -109,7 +109,9 @@ function nfsIn(reading: Reading): Storage['nfs'] {
 export function storageNotes(storages: readonly Storage[]): string[] {
   const unread = storages[0]?.unread ?? null;
   return [
-    ...(unread === null ? [] : [`storage.cfg: ${unread} cannot be parsed: nothing is deleted until this is fixed`]),
+    ...(unread === null
+      ? []
+      : [`storage.cfg: ${unread} cannot be parsed: nothing will be deleted until this is fixed`]),
     ...storages.flatMap(({ fault, id, ignored }) => [
       ...(fault === null ? [] : [`storage.cfg: ${id}: ${fault}`]),
       ...(ignored.length === 0 ? [] : [`storage.cfg: ${id}: ${listed(ignored)} has no effect here`]),

@@ -33,7 +33,8 @@ export function typedOptions(
     if (noKeys !== null) return err(`sshkeys: ${noKeys}`);
     const value = name === 'sshkeys' ? encodedKeys(text) : text.trim();
     // eslint-disable-next-line no-control-regex -- they are what is looked for
-    if (name !== 'description' && /[\u0000-\u001f\u007f]/.test(value)) return err(`${name}: it must be one line`);
+    if (name !== 'description' && /[\u0000-\u001f\u007f]/.test(value))
+      return err(`${name}: the value must be one line`);
     if (value === '' && name !== 'description')
       return err(`${name}: a value is required; use --delete ${name} to remove the option`);
     if (name !== 'description' && withoutComment(` ${value}`) !== ` ${value}`)

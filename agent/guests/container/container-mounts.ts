@@ -31,7 +31,8 @@ export async function mountPointIn(root: string, at: string): Promise<string> {
     if (facts?.kind === 'link')
       throw new Error(`${at} is a symbolic link in the container and cannot be a mount point`);
     if (facts !== null) continue;
-    if (!(await createNew(place, 'folder', 0o755))) throw new Error(`${at} was just changed in the container`);
+    if (!(await createNew(place, 'folder', 0o755)))
+      throw new Error(`${at} in the container was just changed by another process`);
     await setOwner(place, uid, gid, { followsLink: false });
   }
   return place;

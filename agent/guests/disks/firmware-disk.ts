@@ -59,7 +59,7 @@ export async function fitFirmwareDisk(
     );
   if (!isOwn) return null;
   const { size } = await imageInfo(path, formatOf(volume, parts.get('format')));
-  if (size > MAX_BYTES) throw new Error(`efidisk0: ${volume} is larger than 4M, which the firmware cannot use`);
+  if (size > MAX_BYTES) throw new Error(`efidisk0: ${volume} is larger than 4M, so the firmware cannot use it`);
   if (!isCopied && !(await isEmpty(path))) return null;
 
   const own = { volume: volume.replace(QCOW2, '.raw'), path: path.replace(QCOW2, '.raw') };

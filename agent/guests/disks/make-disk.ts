@@ -63,7 +63,8 @@ export async function importImage(
 ): Promise<void> {
   const info = await imageInfo(source, null);
   const packer = info.format === 'raw' ? await packerOf(source) : null;
-  if (packer !== null) throw new Error(`${source} is compressed with ${packer}: unpack it, and import the image in it`);
+  if (packer !== null)
+    throw new Error(`${source} is compressed with ${packer}: unpack it, and import the extracted image`);
   // An image with a backing file would copy another file of this node into the guest.
   if (info.backing !== null)
     throw new Error(`${source} depends on the backing file ${info.backing}: convert it to a standalone image first`);

@@ -116,7 +116,10 @@ async function withLockInFile(
     await publishGuests(tree, node, abandoning(entry))
       .then(() => endInterrupted(ports, guest.vmid))
       .catch((failure: unknown) =>
-        ports.log('warning', `guest ${guest.vmid} has not been recovered yet: ${messageOf(failure)}`),
+        ports.log(
+          'warning',
+          `guest ${guest.vmid} has not been recovered yet after an interrupted operation: ${messageOf(failure)}`,
+        ),
       );
     // A backup or a clone is whole, also when the node has lost its quorum since.
     if (hasWorked && begun === undefined) return guest;

@@ -65,7 +65,7 @@ export function snapshotObstacle(guest: Guest, storages: readonly Storage[]): Ob
     if (format !== 'qcow2')
       return {
         refusal: `${lacks} is a ${format} disk, and only qcow2 supports snapshots`,
-        advice: `${slot} is a ${format} disk, and only qcow2 supports snapshots. ${isOwn ? 'Convert it to qcow2 in its menu' : 'Detach it'}, or make a backup instead.`,
+        advice: `${slot} is a ${format} disk, and only qcow2 supports snapshots. ${isOwn ? 'Convert it to qcow2 from the disk menu' : 'Detach it'}, or make a backup instead.`,
       };
     if (!isOwn)
       return {
@@ -78,7 +78,7 @@ export function snapshotObstacle(guest: Guest, storages: readonly Storage[]): Ob
   if (fixed === undefined || isOff) return null;
   return {
     refusal: `${nameOf(guest)} cannot write to ${fixed.slot}: shut it down before taking the snapshot`,
-    advice: `The VM cannot write to ${fixed.slot}. Shut it down before taking the snapshot.`,
+    advice: `The VM cannot write to ${fixed.slot}. Shut down the VM before taking the snapshot.`,
   };
 }
 
@@ -135,8 +135,8 @@ export function resizeObstacle(guest: Guest, slot: string): Obstacle | null {
   if (parts.get('media') === 'cdrom') return { refusal: "can't resize a cdrom", advice: 'A CD/DVD cannot be resized.' };
   if (isBaseImage(parts.get(firstPart(kind)) ?? ''))
     return {
-      refusal: `can't resize ${slot}: a base image is read-only. Enlarge the disks of its clones`,
-      advice: 'The disk of a template is read-only. Enlarge the disks of its clones.',
+      refusal: `can't resize ${slot}: a base image is read-only. Enlarge the disks of its clones instead`,
+      advice: 'The disk of a template is read-only. Enlarge the disks of its clones instead.',
     };
   return kind === 'vm' || isOff
     ? null
@@ -149,7 +149,7 @@ export const removalObstacle = (guest: Guest, slot: string): Obstacle | null =>
     ? null
     : {
         refusal: `${nameOf(guest)} is running and may still be using ${slot}: shut it down first`,
-        advice: 'The guest is running and may still be using this disk. Shut it down first.',
+        advice: 'The guest is running and may still be using this disk. Shut down the guest first.',
       };
 
 /** A copy that takes the place of its original would lack all that a running machine writes until its next start. */
@@ -165,7 +165,7 @@ function gateAdvice(intent: Intent, guest: Guest): string | null {
     return 'The guest is protected. Disable protection in its options first.';
   if (guest.conf.options.has('vmstate') && intent.operation === 'start') return `${refusal}.`;
   return (
-    `It is locked (${guest.conf.options.get('lock') ?? ''}). Wait for that operation to finish. ` +
+    `The guest is locked (${guest.conf.options.get('lock') ?? ''}). Wait for that operation to finish. ` +
     `If no operation is running, run "${toolOf(guest)} unlock ${guest.vmid}" on ${guest.node}.`
   );
 }

@@ -58,7 +58,7 @@ export async function startHaAware(
       const [place = ''] = nodes;
       return place === node ? [] : [`${nameOf(guest)} is running on ${place}, the node that Pacemaker chose`];
     }
-    if (!isWanted) throw new Error(`another command stopped ${nameOf(guest)} before it had started`);
+    if (!isWanted) throw new Error(`another command stopped ${nameOf(guest)} before it had finished starting`);
     if (state === 'failed' || state === 'blocked')
       throw new Error(`${nameOf(guest)} did not start: ${failures[0]?.reason ?? 'see pvecm ha status'}`);
     if (clock.monotonic() > begunMs + START_MS)
@@ -121,7 +121,7 @@ async function migrate(
   const preferred = rules.find((rule) => rule.kind === 'prefer' && rule.resources[0] === id)?.nodes[0];
   if (preferred !== undefined && preferred !== request.target)
     throw new Error(
-      `${nameOf(guest)} prefers ${preferred} and would return there: change that with "pvecm ha prefer ${guest.vmid} ${request.target}"`,
+      `${nameOf(guest)} prefers ${preferred} and would return there: change the preferred node with "pvecm ha prefer ${guest.vmid} ${request.target}"`,
     );
   const isHeld = holdsIn(configuration).some((hold) => hold.resource === id && isOfMove(hold));
   const isActing = !isPaused && present !== undefined && (isHeld || (present.isManaged && present.state === 'running'));

@@ -202,7 +202,7 @@ export async function moveByOrder(ports: MovePorts, order: Order, say: Say): Pro
   const { needs } = order;
   if (needs !== undefined && !moves.some(({ id, to }) => id === needs.id && to === needs.to))
     throw new Error(
-      `Pacemaker would not move it to ${needs.to}: check its constraints and failures with "pvecm ha status"`,
+      `Pacemaker would not move the resource to ${needs.to}: check its constraints and failures with "pvecm ha status"`,
     );
   await order.give();
   try {
@@ -233,7 +233,7 @@ export function whyNotMoved(before: SeenPacemaker, now: SeenPacemaker, move: Mov
   if (/^(unclean|offline)$/.test(now.nodes.find((one) => one.name === from)?.state ?? ''))
     return `${from} failed while ${name} was being moved off it`;
   if (hasMoved(resource, move)) return null;
-  if (!resource.isWanted) return `someone stopped ${name} in the meantime`;
+  if (!resource.isWanted) return `${name} was stopped in the meantime`;
   if (idleMs < (failures.length > 0 ? IDLE_AFTER_FAILURE_MS : IDLE_MS)) return null;
   return `${name} has not moved to ${to}: ${failures[0]?.reason ?? 'see pvecm ha status'}`;
 }

@@ -157,7 +157,7 @@ async function holdAfterFailure(ports: HaPorts, named: Named, target: string, re
   const isHere = (await runsHere(ports, named)) && (await findGuest(tree, vmid))?.node === node;
   if (resource === undefined || !isHere || (await isShuttingDown(node))) return;
   await beginHold({ kind: 'failed-move', resource, vmid, node, target, reason });
-  log('warning', `${nameOf(named)} did not migrate to ${target} and keeps running on ${node}: ${reason}`);
+  log('warning', `${nameOf(named)} did not migrate to ${target} and is still running on ${node}: ${reason}`);
 }
 
 export async function receiveHaGuest(ports: HaPorts, named: Named): Promise<void> {

@@ -210,7 +210,7 @@ async function goOn(
   }
   const own: GuestFile = { ...guest, text, conf: readGuest(text) };
   const words =
-    role === 'target' ? `has migrated here from ${partner}` : `stays on ${node}: it has not migrated to ${partner}`;
+    role === 'target' ? `has migrated here from ${partner}` : `remains on ${node}: it has not migrated to ${partner}`;
   if (machine === 'paused' || machine === 'running') {
     const held = [{ path, contents: toBase64(text) }];
     const started = kind === 'vm' ? await runners.vm.startedFile(vmid) : null;

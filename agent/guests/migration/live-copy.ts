@@ -129,7 +129,7 @@ function targetsOf(attached: readonly AttachedDisk[], disks: readonly MigratingV
     const name = attached.find(({ path }) => path === from)?.target;
     if (name === undefined)
       throw new Error(
-        `the running guest is not using the configured disk ${slot} (${from}): restart it, then migrate it`,
+        `the running guest is not using the configured disk ${slot} (${from}): restart the guest, then migrate it`,
       );
     return name;
   });

@@ -152,7 +152,7 @@ async function checked(ports: GuestPorts, guest: HeldGuest, request: MigrationRe
     if (refusal !== null) throw new Error(refusal);
     // The target has mounted the storages by now.
     const unproven = await whyNotShared(ports, guest, await storagesOf(ports.tree), [request.target]);
-    if (unproven !== null) throw new Error(`${unproven}. The guest stays on ${ports.node}`);
+    if (unproven !== null) throw new Error(`${unproven}. The guest remains on ${ports.node}`);
     return { ...found, target };
   } catch (error) {
     target.close();
@@ -290,12 +290,12 @@ async function copy({ arrival, guest, plan, ports, target }: Migration, say: Say
   throwIfCancelled(signal);
   if (runs && !isLive) {
     await stopGuest(ports, guest, { force: true });
-    say('the guest is stopped while it is copied');
+    say('the guest remains stopped while its disks are copied');
   }
   // A killed backup may have left its images mounted.
   if (guest.kind === 'container') await ports.runners.container.forget(vmid);
   for (const { base, slot } of plan.copied)
-    if (base !== null) say(`${slot} is a linked clone: ${target.node} receives a full copy`);
+    if (base !== null) say(`${slot} is a linked clone: ${target.node} will receive a full copy`);
   const files = plan.copied.filter(({ isAttached }) => !isAttached);
   const total = disks.reduce((sum, { bytes, image }) => sum + (image === null ? bytes : 0), 0);
   const progress = new Progress(clock.monotonic());
@@ -346,7 +346,7 @@ async function end({ arrival, guest, request, ports, target }: Migration, failur
   }
   const owner = (await findGuest(tree, vmid))?.node;
   if (owner !== request.target)
-    throw failure ?? new Error(`${name} stays on ${node}: ${request.target} has lost its copy`);
+    throw failure ?? new Error(`${name} remains on ${node}: ${request.target} has lost its copy`);
   if (!arrival.runs) return;
   if (!isLost)
     await target.calls.end(vmid).catch((error: unknown) => {

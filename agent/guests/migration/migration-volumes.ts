@@ -120,7 +120,7 @@ export function asItRuns(plan: MigrationPlan, attached: readonly string[]): Resu
   const unknown = attached.find((path) => !known.includes(path));
   if (unknown !== undefined)
     return err(
-      `the running guest uses ${unknown}, which is no longer in its configuration: restart it, then migrate it`,
+      `the running guest uses ${unknown}, which is no longer in its configuration: restart the guest, then migrate it`,
     );
   // The machine only reads its cloud-init drive.
   const isWritten = ({ from }: MigratingVolume): boolean => attached.includes(from) && !isCloudInitDrive(from);

@@ -133,7 +133,7 @@ async function whyNoArrival(
     return `${node}: ${messageOf(error)}`;
   }
   const closed = isLive ? await whyNoForwarding(node, source) : null;
-  if (closed !== null) return `${closed}. The guest stays on ${source}`;
+  if (closed !== null) return `${closed}. The guest remains on ${source}`;
   const unfit = await whyNotRunning(ports, arrival);
   if (unfit !== null) return unfit;
   const present = await existing([...needed, ...disks].map(({ path }) => path));
@@ -144,8 +144,8 @@ async function whyNoArrival(
   if (taken !== undefined)
     return (
       `${taken.slot}: ${taken.path} already exists on ${node}. If both nodes access the same files there, set "shared 1" for ` +
-      `the storage. Otherwise remove or rename it, provided that no guest on ${node} uses it and you do not need its data. ` +
-      `The guest stays on ${source}`
+      `the storage. Otherwise remove or rename the file, provided that no guest on ${node} uses it and you do not need its data. ` +
+      `The guest remains on ${source}`
     );
   // A failover leaves the guest's cloud-init drive on the node that had it.
   const stale = disks.map(({ path }) => path).filter(isCloudInitDrive);
@@ -159,16 +159,17 @@ async function whyNotRunning(ports: GuestPorts, { onlyLooks, running, source }: 
   const { log, node } = ports;
   const [lack] = lacksOf(running, await ownSupport(), node);
   if (lack?.option === 'machine')
-    return `${lack.reason}, which the running guest uses. At its next start, the guest is assigned a machine type that all nodes support, unless its configuration pins one. The guest stays on ${source}`;
+    return `${lack.reason}, which the running guest uses. At its next start, the guest is assigned a machine type that all nodes support, unless its configuration pins one. The guest remains on ${source}`;
   if (lack !== undefined)
-    return `${lack.reason}, which the running guest uses. ${lack.remedy} The guest stays on ${source}`;
+    return `${lack.reason}, which the running guest uses. ${lack.remedy} The guest remains on ${source}`;
   if (onlyLooks === true || running.hostId === '' || running.hostId !== (await hostId())) return null;
   const same = `libvirt has the same host UUID on ${source} and ${node} (${running.hostId}), and would treat them as one host`;
   // A restart of the daemon would break those migrations.
   if (migratingGuests(ports).size > 0)
     return `${same}. ${node} will be assigned a new UUID once no migration to it is running: try again`;
   const file = await replaceHostId();
-  if (running.hostId === (await hostId())) return `${same}. Restart libvirt on ${node}: ${file} has a new host_uuid`;
+  if (running.hostId === (await hostId()))
+    return `${same}. Restart libvirt on ${node} to load the new host_uuid from ${file}`;
   log('notice', `${same}. ${node} now has its own host_uuid in ${file}`);
   return null;
 }

@@ -219,7 +219,7 @@ function refuseOtherOwners({ conf }: GuestFile, set: ReadonlyMap<string, string>
   const wanted = remove.includes('unprivileged') ? '0' : set.get('unprivileged');
   if (wanted !== undefined && isOn(wanted) !== isOn(conf.options.get('unprivileged')))
     throw new Error(
-      `unable to modify read-only option: 'unprivileged'. Restore a backup with --unprivileged ${wanted}`,
+      `unable to modify read-only option: 'unprivileged'. To change it, restore a backup with --unprivileged ${wanted}`,
     );
 }
 

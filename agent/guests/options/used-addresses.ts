@@ -47,7 +47,7 @@ export async function checkAddresses(
       .map((other) => {
         const words = `${slot}: ${nameOf(other)} has the address ${address} on the same network`;
         const runs = published.get(other.node)?.guests[other.vmid]?.state === 'running';
-        return `${words}, ${runs ? 'and is running. Choose another address, or stop that guest first' : 'so do not run both'}`;
+        return `${words}, ${runs ? 'and is running. Choose another address, or stop that guest first' : 'so do not run both guests at the same time'}`;
       }),
   );
 }

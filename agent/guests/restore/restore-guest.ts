@@ -141,7 +141,7 @@ function twinNotes({ sources, text }: Unpacked, vmid: number): string[] {
   const isOriginal = sources.size > 0 && [...sources.values()].every((volume) => volume.includes(`-${vmid}-`));
   return isOriginal || !isOn(readGuest(text).options.get('onboot'))
     ? []
-    : ['the restored guest starts at boot, like the original: set --onboot 0 unless both should run'];
+    : ['the restored guest starts at boot, like the original: set --onboot 0 unless both guests should run'];
 }
 
 async function refuseReplacing(ports: GuestPorts, former: GuestFile, storages: readonly Storage[]): Promise<void> {

@@ -53,7 +53,8 @@ export async function unpackVm({ former: replaced, request, path, place, ports, 
     const lost = withoutData('vm', text, [...sources.keys(), ...typed.value.keys()], replaced);
     for (const { slot } of lost) changes.set(slot, null);
     const taken = [...typed.value.keys()].find((slot) => sources.has(slot));
-    if (taken !== undefined) throw new Error(`${taken}: the backup contains this disk; change it after the restore`);
+    if (taken !== undefined)
+      throw new Error(`${taken}: the backup contains this disk; change the option after the restore`);
     // No backup holds a cloud-init drive, and the one that it names belongs to the original.
     for (const { slot, volume } of volumesAmong(options, 'vm')) {
       if (!isCloudInitDrive(volume) || typed.value.has(slot)) continue;
@@ -136,7 +137,7 @@ function ownIdentity(
     if (mac === undefined) continue;
     if (isUnique) changes.set(slot, value.replace(mac, newMac(randomBytes)));
     else if (others.toUpperCase().includes(mac.toUpperCase()))
-      notes.push(`${slot} has the same MAC address as another guest: restore with --unique to run both`);
+      notes.push(`${slot} has the same MAC address as another guest: restore with --unique to run both guests`);
   }
   return { changes, notes };
 }

@@ -45,7 +45,7 @@ export function rollBackGuest(
     const memory = await memoryOf(ports, snapshot);
     const lost = snapshot.vmstate !== null && memory === undefined;
     const notes = lost
-      ? [`the memory in ${snapshot.vmstate} was saved by another program: the guest boots instead of resuming`]
+      ? [`the memory in ${snapshot.vmstate} was saved by another program: the guest will boot instead of resuming`]
       : [];
     return whileUnmanaged(ports, guest, async () => {
       await stopGuest(ports, await readAgain(ports.tree, guest), { atOnce: true });

@@ -101,7 +101,9 @@ function refuseOtherDisks(settings: VmSettings, open: OpenImages, storages: read
   // libvirt keeps the variables of UEFI for a machine without efidisk0.
   const other = [...open.keys()].find((path) => !paths.includes(path) && !path.includes('/nvram/'));
   if (other !== undefined)
-    throw new Error(`the running guest uses ${other}, which is not a drive in its configuration: restart it first`);
+    throw new Error(
+      `the running guest uses ${other}, which is not a drive in its configuration: restart the guest first`,
+    );
 }
 
 /** Prefers a shared storage, as Proxmox VE does, so that the memory does not bind the guest to this node. */

@@ -90,12 +90,12 @@ function accessFault({ id }: FolderStorage, all: readonly Access[]): string | nu
   const { export: folder, options, server } = first.mount;
   const nodes = all.flatMap(({ fault, node }) => (fault === first.fault ? node : [])).join(', ');
   if (first.fault === 'closed')
-    return `QEMU's user on ${nodes} cannot access the directories of the storage ${id}. On ${server}, run "chmod o+x ${quote(folder)}"`;
+    return `the QEMU user on ${nodes} cannot access the directories of the storage ${id}. On ${server}, run "chmod o+x ${quote(folder)}"`;
   if (options.includes('ro')) return `${nodes} has mounted the storage ${id} read-only. Remove "ro" from its options`;
   const cause =
     first.fault === 'read-only'
       ? `${server} exports the storage ${id} read-only to ${nodes}`
-      : `${server} denies access to the files of the storage ${id} on ${nodes}, as an export with root_squash does`;
+      : `${server} denies access to the files of the storage ${id} on ${nodes}, which is typical of an export with root_squash`;
   const line = [folder, ...all.map(({ client }) => `${client}(rw,no_root_squash,no_subtree_check)`)].join(' ');
   return `${cause}. Set rw and no_root_squash in /etc/exports on the server, for example "${line}". Then run "exportfs -ra"`;
 }

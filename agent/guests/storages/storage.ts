@@ -31,7 +31,7 @@ export async function activate(storage: Storage, aliveMs = ALIVE_MS): Promise<vo
   await mounting.get(path);
   if (mountPoint !== null && !(await hasMount(mountPoint)))
     throw new Error(
-      `the storage ${id} is not available: nothing is mounted at ${mountPoint}, which storage.cfg expects (is_mountpoint)`,
+      `the storage ${id} is not available: nothing is mounted at ${mountPoint}, but storage.cfg requires a mount there (is_mountpoint)`,
     );
   if (!makesFolder && !(await exists(path)))
     throw new Error(`the storage ${id} is not available: ${path} does not exist`);

@@ -112,7 +112,9 @@ export function checkSupport(cluster: ClusterSupport, set: ReadonlyMap<string, s
   return [
     ...lacks.map(({ reason }) => `machine: ${reason}, so the guest uses a different type on this node`),
     ...notesOfOthers(cluster, needs),
-    ...(needs.hasSmallFirmware ? ['efidisk0: Debian 13 has no firmware for efitype=2m: prefer efitype=4m'] : []),
+    ...(needs.hasSmallFirmware
+      ? ['efidisk0: Debian 13 has no firmware for efitype=2m: efitype=4m is recommended']
+      : []),
   ];
 }
 

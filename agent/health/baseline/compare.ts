@@ -67,8 +67,8 @@ export function whyNotKept({ losses }: HealthComparison, accepted: readonly stri
   const open = losses.filter(({ canOverride, key }) => !canOverride || !accepted.includes(key));
   if (open.length === 0) return null;
   const advice = open.every(({ canOverride }) => canOverride)
-    ? 'Roll back, or accept each loss to keep the change.'
-    : 'The change cannot be kept in this state.';
+    ? 'Roll back, or accept each reported problem to keep the change.'
+    : 'The change cannot be kept while these problems persist.';
   return `The health check found unexpected problems. ${describeLosses(open)} ${advice}`;
 }
 

@@ -51,7 +51,7 @@ function fencingFaults(node: string, pacemaker: PacemakerFacts, examined: readon
   if (bare.length > 0) {
     const text = `No fence device covers ${listed(bare)}${usesWatchdog ? ', and sbd is not running there' : ''}.`;
     const step = usesWatchdog
-      ? 'Start sbd there. The sbd service starts together with Corosync.'
+      ? 'Start sbd on the affected nodes. The sbd service starts together with Corosync.'
       : 'Add a fence device for every node.';
     faults.push(found('error', `Pacemaker cannot fence ${listed(bare)}.`, text, step, bare));
   }
@@ -87,7 +87,7 @@ function fencingFaults(node: string, pacemaker: PacemakerFacts, examined: readon
   if (unfenced.length > 0) {
     const step = 'Repair the fence device and test it. "stonith_admin --cleanup --history=*" then clears the history.';
     const text = 'The fencing history in crm_mon ends with a failure.';
-    faults.push(found('warning', `The last fencing of ${listed(unfenced)} failed.`, text, step, unfenced));
+    faults.push(found('warning', `The last attempt to fence ${listed(unfenced)} failed.`, text, step, unfenced));
   }
   return faults;
 }

@@ -107,7 +107,7 @@ const unpinnedWindows: CheckupRule = ({ examined }) =>
       evidence: loose
         .slice(0, MAX_EVIDENCE)
         .map(({ vmid }) => ({ node: name, text: `The configuration of VM ${vmid} does not pin a machine type.` })),
-      remedy: { text: `Pin the type on ${name} before the upgrade.`, command: lines.join('; ') },
+      remedy: { text: `Pin the machine type on ${name} before the upgrade.`, command: lines.join('; ') },
     });
   });
 

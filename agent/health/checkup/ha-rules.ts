@@ -87,7 +87,10 @@ function stoppedResources({ by, isPaused, resources }: HaFacts): Finding[] {
     .map(({ id, name }) => (/^(?:vm|ct|service):/.test(name) ? name : id));
   if (names.length === 0) return [];
   const which = names.length > MAX_NAMES ? `${names.length} resources` : listed(names);
-  const remedy = { text: 'Check for pending nodes and for constraints.', command: 'crm_mon --one-shot --inactive' };
+  const remedy = {
+    text: 'Check for nodes in the pending state and for constraints that block the resources.',
+    command: 'crm_mon --one-shot --inactive',
+  };
   const message = `${which} should be running, but Pacemaker does not report ${names.length === 1 ? 'it' : 'them'} on any online node.`;
   return [finding('ha-not-running', 'warning', message, { remedy })];
 }

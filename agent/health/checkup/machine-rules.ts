@@ -50,7 +50,7 @@ const leftFlags: CheckupRule = ({ examined, members }) => {
     if (flag === undefined) return [];
     const { by, setFor, target } = flag;
     const message = `Ceph has the noout flag set on ${target ?? 'the whole cluster'}, although its OSDs are up: it will not rebalance data if one of them fails.`;
-    const origin = setFor === null ? '' : ` A rolling operation set it for ${setFor}.`;
+    const origin = setFor === null ? '' : ` A rolling update or reboot set it for ${setFor}.`;
     const unset = target === null ? 'ceph osd unset noout' : `ceph osd unset-group noout ${quote(target)}`;
     return finding('ceph-noout', 'warning', message, {
       nodes: members.flatMap(({ name }) => (name === (setFor ?? target) ? name : [])),
@@ -93,7 +93,7 @@ const differingClocks: CheckupRule = ({ examined }) => {
       nodes: hosts.map(nameOf),
       evidence: wrong.map(({ host, offsetMs }) => ({
         node: nameOf(host),
-        text: `"date" is at least ${Math.round(Math.abs(offsetMs))} ms ${offsetMs > 0 ? 'later' : 'earlier'} than on ${usual.name}.`,
+        text: `The time reported by "date" is at least ${Math.round(Math.abs(offsetMs))} ms ${offsetMs > 0 ? 'later' : 'earlier'} than on ${usual.name}.`,
       })),
       remedy: { text: remedy, command: 'timedatectl status' },
     });

@@ -40,8 +40,8 @@ const namesInConf: CheckupRule = (facts) =>
       const nodes = facts.examined.filter((one) => faultOf(one, name, 'first') === id && !isKnown(facts, one.name, id));
       if (nodes.length === 0) return [];
       const names = nodes.map((one) => one.name);
-      const message = `corosync.conf uses ${name} as an address, and that name ${WORDS[id]} on ${listed(names)}. After a restart there, the node cannot rejoin the cluster.`;
-      const remedy = `Map ${name} to its network address in /etc/hosts there, or use the IP address in corosync.conf.`;
+      const message = `corosync.conf uses ${name} as an address, but that name ${WORDS[id]} on ${listed(names)}. After a restart, an affected node cannot rejoin the cluster.`;
+      const remedy = `Map ${name} to its network address in /etc/hosts on the affected nodes, or use the IP address in corosync.conf.`;
       return [
         finding(id, 'error', message, { nodes: names, evidence: nodes.map((one) => evidenceOf(one, name)), remedy }),
       ];
@@ -57,7 +57,7 @@ const namesDiffer: CheckupRule = (facts) =>
       (one) => first !== undefined && !addressesOn(one).some((ip) => addressesOn(first).includes(ip)),
     );
     if (first === undefined || other === undefined) return [];
-    const message = `corosync.conf uses ${name} as an address, and that name resolves differently on ${other.name} than on ${first.name}.`;
+    const message = `corosync.conf uses ${name} as an address, but that name resolves differently on ${other.name} than on ${first.name}.`;
     return finding('name-differs', 'error', message, {
       nodes: [first.name, other.name],
       evidence: [evidenceOf(first, name), evidenceOf(other, name)],
@@ -89,7 +89,7 @@ const namesOfNodes: CheckupRule = (facts) => {
       finding(id, isProxmox ? 'warning' : 'info', `${subject} ${WORDS[id]} on ${listed(nodes)}. ${harm}`, {
         nodes,
         evidence: cases.slice(0, 6).map(({ name, node }) => evidenceOf(node, name)),
-        remedy: 'Map the name to its network address in /etc/hosts there.',
+        remedy: 'Map the name to its network address in /etc/hosts on the affected nodes.',
       }),
     ];
   });

@@ -132,7 +132,7 @@ function sharing(facts: CheckupFacts, usesOf: (node: Examination) => readonly Us
       const uses = usesOf(node).filter(({ through }) => commonCard(own, through) !== undefined);
       if (uses.length === 0) return [];
       const what = listed([...new Set(uses.map((one) => one.what))].slice(0, 3));
-      const text = `${commonCard(own, uses[0]?.through)} carries link ${link}, and also ${what}.`;
+      const text = `${commonCard(own, uses[0]?.through)} carries link ${link} as well as ${what}.`;
       return { link, evidence: { node: node.name, text } satisfies Evidence };
     });
     const preferred = preferredLink(node);
@@ -153,7 +153,7 @@ function sharedWith(id: string, load: string, isWarning: boolean, shared: Return
   const { everywhere, evidence, nodes } = shared;
   if (nodes.length === 0) return [];
   const harm = everywhere
-    ? 'That load delays cluster traffic, and nodes may drop out.'
+    ? 'That load delays cluster traffic, and nodes may drop out of the cluster.'
     : 'Another cluster link is not affected by that load.';
   const message = `Cluster traffic shares a NIC with ${load} on ${listed(nodes)}. ${harm}`;
   const remedy = everywhere ? OWN_CARD : 'Give that link the highest knet_link_priority.';

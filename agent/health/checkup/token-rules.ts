@@ -29,14 +29,14 @@ const tooShort: CheckupRule = ({ examined }) => {
   const raise =
     wanted * RING_PER_TOKEN <= mostS * 1000
       ? `If such pauses cannot be avoided, raise token to ${wanted} in corosync.conf.`
-      : 'A token timeout that covers such a pause would be too long.';
-  const message = `The engine on ${name} was paused for ${seconds(ms)}, and the token timeout is ${seconds(token)}. A node drops out when it pauses for longer than that.`;
+      : 'The token timeout cannot reasonably be raised enough to cover such a pause.';
+  const message = `The engine on ${name} was paused for ${seconds(ms)}, and the token timeout is ${seconds(token)}. A node drops out of the cluster if it pauses for longer than the timeout.`;
   return [
     finding('token-short', counts ? 'warning' : 'info', message, {
       nodes: [...new Set(pauses.map((one) => one.name))],
       evidence: pauses.slice(0, MAX_EVIDENCE).map((one) => ({
         node: one.name,
-        text: `The engine did not run for ${one.ms} ms, until ${new Date(one.atMs).toISOString().slice(0, 19).replace('T', ' ')} UTC.`,
+        text: `The engine was paused for ${one.ms} ms, until ${new Date(one.atMs).toISOString().slice(0, 19).replace('T', ' ')} UTC.`,
       })),
       remedy: {
         text: `Find what stalled the node at that time: a backup, swapping, or a snapshot of a virtual node. ${raise}`,

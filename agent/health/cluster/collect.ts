@@ -195,7 +195,7 @@ function changesUnderWay(reports: readonly Report[]): string[] {
 function trialsIn({ apply, firewallChange }: Report): string[] {
   if (apply)
     return [
-      `Version ${apply.version} of corosync.conf, applied by ${apply.author}, is waiting for confirmation. Wait until it is kept or rolled back.`,
+      `Version ${apply.version} of corosync.conf, applied by ${apply.author}, is waiting for confirmation. Wait until it is confirmed or rolled back.`,
     ];
   if (!firewallChange) return [];
   return [

@@ -41,8 +41,8 @@ function describeStart(facts: Facts, host: InspectedHost): string {
   const error = major === 3 && conf !== null ? describeFirstError(conf) : null;
   if (error !== null) return `corosync.conf has an error in ${error} ${describeCorrection(facts, host)}`;
   return systemd
-    ? 'Check "journalctl -b -u corosync" there, then run "systemctl start corosync".'
-    : 'Start it there: service corosync start.';
+    ? 'Check "journalctl -b -u corosync" on the affected nodes, then run "systemctl start corosync".'
+    : 'Start Corosync on the affected nodes: service corosync start.';
 }
 
 const corosyncStopped: Rule<Facts> = (facts) => {
@@ -72,7 +72,7 @@ const pacemakerStopped: Rule<Facts> = (facts) => {
   const severity = stopped.every(({ inStandby }) => inStandby === true) ? 'warning' : 'error';
   const message = `Pacemaker is not running on ${listed(nodes)}. Resources cannot run there, and failover may be blocked.`;
   const evidence = nodes.map((node) => ({ node, text: 'corosync is running, but pacemakerd is not.' }));
-  const remedy = 'Check "journalctl -b -u pacemaker" there, then run "systemctl start pacemaker".';
+  const remedy = 'Check "journalctl -b -u pacemaker" on the affected nodes, then run "systemctl start pacemaker".';
   return [finding('pacemaker-stopped', severity, message, { nodes, evidence, remedy })];
 };
 
@@ -81,7 +81,7 @@ const treeNotMounted: Rule<Facts> = (facts) =>
     .filter(({ facts: { manager, treeMounted } }) => manager === 'proxmox' && !treeMounted)
     .map(({ name }) => {
       const message = `/etc/pve is not mounted on ${name}: pve-cluster is not running. No guest can be started or changed there.`;
-      const remedy = 'Check "journalctl -b -u pve-cluster" there, then run "systemctl start pve-cluster".';
+      const remedy = 'Check "journalctl -b -u pve-cluster" on that node, then run "systemctl start pve-cluster".';
       const evidence = [{ node: name, text: '/proc/mounts has no FUSE mount at /etc/pve.' }];
       return finding('no-tree', 'error', message, { nodes: [name], evidence, remedy });
     });
@@ -99,7 +99,7 @@ const notCompared: Rule<Facts> = (facts) => {
   const { unlisted: nodes } = facts;
   if (nodes.length === 0 || inspected(facts).length === 0) return [];
   const message = `${listed(nodes)} ${nodes.length === 1 ? 'is' : 'are'} not connected to this app, so files and versions there are not compared.`;
-  const remedy = 'Add them as hosts to monitor them and to make cluster changes.';
+  const remedy = 'Add these nodes as hosts to monitor them and to make cluster changes.';
   return [finding('unseen', 'info', message, { nodes, remedy })];
 };
 

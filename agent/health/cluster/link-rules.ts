@@ -42,7 +42,7 @@ function describeAddressFix(facts: Facts, nodeId: number): string {
 const wrongAddresses: Rule<Facts> = (facts) =>
   strangeOf(facts).map(({ name, nodeId, link, address, own }) => {
     const message = `corosync.conf lists ${address} for ${name} on link ${link}, but ${name} does not have that address.`;
-    const remedy = `${name} has ${listed(own)}. If it should keep ${address}, assign that address to one of its interfaces. ${describeAddressFix(facts, nodeId)}`;
+    const remedy = `${name} has ${listed(own)}. If the node should keep ${address}, assign that address to one of its interfaces. ${describeAddressFix(facts, nodeId)}`;
     const evidence = [{ node: name, text: `"ip address" lists ${listed(own)}.` }];
     return finding('address', 'error', message, { nodes: [name], evidence, remedy });
   });

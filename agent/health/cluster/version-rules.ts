@@ -38,9 +38,9 @@ const mixedCorosync: Rule<Facts> = (facts) => {
   const hosts = inspected(facts);
   const majors = [...new Set(hosts.flatMap((one) => one.facts.major ?? []))].sort().map(String);
   if (majors.length < 2) return mixedWithinRelease(groupsBy(hosts, corosyncOf));
-  const message = `The cluster mixes Corosync ${listed(majors)}: ${groupWords(groupsBy(hosts, corosyncOf))}. These releases are incompatible.`;
+  const message = `The nodes have different major versions of Corosync (${listed(majors)}): ${groupWords(groupsBy(hosts, corosyncOf))}. These releases are incompatible.`;
   const remedy =
-    'Bring all nodes to the same release in one maintenance window. Until then the cluster cannot be changed from here.';
+    'Bring all nodes to the same release in one maintenance window. Until then the cluster cannot be changed from this app.';
   return [finding('mixed-majors', 'error', message, { remedy })];
 };
 

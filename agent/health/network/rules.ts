@@ -143,7 +143,7 @@ const CELL_RULES: readonly CellRule[] = [
     applies: (cell) => (cell.loss ?? 1) < MAX_LOSS_FOR_SIZES && cell.reachesEngine === false,
     say: (place, on) => ({
       message: `UDP port ${enginePort(place, on)}, which the cluster uses, is blocked ${place.words}${on.words}.`,
-      remedy: `Allow it in the firewall of ${receivers(place, on)}${senders(place, on)}.`,
+      remedy: `Allow this port in the firewall of ${receivers(place, on)}${senders(place, on)}.`,
     }),
   },
   {
@@ -402,7 +402,7 @@ function absentHosts(
       hosts: [id],
       message: `${name} did not take part${reasons.has(id) ? `: ${reasons.get(id)}` : '.'}`,
       remedy: reasons.has(id)
-        ? 'Fix this, and test again.'
+        ? 'Fix the reported problem and test again.'
         : inRing.includes(id)
           ? 'The node is online, so it may have been busy. If this happens again, check that its firewall accepts UDP ports 5411 and 5412.'
           : plan.leader === null

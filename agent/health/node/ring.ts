@@ -31,7 +31,7 @@ export function peerFault(facts: PeerFacts): NodeFinding | null {
   }
   if (answers.some(({ kind }) => kind !== 'silent')) return null;
   const names = answers.map(({ name }) => name).join(', ');
-  return fault('ring', 'no-answer', `no response from ${names}: they are off, or the network is down`);
+  return fault('ring', 'no-answer', `no response from ${names}: either they are powered off or the network is down`);
 }
 
 function faultIn({ conf: theirs, kind, linksAreDown, name }: PeerAnswer, facts: PeerFacts): NodeFinding | null {

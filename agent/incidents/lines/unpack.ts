@@ -212,7 +212,7 @@ async function* filesOfZip(chunks: Stream, writtenMs: number, count: Count): Asy
   let hasEnded = false;
   let tail: Uint8Array[] = [];
   const feed = async (): Promise<void> => {
-    if (hasEnded) throw new Error('it ends inside a file');
+    if (hasEnded) throw new Error('the archive ends in the middle of a file');
     const next = await pieces.next();
     hasEnded = next.done === true;
     zip.push(next.done === true ? new Uint8Array() : next.value, hasEnded);
@@ -224,7 +224,7 @@ async function* filesOfZip(chunks: Stream, writtenMs: number, count: Count): Asy
         .join('')
         .includes('PK\x05\x06')
     )
-      throw new Error('its end is missing');
+      throw new Error('the end of the archive is missing');
   };
   while (waiting.length > 0 || !hasEnded) {
     const entry = waiting.shift();

@@ -389,8 +389,8 @@ export function resetDuring(
   return {
     ...lostPower,
     causes: ['fenced'],
-    text: 'it was reset, which is how its watchdog handles a node without quorum',
-    plural: 'they were reset, which is how their watchdogs handle nodes without quorum',
+    text: 'it was reset, as its watchdog is designed to do when quorum is lost',
+    plural: 'they were reset, as their watchdogs are designed to do when quorum is lost',
     remedy: byWatchdog(boot).remedy,
   };
 }

@@ -103,7 +103,7 @@ function storyOf(timeline: Timeline, node: string, lines: Lines<'fence' | 'watch
   const error = orders.find(({ sign }) => sign.state === 'failed')?.sign.why;
   if (has('told'))
     return told(
-      'it was notified that it had been fenced while it was still running, which makes Pacemaker stop there',
+      'it was notified that it had been fenced while it was still running, which causes Pacemaker to shut down on that node',
       'they learned that the cluster had fenced them',
       {
         isReset: false,

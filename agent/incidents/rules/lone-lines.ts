@@ -206,7 +206,10 @@ const LESSER: readonly Rule[] = [
   ]),
   rule('anyNode', ['token'], always, (node, lines) => [
     `The token was late on ${node}`,
-    { ...reasons.unknown('a node or the network delayed it', lines), causes: ['packet-loss', 'stall', 'unknown'] },
+    {
+      ...reasons.unknown('a node or the network delayed the token', lines),
+      causes: ['packet-loss', 'stall', 'unknown'],
+    },
   ]),
   rule('anyNode', ['retransmit'], always, (node, lines) =>
     countOf(lines) < 3
@@ -236,7 +239,7 @@ const LESSER: readonly Rule[] = [
     {
       causes: ['resource-failure'],
       text: `its agent reported "${lines[0].sign.why}"`,
-      remedy: 'Fix that, and clear the failure with crm_resource --cleanup.',
+      remedy: 'Fix the cause, and clear the failure with crm_resource --cleanup.',
       evidence: lines,
     },
   ]),

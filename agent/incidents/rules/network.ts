@@ -394,7 +394,7 @@ export function withNetworkFaults(timeline: Timeline, rings: Rings, episodes: re
       ...fault,
       nodes,
       prelude,
-      effect: `${link} took over and was faulty for ${duration(fault.endMs - fault.beginMs)}`,
+      effect: `${link} took over, but was itself faulty for ${duration(fault.endMs - fault.beginMs)}`,
     };
   });
   const explained = coveredBy([...kept, ...whole]);

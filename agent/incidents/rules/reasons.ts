@@ -26,7 +26,7 @@ export const stalled = (daemon: string, ms: number, tokenMs: number | undefined,
 
 export const sleptThrough = (daemon: string, evidence: Lines, silence: Silence): Reason => ({
   ...stalled(daemon, 0, undefined, evidence),
-  text: `its ${daemon} reacted too late, so it must have stalled`,
+  text: `its ${daemon} responded too late, so the process must have stalled`,
   silences: [silence],
 });
 
@@ -34,7 +34,7 @@ export const stopped = (daemon: string, isBack: boolean, evidence: Lines): Reaso
   causes: ['restart'],
   text: `its ${daemon} was ${isBack ? 'restarted' : 'stopped'} cleanly`,
   plural: `they were ${isBack ? 'restarted' : 'stopped'} cleanly`,
-  remedy: isBack ? null : 'Start it again, unless it is already running or was stopped on purpose.',
+  remedy: isBack ? null : 'Start the service again, unless it is already running or was stopped on purpose.',
   evidence,
 });
 
@@ -139,7 +139,7 @@ export const mayHaveLostPower = (what: string, evidence: Lines): Reason => ({
     `they stopped responding and ${what} again, so they may have lost power or been reset`,
   ),
   causes: ['power-loss', 'unknown'],
-  decide: `Check its last log lines before that, and ${BMC}.`,
+  decide: `Check the node’s last log lines before the outage, and ${BMC}.`,
 });
 
 /** sbd's watchdog fires within seconds, and the journal loses the lines that it had not written to the disk by then. */
@@ -148,7 +148,7 @@ export const cutOrDead = (evidence: Lines): Reason => ({
   text: 'it stopped responding and was reset. A reset loses the last log lines, so the cause is uncertain: either it was cut off and sbd’s watchdog reset it, or it lost power or froze',
   plural:
     'they stopped responding and were reset. A reset loses the last log lines, so the cause is uncertain: either they were cut off and sbd’s watchdogs reset them, or they lost power',
-  remedy: 'Check its network first.',
+  remedy: 'Check the node’s network first.',
   advice: 'links',
   decide: `Check the log of its switch port, or ${BMC}.`,
   isReset: true,
@@ -350,7 +350,7 @@ export const neverArrived = (evidence: Lines): Reason => ({
   causes: ['mtu', 'multicast', 'packet-loss'],
   text: 'the token passed, but the same message was lost repeatedly',
   remedy: `${MTU_REMEDY} If the cluster uses multicast, give the switch an IGMP querier or change to unicast.`,
-  decide: 'Run the ping test. For multicast, run omping for ten minutes.',
+  decide: 'Run the ping test with large packets. For multicast, run omping for ten minutes.',
   evidence,
 });
 

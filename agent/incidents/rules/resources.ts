@@ -44,8 +44,8 @@ export function resourceFailures(timeline: Timeline, isFree: (line: Entry) => bo
             ? `Pacemaker no longer runs ${names.length > 1 ? 'them' : 'it'} there, because the failures have reached the limit (migration-threshold)`
             : `Pacemaker ${own.every(({ sign }) => sign.isRecalled) ? 'had recorded' : 'logged'} that the ${action} of ${name} ${result === '' ? 'failed' : `ended with "${result}"`}${said === undefined ? '' : `, and its agent reported "${said.sign.why}"`}`,
         remedy: isOfProxmox
-          ? `The task log on ${node} shows the cause. If HA has put the guest into the error state, disable the guest in HA and enable it again.`
-          : `${isTimeout ? `Find out what delayed the ${action} on ${node}, such as load or storage, and set a suitable timeout.` : `The resource agent’s log on ${node} shows why.`}${action === 'stop' ? ' Pacemaker responds to a failed stop with fencing, or blocks the resource.' : ''} Clear the failure afterwards with crm_resource --cleanup.`,
+          ? `The task log on ${node} shows the cause. If HA has put the guest into the error state, disable the HA resource and enable it again.`
+          : `${isTimeout ? `Find out what delayed the ${action} on ${node}, such as load or storage, and set a suitable timeout.` : `The resource agent’s log on ${node} shows the cause.`}${action === 'stop' ? ' Pacemaker responds to a failed stop with fencing, or blocks the resource.' : ''} Clear the failure afterwards with crm_resource --cleanup.`,
         evidence: said === undefined ? own : [...own, said],
       };
       const effect = `${listed(names.length > 3 ? [`${names.length} resources`] : names)} failed on ${node}`;

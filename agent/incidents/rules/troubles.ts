@@ -228,7 +228,7 @@ function keptOut(timeline: Timeline, rings: Rings, covered: Covered): Episode[] 
         ...reasons.wrongKey(lines),
         text: 'their sender has a different key or cipher',
         plural: 'their sender has a different key or cipher',
-        remedy: `Find the sender, which may belong to another cluster. If it is a node: ${reasons.wrongKey(lines).remedy?.replace('Copy', 'copy')}`,
+        remedy: `Find the sender, which may belong to another cluster. If it is a node of this cluster: ${reasons.wrongKey(lines).remedy?.replace('Copy', 'copy')}`,
       };
       return [episodeOf(nodes, { beginMs, endMs: lastEnd(run) }, `${listed(nodes)} could not decrypt packets`, reason)];
     }

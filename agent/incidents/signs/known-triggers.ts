@@ -31,7 +31,7 @@ const known = (
 });
 
 export const VIRTUAL_REMEDY =
-  'Look on its hypervisor for a snapshot, backup or migration at that time. Take snapshots without memory, and reserve CPU time for the node.';
+  'Check the node’s hypervisor for a snapshot, backup or migration at that time. Take snapshots without memory, and reserve CPU time for the node.';
 
 /** Each of these is an incident by itself. */
 export const DECISIVE_TRIGGERS = {
@@ -58,7 +58,7 @@ export const DECISIVE_TRIGGERS = {
     ['hardware'],
     120,
     () => 'it overheated',
-    'Check its fans and the cooling of the room.',
+    'Check the node’s fans and the room cooling.',
   ),
   'machine-check': known(
     'reset',
@@ -74,7 +74,7 @@ export const DECISIVE_TRIGGERS = {
     ['crash'],
     60,
     (how) => `after its ${how}`,
-    'Look for a core dump with coredumpctl, and for a lack of memory or CPU time. Install the latest version of Pacemaker.',
+    'Look for a core dump with coredumpctl, and check whether the node ran short of memory or CPU time. Install the latest version of Pacemaker.',
   ),
   'no-watchdog': known(
     'nothing',
@@ -192,8 +192,8 @@ export const LESSER_TRIGGERS = {
     'lead',
     [],
     0,
-    () => 'it could not gain quorum until it had seen all nodes (wait_for_all)',
-    'Start the other nodes. With two_node, the cluster waits like this after every start; a QDevice avoids that.',
+    () => 'it could not gain quorum until all nodes had been online at the same time (wait_for_all)',
+    'Start the other nodes. With two_node, the cluster waits for both nodes after every cluster start; a QDevice avoids that.',
   ),
   'paths-lost': known(
     'stall',
@@ -262,7 +262,7 @@ export const TRIGGERS = {
     'lead',
     ['address'],
     60,
-    (address) => `while another host had its address ${address}`,
+    (address) => `while another host was using the node’s address ${address}`,
     'Find the other host with that address.',
   ),
   'firewall-loaded': known(

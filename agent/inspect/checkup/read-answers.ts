@@ -66,7 +66,10 @@ export function readExamination(subject: Subject, told: NodeAnswers, status: Eng
   const conf = textOf(answers, 'conf');
   const cmap = readCmap(text('corosync'));
   if (usesCorosync && textOf(answers, 'corosync') !== null && !cmap.has('stats.srp.mcast_retx'))
-    note('pauses', cmap.size === 0 ? 'Corosync is not running' : 'this Corosync version does not record them');
+    note(
+      'pauses',
+      cmap.size === 0 ? 'Corosync is not running' : 'this Corosync version does not record scheduling pauses',
+    );
   const paths = readPings(text('pings'));
   const unanswered = pingedAddresses(subject).filter(
     (one) => !paths.some(({ address, passes }) => address === one && passes !== 'none'),
@@ -177,7 +180,7 @@ function readUnreadable(texts: ReadonlyMap<string, string>): Examination['unread
 function treeHangOf(answers: NodeAnswers['answers']): string | null {
   if (answers.get('tree')?.kind === 'late') return `Accessing /etc/pve did not complete within ${QUESTION_S} s.`;
   if (textOf(answers, 'tree-waits')?.trim() !== 'yes') return null;
-  return 'Kernel requests were waiting for pmxcfs for two full seconds, and the pmxcfs database did not change in that time.';
+  return 'Kernel requests to pmxcfs were pending for two seconds, and the pmxcfs database did not change in that time.';
 }
 
 function timersOf(conf: string, cmap: ReadonlyMap<string, string>, usesCorosync: boolean): Examination['timers'] {
@@ -198,6 +201,6 @@ function notRunning(conf: string, cmap: ReadonlyMap<string, string>, status: Eng
   const deleted = [...cmap].filter(([key]) => ONLY_FROM_FILE.test(key) && !written.has(key));
   return [
     ...differingSettings(written, (key) => cmap.get(key) ?? null),
-    ...deleted.map(([key, value]) => `${key} is ${value} but is not in the file`),
+    ...deleted.map(([key, value]) => `${key} is ${value} at runtime but is not in the file`),
   ];
 }

@@ -75,7 +75,7 @@ export function readDiskWait(
       ? [
           {
             ms: rise(7) / rise(4),
-            how: `The kernel recorded ${rise(7)} ms for ${rise(4)} writes during the health check.`,
+            how: `According to the kernel, ${rise(4)} writes took ${rise(7)} ms in total during the health check.`,
           },
         ]
       : []),

@@ -22,7 +22,7 @@ done`;
 
 export const backups: Gate<Backups> = {
   before: 'stop',
-  unknown: (name) => `The jobs on ${name} are unknown`,
+  unknown: (name) => `The state of backups and other jobs on ${name} is unknown`,
 
   ask: async ({ isProxmox, node }) => {
     if (isProxmox) return { jobs: (await tasksOn(node)).tasks.filter(({ type }) => type === 'vzdump'), hasAll: true };

@@ -23,7 +23,7 @@ const LOCKS_OTHERS: Readonly<Record<string, RegExp>> = lookupTable({
 
 export const locks: Gate<readonly StaleLock[]> = {
   before: 'stop',
-  unknown: (name) => `The guest locks on ${name} are unknown`,
+  unknown: (name) => `The state of the guest locks on ${name} is unknown`,
 
   ask: async ({ isProxmox, node, others }) => {
     if (!isProxmox) return [];

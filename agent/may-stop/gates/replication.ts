@@ -46,7 +46,9 @@ export const replication: Gate<Around> = {
       try {
         return (await tasksOn(source)).replications.filter(({ to }) => to === node.name);
       } catch (error) {
-        doubts.push(`The jobs on ${source.name} are unknown: ${messageOf(error).replace(/\.$/, '')}.`);
+        doubts.push(
+          `The state of the replication jobs on ${source.name} is unknown: ${messageOf(error).replace(/\.$/, '')}.`,
+        );
         return [];
       }
     });

@@ -8,7 +8,7 @@ export function whyNotOptions(options: Options): string | null {
   // Seen with cibadmin 2.1.5: a tab becomes four spaces and a newline becomes \n, also when they are written as &#9; and &#10;.
   const [name] = Object.entries(options).find((pair) => /\p{Cc}/u.test(pair.join())) ?? [];
   if (name !== undefined)
-    return `${name} has a tab, a line break or another control character, which Pacemaker would not store unchanged`;
+    return `${name} has a tab, a line break or another control character, which Pacemaker would not preserve`;
   const asAddress = options['port_as_ip'] ?? options['port-as-ip'];
   return isTrue(asAddress, false)
     ? 'port_as_ip is not supported: give each node its address, as in pve1:ip=ADDRESS'

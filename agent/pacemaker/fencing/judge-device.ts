@@ -57,7 +57,7 @@ export function judgeDevice(
   const listed = plugs.find(({ id, name }) => id === plug || (name !== '' && name === plug));
   if (plug !== null && plugs.length > 0 && listed === undefined)
     return err(
-      `the device does not list the plug "${plug}" for ${node}: it has ${plugs.map(({ id }) => id).join(', ')}`,
+      `the device does not list the plug "${plug}" for ${node}; available plugs: ${plugs.map(({ id }) => id).join(', ')}`,
     );
   const names = [listed?.name ?? '', listed?.id ?? '', plug ?? ''].filter((name) => name !== '');
   const other = nodes.find((one) => one !== node && names.some((name) => isSame(name, one)));
@@ -65,7 +65,7 @@ export function judgeDevice(
   return ok(
     names.some((name) => isSame(name, node))
       ? `it controls ${node}`
-      : 'it reports the machine as powered on, but does not report its name',
+      : "the device reports the machine as powered on, but does not report the machine's name",
   );
 }
 

@@ -69,7 +69,7 @@ async function whyNotBy(
   }
   const [forNobody] = isForOthers ? callsFor(device, NOBODY) : [];
   return forNobody !== undefined && (await tryDevice(forNobody)).ok
-    ? `${device.id} controls the same machine regardless of the node name, and other nodes use it`
+    ? `the fence device ${device.id} controls the same machine regardless of the node name, and other nodes use that device`
     : null;
 }
 

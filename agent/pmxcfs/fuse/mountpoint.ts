@@ -39,7 +39,7 @@ export interface MountedDevice {
 
 /** Why this node can have no mount, or null. */
 export function whyNoMount(root: string): string | null {
-  if (process.platform !== 'linux') return 'this is not Linux';
+  if (process.platform !== 'linux') return 'the operating system is not Linux';
   if (root !== '') return 'a rootless node cannot mount a file system';
   if (process.getuid?.() !== 0) return 'mounting requires root privileges';
   try {

@@ -101,7 +101,11 @@ export function mayReturnTo(text: string, present: string, proven: readonly { re
 export function faultOfStarts({ starts, refused, proven }: ConfRecord, text: string): Fault | null {
   if (hasGivenUp({ refused }, text)) return refused;
   if (starts?.text !== text || starts.count < MAX_STARTS || isStarted(proven, text)) return null;
-  return { kind: 'ended', reason: `the engine exited on each of ${starts.count} starts with this file`, line: null };
+  return {
+    kind: 'ended',
+    reason: `the engine exited on all ${starts.count} attempts to start with this file`,
+    line: null,
+  };
 }
 
 const isStarted = (proven: readonly ProvenConf[], text: string): boolean =>

@@ -89,7 +89,7 @@ export class LastGood {
     const fault = givesUp(known, text, { withoutQuorumMs: lasted, others });
     if (fault === null) return;
     if (fault.kind === 'alone' && (await this.#ports.isAwaited(text))) {
-      this.#say('warning', `${fault.reason}. The others have the same file: restart their engines too`);
+      this.#say('warning', `${fault.reason}. The other nodes have the same file: restart their engines too`);
       this.#state = null;
       return;
     }

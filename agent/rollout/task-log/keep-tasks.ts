@@ -87,7 +87,7 @@ export function keepTasks(ports: TaskKeeperPorts): TaskKeeper {
   function endBroken(): void {
     own = own.map((task) => {
       if (isOver(task) || isLiving(task.process ?? '')) return task;
-      const detail = 'The process that ran this task exited before it finished.';
+      const detail = 'The process running this task exited before the task finished.';
       const ended: Task = { ...task, outcome: 'broken-off', detail, endedMs: now() };
       keep(ended);
       return ended;

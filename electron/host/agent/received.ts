@@ -330,7 +330,7 @@ function within(given: unknown): unknown {
 
 const refusal = (why: string): LimitExceeded =>
   new LimitExceeded(
-    `The report of this host was rejected, because it is larger than any real cluster's: ${why}. The host may be compromised.`,
+    `The report from this host was rejected, because it is larger than any real cluster would produce: ${why}. The host may be compromised.`,
   );
 
 const applyHealth = z

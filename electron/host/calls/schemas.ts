@@ -4,8 +4,8 @@ import { ENGINES } from '../../../agent/conf/engines.ts';
 
 export const id = z.string().min(1).max(200);
 
-export const TOO_LONG = 'This is too long.';
-export const TOO_SHORT = 'This is too short.';
+export const TOO_LONG = 'The value is too long.';
+export const TOO_SHORT = 'The value is too short.';
 export const TOO_MANY_NODES = 'Too many nodes are selected.';
 export const isMissing = (what: string): string => `${what} is missing.`;
 export const isTooLong = (what: string, most: number): string => `${what} is longer than ${most} characters.`;

@@ -54,7 +54,7 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
   qdevice: {
     title: 'Add a QDevice',
     reason: 'The app needs pcs or pvecm to set up the certificates of a QDevice.',
-    reasons: { crm: 'The app does not run the QDevice setup of crmsh.' },
+    reasons: { crm: 'The app does not support QDevice setup with crmsh.' },
     commands: {
       proxmox: 'pvecm qdevice setup ADDRESS',
       pcs: 'pcs quorum device add model net host=HOST algorithm=ffsplit',
@@ -66,7 +66,7 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
     title: 'Remove the QDevice',
     reason:
       'The app needs pcs or pvecm for this. Remove the device section from corosync.conf, and stop the client on every node.',
-    reasons: { crm: 'The app does not run the QDevice removal of crmsh.' },
+    reasons: { crm: 'The app does not support QDevice removal with crmsh.' },
     commands: {
       proxmox: 'pvecm qdevice remove',
       pcs: 'pcs quorum device remove',
@@ -104,11 +104,12 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
   agentUpgrade: { title: 'Upgrade the agents', reason: 'The nodes have no Ringmaster agent.', needless: ADOPTED },
   rolling: {
     title: 'Update or reboot the nodes one at a time',
-    reason: 'Without Pacemaker or Proxmox VE, the app cannot tell what runs on a node, or drain it.',
+    reason:
+      'Without Pacemaker or Proxmox VE, the app cannot determine what is running on a node and cannot drain the node.',
   },
   firewall: {
     title: 'Edit the firewall',
-    reason: 'The app edits only the firewalls of Proxmox VE and of the Ringmaster agent.',
+    reason: 'The app can edit the firewall only on Proxmox VE or with the Ringmaster agent.',
     commands: onEach(['pcs', 'crm'], 'firewall-cmd'),
   },
   bridges: {

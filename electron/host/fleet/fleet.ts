@@ -204,7 +204,7 @@ export class Fleet {
     if (!endsWork && cluster?.adopted?.readOnly !== undefined) return cluster.adopted.readOnly;
     if (!isReadOnly(this.#settings.marks, hosts, id)) return null;
     const name = cluster?.name ?? 'The cluster of this host';
-    return `${name} is in read-only mode in this app. To change it, choose "Allow changes" at the top of its pages.`;
+    return `${name} is in read-only mode in this app. To make changes, choose "Allow changes" at the top of the cluster page.`;
   }
 
   /** Throws when there is no such host. */

@@ -68,7 +68,7 @@ export class AppLedRuns {
     const found = this.#files.unreadable().find(({ owner }) => owner === null || isOf(owner, cluster));
     return found === undefined
       ? null
-      : `${found.file} is damaged or was written by a newer version of the app. Use that version, or remove the file after manually clearing any node standby and Ceph noout flag that the run set.`;
+      : `${found.file} is damaged or was written by a newer version of the app. Use that version, or remove the file after manually clearing any node standby and Ceph noout flag set by the rolling update or reboot.`;
   }
 
   whyHeld(cluster: Cluster): string | null {

@@ -28,7 +28,7 @@ export function whyNoLeader({
 }: Pick<ClusterView, 'members' | 'quorum' | 'reportedBy'>): string | null {
   const offline = members.flatMap(({ name, state }) => (state === 'absent' ? name : []));
   if (reportedBy === null || quorum.quorate || offline.length === 0) return null;
-  return `The cluster has no quorum while ${listed(offline)} ${isOrAre(offline)} offline. The run continues when quorum is back.`;
+  return `The cluster has no quorum while ${listed(offline)} ${isOrAre(offline)} offline. The rolling update or reboot continues when quorum is restored.`;
 }
 
 export class NodeLedRuns {

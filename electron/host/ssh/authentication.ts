@@ -255,7 +255,7 @@ export class Authentication implements LoginListener {
     if (otherwise.kind !== 'unreachable' || !this.#hasPassedOne) return this.#attended(otherwise);
     return this.#attended({
       kind: 'login-refused',
-      reason: `The second step of the login at ${address} did not complete.`,
+      reason: `The second authentication step at ${address} did not complete.`,
     });
   }
 

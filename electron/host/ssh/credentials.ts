@@ -138,7 +138,7 @@ export function gatherCredentials(
     for (const { file } of hardwareKeys.filter(({ key }) => !held.some((one) => one.key.equals(key)))) {
       const command = `ssh-add ${quote(file.replace(/\.pub$/, ''))}`;
       problems.push(
-        `${file} is a hardware key, which this app uses through the SSH agent only. Add it there with "${command}".`,
+        `${file} is a hardware key, which this app can use only through the SSH agent. Add the key to the SSH agent with "${command}".`,
       );
     }
     if (socket !== null) {

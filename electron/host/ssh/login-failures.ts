@@ -56,7 +56,7 @@ export function refusalOf(
     return ask({ kind: 'passphrase', target: locked }, `The key ${locked} needs a passphrase.`);
   }
   if (hasPassedOne) {
-    const first = `${target.address} accepted the first step of the login of ${target.user}`;
+    const first = `${target.address} accepted the first authentication step for ${target.user}`;
     if (takesPassword)
       return ask({ kind: 'password', target: accountOf(target) }, `${first}, and now requires the password.`);
     const words = [`${first}, but refused the next one.`, ...credentials.problems, ...credentials.unsigned];
@@ -83,7 +83,7 @@ export function withNotes(failure: ConnectFailure, notes: readonly string[]): Co
 /** sshd closes the connection when PAM rejects an account although the key or password is right. */
 export function rejectedByPam({ user, address }: ResolvedTarget, said: string): ConnectFailure {
   const why = said === '' ? 'The account may be locked, or the host is still starting.' : `Server message: ${said}`;
-  return { kind: 'login-refused', reason: `${address} closed the connection during the login of ${user}. ${why}` };
+  return { kind: 'login-refused', reason: `${address} closed the connection while ${user} was logging in. ${why}` };
 }
 
 export const nobodyThere = (at: string): string =>

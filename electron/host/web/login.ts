@@ -14,7 +14,7 @@ const CHECKER = ['/usr/sbin/unix_chkpwd', '/sbin/unix_chkpwd'].find((file) => ex
 
 /** Why nobody can log in on this machine; null when it is possible. */
 export function whyNoLogins(): string | null {
-  if (CHECKER === null) return 'unix_chkpwd of PAM is missing (Debian’s package libpam-modules-bin)';
+  if (CHECKER === null) return 'the PAM helper unix_chkpwd is missing (Debian package libpam-modules-bin)';
   return process.getuid?.() === 0 ? null : 'only root can check the passwords of accounts';
 }
 

@@ -62,16 +62,16 @@ export async function bootNode(paths: LabPaths, state: LabState, node: NodeState
     closeSync(log);
     let failed: string | null = null;
     child.on('error', (error) => (failed = error.message));
-    child.on('exit', () => (failed ??= 'its first process ended'));
+    child.on('exit', () => (failed ??= 'its init process exited'));
     child.unref();
     await until(() => failed !== null || runningInit(paths, node.name) !== null, BOOT_MS);
     if (runningInit(paths, node.name) === null)
-      throw notBooted(paths, node, failed ?? 'its first process did not start');
+      throw notBooted(paths, node, failed ?? 'its init process did not start');
   }
   const up = await until(async () => {
     return runningInit(paths, node.name) === null || (await sshAnswers(node.address, state.port));
   }, BOOT_MS);
-  if (runningInit(paths, node.name) === null) throw notBooted(paths, node, 'its first process ended');
+  if (runningInit(paths, node.name) === null) throw notBooted(paths, node, 'its init process exited');
   if (!up) throw notBooted(paths, node, `no SSH server is responding at ${node.address} port ${state.port}`);
 }
 

@@ -108,7 +108,8 @@ export async function writeBrowserFile(handle: string, bytes: string, digest: st
   if (native === undefined) return { kind: 'unknown-handle' };
   const isAllowed = (await native.requestPermission({ mode: 'readwrite' })) === 'granted';
   const present = isAllowed ? await readBrowserFile(handle) : null;
-  if (present === null) return { kind: 'failed', reason: `The browser has no permission to write ${native.name}.` };
+  if (present === null)
+    return { kind: 'failed', reason: `The browser does not have permission to write to ${native.name}.` };
   if (present.kind !== 'missing' && (present.kind !== 'found' || present.digest !== digest)) return present;
   const data = stringToBytes(bytes);
   const stream = await native.createWritable();

@@ -165,14 +165,14 @@ function encryptionWords({ conf, dialect }: Situation): string {
 const nameOfNode = ({ name, nodeId }: ConfNode): string => name ?? `node ${nodeId ?? '?'}`;
 
 function twoNodeWords({ conf: { nodelist, quorum }, dialect }: Situation): string {
-  if (nodelist.length !== 2) return `Only for clusters of exactly two nodes. This one has ${nodelist.length}.`;
+  if (nodelist.length !== 2) return `This option requires exactly two nodes. This cluster has ${nodelist.length}.`;
   if (quorum.device !== null)
     return quorum.twoNode
-      ? 'Turn this off: it cannot be combined with a QDevice.'
+      ? 'Turn this option off: it cannot be combined with a QDevice.'
       : 'Not needed: the QDevice decides which node keeps quorum.';
   if (quorum.autoTieBreaker) return 'Has no effect: the automatic tie-breaker decides which node keeps quorum.';
   if (!quorum.twoNode)
-    return 'Lets one of two nodes keep quorum alone. Currently off: if one node fails, the other loses quorum.';
+    return 'Allows one of two nodes to keep quorum alone. This option is off, so if one node fails, the other loses quorum.';
   const [first = '', second = ''] = nodelist.toSorted((a, b) => (a.nodeId ?? 0) - (b.nodeId ?? 0)).map(nameOfNode);
   return dialect === 'bundled'
     ? `${first} keeps quorum without ${second}. ${second} keeps quorum alone only after a clean shutdown of ${first}.`

@@ -106,12 +106,13 @@ function proceed(): void {
         mono
       />
       <Banner v-if="typed?.name && name !== null && name !== typed.name" tone="warn">
-        A node is named after its host, so it joins as {{ name }}. To use {{ typed.name }}, rename the host first.
+        Nodes are named after their hosts, so this host will join as {{ name }}. To use {{ typed.name }}, rename the
+        host first.
       </Banner>
       <p v-if="typed !== null" class="muted small-text">
         The cluster assigns the node ID.
         <template v-if="extraLinks.length > 0">The join uses only the links that the cluster has now.</template>
-        Your other changes stay in the draft, to be applied afterwards.
+        Your other changes remain in the draft and can be applied afterward.
       </p>
     </div>
     <template #actions>

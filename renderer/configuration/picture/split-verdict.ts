@@ -45,7 +45,7 @@ function explainSplitBrain({ isCounted, device, partitions }: Outcome): string {
   const writable = SIDE_NAMES[partitions.findIndex(({ quorate }) => quorate)];
   return partitions.some(({ isReadOnly }) => isReadOnly) && writable !== undefined
     ? `With two_node, Corosync gives quorum to each node. /etc/pve accepts writes only on side ${writable}.`
-    : 'With two_node, each node keeps quorum on its own. Only fencing can stop one of them. A QDevice prevents this split brain.';
+    : 'With two_node, each node keeps quorum on its own. Only fencing can stop one of the nodes. A QDevice prevents this split brain.';
 }
 
 function explainWinner(ring: DraftRing, { device, quorum, expectedVotes }: Outcome, side: PartitionVotes): string {
@@ -59,7 +59,7 @@ function explainWinner(ring: DraftRing, { device, quorum, expectedVotes }: Outco
   const hasHeuristics = listHeuristics(ring.conf).length > 0;
   const caveat = hasHeuristics ? ' The result can differ if the heuristics fail on one side.' : '';
   if (device?.reason === 'tie-breaker')
-    return `The QDevice votes for the side with ${nameOf(ring, device.nodeId)}, its tie_breaker node.${caveat}`;
+    return `The QDevice votes for the side that contains the tie_breaker node, ${nameOf(ring, device.nodeId)}.${caveat}`;
   return device?.reason === 'largest'
     ? `The QDevice votes for the larger side.${caveat}`
     : 'This is the only side that reaches the QDevice.';

@@ -57,7 +57,9 @@ function showPage(): void {
       <template v-else-if="details !== null">
         <p v-if="details.cards.every(({ bridge }) => bridge === null)">
           The guest has started. It is not connected to a bridge, so it cannot be reached over SSH.
-          <template v-if="kind === 'container'">Open its console, which does not require a password.</template>
+          <template v-if="kind === 'container'"
+            >Open the container’s console, which does not require a password.</template
+          >
           <template v-else-if="hasPassword">Log in on the VNC console with the password.</template>
           <template v-else
             >No password is set for the VNC console either. To log in, add a network interface that is connected to a

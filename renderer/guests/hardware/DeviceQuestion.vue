@@ -35,7 +35,7 @@ const QUESTIONS = {
     title: `Detach ${subject}?`,
     action: 'Detach',
     text: isOfNode
-      ? `${volume} is detached from the guest and stays unchanged on its node.`
+      ? `${volume} is detached from the guest, but remains unchanged on the node.`
       : 'The disk is detached from the guest. Its data is kept as an unused disk, which you can attach again or delete.',
   },
   delete: {

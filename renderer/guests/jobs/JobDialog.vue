@@ -141,10 +141,12 @@ const prunes = computed(() => Object.values(form.keep).some((typed) => Number(ty
       </div>
       <p v-if="problems.keep !== null" class="wrong small-text" role="alert">{{ problems.keep }}</p>
       <p v-else-if="prunes" class="faint small-text">
-        Each run deletes all other backups of its guests on this storage, including manual backups.
+        Each time this job runs, it deletes all other backups of the included guests on this storage, even manual
+        backups.
       </p>
       <p v-else class="faint small-text">
-        If these fields are empty, the retention setting of the storage applies. If it has none, all backups are kept.
+        If these fields are empty, the retention setting of the storage applies. If the storage has no such setting, all
+        backups are kept.
       </p>
     </div>
     <label class="row-2"><Switch v-model="form.repeatsMissed" />Repeat missed runs</label>

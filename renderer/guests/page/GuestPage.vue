@@ -108,7 +108,7 @@ const openConsole = (): void => openGuestConsole({ clusterId: place.id, vmid, na
     </EmptyState>
     <Loading v-else-if="guests === null" text="Loading the guests" />
     <EmptyState v-else :icon="MonitorOff" :title="`Guest ${vmid} not found`">
-      It was destroyed, or it belongs to another cluster.
+      The guest was destroyed, or belongs to another cluster.
     </EmptyState>
   </ScreenFrame>
 </template>

@@ -234,7 +234,7 @@ test('the list has addresses and HA, says why an action cannot work, and clears 
   assert.match(await page.getByTestId('guest-103').innerText(), /Storage offline.*192\.168\.115\.103\s+Yes/s);
   assert.ok(await page.getByRole('button', { name: 'Reboot files' }).isDisabled());
   await page.getByTestId('guest-104').click({ button: 'right' });
-  await page.getByRole('menuitem', { name: /Shut down.*It is locked \(backup\)/, disabled: true }).waitFor();
+  await page.getByRole('menuitem', { name: /Shut down.*The guest is locked \(backup\)/, disabled: true }).waitFor();
   await pictures('guest-list');
   await page.keyboard.press('Escape');
   await page.getByRole('button', { name: 'Reboot web1' }).click();
@@ -256,9 +256,9 @@ test('the list has addresses and HA, says why an action cannot work, and clears 
   await until(() => ha.cleared.length > 1);
   assert.deepEqual(ha.cleared, ['vm:102', 'vm-102']);
   await page.evaluate("location.hash = '#/guests/104'");
-  await page.getByText('This guest cannot be changed right now. It is locked').waitFor();
+  await page.getByText('This guest cannot be changed right now. The guest is locked').waitFor();
   await page
-    .getByRole('group', { name: /It is locked/ })
+    .getByRole('group', { name: /The guest is locked/ })
     .first()
     .hover();
   await view.screenshot('guest-locked');

@@ -13,7 +13,7 @@ import { DemoApp } from '../serve-demo.ts';
 import { serveInvented } from '../serve-invented.ts';
 
 const DENIED =
-  'https://example.com/debian answers 401 Unauthorized, so its updates are missing. It needs a valid login.';
+  'https://example.com/debian answers 401 Unauthorized, so its updates are missing. The repository needs a valid login.';
 const RUNNING = '6.1.0-28-amd64';
 const NEXT = '6.1.0-30-amd64';
 const UPDATES = [

@@ -429,7 +429,7 @@ test('a lab without root says so before anything is typed', async () => {
 test('a demo that cannot start says why, and does not seem to go on starting', async () => {
   const { page } = view;
   const failure =
-    'The demo cannot run: the simulation of its history failed: timed out waiting until the cluster has formed';
+    'The demo cannot run: the simulation of the demo history failed: timed out waiting until the cluster has formed';
   const demo = { run: 'demo-000000', links: [], tried: [], failure };
   served.show({ ...inventedSnapshot([], 0), lab: { starting: true, canCut: true, nodes: [], demo } });
   await page.evaluate("location.hash = '#/topology'");

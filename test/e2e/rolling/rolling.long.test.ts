@@ -77,7 +77,7 @@ test('the run of one node pauses for the person, and an abort brings its guest h
   await shown('node-demo1').click({ button: 'right' });
   await page.getByRole('menuitem', { name: 'Update or reboot this node…' }).click();
   await page.getByLabel('Pause after draining each node').check();
-  await shown('plan-of-demo1').getByText('The run pauses before the reboot').waitFor();
+  await shown('plan-of-demo1').getByText('Maintenance pauses before the reboot').waitFor();
   await page.getByRole('button', { name: 'Reboot 1 node' }).click();
   await shown('run-pause').getByText('demo1 is drained.').waitFor();
   await inBothThemes('5-pause');

@@ -76,7 +76,7 @@ describe('pvesm and the page Storage', { skip: whyNot }, () => {
       'pve2',
       'cp -a /var/lib/shared /var/tmp/old && umount /var/lib/shared && cp -a /var/tmp/old/. /var/lib/shared',
     );
-    refused('qm migrate 100 pve2', /is not shared: pve2 does not see .* The guest stays on pve1/);
+    refused('qm migrate 100 pve2', /is not shared: pve2 does not see .* The guest remains on pve1/);
     const { code, err, out } = lab.on('pve1', 'pvecm ha add 100 --plan');
     assert.notEqual(code, 0);
     assert.match((out + err).replace(/\s+/g, ' '), /the storage common is not shared/);

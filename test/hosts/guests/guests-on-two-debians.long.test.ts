@@ -86,7 +86,7 @@ describe('a cluster with Debian 12 and 13', { skip }, () => {
     assert.match(started, /QEMU on hp1 does not support pc-i440fx-10.0, so the guest cannot migrate there/);
     await assert.rejects(
       next.run('qm migrate 200 hp1 --online'),
-      /does not support pc-i440fx-10.0.*The guest stays on hp2/,
+      /does not support pc-i440fx-10.0.*The guest remains on hp2/,
     );
     await next.run('qm stop 200');
   });

@@ -89,7 +89,7 @@ describe('the check-up of an adopted cluster', { skip: whyNoCorosyncLab, timeout
       /db1, db2 and db3 run with settings that differ.*totem.token is 2000 instead of 2500/,
     );
     assert.match(foundIn(checkup, 'mtu', 'warning'), /Link 0 of db3 drops large packets.*but not pings of 1500 bytes/);
-    assert.match(foundIn(checkup, 'storage', 'warning'), /on db1\..*eth0 carries link 0, and also NFS with/);
+    assert.match(foundIn(checkup, 'storage', 'warning'), /on db1\..*eth0 carries link 0 as well as NFS with/);
     assert.match(foundIn(checkup, 'clock', 'error'), /The clock of db2 is [45]\.\d s ahead of the others/);
     assert.match(foundIn(checkup, 'disk-slow', 'warning'), /on db1 is slow/);
     assert.match(foundIn(checkup, 'token-long', 'warning'), /for 5\.8 s, but the sbd watchdog resets a node after 5 s/);

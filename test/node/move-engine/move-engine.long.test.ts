@@ -25,7 +25,7 @@ describe('"pvecm move-engine"', { skip: whyNoCorosyncLab }, () => {
     assert.match(out, /transport changes from udpu to knet: Corosync supports encryption only with knet/);
     assert.match(
       out,
-      /Writes to \/etc\/pve pause for about 4 s; it stays mounted and can be read\.\n[^]*Not affected: Guests, HA/,
+      /Writes to \/etc\/pve pause for about 4 s; the file system stays mounted and can be read\.\n[^]*Not affected: Guests, HA/,
     );
     assert.equal(lab.engineOf('pve2'), 'totem');
     assert.match(lab.on('pve2', 'pvecm move-engine bundled --dry-run').err, /already runs on the bundled engine/);

@@ -154,7 +154,7 @@ describe('the network test without the agent', { skip: whyNoCorosyncLab, timeout
     await filter('new', 'input', 'udp dport 5405 drop');
     assert.match(
       (await listJoinFailures()).join('\n'),
-      /^UDP port 5405, [^\n]* blocked from all others to new\. Allow it in the firewall of new\. .*high-availability[^\n]*$/,
+      /^UDP port 5405, [^\n]* blocked from all others to new\. Allow this port in the firewall of new\. .*high-availability[^\n]*$/,
     );
   });
 

@@ -82,7 +82,7 @@ describe('the program pmxcfs', { skip: whyNoLab }, () => {
         ['one\n', 'changed', NODE],
       ],
     );
-    assert.match(run(`pvecm history --restore ${versions[1]?.id}`), /plan was restored to the version of/);
+    assert.match(run(`pvecm history --restore ${versions[1]?.id}`), /plan was restored to the version from/);
     assert.equal(run('cat /etc/pve/plan'), 'two\n');
     assert.match(run('pvecm history priv/own.key'), /No history is kept/);
     assert.doesNotMatch(run('zcat /var/lib/ringmaster/tree/history/*.gz'), /own\.key/);

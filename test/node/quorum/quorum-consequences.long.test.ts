@@ -158,7 +158,10 @@ describe('the quorum of a file, as Corosync counts it', { skip, concurrency: 4, 
     lastMan,
     async (ring) => {
       const [row] = consequencesOf(ring.text, READER).rows;
-      assert.deepEqual([row?.after, row?.detail], ['1', 'Up to 2 if the nodes fail one at a time.']);
+      assert.deepEqual(
+        [row?.after, row?.detail],
+        ['1', 'The number of tolerated failures rises to 2 if the nodes fail one at a time.'],
+      );
       await ring.whole();
       await ring.kill([3, 4]);
       await ring.countsAsClaimed([3, 4]);

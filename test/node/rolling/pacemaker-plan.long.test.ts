@@ -122,8 +122,8 @@ describe(
       assert.deepEqual(steps, [
         'HA migrates vm1 live from pve1 to pve2.',
         'HA stops vm2 on pve2.',
-        'When the standby ends, HA migrates vm1 live from pve2 to pve1.',
-        'When the standby ends, HA starts vm2 on pve2.',
+        'When the node leaves standby, HA migrates vm1 live from pve2 to pve1.',
+        'When the node leaves standby, HA starts vm2 on pve2.',
       ]);
       assert.deepEqual(await withoutPve1(), { moves: [{ resource: 'vm1', to: 'host2' }], stops: ['vm2'] });
     });
@@ -153,7 +153,7 @@ describe(
           stickiness: 1,
         });
         const { questions, steps } = await plan();
-        const restarts = steps.includes('When the standby ends, HA restarts vm2 on pve2.');
+        const restarts = steps.includes('When the node leaves standby, HA restarts vm2 on pve2.');
         const expected = ['files pve1: shut-down skip-node', 'vm2 pve1: shut-down skip-node'];
         assert.deepEqual(
           [restarts, questions],

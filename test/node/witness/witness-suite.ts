@@ -78,7 +78,7 @@ export function witnessSuite(engine: EngineKind, noticedWithinMs: number): void 
         await until('three votes', 30_000, () => lab.quorate('spare2', 3));
         assert.match(
           lab.run('pve1', 'pvecm qdevice status'),
-          /^The QDevice spare1 is inactive: it is not needed with an odd number of votes/,
+          /^The QDevice spare1 is inactive: it is not needed while the nodes have an odd number of votes/,
         );
         assert.equal(lab.status('pve1')?.quorum.expectedVotes, 3);
       });

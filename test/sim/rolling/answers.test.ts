@@ -189,7 +189,7 @@ describe('a gate', () => {
     assert.match(await reasonOf(sim.lead()), /^no answer at 6\d s/);
     const busy = await SimulatedRun.begin(cluster(), FIRST);
     busy.world.add(101, 'pve1', { busyWith: 'backup' });
-    assert.equal(await reasonOf(busy.lead()), 'VM 101 is busy (backup). The run is not making progress.');
+    assert.equal(await reasonOf(busy.lead()), 'VM 101 is busy (backup). Maintenance is not making progress.');
   });
 
   test('lets an update remove only what the person has named, also after the refresh', async () => {
@@ -226,7 +226,10 @@ describe('a gate', () => {
       [`On pve2, ${problems[0]}`, ['repository:http://vendor'], ['refresh']],
     );
     const plan = await planOf(sim.world, { kind: 'update' });
-    assert.deepEqual([plan.isPossible, /On pve2, http.*after it refreshes/.test(planText(plan))], [true, true]);
+    assert.deepEqual(
+      [plan.isPossible, /On pve2, http.*after the package lists are refreshed/.test(planText(plan))],
+      [true, true],
+    );
     const { notes, outcome } = await sim.resume({ accepts: true });
     assert.deepEqual(
       [outcome?.kind, notes],
@@ -387,7 +390,7 @@ describe('a node that dies at any step', () => {
 
 test('the plan says once that no other node may fail', async () => {
   assert.equal(
-    planText(await planOf(cluster())).match(/no other node may fail|cannot tolerate another node failure/g)?.length,
+    planText(await planOf(cluster())).match(/cannot tolerate another node failure/g)?.length,
     1,
   );
 });

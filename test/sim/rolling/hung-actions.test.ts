@@ -34,7 +34,7 @@ async function hanging(progress: (nowS: number) => number = () => 0) {
 test('an action without progress pauses the run, which goes on once the node is free', async () => {
   const { sim, world } = await hanging();
   const { pause } = await sim.lead();
-  assert.equal(pause?.reason, '"Migrate VM 100 to pve2" has not finished. The run is not making progress.');
+  assert.equal(pause?.reason, '"Migrate VM 100 to pve2" has not finished. Maintenance is not making progress.');
   assert.ok(world.nowS >= LIMIT_S && world.nowS < LIMIT_S + 20, `${world.nowS} s`);
   assert.match((await sim.resume()).pause?.reason ?? '', /^pve1 is still working on the previous step/);
   world.node('pve1').isActing = false;

@@ -66,7 +66,7 @@ describe('the plan', () => {
     world.node('pve2').memory = GIB;
     assert.match(
       (await planOf(world)).stuck[0]?.reason ?? '',
-      /pve2 does not have enough memory.*HA would move it to pve2/,
+      /pve2 does not have enough memory.*HA would move the guest to pve2/,
     );
   });
 
@@ -127,7 +127,7 @@ describe('a run', () => {
     const { hasNoout, inStandby } = world.node('pve1');
     assert.deepEqual([outcome?.kind, reboots(world), hasNoout, inStandby], ['aborted', [1, 0, 0], false, false]);
     assert.deepEqual(notes, [
-      'The run did not wait for pve1. pve1 is offline.',
+      'Maintenance did not wait for pve1. pve1 is offline.',
       "Ceph's osd.1 is down.",
       'VM 100 stays on pve2.',
     ]);
@@ -241,7 +241,7 @@ describe('a run', () => {
   test('refuses a choice that its pause does not offer', async () => {
     const sim = await SimulatedRun.begin(cluster(), FIRST);
     const none = { copyDisks: [], shutDown: [], leave: [], accepts: false, skipsNode: false };
-    assert.deepEqual(resumed(sim.run, none), err('the run is not paused'));
+    assert.deepEqual(resumed(sim.run, none), err('the rolling update or reboot is not paused'));
     sim.mishap = 'fails';
     const run = await sim.lead();
     assert.deepEqual(
@@ -249,7 +249,10 @@ describe('a run', () => {
       err('the choice leave is not available for this pause'),
     );
     assert.deepEqual(resumed(run, { ...none, shutDown: ['7'] }), err('this pause applies to 100, not to 7'));
-    assert.deepEqual(resumed(run, { ...none, accepts: true }), err('there is no problem to accept in this pause'));
+    assert.deepEqual(
+      resumed(run, { ...none, accepts: true }),
+      err('the current pause has no problem that can be accepted'),
+    );
   });
 });
 

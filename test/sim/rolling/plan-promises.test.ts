@@ -23,7 +23,8 @@ test('no choice stops a guest that would not start again', async () => {
       stuck.map(({ choices }) => choices),
       [['skip-node'], ['skip-node']],
     );
-    for (const { reason } of stuck) assert.match(reason, /It would not start again on pve1: ide2: installer\.iso/);
+    for (const { reason } of stuck)
+      assert.match(reason, /The guest would not start again on pve1: ide2: installer\.iso/);
   }
 });
 
@@ -41,7 +42,7 @@ test('a disc that is deleted while the node is emptied keeps its guest running',
   const guest = world.add(101, 'pve1');
   const sim = await SimulatedRun.begin(world, { ...FIRST, shutDown: ['101'] });
   sim.beforeStep = () => void (world.actions.length > 0 && (guest.cannotStart = GONE));
-  assert.match((await sim.lead()).pause?.reason ?? '', /^VM 101 was not shut down\. It would not start again/);
+  assert.match((await sim.lead()).pause?.reason ?? '', /^VM 101 was not shut down\. The guest would not start again/);
   assert.deepEqual([guest.state, world.breaches], ['running', []]);
 });
 

@@ -64,7 +64,7 @@ test('a routed link takes the source address of its route, and two links never s
   const routed = hostWith(['10.5.0.3', '10.5.1.3'], { '10.0.0.1': '10.5.0.3', '10.0.1.1': '10.5.1.3' });
   assert.equal(choose(nodelist, routed), '10.5.0.3 10.5.1.3');
   const oneRoute = hostWith(['10.5.0.3'], { '10.0.0.1': '10.5.0.3', '10.0.1.1': '10.5.0.3' });
-  assert.match(choose(nodelist, oneRoute), /^web3 has no address in the network of link 1/);
+  assert.match(choose(nodelist, oneRoute), /^web3 needs an address in the network of link 1 .* has neither/);
 });
 
 test('two joining hosts never get the same address or id', () => {

@@ -77,7 +77,7 @@ describe('a join', () => {
       'priv/tfa.cfg': '',
     };
     assert.deepEqual(describeHostLosses('pve4', stateOf(files, own), cluster).slice(1), [
-      'pve4 loses its storage definitions: local-lvm (the cluster defines it differently) and tank. The data stays on the disks. Add them to the cluster afterwards, restricted to this node.',
+      'pve4 loses its storage definitions: local-lvm (the cluster defines it differently) and tank. The data stays on the disks. Add these storages to the cluster afterwards, restricted to this node.',
       'pve4 loses these entries of user.cfg, with their permissions: users operator@pve; API tokens root@pam!backup.',
       'pve4 loses these files of /etc/pve: nodes/pve4/host.fw and priv/tfa.cfg.',
       'These SSH keys can no longer log in as root on pve4: monitor@nms.',

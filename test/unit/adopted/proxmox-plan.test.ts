@@ -53,7 +53,7 @@ ide0: lvm:vm-100-cloudinit,media=cdrom\nipconfig0: ip=dhcp\n${SHARED}\n[one]\nho
       const [key] = line.split(':');
       assert.equal(
         await ofMachine(`${line}\n`),
-        `The guest's configuration contains ${key}, and the plan cannot tell whether that works on another node. [migrate shut-down skip-node]`,
+        `The guest's configuration contains ${key}, which may not work on another node. [migrate shut-down skip-node]`,
       );
       const cluster = new InventedProxmox({ guests: { 'vm:100': `${line}\n` } });
       assert.equal((await cluster.plan({ copyDisks: ['all'] })).isPossible, false);
@@ -120,7 +120,7 @@ describe('the volumes', () => {
       /^The ide2 of its snapshot one has the local image local:iso\/a\.iso\./,
     );
     assert.match((await ofMachine('scsi0: zfs:base-9-disk-0/vm-100-disk-0\n')) ?? '', /^Its scsi0 is a linked clone/);
-    assert.match((await ofMachine('scsi0: lvm:vm-7-disk-0\n')) ?? '', /does not belong to it/);
+    assert.match((await ofMachine('scsi0: lvm:vm-7-disk-0\n')) ?? '', /does not belong to this guest/);
   });
 
   test('a replication covers only the disks that it takes, and only while it is enabled', async () => {
@@ -164,7 +164,7 @@ describe('the volumes', () => {
     assert.equal(plan.nodes[0]?.guests[0]?.target, 'pve3');
     assert.match(
       (await ofMachine('', { hardened: ['pve1'] })) ?? '',
-      /^It could not be migrated back.*"AllowTcpForwarding no"/,
+      /^The guest could not be migrated back.*"AllowTcpForwarding no"/,
     );
     assert.equal(await ofMachine('', { hardened: ['pve1'], datacenter: 'migration: insecure\n' }), null);
   });
@@ -179,7 +179,7 @@ describe('a guest is stopped only when it would start again', () => {
     assert.equal(await ofMachine(conf, CARD, stop), null);
     assert.equal(
       await ofMachine(conf, { ...CARD, deleted: ['nas:iso/a.iso'] }, stop),
-      'It would not start again on pve1: pve1 does not have nas:iso/a.iso, which the guest uses as ide2. [skip-node]',
+      'The guest would not start again on pve1: pve1 does not have nas:iso/a.iso, which the guest uses as ide2. [skip-node]',
     );
     assert.match(
       (await ofMachine(conf, { ...CARD, deleted: ['nas:snippets/hook.sh'] }, stop)) ?? '',

@@ -52,11 +52,11 @@ test('an order for a guest of HA is queued, and ends in the round that shows its
 test('a start that fails, and a migration that fails or is undone, end with the reason', () => {
   assert.match(
     courseOf('start-fails', { kind: 'start' }),
-    /^queued queued (working )+HA has stopped trying to recover it/,
+    /^queued queued (working )+HA has stopped trying to recover the resource/,
   );
-  assert.match(courseOf('migrate-fails', TO_PVE2), /working It is on pve1: the migration failed/);
-  assert.match(courseOf('against-strict', TO_PVE2), /working It is on pve3/);
-  assert.match(courseOf('group', TO_PVE2), /working It is on pve1/);
+  assert.match(courseOf('migrate-fails', TO_PVE2), /working The guest is on pve1: the migration failed/);
+  assert.match(courseOf('against-strict', TO_PVE2), /working The guest is on pve3/);
+  assert.match(courseOf('group', TO_PVE2), /working The guest is on pve1/);
 });
 
 test('a guest without HA is done when the list shows it, and not by the old word of a silent node', () => {

@@ -44,7 +44,10 @@ test('a daemon counts by its folder, its unit or its socket, and the UUID says w
   });
   assert.deepEqual(stopped(node), ['osd ok-to-stop 2 1', 'mon ok-to-stop b']);
   await node.socket('ceph-osd.0.asok');
-  assert.match(await words(cephMayStop(node.shell)), /^unknown: The node runs osd\.0, which the Ceph cluster/);
+  assert.match(
+    await words(cephMayStop(node.shell)),
+    /^unknown: The node runs osd\.0, which is not part of the Ceph cluster/,
+  );
 });
 
 test("Ceph's refusal is no, and every other failure is unknown", async (context) => {

@@ -101,7 +101,7 @@ describe('adding, renaming and removing a node', () => {
     });
     assert.match(errorOf(withNode('totem {\n}\n', suggestNode('', FILE), FILE)), /no nodelist/);
     assert.match(errorOf(withoutNode(pcsConf(1), 0, FILE)), /at least one node/);
-    assert.match(errorOf(withoutNode(addQDevice(pcsConf(2), 'ffsplit'), 0, FILE)), /Remove it first/);
+    assert.match(errorOf(withoutNode(addQDevice(pcsConf(2), 'ffsplit'), 0, FILE)), /Remove the QDevice first/);
   });
 
   test('a new name also replaces an address that is the name, and nothing else', () => {

@@ -114,7 +114,10 @@ describe('an edit', () => {
       come: ['\t\tring2_addr: 10.2.0.1', '\t\tring2_addr: 10.2.0.2'],
     });
     const one = addLink(CONF, 2, new Map([[1, '10.2.0.1']]));
-    assert.equal(one.ok ? '' : one.error, 'beta needs an address on link 2: every node needs one');
+    assert.equal(
+      one.ok ? '' : one.error,
+      'beta needs an address on link 2: every node must have an address on each link',
+    );
   });
 
   test('removes a link with its section, but not the last link', () => {

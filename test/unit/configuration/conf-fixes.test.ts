@@ -191,5 +191,5 @@ test('a fix that takes back a harmful edit ends the harm and adds no error', () 
       assertNoNewError(diagnose(draft, options), diagnose(restored, options), context);
     }
   }
-  for (const title of ['Restore n2', 'Undo the changes that cause this']) assert.ok(titles.has(title), title);
+  for (const title of ['Restore n2', 'Undo the changes that cause this problem']) assert.ok(titles.has(title), title);
 });

@@ -187,7 +187,12 @@ describe('the record goes on', () => {
   test('never rolls back from a final stage: a node that is late does its part when it returns', () => {
     const final = { ...loading, stages: ROLLOUT.stages.slice(0, 3).map((stage) => ({ ...stage, isFinal: true })) };
     const late = { ...SEEN, answers: answered(1), now: 1_000_000 };
-    assert.deepEqual(steer(final, late), { kind: 'end', outcome: 'confirmed', by: null, reason: 'every node has it' });
+    assert.deepEqual(steer(final, late), {
+      kind: 'end',
+      outcome: 'confirmed',
+      by: null,
+      reason: 'it has been applied on every node',
+    });
   });
 });
 

@@ -46,6 +46,6 @@ describe('the log of the votes', () => {
     assert.match(two.log.join(), /^warning: quorum is lost: the other node may be running alone.* "pvecm expected 1"$/);
     const four = inWholeRing(4);
     four.votes.view(alone);
-    assert.deepEqual(four.log, ['warning: quorum is lost: 1 vote, 3 needed']);
+    assert.deepEqual(four.log, ['warning: quorum is lost: this partition has 1 vote, but needs 3']);
   });
 });

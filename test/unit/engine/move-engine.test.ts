@@ -71,7 +71,7 @@ describe('corosync.conf in the words of the other engine', () => {
   test('the key has to be one that Corosync takes', () => {
     assert.equal(whyNotKey(CREATED, 'corosync', KEY), null);
     assert.match(whyNotKey(CREATED, 'corosync', null) ?? '', /this node has no key/);
-    assert.match(whyNotKey(CREATED, 'corosync', 'a2V5') ?? '', /has 3 bytes, and Corosync requires 128 to 4096/);
+    assert.match(whyNotKey(CREATED, 'corosync', 'a2V5') ?? '', /has 3 bytes, but Corosync requires 128 to 4096/);
     assert.equal(whyNotKey(conf('udpu', 'off'), 'corosync', null), null);
   });
 });
@@ -110,7 +110,7 @@ describe('the plan of a move', () => {
     assert.ok(plan.ok);
     assert.equal(plan.value.version, 5);
     assert.match(plan.value.text, /config_version: 5/);
-    assert.match(plan.value.sentences.join(' '), /pause for about 4 s; it stays mounted/);
+    assert.match(plan.value.sentences.join(' '), /pause for about 4 s; the file system stays mounted/);
     assert.ok(pauseMs('corosync', 9) > pauseMs('corosync', 3));
   });
 

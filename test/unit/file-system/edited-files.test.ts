@@ -47,7 +47,7 @@ describe('the file of a locked guest', () => {
     files.set(PATH, 'memory: 32\n');
     assert.match(
       (await restoreVersion(ports, PATH, btoa(LOCKED))).join(),
-      /"lock: backup" of that version was left out/,
+      /"lock: backup" was omitted from the restored version/,
     );
     assert.equal(files.get(PATH), 'memory: 16\n');
   });

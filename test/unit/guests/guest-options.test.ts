@@ -56,7 +56,7 @@ describe('typed options', () => {
     [{ onboot: '2' }, /^onboot: "2" is neither 0 nor 1$/],
     [{ name: 'web server' }, /^name: "web server" is not a valid host name/],
     [{ name: `${'a'.repeat(64)}` }, /is not a valid host name/],
-    [{ memory: '512\nlock: backup' }, /^memory: it must be one line$/],
+    [{ memory: '512\nlock: backup' }, /^memory: the value must be one line$/],
     [{ scsi0: '' }, /^scsi0: a value is required/],
   ] as const)
     test(`refused: ${JSON.stringify(options).slice(0, 40)}`, () =>

@@ -83,7 +83,7 @@ test('a wrong change is refused with its reason', () => {
     [add('nfs', { server: 'a' }), /needs a server and an export/],
     [add('nfs', { server: 'a', export: '/b', path: '/srv' }), /would hide the storage data/],
     [set({ path: '/b' }), /can't change value of fixed parameter 'path'/],
-    [set({ nodes: 'pve1' }), /guest 100 on pve2 would lose data:100/, disk],
+    [set({ nodes: 'pve1' }), /guest 100 on pve2 would lose access to data:100/, disk],
     [set({ content: 'iso' }), /would lose/, disk],
     [set({ 'content-dirs': 'images=other' }), /would lose/, disk],
     [remove('data'), /guest 100 uses it/, disk],

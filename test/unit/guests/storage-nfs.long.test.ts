@@ -63,7 +63,7 @@ describe('an export', () => {
     mkdirSync(join(storage.path, 'images'));
     const options = '(rw,no_root_squash,no_subtree_check)';
     const sentence = (await why(SQUASHED, storage)) ?? '';
-    assert.match(sentence, /nas on pve2, as an export with root_squash does/);
+    assert.match(sentence, /nas on pve2, which is typical of an export with root_squash/);
     assert.ok(sentence.includes(`"/srv/nfs 192.0.2.1${options} 192.0.2.2${options}"`), sentence);
     assert.deepEqual(readdirSync(storage.path, { recursive: true }), ['images']);
   });

@@ -14,7 +14,7 @@ test('an address that another guest has on the same network gets a warning, whic
   const check = (conf = machine('ip=192.0.2.40/24'), before: typeof conf | null = null): Promise<string[]> =>
     checkAddresses(ports.tree, { conf, kind: 'vm', vmid: 100 }, before);
   assert.deepEqual(await check(), [
-    'ipconfig1: CT 101 has the address 192.0.2.40 on the same network, so do not run both',
+    'ipconfig1: CT 101 has the address 192.0.2.40 on the same network, so do not run both guests at the same time',
   ]);
   await publishGuests(ports.tree, 'pve2', withGuest(101, runningSince(1, null)));
   assert.match((await check()).join(), /CT 101 has the address 192\.0\.2\.40 on the same network, and is running/);

@@ -75,7 +75,7 @@ test('a move has failed by a hold, a new failure, a stop or the death of its nod
   assert.match(why(seen(resource(100), 'online', HOLD)), /did not migrate to pve2: ssh/);
   const restarted = resource(100, { nodes: ['pve2'], failures: [{ ...old, reason: 'new', atMs: 2 }] });
   assert.match(why(seen(restarted)), /did not migrate to pve2: new/);
-  assert.match(why(seen(resource(100, { isWanted: false }))), /someone stopped/);
+  assert.match(why(seen(resource(100, { isWanted: false }))), /was stopped in the meantime/);
   assert.match(why(seen(resource(100, { nodes: ['pve2'] }), 'offline')), /pve1 failed while/);
 });
 

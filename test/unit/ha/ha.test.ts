@@ -142,7 +142,7 @@ void test('the plan names the nodes that lack Pacemaker, and what all nodes offe
     facts(node, { hasPacemaker: node !== 'pve2', fenceAgents: ['fence_wti', `fence_${node}`] }),
   );
   const { checks, offer, steps } = plan({ nodes }, ['100']);
-  assert.match(checks.find(({ id }) => id === 'nodes')?.detail ?? '', /^It is missing on pve2,/);
+  assert.match(checks.find(({ id }) => id === 'nodes')?.detail ?? '', /^Pacemaker is missing on pve2 and /);
   assert.match(steps.find(({ id }) => id === 'ha-install')?.title ?? '', /^Install Pacemaker on pve2,/);
   assert.deepEqual(offer, { agents: ['fence_wti'], hasWatchdogs: false, hasSoftdog: false });
 });
@@ -375,7 +375,7 @@ void test('softdog is offered with its limit, and is loaded only on request', ()
   assert.deepEqual(readFencing(['softdog', 'timeout=35']), ok({ ...SOFTDOG, timeoutS: 35 }));
   const { checks, isPossible, watchdogs } = plan({ nodes }, ['100'], SOFTDOG);
   assert.deepEqual([isPossible, watchdogs?.softdog], [true, true]);
-  assert.match(checks.find(({ id }) => id === 'watchdog')?.detail ?? '', /every boot of pve2, pve3\. .*has frozen/);
+  assert.match(checks.find(({ id }) => id === 'watchdog')?.detail ?? '', /on pve2, pve3 at every boot\. .*has frozen/);
   assert.equal(plan({ nodes: withWatchdogs('card', 'card', 'card') }, ['100'], SOFTDOG).watchdogs?.softdog, false);
 });
 

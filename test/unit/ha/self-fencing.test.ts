@@ -105,7 +105,7 @@ void test('a witness is refused until the shortest watchdog outlasts it', () => 
   assert.equal(said(WITNESSED, TWO, LONG), 'safe');
   assert.match(
     said(WITNESSED, TWO, LONG, { away: [2] }),
-    /may cause a loss of quorum: 2 votes are needed, and only 1 is/,
+    /may cause a loss of quorum: 2 votes are needed for quorum, but only 1 is/,
   );
 });
 
@@ -120,7 +120,7 @@ void test('a join and a removal may wake the witness', () => {
 void test('the nodes that stay need a majority', () => {
   assert.match(said(ONE, TWO, LONG), /may cause a loss of quorum/);
   assert.equal(said(TWO, THREE, LONG), 'safe');
-  assert.match(said(THREE, confOf(4), LONG, { away: [3] }), /3 votes are needed, and only 2 are/);
+  assert.match(said(THREE, confOf(4), LONG, { away: [3] }), /3 votes are needed for quorum, but only 2 are/);
   assert.equal(said(THREE, TWO, LONG), 'safe');
   assert.equal(said(THREE, TWO, LONG, { away: [3] }), 'safe');
   assert.match(said(setValue(TWO, 'quorum', 'two_node', '1'), ONE, LONG), /may cause a loss of quorum/);

@@ -124,7 +124,7 @@ test('an override must name each loss, and some losses have none', () => {
   const twoLosses = compareHealth(cluster(), { ...onAll(cluster(), cut(0)), ha: null }, NO_PROMISES);
   assert.equal(
     whyNotKept(twoLosses, ['link:0']),
-    'The health check found unexpected problems. The HA manager is not responding. Roll back, or accept each loss to keep the change.',
+    'The health check found unexpected problems. The HA manager is not responding. Roll back, or accept each reported problem to keep the change.',
   );
   assert.equal(whyNotKept(twoLosses, ['ha', 'link:0']), null);
   for (const now of [
@@ -134,7 +134,7 @@ test('an override must name each loss, and some losses have none', () => {
   ]) {
     const comparison = compareHealth(cluster(), now, NO_PROMISES);
     const keys = comparison.losses.map(({ key }) => key);
-    assert.match(whyNotKept(comparison, keys) ?? '', /cannot be kept in this state/);
+    assert.match(whyNotKept(comparison, keys) ?? '', /cannot be kept while these problems persist/);
   }
 });
 

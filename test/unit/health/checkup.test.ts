@@ -144,8 +144,8 @@ test('the files of /etc/pve are read as people type and save them', (context) =>
   });
   assert.doesNotMatch(tree, /secret/);
   const checkup = checked(proxmox({}, { tree }));
-  assert.match(foundIn(checkup, 'storage', 'warning'), /also the storage san \(10.50.0.9\) and Ceph/);
-  assert.match(foundIn(checkup, 'migration', 'warning'), /also the migration network 10.50.0.0\/24/);
+  assert.match(foundIn(checkup, 'storage', 'warning'), /as well as the storage san \(10.50.0.9\) and Ceph/);
+  assert.match(foundIn(checkup, 'migration', 'warning'), /as well as the migration network 10.50.0.0\/24/);
 });
 
 test('storage and migration share the card of the ring through a VLAN on its bridge', () => {
@@ -158,11 +158,11 @@ test('storage and migration share the card of the ring through a VLAN on its bri
   );
   assert.match(
     foundIn(checkup, 'storage', 'warning'),
-    /eno1 carries link 0, and also the storage san \(10.50.0.9\) and Ceph/,
+    /eno1 carries link 0 as well as the storage san \(10.50.0.9\) and Ceph/,
   );
   assert.match(
     foundIn(checkup, 'migration', 'warning'),
-    /eno1 carries link 0, and also the migration network 10.50.0.0\/24/,
+    /eno1 carries link 0 as well as the migration network 10.50.0.0\/24/,
   );
   assert.deepEqual(ids(checked(proxmox({ datacenter: 'migration: network=10.60.0.0/24\n' }))), ['info one-link']);
 });

@@ -405,7 +405,7 @@ describe('the host, with nodes that it reaches over SSH', () => {
       const agent = hosts.find(({ id }) => id === 'lab-pve1')?.agent;
       return clusters[0]?.reportedBy === 'lab-pve2' && agent?.kind === 'refused' ? agent.reason : null;
     });
-    assert.match(reason, /^The report of this host was rejected, .*"engine\.quorum\.totalVotes" exceeds 1000000\./);
+    assert.match(reason, /^The report from this host was rejected, .*"engine\.quorum\.totalVotes" exceeds 1000000\./);
     assert.equal(page.snapshot?.clusters[0]?.quorum.totalVotes, 3);
     change({ lies: null });
     await page.call('reconnect', 'lab-pve1');

@@ -259,7 +259,7 @@ describe('may a node stop', () => {
       { nodes: 2, more: { kind: 'leave', guests: [guest(101, { runs: false })] } },
       `Yes, but 1 guest leaves with it.
   g101 (101) leaves the cluster with pve1, unless you migrate it first.
-  Without pve1 the cluster has 1 of 1 vote, 1 needed.
+  Without pve1, the cluster would have 1 of 1 vote, 1 needed.
 `,
     ],
   ];

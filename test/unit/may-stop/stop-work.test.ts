@@ -78,7 +78,10 @@ test('Ceph says yes or no for a node that is switched off, and nothing for one w
 test('a node that cannot be asked has Ceph only if daemons are up that no other node has', async (context) => {
   const second = new CephNode(context);
   const third = new CephNode(context);
-  assert.equal(await said([null, second, third]), 'Yes.\n  The jobs on pve1 are unknown: it is not connected.\n');
+  assert.equal(
+    await said([null, second, third]),
+    'Yes.\n  The state of backups and other jobs on pve1 is unknown: it is not connected.\n',
+  );
   const nodes = [null, second.withDaemons(1), third.withDaemons(2)];
   assert.match(
     await said(nodes),
@@ -143,7 +146,10 @@ test('a replication counts from the node and to it, while its process lives', as
   source.write(STATE, state(200, 'pve1', startTime));
   assert.match(await answer(), /^No: a replication job is running\.\n {2}pve2 is replicating guest 200 to pve1\./);
   node.write(STATE, '{"101":');
-  assert.match(await answer(), /The jobs on pve1 are unknown: pve-replication-state\.json cannot be read/);
+  assert.match(
+    await answer(),
+    /The state of backups and other jobs on pve1 is unknown: pve-replication-state\.json cannot be read/,
+  );
 });
 
 test('a failed replication names its job, its reason and the command that repeats it', async (context) => {

@@ -435,11 +435,11 @@ describe('a corosync.conf that is installed without quorum', () => {
     const said = await installed(() => undefined);
     assert.match(
       said,
-      /^Without quorum, the check on the other nodes, the confirmation period and the rollback are skipped\.$/m,
+      /^Because there is no quorum, the file is not validated on the other nodes, and there is no confirmation period or rollback\.$/m,
     );
     assert.match(
       said,
-      /^warning: Guests: with quorum, the file would be rejected for this reason\. An edit does not move the guests of pve1 /m,
+      /^warning: Guests: if the cluster had quorum, the file would be rejected for this reason\. Editing the file does not move the guests of pve1 /m,
     );
   });
 

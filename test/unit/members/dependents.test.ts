@@ -247,7 +247,10 @@ void describe('a join under HA', () => {
 
   void test('asks a device whose list names the node already', async () => {
     const ha = { optionsOf: ownAddress, deviceFor: 'pve4' };
-    assert.match(await ask({ ha }, JOIN), /^fence-devices follows: The fence device fence-pve4 responds for pve4/m);
+    assert.match(
+      await ask({ ha }, JOIN),
+      /^fence-devices follows: The fence device fence-pve4 for pve4 is responding/m,
+    );
     assert.match(
       await ask({ ha, deviceFails: true }, JOIN),
       /^fence-devices refuses: .*fence-pve4: the device has no/m,

@@ -106,7 +106,7 @@ describe('a join of several hosts', () => {
     played.voters = [1, 2];
     await assert.rejects(
       played.lead(['a', 'b']),
-      /^Error: a and b have joined\. But pve1 does not see all of them with a vote\. Run "pvecm status" there to check the membership\.$/,
+      /^Error: a and b have joined\. But pve1 does not report a vote for all of them\. Run "pvecm status" there to check the membership\.$/,
     );
     assert.deepEqual(played.steps.at(-1)?.output, ['pve1 does not see b']);
   });

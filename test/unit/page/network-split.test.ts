@@ -119,7 +119,7 @@ for (const [name, text, sides, expected] of [
 test('the reason names the rule that decides', () => {
   assert.match(
     split(createConf(FOUR, device('ffsplit', 'tie_breaker: highest')), '12|34').reason,
-    /n4, its tie_breaker/,
+    /the tie_breaker node, n4/,
   );
   assert.match(split(createConf(FOUR, HIGHEST), '12|34').reason, /auto_tie_breaker node \(highest\)/);
   assert.match(split(createConf([1, 1], device('ffsplit')), '1!|2').reason, /only side that reaches/);

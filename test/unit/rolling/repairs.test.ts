@@ -45,8 +45,8 @@ test('a daemon starts on the node that has it, by the unit of the packages or of
   assert.deepEqual(started(), ['systemctl reset-failed ceph-osd@1.service', 'systemctl start ceph-osd@1.service']);
   await repair(shellsOf(own), run, 'ceph:mgr.b');
   assert.equal(started()[1], `systemctl start ceph-${uuidOf(9)}@mgr.b.service`);
-  await assert.rejects(repair(shellsOf(other), run, 'ceph:osd.1'), /No connected node has osd\.1/);
-  await assert.rejects(repair(shellsOf(other), run, 'ceph:osd.0'), /no longer waits for this/);
+  await assert.rejects(repair(shellsOf(other), run, 'ceph:osd.1'), /osd\.1 was not found on any connected node/);
+  await assert.rejects(repair(shellsOf(other), run, 'ceph:osd.0'), /no longer waiting for this/);
   own.write('bin/systemctl', '#!/bin/sh\necho Job failed >&2; exit 1\n');
   await assert.rejects(repair(shellsOf(own), run, 'ceph:osd.1'), /pve1: [^]*Job failed/);
   assert.deepEqual(started(), []);

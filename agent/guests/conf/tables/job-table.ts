@@ -26,10 +26,13 @@ export const VZDUMP_TABLE: Table = {
       check: oneOf('0', '1', 'gzip', 'zstd', 'lzo'),
     },
   ),
-  'prune-backups': carriedOut('retention per guest, such as keep-last=3,keep-daily=7; other backups are removed', {
-    value: 'rules',
-    check: retention,
-  }),
+  'prune-backups': carriedOut(
+    'backups to keep per guest, such as keep-last=3,keep-daily=7; other backups are removed',
+    {
+      value: 'rules',
+      check: retention,
+    },
+  ),
   maxfiles: carriedOut('same as keep-last; 0 keeps all backups', { value: 'number', check: whole(0, 100_000) }),
   remove: carriedOut('0 disables pruning of older backups', SWITCH),
   protected: carriedOut('protect the backup from pruning', SWITCH),

@@ -227,7 +227,7 @@ export const VM_TABLE: Table = {
       base64: kept('the SMBIOS strings are base64-encoded'),
     },
   }),
-  vmstatestorage: carriedOut('storage for the RAM of snapshots', { value: 'storage' }),
+  vmstatestorage: carriedOut('storage for the memory state of snapshots', { value: 'storage' }),
   ...CLOUD_INIT,
   ...GUEST_TABLE,
   meta: kept('creation metadata', { isInternal: true }),

@@ -31,7 +31,9 @@ function plan({ cards, files }: NetworkRequest): NetworkPlan {
     ...(isAlpine && v6?.method === 'dhcp'
       ? [`ip6=dhcp has no effect on ${name}: Alpine has no client for DHCPv6`]
       : []),
-    ...rivalsOf(files, text, name).map((path) => `${path} in the container also configures ${name}: remove it there`),
+    ...rivalsOf(files, text, name).map(
+      (path) => `${path} in the container also configures ${name}: remove that interface from the file`,
+    ),
   ]);
   return { wanted: cards.length === 0 && text === (present ?? '') ? [] : [{ path: PATH, text }], notes };
 }

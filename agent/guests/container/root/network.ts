@@ -62,7 +62,9 @@ export function setUpNetwork(files: RootFiles, settings: ContainerSettings, isNe
   // Later, a service that is off is the choice of the container's owner.
   if (isNew && system.service !== null) notes.push(...enableService(files, system.service));
   if (!system.startsAtBoot(files))
-    notes.push(`the container does not start ${system.name}, so the generated network configuration is not used`);
+    notes.push(
+      `the container does not start ${system.name} at boot, so the generated network configuration is not used`,
+    );
   return notes;
 }
 

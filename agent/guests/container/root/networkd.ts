@@ -33,7 +33,8 @@ function plan({ cards, dns, files, isNew }: NetworkRequest): NetworkPlan {
       ),
       ...cards.flatMap(({ name }) =>
         rivalsOf(name).map(
-          (path) => `${path} in the container overrides the configuration of ${name}: remove it there`,
+          (path) =>
+            `${path} in the container overrides the configuration of ${name}: remove that interface from the file`,
         ),
       ),
     ],

@@ -71,7 +71,7 @@ export class RootFiles {
   obstacle(path: string): string | null {
     if (this.isIgnored(path)) return `is protected by ${ignoreFileOf(path)}`;
     const place = this.#entry(path);
-    if (place === null) return 'is behind a symbolic link loop';
+    if (place === null) return 'cannot be resolved (symbolic link loop)';
     const facts = factsOf(place);
     if (facts === null) return null;
     if (facts.isSymbolicLink()) return 'is a symbolic link';
@@ -126,7 +126,8 @@ export class RootFiles {
   #change(path: string, act: (place: string) => void): Result<null, string> {
     const place = this.#entry(path);
     try {
-      if (place === null) return err(`${path} in the container is behind a symbolic link loop and was not changed`);
+      if (place === null)
+        return err(`${path} in the container cannot be resolved (symbolic link loop) and was not changed`);
       act(place);
       return ok(null);
     } catch (error) {

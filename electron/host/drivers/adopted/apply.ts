@@ -34,7 +34,7 @@ async function askOtherTrials({ nodes }: Pick<Survey, 'nodes'>): Promise<string[
   return running.flatMap(({ name }, at) =>
     answers[at]?.endsWith('left') === true
       ? [
-          `${name} has an earlier unconfirmed change without a rollback timer. If you apply now, that timer is restarted and the new change is rejected.`,
+          `${name} has an earlier unconfirmed change whose rollback timer is not running. If you apply now, that timer is restarted and the new change is rejected.`,
         ]
       : [],
   );

@@ -40,7 +40,7 @@ export function withSbd(fencing: Fencing | null, nodes: readonly NodeSbd[]): Fen
   const sentence = fencing === null ? sbd : `${fencing.sentence} ${sbd}`;
   return {
     sentence,
-    advice: 'This change keeps quorum. Changes that could lose quorum are refused.',
+    advice: 'This change keeps quorum. Changes that could cause a loss of quorum are refused.',
     canDisarm: false,
     disarm: null,
   };

@@ -125,7 +125,7 @@ export function chooseLinkAddresses(
     const numeric = named.map((entry) => entry.numeric).find(isUsable) ?? findInSubnet(link) ?? routed.find(isUsable);
     if (numeric === undefined)
       return err(
-        `${host.name} has no address in the network of link ${link}, where the members have ${written.join(', ')}, and no separate route to that network. Add an address or a route first.`,
+        `${host.name} needs an address in the network of link ${link} (the members use ${written.join(', ')}) or a separate route to that network, but has neither. Add an address or a route first.`,
       );
     chosen.push({ link, numeric, address: named.find((entry) => entry.numeric === numeric)?.name ?? numeric });
   }

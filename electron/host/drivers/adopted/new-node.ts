@@ -99,7 +99,7 @@ export async function describeNewNodes(
       freeCheck(facts, name),
       ...checkName(name, [...nodelist, ...nodes]),
       ...checkResolution(name, findUnresolved(nodelist, onMembers, onNewHosts[index] ?? new Map())),
-      ...(choice.ok ? [] : [failed('address', 'It has an address on every link', choice.error)]),
+      ...(choice.ok ? [] : [failed('address', 'The host has an address on every link', choice.error)]),
     ];
     checks.push(...labelChecks(ofHost, name, hosts.length));
     nodes.push(node);
@@ -161,7 +161,7 @@ function checkName(name: string, others: readonly Pick<ConfNode, 'name'>[]): Che
 function checkResolution(name: string, unresolved: readonly string[]): Check[] {
   if (unresolved.length === 0) return [];
   const detail = `${name} does not resolve ${listed(unresolved)} to the same address as the members do. Correct /etc/hosts there, or DNS.`;
-  return [failed('resolve', 'It resolves the host names in corosync.conf', detail)];
+  return [failed('resolve', 'The host resolves the host names in corosync.conf', detail)];
 }
 
 function membersCheck(survey: Survey, why: string | null): Check {
@@ -172,7 +172,7 @@ function membersCheck(survey: Survey, why: string | null): Check {
 }
 
 function corosyncCheck({ nodes, manager }: Survey, facts: AdoptedFacts | null, name: string): Check {
-  const check = { id: 'corosync', title: 'Corosync is installed there' };
+  const check = { id: 'corosync', title: 'Corosync is installed on the host' };
   if (facts === null || (facts.versions.corosync === null && !facts.versions.packages.has('corosync'))) {
     const what = manager === 'pacemaker' ? 'corosync pacemaker' : 'corosync';
     return {
@@ -182,7 +182,7 @@ function corosyncCheck({ nodes, manager }: Survey, facts: AdoptedFacts | null, n
     };
   }
   const here = nodes[0]?.facts;
-  const versions = `${facts.versions.corosync ?? 'unknown'} there, ${here?.versions.corosync ?? 'unknown'} in the cluster`;
+  const versions = `${facts.versions.corosync ?? 'unknown'} on the host, ${here?.versions.corosync ?? 'unknown'} in the cluster`;
   if (here !== undefined && here.major !== facts.major) {
     return { ...check, state: 'fail', detail: `These releases are incompatible: Corosync ${versions}.` };
   }
@@ -192,12 +192,12 @@ function corosyncCheck({ nodes, manager }: Survey, facts: AdoptedFacts | null, n
 }
 
 function freeCheck(facts: AdoptedFacts | null, name: string): Check {
-  const check = { id: 'free', title: 'It belongs to no other cluster' };
+  const check = { id: 'free', title: 'The host belongs to no other cluster' };
   return facts !== null && isConfigured(facts)
     ? {
         ...check,
         state: 'fail',
         detail: `${name} has the corosync.conf of another cluster. Remove it from that cluster first.`,
       }
-    : { ...check, state: 'pass', detail: 'It has no cluster configuration (corosync.conf).' };
+    : { ...check, state: 'pass', detail: 'The host has no cluster configuration (corosync.conf).' };
 }

@@ -21,7 +21,7 @@ export function installAgent(context: DriverContext, hostId: string): string {
         host.agent.kind === 'running'
           ? `Upgrade the agent on ${host.entry.name}`
           : `Install the agent on ${host.entry.name}`,
-      result: `The agent runs on ${host.entry.name}.`,
+      result: `The agent is running on ${host.entry.name}.`,
       cancellable: false,
       locks: [hostId],
       hostIds: [hostId],

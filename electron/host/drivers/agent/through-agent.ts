@@ -14,7 +14,7 @@ export const needsNewerAgent = ({ kind }: Pick<GuestRequest, 'kind'>): boolean =
 export function refuseOlderAgent({ client, entry }: Pick<RemoteHost, 'client' | 'entry'>): void {
   if (client?.can('guestDetails') === false)
     throw new Error(
-      `The agent on ${entry.name} is too old for snapshots, templates, clones, cloud-init and larger disks. Nothing was changed. Upgrade the agent.`,
+      `The agent on ${entry.name} is too old to support snapshots, templates, clones, cloud-init and disk resizing. Nothing was changed. Upgrade the agent.`,
     );
 }
 

@@ -31,7 +31,7 @@ export function upgradeAgents(context: DriverContext, clusterId: string): string
     {
       kind: 'upgrade-agents',
       title: `Upgrade the agents of ${cluster.name}`,
-      result: `Every node of ${cluster.name} runs the agent version of this app.`,
+      result: `Every node of ${cluster.name} is running the agent version bundled with this app.`,
       cancellable: true,
       locks: [clusterId, ...hosts.map(({ id }) => id)],
       clusterId,

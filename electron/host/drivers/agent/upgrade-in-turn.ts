@@ -152,7 +152,7 @@ function whyNotInService(name: string, { engine, fileSystem }: NodeReport): stri
   if (engine?.state.kind !== 'operational') return `${name} is offline.`;
   if (!engine.quorum.quorate) return `${name} has no quorum.`;
   const absent = engine.members.find(({ state }) => state === 'absent');
-  if (absent !== undefined) return `${name} does not see ${absent.name ?? String(absent.nodeId)} as a member.`;
+  if (absent !== undefined) return `${name} does not report ${absent.name ?? String(absent.nodeId)} as a member.`;
   if (fileSystem === null) return `The cluster file system on ${name} is not responding.`;
   if (fileSystem.writability.kind === 'read-only')
     return `/etc/pve is read-only on ${name}. ${fileSystem.writability.reason}`;
@@ -161,7 +161,7 @@ function whyNotInService(name: string, { engine, fileSystem }: NodeReport): stri
 }
 
 const quorumNeeds = (name: string): string =>
-  `Without ${name} the others have no quorum, so writes to /etc/pve pause while its agent restarts. To upgrade it anyway, choose "Reinstall the agent" in its menu under Hosts.`;
+  `Without ${name} the others have no quorum, so writes to /etc/pve pause while its agent restarts. To upgrade this node anyway, open its menu under Hosts and choose "Reinstall the agent".`;
 
 /** Why the others cannot go on without this node, by the report of one of them; null when they can. Pure. */
 function whyNotWithout(name: string, nodeId: number, other: NodeReport | undefined): string | null {

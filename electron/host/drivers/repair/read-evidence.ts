@@ -29,7 +29,7 @@ const ESSENTIAL: Readonly<Record<string, string>> = {
   store: 'config.db',
   cib: 'the CIB',
   key: 'the authkey',
-  names: 'the addresses of the host names',
+  names: 'the addresses that the host names resolve to',
   responding: 'whether the missing nodes respond',
 };
 

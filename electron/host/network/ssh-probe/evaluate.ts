@@ -193,7 +193,7 @@ export function checkNames(
     const missing = words.filter((word) => own?.resolved.has(word) === true && !resolveAddress(word, own, ipVersion));
     if (own === undefined || missing.length === 0) return [];
     const isUnknown = missing.some((word) => own.resolved.get(word)?.length === 0);
-    const message = `${name} does not resolve ${listed(missing)} to an address that Corosync can use.`;
+    const message = `${name} cannot resolve ${listed(missing)} to an address that Corosync can use.`;
     const details = { nodes: [name], evidence: [], remedy: `Add the cluster addresses to /etc/hosts on ${name}.` };
     return {
       ...finding('unresolved', isUnknown ? 'error' : 'warning', message, details),

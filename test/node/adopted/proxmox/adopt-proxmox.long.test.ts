@@ -184,7 +184,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
     show('migrate-fails', 1);
     await says(/is migrating it from pve1/);
     show('migrate-fails', -1);
-    assert.match((await on.ended(operation)).error ?? '', /It is on pve1: the migration failed/);
+    assert.match((await on.ended(operation)).error ?? '', /The guest is on pve1: the migration failed/);
   });
 
   test('an apply waits for a node that is off: its Corosync would refuse the newer version', async () => {

@@ -125,7 +125,7 @@ export const removeWith = (planRemoval: PlanRemoval): RemovalMethods => ({
       const prepared = await planRemoval(fleet, clusterId, nodeIds);
       if (prepared.removal.regainsQuorum === true && !isOff)
         throw new Error(
-          `${name} has no quorum. Confirm that ${listed(names)} cannot be running: otherwise this causes split brain.`,
+          `${name} has no quorum. Confirm that ${listed(names)} cannot be running; otherwise, the removal can cause split brain.`,
         );
       return prepared;
     };
@@ -159,7 +159,7 @@ export const changeQDeviceWith = (planners: QDevicePlanners): QDeviceMethods => 
     const { name } = fleet.cluster(clusterId);
     const server = fleet.host(hostId);
     const title = `Add a QDevice on ${server.entry.name} to ${name}`;
-    const result = `The QDevice on ${server.entry.name} votes for ${name}.`;
+    const result = `The QDevice on ${server.entry.name} now provides its vote to ${name}.`;
     const operation = { kind: 'add-witness', title, result, clusterId, hostIds: [hostId] } as const;
     return startProcedure(context, operation, () => planners.add(fleet, clusterId, server), answers);
   },

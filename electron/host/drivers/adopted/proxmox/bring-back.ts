@@ -47,7 +47,7 @@ async function giveConf(fleet: Fleet, clusterId: string, nodeId: number, watch: 
         command: `cp -p ${LOCAL_CONF} ${kept}`,
       },
       { id: 'restart', title: `Restart Corosync on ${name}`, command: 'systemctl restart corosync' },
-      { id: 'verify', title: `Check that every member sees ${name}`, command: 'pvecm status' },
+      { id: 'verify', title: `Check that ${name} is visible to every member`, command: 'pvecm status' },
     ],
     { signal: watch.signal, onStep: (step) => watch.onStep({ ...step, where: name }) },
   );

@@ -31,10 +31,12 @@ export function checkAllListed({ nodes, status }: Survey): Check[] {
   const missing = status.members
     .filter(({ nodeId, state }) => state === 'member' && !nodes.some((node) => node.nodeId === nodeId))
     .map(({ name, nodeId }) => name ?? `node ${nodeId}`);
-  const reason = `${listed(missing)} ${isOrAre(missing)} online, but not connected to this app. Add every node as a host first: the QDevice is checked and backed up on each.`;
+  const reason = `${listed(missing)} ${isOrAre(missing)} online, but not connected to this app. Add every node as a host first: the QDevice setup is checked and backed up on each node.`;
   return failIf('hosts', 'Hosts', missing.length === 0 ? null : reason);
 }
 
 /** pvecm writes corosync.conf from its parsed values. */
 export const describeLostComments = (conf: string): string[] =>
-  /^\s*#/m.test(conf) ? ['pvecm rewrites corosync.conf without its comments. The backup keeps them.'] : [];
+  /^\s*#/m.test(conf)
+    ? ['pvecm rewrites corosync.conf without its comments. The comments are preserved in the backup.']
+    : [];

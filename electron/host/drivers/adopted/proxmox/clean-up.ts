@@ -248,7 +248,7 @@ export const leftoverWords = (fleet: Fleet, clusterId: string, name: string): Pr
       const canClean = leftovers.some(({ cleaning }) => cleaning !== null);
       if (leftovers.length === 0)
         return [`/etc/pve has no leftovers of ${name}. Keep the node off until it is reinstalled or separated.`];
-      return canClean ? [...sentences, 'You can clean up on the Topology page.'] : sentences;
+      return canClean ? [...sentences, 'You can clean up the leftovers on the Topology page.'] : sentences;
     },
     (error: unknown) => [`Could not check for leftovers of ${name}: ${messageOf(error)}`],
   );

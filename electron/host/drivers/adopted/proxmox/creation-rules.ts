@@ -69,7 +69,7 @@ function whyNotHost({ isInCluster, isMounted, isWatchdogArmed, name, version }: 
   if (!isMounted) return `/etc/pve is not mounted on ${name}. Run "systemctl start pve-cluster" there.`;
   if (isInCluster) return `${name} has the corosync.conf of a cluster. Separate it from that cluster first.`;
   return isWatchdogArmed
-    ? `HA has armed the watchdog of ${name}, which would reset it if Corosync failed to start. Run "systemctl stop pve-ha-lrm pve-ha-crm" there first, and start both afterwards.`
+    ? `HA has armed the watchdog of ${name}, which would reset the host if Corosync failed to start. Run "systemctl stop pve-ha-lrm pve-ha-crm" there first, and start both afterwards.`
     : null;
 }
 
@@ -80,7 +80,7 @@ export function checkCreation(facts: CreationFacts, request: CreateRequest): Che
     id: 'name-in-use',
     title: 'Cluster name',
     state: 'warn',
-    detail: `Another cluster in this app is named ${clusterName}. The name cannot be changed later, and the two could not share a QDevice host.`,
+    detail: `Another cluster in this app is named ${clusterName}. The name cannot be changed later, and clusters with the same name cannot share a QDevice host.`,
   };
   return [
     passOrFail(

@@ -186,7 +186,9 @@ export async function beginProof(
       ...(mutual.length === 0
         ? []
         : [`New connections are blocked for ${flowWords(mutual)}. knet still works, because it sends from both ends.`]),
-      ...(still.length === 0 ? [] : [`No reply with either the old or the new rules for ${flowWords(still)}.`]),
+      ...(still.length === 0
+        ? []
+        : [`There was no reply for ${flowWords(still)} with either the old or the new rules.`]),
       ...(untried.length === 0 ? [] : [`Only the rule files were checked for ${flowWords(untried)}.`]),
     ];
   };

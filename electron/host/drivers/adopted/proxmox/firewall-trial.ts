@@ -86,7 +86,7 @@ export async function tryFirewall(
         : []),
       { id: 'arm', title: 'Start the rollback timer on every node', command: null },
       { id: 'install', title: 'Write the files to /etc/pve', command: null },
-      { id: 'effect', title: 'Wait until pve-firewall has loaded them', command: 'pve-firewall status' },
+      { id: 'effect', title: 'Wait until pve-firewall has loaded the rules', command: 'pve-firewall status' },
       { id: 'login', title: 'Log in to every node over a new connection', command: null },
       ...(ofNodes ? [{ id: 'flows', title: 'Test new connections between all nodes', command: null }] : []),
     ],
@@ -198,7 +198,7 @@ async function check(
     const texts = [await contentsOf(first, path), edits.find((edit) => edit.path === path)?.after];
     if (texts.some((text) => hostOption(text?.toString() ?? '', 'nftables') === true))
       throw new Error(
-        `The option "nftables" on ${name} makes proxmox-firewall load its rules. This app cannot detect when that has finished, so it cannot offer automatic rollback. Change the files under Files, or in Proxmox VE.`,
+        `With the option "nftables" on ${name}, the rules are loaded by proxmox-firewall. This app cannot detect when loading has finished, so it cannot offer automatic rollback. Change the files under Files, or in Proxmox VE.`,
       );
     const loading = await askLoading({ host, name });
     // Rules that nobody loads now would come into force later, without a trial.

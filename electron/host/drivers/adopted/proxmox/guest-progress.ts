@@ -53,7 +53,7 @@ export function progressOf(before: GuestView, request: ProxmoxRequest, beforeS =
         ? guest.node === request.target && isAtWork(guest) === mustRun
         : guest.state === (request.kind === 'stop' || request.kind === 'shut-down' ? 'off' : 'running');
     if (isShown && guest.state !== 'unknown') return SEEN;
-    return working(guest.detail ?? `Proxmox VE shows it as ${guest.state} on ${guest.node}.`, REPORTED_MS);
+    return working(guest.detail ?? `Proxmox VE shows the guest as ${guest.state} on ${guest.node}.`, REPORTED_MS);
   };
 }
 
@@ -74,7 +74,7 @@ function haProgress(service: Service, request: ProxmoxRequest, hasMigrated: bool
   if (request.kind === 'start') return isStarting ? starts : verbose === 'started' ? null : waits;
   if (request.kind !== 'move') return state === 'request_stop' ? stops : state === 'stopped' ? null : waits;
   if (node !== request.target)
-    return hasMigrated ? failed(`It is on ${node}: the migration failed, or HA has undone it.`) : waits;
+    return hasMigrated ? failed(`The guest is on ${node}: the migration failed, or HA has undone it.`) : waits;
   return isStarting ? starts : null;
 }
 

@@ -98,7 +98,7 @@ function whyRefused(one: GuestVolume, { kind, node, vmid }: NamedGuest): string 
   if (/[:/]base(vol)?-\d+-[^/]*\/(\d+\/)?(vm|subvol)-/.test(volume))
     return `${its} is a linked clone on the local storage ${storageId}.`;
   const [, folder, name] = /:(?:(\d+)\/|[a-z]+-(\d+)-)/.exec(volume) ?? [];
-  if (Number(folder ?? name) !== vmid) return `${its} is ${volume}, which does not belong to it.`;
+  if (Number(folder ?? name) !== vmid) return `${its} is ${volume}, which does not belong to this guest.`;
   if (snapshot === null || slot === 'vmstate') return null;
   const canCarry = kind === 'vm' ? isReplicated : sendsSnapshots;
   return canCarry

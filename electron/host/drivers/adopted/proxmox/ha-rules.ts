@@ -122,7 +122,7 @@ export function whyBarred(ha: RuledHa, { sid }: Service, target: string): string
   const state = ha.nodes.find(({ name }) => name === target)?.state ?? 'online';
   if (state === 'standby') return `${target} is in standby, so HA cannot migrate guests to it.`;
   return state === 'offline' || state === 'unclean'
-    ? `HA is not responding on ${target}, so it cannot migrate guests there.`
+    ? `HA is not responding on ${target}, so guests cannot be migrated to that node.`
     : null;
 }
 

@@ -65,7 +65,7 @@ export const haFences = (node: string): string => `${node} has failed. HA is wai
 export const HA_RECOVERS = 'Its node has failed. HA is looking for another node.';
 
 export const haGaveUp = (sid: string): string =>
-  `HA has stopped trying to recover it. Fix the cause, then clear the error with "ha-manager set ${sid} --state disabled".`;
+  `HA has stopped trying to recover the resource. Fix the cause, then clear the error with "ha-manager set ${sid} --state disabled".`;
 
 export const haSilentOn = (node: string): string => `HA is not responding on ${node}.`;
 

@@ -30,5 +30,5 @@ export const clearHaError: Answers<'clearHaError'> = async ({ fleet }, clusterId
   if (before.view.isPaused) throw new Error(HA_IN_MAINTENANCE_MODE);
   await runOn(before.member, `limited 30 ha-manager set ${quote(sid)} --state disabled 2>&1`, 40_000);
   await untilSeen(async () => (isInError(await askProxmoxHa(fleet, clusterId)) ? queued(HA_QUEUED) : SEEN));
-  return `The error of ${sid} is cleared. It stays off until you start it.`;
+  return `The HA error of ${sid} was cleared. The guest remains stopped until you start it.`;
 };

@@ -38,7 +38,7 @@ function describeStorages(name: string, host: PveContents, cluster: PveContents)
     shared.some((other) => other.id === id) ? `${id} (the cluster defines it differently)` : id,
   );
   return [
-    `${name} loses its storage definitions: ${formatList(names)}. The data stays on the disks. Add them to the cluster afterwards, restricted to this node.`,
+    `${name} loses its storage definitions: ${formatList(names)}. The data stays on the disks. Add these storages to the cluster afterwards, restricted to this node.`,
   ];
 }
 

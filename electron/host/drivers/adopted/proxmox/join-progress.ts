@@ -24,7 +24,7 @@ export function reportProgress(
   const explain = (error: unknown): never => {
     const isObvious = parts.length === 1 && !hadQDevice;
     if (isObvious || joined.length === 0 || verified.length === parts.length) throw error;
-    const qdevice = hadQDevice ? ' The QDevice was removed for the join, and is not set up again.' : '';
+    const qdevice = hadQDevice ? ' The QDevice was removed for the join and has not been set up again.' : '';
     throw new Error(`${fullSentence(error)} ${listed(joined)} ${hasOrHave(joined)} joined the cluster.${qdevice}`, {
       cause: error,
     });

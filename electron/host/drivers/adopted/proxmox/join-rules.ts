@@ -30,7 +30,7 @@ export function checkJoiningHost(conf: string, host: JoiningHost): Check[] {
     return failIf(
       'proxmox',
       title,
-      `/etc/pve is not mounted on ${name}, so its guests and settings are unknown. Start it there: systemctl start pve-cluster`,
+      `/etc/pve is not mounted on ${name}, so its guests and settings are unknown. Run on that host: systemctl start pve-cluster`,
     );
   return [
     passOrFail('proxmox', title, null, `Proxmox VE ${version}.`),
@@ -46,7 +46,7 @@ export function checkJoiningHost(conf: string, host: JoiningHost): Check[] {
     // pmxcfs connects to a cluster only with this file in its database, and then the database with more writes wins.
     ...failIf(
       'database',
-      'Its database belongs to no cluster',
+      'Its pmxcfs database does not belong to a cluster',
       paths.includes('corosync.conf')
         ? `${name} has /etc/pve/corosync.conf, so its database could replace the cluster's database. Reinstall the host, or separate it as pvecm(1) describes.`
         : null,
@@ -55,7 +55,7 @@ export function checkJoiningHost(conf: string, host: JoiningHost): Check[] {
       'key',
       'It has no authkey from another cluster',
       hasAuthkey
-        ? `${name} has /etc/corosync/authkey from a former cluster or an unfinished join, and pvecm refuses such a host. If it belongs to no cluster, remove that file.`
+        ? `${name} has /etc/corosync/authkey from a former cluster or an unfinished join, so pvecm would refuse the join. If the host is not in a cluster, remove that file.`
         : null,
     ),
     ...failIf(
@@ -90,6 +90,6 @@ export function whyLinksRefused(conf: string): string | null {
 export function checkVotes(after: string): Check[] {
   const fault = twoQuorumsOf(model(parse(after)), 'corosync3');
   if (fault === null) return [];
-  const detail = `pvecm would leave ${fault.key} as it is, and ${fault.clause}. Remove ${fault.key} from corosync.conf first.`;
+  const detail = `pvecm would leave ${fault.key} unchanged, and ${fault.clause}. Remove ${fault.key} from corosync.conf first.`;
   return [{ id: 'two-quorums', title: 'Split brain is not possible', state: 'fail', detail }];
 }

@@ -178,7 +178,7 @@ export function planHostJoin(join: HostJoin): HostStep[] {
   };
   const verify: HostStep = {
     id: `verify-${name}`,
-    title: `Check that every member sees ${name}`,
+    title: `Check that every member reports ${name} as online`,
     where: member.name,
     command: 'pvecm nodes',
     ignoresCancel: true,
@@ -191,7 +191,7 @@ export function planHostJoin(join: HostJoin): HostStep[] {
         (await notSeen(members, nodeId, name)) ??
         ((await hasClusterFiles(join)) ? null : `${name} does not have the cluster's /etc/pve`);
       await until(SETTLE_MS, findMissing).catch((error: unknown) => {
-        const advice = `See "journalctl -u corosync -u pve-cluster" there. To remove it again, power it off, and run on a member: ${deleteNodeCommand(name)}`;
+        const advice = `See "journalctl -u corosync -u pve-cluster" on the new node. To remove that node again, power it off and run on a member: ${deleteNodeCommand(name)}`;
         throw new Error(`pvecm has added ${name}, but ${messageOf(error)}. ${advice}`, { cause: error });
       });
     },

@@ -72,7 +72,7 @@ async function readKeysInUse({ nodes, status }: Survey, joining: readonly Joinin
 
 function checkAccess({ name, state }: JoiningNode, { contents }: Cluster): Check[] {
   if (findLostKeys(state, contents).length === 0) return [];
-  const detail = `Only the cluster's SSH keys can log in as root on ${name} after the join. If this app uses another key there, add that key to /etc/pve/${KEYS} of the cluster first.`;
+  const detail = `Only the cluster's SSH keys can log in as root on ${name} after the join. If this app uses a different key for that host, first add the key to /etc/pve/${KEYS} on the cluster.`;
   return [{ id: 'access', title: 'Its SSH keys stay authorized', state: 'warn', detail }];
 }
 
@@ -96,7 +96,7 @@ async function planHost(cluster: Cluster, node: JoiningNode, earlier: readonly J
     state: found === null ? 'warn' : 'pass',
     detail:
       found === null
-        ? `${name} cannot reach the SSH server of ${member.name} on port 22 at ${listed([...new Set(candidates)])}. The join tests the login before it changes the cluster's nodes.`
+        ? `${name} cannot reach the SSH server of ${member.name} on port 22 at ${listed([...new Set(candidates)])}. The SSH login is tested before the join changes any cluster node.`
         : `${name} reaches the SSH server of ${member.name} at ${found}.`,
   };
   return {

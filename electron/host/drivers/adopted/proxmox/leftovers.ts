@@ -116,7 +116,7 @@ function corosync({ corosync: state, name }: FormerNode): FoundLeftover[] {
     return [
       byHand(
         'corosync',
-        `${name} was separated: it has no corosync.conf of this cluster. Make sure that it uses no storage of the cluster, because locks do not work between the two.`,
+        `${name} was separated: it no longer has this cluster's corosync.conf. Make sure that it does not share storage with the cluster, because storage locks do not work across cluster boundaries.`,
       ),
     ];
   if (state === 'unknown')
@@ -180,7 +180,7 @@ function keysOfNode(
     if (silent.length > 0)
       return byHand(
         id,
-        `${text} The app removes it only after verifying that ${listed(silent)} ${silent.length === 1 ? 'does' : 'do'} not use the same key.`,
+        `${text} The app removes this key only after verifying that ${listed(silent)} ${silent.length === 1 ? 'does' : 'do'} not use the same key.`,
       );
     const cleaning = `Remove ${goes.length === 1 ? 'this line' : `these ${goes.length} lines`}.`;
     return { id, text, cleaning, goes, isCertain, command: null, how: { kind: 'remove-lines', path, lines: goes } };
@@ -251,7 +251,7 @@ const inLists = (node: FormerNode): FoundLeftover[] =>
       if (rest.length === 0)
         return byHand(
           id,
-          `${subject} lists no node other than ${node.name}. Add another node in Proxmox VE. If no guest needs it, remove it there.`,
+          `${subject} is restricted to ${node.name}. In Proxmox VE, add another node to this entry, or remove the entry if no guest needs it.`,
         );
       const said = {
         id,
@@ -265,7 +265,7 @@ const inLists = (node: FormerNode): FoundLeftover[] =>
 
 function jobs(node: FormerNode): FoundLeftover[] {
   const { files, name } = node;
-  const never = `runs only on ${name}, so it no longer creates backups. Choose another node for it in Proxmox VE. If its guests are gone, remove it there.`;
+  const never = `runs only on ${name}, so it no longer creates backups. In Proxmox VE, assign the job to another node, or remove the job if its guests no longer exist.`;
   const inCron = cronNodes(files.get('vzdump.cron') ?? '').includes(name);
   return [
     ...sectionsOf(node, 'jobs.cfg')
@@ -277,7 +277,7 @@ function jobs(node: FormerNode): FoundLeftover[] {
       .map(({ id, options, type }) => {
         const said = {
           id: `replication.cfg ${id}`,
-          text: `The replication job ${id} has ${name} as its target, and fails.`,
+          text: `The replication job ${id} fails because its target is ${name}.`,
           cleaning: 'Remove the job. Its volumes and snapshots are kept.',
           goes: [`${type}: ${id}`, ...[...options].map((option) => `  ${option.join(' ')}`)],
         };
@@ -295,7 +295,7 @@ const ceph = ({ files, name }: FormerNode): FoundLeftover[] =>
     return service !== undefined && withoutDomain(host) === name
       ? byHand(
           `ceph.conf ${service}`,
-          `/etc/pve/ceph.conf has the service ${service} on ${name}. If Ceph is healthy without it, remove it as pveceph(1) describes.`,
+          `/etc/pve/ceph.conf still lists the service ${service} on ${name}. If Ceph is healthy without this service, remove the service as pveceph(1) describes.`,
         )
       : [];
   });
@@ -309,7 +309,7 @@ function guestsOf(node: FormerNode, guests: ReadonlyMap<string, string>): FoundL
     return [
       byHand(
         'folder',
-        `${stays} ${name} has its own copies of them, and may run these guests. Do not move them to a member. To keep them on ${name}, delete their configuration files in this cluster, but not their disks.`,
+        `${stays} ${name} has its own copies of these files and may run the guests. Do not move the guests to a cluster member. To keep them on ${name}, delete their configuration files in this cluster, but not their disks.`,
       ),
     ];
   if (isOn)
@@ -342,7 +342,7 @@ function guestsOf(node: FormerNode, guests: ReadonlyMap<string, string>): FoundL
       if (home === null)
         return byHand(
           'local guests',
-          `No member shares all disks of ${listed(files)}. Restore such a guest from a backup, or from its replica as pvesr(1) describes.`,
+          `No cluster member has access to all disks of ${listed(files)}. Restore each affected guest from a backup, or from its replica as pvesr(1) describes.`,
         );
       const moves = files.map((file) => move(file, home));
       return byHand(
@@ -356,7 +356,7 @@ function guestsOf(node: FormerNode, guests: ReadonlyMap<string, string>): FoundL
       const home = homeOf(conf) ?? '';
       return byHand(
         `guest ${file}`,
-        `${file} has ${listed(tiesOf(conf))}, configured for ${name}. On ${home} the guest may not start, or may use a different device at the same address: correct its file first. ${twice} This command then moves it to ${home}:`,
+        `${file} has ${listed(tiesOf(conf))}, configured for ${name}. On ${home} the guest may not start, or may use a different device at the same address: correct the guest configuration first. ${twice} This command then moves the guest to ${home}:`,
         move(file, home),
       );
     }),

@@ -24,7 +24,7 @@ export const waitForWritable = (host: TrialHost): Promise<void> =>
     const state = await host.shell(script, 15_000);
     return /"quorate": 1/.test(state) && !/^l.-/.test(state)
       ? null
-      : `/etc/pve on ${host.name} is read-only, because it has no quorum`;
+      : `/etc/pve on ${host.name} is read-only, because the node has no quorum`;
   });
 
 /** Null once the member `asked` runs a corosync.conf without the node. Until then its vote is still expected. */

@@ -24,7 +24,7 @@ export function checkQDeviceConf(conf: string): Check[] {
   const options = EXCLUDED_OPTIONS.filter((option) => (keys.get(`quorum.${option}`) ?? '0') !== '0');
   const consequence = hasOddNodeCount(conf)
     ? 'Corosync would refuse the file at its next start'
-    : 'corosync-qdevice would refuse ffsplit, and its vote would be expected but never cast';
+    : 'corosync-qdevice would refuse ffsplit, so the QDevice vote would count toward the expected votes but never be cast';
   return [
     ...failIf(
       'qdevice-nodes',
@@ -44,7 +44,7 @@ export function checkQDeviceConf(conf: string): Check[] {
       'Quorum options',
       options.length === 0
         ? null
-        : `corosync.conf sets ${listed(options)}, which pvecm keeps and which ${isOrAre(options)} not compatible with the QDevice it adds. Remove ${options.length === 1 ? 'it' : 'them'} under Configuration first.`,
+        : `corosync.conf sets ${listed(options)}, which ${isOrAre(options)} not compatible with the new QDevice and would not be removed by pvecm. Remove ${options.length === 1 ? 'it' : 'them'} under Configuration first.`,
     ),
   ];
 }
@@ -95,7 +95,7 @@ export function checkQnetd(server: string, { clusters, hasTlsOff }: Qnetd, clust
       return [{ ...check, state: 'warn', detail }];
     }
     if (clusters.includes(clusterName)) {
-      const detail = `${server} already serves a cluster named ${clusterName}. corosync-qnetd tells clusters apart by name only, and would mix their nodes. Use another host.`;
+      const detail = `${server} already serves a cluster named ${clusterName}. corosync-qnetd identifies clusters by name only and would treat both as one cluster. Use another host.`;
       return [{ ...check, state: 'fail', detail }];
     }
     const detail = `${server} also serves ${listed(clusters)}. corosync-qnetd keeps running, and keeps its CA.`;

@@ -42,7 +42,7 @@ function whyNotServer({ nodes, present }: Survey, server: RemoteHost, address: s
     ...nodes.flatMap(({ facts }) => facts.addresses),
   ];
   if (isLoopback(address))
-    return `${entry.name} has the loopback address ${address}. Add it by an address that the nodes can reach.`;
+    return `${entry.name} has the loopback address ${address}. Add the host with an address that the nodes can reach.`;
   return nodes.some(({ link }) => link === server) || taken.some((other) => isSameAddress(other.address, address))
     ? `${entry.name} is a node of this cluster. A QDevice must run outside it, or it fails together with that node.`
     : null;

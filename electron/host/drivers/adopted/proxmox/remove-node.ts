@@ -100,7 +100,7 @@ const afterDeletions = (step: HostStep): HostStep => ({
   ignoresCancel: true,
   run: (context) =>
     step.run(context).catch((error: unknown) => {
-      const message = `The nodes were removed, but the QDevice could not be: ${fullSentence(error)} Fix the cause, and remove the QDevice. Add it again if the number of nodes is even.`;
+      const message = `The nodes were removed, but removing the QDevice failed: ${fullSentence(error)} Fix the cause and remove the QDevice. If the number of nodes is even, add the QDevice again afterwards.`;
       throw new Error(message, { cause: error });
     }),
 });

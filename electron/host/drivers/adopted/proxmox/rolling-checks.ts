@@ -142,9 +142,9 @@ async function whyNoTunnel(
   const migration = readMigration(files.get('datacenter.cfg') ?? '');
   if (migration.ok && migration.value.isInsecure) return null;
   const there = forbiddingSetting(await ask(target, forwardingScript(home)));
-  if (there !== null) return `It could not be migrated away: ${noForwardingWords(target, there)}.`;
+  if (there !== null) return `The guest could not be migrated away: ${noForwardingWords(target, there)}.`;
   const here = forbiddingSetting(await ask(home, forwardingScript(target)));
-  return here === null ? null : `It could not be migrated back: ${noForwardingWords(home, here)}.`;
+  return here === null ? null : `The guest could not be migrated back: ${noForwardingWords(home, here)}.`;
 }
 
 /** Why the guest would not start on its own node; null when it would. */

@@ -70,7 +70,7 @@ function whyNotWithHa(facts: SeparationFacts): string | null {
   if (own.length > 0)
     return `HA manages ${describeGuests(own)} on ${name}, and the cluster would start a second copy. Migrate each guest, or remove it from HA.`;
   if (isWatchdogArmed)
-    return `HA has armed the watchdog of ${name}, which would reset it 60 s after it leaves. Run "systemctl stop pve-ha-lrm pve-ha-crm" there first.`;
+    return `HA has armed the watchdog of ${name}, so the node would be reset 60 s after it leaves the cluster. Run "systemctl stop pve-ha-lrm pve-ha-crm" on that node first.`;
   return wouldFenceOthers
     ? 'The remaining nodes lose quorum for a moment, and HA would reset them if that lasted 60 s. Stop pve-ha-lrm and then pve-ha-crm on every node first.'
     : null;
@@ -104,7 +104,7 @@ export function checkSeparation(facts: SeparationFacts): Check[] {
       'Ceph',
       cephServices.length === 0
         ? null
-        : `${name} has the Ceph services ${listed(cephServices)}, which would stay in the Ceph cluster. Destroy them first, as pveceph(1) describes.`,
+        : `${name} hosts the Ceph services ${listed(cephServices)}, which would remain in the Ceph cluster. Destroy them first, as pveceph(1) describes.`,
     ),
     ...failIf(
       'replication',
@@ -137,14 +137,15 @@ export function describeSeparationLosses(facts: SeparationFacts): string[] {
   const own = listGuests(facts, true);
   const foreign = listGuests(facts, false);
   const storages = listSharedStorages(facts);
-  const removal = 'Delete only those files. Do not destroy the guests there: that would delete their disks too.';
+  const removal =
+    'Delete only those configuration files. Do not destroy the guests, because that would also delete their disks.';
   const when = (condition: boolean, sentence: string): string[] => (condition ? [sentence] : []);
   const files = `The Corosync configuration and key on ${name} are backed up and deleted.`;
   if (others.length === 0) return [`${name} is the last node, so the cluster will cease to exist.`, files];
   return [
     ...when(
       storages.length > 0,
-      `${name} and the cluster can both still write to ${listed(storages)}. Restrict each storage to one side first.`,
+      `${name} and the cluster can both still write to ${listed(storages)}. First restrict each storage to either this node or the cluster.`,
     ),
     ...when(
       own.length > 0,
@@ -152,7 +153,7 @@ export function describeSeparationLosses(facts: SeparationFacts): string[] {
     ),
     ...when(
       foreign.length > 0,
-      `${name} keeps a copy of the configuration of the cluster's ${describeGuests(foreign)} in /etc/pve/nodes, and cannot join a cluster until that is deleted. ${removal}`,
+      `${name} keeps copies of the configuration files for the cluster's ${describeGuests(foreign)} in /etc/pve/nodes and cannot join a cluster until these copies are deleted. ${removal}`,
     ),
     `root can still log in by SSH key in both directions between ${name} and ${listed(others)}. Remove the keys of the other side from /etc/pve/priv/authorized_keys on both sides.`,
     `${name} keeps a copy of the cluster's users, API tokens, backup jobs, storage passwords and CA key.`,

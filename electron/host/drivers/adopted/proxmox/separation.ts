@@ -27,7 +27,7 @@ const SETTLE_MS = 90_000;
 function separateStep({ link, name }: SurveyedNode): HostStep {
   return {
     id: 'separate',
-    title: 'Back up the node and make it standalone, in one script that restores it after a failure',
+    title: 'Back up the node and make it standalone, with automatic rollback on failure',
     where: name,
     command: SEPARATION_COMMANDS,
     commits: true,
@@ -118,7 +118,7 @@ async function planSeparation(fleet: Fleet, clusterId: string, nodeId: number): 
   if (leaving === undefined && entry === undefined) throw new Error(noSuchNode(view.name, nodeId));
   const listedName = (entry && proxmoxName(entry)) ?? `node ${nodeId}`;
   if (leaving === undefined) {
-    const reason = `${listedName} is not connected to this app. Add it as a host. If it is dead, remove it instead.`;
+    const reason = `${listedName} is not connected to this app. Add it as a host. If the node has failed permanently, remove it instead of separating it.`;
     return refuse(failIf('host', 'Connection', reason));
   }
   const rest = nodelist.filter((node) => node !== entry);
@@ -139,7 +139,7 @@ async function planSeparation(fleet: Fleet, clusterId: string, nodeId: number): 
     ...failIf('cluster', 'Cluster state', whyNotChanged(survey)),
     ...checkOnline(
       absentOf(survey).flatMap((node) => (node.nodeId === nodeId ? [] : node.name)),
-      'A node that misses the new corosync.conf cannot rejoin. Start it, or remove it from the cluster first.',
+      'A node that does not receive the new corosync.conf cannot rejoin. Start the node, or remove it from the cluster first.',
     ),
     ...failIf(
       'hosts',

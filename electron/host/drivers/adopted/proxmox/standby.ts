@@ -42,7 +42,7 @@ export function proxmoxBegins(node: string): (state: ProxmoxState) => Progress {
     const others = ha.nodes.filter(({ name }) => name !== node);
     const isTied = (one: Service): boolean => others.every(({ name }) => whyBarred(ha, one, name) !== null);
     return left.every(isTied)
-      ? failed(`${node} is still running ${names.join(', ')}: the HA rules allow no other node.`)
+      ? failed(`${node} is still running ${names.join(', ')}: the HA rules allow no other node as a migration target.`)
       : working(haLeftOn(names, node), IDLE_MS);
   };
 }

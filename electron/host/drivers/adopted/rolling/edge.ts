@@ -161,7 +161,7 @@ export class AdoptedEdge implements RollingEdge {
 
   #node(name: string): StandbyNode {
     const { hostId = null, nodeId = 0 } = this.#members.find((one) => one.name === name) ?? {};
-    if (hostId === null) throw new Error(`${name} is not in the list of hosts. Add it there.`);
+    if (hostId === null) throw new Error(`${name} is not in the list of hosts. Add it as a host.`);
     return { name, nodeId, hostId };
   }
 

@@ -61,7 +61,7 @@ export function findLoginProblems(hosts: readonly CrmFacts[]): string[] {
     ...(otherUsers.length === 0
       ? []
       : [
-          `crmsh logs in as ${listed(otherUsers)}, and the app can run it only as root. Run it as that user with sudo.`,
+          `crmsh logs in as ${listed(otherUsers)}, but the app can run it only as root. Run crmsh manually as that user with sudo.`,
         ]),
     ...hosts.flatMap(({ forbidsSsh, hostname, name, unresolvedNames }) => [
       ...(forbidsSsh ? [`crmsh needs SSH, which core.no_ssh forbids on ${name}. Set that option to "no".`] : []),
@@ -95,7 +95,8 @@ function findClusterProblems({ conf, joining, members, offline, seed }: JoinFact
   const withoutBash = [...members, ...joining.map(({ crm }) => crm)].filter(({ shHasArrays }) => !shHasArrays);
   const linksOfVersion4 = rrpMode === 'active' || rrpMode === 'passive' ? 2 : 1;
   return [
-    offline.length > 0 && `crmsh logs in to every node. Start the cluster on ${listed(offline)}, or remove it first.`,
+    offline.length > 0 &&
+      `crmsh logs in to every node. Start the cluster on ${listed(offline)}, or remove each offline node first.`,
     seed.isLocked &&
       `Another crm command is changing the cluster. If none is running, remove ${CRM_LOCK} on ${seed.name}.`,
     ...findCsync2Problems(seed),
@@ -113,7 +114,7 @@ function findClusterProblems({ conf, joining, members, offline, seed }: JoinFact
     ...findVoteProblems(seed, conf),
     keyFile !== null &&
       keyFile !== '/etc/corosync/authkey' &&
-      `crmsh copies only /etc/corosync/authkey, but the cluster uses ${keyFile}. Copy it, and run crm cluster join by hand.`,
+      `crmsh copies only /etc/corosync/authkey, but the cluster uses ${keyFile}. Copy that file, and run crm cluster join by hand.`,
     findCertificateSource(conf) === 'crm' &&
       !hasCertificates(conf, seed) &&
       `No node has the QDevice certificates that crmsh copies from ${QDEVICE_DIRECTORY}. Set up the QDevice again with "crm cluster init qdevice".`,
@@ -155,7 +156,7 @@ export function describeRewrites(seed: CrmFacts, settings: readonly Setting[], a
   const changes = isAtLeast(seed, 4, 5) ? predictFenceDelays(settings, isPair(after)) : [];
   return [
     ...describeDelayChanges(changes),
-    'crmsh raises stonith-timeout if it is too short for the token timeout. With sbd it recalculates the sbd timeouts.',
+    'crmsh raises stonith-timeout if it is too short for the token timeout. If sbd is in use, crmsh recalculates the sbd timeouts.',
     'crmsh reformats corosync.conf. Its comments are kept.',
   ];
 }

@@ -176,7 +176,7 @@ async function planWithoutCrm(fleet: Fleet, removal: Removal, problems: readonly
     command: changes.map(toCommand).join(' && '),
   });
   const names = guards.leaving.map(({ name }) => name);
-  const detail = `${problems.join(' ')} The app makes the changes itself.`;
+  const detail = `${problems.join(' ')} The app therefore makes the changes without crmsh.`;
   return {
     ...own,
     checks: [...(own.checks ?? []), { ...CHECK, state: 'warn', detail }],

@@ -114,7 +114,7 @@ export const reloadStep = (id: string, [first, ...others]: readonly [TrialHost, 
     );
     const different = others.filter((_, index) => digests[index] !== digest).map(({ name }) => name);
     if (different.length > 0)
-      throw new Error(`corosync.conf on ${listed(different)} differs from that on ${first.name}.`);
+      throw new Error(`corosync.conf on ${listed(different)} differs from the copy on ${first.name}.`);
     await first.shell('limited 25 corosync-cfgtool -R 2>&1', STEP_MS);
   },
 });

@@ -21,7 +21,7 @@ async function listCibs(host: Host): Promise<CibCopy[]> {
 
 export async function checkCib(host: Host, members: readonly Host[]): Promise<{ check: Check; losses: string[] }> {
   const conclude = (state: Check['state'], detail: string, losses: string[] = []) => ({
-    check: { id: 'cib', title: 'It has no CIB that could replace the cluster’s', state, detail },
+    check: { id: 'cib', title: 'The host has no CIB that could replace the cluster’s', state, detail },
     losses,
   });
   let copies: CibCopy[][];
@@ -37,7 +37,7 @@ export async function checkCib(host: Host, members: readonly Host[]): Promise<{ 
     const state = running.hasResources ? 'manages resources' : 'is not responding';
     return conclude(
       'fail',
-      `Pacemaker is running on ${name} and ${state}. The join would stop it. If it is no longer needed, run this on that host: systemctl stop pacemaker`,
+      `Pacemaker is running on ${name} and ${state}. The join would stop Pacemaker. If it is no longer needed, run the following on that host: systemctl stop pacemaker`,
     );
   }
   if (isStoppedWithResources(ofMembers.flat()))
@@ -49,7 +49,9 @@ export async function checkCib(host: Host, members: readonly Host[]): Promise<{ 
   const mayMatter = own.some(({ hasResources, version }) => hasResources || version === null);
   const content = own.some(({ hasResources }) => hasResources) ? ', which has resources,' : '';
   const loss = `The old CIB of ${name}${content} is removed from /var/lib/pacemaker/cib. A backup is kept in ${BACKUP_DIRECTORY} there.`;
-  return conclude(mayMatter ? 'warn' : 'pass', 'Its old CIB is backed up and removed before Pacemaker starts there.', [
-    loss,
-  ]);
+  return conclude(
+    mayMatter ? 'warn' : 'pass',
+    "The host's old CIB is backed up and removed before Pacemaker starts there.",
+    [loss],
+  );
 }

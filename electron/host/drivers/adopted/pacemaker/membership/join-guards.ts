@@ -102,7 +102,7 @@ export async function prepareJoinGuards(
         : [
             {
               id: 'nodelist',
-              title: 'corosync.conf can list the new nodes',
+              title: 'The new nodes can be added to corosync.conf',
               state: 'fail',
               detail: predicted.error,
             } as const,
@@ -149,12 +149,14 @@ export async function prepareJoinGuards(
 function checkManager({ facts, name }: NewNode, isRemoteNode: boolean, lacksPacemaker: boolean): Check[] {
   if (isRemoteNode) {
     const detail = `Pacemaker Remote is running on ${name}. Remove the host as a remote node first, then run there: systemctl disable --now pacemaker_remote`;
-    return [{ id: 'foreign', title: 'It is not a remote node', state: 'fail', detail }];
+    return [{ id: 'foreign', title: 'The host is not a remote node', state: 'fail', detail }];
   }
   if (facts?.manager === 'proxmox') {
     const detail = `${name} is a Proxmox VE host and can join only Proxmox VE clusters.`;
-    return [{ id: 'foreign', title: 'It is not managed by other software', state: 'fail', detail }];
+    return [{ id: 'foreign', title: 'The host is not managed by other software', state: 'fail', detail }];
   }
   const detail = `Without Pacemaker, ${name} votes but runs no resources.`;
-  return lacksPacemaker ? [{ id: 'pacemaker', title: 'Pacemaker is installed there', state: 'warn', detail }] : [];
+  return lacksPacemaker
+    ? [{ id: 'pacemaker', title: 'Pacemaker is installed on the host', state: 'warn', detail }]
+    : [];
 }

@@ -56,7 +56,7 @@ export const planOwnJoin: PlanJoin = async (fleet, clusterId, hosts, chosen) => 
       ...guards.losses,
       ...absentOf(survey).map(
         ({ name }) =>
-          `${name} is offline and keeps its old corosync.conf. Copy the new one there before Corosync starts on it.`,
+          `${name} is offline and keeps its old corosync.conf. Copy the new file to that node before Corosync starts there.`,
       ),
     ],
     tolerance: guards.tolerance,
@@ -101,7 +101,7 @@ function planStart(guards: JoinGuards, { quorum }: CorosyncConf, trial: ConfTria
     });
   const verify: HostStep = {
     id: 'verify',
-    title: `Check that every member sees ${listed(nodes.map(({ name }) => name))}`,
+    title: `Check that ${listed(nodes.map(({ name }) => name))} is visible to every member`,
     where: survey.nodes[0]?.name ?? '',
     command: 'corosync-quorumtool -l',
     async run() {

@@ -49,7 +49,7 @@ export async function planOwnRemovalParts(fleet: Fleet, guards: RemovalGuards): 
       ...guards.losses,
       ...offline.map(
         ({ name }) =>
-          `${name} is offline and keeps its old corosync.conf. Copy the new one there before Corosync starts on it.`,
+          `${name} is offline and keeps its old corosync.conf. Copy the new file to that node before Corosync starts there.`,
       ),
     ],
     tolerance: guards.tolerance,

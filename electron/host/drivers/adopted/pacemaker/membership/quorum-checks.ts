@@ -33,7 +33,7 @@ export function checkJoinQuorum(
 /** `cib`: null without Pacemaker. Empty unless the change turns two_node on. */
 export function checkTwoNode(before: string, after: string, cib: string | null): Check[] {
   if (model(parse(before)).quorum.twoNode || !model(parse(after)).quorum.twoNode) return [];
-  const check = { id: 'two-node', title: 'Two nodes remain quorate when one fails' };
+  const check = { id: 'two-node', title: 'A two-node cluster remains quorate when one node fails' };
   const detail =
     'two_node is set: either node keeps quorum alone. After a full shutdown, both nodes must start before there is quorum.';
   return cib !== null && fencingKind(readConfiguration(cib)) !== 'none'

@@ -62,7 +62,8 @@ export async function prepareRemovalGuards(
   const ids = leaving.map(({ nodeId }) => nodeId);
   const staying = survey.nodes.filter(({ nodeId }) => !ids.includes(nodeId));
   const [leader] = staying;
-  if (leader === undefined) throw new Error('No reachable node would remain in the cluster, so it cannot be changed.');
+  if (leader === undefined)
+    throw new Error('No reachable node would remain in the cluster, so its configuration cannot be changed.');
   const predicted = predictRemoval(survey.present, ids);
   if (!predicted.ok) throw new Error(predicted.error);
   const after = predicted.value;

@@ -68,7 +68,7 @@ export function forecastResources(output: string, leaving: readonly Leaving[]): 
         },
   ];
   if (unmanaged.length > 0) {
-    const detail = `Pacemaker is not managing ${listed([...new Set(unmanaged)])}, and would not stop resources on ${listed([...new Set(names)])}. They could then run twice. End maintenance mode, or manage the resources again.`;
+    const detail = `Pacemaker is not managing ${listed([...new Set(unmanaged)])}, and would not stop resources on ${listed([...new Set(names)])}. Those resources could then run on two nodes at once. End maintenance mode, or manage the resources again.`;
     checks.push({ id: 'unmanaged', title: 'Pacemaker can move the resources', state: 'fail', detail });
   }
   return {

@@ -44,7 +44,7 @@ export function describeStandby(name: string, verdict: Fenceability, tool: Pacem
 }
 
 export function checkFencing(name: string, verdict: Fenceability, tool: PacemakerTool | null): Check {
-  const check = { id: 'fencing', title: 'It can be fenced' };
+  const check = { id: 'fencing', title: 'The node can be fenced' };
   if (verdict.kind === 'fenceable')
     return { ...check, state: 'pass', detail: `${listed(verdict.devices)} can fence ${name}.` };
   const disabled = `Fencing is disabled (stonith-enabled=false). Like the other nodes, ${name} will run resources and cannot be fenced.`;

@@ -130,7 +130,7 @@ function startCorosync({ guards: { startTimeoutMs, survey } }: Join, { host, nam
   const running = survey.nodes.filter(({ facts }) => facts.running.corosync);
   const seen: HostAction = {
     id: `seen-${name}`,
-    title: `Wait until every member sees ${name}`,
+    title: `Wait until ${name} is visible to every member`,
     where: running[0]?.name ?? '',
     command: 'corosync-quorumtool -l',
     run: () => until(SEEN_MS, () => notSeen(running, node.nodeId, name)),

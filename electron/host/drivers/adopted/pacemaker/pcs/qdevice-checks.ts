@@ -30,7 +30,7 @@ export function checkAddition({ isMember, offline, present, server }: Addition):
   const { name } = server.host;
   if (quorum.device !== null)
     return failOn(check.id, check.title, [
-      `The cluster already has a QDevice on ${quorum.device.host}. Remove that first.`,
+      `The cluster already has a QDevice on ${quorum.device.host}. Remove that QDevice first.`,
     ]);
   const conflicts = listSetOptions(present, NEED_STOPPED_CLUSTER);
   const names = offline.map((node) => node.name);
@@ -44,7 +44,7 @@ export function checkAddition({ isMember, offline, present, server }: Addition):
     conflicts.length > 0 &&
       `A QDevice cannot be combined with ${listed(conflicts)}, which pcs removes only from a stopped cluster. Change that under Configuration first.`,
     server.facts.servedClusters.includes(totem.clusterName ?? '') &&
-      `corosync-qnetd on ${name} already serves a cluster named ${totem.clusterName ?? ''}, and could not tell the two apart. Choose another host.`,
+      `corosync-qnetd on ${name} already serves a cluster named ${totem.clusterName ?? ''}, and cannot distinguish two clusters with the same name. Choose another host.`,
   ]);
   if (failed.length > 0) return failed;
   if (chooseAlgorithm(present) === 'ffsplit')
@@ -88,7 +88,7 @@ export function checkDeviceRemoval(present: string, offline: readonly NamedNode[
 
 /** pcs has the QDevice host sign a certificate for each new node, even with `tls: off`. `isListed`: the app can log in there. */
 export const checkQDeviceAccess = (leader: PcsHost, server: string, isListed: boolean): Check[] =>
-  failOn('qdevice', 'The new node can get a QDevice certificate', [
+  failOn('qdevice', 'The new node can obtain a QDevice certificate', [
     !isListed &&
       statusOf(leader, server) !== 'online' &&
       `pcs on ${leader.name} cannot use pcsd on the QDevice host ${server}. Add that host to the app, or start pcsd there and run "pcs host auth ${server}" on ${leader.name}.`,
@@ -101,7 +101,7 @@ export const checkQDeviceAccess = (leader: PcsHost, server: string, isListed: bo
 export function checkAlgorithm(after: string): Check[] {
   const { nodelist, quorum } = model(parse(after));
   if (quorum.device?.algorithm !== 'ffsplit' || nodelist.length % 2 === 0) return [];
-  const detail = `The QDevice uses ffsplit, which is for an even number of nodes, and the cluster will have ${nodelist.length}. Its vote then raises the quorum and adds no fault tolerance. Remove the QDevice afterwards, unless the number becomes even again.`;
+  const detail = `The QDevice uses ffsplit, which is meant for an even number of nodes, but the cluster will have ${nodelist.length}. The QDevice vote then raises the quorum and adds no fault tolerance. Remove the QDevice afterwards, unless the node count becomes even again.`;
   return [{ id: 'qdevice-algorithm', title: 'The QDevice suits the number of nodes', state: 'warn', detail }];
 }
 

@@ -104,7 +104,7 @@ const describeServerAccess = ({ facts, host }: PcsHost): string[] => [
   `The nodes keep a token for pcsd on ${host.name}, which gives them full control of that host. pcs needs the token whenever a node joins.`,
   ...(facts.hasApt && facts.version === null
     ? [
-        `When installing pcs, apt may install Pacemaker and Corosync on ${host.name} as well, which start an unused example cluster.`,
+        `When installing pcs, apt may install Pacemaker and Corosync on ${host.name} as well. These packages start an unused example cluster.`,
       ]
     : []),
 ];

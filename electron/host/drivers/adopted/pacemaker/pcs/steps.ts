@@ -89,7 +89,7 @@ export async function restoreConf(hosts: readonly TrialHost[], text: string): Pr
 
 export const waitForVote = (hosts: readonly TrialHost[], id: string): HostAction => ({
   id,
-  title: 'Wait for the vote of the QDevice',
+  title: 'Wait for the QDevice vote',
   where: listHosts(hosts),
   command: 'pcs quorum status',
   run: () =>
