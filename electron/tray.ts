@@ -66,7 +66,8 @@ export function keepInTray(
     else window.hide();
     if (hint !== null) return;
     // Some desktops have no tray, and nothing else would show that the app still runs.
-    const body = 'Alerts now come from the tray icon. Start the app again to reopen the window.';
+    const body =
+      'Ringmaster keeps running in the system tray and shows alerts. Start the app again to reopen the window.';
     hint = new Notification({ title: 'Ringmaster is still monitoring', body, silent: true });
     hint.on('click', () => bringForward(window)).show();
   });

@@ -129,7 +129,7 @@ export class Output {
       { code: 1, text: '' },
     ];
     if (code === NOT_FOUND) throw new NoAnswer('The node has Ceph daemons, but the "ceph" command is missing.');
-    if (!LATE.includes(code)) throw new NoAnswer(`"ceph ${name}" failed: ${lastWords(text) || 'it gave no reason'}.`);
+    if (!LATE.includes(code)) throw new NoAnswer(`"ceph ${name}" failed: ${lastWords(text) || 'no reason was given'}.`);
     const cause = OF_MANAGER.includes(name) ? 'there may be no active manager' : 'the monitors may have no quorum';
     throw new NoAnswer(`"ceph ${name}" timed out: ${cause}.`);
   }

@@ -48,7 +48,7 @@ export const recogniseDialect = remembered((text): { readonly dialect: Dialect; 
   }
   // Corosync 3 runs with some old lines, and a cluster that was upgraded may have gained links since.
   if (!isRefused && errorsOf(text, 'corosync2').length > 0)
-    return { dialect: 'corosync3', why: `which accepts it despite ${two.words}` };
+    return { dialect: 'corosync3', why: `which accepts the file although it contains ${two.words}` };
   const other = isRefused ? 'Corosync 3 would reject it' : 'Corosync 3 accepts it too';
   return { dialect: 'corosync2', why: `because it has ${two.words}; ${other} (--dialect corosync3)` };
 });

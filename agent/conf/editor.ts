@@ -259,7 +259,7 @@ const knet = { transport: 'knet', secauth: 'on' } as const;
 export const TEMPLATES: readonly Template[] = [
   {
     id: 'hostnames',
-    title: 'Three nodes, by host name',
+    title: 'Three nodes with host names',
     about: 'The nodes are addressed by host name. The names must resolve on every node.',
     text: newConf({
       ...knet,
@@ -280,7 +280,7 @@ export const TEMPLATES: readonly Template[] = [
   {
     id: 'two-links',
     title: 'Two links',
-    about: 'Two redundant networks, so that one can fail.',
+    about: 'Two redundant networks, so the cluster tolerates the failure of either one.',
     text: newConf({
       ...knet,
       clusterName: 'tweak',

@@ -119,7 +119,7 @@ function outcomeOf(change: Change, documents: Documents): Outcome {
     case 'node-renamed':
       return {
         ...LIVE,
-        advice: "Change the node's host name too, or Corosync may not find its own entry at the next start.",
+        advice: "Change the node's host name too, or Corosync may not find the node's entry at the next start.",
       };
     case 'votes':
       return LIVE;

@@ -48,7 +48,7 @@ export function twoQuorumsOf(conf: CorosyncConf, dialect: Dialect): TwoQuorums |
   if (hasFalseTie(conf))
     return {
       key: 'auto_tie_breaker',
-      clause: `because auto_tie_breaker is set, the nodes have unequal votes and the vote total is odd, ${both}`,
+      clause: `${both}, because auto_tie_breaker is set while the nodes have different numbers of votes and the total number of votes is odd`,
       remedy: 'Remove auto_tie_breaker.',
     };
   const { expectedVotes: expected, device } = quorum;

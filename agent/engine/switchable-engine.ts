@@ -124,7 +124,9 @@ class ChosenGroup implements Group {
   }
 
   multicast(payload: Uint8Array): Promise<void> {
-    return this.#group?.multicast(payload) ?? Promise.reject(new EngineDown('this node is switching engines'));
+    return (
+      this.#group?.multicast(payload) ?? Promise.reject(new EngineDown('this node is switching its cluster engine'))
+    );
   }
   direct(to: NodeId, payload: Uint8Array): void {
     this.#group?.direct(to, payload);

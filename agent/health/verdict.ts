@@ -176,7 +176,7 @@ function faultWords(cluster: ReportedFacts, away: readonly NodeFacts[], live: re
   if (changing > 0) return `${counted(changing, 'node')} being changed`;
   if (away.length > 0) return `${counted(away.length, 'node')} in standby`;
   if (faulty('files') > 0) return `/etc/pve is not working on ${counted(faulty('files'), 'node')}`;
-  if (detours.length > 1) return `${detours.length} pairs of nodes reach each other only through others`;
+  if (detours.length > 1) return `${detours.length} pairs of nodes can reach each other only through other nodes`;
   if (detour !== undefined)
     return `${nameOf(detour.from)} and ${nameOf(detour.to)} reach each other only through ${nameOf(detour.through)}`;
   if (live.some(({ id }) => id === 'retransmits')) return 'Cluster messages are being lost';

@@ -63,7 +63,7 @@ export const ALERTS: readonly Alert[] = [
     after: '2m',
     expression:
       'ha_cluster_corosync_quorum_votes{type="total_votes"} == ignoring (type) ha_cluster_corosync_quorum_votes{type="quorum"} < ignoring (type) ha_cluster_corosync_quorum_votes{type="expected_votes"}',
-    summary: `Votes are missing, and ${NODE} will lose quorum if one more is lost.`,
+    summary: `Votes are missing, and ${NODE} will lose quorum if one more vote is lost.`,
     remedy: 'Do not stop another node until the missing votes are back.',
   },
   {

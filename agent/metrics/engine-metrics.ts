@@ -56,7 +56,7 @@ function voteMetrics(status: EngineStatus): Metric[] {
       ...votes,
       ...needed.map((given): Sample => [{ node_id: 0, node: 'Qdevice', local: false }, given]),
     ]),
-    gauge('ha_cluster_corosync_quorum_votes', 'The votes of the cluster, by type.', [
+    gauge('ha_cluster_corosync_quorum_votes', "The cluster's vote counts, by type.", [
       [{ type: 'expected_votes' }, expectedVotes],
       [{ type: 'highest_expected' }, highestExpected],
       [{ type: 'total_votes' }, totalVotes],
@@ -77,8 +77,8 @@ function ringMetrics({ links, localNode, members, ringId }: EngineStatus): Metri
   });
   const faulty = rings.filter(([, works]) => works === false).length;
   return [
-    gauge('ha_cluster_corosync_rings', 'The state of each link of this node; 1 is healthy, 0 is faulty.', rings),
-    gauge('ha_cluster_corosync_ring_errors', 'The number of faulty links of this node.', faulty),
+    gauge('ha_cluster_corosync_rings', 'The state of each link on this node; 1 is healthy, 0 is faulty.', rings),
+    gauge('ha_cluster_corosync_ring_errors', 'The number of faulty links on this node.', faulty),
   ];
 }
 

@@ -130,7 +130,7 @@ const ERRNO_TEXT: Readonly<Record<CheckedErrno, string>> = {
   ENOSPC: 'the cluster file system is full',
   ENOTDIR: 'it is not a directory',
   ENOTEMPTY: 'the directory is not empty',
-  EPERM: 'no node would install this corosync.conf; run "pvecm status" for the reason',
+  EPERM: 'this corosync.conf would be rejected by all nodes; run "pvecm status" for the reason',
   ESTALE: 'the file was changed concurrently',
 };
 

@@ -360,7 +360,7 @@ export class TreeService {
       return this.#withoutDisk(stored.error.message, stored.error instanceof DiskRefuses && stored.error.full);
     if (this.#diskFault !== null) return this.#options.events.fault('the disk is responding again');
     for (const file of stored.value.aside) {
-      const reason = "the changes that this node made on its own were replaced by the cluster's state";
+      const reason = "this node's local changes were replaced by the cluster's state";
       this.#options.events.log('warning', `${reason}; they are backed up in ${file}`);
     }
     if (!this.#closed) this.#step({ kind: 'stored', ticket });

@@ -98,7 +98,7 @@ export function fixAddresses(text: string, hosts: readonly NodeEvidence[]): { te
         ? "does not resolve to that node's address on every node"
         : "is not one of the node's addresses";
     details.push(
-      `ring${link}_addr ${address} of ${name} ${fault}. The node has ${describeOwnAddresses(member)}.${found === null ? '' : ` The proposed file uses ${found}.`}`,
+      `ring${link}_addr ${address} of ${name} ${fault}. Addresses on the node: ${describeOwnAddresses(member)}.${found === null ? '' : ` The proposed file uses ${found}.`}`,
     );
     if (found === null) continue;
     // Without a name, ring0_addr is the name of the node.
@@ -118,7 +118,7 @@ export function fixAddresses(text: string, hosts: readonly NodeEvidence[]): { te
 export function checkAddresses(text: string, members: readonly Member[]): Findings {
   const wrong = listWrongAddresses(members).map(({ address, link, member }) => ({
     isFatal: !hasWorkingLink(member, members),
-    text: `${member.name} cannot be reached at ring${link}_addr ${address}. The node has ${describeOwnAddresses(member)}.`,
+    text: `${member.name} cannot be reached at ring${link}_addr ${address}. Addresses on the node: ${describeOwnAddresses(member)}.`,
   }));
   const hasSpareLink = linksOf(text).length > 1;
   return {

@@ -31,7 +31,9 @@ export function forecastHa({ absent, ha, removed }: Outcome, { kind, nodes: host
     return {
       notes: [
         'Once quorum returns, any node that booted without quorum starts the guests that are set to start at boot.',
-        ...(others.length === 0 ? [] : [`HA will start ${ids(others)}, if not already running.`]),
+        ...(others.length === 0
+          ? []
+          : [`HA will start any of these resources that are not already running: ${ids(others)}.`]),
       ],
       warnings:
         stranded.length === 0

@@ -41,7 +41,7 @@ export function removeNodes(text: string, nodes: readonly ListedNode[], { kind }
 function findSignOfLife({ entry, name, nodeId }: ListedNode, evidence: ClusterEvidence): string | null {
   if (evidence.nodes.some(({ hostname, ring }) => ring !== null && shortName(hostname) === shortName(name)))
     return 'Corosync is running there';
-  if (evidence.respondingNodes.includes(nodeId)) return 'its host responds to the app';
+  if (evidence.respondingNodes.includes(nodeId)) return 'the app can reach its host';
   if (evidence.qnetd?.clients.includes(nodeId) === true) return 'it is connected to the QDevice server';
   const peer = evidence.nodes.find(({ ring }) => ring?.connectedPeers.includes(nodeId) === true);
   if (peer !== undefined) return `${peer.hostname} has a working link to it`;
@@ -127,7 +127,7 @@ export function planMajority(situation: Situation): Majority {
     warnings: [
       ...((lowers && choice === 'temporary') || (isForced && names.length > 0)
         ? [
-            `The lowered expected votes apply only until the cluster engine restarts or ${listed(names)} ${isOrAre(names)} back. After a reboot, the cluster will be without quorum again.`,
+            `The reduced number of expected votes applies only until the cluster engine restarts or ${listed(names)} ${isOrAre(names)} back online. After a reboot, the cluster will be without quorum again.`,
           ]
         : []),
       ...(lowers && choice === 'temporary' ? describeReturn(names, evidence) : []),

@@ -40,7 +40,7 @@ export function findRemainingFaults(plan: RepairPlan, before: ClusterEvidence, n
   const hasFinalText = now.kind !== 'agent' || !plan.steps.some(({ action }) => action.kind === 'remove-nodes');
   const isReverted = hasFinalText && !haveSameSettings(after.conf.text, hideInlineKey(plan.conf.text));
   return [
-    ...(isReverted ? ['The cluster does not use the corosync.conf that the repair has installed.'] : []),
+    ...(isReverted ? ['The cluster is not using the corosync.conf that the repair installed.'] : []),
     ...now.nodes.flatMap(({ gaps, hostname }) => gaps.map((gap) => `${hostname}: ${gap}`)),
     ...(staysInquorate && after.steps.length === 0 ? [] : causes.map(({ title }) => `${title}.`)),
     ...findStopped(expected, listRunning(now), away).map(({ item, nodes }) => describeStoppedResource(item, nodes)),

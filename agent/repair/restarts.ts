@@ -130,7 +130,7 @@ function confirmResourceStops(
   if (affected.length === 0) return [];
   const ids = new Set(affected.flatMap(({ name, node }) => listResources(name, node)));
   const resources = kind === 'agent' ? 'the HA resources' : listed([...ids].sort());
-  const text = `Pacemaker restarts on ${listed(nodeNames(affected))}, which stops ${resources} there until the cluster is back.`;
+  const text = `Pacemaker restarts on ${listed(nodeNames(affected))}, which stops ${resources} there until the cluster is running again.`;
   return [{ id: 'stop-resources', text }];
 }
 

@@ -549,6 +549,7 @@ const epochAhead = ({ sequence }: RingId, promised: number): number =>
 
 /** The epoch that the view's plan begins. */
 function epochOf({ plan, tag }: Agreement): { readonly epoch: number; readonly branch: string } {
-  if (plan === null || tag === null) throw new Error('internal error: an epoch begins without a plan');
+  if (plan === null || tag === null)
+    throw new Error('internal error: a replication epoch was started without a synchronization plan');
   return { epoch: plan.epoch, branch: tag.slice(0, BRANCH_DIGITS) };
 }

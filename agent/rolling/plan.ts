@@ -124,10 +124,10 @@ function unknownChoices({ guests, ha }: SeenCluster, { copyDisks, migrate = [], 
       .map((id) => `${id} is neither a VMID nor an HA service.`),
     ...copyDisks
       .filter((id) => id !== ALL && shutDown.includes(id))
-      .map((id) => `Guest ${id} can be copied or shut down, not both.`),
+      .map((id) => `Guest ${id} can be migrated with its disks or shut down, but not both.`),
     ...migrate
       .filter((id) => id !== ALL && shutDown.includes(id))
-      .map((id) => `Guest ${id} can migrate or be shut down, not both.`),
+      .map((id) => `Guest ${id} can be migrated or shut down, but not both.`),
   ];
 }
 

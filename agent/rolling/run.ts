@@ -156,7 +156,8 @@ export function resumed(run: Run | null, asked: Resumption): Result<Run, string>
     if (lists[choice].length > 0 && !choicesOf(pause).includes(choice))
       return err(`the choice ${choice} is not available for this pause`);
     const other = lists[choice].find((id) => id !== ALL && !idsOf(pause, choice).includes(id));
-    if (other !== undefined) return err(`this pause applies to ${listed(idsOf(pause, choice))}, not to ${other}`);
+    if (other !== undefined)
+      return err(`this choice is available only for ${listed(idsOf(pause, choice))}, not for ${other}`);
   }
   if (asked.accepts && !pause.choices.includes('accept'))
     return err('the current pause has no problem that can be accepted');

@@ -14,7 +14,7 @@ export function titleOf({ kind, nodes }: { kind: Run['kind']; nodes: readonly { 
 function placeWords({ byHa, copiesDisks, name, orTargets = [], target, way }: Placement): string {
   if (way === 'shut-down') return `${name} is shut down, and started again afterwards.`;
   const how = `${way === 'live' ? 'live' : 'with a restart'}${copiesDisks ? ', with a copy of its disks,' : ''}`;
-  return `${byHa ? `HA moves ${name}` : `${name} migrates`} ${how} to ${[target, ...orTargets].join(' or ')}, and back the same way.`;
+  return `${byHa ? `HA moves ${name}` : `${name} migrates`} ${how} to ${[target, ...orTargets].join(' or ')}, and back again afterwards.`;
 }
 
 export const turnWords = ({ guests, haSteps, notes, services }: PlannedNode): string[] => [
@@ -61,20 +61,21 @@ const PHASES: Readonly<Record<Turn['phase'], string>> = {
   update: 'is being updated',
   reboot: 'is rebooting',
   return: 'is rejoining',
-  home: 'is receiving its guests back',
+  home: 'is waiting for its guests to return',
   settle: 'is running its health check',
 };
 
 /** Says what the run does now, or how it has ended. */
 export function stateWords({ abort, doing, outcome, pause, turn, waitsFor }: Run): string {
-  if (outcome !== null) return outcome.kind === 'done' ? 'The run is done.' : `${abort?.by} has aborted the run.`;
-  if (pause !== null) return `The run is paused. ${pause.reason}`;
-  const aborting = abort === null ? '' : 'The run is being aborted. ';
+  if (outcome !== null)
+    return outcome.kind === 'done' ? 'Maintenance is done.' : `${abort?.by} has aborted the maintenance.`;
+  if (pause !== null) return `Maintenance is paused. ${pause.reason}`;
+  const aborting = abort === null ? '' : 'Maintenance is being aborted. ';
   if (waitsFor !== null) return `${aborting}Waiting: ${waitsFor}`;
   if (doing !== null) return `${aborting}${doing} ...`;
   if (abort !== null)
     return `${aborting}${turn === null ? 'Checking the final state of the nodes' : `Checking what to restore on ${turn.node}`} ...`;
-  return turn === null ? 'The run continues.' : `${turn.node} ${PHASES[turn.phase]}.`;
+  return turn === null ? 'Maintenance is in progress.' : `${turn.node} ${PHASES[turn.phase]}.`;
 }
 
 /** The news that a run has paused or ended, for somebody who does not look at it. */

@@ -33,7 +33,9 @@ export function silentLinks(text: string, status: EngineStatus, nodes: readonly 
     });
     // Then the fault is more likely here.
     if (silent.length > 1 && silent.length === others.length)
-      return [`no other node responds to it at ${addressOn(conf, status.localNode, link) ?? 'its address'}, ${place}`];
+      return [
+        `no other node is responding to packets sent from ${addressOn(conf, status.localNode, link) ?? 'its address'}, ${place}`,
+      ];
     return silent.map(
       ({ name, nodeId, address }) => `${name ?? `node ${nodeId}`} is not responding at ${address}, ${place}`,
     );

@@ -282,8 +282,8 @@ export function treeOf(nodes: Iterable<TreeNode>, nextInode: number): Result<Tre
 /** The same for a tree whose entries were checked with `entryFault` and put one by one. */
 export function checked(tree: Tree, nextInode: number): Result<Tree, string> {
   const reachable = countReachable(tree);
-  if (reachable !== tree.entries + 1) return err('an entry cannot be reached from the root');
-  if (tree.bytes > LIMITS.bytes || tree.entries > LIMITS.entries) return err('it is larger than the limits allow');
+  if (reachable !== tree.entries + 1) return err('a file or directory has no path from the root directory');
+  if (tree.bytes > LIMITS.bytes || tree.entries > LIMITS.entries) return err('it exceeds the size or file count limit');
   if (!tree.setNextInode(nextInode)) return err('the next inode number is already in use');
   tree.indexGuests();
   return ok(tree);
@@ -293,7 +293,7 @@ export function checked(tree: Tree, nextInode: number): Result<Tree, string> {
 export function entryFault(node: TreeNode): string | null {
   if (node.inode < ROOT_INODE) return 'has no valid inode';
   if (node.data.length > LIMITS.file) return 'is too large';
-  if (node.kind === 'directory' && node.data.length > 0) return 'is a directory with contents';
+  if (node.kind === 'directory' && node.data.length > 0) return 'is a directory but contains file data';
   if (node.inode === ROOT_INODE) {
     return node.kind === 'directory' && node.parent === 0 && node.name === '' ? null : 'is not a valid root';
   }

@@ -40,7 +40,7 @@ const BURST = 100;
 const PER_SECOND = 10;
 
 const eventsLeftOut = (count: number): string =>
-  `${count === 1 ? '1 event is' : `${count} events are`} not shown here, because this host sends too many. The log on the host contains all events.`;
+  `${count === 1 ? '1 event is' : `${count} events are`} not shown here, because this host sends too many events. The log on the host contains all events.`;
 
 /** Limits the events of one host: a node that logs thousands a second must not freeze the page. */
 export class EventLimiter {

@@ -47,7 +47,7 @@ export async function form(options: FormOptions): Promise<void> {
     const byName = new Map(reached.map((one) => [one.node.name, one]));
     const need = (name: string): ConnectedNode => {
       const one = byName.get(name);
-      if (one === undefined) throw new Error(`The node ${name} was not reached.`);
+      if (one === undefined) throw new Error(`There is no connection to the node ${name}.`);
       return one;
     };
     const members = new Set(nodes.filter((node) => node.member).map((node) => node.name));

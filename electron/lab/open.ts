@@ -219,7 +219,7 @@ async function chooseKind(options: BringUpOptions, onProgress: Progress): Promis
     const why = await whyNoNamespaces();
     if (why !== null) {
       onProgress(
-        `Cannot create namespaces as this root user (${why}): the nodes will run as processes on loopback addresses instead.`,
+        `Cannot create namespaces, even as root (${why}): the nodes will run as processes on loopback addresses instead.`,
       );
       kind = 'processes';
     }
@@ -228,7 +228,7 @@ async function chooseKind(options: BringUpOptions, onProgress: Progress): Promis
     throw new Error('Guests require nodes that run in namespaces: run the lab as root, without --rootless.');
   if (had !== null && (had.kind !== kind || had.engine !== options.engine)) {
     throw new Error(
-      `A lab of ${had.kind} with the engine ${had.engine} already exists in ${options.directory}. Take it down first, or specify another --dir.`,
+      `A lab that uses ${had.kind} and the ${had.engine} engine already exists in ${options.directory}. Take it down first, or specify another --dir.`,
     );
   }
   return kind;

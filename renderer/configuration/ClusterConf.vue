@@ -115,7 +115,7 @@ const whyNotApply = computed(() => {
   if (onTrial.value || cluster.apply !== null)
     return 'Another change is waiting for confirmation. Keep it or roll it back first.';
   if (readOnly.value) return 'The cluster is read-only.';
-  if (store.failure !== null) return 'The cluster’s file cannot be read now.';
+  if (store.failure !== null) return 'The cluster’s corosync.conf cannot currently be read.';
   if (store.isProcedureRunning) return 'Wait until the running procedure has finished.';
   if (store.overtaken !== null) return 'Someone else changed the file. Merge or discard your edit first.';
   return null;
@@ -250,7 +250,7 @@ watch(
         </Button>
       </RejectedConf>
       <Banner v-if="store.failure !== null" tone="warn" class="banner" data-testid="conf-unread">
-        The cluster’s file may have changed, and cannot be read now. {{ store.failure }}
+        The cluster’s corosync.conf may have changed, but cannot currently be read. {{ store.failure }}
       </Banner>
       <div v-if="view.offered !== null" class="banner">
         <EarlierDraft
@@ -272,7 +272,7 @@ watch(
         @discard="send({ kind: 'discarded' })"
       />
       <Banner v-if="rollback !== null" tone="quiet" class="banner" data-testid="conf-rolled-back">
-        {{ rollback.sentence }} Your edit is still here.
+        {{ rollback.sentence }} Your edit has been preserved.
       </Banner>
       <ConfEditor
         ref="editor"

@@ -164,7 +164,7 @@ function create(): void {
       <div class="row-2 wraps">
         <Button size="s" :icon="Plus" :disabled="form.nodes.length >= MAX_NODES" @click="addNode()">Add node</Button>
         <Button size="s" :icon="Plus" :disabled="form.subnets.length >= MAX_LINKS" @click="addLink()">Add link</Button>
-        <p class="faint small-text">An empty field defaults to the address shown in it.</p>
+        <p class="faint small-text">Empty fields default to the addresses shown as placeholders.</p>
       </div>
     </div>
     <template #actions>

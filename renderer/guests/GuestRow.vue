@@ -45,7 +45,7 @@ const ha = computed(() => {
       : { text: '–', title: 'Not managed by HA.' };
   if (guest.haState === 'error') return { text: 'Error', title: guest.haNote, icon: HeartCrack, isBad: true };
   if (guest.haState === 'unknown')
-    return { text: '?', title: 'Managed by HA, which is not responding.', icon: HeartPulse };
+    return { text: '?', title: 'The guest is managed by HA, but HA is not responding.', icon: HeartPulse };
   return { text: 'Yes', title: 'Managed by HA.', icon: HeartPulse };
 });
 /** A stop loses data, so it stays in the menu. */

@@ -168,7 +168,9 @@ async function planWithEdit(): Promise<void> {
         v-else
         variant="danger"
         :disabled="!isApproved || fleet.whyReadOnly !== null"
-        :title="fleet.whyReadOnly ?? (hasSteps && !isApproved ? 'Select the confirmation boxes first.' : undefined)"
+        :title="
+          fleet.whyReadOnly ?? (hasSteps && !isApproved ? 'Select the confirmation checkboxes first.' : undefined)
+        "
         :busy="starting.busy.value || (planning.busy.value && plan !== null)"
         data-testid="repair-confirm"
         @click="repair()"

@@ -22,7 +22,7 @@ const KINDS = [
   { value: 'reboot', text: 'Reboot only', icon: RotateCw },
 ] as const;
 const CHOICES: Readonly<Record<Stuck['choices'][number], (one: Stuck) => string>> = {
-  'copy-disks': () => 'Migrate with local disks, and back afterward',
+  'copy-disks': () => 'Migrate with local disks, and migrate back afterward',
   migrate: () => 'Migrate anyway',
   'shut-down': ({ isInterrupted }) =>
     isInterrupted === true ? 'Allow the interruption' : 'Shut down and restart afterward',
@@ -129,7 +129,7 @@ const isPossible = computed(() => planned.plan?.isPossible === true && asking.er
       label="Maintenance type"
     />
     <p class="muted small-text">
-      One node at a time is drained and then {{ kind === 'update' ? 'updated and rebooted' : 'rebooted' }}. Its guests
+      Each node in turn is drained and then {{ kind === 'update' ? 'updated and rebooted' : 'rebooted' }}. Its guests
       are migrated back afterward. Nothing changes until you start.
       <template v-if="!cluster.capabilities.realMachines">Simulated nodes have no packages to update.</template>
       <template v-if="cluster.capabilities.rollingBy === 'app'"

@@ -125,7 +125,7 @@ function choose(choice: Choice): void {
     </ol>
 
     <Banner v-if="run.pause !== null" :tone="run.pause.kind === 'planned' ? 'accent' : 'warn'" data-testid="run-pause">
-      <p><template v-if="run.abort !== null">Aborting has been paused. </template>{{ run.pause.reason }}</p>
+      <p><template v-if="run.abort !== null">The abort operation is paused. </template>{{ run.pause.reason }}</p>
       <MendGuest v-for="vmid in lost" :key="vmid" :cluster="cluster" :vmid="vmid" />
       <MendLost :cluster="cluster" :run="run" />
     </Banner>
@@ -166,8 +166,8 @@ function choose(choice: Choice): void {
       @close="asksToShutDown = false"
     >
       <p>
-        {{ listed(about) }} will be shut down instead of migrating, and the rolling update or reboot will continue. The
-        downtime lasts until {{ run.turn?.node }} has rebooted.
+        {{ listed(about) }} will be shut down instead of being migrated, and the rolling update or reboot will continue.
+        The downtime lasts until {{ run.turn?.node }} has rebooted.
       </p>
     </ActionDialog>
     <ActionDialog

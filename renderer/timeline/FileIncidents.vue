@@ -30,7 +30,7 @@ const HOW_TO_SAVE_LOGS =
     <p class="source row-2" data-testid="from-files">
       <FileText class="icon icon-16" aria-hidden="true" />
       <span class="fills breaks">
-        <b>From files, not from a connected cluster:</b>
+        <b>Based on log files, not on a connected cluster:</b>
         {{ withRest(dropped.names.slice(0, MOST_NAMES).join(', '), dropped.names.length - MOST_NAMES) }}
       </span>
       <Button size="s" :icon="X" @click="close()">Close files</Button>

@@ -111,7 +111,7 @@ const choose = (incident: Incident): void =>
             </EmptyState>
             <template v-else-if="explanation.unusual.length > 0">
               <EmptyState :icon="CircleQuestionMark" title="No known incidents found">
-                The logs contain rare or severe messages. They may be harmless.
+                The logs contain unusual or high-severity messages, which may be harmless.
               </EmptyState>
               <LineGroup
                 v-for="[day, lines] in Map.groupBy(explanation.unusual, ({ time }) => dayOf(Date.parse(time)))"

@@ -35,7 +35,7 @@ void (clusterId === null ? savedLinesAround(wanted) : backend.linesAround(cluste
   >
     <Loading v-if="found === null" text="Reading the log" />
     <p v-else-if="'message' in found" role="alert">Could not read the log: {{ found.message }}</p>
-    <p v-else-if="found.lines.length === 0">This line is not in the log that is currently available.</p>
+    <p v-else-if="found.lines.length === 0">This line was not found in the available log.</p>
     <div v-else ref="log" class="log" role="table" aria-label="Log lines" tabindex="0">
       <LogLine v-for="(one, at) in found.lines" :key="at" :line="one" :aria-current="at === found.at || undefined" />
     </div>

@@ -55,7 +55,7 @@ const cleanUp = async (name: string): Promise<void> =>
     <Button class="open" size="s" :busy="looking.busy.value" @click="open(name)">Clean up…</Button>
   </Banner>
   <p v-if="looking.error.value !== null" class="muted small-text">
-    Could not check for leftovers from removed nodes. {{ looking.error.value }}
+    Could not check for leftover entries from removed nodes. {{ looking.error.value }}
   </p>
   <ActionDialog
     v-if="shown !== null"

@@ -63,7 +63,9 @@ export function outcomeOf(cluster: ClusterView, broken: readonly BrokenPair[], {
     ...(quorate && lost.length > 0
       ? health.haGaps.slice(0, 1).map(({ message }) => `HA may also be affected: ${message}`)
       : []),
-    ...(quorate && cut > 0 ? [`Changes on ${count(cut, 'node')} isolated from the rest of the cluster.`] : []),
+    ...(quorate && cut > 0
+      ? [`Configuration changes on ${count(cut, 'node')} isolated from the rest of the cluster.`]
+      : []),
     ...(quorate
       ? []
       : [hasFiles ? 'Changes to /etc/pve, and starting or migrating guests.' : 'Services that require quorum.']),

@@ -25,7 +25,7 @@ export function countdownWords({ members }: ClusterView, hosts: readonly HostVie
   const [first] = armed;
   if (first === undefined) return '';
   const names = listed(armed.map(({ name }) => name));
-  return `${first.by} resets ${names} if quorum is lost for ${first.timeoutS} s. This applies only once quorum has been reached after boot.`;
+  return `${first.by} resets ${names} if quorum is lost for ${first.timeoutS} s. This applies only to nodes that have been quorate at least once since boot.`;
 }
 
 /** Nodes named one by one; more are counted. */

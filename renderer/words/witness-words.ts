@@ -26,7 +26,7 @@ export function witnessWords(
       name,
       tone: 'quiet',
       label: 'Inactive',
-      sentence: `With ${members.length} nodes, the QDevice is not needed. It votes again when the number of nodes is even.`,
+      sentence: `With ${members.length} nodes, the QDevice is not needed. It will resume voting when the number of nodes is even.`,
     };
   }
   const present = members.filter(({ state }) => state === 'member').length;

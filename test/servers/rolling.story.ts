@@ -42,7 +42,7 @@ scene('one command updates and reboots all nodes, and no session follows it', as
     const { input } = await asked.shows('cat /etc/pve/ringmaster/rolling.json', ended, TURN_MS);
     assert.match(input, /"pause":null/);
   }
-  await m3.shows('pvecm rolling status', /^The run is done\.$/m);
+  await m3.shows('pvecm rolling status', /^Maintenance is done\.$/m);
 });
 
 scene('each node has the update and its own file, and the machine is at home and was never restarted', async () => {

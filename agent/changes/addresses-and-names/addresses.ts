@@ -160,7 +160,7 @@ function whyNotNow({ status }: Known, { kind }: AddressRequest): string | null {
   if (away.length > 0 && kind !== 'remove-link') {
     return (
       `${joinMemberNames(away)} is offline: its new address cannot be verified, and it would not find the ` +
-      'others when it returns. Power it on, or remove it from the cluster. If its address has already changed, choose "Repair…" in the app.'
+      'others when it is back online. Power it on, or remove it from the cluster. If its address has already changed, choose "Repair…" in the app.'
     );
   }
   return status.engine === 'corosync' && status.transport !== 'knet'

@@ -39,13 +39,13 @@ function watch<T>(
 
 async function prove(trial: NodeTrial, before: Before, reached: readonly string[], signal: AbortSignal): Promise<void> {
   const { bridge, call, node, peer, withinS } = trial;
-  let last = 'its network could not be switched';
+  let last = 'the new network configuration could not be applied';
   const isProven = await watch(trial, signal, withinS * 1000, `${bridge} did not work on ${node}`, async () => {
     const missing = (why: string): Look<boolean> => ({ missing: (last = why) });
     const progress = await call('progress', { bridge, before }).catch(messageOf);
     if (typeof progress === 'string') return missing(progress);
     if (progress.state === 'none' || progress.state === 'ending') return { found: false };
-    if (progress.state === 'switching') return missing('its network was still being switched');
+    if (progress.state === 'switching') return missing('the new network configuration was still being applied');
     if (progress.lacks.length > 0) return missing(`the bridge lacks ${progress.lacks.join(', ')}`);
     const answered = (await peer?.call('reached', reached)) ?? [];
     const silent = reached.filter((address) => !answered.includes(address));
@@ -65,7 +65,7 @@ async function seeRollback(trial: NodeTrial, before: Before): Promise<string> {
     trial,
     UNWATCHED.signal,
     withinS * 1000 + RETURN_MS,
-    `the rollback of ${node} could not be verified`,
+    `the rollback on ${node} could not be verified`,
     async () => {
       const { lacks, log, state } = await call('progress', { bridge, before });
       if (state !== 'none') return { missing: 'the change is still waiting for confirmation' };

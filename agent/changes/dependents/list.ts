@@ -71,7 +71,7 @@ async function guestsOfRemoved({ name, state }: ShapeChange<'remove'>['nodes'][n
   const has = `${name} has the ${numbers.length === 1 ? 'guest' : 'guests'} ${numbers.join(', ')}.`;
   return warns(
     state === 'member'
-      ? `${has} Migrate them to another node first, unless they should leave with it.`
+      ? `${has} Migrate them to another node first if they should remain in the cluster.`
       : `${has} "pvecm restore-files ${quote(name)}" restores ${numbers.length === 1 ? 'its' : 'their'} configuration from the archive.`,
   );
 }
@@ -263,7 +263,7 @@ async function leavingGuestFirewalls({ published }: Facts, names: readonly strin
   return numbers.length === 0
     ? []
     : warns(
-        `Guest ${listed(numbers)} has a firewall that depends on the cluster's cluster.fw. Check it on its host afterwards.`,
+        `The firewall of guest ${listed(numbers)} depends on cluster.fw. Check that firewall on the guest's host after this change.`,
       );
 }
 

@@ -113,5 +113,5 @@ export async function othersLeave(
     await engine.setExpectedVotes(votes);
     return null;
   }
-  return { state: 'done', detail: 'this node can continue without the nodes being removed' };
+  return { state: 'done', detail: 'this node can operate without the nodes that are being removed' };
 }

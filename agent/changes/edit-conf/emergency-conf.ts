@@ -144,7 +144,7 @@ async function publish(node: Node, say: Say, attempts = 10): Promise<void> {
   const local = node.files.readConf();
   const tree = await readTreeConf(node);
   if (local === null) throw new Error(`there is no ${node.paths.conf}`);
-  if (local === tree) return say('it is there already');
+  if (local === tree) return say('/etc/pve already contains this file');
   const own = versionOf(local) ?? 0;
   const theirs = versionOf(tree) ?? 0;
   if (theirs > own) {

@@ -214,7 +214,7 @@ function mergeWith(known: Known, wanted: Wanted): Result<{ text: string; merged:
   if (madeTo === present) return ok({ text, merged: false });
   if (madeTo === null) {
     return err(
-      `the file has config_version ${versionOf(text) ?? 'none'} and the cluster ${versionOf(present) ?? 'none'}: it was ` +
+      `the file has config_version ${versionOf(text) ?? 'none'}, but the cluster has ${versionOf(present) ?? 'none'}. The file was ` +
         'based on a version that is no longer available here. Make your change in the current file.',
     );
   }

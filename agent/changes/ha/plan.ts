@@ -49,7 +49,11 @@ export function checkEngine({ engine }: Pick<EngineStatus, 'engine'>, whyNoMove:
         title,
         'Pacemaker requires Corosync, so the cluster is switched to Corosync first. Writes to /etc/pve pause for a moment.',
       )
-    : fail('engine', title, `Pacemaker needs Corosync, but the cluster cannot move to it: ${whyNoMove}`);
+    : fail(
+        'engine',
+        title,
+        `Pacemaker requires Corosync, but the cluster cannot be switched to that engine: ${whyNoMove}`,
+      );
 }
 
 export function checkVotes({ members, quorum }: Pick<EngineStatus, 'members' | 'quorum'>): Check {

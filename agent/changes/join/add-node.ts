@@ -277,7 +277,7 @@ export async function undoAddNode(self: Node, nodeId: number, watcher: Watcher):
     const { isRolledBack, version } = await procedure.step('write', async (say) => {
       const open = await lastRollout(self.tree);
       const isJoining = isOpen(open) && joiningOf(open).some((one) => one.nodeId === nodeId);
-      if (isJoining) await takeBack(self, open, 'the node will not join', say);
+      if (isJoining) await takeBack(self, open, 'the join was canceled', say);
       // A file that a person has written during the join outlasts its rollback, and may have the node.
       const isGone =
         isJoining && !modelOf((await readTreeConf(self)) ?? '').nodelist.some((one) => one.nodeId === nodeId);

@@ -38,7 +38,7 @@ function ownPause(calls: JoinCalls): string | null {
   const pauseMs = calls.longestPauseMs();
   return pauseMs < SILENCE_MS / 2
     ? null
-    : `The join stalled on this node for ${seconds(pauseMs)}, and the members wait only ${seconds(SILENCE_MS)} for an unresponsive node. Try again.`;
+    : `The join stalled on this node for ${seconds(pauseMs)}, but the cluster members wait only ${seconds(SILENCE_MS)} for an unresponsive node. Try again.`;
 }
 
 const sentences = (...all: readonly (string | null)[]): string =>

@@ -214,7 +214,7 @@ async function guests(self: Node, comeAlong: boolean): Promise<Verdict> {
   const renumbered =
     'A guest whose VMID is already used in the cluster is assigned a free VMID. It is not imported if the existing guest with that VMID uses the same shared disk.';
   return comeAlong
-    ? warn(`it has guest ${found}, which the join imports. ${renumbered}`)
+    ? warn(`this host has guest ${found}, which will be imported during the join. ${renumbered}`)
     : fail(
         `it has guest ${found}. Add --with-guests to import them. ${renumbered} Or back them up with vzdump, and restore them after the join.`,
       );

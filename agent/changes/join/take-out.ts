@@ -15,7 +15,7 @@ export async function takeOut(self: Node, nodeId: number, signal: AbortSignal, s
     const { text: before } = await writableConf(self, signal, say);
     const { nodelist, totem } = modelOf(before);
     if (!nodelist.some((node) => node.nodeId === nodeId)) {
-      say('it is not there');
+      say('the node is not listed in corosync.conf');
       return null;
     }
     const edited = removeNode(before, nodeId);

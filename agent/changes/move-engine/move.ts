@@ -62,13 +62,13 @@ export function planFrom(known: Known, to: EngineKind): Result<EngineMovePlan, s
   const away = status.members.filter(({ state }) => state !== 'member');
   if (away.length > 0) {
     return err(
-      `${named(away)} is offline and would be left behind on the old engine. Start it, or remove it from the cluster first.`,
+      `${named(away)} is offline and would be left behind with the old cluster engine. Start the node, or remove it from the cluster first.`,
     );
   }
   const strange = status.members.filter(({ nodeId }) => facts.get(nodeId)?.agent !== agent);
   if (strange.length > 0) {
     return err(
-      `${named(strange)} runs a different agent version than this node (${agent}), and may not support switching engines. Install the same version on every node first.`,
+      `${named(strange)} runs a different agent version than this node (${agent}), and may not support switching the cluster engine. Install the same version on every node first.`,
     );
   }
   const expressed = expressFor(present, to);

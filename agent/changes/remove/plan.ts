@@ -184,7 +184,7 @@ function sentencesOf(nodes: readonly LeavingNode[], before: Votes, after: Votes,
     ...absentWords(nodes.filter(({ state }) => state === 'absent').map(({ name }) => name)),
     keepsKey
       ? 'The cluster keeps its key, because sbd is armed and a new key could cause a loss of quorum.'
-      : `The cluster key is replaced, so that ${nodes.length === 1 ? 'it cannot' : 'none of them can'} rejoin with the old one.`,
+      : `The cluster key is replaced, so that ${nodes.length === 1 ? 'it cannot' : 'the removed nodes cannot'} rejoin with the old key.`,
     nodes.length === 1
       ? `Its directory nodes/${names.join()} is moved to an archive that can be restored; its keys and its status are removed.`
       : `Their directories ${listed(names.map((name) => `nodes/${name}`))} are moved to an archive that can be restored; their keys and their status are removed.`,

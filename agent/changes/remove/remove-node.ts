@@ -160,7 +160,7 @@ export function removalSteps(
 }
 
 async function untilTidy(self: Node, nodes: readonly number[], signal: AbortSignal): Promise<readonly string[]> {
-  return waitFor(self, signal, TIDY_MS, 'the cleanup after the removed nodes is incomplete', async () => {
+  return waitFor(self, signal, TIDY_MS, 'the cleanup after the node removal is incomplete', async () => {
     const records = await Promise.all(nodes.map((nodeId) => readRemoved(self.tree, nodeId).catch(() => null)));
     const removed = records.flatMap((one) => (one?.traces ? [{ ...one, traces: one.traces }] : []));
     if (removed.length < nodes.length) return { missing: 'no node has started the cleanup yet' };
@@ -236,7 +236,7 @@ async function separate(self: Node, watcher: Watcher): Promise<void> {
       const shared = wasAway ? (await storagesOf(self.tree)).filter(({ isShared }) => isShared) : [];
       for (const { id } of shared)
         say(
-          `the storage ${id} is disabled here, because the cluster may run the same guests from it. When no cluster uses it, run "pvesm set ${id} --disable 0"`,
+          `the storage ${id} is disabled here, because the cluster may run the same guests from it. When no cluster uses the storage, run "pvesm set ${id} --disable 0"`,
         );
     } finally {
       if (hasGuests) await services.start('guests');

@@ -146,7 +146,7 @@ export async function restoreFiles(tree: TreeAccess, name: string): Promise<stri
   const names = await archivedNodes(tree);
   if (!names.includes(name))
     throw new Error(
-      `there are no files of a removed node ${name}. ${names.length === 0 ? 'The archive is empty' : offerOf(names, name)}`,
+      `no archived files were found for node ${name}. ${names.length === 0 ? 'The archive is empty' : offerOf(names, name)}`,
     );
   return moveFolder(tree, `${ARCHIVE}/${name}`, `nodes/${name}`);
 }

@@ -101,7 +101,7 @@ async function withMounts<T>(
     const result = await work();
     if (isRemounted && kept.length > 0)
       say(
-        `${path} is in use on ${kept.join(', ')}, and keeps its former options there. Stop or migrate the guests that use it, ` +
+        `${path} is in use on ${kept.join(', ')}, so the previous options remain in effect there. Stop or migrate the guests that use the storage, ` +
           `and run "pvesm set ${id} ${nfs.options === null ? '--delete options' : `--options ${quote(nfs.options)}`}" again`,
       );
     return result;

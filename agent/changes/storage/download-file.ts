@@ -135,7 +135,7 @@ async function* chunksOf(response: IncomingMessage, settings: HttpSettings): Asy
     }
   } catch (error) {
     throwIfCancelled(settings.signal);
-    const why = messageOf(error).replace(/^aborted$/, 'the server closed it');
+    const why = messageOf(error).replace(/^aborted$/, 'closed by the server');
     throw new Error(`the connection broke after ${inUnits(size)}: ${why}. Nothing was stored`, { cause: error });
   }
 }

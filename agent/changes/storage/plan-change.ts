@@ -74,7 +74,7 @@ export function planChange(change: StorageChange, around: Surroundings): Result<
 }
 
 const unsupported = (type: string): string =>
-  `the storage type ${quoted(type)} is not supported: only ${USABLE_KINDS.join(' and ')} are`;
+  `the storage type ${quoted(type)} is not supported. Supported types: ${USABLE_KINDS.join(' and ')}`;
 
 function checkedOptions(
   type: string,

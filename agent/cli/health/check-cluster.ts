@@ -111,7 +111,8 @@ const askSelf = (subject: Subject): Promise<Result<NodeAnswers, string>> =>
   );
 
 async function askOther(self: Node, subject: Subject): Promise<Result<NodeAnswers, string>> {
-  if (self.ssh === null) return err('the nodes of a rootless lab have no SSH access to each other');
+  if (self.ssh === null)
+    return err('the nodes of a test lab that runs without root privileges cannot connect to each other over SSH');
   const open = (script: string): Promise<OpenScript> =>
     new Peers(self).start(subject.node.name, script, { timeoutMs: SCRIPT_MS }).then(opened, (error: unknown) => {
       throw error instanceof Unreachable ? new Error(error.reason) : error;

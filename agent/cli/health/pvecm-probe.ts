@@ -34,7 +34,10 @@ export function addProbeCommand(program: Command, context: PvecmContext): void {
   program
     .command('probe')
     .description('test the cluster network: packet loss, latency, MTU, ports and clock offset')
-    .argument('[address...]', 'before a cluster exists: the addresses of all hosts; run the same command on each host')
+    .argument(
+      '[address...]',
+      'addresses of all hosts, to test the network before creating a cluster; run the same command on each host',
+    )
     .option(
       '--packets <number>',
       'packets to send from each node to each other node, per link',

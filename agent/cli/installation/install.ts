@@ -78,7 +78,9 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
   const folder = programFolder();
   const agents = join(layout.home, 'agents');
   if (basename(folder) !== version || !existsSync(join(folder, 'ringmaster-agent'))) {
-    process.stderr.write(`install: ${folder} is not an unpacked agent; it must be in ${agents}/VERSION\n`);
+    process.stderr.write(
+      `install: ${folder} is not an agent installation directory; the agent must be unpacked in ${agents}/VERSION\n`,
+    );
     return 2;
   }
   // These come first, because they may explain why the services do not start. The app shows the lines with this prefix.

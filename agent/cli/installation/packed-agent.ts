@@ -19,7 +19,7 @@ export function agentParts(machine: string | undefined): AgentParts {
   const home = dirname(agents);
   if (basename(agents) !== 'agents' || dirname(dirname(runtime)) !== home)
     throw new Error(
-      'this agent is not an installed version, so it cannot be copied: install the agent on the host first',
+      'this agent is not running from an installation directory, so it cannot be copied: install the agent on the host first',
     );
   if (machine !== machineName())
     throw new Error(

@@ -48,7 +48,9 @@ function readLink(text: string): Omit<NewLink, 'link'> {
   for (const word of rest) {
     const value = /^priority=([0-9]{1,3})$/.exec(word)?.[1];
     if (value === undefined || Number(value) > 255) {
-      throw new InvalidArgumentError(`"${word}" is not valid: only ,priority=0 to 255 may follow the address.`);
+      throw new InvalidArgumentError(
+        `"${word}" is not valid: the only option allowed after the address is the link priority (,priority=0 to 255).`,
+      );
     }
     priority = Number(value);
   }

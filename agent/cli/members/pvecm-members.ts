@@ -139,7 +139,9 @@ function addAdd(program: Command, context: PvecmContext): void {
         const as = place === null ? '' : `${node.hostname} would be node ${place.nodeId} of ${clusterName}.\n`;
         const failed = checks.some(({ state }) => state === 'fail');
         if (failed) context.exitCode = 1;
-        const then = failed ? 'It cannot join now. Nothing was changed.\n' : `${as}${DRY_RUN}${formatSteps(steps)}`;
+        const then = failed
+          ? 'This node cannot join the cluster now. Nothing was changed.\n'
+          : `${as}${DRY_RUN}${formatSteps(steps)}`;
         return answer(options, { changed: false, ...plan }, `${formatChecks(checks)}${then}`);
       }
       const changed = await addThisNode(node, request, context.watcher(options));
@@ -163,7 +165,7 @@ function addMemberSide(program: Command, context: PvecmContext): void {
   addLinkOptions(addnode)
     .option(
       '--offer <address/prefix,...>',
-      "the new node's addresses, from which those for the remaining links are selected",
+      'addresses of the new node; used to select an address for each link that is not specified',
       readOffer,
     )
     .addOption(nodeId)

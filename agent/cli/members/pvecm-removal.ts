@@ -198,11 +198,11 @@ async function leaveUntold(context: PvecmContext, options: LeaveOptions): Promis
   ];
   const warnings = isListed
     ? [
-        `If this host is a clone of ${name}, rename it first. Otherwise it would keep the guests of ${name} and run a second copy of each.`,
+        `If this host is a clone of ${name}, rename it first. Otherwise it would keep the guests of ${name}, and each guest would run on both hosts.`,
         `If this host is not a clone, run "pvecm delnode ${quote(name)}" on a cluster node afterwards.`,
       ]
     : [
-        'If this host is an existing node that lost its name and address, restore the name and address instead. Otherwise the host will lose its guest configurations.',
+        'If this host is a cluster node whose host name and IP address were changed, restore the name and address instead. Otherwise the host will lose its guest configurations.',
       ];
   const as = isListed ? 'member' : 'stranger';
   const dependents = await planLeavingAlone(node, as);
@@ -274,7 +274,11 @@ async function isAgreed(plan: RemovalPlan | null, options: LeaveOptions, command
     return true;
   }
   const text = plan === null ? `warning: ${SHARED_STORAGE_WARNING}\n` : planText(plan);
-  return agrees(text, command, plan?.mayGoOnElsewhere === true ? 'Are they permanently powered off?' : undefined);
+  return agrees(
+    text,
+    command,
+    plan?.mayGoOnElsewhere === true ? 'Are the nodes to be removed permanently powered off?' : undefined,
+  );
 }
 
 async function agrees(text: string, command: string, question = 'Continue?'): Promise<boolean> {

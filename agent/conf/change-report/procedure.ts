@@ -33,7 +33,7 @@ function describeManualRollback({ fromVersion, method, toVersion }: Rollback, fa
   const load =
     method === 'reload'
       ? 'run "corosync-cfgtool -R" on one node'
-      : `restart the cluster services ${restart}, with Pacemaker in maintenance mode if it runs`;
+      : `restart the cluster services ${restart}, with Pacemaker in maintenance mode if it is running`;
   return `Copy ${file} to /etc/corosync/corosync.conf on every node. Then ${load}.`;
 }
 
@@ -41,8 +41,8 @@ export function describeRollback(rollback: Rollback, facts: ConfFacts): string[]
   const { confirmWithinS, method } = rollback;
   const time = confirmWithinS === null ? 'before the countdown ends' : `within ${confirmWithinS} s`;
   return [
-    `Automatic: if the change is applied with Ringmaster and not kept ${time}, every node restores the previous file, even without network access or quorum.`,
-    'If the change has already been kept: in Ringmaster, open Configuration > History, restore the previous version, and apply it.',
+    `Automatic: if the change is applied with Ringmaster and not confirmed ${time}, every node restores the previous file, even without network access or quorum.`,
+    'If the change has already been confirmed: in Ringmaster, open Configuration > History, restore the previous version, and apply it.',
     `Without the app: ${describeManualRollback(rollback, facts)}`,
     `Impact of a rollback: ${describeRestarts(method, facts)}`,
   ];

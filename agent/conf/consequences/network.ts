@@ -81,7 +81,7 @@ export const LINKS: Topic<Links> = {
       const result =
         after.working === 0
           ? 'Some nodes would have no working link'
-          : `Only ${counted(after.working, 'link')} would be left working`;
+          : `Only ${counted(after.working, 'link')} would remain operational`;
       return {
         message: `${result}, because ${after.now.cause}.`,
         why: 'Repair the failed link before you change a working one.',

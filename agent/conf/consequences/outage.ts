@@ -47,7 +47,7 @@ export const OUTAGE: Topic<Outage> = {
     if (after.ms <= before.ms || (after.given === before.given && !after.outlastsWatchdog)) return null;
     return {
       message: `Recovery after a node failure would take ${after.words} instead of ${before.words}.`,
-      why: (after.outlastsWatchdog ? after.detail : null) ?? 'Writes and failovers are blocked during that time.',
+      why: (after.outlastsWatchdog ? after.detail : null) ?? 'Writes and failovers are blocked during recovery.',
     };
   },
 };

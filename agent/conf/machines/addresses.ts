@@ -136,7 +136,7 @@ function checkResolved(list: Nodelist, given: Given, report: Report): boolean {
   return reportName(
     'name-differs',
     words,
-    'Each node resolves the name itself and drops packets from any other address.',
+    'Each node resolves the name locally and drops packets that do not come from the resolved address.',
   );
 }
 

@@ -65,7 +65,7 @@ export function checkRoundTrips(
   const { token } = dialect === 'bundled' ? bundledTimers(conf) : effectiveTimers(document, dialect);
   const rotation = (Math.max(2, conf.nodelist.length) * path.ms) / 2;
   const totem = (name: string): Entry | null => entryAt(document, 'totem', name);
-  const takes = `The token may need ${Math.ceil(rotation)} ms to visit all nodes`;
+  const takes = `The token may need ${Math.ceil(rotation)} ms to pass through all nodes`;
   checkTimeout(
     totem('token'),
     path,

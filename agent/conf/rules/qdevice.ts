@@ -286,7 +286,7 @@ function checkHeuristics(document: ConfDocument, report: Report): void {
       rule: 'qdevice-heuristics',
       at: placeOf(document, DEVICE, 'timeout'),
       message:
-        'The default heuristics interval is three times this timeout, which is longer than corosync-qdevice can schedule.',
+        'corosync-qdevice cannot schedule the default heuristics interval (three times this timeout) because the interval is too long.',
       why: 'corosync-qdevice may exit at startup or during a membership change.',
       fix: useDefault(document, DEVICE, 'timeout'),
     });

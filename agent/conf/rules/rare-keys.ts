@@ -149,7 +149,7 @@ export function checkDotted({ document }: Subject, report: Report): void {
       (isNode ? report.error : report.warn)({
         rule: 'dotted-place',
         at: nameRange(entry),
-        message: `"${entry.name}" overrides the section for that ${isNode ? 'node' : 'link'}.`,
+        message: `"${entry.name}" overrides a value in the corresponding ${isNode ? 'node' : 'link'} section.`,
         why: isNode
           ? 'In this dotted notation, setting a nodeid prevents Corosync from starting, and setting an address disconnects the node. Move the value into the node section.'
           : 'Corosync ignores a number that is set in this dotted notation and uses the default. Move the value into the section.',

@@ -167,7 +167,8 @@ function compareNodes(
   live: string[],
 ): readonly EngineNode[] {
   for (const old of before.nodes) {
-    if (!after.nodes.some((node) => node.nodeId === old.nodeId)) live.push(`node ${nameOf(old)} is no longer listed`);
+    if (!after.nodes.some((node) => node.nodeId === old.nodeId))
+      live.push(`node ${nameOf(old)} is no longer in the nodelist`);
   }
   return after.nodes.map((node) => {
     const old = before.nodes.find((entry) => entry.nodeId === node.nodeId);

@@ -67,8 +67,8 @@ export class LinkNews {
   direction({ link, peer, heardAt }: PathStatus, now: number): string {
     const { answeredAt } = this.#path(link, peer);
     return heardAt !== null && heardAt > (answeredAt + now) / 2
-      ? 'its packets still arrive'
-      : 'nothing arrives from it';
+      ? 'packets from that node still arrive'
+      : 'nothing arrives from that node';
   }
 
   /** Call this regularly. */

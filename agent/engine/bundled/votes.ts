@@ -155,8 +155,8 @@ function quorumLost({ totalVotes, quorum, flags }: QuorumStatus): string {
     return 'quorum is lost: the other node may be running alone. If you are sure that it is powered off, run "pvecm expected 1"';
   }
   return flags.includes('WaitForAll')
-    ? `quorum is lost: although ${counted(totalVotes, 'vote is', 'votes are')} normally enough, wait_for_all requires all nodes to be online together first`
-    : `quorum is lost: although ${counted(totalVotes, 'vote is', 'votes are')} normally enough, the unreachable nodes may have continued to operate without this node`;
+    ? `quorum is lost: ${counted(totalVotes, 'vote is', 'votes are')} normally enough for quorum, but wait_for_all first requires all nodes to be online at the same time`
+    : `quorum is lost: ${counted(totalVotes, 'vote is', 'votes are')} normally enough for quorum, but the unreachable nodes may have continued to operate without this node`;
 }
 
 /** A node's message about its own votes belongs to one view and is not repeated in the next. */

@@ -298,7 +298,7 @@ class CorosyncEngine implements GroupEngine {
     const silent = timeouts > this.#consensusTimeouts;
     for (const node of this.#members.filter((before) => !members.includes(before))) {
       const down = this.#links.filter(({ peer, connected }) => peer === node && !connected).map(({ link }) => link);
-      const links = down.length === 0 ? '' : `; link ${down.join(', ')} to it is down`;
+      const links = down.length === 0 ? '' : `; link ${down.join(', ')} to that node is down`;
       const reason = silent
         ? `token lost, and the node did not respond${links}`
         : 'Corosync was stopped on that node, or the node did not respond to another cluster member';

@@ -69,7 +69,7 @@ const HOST_OPTIONS: readonly OptionFact[] = [
   { name: 'tcpflags', about: 'block TCP packets with invalid flag combinations', values: FLAG, standard: '0' },
   {
     name: 'nf_conntrack_allow_invalid',
-    about: 'allow packets that belong to no known connection',
+    about: 'allow packets that do not belong to a tracked connection',
     values: FLAG,
     standard: '0',
   },

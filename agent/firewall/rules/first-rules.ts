@@ -42,7 +42,7 @@ const loopback = (side: 'iifname' | 'oifname'): FirstRule => ({
 const INVALID: FirstRule = {
   conditions: ['ct state invalid'],
   action: 'DROP',
-  packets: 'packets that match no connection',
+  packets: 'packets that do not belong to a tracked connection',
   why: 'The option nf_conntrack_allow_invalid is 0.',
 };
 

@@ -20,13 +20,13 @@ type Traffic = NonNullable<Match['traffic']>;
 
 const SCTP = 132;
 
-export const LOGGED_IN = 'SSH is always allowed from addresses from which an administrator has logged in.';
+export const LOGGED_IN = 'SSH is always allowed from any address that an administrator has used to log in.';
 const ICMP_WHY = 'Essential ICMP and IGMP traffic is always allowed.';
 export const NEIGHBOURS = 'IPv6 neighbor and router discovery is allowed (ndp).';
 const OWN_ADDRESS = "DHCP replies for this node's own address are always allowed.";
 export const CLUSTER = 'Cluster traffic is always allowed.';
 const VOTES = 'Cluster nodes are always allowed to reach their QDevice.';
-const REMOVED = 'A node that was removed while offline is allowed to query its membership.';
+const REMOVED = 'A node that was removed while offline is allowed to check whether it is still a cluster member.';
 /** See rollout/news/exchange.ts. A question needs a key of the cluster, and changes nothing. */
 const NEWS_PORT = 5405;
 /** The port of the witness, for both engines. */

@@ -68,7 +68,8 @@ export function reached(plan: FirewallPlan | 'off', asked: Asked): Result<Reache
   const near = asked.networks.filter(({ network }) => isWithin(rangesOf(network), source));
   const target = targetFor(asked, from.family, near);
   if (target === null) return err(`${node} has no IPv${from.family} address.`);
-  if (asked.targets.includes(source)) return ok({ action: 'ACCEPT', sentence: `Yes: it is ${node} itself.`, by: null });
+  if (asked.targets.includes(source))
+    return ok({ action: 'ACCEPT', sentence: `Yes: the source address belongs to ${node} itself.`, by: null });
   if (plan === 'off') return ok({ action: 'ACCEPT', sentence: `Yes: ${node} has no firewall.`, by: null });
   const { action, by, unless } = wouldPass(plan.matches, plan.policy.in, {
     direction: 'in',

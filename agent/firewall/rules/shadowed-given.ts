@@ -203,7 +203,7 @@ function cuts({ file, ours, proxmox }: EditedFile, own: FirewallFile, ruleOf: Ru
               'This rule',
               `It comes before ${isOfServices ? 'every rule that allows this traffic' : 'the built-in rules of Proxmox VE'}.`,
             ]
-          : ['This set', 'It comes before all rules.'];
+          : ['This set', 'It is evaluated before all rules.'];
     const why = `It blocks ${flowWords(all.map(({ flow }) => flow))}. ${order} Established connections stay open, so the problem may appear only after a reboot.`;
     const edit = by?.why === undefined ? inserting(own, by === null ? null : at.line, allowing(all)) : null;
     return {

@@ -61,7 +61,7 @@ async function endCopy(vmid: number): Promise<void> {
   const name = domainName(vmid);
   if (/^Operation:\s+Backup/m.test(await virsh('domjobinfo', name))) {
     await virsh('domjobabort', name);
-    throw new Error('the backup copy is still running');
+    throw new Error("the backup's disk copy job is still running");
   }
   if ((await virsh('domstate', name, '--reason')).includes('paused (I/O error)')) await virsh('resume', name);
 }

@@ -238,7 +238,7 @@ async function sendClone(
       editGuest(tree, held, (text) => changeGuest(text, new Map([['protection', null]]))),
     );
     await destroyGuest(ports, left, { by }, UNWATCHED);
-    throw new Error(`no clone was made: ${messageOf(error)}`, { cause: error });
+    throw new Error(`the clone was not created: ${messageOf(error)}`, { cause: error });
   }
 }
 
@@ -265,5 +265,5 @@ const sharedAddresses = (options: ReadonlyMap<string, string>): string[] =>
     .filter(([slot, value]) => /^(?:net|ipconfig)[0-9]+$/.test(slot) && /(?:^|,)ip6?=[^,]*\//.test(value))
     .map(
       ([slot]) =>
-        `${slot} has the same IP address as the source of the clone: change the address before you run both guests`,
+        `${slot} has the same IP address as the original guest: change the address before you run both guests`,
     );

@@ -12,7 +12,7 @@ type Options = Readonly<Record<string, string>>;
 function faultOf({ fault, schedule }: BackupJob): string | null {
   const event = readCalendarEvent(schedule);
   if (!event.ok) return event.error;
-  return fault ?? (nextEvent(event.value, 0) === null ? `"${schedule}" is a date that never occurs` : null);
+  return fault ?? (nextEvent(event.value, 0) === null ? `"${schedule}" specifies a date that never occurs` : null);
 }
 
 export function shownJobs(text: string) {

@@ -77,7 +77,7 @@ export function withMeantDisks(
     )?.volume;
     if (own === undefined || own === volume || exists(volume)) continue;
     meant.set(slot, options.get(slot)?.replace(volume, () => own) ?? own);
-    notes.push(`${slot} is set to ${own}, because the specified disk has that name on this node`);
+    notes.push(`${slot} is set to ${own}, which is the name of the specified disk on this node`);
   }
   return { options: meant, notes };
 }

@@ -166,7 +166,9 @@ export async function pruneBackups(
     say(`${listed(group.map(([{ name }]) => name))} ${group.length === 1 ? 'stays' : 'stay'} in ${folder}: ${why}`);
   const others = numbered.filter((one) => !strangers.has(one));
   for (const { name } of others.filter(({ atMs }) => atMs > made.atMs))
-    say(`${join(folder, name)} is kept: it is dated later than this backup, which indicates an incorrect clock`);
+    say(
+      `${join(folder, name)} is kept: its timestamp is later than that of this backup, which indicates an incorrect clock`,
+    );
   const old = superseded(others, isProtected(made) ? null : made, made.atMs, retention).map(({ name }) =>
     join(folder, name),
   );

@@ -62,7 +62,7 @@ export async function* piecesOf(
     for (let done = 0; done < into.length;) {
       if (rest.length === 0) {
         const next = await chunks.next();
-        if (next.done === true) throw new Error(`${path} was not read completely`);
+        if (next.done === true) throw new Error(`${path} could not be read completely`);
         rest = next.value;
       }
       const count = rest.copy(into, done);

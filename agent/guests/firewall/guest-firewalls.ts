@@ -101,7 +101,7 @@ export function protect(host: FirewallHost, here: GuestHere, isUnattended = fals
     throw new Error(`the firewall of guest ${vmid} cannot be loaded on ${node}: ${reason}`);
   };
   return alone(async () => {
-    if (!(await host.holdEarlierFiles())) return refuse('the node has had no quorum since its upgrade');
+    if (!(await host.holdEarlierFiles())) return refuse('the node has not had quorum since it was upgraded');
     const loaded = kernel.loaded();
     const texts = await (await firewallFiles(tree)).ofGuest(vmid, node);
     const written = await wantedRules(host, here, texts, loaded.get(vmid));

@@ -97,9 +97,7 @@ export function holdGuest<T>(
   return inTurn(ports, named, passage, watcher, async (found, held) => {
     if (found?.node === ports.node && found.kind === named.kind) return work(await checked(ports, found, held));
     const own = await ownGuest(ports.tree, ports.node, named.kind, named.vmid);
-    throw own.ok
-      ? new Error(`${nameOf(named)} has only just arrived on this node: try again`)
-      : new NoSuchGuest(own.error);
+    throw own.ok ? new Error(`${nameOf(named)} was just moved to this node: try again`) : new NoSuchGuest(own.error);
   });
 }
 

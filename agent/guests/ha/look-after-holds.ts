@@ -82,7 +82,7 @@ export function lookAfterHolds(ports: GuestPorts): () => Promise<void> {
         await endHold(ports, hold);
         log(
           'notice',
-          `Pacemaker is managing ${hold.resource} again: the operation that held it on ${hold.node} has finished`,
+          `Pacemaker is managing ${hold.resource} again: the operation that kept the resource on ${hold.node} has finished`,
         );
       } else if (isOfMove(hold) && hold.node === ports.node) await tryAgain(hold);
     }

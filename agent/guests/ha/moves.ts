@@ -144,7 +144,7 @@ async function planOnce(ports: MovePorts, order: Omit<Order, 'takeBack'>): Promi
     .filter(({ id }) => !moves.some((move) => move.id === id))
     .map((move) => ({
       move,
-      reason: `the migration constraint of ${move.name} is still set. If no migration is running, remove it: crm_resource --clear --resource ${move.id}`,
+      reason: `the migration constraint of ${move.name} is still set. If no migration is running, remove the constraint: crm_resource --clear --resource ${move.id}`,
       busyWith: 'unknown',
     }));
   for (let next = 0; next < moves.length; next += CHECKS_AT_ONCE) {

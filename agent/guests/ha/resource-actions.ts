@@ -163,6 +163,7 @@ async function holdAfterFailure(ports: HaPorts, named: Named, target: string, re
 export async function receiveHaGuest(ports: HaPorts, named: Named): Promise<void> {
   for (const { clock, deadlineMs, node } = ports; ; await clock.sleep(AGAIN_MS)) {
     if (await runsHere(ports, named)) return;
-    if (clock.monotonic() + AGAIN_MS >= deadlineMs) throw new Error(`${nameOf(named)} has not arrived on ${node}`);
+    if (clock.monotonic() + AGAIN_MS >= deadlineMs)
+      throw new Error(`${nameOf(named)} is not running on the target node ${node}`);
   }
 }

@@ -126,7 +126,10 @@ async function endOperations(
     if (lock === 'rollback') await finishRollback(ports, guest);
     const text = lock?.startsWith('snapshot')
       ? await withoutHalfSnapshots(ports, guest).catch((error: unknown) => {
-          log('warning', `${nameOf(guest)} has an incomplete snapshot, which is harmless: ${messageOf(error)}`);
+          log(
+            'warning',
+            `an incomplete snapshot of ${nameOf(guest)} could not be removed, but the guest can still run: ${messageOf(error)}`,
+          );
           return guest.text;
         })
       : guest.text;

@@ -253,7 +253,9 @@ async function clear(ports: GuestPorts, journal: StoredMigration, { machine }: S
   const name = nameOf({ kind, vmid });
   log(
     'notice',
-    role === 'source' ? `${name} has migrated to ${partner}` : `the copy of ${name} from ${partner} was removed`,
+    role === 'source'
+      ? `${name} has migrated to ${partner}`
+      : `the data of ${name} received from ${partner} was removed, because the guest was not migrated`,
   );
 }
 

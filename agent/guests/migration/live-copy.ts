@@ -110,7 +110,7 @@ const qemuMajor = async (): Promise<number> => Number(/hypervisor: QEMU (\d+)/.e
 export async function refuseInactive(vmid: number): Promise<void> {
   if ((await qemuMajor()) < 10 && (await hasInactiveImages(vmid)))
     throw new Error(
-      `VM ${vmid} has been paused since its last migration or snapshot, and this QEMU would crash in a migration: run "qm resume ${vmid}" first`,
+      `VM ${vmid} has been paused since its last migration or snapshot, and this QEMU version would crash during a migration: run "qm resume ${vmid}" first`,
     );
 }
 

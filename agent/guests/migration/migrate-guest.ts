@@ -82,7 +82,7 @@ const stepsOf = (guest: GuestFile, { online, target }: MigrationRequest): readon
   const name = nameOf(guest);
   const command = `${guest.kind === 'vm' ? 'qm' : 'pct'} migrate ${guest.vmid} ${target}${online ? ' --online' : ''}`;
   return [
-    { id: 'check', title: `Check whether ${target} can take ${name}`, command: null },
+    { id: 'check', title: `Check whether ${name} can be migrated to ${target}`, command: null },
     { id: 'prepare', title: `Prepare ${target} for ${name}`, command: null },
     { id: 'copy', title: `Copy ${name} to ${target}`, command },
     { id: 'end', title: `Hand ${name} over to ${target}`, command: null },
@@ -281,7 +281,7 @@ async function protectAtTarget(ports: GuestPorts, guest: GuestFile, target: Targ
   const started = isLive ? await ports.runners.vm.startedFile(guest.vmid) : null;
   if (target.can('receive-guest protect')) await target.calls.protect(guest.vmid, started);
   else if (await wantsFirewall(ports, { guest, started }))
-    throw new Error(`${target.node} has an older agent without guest firewalls: upgrade it first`);
+    throw new Error(`${target.node} has an older agent that does not support guest firewalls: upgrade the agent first`);
 }
 
 async function copy({ arrival, guest, plan, ports, target }: Migration, say: Say, signal: AbortSignal): Promise<void> {
@@ -346,7 +346,9 @@ async function end({ arrival, guest, request, ports, target }: Migration, failur
   }
   const owner = (await findGuest(tree, vmid))?.node;
   if (owner !== request.target)
-    throw failure ?? new Error(`${name} remains on ${node}: ${request.target} has lost its copy`);
+    throw (
+      failure ?? new Error(`${name} remains on ${node}: ${request.target} no longer has the transferred guest data`)
+    );
   if (!arrival.runs) return;
   if (!isLost)
     await target.calls.end(vmid).catch((error: unknown) => {

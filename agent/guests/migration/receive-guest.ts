@@ -271,7 +271,7 @@ async function settle(ports: GuestPorts, vmid: number, id: string): Promise<'who
   if (journal.isWhole) return 'whole';
   if ((await existing(journal.disks)).length < journal.disks.length) return 'missing';
   const machine = await machineOf(ports, journal);
-  if (machine === 'unknown') throw new Error(`the guests on ${ports.node} cannot be listed now`);
+  if (machine === 'unknown') throw new Error(`the guests on ${ports.node} cannot currently be listed`);
   if (journal.isLive && (machine !== 'paused' || !(await hasArrivedWhole(vmid)))) return 'missing';
   for (const path of journal.disks) await flushDisk({ path });
   writeJournal(ports, { ...journal, isWhole: true });

@@ -37,7 +37,7 @@ export async function installGuestPrograms(
     );
     if (missingPackages(guest, storages).length > 0)
       throw new Error(`the packages ${what} are installed, but their programs are missing`);
-    log('notice', `${what}: installed on ${hostname} from the packages of ${packages.osName()}`);
+    log('notice', `${what}: installed on ${hostname} from the ${packages.osName()} repositories`);
   }
   // A container runs without lxcfs too, so a node that cannot get it is no reason to refuse one.
   if (guest.kind === 'container' && !hasLxcfs() && packages.hasProgram('apt-get'))

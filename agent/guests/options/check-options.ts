@@ -48,7 +48,8 @@ export function checkOptions(kind: GuestKind, text: string, set: readonly string
   const noBridge = node.whyNoBridge(networks.filter(({ slot }) => set.includes(slot)));
   const isTooMuch = set.includes('memory') && memory > node.memory;
   const tooMuch = isTooMuch ? `memory: ${memory} MiB is more than the ${node.memory} MiB that this node has` : null;
-  if (tooMuch !== null && kind === 'vm') throw new Error(`${tooMuch}, so the VM could not start. Nothing was changed`);
+  if (tooMuch !== null && kind === 'vm')
+    throw new Error(`${tooMuch}, so the VM would not be able to start. Nothing was changed`);
   return [
     ...own.map(withoutEffect),
     ...(isOpen && set.includes('features')

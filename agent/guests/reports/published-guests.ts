@@ -134,7 +134,7 @@ export function runningElsewhere(
     present.has(other)
       ? {
           isPresent: true,
-          reason: `guest ${vmid} is still running on ${other}, which is stopping it: try again in a moment`,
+          reason: `guest ${vmid} is still being stopped on ${other}: try again in a moment`,
         }
       : {
           isPresent: false,

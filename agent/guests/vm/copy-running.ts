@@ -60,7 +60,7 @@ export async function copyRunning(
   }).catch(async (error: unknown) => {
     // Look for a full disk, because libvirt says only that the copy has failed.
     throw (await freeBytes(folder).catch(() => Infinity)) < FULL
-      ? new Error(`there is no space left for the copy of the disks in ${folder}`, { cause: error })
+      ? new Error(`there is not enough space in ${folder} to copy the disks`, { cause: error })
       : await withNfsCause(ports, error, 'backup');
   });
   return copies;

@@ -198,7 +198,8 @@ async function onThisNode(
     ({ reason }) => `machine: ${reason}, so the guest uses ${machine ?? 'the newest available type'}`,
   );
   const missing = process.arch === 'x64' ? '/dev/kvm' : 'KVM for x86 machines';
-  if (wantsKvm && !hasKvm()) notes.push(`${missing} is not available on ${node}, so the guest runs in slow emulation`);
+  if (wantsKvm && !hasKvm())
+    notes.push(`${missing} is not available on ${node}, so the guest is emulated and runs slowly`);
   if (!usesKvm && cpu.model !== null && !canEmulate(cpu.model))
     notes.push('the cpu option has no effect on an emulated guest');
   else if (!usesKvm && Object.keys(cpu.flags).length > 0) notes.push('cpu: flags have no effect on an emulated guest');

@@ -86,7 +86,7 @@ function fencingFaults(node: string, pacemaker: PacemakerFacts, examined: readon
   }
   if (unfenced.length > 0) {
     const step = 'Repair the fence device and test it. "stonith_admin --cleanup --history=*" then clears the history.';
-    const text = 'The fencing history in crm_mon ends with a failure.';
+    const text = 'The last entry in the crm_mon fencing history is a failure.';
     faults.push(found('warning', `The last attempt to fence ${listed(unfenced)} failed.`, text, step, unfenced));
   }
   return faults;

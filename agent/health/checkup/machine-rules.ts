@@ -50,7 +50,7 @@ const leftFlags: CheckupRule = ({ examined, members }) => {
     if (flag === undefined) return [];
     const { by, setFor, target } = flag;
     const message = `Ceph has the noout flag set on ${target ?? 'the whole cluster'}, although its OSDs are up: it will not rebalance data if one of them fails.`;
-    const origin = setFor === null ? '' : ` A rolling update or reboot set it for ${setFor}.`;
+    const origin = setFor === null ? '' : ` The flag was set for ${setFor} during a rolling update or reboot.`;
     const unset = target === null ? 'ceph osd unset noout' : `ceph osd unset-group noout ${quote(target)}`;
     return finding('ceph-noout', 'warning', message, {
       nodes: members.flatMap(({ name }) => (name === (setFor ?? target) ? name : [])),
@@ -111,7 +111,7 @@ const differingVersions: CheckupRule = ({ examined, live }) => {
       'info',
       'kernel',
       groups('kernel'),
-      'Update the nodes that are behind, and reboot them one at a time.',
+      'Update the outdated nodes, and reboot them one at a time.',
     ),
     ...(isTold ? [] : mixedWithinRelease(groups('corosync'))),
     ...mixedVersions(
@@ -119,7 +119,7 @@ const differingVersions: CheckupRule = ({ examined, live }) => {
       'info',
       'QEMU',
       groups('qemu'),
-      'Update the nodes that are behind: a running VM may fail to migrate to an older QEMU.',
+      'Update the outdated nodes: a running VM may fail to migrate to an older QEMU version.',
     ),
   ];
 };

@@ -29,7 +29,7 @@ const tooShort: CheckupRule = ({ examined }) => {
   const raise =
     wanted * RING_PER_TOKEN <= mostS * 1000
       ? `If such pauses cannot be avoided, raise token to ${wanted} in corosync.conf.`
-      : 'The token timeout cannot reasonably be raised enough to cover such a pause.';
+      : 'A token timeout long enough to cover such a pause would be impractical.';
   const message = `The engine on ${name} was paused for ${seconds(ms)}, and the token timeout is ${seconds(token)}. A node drops out of the cluster if it pauses for longer than the timeout.`;
   return [
     finding('token-short', counts ? 'warning' : 'info', message, {

@@ -163,7 +163,7 @@ const CELL_RULES: readonly CellRule[] = [
     provenWhenDisturbed: true,
     applies: (cell) => isCut(cell) && worksForEngine(cell),
     say: (place, on) => ({
-      message: `Nothing could be measured ${place.words}${on.words}. Cluster traffic itself is not affected.`,
+      message: `No measurement was possible ${place.words}${on.words}. Cluster traffic itself is not affected.`,
       remedy: `To run the measurement, allow UDP port ${list(place.cells.flatMap(({ to }) => on.address(to)?.port ?? []))} between the nodes.`,
     }),
   },
@@ -193,7 +193,7 @@ const CELL_RULES: readonly CellRule[] = [
     applies: (cell) => usual(cell) >= LIMITS.tooSlowUs,
     say: (place, on) => ({
       message: `A round trip ${place.words}${on.words} takes ${ms(worst(place.cells, usual))}.`,
-      remedy: 'A cluster of more than three nodes does not work with this latency. Use a local network.',
+      remedy: 'This latency is too high for a cluster of more than three nodes. Use a local network.',
     }),
   },
   {
@@ -333,7 +333,7 @@ function unmeasured(plan: TestedHosts, { cells, absent }: ProbeResult, link: num
     ...findings(
       all.filter((cell) => !isUnknown(cell) && isLate(cell)),
       ({ words }) => `The latency ${words}`,
-      'Everything else was measured. Test again when the hosts are less busy.',
+      'All other measurements were completed. Test again when the hosts are less busy.',
     ),
   ];
 }

@@ -11,7 +11,7 @@ type MachineRule = Rule<MachineFacts, NodeFinding>;
 /** The engine finds its node by an address too. Guests and host.fw are found by the name of the machine alone. */
 const otherName: MachineRule = ({ hostname, nodeName }) => {
   if (nodeName === null || nodeName === hostname) return [];
-  const cause = `the hostname is ${hostname}, but the node name is ${nodeName}, so the node cannot find its guests and its host.fw`;
+  const cause = `the hostname is ${hostname}, but the node name is ${nodeName}, so the node cannot find its guest configurations or its host.fw file`;
   const step = `run "hostnamectl set-hostname ${nodeName}" and reboot (cloud-init needs "preserve_hostname: true")`;
   return [fault('machine', 'hostname', cause, step)];
 };
@@ -25,7 +25,7 @@ export const unwritableDisks: Rule<Pick<MachineFacts, 'disks' | 'hostname'>, Nod
     .filter(({ device }, index) => disks.findIndex((one) => one.device === device) === index)
     .flatMap(({ folder, freeBytes, freeFiles, isReadOnly }) => {
       const disk = `the disk that holds ${folder}`;
-      const refused = { evidence: [{ node: hostname, text: `The kernel refuses writes to ${folder}.` }] };
+      const refused = { evidence: [{ node: hostname, text: `The kernel is rejecting writes to ${folder}.` }] };
       if (isReadOnly)
         return fault('machine', 'disk-read-only', `${disk} is read-only`, 'check "dmesg" for the cause', refused);
       const details = { evidence: [{ node: hostname, text: `${freeBytes} bytes are free.` }] };

@@ -181,7 +181,7 @@ async function* unpacked(packing: Exclude<Packing, 'bzip2'>, chunks: Stream): As
 
 async function* filesOfTar(chunks: Stream, writtenMs: number): AsyncGenerator<SavedFile> {
   for await (const { body, header } of chunksOf(streamOf(chunks).pipeThrough(createTarDecoder({ strict: true })))) {
-    if (header.size > MAX_UNPACKED) throw new TooLarge(`has a file of more than ${MAX_UNPACKED / 1024 / MIB} GiB`);
+    if (header.size > MAX_UNPACKED) throw new TooLarge(`contains a file larger than ${MAX_UNPACKED / 1024 / MIB} GiB`);
     const reader = body.getReader();
     const read = async function* (): AsyncGenerator<Uint8Array> {
       for (let next = await reader.read(); !next.done; next = await reader.read()) yield next.value;
@@ -323,7 +323,7 @@ export class Unpacker {
     if (kind === 'zip' && hasPassword(head)) return this.#to.passOver(name, 'is password-protected. Unpack it first.');
     if (kind === 'zstd' && zstdWindow(head) > MAX_ZSTD_WINDOW)
       return this.#to.passOver(name, `needs more than ${MAX_ZSTD_WINDOW / MIB} MiB of memory. Unpack it first.`);
-    if (place.layers >= MAX_LAYERS) this.#refuse(`has more than ${MAX_LAYERS} layers of archives`);
+    if (place.layers >= MAX_LAYERS) this.#refuse(`has more than ${MAX_LAYERS} levels of nested archives`);
     const layers = place.layers + 1;
     if (place.layers === 0) this.#freeBytes = kind === 'bzip2' ? FREE_OF_BZIP2 : BOMB.freeBytes;
     if (kind === 'tar' || kind === 'zip') {

@@ -104,17 +104,17 @@ function storyOf(timeline: Timeline, node: string, lines: Lines<'fence' | 'watch
   if (has('told'))
     return told(
       'it was notified that it had been fenced while it was still running, which causes Pacemaker to shut down on that node',
-      'they learned that the cluster had fenced them',
+      'they were notified that the cluster had fenced them',
       {
         isReset: false,
         remedy:
-          'The node was back before its fencing was confirmed, or the fence device did not reset it. Test the device; fence_scsi and fence_mpath only block storage access. Delay the start of Corosync after a boot, or set SBD_DELAY_START if you use sbd.',
+          'Either the node came back online before its fencing was confirmed, or the fence device did not reset it. Test the device; fence_scsi and fence_mpath only block storage access. Delay the start of Corosync after a boot, or set SBD_DELAY_START if you use sbd.',
       },
     );
   if (pill !== undefined)
     return told(
-      `${orders.find(({ sign }) => sign.isByDisk && sign.client)?.sign.client ?? 'the cluster'} fenced it with a message on sbd’s disk`,
-      'the cluster fenced them with messages on sbd’s disk',
+      `${orders.find(({ sign }) => sign.isByDisk && sign.client)?.sign.client ?? 'the cluster'} fenced it by writing a message to the sbd disk`,
+      'the cluster fenced them by writing messages to the sbd disk',
       {
         ...(orders.every((line) => line.node === node) && {
           decide: 'The reason is in the log of the node that requested the fencing.',
@@ -278,7 +278,8 @@ export function withFencings(timeline: Timeline, episodes: readonly Episode[]): 
         lines.some((line) => line.node === node && line.program === 'sbd') &&
         (timeline.lastLineMs(node, toMs + 60_000) ?? 0) > toMs + AFTER_MS &&
         timeline.findAny(['boot', 'start'], node, toMs, toMs + LONGEST_MS).length === 0;
-      if (hasGoneOn) reason = { ...reason, isReset: false, text: `${reason.text}, but its log continues after that` };
+      if (hasGoneOn)
+        reason = { ...reason, isReset: false, text: `${reason.text}, but the node’s log continues after that time` };
       const effect =
         reason.isReset === true
           ? `${node} was ${lines.some(({ sign }) => sign.kind === 'fence' && sign.isOff === true) ? 'powered off' : 'reset'}`

@@ -95,7 +95,7 @@ export function cutReason(timeline: Timeline, cut: Cut): Reason | null {
   if (hasLines(heard)) {
     const text = nodes.includes(heard[0].node)
       ? `it received packets from ${listed(others)}, but its own packets did not arrive`
-      : 'its packets arrived, but it received none';
+      : 'its packets reached the other nodes, but it received none from them';
     return reasons.cutOneWay(text, heard);
   }
   const all = [...told, ...lefts];

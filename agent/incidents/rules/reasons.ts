@@ -123,8 +123,8 @@ const BMC = 'the event log of its BMC (ipmitool sel list)';
 
 export const lostPower = (evidence: Lines, silence: Silence): Reason => ({
   causes: ['power-loss'],
-  text: 'it lost power or was reset, because it booted without a preceding shutdown',
-  plural: 'they lost power or were reset, because they booted without a preceding shutdown',
+  text: 'it must have lost power or been reset, because it booted without a preceding shutdown',
+  plural: 'they must have lost power or been reset, because they booted without a preceding shutdown',
   remedy: `Check the power supply, and ${BMC}. A kernel crash may leave nothing in the log; kdump or netconsole would catch the next one.`,
   isReset: true,
   evidence,
@@ -180,7 +180,7 @@ export const engineSilent = (daemon: string, evidence: Lines, silence: Silence, 
   text: `its ${daemon} ${watcher === null ? 'stalled or crashed' : 'stalled'} while other programs kept running`,
   plural: `their engines ${watcher === null ? 'stalled or crashed' : 'stalled'} while other programs kept running`,
   remedy: 'Check the process state with ps, and restart it.',
-  ...(watcher === null && { decide: 'Check whether the process still existed.' }),
+  ...(watcher === null && { decide: 'Check whether the process was still running at that time.' }),
   evidence,
   silences: watcher === null ? [silence] : [silence, watcher],
 });
@@ -293,9 +293,9 @@ export const cutSomehow = (evidence: Lines, peer?: string): Reason => ({
 export const lostTheOthers = (others: readonly string[], evidence: Lines): Reason => ({
   ...cutSomehow(evidence),
   causes: ['link-down', 'one-way', 'unknown'],
-  text: `it kept running and lost contact with ${listed(others.length > 4 ? [`${others.length} nodes`] : others)} at once, so the network failed, unless ${others.length > 1 ? 'they all' : 'that node'} stopped`,
+  text: `it kept running but lost contact with ${listed(others.length > 4 ? [`${others.length} nodes`] : others)} at once, so either the network failed or ${others.length > 1 ? 'they all' : 'that node'} stopped`,
   plural:
-    'they kept running and lost contact with the other nodes at once, so the network failed, unless all of those nodes stopped',
+    'they kept running but lost contact with the other nodes at once, so either the network failed or all of those nodes stopped',
   needs: others.slice(0, 1),
 });
 
@@ -348,7 +348,7 @@ export const tooLarge = (bytes: number | null, evidence: Lines): Reason => ({
 /** The token goes from node to node, and messages go to all by multicast unless the transport is knet or udpu. */
 export const neverArrived = (evidence: Lines): Reason => ({
   causes: ['mtu', 'multicast', 'packet-loss'],
-  text: 'the token passed, but the same message was lost repeatedly',
+  text: 'the token was still circulating, but the same message was lost repeatedly',
   remedy: `${MTU_REMEDY} If the cluster uses multicast, give the switch an IGMP querier or change to unicast.`,
   decide: 'Run the ping test with large packets. For multicast, run omping for ten minutes.',
   evidence,

@@ -184,8 +184,8 @@ export const LESSER_TRIGGERS = {
     'lead',
     [],
     120,
-    (seconds) => `after a round of its HA service had taken ${seconds} s`,
-    'The watchdog expires if one round of the HA service takes 60 s. Slow writes to /etc/pve or a slow system disk can delay a round.',
+    (seconds) => `after one loop of its HA service had taken ${seconds} s`,
+    'The watchdog expires if one loop of the HA service takes 60 s. Slow writes to /etc/pve or a slow system disk can delay the loop.',
   ),
   'waits-for-all': known(
     'nothing',

@@ -16,7 +16,8 @@ function ordered(peer: string, why: string): Sign {
   if (why.includes('resource failure')) return { ...order, resource: '', why: 'a resource had failed there' };
   if (/no longer part|unexpectedly down/.test(why)) return { ...order, hasLeft: true };
   if (/is unclean|^$/.test(why)) return order;
-  if (/process is no longer available/.test(why)) return { ...order, why: 'its Pacemaker no longer responded' };
+  if (/process is no longer available/.test(why))
+    return { ...order, why: 'Pacemaker on that node had stopped responding' };
   if (/has not been seen/.test(why)) return { ...order, why: 'it had not been online since the cluster started' };
   return { ...order, why: /was requested/.test(why) ? 'someone had requested it' : `of this: ${why.slice(0, 100)}` };
 }

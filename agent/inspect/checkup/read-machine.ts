@@ -65,7 +65,7 @@ export function readDiskWait(
   const last = rowsOf(after)[1] ?? [];
   const rise = (field: number): number => Number(last[field]) - Number(first[field]);
   if (times === null)
-    return { folder, ms: limitMs / 3, how: `Three flushes did not complete within ${limitMs / 1000} s.` };
+    return { folder, ms: limitMs / 3, how: `Three disk flushes did not complete within ${limitMs / 1000} s.` };
   const flushes = rowsOf(times)
     .map(([ms]) => Number(ms))
     .filter(Number.isFinite);

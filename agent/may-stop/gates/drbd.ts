@@ -70,7 +70,12 @@ function judgeVolume({ name, peers }: Volume, node: string): GateFinding[] {
   const remedy = `See "drbdadm status" on ${node}.`;
   if (!peers.some((peer) => isSteady(peer) && peer.disk === 'UpToDate')) {
     const message = `No other node has a complete copy of DRBD resource ${name}: ${listed(peers.map(stateOf)) || 'it has no peer'}.`;
-    return [{ ...prevents('drbd', 'DRBD has no other copy', message, remedy), key: `drbd-alone:${name}@${node}` }];
+    return [
+      {
+        ...prevents('drbd', 'a DRBD resource has no other complete copy', message, remedy),
+        key: `drbd-alone:${name}@${node}`,
+      },
+    ];
   }
   // A peer that is configured without a disk may be the tiebreaker of DRBD's quorum.
   const weak = peers.filter(

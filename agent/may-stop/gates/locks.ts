@@ -51,7 +51,7 @@ export const locks: Gate<readonly StaleLock[]> = {
       ...costs(
         'stale-lock',
         'a guest has a stale lock',
-        `The lock "${lock}" of ${guestOf(vmid)} is not held by any task, but it prevents the guest from migrating or starting.`,
+        `The "${lock}" lock on ${guestOf(vmid)} is not held by any task, but it prevents the guest from migrating or starting.`,
         `If its disks and snapshots are intact, run "${tool} unlock ${vmid}" on ${name}.`,
       ),
       key: `lock:${vmid}`,

@@ -80,7 +80,7 @@ export async function installCorosync(ports: InstallPorts, say: Say, signal: Abo
     throw new Error('the package corosync is installed, but its program or its libraries are missing');
   refuseOld(version);
   say(`Corosync ${version} is installed`);
-  ports.log('notice', `Corosync ${version} was installed from the packages of ${packages.osName()}`);
+  ports.log('notice', `Corosync ${version} was installed from the ${packages.osName()} repositories`);
 }
 
 /** Null when Corosync's client of a witness is there, or apt-get can install it. */
@@ -102,7 +102,7 @@ export async function installQdevice(
   const refusal = whyNoQdevice(packages);
   if (refusal !== null) throw new Error(refusal);
   await installByApt(packages, { names: [QDEVICE], what: QDEVICE }, say, signal);
-  log('notice', `${QDEVICE} was installed from the packages of ${packages.osName()}`);
+  log('notice', `${QDEVICE} was installed from the ${packages.osName()} repositories`);
 }
 
 /** The same as a procedure of its own: before a join or a move, while the cluster does not wait for this node yet. */

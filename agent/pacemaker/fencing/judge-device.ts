@@ -52,7 +52,7 @@ export function judgeDevice(
       return err(
         `${address} is not the management controller of ${node}; that controller has the address ${ownController}`,
       );
-    return ok(`${address} is the controller of ${node}`);
+    return ok(`${address} is the management controller of ${node}`);
   }
   const listed = plugs.find(({ id, name }) => id === plug || (name !== '' && name === plug));
   if (plug !== null && plugs.length > 0 && listed === undefined)

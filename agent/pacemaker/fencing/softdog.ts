@@ -46,7 +46,7 @@ export const isSoftdog = (watchdog: Watchdog | undefined): boolean => watchdog?.
 
 export const SOFTDOG_LIMIT =
   'softdog is a timer in the kernel: it resets a node that is cut off or whose programs hang, but not one whose kernel has frozen. ' +
-  'If such a node recovers, its guests may briefly run twice.';
+  'If such a node recovers, its guests may briefly run on two nodes at once.';
 
 /** The parts of the node that `ensureWatchdog` touches. */
 export interface WatchdogMachine {

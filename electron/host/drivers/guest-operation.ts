@@ -143,7 +143,7 @@ function titlesOf(request: Changing, guests: string): { readonly title: string; 
         result: `Now on ${request.target}: ${guests}.`,
       };
     case 'spread':
-      return { title: `Migrate ${guests} to the other nodes`, result: `Now on other nodes: ${guests}.` };
+      return { title: `Migrate ${guests} to the other nodes`, result: `Migrated to other nodes: ${guests}.` };
     case 'back-up':
       return { title: `Back up ${guests}`, result: `Backed up: ${guests}.` };
     case 'template':

@@ -77,7 +77,9 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
   dissolution: {
     title: 'Dissolve the cluster',
     reason: 'The app does not delete the configuration of a cluster that other software manages.',
-    reasons: { proxmox: 'Proxmox VE has no such command. Separate or remove the nodes one at a time.' },
+    reasons: {
+      proxmox: 'Proxmox VE has no command to dissolve a cluster. Separate or remove the nodes one at a time.',
+    },
     commands: {
       proxmox: 'pvecm delnode NODE',
       pcs: 'pcs cluster destroy --all',

@@ -203,7 +203,7 @@ export class Fleet {
     const cluster = this.clusters().find((known) => known.id === clusterId);
     if (!endsWork && cluster?.adopted?.readOnly !== undefined) return cluster.adopted.readOnly;
     if (!isReadOnly(this.#settings.marks, hosts, id)) return null;
-    const name = cluster?.name ?? 'The cluster of this host';
+    const name = cluster?.name ?? "This host's cluster";
     return `${name} is in read-only mode in this app. To make changes, choose "Allow changes" at the top of the cluster page.`;
   }
 

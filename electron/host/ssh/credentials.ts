@@ -99,7 +99,7 @@ export function gatherCredentials(
     const parsed = readKey(text, secrets({ kind: 'passphrase', target: file }));
     if (!(parsed instanceof Error) && !parsed.isPrivateKey()) {
       // A public key in IdentityFile chooses one of the keys in the SSH agent.
-      if (agent === null) problems.push(`${file} is a public key, and there is no SSH agent that has its private key.`);
+      if (agent === null) problems.push(`${file} is a public key, and no SSH agent has the matching private key.`);
     } else if (!(parsed instanceof Error)) {
       const own = [...certificates, ...certificatesFor(`${file}-cert.pub`)];
       for (const certificate of own.filter(({ key }) => key.equals(parsed.getPublicSSH()))) {

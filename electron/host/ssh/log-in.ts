@@ -177,7 +177,7 @@ export async function routeTo(
   const last = target.jumps.at(-1);
   if (last === undefined) return ok(null);
   if (depth === MAX_JUMPS) {
-    return err({ kind: 'unreachable', reason: `There are too many jump hosts on the way to ${target.address}.` });
+    return err({ kind: 'unreachable', reason: `The connection to ${target.address} uses too many jump hosts.` });
   }
   // As with `ssh -J a,b host`, the jump hosts before the last one lead to it; the first is reached by its own settings.
   const before = target.jumps.slice(0, -1).map(jumpWords).join(',');

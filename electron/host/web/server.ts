@@ -169,7 +169,7 @@ export async function serveBrowser(
     if ('devServer' in options) return options.devServer.serve(request, response);
     const file = await staticFile(options.staticDirectory, path);
     if (file === null) {
-      return page(response, 404, messagePage('Not found', 'There is nothing at this address.'));
+      return page(response, 404, messagePage('Not found', 'No page exists at this address.'));
     }
     response.writeHead(200, {
       ...headersOfFile(path),
@@ -184,7 +184,7 @@ export async function serveBrowser(
     if (!isAllowedOrigin(request))
       return page(response, 403, messagePage('Refused', 'Log in from this server’s page.'));
     const form = await readForm(request);
-    if (form === null) return page(response, 413, messagePage('Refused', 'The form is too long.'));
+    if (form === null) return page(response, 413, messagePage('Refused', 'The submitted form is too large.'));
     const account = form.get('account') ?? '';
     const outcome = await logins.attempt(account, form.get('password') ?? '', addressOf(request));
     if (outcome === 'accepted') return openSession(response, account);

@@ -38,7 +38,7 @@ async function usedNetworks(): Promise<string[]> {
 
 export async function freeSubnet(id: string): Promise<string> {
   const network = chooseSubnet(id, await usedNetworks());
-  if (network === null) throw new Error('Every network 10.x.y.0/24 is in use on this machine.');
+  if (network === null) throw new Error('All 10.x.y.0/24 networks are in use on this machine.');
   return network;
 }
 

@@ -17,7 +17,7 @@ const processBootLog = (paths: LabPaths, name: string): string => join(paths.nod
 
 export const processLab: LabBackend = {
   whyNoCut:
-    'Nodes of a lab without root share one loopback interface, so they cannot be cut off from each other. Run the lab as root.',
+    'The nodes of a rootless lab share one loopback interface, so they cannot be isolated from each other. Run the lab as root.',
 
   prepare: async (paths, state) => {
     await ensureKey(paths.clientKey, 'ringmaster lab');

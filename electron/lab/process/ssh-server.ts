@@ -115,7 +115,8 @@ function serveCommand(channel: ServerChannel, args: readonly string[], options: 
 /** Connects the streams of a process to the client, and reports its end. */
 function connect(child: ChildProcess, channel: ServerChannel): void {
   const { stdin, stdout, stderr } = child;
-  if (stdin === null || stdout === null || stderr === null) throw new Error('The process has no pipes.');
+  if (stdin === null || stdout === null || stderr === null)
+    throw new Error('internal error: the process has no standard I/O pipes.');
   channel.on('error', () => channel.close());
   for (const stream of [stdin, stdout, stderr]) stream.on('error', () => undefined);
   child.on('error', () => {

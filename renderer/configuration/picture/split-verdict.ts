@@ -62,14 +62,14 @@ function explainWinner(ring: DraftRing, { device, quorum, expectedVotes }: Outco
     return `The QDevice votes for the side that contains the tie_breaker node, ${nameOf(ring, device.nodeId)}.${caveat}`;
   return device?.reason === 'largest'
     ? `The QDevice votes for the larger side.${caveat}`
-    : 'This is the only side that reaches the QDevice.';
+    : 'This is the only side that can reach the QDevice.';
 }
 
 function explainLoss(ring: DraftRing, { device, quorum }: Outcome): string {
   const needed = `Quorum needs ${count(quorum, 'vote')}.`;
   if (ring.conf.quorum.device === null) return `${needed} A QDevice or another node can break a tie.`;
   if (device === null) return `${needed} The QDevice casts no vote with this configuration.`;
-  if (device.reason === 'unreachable') return `${needed} Neither side reaches the QDevice.`;
+  if (device.reason === 'unreachable') return `${needed} Neither side can reach the QDevice.`;
   return device.reason === 'minority'
     ? `${needed} The QDevice votes for neither side.`
     : `${needed} The side that the QDevice votes for still has too few votes.`;
@@ -89,7 +89,7 @@ export function describeSplit(ring: DraftRing, outcome: Outcome): SplitVerdict {
   const loneNode = findLoneNode(outcome, winner);
   if (loneNode !== null) {
     const reason =
-      'With lms and a node ID as tie_breaker, only that node receives the QDevice votes. Set tie_breaker to lowest or highest.';
+      'With the lms algorithm and tie_breaker set to a node ID, only that node receives the QDevice votes. Set tie_breaker to lowest or highest.';
     return verdict('warn', `Only ${nameOf(ring, loneNode)} keeps quorum`, reason);
   }
   return verdict('good', `Side ${SIDE_NAMES[index]} keeps quorum`, explainWinner(ring, outcome, winner));

@@ -62,8 +62,8 @@ function showPage(): void {
           >
           <template v-else-if="hasPassword">Log in on the VNC console with the password.</template>
           <template v-else
-            >No password is set for the VNC console either. To log in, add a network interface that is connected to a
-            bridge.</template
+            >VNC console login is not possible either, because no password is set. To log in, add a network interface
+            that is connected to a bridge.</template
           >
         </p>
         <template v-else>

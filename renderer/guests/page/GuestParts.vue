@@ -55,7 +55,7 @@ const whyNoSnapshot = computed(
     why('snapshot') ??
     (lostDisk.value === undefined
       ? null
-      : `The guest is still using its previous ${lostDisk.value.key}. Reboot it first.`),
+      : `The guest is still using the disk previously attached as ${lostDisk.value.key}. Reboot the guest first.`),
 );
 const ask = (question: GuestQuestion): void => dialogs.open({ kind: 'guests', clusterId: place.id, ask: question });
 

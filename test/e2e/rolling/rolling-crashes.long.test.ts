@@ -60,7 +60,7 @@ test('the button that stops a guest names it, and asks', async () => {
   await demo.done(demo.api.changeGuests(id, { kind: 'start', vmids: [102] }));
   await shown('run-skip-node').click();
   await shown('run-shut-down').getByText('Shut down VM 102 (mail)…').click();
-  await page.getByRole('dialog').getByText('instead of migrating').waitFor();
+  await page.getByRole('dialog').getByText('instead of being migrated').waitFor();
   await pictures(view, 'crash-2-question');
   await page.getByRole('button', { name: 'Cancel' }).click();
   await pictures(view, 'crash-3-choices');

@@ -60,7 +60,7 @@ test('the run reboots each node without an alarm, and brings every guest home', 
   await inBothThemes('3-bar');
   await shown('rolling-bar').getByRole('button').click();
   await untilRunIn(demo.app, 'the end', ({ outcome }) => outcome !== null);
-  await shown('run-end').getByText('The run is done.').waitFor();
+  await shown('run-end').getByText('Maintenance is done.').waitFor();
   await inBothThemes('4-done');
   assert.equal(await guests(), guestsBefore);
   assert.ok(demo.app.snapshot().lab?.demo?.tried.includes('rolling'));
@@ -85,7 +85,7 @@ test('the run of one node pauses for the person, and an abort brings its guest h
   await shown('run-abort').click();
   await inBothThemes('6-abort');
   await shown('abort-confirm').click();
-  await shown('run-end').getByText('has aborted the run').waitFor();
+  await shown('run-end').getByText('has aborted the maintenance').waitFor();
   assert.equal(await guests(), guestsBefore);
   assert.deepEqual(view.complaints, []);
 });

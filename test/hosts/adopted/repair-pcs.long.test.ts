@@ -122,7 +122,7 @@ describe('the repair of a pcs cluster', { skip: whyNoHosts() }, () => {
     await hp1.run('corosync-cfgtool -R && crm_attribute --name batch-limit --update 7');
     const pid = await hp1.run('pidof pacemakerd');
     const { conf, confirmations } = await app.repairInPage(['files-differ', 'authkey']);
-    assert.match(confirmations.map(({ text }) => text).join(), /CIB of hp3 has: resource stray\./);
+    assert.match(confirmations.map(({ text }) => text).join(), /only in the CIB of hp3: resource stray\./);
     assert.equal(await hp1.run('pidof pacemakerd'), pid);
     await checkAfterReboot(conf.text);
     const cib = await hp3.run('pcs cluster cib');
@@ -140,7 +140,10 @@ describe('the repair of a pcs cluster', { skip: whyNoHosts() }, () => {
       keepDataOf: 'hp3',
     });
     assert.match(warnings.join(), /Check the proposed file.*for the nodes in the CIB/);
-    assert.match(confirmations.map(({ text }) => text).join(), /CIB of hp1 and hp2 has: property migration-limit\./);
+    assert.match(
+      confirmations.map(({ text }) => text).join(),
+      /only in the CIB of hp1 and hp2: property migration-limit\./,
+    );
     await checkAfterReboot(conf.text);
     const cib = await hp1.run('pcs cluster cib');
     assert.deepEqual([cib.includes('migration-limit'), cib.includes('stray')], [false, true]);

@@ -134,7 +134,7 @@ describe('the plan under Pacemaker, and what Pacemaker then does', { skip: whyNo
     assert.deepEqual(asked.stuck.map((one) => one.id).sort(), ['db', 'files', 'vm1', 'vm2']);
     assert.match(
       planText(asked),
-      /HA demotes db on hp1, and promotes no other copy[^]*When the node leaves standby, HA restarts vm2 on hp2/,
+      /HA demotes db on hp1, and promotes no other instance[^]*When the node leaves standby, HA restarts vm2 on hp2/,
     );
     const { length } = await operations(hp2);
     assert.ok((await app.api.beginRolling(id, { ...request, shutDown: ['all'] })).isPossible);

@@ -96,7 +96,7 @@ export function addressSuite(engine: EngineKind, skip: string | false): void {
       });
       const { code, out, err } = await lab.underWriters(() => pvecm('readdress --network 10.97.0.0/24 --yes'));
       assert.equal(code, 1, out);
-      assert.match(err, /(responding|responds to it) at 10\.97\.0\.\d, UDP port 540\d/);
+      assert.match(err, /responding (at|to packets sent from) 10\.97\.0\.\d, UDP port 540\d/);
       assert.match(err, /This change requires all links to be up: .* try again\./);
       assert.deepEqual(lab.refused(), ['', '', ''], 'no write was refused');
       for (const node of NODES) {

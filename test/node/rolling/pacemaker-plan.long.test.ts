@@ -103,7 +103,7 @@ describe(
       await form({ resources: database(), attributes: [{ 'master-db': 1000 }] });
       const lost = await plan();
       assert.deepEqual([lost.isPossible, lost.questions], [false, ['db pve1: shut-down skip-node']]);
-      assert.equal(lost.steps[0], 'HA demotes db on pve1, and promotes no other copy.');
+      assert.equal(lost.steps[0], 'HA demotes db on pve1, and promotes no other instance.');
       assert.ok((await plan({ shutDown: ['db'] })).isPossible);
       assert.deepEqual(await withoutPve1(), { moves: [], stops: [], demotes: ['db'] });
     });

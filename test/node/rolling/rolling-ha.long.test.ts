@@ -41,7 +41,7 @@ void describe('a rolling reboot with HA', { skip: whyNoFencedLab }, () => {
     assert.equal(pause?.reason, 'pve2 is offline.');
     assert.match(
       lab.run('pve3', 'pvecm rolling abort'),
-      /pve1 +done\n[^]*did not wait for pve2[^]*has aborted the run/,
+      /pve1 +done\n[^]*did not wait for pve2[^]*has aborted the maintenance/,
     );
     assert.doesNotMatch(lab.run('pve3', 'cibadmin --query'), /name="standby" value="on"|cli-prefer/);
     assert.equal(lab.run('pve3', 'ls /etc/pve/ringmaster/standby'), '');

@@ -84,7 +84,7 @@ void describe('a rolling reboot', { skip: whyNoGuests }, () => {
     lab.good('start', 'pve3');
     assert.match(
       lab.run('pve1', 'pvecm rolling resume'),
-      /pve1 +done\n +pve2 +done\n +pve3 +done\nIt took [^]*VM 7500 .*: 2 moves, no downtime seen\n[^]*The run is done\./,
+      /pve1 +done\n +pve2 +done\n +pve3 +done\nIt took [^]*VM 7500 .*: 2 moves, no downtime seen\n[^]*Maintenance is done\./,
     );
   });
 

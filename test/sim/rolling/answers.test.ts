@@ -360,7 +360,7 @@ describe('a node that dies at any step', () => {
     sim.killLeader();
     // A question to a dead node takes as long as the timeouts of SSH.
     sim.defect = ({ ask }) => ({ ask: (question) => (asked.push(question.node), ask(question)) });
-    assert.match(runText(sim.abort().run), /The run is being aborted\. Checking what to restore on pve2/);
+    assert.match(runText(sim.abort().run), /Maintenance is being aborted\. Checking what to restore on pve2/);
     const run = await sim.lead();
     assert.deepEqual([run.outcome?.kind, asked.includes('pve1')], ['aborted', false]);
     assert.ok(run.notes.includes('pve1 is offline.'), runText(run));
@@ -389,8 +389,5 @@ describe('a node that dies at any step', () => {
 });
 
 test('the plan says once that no other node may fail', async () => {
-  assert.equal(
-    planText(await planOf(cluster())).match(/cannot tolerate another node failure/g)?.length,
-    1,
-  );
+  assert.equal(planText(await planOf(cluster())).match(/cannot tolerate another node failure/g)?.length, 1);
 });

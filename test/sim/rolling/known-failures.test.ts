@@ -248,7 +248,10 @@ describe('a run', () => {
       resumed(run, { ...none, leave: ['100'] }),
       err('the choice leave is not available for this pause'),
     );
-    assert.deepEqual(resumed(run, { ...none, shutDown: ['7'] }), err('this pause applies to 100, not to 7'));
+    assert.deepEqual(
+      resumed(run, { ...none, shutDown: ['7'] }),
+      err('this choice is available only for 100, not for 7'),
+    );
     assert.deepEqual(
       resumed(run, { ...none, accepts: true }),
       err('the current pause has no problem that can be accepted'),

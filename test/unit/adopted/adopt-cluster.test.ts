@@ -443,7 +443,7 @@ describe('a node of Proxmox VE that is off', () => {
     assert.equal(refusal('23', [2, 3]), null);
     const status = asReport(facts('db1', { ...proxmox(conf), quorum: without('23') })).engine ?? assert.fail();
     const whileOn = whyNotRemoved({ nodes: [{ nodeId: 2 }], status, present: conf }, [3]);
-    assert.match(whileOn ?? '', /Not all of them are off: [^:]*$/);
+    assert.match(whileOn ?? '', /Some nodes are still running: [^:]*$/);
   });
 });
 

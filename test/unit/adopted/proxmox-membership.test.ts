@@ -78,12 +78,12 @@ describe('a join', () => {
     };
     assert.deepEqual(describeHostLosses('pve4', stateOf(files, own), cluster).slice(1), [
       'pve4 loses its storage definitions: local-lvm (the cluster defines it differently) and tank. The data stays on the disks. Add these storages to the cluster afterwards, restricted to this node.',
-      'pve4 loses these entries of user.cfg, with their permissions: users operator@pve; API tokens root@pam!backup.',
-      'pve4 loses these files of /etc/pve: nodes/pve4/host.fw and priv/tfa.cfg.',
+      'pve4 loses these user.cfg entries and their permissions: users operator@pve; API tokens root@pam!backup.',
+      'pve4 loses these files in /etc/pve: nodes/pve4/host.fw and priv/tfa.cfg.',
       'These SSH keys can no longer log in as root on pve4: monitor@nms.',
     ]);
     const withJob = stateOf({ 'vzdump.cron': '0 2 * * * root vzdump --all 1\n' });
-    assert.match(describeHostLosses('pve4', withJob, cluster).join(), /files of \/etc\/pve: vzdump\.cron/);
+    assert.match(describeHostLosses('pve4', withJob, cluster).join(), /files in \/etc\/pve: vzdump\.cron/);
   });
 
   test('passes every link to pvecm, in the syntax of its version', () => {

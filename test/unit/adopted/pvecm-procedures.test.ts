@@ -191,7 +191,7 @@ describe('a separation', () => {
     assert.match(refusal({ haResourcesCfg: 'vm:300\n' }), /HA manages guest 300/);
     assert.match(refusal({ isWatchdogArmed: true }), /watchdog of pve3/);
     assert.match(refusal({ clusterGuests: [{ id: '300', node: 'pve1' }] }), /moved guest 300 to another node/);
-    assert.match(refusal({ wouldFenceOthers: true }), /remaining nodes lose quorum/);
+    assert.match(refusal({ wouldFenceOthers: true }), /remaining nodes would briefly lose quorum/);
     assert.match(refusal({ cephServices: ['osd.3'] }), /osd\.3/);
     assert.match(
       refusal({ replicationCfg: 'local: 100-0\n\ttarget pve3\n\nlocal: 300-1\n\ttarget pve1\n' }),

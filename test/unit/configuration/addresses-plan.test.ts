@@ -300,7 +300,7 @@ describe('a link', () => {
     ]);
     const alone = status.links.map((one) => ({ ...one, connected: one.link === 0 }));
     assert.deepEqual(silentLinks(present, { ...status, links: alone }, IDS), [
-      'no other node responds to it at 10.0.1.1, UDP port 5405 (link 1)',
+      'no other node is responding to packets sent from 10.0.1.1, UDP port 5405 (link 1)',
     ]);
   });
 });

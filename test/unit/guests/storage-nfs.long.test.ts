@@ -91,7 +91,7 @@ describe('a failover', () => {
 
   test('of a machine on NFS 3 is refused with the options to set', async () => {
     const sentence = await whyNoFailover(ports(NFS3), VM, [nas('options vers=3,nconnect=4')], BOTH);
-    assert.match(sentence ?? '', /^pve2 has mounted the storage nas with NFS 3.*--options vers=4,nconnect=4"/);
+    assert.match(sentence ?? '', /^pve2 has mounted the storage nas with NFSv3.*--options vers=4,nconnect=4"/);
     assert.match(sentence ?? '', /--options vers=3,nolock,nconnect=4"/);
   });
 

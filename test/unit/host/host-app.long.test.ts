@@ -419,7 +419,7 @@ describe('the host, with nodes that it reaches over SSH', () => {
     const dropped = await page.event(/not shown here/);
     const told = page.events.filter(({ message }) => message.startsWith('flood'));
     assert.ok(told.length >= 100 && told.length < 200, `${told.length} events`);
-    assert.match(dropped.message, /^\d+ events are not shown here, because this host sends too many\./);
+    assert.match(dropped.message, /^\d+ events are not shown here, because this host sends too many events\./);
     assert.equal(told[0]?.message, 'flood \\u202e 1');
   });
 

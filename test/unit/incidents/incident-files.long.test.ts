@@ -126,7 +126,7 @@ test('a bomb is refused after a small part of it', async () => {
   assert.ok(pieces < 10, String(pieces));
   assert.match(await refusal({ lines: gzipSync('a\n'.repeat(5e6)) }), /^lines was skipped after \d+ lines/);
   const layers = Array.from({ length: 9 }).reduce<Uint8Array>((inner) => gzipSync(inner), Buffer.from(pve1));
-  assert.match(await refusal({ layers }), /more than 8 layers/);
+  assert.match(await refusal({ layers }), /more than 8 levels of nested archives/);
 });
 
 test('zeros are refused also where they pack little, and inside the first block of bzip2', async () => {

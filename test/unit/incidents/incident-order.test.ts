@@ -70,7 +70,7 @@ test('no boot is told before the fencing that it follows, and a late card is no 
 });
 
 test('what follows a warning about the watchdog is told', async () => {
-  assert.match(await said(OUTDATED, healthy(7)), /The same process of sbd on db1 was healthy again/);
+  assert.match(await said(OUTDATED, healthy(7)), /The same sbd process on db1 was healthy again/);
   assert.doesNotMatch(await said(OUTDATED, healthy(8)), /healthy/);
   assert.match(await said(OUTDATED, '-- Reboot --'), /The log of db1 ends with a boot marker/);
   assert.match(await said(OUTDATED, '-- Reboot --', healthy(7)), /^db1 was reset and booted: its watchdog fenced it/);

@@ -52,7 +52,7 @@ test('each program’s own account of a failure is told', async () => {
     ['pacemakerd[7]: error: pacemaker-based[8] terminated with signal 11 (Segmentation fault)', /killed by signal 11/],
     ["stonith-ng[7]: notice: Operation 'monitor' [8] for device 'ilo' returned: -62 (Timer expired)", /ilo: Timer/],
     ['crmd[7]: notice: Peer db2 was terminated (off) by db1 for db1: OK', /^db2 was powered off/],
-    ['pve-ha-lrm[7]: loop take too long (61 seconds)', /a round of its HA service had taken 61 s/],
+    ['pve-ha-lrm[7]: loop take too long (61 seconds)', /one loop of its HA service had taken 61 s/],
     ["pve-ha-lrm[7]: lost lock 'ha_agent_db1_lock - cfs lock update failed", /HA had lost its lock/],
     ['pve-ha-lrm[7]: shutdown LRM, stop all services', /shut down cleanly/],
     ['pmxcfs[7]: [database] crit: missing directory inode (inode = 0000000000000009)', /config\.db is damaged/],

@@ -122,7 +122,7 @@ test('the reason names the rule that decides', () => {
     /the tie_breaker node, n4/,
   );
   assert.match(split(createConf(FOUR, HIGHEST), '12|34').reason, /auto_tie_breaker node \(highest\)/);
-  assert.match(split(createConf([1, 1], device('ffsplit')), '1!|2').reason, /only side that reaches/);
+  assert.match(split(createConf([1, 1], device('ffsplit')), '1!|2').reason, /only side that can reach/);
   const heuristics = device('ffsplit', '', 'votes: 1\nheuristics {\nmode: on\nexec_ping: /bin/true\n}');
   assert.match(split(createConf([1, 1], heuristics), '1|2').reason, /if the heuristics fail on one side/);
 });

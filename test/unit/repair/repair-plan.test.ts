@@ -365,7 +365,7 @@ test('our agent gets no new file while it has quorum, and a file that was put ba
   assert.match(cluster.plan({ text }).blockers.join(), /has quorum\. Repair it without your edit/);
   cluster.stop(cluster.node(1));
   const healthy = new SimulatedCluster('agent', 3).evidence();
-  assert.match(findRemainingFaults(cluster.plan({ text }), cluster.evidence(), healthy).join(), /does not use the/);
+  assert.match(findRemainingFaults(cluster.plan({ text }), cluster.evidence(), healthy).join(), /is not using the/);
   cluster.reboot();
   FAULTS['one address'](cluster, cluster.node(2));
   assert.deepEqual(changesOf(cluster.plan()).slice(2, 4), ['n3 stop corosync', 'n1 install-file']);

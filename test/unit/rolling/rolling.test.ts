@@ -51,7 +51,7 @@ test('a run that has lost quorum says which nodes it waits for', () => {
 describe('the record', () => {
   test('of format 1 is read whole', () => {
     assert.deepEqual(JSON.parse(storedText(PAUSED)), JSON.parse(STORED));
-    assert.match(runText(PAUSED), /pve1 +is paused\n.*pve2 +waits\nThe run is paused\. pve1 is not in the ring\./);
+    assert.match(runText(PAUSED), /pve1 +is paused\n.*pve2 +waits\nMaintenance is paused\. pve1 is not in the ring\./);
     assert.deepEqual([taskOfRun(PAUSED).kind, taskOfRun(PAUSED).outcome], ['rolling-update', 'running']);
   });
 

@@ -158,7 +158,7 @@ export const VM_TABLE: Table = {
     value: 'order',
     parts: {
       legacy: carriedOut('letters: c for disk, d for CD/DVD, n for network', {
-        check: matching(/^[acdn]{1,4}$/, 'an order like cdn'),
+        check: matching(/^[acdn]{1,4}$/, 'a boot order such as cdn'),
       }),
       order: carriedOut('disks and NICs, separated by semicolons'),
     },

@@ -23,7 +23,9 @@ export async function changeGuests(context: DriverContext, id: string, request: 
       // An agent that reports no obstacles cannot reboot, and would overwrite a slot without looking at `expected`.
       const isLatest = own.kind === 'reboot' || own.kind === 'resume' || 'expected' in own;
       if (isLatest && guest.obstacles === undefined)
-        throw new Error(`The agent on ${guest.node} is too old for this. Nothing was changed. Upgrade the agent.`);
+        throw new Error(
+          `The agent on ${guest.node} is too old for this operation. Nothing was changed. Upgrade the agent.`,
+        );
       if (needsNewerAgent(asked)) refuseOlderAgent(host);
       return { hostId: host.id, run: (running) => throughAgent(context, running, host.id, `g${guest.vmid}`, asked) };
     },

@@ -50,7 +50,7 @@ function findFailures(plan: PathPlan, { from, to }: Path, { source, target }: Fl
     if (error !== undefined) return createGap('The network', `the probe on ${name} failed (${error})`, 'Test again.');
     const failure = seen.outputs.get(id)?.failures.get(address);
     if (failure === undefined) return [];
-    const remedy = 'Check that the host has this address, and that root may open raw sockets there.';
+    const remedy = 'Check that the host has this address, and that root is permitted to open raw sockets on it.';
     return createGap('The network', `${name} cannot use the address ${address} (${failure})`, remedy);
   });
 }

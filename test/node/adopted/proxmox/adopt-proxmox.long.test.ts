@@ -182,7 +182,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
     const { operation } = await migrate(104);
     await says(/^Queued/);
     show('migrate-fails', 1);
-    await says(/is migrating it from pve1/);
+    await says(/is migrating the guest from pve1/);
     show('migrate-fails', -1);
     assert.match((await on.ended(operation)).error ?? '', /The guest is on pve1: the migration failed/);
   });

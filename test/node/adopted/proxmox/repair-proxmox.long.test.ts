@@ -193,7 +193,7 @@ describe('the repair of a Proxmox VE cluster', { skip: whyNoProxmoxCluster }, ()
     await waitFor('pve1', 'echo kept > /etc/pve/of-the-majority');
     await cluster.writeSharedConf('pve1', `${raise(await readConf())}}\n`);
     const plan = await app.plan(['authkey', 'invalid-file']);
-    assert.match(plan.confirmations.map(({ text }) => text).join(), /config\.db of pve3 has: only-on-pve3\./);
+    assert.match(plan.confirmations.map(({ text }) => text).join(), /only in the config\.db of pve3: only-on-pve3\./);
     assert.match((await app.attempt(plan, {}, [])).error ?? '', /^Confirm this first/);
     const { conf } = await app.repairInPage(['authkey', 'invalid-file']);
     await checkAfterReboot(conf.text);

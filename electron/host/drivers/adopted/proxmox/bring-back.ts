@@ -94,5 +94,5 @@ const notBack = (ring: readonly SurveyedNode[], nodeId: number, name: string, te
   firstMissing(ring, (asked, { quorum, treeConf }) => {
     if (quorum?.members.some((one) => one.nodeId === nodeId) !== true) return `${asked.name} does not see ${name}`;
     if (!quorum.quorate) return `${asked.name} has no quorum`;
-    return treeConf === text ? null : `/etc/pve on ${asked.name} does not have the corosync.conf of the cluster`;
+    return treeConf === text ? null : `corosync.conf in /etc/pve on ${asked.name} differs from the cluster's version`;
   });

@@ -65,7 +65,7 @@ async function throughProxmox(fleet: Fleet, running: Running, change: ProxmoxCha
   }
   const shown = {
     id: `${vmid}-seen`,
-    title: `Wait until the cluster shows the result for guest ${vmid}`,
+    title: `Wait until the cluster reports the new state of guest ${vmid}`,
     command: null,
     where: guest.node,
     hostId,

@@ -155,7 +155,7 @@ export function cleanUp(
     {
       kind: 'remove-node',
       title: `Clean up after ${name}`,
-      result: `The selected leftovers of ${name} were cleaned up.`,
+      result: `The selected leftover entries for ${name} were cleaned up.`,
       cancellable: true,
       locks: [clusterId],
       clusterId,
@@ -177,7 +177,7 @@ async function cleanChosen(
   const chosen = found.leftovers.filter(({ id }) => ids.includes(id));
   if (chosen.length < new Set(ids).size)
     throw new Error(
-      `The leftovers of ${name} have changed since they were listed. Nothing was changed. Review them again.`,
+      `The leftover entries for ${name} have changed since they were listed. Nothing was changed. Review them again.`,
     );
   const kept = chosen.find(({ how }) => how === null);
   if (kept !== undefined) throw new Error(`Nothing was changed. ${sentenceOf(kept)}`);
@@ -188,7 +188,7 @@ async function cleanChosen(
         title: `${id}: ${cleaning?.replace(/\.(?: .*)?$/, '')}`,
         command,
       })),
-      { id: 'left', title: `Check for leftovers of ${name}`, command: null },
+      { id: 'left', title: `Check for leftover entries for ${name}`, command: null },
     ],
     { signal, onStep: (step) => onStep({ ...step, where: step.id === 'corosync' ? name : found.member.name }) },
   );
@@ -247,8 +247,10 @@ export const leftoverWords = (fleet: Fleet, clusterId: string, name: string): Pr
       const sentences = leftovers.map(sentenceOf);
       const canClean = leftovers.some(({ cleaning }) => cleaning !== null);
       if (leftovers.length === 0)
-        return [`/etc/pve has no leftovers of ${name}. Keep the node off until it is reinstalled or separated.`];
-      return canClean ? [...sentences, 'You can clean up the leftovers on the Topology page.'] : sentences;
+        return [
+          `/etc/pve has no leftover entries for ${name}. Keep the node off until it is reinstalled or separated.`,
+        ];
+      return canClean ? [...sentences, 'You can clean up the leftover entries on the Topology page.'] : sentences;
     },
-    (error: unknown) => [`Could not check for leftovers of ${name}: ${messageOf(error)}`],
+    (error: unknown) => [`Could not check for leftover entries for ${name}: ${messageOf(error)}`],
   );

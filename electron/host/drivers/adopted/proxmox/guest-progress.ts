@@ -66,10 +66,10 @@ function haProgress(service: Service, request: ProxmoxRequest, hasMigrated: bool
   if (request.kind === 'reboot' || request.kind === 'resume') return null;
   if (state === 'fence') return working(haFences(node), START_STOP_MS);
   if (state === 'recovery') return working(HA_RECOVERS, START_STOP_MS);
-  if (isMigrating(service)) return working(`HA is migrating it from ${node}.`, MIGRATION_MS);
+  if (isMigrating(service)) return working(`HA is migrating the guest from ${node}.`, MIGRATION_MS);
   const isStarting = state === 'request_start' || (state === 'started' && verbose === 'starting');
-  const starts = working(`HA is starting it on ${node}.`, START_STOP_MS);
-  const stops = working(`HA is stopping it on ${node}.`, START_STOP_MS);
+  const starts = working(`HA is starting the guest on ${node}.`, START_STOP_MS);
+  const stops = working(`HA is stopping the guest on ${node}.`, START_STOP_MS);
   const waits = queued(HA_QUEUED);
   if (request.kind === 'start') return isStarting ? starts : verbose === 'started' ? null : waits;
   if (request.kind !== 'move') return state === 'request_stop' ? stops : state === 'stopped' ? null : waits;

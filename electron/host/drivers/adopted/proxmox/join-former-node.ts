@@ -70,7 +70,7 @@ export function planRejoin(member: Member, name: string, cluster: PveContents, i
         ]),
     ...(former.some(({ how }) => how === null)
       ? [
-          `The SSH keys of the former ${name} stay in /etc/pve/priv, because the keys of ${listed(inUse.silent)} could not be compared with them. Add every node to this app first, or remove those keys by hand.`,
+          `The SSH keys of the former ${name} remain in /etc/pve/priv, because the keys of ${listed(inUse.silent)} could not be compared with them. Add every node to this app first, or remove the former node's keys manually.`,
         ]
       : []),
   ];

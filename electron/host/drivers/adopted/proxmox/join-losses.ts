@@ -47,9 +47,7 @@ function describeAccounts(name: string, host: PveContents): string[] {
     const names = listAccounts(host, kind);
     return names.length === 0 ? [] : `${label} ${formatList(names)}`;
   });
-  return parts.length === 0
-    ? []
-    : [`${name} loses these entries of user.cfg, with their permissions: ${parts.join('; ')}.`];
+  return parts.length === 0 ? [] : [`${name} loses these user.cfg entries and their permissions: ${parts.join('; ')}.`];
 }
 
 /** The comments of the keys that can log in as root on the host, and not in the cluster. */
@@ -68,10 +66,10 @@ export function describeHostLosses(name: string, host: HostState, cluster: PveCo
   const named = [...files, ...(hasCronJobs ? ['vzdump.cron'] : [])];
   const keys = findLostKeys(host, cluster);
   return [
-    `The cluster's /etc/pve replaces the one on ${name}, including the host's storages, users and TLS certificate. Its files and its database are first backed up to ${BACKUP_DIRECTORY} on ${name}.`,
+    `The cluster's /etc/pve replaces the one on ${name}, including the host's storages, users and TLS certificate. The host's /etc/pve and its database are first backed up to ${BACKUP_DIRECTORY} on ${name}.`,
     ...describeStorages(name, host, cluster),
     ...describeAccounts(name, host),
-    ...(named.length === 0 ? [] : [`${name} loses these files of /etc/pve: ${formatList(named)}.`]),
+    ...(named.length === 0 ? [] : [`${name} loses these files in /etc/pve: ${formatList(named)}.`]),
     ...(keys.length === 0 ? [] : [`These SSH keys can no longer log in as root on ${name}: ${formatList(keys)}.`]),
   ];
 }

@@ -60,7 +60,7 @@ export function checkJoiningHost(conf: string, host: JoiningHost): Check[] {
     ),
     ...failIf(
       'running',
-      'Corosync is not running there yet',
+      'Corosync is not running on the host yet',
       runsCorosync
         ? `Corosync is running on ${name}, so pvecm would refuse the join. Stop it there: systemctl stop corosync.`
         : null,

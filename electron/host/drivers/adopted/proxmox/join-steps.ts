@@ -85,7 +85,7 @@ function unlistStep(
         const advice = `Once Corosync is stopped on ${name}, run on a member: ${deleteNodeCommand(name)}`;
         throw new Error(`${fullSentence(error)} corosync.conf may still list ${name}. ${advice}`, { cause: error });
       }
-      log('corosync.conf has its previous node list again, with a higher config_version and without comments.');
+      log('The previous node list was restored in corosync.conf, with a higher config_version and without comments.');
       if (hasFolder) return;
       await waitForWritable(member.host);
       // The pattern leaves the configuration of a guest alone, and with it the folder.

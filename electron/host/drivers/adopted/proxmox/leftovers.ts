@@ -256,7 +256,7 @@ const inLists = (node: FormerNode): FoundLeftover[] =>
       const said = {
         id,
         text: `${subject} lists ${node.name}.`,
-        cleaning: `Keep only ${listed(rest.map(nameIn))} in its list.`,
+        cleaning: `Keep only ${listed(rest.map(nameIn))} in its node list.`,
         goes: entries.filter((entry) => !stays(entry)),
       };
       return byTool(node, path, said, [...set(section), '--nodes', rest.join()]);

@@ -29,7 +29,7 @@ export function checkQDeviceConf(conf: string): Check[] {
     ...failIf(
       'qdevice-nodes',
       'Node count',
-      nodelist.length > 1 ? null : 'A QDevice has no vote in a cluster of one node. Join a second node first.',
+      nodelist.length > 1 ? null : 'A QDevice provides no vote in a single-node cluster. Join a second node first.',
     ),
     passOrFail(
       'qdevice-votes',

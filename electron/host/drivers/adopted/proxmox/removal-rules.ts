@@ -35,7 +35,7 @@ export function whyNotRemoved(
   if (others.length === 0) return null;
   const names = others.map((id) => findNodeName(present, id));
   const advice = others.some(responds)
-    ? 'Not all of them are off: first use "Repair…" to bring the running nodes back into the cluster.'
+    ? 'Some nodes are still running: first use "Repair…" to bring them back into the cluster.'
     : 'First start the nodes that you want to keep, then remove the others together.';
   return `${listed(names)} ${isOrAre(names)} offline too, and could not rejoin after this removal: Corosync exits if its corosync.conf is older than the cluster's. ${advice}`;
 }

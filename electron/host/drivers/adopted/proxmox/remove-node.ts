@@ -135,7 +135,7 @@ export const planProxmoxRemoval: PlanRemoval = async (fleet, clusterId, wanted) 
   const { after } = qdevice;
   const listLeftovers: HostStep = {
     id: 'left',
-    title: `Check for leftovers of ${listed(names)}`,
+    title: `Check for leftover entries for ${listed(names)}`,
     where: member.name,
     command: null,
     ignoresCancel: true,

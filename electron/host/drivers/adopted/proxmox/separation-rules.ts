@@ -72,7 +72,7 @@ function whyNotWithHa(facts: SeparationFacts): string | null {
   if (isWatchdogArmed)
     return `HA has armed the watchdog of ${name}, so the node would be reset 60 s after it leaves the cluster. Run "systemctl stop pve-ha-lrm pve-ha-crm" on that node first.`;
   return wouldFenceOthers
-    ? 'The remaining nodes lose quorum for a moment, and HA would reset them if that lasted 60 s. Stop pve-ha-lrm and then pve-ha-crm on every node first.'
+    ? 'The remaining nodes would briefly lose quorum, and HA resets a node after 60 s without quorum. Stop pve-ha-lrm and then pve-ha-crm on every node first.'
     : null;
 }
 
@@ -155,11 +155,11 @@ export function describeSeparationLosses(facts: SeparationFacts): string[] {
       foreign.length > 0,
       `${name} keeps copies of the configuration files for the cluster's ${describeGuests(foreign)} in /etc/pve/nodes and cannot join a cluster until these copies are deleted. ${removal}`,
     ),
-    `root can still log in by SSH key in both directions between ${name} and ${listed(others)}. Remove the keys of the other side from /etc/pve/priv/authorized_keys on both sides.`,
+    `Root SSH logins still work in both directions between ${name} and ${listed(others)}. In /etc/pve/priv/authorized_keys, remove the cluster's keys on the separated node, and that node's keys on the cluster.`,
     `${name} keeps a copy of the cluster's users, API tokens, backup jobs, storage passwords and CA key.`,
     ...when(
       listHaResources(facts).length > 0,
-      `The copy of the HA configuration on ${name} is backed up and deleted, because ${name} would otherwise start the cluster's HA guests.`,
+      `The local HA configuration on ${name} is backed up and deleted, because ${name} would otherwise start the cluster's HA guests.`,
     ),
     files,
   ];

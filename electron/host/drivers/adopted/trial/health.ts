@@ -116,7 +116,7 @@ function findUnapplied(facts: AdoptedFacts, { after, before, expected }: HealthR
   const drift = running.corosync ? findDrift(before, cmap).filter((key) => key !== 'totem.config_version') : [];
   const hasNewFile = [onDisk, facts.conf].includes(after) && !sameSettings(before, after);
   return [
-    ...(hasNewFile ? ['corosync.conf is still the new file'] : []),
+    ...(hasNewFile ? ['the new corosync.conf is still installed'] : []),
     ...drift.slice(0, 3).map((key) => `${key} differs from its value before the change`),
   ];
 }

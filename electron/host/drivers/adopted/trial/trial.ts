@@ -95,7 +95,7 @@ const DISARM_STEP = {
   },
 } as const;
 
-export const NOT_EVERY_NODE_TOOK_PART = 'Not every node took part.';
+export const NOT_EVERY_NODE_TOOK_PART = 'At least one node could not be prepared for the change.';
 
 /** Arms every node. When one cannot, those that are armed are let go and nothing is changed. */
 async function armTrial(survey: Survey, request: TrialRequest, say: Say): Promise<RunningTrial> {

@@ -110,7 +110,7 @@ function findClusterProblems({ conf, joining, members, offline, seed }: JoinFact
       `crmsh numbers the links from 0 without gaps, but the cluster has ${listed(links.map((link) => `link ${link}`))}.`,
     !isAtLeast(seed, 5) &&
       links.length !== linksOfVersion4 &&
-      `crmsh 4 would assign the node ${linksOfVersion4 === 1 ? 'one address' : 'two addresses'}, which does not match the number of cluster links.`,
+      `crmsh 4 would assign ${linksOfVersion4 === 1 ? 'one address' : 'two addresses'} to the node, but the cluster has a different number of links.`,
     ...findVoteProblems(seed, conf),
     keyFile !== null &&
       keyFile !== '/etc/corosync/authkey' &&

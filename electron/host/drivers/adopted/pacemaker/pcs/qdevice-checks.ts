@@ -36,7 +36,7 @@ export function checkAddition({ isMember, offline, present, server }: Addition):
   const names = offline.map((node) => node.name);
   const failed = failOn(check.id, check.title, [
     isMember && `${name} is a node of this cluster. A QDevice must run on a host outside of it.`,
-    nodelist.length < 2 && 'A single node gains nothing from a QDevice. Add a second node first.',
+    nodelist.length < 2 && 'A single node does not benefit from a QDevice. Add a second node first.',
     names.length > 0 &&
       `${listed(names)} ${isOrAre(names)} offline, but every node needs a certificate. Bring all nodes online first.`,
     nodelist.some(({ votes }) => votes !== 1) &&
@@ -82,7 +82,7 @@ export function checkDeviceRemoval(present: string, offline: readonly NamedNode[
       : `Bring ${listed(offline.map(({ name }) => name))} back first.`;
   return failOn('qdevice', 'The cluster keeps quorum', [
     online < needed &&
-      `Without the QDevice the nodes have ${online} of the ${needed} votes that are needed, so Pacemaker would stop all resources. ${advice}`,
+      `Without the QDevice, the nodes have only ${online} of the ${needed} votes required for quorum, so Pacemaker would stop all resources. ${advice}`,
   ]);
 }
 
@@ -102,7 +102,14 @@ export function checkAlgorithm(after: string): Check[] {
   const { nodelist, quorum } = model(parse(after));
   if (quorum.device?.algorithm !== 'ffsplit' || nodelist.length % 2 === 0) return [];
   const detail = `The QDevice uses ffsplit, which is meant for an even number of nodes, but the cluster will have ${nodelist.length}. The QDevice vote then raises the quorum and adds no fault tolerance. Remove the QDevice afterwards, unless the node count becomes even again.`;
-  return [{ id: 'qdevice-algorithm', title: 'The QDevice suits the number of nodes', state: 'warn', detail }];
+  return [
+    {
+      id: 'qdevice-algorithm',
+      title: 'The QDevice algorithm is suitable for the number of nodes',
+      state: 'warn',
+      detail,
+    },
+  ];
 }
 
 export function checkTieBreakerNode(present: string, leaving: readonly NamedNode[]): Check[] {
