@@ -37,7 +37,7 @@ export class SelfTest {
     process.on('uncaughtException', (error) => this.fail(error));
     app.on('render-process-gone', (_event, _page, { reason }) => this.fail(`The renderer process exited (${reason}).`));
     // Ctrl-C and SIGTERM come here too, and would end the app with 0.
-    app.on('before-quit', () => this.fail('The app was told to quit.'));
+    app.on('before-quit', () => this.fail('The app received a request to quit.'));
     app.on('browser-window-created', (_event, window) => window.on('close', () => this.fail('The window was closed.')));
     app.on('quit', () => this.#removeFolder());
     this.#begin('open the window');
@@ -57,7 +57,7 @@ export class SelfTest {
     }, 500);
     try {
       if (bundleDirectory !== null) {
-        this.#begin('check the agent for the servers');
+        this.#begin('check the agent bundle');
         await checkBundle(bundleDirectory);
       }
       this.#begin('start the demo');

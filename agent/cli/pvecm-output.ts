@@ -175,8 +175,9 @@ export const formatChecks = (checks: readonly Check[]): string =>
 
 const METHOD: Readonly<Record<ApplyPlan['method'], string>> = {
   reload: 'All nodes reload the file. No restart is required.',
-  'rolling-restart': 'The engine restarts on one node at a time. The cluster keeps quorum.',
-  'whole-restart': 'The engine restarts on ALL nodes at once. There is no quorum until the nodes have rejoined.',
+  'rolling-restart': 'The cluster engine restarts on one node at a time. The cluster keeps quorum.',
+  'whole-restart':
+    'The cluster engine restarts on ALL nodes at once. There is no quorum until the nodes have rejoined.',
 };
 
 const EFFECT = {

@@ -270,7 +270,7 @@ export const TEMPLATES: readonly Template[] = [
   {
     id: 'separate-network',
     title: 'Three nodes on a dedicated network',
-    about: 'Separates cluster traffic from storage and guests, using IP addresses.',
+    about: 'Separates cluster traffic from storage and guest traffic. Nodes are specified by IP address.',
     text: newConf({
       ...knet,
       clusterName: 'testcluster',

@@ -35,7 +35,9 @@ export function suggestNode(text: string, { running }: EditFacts): NodeForm {
 export function whyNoNodeAdded(text: string): string | null {
   const lists = sectionsAt(parse(text), 'nodelist');
   if (lists.length > 1) return 'The file has more than one nodelist. Merge the nodelist sections first.';
-  return lists.length === 0 ? 'The file has no nodelist. Add an empty nodelist section in the text first.' : null;
+  return lists.length === 0
+    ? 'The file has no nodelist. Add an empty nodelist section in the text editor first.'
+    : null;
 }
 
 /** Sentences by field: `name`, `nodeid` and `link NUMBER`. */

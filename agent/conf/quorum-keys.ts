@@ -44,7 +44,7 @@ export const QUORUM: readonly Row[] = [
 /** votequorum_qdevice_is_configured (exec/votequorum.c). */
 export const DEVICE: readonly Row[] = [
   ['model', choice('net'), 'live', null, 'Type of the QDevice.'],
-  ['votes', number(U32), 'live', 'nodes - 1', 'Votes of the QDevice. The ffsplit algorithm needs this set to 1.'],
+  ['votes', number(U32), 'live', 'nodes - 1', 'Number of QDevice votes. Must be 1 for the ffsplit algorithm.'],
   [
     'timeout',
     number(U32),
@@ -112,6 +112,6 @@ export const DEVICE_HEURISTICS: readonly Row[] = [
     number(3_600_000, 1000),
     'live',
     '3 * timeout',
-    'Interval between regular runs of the commands, in milliseconds.',
+    'Interval at which the heuristics commands are run, in milliseconds.',
   ],
 ];

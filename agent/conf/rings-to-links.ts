@@ -58,7 +58,7 @@ export function rrpToKnet(text: string, from: Dialect = 'corosync2'): Result<Con
   made = completeNodes(keepEncryption(made, from, notes), notes);
   if (quorum.provider === null) {
     made = setValue(made, 'quorum', 'provider', 'corosync_votequorum');
-    notes.push('The quorum provider is added, so the cluster now needs a majority of votes.');
+    notes.push('A quorum provider is added, so the cluster now needs a majority of the votes.');
   }
   return made === text ? err('the file has no Corosync 2 settings') : ok({ text: made, notes });
 }

@@ -77,11 +77,11 @@ const isIdle = (key: string): boolean => {
 };
 
 function versionAndState(text: string, status: EngineStatus): string[] {
-  if (status.state.kind === 'down') return [`the engine is not responding: ${status.state.reason}`];
+  if (status.state.kind === 'down') return [`the cluster engine is not responding: ${status.state.reason}`];
   if (status.state.kind === 'forming') return ['a new membership is forming'];
   if (status.state.kind === 'outdated') return [`the node is not a cluster member: ${status.state.reason}`];
   const { configVersion } = listedNodes(text);
   return status.configVersion === configVersion
     ? []
-    : [`the engine is running version ${status.configVersion} instead of ${configVersion}`];
+    : [`the cluster engine is running version ${status.configVersion} instead of ${configVersion}`];
 }

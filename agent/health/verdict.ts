@@ -191,7 +191,7 @@ function whyHalted({ deciding, nodes, quorum, reporter }: ReportedFacts): string
   const { engine, name, readOnly } = reporter;
   // A node cannot see that an absent one runs, so it advises to expect fewer votes. Then both parts would write.
   const isAbsentOn = nodes.some(({ isOn, state }) => state === 'away' && isOn === true);
-  if (engine === 'down') return `: no reachable node is a cluster member, and the engine on ${name} is down`;
+  if (engine === 'down') return `: no reachable node is a cluster member, and the cluster engine on ${name} is down`;
   if (engine === 'outdated') return ` until ${name} has the new corosync.conf`;
   if (quorum.quorate) {
     if (readOnly === null) return null;
@@ -218,7 +218,7 @@ function whyHalted({ deciding, nodes, quorum, reporter }: ReportedFacts): string
   }
   return quorum.flags.includes('WaitForAll')
     ? ' until all nodes have been online at the same time (wait_for_all)'
-    : ' until the engine grants quorum';
+    : ' until the cluster engine reports quorum';
 }
 
 /** The fewest absent nodes that restore quorum when they return; null when all of them are not enough. */

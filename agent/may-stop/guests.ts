@@ -54,7 +54,7 @@ const unmovableFindings = (guests: readonly StopGuest[]): Finding[] =>
       ? []
       : fact(
           'guests',
-          `${nameOf(one)} has ${listed(one.unchecked)} in its configuration, which may not work on another node.`,
+          `The configuration of ${nameOf(one)} contains ${listed(one.unchecked)}, which may not work on another node.`,
         );
   });
 
@@ -131,7 +131,7 @@ function serviceFindings(pacemaker: NonNullable<StopFacts['pacemaker']>): Findin
           costs(
             'services',
             stops.length === 1 ? `${listed(stops)} stops` : `${stops.length} services stop`,
-            `Pacemaker finds no other node for ${listed(stops)}, which ${stop}.`,
+            `Pacemaker cannot find another node for ${listed(stops)}, which ${stop}.`,
           ),
         ]),
     ...demotes.map((id) =>

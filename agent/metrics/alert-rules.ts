@@ -37,7 +37,7 @@ export const ALERTS: readonly Alert[] = [
     severity: 'critical',
     after: '30s',
     expression: 'ringmaster_engine_up == 0',
-    summary: `The engine on ${NODE} is not running or not responding, so the node has no quorum.`,
+    summary: `The cluster engine on ${NODE} is not running or not responding, so the node has no quorum.`,
     remedy: 'Run "pvecm status" on the node to see why.',
   },
   {
@@ -139,7 +139,7 @@ export const ALERTS: readonly Alert[] = [
     expression:
       'max by (job, instance, resource) (ha_cluster_pacemaker_resources{status=~"failed|blocked"} == 1 or ha_cluster_pacemaker_fail_count == +Inf)',
     summary: 'The HA resource {{ $labels.resource }} has failed.',
-    remedy: 'Run "pvecm ha status" to see where and why.',
+    remedy: 'Run "pvecm ha status" to see on which node it failed and why.',
   },
   {
     name: 'RingmasterNodeUnclean',

@@ -12,10 +12,10 @@ export function engineMetrics(status: EngineStatus, reading: LinkReading | null)
   const { clusterName, configVersion, engine, members, quorum, state } = status;
   const isUp = state.kind !== 'down';
   const always = [
-    gauge('ringmaster_cluster_info', 'The cluster name and the engine type of this node; always 1.', [
+    gauge('ringmaster_cluster_info', 'The cluster name and the cluster engine of this node. The value is always 1.', [
       [{ cluster_name: clusterName, engine }, 1],
     ]),
-    gauge('ringmaster_engine_up', 'Whether the engine of this node is running and responding.', isUp),
+    gauge('ringmaster_engine_up', 'Whether the cluster engine on this node is running and responding.', isUp),
     gauge('ha_cluster_corosync_quorate', 'Whether this node has quorum.', isUp && quorum.quorate),
   ];
   if (!isUp) return always;
@@ -25,7 +25,7 @@ export function engineMetrics(status: EngineStatus, reading: LinkReading | null)
     ...ringMetrics(status),
     gauge(
       'ringmaster_config_version',
-      'The config_version of the corosync.conf that the engine is using.',
+      'The config_version of the corosync.conf that the cluster engine is using.',
       configVersion,
     ),
     gauge(

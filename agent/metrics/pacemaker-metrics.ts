@@ -31,7 +31,7 @@ export function pacemakerMetrics(monitor: string, cib: string): Metric[] {
     ),
     gauge(
       'ha_cluster_pacemaker_node_attributes',
-      'The attributes of each node; always 1.',
+      'The attributes of each node, as labels. The value is always 1.',
       ofNodes('node_attributes', 'attribute', (one, node) => [
         { node, name: valueOf(one, 'name'), value: valueOf(one, 'value') },
         1,

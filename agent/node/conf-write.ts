@@ -90,8 +90,8 @@ export async function waitForRunningVersion(node: Node, signal: AbortSignal, ver
       const onDisk = versionOf(node.files.readConf());
       const running =
         status === null || status.state.kind === 'down'
-          ? 'the engine is not responding'
-          : `the engine is running version ${status.configVersion}`;
+          ? 'the cluster engine is not responding'
+          : `the cluster engine is running configuration version ${status.configVersion}`;
       const file = onDisk === null ? 'has no readable version' : `has version ${onDisk}`;
       return { missing: `${running}, ${node.paths.conf} ${file}. The node's events show why it was rejected.` };
     },

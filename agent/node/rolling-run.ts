@@ -58,7 +58,7 @@ export async function writeRun(
 /** Names a run for the changes that it holds off; null when it holds off none. */
 export function holdingRun({ fault, mayBeOpen, run }: RunRead): Record<'id' | 'sentence' | 'words', string> | null {
   if (mayBeOpen) {
-    const words = `a rolling update or reboot may be in progress, and ${fault}`;
+    const words = `a rolling update or reboot may be in progress: ${fault}`;
     return { id: RUN_FILE, words, sentence: `A${words.slice(1)}.` };
   }
   if (!isUnderWay(run)) return null;

@@ -23,7 +23,7 @@ export const WITHOUT_PMXCFS: ServiceState = {
   state: 'stopped',
   pid: null,
   restarts: 0,
-  reason: 'the engine runs inside pmxcfs while the node is in a cluster',
+  reason: 'the cluster engine runs inside pmxcfs while the node is in a cluster',
 };
 /** The state of the engine while pmxcfs runs and does not answer. */
 export const SILENT_PMXCFS: ServiceState = {
@@ -31,7 +31,7 @@ export const SILENT_PMXCFS: ServiceState = {
   state: 'failed',
   pid: null,
   restarts: 0,
-  reason: 'the engine runs inside pmxcfs, which is not responding',
+  reason: 'the cluster engine runs inside pmxcfs, which is not responding',
 };
 
 /** pmxcfs answers at once, also on a busy machine, unless it stands still. */

@@ -69,7 +69,7 @@ const agentRecipe = (host: string, clusterName: string): WitnessRecipe => ({
     script: `test -x ${HOME}/current/ringmaster-agent || { echo 'The agent is not installed there.' >&2; exit 3; }`,
   },
   accept: {
-    title: `Register the cluster ${clusterName} on it, with a dedicated key`,
+    title: `Register the cluster ${clusterName} with the QDevice, using a dedicated key`,
     command: `ssh root@${host} /var/lib/ringmaster/current/ringmaster-agent witness accept`,
     script: `exec ${HOME}/current/ringmaster-agent witness accept`,
   },

@@ -171,6 +171,7 @@ export function clearedWords({ failures: [again], isManaged, isWanted, name }: H
   const cleared = `The error state of ${name} is cleared`;
   if (again !== undefined)
     return `${cleared}, but ${again.operation} has failed again on ${again.node}: ${again.reason}`;
-  if (isPaused || !isManaged) return `${cleared}. HA is currently not managing it, and will not start or stop it.`;
+  if (isPaused || !isManaged)
+    return `${cleared}. HA is not currently managing the resource and will not start or stop it.`;
   return `${cleared}. ${isWanted ? 'HA starts it if it is not running.' : 'It remains stopped until you start it.'}`;
 }

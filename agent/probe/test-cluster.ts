@@ -125,7 +125,7 @@ function clusterOf(node: TestingNode): TestedCluster {
   const authkey = node.files.readAuthkey();
   if (conf === null)
     throw new Error(
-      'this node is not part of a cluster. To test before creating one, run "pvecm probe" with the addresses of all hosts on each of them, ' +
+      'this node is not part of a cluster. To test before creating one, run "pvecm probe" on each host with the addresses of all hosts, ' +
         'or use the Network page in the app.',
     );
   if (authkey === null)

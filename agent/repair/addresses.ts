@@ -122,7 +122,7 @@ export function checkAddresses(text: string, members: readonly Member[]): Findin
   }));
   const hasSpareLink = linksOf(text).length > 1;
   return {
-    blockers: wrong.flatMap((found) => (found.isFatal ? `${found.text} Enter the right address in the file.` : [])),
+    blockers: wrong.flatMap((found) => (found.isFatal ? `${found.text} Enter the correct address in the file.` : [])),
     warnings: [
       ...wrong.flatMap((found) => (found.isFatal || !hasSpareLink ? [] : `${found.text} That link will remain down.`)),
       ...members.flatMap((member) => findStaleHosts(member, members)),

@@ -73,7 +73,7 @@ function summarize(kind: RepairCause['kind'], title: string, faults: readonly Fa
   const details = lines.flatMap(({ rest, subject }) => {
     if (!isInBothFiles(rest)) return `${subject} ${rest}`;
     if (subject === SHARED_FILE) return [];
-    return `${subject === DISK_FILE ? 'The file in /etc/corosync and in /etc/pve' : subject} ${rest}`;
+    return `${subject === DISK_FILE ? 'The file in both /etc/corosync and /etc/pve' : subject} ${rest}`;
   });
   return [{ kind, nodes, title: `${title} on ${listed(nodes)}`, details, advice: null }];
 }

@@ -178,7 +178,7 @@ function describeMissing(
   const details = [...Map.groupBy(missing, (node) => findSignOfLife(node, evidence))].map(([sign, some]) => {
     const names = nodeNames(some);
     return sign === null
-      ? `${listed(names)} may be powered off, or still running but cut off from the network.`
+      ? `${listed(names)} may be powered off, or still running but disconnected from the network.`
       : `${listed(names)} ${isOrAre(names)} running (${sign}) but not in the cluster, and the app cannot log in there.`;
   });
   const start = `Start ${listed(nodes)}, and make sure that the app can log in.`;

@@ -112,7 +112,11 @@ function planWith(survey: Survey, request: RepairRequest, dropsQDevice = false):
       : {},
     // The agents of a quorate partition would put the file of /etc/pve back.
     evidence.kind === 'agent' && restarts.anchor?.hasMajority === true && !haveSameSettings(original, draft)
-      ? { blockers: ['The cluster has quorum. Repair it without your edit, then apply the edit under Configuration.'] }
+      ? {
+          blockers: [
+            'The cluster has quorum. Run the repair without your edit, then apply the edit under Configuration.',
+          ],
+        }
       : {},
     { blockers: key.blockers ?? [], warnings: dropsQDevice ? [DROPS_QDEVICE] : [] },
     restarts,
@@ -135,7 +139,7 @@ function planWith(survey: Survey, request: RepairRequest, dropsQDevice = false):
       warnings:
         roster.missing.length > removed.length && (key.isNew || !isCopyOf(original, text, evidence))
           ? [
-              `${listed(nodeNames(roster.missing))} will not receive this change. Run the repair again when a missing node is back online.`,
+              `${listed(nodeNames(roster.missing))} will not receive this change. Run the repair again whenever one of the missing nodes comes back online.`,
             ]
           : [],
     },
@@ -181,7 +185,7 @@ function refuseFile({ all, backupDirectory, base, evidence, running }: Survey, t
   const problems = text.trim() === '' ? [] : findErrors(text, evidence);
   const [first] = problems;
   const reason =
-    first === undefined ? 'The file lists none of the reachable nodes.' : `Line ${first.line}: ${first.message}`;
+    first === undefined ? 'None of the reachable nodes is listed in the file.' : `Line ${first.line}: ${first.message}`;
   const named = evidence.nodes.map((node) => ({ name: shortName(node.hostname), node }));
   const roster = matchNodes(isValid(base.text, evidence) ? base.text : '', evidence.nodes);
   return {
@@ -210,7 +214,9 @@ function checkPreconditions({ all, evidence }: Survey, members: readonly Member[
   return {
     blockers: [
       ...(evidence.hasOpenTrial
-        ? ['A corosync.conf change is still waiting for confirmation. Keep that change or wait for its rollback first.']
+        ? [
+            'A corosync.conf change is still waiting for confirmation. Confirm it or wait for it to be rolled back first.',
+          ]
         : []),
       ...all.nodes.flatMap(({ gaps, hostname }) => gaps.map((gap) => `${shortName(hostname)}: ${gap}`)),
     ],

@@ -141,7 +141,7 @@ function findStopObstacles({ name, node }: Member, { agentProgram, kind }: Clust
   // With quorum, HA would move or shut down running guests. Without systemd, a stop also disables Pacemaker at boot.
   if (kind === 'agent' && isRunning(node, 'pacemaker') && (node.ring?.isQuorate === true || !node.hasSystemd))
     return [
-      `${subject}, where Pacemaker is running. First run "${agentProgram} service stop pacemaker" there, which moves or shuts down its HA guests. After the repair, run "${agentProgram} service start pacemaker".`,
+      `${subject}, where Pacemaker is running. First run "${agentProgram} service stop pacemaker" on that node to move or shut down its HA guests. After the repair, run "${agentProgram} service start pacemaker".`,
     ];
   if (node.ha?.isWatchdogArmed === true && node.ring?.isQuorate === true)
     return [

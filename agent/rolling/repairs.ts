@@ -24,7 +24,7 @@ async function repairOn(
   const { replications } = await tasksOn({ name: node, isInRing: true, shell });
   if (!replications.some((job) => job.id === id)) return null;
   await shell(mendScript(repeatCommand(id)));
-  return `${node} will repeat the job ${id} within a minute.`;
+  return `${node} will run the job ${id} again within a minute.`;
 }
 
 /** `key` must be one of the run's present pause, or of its result. Resolves to a sentence. */

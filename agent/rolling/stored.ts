@@ -133,7 +133,7 @@ export function readStoredRun(json: string): Result<Run, string> {
     const value: unknown = JSON.parse(json);
     const { format } = z.object({ format: z.number() }).parse(value);
     if (format === RUN_FORMAT) return ok(runSchema.parse(value));
-    return err(`has format ${format}, and this agent reads format ${RUN_FORMAT}: use a node with the newer agent`);
+    return err(`has format ${format}, but this agent supports format ${RUN_FORMAT}: use a node with the newer agent`);
   } catch {
     return err(
       'is damaged: take the affected nodes out of standby, unset any Ceph noout flag set for the maintenance, and then remove the file',

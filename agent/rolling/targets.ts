@@ -104,7 +104,7 @@ function whyNoSpace({ copiedBytes = {} }: SeenGuest, node: string, space: FreeSp
   const gib = (bytes: number): string => `${Number((bytes / 2 ** 30).toFixed(1))} GiB`;
   for (const [storage, bytes] of Object.entries(copiedBytes)) {
     const left = space.get(node)?.get(storage) ?? Infinity;
-    if (left < bytes) return `Its disks on ${storage} need ${gib(bytes)}, but ${node} has ${gib(left)} free there.`;
+    if (left < bytes) return `Its disks on ${storage} need ${gib(bytes)}, but only ${gib(left)} is free on ${node}.`;
   }
   return null;
 }
@@ -142,7 +142,7 @@ function chosen(search: Search, guests: readonly SeenGuest[], free: FreeMemory, 
   put(guests, nodes);
   for (const guest of guests.filter(({ vmid }) => !targets.has(vmid))) {
     const reasons = nodes.map((node) => whyNot(guest, node) ?? `${node} does not have enough memory for the guest.`);
-    targets.set(guest.vmid, err([...new Set(reasons)].join(' ') || 'No other node is accepting guests now.'));
+    targets.set(guest.vmid, err([...new Set(reasons)].join(' ') || 'No other node is currently accepting guests.'));
   }
   return targets;
 }

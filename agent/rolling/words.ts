@@ -12,7 +12,7 @@ export function titleOf({ kind, nodes }: { kind: Run['kind']; nodes: readonly { 
 }
 
 function placeWords({ byHa, copiesDisks, name, orTargets = [], target, way }: Placement): string {
-  if (way === 'shut-down') return `${name} is shut down, and started again afterwards.`;
+  if (way === 'shut-down') return `${name} will be shut down and started again afterward.`;
   const how = `${way === 'live' ? 'live' : 'with a restart'}${copiesDisks ? ', with a copy of its disks,' : ''}`;
   return `${byHa ? `HA moves ${name}` : `${name} migrates`} ${how} to ${[target, ...orTargets].join(' or ')}, and back again afterwards.`;
 }
@@ -20,7 +20,7 @@ function placeWords({ byHa, copiesDisks, name, orTargets = [], target, way }: Pl
 export const turnWords = ({ guests, haSteps, notes, services }: PlannedNode): string[] => [
   ...guests.map(placeWords),
   ...(haSteps ??
-    services.map(({ id, to }) => (to === null ? `${id} is stopped in the meantime.` : `HA moves ${id} to ${to}.`))),
+    services.map(({ id, to }) => (to === null ? `${id} will be stopped temporarily.` : `HA moves ${id} to ${to}.`))),
   ...notes,
 ];
 

@@ -120,7 +120,7 @@ ${printing(below('/etc/pve/', TREE_FILES), mark)}`,
     if (answers.get(TREE)?.kind === 'said') take(TREE_TOOLS, await ask(source, TREE_TOOLS, mark, TREE_TOOL_S));
     else missing.push(`The tools that read /etc/pve were not run on ${node}, because access to /etc/pve hangs there.`);
   } catch (error) {
-    const what = files.size === 0 ? 'its files are' : 'some of its command outputs are';
+    const what = files.size === 0 ? 'its files are' : 'some of its command output is';
     missing.push(
       `${node} is not responding, so ${what} missing: ${messageOf(error).replace(/\.$/, '') || 'its response is invalid'}.`,
     );

@@ -90,7 +90,7 @@ export class Malformed extends Error {
 // Made once: a stack trace for each damaged packet costs more than reading it.
 const ENDS_EARLY = new Malformed('it is truncated');
 const NO_FLAG = new Malformed('a flag must be 0 or 1');
-const NO_INTEGER = new Malformed('a number is not an integer');
+const NO_INTEGER = new Malformed('a numeric field is not an integer');
 const NEGATIVE = new Malformed('a count is negative');
 const LONG_FIELD = new Malformed('a field is too long');
 const LONG_LIST = new Malformed('a list is too long');

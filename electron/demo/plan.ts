@@ -66,4 +66,4 @@ export type Output =
   | { readonly kind: 'stdout' | 'stderr'; readonly bytes: Uint8Array }
   | { readonly kind: 'exit'; readonly code: number | null };
 
-export const hostIsSimulated = (name: string): string => `${name} is simulated. This needs a real machine.`;
+export const hostIsSimulated = (name: string): string => `${name} is simulated. This action requires a real machine.`;

@@ -87,7 +87,7 @@ export function unusableSecrets(directory: string): string | null {
     const newer = newerFormat(text, SECRETS_VERSION);
     if (newer === null && isJson(text)) return null;
     const why = newer === null ? 'was damaged' : writtenByNewer(newer, SECRETS_VERSION);
-    return `${path} ${why}. It is kept as ${putAside(path, why)}; you will be asked for saved passwords again.`;
+    return `${path} ${why}. It was renamed to ${putAside(path, why)}; you will have to enter your saved passwords again.`;
   } catch (error) {
     return `${path} cannot be read: ${reasonOf(error)}.`;
   }

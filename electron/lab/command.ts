@@ -124,7 +124,7 @@ function checkNames(command: CommandName, names: readonly string[], rest: readon
   if (command === 'kill' || command === 'start') {
     if (names.length === 0) throw new UsageError(`${command} takes one or more nodes.`);
   } else if (command === 'cut') {
-    if (names.length === 0) throw new UsageError('cut requires the names of the nodes to disconnect.');
+    if (names.length === 0) throw new UsageError('cut requires the names of the nodes to isolate.');
   } else if (names.length > 0) throw new UsageError(`${command} does not take ${names.join(' ')}.`);
 }
 

@@ -129,7 +129,8 @@ async function join(
 ): Promise<void> {
   const [member] = members;
   const name = newcomers[0]?.node.name;
-  if (member === undefined || name === undefined) throw new Error('A join needs a member and a new node.');
+  if (member === undefined || name === undefined)
+    throw new Error('A join requires an existing cluster member and a new node.');
   for (const { node } of newcomers) options.onProgress(`${node.name}: joining the cluster`);
   await withLogs(options, name, () =>
     joinHosts({
@@ -236,8 +237,8 @@ function whyNotReady(report: NodeReport, expected: Expectation): string | null {
 function missingInRing(report: NodeReport, away: readonly string[]): string | null {
   const { engine } = report;
   if (engine === null) return 'it is not in a cluster';
-  if (engine.state.kind === 'down') return `its engine is down: ${engine.state.reason}`;
-  if (engine.state.kind === 'forming') return 'its engine is still forming a membership';
+  if (engine.state.kind === 'down') return `its cluster engine is down: ${engine.state.reason}`;
+  if (engine.state.kind === 'forming') return 'its cluster engine is still forming a membership';
   if (engine.state.kind === 'outdated') return `its corosync.conf is outdated: ${engine.state.reason}`;
   if (!engine.quorum.quorate) {
     const { totalVotes, quorum } = engine.quorum;

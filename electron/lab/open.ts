@@ -85,7 +85,7 @@ function openedLab(paths: LabPaths): Lab {
       locked('cut', async (state) => {
         const { whyNoCut } = backendOf(state);
         if (whyNoCut !== null) throw new Error(whyNoCut);
-        if (names.length === 0) throw new Error('Specify the nodes to cut off.');
+        if (names.length === 0) throw new Error('Specify the nodes to isolate.');
         for (const name of names) needNode(state, name);
         await regroup(state, cutOff(state.nodes, names));
       }),

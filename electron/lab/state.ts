@@ -110,7 +110,9 @@ export async function claimDirectory(directory: string): Promise<LabPaths> {
   const paths = labPaths(directory);
   if (existsSync(paths.mark)) return paths;
   if (readdirSync(paths.directory).length > 0) {
-    throw new Error(`${paths.directory} is not empty and holds no lab. Specify an empty directory with --dir.`);
+    throw new Error(
+      `${paths.directory} is not empty and does not contain a lab. Specify an empty directory with --dir.`,
+    );
   }
   if (paths.directory.length > MAX_DIRECTORY_LENGTH) {
     throw new Error(
@@ -139,7 +141,7 @@ export function readState(paths: LabPaths): LabState | null {
   if (version > VERSION) {
     throw new NewerLab(
       `The lab in ${paths.directory} has format ${version}, and this version of Ringmaster reads format ${VERSION}. ` +
-        'Take it down with the newer version, or specify another directory with --dir.',
+        'Remove the lab with the newer version, or specify another directory with --dir.',
     );
   }
   return labState.safeParse(found).data ?? null;

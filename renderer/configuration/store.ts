@@ -70,7 +70,7 @@ export const useConfEditor = defineStore('conf-editor', () => {
       if (view.value?.isChanged === true)
         useToasts().show(
           'warn',
-          'Your draft has changes to apply',
+          'Your draft has unapplied changes',
           'Review the changes under Configuration.',
           'conf-draft',
         );

@@ -28,7 +28,7 @@ const STEPS: readonly { step: DemoStep; title: string; how: string; screen: Scre
   {
     step: 'firewall',
     title: 'Set up the firewall',
-    how: 'Under Firewall, create the first rules, apply them, and keep them.',
+    how: 'Under Firewall, create the initial rules, apply them, and confirm the change.',
     screen: 'firewall',
   },
   {
@@ -61,7 +61,7 @@ function show(screen: Screen): void {
       <button type="button" class="title" @click="show(next.screen)">Next: {{ next.title }}.</button>
       <span class="muted">{{ next.how }}</span>
     </template>
-    <span v-else class="muted">You have tried everything. Your own servers work the same way.</span>
+    <span v-else class="muted">You have completed the tour. Your own servers work the same way.</span>
   </p>
   <PopoverRoot v-model:open="open">
     <PopoverTrigger as-child>

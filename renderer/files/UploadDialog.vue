@@ -83,7 +83,7 @@ const send = (): Promise<boolean> =>
         <span v-else-if="seen !== null" class="replaces">{{
           keepsHistory
             ? 'Replaces the existing file, which is kept in the history.'
-            : 'Replaces the existing file. Proxmox VE keeps no history, so download it first if you need it.'
+            : 'Replaces the existing file. Proxmox VE keeps no history, so download the file first if you need it.'
         }}</span>
       </li>
     </ul>

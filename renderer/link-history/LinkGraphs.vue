@@ -97,7 +97,7 @@ const note = computed(() => {
       `This node is not responding. Showing ${shows === 'links' ? 'the links' : 'its links'} as measured by the other nodes.`,
     silent.length > 0 &&
       `No data from ${silent.length > 3 ? `${silent.slice(0, 3).join(', ')}, …` : silent.join(', ')} (not responding).`,
-    isOfApp && 'Recorded only while the app is open.',
+    isOfApp && 'Data is recorded only while the app is open.',
     !isOfApp && load?.isOfApp === true && 'Load is recorded only while the app is open.',
     shows !== 'links' && load === undefined && !isEmpty.value && 'No load data is available.',
     marks.value === null && 'Incidents are not marked: the logs could not be read.',

@@ -49,7 +49,7 @@ const notes = computed(() => {
   return [
     removals.length > 0 && `The update removes ${listed(removals)}.`,
     restarts.length > 0 && `The update restarts ${listed(restarts)}.`,
-    keptBack.length > 0 && `apt keeps back ${listed(keptBack)}: a package is held, or a dependency is missing.`,
+    keptBack.length > 0 && `apt will keep back ${listed(keptBack)}: a package is on hold, or a dependency is missing.`,
     updates.length > 0 && software?.byHand,
   ].filter((note) => typeof note === 'string');
 });

@@ -18,7 +18,7 @@ const done = computed(() => view.value?.run.nodes.filter(({ state }) => state !=
 <template>
   <div v-if="cluster.rollingFault !== undefined" class="bar waits row-2" role="alert" data-testid="rolling-fault">
     <p class="fills breaks">
-      <strong>The state of a rolling update of {{ cluster.name }} is unknown.</strong> {{ cluster.rollingFault }}
+      <strong>The rolling update status of cluster {{ cluster.name }} is unknown.</strong> {{ cluster.rollingFault }}
     </p>
   </div>
   <div

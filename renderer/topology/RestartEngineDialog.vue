@@ -33,7 +33,7 @@ const restart = async (): Promise<void> => drawer.follow(await backend.restartEn
   >
     <p>
       {{ name }} leaves the cluster for a few seconds while
-      {{ cluster === null ? 'the engine' : ENGINE_WORDS[cluster.engine] }} restarts. Its guests keep running.
+      {{ cluster === null ? 'the cluster engine' : ENGINE_WORDS[cluster.engine] }} restarts. Its guests keep running.
     </p>
     <MayStop :cluster-id="clusterId" :node-id="nodeId" kind="pause" />
   </ActionDialog>

@@ -84,7 +84,7 @@ export function endWords({ end, endedMs, endedBy, renamedTo }: HistoryEntry): st
 
 function endNotes(version: HistoryEntry): string[] {
   const { end, endedMs, leftOut } = version;
-  const left = leftOut === 0 ? [] : [`${count(leftOut, 'version')} not kept: the file changed too often`];
+  const left = leftOut === 0 ? [] : [`${count(leftOut, 'version')} not saved: the file changed too often`];
   if (end === 'removed' || end === 'renamed') return [endWords(version), ...left];
   return end === 'replaced'
     ? [`The node was offline until ${moment(endedMs)}: some versions may be missing`, ...left]

@@ -121,12 +121,12 @@ export function trialEndWords(
 ): string | null {
   if (reportedBy === null || configVersion === version || phase === 'prepare') return null;
   if (!quorum.quorate)
-    return `Version ${version} was not kept. The reachable nodes are running version ${configVersion}.`;
+    return `Version ${version} was not confirmed. The reachable nodes are running version ${configVersion}.`;
   if (applyCheck !== undefined) {
     const { comparison } = applyCheck;
     const state =
       comparison === null ? 'has not been verified yet.' : `is incomplete: ${summarizeLosses(comparison.losses)}`;
-    return `Version ${version} was not kept, and its rollback ${state}`;
+    return `Version ${version} was not confirmed, and its rollback ${state}`;
   }
   return phase === 'revert' && brokenFromMs !== null
     ? `Version ${version} broke cluster communication and was rolled back.`

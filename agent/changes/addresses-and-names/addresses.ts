@@ -164,7 +164,7 @@ function whyNotNow({ status }: Known, { kind }: AddressRequest): string | null {
     );
   }
   return status.engine === 'corosync' && status.transport !== 'knet'
-    ? `With transport ${status.transport}, Corosync has only one link, so its addresses cannot be changed while it is running. Change them in corosync.conf and apply the file ("pvecm conf apply"): all nodes restart the engine.`
+    ? `With transport ${status.transport}, Corosync has only one link, so its addresses cannot be changed while it is running. Change them in corosync.conf and apply the file ("pvecm conf apply"): Corosync restarts on all nodes.`
     : null;
 }
 
@@ -275,7 +275,7 @@ function asKnet(text: string, hasPriority: boolean): Result<string, string> {
   if (transport === 'knet') return ok(text);
   if (transport === 'udp')
     return err(
-      'a link priority or a third link requires the knet transport. Set it in corosync.conf and apply the file first ("pvecm conf apply"): all nodes restart the engine.',
+      'a link priority or a third link requires the knet transport. Set it in corosync.conf and apply the file first ("pvecm conf apply"): all nodes restart the cluster engine.',
     );
   const converted = rrpToKnet(text, 'bundled');
   if (!converted.ok) return converted;

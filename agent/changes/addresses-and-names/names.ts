@@ -75,7 +75,7 @@ function planNode(
     sentences: [
       `${name} becomes ${to}. This changes its entry in corosync.conf, its host name, and its directory in /etc/pve/nodes.`,
       ...(usesName.length > 0
-        ? [`${usesName.join(', ')} remains set to ${name}: all nodes must still be able to resolve that name.`]
+        ? [`The name ${name} is still used in ${usesName.join(', ')}: all nodes must still be able to resolve it.`]
         : []),
       ...(others.length > 0 ? [`These files also refer to ${name} and are not changed: ${others.join(', ')}.`] : []),
     ],
@@ -114,13 +114,17 @@ function planCluster(known: Known, { to }: Extract<NameRequest, { kind: 'rename-
     done: `The cluster ${from} was renamed to ${to}.`,
     sentences: [
       `The cluster ${from} becomes ${to}.`,
-      `All nodes restart their engine at the same time. Writes to /etc/pve pause for about ${seconds} s; the file system stays mounted.`,
+      `All nodes restart the cluster engine at the same time. Writes to /etc/pve pause for about ${seconds} s; the file system stays mounted.`,
     ],
     stages: confStages(status.engine, 'whole-restart'),
     steps: [
       { id: 'check', title: 'Validate the file on all nodes', command: 'pvecm status' },
       WRITE,
-      { id: 'load', title: 'Restart the engine on all nodes', command: engineCommand(status.engine, 'restart') },
+      {
+        id: 'load',
+        title: 'Restart the cluster engine on all nodes',
+        command: engineCommand(status.engine, 'restart'),
+      },
     ],
   });
 }

@@ -73,7 +73,7 @@ async function seeRollback(trial: NodeTrial, before: Before): Promise<string> {
       const broken = await trial.whyNotWhole();
       if (broken !== null) return { missing: broken };
       const printed = log === '' ? '' : ` Command output:\n${log.split('\n').slice(-12).join('\n')}`;
-      return { found: `${node} has rolled back, and ${card} is restored.${printed}` };
+      return { found: `${node} has rolled back the change, and ${card} has been restored.${printed}` };
     },
   ).catch(fullSentence);
 }

@@ -96,7 +96,7 @@ async function removal({ after, nodes }: ShapeChange<'remove'>, ha: Ha, facts: F
   // A node that is away has no vote to lose, so its removal makes nothing worse.
   const isWorse = nodes.some(({ state }) => state === 'member');
   const wayOut =
-    'Add another node first. Or, if you remove the node immediately afterwards, add a QDevice: pvecm qdevice setup ADDRESS --force.';
+    'Add another node first. Alternatively, add a QDevice and then remove the node immediately: pvecm qdevice setup ADDRESS --force.';
   return [...moves, ...tooFewVotes({ ...ha, isPaused: ha.isPaused || !isWorse }, `Without ${listed(names)}`, wayOut)];
 }
 
@@ -194,7 +194,7 @@ async function deviceOfNewNode(name: string, ha: Ha, facts: Facts): Promise<Said
     ? refuses(
         `${lack} HA cannot recover resources while it cannot fence a node. Run "pvecm ha pause", join ${name}, add its fence device with ${give}, and run "pvecm ha resume".`,
       )
-    : warns(`${lack} After the join, run ${give} to add one and start Pacemaker there.`);
+    : warns(`${lack} After the join, run ${give} to add the device and start Pacemaker on the new node.`);
 }
 
 const withDevices = <Kind extends ChangeKind>(answer: Parameters<typeof underHa<Kind>>[0]): Answering<Kind> =>
@@ -287,6 +287,6 @@ export const SBD: Dependent = {
       return risk === null ? [] : besideSbd(facts, `Without this node the others have no quorum: ${risk}.`);
     },
     bridge: ({ cards }, facts) =>
-      besideSbd(facts, `${listed(Object.keys(cards))} has no quorum while its network is interrupted.`),
+      besideSbd(facts, `Quorum is lost on ${listed(Object.keys(cards))} while the network is interrupted.`),
   },
 };

@@ -158,7 +158,7 @@ const WITNESS: Dependent = {
     'rename-cluster': withWitness((_change, host) => refuses(witnessKnowsNameWords(host))),
     engine: withWitness((_change, host, { status }) =>
       refuses(
-        `The QDevice ${host} works only with ${ENGINE_NAMES[status.engine]}. Remove the QDevice ("pvecm qdevice remove"), switch the engine, and then set up the QDevice again.`,
+        `The QDevice ${host} works only with ${ENGINE_NAMES[status.engine]}. Remove the QDevice ("pvecm qdevice remove"), switch the cluster engine, and then set up the QDevice again.`,
       ),
     ),
   },

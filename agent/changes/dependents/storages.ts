@@ -95,7 +95,7 @@ export const STORAGES: Dependent = {
           : follows(`The node list of ${idsOf(limited)} is updated with the new node name ${to}.`)),
         ...(served.length === 0
           ? []
-          : warns(`The NFS server for ${idsOf(served)} remains set to ${from}: keep that name in DNS.`)),
+          : warns(`The NFS server for ${idsOf(served)} is still configured as ${from}: keep that name in DNS.`)),
       ];
     },
     'edit-nodes': async ({ renamed }, facts) => {

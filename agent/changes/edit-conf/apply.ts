@@ -194,7 +194,7 @@ export async function planText(node: Node, wanted: PlanRequest): Promise<ApplyPl
   const dependents = await consentOfDependents(node, status, changes);
   const restartsOnRollback = method === 'reload' && rollbackNeedsRestart({ before: running, after }, status.engine);
   const rollback = restartsOnRollback
-    ? ['A reload cannot undo this change: a rollback restarts the engine on every node.']
+    ? ['A reload cannot undo this change: a rollback restarts the cluster engine on every node.']
     : [];
   return { ...plan.value, dependents, warnings: [...warnings, ...rollback, ...warningsIn(dependents)] };
 }
@@ -273,8 +273,8 @@ export async function startApply(self: Node, request: ApplyRequest, watcher: Wat
 
 export const WORDS_OF: Readonly<Record<ApplyMethod, string>> = {
   reload: 'every node loads the file and nothing restarts',
-  'rolling-restart': 'the nodes restart their engine one at a time',
-  'whole-restart': 'all nodes restart their engine at once',
+  'rolling-restart': 'the cluster engine restarts on one node at a time',
+  'whole-restart': 'the cluster engine restarts on all nodes at once',
 };
 
 function applySteps({ engine, paths: { conf, mount } }: Node, method: ApplyMethod): PlannedStep[] {
@@ -282,10 +282,10 @@ function applySteps({ engine, paths: { conf, mount } }: Node, method: ApplyMetho
   const load = {
     reload: { title: 'Reload the configuration on all nodes', command: engineCommand(engine.choice(), 'reload') },
     'rolling-restart': {
-      title: 'Restart the engine on one node at a time',
+      title: 'Restart the cluster engine on one node at a time',
       command: restart,
     },
-    'whole-restart': { title: 'Restart the engine on all nodes', command: restart },
+    'whole-restart': { title: 'Restart the cluster engine on all nodes', command: restart },
   }[method];
   return [
     { id: 'begin', title: 'Check that no other change is in progress', command: 'pvecm conf history' },

@@ -163,7 +163,7 @@ export class ConfAtRest {
     if (!isMoved && (versionOf(conf) ?? 0) <= (versionOf(disk.readConf()) ?? 0)) return;
     const fault = await startFault(conf, to, true);
     const words = isMoved
-      ? `the cluster switched to the engine ${to} while this node was offline (reported by ${from})`
+      ? `the cluster switched to the ${to} cluster engine while this node was offline (reported by ${from})`
       : `the cluster changed to corosync.conf version ${versionOf(conf) ?? '?'} while this node was offline (reported by ${from})`;
     if (fault !== null) return log('error', `${words}; this node cannot apply the change: ${faultWords(fault)}`);
     log('notice', `${words}: this node is applying the change`);

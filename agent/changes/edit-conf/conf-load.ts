@@ -85,7 +85,7 @@ export class ConfLoading {
           this.#loaded = '';
           return null;
         }
-        return { state: 'failed', detail: `the engine did not load it: ${messageOf(error)}` };
+        return { state: 'failed', detail: `the cluster engine did not load it: ${messageOf(error)}` };
       }
     }
     const { steadyMs } = stage;
@@ -224,12 +224,12 @@ export class ConfLoading {
       const restarts = needsRestart || failure.isStuck;
       log(
         'warning',
-        `the engine did not reload the old file (${failure.reason}); it ${restarts ? 'is restarted' : 'keeps running'}`,
+        `the cluster engine did not reload the old file (${failure.reason}); it ${restarts ? 'is restarted' : 'keeps running'}`,
       );
       if (!restarts) return;
     }
     const refusal = await restartStack(this.#ports, this.#trial, before);
-    if (refusal !== null) log('error', `the engine is not running the previous file: ${refusal}`);
+    if (refusal !== null) log('error', `the cluster engine is not running with the previous file: ${refusal}`);
   }
 
   /** Null when the engine runs the old file. `mayRestart`: there is another way, so it does not wait for a new membership. */

@@ -68,7 +68,7 @@ async function replaceLocalConf(
       const next = versionOf(request.text) ?? 0;
       if (next < own)
         throw new Error(
-          `config_version ${next} is lower than this node's version (${own}): the engine would not join the cluster`,
+          `config_version ${next} is lower than this node's version (${own}): this node would not be able to join the cluster`,
         );
       say(status === null ? 'there is no corosync.conf here' : 'no quorum');
       return { before: present, status };
@@ -148,7 +148,9 @@ async function publish(node: Node, say: Say, attempts = 10): Promise<void> {
   const own = versionOf(local) ?? 0;
   const theirs = versionOf(tree) ?? 0;
   if (theirs > own) {
-    throw new Error(`/etc/pve now has version ${theirs} and this node has version ${own}: nothing was written`);
+    throw new Error(
+      `corosync.conf is now at version ${theirs} in /etc/pve and at version ${own} on this node: nothing was written`,
+    );
   }
   try {
     const startedMs = node.clock.now();

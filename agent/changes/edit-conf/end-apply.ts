@@ -40,8 +40,7 @@ export async function confirmApply(node: Node, author: string, accepted: readonl
   const health = baseline === null ? null : await examineTrial(node, { rollout, baseline }, accepted);
   for (;;) {
     const { record, rollout: present } = await readTrialRecord(node);
-    if (present.id !== rollout.id)
-      throw new Error(`it is too late: the confirmation period for version ${version} has ended`);
+    if (present.id !== rollout.id) throw new Error(`the confirmation period for version ${version} has already ended`);
     const refusal = health === null ? null : whyNotKept(health, accepted);
     if (health !== null && refusal !== null) throw new NotKept(refusal, health);
     const losses = describeLosses(health?.losses ?? []);
@@ -73,7 +72,7 @@ async function readTrialRecord({ tree }: Pick<Node, 'tree'>) {
   if (joiningOf(rollout).length > 0)
     throw new Error(`${titleOf(rollout)} needs no confirmation and completes automatically`);
   if (rollout.undo !== null)
-    throw new Error(`it is too late: version ${version} was rolled back (${rollout.undo.reason})`);
+    throw new Error(`version ${version} has already been rolled back (${rollout.undo.reason})`);
   if (stageOf(rollout).name !== 'confirm')
     throw new Error(`version ${version} cannot be confirmed yet: it is not in effect on every node`);
   return { record, rollout: rollout as ConfRollout };

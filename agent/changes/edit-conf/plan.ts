@@ -250,12 +250,13 @@ function baseOf({ present, history, digest }: Known, { text, baseDigest, editedM
 
 function methodWarnings(wanted: ApplyMethod, method: ApplyMethod, hasTree: boolean): string[] {
   if (method === 'reload') return [];
-  if (method !== 'whole-restart') return ['The nodes restart their engine one at a time. The cluster stays quorate.'];
+  if (method !== 'whole-restart')
+    return ['The cluster engine restarts on one node at a time. The cluster stays quorate.'];
   const meanwhile = hasTree ? '/etc/pve is read-only' : 'there is no quorum';
   const why =
     wanted === 'rolling-restart'
-      ? 'No node can restart its engine without the cluster losing quorum, so all restart at once'
-      : 'All nodes restart their engine at once';
+      ? 'No node can restart its cluster engine without causing a loss of quorum, so all nodes restart it at once'
+      : 'The cluster engine restarts on all nodes at once';
   return [`${why}: ${meanwhile} until the nodes have rejoined.`];
 }
 
@@ -286,8 +287,8 @@ function plannedNode(
         : 'is offline. It receives the file when it rejoins.'
       : {
           reload: 'loads the file. Nothing restarts.',
-          'rolling-restart': `restarts its engine (${place} of ${members.length}).`,
-          'whole-restart': 'restarts its engine at the same time as all other nodes.',
+          'rolling-restart': `restarts its cluster engine (${place} of ${members.length}).`,
+          'whole-restart': 'restarts its cluster engine at the same time as all other nodes.',
         }[method];
   const disk = facts?.disk ?? null;
   const drift =

@@ -40,7 +40,7 @@ async function restart(node: Node, author: string, watcher: Watcher): Promise<vo
           // Every start forms a new ring, but the engine may still show the old one for a moment.
           const isNew = status !== null && status.ringId?.sequence !== before?.ringId?.sequence;
           if (!isNew || status.state.kind !== 'operational')
-            return { missing: 'the engine has not formed a membership' };
+            return { missing: 'the cluster engine has not formed a membership' };
           const lacksQuorum = before?.quorum.quorate === true && !status.quorum.quorate;
           return lacksQuorum ? { missing: 'it has no quorum yet' } : { found: null };
         },

@@ -56,7 +56,7 @@ export async function startFirewall(node: Node, request: FirewallRequest, watche
     );
     if (older.length > 0) {
       const names = older.map(({ name, nodeId }) => name ?? `node ${nodeId}`).join(', ');
-      throw new Error(`the agent on ${names} is older and has no firewall: upgrade it first`);
+      throw new Error(`the agent on ${names} is older and does not support the firewall: upgrade it first`);
     }
     const files = await Promise.all(request.files.map((file) => changedFile(node, file)));
     await checkGuestFiles(node, request.files);
@@ -110,7 +110,7 @@ export async function confirmFirewall(node: Node, author: string, trial: () => F
       throw new Error('the change cannot be confirmed yet: not all nodes have the new rules');
     const here = trial();
     if (here?.id !== rollout.id)
-      throw new Error(`${node.hostname} does not have the new rules: confirm them on another node`);
+      throw new Error(`${node.hostname} does not have the new rules: confirm the change from another node`);
     const reason = whyNoNewWayIn(node.pid, { nodes: await nodeAddresses(node), since: here.startTime });
     if (reason !== null) throw new Error(reason);
     await writeFiles(node, rollout.change);

@@ -289,7 +289,7 @@ export class FirewallPart implements Part {
       log('notice', 'this node has loaded the firewall from /etc/pve');
     } else {
       await rules.follow(texts);
-      if (texts.cluster !== '') log('notice', 'the firewall of this node is off');
+      if (texts.cluster !== '') log('notice', 'the firewall is disabled on this node');
     }
   }
 

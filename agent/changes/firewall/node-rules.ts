@@ -207,7 +207,7 @@ export class NodeRules {
     if (!this.#triesOwnFiles && this.#stored.isReadLikeProxmox !== true && this.#former !== null) {
       const changed = compiled.ok ? compiled.value.newMeaning : undefined;
       if (changed !== undefined)
-        return this.#hold(this.#former, this.#placed(changed), 'Change the file, or apply it as it is.');
+        return this.#hold(this.#former, this.#placed(changed), 'Change the file, or apply it unchanged.');
       if (!compiled.ok && compiled.error.path !== null)
         return this.#hold(this.#former, compiled.error, 'Correct the file.');
       if (compiled.ok) this.#note({ isReadLikeProxmox: true });
@@ -267,7 +267,7 @@ export class NodeRules {
     try {
       this.#ports.disk.writeAtBoot(text);
     } catch (error) {
-      this.#say(`the firewall cannot be saved for the next start: ${messageOf(error)}`);
+      this.#say(`the firewall rules cannot be saved for the next boot: ${messageOf(error)}`);
     }
   }
 

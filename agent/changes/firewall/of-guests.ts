@@ -123,6 +123,6 @@ export async function whyGuestsLag(cluster: Cluster & Pick<Node, 'clock'>, chang
     const late = running.find(({ state }) => state === 'unknown');
     if (late === undefined) return null;
     if (clock.monotonic() > last)
-      return `${late.node} has not loaded the rules of guest ${late.vmid}: the node is offline, or its agent is older`;
+      return `${late.node} has not loaded the rules of guest ${late.vmid}: the node is offline, or its agent is outdated`;
   }
 }

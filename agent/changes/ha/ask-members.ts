@@ -79,7 +79,7 @@ export function whyNotInHa(
   fencing: HaFencing['kind'] | null,
 ): string {
   if (answer?.ok !== true)
-    return `Pacemaker has not heard from ${node}, which could not be queried${answer === undefined ? '' : `: ${answer.error}`}.`;
+    return `Pacemaker has had no contact with ${node}, which could not be queried${answer === undefined ? '' : `: ${answer.error}`}.`;
   if (runsPacemaker(answer)) return `Pacemaker is running on ${node} but has not joined the others yet.`;
   const watchdog = readWatchdog(answer.value);
   if (fencing === 'watchdog' && /^(?:loadable|container|none)$/.test(watchdog)) {

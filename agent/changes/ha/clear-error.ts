@@ -25,10 +25,16 @@ export async function clearHaError(node: Node, name: string): Promise<string> {
   const { resource: before } = await look();
   if (!hasError(before)) return `${before.name} has no error.`;
   await refreshResource(before.id);
-  return waitAtMost(node, UNWATCHED.signal, CLEARED_MS, `the error of ${before.name} was not cleared`, async () => {
-    const { isPaused, resource } = await look();
-    return isCleared(before, resource)
-      ? { found: clearedWords(resource, isPaused) }
-      : { missing: 'Pacemaker still lists the failure' };
-  });
+  return waitAtMost(
+    node,
+    UNWATCHED.signal,
+    CLEARED_MS,
+    `the error state of ${before.name} was not cleared`,
+    async () => {
+      const { isPaused, resource } = await look();
+      return isCleared(before, resource)
+        ? { found: clearedWords(resource, isPaused) }
+        : { missing: 'Pacemaker still lists the failure' };
+    },
+  );
 }

@@ -93,7 +93,7 @@ function whyNoSbd({ hasWatchdog, node, sbd, supervision, watchdog }: HaNodeFacts
   if (supervision !== 'systemd')
     return `sbd must be started with Corosync by systemd, but ${node} does not use systemd.`;
   if (sbd?.hasDisk === true)
-    return `sbd on ${node} has a disk (SBD_DEVICE), so it would not reset the node when quorum is lost. Remove the disk from the sbd configuration, or use fence_sbd.`;
+    return `sbd on ${node} uses a disk (SBD_DEVICE), so it would not reset the node when quorum is lost. Remove the disk from the sbd configuration, or use fence_sbd.`;
   if (sbd?.hasTimeoutOption === true) return `SBD_OPTS on ${node} overrides the timeout: remove the -1 option.`;
   return null;
 }

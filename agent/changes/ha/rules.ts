@@ -99,7 +99,7 @@ function isInForce({ rules }: Configuration, rule: HaRuleRequest, [id, ...more]:
 
 function sentenceOf(rule: HaRuleRequest, names: readonly string[], isWanted: boolean, hadOne: boolean): string {
   const both = names.join(' and ');
-  if (!isWanted) return hadOne ? `The rule for ${both} was removed.` : `There was no such rule for ${both}.`;
+  if (!isWanted) return hadOne ? `The rule for ${both} was removed.` : `No such rule exists for ${both}.`;
   if (rule.kind === 'prefer') return `${both} runs on ${rule.node} whenever that node is available.`;
   return rule.kind === 'together'
     ? `${both} run on the same node.`

@@ -66,7 +66,7 @@ export async function standbyHa(self: Node, standby: Standby, say: Say = () => u
   const left = on((await lookAtPacemaker()).resources).join(', ');
   const sentences = [
     gone && `${node} has handed over ${gone}.`,
-    stopped && `Pacemaker has stopped ${stopped}, which no other node may run.`,
+    stopped && `Pacemaker has stopped ${stopped}, which cannot run on any other node.`,
     left && `${node} is still running ${left}, which Pacemaker does not manage.`,
   ];
   return sentences.filter((one) => one !== '').join(' ') || `${node} runs no Pacemaker resources.`;

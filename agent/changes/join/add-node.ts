@@ -80,7 +80,11 @@ export async function addNodeToCluster(
         // By hand, a person runs "pvecm add" on each of the new nodes instead.
         command: more.length === 0 ? commandFor(first) : null,
       },
-      { id: 'reload', title: 'Wait until this node runs the new version', command: `cat ${mount}/.members` },
+      {
+        id: 'reload',
+        title: 'Wait until this node has loaded the new corosync.conf',
+        command: `cat ${mount}/.members`,
+      },
       {
         id: 'ticket',
         title: `Send the join information to ${more.length === 0 ? 'the node' : 'the nodes'}`,
@@ -226,10 +230,10 @@ async function isTaken(node: Node, rollout: ConfRollout, signal: AbortSignal, sa
       return { found: isListed };
     }
     const status = node.engine.status();
-    if (status === null || status.state.kind === 'down') return { missing: 'the engine is not responding' };
+    if (status === null || status.state.kind === 'down') return { missing: 'the cluster engine is not responding' };
     return status.configVersion === version
       ? { found: true }
-      : { missing: `the engine is running version ${status.configVersion}` };
+      : { missing: `the cluster engine is running configuration version ${status.configVersion}` };
   });
   say(
     isRunning
@@ -259,9 +263,13 @@ export async function undoAddNode(self: Node, nodeId: number, watcher: Watcher):
   const procedure = new Procedure(
     [
       { id: 'check', title: `Check that node ${nodeId} never joined`, command: 'pvecm nodes' },
-      { id: 'expected', title: 'Restore quorum without the node, if necessary', command: 'pvecm expected VOTES' },
+      {
+        id: 'expected',
+        title: "Restore quorum without that node's vote, if necessary",
+        command: 'pvecm expected VOTES',
+      },
       { id: 'write', title: 'Remove the node from corosync.conf', command: `pvecm undoadd ${nodeId}` },
-      { id: 'reload', title: 'Wait until this node runs the new version', command: null },
+      { id: 'reload', title: 'Wait until this node has loaded the new corosync.conf', command: null },
     ],
     watcher,
   );

@@ -31,7 +31,9 @@ const seconds = (ms: number): string => `${Math.round(ms / 1000)} s`;
 /** One member alone may be cut off from the others, which still wait. */
 function whyRolledBack(calls: JoinCalls): string | null {
   const reasons = calls.answers().map(({ rolledBack }) => rolledBack);
-  return reasons.length === 0 || reasons.includes(null) ? null : `the members have rolled the join back: ${reasons[0]}`;
+  return reasons.length === 0 || reasons.includes(null)
+    ? null
+    : `the cluster members have rolled back the join: ${reasons[0]}`;
 }
 
 function ownPause(calls: JoinCalls): string | null {
@@ -63,7 +65,7 @@ export function untilMember({ allowance, calls, node, signal, ticket }: Arrival)
     const startMs = (answeredAt ?? clock.monotonic()) - calls.begunAt;
     const late =
       calls.answers().length === 0 && startMs > ARRIVAL_MS - RING_MS
-        ? `This node took ${seconds(startMs)} to start. No member responded on UDP port ${DOOR_PORT}. Members that receive no progress reports from a joining node, such as members with older agents, wait only ${seconds(ARRIVAL_MS)}. Try again.`
+        ? `This node took ${seconds(startMs)} to start. No member responded on UDP port ${DOOR_PORT}. Without progress reports from the joining node, members (such as those with older agents) wait only ${seconds(ARRIVAL_MS)}. Try again.`
         : ownPause(calls);
     const hadTime = late === null && answeredAt !== null && clock.monotonic() - answeredAt >= RING_MS;
     const check = `Check that UDP port ${enginePorts(ticket.conf)(0)} is open between the nodes, in both directions.`;
@@ -104,7 +106,7 @@ export function untilInSync({ allowance, calls, node, signal, ticket: { nodeId }
     if ('missing' in ring && outSince !== null && now - outSince >= ARRIVAL_MS + allowance) {
       const lost = `this node joined, but has been disconnected for ${seconds(now - outSince)}: ${ring.missing}`;
       throw new Error(
-        sentences(lost, 'The members roll back a join if the node does not connect in time.', ownPause(calls)),
+        sentences(lost, 'The cluster rolls back the join if the new node does not connect in time.', ownPause(calls)),
       );
     }
     return seen;

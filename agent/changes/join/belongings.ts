@@ -140,7 +140,7 @@ async function arrivalIn(self: Node, paths: readonly string[], guests: NewcomerG
     if (disk !== null)
       staying.set(
         file.path,
-        `${file.path} remains in the backup of the previous /etc/pve: a guest of the cluster uses its disk ${disk}`,
+        `${file.path} remains in the backup of the previous /etc/pve: a guest in the cluster uses its disk ${disk}`,
       );
   }
   const coming = paths.filter((path) => !staying.has(path));

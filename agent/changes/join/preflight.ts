@@ -197,7 +197,8 @@ async function services(node: Node): Promise<Verdict> {
 
 /** Guests with the same number would clash (pvecm manual, "Adding Nodes to the Cluster"). */
 async function guests(self: Node, comeAlong: boolean): Promise<Verdict> {
-  if (self.leftCluster() !== null) return pass('the guests of its previous cluster remain in a backup of /etc/pve');
+  if (self.leftCluster() !== null)
+    return pass("the guests from this host's previous cluster remain in a backup of /etc/pve");
   if ((await self.tree.status()) === null) return warn('pmxcfs is not running, so this could not be checked');
   const found = (await allGuests(self.tree)).map(({ vmid }) => vmid).join(', ');
   if (found === '') return pass('none');
@@ -271,9 +272,9 @@ function quorumMeanwhile(node: Node, votes: number): Verdict {
   if (quorum === undefined) return fail('this node is not in a cluster');
   const needed = Math.floor((quorum.expectedVotes + votes) / 2) + 1;
   return quorum.totalVotes >= needed
-    ? pass(`${counted(quorum.totalVotes, 'vote is', 'votes are')} present and ${needed} will be needed for quorum`)
+    ? pass(`${counted(quorum.totalVotes, 'vote is', 'votes are')} present; quorum will require ${needed}`)
     : warn(
         `until the new node is online, the cluster has no quorum and is read-only: ` +
-          `${needed} votes will be needed and ${counted(quorum.totalVotes, 'is', 'are')} present`,
+          `${needed} votes will be needed, but only ${counted(quorum.totalVotes, 'is', 'are')} present`,
       );
 }

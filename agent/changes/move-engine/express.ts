@@ -55,7 +55,7 @@ function forCorosync(text: string): Result<Expressed, string> {
   if (twoQuorumsOf(model(parse(made)), 'corosync3')?.key === 'expected_votes') {
     made = fitExpectedVotes(made);
     notes.push(
-      'expected_votes is raised to the sum of all votes: a lower value could cause a split brain with Corosync.',
+      'expected_votes is raised to the sum of all votes: when the cluster runs Corosync, a lower value could cause split brain.',
     );
   }
   const encrypted = isEncrypted(made, 'totem');

@@ -92,7 +92,7 @@ export function planFrom(known: Known, to: EngineKind): Result<EngineMovePlan, s
     sentences: [
       `All ${status.members.length} nodes stop ${ENGINE_NAMES[status.engine]} at the same time and start ${ENGINE_NAMES[to]}.`,
       `Writes to /etc/pve pause for about ${seconds} s; the file system stays mounted and can be read.`,
-      'If the nodes do not all rejoin on the new engine in time, each node rolls back automatically.',
+      'If any node fails to rejoin with the new cluster engine in time, each node rolls back automatically.',
     ],
   });
 }
@@ -144,7 +144,7 @@ export async function moveEngine(
     const { status, present } = await changeableConf(self);
     const { from, fromVersion, notes, text: after, version } = planned;
     for (const words of [...notes, ...planned.sentences, ...answerLines(planned.dependents)]) say(words);
-    const sentences = [`The engine changes from ${ENGINE_NAMES[from]} to ${ENGINE_NAMES[to]}.`, ...notes];
+    const sentences = [`The cluster engine changes from ${ENGINE_NAMES[from]} to ${ENGINE_NAMES[to]}.`, ...notes];
     const method = 'whole-restart';
     return {
       plan: planned,
@@ -158,7 +158,7 @@ export async function moveEngine(
       }),
     };
   });
-  const back = { id: 'back', title: 'Restore the previous engine on all nodes', command: null };
+  const back = { id: 'back', title: 'Restore the previous cluster engine on all nodes', command: null };
   await runRollout(self, rollout, { procedure, signal: watcher.signal }, back).catch((error: unknown) =>
     afterRollback(self, rollout.id, returnToHa, error),
   );

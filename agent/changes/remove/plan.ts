@@ -180,14 +180,14 @@ function sentencesOf(nodes: readonly LeavingNode[], before: Votes, after: Votes,
     `The cluster has ${votes(before)} now, and ${votes(after)} without ${listed(names)}.`,
     ...nodes
       .filter(({ state }) => state === 'member')
-      .map(({ name }) => `${name} stops its engine and becomes standalone, keeping its own files and guests.`),
+      .map(({ name }) => `${name} stops its cluster engine and becomes standalone, keeping its own files and guests.`),
     ...absentWords(nodes.filter(({ state }) => state === 'absent').map(({ name }) => name)),
     keepsKey
       ? 'The cluster keeps its key, because sbd is armed and a new key could cause a loss of quorum.'
       : `The cluster key is replaced, so that ${nodes.length === 1 ? 'it cannot' : 'the removed nodes cannot'} rejoin with the old key.`,
     nodes.length === 1
-      ? `Its directory nodes/${names.join()} is moved to an archive that can be restored; its keys and its status are removed.`
-      : `Their directories ${listed(names.map((name) => `nodes/${name}`))} are moved to an archive that can be restored; their keys and their status are removed.`,
+      ? `Its directory nodes/${names.join()} is moved to an archive that can be restored; its keys and status data are deleted.`
+      : `Their directories ${listed(names.map((name) => `nodes/${name}`))} are moved to an archive that can be restored; their keys and status data are deleted.`,
   ];
 }
 
@@ -198,7 +198,7 @@ function absentWords(names: readonly string[]): string[] {
         `${names.join()} is offline. If it is powered on again, it detects that it was removed, and neither votes nor writes.`,
       ]
     : [
-        `${listed(names)} are offline. If they are powered on again, they detect that they were removed, and neither vote nor write.`,
+        `${listed(names)} are offline. If they are powered on again, they detect that they were removed, and do not vote or write to /etc/pve.`,
       ];
 }
 

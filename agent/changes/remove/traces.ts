@@ -124,7 +124,7 @@ async function removeTracesOf(tree: TreeAccess, { nodeId, name, addresses }: Rem
   traces.push(...keys.map((key) => `removed ${key}`));
   await removeAll(tree, `${FACTS}/${nodeId}.json`);
   await endStandby(tree, nodeId);
-  traces.push(`the status of ${name} is removed`);
+  traces.push(`removed the status data of ${name}`);
   return traces;
 }
 

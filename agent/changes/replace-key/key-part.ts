@@ -85,7 +85,7 @@ export class KeyPart implements Part {
     } else if (name === 'seal') {
       if (keys.accepted === digest) disk.seal();
       const opens = engine.kind() === BUNDLED ? '; the previous key is still accepted' : ' from the next reload on';
-      log('info', `this node encrypts with the new cluster key ${fingerprint(digest)}${opens}`);
+      log('info', `this node encrypts traffic with the new cluster key ${fingerprint(digest)}${opens}`);
     } else if (name !== 'load')
       return { state: 'failed', detail: `the agent on this node does not support the key replacement stage "${name}"` };
     try {
@@ -96,7 +96,9 @@ export class KeyPart implements Part {
       }
     } catch (error) {
       // A final stage is not rolled back: it is tried again.
-      return isFinal === true ? null : { state: 'failed', detail: `the engine did not load it: ${messageOf(error)}` };
+      return isFinal === true
+        ? null
+        : { state: 'failed', detail: `the cluster engine did not load it: ${messageOf(error)}` };
     }
     return { state: 'done', detail: DONE_WORDS[name] };
   }
@@ -151,11 +153,11 @@ export class KeyPart implements Part {
 const DONE_WORDS = {
   accept: 'the new key is also accepted',
   seal: 'the new key is used for encryption',
-  load: 'the engine is running with the new key',
+  load: 'the cluster engine is running with the new key',
 } as const;
 
 const STEP_WORDS: Readonly<Record<KeyStep, string>> = {
   seal: 'the cluster key was replaced while this node was offline: it now encrypts with the new key',
   'forget-accepted': 'the key replacement was canceled: this node discards the new key',
-  'forget-previous': 'every node encrypts with the new cluster key: this node discards the previous one',
+  'forget-previous': 'all nodes now encrypt with the new cluster key: this node discards the previous one',
 };

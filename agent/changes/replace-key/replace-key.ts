@@ -172,7 +172,7 @@ async function untilForgotten({ clock, engine, tree }: Node, digest: string, sig
 /** Gives up the replacement that is under way. Resolves to a sentence; rejects when it is too late, or there is none. */
 export async function cancelKey(node: Node, author: string): Promise<string> {
   const rollout = await lastRollout(node.tree);
-  if (!isOpen(rollout) || rollout.change.kind !== 'key') throw new Error('no key is being replaced');
+  if (!isOpen(rollout) || rollout.change.kind !== 'key') throw new Error('no key replacement is in progress');
   if (!(await requestRollback(node, rollout.id, { by: author, reason: `${author} canceled it` })))
     throw new Error(
       'it is too late to cancel: nodes are already encrypting with the new key. Wait for the replacement to finish.',

@@ -48,7 +48,7 @@ export async function downloadFile(
     const options = { signal: settings.signal, timeoutMs: DISK_JOB_MS };
     const found = checksum === null ? '' : await runProgram(`${checksum.algorithm}sum`, [done.path], options);
     if (checksum === null || !found.startsWith(checksum.sum)) throw new Error(taken(done.path));
-    say(`${done.path} already exists, and has this checksum`);
+    say(`${done.path} already exists, and its checksum matches`);
     return done;
   }
   const { free } = await spaceOf(id, folder);

@@ -67,7 +67,7 @@ const stepsFor = (node: Pick<Node, 'engine' | 'paths'>, host: string): readonly 
   },
   {
     id: 'load',
-    title: 'Start the QDevice client and wait for its vote on all nodes',
+    title: 'Start the QDevice client on all nodes and wait for the QDevice vote',
     command:
       node.engine.choice() === 'corosync' ? 'corosync-cfgtool -R && systemctl enable --now corosync-qdevice' : null,
   },
@@ -184,7 +184,7 @@ export async function removeWitness(self: Node, author: string, watcher: Watcher
   });
   if (removed) {
     await removeCredentials(self.tree);
-    self.log('notice', `${author} removed the QDevice of the cluster`);
+    self.log('notice', `${author} removed the QDevice from the cluster`);
   }
   return removed;
 }

@@ -60,7 +60,7 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
   );
   const acceptLoss = new Option(
     '--accept-loss <key>',
-    'keep the change despite this health check finding, such as link:1 (repeatable)',
+    'keep the change even if the health check reports this finding, for example link:1 (repeatable)',
   ).argParser((key, earlier: readonly string[] | undefined) => [...(earlier ?? []), key]);
 
   addCheck(conf, context);
@@ -211,7 +211,7 @@ async function confirmOrRollBack(
     words: 'Each node rolls back automatically when the confirmation period ends; see "pvecm status".',
   }));
   throw new Error(
-    `version ${plan.version} was not kept, because ${reason} ${words}${overrideHint(losses, 'the apply')}`,
+    `version ${plan.version} was not confirmed, because ${reason} ${words}${overrideHint(losses, 'the apply')}`,
   );
 }
 

@@ -194,6 +194,10 @@ function addLinkStatus(link: Command, context: PvecmContext): void {
         const latency = latencyUs === null ? '' : `  ${(latencyUs / 1000).toFixed(2)} ms`;
         return `link ${number}  ${nameOf(peer).padEnd(15)}  ${address.padEnd(15)}  ${state}${latency}\n`;
       });
-      answer(options, links, lines.length === 0 ? 'This engine does not report link states.\n' : lines.join(''));
+      answer(
+        options,
+        links,
+        lines.length === 0 ? 'This cluster engine does not report link states.\n' : lines.join(''),
+      );
     });
 }

@@ -18,7 +18,7 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
     if (args.length === 0) return (await prepareEngine(layout, log)) ? 0 : LEFT;
     if (await endedByItself()) joinWithoutVersion(layout, log);
   } catch (error) {
-    log('error', `preparing the engine failed: ${messageOf(error)}`);
+    log('error', `preparing the cluster engine failed: ${messageOf(error)}`);
   }
   return 0;
 }

@@ -153,7 +153,7 @@ function addEngineCommands(program: Command, context: PvecmContext): void {
         );
       }
       const plan = await moveEngine(node, { to, author: authorOf(node) }, context.watcher(options));
-      answer(options, plan, `The cluster now uses the engine ${engine}, with corosync.conf version ${plan.version}.\n`);
+      answer(options, plan, `The cluster now uses the ${engine} engine, with corosync.conf version ${plan.version}.\n`);
     });
 
   program

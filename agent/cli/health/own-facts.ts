@@ -104,4 +104,4 @@ export async function ownVerdict(
   return { verdict, checkup, refusing: [...refusing, ...harm] };
 }
 
-const ON_TRIAL = 'A cluster change is waiting for confirmation. Wait until it is kept or rolled back.';
+const ON_TRIAL = 'A cluster change is waiting for confirmation. Wait until it is confirmed or rolled back.';

@@ -97,7 +97,8 @@ function serviceCommands(
         return { kind: 'idle', reason: `this node is not in a cluster: ${layout.corosyncConf} does not exist` };
       }
       if (readLeftCluster(layout) !== null) return { kind: 'idle', reason: 'this node has left its cluster' };
-      if (preferredEngine(layout) !== 'corosync') return { kind: 'idle', reason: 'the engine runs inside pmxcfs' };
+      if (preferredEngine(layout) !== 'corosync')
+        return { kind: 'idle', reason: 'the cluster engine runs inside pmxcfs' };
       if (lastExit === 0) joinWithoutVersion(layout, log);
       // `exec` replaces the shell by Corosync, so that signals reach it.
       return {

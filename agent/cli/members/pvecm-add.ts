@@ -207,7 +207,9 @@ async function ownChecks(ports: Node, { addresses, member, withGuests }: AddThis
 
 function refuseOtherEngine(request: AddThisNode, cluster: Pick<AddPlan, 'clusterName' | 'engine'>): void {
   if (request.engine === null || cluster.engine === request.engine) return;
-  throw new Error(`the cluster ${cluster.clusterName} uses the engine ${cluster.engine}, not ${request.engine}.`);
+  throw new Error(
+    `the cluster ${cluster.clusterName} uses the ${cluster.engine} cluster engine, not ${request.engine}.`,
+  );
 }
 
 /** Throws unless this node and `member` are in the same cluster. Asks the member only when its address is not known here. */
@@ -250,7 +252,7 @@ function lastDocument(output: string): unknown {
 
 export function parseTicket(output: string): JoinTicket {
   const ticket = lastDocument(output);
-  if (!isTicket(ticket)) throw new Error('the member did not return the join information');
+  if (!isTicket(ticket)) throw new Error('the cluster member did not return the join information');
   return ticket;
 }
 

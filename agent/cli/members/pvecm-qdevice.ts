@@ -146,7 +146,8 @@ function witnessText({ members, quorum }: EngineStatus, host: string | null, res
   if (resting !== null)
     return `The QDevice ${resting} is inactive: it is not needed while the nodes have an odd number of votes.\n`;
   if (host === null) return NO_WITNESS;
-  if (witness === undefined) return `The QDevice ${host} is in corosync.conf, but the engine has not loaded it yet.\n`;
+  if (witness === undefined)
+    return `The QDevice ${host} is in corosync.conf, but the cluster engine has not loaded it yet.\n`;
   const lines = witness.members.map(({ nodeId, client, votes }) => {
     const name = members.find((member) => member.nodeId === nodeId)?.name ?? `node ${nodeId}`;
     const state = votes

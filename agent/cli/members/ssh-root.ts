@@ -70,7 +70,7 @@ export function rootAt(
       throw new Error(`${what} on ${member} failed (exit code ${code ?? 'unknown'}); see the output above`);
     const reason = refusalWords(refusal, user, host);
     if (refusal.kind !== 'password' || refusal.tried) throw new Error(reason);
-    const why = mayAsk ? 'No password was entered at a terminal.' : 'There is no password prompt with --json.';
+    const why = mayAsk ? 'No password was entered interactively.' : 'The --json option disables the password prompt.';
     throw new Error(`${reason} ${why} Run this command at a terminal without --json, or connect to ${host} as root.`);
   };
 }

@@ -190,7 +190,7 @@ function checkOddDevice({ document, line, voting: { quorum, ring, witness } }: S
       ? 'A single node can keep quorum, but while the QDevice is down, any node failure causes a loss of quorum. Proxmox VE discourages this setup.'
       : `The QDevice raises the number of votes required for quorum to ${quorum.quorum}, so the cluster tolerates fewer failures while the QDevice is down.`,
     remedy: isLastMan
-      ? 'Remove the QDevice, unless a single node must be able to run the cluster.'
+      ? 'Remove the QDevice, unless the cluster must keep quorum with only one node left.'
       : 'Remove the QDevice, or add a node.',
     isSinglePointOfFailure: false,
     coveredBy: ['device-outweighs'],

@@ -97,7 +97,7 @@ export function checkStorageLinks(
     report.warn({
       rule: 'link-on-storage-network',
       at: valueRange(entry),
-      message: `Link ${link} would ${old === undefined ? 'share' : 'become the active link, and shares'} ${subnet} with the ${server.protocol} server ${server.address}.`,
+      message: `Link ${link} would ${old === undefined ? 'share' : 'become the active link while sharing'} ${subnet} with the ${server.protocol} server ${server.address}.`,
       why: `${STORAGE_RISK} Use that network only for a fallback link.`,
     });
   }

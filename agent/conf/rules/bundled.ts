@@ -116,7 +116,7 @@ function checkInterface(section: Section, transport: string, report: Report): vo
       rule: 'bundled-sctp',
       at: valueRange(protocol),
       message: `The bundled engine supports only UDP, not ${protocol.value}.`,
-      why: 'The bundled engine does not start with this setting. Use Corosync as the engine, or remove the line.',
+      why: 'The bundled engine does not start with this setting. Use Corosync as the cluster engine, or remove the line.',
       fix: removingLine(protocol),
     });
   }
@@ -126,7 +126,7 @@ function checkInterface(section: Section, transport: string, report: Report): vo
     rule: 'bundled-broadcast',
     at: valueRange(broadcast),
     message: 'The bundled engine does not support broadcast.',
-    why: 'If you remove this line, the engine uses multicast. If the network does not support multicast, use the udpu transport.',
+    why: 'If you remove this line, the cluster engine uses multicast. If the network does not support multicast, use the udpu transport.',
     fix: removingLine(broadcast),
   });
 }

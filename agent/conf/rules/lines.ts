@@ -97,7 +97,7 @@ function checkLine(line: Line, at: ReturnType<typeof lineRange>, report: Report)
       report.error({
         rule: 'section-without-name',
         at,
-        message: 'A section needs its name before "{", on the same line.',
+        message: 'The section name must come before "{", on the same line.',
         why: 'Corosync rejects the file.',
       });
     }
@@ -116,7 +116,11 @@ function checkLine(line: Line, at: ReturnType<typeof lineRange>, report: Report)
       fix: word.startsWith('}')
         ? /^\}[\s;,]*$/.test(word)
           ? replacing('Keep only the brace', at, '}')
-          : replacing('Move the rest to the next line', at, `}${splitAtBraces(word.slice(1).trim(), '')}`)
+          : replacing(
+              'Move the text after the brace to the next line',
+              at,
+              `}${splitAtBraces(word.slice(1).trim(), '')}`,
+            )
         : pair === null
           ? null
           : replacing(`Change to "${pair[1]}: ${pair[2]}"`, at, `${pair[1]}: ${pair[2]}`),

@@ -85,7 +85,10 @@ function checkWords(document: ConfDocument, line: Line, report: Report): void {
       fix: fixed === null ? null : replacing(`Change to "${fixed}"`, at, fixed),
     });
   if (line.kind === 'open')
-    return reject(`Proxmox VE needs a section to start as "${line.name} {", with a space.`, `${line.name} {`);
+    return reject(
+      `Proxmox VE requires a space before the opening brace of a section: "${line.name} {".`,
+      `${line.name} {`,
+    );
   const value = wordsOf(line.value);
   if (value.length === 0)
     return reject(`${line.name} has no value, so Proxmox VE reads the next word as its value.`, null);

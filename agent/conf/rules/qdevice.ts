@@ -46,7 +46,7 @@ export function checkQDevice({ document, dialect }: Subject, report: Report): vo
       if (value !== undefined && !acceptsValue(fact, value))
         report.warn({
           ...explainValue(document, fact),
-          why: 'corosync-qdevice would exit with this value if you switched the cluster engine to Corosync.',
+          why: 'This value would cause corosync-qdevice to exit if you switched the cluster engine to Corosync.',
         });
     }
     return;
@@ -242,7 +242,7 @@ function checkDoubtfulValues(document: ConfDocument, faults: readonly QDeviceFau
       rule: 'qdevice-tie-breaker',
       at: placeOf(document, NET, 'tie_breaker'),
       message: `tie_breaker is ${tieNode}, but no node has this ID.`,
-      why: 'After an even split, the QDevice cannot prefer the intended partition.',
+      why: 'After an even split, the QDevice cannot give its vote to the intended partition.',
       fix: useDefault(document, NET, 'tie_breaker'),
     });
   if (numberAt(DEVICE, 'votes') === 0 && !has('ffsplit-votes'))
@@ -260,7 +260,7 @@ function checkDoubtfulValues(document: ConfDocument, faults: readonly QDeviceFau
       rule: 'qdevice-timeout',
       at: placeOf(document, DEVICE, name),
       message: `The QDevice ${name} is only ${ms} ms. The unit is milliseconds.`,
-      why: 'Corosync drops the vote of the QDevice after any short delay.',
+      why: 'Even a short delay causes Corosync to drop the QDevice vote.',
       fix: useDefault(document, DEVICE, name),
     });
   }

@@ -201,7 +201,7 @@ function checkBundledDevice({ document }: Subject, { algorithm, host, votes }: Q
       rule: 'device-not-bundled',
       at: algorithm === 'ffsplit' ? place('quorum.device', 'votes') : place('quorum.device.net', 'algorithm'),
       message: 'The bundled engine supports a QDevice only with the ffsplit algorithm and one vote.',
-      why: 'Other algorithms need Corosync as the engine.',
+      why: 'Other algorithms require the Corosync cluster engine.',
     });
   }
   if (host === '') {

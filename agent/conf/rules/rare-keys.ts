@@ -152,7 +152,7 @@ export function checkDotted({ document }: Subject, report: Report): void {
         message: `"${entry.name}" overrides a value in the corresponding ${isNode ? 'node' : 'link'} section.`,
         why: isNode
           ? 'In this dotted notation, setting a nodeid prevents Corosync from starting, and setting an address disconnects the node. Move the value into the node section.'
-          : 'Corosync ignores a number that is set in this dotted notation and uses the default. Move the value into the section.',
+          : 'Corosync ignores numeric values in dotted notation here and uses the default. Move the value into the section.',
         fix,
       });
       continue;

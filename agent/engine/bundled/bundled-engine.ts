@@ -492,7 +492,7 @@ export class BundledEngine {
     const { live, needsRestart, effective } = compareSettings(this.#settings, settings, this.#self.nodeId);
     const keys = readClusterKeys(this.#layout, effective);
     const endpoints = await endpointsOf(effective.nodes, effective.ipVersion);
-    if (this.#isReleased) throw new Error('the engine was stopped while the configuration was being reloaded');
+    if (this.#isReleased) throw new Error('the cluster engine was stopped while the configuration was being reloaded');
     await this.#wire.reconfigure(wireConfig(effective, endpoints, keys, this.#self.nodeId), performance.now());
     this.#settings = effective;
     this.#votes.settings(effective.quorum);

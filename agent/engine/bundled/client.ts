@@ -55,7 +55,7 @@ export class BundledEngineClient implements Engine {
 
   async reload(): Promise<ReloadReport> {
     const report = await this.#call({ call: 'reload' });
-    if (report === null) throw new Error("the engine's response contained no report");
+    if (report === null) throw new Error("the cluster engine's response contained no report");
     return report;
   }
 
@@ -74,9 +74,9 @@ export class BundledEngineClient implements Engine {
   #connect(): void {
     const socket = connect(this.#layout.engineSocket);
     const reader = new FrameReader();
-    let reason = 'the engine is not running on this node';
+    let reason = 'the cluster engine is not running on this node';
     socket.once('connect', () => {
-      reason = 'the engine on this node has exited';
+      reason = 'the cluster engine on this node has exited';
       this.#socket = socket;
     });
     socket.on('data', (chunk) => {
@@ -92,7 +92,7 @@ export class BundledEngineClient implements Engine {
       if (error.code === 'EACCES')
         reason = `permission denied for ${this.#layout.engineSocket}: root privileges are required`;
     });
-    const watch = this.#watch(socket, () => (reason = 'the engine on this node is hung'));
+    const watch = this.#watch(socket, () => (reason = 'the cluster engine on this node is hung'));
     socket.on('close', () => {
       clearInterval(watch);
       this.#lost(socket, reason);
@@ -149,7 +149,7 @@ export class BundledEngineClient implements Engine {
       if (this.#socket === null) return reject(new EngineDown(this.#reason));
       const timer = setTimeout(() => {
         this.#waiting.delete(id);
-        reject(new EngineDown('the engine is not responding'));
+        reject(new EngineDown('the cluster engine is not responding'));
       }, CALL_TIMEOUT_MS);
       const done = (then: () => void): void => {
         clearTimeout(timer);

@@ -57,8 +57,8 @@ const TIMEOUTS = {
 
 const WHEN = {
   live: '',
-  'whole-restart': 'after the engine is restarted on all nodes',
-  'rolling-restart': 'after a rolling restart of the engine',
+  'whole-restart': 'after the cluster engine is restarted on all nodes',
+  'rolling-restart': 'after a rolling restart of the cluster engine',
 } as const;
 const when = (key: BundledKey): string => WHEN[BUNDLED_KEYS[key]];
 
@@ -102,7 +102,7 @@ export function compareSettings(before: EngineSettings, after: EngineSettings, s
         ? 'encryption is disabled'
         : `the cipher changes to ${after.crypto}`;
     needsRestart.push(
-      `${what} after the engine is restarted on all nodes at once; nodes with different encryption settings cannot communicate`,
+      `${what} after the cluster engine is restarted on all nodes at once; nodes with different encryption settings cannot communicate`,
     );
   }
   if (after.crypto !== 'none') {

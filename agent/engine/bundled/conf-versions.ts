@@ -78,7 +78,7 @@ export class ConfVersions {
     const words =
       version < mine
         ? 'that node cannot join until it has fetched the newer file'
-        : 'the cluster is quorate, so its version remains in effect. Copy the cluster’s corosync.conf to that node, or apply the change on a cluster member';
+        : 'the cluster is quorate, so the cluster’s version remains in effect. Copy the cluster’s corosync.conf to that node, or apply the change on a cluster member';
     const { log, nameOf } = this.#ports;
     log('warning', `${nameOf(peer)} has version ${version} of corosync.conf and this partition has ${mine}: ${words}`);
   }

@@ -57,7 +57,7 @@ export class RestartingEngine implements GroupEngine {
   #wanted = false;
   /** True from a failed start until a start succeeds. `pvecm status` therefore shows the error also while the next start runs. */
   #hasFailed = false;
-  #reason = 'the engine has not been started yet';
+  #reason = 'the cluster engine has not been started yet';
   #restarts = 0;
   #delayMs = FIRST_DELAY_MS;
   #retry: NodeJS.Timeout | null = null;
@@ -117,7 +117,10 @@ export class RestartingEngine implements GroupEngine {
     } catch (error) {
       this.#hasFailed = this.#running === null;
       this.#isDown(messageOf(error));
-      this.#ports.log('error', `the engine did not start: ${this.#reason}; retrying in ${this.#delayMs / 1000} s`);
+      this.#ports.log(
+        'error',
+        `the cluster engine did not start: ${this.#reason}; retrying in ${this.#delayMs / 1000} s`,
+      );
       if (!this.#wanted) return;
       this.#retry = setTimeout(() => {
         this.#restarts += 1;

@@ -64,7 +64,7 @@ export class RingHistory {
       case 'restarted':
         return `the engine of ${nameOf(cause.node)} restarted`;
       case 'stopped':
-        return `the engine of ${nameOf(cause.node)} was stopped`;
+        return `the cluster engine on ${nameOf(cause.node)} was stopped`;
       case 'left-behind':
         return `${nameOf(cause.node)} formed a new membership without this node`;
       case 'outdated':

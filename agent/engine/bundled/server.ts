@@ -100,7 +100,7 @@ export class EngineServer {
       return null;
     }
     if (request.call === 'reload') return this.#engine.reload();
-    throw new Error('unknown request: the agent and the engine have different versions');
+    throw new Error('unknown request: the agent and the cluster engine have different versions');
   }
 
   #tellAll(event: EngineEvent): void {
@@ -113,7 +113,7 @@ export class EngineServer {
     if (client.destroyed) return;
     client.write(frame);
     if (client.writableLength < MAX_UNREAD) return;
-    this.#log('error', "a client was disconnected because it stopped reading the engine's messages");
+    this.#log('error', 'a client was disconnected because it stopped reading messages from the cluster engine');
     client.destroy();
   }
 }

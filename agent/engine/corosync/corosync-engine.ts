@@ -180,7 +180,7 @@ class CorosyncEngine implements GroupEngine {
   treeInSync(): void {}
 
   async readBack(text: string): Promise<readonly string[]> {
-    if (!(await this.#answers())) return [`the engine is not responding: ${STANDS_STILL}`];
+    if (!(await this.#answers())) return [`the cluster engine is not responding: ${STANDS_STILL}`];
     this.#refresh();
     const connections = this.#connections;
     return readBackCorosync(text, this.#status, (key) => connections?.configuration.get(key) ?? null);

@@ -102,7 +102,7 @@ function pollingOf(koffi: Koffi): Polling {
       }),
     waker: () => {
       const fd = eventfd(0, EVENT_FLAGS) as number;
-      if (fd < 0) throw new Error('out of file descriptors: cannot signal the engine');
+      if (fd < 0) throw new Error('out of file descriptors: cannot signal the cluster engine');
       const one = Buffer.alloc(8);
       one.writeBigUInt64LE(1n);
       const wake = (): void => void write(fd, one, one.length);

@@ -26,7 +26,7 @@ export const NEIGHBOURS = 'IPv6 neighbor and router discovery is allowed (ndp).'
 const OWN_ADDRESS = "DHCP replies for this node's own address are always allowed.";
 export const CLUSTER = 'Cluster traffic is always allowed.';
 const VOTES = 'Cluster nodes are always allowed to reach their QDevice.';
-const REMOVED = 'A node that was removed while offline is allowed to check whether it is still a cluster member.';
+const REMOVED = 'Allows a node that was removed while offline to check whether it is still a cluster member.';
 /** See rollout/news/exchange.ts. A question needs a key of the cluster, and changes nothing. */
 const NEWS_PORT = 5405;
 /** The port of the witness, for both engines. */

@@ -114,7 +114,7 @@ export function judgeFiles(
     added: [...added, ...parts.filter(isInUse)],
     old,
     warnings: [
-      ...(old.length === 0 ? [] : [`The new rules block ${blockedWords(old)}, but so do the old rules.`]),
+      ...(old.length === 0 ? [] : [`Both the old and the new rules block ${blockedWords(old)}.`]),
       ...connectionWords(blockedByPlans(open, after)),
       ...(later.length === 0 ? [] : [`The new rules close ports that may be needed later: ${blockedWords(later)}.`]),
       ...(seen.silent.length === 0

@@ -63,7 +63,7 @@ const givenByNftables = (management: AddressMatch): Match[] => [
 ];
 
 const fromManagement = ({ name, ports }: (typeof SERVICES)[number], management: AddressMatch): Match =>
-  given('in', `Proxmox VE lets the node network and the set "management" reach ${name}.`, {
+  given('in', `Proxmox VE allows access to ${name} from the node network and the IP set "management".`, {
     traffic: traffic(TCP, { toPorts: [ports] }),
     source: management,
   });
@@ -98,7 +98,7 @@ export function asOnProxmox(plan: FirewallPlan, texts: FirewallTexts): FirewallP
     ...SERVICES.map((service) => fromManagement(service, management)),
     given('in', 'Proxmox VE allows incoming cluster traffic.', { traffic: RING, source: nodes }),
     ...SERVICES.filter(({ goesOut }) => goesOut).map(({ name, ports }) =>
-      given('out', `Proxmox VE lets a node reach ${name} in the node network.`, {
+      given('out', `Proxmox VE allows outgoing traffic to ${name} on the local network.`, {
         traffic: traffic(TCP, { toPorts: [ports] }),
         target: local,
       }),

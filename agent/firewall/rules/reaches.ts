@@ -97,7 +97,7 @@ export const ANSWERS: Readonly<Record<Action, string>> = {
 const placeOf = ({ file, line }: Match): string => `line ${line} of ${file}`;
 const conditionOf = ({ iface, traffic }: Match): string =>
   iface === null
-    ? `it applies to some source ports (${protocolName(traffic?.protocol ?? TCP)})`
+    ? `it applies only to certain source ports (${protocolName(traffic?.protocol ?? TCP)})`
     : `it applies to the interface ${iface}`;
 
 /** The address of the node that a machine would use: one in its own network, if there is one. */

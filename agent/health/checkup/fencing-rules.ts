@@ -25,7 +25,7 @@ function fencingFaults(node: string, pacemaker: PacemakerFacts, examined: readon
   const setUp = 'Configure a fence device for every node, test it, and set stonith-enabled=true.';
   if (!isFencingEnabled) {
     const message =
-      'Fencing is disabled in Pacemaker: if a node is cut off, its resources may run twice and corrupt their data.';
+      'Fencing is disabled in Pacemaker: if a node is isolated, its resources may run twice and corrupt their data.';
     return [found('error', message, `stonith-enabled is false. Resources: ${resources}.`, setUp)];
   }
   if (devices.length === 0 && !usesWatchdog) {

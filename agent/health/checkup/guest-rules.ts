@@ -77,7 +77,7 @@ const cannotMigrate: CheckupRule = ({ examined }) => {
     'vm-cannot-migrate',
     'info',
     lacks,
-    ({ option }) => `cannot migrate to all nodes, because of ${option}`,
+    ({ option }) => `cannot migrate to some nodes because of ${option}`,
   );
 };
 

@@ -30,13 +30,13 @@ const tooShort: CheckupRule = ({ examined }) => {
     wanted * RING_PER_TOKEN <= mostS * 1000
       ? `If such pauses cannot be avoided, raise token to ${wanted} in corosync.conf.`
       : 'A token timeout long enough to cover such a pause would be impractical.';
-  const message = `The engine on ${name} was paused for ${seconds(ms)}, and the token timeout is ${seconds(token)}. A node drops out of the cluster if it pauses for longer than the timeout.`;
+  const message = `The cluster engine on ${name} was paused for ${seconds(ms)}, and the token timeout is ${seconds(token)}. A node drops out of the cluster if it pauses for longer than the timeout.`;
   return [
     finding('token-short', counts ? 'warning' : 'info', message, {
       nodes: [...new Set(pauses.map((one) => one.name))],
       evidence: pauses.slice(0, MAX_EVIDENCE).map((one) => ({
         node: one.name,
-        text: `The engine was paused for ${one.ms} ms, until ${new Date(one.atMs).toISOString().slice(0, 19).replace('T', ' ')} UTC.`,
+        text: `The cluster engine was paused for ${one.ms} ms, until ${new Date(one.atMs).toISOString().slice(0, 19).replace('T', ' ')} UTC.`,
       })),
       remedy: {
         text: `Find what stalled the node at that time: a backup, swapping, or a snapshot of a virtual node. ${raise}`,
@@ -59,7 +59,7 @@ const tooLong: CheckupRule = ({ examined }) => {
       evidence: [
         {
           node: name,
-          text: `The engine is running with token ${timers.token} ms and consensus ${timers.consensus} ms.`,
+          text: `The cluster engine is running with token ${timers.token} ms and consensus ${timers.consensus} ms.`,
         },
         { node: name, text: `The watchdog timeout is ${timeoutS} s.` },
       ],

@@ -55,7 +55,7 @@ const twoNodes: CheckupRule = ({ examined, members }) => {
 
 const CLIENT_WORDS: Readonly<Record<string, string>> = {
   none: 'No QDevice client is registered with Corosync.',
-  silent: 'The QDevice client is not responding to the engine.',
+  silent: 'The QDevice client is not responding to the cluster engine.',
 };
 
 const witnessWithoutVote: CheckupRule = (facts) => {

@@ -57,7 +57,7 @@ const localCopyDiffers: Rule<Facts> = (facts) =>
         tree > local
           ? 'pmxcfs installs the file automatically once the node is in the quorate partition. If it does not, check "journalctl -u pve-cluster" there.'
           : canApply(facts)
-            ? 'Apply the file again under Configuration: its version is raised, and pmxcfs installs it on every node.'
+            ? 'Apply the file again on the Configuration page. This increases its version, and pmxcfs installs it on every node.'
             : NO_APPLY,
     });
   });
@@ -118,9 +118,9 @@ const notLoaded: Rule<Facts> = (facts) =>
     ({ diskVersion, inspection, isLive, name, runningVersion }) => {
       if (!isLive || runningVersion === null || diskVersion === null || runningVersion === diskVersion) return [];
       if (inspection !== null && hasInvalidCopy(inspection)) return [];
-      const message = `${inspection === null ? 'The engine' : 'Corosync'} on ${name} is running version ${runningVersion}, but the file on disk is version ${diskVersion}.`;
+      const message = `${inspection === null ? 'The cluster engine' : 'Corosync'} on ${name} is running version ${runningVersion}, but the file on disk is version ${diskVersion}.`;
       const remedy = 'Apply the file under Configuration: all nodes load it, and Ringmaster verifies the result.';
-      const text = `/etc/corosync/corosync.conf has config_version ${diskVersion}, and the engine reports ${runningVersion}.`;
+      const text = `/etc/corosync/corosync.conf has config_version ${diskVersion}, but the cluster engine reports ${runningVersion}.`;
       return finding('stale', 'warning', message, {
         nodes: [name],
         evidence: [{ node: name, text }],

@@ -73,7 +73,7 @@ export function flappingLinks(
       nodes: common,
       evidence: some.slice(0, MAX_EVIDENCE).map(({ ends: [own], pair: [, peer] }) => ({
         node: own.name,
-        text: `The node has lost link ${link} to ${nameOf(peer)} ${downsOf(own, peer, link)} times since its engine started.`,
+        text: `The node has lost link ${link} to ${nameOf(peer)} ${downsOf(own, peer, link)} times since its cluster engine started.`,
       })),
       remedy: 'Check the cable, the switch and the load on that network.',
     });

@@ -28,7 +28,7 @@ export function differingKeys(nodes: readonly KeyHolder[]): Finding[] {
         { node: listed(most.names), text: digestWords(most.digest) },
       ],
       remedy:
-        'Copy the key file (/etc/corosync/authkey, unless corosync.conf specifies another path) from a node with quorum. Then restart the engine on each node that is offline.',
+        'Copy the key file (/etc/corosync/authkey, unless corosync.conf specifies another path) from a node with quorum. Then restart the cluster engine on each node that is offline.',
     });
   });
 }

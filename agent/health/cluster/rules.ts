@@ -13,7 +13,7 @@ const RULES = [...HOST_RULES, ...CONF_RULES, ...VERSION_RULES, ...LINK_RULES];
 export const clusterFindings = (facts: Facts): Finding[] => applyRules(RULES, facts);
 
 const leads = (name: string): Readonly<Record<NodeFinding['part'], string>> => ({
-  engine: `The engine is down on ${name}. `,
+  engine: `The cluster engine is down on ${name}. `,
   ring: `${name} is not in a quorate partition. `,
   files: `/etc/pve is not working on ${name}. `,
   machine: '',

@@ -163,7 +163,7 @@ const CELL_RULES: readonly CellRule[] = [
     provenWhenDisturbed: true,
     applies: (cell) => isCut(cell) && worksForEngine(cell),
     say: (place, on) => ({
-      message: `No measurement was possible ${place.words}${on.words}. Cluster traffic itself is not affected.`,
+      message: `The network could not be measured ${place.words}${on.words}. Cluster traffic itself is not affected.`,
       remedy: `To run the measurement, allow UDP port ${list(place.cells.flatMap(({ to }) => on.address(to)?.port ?? []))} between the nodes.`,
     }),
   },
@@ -313,7 +313,7 @@ function unmeasured(plan: TestedHosts, { cells, absent }: ProbeResult, link: num
         hosts: [],
         cells: place.cells,
         message: `${what(place)}${on.words} could not be measured${why}.`,
-        remedy: busy.size === 0 ? 'Test again, and let the test finish.' : remedy,
+        remedy: busy.size === 0 ? 'Run the test again, and wait for it to finish.' : remedy,
       };
     });
   const isCutBack = ({ from, to }: Cell): boolean =>

@@ -114,5 +114,5 @@ async function bundledEngineDown({ command, bundledEngine }: ProgramFacts, ask: 
     return fault('engine', 'stopped', 'the engine is stopped', `start it with "${command('start', 'engine')}"`);
   const why = await ask.whyNotStart();
   if (why !== null) return { ...why, part: 'engine' };
-  return fault('engine', 'failed', bundledEngine.reason ?? 'the engine does not start');
+  return fault('engine', 'failed', bundledEngine.reason ?? 'the cluster engine fails to start');
 }

@@ -19,7 +19,12 @@ export function endpointFault(facts: EndpointFacts): NodeFinding | null {
     return fault('ring', 'port-taken', cause, `stop it, then run "${restart}"`);
   }
   if (!engineRuns) return null;
-  return fault('ring', 'port-closed', `the engine is not listening on its UDP port ${port}`, `run "${restart}"`);
+  return fault(
+    'ring',
+    'port-closed',
+    `the cluster engine is not listening on its UDP port ${port}`,
+    `run "${restart}"`,
+  );
 }
 
 /** Compares the answers of the absent nodes with the files of this one. */

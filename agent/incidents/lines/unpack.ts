@@ -322,7 +322,10 @@ export class Unpacker {
       return this.#to.passOver(name, `is compressed with ${kind}. Unpack it first.`);
     if (kind === 'zip' && hasPassword(head)) return this.#to.passOver(name, 'is password-protected. Unpack it first.');
     if (kind === 'zstd' && zstdWindow(head) > MAX_ZSTD_WINDOW)
-      return this.#to.passOver(name, `needs more than ${MAX_ZSTD_WINDOW / MIB} MiB of memory. Unpack it first.`);
+      return this.#to.passOver(
+        name,
+        `needs more than ${MAX_ZSTD_WINDOW / MIB} MiB of memory to decompress. Unpack it first.`,
+      );
     if (place.layers >= MAX_LAYERS) this.#refuse(`has more than ${MAX_LAYERS} levels of nested archives`);
     const layers = place.layers + 1;
     if (place.layers === 0) this.#freeBytes = kind === 'bzip2' ? FREE_OF_BZIP2 : BOMB.freeBytes;

@@ -31,7 +31,7 @@ const SLACK_MS = 5_000;
 
 const KEEP_FENCING = 'Fencing protects the data of HA resources. Fix the underlying cause, and leave fencing enabled.';
 
-export const NO_LEAD_UP = 'Earlier log lines would show the cause.';
+export const NO_LEAD_UP = 'Earlier log lines are needed to find the cause.';
 
 const targetOf = (timeline: Timeline, { node, sign }: Line): string =>
   sign.kind === 'fence' && sign.peer !== null ? timeline.nameOf(sign.peer) : node;
@@ -71,7 +71,9 @@ function withWhy(timeline: Timeline, reason: Reason, node: string, orders: reado
     return {
       ...single,
       text:
-        why === undefined ? `someone used ${client} to fence it, and ${reason.text}` : `${reason.text}, because ${why}`,
+        why === undefined
+          ? `its fencing was requested with ${client}, and ${reason.text}`
+          : `${reason.text}, because ${why}`,
     };
   // Without the scheduler's line, only the order of the lines shows that a failed stop has led to the fencing.
   const isAfterStop =

@@ -81,7 +81,7 @@ function sbdLate(node: string, lines: Lines<'sbd-late'>, timeline: Timeline): [s
   if (device !== null) {
     const text = `sbd’s disk ${device === '' ? '' : `${device} `}did not respond${time}`;
     const remedy =
-      'Check the storage and the paths to it. sbd’s watchdog timeout must be longer than a multipath failover takes. With three disks, sbd tolerates the loss of one.';
+      'Check the storage and the paths to it. sbd’s watchdog timeout must be longer than the multipath failover time. With three disks, sbd tolerates the loss of one.';
     return [effect, { causes: ['disk'], text, remedy, evidence: lines }];
   }
   const remedy =
@@ -246,7 +246,10 @@ const LESSER: readonly Rule[] = [
   rule('anyNode', ['no-memory'], always, (node, lines) => fault(node, open(reasons.outOfMemory(lines)))),
   rule('anyNode', ['disk'], always, (node, lines) => fault(node, open(reasons.diskFault(lines[0].sign.fault, lines)))),
   rule('anyNode', ['hung'], always, (node, lines) =>
-    fault(node, open({ ...reasons.stalled('', 0, undefined, lines), text: 'its kernel found a stuck CPU or task' })),
+    fault(
+      node,
+      open({ ...reasons.stalled('', 0, undefined, lines), text: 'its kernel detected a CPU lockup or a hung task' }),
+    ),
   ),
   rule('anyNode', ['watchdog'], isInService, (node, lines) => [
     `${node} logged a warning about its watchdog`,

@@ -230,7 +230,7 @@ function lossIn(timeline: Timeline, rings: Rings, run: readonly Symptom[]): Epis
   if (lacks.length > 0 && reason.decide === undefined)
     reason = {
       ...reason,
-      decide: 'The logs of all nodes would show which end of the path is faulty.',
+      decide: 'Logs from all nodes are needed to determine which end of the path is faulty.',
       needs: lacks,
     };
   const isLocated =
@@ -425,7 +425,7 @@ export function withNetworkFaults(timeline: Timeline, rings: Rings, episodes: re
       ring.program === 'engine' ||
       (before !== undefined && before.members.join() === after?.members.join());
     if (!isSame) return [];
-    const effect = 'The membership formed again with the same nodes';
+    const effect = 'The membership re-formed with the same nodes';
     return { ...episodeOf(writersOf(run.lines), run, effect, reasons.tokenLost(run.lines)), evidence: [ring] };
   });
   return [

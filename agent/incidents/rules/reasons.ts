@@ -104,7 +104,7 @@ export const badConfig = (daemon: string, evidence: Lines<'bad-config'>): Reason
 export const panicked = (evidence: Lines): Reason => ({
   causes: ['crash'],
   text: 'its kernel crashed',
-  remedy: 'Read the kernel’s trace at the end of that boot. Test the memory, and try another kernel.',
+  remedy: 'Check the kernel stack trace at the end of the log for that boot. Test the memory, and try another kernel.',
   isReset: true,
   evidence,
 });
@@ -134,9 +134,9 @@ export const lostPower = (evidence: Lines, silence: Silence): Reason => ({
 /** The node's log lacks the time before the boot, in which it may have been cut off and fenced. */
 export const mayHaveLostPower = (what: string, evidence: Lines): Reason => ({
   ...unknown(
-    `it stopped responding and ${what} again, so it may have lost power or been reset`,
+    `it stopped responding and later ${what} again, so it may have lost power or been reset`,
     evidence,
-    `they stopped responding and ${what} again, so they may have lost power or been reset`,
+    `they stopped responding and later ${what} again, so they may have lost power or been reset`,
   ),
   causes: ['power-loss', 'unknown'],
   decide: `Check the node’s last log lines before the outage, and ${BMC}.`,
@@ -145,9 +145,9 @@ export const mayHaveLostPower = (what: string, evidence: Lines): Reason => ({
 /** sbd's watchdog fires within seconds, and the journal loses the lines that it had not written to the disk by then. */
 export const cutOrDead = (evidence: Lines): Reason => ({
   causes: ['link-down', 'power-loss'],
-  text: 'it stopped responding and was reset. A reset loses the last log lines, so the cause is uncertain: either it was cut off and sbd’s watchdog reset it, or it lost power or froze',
+  text: 'it stopped responding and was reset. The last log lines are lost in a reset, so the cause is uncertain: either it was isolated and sbd’s watchdog reset it, or it lost power or froze',
   plural:
-    'they stopped responding and were reset. A reset loses the last log lines, so the cause is uncertain: either they were cut off and sbd’s watchdogs reset them, or they lost power',
+    'they stopped responding and were reset. The last log lines are lost in a reset, so the cause is uncertain: either they were isolated and sbd’s watchdogs reset them, or they lost power',
   remedy: 'Check the node’s network first.',
   advice: 'links',
   decide: `Check the log of its switch port, or ${BMC}.`,
@@ -157,7 +157,7 @@ export const cutOrDead = (evidence: Lines): Reason => ({
 
 export const crashedOrLostPower = (daemon: string, evidence: Lines, silence: Silence): Reason => ({
   causes: ['power-loss', 'crash'],
-  text: `its ${daemon} started again without having been stopped, so the node lost power or the process crashed`,
+  text: `its ${daemon} started again without a clean stop, so the node lost power or the process crashed`,
   remedy: null,
   decide: 'Check when the node booted: journalctl --list-boots.',
   evidence,
@@ -166,8 +166,8 @@ export const crashedOrLostPower = (daemon: string, evidence: Lines, silence: Sil
 
 export const wentSilent = (evidence: Lines, silence: Silence): Reason => ({
   causes: ['power-loss', 'stall'],
-  text: 'its log is empty until the next boot, so it lost power or froze',
-  plural: 'their logs are empty until the next boot, so they lost power or froze',
+  text: 'it logged nothing more until the next boot, so it lost power or froze',
+  plural: 'they logged nothing more until the next boot, so they lost power or froze',
   remedy: null,
   decide: `Check ${BMC}.`,
   evidence,
@@ -229,7 +229,7 @@ export const wrongKey = (evidence: Lines): Reason => ({
   text: 'it had a different key or cipher than the others',
   plural: 'their keys or ciphers differed',
   remedy:
-    'Copy /etc/corosync/authkey from a working node, compare crypto_cipher and crypto_hash, and restart the engine there.',
+    'Copy /etc/corosync/authkey from a working node, compare crypto_cipher and crypto_hash, and restart the cluster engine on the affected node.',
   evidence,
 });
 
@@ -242,7 +242,7 @@ export function oldConfig(evidence: Lines<'version'>): Reason {
         ? 'it had a different version of corosync.conf than the others'
         : `it had version ${odd} of corosync.conf, and the others version ${usual}`,
     remedy:
-      'If the node has not picked up the cluster’s file automatically, copy /etc/corosync/corosync.conf from a working node and restart the engine there.',
+      'If the node has not picked up the cluster’s file automatically, copy /etc/corosync/corosync.conf from a working node and restart the cluster engine on the affected node.',
     evidence,
   };
 }
@@ -293,15 +293,15 @@ export const cutSomehow = (evidence: Lines, peer?: string): Reason => ({
 export const lostTheOthers = (others: readonly string[], evidence: Lines): Reason => ({
   ...cutSomehow(evidence),
   causes: ['link-down', 'one-way', 'unknown'],
-  text: `it kept running but lost contact with ${listed(others.length > 4 ? [`${others.length} nodes`] : others)} at once, so either the network failed or ${others.length > 1 ? 'they all' : 'that node'} stopped`,
+  text: `it kept running but suddenly lost contact with ${listed(others.length > 4 ? [`${others.length} nodes`] : others)}, so either the network failed or ${others.length > 1 ? 'they all' : 'that node'} stopped`,
   plural:
-    'they kept running but lost contact with the other nodes at once, so either the network failed or all of those nodes stopped',
+    'they kept running but lost contact with all other nodes at the same time, so either the network failed or all of those nodes stopped',
   needs: others.slice(0, 1),
 });
 
 export const cutOrPaused = (evidence: Lines): Reason => ({
   ...unknown(
-    'it lost contact with the other nodes, and no known cause was found (the network may have failed, or it stalled)',
+    'it lost contact with the other nodes, and no known cause was found (the network may have failed, or the node may have stalled)',
     evidence,
     'they lost contact with the other nodes, and no known cause was found (the network may have failed, or they stalled)',
   ),
@@ -321,7 +321,7 @@ export const failedOver = (link: number, { choice, wasActive }: Failover, isBack
 
 export const deadSwitch = (link: number, evidence: Lines): Reason => ({
   causes: ['link-down', 'switch'],
-  text: 'all its paths went down at once, which points to the network that they share',
+  text: 'all of its connections went down at once, which suggests a fault in their shared network',
   remedy: `Check the switch of link ${link}: its power, its uptime, spanning tree and its VLAN. A firewall rule on all nodes can cause the same symptoms.`,
   evidence,
 });

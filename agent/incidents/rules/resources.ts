@@ -41,7 +41,7 @@ export function resourceFailures(timeline: Timeline, isFree: (line: Entry) => bo
         text: isOfProxmox
           ? `HA could not ${action} it`
           : action === ''
-            ? `Pacemaker no longer runs ${names.length > 1 ? 'them' : 'it'} there, because the failures have reached the limit (migration-threshold)`
+            ? `Pacemaker no longer runs ${names.length > 1 ? 'them' : 'it'} there, because the fail count has reached the limit (migration-threshold)`
             : `Pacemaker ${own.every(({ sign }) => sign.isRecalled) ? 'had recorded' : 'logged'} that the ${action} of ${name} ${result === '' ? 'failed' : `ended with "${result}"`}${said === undefined ? '' : `, and its agent reported "${said.sign.why}"`}`,
         remedy: isOfProxmox
           ? `The task log on ${node} shows the cause. If HA has put the guest into the error state, disable the HA resource and enable it again.`

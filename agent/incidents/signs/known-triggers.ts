@@ -42,7 +42,7 @@ export const DECISIVE_TRIGGERS = {
     5,
     (card) => `its NIC ${card} hung`,
     (card) =>
-      `Disable offloading on that NIC, which is the known workaround for Intel’s e1000e: ethtool -K ${card} tso off gso off gro off, also in a post-up line of its configuration. If it recurs, change its driver or firmware.`,
+      `Disable offloading on that NIC (the known workaround for Intel’s e1000e): run "ethtool -K ${card} tso off gso off gro off", and add the command to the NIC’s configuration as a post-up line. If the hang recurs, change the NIC’s driver or firmware.`,
   ),
   'bond-empty': known(
     'cut',
@@ -144,7 +144,7 @@ export const LESSER_TRIGGERS = {
     'lead',
     ['firewall'],
     30,
-    () => 'while its connection tracking table was full and dropped packets',
+    () => 'while its connection tracking table was full and packets were being dropped',
     'Raise net.netfilter.nf_conntrack_max, and find out what is opening so many connections.',
   ),
   'firewall-drop': known(
@@ -208,8 +208,8 @@ export const LESSER_TRIGGERS = {
     'lead',
     ['address'],
     10,
-    () => 'while Corosync had lost its address and used the loopback address',
-    'Restart Corosync when its NIC has its address again. Do not test a cluster with ifdown; block its ports instead.',
+    () => 'while Corosync was using the loopback address after losing its own address',
+    'Restart Corosync after the address is restored on the NIC. Do not test a cluster with ifdown; block its ports instead.',
   ),
   'no-quorum': known(
     'nothing',

@@ -61,7 +61,7 @@ export function readExamination(subject: Subject, told: NodeAnswers, status: Eng
     void (reason !== null && unchecked.push({ check, node: node.name, reason }));
   for (const [name, [check, program]] of Object.entries(CHECKS)) note(check, whyMissing(answers.get(name), program));
   if (clock === null) note('the clock', 'the date command does not report fractions of a second');
-  if (status === null) note('links and votes', 'its engine has not reported its status');
+  if (status === null) note('links and votes', 'its cluster engine has not reported its status');
 
   const conf = textOf(answers, 'conf');
   const cmap = readCmap(text('corosync'));

@@ -112,7 +112,7 @@ const CAUSES: readonly (readonly [printed: RegExp, sentence: (names: readonly st
   [
     /Unable to locate package|has no installation candidate/,
     (names) =>
-      `no configured repository has the ${listed(names)}. Enable the "main" component on Debian or "universe" on Ubuntu in /etc/apt/sources.list, and check the output of "apt-get update".`,
+      `no configured repository provides the ${listed(names)}. Enable the "main" component on Debian or "universe" on Ubuntu in /etc/apt/sources.list, and check the output of "apt-get update".`,
   ],
   [/Permission denied|are you root/, () => 'root privileges are required.'],
 ];

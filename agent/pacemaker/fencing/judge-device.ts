@@ -65,7 +65,7 @@ export function judgeDevice(
   return ok(
     names.some((name) => isSame(name, node))
       ? `it controls ${node}`
-      : "the device reports the machine as powered on, but does not report the machine's name",
+      : 'the device reports that the machine is powered on, but does not report its name',
   );
 }
 

@@ -247,7 +247,7 @@ export class FuseMount {
     try {
       if (!isLost) this.#device.unmount();
     } catch (error) {
-      this.#port.warn(`${messageOf(error)}. The mount is removed at the next start.`);
+      this.#port.warn(`${messageOf(error)}. The mount will be removed the next time pmxcfs starts.`);
     }
   }
 

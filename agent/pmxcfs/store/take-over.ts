@@ -53,7 +53,7 @@ export function unusedDatabase({
 /** Describes the database that `unusedDatabase` has found, and says what can be done with it. */
 export const unusedWords = (file: string): string =>
   `${file} is a second /etc/pve database, left by an earlier agent. It is not in use. ` +
-  `Inspect it with "pmxcfs check ${file}". To use it, stop pmxcfs and run "pmxcfs restore ${file}". Move it away if you do not need it.`;
+  `Inspect it with "pmxcfs check ${file}". To use it, stop pmxcfs and run "pmxcfs restore ${file}". If you do not need it, move it to another directory.`;
 
 /** Removes the files of an earlier agent, and the directory if it is then empty. */
 export function removeFormer(folder: string): void {

@@ -6,7 +6,7 @@ export const dissolution = z.object({ kind: z.literal('dissolution'), leaving: z
 
 export const DISSOLUTION_WORDS: KindWords<z.infer<typeof dissolution>> = (_change, { author, startedOn }) => ({
   title: 'the dissolution of the cluster',
-  underWay: `${author} is dissolving the cluster from ${startedOn}`,
+  underWay: `${author} is dissolving the cluster (started on ${startedOn})`,
   task: { kind: 'dissolve', title: 'Make all nodes standalone' },
   rolledBack: 'The cluster was not dissolved.',
 });

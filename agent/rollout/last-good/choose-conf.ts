@@ -103,7 +103,7 @@ export function faultOfStarts({ starts, refused, proven }: ConfRecord, text: str
   if (starts?.text !== text || starts.count < MAX_STARTS || isStarted(proven, text)) return null;
   return {
     kind: 'ended',
-    reason: `the engine exited on all ${starts.count} attempts to start with this file`,
+    reason: `the cluster engine exited on all ${starts.count} attempts to start with this file`,
     line: null,
   };
 }

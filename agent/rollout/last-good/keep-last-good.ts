@@ -89,7 +89,10 @@ export class LastGood {
     const fault = givesUp(known, text, { withoutQuorumMs: lasted, others });
     if (fault === null) return;
     if (fault.kind === 'alone' && (await this.#ports.isAwaited(text))) {
-      this.#say('warning', `${fault.reason}. The other nodes have the same file: restart their engines too`);
+      this.#say(
+        'warning',
+        `${fault.reason}. The other nodes have the same file: restart the cluster engine on them too`,
+      );
       this.#state = null;
       return;
     }
@@ -108,7 +111,7 @@ export class LastGood {
   async #giveUp(text: string, fault: Fault): Promise<void> {
     const { instant, record, restartEngine } = this.#ports;
     await record.change((one) => giveUp(one, text, fault, instant()));
-    this.#say('error', `${fault.reason}: the engine restarts with the last corosync.conf that worked`);
+    this.#say('error', `${fault.reason}: restarting the cluster engine with the last corosync.conf that worked`);
     this.#state = null;
     // The start chooses the file (prepare-engine.ts).
     await restartEngine();

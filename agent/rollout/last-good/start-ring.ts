@@ -17,7 +17,7 @@ export async function startRing(
   log: (severity: EventSeverity, message: string) => void,
 ): Promise<BundledEngine | null> {
   if (!(await prepareEngine(layout, log))) {
-    log('notice', 'this node has left its cluster, so its engine does not start');
+    log('notice', 'this node has left its cluster, so the cluster engine is not started');
     return null;
   }
   prioritizeSession();

@@ -85,7 +85,7 @@ export async function bootstrapAgent(
       onProgress(`Fetching the runtime for ${found.machine}`, 0);
       await fetchRuntime(arch).catch((error: unknown) => {
         throw new Error(
-          `This host needs the agent's runtime for ${found.machine}, which this computer could not fetch (${messageOf(error)}). Nothing was changed on the host.`,
+          `This host needs the agent runtime for ${found.machine}, but this computer could not download it (${messageOf(error)}). Nothing was changed on the host.`,
           { cause: error },
         );
       });

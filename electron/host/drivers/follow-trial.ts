@@ -59,9 +59,10 @@ function describeRollback(
   if (check === null) return `Version ${version} was rolled back: ${why}`;
   const losses = check.comparison?.losses ?? [];
   return losses.length === 0
-    ? `Version ${version} was not kept, and its rollback could not be verified.`
-    : `Version ${version} was not kept, and its rollback is incomplete: ${describeLosses(losses)}`;
+    ? `Version ${version} was not confirmed, and its rollback could not be verified.`
+    : `Version ${version} was not confirmed, and its rollback is incomplete: ${describeLosses(losses)}`;
 }
 
 export const FIREWALL_ON_TRIAL = 'The new rules are active on all nodes. They are rolled back unless you keep them.';
-export const CONF_ON_TRIAL = 'All nodes have loaded the new file. It is rolled back unless you keep it in time.';
+export const CONF_ON_TRIAL =
+  'All nodes have loaded the new file. The change is rolled back unless you confirm it in time.';

@@ -21,7 +21,7 @@ const ADOPTED = ['proxmox', ...PACEMAKER_OR_COROSYNC] as const;
 const onEach = (types: readonly ClusterType[], text: string): Partial<Record<ClusterType, string>> =>
   Object.fromEntries(types.map((type) => [type, text]));
 
-const SIMULATED = 'The cluster is simulated. This needs real machines.';
+const SIMULATED = 'The cluster is simulated. This feature requires real machines.';
 const NO_GUESTS = 'The app can manage guests only on Proxmox VE or with the Ringmaster agent.';
 const NO_STORAGE = 'Only Proxmox VE and the Ringmaster agent define storages for a whole cluster.';
 const NO_HA = 'Corosync runs without Pacemaker here, so there is no HA.';
@@ -65,7 +65,7 @@ const ROWS: Readonly<Record<ProcedureId, Row>> = {
   qdeviceRemoval: {
     title: 'Remove the QDevice',
     reason:
-      'The app needs pcs or pvecm for this. Remove the device section from corosync.conf, and stop the client on every node.',
+      'The app needs pcs or pvecm to remove a QDevice. Remove the device section from corosync.conf, and stop the QDevice client on every node.',
     reasons: { crm: 'The app does not support QDevice removal with crmsh.' },
     commands: {
       proxmox: 'pvecm qdevice remove',
@@ -175,7 +175,12 @@ export const procedureTitle = (id: ProcedureId): string => ROWS[id].title;
 
 /** Meaningful only for a procedure that the driver of that type omits. */
 export function whyUnavailable(id: ProcedureId, type: ClusterType): Unavailable {
-  const { commands, needless, reason = 'The app does not support this on this type of cluster.', reasons } = ROWS[id];
+  const {
+    commands,
+    needless,
+    reason = 'The app does not support this operation on this type of cluster.',
+    reasons,
+  } = ROWS[id];
   const isNeedless = needless?.includes(type) === true;
   if (type === 'demo' && !isNeedless) return { reason: SIMULATED };
   const command = commands?.[type];

@@ -72,7 +72,7 @@ function reasonOf({ left, connection, agentFailed, isAdopted = false, engine, tr
   if (connection?.kind === 'unreachable') return connection.refused === true ? 'SSH refused' : 'SSH is not responding';
   if (connection?.kind === 'connected' && agentFailed)
     return isAdopted
-      ? 'SSH works, but the host does not report this cluster'
+      ? 'SSH works, but the host does not report being a member of this cluster'
       : 'SSH works, but its agent is not responding';
   return left?.reason ?? 'the other nodes cannot reach it';
 }

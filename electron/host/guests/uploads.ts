@@ -37,7 +37,7 @@ export class Uploads {
 
   async send(id: string, data: string): Promise<void> {
     const upload = this.#open.get(id);
-    if (upload === undefined) throw new Error('This upload has ended. Start it again.');
+    if (upload === undefined) throw new Error('This upload is no longer active. Upload the file again.');
     const { closed, stdin } = upload.command;
     const sent = new Promise<null>((resolve) => stdin.write(Buffer.from(data, 'base64'), () => resolve(null)));
     const ended = await Promise.race([sent, closed.then((code) => ({ code }))]);

@@ -182,7 +182,7 @@ export async function serveBrowser(
 
   async function logIn(request: IncomingMessage, response: ServerResponse, logins: Logins): Promise<void> {
     if (!isAllowedOrigin(request))
-      return page(response, 403, messagePage('Refused', 'Log in from this server’s page.'));
+      return page(response, 403, messagePage('Refused', 'Use this server’s own login page to log in.'));
     const form = await readForm(request);
     if (form === null) return page(response, 413, messagePage('Refused', 'The submitted form is too large.'));
     const account = form.get('account') ?? '';

@@ -40,7 +40,7 @@ export const HA_PROGRAMS = [
  * cannot, because it lacks CAP_SYS_ADMIN.
  */
 export async function whyNoNamespaces(): Promise<string | null> {
-  if (process.platform !== 'linux') return 'there are no network namespaces outside Linux';
+  if (process.platform !== 'linux') return 'network namespaces are available only on Linux';
   if (process.getuid?.() !== 0) return 'creating network namespaces needs root';
   const tried = await run('unshare', ['--mount', '--net', '--uts', '--ipc', '--pid', '--fork', 'true']);
   return tried.code === 0 ? null : tried.stderr.trim().split('\n')[0] || 'unshare failed';

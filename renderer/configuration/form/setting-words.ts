@@ -182,7 +182,7 @@ function twoNodeWords({ conf: { nodelist, quorum }, dialect }: Situation): strin
 /** Describes the option when it is on, as its label does. */
 function waitForAllWords({ conf: { nodelist, quorum } }: Situation): string {
   const all = nodelist.length === 2 ? 'both nodes' : nodelist.length > 2 ? `all ${nodelist.length} nodes` : 'all nodes';
-  const effect = `the cluster has no quorum after a cold start until ${all} have been online together.`;
+  const effect = `the cluster has no quorum after a cold start until ${all} have been online at the same time.`;
   return quorum.waitForAll ? `On: ${effect}` : `When on, ${effect}`;
 }
 

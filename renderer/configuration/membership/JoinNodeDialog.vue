@@ -111,7 +111,7 @@ function proceed(): void {
       </Banner>
       <p v-if="typed !== null" class="muted small-text">
         The cluster assigns the node ID.
-        <template v-if="extraLinks.length > 0">The join uses only the links that the cluster has now.</template>
+        <template v-if="extraLinks.length > 0">The node joins using only the existing cluster links.</template>
         Your other changes remain in the draft and can be applied afterward.
       </p>
     </div>

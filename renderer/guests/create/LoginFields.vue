@@ -49,7 +49,7 @@ watchEffect(() => {
       label="Password"
       placeholder="None"
       autocomplete="new-password"
-      :hint="asksUser ? 'For logging in on the VNC console.' : 'For root. SSH usually accepts only keys.'"
+      :hint="asksUser ? 'Used to log in at the VNC console.' : 'For root. SSH usually accepts only keys.'"
       :error="problems?.password ?? null"
     />
     <TextField

@@ -183,7 +183,10 @@ describe('on the demo', () => {
       .getByTestId('cluster-trouble')
       .getByText('The rollback of version 7 is incomplete: demo3 has left the cluster.')
       .waitFor();
-    await page.getByTestId('ended-line').getByText('Version 7 was not kept, and its rollback is incomplete').waitFor();
+    await page
+      .getByTestId('ended-line')
+      .getByText('Version 7 was not confirmed, and its rollback is incomplete')
+      .waitFor();
     assert.equal(await page.getByText(/Version 7 .*was rolled back/).count(), 0);
     await inAllLooks(view, 'trial-incomplete');
     await demo.api.labStart('demo3');

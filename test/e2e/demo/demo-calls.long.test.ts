@@ -322,7 +322,10 @@ test('what needs a real machine is refused with a sentence', async () => {
     () => demo.api.openGuestScreen(id, 100),
     () => demo.api.planMove(id, 'corosync'),
   ])
-    await assert.rejects(call, /is simulated\. This needs (a real machine|real machines)\.$/);
+    await assert.rejects(
+      call,
+      /is simulated\. This (action requires a real machine|feature requires real machines)\.$/,
+    );
   await assert.rejects(demo.api.labKill('pve1'), /The demo has no node pve1\./);
 });
 

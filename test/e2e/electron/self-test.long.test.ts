@@ -74,7 +74,7 @@ describe('the self-test', { skip: await whyNoPackagedApp() }, () => {
     failsWithDamaged(
       join('agent', readdirSync(join(packaged, 'resources', 'agent')).find((name) => name.includes('arm64')) ?? ''),
       (bytes) => bytes.fill(0, 1000, 1100),
-      /failed at "check the agent for the servers": .*arm64.* is damaged/,
+      /failed at "check the agent bundle": .*arm64.* is damaged/,
     ));
 
   test('fails on a package without the demo', () =>
@@ -97,6 +97,6 @@ describe('the self-test', { skip: await whyNoPackagedApp() }, () => {
     const run = desktop.launch('--self-test');
     await reaches(run, 'open the window');
     run.child.kill('SIGTERM');
-    await fails(run, /failed at ".+": The app was told to quit/);
+    await fails(run, /failed at ".+": The app received a request to quit/);
   });
 });

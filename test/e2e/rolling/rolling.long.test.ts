@@ -44,7 +44,7 @@ test('the plan asks about the guest with a local disk first, and shows the order
   await inBothThemes('1-plan');
   assert.deepEqual(await accessibilityProblems(page), []);
   await shown('stuck-102').getByLabel('Shut down and restart').check();
-  await shown('plan-of-demo2').getByText('is shut down, and started again').waitFor();
+  await shown('plan-of-demo2').getByText('will be shut down and started again').waitFor();
   await shown('stuck-102').getByLabel('Migrate with local disks').check();
   await shown('plan-of-demo2').getByText('with a copy of its disks').waitFor();
   assert.equal(await guests(), guestsBefore);

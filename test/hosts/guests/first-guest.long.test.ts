@@ -190,7 +190,7 @@ describe('the page "Your first guest"', { skip: whyNoRealGuests }, () => {
     await hp3.run(`systemd-run -q --unit without-hp2 sh -c ${quote(WRITES_WITHOUT_HP2)}`);
     const { code, stderr } = await hp1.attempt('pvecm bridge --card hp2=host0 --confirm-within 30');
     assert.equal(code, 1);
-    assert.match(stderr, /vmbr0 did not work on hp2.*hp2 has rolled back, and host0 is restored/);
+    assert.match(stderr, /vmbr0 did not work on hp2.*hp2 has rolled back the change, and host0 has been restored/);
     await settles(hp3, 'test -e /run/wrote-without-hp2');
     assert.equal(await hp2.run(NETWORK_FILES), files);
     assert.notEqual((await hp2.attempt('ip link show vmbr0')).code, 0);

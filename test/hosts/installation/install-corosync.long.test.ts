@@ -37,7 +37,7 @@ describe('Corosync is installed by "pvecm create"', { skip: whyNoHosts() }, () =
     await host.run(`echo 'deb [trusted=yes] file:/srv/empty ./' > ${SOURCES}`);
     const { code, stderr } = await host.attempt('pvecm create lab --engine corosync');
     assert.equal(code, 1);
-    assert.match(stderr, /no configured repository has the package corosync.*"main" component/);
+    assert.match(stderr, /no configured repository provides the package corosync.*"main" component/);
   });
 
   test('is installed, does not start with the example configuration, and runs the new cluster', async () => {

@@ -134,7 +134,7 @@ describe('standby of a node with Pacemaker', { skip: whyNoHosts() }, () => {
     await setStandby(hp2, true);
     await setStandby(hp2, false);
     assert.equal(await hp1.run(`${standby} --query --quiet`), 'on\n');
-    await assert.rejects(setStandby(hp1, true), /Pacemaker has no other node for the resources on hp1/);
+    await assert.rejects(setStandby(hp1, true), /No other node can run the resources on hp1/);
     assert.equal(cluster()?.members.find(({ name }) => name === 'hp1')?.maintenanceMs, null);
     await runsOn(hp1);
   });

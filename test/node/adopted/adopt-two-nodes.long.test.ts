@@ -36,7 +36,7 @@ describe('an adopted cluster of one node', { skip: whyNoCorosyncLab, timeout: 24
     assert.match(procedure?.losses.join(' ') ?? '', /The old CIB of two, which has resources, is removed/);
     const quorum = checks.find(({ id }) => id === 'quorum');
     assert.equal(quorum?.state, 'warn', JSON.stringify(checks, null, 1));
-    assert.match(quorum.detail, /no quorum for a few seconds, until two has started/);
+    assert.match(quorum.detail, /will lose quorum for a few seconds, until two has started/);
     await on.succeeded(await on.app.api.join(on.cluster.id, [second]));
     const saved = `test ! -e ${cib} && tar -xzOf /var/lib/ringmaster-backups/*-before-join.tar.gz ${cib.slice(1)}`;
     assert.match(await hosts.run('two', saved), /epoch="9"/);

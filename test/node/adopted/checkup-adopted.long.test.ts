@@ -135,7 +135,7 @@ describe('the check-up of an adopted cluster', { skip: whyNoCorosyncLab, timeout
     const checkup = await checkUp();
     assert.match(
       foundIn(checkup, 'token-short', 'warning'),
-      /The engine on db3 was paused for [\d.]+ s, and the token timeout is 2\.[67] s/,
+      /The cluster engine on db3 was paused for [\d.]+ s, and the token timeout is 2\.[67] s/,
     );
     const downs = on.app.snapshot().hosts[0]?.adopted?.links.find(({ peer }) => peer === 3)?.downs ?? 0;
     assert.ok(downs >= 5, `db1 has lost db3 ${downs} times`);

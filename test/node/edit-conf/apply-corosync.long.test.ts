@@ -65,7 +65,7 @@ describe('an apply on Corosync', { skip: whyNoCorosyncLab }, () => {
     }
     const { code, out, err } = await ended;
     assert.equal(code, 0, out + err);
-    assert.match(out, /pve2 +restarts its engine \(2 of 3\)|pve2 restarts its engine \(2 of 3\)/);
+    assert.match(out, /pve2 +restarts its cluster engine \(2 of 3\)|pve2 restarts its cluster engine \(2 of 3\)/);
     assert.ok(least >= 2, `there were ${least} votes`);
     for (const [index, name] of NODES.entries()) {
       assert.notEqual(engineOf(name), engines[index], `${name} has restarted`);

@@ -79,7 +79,7 @@ describe('the health of a pair with a QDevice during an apply', { skip: whyNoCor
     const { code, out } = lab.on('pve1', 'pvecm conf revert');
     assert.deepEqual(pids(), running);
     assert.equal(code, 1);
-    assert.match(out, /is not complete\. On pve2: the engine is running version \d+ instead of/);
+    assert.match(out, /is not complete\. On pve2: the cluster engine is running version \d+ instead of/);
     assert.match(
       lab.run('pve1', 'pvecm status'),
       /At risk\. The rollback of corosync\.conf version \d+ is not complete/,

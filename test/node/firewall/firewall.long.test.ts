@@ -299,7 +299,7 @@ IN ACCEPT -p tcp -dport 9104`);
       `printf '[OPTIONS]\\nenable: 1\\n[RULES]\\nIN SSH(ACCEPT) -source 10.1.0.5\\n' > /root/cluster.fw
        pvecm firewall check /root/cluster.fw`,
     );
-    assert.match(checked, /^firewall\/cluster\.fw:4:1: warning: SSH is open to all\. /);
+    assert.match(checked, /^firewall\/cluster\.fw:4:1: warning: SSH is open to all sources\. /);
   });
 
   test('a file with an error changes nothing, and each node says so', async () => {

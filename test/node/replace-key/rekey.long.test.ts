@@ -220,7 +220,7 @@ describe('a new key on a running cluster', () => {
     const hex = one.key.toString('hex');
     for (const node of nodes) {
       const events = readEvents(node.layout, 1000).map(({ message }) => message);
-      assert.ok(events.some((message) => message.includes('encrypts with the new cluster key')));
+      assert.ok(events.some((message) => message.includes('encrypts traffic with the new cluster key')));
       for (const message of events)
         assert.ok(!message.includes(text.slice(0, 24)) && !message.includes(hex.slice(0, 24)));
     }

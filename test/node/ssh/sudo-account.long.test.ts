@@ -231,9 +231,9 @@ describe('an account that may use sudo with its password', { skip: whyNoSudoHost
       );
       assert.match(
         bare ?? '',
-        /sudo on 127.0.0.1 requires the password of admin. No password was entered at a terminal/,
+        /sudo on 127.0.0.1 requires the password of admin. No password was entered interactively/,
       );
-      assert.match(json ?? '', /requires the password of admin. There is no password prompt with --json/);
+      assert.match(json ?? '', /requires the password of admin. The --json option disables the password prompt/);
     });
   });
 });

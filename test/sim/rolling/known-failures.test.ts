@@ -246,7 +246,7 @@ describe('a run', () => {
     const run = await sim.lead();
     assert.deepEqual(
       resumed(run, { ...none, leave: ['100'] }),
-      err('the choice leave is not available for this pause'),
+      err('the choice "leave" is not available at this point'),
     );
     assert.deepEqual(
       resumed(run, { ...none, shutDown: ['7'] }),
@@ -254,7 +254,7 @@ describe('a run', () => {
     );
     assert.deepEqual(
       resumed(run, { ...none, accepts: true }),
-      err('the current pause has no problem that can be accepted'),
+      err('the run is not paused on a problem that can be accepted'),
     );
   });
 });

@@ -22,7 +22,7 @@ const answer = (source: string, port: string, cluster = FILE): string => {
 
 describe('the firewall of Proxmox VE', () => {
   test('lets the node network and the set "management" in, after the rules', () => {
-    assert.match(answer('10.0.0.77', '8006'), /^Yes: Proxmox VE lets the node network/);
+    assert.match(answer('10.0.0.77', '8006'), /^Yes: Proxmox VE allows access to .+ from the node network/);
     assert.match(answer('10.9.0.7', '22'), /^Yes: /);
     assert.match(answer('10.0.0.77', '3128'), /^No: line 6 of cluster\.fw/);
     assert.match(answer('10.0.0.1', '5405/udp'), /^Yes: .*cluster traffic/);

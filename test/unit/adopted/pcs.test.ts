@@ -222,7 +222,7 @@ test('joins and removals check the QDevice that is configured', () => {
   assert.match(access(seeing({ q: 'rejected' }), false), /^fail: .*Add that host to the app/);
   assert.match(
     access({ version: '0.11.4' }, true),
-    /^fail: pcs needs the existing QDevice certificates to request a new one, but n1 has no QDevice certificates/,
+    /^fail: pcs needs the current QDevice certificates to request a new one, but they are missing on n1/,
   );
   const odd = setValue(withDevice(confOf(3), 'q'), 'quorum.device.net', 'algorithm', 'ffsplit');
   assert.deepEqual(

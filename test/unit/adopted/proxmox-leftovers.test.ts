@@ -126,7 +126,9 @@ describe('the guests of a former node', () => {
     assert.deepEqual(
       warned.map(
         ({ text }) =>
-          /^\S+ has (\w+), configured for pve4\. On pve1 the guest may not start.*powered off/.exec(text)?.[1],
+          /^\S+ contains settings specific to pve4: (\w+)\. On pve1 the guest may not start.*powered off/.exec(
+            text,
+          )?.[1],
       ),
       ['hostpci0', 'dev0'],
     );

@@ -146,7 +146,7 @@ describe('the volumes', () => {
     );
     assert.equal(
       (await plan({ pve2: 40, pve3: 1 })).stuck.find(({ chosen }) => chosen === null)?.reason,
-      'Its disks on lvm need 32 GiB, but pve2 has 8 GiB free there. Its disks on lvm need 32 GiB, but pve3 has 1 GiB free there.',
+      'Its disks on lvm need 32 GiB, but only 8 GiB is free on pve2. Its disks on lvm need 32 GiB, but only 1 GiB is free on pve3.',
     );
   });
 
@@ -288,7 +288,10 @@ test('may-stop knows replicas, devices of containers, and lines that it cannot c
     said({ guests: { 'ct:100': `${ROOT}dev0: /dev/ttyUSB0\n` } }),
     /100 cannot be migrated\. It uses dev0 on its node\./,
   );
-  assert.match(said({ guests: { 'vm:100': 'args: -a\n' } }), /100 has args in its configuration, which may not work/);
+  assert.match(
+    said({ guests: { 'vm:100': 'args: -a\n' } }),
+    /configuration of .*100 contains args, which may not work/,
+  );
 });
 
 test("a failure has the words of the program that failed, not ssh's exit code", () => {

@@ -105,7 +105,10 @@ test('a migration is refused where the real manager undid it, and allowed where 
   assert.equal(why(ruled, 107), 'The HA rule "licence" allows the guest on pve1, pve3 only.');
   assert.equal(why(ruled, 100, 'pve3'), null);
   assert.match(why(ruled, 101) ?? '', /"near" prefers pve1, so HA would migrate the guest back/);
-  assert.equal(why(ruled, 105), 'The HA rule "spread" keeps the guest apart from vm:106, which is on pve2.');
+  assert.equal(
+    why(ruled, 105),
+    'The HA rule "spread" does not allow the guest on the same node as vm:106, which is on pve2.',
+  );
   assert.match(why(stateAt('maintenance', 8), 100) ?? '', /pve2 is in standby/);
   assert.match(why(stateAt('pause', 4), 100) ?? '', /HA is in maintenance mode/);
   // Proxmox VE 8 has groups only. The format is that of src/test/test-group-migrate1/groups in pve-ha-manager.

@@ -30,7 +30,7 @@ describe('a QDevice', () => {
   test('is refused where Corosync or corosync-qdevice would reject what pvecm writes', () => {
     assert.equal(failures(qdevice.checkQDeviceConf(confOf(2))), '');
     assert.equal(failures(qdevice.checkQDeviceConf(setValue(confOf(2), 'quorum', 'two_node', '0'))), '');
-    assert.match(failures(qdevice.checkQDeviceConf(confOf(1))), /one node/);
+    assert.match(failures(qdevice.checkQDeviceConf(confOf(1))), /single-node cluster/);
     for (const option of ['two_node', 'last_man_standing', 'auto_tie_breaker', 'allow_downscale', 'expected_votes'])
       assert.match(failures(qdevice.checkQDeviceConf(setValue(confOf(2), 'quorum', option, '1'))), new RegExp(option));
     for (const [count, consequence] of [

@@ -149,7 +149,10 @@ describe('the picture of a cluster', () => {
   });
   test('with every engine down the reason is shown and nobody is a member', () => {
     const seen = view(witness({ local: 1, state: { kind: 'down', reason: 'it crashed' } }));
-    assert.match(seen.health.headline, /: no reachable node is a cluster member, and the engine on pve1 is down\.$/);
+    assert.match(
+      seen.health.headline,
+      /: no reachable node is a cluster member, and the cluster engine on pve1 is down\.$/,
+    );
     assert.equal(seen.members[0]?.down?.why, 'it crashed');
     assert.ok(seen.members.every(({ state, ifItFailed }) => state === 'absent' && ifItFailed === null));
   });

@@ -52,9 +52,9 @@ describe('the operation of an apply', () => {
     };
     assert.equal(
       await errorWith({ rows: [], losses: [{ key: 'member:b', text: 'b has left the cluster.', canOverride: true }] }),
-      'Version 8 was not kept, and its rollback is incomplete: b has left the cluster.',
+      'Version 8 was not confirmed, and its rollback is incomplete: b has left the cluster.',
     );
-    assert.equal(await errorWith(null), 'Version 8 was not kept, and its rollback could not be verified.');
+    assert.equal(await errorWith(null), 'Version 8 was not confirmed, and its rollback could not be verified.');
   });
 
   test('says who kept the changes', async () => {

@@ -181,9 +181,15 @@ test('a file of secrets that is damaged or newer is kept aside and named', () =>
   const directory = mkdtempSync(join(folder, 'secrets-'));
   assert.equal(unusableSecrets(directory), null);
   writeFileSync(join(directory, 'secrets.json'), '{"version": 1, "sec');
-  assert.match(unusableSecrets(directory) ?? '', /secrets\.json was damaged\. It is kept as .*secrets\.json\.damaged-/);
+  assert.match(
+    unusableSecrets(directory) ?? '',
+    /secrets\.json was damaged\. It was renamed to .*secrets\.json\.damaged-/,
+  );
   writeFileSync(join(directory, 'secrets.json'), '{"version": 2}');
-  assert.match(unusableSecrets(directory) ?? '', /has format 2, .* reads format 1.* kept as .*secrets\.json\.newer-/);
+  assert.match(
+    unusableSecrets(directory) ?? '',
+    /has format 2, .* reads format 1.* renamed to .*secrets\.json\.newer-/,
+  );
   assert.equal(readdirSync(directory).length, 2);
 });
 

@@ -110,7 +110,7 @@ describe('the plan of an apply', () => {
   test('does not restart one after the other where that would cost the quorum, and says so', () => {
     const two = good(known(2), (text) => text.replace('passive', 'active'));
     assert.equal(two.method, 'whole-restart');
-    assert.match(two.warnings.join(' '), /No node can restart its engine without the cluster losing quorum/);
+    assert.match(two.warnings.join(' '), /No node can restart its cluster engine without causing a loss of quorum/);
     assert.equal(good(known(3, { absent: 1 }), (text) => text.replace('passive', 'active')).method, 'whole-restart');
   });
 

@@ -169,7 +169,7 @@ describe('the step that installs', () => {
     const ticket = { clusterName: 'lab', engine: 'corosync', nodeId: 1, conf, authkey: 'a2V5' } as const;
     await assert.rejects(
       joinCluster(newcomer.ports, ticket, stepWatcher()),
-      /no configured repository has the package/,
+      /no configured repository provides the package/,
     );
     assert.deepEqual(newcomer.calls, ['apt-get update', 'apt-get download']);
   });

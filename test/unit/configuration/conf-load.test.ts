@@ -55,6 +55,6 @@ test('a ring that forms late, and an engine that answers late, are no failure wh
 
 test('the node gives its reason before the stage ends, and a refusal at once', async () => {
   assert.equal(await answerOf({ formsS: 99 }), '40 s: not in effect: the ring is being formed');
-  assert.equal(await answerOf({ silentS: 99 }), '40 s: the engine did not load it: it does not answer');
-  assert.equal(await answerOf({ refusal: 'no' }), '0 s: the engine did not load it: no');
+  assert.equal(await answerOf({ silentS: 99 }), '40 s: the cluster engine did not load it: it does not answer');
+  assert.equal(await answerOf({ refusal: 'no' }), '0 s: the cluster engine did not load it: no');
 });

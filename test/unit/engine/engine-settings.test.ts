@@ -296,10 +296,13 @@ describe('a reload', () => {
 
   test('does not apply what all nodes must change together, and says when it takes effect', () => {
     const cases: [Shape, RegExp][] = [
-      [{ totem: ['transport: udp'] }, /transport changes from udpu to udp after the engine is restarted on all nodes/],
+      [
+        { totem: ['transport: udp'] },
+        /transport changes from udpu to udp after the cluster engine is restarted on all nodes/,
+      ],
       [
         { totem: ['transport: udpu', 'secauth: on'] },
-        /encryption is enabled after the engine is restarted on all nodes at once/,
+        /encryption is enabled after the cluster engine is restarted on all nodes at once/,
       ],
       [{ interfaces: [['linknumber: 0', 'mcastport: 6000']] }, /the port of link 0 changes from 5405 to 6000/],
     ];

@@ -188,7 +188,10 @@ for (const isOurs of [true, false])
         'Ceph on its cluster network (tcp port 6800 to 7568) between pve1, pve2 and pve3, by policy_in',
       );
       const same = await judged(rules('IN SSH(ACCEPT)'), { before: rules() });
-      assert.deepEqual([same.refused, same.warnings[0]?.endsWith('but so do the old rules.')], ['', true]);
+      assert.deepEqual(
+        [same.refused, same.warnings[0]?.startsWith('Both the old and the new rules block ')],
+        ['', true],
+      );
     });
 
     test('are refused when they close a port that a daemon of Ceph uses, also in a network that no file names', async () => {

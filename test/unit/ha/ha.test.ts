@@ -337,7 +337,7 @@ void test('the timeouts of the watchdogs follow from the witness, and from what 
   assert.equal(times({}, { ...WATCHDOG, timeoutS: 35 }), '35 70');
   assert.equal(times({ nodes: withSbd(sbd({ timeoutS: 60 })) }, { ...WATCHDOG, timeoutS: 20 }), '20 120');
   assert.match(times({ conf }, { ...WATCHDOG, timeoutS: 20 }), /too short: choose 35 s/);
-  assert.match(times({ nodes: withSbd(sbd({ hasDisk: true })) }), /has a disk/);
+  assert.match(times({ nodes: withSbd(sbd({ hasDisk: true })) }), /uses a disk/);
   assert.match(times({ nodes: withSbd(sbd({ hasTimeoutOption: true })) }), /SBD_OPTS/);
   assert.match(times({ nodes: withSbd().map(({ sbd: _, ...older }) => older) }), /older.*upgrade it/);
 });

@@ -327,11 +327,11 @@ test('machines that a node cannot run are found, also before its upgrade to Debi
     'warning: VM 100 will not start after an upgrade to Debian 13, because of efidisk0.',
     'warning: VM 102 will be assigned a different machine type on Debian 13 and cannot be live-migrated there.',
     'info: Windows in VM 103 may detect different hardware after an upgrade to Debian 13.',
-    'info: VM 104 cannot migrate to all nodes, because of cpu.',
+    'info: VM 104 cannot migrate to some nodes because of cpu.',
   ]);
   assert.deepEqual(found(13, 12, 12), [
     'error: VM 100 cannot start, because of efidisk0.',
-    'info: VM 104 cannot migrate to all nodes, because of cpu.',
+    'info: VM 104 cannot migrate to some nodes because of cpu.',
   ]);
 });
 

@@ -32,7 +32,7 @@ test('a file that was never loaded is a finding, except while a change is under 
   const report = { localConfigVersion: 15 };
   assert.equal(
     messages({ report })[0],
-    'The engine on pve1 is running version 14, but the file on disk is version 15.',
+    'The cluster engine on pve1 is running version 14, but the file on disk is version 15.',
   );
   assert.deepEqual(messages({ report: { ...report, underWay: 'ann is applying version 15.' } }), []);
 });

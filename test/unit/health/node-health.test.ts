@@ -187,7 +187,10 @@ describe('a node that runs without the others', () => {
   test('has no port to hear with', async () => {
     const other = await why(silent, () => undefined, { pid: 7, program: 'nc' });
     assert.match(other ?? '', /^the program nc \(process 7\) is using UDP port 5405/);
-    assert.match((await why(silent, () => undefined, null)) ?? '', /^the engine is not listening on its UDP port 5405/);
+    assert.match(
+      (await why(silent, () => undefined, null)) ?? '',
+      /^the cluster engine is not listening on its UDP port 5405/,
+    );
     assert.match((await why(silent, () => undefined, { pid: 8, program: 'corosync' })) ?? '', /^no response from/);
   });
   test('hears nobody, or does not know more', async () => {

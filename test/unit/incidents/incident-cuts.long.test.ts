@@ -48,7 +48,7 @@ const CLAIMS = [
   'stayed in the cluster',
   'same nodes',
   'without a preceding shutdown',
-  'without having been stopped',
+  'without a clean stop',
   'exited unexpectedly',
   'still offline',
   'rebooted cleanly',
@@ -159,7 +159,7 @@ function assertInOrder({ steps, summary }: Incident): void {
 const isImplied = (claim: string, { causes, during }: Incident): boolean =>
   (claim === 'kept quorum' && during.quorate === true) ||
   (claim === 'same nodes' && causes.includes('packet-loss')) ||
-  (['without having been stopped', 'exited unexpectedly'].includes(claim) && !causes.includes('restart')) ||
+  (['without a clean stop', 'exited unexpectedly'].includes(claim) && !causes.includes('restart')) ||
   (['without a preceding shutdown', 'guests on'].includes(claim) &&
     causes.some((cause) => BEHIND['power-loss']?.includes(cause)));
 

@@ -111,7 +111,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
   ),
   'sbd resets a node before its journal has the cut': story(
     'pve3: link-down, power-loss, fenced',
-    /either it was cut off and sbd’s watchdog reset it/,
+    /either it was isolated and sbd’s watchdog reset it/,
     () =>
       gone()
         .say(3, -40, 'sbd', 'notice: inquisitor_child: Servant pcmk is healthy (age: 0)')

@@ -127,7 +127,7 @@ test('the lab of a newer version is refused with both numbers, and stays as it i
   const paths = labPaths(copied('lab-1'));
   const newer = readFileSync(paths.state, 'utf8').replace('"version": 1', '"version": 2');
   writeFileSync(paths.state, newer);
-  const refusal = /has format 2, .* reads format 1\. Take it down with the newer version/;
+  const refusal = /has format 2, .* reads format 1\. Remove the lab with the newer version/;
   assert.throws(() => needState(paths), refusal);
   await assert.rejects(takeDown(paths.directory), refusal);
   assert.equal(readFileSync(paths.state, 'utf8'), newer);

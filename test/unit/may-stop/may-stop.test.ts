@@ -231,7 +231,7 @@ describe('may a node stop', () => {
         more: { guests: null, pacemaker: { moves: [{ resource: 'ip', to: 'pve2' }], stops: ['disk'] } },
       },
       `Yes, but disk stops.
-  Pacemaker finds no other node for disk, which stops.
+  Pacemaker cannot find another node for disk, which stops.
   Pacemaker moves ip to pve2.
   The guests on pve1 could not be listed.
   Without pve1 the others keep quorum: 4 of 5 votes, 3 needed.
@@ -242,7 +242,7 @@ describe('may a node stop', () => {
       { nodes: 5, more: { guests: [guest(101)], pacemaker: { moves: [], stops: ['fence-pve3'] } } },
       `Yes, but 1 guest stops and fence-pve3 stops.
   g101 (101) stops with pve1.
-  Pacemaker finds no other node for fence-pve3, which stops.
+  Pacemaker cannot find another node for fence-pve3, which stops.
   The other nodes have enough memory for it: migrate it first.
   Without pve1 the others keep quorum: 4 of 5 votes, 3 needed.
 `,

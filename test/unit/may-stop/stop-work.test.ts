@@ -172,7 +172,7 @@ test('a lock is stale unless a living task works on its guest', async (context) 
   node.write('etc/pve/nodes/pve1/qemu-server/102.conf', 'lock: suspended\n');
   const answer = (tasks: string): Promise<string> => said([node.write(ACTIVE, tasks), null, null], PROXMOX);
   const stale =
-    /^Yes, but a guest has a stale lock\.\n.*"snapshot-delete" of web \(101\).*"qm unlock 101" on pve1\.\n$/;
+    /^Yes, but a guest has a stale lock\.\n.*"snapshot-delete" lock on web \(101\).*"qm unlock 101" on pve1\.\n$/;
   assert.match(await answer(`${task('qmdelsnapshot', '101', 1)} 0\n${task('vncproxy', '101')} 0\n`), stale);
   assert.equal(await answer(`${task('qmdelsnapshot', '101')} 0\n`), 'Yes.\n');
 });

@@ -152,7 +152,10 @@ describe('pvecm command line', () => {
       '{}',
       '{"clusterName":"x","engine":"other","nodeId":1,"conf":"","authkey":null}',
     ]) {
-      assert.throws(() => parseTicket(output), /the member did not return (the join information|valid JSON)/);
+      assert.throws(
+        () => parseTicket(output),
+        /the (cluster )?member did not return (the join information|valid JSON)/,
+      );
     }
   });
 });

@@ -202,7 +202,7 @@ describe('adding a node, on a member', () => {
     node.takesReloads = false;
     await assert.rejects(
       addNodeToCluster(node.ports, addPve2, stepWatcher()),
-      /did not load version 2 within 45 s: the engine is running version 1\. Version 1 is running again on all nodes\./,
+      /did not load version 2 within 45 s: the cluster engine is running configuration version 1\. Version 1 is running again on all nodes\./,
     );
     assert.deepEqual(modelOf(node.tree?.get('corosync.conf') ?? '').nodelist.length, 1);
   });
@@ -311,7 +311,7 @@ describe('joining, on the new node', () => {
 
   test('that was too slow for members that hear no calls says so, and does not suspect the network', async () => {
     const failure = await joinCluster(slowNode(40_000).ports, await ticketFor('pve2'), stepWatcher()).catch(String);
-    assert.match(`${failure}`, /This node took 40 s to start\. .* older agents, wait only 25 s/);
+    assert.match(`${failure}`, /This node took 40 s to start\. .* older agents\) wait only 25 s/);
     assert.doesNotMatch(`${failure}`, /5405|firewall/);
   });
 
@@ -324,7 +324,7 @@ describe('joining, on the new node', () => {
     const failure = await joinCluster(ports, await ticketFor('pve2'), stepWatcher()).catch(String);
     assert.match(
       `${failure}`,
-      /rolled the join back: pve3: its disk is full\. No other member has responded\. This node was restored/,
+      /rolled back the join: pve3: its disk is full\. No other member has responded\. This node was restored/,
     );
     assert.equal(ports.clock.monotonic() - begun, 3_000);
   });

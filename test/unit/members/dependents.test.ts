@@ -263,7 +263,7 @@ void describe('a join under HA', () => {
         .filter(({ state }) => state === 'fail')
         .map(({ detail }) => detail.split(/[.,]/)[0] ?? '');
     assert.deepEqual(failed(3), []);
-    assert.deepEqual(failed(4), ['No fence device is configured for pve4', 'Pacemaker has not heard from pve4']);
+    assert.deepEqual(failed(4), ['No fence device is configured for pve4', 'Pacemaker has had no contact with pve4']);
   });
 });
 

@@ -81,9 +81,9 @@ test('a ring that is still forming is not called broken, and one that stays apar
   const endWith = (applyCheck: ApplyCheck) => trialEndWords({ ...view(), applyCheck }, last);
   assert.equal(
     endWith(compared('rollback', LINK)),
-    'Version 14 was not kept, and its rollback is incomplete: Link 0 is down.',
+    'Version 14 was not confirmed, and its rollback is incomplete: Link 0 is down.',
   );
-  assert.equal(endWith(UNKNOWN), 'Version 14 was not kept, and its rollback has not been verified yet.');
+  assert.equal(endWith(UNKNOWN), 'Version 14 was not confirmed, and its rollback has not been verified yet.');
 });
 
 test('a ring that forms late takes the blame off the version', () => {

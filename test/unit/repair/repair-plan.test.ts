@@ -31,7 +31,7 @@ test('a typo while Corosync runs is replaced by the running configuration, witho
   assert.deepEqual(kindsOf(plan), ['invalid-file']);
   assert.match(
     plan.causes[0]?.details.join('\n') ?? '',
-    /^The file in \/etc\/corosync and in \/etc\/pve on n1 and n2 .*$/,
+    /^The file in both \/etc\/corosync and \/etc\/pve on n1 and n2 .*$/,
   );
   assert.equal(plan.conf.text, cluster.conf.replace('config_version: 5', 'config_version: 7'));
   assert.deepEqual(changesOf(plan), ['n1 install-file', 'n2 install-file', 'n1 reload', 'n1 publish-file']);
@@ -362,7 +362,7 @@ test('our agent gets no new file while it has quorum, and a file that was put ba
   const cluster = new SimulatedCluster('agent', 3);
   const text = cluster.conf.replace('3000', '4000');
   cluster.stop(cluster.node(2));
-  assert.match(cluster.plan({ text }).blockers.join(), /has quorum\. Repair it without your edit/);
+  assert.match(cluster.plan({ text }).blockers.join(), /has quorum\. Run the repair without your edit/);
   cluster.stop(cluster.node(1));
   const healthy = new SimulatedCluster('agent', 3).evidence();
   assert.match(findRemainingFaults(cluster.plan({ text }), cluster.evidence(), healthy).join(), /is not using the/);

@@ -61,7 +61,7 @@ test('a replication is repeated on its source', async (context) => {
   nodes[1]?.write('var/lib/pve-manager/pve-replication-state.json', '{"200":{"local/pve1":{"fail_count":1}}}');
   assert.match(
     await repair(shellsOf(...nodes), pausedFor('replica:200-3'), 'replica:200-3'),
-    /^pve2 will repeat the job 200-3/,
+    /^pve2 will run the job 200-3 again/,
   );
   assert.deepEqual(
     nodes.map((node) => node.calls()),

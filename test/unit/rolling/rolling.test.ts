@@ -58,7 +58,7 @@ describe('the record', () => {
   test('is refused with its way out when it is newer or damaged', async () => {
     const { ports, tree } = memoryNode('pve1');
     tree?.set(RUN_FILE, '{"format":2}');
-    assert.match((await readRun(ports.tree)).fault ?? '', /has format 2, and this agent reads format 1/);
+    assert.match((await readRun(ports.tree)).fault ?? '', /has format 2, but this agent supports format 1/);
     tree?.set(RUN_FILE, STORED.slice(0, 100));
     assert.match((await readRun(ports.tree)).fault ?? '', /rolling\.json is damaged/);
   });

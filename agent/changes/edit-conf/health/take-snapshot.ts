@@ -39,7 +39,8 @@ export async function takeSnapshot(ports: HealthPorts, expected: string, withinM
     const seen = inferNode(status, member);
     // An older agent publishes the version that it runs.
     const running = writable && !canAnswer(member.nodeId) ? (facts.get(member.nodeId)?.running ?? version) : version;
-    const rejected = running === version ? [] : [`the engine is running version ${running} instead of ${version}`];
+    const rejected =
+      running === version ? [] : [`the cluster engine is running version ${running} instead of ${version}`];
     return { ...seen, rejected, writable: writable ? null : false, tokenSeen: isStalled ? false : null };
   });
   const { ha, resources } =

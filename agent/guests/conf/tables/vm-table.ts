@@ -110,7 +110,7 @@ const CLOUD_INIT: Table = {
     value: 'volumes',
     parts: all(
       'user network meta vendor',
-      carriedOut('snippet file with this type of data', {
+      carriedOut('snippet file that replaces this part of the cloud-init data', {
         check: matching(/^[\w.-]+:snippets\/[^/]+$/, 'a volume like local:snippets/FILE'),
       }),
     ),
@@ -152,7 +152,7 @@ export const VM_TABLE: Table = {
     'IDE disk (same syntax as scsi0), STORAGE:iso/FILE,media=cdrom for a CD/DVD, or STORAGE:cloudinit for a cloud-init drive',
     4,
   ),
-  cdrom: named('CD/DVD image for ide2; in a configuration file, use ide2', { value: 'volume' }),
+  cdrom: named('CD/DVD image (alias for ide2); use ide2 in configuration files', { value: 'volume' }),
   net: carriedOut('NIC, such as virtio,bridge=vmbr0[,tag=VLAN]', { value: 'nic', count: 32, parts: CARD }),
   boot: carriedOut('boot order, such as order=scsi0;ide2;net0', {
     value: 'order',
@@ -163,7 +163,7 @@ export const VM_TABLE: Table = {
       order: carriedOut('disks and NICs, separated by semicolons'),
     },
   }),
-  bootdisk: carriedOut('disk that the letter c refers to in a legacy boot order', { value: 'slot' }),
+  bootdisk: carriedOut('disk that "c" stands for in a legacy boot order', { value: 'slot' }),
   scsihw: carriedOut('SCSI controller: virtio-scsi-pci (set for new VMs), lsi (used if unset), pvscsi or megasas', {
     value: 'model',
     check: oneOf('lsi', 'lsi53c810', 'virtio-scsi-pci', 'virtio-scsi-single', 'megasas', 'pvscsi'),

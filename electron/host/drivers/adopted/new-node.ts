@@ -192,7 +192,7 @@ function corosyncCheck({ nodes, manager }: Survey, facts: AdoptedFacts | null, n
 }
 
 function freeCheck(facts: AdoptedFacts | null, name: string): Check {
-  const check = { id: 'free', title: 'The host belongs to no other cluster' };
+  const check = { id: 'free', title: 'The host does not belong to another cluster' };
   return facts !== null && isConfigured(facts)
     ? {
         ...check,

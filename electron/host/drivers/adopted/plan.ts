@@ -151,7 +151,7 @@ function nodeFacts({ nodeId, name, facts }: PlanSurvey['nodes'][number], digest:
 function ofManager(manager: AdoptedManager, { method }: ApplyPlan, nodes: PlanSurvey['nodes']): string[] {
   if (manager === 'proxmox') {
     return [
-      'A rollback goes through /etc/pve, which needs quorum. If the new file causes loss of quorum, each node returns to the old settings from its local file, and /etc/pve is updated afterwards.',
+      'A rollback writes to /etc/pve, which needs quorum. If the new file causes loss of quorum, each node restores the old settings in its local file, and /etc/pve is updated afterwards.',
     ];
   }
   if (method === 'reload' || !nodes.some(({ facts }) => facts.running.pacemaker)) return [];

@@ -78,7 +78,7 @@ export async function requestOnAnyNode({ nodes }: Survey, node: StandbyNode, scr
     const last = lines?.at(-1);
     if (last === ALONE)
       throw new Error(
-        `Pacemaker has no other node for the resources on ${node.name}, and would stop them. Bring another node back first, or put ${node.name} in standby with Pacemaker's own tools.`,
+        `No other node can run the resources on ${node.name}, so Pacemaker would stop them. Bring another node back online first, or put ${node.name} in standby with Pacemaker's own tools.`,
       );
     if (last === SILENT) reasons.push(`Pacemaker is not responding on ${name}.`);
     else if (lines !== undefined && last !== ABSENT) return lines;

@@ -54,14 +54,14 @@ export async function emergencyConf({ nodes, text, author, operation, onStep }: 
     state: same ? 'done' : 'failed',
     output: [...compared, ...failed, ...away],
   });
-  if (failed.length > 0) throw new Error(`Not every node has the file. ${failed.join('. ')}`);
+  if (failed.length > 0) throw new Error(`The file could not be installed on some nodes. ${failed.join('. ')}`);
   if (distinct.size > 1) throw new Error('The files differ between the nodes. Install the file again.');
   const [first] = reachable;
   if (first === undefined) throw new Error(NO_NODE_REACHABLE);
   await first.client.publishLocalConf(`${operation}.tree`);
   if (missing.length > 0) {
     throw new Error(
-      `${missing.join(', ')} is unreachable. Install the same file there before its engine starts: with a different file it may form a separate cluster.`,
+      `${missing.join(', ')} is unreachable. Install the same file there before its cluster engine starts: with a different file it may form a separate cluster.`,
     );
   }
 }

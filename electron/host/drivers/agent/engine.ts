@@ -46,7 +46,7 @@ export function restartEngine({ fleet, operations }: DriverContext, clusterId: s
   if (member === undefined) throw new Error(noSuchNode(cluster.name, nodeId));
   if (member.hostId === null) throw new Error(`${member.name} is not in the host list.`);
   const agent = agentOn(fleet, member.hostId);
-  const title = `Restart the engine on ${member.name}`;
+  const title = `Restart the cluster engine on ${member.name}`;
   return operations.start(
     {
       kind: 'restart-engine',

@@ -73,7 +73,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
     on.plan((text) => setValue(text, 'totem', 'token', String(token)));
   const applyToken = async (token: number, confirmWithinMs: number): Promise<void> => {
     const plan = await withToken(token);
-    assert.match(plan.warnings.join(' '), /goes through \/etc\/pve/);
+    assert.match(plan.warnings.join(' '), /rollback writes to \/etc\/pve/);
     await on.succeeded(await on.apply(plan, confirmWithinMs));
   };
   const token = (name: string): string | null => /token: (\d+)/.exec(read(name, LOCAL_CONF))?.[1] ?? null;

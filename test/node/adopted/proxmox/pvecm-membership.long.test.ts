@@ -186,7 +186,7 @@ describe(
     test('a fifth node joins, and the QDevice stays removed', async () => {
       assert.match(
         (await planJoin(['pve5']))?.losses.join(' ') ?? '',
-        /QDevice on \S+ is removed and not set up again/,
+        /QDevice on \S+ will be removed and will not be set up again/,
       );
       await join(['pve5']);
       await assertCluster(NAMES);
@@ -226,10 +226,7 @@ describe(
       );
       const plan = await planJoin(['pve4']);
       assert.match(plan?.losses.join(' ') ?? '', /root key of the former pve4 is revoked/);
-      assert.match(
-        plan?.checks.map(({ detail }) => detail).join(' ') ?? '',
-        /takes over the configuration of guest 100/,
-      );
+      assert.match(plan?.checks.map(({ detail }) => detail).join(' ') ?? '', /inherits the configuration of guest 100/);
       await join(['pve4']);
       await assertCluster(NAMES.slice(0, 4));
       const authorized = await run('pve3', `cat ${AUTHORIZED_KEYS}`);

@@ -158,7 +158,7 @@ describe(
       assert.equal(await run('pve1', `cat ${GUEST}`), 'memory: 64');
       assert.match(
         listFailures(await on.app.api.planCreation(hostOf('pve1').id, creation())),
-        /corosync.conf of a cluster/,
+        /already has a corosync.conf/,
       );
       await join('pve2');
       // Corosync shows link 1 only once there is a second node.

@@ -210,7 +210,10 @@ describe('the repair of a Proxmox VE cluster', { skip: whyNoProxmoxCluster }, ()
     await waitFor('pve1', 'echo > /etc/pve/discarded');
     await run('pve1', 'for n in $(seq 50); do echo $n > /etc/pve/discarded; done');
     const plan = await app.repairInPage(['authkey'], { keepDataOf: 'pve3' });
-    assert.match(plan.confirmations.map((found) => found.text).join(), /config\.db of pve1 and pve2 has: discarded\./);
+    assert.match(
+      plan.confirmations.map((found) => found.text).join(),
+      /only in the config\.db of pve1 and pve2: discarded\./,
+    );
     assert.ok(!JSON.stringify([plan, on.app.snapshot().operations]).includes(key.slice(0, 40)));
     await checkAfterReboot(text);
     assert.equal(await run('pve1', 'cat /etc/pve/of-the-minority; [ ! -e /etc/pve/discarded ]'), 'kept\n');

@@ -54,7 +54,7 @@ export function guardHealth(
     },
     compare: {
       id: 'health',
-      title: 'Compare the cluster health with the earlier state',
+      title: 'Compare the cluster health before and after the change',
       where,
       command: null,
       async run({ log }) {

@@ -84,7 +84,7 @@ export const pacemakerWorkloads = (fleet: Fleet, clusterId: string): Workloads =
   },
 
   ask: async (question, { nodeId }) => {
-    if (question.kind !== 'forecast') return err('Pacemaker clusters have no guest list.');
+    if (question.kind !== 'forecast') return err('A guest list is not available for Pacemaker clusters.');
     const { members } = fleet.cluster(clusterId);
     const earlier = question.after.flatMap((name) => members.find((one) => one.name === name)?.nodeId ?? []);
     const names = new Map(members.map((one) => [one.nodeId, one.name]));

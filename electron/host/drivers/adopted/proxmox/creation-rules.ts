@@ -67,7 +67,7 @@ function whyNotHost({ isInCluster, isMounted, isWatchdogArmed, name, version }: 
   if (Number.parseInt(version ?? '6', 10) < 6)
     return `${name} runs Proxmox VE ${version} with Corosync 2, which this app cannot configure. Run "pvecm create" there, or upgrade the host.`;
   if (!isMounted) return `/etc/pve is not mounted on ${name}. Run "systemctl start pve-cluster" there.`;
-  if (isInCluster) return `${name} has the corosync.conf of a cluster. Separate it from that cluster first.`;
+  if (isInCluster) return `${name} already has a corosync.conf. Remove the host from its cluster first.`;
   return isWatchdogArmed
     ? `HA has armed the watchdog of ${name}, which would reset the host if Corosync failed to start. Run "systemctl stop pve-ha-lrm pve-ha-crm" there first, and start both afterwards.`
     : null;
@@ -108,7 +108,7 @@ export function checkCreation(facts: CreationFacts, request: CreateRequest): Che
     ...failIf(
       'node-id',
       'Node ID',
-      (nodeId ?? 1) <= MAX_NODE_ID ? null : `With knet a node ID is at most ${MAX_NODE_ID}.`,
+      (nodeId ?? 1) <= MAX_NODE_ID ? null : `With knet, a node ID must be at most ${MAX_NODE_ID}.`,
     ),
   ];
 }

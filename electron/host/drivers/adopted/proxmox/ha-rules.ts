@@ -117,7 +117,8 @@ export function whyBarred(ha: RuledHa, { sid }: Service, target: string): string
     const isRival = (one: Service): boolean =>
       one.node === target && !one.isIgnored && !partners.has(one.sid) && rule.sids.includes(one.sid);
     const rival = rule.kind === 'apart' ? ha.services.find(isRival) : undefined;
-    if (rival !== undefined) return `${name} keeps the guest apart from ${rival.sid}, which is on ${target}.`;
+    if (rival !== undefined)
+      return `${name} does not allow the guest on the same node as ${rival.sid}, which is on ${target}.`;
   }
   const state = ha.nodes.find(({ name }) => name === target)?.state ?? 'online';
   if (state === 'standby') return `${target} is in standby, so HA cannot migrate guests to it.`;

@@ -66,7 +66,7 @@ export function planRejoin(member: Member, name: string, cluster: PveContents, i
     ...(guests.length === 0
       ? []
       : [
-          `${name} takes over the configuration of ${guests.length === 1 ? 'guest' : 'guests'} ${listed(guests)} from the former node of the same name and may start them. Make sure that they are not running elsewhere. Disks on local storage are gone if the host was reinstalled.`,
+          `${name} inherits the configuration of ${guests.length === 1 ? 'guest' : 'guests'} ${listed(guests)} from the former node of the same name and may start them. Make sure that they are not running elsewhere. If the host was reinstalled, disks on local storage are lost.`,
         ]),
     ...(former.some(({ how }) => how === null)
       ? [
@@ -79,7 +79,7 @@ export function planRejoin(member: Member, name: string, cluster: PveContents, i
     checks:
       warnings.length === 0 ? [] : [{ id: `former-node-${name}`, title, state: 'warn', detail: warnings.join(' ') }],
     losses: [
-      `${name} takes over /etc/pve/nodes/${name} of the former node, including its TLS private key.`,
+      `${name} inherits the former node's directory /etc/pve/nodes/${name}, including its TLS private key.`,
       ...(listLines(KEYS).length === 0
         ? []
         : [`The root key of the former ${name} is revoked: it can no longer log in to any node.`]),

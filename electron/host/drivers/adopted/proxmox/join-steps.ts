@@ -185,13 +185,13 @@ export function planHostJoin(join: HostJoin): HostStep[] {
     async run() {
       if (failure !== null)
         throw new Error(
-          `${name} has joined, but pvecm did not finish: ${fullSentence(failure)} Run there: pvecm updatecerts --force; systemctl restart pvedaemon pveproxy`,
+          `${name} has joined, but pvecm did not finish: ${fullSentence(failure)} On that node, run: pvecm updatecerts --force; systemctl restart pvedaemon pveproxy`,
         );
       const findMissing = async (): Promise<string | null> =>
         (await notSeen(members, nodeId, name)) ??
-        ((await hasClusterFiles(join)) ? null : `${name} does not have the cluster's /etc/pve`);
+        ((await hasClusterFiles(join)) ? null : `/etc/pve on ${name} does not contain the cluster's files`);
       await until(SETTLE_MS, findMissing).catch((error: unknown) => {
-        const advice = `See "journalctl -u corosync -u pve-cluster" on the new node. To remove that node again, power it off and run on a member: ${deleteNodeCommand(name)}`;
+        const advice = `See "journalctl -u corosync -u pve-cluster" on the new node. To remove that node, power it off and run this command on a cluster member: ${deleteNodeCommand(name)}`;
         throw new Error(`pvecm has added ${name}, but ${messageOf(error)}. ${advice}`, { cause: error });
       });
     },

@@ -316,7 +316,7 @@ function guestsOf(node: FormerNode, guests: ReadonlyMap<string, string>): FoundL
     return [
       byHand(
         'folder',
-        `${stays} A host named ${name} is powered on, and may still be running them. Starting them twice would corrupt their disks. Power it off before you move them to a member.`,
+        `${stays} A host named ${name} is powered on and may still be running these guests. Running a guest twice would corrupt its disks. Power off the host before you move the guests to a cluster member.`,
       ),
     ];
   const confs = [...guests].filter(([file]) => /^[^/]+\/\d+\.conf$/.test(file));
@@ -356,7 +356,7 @@ function guestsOf(node: FormerNode, guests: ReadonlyMap<string, string>): FoundL
       const home = homeOf(conf) ?? '';
       return byHand(
         `guest ${file}`,
-        `${file} has ${listed(tiesOf(conf))}, configured for ${name}. On ${home} the guest may not start, or may use a different device at the same address: correct the guest configuration first. ${twice} This command then moves the guest to ${home}:`,
+        `${file} contains settings specific to ${name}: ${listed(tiesOf(conf))}. On ${home} the guest may not start, or may use a different device at the same address: correct the guest configuration first. ${twice} This command then moves the guest to ${home}:`,
         move(file, home),
       );
     }),

@@ -93,7 +93,7 @@ export async function planQDeviceRenewal(
 
   const reason = whyNotRenewed(present, after);
   if (reason !== null) {
-    const loss = `The QDevice on ${device.host} is removed and not set up again: ${reason}.`;
+    const loss = `The QDevice on ${device.host} will be removed and will not be set up again: ${reason}.`;
     return { ...nothing, ...(await planRemoval(first)), losses: [loss, ...lostSettings], after: without };
   }
   const address = await resolveOn(first, device.host);
@@ -102,7 +102,7 @@ export async function planQDeviceRenewal(
       address === null
         ? `${first.name} cannot resolve ${device.host}`
         : `it uses port ${device.port}, and pvecm supports only ${QNETD_PORT}`;
-    const detail = `pvecm cannot set the QDevice up again: ${obstacle}. Remove the QDevice first.`;
+    const detail = `pvecm cannot reconfigure the QDevice: ${obstacle}. Remove the QDevice first.`;
     return { ...nothing, checks: failIf('qdevice-host', 'QDevice host', detail) };
   }
   const nodes = [first, ...others, ...joining];

@@ -72,7 +72,7 @@ function undoSetup(cluster: QDeviceNodes): HostAction {
       const isConfigured = async (): Promise<boolean> => deviceOf(await readSharedConf(runner)) !== null;
       if (await isConfigured()) await remove.run(context).catch((error: unknown) => context.log(messageOf(error)));
       if (await isConfigured())
-        throw new Error(`corosync.conf still has the QDevice. Run "${REMOVE}" when all nodes are online.`);
+        throw new Error(`The QDevice is still configured in corosync.conf. Run "${REMOVE}" when all nodes are online.`);
       const cleanUp = `systemctl disable corosync-qdevice >/dev/null 2>&1
 stop_service corosync-qdevice && rm -rf ${NODE_CERTIFICATES}`;
       await Promise.all(nodes.map((node) => runQDeviceShell(node, cleanUp)));

@@ -85,7 +85,7 @@ export function whyNotWithHa({ after, deletions }: ReturnType<typeof planDeletio
   const fencing = 'and HA fences a node 60 s after it loses quorum';
   const votes = deletions.slice(1).find(({ expectedVotes }) => expectedVotes !== null)?.expectedVotes ?? null;
   if (votes !== null)
-    return `The cluster would lose quorum again between two removals, ${fencing}. If the nodes are permanently off, run "pvecm expected ${votes}", put HA into maintenance mode, and then remove the nodes.`;
+    return `The cluster would lose quorum again between two removals, ${fencing}. If the nodes are permanently offline, run "pvecm expected ${votes}", put HA into maintenance mode, and then remove the nodes.`;
   const { nodelist, quorum } = model(parse(after));
   // Seen with pvecm 9.1.6 and Corosync 3.1.7.
   return nodelist.length === 1 && (quorum.device?.votes ?? 0) > 0
@@ -119,8 +119,8 @@ export function describeLeftBehind(contents: PveContents, name: string): string[
   const naming = [...contents.texts].flatMap(([path, text]) => (isNaming(path, text) ? path : []));
   const folder = hasFolder(contents, name) ? `, and /etc/pve/nodes/${name} stays` : '';
   return [
-    `The SSH key of ${name} can still log in to every node${folder}. You can clean up on the Topology page afterwards.`,
+    `The SSH key of ${name} can still log in to every node${folder}. You can remove the leftover entries on the Topology page afterward.`,
     ...(naming.length === 0 ? [] : [`These files in /etc/pve still refer to ${name}: ${listed(naming)}.`]),
-    `${name} keeps the cluster's key and its old corosync.conf. Reinstall it before it starts in this network again.`,
+    `${name} keeps the cluster's key and its old corosync.conf. Reinstall it before you boot it on this network again.`,
   ];
 }

@@ -128,7 +128,7 @@ function listSharedStorages({ name, others, storageCfg }: SeparationFacts): stri
 
 export function confirmSharedStorages(facts: SeparationFacts): Confirmation[] {
   const storages = listSharedStorages(facts);
-  const text = `Separate ${facts.name} although it shares ${listed(storages)} with the cluster. Storage locks do not work between the two, and guests with the same VMID overwrite each other's disks and backups`;
+  const text = `Separate ${facts.name} although it shares ${listed(storages)} with the cluster. Storage locks do not work between the node and the cluster, and guests with the same VMID overwrite each other's disks and backups`;
   return storages.length === 0 ? [] : [{ id: `shared-storages-${storages.join('-')}`.slice(0, 1000), text }];
 }
 
@@ -155,7 +155,7 @@ export function describeSeparationLosses(facts: SeparationFacts): string[] {
       foreign.length > 0,
       `${name} keeps copies of the configuration files for the cluster's ${describeGuests(foreign)} in /etc/pve/nodes and cannot join a cluster until these copies are deleted. ${removal}`,
     ),
-    `Root SSH logins still work in both directions between ${name} and ${listed(others)}. In /etc/pve/priv/authorized_keys, remove the cluster's keys on the separated node, and that node's keys on the cluster.`,
+    `Root SSH logins still work in both directions between ${name} and ${listed(others)}. Edit /etc/pve/priv/authorized_keys on both sides: on the separated node, remove the cluster's keys; on the cluster, remove that node's keys.`,
     `${name} keeps a copy of the cluster's users, API tokens, backup jobs, storage passwords and CA key.`,
     ...when(
       listHaResources(facts).length > 0,

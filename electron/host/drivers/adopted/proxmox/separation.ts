@@ -150,7 +150,7 @@ async function planSeparation(fleet: Fleet, clusterId: string, nodeId: number): 
     ...failIf(
       'votes',
       'Votes',
-      votes > 0 ? null : 'The remaining nodes have no votes. Assign them a vote under Configuration first.',
+      votes > 0 ? null : 'The remaining nodes have no votes. Assign votes to them under Configuration first.',
     ),
     ...failIf(
       'expected-votes',

@@ -197,7 +197,7 @@ export function describeJoinLosses({ joining, members, seed, settings }: JoinFac
     !usesCsync2(seed) &&
       directories.length > 0 &&
       `Without csync2, crmsh does not copy the files in ${listed(directories)}. Copy them yourself.`,
-    `root and hacluster can then log in between all nodes without a password. crmsh merges root's known_hosts${isAtLeast(seed, 5) ? ", and the members' authorized_keys," : ''} across the nodes.`,
+    `root and hacluster can then log in from any node to any other without a password. crmsh merges root's known_hosts${isAtLeast(seed, 5) ? ", and the members' authorized_keys," : ''} across the nodes.`,
     ...describeRewrites(seed, settings, after),
     settings.some(({ name, value }) => name === 'no-quorum-policy' && value === 'ignore') &&
       'crmsh removes no-quorum-policy=ignore: a partition without quorum then stops its resources.',

@@ -120,7 +120,11 @@ export function planHostJoin(join: HostJoin): HostStep[] {
     script: `wait_until_left ${quote(name)} && rm -rf ${CRM_LOCK}`,
   });
   const restoreMembers: HostAction = chainActions(
-    { id: `undo-members-${name}`, title: 'Restore and reload the files on the members', where: seed.host.name },
+    {
+      id: `undo-members-${name}`,
+      title: 'Restore and reload the files on the existing cluster nodes',
+      where: seed.host.name,
+    },
     [waitUntilLeft, ...onMembers.map(({ restore }) => restore), reloadStep(`undo-reload-${name}`, members)],
   );
   const timeoutS = JOIN_S + Math.ceil(startTimeoutMs / 1000);

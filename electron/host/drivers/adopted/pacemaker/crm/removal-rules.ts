@@ -47,7 +47,7 @@ export function findRemovalProblems(facts: RemovalFacts): string[] {
     ...leaving.flatMap((node) => findNodeProblems(facts, node)),
     ...(offline.length === 0
       ? []
-      : [`crmsh needs the other nodes online, including ${listed([...new Set(offline)])}.`]),
+      : [`crmsh requires all other nodes to be online, including ${listed([...new Set(offline)])}.`]),
     ...findLoginProblems([runner, ...others, ...leaving.flatMap(({ crm }) => crm ?? [])]),
     ...findCsync2Problems(runner),
     ...findVoteProblems(runner, conf),

@@ -23,7 +23,7 @@ export function checkJoinQuorum(
   const missing = [...absentOf(survey), ...joining].map(({ nodeId }) => nodeId);
   const { needed, quorate, votes } = quorumWithout(after, missing, READER);
   if (quorate || !survey.status.quorum.quorate) return [];
-  const pause = `The cluster has no quorum for a few seconds, until ${listed(joining.map(({ name }) => name))} ${joining.length === 1 ? 'has' : 'have'} started: ${needed} votes are needed, and the members have ${votes}.`;
+  const pause = `The cluster will lose quorum for a few seconds, until ${listed(joining.map(({ name }) => name))} ${joining.length === 1 ? 'has' : 'have'} started: quorum requires ${needed} votes, and the current members have ${votes}.`;
   if (!runsPacemaker) return [{ ...QUORUM, state: 'warn', detail: pause }];
   const advice =
     joining.length > 1 ? 'Join the hosts one at a time.' : 'Bring the offline nodes back, or remove them first.';
@@ -79,7 +79,7 @@ export function checkRemovalQuorum(
     ? {
         ...QUORUM,
         state: 'warn',
-        detail: `The cluster has no quorum between stopping ${names} and loading the new file on the other nodes.`,
+        detail: `Stopping ${names} causes a loss of quorum until the other nodes have loaded the new file.`,
       }
     : { ...QUORUM, state: 'pass', detail: `Votes afterwards: ${final.votes} present, ${final.needed} needed.` };
 }

@@ -133,7 +133,7 @@ function describeOwnFiles({ name, node }: LeavingNode, hasCib: boolean): string 
   const files = hasCib ? 'corosync.conf, keys and copy of the CIB' : 'corosync.conf and key';
   return node === null
     ? `${name} is unreachable, so its ${files} cannot be removed. Delete them before Corosync starts there again.`
-    : `The ${files} of ${name} are removed. A backup is kept in ${BACKUP_DIRECTORY} there.`;
+    : `The ${files} are removed from ${name}. A backup is kept in ${BACKUP_DIRECTORY} on that node.`;
 }
 
 /** Without a name in corosync.conf Pacemaker uses the host name, so the node is then given by its id. */

@@ -35,5 +35,7 @@ export function checkHostSbd(
   const detail = lacksDisk
     ? `The cluster fences through a shared sbd disk, but ${name} is not set up to use it. Install sbd there with the settings of the other nodes, including SBD_DEVICE, and run "systemctl enable sbd".`
     : whyNoNewcomer({ name, sbd, startsPacemaker }, { keeper: 'administrator', conf: after, waitS });
-  return detail === null ? [] : [{ id: 'sbd', title: 'sbd is configured as on the members', state: 'fail', detail }];
+  return detail === null
+    ? []
+    : [{ id: 'sbd', title: 'The sbd configuration matches that of the members', state: 'fail', detail }];
 }

@@ -40,7 +40,7 @@ export function describeStandby(name: string, verdict: Fenceability, tool: Pacem
     staticDevices.length === 0
       ? 'Create one.'
       : `Create one, or add ${name} to pcmk_host_list or pcmk_host_map of ${listed(staticDevices)}.`;
-  return `${name} stays in standby, because no fence device can fence it. ${fix} ${then}`;
+  return `${name} stays in standby, because it has no usable fence device. ${fix} ${then}`;
 }
 
 export function checkFencing(name: string, verdict: Fenceability, tool: PacemakerTool | null): Check {

@@ -61,7 +61,7 @@ export function checkAddition({ isMember, offline, present, server }: Addition):
 
 export const describeDroppedOptions = (present: string): string[] =>
   listSetOptions(present, ['two_node', 'allow_downscale']).map(
-    (name) => `pcs removes ${name} from corosync.conf, because a QDevice excludes it.`,
+    (name) => `pcs removes ${name} from corosync.conf, because that option is incompatible with a QDevice.`,
   );
 
 export function predictDeviceRemoval(present: string): string {
@@ -94,7 +94,7 @@ export const checkQDeviceAccess = (leader: PcsHost, server: string, isListed: bo
       `pcs on ${leader.name} cannot use pcsd on the QDevice host ${server}. Add that host to the app, or start pcsd there and run "pcs host auth ${server}" on ${leader.name}.`,
     !leader.facts.hasQDeviceCertificates &&
       !isAtLeast(leader.facts.version, '0.11.5') &&
-      `pcs needs the existing QDevice certificates to request a new one, but ${leader.name} has no QDevice certificates. Remove the QDevice, and add it again after the join.`,
+      `pcs needs the current QDevice certificates to request a new one, but they are missing on ${leader.name}. Remove the QDevice, and add it again after the join.`,
   ]);
 
 /** pcs keeps the algorithm when the number of nodes changes. */

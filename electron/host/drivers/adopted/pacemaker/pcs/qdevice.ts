@@ -159,7 +159,7 @@ const remove: QDevicePlanners['remove'] = async (fleet, clusterId) => {
     confirmations: [...installation.confirmations, ...skipped.confirmations],
     passwords: trust.passwords,
     losses: [
-      `pcs deletes the QDevice certificates on ${listed(members.map(({ name }) => name))}. The backups have them.`,
+      `pcs deletes the QDevice certificates on ${listed(members.map(({ name }) => name))}. They are included in the backups.`,
       `corosync-qnetd keeps running on ${device.host}, because other clusters may use it. If none does, run "pcs qdevice destroy net" there.`,
       ...describeRewrite(present),
       ...skipped.losses,
