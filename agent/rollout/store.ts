@@ -149,7 +149,7 @@ export function openRolloutText(open: Rollout): string {
   if (!canBeEnded) return `${underWay}. Wait for it to finish.`;
   return stages[stage]?.name === 'confirm' && undo === null
     ? `${underWay}; it is active and waiting for confirmation. Wait for it to finish, or run "pvecm conf confirm" or "pvecm conf revert".`
-    : `${underWay} just now. Wait for it to finish, or run "pvecm conf revert".`;
+    : `${underWay}. Wait for it to finish, or run "pvecm conf revert".`;
 }
 
 /** A sentence about the change of the cluster that is under way, of whatever kind; null when there is none. */

@@ -7,7 +7,7 @@ export const MAX_FILE_SIZE = 1024 * 1024;
 const ERRORS: Readonly<Record<string, string>> = {
   EACCES: 'The cluster is currently read-only, or this entry cannot be changed. Nothing was written.',
   EBUSY: 'Another program is changing this file. Nothing was written. Try again in a moment.',
-  EEXIST: 'This name already exists. Guest IDs must be unique across the cluster.',
+  EEXIST: 'This name is already in use. The VMID in the name of a guest file must be unique in the cluster.',
   EFBIG: 'Files in /etc/pve cannot be larger than 1 MiB.',
   EINVAL: 'A folder cannot be moved into itself.',
   EIO: 'The connection between the nodes was interrupted. Check the file before you repeat the change.',

@@ -100,7 +100,11 @@ export function checkFencing(
     const without = nodes.filter(({ fenceAgents }) => !fenceAgents.includes(request.agent));
     return without.length === 0
       ? pass('fencing', title, `${request.agent} fences a failed node. Each device is tested before it is used.`)
-      : warn('fencing', title, `${request.agent} will be installed on ${listed(without)}, and each device is tested.`);
+      : warn(
+          'fencing',
+          title,
+          `${request.agent} will be installed on ${listed(without)}, and each device will be tested.`,
+        );
   }
   const bare = nodes.filter(({ hasWatchdog }) => !hasWatchdog);
   const [unable] = bare.flatMap(({ node, watchdog }) => {

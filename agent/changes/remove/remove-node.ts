@@ -216,7 +216,7 @@ async function separate(self: Node, watcher: Watcher): Promise<void> {
     [
       {
         id: 'own',
-        title: 'Keep the files and guests of this node, and archive those of the cluster',
+        title: "Keep this node's files and guests, and archive the other cluster files",
         command: 'pmxcfs -l',
       },
     ],

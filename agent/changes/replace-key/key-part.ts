@@ -84,7 +84,7 @@ export class KeyPart implements Part {
       log('info', `the new cluster key ${fingerprint(digest)} is accepted in addition to the current one`);
     } else if (name === 'seal') {
       if (keys.accepted === digest) disk.seal();
-      const opens = engine.kind() === BUNDLED ? '; the previous key is still accepted' : ' from the next reload on';
+      const opens = engine.kind() === BUNDLED ? '; the previous key is still accepted' : ' after the next reload';
       log('info', `this node encrypts traffic with the new cluster key ${fingerprint(digest)}${opens}`);
     } else if (name !== 'load')
       return { state: 'failed', detail: `the agent on this node does not support the key replacement stage "${name}"` };

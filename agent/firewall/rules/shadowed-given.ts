@@ -171,7 +171,7 @@ function shadows({ around, proxmox, texts }: EditedFile, ruleOf: RuleOf): Diagno
       'shadows-given',
       rule,
       message,
-      `This rule matches first, so only the rules above it can allow the following traffic: ${packets}.`,
+      `This rule blocks the following traffic unless a rule above it allows it: ${packets}.`,
     );
   });
 }

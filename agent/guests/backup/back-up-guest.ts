@@ -80,7 +80,7 @@ async function backUp(
   const { kind, vmid } = guest;
   const procedure = new Procedure(
     [
-      { id: 'check', title: 'Check the storage for the backup', command: null },
+      { id: 'check', title: 'Check the backup storage', command: null },
       { id: 'archive', title: `Write the backup of ${nameOf(guest)}`, command: `vzdump ${vmid}` },
       { id: 'prune', title: 'Remove older backups', command: null },
     ],

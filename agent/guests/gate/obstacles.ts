@@ -77,8 +77,8 @@ export function snapshotObstacle(guest: Guest, storages: readonly Storage[]): Ob
   const fixed = settings.value.disks.find((one) => !one.isCdrom && (one.isReadOnly || one.isTransient));
   if (fixed === undefined || isOff) return null;
   return {
-    refusal: `${nameOf(guest)} cannot write to ${fixed.slot}: shut it down before taking the snapshot`,
-    advice: `The VM cannot write to ${fixed.slot}. Shut down the VM before taking the snapshot.`,
+    refusal: `${fixed.slot} of ${nameOf(guest)} is read-only or transient: shut down the VM before taking the snapshot`,
+    advice: `The disk ${fixed.slot} is read-only or transient. Shut down the VM before taking the snapshot.`,
   };
 }
 

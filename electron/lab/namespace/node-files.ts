@@ -28,7 +28,7 @@ const QEMU_CONF = `# A lab node has no virtlogd, no cgroups and no AppArmor of i
 stdio_handler = "file"
 cgroup_controllers = []
 security_driver = "none"
-# libvirt enters its own namespaces of mounts by a way that would change /dev of the machine under a changed root.
+# In a chroot, the mount namespaces of libvirt would change /dev on the host.
 namespaces = []
 `;
 

@@ -66,7 +66,7 @@ function prepareUserStep({ crm, host }: CrmHost): HostStep {
     }),
     undo: scriptStep(host, {
       id: `undo-hacluster-${host.name}`,
-      title: 'Restore the hacluster account and the services that crmsh has enabled',
+      title: 'Undo the changes that crmsh made to the hacluster account and the services',
       command: restoreUser,
       script: [restoreUser, ...restoreUnits].join(' &&\n'),
     }),
