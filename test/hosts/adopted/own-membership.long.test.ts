@@ -116,7 +116,10 @@ ${writeCib(RESOURCES)}`);
     await hp3.run(CLOSE_PORT);
     const closed = await planJoin(hp3).finally(() => hp3.run('nft delete table inet closed'));
     assert.match(failuresOf(closed), /5405/);
-    assert.match(failuresOf(await planJoin(hp3, hp4)), /^The cluster has no quorum .*Join the hosts one at a time\.$/);
+    assert.match(
+      failuresOf(await planJoin(hp3, hp4)),
+      /^The cluster will lose quorum .*Join the hosts one at a time\.$/,
+    );
   });
 
   for (const [when, unit, command, reason] of [

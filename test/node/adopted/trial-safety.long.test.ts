@@ -63,7 +63,7 @@ nft add rule inet fault in udp dport ${port} drop`);
     withFault(
       'mkdir -p /etc/corosync/uidgid.d; printf "uidgid {\\n uid: 4711\\n gid: \\n}\\n" > /etc/corosync/uidgid.d/monitor',
       'rm /etc/corosync/uidgid.d/monitor',
-      () => assert.rejects(on.plan(setToken(4000)), /db2: Corosync refuses \/etc\/corosync\/uidgid\.d\/monitor/),
+      () => assert.rejects(on.plan(setToken(4000)), /db2: Corosync rejects \/etc\/corosync\/uidgid\.d\/monitor/),
     ));
 
   test('is refused when a reload would load another authkey on one node', () =>
