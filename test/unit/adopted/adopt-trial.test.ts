@@ -113,6 +113,10 @@ describe('after a trial', () => {
       'n1 has the old file again. n2 still has the new file. n3 is unreachable.',
     );
   });
+  test('nodes are listed by name, whichever of them reports on the cluster', () => {
+    const nodes = ['n3', 'n10', 'n1'].map((name) => ({ name, facts: factsWith(before) }));
+    assert.equal(fileState(nodes, { before, after }), 'n1, n3 and n10 have the old file again.');
+  });
   test('an app that ended in the middle of it learns from a node how it ended', () => {
     const folder = mkdtempSync(join(tmpdir(), 'ringmaster-history-'));
     const what = { id: 'aaaaaaaa-1', author: 'a', leader: 'b', startedMs: 1, fromVersion: 1, version: 2 };

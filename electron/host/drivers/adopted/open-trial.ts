@@ -11,6 +11,7 @@ import type { BegunApply } from '../../task-log/adopted-history.ts';
 import type { DriverContext } from '../driver.ts';
 import { askFencing, onNodeWithHa } from './fencing.ts';
 import { inspectNodes, surveyCluster, type Survey } from './survey.ts';
+import { sortedNodeNames } from './trial/file-state.ts';
 import { takeSnapshot } from './trial/health.ts';
 import { onAll, rollBackTrial, sendConfirmation, type EndingTrial } from './trial/trial-end.ts';
 import { NOT_YET_ON_EVERY_NODE, wouldRollBackAlone } from './trial/trial.ts';
@@ -141,7 +142,7 @@ export async function confirmAdopted(
     meta.disarmed ? armHa(survey, nodes, meta.id) : [],
     inspectNodes(survey.nodes.map(({ link }) => link)),
   ]);
-  return [`The new corosync.conf was kept on ${listed(nodes.map(({ name }) => name))}.`, accepted, ha].flat().join(' ');
+  return [`The new corosync.conf was kept on ${listed(sortedNodeNames(nodes))}.`, accepted, ha].flat().join(' ');
 }
 
 /** HA of Proxmox VE needs some rounds of 10 s. Milliseconds. */

@@ -25,6 +25,10 @@ const has = (facts: AdoptedFacts | null, text: string): boolean => {
   return own !== null && sameSettings(own, text);
 };
 
+/** A survey begins with the node that reports on the cluster, which can be any of them. */
+export const sortedNodeNames = (nodes: readonly { readonly name: string }[]): string[] =>
+  nodes.map(({ name }) => name).sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+
 /** Tells whether every node was seen with the old file and with quorum. */
 export const isRolledBack = (nodes: readonly SeenNode[], { before }: TrialTexts): boolean =>
   nodes.every(({ facts }) => has(facts, before) && facts?.quorum?.quorate === true);
@@ -32,7 +36,7 @@ export const isRolledBack = (nodes: readonly SeenNode[], { before }: TrialTexts)
 /** Sentences, one for each thing that is to be said. */
 export function fileState(nodes: readonly SeenNode[], { before, after }: TrialTexts): string {
   const of = (which: (facts: AdoptedFacts | null) => boolean): string[] =>
-    nodes.filter(({ facts }) => which(facts)).map(({ name }) => name);
+    sortedNodeNames(nodes.filter(({ facts }) => which(facts)));
   const back = of((facts) => has(facts, before));
   const ahead = of((facts) => !has(facts, before) && has(facts, after));
   const other = of((facts) => facts !== null && !has(facts, before) && !has(facts, after));
