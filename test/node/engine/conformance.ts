@@ -243,7 +243,7 @@ export function conformance(name: string, variant: Variant, skip: string | false
       );
       // Calls are answered even now: no process may wait for an engine that hangs.
       if (variant.engine === 'totem')
-        await assert.rejects(three.client.reload(), { name: 'EngineDown', message: /hangs/ });
+        await assert.rejects(three.client.reload(), { name: 'EngineDown', message: /is hung/ });
       else assert.match(String(await three.ask({ do: 'read-back', text: confOf(options) })), /is not responding/);
       three.signal('SIGCONT');
       await cluster.together(all());

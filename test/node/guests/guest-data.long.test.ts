@@ -326,7 +326,7 @@ describe('the data of guests', { skip: whyNoGuests }, () => {
     );
     lab.run('pve1', 'echo cipassword hunter2 >> /etc/pve/qemu-server/902.conf');
     const { out } = lab.on('pve1', 'pvecm doctor');
-    assert.match(out, /Warning: \/etc\/pve\/jobs.cfg has an error.\n.*Line 4 \("storage nas"\) cannot be read/);
+    assert.match(out, /Warning: \/etc\/pve\/jobs.cfg has an error.\n.*Line 4 \("storage nas"\) cannot be parsed/);
     assert.match(out, /nodes\/pve1\/qemu-server\/902.conf has an error/);
     assert.doesNotMatch(out, /hunter2/);
     await until('the failed task', 20_000, () => /jobs.cfg[^]*line 4/.test(lab.run('pve1', 'pvecm log failed')));
