@@ -42,6 +42,10 @@ export function shouldEnable(
   return kind === 'proxmox' || members.some((other) => other.node.services[service]?.boot === 'enabled');
 }
 
+/** The gap itself blocks the repair. Nothing can be said about the services of such a node. */
+const areServicesUnknown = ({ node }: Member): boolean =>
+  node.gaps.length > 0 && Object.keys(node.services).length === 0;
+
 /** `isExplained`: another cause says why the node's Corosync is not running. */
 export function checkServices(
   needed: readonly ServiceName[],
@@ -52,10 +56,11 @@ export function checkServices(
   // On our agent, the evidence has Pacemaker only for the nodes that use it.
   const isUnused = ({ services }: Member['node'], service: ServiceName): boolean =>
     evidence.kind === 'agent' && service === 'pacemaker' && services.pacemaker === undefined;
+  const known = members.filter((member) => !areServicesUnknown(member));
   const causes = needed.flatMap((service): RepairCause[] => {
     const label = describeService(service, evidence);
     const masked = members.filter(({ node }) => node.services[service]?.boot === 'masked');
-    const stopped = members.filter((member) => {
+    const stopped = known.filter((member) => {
       const { node } = member;
       if (isRunning(node, service) || masked.includes(member) || isUnused(node, service)) return false;
       if (service === 'corosync') return !isExplained(member);
@@ -71,7 +76,7 @@ export function checkServices(
       ...describe(service === 'qdevice' ? 'qdevice' : 'service-stopped', stopped, 'not running'),
     ];
   });
-  const blockers = members.flatMap(({ name, node }) => [
+  const blockers = known.flatMap(({ name, node }) => [
     ...needed.flatMap((service) =>
       node.services[service] === undefined && !isUnused(node, service)
         ? `${capitalize(describeService(service, evidence))} is not installed on ${name}. Install it first.`

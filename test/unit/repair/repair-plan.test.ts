@@ -251,6 +251,17 @@ test('an open trial, an unread fact, and a member that the app cannot change blo
   }
 });
 
+test('services whose state could not be read are not reported as stopped or not installed', () => {
+  const cluster = new SimulatedCluster('pacemaker', 3);
+  const unread = cluster.evidence(() => ({ services: {}, gaps: ['Could not read the state of the services.'] }));
+  const { blockers, causes, steps } = cluster.plan({}, unread);
+  assert.deepEqual(
+    blockers,
+    ['n1', 'n2', 'n3'].map((name) => `${name}: Could not read the state of the services.`),
+  );
+  assert.deepEqual([causes, steps], [[], []]);
+});
+
 test('a QDevice that does not vote gets its client started, its votes corrected, or advice', () => {
   const planWith = (edit: (text: string) => string, isRunning: boolean, reachesQnetd: boolean): RepairPlan => {
     const cluster = new SimulatedCluster('plain', 2);
