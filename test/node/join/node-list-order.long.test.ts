@@ -44,7 +44,7 @@ describe('the node list', { skip: whyNoLab }, () => {
       if (moved.code !== 0)
         assert.match(
           nodes.run('pve3', 'cat /var/log/ringmaster/events.jsonl'),
-          /refused: it.*config_version/,
+          /rejected: it.*config_version/,
           moved.err,
         );
       await until('the node list of before', 5_000, () => nodelist().length === MEMBERS.length);

@@ -255,7 +255,7 @@ describe('the behaviour of the file system', { skip: whyNoLab }, () => {
       'corosync.conf',
       'and in pvecm status',
       'true',
-      String(/refused: line \d+/i.test(nodes.run('pve1', 'pvecm status'))),
+      String(/rejected: line \d+/.test(nodes.run('pve1', 'pvecm status'))),
     );
     found(
       'corosync.conf',
