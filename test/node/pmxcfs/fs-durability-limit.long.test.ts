@@ -62,7 +62,7 @@ describe('the limit of the tree', { skip: whyNoLab }, () => {
     });
     // The ring is in the same process: comparing, sending or receiving such a tree must not hold up the token.
     for (const node of NODES)
-      assert.doesNotMatch(nodes.run(node, 'cat /var/log/ringmaster/events.jsonl'), /stalled|has been blocked/, node);
+      assert.doesNotMatch(nodes.run(node, 'cat /var/log/ringmaster/events.jsonl'), /\bstalled|has been blocked/, node);
     const { left } = space('pve3');
     nodes.run('pve3', 'rm /etc/pve/big/f2 /etc/pve/big/f3');
     await until('pve1 knows', 5_000, () => space('pve1').left >= left + 2 * MIB - 8192);

@@ -37,7 +37,7 @@ describe('a disk that does not sync', { skip: whyNoLab }, () => {
     assert.match(refused.err, /I\/O error|Input\/output error/);
     assert.match(
       events('pve2'),
-      /"error".*This node has stopped writing: the disk that holds \S+config\.db reports an error .*Fix the disk, run "pmxcfs check", and restart pmxcfs/,
+      /"error".*This node has stopped writing: the disk that holds \S+config\.db reports an error .*Fix the disk, run \\"pmxcfs check\\", and restart pmxcfs/,
     );
     assert.match(nodes.on('pve2', 'echo y > /etc/pve/later').err, /Permission denied/);
     assert.match(

@@ -28,8 +28,8 @@ describe('pmxcfs', { skip: whyNoLab }, () => {
     unmountAll();
     for (const [source, type, words, left] of [
       // Proxmox VE's own pmxcfs.
-      ['/dev/fuse', 'fuse', /somebody else \(\/dev\/fuse\) is mounted at \/etc\/pve/, ['fuse /dev/fuse']],
-      ['host:', 'fuse.sshfs', /somebody else \(host:\) is mounted at \/etc\/pve/, ['fuse.sshfs host:']],
+      ['/dev/fuse', 'fuse', /another file system \(\/dev\/fuse\) is mounted at \/etc\/pve/, ['fuse /dev/fuse']],
+      ['host:', 'fuse.sshfs', /another file system \(host:\) is mounted at \/etc\/pve/, ['fuse.sshfs host:']],
     ] as const) {
       leaveDead(source, type);
       const { code, err } = on('timeout 20 pmxcfs --local');
@@ -49,7 +49,7 @@ describe('pmxcfs', { skip: whyNoLab }, () => {
       const after = mounted();
       unmountAll();
       assert.equal(code, 8, err);
-      assert.match(err, /somebody else \(other\) is mounted at \/etc\/pve/);
+      assert.match(err, /another file system \(other\) is mounted at \/etc\/pve/);
       assert.deepEqual(after, [`fuse ${below}`, `fuse ${above}`]);
     }
   });
