@@ -106,7 +106,7 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
       if (options.dryRun !== true) await expectVotes(node, expectedVotes);
       const said =
         options.dryRun === true
-          ? `The cluster is already set to expect ${counted(quorum.expectedVotes, 'vote')}. Nothing was changed.\n`
+          ? `The cluster currently expects ${counted(quorum.expectedVotes, 'vote')}. Nothing was changed.\n`
           : '';
       answer(options, { changed: changed && options.dryRun !== true, expectedVotes }, said);
     });

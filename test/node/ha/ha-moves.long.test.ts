@@ -135,7 +135,7 @@ void describe('moves of guests under HA', { skip: whyNoFencedLab }, () => {
     await Promise.race([ended, new Promise((resolve) => child.stderr?.once('data', resolve))]);
     lab.run(source, `crm_resource --clear --resource vm-${GUEST}`);
     const { code, err, out } = await ended;
-    assert.match(out + err, new RegExp(`has moved to ${third}.*Waiting: the migration of vm:${GUEST}`, 's'));
+    assert.match(out + err, new RegExp(`has moved to ${third}.*Waiting: the migration constraint of vm:${GUEST}`, 's'));
     assert.deepEqual([code, lab.runsOn()], [0, [third]]);
   });
 

@@ -62,7 +62,7 @@ void describe('guests that HA manages', { skip: whyNoFencedLab }, () => {
   void test('a device that names another node is refused', () => {
     const { code, err } = lab.on('pve1', `pvecm ha add ${SHARED} --fence fence_lab pve1:plug=pve2 pve2:plug=pve1`);
     assert.equal(code, 1);
-    assert.match(err, /the device for pve[12] names pve[12]: it would fence the wrong machine/);
+    assert.match(err, /the device for pve[12] controls pve[12]: it would fence the wrong machine/);
     assert.deepEqual(state('pve1').resources, []);
   });
 

@@ -85,7 +85,7 @@ void describe('a real container under HA', { skip: whyNoContainerLab || whyNoRea
     lab.run(node, `kill -STOP ${bindfs}`);
     try {
       const status = lab.run(other, 'pvecm ha status');
-      assert.match(status, new RegExp(`ct:${VMID} +runs on ${node}; its storage common is AWAY`));
+      assert.match(status, new RegExp(`ct:${VMID} +runs on ${node}; storage common is UNAVAILABLE`));
       assert.match(status, new RegExp(`FAILED +The storage of ct:${VMID}: On ${node}, .*did not respond`));
     } finally {
       lab.run(node, `kill -CONT ${bindfs}`);
