@@ -61,7 +61,8 @@ put_back_firewall() {
       return
     fi
     touch "$dir/was-alone"
-    echo 'waiting until /etc/pve is writable' > "$dir/outcome"
+    # A state, not a message: every release reads the prefix "waits " as an unfinished rollback.
+    echo 'waits until /etc/pve can be written' > "$dir/outcome"
     sleep 1
   done
   outcome='The old rules are in force again.'

@@ -192,7 +192,8 @@ restore_stack() {
     fi
     missing=$(find_missing)
     if [ -n "$shared_pending" ]; then
-      echo 'waiting until /etc/pve is writable' > "$dir/outcome"
+      # A state, not a message: every release reads the prefix "waits " as an unfinished rollback.
+      echo 'waits until /etc/pve can be written' > "$dir/outcome"
       if [ "$elapsed" -ge "$linger" ]; then
         leave_incomplete "/etc/pve could not be written. Copy $local to $conf when the cluster has quorum."
         report "$result."; break

@@ -1,13 +1,14 @@
 /** A trial on an adopted cluster: when a node rolls back, what is said afterwards, what the history knows, and HA. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync } from 'node:fs';
+import { mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { newConf, setConfigVersion, setValue } from '../../../agent/conf/index.ts';
 import { readFacts, readStanding } from '../../../electron/host/inspect/facts.ts';
 import type { AdoptedFacts } from '../../../electron/host/inspect/facts.ts';
+import { isFinished } from '../../../electron/host/inspect/trial-state.ts';
 import { fencingOfPacemaker } from '../../../electron/host/drivers/adopted/pacemaker/fencing.ts';
 import { fencingOfProxmox } from '../../../electron/host/drivers/adopted/proxmox/fencing.ts';
 import { AdoptedHistory } from '../../../electron/host/task-log/adopted-history.ts';
@@ -112,6 +113,13 @@ describe('after a trial', () => {
       fileState(nodes, { before, after }),
       'n1 has the old file again. n2 still has the new file. n3 is unreachable.',
     );
+  });
+  test('a rollback that waits for /etc/pve is not finished', () => {
+    for (const name of ['restore.sh', 'firewall.sh']) {
+      const script = readFileSync(new URL(`../../../electron/host/node-scripts/${name}`, import.meta.url), 'utf8');
+      const [, outcome = ''] = /echo '(.+)' > "\$dir\/outcome"/.exec(script) ?? assert.fail(`${name} writes no state`);
+      assert.equal(isFinished({ outcome }), false, name);
+    }
   });
   test('nodes are listed by name, whichever of them reports on the cluster', () => {
     const nodes = ['n3', 'n10', 'n1'].map((name) => ({ name, facts: factsWith(before) }));
