@@ -64,7 +64,7 @@ export interface NodeState {
 export const downError = ({ status, trouble, waysOut: ways }: NodeState): Error =>
   new Error(
     [
-      `this node is not a cluster member: ${trouble === null ? reasonIn(status) : healthProblemWords(trouble)}`,
+      `this node is not an active cluster member: ${trouble === null ? reasonIn(status) : healthProblemWords(trouble)}`,
       ...ways,
     ].join('\n'),
   );

@@ -130,7 +130,7 @@ export function refusalWords(refusal: RootRefusal, user: string, host: string): 
     case 'no-sudo':
       return `${user} is not root on ${host}, and sudo is not installed there. Install sudo, or log in as root.`;
     case 'not-allowed':
-      return `${user} is not allowed to use sudo on ${host}. Add this user to the group "sudo" there ("wheel" on Red Hat and SUSE), or log in as another user.`;
+      return `${user} is not allowed to become root with sudo on ${host}. Add this user to the group "sudo" there ("wheel" on Red Hat and SUSE), or log in as another user.`;
     case 'needs-terminal':
       return `sudo on ${host} requires a terminal. Run visudo there as root and remove "requiretty", or log in as root.`;
     case 'failed': {

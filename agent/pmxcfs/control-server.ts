@@ -122,7 +122,7 @@ const ERRNO_TEXT: Readonly<Record<CheckedErrno, string>> = {
   EACCES: '/etc/pve is read-only: there is no quorum, or this entry cannot be changed',
   EEXIST: 'it already exists',
   EFBIG: 'the maximum file size is 1 MiB',
-  EINVAL: 'the operation is not permitted',
+  EINVAL: 'the operation is invalid',
   EIO: 'the outcome is unknown; check whether the operation took effect before you try again',
   EISDIR: 'it is a directory',
   ENAMETOOLONG: 'the maximum name length is 255 bytes',

@@ -59,7 +59,7 @@ export function treeVotes(engine: EngineKind, quorum: Counted, voters: readonly 
 
 function whyRefused(here: number, all: number, has: (...flags: readonly string[]) => boolean): string {
   const votes = `${here} of ${counted(all, 'vote')} ${here === 1 ? 'is' : 'are'} here`;
-  const rule = `Corosync considers this partition quorate, but the offline nodes may be running too: ${votes}.`;
+  const rule = `Corosync considers this partition quorate, but the missing nodes may be quorate too: ${votes}.`;
   // With these rules Corosync lowers the expected votes by itself, and other nodes cannot tell who has lowered them.
   const where = has('LastManStanding', 'AllowDownscale') && here > 1 ? ', run this on every remaining node' : '';
   return `${rule} If you are sure that the missing nodes are off${where}: pvecm expected ${here}`;

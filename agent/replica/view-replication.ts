@@ -323,7 +323,7 @@ export class ViewReplication {
     if (!this.view.epochBegun) return this.requeue(sender, message);
     if (this.stateReceiver !== null) {
       if (this.stateReceiver.buffer(sender, message)) return;
-      const reason = 'The cluster is writing faster than this node can synchronize, so the synchronization restarts.';
+      const reason = 'The cluster is writing faster than this node can synchronize, so pmxcfs is restarting.';
       return this.port.effect({ kind: 'fault', reason });
     }
     const { config, nodeState, submissions } = this.port;

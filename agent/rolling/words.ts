@@ -95,7 +95,7 @@ function choiceLines({ abort, pause, turn }: Run): string[] {
       `resume --shut-down ${ids}`,
       `keep ${ids} shut down, and start it again when ${turn?.node} is back online`,
     ],
-    leave: [`resume --leave ${ids}`, 'leave the guest where it is'],
+    leave: [`resume --leave ${ids}`, 'leave the guest as it is'],
     accept: ['resume --accept', 'accept this and continue'],
     'skip-node': ['resume --skip', `migrate the guests of ${turn?.node} back, and continue with the next node`],
     abort: [

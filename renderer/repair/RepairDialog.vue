@@ -102,7 +102,7 @@ async function planWithEdit(): Promise<void> {
               <template #action><Button size="s" @click="startOver()">Plan without it</Button></template>
             </Banner>
             <Banner v-else-if="draft !== null">
-              There are unapplied changes under Configuration.
+              There is an unapplied edit under Configuration.
               <template #action>
                 <Button size="s" data-testid="repair-take-draft" @click="startOver(draft)">Plan with it</Button>
               </template>

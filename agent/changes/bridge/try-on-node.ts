@@ -68,7 +68,7 @@ async function seeRollback(trial: NodeTrial, before: Before): Promise<string> {
     `the rollback on ${node} could not be verified`,
     async () => {
       const { lacks, log, state } = await call('progress', { bridge, before });
-      if (state !== 'none') return { missing: 'the change is still waiting for confirmation' };
+      if (state !== 'none') return { missing: 'the rollback has not finished' };
       if (lacks.length > 0) return { missing: `${card} lacks ${lacks.join(', ')}` };
       const broken = await trial.whyNotWhole();
       if (broken !== null) return { missing: broken };

@@ -86,7 +86,7 @@ async function removal({ after, nodes }: ShapeChange<'remove'>, ha: Ha, facts: F
     .map(nameOfResource);
   if (staying.length > 0)
     return refuses(
-      `HA has not moved ${listed(staying)} away from ${listed(names)}, so the guest configuration would be lost. Have HA start it on another node, or run "pvecm ha remove ${quoteAll(staying)}".`,
+      `HA has not moved ${listed(staying)} away from ${listed(names)}, so HA would lose access to the guest configuration. Have HA start it on another node, or run "pvecm ha remove ${quoteAll(staying)}".`,
     );
   const moves = follows(
     `Pacemaker moves its guests and services to other nodes, and removes ${listed(names)} from its configuration.`,

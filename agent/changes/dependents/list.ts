@@ -274,7 +274,7 @@ async function jobsOn({ text }: Facts, names: readonly string[], said: (ids: str
 
 const neverRuns = (ids: string): Said[] =>
   warns(
-    `${ids} is restricted to a node that is leaving the cluster, so it will back up nothing. Change "node" in jobs.cfg.`,
+    `${ids} is restricted to a node name that will no longer be in the cluster, so it will back up nothing. Change "node" in jobs.cfg.`,
   );
 
 const BACKUP_JOBS: Dependent = {

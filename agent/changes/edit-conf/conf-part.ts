@@ -140,7 +140,7 @@ export class ConfPart implements PartOnTrial {
     }
     log(
       'notice',
-      `corosync.conf version ${version} by ${rollout.author} is active on this node and waiting for confirmation`,
+      `corosync.conf version ${version} by ${rollout.author} is installed on this node and waiting for confirmation`,
     );
     return { state: 'done', detail: `version ${version} is on disk` };
   }

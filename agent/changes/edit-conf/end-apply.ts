@@ -72,7 +72,7 @@ async function readTrialRecord({ tree }: Pick<Node, 'tree'>) {
   if (joiningOf(rollout).length > 0)
     throw new Error(`${titleOf(rollout)} needs no confirmation and completes automatically`);
   if (rollout.undo !== null)
-    throw new Error(`version ${version} has already been rolled back (${rollout.undo.reason})`);
+    throw new Error(`version ${version} is already being rolled back (${rollout.undo.reason})`);
   if (stageOf(rollout).name !== 'confirm')
     throw new Error(`version ${version} cannot be confirmed yet: it is not in effect on every node`);
   return { record, rollout: rollout as ConfRollout };

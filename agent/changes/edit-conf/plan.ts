@@ -141,7 +141,7 @@ export function planApply(known: Known, wanted: Wanted): Result<ApplyPlan, strin
     ...waitingWarning(waiting, edits.nodes),
     ...consequences.warnings.map(onLine),
     ...methodWarnings(wantedMethod, method, known.hasTree ?? true),
-    ...(version > highestVersion(known) + 1 ? [`config_version is raised to ${raised.version}.`] : []),
+    ...(version > highestVersion(known) + 1 ? [`config_version skips ahead to ${raised.version}.`] : []),
   ];
   return ok({
     fromVersion: versionOf(present) ?? 0,

@@ -112,7 +112,10 @@ export class FirewallPart implements Part {
     const lost = isBlind ? [] : trial.ring.filter((node) => !present.includes(node));
     if (trial.id !== null) {
       if (rules.isOverdue) {
-        log('warning', 'the firewall change was not confirmed in time: the previous rules were restored on this node');
+        log(
+          'warning',
+          'the firewall change was not confirmed in time: the previous rules are being restored on this node',
+        );
         await rules.rollBack();
       } else if (lost.length > 0) {
         // Without quorum this request fails, and the node rolls back when its own time is over.

@@ -89,7 +89,7 @@ function whyNoSbd({ hasWatchdog, node, sbd, supervision, watchdog }: HaNodeFacts
   if (sbd === undefined) return `${node} has an older agent, which would choose its own timeout: upgrade it first.`;
   const why = whyNoSoftdog(watchdog);
   if (!hasWatchdog && (why !== null || !mayLoad))
-    return `${node} has no /dev/watchdog. sbd requires this device, and Pacemaker would exit there without sbd. ${why === null ? `"pvecm ha add --fence softdog" loads the kernel's softdog there.` : `It ${why}.`}`;
+    return `${node} has no /dev/watchdog. sbd requires this device, and Pacemaker would exit there without sbd. ${why === null ? `"pvecm ha add --fence softdog" loads the kernel's softdog there.` : `The node ${why}.`}`;
   if (supervision !== 'systemd')
     return `sbd must be started with Corosync by systemd, but ${node} does not use systemd.`;
   if (sbd?.hasDisk === true)

@@ -333,7 +333,7 @@ function judgeGuest(
       check: pass(
         id,
         title,
-        'Its disks are available on all nodes, so the guest is restarted on another node after a failure.',
+        'Its disks are available on all nodes, so the guest is restarted on another node if its node fails.',
       ),
       item: { kind: 'guest', id, guest, nodes: null },
     };

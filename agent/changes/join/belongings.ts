@@ -183,7 +183,8 @@ export async function bringBelongings(self: Node, files: readonly OwnFile[]): Pr
       if (!(await putNew(self.tree, to, files.find(({ path }) => path === from)?.contents ?? '')))
         throw new Error('EEXIST');
     } catch (error) {
-      const why = errnoOf(error) === 'EEXIST' ? 'a file was created at its destination in the meantime' : String(error);
+      const why =
+        errnoOf(error) === 'EEXIST' ? 'its destination path or VMID was taken in the meantime' : String(error);
       said = said.filter((sentence) => !sentence.startsWith(`guest ${former} is imported`));
       said.push(`${from} remains in the backup of the previous /etc/pve: ${why}`);
       continue;

@@ -55,7 +55,9 @@ export async function regainQuorum(
   }
   const votes = members.filter(({ state }) => state === 'member').reduce((sum, one) => sum + one.votes, 0);
   await self.engine.setExpectedVotes(votes);
-  say(`expected votes set to ${votes}, because ${listed(names)} ${names.length === 1 ? 'is' : 'are'} powered off`);
+  say(
+    `expected votes set to ${votes}, because ${listed(names)} ${names.length === 1 ? 'is' : 'are'} assumed to be off`,
+  );
   await writableConf(self, signal, say);
 }
 

@@ -79,7 +79,7 @@ export function formatFile(
 ): string {
   if (rule !== 'kept') return `${NO_HISTORY[rule]}\n`;
   const name = visibleLine(path);
-  const present = writtenMs === null ? `${name} no longer exists` : `now         ${time(writtenMs)}  ${name}`;
+  const present = writtenMs === null ? `${name} does not exist` : `now         ${time(writtenMs)}  ${name}`;
   const former = inLines(versions).flatMap((version) => [
     `${version.id}  ${time(version.writtenMs)}  by ${version.writer}, ${version.bytes} bytes; ${endWords(version)}`,
     ...lineWords(version.lines),

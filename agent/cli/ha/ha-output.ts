@@ -41,7 +41,7 @@ export function haText(state: HaState): string {
 const NODE_WORDS: Readonly<Record<HaNode['state'], string>> = {
   online: 'online',
   pending: 'starts',
-  standby: 'standby: runs no resources',
+  standby: 'standby: resources are moved away',
   maintenance: 'maintenance mode: not managed',
   offline: 'off',
   unclean: 'failed; fencing is pending',

@@ -155,7 +155,7 @@ function witnessText({ members, quorum }: EngineStatus, host: string | null, res
       : client === 'answers'
         ? 'no QDevice vote'
         : 'not connected to the QDevice';
-    return `  ${name}: the QDevice ${state}`;
+    return `  ${name}: ${state}`;
   });
   return `The QDevice is ${host}, with ${witness.votes} ${witness.votes === 1 ? 'vote' : 'votes'}.\n${lines.join('\n')}\n`;
 }

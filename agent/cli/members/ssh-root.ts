@@ -37,7 +37,7 @@ export function rootAt(
   let known: string | null = null;
   const password = async (asked: number): Promise<string | null> => {
     if (!mayAsk) return null;
-    if (asked > 1 || known === null) known = await askPassword(`Password for sudo at ${host} (user ${user}): `);
+    if (asked > 1 || known === null) known = await askPassword(`Password of ${user} for sudo at ${host}: `);
     return known;
   };
   return async (script, input = '') => {

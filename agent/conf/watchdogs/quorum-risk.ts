@@ -58,7 +58,8 @@ function lostAddress(ring: Ring, old: CorosyncConf, next: CorosyncConf): string 
     const lost = addresses.find(
       ({ address, link }) => !kept.some((one) => one.link === link && one.address === address),
     );
-    if (lost !== undefined) return `the address of ${name ?? `node ${nodeId}`} on link ${lost.link} is removed`;
+    if (lost !== undefined)
+      return `the address of ${name ?? `node ${nodeId}`} on link ${lost.link} is removed or changed`;
   }
   return null;
 }

@@ -108,7 +108,7 @@ export function compareSettings(before: EngineSettings, after: EngineSettings, s
   if (after.crypto !== 'none') {
     if (before.keyFile !== after.keyFile)
       live.push(`the cluster key is read from ${after.keyFile ?? 'the default file'}`);
-    if (before.key !== after.key) live.push('the inline cluster key is used');
+    if (before.key !== after.key) live.push('the inline cluster key setting has changed');
   }
   tell('the maximum packet size', before.netmtu, after.netmtu, ' bytes');
   tell('the QDevice', before.witness?.host ?? 'none', after.witness?.host ?? 'none');

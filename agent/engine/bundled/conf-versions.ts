@@ -134,7 +134,7 @@ export class ConfVersions {
       await this.#ports.reload();
     } catch (error) {
       const words = messageOf(error);
-      log('error', `corosync.conf from ${nameOf(by)} could not be installed: ${words}`);
+      log('error', `corosync.conf from ${nameOf(by)} could not be installed or loaded: ${words}`);
     }
   }
 

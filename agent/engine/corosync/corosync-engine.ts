@@ -154,7 +154,7 @@ class CorosyncEngine implements GroupEngine {
       code = await corosync.reload();
     }
     if (code === CS.tryAgain) throw new EngineDown(`Corosync was too busy to reload the file: ${csError(code)}`);
-    if (code !== CS.ok) throw new Error(`Corosync rejected the file: ${csError(code)}`);
+    if (code !== CS.ok) throw new Error(`Corosync did not reload the file: ${csError(code)}`);
     // Corosync also reports "Done" for changes that it ignores (measured), so read back what it runs.
     if (!(await this.#reaches(wanted))) {
       throw new Error(

@@ -69,7 +69,7 @@ function jobOf({ id, options: written }: Section, unread: string | null): Backup
 }
 
 export const unreadJobs = (unread: string): string =>
-  `jobs.cfg: ${unread} cannot be parsed: no backups are pruned until this is fixed`;
+  `jobs.cfg: ${unread} cannot be parsed: no job prunes backups until this is fixed`;
 
 /** A node remembers for each job the time from which its next run is counted. */
 export interface JobMemory {

@@ -185,7 +185,7 @@ export function usableStorage(storages: readonly Storage[], id: string, node: st
   const storage = storages.find((one) => one.id === id);
   if (storage === undefined) {
     const unread = storages[0]?.unread ?? null;
-    const hint = unread === null ? '' : `, and ${unread} cannot be read`;
+    const hint = unread === null ? '' : `. In that file, ${unread} cannot be read`;
     return err(
       `there is no storage "${id}" in storage.cfg. Defined storages: ${listed(storages.map((one) => one.id))}${hint}`,
     );

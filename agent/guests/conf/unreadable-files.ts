@@ -46,7 +46,7 @@ function jobFaults(text: string, userCfg: string): string[] {
     const why = fault ?? (event.ok ? noPool : event.error);
     return why === null || !isEnabled ? [] : [`the job ${id} creates no backups: ${why}`];
   });
-  return [...(unread === null ? [] : [`${unread} cannot be parsed, so no backups are pruned`]), ...ofJobs];
+  return [...(unread === null ? [] : [`${unread} cannot be parsed, so no job prunes backups`]), ...ofJobs];
 }
 
 function storageFaults(text: string): string[] {

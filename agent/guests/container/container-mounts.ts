@@ -60,6 +60,6 @@ export async function unmountAll(folder: string): Promise<void> {
   await until(() => openLoops(folder).length === 0, CLOSE_MS, 50);
   const [open] = openLoops(folder);
   if (open !== undefined)
-    throw new Error(`${open[0]} is still mounted at ${open[1]}: a process on this node is using it`);
+    throw new Error(`${open[0]} is still attached to ${open[1]}: a process on this node is using it`);
   rmSync(loopsFile(folder), { force: true });
 }

@@ -31,7 +31,7 @@ const BECAUSE: Readonly<Record<Cause, string>> = {
   destroyed: 'its guest was destroyed',
   removed: 'an administrator removed it from its guest',
   restored: 'it was replaced by a restored backup',
-  migrated: 'the guest was migrated to another node',
+  migrated: 'the guest is on the other node of a migration',
   unfinished: 'the operation that created it failed, or no longer needs it',
   freed: 'an administrator freed it',
 };

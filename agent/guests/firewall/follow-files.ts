@@ -58,10 +58,7 @@ export class FirewallFollower {
       await publishGuests(tree, node, (before) => ({ ...before, firewalls }));
     for (const [vmid, { refusal }] of Object.entries(firewalls))
       if (refusal !== null && refusal.reason !== this.#published[vmid]?.refusal?.reason)
-        this.#ports.log(
-          'error',
-          `the current firewall rules of guest ${vmid} remain in effect: ${refusalWords(refusal)}`,
-        );
+        this.#ports.log('error', `the firewall changes for guest ${vmid} were not applied: ${refusalWords(refusal)}`);
     this.#published = firewalls;
   }
 

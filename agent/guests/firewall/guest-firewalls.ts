@@ -112,7 +112,7 @@ export function protect(host: FirewallHost, here: GuestHere, isUnattended = fals
     if (!isThere)
       await kernel.load(withRules(loaded, vmid, wanted.value)).catch((error: unknown) => refuse(messageOf(error)));
     if (written.ok) return null;
-    const instead = wanted.value?.digest === CLOSED ? 'all network traffic blocked' : 'its last valid firewall rules';
+    const instead = wanted.value?.digest === CLOSED ? 'its firewalled NICs blocked' : 'its last valid firewall rules';
     return `guest ${vmid} starts with ${instead}: ${refusalWords(written.error)}`;
   });
 }
@@ -157,7 +157,7 @@ export async function follow(
   for (const { here, texts } of guests) {
     const { vmid } = here.guest;
     const wanted = await wantedRules(host, here, texts, before.get(vmid));
-    const closed = before.get(vmid)?.digest === CLOSED ? " Until then, the guest's network traffic is blocked." : '';
+    const closed = before.get(vmid)?.digest === CLOSED ? " Until then, the guest's firewalled NICs are blocked." : '';
     if (!wanted.ok) refusals.set(vmid, { ...wanted.error, reason: wanted.error.reason + closed });
     else if (wanted.value !== (before.get(vmid) ?? null)) changes.set(vmid, wanted.value);
   }

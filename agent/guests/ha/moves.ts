@@ -377,7 +377,7 @@ export async function handOverForShutdown(ports: MovePorts, say: Say, warn: Say)
     const { moves, obstacles } = await planMoves(ports, order, say, true);
     if (moves.length > 0) say(`moving ${moves.map(({ name }) => name).join(', ')} away from ${node}`);
     for (const one of obstacles)
-      warn(`${wordsOf(one)}. The guest will be shut down, and HA will start it on an available node`);
+      warn(`${wordsOf(one)}. The guest will be shut down, and HA will start it on another node if possible`);
   } catch (error) {
     warn(`cannot check whether the guests on ${node} can migrate: ${messageOf(error)}`);
   }

@@ -85,7 +85,7 @@ export async function copyLive(copy: LiveCopy, say: Say, signal: AbortSignal): P
   } catch (error) {
     if (signal.aborted) throw new Cancelled();
     if (!/Cannot (recv|write) data|End of file while reading data/.test(messageOf(error))) throw error;
-    throw new Error(`${messageOf(error)}. The SSH tunnel to libvirt on the target node was interrupted`, {
+    throw new Error(`${messageOf(error)}. The connection to the target's libvirt (through SSH) was lost`, {
       cause: error,
     });
   } finally {
@@ -168,7 +168,7 @@ export async function endLiveCopy(vmid: number, clock: Clock): Promise<{ readonl
   const isBusy = async (): Promise<boolean> =>
     /^Job type:\s+(?!None)\w/m.test(await virsh('domjobinfo', name).catch(() => ''));
   for (const last = clock.monotonic() + JOB_ENDS_MS; await isBusy(); await clock.sleep(100)) {
-    if (clock.monotonic() > last) throw new Error(`libvirt did not finish the migration of ${name}`);
+    if (clock.monotonic() > last) throw new Error(`libvirt did not abort the migration of ${name}`);
     await virsh('domjobabort', name).catch(() => '');
   }
   // A daemon that was restarted after the machine had ended cannot say whether the guest has migrated. The target can.

@@ -340,7 +340,7 @@ async function end({ arrival, guest, request, ports, target }: Migration, failur
     if (clock.monotonic() < last) continue;
     const owner = (await findGuest(tree, vmid).catch(() => null))?.node ?? node;
     throw new Error(
-      `${name} now belongs to ${owner}, but the migration is incomplete${trouble}. The nodes will complete it as soon as they can reach each other`,
+      `${name} now belongs to ${owner}, but the migration is incomplete${trouble}. The nodes will complete or undo it once they can reach each other`,
       { cause: failure },
     );
   }

@@ -166,7 +166,7 @@ async function whyNotRunning(ports: GuestPorts, { onlyLooks, running, source }: 
   const same = `libvirt has the same host UUID on ${source} and ${node} (${running.hostId}), and would treat them as one host`;
   // A restart of the daemon would break those migrations.
   if (migratingGuests(ports).size > 0)
-    return `${same}. ${node} will be assigned a new UUID once no migration to it is running: try again`;
+    return `${same}. ${node} will be assigned a new UUID once no migration to or from it is running: try again`;
   const file = await replaceHostId();
   if (running.hostId === (await hostId()))
     return `${same}. Restart libvirt on ${node} to load the new host_uuid from ${file}`;

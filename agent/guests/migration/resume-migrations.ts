@@ -35,7 +35,7 @@ async function lookAfter(ports: GuestPorts, vmid: number): Promise<void> {
     const journal = readJournal(ports, vmid);
     if (journal !== null && journal.trouble !== trouble) {
       writeJournal(ports, { ...journal, trouble });
-      ports.log('warning', `the migration of guest ${vmid} cannot be completed yet: ${trouble}`);
+      ports.log('warning', `the migration of guest ${vmid} cannot be completed or undone yet: ${trouble}`);
     }
   } finally {
     await unlock();

@@ -76,7 +76,7 @@ function hangOf(timeline: Timeline, waits: readonly [Wait, ...Wait[]]): Episode 
   if (late !== undefined && silence && stuck.length === 0)
     reason = {
       causes: ['stall'],
-      text: `all nodes were waiting for pmxcfs on ${late.node}, which had stalled`,
+      text: `requests were waiting for pmxcfs on ${late.node}, which had stalled`,
       remedy: `Check the system disk and memory of ${late.node}. If it hangs again, restart pve-cluster there, not on the nodes that are waiting.`,
       evidence: [late, ...lines],
       silences: [silence],

@@ -166,8 +166,8 @@ export const crashedOrLostPower = (daemon: string, evidence: Lines, silence: Sil
 
 export const wentSilent = (evidence: Lines, silence: Silence): Reason => ({
   causes: ['power-loss', 'stall'],
-  text: 'it logged nothing more until the next boot, so it lost power or froze',
-  plural: 'they logged nothing more until the next boot, so they lost power or froze',
+  text: 'it logged nothing more until it started again, so it lost power or froze',
+  plural: 'they logged nothing more until they started again, so they lost power or froze',
   remedy: null,
   decide: `Check ${BMC}.`,
   evidence,

@@ -18,7 +18,7 @@ function ordered(peer: string, why: string): Sign {
   if (/is unclean|^$/.test(why)) return order;
   if (/process is no longer available/.test(why))
     return { ...order, why: 'Pacemaker on that node had stopped responding' };
-  if (/has not been seen/.test(why)) return { ...order, why: 'it had not been online since the cluster started' };
+  if (/has not been seen/.test(why)) return { ...order, why: 'it had not been seen since the cluster started' };
   return { ...order, why: /was requested/.test(why) ? 'someone had requested it' : `of this: ${why.slice(0, 100)}` };
 }
 

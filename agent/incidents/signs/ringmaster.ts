@@ -79,7 +79,7 @@ export const RINGMASTER: readonly Pattern[] = [
     (bridge, card) => change('network', `created the bridge ${bridge} on ${card}`),
   ],
   [
-    /^corosync.conf version (\d+) (?:by|of) .* is (?:active|on trial) on this node/,
+    /^corosync.conf version (\d+) (?:by|of) .* is (?:installed|active|on trial) on this node/,
     (version) => change('conf', `tried version ${version} of corosync.conf`),
   ],
   [

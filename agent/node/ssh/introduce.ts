@@ -13,7 +13,7 @@ export const trustSteps = ({ ssh }: Pick<Node, 'ssh'>): PlannedStep[] =>
 export async function introduce(node: Node, say: Say): Promise<void> {
   try {
     await enterKeys(node);
-    say("this node's keys were added to /etc/pve/priv");
+    say("this node's keys are in /etc/pve/priv");
   } catch (error) {
     const words = `the other nodes cannot log in to ${node.hostname} yet: ${messageOf(error)}. To retry, run "pvecm updatecerts"`;
     node.log('warning', words);

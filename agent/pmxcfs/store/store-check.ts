@@ -6,7 +6,7 @@ import { ownerOf } from '../../os/check-owner.ts';
 import { treeOf } from '../../tree/tree.ts';
 import { messageOf } from '../../result.ts';
 import { DATABASE } from './backups.ts';
-import { Store } from './store.ts';
+import { DAMAGE_ADVICE, Store } from './store.ts';
 
 export interface CheckReport {
   /** One sentence for each problem, the worst first. */
@@ -54,11 +54,7 @@ function check(folder: string, copy: string): CheckReport {
     if (problems.length > 0) return { problems, holds: null };
     // The message names the copy: remove its path and the advice.
     return {
-      problems: [
-        messageOf(error)
-          .replaceAll(folder, '')
-          .replace(/\. `pmxcfs .*/s, ''),
-      ],
+      problems: [messageOf(error).replaceAll(folder, '').replace(DAMAGE_ADVICE, '')],
       holds: null,
     };
   }

@@ -424,7 +424,7 @@ function refuseOtherFormat(database: DatabaseSync, file: string): void {
   if (state === undefined || state['format'] === DATABASE_FORMAT) return;
   throw new StoreDamaged(
     `${file} has format ${String(state['format'])}, but this agent supports format ${DATABASE_FORMAT}. Nothing was changed. ` +
-      'Reinstall the newer agent, or restore an older backup: pmxcfs restore --list',
+      'Reinstall the newer agent, or restore a backup from before it was installed: pmxcfs restore --list',
   );
 }
 
@@ -478,5 +478,6 @@ const nodeOf = (row: EntryRow): TreeNode => ({
   data: row.data,
 });
 
-const damaged = (file: string, reason: string): string =>
-  `${file} is damaged (${reason}). Run "pmxcfs check" for details. List the backups with "pmxcfs restore --list", and restore one with "pmxcfs restore FILE". A cluster node can resynchronize from the others instead: "pmxcfs restore --from-cluster".`;
+export const DAMAGE_ADVICE =
+  '. Run "pmxcfs check" for details. List the backups with "pmxcfs restore --list", and restore one with "pmxcfs restore FILE". A cluster node can resynchronize from the others instead: "pmxcfs restore --from-cluster".';
+const damaged = (file: string, reason: string): string => `${file} is damaged (${reason})${DAMAGE_ADVICE}`;

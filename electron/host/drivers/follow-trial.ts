@@ -63,6 +63,6 @@ function describeRollback(
     : `Version ${version} was not confirmed, and its rollback is incomplete: ${describeLosses(losses)}`;
 }
 
-export const FIREWALL_ON_TRIAL = 'The new rules are active on all nodes. They are rolled back unless you keep them.';
+export const FIREWALL_ON_TRIAL = 'The new rules are installed on all nodes. They are rolled back unless you keep them.';
 export const CONF_ON_TRIAL =
   'All nodes have loaded the new file. The change is rolled back unless you confirm it in time.';

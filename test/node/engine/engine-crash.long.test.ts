@@ -93,7 +93,7 @@ describe('an engine that fails under a mount in use', { skip: whyNoCorosyncLab }
       assert.equal(run('cat /etc/pve/kept').join(), 'kept');
       const status = lab.on('pve1', 'pvecm status');
       assert.notEqual(status.code, 0);
-      assert.match(`${status.out}${status.err}`, /this node is not a cluster member: /);
+      assert.match(`${status.out}${status.err}`, /this node is not an active cluster member: /);
       lab.run('pve2', 'echo meanwhile > /etc/pve/meanwhile');
     } finally {
       run('kill -CONT $(agent supervise)');

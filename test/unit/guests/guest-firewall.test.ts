@@ -170,7 +170,7 @@ test('a typo stops a person, but a failover takes the last correct files, or clo
   await keep();
   await assert.rejects(start(), /cannot be loaded on pve2: firewall\/100\.fw line 4/);
   const closed = await start(true);
-  assert.match(closed.said ?? '', /^guest 100 starts with all network traffic blocked: firewall\/100\.fw line 4/);
+  assert.match(closed.said ?? '', /^guest 100 starts with its firewalled NICs blocked: firewall\/100\.fw line 4/);
   assert.match(closed.rules, /drop comment "policy_in"[^]*drop comment "policy_out"/);
   assert.doesNotMatch(closed.rules, /dport/);
 

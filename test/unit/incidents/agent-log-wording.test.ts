@@ -61,7 +61,7 @@ const LINES: readonly (readonly [current: string, released: string])[] = [
     'the bridge vmbr0 is on trial on ens3, for 120 s',
   ],
   [
-    'corosync.conf version 3 by root@pve1 is active on this node and waiting for confirmation',
+    'corosync.conf version 3 by root@pve1 is installed on this node and waiting for confirmation',
     'corosync.conf version 3 of root@pve1 is on trial on this node',
   ],
 ];

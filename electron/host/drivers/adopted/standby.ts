@@ -34,7 +34,7 @@ export const standbyThrough =
     const plan = {
       kind: 'keep-running',
       title: begins ? `Put ${name} in standby` : `Take ${name} out of standby`,
-      result: begins ? `No HA resources are running on ${name} now.` : `HA can place resources on ${name} again.`,
+      result: begins ? `HA is no longer running any resources on ${name}.` : `HA can place resources on ${name} again.`,
       cancellable: false,
       locks: [],
       clusterId,

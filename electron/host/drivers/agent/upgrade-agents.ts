@@ -25,7 +25,7 @@ export function upgradeAgents(context: DriverContext, clusterId: string): string
     );
   if (away.length > 0)
     throw new Error(
-      `The upgrade needs a connection to every node, but ${joinNames(away)} is not connected. See the Hosts page for the reason.`,
+      `The upgrade needs a connection to every node, but this app is not connected to ${joinNames(away)}. See the Hosts page for the reason.`,
     );
   return operations.start(
     {

@@ -67,7 +67,7 @@ function whyNotHost({ isInCluster, isMounted, isWatchdogArmed, name, version }: 
   if (Number.parseInt(version ?? '6', 10) < 6)
     return `${name} runs Proxmox VE ${version} with Corosync 2, which this app cannot configure. Run "pvecm create" there, or upgrade the host.`;
   if (!isMounted) return `/etc/pve is not mounted on ${name}. Run "systemctl start pve-cluster" there.`;
-  if (isInCluster) return `${name} already has a corosync.conf. Remove the host from its cluster first.`;
+  if (isInCluster) return `${name} already has a corosync.conf. Separate the host from its cluster first.`;
   return isWatchdogArmed
     ? `HA has armed the watchdog of ${name}, which would reset the host if Corosync failed to start. Run "systemctl stop pve-ha-lrm pve-ha-crm" there first, and start both afterwards.`
     : null;

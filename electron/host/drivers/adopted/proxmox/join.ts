@@ -96,7 +96,7 @@ async function planHost(cluster: Cluster, node: JoiningNode, earlier: readonly J
     state: found === null ? 'warn' : 'pass',
     detail:
       found === null
-        ? `${name} cannot reach the SSH server of ${member.name} on port 22 at ${listed([...new Set(candidates)])}. The SSH login is tested before the join changes any cluster node.`
+        ? `${name} cannot reach the SSH server of ${member.name} on port 22 at ${listed([...new Set(candidates)])}. The SSH login is tested before the host is added to the cluster.`
         : `${name} reaches the SSH server of ${member.name} at ${found}.`,
   };
   return {

@@ -158,7 +158,7 @@ function planNodeRemoval(
     // Without csync2, crmsh 5.0 copies the new file to the removed node too. Every version leaves Pacemaker enabled there.
     commandStep(host, {
       id: `clear-${name}`,
-      title: `Remove corosync.conf and disable the services that crmsh leaves enabled on ${name}`,
+      title: `Remove corosync.conf and disable Pacemaker, which crmsh leaves enabled, on ${name}`,
       command: `rm -f ${CONF} && systemctl disable pacemaker`,
     }),
   ];

@@ -101,7 +101,7 @@ function planStart(guards: JoinGuards, { quorum }: CorosyncConf, trial: ConfTria
     });
   const verify: HostStep = {
     id: 'verify',
-    title: `Check that ${listed(nodes.map(({ name }) => name))} is visible to every member`,
+    title: `Check that every member reports ${listed(nodes.map(({ name }) => name))} as online`,
     where: survey.nodes[0]?.name ?? '',
     command: 'corosync-quorumtool -l',
     async run() {

@@ -109,7 +109,7 @@ function stopNodeStep(host: TrialHost): HostStep {
 /** It does not wait for quorum: the last node of two gets that only with the new file. */
 const waitGoneStep = ({ leaving, staying }: RemovalGuards): HostStep => ({
   id: 'gone',
-  title: `Wait until the other nodes no longer list ${listed(leaving.map(({ name }) => name))} as a member`,
+  title: `Wait until the other nodes no longer report ${listed(leaving.map(({ name }) => name))} as online`,
   where: staying[0]?.name ?? '',
   command: 'corosync-quorumtool -l',
   run: () =>

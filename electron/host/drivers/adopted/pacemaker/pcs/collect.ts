@@ -94,7 +94,7 @@ export async function collectFenceAgents(
   const script = `for agent in ${quoteAll(unpackaged)}; do command -v "$agent" >/dev/null || echo "$agent"; done`;
   const checkHost = async ({ host, name }: PcsHost): Promise<Check[]> => {
     const missing = unpackaged.length === 0 ? '' : await host.shell(script, COLLECT_MS);
-    const detail = `${name} is missing ${missing.replaceAll('\n', ', ')}, which is installed on ${member.name} but not from a package. Copy the fence agent to /usr/sbin on ${name}; otherwise that host cannot fence other nodes.`;
+    const detail = `${name} is missing ${missing.replaceAll('\n', ', ')}, which no package on ${member.name} provides. Copy the fence agent to /usr/sbin on ${name}; otherwise that host cannot fence other nodes.`;
     return missing === '' ? [] : [{ id: `fence-agents-${name}`, title: 'Fence agents', state: 'warn', detail }];
   };
   const checks = (await Promise.all(joining.map(checkHost))).flat();
