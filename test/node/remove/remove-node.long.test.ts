@@ -101,7 +101,10 @@ function removal(engine: EngineKind): void {
     for (const command of ['status', `add ${address}`])
       assert.match(lab.on('pve3', `pvecm ${command}`).err, /cloned from a node, "pvecm leave" makes it/);
     assert.match(lab.on('pve3', 'pvecm leave').err, /The cluster is not notified[^]*then run: pvecm leave --yes/);
-    assert.match(lab.on('pve3', 'pvecm leave --yes').err, /^warning: Storages: This check is skipped: pmxcfs does/m);
+    assert.match(
+      lab.on('pve3', 'pvecm leave --yes').err,
+      /^warning: Storages: This check is skipped: pmxcfs is not running/m,
+    );
     await lab.shows(
       'pve3',
       `${ALONE} && find /etc/pve -name 109.conf && grep -c 'disable 1' /etc/pve/storage.cfg`,
