@@ -19,4 +19,4 @@ export const CHANGE_ADDRESS_ON_PROXMOX =
   'correct /etc/pve/corosync.conf on a node with quorum and raise its config_version, copy it to /etc/corosync/corosync.conf on the moved node, and run "systemctl restart corosync" there and then on every other node. If HA is in use, disarm it first.';
 
 export const describeQuorumRecovery = (hasPvecm: boolean): string =>
-  `Bring the offline nodes back, or choose "Repair…" in the app. You can restore quorum with "${hasPvecm ? 'pvecm expected' : 'corosync-quorumtool -e'} VOTES", where VOTES is the total of the online nodes' votes, but this is safe only if the offline nodes are powered off.`;
+  `Bring the offline nodes back, or choose "Repair…" in the app. If you are sure that they are powered off, you can restore quorum with "${hasPvecm ? 'pvecm expected' : 'corosync-quorumtool -e'} VOTES", where VOTES is the total of the online nodes' votes.`;

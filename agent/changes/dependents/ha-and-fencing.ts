@@ -96,7 +96,7 @@ async function removal({ after, nodes }: ShapeChange<'remove'>, ha: Ha, facts: F
   // A node that is away has no vote to lose, so its removal makes nothing worse.
   const isWorse = nodes.some(({ state }) => state === 'member');
   const wayOut =
-    'Add another node first. Alternatively, add a QDevice and then remove the node immediately: pvecm qdevice setup ADDRESS --force.';
+    'Add another node first. If you will remove the node immediately afterward, you can add a QDevice instead: pvecm qdevice setup ADDRESS --force.';
   return [...moves, ...tooFewVotes({ ...ha, isPaused: ha.isPaused || !isWorse }, `Without ${listed(names)}`, wayOut)];
 }
 

@@ -73,7 +73,7 @@ test('SSH that is open although a rule names one address is shown, and one click
   served.files.write(FILE, '[OPTIONS]\nenable: 1\n[RULES]\nIN SSH(ACCEPT) -source 192.168.1.7\n');
   await page.reload();
   await at('firewall-rules-tab').click();
-  await at('problems').getByText('SSH is open to all.').waitFor();
+  await at('problems').getByText('SSH is open to all sources.').waitFor();
   await at('given-last').getByText('Allow incoming tcp port 22 from anywhere').waitFor();
   await view.screenshot('firewall-ssh-open');
   await at('given-first').getByRole('button').click();
@@ -88,7 +88,7 @@ test('SSH that is open although a rule names one address is shown, and one click
 
   await at('policy_in').selectOption('REJECT');
   await at('firewall-apply').click();
-  await at('firewall-warning').getByText('SSH is open to all.').waitFor();
+  await at('firewall-warning').getByText('SSH is open to all sources.').waitFor();
   await view.screenshot('firewall-apply-warning');
   await at('firewall-warning').getByRole('button', { name: 'Block SSH from all other sources' }).click();
   await at('firewall-warning').waitFor({ state: 'detached' });

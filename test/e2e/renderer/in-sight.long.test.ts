@@ -107,7 +107,7 @@ test('the help explains every screen from the manual, and its links lead to thei
   }
 
   await help.getByRole('link', { name: 'Add a node' }).click();
-  const picture = await manual.getByRole('img', { name: /^A host that was dragged/ }).elementHandle();
+  const picture = await manual.getByRole('img', { name: /^A host dragged/ }).elementHandle();
   await page.waitForFunction(
     (image) => 'naturalWidth' in image && image.naturalWidth === 1280,
     picture ?? assert.fail(),

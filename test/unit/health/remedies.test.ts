@@ -235,7 +235,7 @@ test('a changed address leads to the repair, and not to a start of the node', ()
 test('lost quorum leads to the repair, and names the native command with its condition', () => {
   assert.match(
     NO_QUORUM_FOR_TREE,
-    /"Repair…".*restore quorum with "pvecm expected.*safe only if the offline nodes are powered off/,
+    /"Repair…".*If you are sure that they are powered off, you can restore quorum with "pvecm expected/,
   );
   assert.match(findAdvice('pcs', 'every node alone', 'no-quorum'), /"Repair…".*"corosync-quorumtool -e/);
   assert.match(listRefusals('pcs', MOVED, [1]).join(), /"Repair…".*"corosync-quorumtool -e/);

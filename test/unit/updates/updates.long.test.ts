@@ -280,7 +280,7 @@ test('a reboot is needed when another kernel would start, or an update has asked
   const debian = '6.1.0-28-amd64';
   assert.equal(reason(debian, [debian, '6.1.0-28-rt-amd64', '7-rescue-4f2a']), null);
   assert.equal(reason('6.8.12-9-pve', ['6.8.12-9-pve', '6.12.43+deb13-amd64']), null);
-  assert.match(reason(debian, [debian], 'built 6.1.119-1', 'packaged 6.1.119-2') ?? '', /version 6\.1\.119-2/);
+  assert.match(reason(debian, [debian], 'built 6.1.119-1', 'packaged 6.1.119-2') ?? '', /Version 6\.1\.119-2/);
   assert.equal(reason(debian, [], 'flag reboot-required', 'asks dbus'), 'The update of dbus requires a reboot.');
   assert.equal(reason(debian, [debian], `pinned ${debian}`, 'flag reboot-required', 'asks linux-image-7'), null);
 });

@@ -143,7 +143,7 @@ test('the page Firewall writes no file itself, but starts a trial', async () => 
   await page.getByTestId('first-firewall').click();
   const last = page.getByTestId('given-last');
   await last.getByText('Allow incoming tcp port 8006 from 10.10.10.0/24').waitFor();
-  await last.getByText('reach the SPICE proxy.').waitFor();
+  await last.getByText('allows access to the SPICE proxy from').waitFor();
   await view.screenshot('proxmox-firewall');
   await page.emulateMedia({ colorScheme: 'light' });
   await page.getByTestId('given-first').getByRole('button').click();

@@ -79,7 +79,7 @@ pidof pmxcfs`);
       const before = await state();
       const { code, stderr } = await connection.exec(`${agent} ${command}`);
       assert.notEqual(code, 0);
-      assert.match(stderr, /belongs to Proxmox VE/);
+      assert.match(stderr, /is managed by Proxmox VE/);
       await untouched(before);
     });
 

@@ -108,7 +108,8 @@ function suite(): void {
     };
     assert.equal(await verdict('pve2'), 'present');
     assert.match(await verdict('pve2', { password: 'wrong' }), /^bmc: the device that fences pve2 is not responding/);
-    for (const list of ['pve1 pve2', '']) assert.match(await verdict(list), /^bmc controls the same machine/);
+    for (const list of ['pve1 pve2', ''])
+      assert.match(await verdict(list), /^the fence device bmc controls the same machine/);
   });
 
   void test('a controller for each node is accepted, and the stored options switch the right machine off', async () => {

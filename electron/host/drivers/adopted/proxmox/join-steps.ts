@@ -185,7 +185,7 @@ export function planHostJoin(join: HostJoin): HostStep[] {
     async run() {
       if (failure !== null)
         throw new Error(
-          `${name} has joined, but pvecm did not finish: ${fullSentence(failure)} On that node, run: pvecm updatecerts --force; systemctl restart pvedaemon pveproxy`,
+          `${name} has joined, but pvecm did not finish: ${fullSentence(failure)} Once the cause is fixed, run on that node: pvecm updatecerts --force; systemctl restart pvedaemon pveproxy`,
         );
       const findMissing = async (): Promise<string | null> =>
         (await notSeen(members, nodeId, name)) ??
