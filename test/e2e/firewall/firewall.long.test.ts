@@ -83,7 +83,7 @@ test('SSH that is open although a rule names one address is shown, and one click
 
   await at('problems').getByRole('button', { name: 'Block SSH from all other sources' }).click();
   await at('problems').getByText('No problems found').waitFor();
-  await at('given-last').getByText('Never reached: Line 5 of cluster.fw .').waitFor();
+  await at('given-last').getByText('Never reached: Line 5 of cluster.fw takes precedence.').waitFor();
   await at('firewall-discard').click();
 
   await at('policy_in').selectOption('REJECT');
