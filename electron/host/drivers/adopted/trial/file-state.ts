@@ -25,7 +25,7 @@ const has = (facts: AdoptedFacts | null, text: string): boolean => {
   return own !== null && sameSettings(own, text);
 };
 
-/** A survey begins with the node that reports on the cluster, which can be any of them. */
+/** The order of the surveyed nodes varies between runs, so messages list them by name. */
 export const sortedNodeNames = (nodes: readonly { readonly name: string }[]): string[] =>
   nodes.map(({ name }) => name).sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
 
