@@ -4,6 +4,7 @@ import type { EngineStatus, Group, DeliveryKind, View } from '../../agent/engine
 import type { ServiceVerb } from '../../agent/os/engine-in-pmxcfs.ts';
 import { nodeLayout } from '../../agent/os/layout.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
+import { holdLinkReading } from './corosync-link-reading.ts';
 import { takeRequests } from './engine-requests.ts';
 import { History } from './ring-history.ts';
 
@@ -16,6 +17,8 @@ export type MemberRequest =
   | { readonly do: 'expected'; readonly votes: number }
   | { readonly do: 'reload' }
   | { readonly do: 'read-back'; readonly text: string }
+  /** For Corosync: answers in the middle of a reading of the links. */
+  | { readonly do: 'hold-link-reading' }
   /** For the bundled engine: starts or stops it through the same call as pmxcfs. */
   | { readonly do: 'engine'; readonly verb: ServiceVerb };
 
@@ -101,6 +104,8 @@ takeRequests<MemberRequest>(
         return engine.reload();
       case 'read-back':
         return engine.readBack(request.text);
+      case 'hold-link-reading':
+        return holdLinkReading();
       case 'engine':
         return changeEngine(request.verb);
     }

@@ -319,9 +319,10 @@ class CorosyncEngine implements GroupEngine {
     let ticks = 0;
     const latency = setInterval(() => {
       ticks += 1;
+      // On every tick: if Corosync hangs during a reading of the links, that reading never ends and no other begins.
+      void this.#answers();
       // Each value of each peer costs a call on another thread.
-      const isDue = ticks % Math.floor(slowdownFor(this.#members.length - 1)) === 0;
-      void (isDue ? this.#lookAtLinks() : this.#answers());
+      if (ticks % Math.floor(slowdownFor(this.#members.length - 1)) === 0) void this.#lookAtLinks();
     }, LATENCY_MS);
     void this.#lookAtLinks();
     try {

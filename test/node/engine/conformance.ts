@@ -252,6 +252,21 @@ export function conformance(name: string, variant: Variant, skip: string | false
       await cluster.hear(all(), from, [(await three.say([10, 2000])).lines]);
     });
 
+    if (variant.engine === 'corosync' && variant.transport === 'knet') {
+      test('a Corosync that hangs while its links are read is reported as down', async () => {
+        const three = cluster.node(3);
+        await three.ask({ do: 'hold-link-reading' });
+        three.signal('SIGSTOP');
+        try {
+          await until('its client reports it', () => three.status.state.kind === 'down');
+          await cluster.together(cluster.some(1, 2));
+        } finally {
+          three.signal('SIGCONT');
+        }
+        await cluster.together(all());
+      });
+    }
+
     test('quorum follows the majority, and expected votes apply to all nodes', async () => {
       await cluster.node(3).end('SIGKILL');
       await cluster.together(cluster.some(1, 2));

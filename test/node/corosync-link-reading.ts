@@ -1,0 +1,29 @@
+/** Lets a test stop Corosync while its client reads the link statistics, which otherwise takes a few milliseconds. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Connections } from '../../agent/engine/corosync/connections.ts';
+
+/** Long enough for the test to send its signal on a busy machine. */
+const HOLD_MS = 3000;
+
+/** Resolves when a reading has begun and Corosync has answered all earlier calls. That reading continues after HOLD_MS. */
+export function holdLinkReading(): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const { trackKeys } = Connections.prototype;
+  // The engine keeps its connections private, and calls this method at the end of each reading.
+  Connections.prototype.trackKeys = function (this: Connections, tracked) {
+    Connections.prototype.trackKeys = trackKeys;
+    const { statistics } = this;
+    const { values } = statistics;
+    statistics.values = async (keys) => {
+      if (keys.some((key) => key.startsWith('stats.knet.'))) {
+        statistics.values = values;
+        await values([]);
+        resolve();
+        await sleep(HOLD_MS);
+      }
+      return values(keys);
+    };
+    trackKeys.call(this, tracked);
+  };
+  return promise;
+}
