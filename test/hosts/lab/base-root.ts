@@ -10,7 +10,7 @@ import { lotOf } from '../../../build/test-run/turns.ts';
 import { withLock } from '../../../electron/lab/lock.ts';
 import { must } from '../../../electron/lab/run.ts';
 import { MIRROR_PORT, serveMirror } from './debian-mirror.ts';
-import { endsWithUs } from './ends-with-us.ts';
+import { endsWithUs, IN_OWN_NAMESPACES } from './ends-with-us.ts';
 
 const CACHE = '/var/cache/ringmaster/hosts';
 
@@ -75,14 +75,8 @@ async function inventory(root: string): Promise<string> {
 async function make(codename: string, root: string): Promise<void> {
   const mirror = await serveMirror('127.0.0.1', 0);
   try {
-    // In its own namespaces, so that its mounts and processes end with it, also when it is killed.
     const [program, ...args] = endsWithUs([
-      'unshare',
-      '--mount',
-      '--pid',
-      '--fork',
-      '--kill-child=SIGKILL',
-      '--mount-proc',
+      ...IN_OWN_NAMESPACES,
       'debootstrap',
       '--variant=minbase',
       `--include=${PACKAGES.join()}`,

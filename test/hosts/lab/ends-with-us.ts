@@ -6,3 +6,13 @@ export const endsWithUs = (line: readonly string[]): [string, ...string[]] => [
   '--',
   ...line,
 ];
+
+/** Precedes a command line, so that the mounts and processes of its program end with it, also when it is killed. */
+export const IN_OWN_NAMESPACES = [
+  'unshare',
+  '--mount',
+  '--pid',
+  '--fork',
+  '--kill-child=SIGKILL',
+  '--mount-proc',
+] as const;

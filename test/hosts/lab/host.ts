@@ -11,7 +11,7 @@ import { until } from '../../../agent/os/wait.ts';
 import { newKeyPair } from '../../../electron/lab/keys.ts';
 import { run, type Ran } from '../../../electron/lab/run.ts';
 import type { Debian } from './base-root.ts';
-import { endsWithUs } from './ends-with-us.ts';
+import { endsWithUs, IN_OWN_NAMESPACES } from './ends-with-us.ts';
 import { PRIVATE_NETWORKS, type Rack } from './rack.ts';
 
 /** From power on until SSH answers, on a busy machine. */
@@ -109,11 +109,7 @@ export class Host {
     const [program, ...args] = endsWithUs(
       this.#rack.inside([
         // All processes of the host are in one namespace, so that they end at the same moment, as in a power cut.
-        'unshare',
-        '--pid',
-        '--fork',
-        '--kill-child=SIGKILL',
-        '--mount-proc',
+        ...IN_OWN_NAMESPACES,
         'sh',
         '-c',
         BOOT,

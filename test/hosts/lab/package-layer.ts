@@ -6,7 +6,7 @@ import { basename, dirname, join } from 'node:path';
 import { withLock } from '../../../electron/lab/lock.ts';
 import { must } from '../../../electron/lab/run.ts';
 import { serveMirror } from './debian-mirror.ts';
-import { endsWithUs } from './ends-with-us.ts';
+import { endsWithUs, IN_OWN_NAMESPACES } from './ends-with-us.ts';
 
 /** Nothing starts here: policy-rc.d of invoke-rc.d(8). The unsafe I/O of dpkg(1) is for a disk that may be lost. */
 const INSTALL = `
@@ -44,14 +44,8 @@ export async function packageLayer(
     for (const directory of ['root', 'work', 'mount']) await mkdir(join(made, directory), { recursive: true });
     const mirror = await serveMirror('127.0.0.1', 0);
     try {
-      // In its own namespaces, so that its mounts and processes end with it, also when it is killed.
       const [program, ...args] = endsWithUs([
-        'unshare',
-        '--mount',
-        '--pid',
-        '--fork',
-        '--kill-child=SIGKILL',
-        '--mount-proc',
+        ...IN_OWN_NAMESPACES,
         'sh',
         '-c',
         INSTALL,
