@@ -339,7 +339,11 @@ export function reloadFindings(running: string, text: string, dialect: Dialect =
         ];
       case 'destroys':
         return [
-          made('reload-destroys', sentence, 'Corosync accepts the change on reload, but the node is disconnected.'),
+          made(
+            'reload-destroys',
+            sentence,
+            'Corosync accepts the change on reload, but the node is then disconnected from the cluster.',
+          ),
         ];
     }
   });

@@ -16,7 +16,7 @@ export const REPLACE_CONF_ON_PROXMOX =
 /** A reload cannot change the address of an existing link, so the other nodes keep the old one until they restart. */
 // shellcheck skip: This is the second half of a sentence.
 export const CHANGE_ADDRESS_ON_PROXMOX =
-  'correct /etc/pve/corosync.conf on a node with quorum and raise its config_version, copy it to /etc/corosync/corosync.conf on the moved node, and run "systemctl restart corosync" there and then on every other node. If HA is in use, disarm it first.';
+  'if HA is in use, disarm it first. Correct /etc/pve/corosync.conf on a node with quorum and raise its config_version. Copy the file to /etc/corosync/corosync.conf on the moved node. Run "systemctl restart corosync" on that node, and then on every other node.';
 
 export const describeQuorumRecovery = (hasPvecm: boolean): string =>
   `Bring the offline nodes back, or choose "Repair…" in the app. If you are sure that they are powered off, you can restore quorum with "${hasPvecm ? 'pvecm expected' : 'corosync-quorumtool -e'} VOTES", where VOTES is the total of the online nodes' votes.`;

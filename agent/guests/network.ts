@@ -82,7 +82,7 @@ function whyVlanIsInUse({ bridge, slot, vlan }: GuestLink): string | null {
     if (master !== null)
       return `${taken} ${master}, which already carries that VLAN on this node. Use bridge=${master} without a tag`;
     if (hasAddress(device))
-      return `${taken} this node's address on ${device}. Create a bridge there with "pvecm bridge NAME --card ${device}", and use it without a tag`;
+      return `${taken} this node's address on ${device}. Create a bridge on that interface with "pvecm bridge NAME --card ${device}", and use the new bridge without a tag`;
   }
   return null;
 }

@@ -31,7 +31,10 @@ export function recoveries(timeline: Timeline, episode: Episode, cited: readonly
         ? sign.isMember && timeline.nameOf(sign.name) === node
         : sign.kind === 'ring' && sign.joined.some((peer) => (timeline.nameOf(peer) === node) !== (writer === node));
     return [
-      ...told(fed, `the same ${fed?.program} process on ${node} was healthy again, so the watchdog had not fired`),
+      ...told(
+        fed,
+        `the same ${fed?.program} process on ${node} reported a healthy state again, so the watchdog did not reset the node`,
+      ),
       ...told(tellsBoot ? undefined : boot, `${node} booted`),
       ...told(
         isBack ? undefined : timeline.findAny(['ring', 'peer'], null, beginMs + 1, toMs).find(isJoin),

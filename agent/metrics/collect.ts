@@ -60,7 +60,7 @@ export async function collectMetrics(layout: NodeLayout, engine: NodeEngine): Pr
     ...(pacemaker?.value ?? []),
     gauge(
       'ha_cluster_scrape_success',
-      'Whether a component of this node responded.',
+      'Whether the collector named by the label could read its data on this node.',
       parts.map(({ collector, works }) => [{ collector }, works]),
     ),
     gauge(

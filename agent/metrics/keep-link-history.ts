@@ -72,7 +72,7 @@ export class LinkKeeper {
     try {
       await this.#ports.write([...rows]);
       this.#unwritten = this.#unwritten.filter((row) => !rows.has(row));
-      if (this.#isFailing) this.#ports.log('notice', 'the link history is being saved again');
+      if (this.#isFailing) this.#ports.log('notice', 'saving of the link history has resumed');
       this.#isFailing = false;
     } catch (error) {
       if (!this.#isFailing)

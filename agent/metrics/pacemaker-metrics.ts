@@ -26,7 +26,7 @@ export function pacemakerMetrics(monitor: string, cib: string): Metric[] {
   return [
     gauge(
       'ha_cluster_pacemaker_nodes',
-      'Whether a node has this status.',
+      'Whether the node is in the state named by the status label.',
       childrenOf(childOf(root, 'nodes'), 'node').flatMap(nodeSamples),
     ),
     gauge(
@@ -39,7 +39,7 @@ export function pacemakerMetrics(monitor: string, cib: string): Metric[] {
     ),
     gauge(
       'ha_cluster_pacemaker_resources',
-      'Whether a resource has this status.',
+      'Whether the resource is in the state named by the status label.',
       resourceSamples(childOf(root, 'resources'), { group: '', clone: '' }),
     ),
     gauge('ha_cluster_pacemaker_stonith_enabled', 'Whether fencing is enabled.', is(options, 'stonith-enabled')),

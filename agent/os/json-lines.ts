@@ -63,7 +63,7 @@ export function jsonLines(input: Readable, output: Writable, onBroken: (reason: 
     try {
       await receive(line);
     } catch (error) {
-      breakOff(new Error('the connection sent a line that is not a Ringmaster message', { cause: error }));
+      breakOff(new Error('received a line that is not a Ringmaster message', { cause: error }));
     }
   };
   return {

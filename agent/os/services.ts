@@ -56,7 +56,7 @@ const LIST_MS = 2_000;
 /** The supervisor is there and does not answer. */
 function explainSilence(error: unknown): never {
   if (!messageOf(error).includes('timeout')) throw error;
-  throw new Error("the agent's supervisor, which starts the services of this node, is not responding", {
+  throw new Error("the agent's service supervisor on this node is not responding", {
     cause: error,
   });
 }

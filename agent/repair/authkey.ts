@@ -71,7 +71,7 @@ function planInlineKey(text: string, members: readonly Member[], main: Partition
     (a, b) => count(b, proven) - count(a, proven) || count(b, holders) - count(a, holders),
   );
   if (source === undefined || splitAtHiddenKey(text).length === 1) {
-    const blocker = `The value of totem.key could not be read from any node. Delete the line with "${HIDDEN_KEY}" from the proposed file, and the repair sets up an authkey file instead.`;
+    const blocker = `The value of totem.key could not be read from any node. Delete the line with "${HIDDEN_KEY}" from the proposed file. The repair will then set up an authkey file instead.`;
     return { source: null, isNew: false, receivers: [], blockers: [blocker] };
   }
   const receivers = holders.filter(({ node }) => node.inlineKeyDigest !== source.node.inlineKeyDigest);

@@ -93,7 +93,7 @@ export function planMerge(
   const raiseTo = differing.some((copy) => isContested(copy) || kept.partition?.isQuorate !== true) ? raised : null;
   const winner = `The ${subject} of ${label(kept)} is kept and replaces the copy on ${listed(others.flatMap((copy) => nodeNames(copy.members)))}.`;
   // Other nodes with quorum can write while pve-cluster restarts on the keeper, and would then lose the merge.
-  const raising = ` To make sure that this copy takes precedence, the repair raises its version first. Change nothing in ${evidence.kind === 'proxmox' ? '/etc/pve' : 'the CIB'} until the repair has finished.`;
+  const raising = ` The repair first increases the version number of this copy, so that it takes precedence. Change nothing in ${evidence.kind === 'proxmox' ? '/etc/pve' : 'the CIB'} until the repair has finished.`;
   const versions = copies.map((copy) => ({
     node: copy.holder.name,
     label: `${label(copy)} (${describeVersion(copy.store, evidence)})`,

@@ -87,7 +87,7 @@ export function planRestarts(situation: Situation): Restarts {
   const blockers = [
     ...changesRemote.map(
       ({ name }) =>
-        `${name} is online, but the app cannot log in to it, and it needs the same change. Add it as a host first.`,
+        `${name} is online and needs the same change, but the app cannot log in to it. Add it as a host first.`,
     ),
     ...starting.flatMap((member) => findStopObstacles(member, evidence)),
   ];

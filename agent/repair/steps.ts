@@ -212,7 +212,7 @@ function describeAction(action: RepairAction, { backupDirectory, evidence, key }
       return 'Enable and start the QDevice server';
     case 'prefer-data':
       return evidence.kind === 'proxmox'
-        ? 'Raise the write counter of config.db, so that it takes precedence'
+        ? 'Increase the version counter of config.db, so that this copy takes precedence'
         : 'Raise the admin_epoch of the CIB, so that it takes precedence';
     case 'expect-votes':
       return `Lower the expected votes to ${action.count}`;

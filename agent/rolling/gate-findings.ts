@@ -36,7 +36,7 @@ export function planGates(inquiry: Inquiry, node: string, isUpdate: boolean): Pl
   const against = found.filter((one) => !passes(one));
   const noteOf = ({ ends, isMendedByUpdate, isOfRefresh, message }: GateFinding): string => {
     if (isOfRefresh === true)
-      return `${message} If this persists after the package lists are refreshed, you are asked for confirmation.`;
+      return `${message} If the problem persists after the package lists are refreshed, you will be asked whether to continue.`;
     if (isMendedByUpdate === true) return `${message} The update completes the interrupted installation first.`;
     return ends === 'itself' ? `Maintenance will wait: ${message}` : message;
   };

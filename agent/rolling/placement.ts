@@ -160,7 +160,7 @@ function fatesOf(
   for (const { ha, vmid } of running.filter((guest) => targets.get(guest.vmid)?.ok === true)) {
     const needed = off.find((one) => one.ha !== null && ha?.needs?.includes(one.ha.id) === true);
     if (needed === undefined) continue;
-    const why = err(`HA stops this guest together with ${guestName(needed)}, which is shut down.`);
+    const why = err(`This guest depends on ${guestName(needed)}, which will be shut down, so HA would stop it too.`);
     return fatesOf(inquiry, running, choices, new Map(targets).set(vmid, why));
   }
   return fates;

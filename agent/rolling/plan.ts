@@ -173,7 +173,9 @@ function planNode(inquiry: Inquiry, request: RollingRequest, name: string, earli
       `Maintenance pauses when ${name} is drained, so that you can reboot the node: ${own.value.rebootByHand}.`,
     );
   if (own.ok && own.value.autostart !== undefined)
-    notes.push(`A cluster service is not enabled on ${name}, so it will be started for you after the reboot.`);
+    notes.push(
+      `A cluster service is not enabled on ${name} and does not start at boot. Ringmaster will start it after the reboot.`,
+    );
   const after = own.ok && own.value.keepsGuestsOff ? 'stays off' : 'starts at boot, and is shut down again';
   for (const guest of wouldStartOn(seen, name))
     notes.push(`${guestName(guest)} is stopped and has onboot set. It ${after}.`);

@@ -30,7 +30,7 @@ async function repairOn(
 /** `key` must be one of the run's present pause, or of its result. Resolves to a sentence. */
 export async function repair(shells: Pick<Shells, 'nodes' | 'run'>, run: Run | null, key: string): Promise<string> {
   const lost = run && lostIn(run).find((one) => one.key === key && /^(ceph|replica)$/.test(one.kind));
-  if (!lost) throw new Error('The rolling update or reboot is no longer waiting for this item.');
+  if (!lost) throw new Error('The rolling update or reboot is no longer waiting for this Ceph daemon or replica.');
   const reasons: string[] = [];
   for (const node of shells.nodes)
     try {

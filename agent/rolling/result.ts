@@ -19,7 +19,7 @@ export function packageWords({ count, names }: Packages): string {
 export function tripWords({ moves, offMs, offSinceMs }: Trip): string {
   const off =
     offSinceMs !== null
-      ? 'not confirmed to be running at the end'
+      ? 'not confirmed to be running again'
       : offMs === 0
         ? 'no downtime seen'
         : `down for up to ${durationWords(offMs)}`;

@@ -156,11 +156,10 @@ export function resumed(run: Run | null, asked: Resumption): Result<Run, string>
     if (lists[choice].length > 0 && !choicesOf(pause).includes(choice))
       return err(`the choice "${choice}" is not available at this point`);
     const other = lists[choice].find((id) => id !== ALL && !idsOf(pause, choice).includes(id));
-    if (other !== undefined)
-      return err(`this choice is available only for ${listed(idsOf(pause, choice))}, not for ${other}`);
+    if (other !== undefined) return err(`this choice applies only to ${listed(idsOf(pause, choice))}, not to ${other}`);
   }
   if (asked.accepts && !pause.choices.includes('accept'))
-    return err('the run is not paused on a problem that can be accepted');
+    return err('the operation is not paused because of a problem that you can accept');
   if (asked.skipsNode && !pause.choices.includes('skip-node')) return err(`${turn.node} cannot be skipped now`);
   const meant = (choice: keyof typeof lists): readonly string[] =>
     lists[choice].includes(ALL) ? idsOf(pause, choice) : lists[choice];

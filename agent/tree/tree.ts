@@ -282,7 +282,7 @@ export function treeOf(nodes: Iterable<TreeNode>, nextInode: number): Result<Tre
 /** The same for a tree whose entries were checked with `entryFault` and put one by one. */
 export function checked(tree: Tree, nextInode: number): Result<Tree, string> {
   const reachable = countReachable(tree);
-  if (reachable !== tree.entries + 1) return err('a file or directory has no path from the root directory');
+  if (reachable !== tree.entries + 1) return err('a file or directory is not reachable from the root directory');
   if (tree.bytes > LIMITS.bytes || tree.entries > LIMITS.entries) return err('it exceeds the size or file count limit');
   if (!tree.setNextInode(nextInode)) return err('the next inode number is already in use');
   tree.indexGuests();

@@ -90,7 +90,7 @@ export function readRefusal(printed: string): string | null {
     ([, name, from, to]) => `${name} from ${from} to ${to}`,
   );
   if (raised.length > 0)
-    return `The update would change the release (${raised.join(', ')}). Follow the release notes manually, or correct the node's repositories.`;
+    return `The update would change the release (${raised.join(', ')}). Upgrade manually as described in the release notes, or correct the node's repositories.`;
   if (removed.length === 0) return null;
   return `The update would remove ${removed.join(', ')}. A missing or wrong repository is the usual cause.`;
 }

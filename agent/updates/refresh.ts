@@ -76,5 +76,5 @@ function problemOf(address: string, why: string): string {
   const remedy = address.includes('//enterprise.proxmox.com/')
     ? 'The repository needs a subscription. Without one, use the no-subscription repository instead.'
     : 'The repository needs a valid login.';
-  return `${address} returned ${reason}, so its updates are missing. ${remedy}`;
+  return `${address} returned ${reason}, so updates from this repository are not listed. ${remedy}`;
 }

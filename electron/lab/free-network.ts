@@ -46,7 +46,7 @@ export async function freeLoopback(id: string): Promise<{ network: string; port:
     const port = FIRST_PORT + ((seed + step) % PORTS);
     if ((await bindsUdp(`${network}.1`)) && (await bindsTcp(`${network}.1`, port))) return { network, port };
   }
-  throw new Error(`No loopback network with UDP port ${ENGINE_PORT} free was found.`);
+  throw new Error(`Could not find a loopback network on which UDP port ${ENGINE_PORT} is free.`);
 }
 
 function bindsUdp(address: string): Promise<boolean> {

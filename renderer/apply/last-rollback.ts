@@ -58,7 +58,7 @@ export function rollbackCause(history: readonly Ended[], draft: string, isRestor
   // A suspect is chosen among all changes that were tried: mending the likely one does not make another likely.
   const suspects = new Set(suspectsAmong(changesOf(last.before, last.after), reason).map(wordsOf));
   const message = isRing
-    ? `This change may have broken cluster communication in version ${version}.`
+    ? `This change, applied in version ${version}, may have broken cluster communication.`
     : `This change may have prevented version ${version} from taking effect.`;
   return {
     version,

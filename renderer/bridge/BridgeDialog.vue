@@ -72,7 +72,7 @@ async function create(): Promise<void> {
           v-else
           v-slot="{ id, describedBy }"
           :label="one.node"
-          :hint="one.state === 'by-hand' ? `This node is not changed: ${one.reason ?? ''}.` : ''"
+          :hint="one.state === 'by-hand' ? `This node must be configured manually: ${one.reason ?? ''}.` : ''"
         >
           <SelectInput
             :id="id"

@@ -296,7 +296,9 @@ function press(event: KeyboardEvent): void {
     <template #consequences>
       <h2>
         Consequences
-        <span v-if="undrawable !== null && consequences.length > 0" class="faint">based on the last valid text</span>
+        <span v-if="undrawable !== null && consequences.length > 0" class="faint"
+          >based on the last valid version of the file</span
+        >
       </h2>
       <ConsequenceList :rows="shownConsequences" @reveal="(line) => revealLine(line)" />
     </template>

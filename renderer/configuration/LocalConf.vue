@@ -130,8 +130,8 @@ watch(
       @take="(file, transfer) => local.open(claimDropped(file, transfer))"
     >
       <EmptyState v-if="local.document === null" :icon="FileCog" title="Design or review a corosync.conf">
-        Drop a file here, or paste its text with {{ keyCaps('Mod+V').join('+') }}, to see its diagram, its problems and
-        the failures it tolerates. No cluster is needed, and the file stays on this computer.
+        Drop a file here, or paste its text with {{ keyCaps('Mod+V').join('+') }}, to validate it and see the cluster's
+        topology and fault tolerance. No cluster is needed, and the file stays on this computer.
         <template #action>
           <OpenMenu is-primary />
           <Button :icon="FilePlus" data-testid="new-conf-file" @click="runFileCommand('new')">New…</Button>

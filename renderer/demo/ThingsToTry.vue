@@ -13,7 +13,7 @@ const STEPS: readonly { step: DemoStep; title: string; how: string; screen: Scre
   {
     step: 'change',
     title: 'Change a setting',
-    how: 'Under Configuration, increase the token timeout, apply it, and keep the change.',
+    how: 'Under Configuration, increase the token timeout, then apply and keep the change.',
     screen: 'configuration',
   },
   { step: 'grow', title: 'Add a node', how: 'Under Topology, drag spare1 onto the ring.', screen: 'topology' },

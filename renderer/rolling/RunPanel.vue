@@ -173,7 +173,7 @@ function choose(choice: Choice): void {
     <ActionDialog
       v-if="asksToAbort"
       :title="`Abort the rolling ${run.kind} of ${cluster.name}?`"
-      action="Abort the run"
+      :action="`Abort the ${run.kind}`"
       action-test-id="abort-confirm"
       :act="() => backend.abortRolling(cluster.id)"
       @close="asksToAbort = false"
@@ -184,8 +184,8 @@ function choose(choice: Choice): void {
         are skipped.
       </p>
       <p v-else>
-        The rolling update or reboot is already being aborted. Aborting again ends it immediately and lists everything
-        that could not be reverted.
+        An abort is already in progress. If you abort again, the operation ends immediately, and the changes that could
+        not be reverted are listed.
       </p>
     </ActionDialog>
   </section>

@@ -14,7 +14,7 @@ const fleet = useFleet();
   <ScreenFrame v-else title="Storage">
     <EmptyState
       :icon="HardDrive"
-      :title="fleet.cluster === null ? 'There is no cluster yet' : 'No storage list for this cluster'"
+      :title="fleet.cluster === null ? 'There is no cluster yet' : 'The storage list is not available for this cluster'"
     >
       <template v-if="fleet.cluster === null">The nodes of a cluster share one storage configuration.</template>
       <template v-else>{{ whyUnavailable(fleet.cluster, 'storage') }}</template>

@@ -68,7 +68,7 @@ async function removal({ after, nodes }: ShapeChange<'remove'>, ha: Ha, facts: F
     const { name } = unclean;
     const wayOut = nodes.some((one) => one.name === name && one.state === 'member')
       ? 'The node is online and may be running its guests: start Pacemaker there, or power the node off.'
-      : `If its fence device cannot fence it, make sure that ${name} is powered off, not just unreachable. Then run "stonith_admin --confirm ${quote(name)}", which lets its guests start on other nodes immediately.`;
+      : `If the fence device cannot fence the node, make sure that ${name} is powered off, not just unreachable. Then run "stonith_admin --confirm ${quote(name)}", which lets its guests start on other nodes immediately.`;
     return refuses(`Pacemaker has not fenced ${name} yet. Wait for this to finish. ${wayOut}`);
   }
   const bound = seen.resources.find(({ onlyOn }) => onlyOn?.every((node) => names.includes(node)) === true);
@@ -153,7 +153,7 @@ export const HA: Dependent = {
       managed.length === 0
         ? follows('Pacemaker stops on this host, and its configuration is deleted.')
         : warns(
-            `Pacemaker stops on this host, along with all its resources here. The cluster continues to manage ${some(managed)}: do not start these here.`,
+            `Pacemaker and all its resources stop on this host. Do not start the following here, because the cluster continues to manage them: ${some(managed)}.`,
           ),
     ),
     engine: underHa(({ to }, ha) => (to === 'corosync' ? [] : endsHa(ha))),
@@ -173,7 +173,9 @@ export const HA: Dependent = {
         ? []
         : tooFewVotes(ha, 'Without the QDevice', 'Add a third node first.'),
     ),
-    bridge: underHa(({ cards }, ha) => needsPause(`The network of ${listed(Object.keys(cards))} is interrupted`, ha)),
+    bridge: underHa(({ cards }, ha) =>
+      needsPause(`This change interrupts the network on ${listed(Object.keys(cards))}`, ha),
+    ),
   },
 };
 

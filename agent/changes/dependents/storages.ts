@@ -33,7 +33,7 @@ async function storagesOfRemoved(name: string, facts: Facts): Promise<Said[]> {
     // A reinstalled server usually rejoins under the same name.
     ...(limited.length === 0
       ? []
-      : follows(`${idsOf(limited)} keeps ${name} in its node list, in case a new node reuses that name.`)),
+      : follows(`${name} remains in the node list of ${idsOf(limited)}, in case a new node reuses that name.`)),
   ];
 }
 
@@ -105,7 +105,7 @@ export const STORAGES: Dependent = {
     addresses: async ({ changes }, facts) => {
       const served = await servedBy(facts, givenUp(changes));
       const mounted = served.flatMap(({ id, nfs }) =>
-        warns(`${id} stays mounted from ${nfs?.server}: keep that address on its interface.`),
+        warns(`${id} stays mounted from ${nfs?.server}, so do not remove that address from its network interface.`),
       );
       return [...mounted, ...(await linksMovedToStorage(changes, facts))];
     },

@@ -47,7 +47,7 @@ async function replaceLocalConf(
   const { conf } = node.paths;
   const procedure = new Procedure(
     [
-      { id: 'look', title: 'Check that an emergency change is needed', command: 'pvecm status' },
+      { id: 'look', title: 'Check whether an emergency change is needed', command: 'pvecm status' },
       { id: 'dependents', title: 'Check guests, HA and other dependent services (warnings only)', command: null },
       { id: 'local', title: `Replace ${conf}`, command: `cp ${conf} ${conf}.bak && editor ${conf}` },
       { id: 'engine', title: 'Restart the cluster engine', command: node.services.command('restart', 'engine') },

@@ -266,7 +266,7 @@ const removedNode = ({ name, nodeId, state }: MemberStatus, facts: NodeFacts | u
   name: name ?? `node ${nodeId}`,
   state,
   drift: null,
-  effect: 'is removed. If it is started again, it detects this and neither votes nor writes.',
+  effect: 'is removed. If it is started again, it detects the removal, does not vote and cannot write to /etc/pve.',
   diskVersion: facts?.disk?.version ?? null,
   runningVersion: facts?.running ?? null,
 });

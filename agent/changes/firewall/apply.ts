@@ -110,7 +110,7 @@ export async function confirmFirewall(node: Node, author: string, trial: () => F
       throw new Error('the change cannot be confirmed yet: not all nodes have the new rules');
     const here = trial();
     if (here?.id !== rollout.id)
-      throw new Error(`${node.hostname} does not have the new rules: confirm the change from another node`);
+      throw new Error(`the new rules are not loaded on ${node.hostname}: confirm the change from another node`);
     const reason = whyNoNewWayIn(node.pid, { nodes: await nodeAddresses(node), since: here.startTime });
     if (reason !== null) throw new Error(reason);
     await writeFiles(node, rollout.change);

@@ -249,7 +249,10 @@ export class FirewallPart implements Part {
     if (trial !== null && trial.id !== null && rollout !== null) {
       const isKept = rollout.id === trial.id && rollout.outcome?.kind === 'confirmed';
       await (isKept ? rules.keep() : rules.rollBack());
-      log('notice', isKept ? 'the new firewall is confirmed' : 'the previous firewall is restored on this node');
+      log(
+        'notice',
+        isKept ? 'the firewall change is confirmed' : 'the previous firewall rules were restored on this node',
+      );
     }
     // Without quorum the files may be old ones.
     if (treeWritable) await this.#followTree();

@@ -32,7 +32,7 @@ export function whyNoNewWayIn(
 ): string | null {
   const { from } = loginOf(pid, read);
   if (from !== null && nodes.includes(from))
-    return 'this SSH connection comes from another node, which is always allowed. Connect from your own computer, and confirm there.';
+    return 'this SSH connection comes from another node, and connections between nodes are always allowed. Connect from your own computer, and confirm there.';
   let at = pid;
   for (let above = 0; at > 1 && above < MAX_ABOVE; above += 1) {
     const stat = read(`/proc/${at}/stat`);

@@ -100,7 +100,7 @@ export class NodeRules {
     const { kernel, log } = this.#ports;
     if (this.#former === null || (await kernel.isLoaded().catch(() => false))) return;
     await kernel.load(this.#former);
-    log('info', 'this node has restored its last saved firewall');
+    log('info', 'this node has restored its last saved firewall rules');
   }
 
   /** Why this node could not have the rules of these files; null when it could. Changes nothing. */

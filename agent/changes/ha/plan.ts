@@ -327,7 +327,14 @@ function judgeGuest(
       item: null,
     };
   if (unproven?.has(vmid) === true)
-    return { check: fail(id, title, `HA cannot rely on the guest's disks: ${unproven.get(vmid)}.`), item: null };
+    return {
+      check: fail(
+        id,
+        title,
+        `The guest's storage could not be verified as shared, which HA requires: ${unproven.get(vmid)}.`,
+      ),
+      item: null,
+    };
   if (why === null)
     return {
       check: pass(

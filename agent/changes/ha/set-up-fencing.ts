@@ -80,7 +80,7 @@ export async function storeDevices(devices: readonly WrittenDevice[]): Promise<v
     const changed = Object.keys(wanted).find((name) => stored.get(name) !== wanted[name]);
     if (changed !== undefined)
       throw new Error(
-        `Pacemaker has changed ${changed} while saving the fence device configuration for ${node}: choose another value`,
+        `Pacemaker did not store ${changed} as entered in the fence device configuration for ${node}: choose another value`,
       );
   }
 }

@@ -137,7 +137,7 @@ function lookForMembership(node: Node, nodeId: number): Look<string> {
   if (others.length === 0) return { missing: 'no other member has responded', cause: { code: 'network' } };
   if (!status.quorum.quorate) {
     return {
-      missing: `${status.quorum.totalVotes} of ${status.quorum.quorum} needed votes are present`,
+      missing: `${status.quorum.totalVotes} of the ${status.quorum.quorum} votes needed for quorum are present`,
       cause: { code: 'no-quorum' },
     };
   }

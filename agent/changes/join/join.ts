@@ -172,7 +172,7 @@ async function untilVoted(
       const contact = node.engine.status()?.quorum.witness?.members.find((one) => one.nodeId === nodeId);
       if (contact?.votes === true) return { found: null };
       const [who, how] = contact?.client === 'answers' ? ['every node', 'answers'] : ['this node', 'is not responding'];
-      return { missing: `it ${how}. Check that ${who} reaches it on TCP port ${port}` };
+      return { missing: `the QDevice ${how}. Check that ${who} can reach it on TCP port ${port}` };
     });
     say(`${host} votes for this node`);
   } catch (error) {

@@ -213,7 +213,7 @@ async function guests(self: Node, comeAlong: boolean): Promise<Verdict> {
     );
   // This node does not know the cluster's guests yet.
   const renumbered =
-    'A guest whose VMID is already used in the cluster is assigned a free VMID. It is not imported if the existing guest with that VMID uses the same shared disk.';
+    'A guest whose VMID is already used in the cluster is assigned a free VMID. However, if the two guests use the same shared disk, the guest from this host is not imported.';
   return comeAlong
     ? warn(`this host has guest ${found}, which will be imported during the join. ${renumbered}`)
     : fail(

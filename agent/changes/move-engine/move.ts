@@ -124,7 +124,7 @@ export async function moveEngine(
   const { mount } = self.paths;
   const procedure = new Procedure(
     [
-      { id: 'begin', title: `Check that the cluster can move to ${ENGINE_NAMES[to]}`, command: 'pvecm status' },
+      { id: 'begin', title: `Check that the cluster can switch to ${ENGINE_NAMES[to]}`, command: 'pvecm status' },
       { id: 'check', title: 'Stage the new file on all nodes', command: null },
       {
         id: 'install',

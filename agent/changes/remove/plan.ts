@@ -177,7 +177,7 @@ function sentencesOf(nodes: readonly LeavingNode[], before: Votes, after: Votes,
     `${present} of ${counted(expected, 'vote')} (${quorum} needed)`;
   const names = nodes.map(({ name }) => name);
   return [
-    `The cluster has ${votes(before)} now, and ${votes(after)} without ${listed(names)}.`,
+    `The cluster has ${votes(before)} now, and will have ${votes(after)} without ${listed(names)}.`,
     ...nodes
       .filter(({ state }) => state === 'member')
       .map(({ name }) => `${name} stops its cluster engine and becomes standalone, keeping its own files and guests.`),

@@ -216,7 +216,7 @@ async function separate(self: Node, watcher: Watcher): Promise<void> {
     [
       {
         id: 'own',
-        title: "Keep this node's files and guests, and archive the other cluster files",
+        title: "Keep this node's files and guests, and archive the remaining cluster files",
         command: 'pmxcfs -l',
       },
     ],

@@ -110,7 +110,7 @@ export async function httpText(url: URL, settings: HttpSettings): Promise<string
   try {
     for await (const chunk of bodyOf(response, settings)) {
       size += chunk.length;
-      if (size > MAX_TEXT_BYTES) throw new Error('the response is too large for a list of files');
+      if (size > MAX_TEXT_BYTES) throw new Error('the response is too large to be a file listing');
       chunks.push(chunk);
     }
   } catch (error) {

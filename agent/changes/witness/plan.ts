@@ -39,7 +39,7 @@ export function withWitness(
     const { length } = status.members;
     return err(
       `${length} nodes do not need a QDevice: they can form a majority without one. With a QDevice, the cluster would lose quorum if the QDevice and one node failed. ` +
-        'If a node is about to leave or join, "pvecm qdevice setup --force" sets it up anyway.',
+        'If a node is about to leave or join, "pvecm qdevice setup --force" sets up the QDevice anyway.',
     );
   }
   // corosync-qdevice would exit, and the cluster would still expect its vote.

@@ -56,4 +56,4 @@ export const RESTORE_IN_CLUSTER =
  * When the whole cluster is restored, it is stopped on the others too.
  */
 export const RESTORE_FROM_CLUSTER =
-  'With --from-cluster, this command cannot verify that another node has the data, because pmxcfs is stopped here. Check that /etc/pve is writable on another node. A node with an empty database resynchronizes once the nodes that were not restored form a majority, or all nodes are online. Until then it accepts no writes, and its event log gives the reason. Never do this on all nodes: once they are all online, /etc/pve is empty on the whole cluster.';
+  '--from-cluster empties the local database. Check that /etc/pve is writable on another node: this command cannot verify that, because pmxcfs is stopped here. Never use --from-cluster on all nodes, or /etc/pve will be empty on the whole cluster. The node resynchronizes once the nodes that still have their database form a majority, or all nodes are online. Until then it accepts no writes, and its event log gives the reason.';

@@ -77,7 +77,7 @@ async function nextId({ node }: GuestContext, { vmid }: Parameters): Promise<num
   const numbers = await takenNumbers(node);
   const free = nextNumber(numbers);
   if (!free.ok) throw new Error(free.error);
-  notes(numbers.unseen.map((why) => `a storage location was not searched for disks and backups: ${why}`));
+  notes(numbers.unseen.map((why) => `a storage could not be searched for existing disks and backups: ${why}`));
   return free.value;
 }
 

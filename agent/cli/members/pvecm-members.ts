@@ -204,6 +204,6 @@ function readOffer(text: string): OwnAddress[] {
     const [address = '', prefix = ''] = one.split('/');
     if (address !== '' && /^[0-9]{1,3}$/.test(prefix) && Number(prefix) <= 128)
       return { address, prefix: Number(prefix) };
-    throw new InvalidArgumentError(`"${one}" is not an address with its prefix, such as 10.0.0.2/24.`);
+    throw new InvalidArgumentError(`"${one}" is not an address in CIDR notation, such as 10.0.0.2/24.`);
   });
 }

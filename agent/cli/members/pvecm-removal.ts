@@ -167,7 +167,7 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
       const rest =
         left.length === 0
           ? ''
-          : ` These files remain in the archive, because their path or VMID is in use: ${left.join(', ')}`;
+          : ` These files were not restored and remain in the archive, because their path or VMID is in use: ${left.join(', ')}`;
       answer(options, { changed: true, left }, `${words}${rest}\n`);
     });
 }
@@ -187,7 +187,9 @@ async function leaveUntold(context: PvecmContext, options: LeaveOptions): Promis
   const { node } = context;
   const { members } = (await context.look()).status;
   if (node.engine.status()?.quorum.quorate === true)
-    throw new Error('this node has quorum, so the cluster can be notified: run "pvecm leave" without --alone');
+    throw new Error(
+      'this node has quorum and can notify the cluster that it is leaving: run "pvecm leave" without --alone',
+    );
   const isListed = notListed(node) === null;
   const name = members.find(({ local }) => local)?.name ?? node.hostname;
   const sentences = [

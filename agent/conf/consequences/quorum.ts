@@ -90,7 +90,7 @@ export const NODES: Topic<Survival> = {
     return after.inTurn < before.inTurn
       ? {
           message: `The cluster would tolerate the loss of only ${counted(after.inTurn, 'node')}, even if the nodes fail one at a time.`,
-          why: `Without this change, up to ${before.inTurn} of the nodes can fail, one at a time.`,
+          why: `Without this change, the cluster tolerates the loss of up to ${before.inTurn} of its nodes, one at a time.`,
         }
       : null;
   },

@@ -56,7 +56,7 @@ export const costsQuorum: RefusalRule = ({ after, changes, facts: { ring, hasTre
   // With our agent, expected votes hold over a reload (rollout/expected-votes.ts).
   const lowered = hasTree && !restarts ? loweredVotes(ring) : null;
   if (lowered !== null && present * 2 > lowered) return null;
-  const missing = quorum.quorate ? 'would lose quorum' : 'has no quorum, and would have none afterwards';
+  const missing = quorum.quorate ? 'would lose quorum' : 'has no quorum, and this change would not restore it';
   const advice = hasTree ? wayOut(ring) : quorum.quorate ? '' : `. ${describeQuorumRecovery(proxmox === true)}`;
   return {
     rule: 'quorum-lost',

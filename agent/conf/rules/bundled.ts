@@ -48,7 +48,7 @@ export function checkBundled({ document }: Subject, transport: string, report: R
       rule: 'hold-too-long',
       at: at('hold'),
       message: `hold (${hold} ms) must not be longer than half of the token timeout (${token} ms).`,
-      why: 'The other nodes would mistake a held token for a lost one.',
+      why: 'The other nodes would consider the token lost while it is still being held.',
     });
   }
   const long = entryAt(document, 'totem', 'token') ?? entryAt(document, 'totem', 'token_coefficient');

@@ -219,7 +219,7 @@ function checkUnique(listed: readonly StoredNode[], dialect: Subject['dialect'],
         rule: 'name-twice',
         at: at(section, 'name'),
         message: `Two nodes are named ${node.name}.`,
-        why: 'Each node finds its nodelist entry by name, so one of the two would use the wrong entry. Corosync does not check this.',
+        why: 'Each node finds its nodelist entry by name, so one of the two nodes would use the wrong entry. Corosync does not check this.',
       });
     } else if (node.name !== null) names.set(node.name, one);
   }

@@ -147,7 +147,7 @@ function explainFault(document: ConfDocument, fault: QDeviceFault): Mistake {
         rule: 'qdevice-host',
         at: placeOf(document, NET, 'host'),
         message: 'The QDevice has no host. Set "host" in its net section to the address of the corosync-qnetd server.',
-        why: 'Without a host, the QDevice casts no vote.',
+        why: 'Without a server address, the QDevice casts no vote.',
         fix: adoptMisplacedHost(document),
         fallbacks: [removal],
       };
@@ -259,7 +259,7 @@ function checkDoubtfulValues(document: ConfDocument, faults: readonly QDeviceFau
     report.warn({
       rule: 'qdevice-timeout',
       at: placeOf(document, DEVICE, name),
-      message: `The QDevice ${name} is only ${ms} ms. The unit is milliseconds.`,
+      message: `The QDevice option ${name} is only ${ms} ms. The unit is milliseconds.`,
       why: 'Even a short delay causes Corosync to drop the QDevice vote.',
       fix: useDefault(document, DEVICE, name),
     });

@@ -59,7 +59,7 @@ export function checkQuorum(subject: Subject, report: Report): void {
     (isRejected ? report.error : report.warn)({
       rule: 'two-node-count',
       at: at('two_node'),
-      message: `two_node needs exactly two nodes with one vote each, but ${count === 2 ? 'the nodes do not have one vote each' : actual}.`,
+      message: `two_node needs exactly two nodes with one vote each, but ${count === 2 ? 'at least one node does not have exactly one vote' : actual}.`,
       why: isRejected
         ? 'The bundled engine rejects the file.'
         : count < 2
@@ -92,7 +92,7 @@ export function checkQuorum(subject: Subject, report: Report): void {
       rule: 'tie-breaker-off',
       at: at('auto_tie_breaker'),
       message: `auto_tie_breaker has no effect with an odd number of votes (${votes}) unless wait_for_all is set.`,
-      why: 'Corosync disables the option and only logs a message.',
+      why: 'Corosync disables auto_tie_breaker and only logs a message.',
       fix: waitingForAll(document),
     });
   }
@@ -102,7 +102,7 @@ export function checkQuorum(subject: Subject, report: Report): void {
       rule: 'last-man-votes',
       at: at('last_man_standing'),
       message: 'last_man_standing has no effect unless every node has one vote.',
-      why: 'The option counts nodes, not votes. See votequorum(5).',
+      why: 'last_man_standing counts nodes, not votes. See votequorum(5).',
     });
   }
   checkTreeVotes(subject, quorum, report);
@@ -178,7 +178,7 @@ function checkTreeVotes(
       rule: 'tree-needs-majority',
       at: placeOfKey(document, 'quorum', key),
       message: `With ${key}, Corosync keeps quorum without a majority of all nodes, but /etc/pve becomes read-only.`,
-      why: 'This restriction protects /etc/pve from split brain. The bundled engine has its own split-brain protection and keeps /etc/pve writable.',
+      why: 'Requiring a majority for writes protects /etc/pve from split brain. The bundled engine has its own split-brain protection and keeps /etc/pve writable.',
     });
   }
   if (!twoNode) return;
@@ -249,7 +249,7 @@ function checkReachable({ document }: Subject, device: boolean, votes: number, r
     report.error({
       rule: 'quorum-out-of-reach',
       at: valueRange(given),
-      message: `With expected_votes set to ${expected}, quorum needs ${Math.floor(expected / 2) + 1} votes, but all nodes together have ${votes}.`,
+      message: `With expected_votes set to ${expected}, quorum requires ${Math.floor(expected / 2) + 1} votes, but the nodes have only ${votes} in total.`,
       why: 'The cluster can never have quorum, even with all nodes online. Corosync does not check this.',
       fix: removingOption(document, 'expected_votes'),
     });
@@ -278,7 +278,7 @@ function checkTieBreakerNode({ document }: Subject, autoTieBreaker: boolean, rep
   if (!words.every((word) => /^\d+$/.test(word))) {
     return found(
       `auto_tie_breaker_node must be "lowest", "highest" or node IDs separated by spaces, not "${entry.value}".`,
-      'Corosync stops reading at the first word that is not an ID. Without any ID, the tie-breaker is disabled.',
+      'Corosync stops reading at the first word that is not a node ID. If it finds no node ID, the tie-breaker is disabled.',
     );
   }
   const known = model(document).nodelist.map((node) => node.nodeId);

@@ -163,7 +163,7 @@ export function checkDotted({ document }: Subject, report: Report): void {
         rule: 'dotted-number',
         at: nameRange(entry),
         message: `"${entry.name}" has no effect: Corosync reads numeric options only inside their own section.`,
-        why: 'If this line comes after the section, it also hides the value set in the section, so the default applies.',
+        why: 'If this line comes after the section, Corosync also ignores the value set in the section and uses the default.',
         fix,
       });
     } else if (fact?.type.kind === 'choice' && !fact.type.values.includes(entry.value)) {

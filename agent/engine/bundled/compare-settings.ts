@@ -108,7 +108,7 @@ export function compareSettings(before: EngineSettings, after: EngineSettings, s
   if (after.crypto !== 'none') {
     if (before.keyFile !== after.keyFile)
       live.push(`the cluster key is read from ${after.keyFile ?? 'the default file'}`);
-    if (before.key !== after.key) live.push('the inline cluster key setting has changed');
+    if (before.key !== after.key) live.push('the cluster key setting in corosync.conf (totem.key) has changed');
   }
   tell('the maximum packet size', before.netmtu, after.netmtu, ' bytes');
   tell('the QDevice', before.witness?.host ?? 'none', after.witness?.host ?? 'none');
@@ -138,7 +138,7 @@ function compareLinks(
   return after.map((link) => {
     const old = before.find((one) => one.link === link.link);
     if (old === undefined) {
-      live.push(`link ${link.link} is used on port ${link.port}`);
+      live.push(`link ${link.link} is now in use on port ${link.port}`);
       return link;
     }
     if (old.priority !== link.priority) live.push(`link ${link.link} has priority ${link.priority}`);

@@ -156,7 +156,7 @@ function quorumLost({ totalVotes, quorum, flags }: QuorumStatus): string {
   }
   return flags.includes('WaitForAll')
     ? `quorum is lost: ${counted(totalVotes, 'vote is', 'votes are')} normally enough for quorum, but wait_for_all first requires all nodes to be online at the same time`
-    : `quorum is lost: ${counted(totalVotes, 'vote is', 'votes are')} normally enough for quorum, but the unreachable nodes may have continued to operate without this node`;
+    : `quorum is lost: ${counted(totalVotes, 'vote is', 'votes are')} normally enough for quorum, but this node may be out of date, because the unreachable nodes may have continued to operate without it`;
 }
 
 /** A node's message about its own votes belongs to one view and is not repeated in the next. */

@@ -79,7 +79,7 @@ const NAMES: Readonly<Record<string, readonly [about: string, traffic: string]>>
   SMB: ['Windows shares', 'udp/135,445 udp/137:139 udp/1024:65535<137 tcp/135,139,445'],
   SMBswat: ['Samba Web Administration Tool', 'tcp/901'],
   SMTP: ['mail between servers', 'tcp/25'],
-  SMTPS: ['mail delivery to a server, encrypted', 'tcp/465'],
+  SMTPS: ['SMTP over TLS', 'tcp/465'],
   SNMP: ['SNMP, monitoring', 'udp/161:162 tcp/161'],
   SPAMD: ['SpamAssassin', 'tcp/783'],
   SPICEproxy: ['SPICE guest consoles', 'tcp/3128'],

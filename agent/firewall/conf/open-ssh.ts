@@ -56,7 +56,7 @@ export function openSsh(subject: SshSubject): Diagnostic[] {
   const edits = closing(subject);
   const advice =
     edits === null
-      ? 'Block SSH after the last rule that allows specific sources and before any rule that allows all sources.'
+      ? 'Add a rule that blocks SSH. Place it after the last rule that allows specific sources and before any rule that allows all sources.'
       : `Add "${refusal(sshPorts)}" after the rules that allow specific sources.`;
   const warning = finding('warning', 'ssh-open', at, 'SSH is open to all sources.', `${opening.why} ${advice}`);
   return [{ ...warning, fix: edits === null ? null : { title: 'Block SSH from all other sources', edits } }];
@@ -74,7 +74,10 @@ function openingOf({ later, lines, names, onProxmox, sshPorts }: SshSubject): { 
   if (optionIn(names.cluster, 'policy_in')?.toUpperCase() === 'ACCEPT')
     return { why: 'No rule blocks SSH, and policy_in is ACCEPT.', isGiven: false };
   if (onProxmox || membersOf(names, 'management') !== null) return null;
-  return { why: 'A built-in rule allows all sources unless an IP set named "management" is defined.', isGiven: true };
+  return {
+    why: 'A built-in rule allows SSH from any source unless an IP set named "management" is defined.',
+    isGiven: true,
+  };
 }
 
 const traffic = (action: string, ports: readonly number[]): string =>

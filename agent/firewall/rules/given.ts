@@ -141,7 +141,7 @@ export function alwaysLetThrough(around: Surroundings, ndp: boolean): Match[] {
 
 /** `log`: the level with which the packets are logged, or null. */
 export const blacklisted = (source: AddressMatch, log: Match['log']): Match => ({
-  ...given('in', 'The set "blacklist" is blocked.', { source }, 'DROP'),
+  ...given('in', 'Addresses in the IP set "blacklist" are blocked.', { source }, 'DROP'),
   log,
 });
 

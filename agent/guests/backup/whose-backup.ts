@@ -127,7 +127,7 @@ export function whyNotOwn(
   // The name has the local time of a node, whose time zone may have changed.
   const times = marks?.by === 'id' && marks.isSame ? [backup.atMs, backup.writtenMs] : [backup.atMs];
   if (isTimed && !times.some((atMs) => guestAt(periods, atMs) === guest))
-    return 'an earlier guest had this VMID when the backup was made';
+    return 'the backup belongs to an earlier guest that had the same VMID';
   if (marks === null)
     return isRecorded ? null : 'the archive cannot be read, so the guest that it belongs to is unknown';
   // People rename their guests.

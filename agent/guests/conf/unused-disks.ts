@@ -77,7 +77,7 @@ export function withMeantDisks(
     )?.volume;
     if (own === undefined || own === volume || exists(volume)) continue;
     meant.set(slot, options.get(slot)?.replace(volume, () => own) ?? own);
-    notes.push(`${slot} is set to ${own}, the name that the specified disk has on this node`);
+    notes.push(`${slot} is set to ${own}, which is the volume ID of the specified disk on this node`);
   }
   return { options: meant, notes };
 }

@@ -201,7 +201,7 @@ function firmwareIn(reading: Reading, isQ35: boolean): Firmware {
   // libvirt opens it as a raw image before version 9.2, and the firmware would overwrite its header.
   if (efiDisk !== null && formatOf(efiDisk, part.text('format')) !== 'raw')
     part.fault(
-      `UEFI needs a raw image here: create one with "qm set VMID --efidisk0 STORAGE:0,import-from=${efiDisk}"`,
+      `the EFI disk must be a raw image: create one with "qm set VMID --efidisk0 STORAGE:0,import-from=${efiDisk}"`,
     );
   // Release 4ab355c8 made disks of the large kind without saying so.
   const hasSmallFirmware =

@@ -31,8 +31,8 @@ const BECAUSE: Readonly<Record<Cause, string>> = {
   destroyed: 'its guest was destroyed',
   removed: 'an administrator removed it from its guest',
   restored: 'it was replaced by a restored backup',
-  migrated: 'the guest is on the other node of a migration',
-  unfinished: 'the operation that created it failed, or no longer needs it',
+  migrated: 'after a migration or a migration attempt, the guest is on another node',
+  unfinished: 'it was left over from an operation that failed or no longer needs it',
   freed: 'an administrator freed it',
 };
 

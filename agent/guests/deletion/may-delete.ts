@@ -163,7 +163,7 @@ export function whyKeepSnapshots({ conf, kind, vmid }: Pick<GuestFile, 'conf' | 
   if (kind !== 'vm' || conf.snapshots.length === 0 || conf.options.get('lock') === 'destroyed') return null;
   return (
     `can't remove VM ${vmid} - it has snapshots: ${conf.snapshots.join(', ')}. ` +
-    `Delete each with "qm delsnapshot ${vmid} NAME". If you need none of them, delete them along with the VM with "qm destroy ${vmid} --with-snapshots"`
+    `Delete each snapshot with "qm delsnapshot ${vmid} NAME". If you need none of them, run "qm destroy ${vmid} --with-snapshots" to delete both the VM and its snapshots`
   );
 }
 

@@ -55,7 +55,7 @@ export async function fitFirmwareDisk(
   const isOwn = owner === vmid && base === null;
   if (isCopied && !isOwn)
     throw new Error(
-      `efidisk0: UEFI needs a raw image here: create one with "--efidisk0 STORAGE:0,import-from=${volume}"`,
+      `efidisk0: the EFI disk must be a raw image: create one with "--efidisk0 STORAGE:0,import-from=${volume}"`,
     );
   if (!isOwn) return null;
   const { size } = await imageInfo(path, formatOf(volume, parts.get('format')));
@@ -87,7 +87,7 @@ const isEmpty = async (path: string): Promise<boolean> =>
 
 async function copyAsRaw(place: DiskPlace, source: string, own: MadeDisk): Promise<void> {
   if (!(await createNew(own.path, 'file', 0o640)))
-    throw new Error(`efidisk0: the raw copy ${own.volume} already exists: specify that volume`);
+    throw new Error(`efidisk0: a copy in raw format already exists as ${own.volume}. Specify that volume instead`);
   place.made.push(own);
   await noteUnfinished(place, place.vmid, own.path);
   await importImage(own, source, 0, place.signal);

@@ -166,7 +166,7 @@ async function whyNotRunning(ports: GuestPorts, { onlyLooks, running, source }: 
   const same = `libvirt has the same host UUID on ${source} and ${node} (${running.hostId}), and would treat them as one host`;
   // A restart of the daemon would break those migrations.
   if (migratingGuests(ports).size > 0)
-    return `${same}. ${node} will be assigned a new UUID once no migration to or from it is running: try again`;
+    return `${same}. ${node} cannot be assigned a new UUID while a migration to or from it is running: try again later`;
   const file = await replaceHostId();
   if (running.hostId === (await hostId()))
     return `${same}. Restart libvirt on ${node} to load the new host_uuid from ${file}`;
@@ -211,7 +211,7 @@ async function prepare(ports: GuestPorts, arrival: Arrival): Promise<void> {
     (await readRecord(tree, id))?.state !== 'open';
     await clock.sleep(POLL_MS)
   )
-    if (clock.monotonic() > last) throw new Error(`the record of this migration has not reached ${node}`);
+    if (clock.monotonic() > last) throw new Error(`the record of this migration has not been replicated to ${node}`);
   const refusal = present === null ? await whyNoPlace(ports, arrival) : null;
   if (refusal !== null) throw new Error(refusal);
   const paths = disks.map(({ path }) => path);

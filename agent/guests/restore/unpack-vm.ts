@@ -54,7 +54,9 @@ export async function unpackVm({ former: replaced, request, path, place, ports, 
     for (const { slot } of lost) changes.set(slot, null);
     const taken = [...typed.value.keys()].find((slot) => sources.has(slot));
     if (taken !== undefined)
-      throw new Error(`${taken}: the backup contains this disk; change the option after the restore`);
+      throw new Error(
+        `${taken} is restored from the backup and cannot be set during the restore; change this disk afterward`,
+      );
     // No backup holds a cloud-init drive, and the one that it names belongs to the original.
     for (const { slot, volume } of volumesAmong(options, 'vm')) {
       if (!isCloudInitDrive(volume) || typed.value.has(slot)) continue;

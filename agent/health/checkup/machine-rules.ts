@@ -93,7 +93,7 @@ const differingClocks: CheckupRule = ({ examined }) => {
       nodes: hosts.map(nameOf),
       evidence: wrong.map(({ host, offsetMs }) => ({
         node: nameOf(host),
-        text: `The time reported by "date" is at least ${Math.round(Math.abs(offsetMs))} ms ${offsetMs > 0 ? 'later' : 'earlier'} than on ${usual.name}.`,
+        text: `According to "date", the time on this node is at least ${Math.round(Math.abs(offsetMs))} ms ${offsetMs > 0 ? 'later' : 'earlier'} than on ${usual.name}.`,
       })),
       remedy: { text: remedy, command: 'timedatectl status' },
     });

@@ -27,7 +27,7 @@ const stranded: Rule<Facts> = (facts) =>
             text: 'Copy the cluster’s corosync.conf to the node and restart Corosync. The node then starts its guests that are set to start at boot.',
             action: { kind: 'bring-back', nodeId, name },
           }
-        : `Corosync on ${source.name} still uses the old address of ${name}. ${USE_REPAIR} By hand: copy /etc/pve/corosync.conf from ${source.name} to /etc/corosync/corosync.conf on ${name}, and run "systemctl restart corosync" there and then on every other node. If HA is in use, disarm it first.`,
+        : `Corosync on ${source.name} still uses the old address of ${name}. ${USE_REPAIR} By hand: if HA is in use, disarm it first. Copy /etc/pve/corosync.conf from ${source.name} to /etc/corosync/corosync.conf on ${name}. Run "systemctl restart corosync" on that node, and then on every other node.`,
     });
   });
 

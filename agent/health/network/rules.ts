@@ -182,7 +182,7 @@ const CELL_RULES: readonly CellRule[] = [
     severity: 'error',
     applies: (cell) => !isCut(cell) && losesTooMuch(cell.loss ?? 0, cell.counted),
     say: (place, on) => ({
-      message: `${percent(worst(place.cells, ({ loss }) => loss ?? 0))} of the packets are lost ${place.words}${on.words}.`,
+      message: `Packet loss is ${percent(worst(place.cells, ({ loss }) => loss ?? 0))} ${place.words}${on.words}.`,
       remedy:
         'Look for a bad cable, a duplex mismatch or an overloaded switch. A cluster needs less than 1 % packet loss.',
     }),
@@ -252,7 +252,7 @@ const CELL_RULES: readonly CellRule[] = [
       losesTooMuch(cell.multicast?.loss ?? 0, cell.counted) &&
       !isForgotten(cell),
     say: (place, on) => ({
-      message: `${percent(worst(place.cells, ({ multicast }) => multicast?.loss ?? 0))} of the multicast packets are lost ${place.words}${on.words}.`,
+      message: `Multicast packet loss is ${percent(worst(place.cells, ({ multicast }) => multicast?.loss ?? 0))} ${place.words}${on.words}.`,
       remedy: 'Allow multicast on the switches, or use a unicast transport: knet or udpu.',
     }),
   },

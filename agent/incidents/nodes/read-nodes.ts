@@ -100,7 +100,7 @@ export function readingNotes(logs: readonly NodeLogs[]): string[] {
       : [`${node} is not responding, so its ${files === null ? 'log is' : 'newest lines are'} missing: ${failure}.`]),
     ...(isCut
       ? [
-          `The log of ${node} has more than ${MAX_LINES} lines, or took more than ${READ_SECONDS} s. Its newest lines are missing: choose a shorter time range.`,
+          `The log of ${node} has more than ${MAX_LINES} lines, or took more than ${READ_SECONDS} s to read. Its newest lines are missing: choose a shorter time range.`,
         ]
       : []),
   ]);

@@ -152,7 +152,7 @@ function storyOf(timeline: Timeline, node: string, lines: Lines<'fence' | 'watch
       evidence: [...lines, ...ofAgent],
       causes: ['fenced', 'fence-failed'],
       isReset: false,
-      remedy: `Its resources remain blocked until fencing succeeds. ${/No such device|No fence device/i.test(error) ? 'Add a fence device that has this node in its host list' : 'Check the address, password and timeout of its fence device'}, and test that with stonith_admin --reboot.`,
+      remedy: `Its resources remain blocked until fencing succeeds. ${/No such device|No fence device/i.test(error) ? 'Add a fence device that has this node in its host list' : 'Check the address, password and timeout of its fence device'}, then test fencing with stonith_admin --reboot.`,
     });
   if (has('ordered'))
     return told('the cluster requested its fencing', 'the cluster requested their fencing', { isReset: false });

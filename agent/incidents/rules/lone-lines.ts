@@ -205,7 +205,7 @@ const LESSER: readonly Rule[] = [
     },
   ]),
   rule('anyNode', ['token'], always, (node, lines) => [
-    `The token was late on ${node}`,
+    `The token was delayed on ${node}`,
     {
       ...reasons.unknown('a node or the network delayed the token', lines),
       causes: ['packet-loss', 'stall', 'unknown'],

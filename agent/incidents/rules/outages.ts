@@ -264,7 +264,7 @@ class SplitJudge {
         : {
             ...reason,
             text: `${other} lost contact with it${isAlone ? ' and was left isolated' : ''}, and no known cause was found on either side`,
-            plural: `${other} lost contact with all of them at once, so it may itself have been isolated, and no known cause was found on either side`,
+            plural: `${other} lost contact with all of them at once, so it may have been the isolated node, and no known cause was found on either side`,
             needs: [other],
           };
     // The lines that show a power loss are those of the next boot. It came after the node's last line.

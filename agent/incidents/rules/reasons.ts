@@ -157,7 +157,7 @@ export const cutOrDead = (evidence: Lines): Reason => ({
 
 export const crashedOrLostPower = (daemon: string, evidence: Lines, silence: Silence): Reason => ({
   causes: ['power-loss', 'crash'],
-  text: `its ${daemon} started again without a clean stop, so the node lost power or the process crashed`,
+  text: `its ${daemon} started again without a clean stop, which means that the node lost power or the process crashed`,
   remedy: null,
   decide: 'Check when the node booted: journalctl --list-boots.',
   evidence,
@@ -349,7 +349,7 @@ export const tooLarge = (bytes: number | null, evidence: Lines): Reason => ({
 export const neverArrived = (evidence: Lines): Reason => ({
   causes: ['mtu', 'multicast', 'packet-loss'],
   text: 'the token was still circulating, but the same message was lost repeatedly',
-  remedy: `${MTU_REMEDY} If the cluster uses multicast, give the switch an IGMP querier or change to unicast.`,
+  remedy: `${MTU_REMEDY} If the cluster uses multicast, enable an IGMP querier on the switch, or change to unicast.`,
   decide: 'Run the ping test with large packets. For multicast, run omping for ten minutes.',
   evidence,
 });

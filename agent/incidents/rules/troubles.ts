@@ -256,7 +256,7 @@ function hungDaemons(timeline: Timeline, covered: Covered): Episode[] {
       ({ node, sign, timeMs }) => /^(?:pmxcfs|cfs_loop|corosync)$/.test(sign.task ?? '') && !covered(node, timeMs),
     );
   return runsOf(lines, 300_000).map((run) =>
-    episodeOf([run.node], run, `The cluster’s daemons hung on ${run.node}`, reasons.diskFault('failing', run.lines)),
+    episodeOf([run.node], run, `The cluster daemons hung on ${run.node}`, reasons.diskFault('failing', run.lines)),
   );
 }
 

@@ -177,14 +177,14 @@ export const LESSER_TRIGGERS = {
     [],
     120,
     (server) => `while the NFS server ${server} was not responding`,
-    'Check that server and the network to it.',
+    'Check the NFS server and its network connection.',
   ),
   'slow-ha-loop': known(
     'reset',
     'lead',
     [],
     120,
-    (seconds) => `after one loop of its HA service had taken ${seconds} s`,
+    (seconds) => `after one loop iteration of its HA service had taken ${seconds} s`,
     'The watchdog expires if one loop of the HA service takes 60 s. Slow writes to /etc/pve or a slow system disk can delay the loop.',
   ),
   'waits-for-all': known(
@@ -232,7 +232,7 @@ export const LESSER_TRIGGERS = {
     'lead',
     ['witness'],
     0,
-    (client) => `its QDevice server disconnected the node at ${client}, which had stopped responding`,
+    (client) => `its QDevice server disconnected the unresponsive client ${client}`,
     'Check corosync-qdevice on that node, and its connection to TCP port 5403 on the QDevice host.',
   ),
 };
@@ -263,7 +263,7 @@ export const TRIGGERS = {
     ['address'],
     60,
     (address) => `while another host was using the node’s address ${address}`,
-    'Find the other host with that address.',
+    'Find the other host that is using the node’s address.',
   ),
   'firewall-loaded': known(
     'cut',

@@ -189,7 +189,7 @@ export const SBD: readonly Pattern[] = [
     (...devices) => ({ kind: 'sbd-late', device: devices.join(''), seconds: null }),
   ],
   [/Quorum lost(?:$|: Self-fence)/, armed('Pacemaker had lost quorum')],
-  [/but requires both nodes present/, armed('the other node of the two-node cluster was not a member')],
+  [/but requires both nodes present/, armed('the other node was missing from the two-node cluster')],
   [/Node state: UNCLEAN/, armed('the cluster had marked it for fencing')],
   [
     /Servant (?:pcmk|cluster) is outdated|(?:pcmk|cluster) health check: UNHEALTHY/,

@@ -178,7 +178,7 @@ function readUnreadable(texts: ReadonlyMap<string, string>): Examination['unread
 }
 
 function treeHangOf(answers: NodeAnswers['answers']): string | null {
-  if (answers.get('tree')?.kind === 'late') return `Accessing /etc/pve did not complete within ${QUESTION_S} s.`;
+  if (answers.get('tree')?.kind === 'late') return `Access to /etc/pve timed out after ${QUESTION_S} s.`;
   if (textOf(answers, 'tree-waits')?.trim() !== 'yes') return null;
   return 'Kernel requests to pmxcfs were pending for two seconds, and the pmxcfs database did not change in that time.';
 }

@@ -37,7 +37,8 @@ export const packages: Gate<Packages> = {
     return {
       installers: all('installer'),
       logBytes: Number(all('log')[0] ?? 0),
-      unfinished: unfinished.length === 0 && /^journal$/m.test(printed) ? ['the packages of its last run'] : unfinished,
+      unfinished:
+        unfinished.length === 0 && /^journal$/m.test(printed) ? ['the packages from an interrupted run'] : unfinished,
     };
   },
 

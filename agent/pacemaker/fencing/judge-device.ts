@@ -76,7 +76,7 @@ export function sharedDevice(devices: readonly Device[]): string | null {
   for (const [index, device] of devices.entries()) {
     const former = devices.slice(0, index).find((one) => isSameMachine(one, device));
     if (former !== undefined)
-      return `${former.node} and ${device.node} have the same device: each node needs a device that fences only that node`;
+      return `the fence devices of ${former.node} and ${device.node} control the same machine: each node needs a device that fences only that node`;
   }
   return null;
 }

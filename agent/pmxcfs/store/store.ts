@@ -424,7 +424,7 @@ function refuseOtherFormat(database: DatabaseSync, file: string): void {
   if (state === undefined || state['format'] === DATABASE_FORMAT) return;
   throw new StoreDamaged(
     `${file} has format ${String(state['format'])}, but this agent supports format ${DATABASE_FORMAT}. Nothing was changed. ` +
-      'Reinstall the newer agent, or restore a backup from before it was installed: pmxcfs restore --list',
+      'Reinstall the newer agent, or restore a backup made before that agent was installed: pmxcfs restore --list',
   );
 }
 

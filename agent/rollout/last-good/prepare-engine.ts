@@ -74,7 +74,7 @@ async function prepareConf(layout: NodeLayout, log: Log): Promise<void> {
   if (start.record !== record) writeConfRecord(layout, start.record);
   if (present.fault === null) return;
   const words = faultWords(present.fault);
-  if (start.text === text) return log('error', `corosync.conf cannot work on this node: ${words}`);
+  if (start.text === text) return log('error', `corosync.conf is not usable on this node: ${words}`);
   conf.backUp();
   conf.replace(start.text);
   log(

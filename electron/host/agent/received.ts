@@ -44,7 +44,7 @@ export function sanitized<T>(given: T): T {
   let sum = 0;
   const count = (amount: number, at: string): void => {
     sum += amount;
-    if (sum > MAX_SIZE) throw new LimitExceeded(`the report is too large, starting at "${at}"`);
+    if (sum > MAX_SIZE) throw new LimitExceeded(`the report is too large: the size limit was exceeded at "${at}"`);
   };
   const copy = (value: unknown, at: string, depth: number): unknown => {
     count(1, at);

@@ -40,7 +40,7 @@ export function clusterParticipants(
       id: nodeId,
       name,
       hostId,
-      whyNot: host === undefined ? 'it is not in the list under Hosts' : whyNot(host),
+      whyNot: host === undefined ? 'it is not in the list of hosts' : whyNot(host),
       addresses: addresses.map(({ link, address }) => ({
         link,
         address,

@@ -89,7 +89,7 @@ const MAX_JUMPS = 8;
 /** The target with the user's SSH settings, or a sentence that says why it cannot be reached. */
 export async function settingsOf(target: SshTarget, { userConfig }: ConnectOptions): Promise<ResolvedTarget | string> {
   const unsafe = nameUnsafeForShells(target);
-  if (unsafe !== null) return `"${unsafe}" has characters that SSH does not allow in the name of a host or a user.`;
+  if (unsafe !== null) return `"${unsafe}" contains characters that SSH does not allow in a host name or user name.`;
   return userConfig === undefined ? resolveWithSsh(target) : resolveTarget(target, parseConfig(userConfig));
 }
 

@@ -297,7 +297,7 @@ function page(response: ServerResponse, status: number, html: string, policy = C
 const HOW_TO_START_AGAIN = 'Start Ringmaster again (npm start), or open the newest link that it printed.';
 
 const USED = messagePage(
-  'This link has been used',
+  'This link has already been used',
   `Each link works only once, so that nobody can log in with a link from a browser history or a log. ${HOW_TO_START_AGAIN}`,
 );
 const NOT_LOGGED_IN = messagePage(

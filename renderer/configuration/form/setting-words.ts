@@ -63,7 +63,7 @@ const NAMES: Readonly<Record<string, string>> = {
   'totem.interface.knet_ping_interval': 'Probe interval',
   'totem.interface.knet_ping_timeout': 'Probe timeout',
   'totem.interface.knet_ping_precision': 'Probes averaged',
-  'totem.interface.knet_pong_count': 'Replies until link is up',
+  'totem.interface.knet_pong_count': 'Replies to mark link up',
   'totem.interface.knet_transport': 'Protocol',
   'nodelist.node.quorum_votes': 'Votes',
   'quorum.provider': 'Quorum provider',

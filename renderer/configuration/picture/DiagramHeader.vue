@@ -30,7 +30,7 @@ const SCENARIOS = [
       <TriangleAlert class="icon-14" aria-hidden="true" />
       <span class="truncate"
         >Line {{ syntaxError.line }} has a syntax error.{{
-          nodeCount > 0 ? ' The diagram shows the last valid text.' : ''
+          nodeCount > 0 ? ' The diagram shows the last valid version of the file.' : ''
         }}</span
       >
     </button>

@@ -45,7 +45,7 @@ function explainSplitBrain({ isCounted, device, partitions }: Outcome): string {
   const writable = SIDE_NAMES[partitions.findIndex(({ quorate }) => quorate)];
   return partitions.some(({ isReadOnly }) => isReadOnly) && writable !== undefined
     ? `With two_node, Corosync gives quorum to each node. /etc/pve accepts writes only on side ${writable}.`
-    : 'With two_node, each node keeps quorum on its own. Only fencing can stop one of the nodes. A QDevice prevents this split brain.';
+    : 'With two_node, both nodes keep quorum (split brain), and keep running unless one is fenced. A QDevice prevents split brain.';
 }
 
 function explainWinner(ring: DraftRing, { device, quorum, expectedVotes }: Outcome, side: PartitionVotes): string {

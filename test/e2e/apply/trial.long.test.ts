@@ -97,7 +97,7 @@ describe('on the demo', () => {
       .waitFor();
     const suspects = page
       .getByTestId('problems')
-      .getByText('This change may have broken cluster communication in version 2.');
+      .getByText('This change, applied in version 2, may have broken cluster communication.');
     assert.equal(await suspects.count(), 2);
     await inAllLooks(view, 'trial-afterwards');
     await show('topology');

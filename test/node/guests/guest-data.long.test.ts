@@ -301,7 +301,10 @@ describe('the data of guests', { skip: whyNoGuests }, () => {
       const [earlier] = backups(vmid);
       lab.run('pve1', `${tool} destroy ${vmid}`);
       make();
-      assert.match(backUp(vmid), new RegExp(`${earlier} stays in .*: an earlier guest had this VMID`));
+      assert.match(
+        backUp(vmid),
+        new RegExp(`${earlier} stays in .*: the backup belongs to an earlier guest that had the same VMID`),
+      );
       const [, first] = backups(vmid);
       assert.match(backUp(vmid), new RegExp(`${first} was removed`));
       const [, second] = backups(vmid);

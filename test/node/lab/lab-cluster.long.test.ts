@@ -113,7 +113,7 @@ describe('a lab of three nodes', { skip: whyNoLab }, () => {
       for (const line of ['hello', 'null'])
         lab.run('pve2', `${runtime} -e "${send}" /run/ringmaster/${name}.sock "$(printf '${line}\\n.')"`);
     const { code, err } = lab.on('pve2', 'echo hello | /var/lib/ringmaster/current/ringmaster-agent rpc');
-    assert.deepEqual([code, err], [0, 'rpc: the connection sent a line that is not a Ringmaster message\n']);
+    assert.deepEqual([code, err], [0, 'rpc: received a line that is not a Ringmaster message\n']);
     assert.equal(lab.run('pve2', daemons), before);
   });
 

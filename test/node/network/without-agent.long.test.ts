@@ -141,7 +141,7 @@ describe('the network test without the agent', { skip: whyNoCorosyncLab, timeout
     assert.deepEqual(
       listFindings(result).map((text) => text.split(/\. /)[0]),
       [
-        '10 % of the packets are lost from spare to new on link 0',
+        'Packet loss is 10 % from spare to new on link 0',
         'UDP port 5406, which the cluster uses, is blocked from new to spare on link 1',
         'Packets of 1500 bytes are lost from new to spare on link 2; packets of 1400 bytes arrive',
       ],

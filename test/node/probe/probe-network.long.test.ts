@@ -127,7 +127,7 @@ describe('"pvecm probe" names', { skip: whyNoNamespaces }, () => {
     const found = await hosts.probe(1, '--packets', '2000', '--link', '0');
     await host(2).dropNothing();
     assert.equal(found.length, 1, found.join());
-    assert.match(found[0] ?? '', /^(8\.\d|9\.\d|1[0-3]) % of the packets are lost from all others to n2\.$/);
+    assert.match(found[0] ?? '', /^Packet loss is (8\.\d|9\.\d|1[0-3]) % from all others to n2\.$/);
   });
 
   test('the link that is cut off', async () => {

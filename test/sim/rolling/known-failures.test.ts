@@ -248,13 +248,10 @@ describe('a run', () => {
       resumed(run, { ...none, leave: ['100'] }),
       err('the choice "leave" is not available at this point'),
     );
-    assert.deepEqual(
-      resumed(run, { ...none, shutDown: ['7'] }),
-      err('this choice is available only for 100, not for 7'),
-    );
+    assert.deepEqual(resumed(run, { ...none, shutDown: ['7'] }), err('this choice applies only to 100, not to 7'));
     assert.deepEqual(
       resumed(run, { ...none, accepts: true }),
-      err('the run is not paused on a problem that can be accepted'),
+      err('the operation is not paused because of a problem that you can accept'),
     );
   });
 });

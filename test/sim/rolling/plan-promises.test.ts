@@ -65,7 +65,7 @@ test('a pause offers to migrate a guest that has got such a line since the plan'
   other.ownStorages = ['local'];
   assert.match(runText(await sim.lead()), /resume --migrate 100 +migrate anyway/);
   sim.killLeader();
-  assert.throws(() => sim.resume({ migrate: ['101'] }), /this choice is available only for 100, not for 101/);
+  assert.throws(() => sim.resume({ migrate: ['101'] }), /this choice applies only to 100, not to 101/);
   assert.deepEqual((await sim.resume({ migrate: ['all'] })).pause?.ids, ['101']);
   assert.equal((await sim.resume({ copyDisks: ['101'] })).outcome?.kind, 'done');
 });
@@ -115,7 +115,9 @@ test('a guest that HA would stop together with another one is a question of its 
       chosen === null ? reason : [],
     );
   assert.deepEqual(await open('102'), []);
-  assert.deepEqual(await open('100'), ['HA stops this guest together with VM 100, which is shut down.']);
+  assert.deepEqual(await open('100'), [
+    'This guest depends on VM 100, which will be shut down, so HA would stop it too.',
+  ]);
   const { nodes } = await planOf(world, { ...FIRST, shutDown: ['100', 'all'] });
   assert.deepEqual(
     nodes[0]?.guests.map(({ way }) => way),

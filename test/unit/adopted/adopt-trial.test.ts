@@ -176,12 +176,12 @@ describe('high availability', () => {
     });
     // Pacemaker 3.0.2 has renamed the options.
     const renamed = fencingOfPacemaker('resources=1\nmaintenance-mode=\nstonith-enabled=\nfencing-enabled=false\n');
-    assert.match(renamed?.sentence ?? '', /stops it if quorum is lost/);
+    assert.match(renamed?.sentence ?? '', /will stop it if quorum is lost/);
     const unclear = fencingOfPacemaker('resources=1\nmaintenance-mode=\nstonith-enabled=maybe\n');
-    assert.doesNotMatch(unclear?.sentence ?? '', /stops it if quorum is lost/);
+    assert.doesNotMatch(unclear?.sentence ?? '', /will stop it if quorum is lost/);
     const off = fencingOfPacemaker('resources=1\nmaintenance-mode=false\nstonith-enabled=false\n');
     assert.deepEqual(off?.disarm, { by: 'pacemaker', before: 'false' });
-    assert.match(off?.sentence ?? '', /stops it if quorum is lost/);
+    assert.match(off?.sentence ?? '', /will stop it if quorum is lost/);
   });
 });
 

@@ -58,7 +58,7 @@ test('members are tested beside their engine, and a free host at its address on 
     found.map(({ name, whyNot, addresses: own }) => [name, whyNot, own]),
     [
       ['a', null, [{ link: 0, address: '10.9.0.1', port: 5411, enginePort: 5405 }]],
-      ['b', 'it is not in the list under Hosts', [{ link: 0, address: '10.9.0.2', port: 5411, enginePort: 5405 }]],
+      ['b', 'it is not in the list of hosts', [{ link: 0, address: '10.9.0.2', port: 5411, enginePort: 5405 }]],
       ['new', null, [{ link: 0, address: '10.9.0.7', port: 5405, enginePort: null }]],
     ],
   );

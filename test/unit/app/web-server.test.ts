@@ -101,7 +101,7 @@ describe('the browser mode', () => {
     assert.equal((await get(path)).status, 200);
     const again = await get(path);
     assert.equal(again.status, 403);
-    assert.match(again.body, /has been used/);
+    assert.match(again.body, /has already been used/);
     assert.equal((await get('/?token=guess')).status, 403);
   });
   test('a used token in the browser that has the cookie leads on', async () => {

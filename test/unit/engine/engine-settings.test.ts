@@ -259,7 +259,7 @@ describe('a reload', () => {
   test('adds and removes links while one stays', () => {
     const added = changed({ links: 1, totem: ['transport: knet'] }, knet);
     assert.deepEqual(added.needsRestart, []);
-    assert.ok(added.live.includes('link 1 is used on port 5406'));
+    assert.ok(added.live.includes('link 1 is now in use on port 5406'));
     assert.deepEqual(added.effective.nodes[0]?.addresses, read(knet).nodes[0]?.addresses);
     const removed = changed(knet, { links: 1, totem: ['transport: knet'] });
     assert.deepEqual(removed.needsRestart, []);

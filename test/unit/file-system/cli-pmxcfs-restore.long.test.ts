@@ -48,9 +48,9 @@ describe('pmxcfs restore --from-cluster', () => {
     const { code, out } = restore(stoppedNode(), '--from-cluster');
     assert.equal(code, 0);
     const words = out.replaceAll('\n', ' ');
-    assert.match(words, /cannot verify that another node has the data, because pmxcfs is stopped here/);
+    assert.match(words, /writable on another node: this command cannot verify that, because pmxcfs is stopped here/);
     assert.match(words, /Until then it accepts no writes/);
-    assert.match(words, /Never do this on all nodes: .* \/etc\/pve is empty on the whole cluster/);
+    assert.match(words, /Never use --from-cluster on all nodes, or \/etc\/pve will be empty on the whole cluster/);
   });
 
   test('the command that it prints for rolling back restores the former database', () => {
@@ -86,6 +86,6 @@ describe('pmxcfs restore --from-cluster', () => {
   });
 
   test('--help has the same warning', () => {
-    assert.match(restore(stoppedNode(), '--help').out.replaceAll(/\s+/g, ' '), /Never do this on all nodes/);
+    assert.match(restore(stoppedNode(), '--help').out.replaceAll(/\s+/g, ' '), /Never use --from-cluster on all nodes/);
   });
 });

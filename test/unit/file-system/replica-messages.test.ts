@@ -213,7 +213,7 @@ describe('the replicated state', () => {
       ],
     };
     const opened = Replica.open({ self: nodeId(1), mode: 'local', session: 1, hash: sha, image: orphan });
-    assert.deepEqual(opened, { ok: false, error: 'a file or directory has no path from the root directory' });
+    assert.deepEqual(opened, { ok: false, error: 'a file or directory is not reachable from the root directory' });
   });
   test('sessions drop the counters of answered operations', () => {
     const sessions = new Sessions();

@@ -146,7 +146,7 @@ test('snapshots keep a machine from being destroyed, unless its destruction has 
     whyKeepSnapshots({ kind, vmid: 100, conf: readGuest(text) });
   assert.match(
     why('[one]\n[two]\n') ?? '',
-    /snapshots: one, two\. Delete each with "qm delsnapshot 100 .*--with-snapshots/,
+    /snapshots: one, two\. Delete each snapshot with "qm delsnapshot 100 .*--with-snapshots/,
   );
   assert.equal(why('[PENDING]\nmemory: 16\n'), null);
   assert.equal(why('lock: destroyed\n[one]\n'), null);

@@ -66,7 +66,7 @@ describe('cloud-init', () => {
   });
 
   test('wrong addresses and a second drive are refused', () => {
-    assert.match(errorOf(settingsOf('ipconfig0: ip=192.0.2.4\n')), /not an address with its prefix or dhcp/);
+    assert.match(errorOf(settingsOf('ipconfig0: ip=192.0.2.4\n')), /not an address in CIDR notation or dhcp/);
     assert.match(errorOf(settingsOf('ipconfig0: ip=dhcp,gw=192.0.2.1\n')), /a gateway needs a fixed address/);
     assert.match(errorOf(settingsOf('ide2: local:cloudinit\nsata0: local:cloudinit\n')), /already attached/);
   });

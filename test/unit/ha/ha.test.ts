@@ -249,7 +249,10 @@ void test('a device that would fence another machine is refused', () => {
 });
 
 void test('two nodes cannot have the same device', () => {
-  assert.match(sharedDevice([device('pve1', {}), device('pve2', {})]) ?? '', /pve1 and pve2 have the same device/);
+  assert.match(
+    sharedDevice([device('pve1', {}), device('pve2', {})]) ?? '',
+    /the fence devices of pve1 and pve2 control the same machine/,
+  );
   assert.equal(sharedDevice([device('pve1', { plug: '1' }), device('pve2', { plug: '2' })]), null);
 });
 

@@ -70,7 +70,7 @@ test('no boot is told before the fencing that it follows, and a late card is no 
 });
 
 test('what follows a warning about the watchdog is told', async () => {
-  assert.match(await said(OUTDATED, healthy(7)), /The same sbd process on db1 was healthy again/);
+  assert.match(await said(OUTDATED, healthy(7)), /The same sbd process on db1 reported a healthy state again/);
   assert.doesNotMatch(await said(OUTDATED, healthy(8)), /healthy/);
   assert.match(await said(OUTDATED, '-- Reboot --'), /The log of db1 ends with a boot marker/);
   assert.match(await said(OUTDATED, '-- Reboot --', healthy(7)), /^db1 was reset and booted: its watchdog fenced it/);
@@ -80,7 +80,7 @@ test('a reset is told after the known lines before it', async () => {
   for (const [line, start] of [
     ['pmxcfs[7]: [status] crit: cpg_send_message failed: CS_ERR_TRY_AGAIN', '/etc/pve hung on db1'],
     ['pmxcfs[7]: [status] notice: node lost quorum', 'db1 lost quorum'],
-    ['corosync[7]: [TOTEM ] Token has not been received in 2737 ms', 'The token was late'],
+    ['corosync[7]: [TOTEM ] Token has not been received in 2737 ms', 'The token was delayed'],
     ["pve-ha-lrm[7]: lost lock 'ha_agent_db1_lock - cfs lock update failed", 'db1 logged a warning'],
   ] as const)
     assert.match(

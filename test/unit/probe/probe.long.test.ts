@@ -64,7 +64,7 @@ describe('a network test', () => {
       return { way: (from, to) => (from === 1 && to === 2 ? { loses } : {}) };
     };
     const [problem, ...others] = found(lossy(20));
-    assert.match(problem?.[2] ?? '', /^[3-7]\.\d % of the packets are lost from pve1 to pve2\.$/);
+    assert.match(problem?.[2] ?? '', /^Packet loss is [3-7]\.\d % from pve1 to pve2\.$/);
     assert.deepEqual(others, []);
     assert.deepEqual(found(lossy(250)), []);
   });
@@ -94,7 +94,7 @@ describe('a network test', () => {
       way: () => ({ loses: ({ to }, ms) => to === null && ms > endsMs }),
     });
     assert.deepEqual(found(multicast({}, 0)), [
-      ['multicast', 'bad', '100 % of the multicast packets are lost between pve1 and pve2.'],
+      ['multicast', 'bad', 'Multicast packet loss is 100 % between pve1 and pve2.'],
     ]);
     const [querier, ...others] = found(multicast({ packets: 10, soakS: 330 }, 260_000));
     assert.deepEqual(others, []);

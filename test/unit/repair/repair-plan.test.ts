@@ -243,7 +243,10 @@ test('an open trial, an unread fact, and a member that the app cannot change blo
   for (const [changed, reason] of [
     [{ ...evidence, hasOpenTrial: true }, /waiting for confirmation/],
     [cluster.evidence(() => ({ gaps: ['Could not read config.db.'] })), /^n1: Could not read/],
-    [{ ...evidence, nodes: evidence.nodes.slice(1) }, /^n1 is online, but the app cannot log in/],
+    [
+      { ...evidence, nodes: evidence.nodes.slice(1) },
+      /^n1 is online and needs the same change, but the app cannot log in/,
+    ],
   ] as const) {
     const { blockers, steps } = cluster.plan({}, changed);
     assert.match(blockers.join(), reason);

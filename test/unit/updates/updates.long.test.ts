@@ -136,7 +136,7 @@ describe('with apt', { skip: !existsSync('/usr/bin/apt-get') && 'needs apt' }, (
     t.after(() => server.close());
     await once(server, 'listening');
     const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/debian/pve`;
-    const denied = `${address} returned 401 Unauthorized, so its updates are missing. The repository needs a valid login.`;
+    const denied = `${address} returned 401 Unauthorized, so updates from this repository are not listed. The repository needs a valid login.`;
     const node = labNode([['tool', '1']]);
     node.put('etc/apt/sources.list.d/enterprise.list', `deb ${address} bookworm pve-enterprise\n`);
     await node.publish([{ name: 'tool', version: '2' }]);

@@ -31,6 +31,6 @@ export function whyUntouchable({ path, text }: NetworkFile): string | null {
   // These are the headers of cloud-init (cloudinit/distros/debian.py) and of Linode's Network Helper.
   const isGenerated = /generated (from information provided by|on each boot)|^#.*\bdo not edit\b/im.test(text);
   return isGenerated || /cloud-init[^/]*$/.test(path)
-    ? `another program writes ${path}, and would undo a change`
+    ? `another program writes ${path} and would overwrite any changes`
     : null;
 }

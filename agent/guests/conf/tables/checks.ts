@@ -58,11 +58,11 @@ export const nameServers = each(matching(exactly(`${IPV4}|${IPV6}(?:%[\\w.-]+)?`
 export const ipv4WithPrefix = (...words: readonly string[]): Check =>
   matching(
     exactly(`${words.join('|')}|${IPV4}/(?:3[0-2]|[12]?\\d)`),
-    alternatives('an address with its prefix', words),
+    alternatives('an address in CIDR notation', words),
   );
 
 export const ipv6WithPrefix = (...words: readonly string[]): Check =>
-  matching(exactly(`${words.join('|')}|${IPV6}/\\d{1,3}`), alternatives('an IPv6 address with its prefix', words));
+  matching(exactly(`${words.join('|')}|${IPV6}/\\d{1,3}`), alternatives('an IPv6 address in CIDR notation', words));
 
 const alternatives = (first: string, words: readonly string[]): string =>
   `${[first, ...words.slice(0, -1)].join(', ')} or ${words.at(-1)}`;

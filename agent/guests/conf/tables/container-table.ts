@@ -30,7 +30,7 @@ const ROOT: Table = {
 const MOUNT_POINT: Table = {
   ...ROOT,
   mp: carriedOut('mount path in the container'),
-  backup: carriedOut('1 includes the mount point in backups', SWITCH),
+  backup: carriedOut('include the mount point in backups', SWITCH),
 };
 
 const CARD: Table = {

@@ -35,7 +35,10 @@ export const STORAGE_TABLE: Table = {
   format: carriedOut('default format for new VM disks', { check: oneOf('raw', 'qcow2', 'vmdk', 'subvol') }),
   'prune-backups': carriedOut('backup retention, such as keep-last=3,keep-daily=7', { check: retention }),
   maxfiles: carriedOut('same as keep-last; 0 keeps all backups', { check: whole(0, 100_000) }),
-  'create-base-path': carriedOut('0 treats the storage as offline if its directory is missing', SWITCH),
+  'create-base-path': carriedOut(
+    'if set to 0, the storage is treated as offline when its directory is missing',
+    SWITCH,
+  ),
   mkdir: carriedOut('legacy alias for create-base-path', SWITCH),
   server: carriedOut('NFS server'),
   export: carriedOut('NFS export path'),

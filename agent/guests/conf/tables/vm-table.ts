@@ -163,7 +163,7 @@ export const VM_TABLE: Table = {
       order: carriedOut('disks and NICs, separated by semicolons'),
     },
   }),
-  bootdisk: carriedOut('disk that "c" stands for in a legacy boot order', { value: 'slot' }),
+  bootdisk: carriedOut('boot disk for the letter "c" in a legacy boot order', { value: 'slot' }),
   scsihw: carriedOut('SCSI controller: virtio-scsi-pci (set for new VMs), lsi (used if unset), pvscsi or megasas', {
     value: 'model',
     check: oneOf('lsi', 'lsi53c810', 'virtio-scsi-pci', 'virtio-scsi-single', 'megasas', 'pvscsi'),

@@ -160,7 +160,7 @@ function checkName(name: string, others: readonly Pick<ConfNode, 'name'>[]): Che
 
 function checkResolution(name: string, unresolved: readonly string[]): Check[] {
   if (unresolved.length === 0) return [];
-  const detail = `${name} does not resolve ${listed(unresolved)} to the same address as the members do. Correct /etc/hosts there, or DNS.`;
+  const detail = `${name} does not resolve ${listed(unresolved)} to the same address as the members do. Correct DNS, or /etc/hosts on that host.`;
   return [failed('resolve', 'The host resolves the host names in corosync.conf', detail)];
 }
 

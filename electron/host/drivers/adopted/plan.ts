@@ -155,5 +155,5 @@ function ofManager(manager: AdoptedManager, { method }: ApplyPlan, nodes: PlanSu
     ];
   }
   if (method === 'reload' || !nodes.some(({ facts }) => facts.running.pacemaker)) return [];
-  return ['Pacemaker restarts with Corosync and stops the resources of the node, unless it is in maintenance mode.'];
+  return ['Pacemaker restarts with Corosync. Unless maintenance mode is on, this stops the resources on the node.'];
 }

@@ -321,7 +321,7 @@ CREATE TABLE IF NOT EXISTS tree (inode INTEGER PRIMARY KEY NOT NULL, version INT
       );
     const bringBack = async (nodeId: number): Promise<OperationView> =>
       on.ended((await on.app.api.bringBack(on.cluster.id, nodeId)).operation);
-    assert.match((await bringBack(2)).error ?? '', /not currently isolated/);
+    assert.match((await bringBack(2)).error ?? '', /is not isolated by an outdated corosync\.conf/);
     for (const name of NAMES) await hosts.run(name, 'rm /var/lib/pve-cluster/config.db*');
     assert.match((await bringBack(3)).error ?? '', /cannot be read/);
     await Promise.all(NAMES.map((name) => changes(name, name === 'pve3' ? 900 : 500)));

@@ -95,7 +95,10 @@ function suite(): void {
 
   void test('one controller for all nodes is refused, also with a plug for each', async () => {
     for (const plugs of ['', ' pve1:plug=1 pve2:plug=2'])
-      await assert.rejects(tried(`ip=127.0.0.11${plugs}`), /pve1 and pve2 have the same device/);
+      await assert.rejects(
+        tried(`ip=127.0.0.11${plugs}`),
+        /the fence devices of pve1 and pve2 control the same machine/,
+      );
   });
 
   void test('a device that names a new node counts only when it answers, and not with the machine of a member', async () => {
@@ -139,7 +142,7 @@ function suite(): void {
 
   void test('a value that Pacemaker changes is noticed', async () => {
     const device = { node: 'pve4', agent: 'fence_ipmilan', options: { password: 'a\tb' } };
-    await assert.rejects(storeDevices([device]), /Pacemaker has changed password/);
+    await assert.rejects(storeDevices([device]), /Pacemaker did not store password as entered/);
   });
 
   void test('the wait for a watchdog is only lengthened, and only where Pacemaker has one', async () => {

@@ -30,6 +30,6 @@ export function describeRemoval(cluster: Cluster, nodeIds: readonly number[], co
   const after = { present: votes, expected, quorum: needed };
   const format = (count: Removal['before']): string =>
     `${count.present} of ${counted(count.expected, 'vote')} (${count.quorum} needed)`;
-  const sentence = `The cluster has ${format(before)} now, and ${format(after)} without ${listed(nodes.map(({ name }) => name))}.`;
+  const sentence = `The cluster has ${format(before)} now, and will have ${format(after)} without ${listed(nodes.map(({ name }) => name))}.`;
   return { ...first, nodes, isLocal: false, before, after, guests: [], sentences: [sentence], warnings: [] };
 }

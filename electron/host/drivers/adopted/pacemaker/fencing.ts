@@ -25,8 +25,8 @@ const pacemakerFencesNodes = (resources: number): string =>
 
 const pacemakerStops = (resources: number): string =>
   resources === 1
-    ? 'Pacemaker is running a resource and stops it if quorum is lost.'
-    : `Pacemaker is running ${counted(resources, 'resource')} and stops them if quorum is lost.`;
+    ? 'Pacemaker is running a resource and will stop it if quorum is lost.'
+    : `Pacemaker is running ${counted(resources, 'resource')} and will stop them if quorum is lost.`;
 
 /** Lines `resources=3`, `maintenance-mode=`, `stonith-enabled=false`; a property that is not set is empty. */
 export function fencingOfPacemaker(answer: string): Fencing | null {

@@ -34,7 +34,9 @@ async function giveConf(fleet: Fleet, clusterId: string, nodeId: number, watch: 
   const survey = await surveyCluster(fleet, clusterId);
   const found = strandedOf(survey.nodes).find((one) => one.nodeId === nodeId);
   if (found === undefined)
-    throw new Error('This node is not currently isolated because of an outdated corosync.conf. Nothing was changed.');
+    throw new Error(
+      'This node is not isolated by an outdated corosync.conf, so there is nothing to fix. Nothing was changed.',
+    );
   const { node, source, text, version } = found;
   const { host, name } = node;
   const kept = `${LOCAL_CONF}.version-${version}`;

@@ -170,7 +170,7 @@ export async function beginProof(
         const lost = (await once()).length === 0 ? [] : await once();
         if (lost.length > 0)
           throw new Error(
-            `With the new rules, ${node.name} cannot resolve ${listed(lost)}, which it needs at its next start. Allow outgoing DNS, or use /etc/hosts.`,
+            `With the new rules, ${node.name} cannot resolve ${listed(lost)}, but must be able to at its next start. Allow outgoing DNS, or use /etc/hosts.`,
           );
       }),
     );
@@ -185,7 +185,9 @@ export async function beginProof(
       ...(passed.length === 0 ? [] : [`New connections succeed for ${flowWords(passed)}.`]),
       ...(mutual.length === 0
         ? []
-        : [`New connections are blocked for ${flowWords(mutual)}. knet still works, because it sends from both ends.`]),
+        : [
+            `New connections are blocked for ${flowWords(mutual)}. knet still works, because both nodes of a link send packets to each other.`,
+          ]),
       ...(still.length === 0
         ? []
         : [`There was no reply for ${flowWords(still)} with either the old or the new rules.`]),

@@ -73,7 +73,7 @@ export async function confirmFirewallTrial(fleet: Fleet, clusterId: string): Pro
   await onAll(nodes, ({ host }) => host.seeFirewallFiles(meta.id));
   await confirmTrial(meta.id, nodes);
   await Promise.allSettled(nodes.map(({ link }) => link.inspect()));
-  return `The new rules are confirmed. A new SSH connection reached ${listed(nodes.map(({ name }) => name))}.`;
+  return `The new rules are confirmed. A new SSH connection to ${listed(nodes.map(({ name }) => name))} succeeded.`;
 }
 
 export async function rollBackFirewall(fleet: Fleet, clusterId: string, by: string): Promise<string> {

@@ -246,7 +246,7 @@ async function refuseBlocked(
   const refused = [...old.filter(({ flow }) => flow.protocol !== 'tcp' && flow.service === undefined), ...added];
   if (refused.length > 0)
     throw new Error(
-      `These files block ${blockedWords(refused)}. Open connections would last only until the next boot. Nothing was changed. Allow this traffic in an earlier rule; the editor can add it for you.`,
+      `These files block ${blockedWords(refused)}. Established connections would last only until the next boot. Nothing was changed. Allow this traffic in an earlier rule; the editor can add the rule for you.`,
     );
   return [...warnings];
 }

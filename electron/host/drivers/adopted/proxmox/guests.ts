@@ -42,9 +42,9 @@ const STATES = new Map<string, GuestView['state']>([
 /** QEMU still runs in these states, and holds the guest's memory. */
 const FAULTS = new Map([
   ['io-error', 'I/O error: its storage is full or is not responding.'],
-  ['internal-error', 'QEMU has halted it: internal-error.'],
-  ['guest-panicked', 'QEMU has halted it: guest-panicked.'],
-  ['watchdog', 'QEMU has halted it: watchdog.'],
+  ['internal-error', 'QEMU has halted the guest after an internal error (internal-error).'],
+  ['guest-panicked', 'QEMU has halted the guest after a kernel panic (guest-panicked).'],
+  ['watchdog', 'QEMU has halted the guest after a watchdog timeout (watchdog).'],
 ]);
 
 function stateOf(

@@ -125,7 +125,7 @@ function restoreStep({ host, member }: HostJoin, database: Backup): HostAction {
         const readKey = (node: TrialHost): Promise<string> => node.shell('digest /etc/corosync/authkey', ASK_MS);
         const key = await readKey(host);
         if (key === '' || key !== (await readKey(member.host)))
-          return log('pvecm has not replaced /etc/pve on the host.');
+          return log('pvecm did not replace /etc/pve on the host, so there is nothing to restore.');
         const output = await host.shell(
           `${PROXMOX_DATABASE_SHELL}\nrestore_standalone ${quote(archive)} 2>&1`,
           RESTORE_MS,

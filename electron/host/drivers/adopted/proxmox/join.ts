@@ -72,7 +72,7 @@ async function readKeysInUse({ nodes, status }: Survey, joining: readonly Joinin
 
 function checkAccess({ name, state }: JoiningNode, { contents }: Cluster): Check[] {
   if (findLostKeys(state, contents).length === 0) return [];
-  const detail = `Only the cluster's SSH keys can log in as root on ${name} after the join. If this app uses a different key for that host, first add the key to /etc/pve/${KEYS} on the cluster.`;
+  const detail = `After the join, root on ${name} accepts only the SSH keys that are authorized in the cluster. If this app uses a different key for that host, first add the key to /etc/pve/${KEYS} on the cluster.`;
   return [{ id: 'access', title: 'Its SSH keys stay authorized', state: 'warn', detail }];
 }
 

@@ -251,7 +251,7 @@ const inLists = (node: FormerNode): FoundLeftover[] =>
       if (rest.length === 0)
         return byHand(
           id,
-          `${subject} lists ${node.name} and no current cluster node. In Proxmox VE, add another node to this entry, or remove the entry if no guest needs it.`,
+          `${subject} lists ${node.name}, but none of the current cluster nodes. In Proxmox VE, add another node to this entry, or remove the entry if no guest needs it.`,
         );
       const said = {
         id,

@@ -91,7 +91,7 @@ export function checkQnetd(server: string, { clusters, hasTlsOff }: Qnetd, clust
   };
   const describeClusters = (): Check[] => {
     if (clusters === null) {
-      const detail = `corosync-qnetd-tool on ${server} did not respond. Make sure that it serves no other cluster named ${clusterName}.`;
+      const detail = `corosync-qnetd-tool on ${server} did not respond. Make sure that this host serves no other cluster named ${clusterName}.`;
       return [{ ...check, state: 'warn', detail }];
     }
     if (clusters.includes(clusterName)) {

@@ -121,7 +121,7 @@ export function setupSteps(cluster: QDeviceNodes, address: string): HostStep[] {
     },
     {
       id: 'qdevice-vote',
-      title: 'Check that the QDevice votes on every node',
+      title: 'Check that every node receives the QDevice vote',
       where: runner.name,
       command: 'pvecm status',
       run: () => waitForVote(nodes),

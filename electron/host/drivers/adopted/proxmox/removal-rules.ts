@@ -108,7 +108,7 @@ export function describeGuestsLeft(contents: PveContents, name: string): string[
   const guests = listGuests(contents, name).map(String);
   if (guests.length === 0) return [];
   return [
-    `The configuration of ${guests.length === 1 ? 'guest' : 'guests'} ${listed(guests)} stays in /etc/pve/nodes/${name}. After the removal, the Topology page shows which guests another node can take over, and how.`,
+    `The configuration of ${guests.length === 1 ? 'guest' : 'guests'} ${listed(guests)} stays in /etc/pve/nodes/${name}. After the removal, the Topology page shows which guests can be moved to another node and how to move them.`,
   ];
 }
 

@@ -68,7 +68,7 @@ function whyNotWithHa(facts: SeparationFacts): string | null {
   const { isWatchdogArmed, name, wouldFenceOthers } = facts;
   const own = listGuests(facts, true).filter((id) => listHaResources(facts).includes(id));
   if (own.length > 0)
-    return `HA manages ${describeGuests(own)} on ${name}, and the cluster would start a second copy. Migrate each guest, or remove it from HA.`;
+    return `HA manages ${describeGuests(own)} on ${name}, so the cluster would start a duplicate on another node. Migrate each guest, or remove it from HA.`;
   if (isWatchdogArmed)
     return `HA has armed the watchdog of ${name}, so the node would be reset 60 s after it leaves the cluster. Run "systemctl stop pve-ha-lrm pve-ha-crm" on that node first.`;
   return wouldFenceOthers
@@ -145,7 +145,7 @@ export function describeSeparationLosses(facts: SeparationFacts): string[] {
   return [
     ...when(
       storages.length > 0,
-      `${name} and the cluster can both still write to ${listed(storages)}. First restrict each storage to either this node or the cluster.`,
+      `${name} and the cluster can both still write to ${listed(storages)}. First make sure that each storage is used only by this node or only by the cluster.`,
     ),
     ...when(
       own.length > 0,

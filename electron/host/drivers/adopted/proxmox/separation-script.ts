@@ -90,6 +90,6 @@ cat ${directory}/log`;
   };
   throw new Error(
     failures[outcome] ??
-      `${name} did not report that the script finished, so its state is unknown. Read ${directory}/outcome and ${directory}/log there. If it is separated, remove it from the cluster next.`,
+      `${name} did not report that the script finished, so its state is unknown. Read ${directory}/outcome and ${directory}/log there. If they show that the node was separated, remove it from the cluster next.`,
   );
 }

@@ -80,7 +80,8 @@ export function trialSteps(
 
 export const HEALTH_STEP = {
   id: 'health',
-  title: 'Wait for the Corosync token on every node, and compare the cluster health before and after the change',
+  title:
+    'Wait until every node receives the Corosync token, and compare the cluster health before and after the change',
   command: 'corosync-cmapctl -m stats -g stats.srp.orf_token_rx && corosync-cfgtool -s',
 } as const;
 

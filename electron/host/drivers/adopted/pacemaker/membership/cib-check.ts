@@ -21,7 +21,7 @@ async function listCibs(host: Host): Promise<CibCopy[]> {
 
 export async function checkCib(host: Host, members: readonly Host[]): Promise<{ check: Check; losses: string[] }> {
   const conclude = (state: Check['state'], detail: string, losses: string[] = []) => ({
-    check: { id: 'cib', title: 'The host has no CIB that could replace the cluster’s', state, detail },
+    check: { id: 'cib', title: 'The host’s CIB cannot overwrite the cluster’s CIB', state, detail },
     losses,
   });
   let copies: CibCopy[][];

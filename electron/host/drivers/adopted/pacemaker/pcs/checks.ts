@@ -81,7 +81,7 @@ export function skipOffline(present: string, nodes: readonly NamedNode[]): Skipp
   if (names.length === 0) return { flags: [], confirmations: [], losses: [] };
   const unnoticed =
     model(parse(present)).totem.configVersion === null
-      ? 'Corosync does not detect an outdated file.'
+      ? "Corosync cannot detect that a node's corosync.conf is outdated."
       : 'pcs does not raise config_version, so Corosync does not detect the outdated file.';
   return {
     flags: ['--skip-offline'],
