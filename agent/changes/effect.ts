@@ -49,7 +49,7 @@ async function withNodeLock<T>(node: Node, { say, signal, withinMs }: Waiting, w
   const name = `node-${createHash('sha256').update(node.paths.tree).digest('hex').slice(0, 16)}`;
   const other = `another pvecm command is changing ${node.hostname}`;
   let unlock = await tryLock(name);
-  if (unlock === null) say(`Waiting for another change, for at most ${withinMs / 1000} s: ${other}.`);
+  if (unlock === null) say(`Waiting for another change to finish (timeout: ${withinMs / 1000} s): ${other}.`);
   unlock ??= await waitAtMost(node, signal, withinMs, 'another change is still in progress', async () => {
     const found = await tryLock(name);
     return found === null ? { missing: other } : { found };

@@ -85,7 +85,7 @@ export function openContext(layout: NodeLayout, signal: AbortSignal): PvecmConte
     if (left?.state === 'removed') throw new NotInCluster(`${removedWords(left)}. ${WAYS_ON}`);
     if (left !== null)
       throw new NotInCluster(
-        `this node is leaving the cluster ${left.clusterName}. If that does not finish, run "pvecm leave" to make it standalone.`,
+        `this node is leaving the cluster ${left.clusterName}. If the operation does not finish, run "pvecm leave" to make the node standalone.`,
       );
     if (status === null && node.files.readConf() !== null)
       throw new NotInCluster(

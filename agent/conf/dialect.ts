@@ -87,7 +87,7 @@ export function dialectWarning(text: string): Diagnostic | null {
     rule: 'dialect-inferred',
     severity: 'warning',
     message: `Corosync 3 would reject this file: ${error.message}`,
-    why: `It was validated for Corosync 2, because line ${sign.at.line} has ${visibleText(sign.words)}.`,
+    why: `The file was validated for Corosync 2, because line ${sign.at.line} contains ${visibleText(sign.words)}.`,
     fix: null,
     timeBomb: false,
   };

@@ -121,7 +121,7 @@ function completeNodes(text: string, notes: string[]): string {
   const taken = new Set(nodes.map(({ nodeId }) => nodeId));
   const numbered: number[] = [];
   let made = addNodeNames(text);
-  if (made !== text) notes.push('Nodes without a name are now named after the host name in their address.');
+  if (made !== text) notes.push('Each node without a "name" option now uses the host name from its address.');
   for (const [index, { nodeId }] of nodes.entries()) {
     if (nodeId !== null && nodeId > 0 && nodeId <= MAX_KNET_NODE_ID) continue;
     const section = sectionsAt(parse(made), 'nodelist.node')[index];

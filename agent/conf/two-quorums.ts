@@ -63,7 +63,7 @@ export function twoQuorumsOf(conf: CorosyncConf, dialect: Dialect): TwoQuorums |
   if (![...parts].some((part) => part > 0 && part + ofWitness >= needed && all - part >= needed)) return null;
   return {
     key: 'expected_votes',
-    clause: `because expected_votes is ${expected} but the cluster has ${all + ofWitness} votes, ${both} after a restart`,
+    clause: `${both} after a restart, because expected_votes is ${expected} but the cluster has ${all + ofWitness} votes`,
     remedy: `Set expected_votes to ${all + ofWitness}.`,
   };
 }

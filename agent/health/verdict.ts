@@ -183,7 +183,7 @@ function faultWords(cluster: ReportedFacts, away: readonly NodeFacts[], live: re
   if (linksDown.length > 0) return 'A link is down';
   if (witnessAway) return 'The QDevice is not voting';
   if (faulty('machine') === 0) return null;
-  return `The hostname, an address or a disk needs attention on ${counted(faulty('machine'), 'node')}`;
+  return `There is a host name, address or disk problem on ${counted(faulty('machine'), 'node')}`;
 }
 
 /** Continues the sentence "Read-only"; null while the cluster takes writes. */
@@ -195,7 +195,7 @@ function whyHalted({ deciding, nodes, quorum, reporter }: ReportedFacts): string
   if (engine === 'outdated') return ` until ${name} has the new corosync.conf`;
   if (quorum.quorate) {
     if (readOnly === null) return null;
-    if (readOnly.reason === null) return ' while /etc/pve is synchronized';
+    if (readOnly.reason === null) return ' while /etc/pve is synchronizing';
     const repair =
       'Some of the missing nodes are still running: repair the network between the nodes, or check their cluster engines';
     const reason = isAbsentOn

@@ -30,7 +30,7 @@ export async function waysOut(node: Node, status: EngineStatus, findings: readon
   if (status.quorum.quorate || findings.some(({ id }) => id === 'not-listed')) return [];
   if ((await endpointFacts(node, status)).lostAddresses.length > 0)
     return [
-      'If this host was cloned from that node, give it a unique name ("hostnamectl set-hostname NAME"), and run "pvecm leave".',
+      'If this host was cloned from a cluster node, give it a unique name ("hostnamectl set-hostname NAME"), and run "pvecm leave".',
       LEAVE_ALONE,
     ];
   if (status.state.kind === 'down') return [];

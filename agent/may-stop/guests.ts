@@ -131,7 +131,7 @@ function serviceFindings(pacemaker: NonNullable<StopFacts['pacemaker']>): Findin
           costs(
             'services',
             stops.length === 1 ? `${listed(stops)} stops` : `${stops.length} services stop`,
-            `Pacemaker cannot find another node for ${listed(stops)}, which ${stop}.`,
+            `${listed(stops)} ${stop}, because Pacemaker cannot find another suitable node.`,
           ),
         ]),
     ...demotes.map((id) =>

@@ -39,7 +39,7 @@ export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): Fi
     const sentence = `/etc/pve is not up to date on ${listNames(behind)}. Keep ${name} running until synchronization has finished.`;
     return [prevents('behind', `/etc/pve is not working on ${listNames(behind)}`, sentence)];
   }
-  const keeps = fact('quorum', `Without ${name} the others keep quorum: ${votes}.`);
+  const keeps = fact('quorum', `Without ${name}, the other nodes keep quorum: ${votes}.`);
   if (cut.length === 0) return [keeps];
   return [costs('links', `${listNames(cut)} would be cut off`, parted.trim()), keeps];
 }

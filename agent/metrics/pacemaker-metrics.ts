@@ -26,7 +26,7 @@ export function pacemakerMetrics(monitor: string, cib: string): Metric[] {
   return [
     gauge(
       'ha_cluster_pacemaker_nodes',
-      'Whether the node is in the state named by the status label.',
+      '1 if the node is in the state given by the "status" label, otherwise 0.',
       childrenOf(childOf(root, 'nodes'), 'node').flatMap(nodeSamples),
     ),
     gauge(
@@ -39,7 +39,7 @@ export function pacemakerMetrics(monitor: string, cib: string): Metric[] {
     ),
     gauge(
       'ha_cluster_pacemaker_resources',
-      'Whether the resource is in the state named by the status label.',
+      '1 if the resource is in the state given by the "status" label, otherwise 0.',
       resourceSamples(childOf(root, 'resources'), { group: '', clone: '' }),
     ),
     gauge('ha_cluster_pacemaker_stonith_enabled', 'Whether fencing is enabled.', is(options, 'stonith-enabled')),

@@ -66,7 +66,7 @@ export const moveCibAdvice = (host: string): string =>
 export function whyCibIsInUse(host: string, copies: readonly CibCopy[]): string | null {
   const used = copies.find(({ hasResources }) => hasResources);
   if (used !== undefined)
-    return `${host} has resources in ${describeCopy(used)}, and this CIB could overwrite the cluster's CIB. ${moveCibAdvice(host)}`;
+    return `${host} has resources in ${describeCopy(used)}. If the host joined, its CIB could overwrite the cluster's CIB. ${moveCibAdvice(host)}`;
   const unread = copies.find(({ version }) => version === null);
   return unread === undefined ? null : `${host} cannot read ${describeCopy(unread)}. ${moveCibAdvice(host)}`;
 }

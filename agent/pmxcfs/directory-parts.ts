@@ -61,7 +61,7 @@ export class OpenLists {
 
   next(list: number): ListedPart {
     const open = this.#open.get(list);
-    if (open === undefined) throw new Error('ESTALE: this directory listing has expired; start it again');
+    if (open === undefined) throw new Error('ESTALE: this directory listing has expired; list the directory again');
     const entries = open.next().value ?? [];
     if (entries.length === ENTRIES) return { entries, next: list };
     this.#open.delete(list);

@@ -361,7 +361,7 @@ export class TreeService {
     if (this.#diskFault !== null) return this.#options.events.fault('the disk is responding again');
     for (const file of stored.value.aside) {
       const reason = "this node's local changes were replaced by the cluster's state";
-      this.#options.events.log('warning', `${reason}; they are backed up in ${file}`);
+      this.#options.events.log('warning', `${reason}; the local changes are backed up in ${file}`);
     }
     if (!this.#closed) this.#step({ kind: 'stored', ticket });
   }

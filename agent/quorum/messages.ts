@@ -115,7 +115,7 @@ function readReport(input: ByteReader): QuorumReport {
   const expected = input.u32();
   const forced = input.u32();
   if ((flags & FORCED) === 0 && forced !== 0)
-    throw new Malformed('the message has forced votes, but its FORCED flag is not set');
+    throw new Malformed('internal error: the quorum message has forced votes, but its FORCED flag is not set');
   const base = (flags & HAS_BASE) === 0 ? null : readElectorate(input);
   const count = input.u8();
   if (count > MAX_VIEWS) throw new Malformed(`${count} undecided views`);

@@ -70,7 +70,7 @@ export function chooseConf(
     best(
       collect(
         nodes,
-        'Default settings for the nodes in the CIB, without additional links or a QDevice',
+        'Generated from the node list in the CIB, with default settings and no additional links or QDevice',
         ({ draftedConf }) => draftedConf,
       ),
     );

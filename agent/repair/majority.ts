@@ -121,7 +121,7 @@ export function planMajority(situation: Situation): Majority {
     confirmations: [...excluded, ...omitted].map(({ name }) => ({
       id: `powered-off:${name}`,
       text: isGone(name)
-        ? `${name} is powered off or has left the cluster, and will never start again with its old cluster configuration.`
+        ? `${name} is powered off or has left the cluster. In either case, it will never start again with its old cluster configuration.`
         : `${name} is powered off and will remain off until it can reach the other nodes.`,
     })),
     warnings: [

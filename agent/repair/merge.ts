@@ -91,7 +91,7 @@ export function planMerge(
   const label = (copy: Copy): string => listed(nodeNames(copy.members));
   // Without quorum of its own, the kept copy may be overtaken by two other nodes that connect a few seconds before it.
   const raiseTo = differing.some((copy) => isContested(copy) || kept.partition?.isQuorate !== true) ? raised : null;
-  const winner = `The ${subject} of ${label(kept)} is kept and replaces the copy on ${listed(others.flatMap((copy) => nodeNames(copy.members)))}.`;
+  const winner = `The ${subject} on ${label(kept)} is kept and replaces the copy on ${listed(others.flatMap((copy) => nodeNames(copy.members)))}.`;
   // Other nodes with quorum can write while pve-cluster restarts on the keeper, and would then lose the merge.
   const raising = ` The repair first increases the version number of this copy, so that it takes precedence. Change nothing in ${evidence.kind === 'proxmox' ? '/etc/pve' : 'the CIB'} until the repair has finished.`;
   const versions = copies.map((copy) => ({

@@ -108,7 +108,11 @@ function planWith(survey: Survey, request: RepairRequest, dropsQDevice = false):
     { causes: [...describeRefusals(refused), ...known] },
     checkAddresses(text, members),
     base.isFallback === true && request.text === undefined
-      ? { warnings: [`No node has a current corosync.conf. Check the proposed file. Source: ${base.source}`] }
+      ? {
+          warnings: [
+            `No node has a current corosync.conf. Check the proposed file, which was created from this source: ${base.source}`,
+          ],
+        }
       : {},
     // The agents of a quorate partition would put the file of /etc/pve back.
     evidence.kind === 'agent' && restarts.anchor?.hasMajority === true && !haveSameSettings(original, draft)

@@ -208,7 +208,7 @@ export function whyReadOnly(view: Agreement, quorum: Quorum, accepting: boolean,
   if (plan !== null && view.awaitsMoreMembers(quorum)) {
     const nodes = [...plan.mayHaveLostWrites].sort((left, right) => left - right);
     const who = `${nodes.length === 1 ? 'Node' : 'Nodes'} ${nodes.join(', ')}`;
-    return `${who} may have lost writes, because the database was restored or is new. Writing resumes when all nodes are online, or when enough nodes that were not restored are online.`;
+    return `${who} may have lost writes, because the local pmxcfs database is new or was restored from a backup. Writing resumes when all nodes are online, or when enough nodes that were not restored are online.`;
   }
   if (plan?.behind.has(self) === true) return `This node is receiving the state of node ${plan.leader}.`;
   return 'The members are synchronizing their state.';

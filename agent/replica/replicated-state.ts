@@ -268,7 +268,7 @@ const branch: Codec<string> = {
   read: (input) => {
     const value = input.text(64);
     if (!/^[0-9a-f]*$/.test(value))
-      throw new Malformed('the received state contains a branch ID that is not hexadecimal');
+      throw new Malformed('internal error: the received state contains a branch ID that is not hexadecimal');
     return value;
   },
 };

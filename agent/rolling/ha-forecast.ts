@@ -61,7 +61,7 @@ export function effectWords(effect: HaEffect, inTurn: string): string {
         ? `shuts ${resource} down on ${node}, and boots it on ${to}`
         : `stops ${resource} on ${node}, and starts it on ${to}`,
     restarts: `restarts ${resource} on ${node}`,
-    stops: node === inTurn ? `finds no other node for ${resource}, and stops it` : `stops ${resource} on ${node}`,
+    stops: node === inTurn ? `stops ${resource} because no other node can run it` : `stops ${resource} on ${node}`,
     starts: `starts ${resource} on ${node}`,
     'copy-stops': `stops the instance of ${resource} on ${node}`,
     'replica-restarts': `restarts the instance of ${resource} on ${node}`,

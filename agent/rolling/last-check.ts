@@ -24,7 +24,8 @@ export interface RebootingNode {
 export async function lastCheck(wantedBoot: string, node: RebootingNode): Promise<Result<boolean, string>> {
   if ((await node.boot()) !== wantedBoot || node.isRebooting()) return ok(false);
   const [guest] = await node.guests();
-  if (guest !== undefined) return err(`guest ${guest} has just arrived on ${node.name}`);
+  if (guest !== undefined)
+    return err(`guest ${guest} is now running on ${node.name}, or is being migrated to or from that node`);
   const [installer] = await node.installers();
   if (installer !== undefined) return err(`${installer} has just started installing packages`);
   const ring = node.ring();

@@ -156,10 +156,11 @@ export function resumed(run: Run | null, asked: Resumption): Result<Run, string>
     if (lists[choice].length > 0 && !choicesOf(pause).includes(choice))
       return err(`the choice "${choice}" is not available at this point`);
     const other = lists[choice].find((id) => id !== ALL && !idsOf(pause, choice).includes(id));
-    if (other !== undefined) return err(`this choice applies only to ${listed(idsOf(pause, choice))}, not to ${other}`);
+    if (other !== undefined)
+      return err(`the selected action applies only to ${listed(idsOf(pause, choice))}, not to ${other}`);
   }
   if (asked.accepts && !pause.choices.includes('accept'))
-    return err('the operation is not paused because of a problem that you can accept');
+    return err('the operation is paused, but not for a problem that can be accepted');
   if (asked.skipsNode && !pause.choices.includes('skip-node')) return err(`${turn.node} cannot be skipped now`);
   const meant = (choice: keyof typeof lists): readonly string[] =>
     lists[choice].includes(ALL) ? idsOf(pause, choice) : lists[choice];

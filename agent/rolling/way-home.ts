@@ -158,7 +158,7 @@ export function restore(moment: TurnFacts): Step {
     ...(absence === null ? homeOrder(moment) : []).map((place) => () => bringHome(moment, place)),
   ];
   const givenUp = run.abort?.givenUp ?? null;
-  const notes = absence === null ? [] : [`Maintenance did not wait for ${node}. ${absence}`];
+  const notes = absence === null ? [] : [`Maintenance did not wait for ${node} to return. ${absence}`];
   for (const part of parts) {
     const step = part();
     if (step === null || step.kind === 'ask') continue;

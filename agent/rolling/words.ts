@@ -61,7 +61,7 @@ const PHASES: Readonly<Record<Turn['phase'], string>> = {
   update: 'is being updated',
   reboot: 'is rebooting',
   return: 'is rejoining',
-  home: 'is waiting for its guests to return',
+  home: 'is waiting for its guests to be migrated back',
   settle: 'is running its health check',
 };
 
@@ -93,7 +93,7 @@ function choiceLines({ abort, pause, turn }: Run): string[] {
     migrate: [`resume --migrate ${idsOf(pause, 'migrate').join(',')}`, 'migrate anyway'],
     'shut-down': [
       `resume --shut-down ${ids}`,
-      `keep ${ids} shut down, and start it again when ${turn?.node} is back online`,
+      `keep ${ids} shut down until ${turn?.node} is back online, then start the guest again`,
     ],
     leave: [`resume --leave ${ids}`, 'leave the guest as it is'],
     accept: ['resume --accept', 'accept this and continue'],

@@ -156,7 +156,9 @@ export async function untilEnded({ clock, tree }: Ports, id: string, signal: Abo
     if (rollout === null) throw new Error('its record was removed from /etc/pve');
     if (rollout?.outcome) return rollout.outcome;
   }
-  throw new Error(`the nodes did not finish it within ${ROLLBACK_WAIT_MS / 1_000} s; check quorum with "pvecm status"`);
+  throw new Error(
+    `the nodes did not complete the change within ${ROLLBACK_WAIT_MS / 1_000} s; check quorum with "pvecm status"`,
+  );
 }
 
 /** Asks all nodes to roll back. Returns false when the rollout has ended, or it is too late to cancel it. */

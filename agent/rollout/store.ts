@@ -148,7 +148,7 @@ export function openRolloutText(open: Rollout): string {
   const canBeEnded = change.kind === 'conf' && change.leaving === undefined && joiningOf(open).length === 0;
   if (!canBeEnded) return `${underWay}. Wait for it to finish.`;
   return stages[stage]?.name === 'confirm' && undo === null
-    ? `${underWay}; it is active and waiting for confirmation. Wait for it to finish, or run "pvecm conf confirm" or "pvecm conf revert".`
+    ? `${underWay}; the new configuration is active and waiting for confirmation. Wait for the change to finish, or run "pvecm conf confirm" or "pvecm conf revert".`
     : `${underWay}. Wait for it to finish, or run "pvecm conf revert".`;
 }
 

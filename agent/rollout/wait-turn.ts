@@ -92,7 +92,7 @@ async function untilFree(node: Ports, lock: ClusterLock, { say, signal, withinMs
     const bound = `${Math.round(withinMs / 1000)} s`;
     if (other.id !== awaited.id) {
       awaited = { id: other.id, endMs: now + withinMs };
-      say(`Waiting for another change, for at most ${bound}: ${other.words}.`);
+      say(`Waiting for another change to finish (timeout: ${bound}): ${other.words}.`);
     } else if (now >= awaited.endMs)
       throw new Error(`another change did not finish within ${bound}: ${other.words}. Try again when it has finished.`);
   }

@@ -122,7 +122,7 @@ export async function collectReport(request: ReportRequest): Promise<SupportRepo
   const gaps: string[] = [];
   // The check-up measures disks and clocks, so nothing else may load the nodes meanwhile.
   const checkup = await request.checkUp().catch((error: unknown) => {
-    gaps.push(`The health check is missing (${messageOf(error).replace(/\.$/, '')}).`);
+    gaps.push(`The health check results are missing (${messageOf(error).replace(/\.$/, '')}).`);
     return { findings: request.knownFindings };
   });
   const [logs, nodes] = await Promise.all([

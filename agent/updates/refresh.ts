@@ -62,7 +62,8 @@ export function readRefresh(stdout: string): Result<Refreshed, string> {
     );
   const problems = [...new Set([...rejected, ...unfetched])];
   const hasAnswer = last.some(([, kind]) => kind === 'Hit' || kind === 'Get');
-  if (!hasAnswer && problems.length > 0) return err(`No package list was refreshed. ${problems.join(' ')}`);
+  if (!hasAnswer && problems.length > 0)
+    return err(`None of the package lists could be refreshed. ${problems.join(' ')}`);
   if (!hasAnswer) return failed(code === 0 ? 'apt has no repository configured' : errorsIn(text));
   return ok({ problems: code !== 0 && problems.length === 0 ? [`${errorsIn(text)}.`] : problems });
 }

@@ -75,7 +75,7 @@ export function loadSettings(directory: string): Saved & {
 export const readSettings = (directory: string): Saved | string | null => read(join(directory, FILE));
 
 const writtenByNewer = (found: number, known: number): string =>
-  `has format ${found}, and this version of Ringmaster reads format ${known}. To use it, install the newer version and restore the original file name`;
+  `has format ${found}, but this version of Ringmaster reads format ${known}. To use the file, install the newer version of Ringmaster and restore the original file name`;
 
 /**
  * Renames a file of secrets that is damaged or of a newer version, because the app then begins a new one. Returns a sentence.

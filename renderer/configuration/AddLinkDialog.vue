@@ -60,8 +60,8 @@ function add(): void {
         all addresses are used by other links. A new link needs another network that connects every node.
       </Banner>
       <p v-if="isUnknown" class="muted">
-        Enter the first address. If its last number matches that of the node’s existing address, the addresses of the
-        other nodes are filled in automatically.
+        Enter the address of one node. If it ends in the same number as that node’s existing address, the addresses of
+        the other nodes are filled in automatically.
       </p>
       <label v-for="{ node, name, offers, addresses, old } in rows" :key="node.nodeId ?? 0" class="row">
         <span class="name">{{ name }}</span>

@@ -27,7 +27,7 @@ const name = computed(() => fleet.clusters.find(({ id }) => id === clusterId)?.n
 
 const KEYS = {
   confirmed: { tone: 'good', text: 'Key confirmed by the cluster' },
-  unknown: { tone: 'quiet', text: 'Key not recorded in the cluster' },
+  unknown: { tone: 'quiet', text: 'Host key unknown to the cluster' },
   differs: { tone: 'bad', text: 'Wrong host key' },
   unreachable: { tone: 'warn', text: 'Unreachable' },
 } as const;

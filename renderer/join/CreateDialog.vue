@@ -116,7 +116,7 @@ async function create(): Promise<void> {
       <TextField
         v-model="form.clusterName"
         label="Cluster name"
-        :hint="`Up to 15 letters, digits and dashes. ${usesOwnTool ? 'The name cannot be changed later.' : 'Renaming the cluster later pauses it for a few seconds.'}`"
+        :hint="`Up to 15 letters, digits and dashes. ${usesOwnTool ? 'The name cannot be changed later.' : 'Renaming the cluster later interrupts cluster communication for a few seconds.'}`"
         :error="tried ? problem : null"
         placeholder="prod"
         autofocus

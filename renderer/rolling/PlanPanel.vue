@@ -194,7 +194,7 @@ const isPossible = computed(() => planned.plan?.isPossible === true && asking.er
     </ul>
     <details v-if="faults.length > 0" class="small-text">
       <summary class="muted">
-        The rolling update or reboot ignores {{ count(faults.length, 'fault') }} already present in the cluster
+        The cluster already has {{ count(faults.length, 'fault') }}, which the rolling update or reboot ignores
       </summary>
       <p v-for="fault in faults" :key="fault" class="line breaks">{{ fault }}</p>
     </details>

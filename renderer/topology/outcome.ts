@@ -68,7 +68,7 @@ export function outcomeOf(cluster: ClusterView, broken: readonly BrokenPair[], {
       : []),
     ...(quorate
       ? []
-      : [hasFiles ? 'Changes to /etc/pve, and starting or migrating guests.' : 'Services that require quorum.']),
+      : [hasFiles ? 'Changing files in /etc/pve, and starting or migrating guests.' : 'Services that require quorum.']),
   ];
   return { votes, quorate, stops };
 }

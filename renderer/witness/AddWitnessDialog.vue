@@ -106,7 +106,7 @@ const add = async (): Promise<void> => drawer.follow(await backend.addWitness(cl
       <Field
         v-slot="{ id, describedBy }"
         label="Host"
-        hint="Do not use a guest of this cluster: it would fail together with its node."
+        hint="Do not run the QDevice in a guest of this cluster: it would fail together with the guest’s node."
       >
         <SelectInput :id="id" v-model="hostId" :options="options" :aria-describedby="describedBy" />
       </Field>

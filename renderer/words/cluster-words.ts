@@ -86,7 +86,7 @@ export function ifItFailedWords(
   { votes, quorate }: { readonly votes: number; readonly quorate: boolean },
 ): string {
   const rest = `${votes} of ${counted(quorum.expectedVotes, 'vote')} would remain`;
-  if (!quorum.quorate) return `${rest}. The cluster already has no quorum.`;
+  if (!quorum.quorate) return `${rest}. The cluster has already lost quorum.`;
   return quorate
     ? `${rest}: the cluster would stay quorate.`
     : `${rest}: the cluster would lose quorum${capabilities.shareFiles ? ' and become read-only' : ''}.`;
@@ -129,6 +129,8 @@ export function removedWords(host: HostView): string | null {
   if (isOutdated(host) && host.adopted !== null)
     return 'No longer a cluster member. This host is not notified of its removal and keeps the old corosync.conf.';
   if (left?.state !== 'removed')
-    return isOutdated(host) ? 'No longer a cluster member. This host will detect its removal within 30 seconds.' : null;
+    return isOutdated(host)
+      ? 'No longer a cluster member. This host will detect within 30 seconds that it has been removed.'
+      : null;
   return `Removed from ${left.clusterName} by ${left.by} on ${shortDate(left.atMs)}. This host can no longer vote or write to the cluster.`;
 }

@@ -56,7 +56,7 @@ export function trialStory(cluster: Told, trial: ConfTrial, nowMs: number, name:
 
   if (cluster.reportedBy === null) {
     const next = `Each node rolls back on its own timer${isBack || leftS === null ? '' : `, in ${leftS} s`}`;
-    return story('warn', `${version} was unconfirmed when the nodes last responded.`, next);
+    return story('warn', `${version} had not been confirmed when the nodes last responded.`, next);
   }
   if (phase === 'stalled') return story('warn', `${version} was not kept.`, stalledWords(cluster));
   if (phase === 'prepare') return story('quiet', `${version} is being checked on every node.`, null);

@@ -207,7 +207,9 @@ export function proposedIn(
       .filter((address) => isIn(address));
     if (first === undefined) faults.push(`${who} has no address in ${network}`);
     else if (more.length > 0)
-      faults.push(`${who} has ${[first, ...more].join(' and ')} in that network: specify which address to use`);
+      faults.push(
+        `${who} has several addresses in that network (${[first, ...more].join(' and ')}): specify which address to use`,
+      );
     else proposed[who] = first;
   }
   return faults.length > 0 ? err(faults.join('; ')) : ok(proposed);

@@ -98,7 +98,8 @@ export async function createBridge(
   const { bridge, withinS = TRIAL_S.usual } = order;
   const plan = await planBridge(self, layout, order);
   const [refused] = chosenIn(plan, order, 'refused');
-  if (refused !== undefined) throw new Error(`Nothing was changed, because of ${refused.node}: ${refused.reason}.`);
+  if (refused !== undefined)
+    throw new Error(`Nothing was changed, because the bridge cannot be created on ${refused.node}: ${refused.reason}.`);
   const changing = chosenIn(plan, order, 'possible');
   if (changing.length === 0) return plan;
   if (plan.refusal !== null) throw new Error(plan.refusal);

@@ -150,7 +150,7 @@ async function whyInUse({ name }: Card, bridge: string): Promise<string | null> 
   const tuned = texts.find(({ text }) => setting.test(text));
   return tuned === undefined || texts.some(({ text }) => text.includes(bridge))
     ? null
-    : `${tuned.path} has a setting for ${name} but none for ${bridge}, so the setting would no longer apply`;
+    : `${tuned.path} has a sysctl setting for ${name} but none for ${bridge}, so the setting would no longer apply`;
 }
 
 /** The rules in the kernel, and the files that a boot loads. A trial meets only the former. */

@@ -93,7 +93,7 @@ export async function tryOnNode(trial: NodeTrial, say: Say, signal: AbortSignal)
       cause: error,
     });
   });
-  say(`${node} rolls back in ${withinS} s unless it is reachable by then`);
+  say(`${node} rolls back the network change in ${withinS} s unless the node is reachable by then`);
   try {
     await prove(trial, before, reached, signal);
   } catch (error) {

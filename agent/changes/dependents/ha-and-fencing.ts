@@ -86,7 +86,7 @@ async function removal({ after, nodes }: ShapeChange<'remove'>, ha: Ha, facts: F
     .map(nameOfResource);
   if (staying.length > 0)
     return refuses(
-      `HA has not moved ${listed(staying)} away from ${listed(names)}, so HA would lose access to the guest configuration. Have HA start it on another node, or run "pvecm ha remove ${quoteAll(staying)}".`,
+      `HA has not moved ${listed(staying)} away from ${listed(names)} and would lose access to the guest configuration. Use HA to start each affected guest on another node, or run "pvecm ha remove ${quoteAll(staying)}".`,
     );
   const moves = follows(
     `Pacemaker moves its guests and services to other nodes, and removes ${listed(names)} from its configuration.`,
@@ -96,7 +96,7 @@ async function removal({ after, nodes }: ShapeChange<'remove'>, ha: Ha, facts: F
   // A node that is away has no vote to lose, so its removal makes nothing worse.
   const isWorse = nodes.some(({ state }) => state === 'member');
   const wayOut =
-    'Add another node first. If you will remove the node immediately afterward, you can add a QDevice instead: pvecm qdevice setup ADDRESS --force.';
+    'Add another node first. Alternatively, if this removal follows immediately, add a QDevice: pvecm qdevice setup ADDRESS --force.';
   return [...moves, ...tooFewVotes({ ...ha, isPaused: ha.isPaused || !isWorse }, `Without ${listed(names)}`, wayOut)];
 }
 
@@ -145,7 +145,7 @@ export const HA: Dependent = {
     join: underHa(({ names }, { seen }, facts) =>
       seen === null
         ? silent(facts)
-        : follows(`Pacemaker starts on ${listed(names)} as soon as fencing is set up for it.`),
+        : follows(`Pacemaker starts on ${listed(names)} as soon as fencing is set up there.`),
     ),
     remove: underHa(removal),
     dissolve: underHa((_change, ha) => endsHa(ha)),
@@ -286,7 +286,7 @@ export const SBD: Dependent = {
         : [],
     restart: (_change, facts) => {
       const risk = restartRisk(facts.status, facts.conf, facts.status.localNode);
-      return risk === null ? [] : besideSbd(facts, `Without this node the others have no quorum: ${risk}.`);
+      return risk === null ? [] : besideSbd(facts, `The other nodes would lose quorum without this node: ${risk}.`);
     },
     bridge: ({ cards }, facts) =>
       besideSbd(facts, `Quorum is lost on ${listed(Object.keys(cards))} while the network is interrupted.`),

@@ -154,7 +154,9 @@ const WITNESS: Dependent = {
     dissolve: withWitness((_change, host) =>
       warns(`The QDevice service keeps running on ${host}, but this cluster no longer uses it.`),
     ),
-    'leave-alone': withWitness((_change, host) => follows(`This host deletes its credentials for ${host}.`)),
+    'leave-alone': withWitness((_change, host) =>
+      follows(`This host deletes its credentials for the QDevice server ${host}.`),
+    ),
     'rename-cluster': withWitness((_change, host) => refuses(witnessKnowsNameWords(host))),
     engine: withWitness((_change, host, { status }) =>
       refuses(
@@ -197,7 +199,7 @@ async function leavingFirewall(facts: Facts, names: readonly string[]): Promise<
   if (losing.length === 0) return [];
   const [loses, its] = losing.length === 1 ? ['loses its', 'its'] : ['lose their', 'their'];
   return warns(
-    `${listed(losing)} ${loses} firewall with the cluster: all of ${its} ports are open afterwards. Set up another firewall there first.`,
+    `${listed(losing)} ${loses} firewall on leaving the cluster: all of ${its} ports are open afterwards. Set up another firewall there first.`,
   );
 }
 
@@ -235,7 +237,7 @@ const NODE_FIREWALL: Dependent = {
     ],
     // Each node holds all its firewalls against the card, also foreign ones (changes/bridge/plan-node.ts).
     bridge: ({ bridge }, facts) =>
-      ifFirewall(facts, `Every rule that refers to the interface has an equivalent for ${bridge}.`),
+      ifFirewall(facts, `Every firewall rule that refers to the interface has an equivalent rule for ${bridge}.`),
   },
 };
 
@@ -274,7 +276,7 @@ async function jobsOn({ text }: Facts, names: readonly string[], said: (ids: str
 
 const neverRuns = (ids: string): Said[] =>
   warns(
-    `${ids} is restricted to a node name that will no longer be in the cluster, so it will back up nothing. Change "node" in jobs.cfg.`,
+    `${ids} is restricted to a node that will no longer be in the cluster under that name, so it will not back up any guests. Change "node" in jobs.cfg.`,
   );
 
 const BACKUP_JOBS: Dependent = {
@@ -298,7 +300,9 @@ const BACKUP_JOBS: Dependent = {
       );
       return jobs.length === 0
         ? []
-        : warns(`${idsOf(jobs)} writes to a storage that is disabled here. Change "storage" in jobs.cfg.`);
+        : warns(
+            `${idsOf(jobs)} writes to a shared storage that is disabled on this node when it leaves the cluster. Change "storage" in jobs.cfg.`,
+          );
     },
     'edit-nodes': ({ removed, renamed }, facts) =>
       jobsOn(facts, [...removed, ...renamed.map(({ from }) => from)], neverRuns),

@@ -33,7 +33,9 @@ async function storagesOfRemoved(name: string, facts: Facts): Promise<Said[]> {
     // A reinstalled server usually rejoins under the same name.
     ...(limited.length === 0
       ? []
-      : follows(`${name} remains in the node list of ${idsOf(limited)}, in case a new node reuses that name.`)),
+      : follows(
+          `${name} remains in the node list of ${idsOf(limited)}, so that a new node with the same name can use the storage.`,
+        )),
   ];
 }
 

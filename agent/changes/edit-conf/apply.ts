@@ -236,7 +236,9 @@ export async function startApply(self: Node, request: ApplyRequest, watcher: Wat
   const { author, baseDigest, confirmWithinMs, method, text } = request;
   const plan = await planConf(self, { text, baseDigest, editedMs: null });
   if (plan.method !== method)
-    throw new Error(`the change is now more disruptive than planned: ${WORDS_OF[plan.method]}. Review the plan again.`);
+    throw new Error(
+      `the change must now be applied by a different method than planned: ${WORDS_OF[plan.method]}. Review the plan again.`,
+    );
   const renumbered = whyNotAnnounced(plan, request.version);
   if (renumbered !== null) throw new Error(renumbered);
   const procedure = new Procedure(applySteps(self, plan.method), watcher);

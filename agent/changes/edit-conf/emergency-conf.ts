@@ -70,7 +70,7 @@ async function replaceLocalConf(
         throw new Error(
           `config_version ${next} is lower than this node's version (${own}): this node would not be able to join the cluster`,
         );
-      say(status === null ? 'there is no corosync.conf here' : 'no quorum');
+      say(status === null ? 'this node has no corosync.conf' : 'no quorum');
       return { before: present, status };
     });
     await procedure.step('dependents', async (say) => {
@@ -78,7 +78,7 @@ async function replaceLocalConf(
         'Because there is no quorum, the file is not validated on the other nodes, and there is no confirmation period or rollback.',
       );
       if (before === null || status === null)
-        return say('Dependent services cannot be checked without the previous file.');
+        return say('Dependent services cannot be checked without the previous corosync.conf.');
       const answers = await askInEmergency(
         node,
         status,

@@ -215,7 +215,7 @@ function mergeWith(known: Known, wanted: Wanted): Result<{ text: string; merged:
   if (madeTo === null) {
     return err(
       `the file has config_version ${versionOf(text) ?? 'none'}, but the cluster has ${versionOf(present) ?? 'none'}. The file was ` +
-        'based on a version that is no longer available here. Make your change in the current file.',
+        "based on a version that is not in this node's configuration history. Make your change in the current file.",
     );
   }
   const merged = mergeConf(madeTo, text, present);

@@ -37,7 +37,8 @@ export async function restartStack(ports: Ports, trial: ConfTrial, text: string)
   const { state } = engine.status();
   if (state.kind !== 'down' || state.silentSinceMs !== undefined) {
     const fault = await startFault(text, engine.kind(), true);
-    if (fault !== null) return `it was not restarted, because it could not start again: ${faultWords(fault)}`;
+    if (fault !== null)
+      return `the cluster engine was not restarted, because it would fail to start: ${faultWords(fault)}`;
   }
   // Pacemaker cannot shut down without a Corosync that answers.
   if (state.kind !== 'down') await stopPacemaker(ports, trial);

@@ -57,7 +57,7 @@ export function waitingWarning(waiting: readonly string[], nodes: readonly strin
   if (waiting.length === 0) return [];
   const { it, what, where } = waits(waiting, nodes);
   return [
-    `${what} This change restarts Corosync, and the restart activates ${it} even if this change is rolled back. To apply the changes separately, revert ${it} in corosync.conf, or restart Corosync on ${where} first.`,
+    `${what} This change restarts Corosync, which activates ${it} even if the change is later rolled back. To keep earlier edits separate from this change, revert ${it} in corosync.conf, or restart Corosync on ${where} first.`,
   ];
 }
 

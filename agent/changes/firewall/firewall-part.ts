@@ -223,7 +223,7 @@ export class FirewallPart implements Part {
       const { log, rules } = this.#ports;
       if (rules.trial === null) return 'nothing was changed here';
       await rules.rollBack();
-      log('warning', `the previous firewall is restored on this node: ${why}`);
+      log('warning', `the previous firewall rules were restored on this node: ${why}`);
       return 'its previous rules are restored';
     });
   }
@@ -251,7 +251,7 @@ export class FirewallPart implements Part {
       await (isKept ? rules.keep() : rules.rollBack());
       log(
         'notice',
-        isKept ? 'the firewall change is confirmed' : 'the previous firewall rules were restored on this node',
+        isKept ? 'the firewall change was confirmed' : 'the previous firewall rules were restored on this node',
       );
     }
     // Without quorum the files may be old ones.
@@ -292,7 +292,7 @@ export class FirewallPart implements Part {
       rules.forgetRefusal();
       this.#proof = await this.#ports.beginProof(isFound ? NOTHING_FOUND : judged);
       await rules.try(texts, { id: null, from: null, ring: [...ring()] }, WATCH_MS);
-      log('notice', 'this node has loaded the firewall from /etc/pve');
+      log('notice', 'this node has loaded the firewall configuration from /etc/pve');
     } else {
       await rules.follow(texts);
       if (texts.cluster !== '') log('notice', 'the firewall is disabled on this node');

@@ -96,7 +96,7 @@ export async function judgeOnNode({ after, around, before, self, sources }: Judg
     refusal:
       added.length === 0
         ? null
-        : `these files block ${blockedWords(added)}. Open connections would keep working, but could not be reestablished. Allow this traffic at the top of [RULES]: ${[...new Set(lines)].join(', ')}`,
+        : `these files block ${blockedWords(added)}. Established connections would keep working, but new ones would fail. Allow this traffic at the top of the [RULES] section: ${[...new Set(lines)].join(', ')}`,
     warnings: [...warnings, ...unresolved],
     flows: seen.needed.filter(
       ({ from, isUnsure, protocol }) => from.node === self && protocol === 'tcp' && isUnsure !== true,

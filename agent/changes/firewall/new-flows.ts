@@ -107,7 +107,7 @@ export async function beginProof({ ring, self, services, sshPorts, ...facts }: C
     const lost = (await once()).length === 0 ? [] : await once();
     if (lost.length > 0)
       return err(
-        `with these rules the node cannot resolve ${listed(lost)}, but must be able to at its next start: allow outgoing DNS, or use /etc/hosts`,
+        `with these rules, the node cannot resolve ${listed(lost)}. Name resolution is required at the next start: allow outgoing DNS, or use /etc/hosts`,
       );
     const purposes = listed([...new Set(working.map(({ purpose }) => purpose))]);
     const seen = working.length === 0 ? 'there were no connections to test' : `new connections work for ${purposes}`;

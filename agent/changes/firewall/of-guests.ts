@@ -59,7 +59,11 @@ export async function answerOfGuest(
   const own = (await allFacts(tree)).get(member?.nodeId ?? 0)?.firewall?.addresses ?? [];
   const files = await firewallFiles(tree, edited);
   if (await files.isHeld(vmid))
-    return { action: 'ACCEPT', sentence: `Yes: ${vmid}.fw is not evaluated. ${heldRefusal(vmid).reason}`, by: null };
+    return {
+      action: 'ACCEPT',
+      sentence: `Yes: the traffic is allowed, because ${vmid}.fw is not evaluated. ${heldRefusal(vmid).reason}`,
+      by: null,
+    };
   const texts = await files.ofGuest(vmid, guest.node);
   const plan = planGuest({
     vmid,
@@ -79,7 +83,7 @@ export async function answerOfGuest(
   const doubt =
     plan.value === 'off' || edited.length > 0 || isLoaded
       ? ''
-      : ` But ${guest.node} has not loaded these rules${reason}.`;
+      : ` However, ${guest.node} has not loaded these firewall rules${reason}.`;
   return {
     action,
     sentence: `${sentence}${doubt}`,

@@ -21,7 +21,7 @@ export async function planOfNode(
   if (member === undefined) throw new Error(`there is no node ${name} in this cluster`);
   const facts = (await allFacts(tree)).get(member.nodeId);
   if (facts?.firewall === undefined)
-    throw new Error(`${name} has not reported its firewall state: its agent may be older`);
+    throw new Error(`${name} has not reported its firewall state: its agent may be outdated`);
   const { textOf } = await firewallFiles(tree, files);
   const around = await surroundings.find();
   if (!around.ok) throw new Error(around.error);

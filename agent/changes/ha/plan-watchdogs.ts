@@ -69,7 +69,7 @@ export function planWatchdogs(
     soft.length === 0 ? '' : ` From now on, softdog is loaded on ${soft.join(', ')} at every boot. ${SOFTDOG_LIMIT}`;
   return said(
     'warn',
-    `${isRequested ? '' : `sbd is set up on ${names.join(', ')} before Pacemaker starts there. `}${effect} sbd cannot be disarmed, so changes that may cause a loss of quorum are refused from then on.${limit}`,
+    `${isRequested ? '' : `sbd will be set up on ${names.join(', ')} before Pacemaker starts there. `}${effect} sbd cannot be disarmed, so changes that may cause a loss of quorum are refused from then on.${limit}`,
     {
       times,
       nodes: names,
@@ -89,7 +89,7 @@ function whyNoSbd({ hasWatchdog, node, sbd, supervision, watchdog }: HaNodeFacts
   if (sbd === undefined) return `${node} has an older agent, which would choose its own timeout: upgrade it first.`;
   const why = whyNoSoftdog(watchdog);
   if (!hasWatchdog && (why !== null || !mayLoad))
-    return `${node} has no /dev/watchdog. sbd requires this device, and Pacemaker would exit there without sbd. ${why === null ? `"pvecm ha add --fence softdog" loads the kernel's softdog there.` : `The node ${why}.`}`;
+    return `${node} has no /dev/watchdog. sbd requires this device, and Pacemaker would exit there without sbd. ${why === null ? '"pvecm ha add --fence softdog" loads the softdog kernel module on that node.' : `The node ${why}.`}`;
   if (supervision !== 'systemd')
     return `sbd must be started with Corosync by systemd, but ${node} does not use systemd.`;
   if (sbd?.hasDisk === true)

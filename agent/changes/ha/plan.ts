@@ -349,7 +349,7 @@ function judgeGuest(
       id,
       title,
       nodes.length === 1
-        ? `HA runs it on ${guest.node} only: ${why}. On another node the guest would start with outdated data. To avoid this, use shared storage (storage.cfg).`
+        ? `HA runs the guest only on ${guest.node}: ${why}. On another node the guest would start with outdated data. To avoid this, use shared storage (storage.cfg).`
         : `HA runs it on ${nodes.join(', ')} only: ${why}.`,
     ),
     item: { kind: 'guest', id, guest, nodes },

@@ -54,7 +54,7 @@ export function reachOther<Part extends object>(self: Node, name: string, say: S
     .connect<Calls>(name, 'ha-part', leader, { signal: closing.signal })
     .catch((error: unknown) => {
       if (!(error instanceof OlderAgent)) throw error;
-      throw new Error(`the agent on ${name} is older and does not support high availability: upgrade it first`);
+      throw new Error(`the agent on ${name} is too old to support high availability: upgrade it first`);
     });
   connected.catch(() => undefined);
   const part = new Proxy({} as Part, {

@@ -65,7 +65,7 @@ export function untilMember({ allowance, calls, node, signal, ticket }: Arrival)
     const startMs = (answeredAt ?? clock.monotonic()) - calls.begunAt;
     const late =
       calls.answers().length === 0 && startMs > ARRIVAL_MS - RING_MS
-        ? `This node took ${seconds(startMs)} to start. No member responded on UDP port ${DOOR_PORT}. Without progress reports from the joining node, members (such as those with older agents) wait only ${seconds(ARRIVAL_MS)}. Try again.`
+        ? `This node took ${seconds(startMs)} to start. No member responded on UDP port ${DOOR_PORT}. Members that receive no progress reports (for example, those with older agents) wait only ${seconds(ARRIVAL_MS)}. Try again.`
         : ownPause(calls);
     const hadTime = late === null && answeredAt !== null && clock.monotonic() - answeredAt >= RING_MS;
     const check = `Check that UDP port ${enginePorts(ticket.conf)(0)} is open between the nodes, in both directions.`;
@@ -104,7 +104,7 @@ export function untilInSync({ allowance, calls, node, signal, ticket: { nodeId }
     const now = node.clock.monotonic();
     outSince = 'found' in ring ? null : (outSince ?? now);
     if ('missing' in ring && outSince !== null && now - outSince >= ARRIVAL_MS + allowance) {
-      const lost = `this node joined, but has been disconnected for ${seconds(now - outSince)}: ${ring.missing}`;
+      const lost = `this node joined the cluster, but then lost its connection ${seconds(now - outSince)} ago: ${ring.missing}`;
       throw new Error(
         sentences(lost, 'The cluster rolls back the join if the new node does not connect in time.', ownPause(calls)),
       );

@@ -82,7 +82,9 @@ export function planArrival(paths: readonly string[], taken: Taken): ArrivalPlan
     // The firewall of a guest that is gone must not fall to another guest with its number.
     const isOfAnother = owner !== null && number === undefined && vmids.has(owner);
     if (taken.has(to) || isOfAnother)
-      sentences.push(`${path} remains in the backup of the previous /etc/pve: the cluster has its own version`);
+      sentences.push(
+        `${path} remains in the backup of the previous /etc/pve: the cluster has its own version of this file`,
+      );
     // A guest must not be there before its firewall.
     else if (owner === null) moves.push({ from: path, to });
     else moves.unshift({ from: path, to });
@@ -183,8 +185,7 @@ export async function bringBelongings(self: Node, files: readonly OwnFile[]): Pr
       if (!(await putNew(self.tree, to, files.find(({ path }) => path === from)?.contents ?? '')))
         throw new Error('EEXIST');
     } catch (error) {
-      const why =
-        errnoOf(error) === 'EEXIST' ? 'its destination path or VMID was taken in the meantime' : String(error);
+      const why = errnoOf(error) === 'EEXIST' ? 'the destination path or VMID is now already in use' : String(error);
       said = said.filter((sentence) => !sentence.startsWith(`guest ${former} is imported`));
       said.push(`${from} remains in the backup of the previous /etc/pve: ${why}`);
       continue;

@@ -34,7 +34,7 @@ export function joinSteps(node: Node, engine: EngineKind, { hasHa = false, hasWi
   return [
     { id: 'check', title: 'Validate the join information for this node', command: null },
     ...(engine === 'corosync' ? [installStep(node)] : []),
-    { id: 'belongings', title: 'Read the guests and files of this node', command: `ls -R ${paths.mount}` },
+    { id: 'belongings', title: "Read this node's guest configurations and files", command: `ls -R ${paths.mount}` },
     { id: 'stop', title: 'Stop pmxcfs', command: services.command('stop', 'pmxcfs') },
     {
       id: 'backup',

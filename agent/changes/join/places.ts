@@ -67,7 +67,8 @@ export async function whyApart(
   text: string,
   requests: readonly AddNodeRequest[],
 ): Promise<string | null> {
-  if (deviceOf(text) !== null || restingHost(text) !== null) return 'the QDevice vote depends on the number of nodes';
+  if (deviceOf(text) !== null || restingHost(text) !== null)
+    return 'the QDevice configuration depends on the number of nodes';
   const given = requests.find(({ votes }) => votes !== 1);
   if (given !== undefined) return `${given.name} will have ${counted(given.votes, 'vote')}`;
   const facts = await allFacts(node.tree);

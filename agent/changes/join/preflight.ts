@@ -174,7 +174,7 @@ function alone(node: Node, clusterName: string): Verdict {
   const name = modelOf(present).totem.clusterName ?? 'without a name';
   return name === clusterName
     ? fail(`it is already a member of ${name}, or a join was interrupted: ${node.paths.conf} exists`)
-    : fail(`it is in the cluster ${name}: ${node.paths.conf} exists. A node can be in one cluster only.`);
+    : fail(`the node is already in the cluster ${name}: ${node.paths.conf} exists. A node can be in one cluster only.`);
 }
 
 async function hostName(node: Node): Promise<Verdict> {
@@ -217,7 +217,7 @@ async function guests(self: Node, comeAlong: boolean): Promise<Verdict> {
   return comeAlong
     ? warn(`this host has guest ${found}, which will be imported during the join. ${renumbered}`)
     : fail(
-        `it has guest ${found}. Add --with-guests to import them. ${renumbered} Or back them up with vzdump, and restore them after the join.`,
+        `this host has guest ${found}. Add --with-guests to import the guests. ${renumbered} Alternatively, back up the guests with vzdump, and restore them after the join.`,
       );
 }
 

@@ -55,7 +55,7 @@ function forCorosync(text: string): Result<Expressed, string> {
   if (twoQuorumsOf(model(parse(made)), 'corosync3')?.key === 'expected_votes') {
     made = fitExpectedVotes(made);
     notes.push(
-      'expected_votes is raised to the sum of all votes: when the cluster runs Corosync, a lower value could cause split brain.',
+      'expected_votes is raised to the sum of all votes, because a lower value could cause split brain with Corosync.',
     );
   }
   const encrypted = isEncrypted(made, 'totem');
@@ -68,7 +68,7 @@ function forCorosync(text: string): Result<Expressed, string> {
   if ((cryptoCipher ?? 'none') !== 'none' && (cryptoHash ?? 'none') === 'none') {
     made = setValue(made, 'totem', 'crypto_hash', 'sha256');
     notes.push(
-      'crypto_hash becomes sha256: the bundled engine always authenticates encrypted traffic, but Corosync needs this option.',
+      'crypto_hash is set to sha256, because Corosync requires a hash for encrypted traffic. The bundled engine authenticates encrypted traffic without this option.',
     );
   }
   return ok({ text: made, notes });

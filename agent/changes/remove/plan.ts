@@ -183,7 +183,7 @@ function sentencesOf(nodes: readonly LeavingNode[], before: Votes, after: Votes,
       .map(({ name }) => `${name} stops its cluster engine and becomes standalone, keeping its own files and guests.`),
     ...absentWords(nodes.filter(({ state }) => state === 'absent').map(({ name }) => name)),
     keepsKey
-      ? 'The cluster keeps its key, because sbd is armed and a new key could cause a loss of quorum.'
+      ? 'The cluster key is not replaced, because sbd is armed and a new key could cause a loss of quorum.'
       : `The cluster key is replaced, so that ${nodes.length === 1 ? 'it cannot' : 'the removed nodes cannot'} rejoin with the old key.`,
     nodes.length === 1
       ? `Its directory nodes/${names.join()} is moved to an archive that can be restored; its keys and status data are deleted.`

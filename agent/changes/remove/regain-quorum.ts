@@ -48,7 +48,7 @@ export async function regainQuorum(
   if (alive !== null) {
     const name = nodes.find(({ nodeId }) => addressesOf(nodeId).includes(alive.address))?.name ?? alive.address;
     throw new Error(
-      `${name} still responds (${alive.to} at ${alive.address}), and the cluster has no quorum without it: both sides could keep running ` +
+      `${name} still responds (${alive.to} at ${alive.address}), and the cluster has no quorum without it: that node and the rest of the cluster could keep running ` +
         'independently (split brain). Make sure that neither its cluster engine nor a guest runs there. Power it off, or add --off if you are sure: ' +
         `pvecm delnode ${quoteAll(names)} --off`,
     );

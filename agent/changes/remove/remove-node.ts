@@ -163,7 +163,7 @@ async function untilTidy(self: Node, nodes: readonly number[], signal: AbortSign
   return waitFor(self, signal, TIDY_MS, 'the cleanup after the node removal is incomplete', async () => {
     const records = await Promise.all(nodes.map((nodeId) => readRemoved(self.tree, nodeId).catch(() => null)));
     const removed = records.flatMap((one) => (one?.traces ? [{ ...one, traces: one.traces }] : []));
-    if (removed.length < nodes.length) return { missing: 'no node has started the cleanup yet' };
+    if (removed.length < nodes.length) return { missing: 'the cleanup has not been started for all removed nodes yet' };
     const traces = removed.flatMap((one) => one.traces);
     const rollout = await lastRollout(self.tree).catch(() => null);
     if (removed.every(({ key }) => key === null)) return { found: traces };

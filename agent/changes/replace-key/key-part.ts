@@ -151,7 +151,7 @@ export class KeyPart implements Part {
 }
 
 const DONE_WORDS = {
-  accept: 'the new key is also accepted',
+  accept: 'the new key is accepted in addition to the old key',
   seal: 'the new key is used for encryption',
   load: 'the cluster engine is running with the new key',
 } as const;

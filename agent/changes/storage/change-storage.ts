@@ -129,7 +129,7 @@ async function tryOut(self: Node, change: StorageChange, storage: Storage, say: 
     const why = await whyNoAccess(proofPorts(self), { ...storage, path }, onlineNodes(self, storage));
     if (why !== null)
       throw new Error(
-        `${why}. A storage with "--content iso,vztmpl,import" does not need this access. Nothing was changed`,
+        `${why}. These permissions are not required for a storage with "--content iso,vztmpl,import". Nothing was changed`,
       );
   };
   if (!isClaimed) {

@@ -161,5 +161,5 @@ async function whyNeeded(
   const lock = guests.find((guest) => guest.vmid === vmid)?.conf.options.get('lock');
   if (lock !== undefined) return `guest ${vmid} is locked (${lock})`;
   const unfinished = [...(await allPublished(tree)).values()].flatMap((one) => one.unfinished ?? []);
-  return unfinished.some((one) => one.path === path) ? 'another command is creating it' : null;
+  return unfinished.some((one) => one.path === path) ? 'another command is still creating the volume' : null;
 }

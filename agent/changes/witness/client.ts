@@ -86,7 +86,7 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
     try {
       const credentials = await readCredentials(tree);
       if (credentials?.kind !== (engine.kind() === 'corosync' ? 'certificate' : 'key'))
-        return 'it was not set up for the current cluster engine: run "pvecm qdevice setup"';
+        return 'the QDevice was not set up for the current cluster engine: run "pvecm qdevice setup"';
       if (credentials.kind === 'key') putKey(credentials.key);
       else {
         await installQdevice({ packages, log }, () => undefined, null);

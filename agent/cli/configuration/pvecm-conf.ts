@@ -236,7 +236,7 @@ async function rollBack(context: PvecmContext, { json = false }: JsonOption): Pr
 
 const overrideHint = (losses: readonly Loss[], command: string): string =>
   losses.every(({ canOverride }) => canOverride)
-    ? ` To keep it anyway, run ${command} with ${losses.map(({ key }) => `--accept-loss ${quote(key)}`).join(' ')}`
+    ? ` To keep the change anyway, run ${command} with ${losses.map(({ key }) => `--accept-loss ${quote(key)}`).join(' ')}`
     : '';
 
 const capital = (words: string): string => words.slice(0, 1).toUpperCase() + words.slice(1);

@@ -74,7 +74,12 @@ export function addNetworkCommands(program: Command, context: PvecmContext): voi
   program
     .command('readdress')
     .description('change node addresses on a link without a restart or loss of quorum')
-    .addArgument(new Argument('[node=address...]', 'new addresses; other nodes are unchanged').argParser(nodeAddress))
+    .addArgument(
+      new Argument(
+        '[node=address...]',
+        'the new address of each node; nodes that are not listed keep their addresses',
+      ).argParser(nodeAddress),
+    )
     .option('--link <number>', 'the link to change', linkNumber, 0)
     .option(
       '--network <network>',

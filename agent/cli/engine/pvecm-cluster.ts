@@ -125,7 +125,7 @@ function formatVerdict({ headline }: Verdict, checkup: LastCheckup | null, watch
     checkup === null
       ? 'No health check has been run yet. Run "pvecm doctor".'
       : checkup.isOld
-        ? `This status includes ${made}, which is outdated. Run "pvecm doctor" to repeat the check.`
+        ? `This status includes results from ${made}, which is outdated. Run "pvecm doctor" to repeat the check.`
         : `This includes ${made}.${checkup.findings.length > 0 ? ' Run "pvecm doctor" for details.' : ''}`,
   ];
   return `\n${heading('Verdict')}${lines.map((line) => `${visibleLine(line)}\n`).join('')}`;

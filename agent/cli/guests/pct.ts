@@ -77,7 +77,7 @@ function addCreateCommands(program: Command, { node, ports, watcher }: GuestCont
       .option('--ssh-public-keys <file>', 'file with public SSH keys for root')
       .addOption(flag('force', 'overwrite an existing container').hideHelp(name === 'create'))
       .addOption(flag('unique', 'assign new MAC addresses').hideHelp(name === 'create'))
-      .addOption(flag('restore', 'treat the file as a backup').hideHelp())
+      .addOption(flag('restore', 'restore from a backup instead of creating from a template').hideHelp())
       .action(async (vmid: number, file: string, typed: CreateTyped) => {
         const { force = false, restore = name === 'restore', start = false, storage = null } = typed;
         const options = { ...(await typedIn(command, 'container')), ...(await loginOf(typed)) };
@@ -140,7 +140,7 @@ function addInnerCommands(program: Command, context: GuestContext): void {
     .command('console')
     .description('open the console of a running container; press Ctrl+A, then Q to exit')
     .addArgument(vmidArgument())
-    .option('--escape <key>', 'first key of the exit sequence', '^a')
+    .option('--escape <key>', 'escape key; press it, then Q, to exit the console', '^a')
     .action((vmid: number, { escape }: { readonly escape: string }) =>
       inside(vmid, lxcCommand(folder, 'console', vmid, '-t', '0', '-e', escape)),
     );

@@ -50,7 +50,7 @@ export function installFiles(layout: NodeLayout): string[] {
       replaceFile(place, text, mode);
     } else if (path.startsWith('bin/')) {
       notes.push(
-        `${other} belongs to another program and was not replaced; use ${layout.home}/current/ringmaster-agent ${basename(path)}`,
+        `${other} belongs to another program and was not replaced; to use the Ringmaster command, run ${layout.home}/current/ringmaster-agent ${basename(path)}`,
       );
     }
   }

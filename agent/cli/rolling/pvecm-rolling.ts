@@ -84,7 +84,7 @@ export function addRollingCommands(program: Command, context: PvecmContext): voi
   for (const [kind, description] of kinds) {
     const command = choosing(group.command(`${kind} [nodes...]`).description(description))
       .option('--skip <nodes>', 'skip these nodes', list)
-      .option('--accept <keys>', 'override the listed blockers from the plan, such as remove:PACKAGE', list)
+      .option('--accept <keys>', 'proceed despite these blockers reported in the plan, such as remove:PACKAGE', list)
       .option('--hold', 'pause before each reboot, for maintenance on the drained node')
       .option(
         '--patience <seconds>',

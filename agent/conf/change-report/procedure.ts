@@ -41,7 +41,7 @@ export function describeRollback(rollback: Rollback, facts: ConfFacts): string[]
   const { confirmWithinS, method } = rollback;
   const time = confirmWithinS === null ? 'before the countdown ends' : `within ${confirmWithinS} s`;
   return [
-    `Automatic: if the change is applied with Ringmaster and not confirmed ${time}, every node restores the previous file, even without network access or quorum.`,
+    `Automatic: if the change is applied with Ringmaster but is not confirmed ${time}, every node restores the previous file. This works even without network access or quorum.`,
     'If the change has already been confirmed: in Ringmaster, open Configuration > History, restore the previous version, and apply it.',
     `Without the app: ${describeManualRollback(rollback, facts)}`,
     `Impact of a rollback: ${describeRestarts(method, facts)}`,

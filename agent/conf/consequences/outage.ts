@@ -36,7 +36,7 @@ export const OUTAGE: Topic<Outage> = {
     const detail =
       watchdog === null
         ? proxmox === true && ms > PROXMOX_RING_S * 1000
-          ? 'With HA, the Proxmox VE watchdog (60 s) may reset healthy nodes first.'
+          ? 'With HA, the Proxmox VE watchdog (60 s) may reset healthy nodes before the cluster recovers.'
           : null
         : `The ${watchdog.by} watchdog (${watchdog.timeoutS} s) ${outlastsWatchdog ? 'may reset healthy nodes first' : 'is long enough for this recovery time'}.`;
     const given = [totem.token, totem.consensus, totem.tokenCoefficient].join();

@@ -30,7 +30,7 @@ function describeTolerance({ atOnce, critical, inTurn, spare, unjoined, voting }
   const { deciding, isCounted, quorum, witness } = voting;
   if (!isCounted) return 'Votes are not counted, so a network split causes a split brain.';
   if (unjoined.length > 0)
-    return `This excludes ${nameNodes(unjoined)}, which ${unjoined.length === 1 ? 'has' : 'have'} not joined the cluster.`;
+    return `The count excludes ${nameNodes(unjoined)}, which ${unjoined.length === 1 ? 'has' : 'have'} not joined the cluster.`;
   if (critical.length > 0 && spare.length > 0) return `Quorum depends on ${nameNodes(critical)}.`;
   if (quorum.flags.includes('2Node') && deciding === 'corosync')
     return 'In a network split both sides keep quorum, so fencing is required.';

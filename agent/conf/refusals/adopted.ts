@@ -63,7 +63,7 @@ export const renamesProxmoxNode: RefusalRule = ({ before, after, changes, facts 
 export const PROXMOX_RENAME =
   'Proxmox VE identifies a node by its host name. Remove the node, rename the host, and join it again.';
 export const PACEMAKER_RENAME =
-  'Pacemaker would treat the renamed node as a new node, which existing constraints and fence devices do not cover. Remove the node, rename the host, and join it again.';
+  'Pacemaker would treat the renamed node as a new node, and existing constraints and fence devices would not apply to it. Remove the node, rename the host, and join it again.';
 
 export const renamesPacemakerNode: RefusalRule = ({ changes, facts }) => {
   const cause = changes.find((change) => change.kind === 'node-renamed' && change.before.name !== null);

@@ -95,7 +95,7 @@ function checkTwice(placed: readonly Placed[], reportFault: Report['error'], rep
         rule: 'address-twice',
         at: here.at,
         message: `${here.address} is already used by ${whoIs(before.one)}.`,
-        why: 'Traffic for one of the two nodes would reach the other node. Corosync does not check this.',
+        why: 'Traffic meant for one node would be delivered to the other. Corosync does not check for duplicate addresses.',
       });
     } else {
       report.warn({

@@ -128,7 +128,7 @@ function checkOwnAddresses({ here, nodes, isLocal, environment }: Local, transpo
         rule: 'local-address-loopback',
         at,
         message: `${key} resolves to ${resolved(address)} on this host, which no other node can reach.`,
-        why: 'This node would start but stay isolated. If /etc/hosts maps the name to 127.0.1.1, use the IP address instead.',
+        why: 'Corosync would start on this node, but could not join the cluster. If /etc/hosts maps the name to 127.0.1.1, use the IP address instead.',
       });
     } else if (!isLocal(address)) {
       report.error({

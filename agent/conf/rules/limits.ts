@@ -9,7 +9,7 @@ export const MAX_NODES = 384;
 export const LIMITS = [
   `At most ${MAX_NODES} nodes.`,
   'At most 510 bytes per line.',
-  `Fewer than ${MAX_PATH_LENGTH} characters in the dotted path of a nested section.`,
+  `The dotted path of a nested section must be shorter than ${MAX_PATH_LENGTH} characters.`,
   'At most 1 MiB in total.',
 ];
 
@@ -20,7 +20,7 @@ export function exceeded(document: ConfDocument): Mistake | null {
       rule: 'file-too-large',
       at: lineRange(document, 1),
       message: 'This file is larger than 1 MiB.',
-      why: '/etc/pve cannot store a file of this size, and Ringmaster does not validate it.',
+      why: '/etc/pve cannot store a file this large. Ringmaster does not check the contents of such a file.',
     };
   }
   for (const section of allSections(document.root)) {

@@ -83,8 +83,8 @@ export function checkQuorum(subject: Subject, report: Report): void {
         'With two_node and "wait_for_all: 0", both nodes become quorate if they cannot reach each other at startup.',
       why:
         dialect === 'bundled'
-          ? 'The bundled engine waits for both nodes anyway.'
-          : 'In that case, only fencing prevents split brain, and the nodes can fence each other after every boot.',
+          ? 'The bundled engine waits for both nodes at startup regardless of this setting.'
+          : 'If both nodes are quorate, only fencing prevents split brain, and the nodes can fence each other after every boot.',
     });
   }
   if (quorum.autoTieBreaker && !quorum.lastManStanding && !quorum.waitForAll && votes % 2 === 1) {

@@ -117,7 +117,7 @@ function checkPacketSizes(document: ConfDocument, report: Report): void {
       rule: 'netmtu-range',
       at: valueRange(netmtu),
       message: `With a netmtu of ${packet}, Corosync crashes or hangs at startup.`,
-      why: 'Neither "corosync -t" nor a reload detects this. The default value is suitable for the transport.',
+      why: 'Neither "corosync -t" nor a reload detects an invalid netmtu. The default value is suitable for the transport.',
       fix: removingLine(netmtu),
       timeBomb: true,
     });

@@ -62,7 +62,8 @@ export class ConfVersions {
   outdated(peer: NodeId, version: number, now: number): void {
     const { log, nameOf } = this.#ports;
     const by = `${nameOf(peer)} has version ${version} of corosync.conf and this node has ${this.#announced}`;
-    if (this.#outdatedBy === null) log('warning', `${by}: this node cannot join until it has the newer file`);
+    if (this.#outdatedBy === null)
+      log('warning', `${by}: this node cannot join until it has fetched the newer corosync.conf`);
     this.#outdatedBy = by;
     this.#carryOut(this.#exchange.outdated(peer, version, this.#announced, now));
   }
@@ -78,7 +79,7 @@ export class ConfVersions {
     const words =
       version < mine
         ? 'that node cannot join until it has fetched the newer file'
-        : 'the cluster is quorate, so the cluster’s version remains in effect. Copy the cluster’s corosync.conf to that node, or apply the change on a cluster member';
+        : 'this partition has quorum, so its version remains in effect. Copy the cluster’s corosync.conf to that node, or apply the change on a cluster member';
     const { log, nameOf } = this.#ports;
     log('warning', `${nameOf(peer)} has version ${version} of corosync.conf and this partition has ${mine}: ${words}`);
   }

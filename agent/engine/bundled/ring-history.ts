@@ -52,7 +52,7 @@ export class RingHistory {
     const { nameOf, tokenTimeout } = this.#ports;
     switch (cause.kind) {
       case 'started':
-        return 'the engine on this node started';
+        return 'the cluster engine on this node started';
       case 'token-lost':
         return `token lost after ${tokenTimeout()} ms`;
       case 'stood-still':

@@ -300,7 +300,7 @@ class CorosyncEngine implements GroupEngine {
       const down = this.#links.filter(({ peer, connected }) => peer === node && !connected).map(({ link }) => link);
       const links = down.length === 0 ? '' : `; link ${down.join(', ')} to that node is down`;
       const reason = silent
-        ? `token lost, and the node did not respond${links}`
+        ? `token lost, and the node that left did not respond${links}`
         : 'Corosync was stopped on that node, or the node did not respond to another cluster member';
       this.#departures.set(node, { atMs: Date.now(), reason });
     }

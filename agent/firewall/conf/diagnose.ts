@@ -90,7 +90,13 @@ function options({ options: written }: FirewallFile, file: Match['file'], onProx
     const wrong = wrongValue(fact, value.text);
     if (wrong !== null) return finding('error', 'wrong-value', value.text === '' ? key : value, wrong, NOTHING_CHANGES);
     if (isRepeated)
-      return finding('warning', 'option-twice', key, `${key.text} is set twice.`, 'The last value is used.');
+      return finding(
+        'warning',
+        'option-twice',
+        key,
+        `${key.text} is set twice.`,
+        'The value that is set last takes effect.',
+      );
     if (fact.isIgnored !== true || onProxmox) return [];
     return finding(
       'info',
@@ -184,7 +190,7 @@ function unlikeProxmox({ groups, rules: written }: FirewallFile, onProxmox: bool
       words(all, 'dport', 'sport').filter(({ text }) => text === '0'),
       'port-zero',
       'Proxmox VE may interpret the value 0 as "any port" or "any type".',
-      'Ringmaster reads it as the number 0.',
+      'Ringmaster treats the value 0 as a literal port or type number.',
     ),
   ];
 }

@@ -18,7 +18,8 @@ export function newMeaning(names: Names, host: FirewallFile): NewMeaning | null 
   const { groups, rules, sets } = names.cluster;
   const inCluster = ({ line }: Word, message: string): NewMeaning => ({ file: 'cluster.fw', line, message });
   const again = repeated(sets) ?? repeated(groups);
-  if (again !== undefined) return inCluster(again, `This section now replaces the earlier "${again.text}".`);
+  if (again !== undefined)
+    return inCluster(again, `This section now replaces the earlier section with the same name, "${again.text}".`);
   const returned = sets.find((set) => hasReturned(names, set));
   if (returned !== undefined)
     return inCluster(
@@ -29,7 +30,7 @@ export function newMeaning(names: Names, host: FirewallFile): NewMeaning | null 
   if (management !== undefined && hasGrown(names, management))
     return inCluster(
       management.name,
-      'The set "management" now also includes the local network, which allows SSH from that network.',
+      'The IP set "management" now also includes the local network, so SSH is allowed from that network.',
     );
   const all = [
     ...[...rules, ...groups.flatMap((group) => group.rules)].map((rule) => ({ rule, file: 'cluster.fw' as const })),

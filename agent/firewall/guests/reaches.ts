@@ -39,7 +39,7 @@ export function guestReached(plan: GuestPlan | 'off', asked: AskedOfGuest): Resu
     const doubts = [
       ...(anywhere === null || anywhere.action === action ? [] : [[anywhere, 'guest addresses'] as const]),
       ...(unless === null || unless.why !== undefined ? [] : [[unless, 'source ports'] as const]),
-    ].map(([match, some]) => ` However, ${placeOf(match)} may change the result: it applies only to certain ${some}.`);
+    ].map(([match, some]) => ` However, ${placeOf(match)} may change the result for certain ${some}.`);
     return {
       action,
       sentence: `${ANSWERS[action]}: ${why}.${doubts.join('')}`,

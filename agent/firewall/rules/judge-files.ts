@@ -81,7 +81,7 @@ function connectionWords(blocked: readonly BlockedFlow[]): string[] {
     ...kinds
       .slice(0, MAX_KINDS)
       .map((all) => `These connections are open now, but could not be reestablished: ${blockedWords(all)}.`),
-    ...(more === 0 ? [] : [`Additional open connections that could not be reestablished: ${more}.`]),
+    ...(more === 0 ? [] : [`Number of other connections that are open now, but could not be reestablished: ${more}.`]),
   ];
 }
 
@@ -123,7 +123,7 @@ export function judgeFiles(
       ...(unjudged.length === 0
         ? []
         : [
-            `The open connections on ${listed(unjudged)} were not checked: the allowed traffic cannot be determined from the firewall files alone.`,
+            `The open connections on ${listed(unjudged)} were not checked, because the firewall files alone do not show which traffic is allowed.`,
           ]),
     ],
   };

@@ -100,7 +100,7 @@ export function storageServers({ id, options, type }: Storage): Server[] {
 }
 
 const MONITORS = "Ceph's monitors";
-const PUBLIC = 'Ceph on its public network';
+const PUBLIC = 'Ceph public network traffic';
 
 function serversOf({ ceph, fenceDevices, storages }: Services): Used[] {
   const ofStorages = storages.flatMap((storage) => {
@@ -186,7 +186,7 @@ function withinCeph(facts: Facts, text: string): Flow[] {
       ...ends.map((to) => ({ ...about, purpose: PUBLIC, from, to, ...ports })),
     ]),
     ...between(ends, { ...about, purpose: PUBLIC, ...ports }),
-    ...between(endsIn(cluster), { ...about, purpose: 'Ceph on its cluster network', ...ports }),
+    ...between(endsIn(cluster), { ...about, purpose: 'Ceph cluster network traffic', ...ports }),
   ].filter(({ from, to }) => familyOf(from.address) === familyOf(to.address));
 }
 

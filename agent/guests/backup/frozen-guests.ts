@@ -75,7 +75,7 @@ export async function thawAbandoned(ports: Ports): Promise<void> {
     if (found === undefined || (found.process !== null && isLiving(found.process))) return;
     await thaw(ports, found);
     const left = found.how === 'copying' ? 'a disk copy job running' : `it ${found.how}`;
-    ports.log('warning', `${nameOf(found)} was recovered after an interrupted backup had left ${left}`);
+    ports.log('warning', `${nameOf(found)} was cleaned up after an interrupted backup, which had left ${left}`);
   });
   await Promise.all(thawed);
 }

@@ -101,7 +101,7 @@ function nfsIn(reading: Reading): Storage['nfs'] {
   const server = reading.text('server');
   const folder = reading.text('export');
   if (server !== null && folder !== null) return { server, export: folder, options: reading.text('options') };
-  reading.fault('it needs a server and an export');
+  reading.fault('an NFS storage requires the options "server" and "export"');
   return null;
 }
 

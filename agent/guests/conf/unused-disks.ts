@@ -77,7 +77,7 @@ export function withMeantDisks(
     )?.volume;
     if (own === undefined || own === volume || exists(volume)) continue;
     meant.set(slot, options.get(slot)?.replace(volume, () => own) ?? own);
-    notes.push(`${slot} is set to ${own}, which is the volume ID of the specified disk on this node`);
+    notes.push(`${slot}: the specified disk has a different volume ID on this node, so ${own} is used instead`);
   }
   return { options: meant, notes };
 }
@@ -111,7 +111,7 @@ export function withKeptDisks(
     if (has.has('efitype')) parts.set('efitype', has.get('efitype') ?? '');
     kept.set(slot, diskValue({ parts }, first, volume, size));
     notes.push(
-      `${slot} keeps the existing disk ${volume}. To replace it with an empty disk, use "--delete ${slot}" first`,
+      `${slot}: the existing disk ${volume} is reused. To replace it with an empty disk, use "--delete ${slot}" first`,
     );
   }
   return { options: kept, notes };

@@ -29,10 +29,10 @@ export type DeletionPorts = Pick<GuestPorts, 'log' | 'node' | 'peers' | 'present
 
 const BECAUSE: Readonly<Record<Cause, string>> = {
   destroyed: 'its guest was destroyed',
-  removed: 'an administrator removed it from its guest',
+  removed: 'an administrator removed the volume from the guest',
   restored: 'it was replaced by a restored backup',
-  migrated: 'after a migration or a migration attempt, the guest is on another node',
-  unfinished: 'it was left over from an operation that failed or no longer needs it',
+  migrated: 'it was left over from a migration or a migration attempt, and its guest is on another node',
+  unfinished: 'it was left over from an operation that either failed or no longer needs the volume',
   freed: 'an administrator freed it',
 };
 
@@ -167,7 +167,7 @@ export async function pruneBackups(
   const others = numbered.filter((one) => !strangers.has(one));
   for (const { name } of others.filter(({ atMs }) => atMs > made.atMs))
     say(
-      `${join(folder, name)} is kept: its timestamp is later than that of this backup, which indicates an incorrect clock`,
+      `${join(folder, name)} is kept: its timestamp is later than that of the backup just created, which indicates an incorrect clock`,
     );
   const old = superseded(others, isProtected(made) ? null : made, made.atMs, retention).map(({ name }) =>
     join(folder, name),

@@ -44,7 +44,7 @@ export function importDisk(
   return stepThroughGate(ports, named, { operation: 'import', title, command, by }, watcher, async (guest, say) => {
     if (kind !== 'vm') throw new Error('disks can be imported only into virtual machines');
     if (slot !== undefined && !isDiskSlot(kind, slot))
-      throw new Error(`target-disk: "${slot}" is not a slot like scsi0`);
+      throw new Error(`target-disk: "${slot}" is not a valid disk slot (for example, scsi0)`);
     if (slot !== undefined) checkOptions(kind, `${slot}: ${storage}:1\n`, [], nodeFacts());
     refuseTaken(guest.text);
     const storages = await storagesOf(tree);

@@ -21,7 +21,7 @@ export const heldRefusal = (vmid: number): PublishedRefusal => ({
   path: guestFile(vmid),
   line: null,
   reason:
-    'These rules are not active, because the file was written for an older agent version that ignored it. To activate them, edit the file or apply it unchanged.',
+    'These rules are not active, because the file was written for an older agent version that ignored this file. To activate the rules, edit the file or apply it unchanged.',
 });
 
 /** Changes with every write, also with one of the same text. Null when there is no such file. */

@@ -110,7 +110,7 @@ export function whyRefused({ operation, removesDisk, skipLock }: Intent, guest: 
   if (lock !== RULES[operation].ends || guest.kind !== 'vm') return `${name} is locked (${lock})`;
   return (
     `${name} is locked (${lock}): Proxmox VE has hibernated it, and only Proxmox VE can load its saved memory. ` +
-    `If you no longer need that memory, discard it so that the VM can boot: run "qm set ${guest.vmid} --delete vmstate --skiplock"`
+    `If you no longer need the saved memory, discard it so that the VM can boot: run "qm set ${guest.vmid} --delete vmstate --skiplock"`
   );
 }
 

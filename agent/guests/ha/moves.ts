@@ -91,7 +91,8 @@ export function movesOf(
 export async function checkMove({ node, peers }: MovePorts, { from, name, to, vmid }: Move): Promise<MoveVerdict> {
   const said = (reason: string | null): MoveVerdict => ({ reason, busyWith: null });
   if (vmid === null) return said(null);
-  if (to === null) return said('no other node is allowed to run it. Shut it down first, or migrate it with its disks');
+  if (to === null)
+    return said('no other node is allowed to run the guest. Shut it down first, or migrate it with its disks');
   const command = ['check-move', name, to] as const;
   const options = { timeoutMs: CHECK_MS };
   try {
@@ -177,7 +178,8 @@ async function planMoves(ports: MovePorts, order: Order, say: Say, isShutdown = 
   for (let said = ''; ; await clock.sleep(4 * POLL_MS)) {
     const isLate = clock.monotonic() > lastMs;
     let waitsFor = underWay(await lookAtPacemaker(), order);
-    if (waitsFor !== null && isLate && !isShutdown) throw new Error(`${waitsFor}: try again when that has finished`);
+    if (waitsFor !== null && isLate && !isShutdown)
+      throw new Error(`${waitsFor}: try again when that operation has finished`);
     if (waitsFor === null || isLate) {
       const plan = await planOnce(ports, order);
       const busy = plan.obstacles.find(isWorthWaiting);
@@ -231,7 +233,7 @@ export function whyNotMoved(before: SeenPacemaker, now: SeenPacemaker, move: Mov
   const failed = holdsOfMoves(now, [move])[0] ?? failures.find(({ operation }) => operation.startsWith('migrate'));
   if (failed !== undefined) return `${name} did not migrate to ${to}: ${failed.reason}`;
   if (/^(unclean|offline)$/.test(now.nodes.find((one) => one.name === from)?.state ?? ''))
-    return `${from} failed while ${name} was being moved off it`;
+    return `${from} failed while ${name} was being moved to another node`;
   if (hasMoved(resource, move)) return null;
   if (!resource.isWanted) return `${name} was stopped in the meantime`;
   if (idleMs < (failures.length > 0 ? IDLE_AFTER_FAILURE_MS : IDLE_MS)) return null;

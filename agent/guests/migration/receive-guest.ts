@@ -159,7 +159,7 @@ async function whyNotRunning(ports: GuestPorts, { onlyLooks, running, source }: 
   const { log, node } = ports;
   const [lack] = lacksOf(running, await ownSupport(), node);
   if (lack?.option === 'machine')
-    return `${lack.reason}, which the running guest uses. At its next start, the guest is assigned a machine type that all nodes support, unless its configuration pins one. The guest remains on ${source}`;
+    return `${lack.reason}, which the running guest uses. Unless its configuration pins a machine type, the guest's next start will use one that all nodes support. The guest remains on ${source}`;
   if (lack !== undefined)
     return `${lack.reason}, which the running guest uses. ${lack.remedy} The guest remains on ${source}`;
   if (onlyLooks === true || running.hostId === '' || running.hostId !== (await hostId())) return null;
@@ -170,7 +170,7 @@ async function whyNotRunning(ports: GuestPorts, { onlyLooks, running, source }: 
   const file = await replaceHostId();
   if (running.hostId === (await hostId()))
     return `${same}. Restart libvirt on ${node} to load the new host_uuid from ${file}`;
-  log('notice', `${same}. ${node} now has its own host_uuid in ${file}`);
+  log('notice', `${same}. ${node} was assigned a new host_uuid in ${file}`);
   return null;
 }
 

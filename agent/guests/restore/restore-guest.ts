@@ -141,7 +141,9 @@ function twinNotes({ sources, text }: Unpacked, vmid: number): string[] {
   const isOriginal = sources.size > 0 && [...sources.values()].every((volume) => volume.includes(`-${vmid}-`));
   return isOriginal || !isOn(readGuest(text).options.get('onboot'))
     ? []
-    : ['the restored guest starts at boot, like the original: set --onboot 0 unless both guests should run'];
+    : [
+        'the restored guest is set to start at boot, as the original guest was: set --onboot 0 unless both guests should run',
+      ];
 }
 
 async function refuseReplacing(ports: GuestPorts, former: GuestFile, storages: readonly Storage[]): Promise<void> {

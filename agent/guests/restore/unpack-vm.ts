@@ -55,7 +55,7 @@ export async function unpackVm({ former: replaced, request, path, place, ports, 
     const taken = [...typed.value.keys()].find((slot) => sources.has(slot));
     if (taken !== undefined)
       throw new Error(
-        `${taken} is restored from the backup and cannot be set during the restore; change this disk afterward`,
+        `cannot set ${taken} during the restore, because the backup contains that disk; restore the guest first, then change the disk`,
       );
     // No backup holds a cloud-init drive, and the one that it names belongs to the original.
     for (const { slot, volume } of volumesAmong(options, 'vm')) {

@@ -50,7 +50,7 @@ const leftFlags: CheckupRule = ({ examined, members }) => {
     if (flag === undefined) return [];
     const { by, setFor, target } = flag;
     const message = `Ceph has the noout flag set on ${target ?? 'the whole cluster'}, although its OSDs are up: it will not rebalance data if one of them fails.`;
-    const origin = setFor === null ? '' : ` The flag was set for ${setFor} during a rolling update or reboot.`;
+    const origin = setFor === null ? '' : ` The noout flag was set for ${setFor} during a rolling update or reboot.`;
     const unset = target === null ? 'ceph osd unset noout' : `ceph osd unset-group noout ${quote(target)}`;
     return finding('ceph-noout', 'warning', message, {
       nodes: members.flatMap(({ name }) => (name === (setFor ?? target) ? name : [])),

@@ -153,8 +153,8 @@ function sharedWith(id: string, load: string, isWarning: boolean, shared: Return
   const { everywhere, evidence, nodes } = shared;
   if (nodes.length === 0) return [];
   const harm = everywhere
-    ? 'That load delays cluster traffic, and nodes may drop out of the cluster.'
-    : 'At least one other cluster link is unaffected by that load.';
+    ? 'The competing traffic delays cluster traffic, and nodes may drop out of the cluster.'
+    : 'At least one other cluster link is not affected by the load on the shared NIC.';
   const message = `Cluster traffic shares a NIC with ${load} on ${listed(nodes)}. ${harm}`;
   const remedy = everywhere ? OWN_CARD : 'Give that link the highest knet_link_priority.';
   return [finding(id, everywhere && isWarning ? 'warning' : 'info', message, { nodes, evidence, remedy })];

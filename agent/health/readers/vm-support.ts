@@ -159,7 +159,7 @@ export function lacksOf(needs: VmNeeds, support: VmSupport, node: string): Lack[
   if (needs.hasSmallFirmware && (support.hasSmallFirmware ?? PACKAGES[support.system]?.hasSmallFirmware) === false)
     lacks.push({
       option: 'efidisk0',
-      reason: `ovmf on ${node} has no firmware for efitype=2m`,
+      reason: `the ovmf package on ${node} has no firmware for efitype=2m`,
       remedy: 'Add an EFI disk with efitype=4m. To keep the boot entries, see "From Debian 12 to 13" in the manual.',
     });
   return lacks;

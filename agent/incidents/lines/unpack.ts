@@ -287,7 +287,7 @@ export class Unpacker {
       this.#refuse(`unpacks to more than ${BOMB.ratio} times its size`);
     if (!chunk.includes(10)) this.#bytes.lineless += chunk.length;
     if (this.#bytes.lineless > LINELESS.freeBytes + LINELESS.ratio * this.#bytes.given)
-      this.#refuse(`unpacks to more than ${LINELESS.freeBytes / MIB} MiB without a line break`);
+      this.#refuse(`contains more than ${LINELESS.freeBytes / MIB} MiB of data without a line break when unpacked`);
   };
 
   async #open(file: SavedFile, place: Place): Promise<void> {

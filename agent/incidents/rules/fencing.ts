@@ -72,7 +72,7 @@ function withWhy(timeline: Timeline, reason: Reason, node: string, orders: reado
       ...single,
       text:
         why === undefined
-          ? `its fencing was requested with ${client}, and ${reason.text}`
+          ? `${client} requested fencing of the node, and ${reason.text}`
           : `${reason.text}, because ${why}`,
     };
   // Without the scheduler's line, only the order of the lines shows that a failed stop has led to the fencing.
@@ -105,7 +105,7 @@ function storyOf(timeline: Timeline, node: string, lines: Lines<'fence' | 'watch
   const error = orders.find(({ sign }) => sign.state === 'failed')?.sign.why;
   if (has('told'))
     return told(
-      'it was notified that it had been fenced while it was still running, which causes Pacemaker to shut down on that node',
+      'the node was notified that it had been fenced while it was still running, which causes Pacemaker to shut down there',
       'they were notified that the cluster had fenced them',
       {
         isReset: false,
@@ -132,8 +132,8 @@ function storyOf(timeline: Timeline, node: string, lines: Lines<'fence' | 'watch
   if (has('expired') || has('caused-boot') || (isReset && (has('armed') || has('assumed')))) return byWatchdog(lines);
   if (has('assumed'))
     return told(
-      'the cluster relied on its watchdog to fence it',
-      'the cluster relied on their watchdogs to fence them',
+      "the cluster relied on the node's watchdog to fence the node",
+      "the cluster relied on the nodes' watchdogs to fence them",
       { isReset: false },
     );
   const ofAgent = timeline

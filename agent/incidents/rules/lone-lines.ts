@@ -70,7 +70,7 @@ export const isInService = ({ node, timeMs }: KeptLine, timeline: Timeline): boo
 const open = (reason: Reason): Reason => ({
   ...reason,
   causes: [...reason.causes, 'unknown'],
-  decide: 'More logs would show how it affected the cluster.',
+  decide: 'More logs would show how this event affected the cluster.',
 });
 
 function sbdLate(node: string, lines: Lines<'sbd-late'>, timeline: Timeline): [string, Reason] {
@@ -85,12 +85,15 @@ function sbdLate(node: string, lines: Lines<'sbd-late'>, timeline: Timeline): [s
     return [effect, { causes: ['disk'], text, remedy, evidence: lines }];
   }
   const remedy =
-    'sbd resets the node if this lasts as long as its watchdog timeout. The log lines "Servant … is outdated" show which check failed: a disk, pcmk (Pacemaker and its quorum), or cluster (Corosync and, in a two-node cluster, the other node).';
+    'sbd resets the node if a check keeps failing for the full watchdog timeout. The log lines "Servant … is outdated" show which check failed: a disk, pcmk (Pacemaker and its quorum), or cluster (Corosync and, in a two-node cluster, the other node).';
   const [outdated] = timeline
     .find('watchdog', node, lines[0].timeMs - 60_000, lines[0].timeMs)
     .filter(({ text }) => text.includes('is outdated'));
   if (outdated === undefined) {
-    const reason = reasons.unknown(`none of sbd’s servants had reported a healthy state${time}`, lines);
+    const reason = reasons.unknown(
+      `none of sbd’s monitoring processes (servants) had reported a healthy state${time}`,
+      lines,
+    );
     return [effect, { ...reason, causes: ['disk', 'stall', 'unknown'], remedy }];
   }
   const watched = outdated.text.includes('pcmk') ? 'Pacemaker' : 'Corosync’s membership';

@@ -245,7 +245,7 @@ class SplitJudge {
         : [
             cutReason(timeline, { ...this.#cut([node], others, backMs), seenMs: runsMs, cardMs: Infinity }) ?? {
               ...reasons.cutSomehow([alone.entry]),
-              text: 'it was running again, but could not reach the others',
+              text: 'the node was running again, but could not reach the other nodes',
               silences: [silence],
             },
           ];
@@ -264,7 +264,7 @@ class SplitJudge {
         : {
             ...reason,
             text: `${other} lost contact with it${isAlone ? ' and was left isolated' : ''}, and no known cause was found on either side`,
-            plural: `${other} lost contact with all of them at once, so it may have been the isolated node, and no known cause was found on either side`,
+            plural: `${other} lost contact with all of these nodes at once, so it may itself have been isolated; no known cause was found on either side`,
             needs: [other],
           };
     // The lines that show a power loss are those of the next boot. It came after the node's last line.

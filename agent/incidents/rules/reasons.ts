@@ -26,7 +26,7 @@ export const stalled = (daemon: string, ms: number, tokenMs: number | undefined,
 
 export const sleptThrough = (daemon: string, evidence: Lines, silence: Silence): Reason => ({
   ...stalled(daemon, 0, undefined, evidence),
-  text: `its ${daemon} responded too late, so the process must have stalled`,
+  text: `its ${daemon} process responded too late, so it must have stalled`,
   silences: [silence],
 });
 
@@ -91,7 +91,7 @@ function startRemedy(why: string): string {
   if (/authkey|Could (?:only read|not open|not read)|key is too/.test(why))
     return 'Copy the key file (/etc/corosync/authkey, unless corosync.conf specifies another) from a working node, and start Corosync.';
   if (why.includes('logfile')) return 'Create the directory of that log file, or correct logfile in corosync.conf.';
-  return 'Run corosync -t on that node: it checks corosync.conf and the authkey. "Repair…" in the app can correct the file on all nodes. On Proxmox VE it must also be corrected in /etc/pve, with a higher config_version.';
+  return 'Run corosync -t on that node to check corosync.conf and the authkey. "Repair…" in the app can correct corosync.conf on all nodes. On Proxmox VE, the copy in /etc/pve must also be corrected, with a higher config_version.';
 }
 
 export const badConfig = (daemon: string, evidence: Lines<'bad-config'>): Reason => ({
@@ -157,7 +157,7 @@ export const cutOrDead = (evidence: Lines): Reason => ({
 
 export const crashedOrLostPower = (daemon: string, evidence: Lines, silence: Silence): Reason => ({
   causes: ['power-loss', 'crash'],
-  text: `its ${daemon} started again without a clean stop, which means that the node lost power or the process crashed`,
+  text: `its ${daemon} started again without a clean stop beforehand, so either the node lost power or the process crashed`,
   remedy: null,
   decide: 'Check when the node booted: journalctl --list-boots.',
   evidence,
@@ -166,8 +166,8 @@ export const crashedOrLostPower = (daemon: string, evidence: Lines, silence: Sil
 
 export const wentSilent = (evidence: Lines, silence: Silence): Reason => ({
   causes: ['power-loss', 'stall'],
-  text: 'it logged nothing more until it started again, so it lost power or froze',
-  plural: 'they logged nothing more until they started again, so they lost power or froze',
+  text: 'its log has no further entries until the next start, so it lost power or froze',
+  plural: 'their logs have no further entries until the next start, so they lost power or froze',
   remedy: null,
   decide: `Check ${BMC}.`,
   evidence,
@@ -179,7 +179,7 @@ export const engineSilent = (daemon: string, evidence: Lines, silence: Silence, 
   causes: watcher === null ? ['stall', 'crash'] : ['stall'],
   text: `its ${daemon} ${watcher === null ? 'stalled or crashed' : 'stalled'} while other programs kept running`,
   plural: `their engines ${watcher === null ? 'stalled or crashed' : 'stalled'} while other programs kept running`,
-  remedy: 'Check the process state with ps, and restart it.',
+  remedy: 'Check the state of the cluster engine process with ps, and restart the engine.',
   ...(watcher === null && { decide: 'Check whether the process was still running at that time.' }),
   evidence,
   silences: watcher === null ? [silence] : [silence, watcher],
@@ -227,7 +227,7 @@ export const diskFault = (fault: 'full' | 'failing', evidence: Lines): Reason =>
 export const wrongKey = (evidence: Lines): Reason => ({
   causes: ['wrong-key'],
   text: 'it had a different key or cipher than the others',
-  plural: 'their keys or ciphers differed',
+  plural: 'they used different cluster keys or ciphers',
   remedy:
     'Copy /etc/corosync/authkey from a working node, compare crypto_cipher and crypto_hash, and restart the cluster engine on the affected node.',
   evidence,
@@ -240,7 +240,7 @@ export function oldConfig(evidence: Lines<'version'>): Reason {
     text:
       odd === null || usual === null
         ? 'it had a different version of corosync.conf than the others'
-        : `it had version ${odd} of corosync.conf, and the others version ${usual}`,
+        : `it had version ${odd} of corosync.conf, while the other nodes had version ${usual}`,
     remedy:
       'If the node has not picked up the cluster’s file automatically, copy /etc/corosync/corosync.conf from a working node and restart the cluster engine on the affected node.',
     evidence,
@@ -269,7 +269,7 @@ export const cutBothWays = (evidence: Lines): Reason => ({
 export const cutOneWay = (text: string, evidence: Lines): Reason => ({
   causes: ['one-way'],
   text,
-  plural: 'packets passed in one direction only',
+  plural: 'network traffic got through in one direction only',
   remedy: 'Check the firewalls for the cluster’s UDP ports, the routes, and whether an address is used twice.',
   evidence,
 });

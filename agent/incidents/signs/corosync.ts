@@ -13,7 +13,7 @@ export const RETRANSMIT = /Retransmit List: +(\w+)/;
 export const refusalOf = (status: string): Sign =>
   status === '18'
     ? trigger('started-twice')()
-    : { kind: 'bad-config', daemon: 'engine', why: 'it could not use its configuration' };
+    : { kind: 'bad-config', daemon: 'engine', why: 'its configuration could not be loaded' };
 
 export const COROSYNC: readonly Pattern[] = [
   [

@@ -128,7 +128,7 @@ export const LESSER_TRIGGERS = {
     'lead',
     ['bond'],
     60,
-    (bond) => `while the switch did not answer LACP on its bond ${bond}`,
+    (bond) => `while the node’s bond ${bond} received no LACP replies from the switch`,
     'Check the port channel on the switch, and set bond-lacp-rate fast on both sides: the slow rate needs 90 s to notice a failure.',
   ),
   loop: known(
@@ -160,7 +160,8 @@ export const LESSER_TRIGGERS = {
     'lead',
     ['address'],
     10,
-    (from) => `while it rejected packets from ${from}, which its corosync.conf does not list for that link`,
+    (from) =>
+      `while the node was rejecting packets from ${from}, an address that its corosync.conf does not list for that link`,
     'Compare corosync.conf on all nodes, and check which source address the sender uses.',
   ),
   'high-load': known(
@@ -184,8 +185,8 @@ export const LESSER_TRIGGERS = {
     'lead',
     [],
     120,
-    (seconds) => `after one loop iteration of its HA service had taken ${seconds} s`,
-    'The watchdog expires if one loop of the HA service takes 60 s. Slow writes to /etc/pve or a slow system disk can delay the loop.',
+    (seconds) => `after one cycle of its HA service took ${seconds} s`,
+    'The watchdog expires if one iteration of the HA service’s main loop takes 60 s. Slow writes to /etc/pve or a slow system disk can delay the loop.',
   ),
   'waits-for-all': known(
     'nothing',
@@ -200,7 +201,7 @@ export const LESSER_TRIGGERS = {
     'lead',
     ['disk'],
     120,
-    (device) => `while it had no path to ${device}`,
+    (device) => `while all storage paths to ${device} were down`,
     'Check the storage and its network. The sbd and resource timeouts must be longer than a multipath failover takes.',
   ),
   loopback: known(
@@ -296,7 +297,7 @@ export const TRIGGERS = {
     [],
     600,
     () => 'after its power button was pressed',
-    'A hypervisor, a BMC or a fence agent can press that button too. On a node with a fence device, set HandlePowerKey=ignore in logind.conf.',
+    'A hypervisor, a BMC or a fence agent can also trigger a power button event. On a node with a fence device, set HandlePowerKey=ignore in logind.conf.',
   ),
   'package-upgrade': known(
     'stop',

@@ -84,7 +84,7 @@ export const RINGMASTER: readonly Pattern[] = [
   ],
   [
     /^corosync.conf version (\d+) is rolled back on this node/,
-    (version) => change('rollback', `tried version ${version} of corosync.conf and rolled it back`),
+    (version) => change('rollback', `tried version ${version} of corosync.conf and then rolled back the change`),
   ],
   [
     / changed the firewall; (?:confirmation is pending|it waits for confirmation)$/,

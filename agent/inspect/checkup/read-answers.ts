@@ -27,7 +27,7 @@ import { readDisks, readDiskWait, readInterfaces, readLoggedPauses, readPings, r
 const CHECKS: Readonly<Record<string, readonly [check: string, program: string]>> = {
   conf: ['corosync.conf', 'sed'],
   key: ['the key', 'sha256sum'],
-  corosync: ['runtime settings and scheduling pauses', 'corosync-cmapctl'],
+  corosync: ["Corosync's runtime settings and its record of scheduling pauses", 'corosync-cmapctl'],
   names: ['names', 'getent'],
   interfaces: ['MTU and shared NICs', 'ip'],
   pings: ['large packets', 'ping'],

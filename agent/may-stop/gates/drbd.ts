@@ -72,7 +72,7 @@ function judgeVolume({ name, peers }: Volume, node: string): GateFinding[] {
     const message = `No other node has a complete copy of DRBD resource ${name}: ${listed(peers.map(stateOf)) || 'it has no peer'}.`;
     return [
       {
-        ...prevents('drbd', 'a DRBD resource has no other complete copy', message, remedy),
+        ...prevents('drbd', 'no other node has a complete copy of a DRBD resource', message, remedy),
         key: `drbd-alone:${name}@${node}`,
       },
     ];

@@ -102,7 +102,7 @@ const CAUSES: readonly (readonly [printed: RegExp, sentence: (names: readonly st
   [
     /unmet dependencies|held broken packages/,
     (names) =>
-      `its packages conflict with installed ones. Run "apt-get install ${names.join(' ')}" for details. The usual cause is a held package or a mix of releases.`,
+      `the required packages conflict with installed packages. Run "apt-get install ${names.join(' ')}" for details. The usual cause is a held package or a mix of releases.`,
   ],
   [
     /Temporary failure resolving|Could not resolve|Could not connect|Failed to fetch|Unable to fetch|Network is unreachable|connection timed out/i,

@@ -64,7 +64,7 @@ export function judgeDevice(
   if (other !== undefined) return err(`the device for ${node} controls ${other}: it would fence the wrong machine`);
   return ok(
     names.some((name) => isSame(name, node))
-      ? `it identifies the machine as ${node}`
+      ? `the name of the machine that it controls matches ${node}`
       : 'the device reports that the machine is powered on, but does not report its name',
   );
 }

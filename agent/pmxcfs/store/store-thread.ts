@@ -85,7 +85,8 @@ export class StoreThread {
     const store = new StoreThread(directory);
     try {
       const reply = await promised((answer) => store.#waiting.set(0, answer));
-      if (reply.kind !== 'opened') throw new Error('the database thread has a different version');
+      if (reply.kind !== 'opened')
+        throw new Error('internal error: the database thread is running a different program version');
       return { store, image: reply.image };
     } catch (error) {
       await store.#worker.terminate();

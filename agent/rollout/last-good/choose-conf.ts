@@ -145,7 +145,11 @@ export function givesUp(record: ConfRecord, text: string, seen: RingSeen): Fault
   if (![last, ...others].some((one) => mayReturnTo(one.text, text, record.proven))) return null;
   const seconds = Math.round(seen.withoutQuorumMs / 1000);
   return seen.others === 0
-    ? { kind: 'alone', reason: `with this file, this node could not reach any other node for ${seconds} s`, line: null }
+    ? {
+        kind: 'alone',
+        reason: `this node could not reach any other node for ${seconds} s while using this file`,
+        line: null,
+      }
     : { kind: 'no-quorum', reason: `with this file, the cluster had no quorum for ${seconds} s`, line: null };
 }
 

@@ -39,5 +39,5 @@ export function whyReturn({ conf, older }: Fallback, self: number, answers: read
   if (!couldHaveQuorum(model(parse(older)), nodes)) return null;
   const names = ['this node', ...fellows.map(({ from }) => from)].join(', ');
   const minutes = FALLBACK_AFTER_MS / 60_000;
-  return { kind: 'alone', reason: `it has left ${names} without quorum for ${minutes} minutes`, line: null };
+  return { kind: 'alone', reason: `with this file, ${names} had no quorum for ${minutes} minutes`, line: null };
 }

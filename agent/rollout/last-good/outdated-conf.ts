@@ -22,6 +22,6 @@ export function joinWithoutVersion(layout: NodeLayout, log: (severity: EventSeve
   conf.replace(without);
   log(
     'warning',
-    'corosync.conf has changed while this node was offline: the node omits its config_version so that it can join and fetch the new file',
+    'corosync.conf has changed while this node was offline: config_version was removed from the local copy so that the node can join and fetch the new file',
   );
 }

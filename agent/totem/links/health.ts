@@ -171,7 +171,7 @@ export class LinkHealth {
     this.#hurriedAt = Infinity;
     return this.#wait === 0
       ? reason
-      : `${reason}; it is used again after it has been stable for ${this.#wait / 1000} s`;
+      : `${reason}; the link will be used again once it has been stable for ${this.#wait / 1000} s`;
   }
 
   /** All links to the peer went down at once: that was the peer, so this link does not count as unstable. */

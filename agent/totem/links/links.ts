@@ -291,7 +291,9 @@ export class Links {
     const { health, mtu, link, peer } = path;
     const ends = health.rowEndsAt() <= now;
     const down = health.downAt() <= now;
-    const reason = down ? health.goDown(now) : 'it has never replied, although the node replies on another link';
+    const reason = down
+      ? health.goDown(now)
+      : 'the node has never replied on this link, although it replies on another link';
     const late = !path.known && health.state === 'down' && peer.reachable && now - peer.reachableFrom > SETTLED;
     if ((down && path.known) || late) {
       path.known = true;

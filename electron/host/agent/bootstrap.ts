@@ -194,7 +194,7 @@ export function whyNotRemove(
   own: string | null,
 ): string | null {
   if (foreign === null || version === own) return null;
-  return `This host is managed by ${foreign.owner}. Its agent version (${version ?? 'unknown'}) differs from the one in this app, and could unmount /etc/pve while uninstalling itself. Remove it by hand: stop and disable the services whose names begin with ringmaster-, then delete /etc/systemd/system/ringmaster-* and ${AGENT_HOME}.`;
+  return `This host is managed by ${foreign.owner}. The installed agent (${version ?? 'unknown'}) is not the version included in this app, and its uninstaller could unmount /etc/pve. Remove the agent manually: stop and disable the services whose names begin with ringmaster-, then delete /etc/systemd/system/ringmaster-* and ${AGENT_HOME}.`;
 }
 
 /** The processors for which the app has a runtime, or can fetch one. */
@@ -249,7 +249,7 @@ async function upload(
     connection.exec(
       `mkdir -p "$(dirname ${home})" && { ${move} 2>/dev/null || test -e ${home}/${file} || { rm -rf ${home} && ${move}; }; }`,
     ),
-    'move the agent into place',
+    'move the agent to its installation directory',
   );
 }
 

@@ -73,6 +73,6 @@ function reasonOf({ left, connection, agentFailed, isAdopted = false, engine, tr
   if (connection?.kind === 'connected' && agentFailed)
     return isAdopted
       ? 'SSH works, but the host does not report being a member of this cluster'
-      : 'SSH works, but its agent is not responding';
+      : 'SSH works, but the agent on the host is not responding';
   return left?.reason ?? 'the other nodes cannot reach it';
 }

@@ -39,7 +39,7 @@ export class NetworkTests {
       {
         kind: 'test-network',
         title: clusterId === null ? 'Test the standalone hosts' : `Test the network of ${name}`,
-        result: 'The network page shows the measurements.',
+        result: 'The test results are shown on the Network page.',
         cancellable: true,
         locks: [`network ${clusterId}`],
         ...(clusterId === null ? {} : { clusterId }),

@@ -59,7 +59,7 @@ export function refusalOf(
     const first = `${target.address} accepted the first authentication step for ${target.user}`;
     if (takesPassword)
       return ask({ kind: 'password', target: accountOf(target) }, `${first}, and now requires the password.`);
-    const words = [`${first}, but rejected the next one.`, ...credentials.problems, ...credentials.unsigned];
+    const words = [`${first}, but rejected the next step.`, ...credentials.problems, ...credentials.unsigned];
     return { kind: 'login-refused', reason: [...words, ...(said === '' ? [] : [`Server message: ${said}`])].join(' ') };
   }
   const refusal = refusedLogin(target.address, target.user, credentials.offered.join(', '));

@@ -88,7 +88,7 @@ export const useProcedures = defineStore('conf-procedures', () => {
     const algorithm = suggestAlgorithm(origin, { dialect: cluster.adopted?.dialect ?? 'corosync3' });
     const note =
       typed?.algorithm === algorithm
-        ? `The setup uses ${algorithm}, as set in your draft. Your other settings remain in the draft and can be applied afterward.`
+        ? `The QDevice will use the ${algorithm} algorithm, as set in your draft. Your other settings remain in the draft and can be applied afterward.`
         : `The setup uses ${algorithm}. Your choice of ${typed?.algorithm} and your other settings remain in the draft and can be applied afterward.`;
     keepDraft();
     dialogs.open({ kind: 'add-witness', clusterId: cluster.id, ...(typed && { typed: { host: typed.host, note } }) });

@@ -119,7 +119,7 @@ test('a deleted node and a typed QDevice lead to their procedures, one after the
   await waitForText('problems', 'An edit cannot set up a QDevice');
   await button('Set up the QDevice…').click();
   assert.equal(await at('witness-dialog').getByLabel('Host', { exact: true }).inputValue(), demo.hostId('spare1'));
-  await waitForText('witness-from-draft', 'The setup uses ffsplit');
+  await waitForText('witness-from-draft', 'The QDevice will use the ffsplit algorithm');
   await check('typed-qdevice');
   await run(at('witness-confirm'), 'add-witness');
   assert.equal(deviceOf(await readConf())?.host, '192.0.2.14');

@@ -139,7 +139,7 @@ describe('the repair of a pcs cluster', { skip: whyNoHosts() }, () => {
     const { conf, confirmations, warnings } = await app.repairInPage(['invalid-file', 'authkey'], {
       keepDataOf: 'hp3',
     });
-    assert.match(warnings.join(), /Check the proposed file.*for the nodes in the CIB/);
+    assert.match(warnings.join(), /Check the proposed file.*from the node list in the CIB/);
     assert.match(
       confirmations.map(({ text }) => text).join(),
       /only in the CIB of hp1 and hp2: property migration-limit\./,

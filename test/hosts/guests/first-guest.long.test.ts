@@ -175,7 +175,10 @@ describe('the page "Your first guest"', { skip: whyNoRealGuests }, () => {
   test('a card that a node lacks changes no node', async () => {
     const { code, stderr } = await hp1.attempt('pvecm bridge --card host0 --card hp3=eth7');
     assert.equal(code, 1);
-    assert.match(stderr, /Nothing was changed, because of hp3: it has no free interface eth7, only .*host0/);
+    assert.match(
+      stderr,
+      /Nothing was changed, because the bridge cannot be created on hp3: it has no free interface eth7, only .*host0/,
+    );
     assert.notEqual((await hp1.attempt('ip link show vmbr0')).code, 0);
   });
 

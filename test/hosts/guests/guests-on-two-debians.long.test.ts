@@ -93,7 +93,7 @@ describe('a cluster with Debian 12 and 13', { skip }, () => {
 
   test('the check-up names what will not start after the upgrade', async () => {
     const small = '--bios ovmf --efidisk0 local:1,efitype=2m';
-    await assert.rejects(next.run(`qm set 200 ${small}`), /ovmf on hp2 has no firmware for efitype=2m/);
+    await assert.rejects(next.run(`qm set 200 ${small}`), /the ovmf package on hp2 has no firmware for efitype=2m/);
     await old.run(`qm set 100 ${small}`);
     const found = async (): Promise<string[]> => {
       const { findings } = JSON.parse((await old.attempt('pvecm doctor --json')).stdout) as Checkup;
@@ -101,7 +101,7 @@ describe('a cluster with Debian 12 and 13', { skip }, () => {
     };
     assert.deepEqual(await found(), ['VM 100 will not start after an upgrade to Debian 13, because of efidisk0.']);
     await old.run('qm migrate 100 hp2');
-    await assert.rejects(next.run('qm start 100'), /ovmf on hp2 has no firmware for efitype=2m/);
+    await assert.rejects(next.run('qm start 100'), /the ovmf package on hp2 has no firmware for efitype=2m/);
     assert.deepEqual(await found(), ['VM 100 cannot start, because of efidisk0.']);
   });
 

@@ -69,7 +69,7 @@ describe('a rolling update under Pacemaker', { skip: whyNoHosts() }, () => {
     assert.equal(plan.isPossible, false);
     assert.match(
       planText(plan),
-      /dongle while draining hp1: HA finds no other node[^]*HA stops dummy on hp1, and starts it on hp2[^]*not enabled on hp2/,
+      /dongle while draining hp1: HA stops .+? because no other node can run it[^]*HA stops dummy on hp1, and starts it on hp2[^]*not enabled on hp2/,
     );
     assert.equal(app.snapshot().clusters[0]?.rolling, undefined);
     await hp1.run('test ! -e /run/ringmaster-rolling');

@@ -146,7 +146,7 @@ describe('the firewall of a cluster', { skip: whyNoLab }, () => {
 
     test('files that block one of their flows are refused, and the lines that are named let it through', () => {
       const all = refusal();
-      assert.match(all, /Ceph on its cluster network \(tcp port 6800 to 7568\).* by policy_in/);
+      assert.match(all, /Ceph cluster network traffic \(tcp port 6800 to 7568\).* by policy_in/);
       assert.ok(all.includes(`"IN ACCEPT -source ${back}.1,${back}.2,${back}.3 -p tcp -dport 6800:7568"`), all);
       assert.doesNotMatch(refusal(`IN Ceph(ACCEPT) -source ${front}.0/24`), /public network|monitors/);
       assert.match(refusal('IN DROP -p tcp -dport 6803', CEPH), /cluster network \(tcp port 6803\) from pve1 to pve2/);
@@ -178,7 +178,7 @@ describe('the firewall of a cluster', { skip: whyNoLab }, () => {
       const { code, err, out } = apply(file(CEPH, 'OUT REJECT -i eth0 -p tcp -dport 5432'));
       try {
         assert.equal(code, 0, out + err);
-        assert.match(out + err, /new connections work for .*the storage nas.*Ceph on its cluster network/);
+        assert.match(out + err, /new connections work for .*the storage nas.*Ceph cluster network traffic/);
         assert.match(err, /may be needed later: .*cluster network \(tcp port 7301 to 7568\)/);
         const named = [
           ...err.matchAll(
@@ -206,7 +206,7 @@ describe('the firewall of a cluster', { skip: whyNoLab }, () => {
     test('a file that somebody writes is not followed when it blocks Ceph', async () => {
       write(file());
       await until('the refusal of all', 30_000, () =>
-        firewall().nodes.every(({ refusal: why }) => why?.reason.includes('Ceph on its cluster network')),
+        firewall().nodes.every(({ refusal: why }) => why?.reason.includes('Ceph cluster network traffic')),
       );
       await allHave(/hook input priority filter; policy accept/);
     });
@@ -436,7 +436,7 @@ IN ACCEPT -p tcp -dport 9104`);
   test('the rules go with the cluster, with the agent, and when the firewall is switched off', async () => {
     const removed = lab.on('pve1', 'pvecm delnode pve3');
     assert.equal(removed.code, 0, removed.err);
-    assert.match(removed.err, /^warning: pve3 loses its firewall with the cluster/);
+    assert.match(removed.err, /^warning: pve3 loses its firewall on leaving the cluster/);
     await until('no table on pve3', 60_000, () => lab.run('pve3', 'nft list tables') === '');
     lab.run('spare1', '/var/lib/ringmaster/current/ringmaster-agent uninstall');
     assert.equal(lab.run('spare1', 'nft list tables'), '');

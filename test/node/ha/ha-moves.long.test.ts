@@ -200,7 +200,7 @@ void describe('moves of guests under HA', { skip: whyNoFencedLab }, () => {
     lab.run(source, `pvecm ha add ${LOCAL} && crm_resource --wait`);
     const { code, err } = lab.on(source, `pvecm ha standby ${source}`);
     assert.equal(code, 1);
-    assert.match(err, new RegExp(`vm:${LOCAL} cannot leave ${source}: no other node is allowed to run it`));
+    assert.match(err, new RegExp(`vm:${LOCAL} cannot leave ${source}: no other node is allowed to run the guest`));
     assert.equal(lab.run(source, `qm status ${LOCAL}`), 'status: running\n');
     isUntouched();
     lab.run(source, `qm stop ${LOCAL}`);

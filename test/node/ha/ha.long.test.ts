@@ -68,7 +68,7 @@ void describe('guests that HA manages', { skip: whyNoFencedLab }, () => {
 
   void test('one command brings the rest, and starts the guests, also on two nodes at once', async () => {
     const plan = lab.run('pve1', `pvecm ha add ${LOCAL} --plan ${FENCE}`);
-    assert.match(plan, /VM 7311: HA runs it on pve2 only/);
+    assert.match(plan, /VM 7311: HA runs the guest only on pve2/);
     const both = await lab.atOnce({
       pve1: `pvecm ha add ${SHARED} ${FENCE}`,
       pve3: `pvecm ha add vm:${LOCAL} ${FENCE}`,

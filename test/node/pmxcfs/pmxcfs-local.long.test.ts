@@ -167,7 +167,7 @@ describe('the program pmxcfs', { skip: whyNoLab }, () => {
     assert.equal(run('cat /etc/pve/went-on'), 'went-on\n');
     for (const node of ['pve1', NODE]) assert.notEqual(nodes.on(node, 'cat /etc/pve/local-only').code, 0, node);
     const [, aside = ''] =
-      /replaced by the cluster's state; they are backed up in ([^"]+)/.exec(
+      /replaced by the cluster's state; the local changes are backed up in ([^"]+)/.exec(
         run('cat /var/log/ringmaster/events.jsonl'),
       ) ?? [];
     assert.match(aside, /config\.db\.set-aside-/);

@@ -75,7 +75,7 @@ describe('the plan', () => {
     world.services.push({ id: 'dongle', node: 'pve1', onlyOn: 'pve1' }, { id: 'address', node: 'pve1', onlyOn: null });
     assert.match(
       planText(await planOf(world)),
-      /dongle while draining pve1: HA finds no other node.*HA stops address on pve1, and starts it on pve2/s,
+      /dongle while draining pve1: HA stops [^\n]+? because no other node can run it.*HA stops address on pve1, and starts it on pve2/s,
     );
     await endsWell(await SimulatedRun.begin(world, { shutDown: ['dongle'] }));
     assert.equal(world.services[0]?.node, 'pve1');
@@ -127,7 +127,7 @@ describe('a run', () => {
     const { hasNoout, inStandby } = world.node('pve1');
     assert.deepEqual([outcome?.kind, reboots(world), hasNoout, inStandby], ['aborted', [1, 0, 0], false, false]);
     assert.deepEqual(notes, [
-      'Maintenance did not wait for pve1. pve1 is offline.',
+      'Maintenance did not wait for pve1 to return. pve1 is offline.',
       "Ceph's osd.1 is down.",
       'VM 100 stays on pve2.',
     ]);
@@ -248,10 +248,13 @@ describe('a run', () => {
       resumed(run, { ...none, leave: ['100'] }),
       err('the choice "leave" is not available at this point'),
     );
-    assert.deepEqual(resumed(run, { ...none, shutDown: ['7'] }), err('this choice applies only to 100, not to 7'));
+    assert.deepEqual(
+      resumed(run, { ...none, shutDown: ['7'] }),
+      err('the selected action applies only to 100, not to 7'),
+    );
     assert.deepEqual(
       resumed(run, { ...none, accepts: true }),
-      err('the operation is not paused because of a problem that you can accept'),
+      err('the operation is paused, but not for a problem that can be accepted'),
     );
   });
 });

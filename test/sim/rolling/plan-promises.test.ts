@@ -65,7 +65,7 @@ test('a pause offers to migrate a guest that has got such a line since the plan'
   other.ownStorages = ['local'];
   assert.match(runText(await sim.lead()), /resume --migrate 100 +migrate anyway/);
   sim.killLeader();
-  assert.throws(() => sim.resume({ migrate: ['101'] }), /this choice applies only to 100, not to 101/);
+  assert.throws(() => sim.resume({ migrate: ['101'] }), /the selected action applies only to 100, not to 101/);
   assert.deepEqual((await sim.resume({ migrate: ['all'] })).pause?.ids, ['101']);
   assert.equal((await sim.resume({ copyDisks: ['101'] })).outcome?.kind, 'done');
 });

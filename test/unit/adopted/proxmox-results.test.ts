@@ -102,7 +102,7 @@ test('a migration is refused where the real manager undid it, and allowed where 
     assert.equal(why(stateAt(play, 0), guestIn(stateAt(play, 0)).vmid) === null, stayed, play);
   }
   const ruled = stateAt('against-strict', 0);
-  assert.equal(why(ruled, 107), 'The HA rule "licence" allows the guest on pve1, pve3 only.');
+  assert.equal(why(ruled, 107), 'The HA rule "licence" restricts the guest to pve1, pve3.');
   assert.equal(why(ruled, 100, 'pve3'), null);
   assert.match(why(ruled, 101) ?? '', /"near" prefers pve1, so HA would migrate the guest back/);
   assert.equal(
@@ -114,7 +114,7 @@ test('a migration is refused where the real manager undid it, and allowed where 
   // Proxmox VE 8 has groups only. The format is that of src/test/test-group-migrate1/groups in pve-ha-manager.
   const grouped = (options: string) =>
     stateAt('group', 0, { rules: '', groups: `group: fast\n\tnodes pve1,pve3\n${options}` });
-  assert.equal(why(grouped('\trestricted 1\n'), 100), 'The HA group "fast" allows the guest on pve1, pve3 only.');
+  assert.equal(why(grouped('\trestricted 1\n'), 100), 'The HA group "fast" restricts the guest to pve1, pve3.');
   assert.match(why(grouped(''), 100) ?? '', /prefers pve1, pve3/);
   assert.equal(why(grouped('\tnofailback 1\n'), 100), null);
 });

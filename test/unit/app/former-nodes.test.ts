@@ -61,6 +61,6 @@ test('the agent is blamed for an absent node only in a cluster that has one', ()
     const reports = [{ ...host, report: { ...host.report, agentVersion } }];
     return clusterView('demo', 'demo', reports, hosts, null, 1000)?.members[2]?.down?.why;
   };
-  assert.equal(why('1'), 'SSH works, but its agent is not responding');
+  assert.equal(why('1'), 'SSH works, but the agent on the host is not responding');
   assert.equal(why(''), 'SSH works, but the host does not report being a member of this cluster');
 });

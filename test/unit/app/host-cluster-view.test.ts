@@ -175,7 +175,7 @@ describe('the picture of a cluster', () => {
     const [member] = seen.members;
     assert.deepEqual([member?.machineFault, member?.trouble, member?.down], [trouble.reason, null, null]);
     assert.equal(seen.health.level, 'notice');
-    assert.match(seen.health.headline, /^The hostname, an address or a disk needs attention on 1 node: /);
+    assert.match(seen.health.headline, /^There is a host name, address or disk problem on 1 node: /);
   });
   test('a node that runs alone tells why; without a cause only what is known is shown', () => {
     const alone = witness({ local: 1, ring: [1] });

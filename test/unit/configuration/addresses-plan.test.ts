@@ -241,7 +241,10 @@ describe('new addresses for a running ring', () => {
     const none = proposedIn('10.8.0.0/24', state, () => false);
     assert.match(none.ok ? '' : none.error, /n1 has no address in 10\.8\.0\.0\/24; n2/);
     const two = proposedIn('10.0.0.0/8', state, () => true);
-    assert.match(two.ok ? '' : two.error, /n1 has 10\.0\.0\.1 and .* in that network: specify which address to use/);
+    assert.match(
+      two.ok ? '' : two.error,
+      /n1 has several addresses in that network \(10\.0\.0\.1 and .*\): specify which address to use/,
+    );
   });
 });
 

@@ -152,7 +152,7 @@ test('a typed node that has not joined gets a warning, and counts as absent', ()
   const live = factsOf(THREE, { ring: RING });
   const four = confOf([1, 1, 1, 1]);
   const { after, detail, trend } = rowOf('nodes', four, live);
-  assert.deepEqual([after, detail, trend], ['0', 'This excludes n4, which has not joined the cluster.', 'worse']);
+  assert.deepEqual([after, detail, trend], ['0', 'The count excludes n4, which has not joined the cluster.', 'worse']);
   const problems = editProblems(four, live);
   assert.deepEqual(problems.map(({ rule }) => rule).sort(), ['node-not-joined', 'worse-nodes']);
   for (const { line } of problems) assert.equal(lineAt(four, line), 'node {');

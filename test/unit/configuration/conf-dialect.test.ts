@@ -65,7 +65,10 @@ test('a mistake is no evidence of Corosync 2', () => {
 test('an inferred Corosync 2 gets a warning where Corosync 3 would refuse the file', () => {
   const text = conf('transport: udpu\nrrp_mode: passive\nsecauth: on', nodes(true));
   assert.match(dialectWarning(text)?.message ?? '', /^Corosync 3 would reject this file: /);
-  assert.equal(dialectWarning(text)?.why, 'It was validated for Corosync 2, because line 6 has rrp_mode: passive.');
+  assert.equal(
+    dialectWarning(text)?.why,
+    'The file was validated for Corosync 2, because line 6 contains rrp_mode: passive.',
+  );
   assert.equal(dialectWarning(conf('rrp_mode: passive')), null);
   assert.equal(dialectWarning(conf('transport: udpu\nsecauth: on')), null);
 });

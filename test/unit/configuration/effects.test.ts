@@ -131,7 +131,10 @@ describe('a rollout', () => {
     }
     await Promise.all([done, pass(1_000)]);
     assert.equal(plans, 2);
-    assert.equal(said[0], 'Waiting for another change, for at most 100 s: bob@pve2 is changing the firewall on pve2.');
+    assert.equal(
+      said[0],
+      'Waiting for another change to finish (timeout: 100 s): bob@pve2 is changing the firewall on pve2.',
+    );
   });
 
   test('is planned anew when another one has begun and ended since its plan', async () => {

@@ -46,7 +46,7 @@ describe('a confirmed file that brings no quorum', () => {
     assert.equal(whyReturn(both, 1, [fallback(2, conf(3))]), null, 'of another file');
   });
   test('gives way when a majority says the same, or has the older one already', () => {
-    assert.match(whyReturn(both, 1, [fallback(2)])?.reason ?? '', /left this node, n2 without quorum/);
+    assert.match(whyReturn(both, 1, [fallback(2)])?.reason ?? '', /this node, n2 had no quorum/);
     assert.notEqual(whyReturn(both, 1, [member(OLDER)]), null);
   });
   test('stays when a node has quorum with it', () => {

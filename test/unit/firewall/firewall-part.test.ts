@@ -458,7 +458,7 @@ describe('an upgrade of the agent', () => {
     await node.pass(2);
     assert.equal(node.stored.trial, null);
     assert.ok(node.kernel.startsWith(OLD_RULES));
-    assert.match(node.part.facts().firewall?.refusal?.reason ?? '', /allows SSH/);
+    assert.match(node.part.facts().firewall?.refusal?.reason ?? '', /SSH is allowed from that network/);
   });
 
   test('follows a file that means the same as before', async () => {

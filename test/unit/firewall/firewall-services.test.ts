@@ -75,7 +75,7 @@ describe('the cluster needs', () => {
     assert.equal(
       flowWords(ofCeph(CEPH)),
       "Ceph's monitors (tcp port 3300) and Ceph's monitors (tcp port 6789) from pve1, pve2 and pve3 to pve1 and pve2; " +
-        'Ceph on its public network (tcp port 6800 to 7568) and Ceph on its cluster network (tcp port 6800 to 7568) between pve1, pve2 and pve3',
+        'Ceph public network traffic (tcp port 6800 to 7568) and Ceph cluster network traffic (tcp port 6800 to 7568) between pve1, pve2 and pve3',
     );
     for (const { from, purpose, to } of ofCeph(CEPH))
       for (const { address } of [from, to])
@@ -185,7 +185,7 @@ for (const isOurs of [true, false])
       assert.match((await judged(rules())).refused, /monitors.*public network.*cluster network.*, by policy_in$/);
       assert.equal(
         (await judged(rules('IN Ceph(ACCEPT) -source 10.0.1.0/24'))).refused,
-        'Ceph on its cluster network (tcp port 6800 to 7568) between pve1, pve2 and pve3, by policy_in',
+        'Ceph cluster network traffic (tcp port 6800 to 7568) between pve1, pve2 and pve3, by policy_in',
       );
       const same = await judged(rules('IN SSH(ACCEPT)'), { before: rules() });
       assert.deepEqual(
@@ -198,7 +198,7 @@ for (const isOurs of [true, false])
       const some = rules('IN ACCEPT -p tcp -dport 3300,6789,6800:6801');
       assert.match(
         (await judged(some)).refused,
-        /^Ceph on its cluster network \(tcp port 6802 to 7568\) from pve1 to pve2/,
+        /^Ceph cluster network traffic \(tcp port 6802 to 7568\) from pve1 to pve2/,
       );
       const needed = ofCeph('[global]\nmon_host = 10.0.1.1');
       assert.match(
@@ -215,7 +215,7 @@ for (const isOurs of [true, false])
           'These connections are open now, but could not be reestablished: psql (tcp port 5432) from pve2 to fd00::5, by line 6 of cluster.fw.',
           'These connections are open now, but could not be reestablished: a recent exchange (udp port 51820) from 10.0.0.70 to pve2, by policy_in.',
           'These connections are open now, but could not be reestablished: node_exporter (tcp port 9100) from 10.0.0.50 to pve2, by policy_in.',
-          'The new rules close ports that may be needed later: Ceph on its public network (tcp port 7301 to 7568) and Ceph on its cluster network (tcp port 7301 to 7568) between pve1, pve2 and pve3, by policy_in.',
+          'The new rules close ports that may be needed later: Ceph public network traffic (tcp port 7301 to 7568) and Ceph cluster network traffic (tcp port 7301 to 7568) between pve1, pve2 and pve3, by policy_in.',
         ],
       });
       assert.doesNotMatch((await judged(after.replace('vmbr1', 'vmbr0'))).warnings.join(), /9100/);

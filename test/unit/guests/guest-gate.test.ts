@@ -117,7 +117,10 @@ test('the locks "suspended" and "mounted" let pass what Proxmox VE lets pass, un
   assert.deepEqual([machine.state, file()], ['running', 'memory: 16\n']);
   machine.state = 'off';
   write('lock: suspended\nvmstate: /state.raw\n');
-  await assert.rejects(power('start'), /only Proxmox VE can load its saved memory\. If you no longer need that memory/);
+  await assert.rejects(
+    power('start'),
+    /only Proxmox VE can load its saved memory\. If you no longer need the saved memory/,
+  );
   write('lock: suspended\n');
   await destroy();
   assert.equal(file(), undefined);

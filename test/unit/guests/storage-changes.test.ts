@@ -80,7 +80,7 @@ test('a wrong change is refused with its reason', () => {
     [add('dir', { path: '/a', server: 'b' }), /only valid for the storage type nfs/],
     [add('dir', { path: '/a', content: 'isos' }), /is not one of images/],
     [add('dir', { path: '/a', nodes: 'pve9' }), /no such cluster node 'pve9'/],
-    [add('nfs', { server: 'a' }), /needs a server and an export/],
+    [add('nfs', { server: 'a' }), /requires the options "server" and "export"/],
     [add('nfs', { server: 'a', export: '/b', path: '/srv' }), /would hide the storage data/],
     [set({ path: '/b' }), /can't change value of fixed parameter 'path'/],
     [set({ nodes: 'pve1' }), /guest 100 on pve2 would lose access to data:100/, disk],

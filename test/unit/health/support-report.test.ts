@@ -127,7 +127,7 @@ test('a report has the allowed files without their secrets, names a silent node,
   assert.match(own('pve1.log'), /update VM 100: -cipassword \[removed\] -ciuser ann/);
   assert.match(
     own('README.md'),
-    /pve4 is not responding, so its log is missing: no route[^]*health check is missing \(it broke/,
+    /pve4 is not responding, so its log is missing: no route[^]*health check results are missing \(it broke/,
   );
 
   const expected = await summaries(

@@ -153,7 +153,7 @@ test('an old corosync.conf after a power loss is named once', async () => {
   );
   assert.match(
     (await summary(logs)) ?? '',
-    /without a preceding shutdown; then it had version 4 of corosync.conf, and the others version 5\./,
+    /without a preceding shutdown; then it had version 4 of corosync.conf, while the other nodes had version 5\./,
   );
 });
 

@@ -122,7 +122,10 @@ test('a bomb is refused after a small part of it', async () => {
     for (; pieces < 10_000; pieces += 1) yield zeros;
   }
   const result = await explainFiles([{ name: 'bomb', writtenMs: 0, read }]);
-  assert.match(result.ok ? '' : result.error.message, /^bomb unpacks to more than 64 MiB without a line break/);
+  assert.match(
+    result.ok ? '' : result.error.message,
+    /^bomb contains more than 64 MiB of data without a line break when unpacked/,
+  );
   assert.ok(pieces < 10, String(pieces));
   assert.match(await refusal({ lines: gzipSync('a\n'.repeat(5e6)) }), /^lines was skipped after \d+ lines/);
   const layers = Array.from({ length: 9 }).reduce<Uint8Array>((inner) => gzipSync(inner), Buffer.from(pve1));
@@ -131,7 +134,7 @@ test('a bomb is refused after a small part of it', async () => {
 
 test('zeros are refused also where they pack little, and inside the first block of bzip2', async () => {
   const tar = made('truncate -s 80M zeros && tar c zeros | gzip -1');
-  assert.match(await refusal({ tar }), /^tar unpacks to more than 64 MiB without a line break/);
+  assert.match(await refusal({ tar }), /^tar contains more than 64 MiB of data without a line break when unpacked/);
   // `head -c 100M /dev/zero | bzip2` wrote these bytes.
   const bzip2 = Buffer.from(
     '425a68393141592653590e09e2df015f8e4000c0000008200030804d4642a025a90a80973141592653590e09e2df015f8e4000c0000008200030804d4642a025a90a80973141592653598a96d7a90064064400c00010000008200030cc0529a628045b128045e2ee48a70a1215d4532d60',

@@ -52,7 +52,7 @@ test('each program’s own account of a failure is told', async () => {
     ['pacemakerd[7]: error: pacemaker-based[8] terminated with signal 11 (Segmentation fault)', /killed by signal 11/],
     ["stonith-ng[7]: notice: Operation 'monitor' [8] for device 'ilo' returned: -62 (Timer expired)", /ilo: Timer/],
     ['crmd[7]: notice: Peer db2 was terminated (off) by db1 for db1: OK', /^db2 was powered off/],
-    ['pve-ha-lrm[7]: loop take too long (61 seconds)', /one loop iteration of its HA service had taken 61 s/],
+    ['pve-ha-lrm[7]: loop take too long (61 seconds)', /one cycle of its HA service took 61 s/],
     ["pve-ha-lrm[7]: lost lock 'ha_agent_db1_lock - cfs lock update failed", /HA had lost its lock/],
     ['pve-ha-lrm[7]: shutdown LRM, stop all services', /shut down cleanly/],
     ['pmxcfs[7]: [database] crit: missing directory inode (inode = 0000000000000009)', /config\.db is damaged/],
@@ -107,7 +107,10 @@ test('an error that no rule knows is quoted, also in a whole log', async () => {
 
 test('a node that loses all the nodes that its log names may be the one that was cut off', async () => {
   const lost = ['db2', 'db3'].map((node) => at(1, `db1 crmd[7]: notice: Node ${node} state is now lost`));
-  assert.match(await said(...lost), /db1 lost contact with all of them at once, so it may have been the isolated node/);
+  assert.match(
+    await said(...lost),
+    /db1 lost contact with all of these nodes at once, so it may itself have been isolated/,
+  );
 });
 
 test('an excerpt that ends before the new ring tells who has left', async () => {
@@ -162,7 +165,7 @@ test('a lesser incident does not hide the line that says more', async () => {
       at(1, 'db1 corosync[7]: [TOTEM ] A processor failed, forming new configuration.'),
       at(5, 'db1 corosync[7]: [TOTEM ] Failed to receive the leave message. failed: 2 3'),
     ),
-    'node 2 and node 3 dropped out: db1 lost contact with all of them at once, so it may have been the isolated node, and no known cause was found on either side.',
+    'node 2 and node 3 dropped out: db1 lost contact with all of these nodes at once, so it may itself have been isolated; no known cause was found on either side.',
   );
   const error = at(1, 'db1 /fence_ipmilan: Failed: Timed out waiting to power ON');
   assert.match(await said(error), /a fence device failed \(Timed out waiting to power ON\)/);
@@ -176,7 +179,7 @@ test('an exit status of Corosync is no crash, also when only systemd logs it', a
   const exit = (status: number): string =>
     at(1, `db1 systemd[1]: corosync.service: Main process exited, code=exited, status=${status}/n/a`);
   assert.match(await said(exit(18)), /a second Corosync instance was started, and exited/);
-  assert.match(await said(exit(8)), /refused to start \(it could not use its configuration\)/);
+  assert.match(await said(exit(8)), /refused to start \(its configuration could not be loaded\)/);
   const [other] = (await explained({ paste: exit(15) })).incidents;
   assert.match(`${other?.summary} ${other?.remedy}`, /with status 15\. The process exited on its own/);
 });

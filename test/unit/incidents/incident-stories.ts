@@ -243,7 +243,7 @@ export const STORIES: Readonly<Record<string, Story>> = {
     /in that time its NIC eno1 hung.*tso off/,
     () => cut().say(3, 125, 'kernel', 'e1000e 0000:00:1f.6 eno1: Detected Hardware Unit Hang:'),
   ),
-  'the paths to the storage fail': story('pve3: stall, disk', /while it had no path to mpatha/, () =>
+  'the paths to the storage fail': story('pve3: stall, disk', /while all storage paths to mpatha were down/, () =>
     paused().say(3, 95, 'multipathd', 'mpatha: remaining active paths: 0'),
   ),
   'a watchdog is set to panic': story('pve3: fenced', /its watchdog fenced it/, () =>

@@ -92,7 +92,7 @@ describe('a database', () => {
 
 test('an agent of another version is not told to remove itself from a host of Proxmox VE: it could unmount /etc/pve', () => {
   const foreign = foreignSoftware({ ...FREE, files: ['/usr/bin/pmxcfs'] });
-  assert.match(whyNotRemove({ foreign, version: '0.1.0-old' }, '0.1.0-new') ?? '', /Remove it by hand/);
+  assert.match(whyNotRemove({ foreign, version: '0.1.0-old' }, '0.1.0-new') ?? '', /Remove the agent manually/);
   assert.equal(whyNotRemove({ foreign, version: '0.1.0-new' }, '0.1.0-new'), null);
   assert.equal(whyNotRemove({ foreign: null, version: '0.1.0-old' }, '0.1.0-new'), null);
 });

@@ -98,7 +98,7 @@ test('a node that does not return gets its former version, and those after it ar
 
 test('no node is upgraded when the others have no quorum without it', async () => {
   const cluster = new Cluster(['a', 'b']);
-  await assert.rejects(cluster.run(), /Without a the others have no quorum/);
+  await assert.rejects(cluster.run(), /Without a the other nodes have no quorum/);
   assert.deepEqual(cluster.log, []);
 });
 

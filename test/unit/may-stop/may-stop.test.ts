@@ -65,7 +65,7 @@ describe('may a node stop', () => {
       'yes: two of three keep quorum',
       {},
       `Yes.
-  Without pve1 the others keep quorum: 2 of 3 votes, 2 needed.
+  Without pve1, the other nodes keep quorum: 2 of 3 votes, 2 needed.
   Until pve1 is back, the cluster cannot tolerate another node failure.
 `,
     ],
@@ -73,7 +73,7 @@ describe('may a node stop', () => {
       'yes, and another one may fail too',
       { nodes: 5 },
       `Yes.
-  Without pve1 the others keep quorum: 4 of 5 votes, 3 needed.
+  Without pve1, the other nodes keep quorum: 4 of 5 votes, 3 needed.
 `,
     ],
     [
@@ -128,7 +128,7 @@ describe('may a node stop', () => {
       { nodes: 5, more: { underWay: ['ann adds pve6. Wait for its end.'] } },
       `No: a cluster change is in progress.
   ann adds pve6. Wait for its end.
-  Without pve1 the others keep quorum: 4 of 5 votes, 3 needed.
+  Without pve1, the other nodes keep quorum: 4 of 5 votes, 3 needed.
 `,
     ],
     [
@@ -136,7 +136,7 @@ describe('may a node stop', () => {
       { nodes: 5, more: { apart: [2, 3, 4].map((id) => [id, 5] as const) } },
       `Yes, but pve5 would be cut off.
   pve5 reaches the others only through pve1.
-  Without pve1 the others keep quorum: 3 of 5 votes, 3 needed.
+  Without pve1, the other nodes keep quorum: 3 of 5 votes, 3 needed.
   Until pve1 is back, the cluster cannot tolerate another node failure.
 `,
     ],
@@ -151,7 +151,7 @@ describe('may a node stop', () => {
       'yes: the bundled engine lets the second of two nodes go on when the first stops in order',
       { nodes: 2, flags: ['2Node', 'WaitForAll'] },
       `Yes.
-  Without pve1 the others keep quorum: 1 of 2 votes, 1 needed.
+  Without pve1, the other nodes keep quorum: 1 of 2 votes, 1 needed.
   Until pve1 is back, the cluster cannot tolerate another node failure.
 `,
     ],
@@ -176,7 +176,7 @@ describe('may a node stop', () => {
         },
       },
       `Yes.
-  Without pve1 the others keep quorum: 3 of 4 votes, 3 needed.
+  Without pve1, the other nodes keep quorum: 3 of 4 votes, 3 needed.
   Until pve1 is back, the cluster cannot tolerate another node failure.
   The QDevice is not voting.
   Link 1 between pve2 and pve3 and 1 more are down.
@@ -192,7 +192,7 @@ describe('may a node stop', () => {
   g101 (101) and 103 stop with pve1.
   The other nodes have enough memory for them: migrate them first.
   Only pve1 has the disks of 103: no other node can start it until pve1 is back.
-  Without pve1 the others keep quorum: 4 of 5 votes, 3 needed.
+  Without pve1, the other nodes keep quorum: 4 of 5 votes, 3 needed.
 `,
     ],
     [
@@ -201,7 +201,7 @@ describe('may a node stop', () => {
       `Yes, but 2 guests stop.
   g101 (101) and g102 (102) stop with pve1.
   The other nodes do not have enough memory for g102 (102).
-  Without pve1 the others keep quorum: 4 of 5 votes, 3 needed.
+  Without pve1, the other nodes keep quorum: 4 of 5 votes, 3 needed.
 `,
     ],
     [
@@ -221,7 +221,7 @@ describe('may a node stop', () => {
   No other node can take it now.
   Proxmox VE HA restarts g101 (101) on another node.
   Only pve1 has the disks of g102 (102): no other node can start it until pve1 is back.
-  Without pve1 the others keep quorum: 4 of 5 votes, 3 needed.
+  Without pve1, the other nodes keep quorum: 4 of 5 votes, 3 needed.
 `,
     ],
     [
@@ -231,10 +231,10 @@ describe('may a node stop', () => {
         more: { guests: null, pacemaker: { moves: [{ resource: 'ip', to: 'pve2' }], stops: ['disk'] } },
       },
       `Yes, but disk stops.
-  Pacemaker cannot find another node for disk, which stops.
+  disk stops, because Pacemaker cannot find another suitable node.
   Pacemaker moves ip to pve2.
   The guests on pve1 could not be listed.
-  Without pve1 the others keep quorum: 4 of 5 votes, 3 needed.
+  Without pve1, the other nodes keep quorum: 4 of 5 votes, 3 needed.
 `,
     ],
     [
@@ -242,16 +242,16 @@ describe('may a node stop', () => {
       { nodes: 5, more: { guests: [guest(101)], pacemaker: { moves: [], stops: ['fence-pve3'] } } },
       `Yes, but 1 guest stops and fence-pve3 stops.
   g101 (101) stops with pve1.
-  Pacemaker cannot find another node for fence-pve3, which stops.
+  fence-pve3 stops, because Pacemaker cannot find another suitable node.
   The other nodes have enough memory for it: migrate it first.
-  Without pve1 the others keep quorum: 4 of 5 votes, 3 needed.
+  Without pve1, the other nodes keep quorum: 4 of 5 votes, 3 needed.
 `,
     ],
     [
       'yes: guests run on while the engine restarts',
       { nodes: 5, more: { kind: 'pause', guests: [guest(101)] } },
       `Yes.
-  Without pve1 the others keep quorum: 4 of 5 votes, 3 needed.
+  Without pve1, the other nodes keep quorum: 4 of 5 votes, 3 needed.
 `,
     ],
     [

@@ -56,7 +56,7 @@ test('the answer follows from the files of the tree', async () => {
   web (101) and db (102) stop with pve2.
   The other nodes do not have enough memory for db (102).
   Only pve2 has the disks of db (102): no other node can start it until pve2 is back.
-  Without pve2 the others keep quorum: 2 of 3 votes, 2 needed.
+  Without pve2, the other nodes keep quorum: 2 of 3 votes, 2 needed.
   Until pve2 is back, the cluster cannot tolerate another node failure.
 `,
   );

@@ -91,7 +91,7 @@ describe('a new node brings its guests and files along', () => {
     const plan = planArrival(['storage.cfg', 'own.cfg'], taken([], ['storage.cfg']));
     assert.deepEqual(plan.moves, [{ from: 'own.cfg', to: 'own.cfg' }]);
     assert.deepEqual(plan.sentences, [
-      'storage.cfg remains in the backup of the previous /etc/pve: the cluster has its own version',
+      'storage.cfg remains in the backup of the previous /etc/pve: the cluster has its own version of this file',
     ]);
   });
 

@@ -31,7 +31,7 @@ function answer({ adopted, cluster, details = {}, guests = [], kind = 'off', ope
   return answerText(mayStop(factsOf({ cluster: shown, guests, operations, details: all }, 1, kind)));
 }
 
-const QUORUM = '  Without pve1 the others keep quorum: 2 of 3 votes, 2 needed.\n';
+const QUORUM = '  Without pve1, the other nodes keep quorum: 2 of 3 votes, 2 needed.\n';
 const FRAGILE = '  Until pve1 is back, the cluster cannot tolerate another node failure.\n';
 
 test('a cluster with our agent', () => {

@@ -143,9 +143,15 @@ describe('with apt', { skip: !existsSync('/usr/bin/apt-get') && 'needs apt' }, (
     assert.deepEqual(valueOf(readRefresh(await node.sh(REFRESH_SCRIPT))), { problems: [denied] });
     assert.deepEqual(valueOf((await node.look()).waiting).updates, [{ name: 'tool', from: '1', to: '2' }]);
     node.put('etc/apt/sources.list', '');
-    assert.equal(errorOf(readRefresh(await node.sh(REFRESH_SCRIPT))), `No package list was refreshed. ${denied}`);
+    assert.equal(
+      errorOf(readRefresh(await node.sh(REFRESH_SCRIPT))),
+      `None of the package lists could be refreshed. ${denied}`,
+    );
     server.close().closeAllConnections();
-    assert.match(errorOf(readRefresh(await node.sh(REFRESH_SCRIPT))), /^No package list .* failed: Could not connect/);
+    assert.match(
+      errorOf(readRefresh(await node.sh(REFRESH_SCRIPT))),
+      /^None of the package lists .* failed: Could not connect/,
+    );
     assert.ok(!existsSync(join(node.root, 'var/lib/apt/periodic/update-success-stamp')));
   });
 

@@ -84,7 +84,7 @@ export function bridgeByNetworkd(file: NetworkFile | null, card: Card, bridge: s
   }
   settings.push(...iaidLines(iaid, settings));
   const prefix = prefixBefore(file.path, bridge);
-  if (prefix === undefined) return err(`no file name for ${bridge} could be found that sorts before ${file.path}`);
+  if (prefix === undefined) return err(`could not find a file name for ${bridge} that sorts before ${file.path}`);
   // A file that may serve other cards too stays as it is.
   const isOwn = posix.dirname(file.path) === NETWORKD_FOLDER && matches.join() === `Name=${card.name}`;
   const files = networkdFiles(card, bridge, settings, { prefix, portPath: isOwn ? file.path : undefined });

@@ -63,7 +63,7 @@ export function setUpNetwork(files: RootFiles, settings: ContainerSettings, isNe
   if (isNew && system.service !== null) notes.push(...enableService(files, system.service));
   if (!system.startsAtBoot(files))
     notes.push(
-      `the container does not start ${system.name} at boot, so the generated network configuration is not used`,
+      `${system.name} is not enabled at boot in the container, so the generated network configuration is not used`,
     );
   return notes;
 }

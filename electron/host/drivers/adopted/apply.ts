@@ -34,7 +34,7 @@ async function askOtherTrials({ nodes }: Pick<Survey, 'nodes'>): Promise<string[
   return running.flatMap(({ name }, at) =>
     answers[at]?.endsWith('left') === true
       ? [
-          `${name} has an earlier unconfirmed change whose rollback timer is not running. If you apply now, that timer is restarted and the new change is rejected.`,
+          `${name} has an earlier unconfirmed change whose rollback timer is not running. If you apply now, the new change will be rejected, and the timer for the earlier change will be restarted.`,
         ]
       : [],
   );
@@ -118,7 +118,7 @@ export async function applyAdopted(
   // The link test only warns, and the user has seen its result in the plan.
   const { survey, plan, fencing } = await planAdoptedConf(fleet, history, clusterId, request, { testsLinks: false });
   if (plan.method !== request.method)
-    throw new Error('The change now needs a different apply method than planned. Review the plan again.');
+    throw new Error('The change can no longer be applied with the planned method. Review the plan again.');
   if (digestOf(survey.present) !== plan.baseDigest)
     throw new Error('corosync.conf has changed since the plan was created.');
   const renumbered = whyNotAnnounced(plan, request.version);

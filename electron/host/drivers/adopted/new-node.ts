@@ -187,7 +187,11 @@ function corosyncCheck({ nodes, manager }: Survey, facts: AdoptedFacts | null, n
     return { ...check, state: 'fail', detail: `These releases are incompatible: Corosync ${versions}.` };
   }
   return facts.versions.corosync !== null && facts.versions.corosync === here?.versions.corosync
-    ? { ...check, state: 'pass', detail: `Corosync ${facts.versions.corosync}, as in the cluster.` }
+    ? {
+        ...check,
+        state: 'pass',
+        detail: `The host has Corosync ${facts.versions.corosync}, the same version as the cluster.`,
+      }
     : { ...check, state: 'warn', detail: `Corosync ${versions}: upgrade to matching versions soon.` };
 }
 

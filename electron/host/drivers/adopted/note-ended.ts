@@ -46,7 +46,7 @@ export function noteEnded(
         stayed || [begun.before, baseline?.before ?? begun.before].some((text) => sameSettings(present, text));
       const reason = isKnown
         ? 'This app was not running when the confirmation period ended.'
-        : `This app was not running when the confirmation period ended, and ${nodeName} has neither the old nor the new file now.`;
+        : `This app was not running when the confirmation period ended. The current corosync.conf on ${nodeName} matches neither the old version nor the new one.`;
       history.add(cluster, {
         ...what,
         endedMs: nowMs,

@@ -100,7 +100,7 @@ function describeFileOnDisk({ nodes, present, status }: PlanSurvey, facts: Reado
   return [
     `corosync.conf on disk differs from the configuration that Corosync is running${keys.length === 0 ? '' : `, in ${listed(keys)}`}.`,
     ...(waiting.length === 0 ? [] : [`An earlier edit is waiting for Corosync to be restarted on ${listed(waiting)}.`]),
-    'This plan is based on the running configuration, which a rollback restores. The file on disk is kept as corosync.conf.bak.',
+    'This plan is based on the running configuration, and a rollback restores that configuration. The current file on disk is kept as corosync.conf.bak.',
   ].join(' ');
 }
 

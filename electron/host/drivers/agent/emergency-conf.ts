@@ -55,7 +55,7 @@ export async function emergencyConf({ nodes, text, author, operation, onStep }: 
     output: [...compared, ...failed, ...away],
   });
   if (failed.length > 0) throw new Error(`The file could not be installed on some nodes. ${failed.join('. ')}`);
-  if (distinct.size > 1) throw new Error('corosync.conf differs between the nodes. Repeat the emergency change.');
+  if (distinct.size > 1) throw new Error('corosync.conf differs between the nodes. Apply the emergency change again.');
   const [first] = reachable;
   if (first === undefined) throw new Error(NO_NODE_REACHABLE);
   await first.client.publishLocalConf(`${operation}.tree`);

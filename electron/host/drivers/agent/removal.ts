@@ -36,7 +36,7 @@ export async function planRemoval(
   const agent = memberBeside(fleet, clusterId, nodeIds);
   const plan = await (more === undefined ? agent.planRemoval(node) : agent.planRemoval(node, more));
   if (more !== undefined && plan.nodes === undefined)
-    throw new Error('The agent on this node is older and can remove only one node at a time. Upgrade it first.');
+    throw new Error('The agent on this node is too old to remove more than one node at a time. Upgrade it first.');
   return plan;
 }
 

@@ -161,7 +161,7 @@ function whyNotInService(name: string, { engine, fileSystem }: NodeReport): stri
 }
 
 const quorumNeeds = (name: string): string =>
-  `Without ${name} the others have no quorum, so writes to /etc/pve pause while its agent restarts. To upgrade this node anyway, open its menu under Hosts and choose "Reinstall the agent".`;
+  `Without ${name} the other nodes have no quorum, so writes to /etc/pve would pause while the agent restarts. To upgrade this node anyway, open its menu under Hosts and choose "Reinstall the agent".`;
 
 /** Why the others cannot go on without this node, by the report of one of them; null when they can. Pure. */
 function whyNotWithout(name: string, nodeId: number, other: NodeReport | undefined): string | null {

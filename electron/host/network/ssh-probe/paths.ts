@@ -119,7 +119,7 @@ function findPortGap({ host, link, facts }: End, conf: string | null): Gap | nul
     : null;
 }
 
-const MULTICAST_GAP = createGap('Multicast', 'this test requires the agent', 'Use omping to test it.');
+const MULTICAST_GAP = createGap('Multicast', 'this test requires the agent', 'Use omping to test multicast.');
 
 /** `facts`: by host id. A host without them takes no part. */
 export function planPaths(

@@ -162,7 +162,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, ti
     const migrate = (vmid: number) =>
       on.app.api.changeGuests(on.cluster.id, { kind: 'move', vmids: [vmid], target: 'pve2' });
     show('against-strict', 0);
-    await assert.rejects(migrate(100), /The HA rule "licence" allows the guest on pve1, pve3 only/);
+    await assert.rejects(migrate(100), /The HA rule "licence" restricts the guest to pve1, pve3/);
     assert.ok(!existsSync(hosts.path('pve1', 'root/qm.log')));
     for (const name of NAMES) {
       mkdirSync(hosts.path(name, 'etc/pve/nodes/pve1/qemu-server'), { recursive: true });

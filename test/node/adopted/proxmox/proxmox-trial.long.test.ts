@@ -133,7 +133,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 600_00
       );
       for (const flow of [
         /^These files block replication \(tcp port 22\)/,
-        /Ceph on its cluster network \(tcp port 6800 to 7568\) between pve1, pve2 and pve3/,
+        /Ceph cluster network traffic \(tcp port 6800 to 7568\) between pve1, pve2 and pve3/,
         /the storage backups \(tcp port 8007\) from pve1, pve2 and pve3 to 10\.231\.2\.9/,
         /the fence device bmc \(udp port 623\) from pve1 and pve3 to 10\.231\.2\.8/,
       ])
@@ -145,7 +145,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab || whyNoStandIn, timeout: 600_00
       const operation = await onTrial(rules(...allowed, 'IN DROP -p tcp -dport 9100'));
       assert.match(
         JSON.stringify(on.endedOperation(operation)),
-        /New connections succeed for [^"]*Ceph on its cluster network/,
+        /New connections succeed for [^"]*Ceph cluster network traffic/,
       );
       assert.deepEqual(on.cluster.firewallChange?.warnings, [
         'These connections are open now, but could not be reestablished: perl (tcp port 9100) from pve3 to pve2, by line 8 of cluster.fw.',

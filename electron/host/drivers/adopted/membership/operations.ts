@@ -125,7 +125,7 @@ export const removeWith = (planRemoval: PlanRemoval): RemovalMethods => ({
       const prepared = await planRemoval(fleet, clusterId, nodeIds);
       if (prepared.removal.regainsQuorum === true && !isOff)
         throw new Error(
-          `${name} has no quorum. Confirm that ${listed(names)} cannot be running; otherwise, the removal can cause split brain.`,
+          `${name} has no quorum. Confirm that there is no possibility of ${listed(names)} still running; otherwise, the removal can cause split brain.`,
         );
       return prepared;
     };

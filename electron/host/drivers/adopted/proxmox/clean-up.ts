@@ -248,7 +248,7 @@ export const leftoverWords = (fleet: Fleet, clusterId: string, name: string): Pr
       const canClean = leftovers.some(({ cleaning }) => cleaning !== null);
       if (leftovers.length === 0)
         return [
-          `/etc/pve has no leftover entries for ${name}. Keep the node off until it is reinstalled or separated.`,
+          `/etc/pve has no leftover entries for ${name}. Keep the node powered off until it is reinstalled or separated from the cluster.`,
         ];
       return canClean ? [...sentences, 'You can clean up the leftover entries on the Topology page.'] : sentences;
     },

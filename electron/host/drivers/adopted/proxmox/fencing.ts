@@ -31,7 +31,7 @@ export function fencingOfProxmox(version: string, status: string): Fencing | nul
     : {
         sentence,
         advice:
-          'This version cannot disarm HA (pve-ha-manager 5.1.3 can). Before the change, stop pve-ha-lrm on every node, then pve-ha-crm on every node. Start both afterwards.',
+          'Disarming HA requires pve-ha-manager 5.1.3 or later. Before the change, stop pve-ha-lrm on every node, then pve-ha-crm on every node. Start both services afterward.',
         canDisarm: false,
         disarm: null,
       };

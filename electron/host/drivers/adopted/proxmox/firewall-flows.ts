@@ -170,7 +170,7 @@ export async function beginProof(
         const lost = (await once()).length === 0 ? [] : await once();
         if (lost.length > 0)
           throw new Error(
-            `With the new rules, ${node.name} cannot resolve ${listed(lost)}, but must be able to at its next start. Allow outgoing DNS, or use /etc/hosts.`,
+            `With the new rules, ${node.name} cannot resolve ${listed(lost)}. Name resolution is required at the next start. Allow outgoing DNS, or use /etc/hosts.`,
           );
       }),
     );
@@ -186,12 +186,14 @@ export async function beginProof(
       ...(mutual.length === 0
         ? []
         : [
-            `New connections are blocked for ${flowWords(mutual)}. knet still works, because both nodes of a link send packets to each other.`,
+            `New connections are blocked for ${flowWords(mutual)}. The knet links still work, because the nodes at both ends of a link send packets to each other.`,
           ]),
       ...(still.length === 0
         ? []
-        : [`There was no reply for ${flowWords(still)} with either the old or the new rules.`]),
-      ...(untried.length === 0 ? [] : [`Only the rule files were checked for ${flowWords(untried)}.`]),
+        : [`Connection tests for ${flowWords(still)} received no reply with either the old or the new rules.`]),
+      ...(untried.length === 0
+        ? []
+        : [`Connections for ${flowWords(untried)} were not tested; they were only checked against the rule files.`]),
     ];
   };
 }

@@ -74,7 +74,9 @@ function haProgress(service: Service, request: ProxmoxRequest, hasMigrated: bool
   if (request.kind === 'start') return isStarting ? starts : verbose === 'started' ? null : waits;
   if (request.kind !== 'move') return state === 'request_stop' ? stops : state === 'stopped' ? null : waits;
   if (node !== request.target)
-    return hasMigrated ? failed(`The guest is on ${node}: the migration failed, or HA has undone it.`) : waits;
+    return hasMigrated
+      ? failed(`The guest is on ${node}: the migration failed, or HA has moved the guest again.`)
+      : waits;
   return isStarting ? starts : null;
 }
 

@@ -113,7 +113,7 @@ export function whyBarred(ha: RuledHa, { sid }: Service, target: string): string
   for (const rule of rulesOf(ha, sid)) {
     const name = haRuleName(rule.id, rule.isGroup);
     if (rule.kind === 'only' && !listRuleNodes(rule).includes(target))
-      return `${name} allows the guest on ${listRuleNodes(rule).join(', ')} only.`;
+      return `${name} restricts the guest to ${listRuleNodes(rule).join(', ')}.`;
     const isRival = (one: Service): boolean =>
       one.node === target && !one.isIgnored && !partners.has(one.sid) && rule.sids.includes(one.sid);
     const rival = rule.kind === 'apart' ? ha.services.find(isRival) : undefined;

@@ -74,7 +74,7 @@ export function planRejoin(member: Member, name: string, cluster: PveContents, i
         ]
       : []),
   ];
-  const title = `The cluster had a node named ${name}`;
+  const title = `A former cluster node was also named ${name}`;
   return {
     checks:
       warnings.length === 0 ? [] : [{ id: `former-node-${name}`, title, state: 'warn', detail: warnings.join(' ') }],

@@ -133,7 +133,7 @@ function restoreStep({ host, member }: HostJoin, database: Backup): HostAction {
         log(`Its /etc/pve is restored from ${archive}. ${output}`.trim());
       } catch (error) {
         const commands = `systemctl stop corosync pve-cluster; rm /etc/corosync/authkey /etc/corosync/corosync.conf; tar -xzf ${quote(archive)} -C /; systemctl start pve-cluster`;
-        const advice = `${host.name} may be partly joined. To restore it, run this on its console: ${commands}`;
+        const advice = `${host.name} may have partially joined the cluster. To make it a standalone host again, run the following on its console: ${commands}`;
         throw new Error(`${fullSentence(error)} ${advice}`, { cause: error });
       }
     },

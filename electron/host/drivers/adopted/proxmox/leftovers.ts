@@ -96,7 +96,7 @@ export function leftoversOf(node: FormerNode): FoundLeftover[] {
     return [
       byHand(
         'unplaced',
-        `corosync.conf has no name for ${listed(unplaced)}, so ${name} may be a member. Add that host to this app, or set the name in its nodelist entry. No cleanup is offered until then.`,
+        `corosync.conf lists ${listed(unplaced)} without a node name, so ${name} may still be a cluster member. Add that host to this app, or set the name in its nodelist entry. No cleanup is offered until then.`,
       ),
     ];
   const keys = wasNode ? findFormerKeys(node) : [];
@@ -139,7 +139,7 @@ function corosync({ corosync: state, name }: FormerNode): FoundLeftover[] {
   return [
     {
       id: 'corosync',
-      text: `${name} ${does} with the old corosync.conf and the cluster's key. It is not notified of its removal. ${again}`,
+      text: `${name} ${does} with the old corosync.conf and the cluster's key. The node is not notified that it has been removed. ${again}`,
       cleaning: 'Stop Corosync there permanently. Its /etc/pve stays read-only, so no guest starts.',
       goes: [],
       isCertain: true,
@@ -180,7 +180,7 @@ function keysOfNode(
     if (silent.length > 0)
       return byHand(
         id,
-        `${text} The app removes this key only after verifying that ${listed(silent)} ${silent.length === 1 ? 'does' : 'do'} not use the same key.`,
+        `${text} The app cannot remove this key until it has verified that ${listed(silent)} ${silent.length === 1 ? 'does' : 'do'} not use the same key.`,
       );
     const cleaning = `Remove ${goes.length === 1 ? 'this line' : `these ${goes.length} lines`}.`;
     return { id, text, cleaning, goes, isCertain, command: null, how: { kind: 'remove-lines', path, lines: goes } };
@@ -222,7 +222,7 @@ function hostKeys(node: KeyOwner): FoundLeftover[] {
     (_line, key) => keys.includes(key),
     (key) => ({
       isCertain: own.includes(key),
-      text: `A host key for ${node.name} is in /etc/pve/${KNOWN_HOSTS}: SSH would refuse a new node of that name or address.${own.includes(key) ? '' : ' It may belong to another machine of that name.'}`,
+      text: `A host key for ${node.name} is in /etc/pve/${KNOWN_HOSTS}: SSH would refuse a new node of that name or address.${own.includes(key) ? '' : ' The key may belong to another machine with the same name.'}`,
     }),
   );
 }
@@ -256,7 +256,7 @@ const inLists = (node: FormerNode): FoundLeftover[] =>
       const said = {
         id,
         text: `${subject} lists ${node.name}.`,
-        cleaning: `Keep only ${listed(rest.map(nameIn))} in its node list.`,
+        cleaning: `Keep only ${listed(rest.map(nameIn))} in the node list of this entry.`,
         goes: entries.filter((entry) => !stays(entry)),
       };
       return byTool(node, path, said, [...set(section), '--nodes', rest.join()]);
@@ -309,7 +309,7 @@ function guestsOf(node: FormerNode, guests: ReadonlyMap<string, string>): FoundL
     return [
       byHand(
         'folder',
-        `${stays} ${name} has its own copies of these files and may run the guests. Do not move the guests to a cluster member. To keep them on ${name}, delete their configuration files in this cluster, but not their disks.`,
+        `${stays} ${name} has its own copies of these files and may be running the guests. Do not move the guests to a cluster member. To keep the guests on ${name}, delete their configuration files in this cluster, but not their disks.`,
       ),
     ];
   if (isOn)
@@ -347,7 +347,7 @@ function guestsOf(node: FormerNode, guests: ReadonlyMap<string, string>): FoundL
       const moves = files.map((file) => move(file, home));
       return byHand(
         `guests for ${home}`,
-        `${twice} This command then moves ${listed(files)} to ${home}:`,
+        `${twice} Then run this command to move ${listed(files)} to ${home}:`,
         moves.join(' && '),
       );
     }),

@@ -117,7 +117,7 @@ export function describeLeftBehind(contents: PveContents, name: string): string[
   const isNaming = (path: string, text: string): boolean =>
     path === 'ceph.conf' ? text.split(/[^\w-]+/).includes(name) : nodesNamedIn(new Map([[path, text]])).includes(name);
   const naming = [...contents.texts].flatMap(([path, text]) => (isNaming(path, text) ? path : []));
-  const folder = hasFolder(contents, name) ? `, and /etc/pve/nodes/${name} stays` : '';
+  const folder = hasFolder(contents, name) ? `, and the directory /etc/pve/nodes/${name} is not deleted` : '';
   return [
     `The SSH key of ${name} can still log in to every node${folder}. You can remove the leftover entries on the Topology page afterward.`,
     ...(naming.length === 0 ? [] : [`These files in /etc/pve still refer to ${name}: ${listed(naming)}.`]),

@@ -165,7 +165,7 @@ export const planProxmoxRemoval: PlanRemoval = async (fleet, clusterId, wanted) 
     ],
   });
   const regainsQuorum = deletions.some(({ expectedVotes }) => expectedVotes !== null);
-  const splitBrain = `The removal lowers the expected votes. If ${listed(names)} can still run, this causes split brain: two nodes may run the same guest.`;
+  const splitBrain = `The removal lowers the expected votes. Unless you keep ${listed(names)} powered off, this can cause split brain: two nodes may run the same guest.`;
   const removal = {
     ...describeRemoval(survey, nodeIds, after),
     guests: names.flatMap((name) => listGuests(contents, name)),

@@ -145,7 +145,7 @@ export function describeSeparationLosses(facts: SeparationFacts): string[] {
   return [
     ...when(
       storages.length > 0,
-      `${name} and the cluster can both still write to ${listed(storages)}. First make sure that each storage is used only by this node or only by the cluster.`,
+      `${name} and the cluster can both still write to ${listed(storages)}. First make sure that each storage is used either by ${name} or by the cluster, not by both.`,
     ),
     ...when(
       own.length > 0,
@@ -153,7 +153,7 @@ export function describeSeparationLosses(facts: SeparationFacts): string[] {
     ),
     ...when(
       foreign.length > 0,
-      `${name} keeps copies of the configuration files for the cluster's ${describeGuests(foreign)} in /etc/pve/nodes and cannot join a cluster until these copies are deleted. ${removal}`,
+      `${name} keeps copies of the configuration files of the cluster's ${describeGuests(foreign)} in /etc/pve/nodes. It cannot join a cluster until you delete these copies. ${removal}`,
     ),
     `Root SSH logins still work in both directions between ${name} and ${listed(others)}. Edit /etc/pve/priv/authorized_keys on both sides: on the separated node, remove the cluster's keys; on the cluster, remove that node's keys.`,
     `${name} keeps a copy of the cluster's users, API tokens, backup jobs, storage passwords and CA key.`,

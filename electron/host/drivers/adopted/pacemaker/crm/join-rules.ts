@@ -133,7 +133,7 @@ function findHostProblems(seed: CrmFacts, host: JoiningHost): string[] {
       `${crm.name} has crmsh ${crm.version.major}, and ${seed.name} has crmsh ${seed.version?.major}. Install the same version.`,
     new Set(nics).size < nics.length && `crmsh needs a separate NIC for each link of ${crm.name}.`,
     secondary.length > 0 &&
-      `crmsh 4 uses the first address of a NIC, which is not ${listed(secondary)} on ${crm.name}.`,
+      `crmsh 4 can use only the first address of a NIC, so it cannot use ${listed(secondary)} on ${crm.name}.`,
   ].filter((problem) => problem !== false);
 }
 

@@ -122,7 +122,7 @@ export function planHostJoin(join: HostJoin): HostStep[] {
   const restoreMembers: HostAction = chainActions(
     {
       id: `undo-members-${name}`,
-      title: 'Restore and reload the files on the existing cluster nodes',
+      title: 'Restore the saved files on the existing cluster nodes and reload corosync.conf',
       where: seed.host.name,
     },
     [waitUntilLeft, ...onMembers.map(({ restore }) => restore), reloadStep(`undo-reload-${name}`, members)],

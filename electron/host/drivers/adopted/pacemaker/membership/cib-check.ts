@@ -21,7 +21,7 @@ async function listCibs(host: Host): Promise<CibCopy[]> {
 
 export async function checkCib(host: Host, members: readonly Host[]): Promise<{ check: Check; losses: string[] }> {
   const conclude = (state: Check['state'], detail: string, losses: string[] = []) => ({
-    check: { id: 'cib', title: 'The host’s CIB cannot overwrite the cluster’s CIB', state, detail },
+    check: { id: 'cib', title: 'No risk of the host’s CIB overwriting the cluster’s CIB', state, detail },
     losses,
   });
   let copies: CibCopy[][];
@@ -43,7 +43,7 @@ export async function checkCib(host: Host, members: readonly Host[]): Promise<{ 
   if (isStoppedWithResources(ofMembers.flat()))
     return conclude(
       'fail',
-      `Pacemaker is stopped on every member, so ${name} cannot be put into standby before it starts. Start Pacemaker on the members first.`,
+      `Pacemaker is stopped on every member, so ${name} cannot be put into standby before Pacemaker starts on that node. Start Pacemaker on the members first.`,
     );
   if (own.length === 0) return conclude('pass', 'It has no CIB.');
   const mayMatter = own.some(({ hasResources, version }) => hasResources || version === null);

@@ -42,7 +42,7 @@ export function checkAddition({ isMember, offline, present, server }: Addition):
     nodelist.some(({ votes }) => votes !== 1) &&
       'A QDevice needs one vote per node, and pcs would drop "quorum_votes". Remove that key under Configuration first.',
     conflicts.length > 0 &&
-      `A QDevice cannot be combined with ${listed(conflicts)}, which pcs removes only from a stopped cluster. Change that under Configuration first.`,
+      `A QDevice cannot be combined with ${listed(conflicts)}, which pcs can remove only while the cluster is stopped. Remove the conflicting options under Configuration first.`,
     server.facts.servedClusters.includes(totem.clusterName ?? '') &&
       `corosync-qnetd on ${name} already serves a cluster named ${totem.clusterName ?? ''}, and cannot distinguish two clusters with the same name. Choose another host.`,
   ]);

@@ -155,7 +155,7 @@ function byPassword(target: PcsHost): Authorization {
     command: "usermod --password '!' hacluster",
   });
   const locked = `The account is locked on ${host.name}, and pcs before 0.10.8 needs its password. Unlock it there: passwd --unlock hacluster`;
-  const reason = 'pcs before 0.10.8 needs it for "pcs host auth". The app does not store it.';
+  const reason = 'pcs before 0.10.8 needs the password for "pcs host auth". The app does not store it.';
   return {
     checks: facts.account === 'locked' ? [{ id, title: 'hacluster can log in', state: 'fail', detail: locked }] : [],
     passwords: [
