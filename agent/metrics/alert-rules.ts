@@ -172,7 +172,7 @@ const ruleText = ({ after, expression, name, remedy, severity, summary }: Alert)
 `;
 
 export const alertRules = (): string =>
-  `# Alert rules for the metrics of "pvecm metrics". Name this file under rule_files in prometheus.yml.
+  `# Alert rules for the metrics of "pvecm metrics". Add this file to rule_files in prometheus.yml.
 groups:
   - name: ringmaster
     rules:${ALERTS.map(ruleText).join('')}`;

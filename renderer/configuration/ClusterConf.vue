@@ -233,7 +233,7 @@ watch(
     >
       <OldDialect v-if="!keepsRings" v-model="text" :engine="cluster.engine" class="banner" />
       <Banner v-if="isStuck" tone="quiet" class="banner" data-testid="conf-no-quorum">
-        Applying a change requires quorum. A repair can install your edit without quorum.
+        Applying a change requires quorum. Without quorum, you can apply it by repairing the cluster.
         <template v-if="canRepair(cluster)" #action>
           <Button size="s" data-testid="conf-repair" @click="openRepair(cluster.id)">Repair…</Button>
         </template>

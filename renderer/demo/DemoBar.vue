@@ -15,7 +15,7 @@ const why = computed(() => {
   if (real.value !== null) return `${real.value.name} is a real cluster. Only the demo hosts are simulated.`;
   return fleet.hosts.every((host) => host.simulated === true)
     ? 'The demo nodes run inside the app.'
-    : 'The demo nodes run inside the app. Your own hosts are real.';
+    : 'The demo nodes run inside the app. Changes to your own hosts still take effect.';
 });
 
 /** The things to try take the place of the reason, once the demo's cluster is there. */

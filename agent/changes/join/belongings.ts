@@ -185,7 +185,7 @@ export async function bringBelongings(self: Node, files: readonly OwnFile[]): Pr
       if (!(await putNew(self.tree, to, files.find(({ path }) => path === from)?.contents ?? '')))
         throw new Error('EEXIST');
     } catch (error) {
-      const why = errnoOf(error) === 'EEXIST' ? 'the destination path or VMID is now already in use' : String(error);
+      const why = errnoOf(error) === 'EEXIST' ? 'the destination path or VMID is now in use' : String(error);
       said = said.filter((sentence) => !sentence.startsWith(`guest ${former} is imported`));
       said.push(`${from} remains in the backup of the previous /etc/pve: ${why}`);
       continue;

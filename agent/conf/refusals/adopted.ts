@@ -39,7 +39,7 @@ export const changesProxmoxWitness: RefusalRule = ({ before, after, changes, fac
   if (!isRunningProxmox(facts) || old === next) return null;
   return {
     rule: 'proxmox-qdevice',
-    reason: `An edit cannot set up or remove a QDevice, because its certificates and its service must change too. Use the QDevice action in the app, or run "pvecm qdevice setup ${quote(next ?? old ?? '')}" or "pvecm qdevice remove" on any node.`,
+    reason: `A QDevice cannot be set up or removed by editing corosync.conf, because its certificates and its service must change too. Use the QDevice action in the app, or run "pvecm qdevice setup ${quote(next ?? old ?? '')}" or "pvecm qdevice remove" on any node.`,
     causes: changes.filter(
       (one) => isKeyOf(one, 'quorum.device.net', 'host') || isKeyOf(one, 'quorum.device', 'model'),
     ),

@@ -19,7 +19,7 @@ export const lacksQDeviceSetup: RefusalRule = (proposal) =>
     ? {
         rule: 'qdevice-not-set-up',
         reason:
-          'An edit cannot set up a QDevice, because the nodes need credentials for it. Use the QDevice action in the app, or run "pvecm qdevice setup".',
+          'A QDevice cannot be set up by editing corosync.conf, because the nodes need credentials for it. Use the QDevice action in the app, or run "pvecm qdevice setup".',
         causes: proposal.changes.filter((change) => isKeyOf(change, 'quorum.device', 'model')),
       }
     : null;

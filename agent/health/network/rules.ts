@@ -163,7 +163,7 @@ const CELL_RULES: readonly CellRule[] = [
     provenWhenDisturbed: true,
     applies: (cell) => isCut(cell) && worksForEngine(cell),
     say: (place, on) => ({
-      message: `The network could not be measured ${place.words}${on.words}. Cluster traffic itself is not affected.`,
+      message: `The network test could not be run ${place.words}${on.words}. Cluster traffic itself is not affected.`,
       remedy: `To run the measurement, allow UDP port ${list(place.cells.flatMap(({ to }) => on.address(to)?.port ?? []))} between the nodes.`,
     }),
   },

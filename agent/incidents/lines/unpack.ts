@@ -291,7 +291,8 @@ export class Unpacker {
   };
 
   async #open(file: SavedFile, place: Place): Promise<void> {
-    if (KERNEL_TABLES.test(file.name)) return this.#to.passOver(file.name, 'is a copy from /proc or /sys.');
+    if (KERNEL_TABLES.test(file.name))
+      return this.#to.passOver(file.name, 'is a copy of a file in /proc or /sys, not a log.');
     const source = this.#counted(file.read(), () => undefined);
     try {
       const first: Uint8Array[] = [];

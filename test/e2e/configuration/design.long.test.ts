@@ -116,7 +116,7 @@ test('a deleted node and a typed QDevice lead to their procedures, one after the
   await button('Remove demo3…').click();
   await run(at('remove-confirm'), 'remove-node');
   await button('Remove demo3…').waitFor({ state: 'detached' });
-  await waitForText('problems', 'An edit cannot set up a QDevice');
+  await waitForText('problems', 'A QDevice cannot be set up by editing corosync.conf');
   await button('Set up the QDevice…').click();
   assert.equal(await at('witness-dialog').getByLabel('Host', { exact: true }).inputValue(), demo.hostId('spare1'));
   await waitForText('witness-from-draft', 'The QDevice will use the ffsplit algorithm');

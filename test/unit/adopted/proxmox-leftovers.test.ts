@@ -137,7 +137,7 @@ describe('the guests of a former node', () => {
   test('get no command while the node is on, whatever its Corosync does', () => {
     for (const corosync of ['runs', 'starts-at-boot', 'quorate', 'masked', 'separated', 'unknown'] as const) {
       assert.deepEqual(moves({ corosync }), []);
-      assert.match(found('folder', { ...node, corosync })?.text ?? '', /may (still be )?run/);
+      assert.match(found('folder', { ...node, corosync })?.text ?? '', /may (still )?(be )?run/);
     }
   });
 });

@@ -164,7 +164,7 @@ describe('a removal', () => {
   test('is refused with armed HA where it passes through a state without quorum', () => {
     const judge = (cluster: ReturnType<typeof clusterOf>, ids: readonly number[]): string | null =>
       whyNotWithHa(planDeletions(cluster, ids));
-    assert.match(judge(clusterOf(1, 3), [2, 3]) ?? '', /between two removals/);
+    assert.match(judge(clusterOf(1, 3), [2, 3]) ?? '', /between one node removal and the next/);
     assert.match(judge(clusterOf(1, 2, { hasQDevice: true }), [2]) ?? '', /while its QDevice is removed/);
     assert.equal(judge(clusterOf(1, 2), [2]), null);
     assert.equal(judge(clusterOf(2, 4, { hasQDevice: true }), [3, 4]), null);

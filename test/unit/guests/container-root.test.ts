@@ -232,7 +232,7 @@ describe('the network of a container', () => {
 
   for (const [what, files, sentence] of [
     ['an unknown distribution', { 'etc/os-release': 'ID=homemade\n' }, /network was not configured/],
-    ['Debian without ifupdown', { 'etc/debian_version': '12\n' }, /does not start ifupdown/],
+    ['Debian without ifupdown', { 'etc/debian_version': '12\n' }, /ifupdown is not enabled at boot/],
     [
       'a file of netplan',
       { ...UBUNTU, 'etc/netplan/10-a.yaml': 'network:\n  ethernets:\n    eth0: {}\n' },

@@ -37,7 +37,7 @@ describe('the next free number', () => {
 
 describe('whose a backup is', () => {
   const DAY = 86_400_000;
-  const EARLIER = 'an earlier guest had this VMID when the backup was made';
+  const EARLIER = 'the backup belongs to an earlier guest that had the same VMID';
   const [MADE, DESTROYED] = [{ kind: 'made' }, { kind: 'destroyed' }] as const;
   const restored = (day: number): NumberEvent => ({ kind: 'restored', backupMs: day * DAY });
   const record = (...events: (readonly [day: number, event: NumberEvent])[]): readonly Period[] =>

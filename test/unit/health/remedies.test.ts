@@ -180,7 +180,7 @@ test('a typo on disk is reported with its line, and nothing advises loading it',
     );
     assert.match(findAdvice(type, 'a typo on disk', 'invalid-conf'), /Do not restart.*"Repair…"/);
   }
-  assert.match(findAdvice('proxmox', 'a typo on disk', 'invalid-conf'), /Correct \/etc\/pve\/corosync.conf.*raise/);
+  assert.match(findAdvice('proxmox', 'a typo on disk', 'invalid-conf'), /correct \/etc\/pve\/corosync.conf.*raise/);
 });
 
 test('a start of Corosync is advised only where its file can work', () => {

@@ -343,7 +343,7 @@ void test('a node that leaves alone learns what it loses, and what the cluster m
   const cluster = { files, firewallOn: ['pve1'], guests: { 'pve1/100': '', 'pve2/101': '' }, ha: {} };
   const said = await ask(cluster, { kind: 'leave-alone', as: 'member' });
   assert.match(said, /^guests warns: pve1 keeps guest 100\./m);
-  assert.match(said, /^ha warns: .*manage vm:100/m);
+  assert.match(said, /^ha warns: .*manage them: vm:100/m);
   assert.match(said, /^fence-devices warns: The cluster may reset this host/m);
   assert.match(said, /^firewall warns: pve1 loses its firewall/m);
   assert.match(said, /^storages warns: This host disables nas and/m);

@@ -85,7 +85,7 @@ export function whyNotWithHa({ after, deletions }: ReturnType<typeof planDeletio
   const fencing = 'and HA fences a node 60 s after it loses quorum';
   const votes = deletions.slice(1).find(({ expectedVotes }) => expectedVotes !== null)?.expectedVotes ?? null;
   if (votes !== null)
-    return `The cluster would lose quorum again between two removals, ${fencing}. If the nodes are permanently offline, run "pvecm expected ${votes}", put HA into maintenance mode, and then remove the nodes.`;
+    return `The cluster would lose quorum again between one node removal and the next, ${fencing}. If the nodes are permanently offline, run "pvecm expected ${votes}", put HA into maintenance mode, and then remove the nodes.`;
   const { nodelist, quorum } = model(parse(after));
   // Seen with pvecm 9.1.6 and Corosync 3.1.7.
   return nodelist.length === 1 && (quorum.device?.votes ?? 0) > 0
