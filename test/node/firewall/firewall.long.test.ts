@@ -149,7 +149,10 @@ describe('the firewall of a cluster', { skip: whyNoLab }, () => {
       assert.match(all, /Ceph cluster network traffic \(tcp port 6800 to 7568\).* by policy_in/);
       assert.ok(all.includes(`"IN ACCEPT -source ${back}.1,${back}.2,${back}.3 -p tcp -dport 6800:7568"`), all);
       assert.doesNotMatch(refusal(`IN Ceph(ACCEPT) -source ${front}.0/24`), /public network|monitors/);
-      assert.match(refusal('IN DROP -p tcp -dport 6803', CEPH), /cluster network \(tcp port 6803\) from pve1 to pve2/);
+      assert.match(
+        refusal('IN DROP -p tcp -dport 6803', CEPH),
+        /cluster network traffic \(tcp port 6803\) from pve1 to pve2/,
+      );
       assert.match(
         refusal(CEPH, 'OUT DROP -i eth0 -p tcp -dport 8007'),
         /the storage backups \(tcp port 8007\) from pve/,
@@ -179,7 +182,7 @@ describe('the firewall of a cluster', { skip: whyNoLab }, () => {
       try {
         assert.equal(code, 0, out + err);
         assert.match(out + err, /new connections work for .*the storage nas.*Ceph cluster network traffic/);
-        assert.match(err, /may be needed later: .*cluster network \(tcp port 7301 to 7568\)/);
+        assert.match(err, /may be needed later: .*cluster network traffic \(tcp port 7301 to 7568\)/);
         const named = [
           ...err.matchAll(
             /^warning: These connections are open now, but could not be reestablished: .*? port (\d+)\)/gm,
