@@ -85,10 +85,7 @@ const selfTest = app.commandLine.hasSwitch('self-test') ? new SelfTest() : null;
 
 // Windows shows notifications only when this is the id of the installer's shortcut.
 if (process.platform === 'win32' && app.isPackaged) app.setAppUserModelId(APP_ID);
-// Chromium writes the code cache after the app has quit, which would recreate the directory of a self-test.
-protocol.registerSchemesAsPrivileged([
-  { scheme: SCHEME, privileges: { ...schemePrivileges, codeCache: selfTest === null } },
-]);
+protocol.registerSchemesAsPrivileged([{ scheme: SCHEME, privileges: schemePrivileges }]);
 // Electron would build a default menu, which start() replaces.
 Menu.setApplicationMenu(null);
 if (process.platform === 'linux') saveMemory();

@@ -2,6 +2,7 @@
  * `ringmaster --self-test`: proves that a package starts. It opens the window, leads the demo through an edit and a join, and ends
  * with 0, or with 1 and the reason.
  */
+import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync, writeSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -39,7 +40,7 @@ export class SelfTest {
     // Ctrl-C and SIGTERM come here too, and would end the app with 0.
     app.on('before-quit', () => this.fail('The app received a request to quit.'));
     app.on('browser-window-created', (_event, window) => window.on('close', () => this.fail('The window was closed.')));
-    app.on('quit', () => this.#removeFolder());
+    removeAtExit(this.#folder);
     this.#begin('open the window');
   }
 
@@ -98,14 +99,24 @@ export class SelfTest {
     say(code === 0 ? 1 : 2, words);
     app.exit(code);
   }
+}
 
-  #removeFolder(): void {
+function removeAtExit(folder: string): void {
+  if (process.platform !== 'win32') {
+    // Chromium writes its preferences and its cache index after the last event, so another process waits for the pipe to close.
+    spawn('/bin/sh', ['-c', 'read -r line; rm -rf "$0"', folder], {
+      stdio: ['pipe', 'inherit', 'inherit'],
+      detached: true,
+    });
+    return;
+  }
+  app.on('quit', () => {
     try {
-      rmSync(this.#folder, { recursive: true, force: true });
+      rmSync(folder, { recursive: true, force: true });
     } catch {
       // Windows keeps the files that Chromium has open. They are in the system's temporary folder.
     }
-  }
+  });
 }
 
 function say(descriptor: 1 | 2, line: string): void {

@@ -83,8 +83,8 @@ export async function openDesktop(program: string, asRoot = false): Promise<Desk
   const display = await startDisplay(account);
   const DISPLAY = `:${display.number}`;
   const env = { PATH: process.env['PATH'], HOME: home, XDG_CONFIG_HOME: config, LANG: 'C.UTF-8', DISPLAY };
-  const start = (args: readonly string[], stdio: 'inherit' | 'pipe' = 'inherit'): ChildProcess =>
-    spawn(join(program, 'ringmaster'), [...usual, ...args], { ...account, env, cwd: home, stdio });
+  const start = (args: readonly string[], stdio: 'inherit' | 'pipe' = 'inherit', more = {}): ChildProcess =>
+    spawn(join(program, 'ringmaster'), [...usual, ...args], { ...account, env: { ...env, ...more }, cwd: home, stdio });
   const running: ChildProcess[] = [];
   let panel: ChildProcess | undefined;
   return {
@@ -97,7 +97,7 @@ export async function openDesktop(program: string, asRoot = false): Promise<Desk
       return { ...(await connectWindow(port)), kill: () => void child.kill('SIGKILL'), ended: ended(child) };
     },
     launch: (...args) => {
-      const child = start(args, 'pipe');
+      const child = start(args, 'pipe', { TMPDIR: home });
       running.push(child);
       let said = '';
       for (const output of [child.stdout, child.stderr]) output?.on('data', (text) => (said += String(text)));

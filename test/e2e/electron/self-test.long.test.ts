@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { after, afterEach, before, beforeEach, describe, test } from 'node:test';
 import { until } from '../../../agent/os/wait.ts';
 import { DEMO_PROGRAM } from '../../../electron/demo/plan.ts';
@@ -32,6 +32,8 @@ describe('the self-test', { skip: await whyNoPackagedApp() }, () => {
     assert.match(run.said(), reason);
     assert.equal(code, 1, run.said());
     assert.deepEqual(readdirSync(desktop.config), []);
+    // A short run ends while Chromium still has unsaved files.
+    assert.doesNotMatch(readdirSync(dirname(desktop.config)).join(), /ringmaster-self-test-/);
   }
 
   /** Runs it while a file of the package has other contents. */
