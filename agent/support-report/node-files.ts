@@ -1,6 +1,6 @@
 /** The files and the outputs of tools that a report takes from a node. Nothing else is read, and nothing is written there. */
 import { READ_STATS } from '../health/readers/read-cmap.ts';
-import { askScript, readSections, type Answer, type Question } from '../health/readers/sections.ts';
+import { askScript, readSections, type Answers, type Question } from '../health/readers/sections.ts';
 import { gunzipped } from '../incidents/lines/gunzip.ts';
 import type { LogSource } from '../incidents/nodes/read-nodes.ts';
 import { messageOf } from '../result.ts';
@@ -73,7 +73,7 @@ async function ask(
   commands: Readonly<Record<string, string>>,
   mark: string,
   seconds: number,
-): Promise<ReadonlyMap<string, Answer>> {
+): Promise<Answers> {
   const script = askScript(Object.entries(commands).map(question), mark, seconds);
   const decoder = new TextDecoder();
   let text = '';
@@ -87,7 +87,7 @@ export async function readNodeFiles(source: LogSource, mark: string): Promise<No
   const { node } = source;
   const files = new Map<string, string>();
   const missing: string[] = [];
-  const take = (commands: Readonly<Record<string, string>>, answers: ReadonlyMap<string, Answer>): void => {
+  const take = (commands: Readonly<Record<string, string>>, answers: Answers): void => {
     for (const name of Object.keys(commands)) {
       const answer = answers.get(name) ?? { kind: 'cut' };
       const isTool = name in TOOLS || name in TREE_TOOLS;

@@ -1,5 +1,5 @@
 /** The POSIX shell that all scripts of this folder share, and the way in which they answer. */
-import { askScript, readSections, type Answer, type Question } from '../health/readers/sections.ts';
+import { askScript, readSections, type Answers, type Question } from '../health/readers/sections.ts';
 import { err, ok, type Result } from '../result.ts';
 
 /**
@@ -113,8 +113,6 @@ export const APT_TROUBLES = {
 
 /** No package manager prints this word. */
 const MARK = '=ringmaster-updates=';
-
-export type Answers = ReadonlyMap<string, Answer>;
 
 /** Each question may take `seconds`. */
 export const scriptOf = (questions: readonly Question[], seconds: number): string =>

@@ -1,6 +1,6 @@
 /** A look at the software of a node: versions, kernels, and the updates that its package lists offer. It changes nothing. */
 import type { Versions } from '../health/checkup/facts.ts';
-import { textOf } from '../health/readers/sections.ts';
+import { textOf, type Answers } from '../health/readers/sections.ts';
 import { err, ok, type Result } from '../result.ts';
 import {
   answersOf,
@@ -12,7 +12,6 @@ import {
   removalsIn,
   saidTo,
   scriptOf,
-  type Answers,
 } from './node-shell.ts';
 import { BY_HAND_SHELL, LAST_UPGRADE, readByHand, readLastUpgrade, type LastUpgrade } from './upgrade.ts';
 import {

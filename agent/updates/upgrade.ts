@@ -6,7 +6,7 @@
  * - `begun` has the boot id and the process id. It is made once, so an id never runs twice.
  * - `output` has all that was printed, `refusal` the lines of `judge`, and `ended` the exit code.
  */
-import type { Question } from '../health/readers/sections.ts';
+import type { Question, Answers } from '../health/readers/sections.ts';
 import { err, ok, type Result } from '../result.ts';
 import { quote } from '../shell-word.ts';
 import {
@@ -20,7 +20,6 @@ import {
   readRefusal,
   saidTo,
   scriptOf,
-  type Answers,
 } from './node-shell.ts';
 
 /** It is outside the agent's own folder, because hosts without the agent have it too. */

@@ -20,6 +20,8 @@ export type Answer =
   /** The conversation broke off before its end. */
   | { readonly kind: 'cut' };
 
+export type Answers = ReadonlyMap<string, Answer>;
+
 /** Exit codes of timeout(1) and of the shell for a command that is not there. */
 const LATE = 124;
 const NOT_FOUND = 127;
@@ -46,7 +48,7 @@ export function askScript(questions: readonly Question[], mark: string, seconds:
 }
 
 /** The answers by name. A question whose answer did not come whole has none. */
-export function readSections(output: string, mark: string): ReadonlyMap<string, Answer> {
+export function readSections(output: string, mark: string): Answers {
   const answers = new Map<string, Answer>();
   let at = 0;
   for (;;) {
@@ -75,7 +77,7 @@ function answerOf(code: number, text: string): Answer {
 }
 
 /** The output of a command that succeeded; null otherwise. */
-export function textOf(answers: ReadonlyMap<string, Answer>, name: string): string | null {
+export function textOf(answers: Answers, name: string): string | null {
   const answer = answers.get(name);
   return answer?.kind === 'said' && answer.code === 0 ? answer.text : null;
 }

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Readable, Writable } from 'node:stream';
 import type { Examination } from '../../health/checkup/facts.ts';
-import { askScript, readSections, type Answer, type Question } from '../../health/readers/sections.ts';
+import { askScript, readSections, type Answers, type Question } from '../../health/readers/sections.ts';
 import { withinOr } from '../../os/wait.ts';
 import { err, messageOf, ok, type Result } from '../../result.ts';
 
@@ -16,7 +16,7 @@ export interface OpenScript {
 }
 
 export interface NodeAnswers extends Pick<Examination, 'clock' | 'nowMs'> {
-  readonly answers: ReadonlyMap<string, Answer>;
+  readonly answers: Answers;
 }
 
 /** The time of each question, and of one that starts our agent, in seconds. */

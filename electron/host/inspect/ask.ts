@@ -3,8 +3,10 @@ import { randomBytes } from 'node:crypto';
 import { withinOr } from '../../../agent/os/wait.ts';
 import type { SshConnection } from '../ssh/connection.ts';
 import { readFacts, readStanding, withLoad, withRetransmits, type AdoptedFacts } from './facts.ts';
-import { BRIEF, WHOLE } from './questions.ts';
-import { askScript, readSections, type Answer } from '../../../agent/health/readers/sections.ts';
+import { BRIEF, RUNNING, WHOLE } from './questions.ts';
+import { askScript, readSections, type Answers, type Question } from '../../../agent/health/readers/sections.ts';
+
+type Connection = Pick<SshConnection, 'open'>;
 
 /** For one question, in seconds: a healthy tool answers within a tenth of one. */
 const QUESTION_S = 4;
@@ -17,20 +19,26 @@ const MAX_OUTPUT = 8 * 1024 * 1024;
  * change. Rejects when the connection is lost before the first answer.
  */
 export async function askHost(
-  ssh: SshConnection,
+  ssh: Connection,
   before: AdoptedFacts | null,
   whole = before === null,
 ): Promise<AdoptedFacts | null> {
-  const answers = await answersOf(ssh, whole);
+  const answers = await askAgainIfLate(ssh, await answersOf(ssh, whole ? WHOLE : BRIEF));
   const facts = readFacts(answers, whole || before === null ? readStanding(answers) : before);
   return facts && withLoad(withRetransmits(facts, before), before);
 }
 
 export const HOST_SILENT = 'The host did not respond.';
 
-async function answersOf(ssh: SshConnection, whole: boolean): Promise<ReadonlyMap<string, Answer>> {
+/** Every change is refused while the running services are unknown, and a busy node sometimes misses the limit for that query. */
+async function askAgainIfLate(ssh: Connection, answers: Answers): Promise<Answers> {
+  if (answers.get(RUNNING.name)?.kind !== 'late') return answers;
+  return new Map([...answers, ...(await answersOf(ssh, [RUNNING]).catch(() => []))]);
+}
+
+async function answersOf(ssh: Connection, questions: readonly Question[]): Promise<Answers> {
   const mark = `=${randomBytes(12).toString('hex')}=`;
-  const command = await ssh.open(askScript(whole ? WHOLE : BRIEF, mark, QUESTION_S));
+  const command = await ssh.open(askScript(questions, mark, QUESTION_S));
   const chunks: Buffer[] = [];
   let size = 0;
   command.stderr.resume();

@@ -27,7 +27,7 @@ import type { KnetLink, Pause, RingStatistics, RuntimeMember } from '../../../ag
 import { readCfgTool, readQuorumTool, type QuorumTool, type ToolLink } from './read-tools.ts';
 import { corosyncVersion, majorOf, managerOf, packageVersions, proxmoxVersion } from './read-versions.ts';
 import type { Major, Versions } from './read-versions.ts';
-import { textOf, type Answer } from '../../../agent/health/readers/sections.ts';
+import { textOf, type Answers } from '../../../agent/health/readers/sections.ts';
 import { readTrialState, type TrialState } from './trial-state.ts';
 
 /** Facts that change only with an installation or a boot. */
@@ -90,8 +90,6 @@ export interface AdoptedFacts extends Standing {
   /** A sentence for each fact that could not be determined. */
   readonly gaps: readonly string[];
 }
-
-type Answers = ReadonlyMap<string, Answer>;
 
 /** From the answers to the whole list of questions. */
 export function readStanding(answers: Answers): Standing {

@@ -18,6 +18,11 @@ export const TREE_CONF = '/etc/pve/corosync.conf';
 
 const PACKAGES = 'corosync pacemaker pcs crmsh libknet1 pve-cluster pve-manager';
 
+export const RUNNING: Question = {
+  name: 'running',
+  command: 'for one in corosync pacemakerd pmxcfs pcsd; do pidof -s $one >/dev/null && echo $one; done; exit 0',
+};
+
 /** Facts that may change at any moment. */
 export const BRIEF: readonly Question[] = [
   { name: 'now', command: 'date +%s; cat /proc/uptime' },
@@ -27,10 +32,7 @@ export const BRIEF: readonly Question[] = [
   { name: 'tree-conf', command: `cat ${TREE_CONF} 2>/dev/null` },
   { name: 'tree-mount', command: "grep -m 1 ' /etc/pve fuse' /proc/mounts" },
   { name: 'tree-hangs', command: hangScript('/etc/pve') },
-  {
-    name: 'running',
-    command: 'for one in corosync pacemakerd pmxcfs pcsd; do pidof -s $one >/dev/null && echo $one; done; exit 0',
-  },
+  RUNNING,
   { name: 'addresses', command: ADDRESSES_AND_SERVICE_IPS },
   { name: 'key', command: KEY_DIGEST },
   { name: 'runs-for', command: 'ps -o etimes= -C corosync' },

@@ -115,7 +115,8 @@ export function whyNotChanged({ nodes, status, manager }: Survey): string | null
     return `${lacking.name} is missing ${lacking.facts.toolsMissing.join(', ')}, which the automatic rollback needs.`;
   }
   const slow = nodes.find(({ facts }) => facts.isRunningUnknown === true);
-  if (slow !== undefined) return `${slow.name} is not responding.`;
+  if (slow !== undefined)
+    return `${slow.name} did not report its running services in time. It may be overloaded: try again.`;
   if (status.state.kind === 'down') return `Corosync is not responding: ${status.state.reason}. ${USE_REPAIR}`;
   const withoutTree = nodes.find(({ facts }) => lacksTree(facts));
   if (withoutTree !== undefined) return `${treeNotMounted(withoutTree.name)} ${START_PVE_CLUSTER}`;

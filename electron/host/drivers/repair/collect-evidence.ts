@@ -3,7 +3,13 @@ import { randomBytes } from 'node:crypto';
 import { familyOf } from '../../../../agent/conf/address.ts';
 import { isHostName, model, parse } from '../../../../agent/conf/index.ts';
 import { hideInlineKey } from '../../../../agent/conf/inline-key.ts';
-import { askScript, readSections, textOf, type Question } from '../../../../agent/health/readers/sections.ts';
+import {
+  askScript,
+  readSections,
+  textOf,
+  type Answers,
+  type Question,
+} from '../../../../agent/health/readers/sections.ts';
 import { AGENT_PROGRAM } from '../../../../agent/os/engine-preference.ts';
 import { until, withinOr } from '../../../../agent/os/wait.ts';
 import { findKeyFile } from '../../../../agent/repair/authkey.ts';
@@ -17,7 +23,7 @@ import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { dialectOf } from '../../inspect/read-versions.ts';
 import { listLookupQuestions, listStateQuestions, SERVICES_SCRIPT, type Lookups } from './questions.ts';
-import { hasSystemd, readEvidence, readQnetdClients, readService, type Answers } from './read-evidence.ts';
+import { hasSystemd, readEvidence, readQnetdClients, readService } from './read-evidence.ts';
 
 const QUESTION_S = 20;
 const ALL_MS = 120_000;

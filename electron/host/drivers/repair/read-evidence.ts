@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { readAddresses } from '../../../../agent/health/readers/machine-questions.ts';
 import { knetLinks, readCmap, runtimeMembers } from '../../../../agent/health/readers/read-cmap.ts';
-import { textOf, type Answer } from '../../../../agent/health/readers/sections.ts';
+import { textOf, type Answers } from '../../../../agent/health/readers/sections.ts';
 import { UNITS } from '../../../../agent/repair/commands.ts';
 import { hideInlineKey } from '../../../../agent/conf/inline-key.ts';
 import { draftConfFromCib } from '../../../../agent/repair/conf-from-cib.ts';
@@ -13,8 +13,6 @@ import { visibleText } from '../../../../agent/visible-text.ts';
 import { readQuorumTool } from '../../inspect/read-tools.ts';
 import { NO_FILE } from './questions.ts';
 import { readCib, readPveStore } from './read-stores.ts';
-
-export type Answers = ReadonlyMap<string, Answer>;
 
 type State = Pick<NodeEvidence, 'addresses' | 'hasDlm' | 'hasSystemd' | 'ring' | 'services'>;
 

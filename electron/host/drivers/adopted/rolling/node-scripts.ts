@@ -1,5 +1,5 @@
 /** The scripts of a rolling update or reboot that are the same on every node without our agent. They write to /run only. Pure. */
-import { textOf, type Answer, type Question } from '../../../../../agent/health/readers/sections.ts';
+import { textOf, type Answers, type Question } from '../../../../../agent/health/readers/sections.ts';
 import { CANNOT_REBOOT, REBOOT_PROGRAM } from '../../../../../agent/os/reboot-program.ts';
 import { err, ok, type Result } from '../../../../../agent/result.ts';
 import type { SeenNode } from '../../../../../agent/rolling/facts.ts';
@@ -8,8 +8,6 @@ import { rebootLine } from '../../../../../agent/rolling/scripts.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
 import { visibleLine } from '../../../../../agent/visible-text.ts';
 import { BOOT_ID_SCRIPT, INSTALLERS_SHELL } from '../../../../../agent/updates/node-shell.ts';
-
-export type Answers = ReadonlyMap<string, Answer>;
 
 const FOLDER = '/run/ringmaster-rolling';
 // shellcheck allow SC2174: /run exists, and -p only allows that the folder does too.
