@@ -103,11 +103,9 @@ export class SelfTest {
 
 function removeAtExit(folder: string): void {
   if (process.platform !== 'win32') {
-    // Chromium writes its preferences and its cache index after the last event, so another process waits for the pipe to close.
-    spawn('/bin/sh', ['-c', 'read -r line; rm -rf "$0"', folder], {
-      stdio: ['pipe', 'inherit', 'inherit'],
-      detached: true,
-    });
+    // Chromium writes its preferences and its cache index after Node has shut down, so another process must remove them.
+    const script = 'while kill -0 "$1"; do sleep 0.2; done; rm -rf "$2"';
+    spawn('/bin/sh', ['-c', script, 'sh', String(process.pid), folder], { stdio: 'ignore', detached: true }).unref();
     return;
   }
   app.on('quit', () => {

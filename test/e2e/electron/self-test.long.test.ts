@@ -1,7 +1,7 @@
 /** `ringmaster --self-test` on the packaged app: it passes, fails with its reason, and leaves the user's settings alone. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, afterEach, before, beforeEach, describe, test } from 'node:test';
@@ -27,13 +27,18 @@ describe('the self-test', { skip: await whyNoPackagedApp() }, () => {
     assert.ok(isThere(), said());
   }
 
+  /** The directory is removed a moment after the app has exited. */
+  async function leavesNoFolder(): Promise<void> {
+    const names = (): string => readdirSync(dirname(desktop.config)).join();
+    assert.ok(await until(() => !names().includes('ringmaster-self-test-'), 30_000), names());
+  }
+
   async function fails(run: Launched, reason: RegExp): Promise<void> {
     const code = await run.ended;
     assert.match(run.said(), reason);
     assert.equal(code, 1, run.said());
     assert.deepEqual(readdirSync(desktop.config), []);
-    // A short run ends while Chromium still has unsaved files.
-    assert.doesNotMatch(readdirSync(dirname(desktop.config)).join(), /ringmaster-self-test-/);
+    await leavesNoFolder();
   }
 
   /** Runs it while a file of the package has other contents. */
@@ -65,7 +70,8 @@ describe('the self-test', { skip: await whyNoPackagedApp() }, () => {
 
     assert.equal(await run.ended, 0, run.said());
     assert.match(run.said(), /ok {2}edit corosync\.conf\n[^]*ok {2}join a node\nRingmaster \S+ has passed/);
-    assert.equal(existsSync(own), false);
+    assert.equal(dirname(own), dirname(desktop.config));
+    await leavesNoFolder();
     assert.equal(hosts(), saved);
     const page = await window.evaluate<string>('document.body.innerText');
     assert.match(page, /mine/);
