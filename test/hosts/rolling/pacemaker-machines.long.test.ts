@@ -117,6 +117,8 @@ describe('the plan under Pacemaker, and what Pacemaker then does', { skip: whyNo
         location('vm2', 'hp2', '100'),
         order('dlm-clone', 'files-clone'),
         order('files-clone', 'vm2'),
+        // Pacemaker drops the restart of vm2 if the transition is aborted after dlm has started on hp1 and before vm2 has stopped.
+        '<rsc_order id="stop-first" first="vm2" first-action="stop" then="dlm-clone" then-action="start" kind="Optional" symmetrical="false"/>',
       ].join(''),
     );
     await hp2.run('mv /srv/disc.iso /srv/away');
@@ -149,7 +151,8 @@ describe('the plan under Pacemaker, and what Pacemaker then does', { skip: whyNo
       resources(done).filter((one) => !resources(steps).includes(one)),
       [],
     );
-    assert.ok(['start vm1', 'stop vm1', 'stop vm2', 'start vm2'].every((one) => done.includes(one)));
+    for (const operation of ['start vm1', 'stop vm1', 'stop vm2', 'start vm2'])
+      assert.ok(done.includes(operation), `${operation} is not in: ${done.join(', ')}`);
     assert.equal((await hp1.run('virsh list --name')).trim(), 'vm1');
   });
 });
