@@ -2,13 +2,13 @@
  * `ringmaster --self-test`: proves that a package starts. It opens the window, leads the demo through an edit and a join, and ends
  * with 0, or with 1 and the reason.
  */
-import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync, writeSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { app, type BrowserWindow } from 'electron';
+import { startProgram } from '../agent/os/run-program.ts';
 import { patientTimer, withinOr } from '../agent/os/wait.ts';
 import { messageOf } from '../agent/result.ts';
 import { readManifest } from './host/agent/bootstrap.ts';
@@ -19,6 +19,8 @@ import { byTestId, drivePage, hasElement, waitFor, type PageDriver } from './pag
 /** The limits leave room for a shared machine that builds packages. A healthy run takes a small part of them. */
 const STEP_WITHIN_MS = 300_000;
 const STATE_WITHIN_MS = 180_000;
+/** Longer than all steps together. */
+const CLEANUP_WITHIN_MS = 3_600_000;
 const PAGE_ANSWERS_WITHIN_MS = 2000;
 
 const member = (name: string): string => hasElement(`${byTestId(`node-${name}`)}[data-state="member"]`);
@@ -104,8 +106,9 @@ export class SelfTest {
 function removeAtExit(folder: string): void {
   if (process.platform !== 'win32') {
     // Chromium writes its preferences and its cache index after Node has shut down, so another process must remove them.
-    const script = 'while kill -0 "$1"; do sleep 0.2; done; rm -rf "$2"';
-    spawn('/bin/sh', ['-c', script, 'sh', String(process.pid), folder], { stdio: 'ignore', detached: true }).unref();
+    const script = 'exec 2>/dev/null; while kill -0 "$1"; do sleep 0.2; done; rm -rf "$2"';
+    const options = { detached: true, timeoutMs: CLEANUP_WITHIN_MS };
+    startProgram('/bin/sh', ['-c', script, 'sh', String(process.pid), folder], options);
     return;
   }
   app.on('quit', () => {
