@@ -42,7 +42,7 @@ describe('the Electron window', () => {
   test('is made with these settings and no others', () => {
     assert.equal(main.match(/new BrowserWindow\(/g)?.length, 1);
     assert.match(main, /webPreferences: \{ \.\.\.webPreferences, preload: join\([^)]*\) \}/);
-    assert.match(main, /privileges: \{ \.\.\.schemePrivileges, codeCache: selfTest === null \}/);
+    assert.match(main, /privileges: schemePrivileges \}/);
     assert.match(main, /headers: \{ \.\.\.headersOfFile\(pathname\),/);
     assert.match(main, /if \(!app\.commandLine\.hasSwitch\('no-sandbox'\)\) app\.enableSandbox\(\)/);
     // links.ts gives addresses of our page only.
