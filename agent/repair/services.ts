@@ -42,7 +42,7 @@ export function shouldEnable(
   return kind === 'proxmox' || members.some((other) => other.node.services[service]?.boot === 'enabled');
 }
 
-/** The query for the services failed. That already blocks the repair, so they are not also reported as stopped or missing. */
+/** True if the service states could not be read. The repair is then refused, and does not report the services as stopped or missing. */
 const areServicesUnknown = ({ node }: Member): boolean =>
   node.gaps.length > 0 && Object.keys(node.services).length === 0;
 

@@ -2,14 +2,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Connections } from '../../agent/engine/corosync/connections.ts';
 
-/** Long enough for the test to send its signal on a busy machine. */
+/** How long the reading is delayed. The test must send SIGSTOP to Corosync within this time, even on a busy machine. */
 const HOLD_MS = 3000;
 
 /** Resolves when a reading has begun and Corosync has answered all earlier calls. That reading continues after HOLD_MS. */
 export function holdLinkReading(): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   const { trackKeys } = Connections.prototype;
-  // The engine keeps its connections private, and calls this method at the end of each reading.
+  // The engine does not expose its Connections object. It calls trackKeys() after each reading, so wrapping that method gets us the object.
   Connections.prototype.trackKeys = function (this: Connections, tracked) {
     Connections.prototype.trackKeys = trackKeys;
     const { statistics } = this;

@@ -30,7 +30,7 @@ export async function askHost(
 
 export const HOST_SILENT = 'The host did not respond.';
 
-/** Every change is refused while the running services are unknown, and a busy node sometimes misses the limit for that query. */
+/** Retries the query for the running services if it timed out, as it can on a busy node. Without its answer, the app refuses changes. */
 async function askAgainIfLate(ssh: Connection, answers: Answers): Promise<Answers> {
   if (answers.get(RUNNING.name)?.kind !== 'late') return answers;
   return new Map([...answers, ...(await answersOf(ssh, [RUNNING]).catch(() => []))]);

@@ -27,7 +27,7 @@ describe('the self-test', { skip: await whyNoPackagedApp() }, () => {
     assert.ok(isThere(), said());
   }
 
-  /** The directory is removed a moment after the app has exited. */
+  /** Waits, because a separate process deletes the self-test's temporary directory after the app has exited. */
   async function leavesNoFolder(): Promise<void> {
     const names = (): string => readdirSync(dirname(desktop.config)).join();
     assert.ok(await until(() => !names().includes('ringmaster-self-test-'), 30_000), names());

@@ -117,7 +117,8 @@ describe('the plan under Pacemaker, and what Pacemaker then does', { skip: whyNo
         location('vm2', 'hp2', '100'),
         order('dlm-clone', 'files-clone'),
         order('files-clone', 'vm2'),
-        // Pacemaker drops the restart of vm2 if the transition is aborted after dlm has started on hp1 and before vm2 has stopped.
+        // The last test expects vm2 to restart when hp1 returns. If dlm starts on hp1 first and Pacemaker then recalculates its
+        // actions, it skips that restart. So vm2 must stop before dlm starts.
         '<rsc_order id="stop-first" first="vm2" first-action="stop" then="dlm-clone" then-action="start" kind="Optional" symmetrical="false"/>',
       ].join(''),
     );

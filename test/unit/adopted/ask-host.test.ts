@@ -1,4 +1,4 @@
-/** Reading a host without an agent when one of its queries times out. */
+/** askHost() retries the query for the running services once if it times out. */
 import assert from 'node:assert/strict';
 import { PassThrough, Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
