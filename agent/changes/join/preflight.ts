@@ -217,7 +217,7 @@ async function guests(self: Node, comeAlong: boolean): Promise<Verdict> {
   return comeAlong
     ? warn(`this host has guest ${found}, which will be imported during the join. ${renumbered}`)
     : fail(
-        `this host has guest ${found}. Add --with-guests to import the guests. ${renumbered} Alternatively, back up the guests with vzdump, and restore them after the join.`,
+        `this host has guest ${found}. Add --with-guests to import the guests. ${renumbered} Do not destroy a guest that this host has kept from a cluster: the cluster may be using the same disks.`,
       );
 }
 

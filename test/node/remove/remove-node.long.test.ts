@@ -41,7 +41,10 @@ function removal(engine: EngineKind): void {
   });
 
   test('it can join again with its guest, which gets another number because the cluster has one like it', () => {
-    assert.match(lab.on('pve3', `pvecm add ${address}`).err, /this host has guest 103\. Add --with-guests/);
+    assert.match(
+      lab.on('pve3', `pvecm add ${address}`).err,
+      /this host has guest 103\. Add --with-guests.*Do not destroy a guest/,
+    );
     lab.run('pve3', `pvecm add ${address} --with-guests`);
     assert.deepEqual(memberIds('pve1'), [1, 2, 4], 'and another id');
     assert.equal(lab.run('pve2', `cat /etc/pve/nodes/pve3/qemu-server/100.conf`), 'cores: 2\n');

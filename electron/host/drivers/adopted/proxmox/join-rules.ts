@@ -16,13 +16,33 @@ export interface JoiningHost extends Pick<HostState, 'hasAuthkey' | 'isMounted' 
   readonly runsCorosync: boolean;
 }
 
-function whyGuestsRefused(host: JoiningHost): string | null {
-  const guests = listGuests(host).map(String);
+type ClusterPaths = Pick<HostState, 'paths'>;
+
+const describeGuests = (ids: readonly number[]): string =>
+  `${ids.length === 1 ? 'guest' : 'guests'} ${listed(ids.map(String))}`;
+
+/** Destroying a copy of one of the cluster's guests would delete the disks of the original on shared storage. */
+function whyGuestsRefused(host: JoiningHost, cluster: ClusterPaths): string | null {
+  const guests = listGuests(host);
   if (guests.length === 0) return null;
-  return `${host.name} has ${guests.length === 1 ? 'guest' : 'guests'} ${listed(guests)}. Joining replaces its /etc/pve, and their configuration would be lost. Back them up, remove them, and restore them under free IDs after the join.`;
+  const copies = guests.filter((id) => listGuests(cluster).includes(id) || !listGuests(host, host.name).includes(id));
+  const own = guests.filter((id) => !copies.includes(id));
+  return [
+    `${host.name} has ${describeGuests(guests)}, and pvecm joins only a host without guests.`,
+    ...(copies.length === 0
+      ? []
+      : [
+          `Do not destroy ${describeGuests(copies)}: the cluster may be using the same disks. Make sure that no copy is running on ${host.name}, and move only the configuration files out of /etc/pve/nodes on ${host.name}.`,
+        ]),
+    ...(own.length === 0
+      ? []
+      : [
+          `Back up ${describeGuests(own)}, move the configuration files out of /etc/pve/nodes on ${host.name}, and restore them after the join.`,
+        ]),
+  ].join(' ');
 }
 
-export function checkJoiningHost(conf: string, host: JoiningHost): Check[] {
+export function checkJoiningHost(conf: string, host: JoiningHost, cluster: ClusterPaths): Check[] {
   const { hasAuthkey, isMounted, name, paths, runsCorosync, version } = host;
   const title = 'It is a Proxmox VE host';
   if (version === null) return failIf('proxmox', title, `Proxmox VE is not installed on ${name}. Install it first.`);
@@ -34,7 +54,7 @@ export function checkJoiningHost(conf: string, host: JoiningHost): Check[] {
     );
   return [
     passOrFail('proxmox', title, null, `Proxmox VE ${version}.`),
-    passOrFail('guests', 'It has no guests', whyGuestsRefused(host), 'It has no VMs or containers.'),
+    passOrFail('guests', 'It has no guests', whyGuestsRefused(host, cluster), 'It has no VMs or containers.'),
     // Over SSH, pvecm calls addnode with --force: the new host would then take the place of a node with the same name.
     ...failIf(
       'name',

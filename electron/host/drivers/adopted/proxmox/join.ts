@@ -125,6 +125,9 @@ export const planProxmoxJoin: PlanJoin = async (fleet, clusterId, links, chosen 
   const nodes = await Promise.all(
     described.nodes.map(async (node) => ({ ...node, state: await readHostState(node.host) })),
   );
+  const [member] = survey.nodes;
+  if (member === undefined) return { ...outline, ...refuse(described.checks) };
+  const contents = await readHostState(member.host);
   const checks = [
     ...described.checks,
     ...nodes.flatMap(({ facts, name, state }) => {
@@ -134,14 +137,13 @@ export const planProxmoxJoin: PlanJoin = async (fleet, clusterId, links, chosen 
         version: facts?.versions.proxmox ?? null,
         runsCorosync: facts?.running.corosync ?? false,
       };
-      return labelChecks(checkJoiningHost(present, host), name, nodes.length);
+      return labelChecks(checkJoiningHost(present, host, contents), name, nodes.length);
     }),
     ...failIf('links', 'Every member has an address on every link', whyLinksRefused(present)),
   ];
-  const [member] = survey.nodes;
-  if (member === undefined || checks.some(({ state }) => state === 'fail')) return { ...outline, ...refuse(checks) };
+  if (checks.some(({ state }) => state === 'fail')) return { ...outline, ...refuse(checks) };
 
-  const [contents, keys] = await Promise.all([readHostState(member.host), readKeysInUse(survey, nodes)]);
+  const keys = await readKeysInUse(survey, nodes);
   const cluster = { survey, member, contents, keys };
   const parts = await Promise.all(
     nodes.map(async (node, index) => ({ name: node.name, ...(await planHost(cluster, node, nodes.slice(0, index))) })),
