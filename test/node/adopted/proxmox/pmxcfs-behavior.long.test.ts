@@ -1,5 +1,5 @@
 /**
- * Tests how pmxcfs handles corosync.conf. The stand-in must pass the same checks as the real program, which runs here when
+ * Tests how pmxcfs handles corosync.conf, guest IDs and locks. The stand-in must pass the same checks as the real program, which runs here when
  * RINGMASTER_TEST_PMXCFS names it.
  */
 import assert from 'node:assert/strict';
@@ -11,7 +11,7 @@ import { describePvePrograms, readPvePrograms } from './pve-programs.ts';
 
 const programs = readPvePrograms();
 
-describe(`corosync.conf on ${describePvePrograms(programs)}`, { skip: whyNoProxmoxCluster, timeout: 400_000 }, () => {
+describe(`/etc/pve on ${describePvePrograms(programs)}`, { skip: whyNoProxmoxCluster, timeout: 400_000 }, () => {
   let cluster: ProxmoxCluster;
   let original = '';
 
@@ -85,6 +85,29 @@ describe(`corosync.conf on ${describePvePrograms(programs)}`, { skip: whyNoProxm
     assert.match((await second).stderr, /No such file/);
     await cluster.waitUntilWritable();
     await assertEverywhere('/etc/pve/file', '');
+  });
+
+  test('a guest ID exists once, and .vmlist follows its file', async () => {
+    const { hosts } = cluster;
+    await hosts.run('pve1', 'echo memory: 512 > /etc/pve/qemu-server/100.conf');
+    await cluster.waitUntilWritable();
+    assert.match((await hosts.on('pve2', 'echo > /etc/pve/qemu-server/100.conf')).stderr, /File exists/);
+    await hosts.run('pve2', 'mv /etc/pve/nodes/pve1/qemu-server/100.conf /etc/pve/local/qemu-server/');
+    await cluster.waitUntilWritable();
+    for (const list of await cluster.runOnAll('cat /etc/pve/.vmlist'))
+      assert.match(list, /^"100": \{ "node": "pve2", "type": "qemu", "version": \d+ \}\}$/m);
+  });
+
+  test('only its owner can renew a lock, and nobody can have it removed before it expires', async () => {
+    const { hosts } = cluster;
+    const lock = '/etc/pve/priv/lock/test';
+    const setTime = (time: string): string => `perl -e 'utime 0, ${time}, "${lock}" or die "$!\\n"'`;
+    await hosts.run('pve1', `mkdir -p ${lock}`);
+    await cluster.waitUntilWritable();
+    for (const time of ['time', '0'])
+      assert.equal((await hosts.on('pve2', setTime(time))).stderr, 'Permission denied\n');
+    await cluster.waitUntilWritable();
+    await hosts.run('pve1', `${setTime('time')} && rmdir ${lock}`);
   });
 
   test('a node without quorum is read-only, and gets what it has missed after a reboot', async () => {

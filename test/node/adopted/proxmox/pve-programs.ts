@@ -3,6 +3,7 @@ import { copyFileSync, cpSync, existsSync, mkdirSync, writeFileSync } from 'node
 import { basename, dirname, join } from 'node:path';
 
 const PYTHON = '/usr/bin/python3';
+const STAND_INS = join(import.meta.dirname, '../../../hosts/proxmox');
 /** On the host. */
 const FOLDER = '/usr/local/share/pve';
 
@@ -51,7 +52,7 @@ export function installScript(home: string, path: string, text: string): void {
 export function installPmxcfs(home: string, program: string | null): void {
   installScript(home, '/etc/init.d/pve-cluster', PVE_CLUSTER_INIT);
   if (program !== null) return copyFileSync(program, join(home, 'usr/local/bin/pmxcfs'));
-  cpSync(join(import.meta.dirname, 'pmxcfs-stand-in'), join(home, FOLDER, 'stand-in'), { recursive: true });
+  cpSync(join(STAND_INS, 'pmxcfs-stand-in'), join(home, FOLDER, 'stand-in'), { recursive: true });
   // The app and the agent recognize the process by its name.
   copyFileSync(PYTHON, join(home, FOLDER, 'pmxcfs'));
   installScript(
@@ -64,7 +65,7 @@ export function installPmxcfs(home: string, program: string | null): void {
 /** A null `program` installs the stand-in. */
 export function installPvecm(home: string, program: string | null): void {
   if (program === null) {
-    cpSync(join(import.meta.dirname, 'pvecm-stand-in'), join(home, FOLDER, 'pvecm-stand-in'), { recursive: true });
+    cpSync(join(STAND_INS, 'pvecm-stand-in'), join(home, FOLDER, 'pvecm-stand-in'), { recursive: true });
     return installScript(home, '/usr/local/bin/pvecm', `#!/bin/sh\nexec ${PYTHON} ${FOLDER}/pvecm-stand-in "$@"\n`);
   }
   for (const entry of [basename(program), 'PVE', 'auto'])

@@ -39,9 +39,12 @@ def share_known_hosts():
 
 
 def update(force=None, silent=None):
-    wait_for_quorum()
+    # pveproxy runs this at its start, which must succeed without quorum too.
+    if not wait_for_quorum(30):
+        return
     share_root_keys()
     create_folders(NAME)
+    os.makedirs('/etc/pve/ha', exist_ok=True)
     folder = f'/etc/pve/nodes/{NAME}'
     for path in ('/etc/pve/pve-root-ca.pem', f'{folder}/pve-ssl.key', f'{folder}/pve-ssl.pem'):
         if not os.path.exists(path) or (force and path.endswith('pve-ssl.pem')):

@@ -8,7 +8,7 @@ import struct
 import threading
 import time
 
-LOOKUP, FORGET, GETATTR, SETATTR, SYMLINK, MKDIR, UNLINK, RMDIR, RENAME, LINK = 1, 2, 3, 4, 6, 9, 10, 11, 12, 13
+LOOKUP, FORGET, GETATTR, SETATTR, READLINK, SYMLINK, MKDIR, UNLINK, RMDIR, RENAME, LINK = 1, 2, 3, 4, 5, 6, 9, 10, 11, 12, 13
 OPEN, READ, WRITE, STATFS, RELEASE, FSYNC, FLUSH, INIT, OPENDIR, READDIR = 14, 15, 16, 17, 18, 20, 25, 26, 27, 28
 RELEASEDIR, CREATE, INTERRUPT, BATCH_FORGET = 29, 35, 36, 42
 CHANGES = (SETATTR, MKDIR, UNLINK, RMDIR, RENAME, WRITE, CREATE)
@@ -75,13 +75,13 @@ class Server:
             return self.nodes[path]
 
     def find_mode(self, path, found):
-        mode = 0o40755 if stat.S_ISDIR(found.st_mode) else 0o100640
+        mode = stat.S_IFMT(found.st_mode) | (0o640 if stat.S_ISREG(found.st_mode) else 0o755)
         if re.match(r'(nodes/[^/]+/)?priv(/|$)', path):
             mode &= ~0o077
         return mode if self.replica.is_quorate else mode & ~0o222
 
     def pack_attributes(self, path):
-        found = os.stat(path)
+        found = os.lstat(path)
         times = [int(found.st_mtime)] * 3
         mode = self.find_mode(path, found)
         return struct.pack('<6Q10I', self.find_node(path), found.st_size, 0, *times, 0, 0, 0, mode, 1, 0, 0, 0, 4096, 0)
@@ -97,6 +97,8 @@ class Server:
             return self.pack_entry(join(path, body))
         if opcode == GETATTR:
             return struct.pack('<Q2I', 0, 0, 0) + self.pack_attributes(path)
+        if opcode == READLINK:
+            return os.fsencode(os.readlink(path))
         if opcode == OPEN:
             return OPENED
         if opcode == OPENDIR:

@@ -1,5 +1,6 @@
 """Files, programs and the state of /etc/pve on this host."""
 import json
+import math
 import os
 import socket
 import subprocess
@@ -48,9 +49,11 @@ def is_quorate():
     return bool(members) and members.get('cluster', {'quorate': 1})['quorate'] == 1
 
 
-def wait_for_quorum():
-    while not is_quorate():
+def wait_for_quorum(seconds=math.inf):
+    deadline = time.monotonic() + seconds
+    while not is_quorate() and time.monotonic() < deadline:
         time.sleep(0.2)
+    return is_quorate()
 
 
 def require_quorum():

@@ -17,16 +17,24 @@ import time
 import uuid
 
 import corosync
+import guests
 import local_conf
+import locks
 
 FOLDER = '/var/lib/pve-cluster'
 MEMBERS = '.members'
+GUEST_LIST = '.vmlist'
+NODE = socket.gethostname().split('.')[0]
+LINKS = {'local': f'nodes/{NODE}', **{name: f'nodes/{NODE}/{name}' for name in ('lxc', 'openvz', 'qemu-server')}}
 # Names the database that the files in the current directory belong to.
 OWNER = '/var/lib/pmxcfs-stand-in-owner'
 
 
 def apply_change(kind, path, *arguments):
+    if kind == 'rename':
+        guests.require_free_id(*arguments, source=path)
     if kind == 'create':
+        guests.require_free_id(path)
         os.close(os.open(path, os.O_CREAT | os.O_EXCL))
     elif kind == 'write':
         with open(path, 'r+b') as file:
@@ -38,23 +46,23 @@ def apply_change(kind, path, *arguments):
 def list_paths():
     """A directory comes before its contents."""
     paths = [os.path.normpath(f'{folder}/{name}') for folder, folders, files in os.walk('.') for name in folders + files]
-    return [path for path in paths if not path.startswith(MEMBERS)]
+    return [path for path in paths if not path.startswith((MEMBERS, GUEST_LIST)) and path not in LINKS]
 
 
 def export_files():
-    return {path: None if os.path.isdir(path) else (local_conf.read(path), os.stat(path).st_mtime) for path in list_paths()}
+    return {path: (None if os.path.isdir(path) else local_conf.read(path), os.stat(path).st_mtime_ns) for path in list_paths()}
 
 
 def import_files(files):
     for path in reversed(list_paths()):
         if path not in files:
             (os.rmdir if os.path.isdir(path) else os.unlink)(path)
-    for path, entry in files.items():
-        if entry is None:
+    for path, (data, mtime) in files.items():
+        if data is None:
             os.makedirs(path, exist_ok=True)
         else:
-            replace_file(path, entry[0])
-            os.utime(path, (entry[1], entry[1]))
+            replace_file(path, data)
+        os.utime(path, ns=(mtime, mtime))
 
 
 def replace_file(path, data):
@@ -73,8 +81,6 @@ def resolve(name):
 
 class Replica:
     def __init__(self, is_local):
-        os.makedirs(FOLDER, exist_ok=True)
-        open(f'{FOLDER}/.pmxcfs.lockfile', 'w').close()
         is_new = not os.path.exists(f'{FOLDER}/config.db')
         if is_new and os.path.exists(OWNER):
             import_files({})
@@ -108,6 +114,11 @@ class Replica:
         self.waiting = {}
         self.request_ids = itertools.count()
         self.lock = threading.Lock()
+        self.locks = locks.Locks()
+        for name, target in LINKS.items():
+            if not os.path.lexists(name):
+                os.symlink(target, name)
+        self.write_guest_list()
         if not is_local:
             local_conf.install(reload=True)
         self.write_members()
@@ -120,6 +131,7 @@ class Replica:
 
     def change(self, *change):
         """Raises OSError. Blocks while Corosync delivers nothing."""
+        change = (time.time(), *change)
         result = self.submit(change)
         while result == errno.EAGAIN:
             time.sleep(0.1)
@@ -130,7 +142,7 @@ class Replica:
     def submit(self, change):
         if not self.is_clustered:
             with self.lock:
-                result = self.apply(change, is_own=True)
+                result = self.apply(0, *change)
                 self.store_files()
                 return result
         if not self.is_quorate or not self.members:
@@ -141,17 +153,42 @@ class Replica:
         del self.waiting[request]
         return result
 
-    def apply(self, change, is_own):
-        self.set_version(self.version + 1)
+    def apply(self, node, sent, kind, path, *arguments):
+        """`node` made the change at the time `sent`. Returns an error number, or 0."""
         try:
-            apply_change(*change)
+            if kind in ('utime', 'expire') and locks.is_lock(path):
+                self.change_lock(node, kind, path, *arguments)
+            elif kind != 'expire':
+                apply_change(kind, path, *arguments)
         except OSError as error:
             return error.errno
-        if change[2 if change[0] == 'rename' else 1] == local_conf.SHARED:
-            local_conf.install(reload=is_own)
+        self.set_version(self.version + 1)
+        if kind == 'mkdir' and locks.is_lock(path):
+            self.locks.take(path, node, sent)
+        target = arguments[0] if kind == 'rename' else path
+        if path.endswith('.conf') or target.endswith('.conf'):
+            self.write_guest_list()
+        if target == local_conf.SHARED:
+            local_conf.install(reload=not self.is_clustered or node == self.group.node_id.value)
             if self.is_clustered:
                 self.write_members()
         return 0
+
+    def change_lock(self, node, kind, path, value):
+        """A time of 0 asks for the removal of an expired lock. The member with the lowest ID decides for all."""
+        if kind == 'expire':
+            if locks.read_stamp(path) == value:
+                os.rmdir(path)
+            return
+        if value[1] == 0 and self.locks.has_expired(path):
+            if not self.is_clustered:
+                return os.rmdir(path)
+            if self.members[0] == self.group.node_id.value:
+                self.group.send(pickle.dumps(('change', None, (time.time(), 'expire', path, locks.read_stamp(path)))))
+        self.locks.renew(path, node, value[1])
+
+    def write_guest_list(self):
+        replace_file(GUEST_LIST, guests.format_list(self.version))
 
     def store_files(self, is_stopping=False):
         """A standalone or stopped host also keeps its files in the database, so that restoring config.db brings them back."""
@@ -179,7 +216,7 @@ class Replica:
         kind, subject, content = pickle.loads(message)
         if kind == 'change':
             is_own = node == self.group.node_id.value
-            result = self.apply(content, is_own) if len(self.states) == len(self.members) else errno.EAGAIN
+            result = self.apply(node, *content) if len(self.states) == len(self.members) else errno.EAGAIN
             if is_own and subject in self.waiting:
                 self.waiting[subject].put(result)
         elif subject == self.members and node not in self.states:
@@ -193,13 +230,15 @@ class Replica:
         if version != self.version:
             import_files(files)
             self.set_version(version)
+            self.locks.restart_timeouts()
+            self.write_guest_list()
             local_conf.install(reload=False)
 
     def write_members(self):
         """Has the keys of cfs_create_memberlist_msg in src/pmxcfs/status.c, with one node on each line."""
         with self.lock:
             conf = local_conf.read(local_conf.LOCAL).decode()
-            lines = [f'"nodename": "{socket.gethostname()}"', '"version": 1']
+            lines = [f'"nodename": "{NODE}"', '"version": 1']
             if self.is_clustered:
                 nodes = []
                 for section in re.findall(r'\bnode\s*\{([^}]*)\}', conf):

@@ -1,21 +1,40 @@
 """
 A stand-in for the pmxcfs of Proxmox VE. pmxcfs-behavior.long.test.ts runs the same checks on it and on the real program.
 
-It keeps the files in the directory that its mount covers, so a test can read a node's copy from outside the node. A file that a
-test writes there is not replicated. Guest IDs, locks and the status files other than .members are not implemented.
+On a host without systemd it keeps the files in the directory that its mount covers, so a test can read a node's copy from outside
+the node. A file that a test writes there is not replicated. Of the status files, only .members and .vmlist are implemented.
 """
+import contextlib
+import fcntl
 import os
 import signal
 import sys
 import syslog
+import time
 
 import fuse
-from replica import Replica
+from replica import FOLDER, Replica
 
 MOUNT_POINT = '/etc/pve'
+FILES = '/var/lib/pmxcfs-stand-in' if os.path.isdir('/run/systemd/system') else MOUNT_POINT
 
 syslog.openlog('pmxcfs')
-os.chdir(MOUNT_POINT)
+os.makedirs(FOLDER, exist_ok=True)
+lock_file = open(f'{FOLDER}/.pmxcfs.lockfile', 'w')
+for _ in range(10):
+    with contextlib.suppress(BlockingIOError):
+        fcntl.flock(lock_file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        break
+    time.sleep(1)
+else:
+    print('unable to acquire pmxcfs lock: Resource temporarily unavailable', file=sys.stderr)
+    sys.exit(255)
+# A process that was killed has left its mount.
+if f' {MOUNT_POINT} fuse ' in open('/proc/mounts').read():
+    fuse.unmount(MOUNT_POINT)
+for folder in (MOUNT_POINT, FILES):
+    os.makedirs(folder, exist_ok=True)
+os.chdir(FILES)
 replica = Replica(is_local='-l' in sys.argv)
 
 # Like the real one it forks after opening its database. SQLite's locks belonged to the parent, which ends, so other programs
