@@ -9,15 +9,16 @@
  *
  * Several labs can run at the same time without seeing each other. Needs root on Debian.
  */
-import { existsSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { ensurePackages } from '../../../build/fresh-machine.ts';
 import { ensureKey, knownHostsLine } from '../../../electron/lab/keys.ts';
+import { parseRuns, type Run } from '../run-log.ts';
 import { baseRoot, debianOfRun, type Debian } from './base-root.ts';
 import { MIRROR_PORT, serveMirror, type DebianMirror } from './debian-mirror.ts';
 import { Host, type HostAccess } from './host.ts';
 import { packageLayer } from './package-layer.ts';
-import { Rack } from './rack.ts';
+import { Rack, SHARED_DIRECTORY } from './rack.ts';
 
 /** False, or why this machine cannot have such hosts: the reason of a skip. */
 export const whyNoHosts = (): string | false => {
@@ -25,10 +26,14 @@ export const whyNoHosts = (): string | false => {
   return existsSync('/etc/debian_version') && existsSync('/usr/bin/apt-get') ? false : 'real hosts need Debian';
 };
 
+/** On every host. Guests and resources append their starts and stops to it, in the format of run-log.ts. */
+export const RUN_LOG = `${SHARED_DIRECTORY.onHosts}/runs.log`;
+
 const NEEDS = [
   { command: 'debootstrap', debianPackage: 'debootstrap' },
   { command: 'systemd-nspawn', debianPackage: 'systemd-container' },
   { command: 'ip', debianPackage: 'iproute2' },
+  { command: 'pgrep', debianPackage: 'procps' },
   { command: 'ssh', debianPackage: 'openssh-client' },
 ] as const;
 
@@ -39,13 +44,25 @@ export class HostLab {
   readonly knownHostsFile: string;
   readonly #rack: Rack;
   readonly #mirror: DebianMirror;
+  readonly #layersOf: (host: Host) => readonly string[];
+  readonly #runLog: string;
 
-  private constructor(hosts: readonly Host[], access: HostAccess, rack: Rack, mirror: DebianMirror) {
+  private constructor(
+    hosts: readonly Host[],
+    access: HostAccess,
+    rack: Rack,
+    mirror: DebianMirror,
+    layersOf: (host: Host) => readonly string[],
+  ) {
     this.hosts = hosts;
     this.identityFile = access.identityFile;
     this.knownHostsFile = access.knownHostsFile;
     this.#rack = rack;
     this.#mirror = mirror;
+    this.#layersOf = layersOf;
+    this.#runLog = rack.path(RUN_LOG.replace(SHARED_DIRECTORY.onHosts, SHARED_DIRECTORY.inRack));
+    writeFileSync(this.#runLog, '');
+    for (const host of hosts) host.onPowerOff(() => appendFileSync(this.#runLog, `${Date.now()} off - ${host.name}\n`));
   }
 
   /** Builds the base system of all hosts unless it exists, and resolves to its directory. */
@@ -60,12 +77,28 @@ export class HostLab {
    * resolve each other's names, and have these Debian packages beside the usual ones.
    */
   static async up(wanted: number | readonly Debian[], packages: readonly string[] = []): Promise<HostLab> {
+    const lab = await HostLab.install(wanted, packages);
+    try {
+      await Promise.all(lab.hosts.map((host) => host.start()));
+      return lab;
+    } catch (error) {
+      await lab.down();
+      throw error;
+    }
+  }
+
+  /** Like `up`, but the hosts stay off. `overlaysOf` gives the directories that lie over a host's Debian, the uppermost first. */
+  static async install(
+    wanted: number | readonly Debian[],
+    packages: readonly string[],
+    overlaysOf: (host: Host) => readonly string[] = () => [],
+  ): Promise<HostLab> {
     const say = console.log;
     const releases = typeof wanted === 'number' ? Array.from({ length: wanted }, debianOfRun) : wanted;
-    const layersOf = new Map<Debian, readonly string[]>();
+    const debianLayers = new Map<Debian, readonly string[]>();
     for (const debian of new Set(releases)) {
       const base = await HostLab.prepare(say, debian);
-      layersOf.set(debian, packages.length === 0 ? [base] : [await packageLayer(base, packages, say), base]);
+      debianLayers.set(debian, packages.length === 0 ? [base] : [await packageLayer(base, packages, say), base]);
     }
     const rack = await Rack.open();
     const identityFile = rack.path('/run/keys/id');
@@ -73,19 +106,37 @@ export class HostLab {
     const access = { identityFile, publicKey, knownHostsFile: rack.path('/run/keys/known_hosts') };
     const hosts = releases.map((debian, index) => new Host(rack, index + 1, debian, access));
     const mirror = await serveMirror(`${rack.network}.254`, MIRROR_PORT);
-    const lab = new HostLab(hosts, access, rack, mirror);
+    const layersOf = (host: Host): string[] => [...overlaysOf(host), ...(debianLayers.get(host.debian) ?? [])];
+    const lab = new HostLab(hosts, access, rack, mirror, layersOf);
     try {
-      const names = hosts.map(({ name, address }) => `${address} ${name}.example.com ${name}`);
-      const etcHosts = ['127.0.0.1 localhost', `${rack.network}.254 mirror`, ...names, '::1 localhost', ''].join('\n');
-      const keys = await Promise.all(hosts.map((host) => host.install(layersOf.get(host.debian) ?? [], etcHosts)));
-      const known = hosts.map(({ name, address }, index) => knownHostsLine([name, address], 22, keys[index] ?? ''));
-      await writeFile(access.knownHostsFile, known.join(''));
-      await Promise.all(hosts.map((host) => host.start()));
+      await writeFile(access.knownHostsFile, '');
+      await Promise.all(hosts.map((host) => lab.reinstall(host)));
       return lab;
     } catch (error) {
       await lab.down();
       throw error;
     }
+  }
+
+  /** Gives the host a fresh disk and a new host key, and leaves it off. `knownHostsFile` gets that key if `isHostKeyKnown`. */
+  async reinstall(host: Host, { isHostKeyKnown = true } = {}): Promise<void> {
+    await host.cutPower();
+    const key = await this.#install(host);
+    if (!isHostKeyKnown) return;
+    const lines = readFileSync(this.knownHostsFile, 'utf8').split(/(?<=\n)/);
+    const others = lines.filter((line) => !line.startsWith(`${host.name},`));
+    writeFileSync(this.knownHostsFile, [...others, knownHostsLine([host.name, host.address], 22, key)].join(''));
+  }
+
+  #install(host: Host): Promise<string> {
+    const names = this.hosts.map(({ name, address }) => `${address} ${name}.example.com ${name}`);
+    const etcHosts = ['127.0.0.1 localhost', `${this.#rack.network}.254 mirror`, ...names, '::1 localhost', ''];
+    return host.install(this.#layersOf(host), etcHosts.join('\n'));
+  }
+
+  /** When and where guests and resources ran, from their lines in `RUN_LOG`. A run also ends when its host goes off. */
+  async readRuns(): Promise<Run[]> {
+    return parseRuns(await readFile(this.#runLog, 'utf8'));
   }
 
   /** Lets root of `from` log in to `to` by key, without questions. */

@@ -4,7 +4,9 @@
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
+import { lstatSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { uptime } from 'node:os';
 import { join } from 'node:path';
 import { SYSTEM_PATH } from '../../../agent/os/run-program.ts';
 import { until } from '../../../agent/os/wait.ts';
@@ -12,12 +14,16 @@ import { newKeyPair } from '../../../electron/lab/keys.ts';
 import { run, type Ran } from '../../../electron/lab/run.ts';
 import type { Debian } from './base-root.ts';
 import { endsWithUs, IN_OWN_NAMESPACES } from './ends-with-us.ts';
-import { PRIVATE_NETWORKS, type Rack } from './rack.ts';
+import { PRIVATE_NETWORKS, SHARED_DIRECTORY, type Rack } from './rack.ts';
 
 /** From power on until SSH answers, on a busy machine. */
 const BOOT_MS = 60_000;
 /** The exit code of systemd-nspawn when the host reboots (`--keep-unit`). */
 const REBOOT = 133;
+const AUTHORIZED_KEYS = '/root/.ssh/authorized_keys';
+
+/** The switch of each NIC. */
+const SWITCHES = { host0: 'switch', net10: 'net10', net20: 'net20' } as const;
 
 /** Moves itself into the host's control groups, then runs the host. Killing this script is a power cut. */
 const BOOT = `
@@ -29,19 +35,32 @@ for cgroup; do
   done
   echo 0 > "$cgroup/$name/cgroup.procs"
 done
-# The kernel removes the network interfaces of the former host with a delay.
-ip link delete "vb-$name" 2>/dev/null
 extra=
-for network in ${Object.keys(PRIVATE_NETWORKS).join(' ')}; do
-  ip link delete "$network-$name" 2>/dev/null
-  extra="$extra --network-veth-extra=$network-$name:$network"
-  # systemd-nspawn creates the interface, and connects only the first one with a switch.
-  (for try in $(seq 300); do ip link set "$network-$name" master $network up 2>/dev/null && exit; sleep 0.1; done) &
+for pair in ${Object.entries(SWITCHES)
+  .map((pair) => pair.join(':'))
+  .join(' ')}; do
+  nic=\${pair%:*}
+  # The kernel removes the network interfaces of the former host with a delay.
+  ip link delete "$nic-$name" 2>/dev/null
+  extra="$extra --network-veth-extra=$nic-$name:$nic"
+  plug="master \${pair#*:}"
+  [ ! -e "$disk/unplugged-$nic" ] || plug=nomaster
+  # systemd-nspawn creates the interface.
+  (for try in $(seq 300); do ip link set "$nic-$name" $plug up 2>/dev/null && exit; sleep 0.1; done) &
 done
-systemd-nspawn --quiet --directory="$disk/root" --machine="$name" --boot --register=no --keep-unit \\
-  --network-bridge=switch $extra --bind=/dev/fuse --capability=all --resolv-conf=off --timezone=off --link-journal=no \\
+systemd-nspawn --quiet --directory="$disk/root" --machine="$name" --boot --register=no --keep-unit $extra \\
+  --bind=/dev/fuse --bind=${SHARED_DIRECTORY.inRack}:${SHARED_DIRECTORY.onHosts} --capability=all --resolv-conf=off --timezone=off --link-journal=no \\
   --console=read-only >> "$disk/console" 2>&1 < /dev/null
 exit $?
+`;
+
+/** Runs the script $2 in the namespaces of the host's init, which descends from process $1. */
+const CONSOLE = `
+script=$2 pid=$1
+until [ "$(cat "/proc/$pid/comm" 2>/dev/null)" = systemd ]; do
+  pid=$(pgrep --parent "$pid" --newest --exact 'sh|systemd|systemd-nspawn' 2>/dev/null) || { echo 'the host is not running' >&2; exit 255; }
+done
+exec nsenter --target="$pid" --all env -i --chdir=/root HOME=/root PATH=${SYSTEM_PATH} bash -c "$script"
 `;
 
 export interface HostAccess {
@@ -56,8 +75,11 @@ export class Host {
   /** The last part of its address in every network. */
   readonly number: number;
   readonly debian: Debian;
+  /** If set, a power cut closes no TCP connection, as on a real server. Otherwise the peers learn of it at once. */
+  isPowerCutSilent = false;
   readonly #rack: Rack;
   readonly #access: HostAccess;
+  readonly #powerOffListeners: (() => void)[] = [];
   #machine: ChildProcess | null = null;
 
   constructor(rack: Rack, number: number, debian: Debian, access: HostAccess) {
@@ -73,11 +95,12 @@ export class Host {
   async install(layers: readonly string[], etcHosts: string): Promise<string> {
     const disk = `/run/hosts/${this.name}`;
     await this.#rack.run(`
+      [ ! -d ${disk}/root ] || { umount --lazy ${disk}/root; rm -rf ${disk}/upper ${disk}/work; }
       mkdir -p ${disk}/upper ${disk}/work ${disk}/root
       mount -t overlay overlay -o lowerdir=${layers.join(':')},upperdir=${disk}/upper,workdir=${disk}/work ${disk}/root
       od -An -N16 -tx1 /dev/urandom | tr -d ' \\n' > ${disk}/root/etc/machine-id
       echo >> ${disk}/root/etc/machine-id`);
-    const root = this.#rack.path(`${disk}/root`);
+    const root = this.path('');
     const key = newKeyPair(this.name);
     const network = `[Match]\nName=host0\n\n[Network]\nAddress=${this.address}/24\nGateway=${this.#rack.network}.254\n`;
     await writeFile(join(root, 'etc/hostname'), `${this.name}\n`);
@@ -92,24 +115,49 @@ export class Host {
     await writeFile(join(root, 'etc/ssh/ssh_host_ed25519_key'), key.private, { mode: 0o600 });
     await writeFile(join(root, 'etc/ssh/ssh_host_ed25519_key.pub'), `${key.public.trim()}\n`);
     await mkdir(join(root, 'root/.ssh'), { recursive: true, mode: 0o700 });
-    await writeFile(join(root, 'root/.ssh/authorized_keys'), `${this.#access.publicKey}\n`, { mode: 0o600 });
+    await writeFile(join(root, AUTHORIZED_KEYS), `${this.#access.publicKey}\n`, { mode: 0o600 });
     return key.public;
   }
 
-  /** Switches the host on. Resolves when its SSH server answers. */
+  /** The path by which this process reaches a file on the host's disk, also while the host is off. */
+  path(file: string): string {
+    return this.#rack.path(`/run/hosts/${this.name}/root${file}`);
+  }
+
+  get isOn(): boolean {
+    return this.#machine !== null;
+  }
+
+  /** Calls the listener at each power cut, shutdown and reboot, before the next boot. */
+  onPowerOff(listener: () => void): void {
+    this.#powerOffListeners.push(listener);
+  }
+
+  /** Switches the host on. Resolves when root can log in over SSH. */
   async start(): Promise<void> {
-    if (this.#machine === null) this.#powerOn();
-    const up = await until(async () => this.#machine === null || (await this.attempt('true')).code === 0, BOOT_MS, 200);
+    this.powerOn();
+    // On Proxmox VE the keys appear with /etc/pve, and sshd would ban this machine for the logins that fail until then.
+    const hasKeys = async (): Promise<boolean> =>
+      lstatSync(this.path(AUTHORIZED_KEYS), { throwIfNoEntry: false })?.isSymbolicLink() !== true ||
+      (await this.attemptOnConsole(`test -e ${AUTHORIZED_KEYS}`)).code === 0;
+    const isUp = async (): Promise<boolean> => (await hasKeys()) && (await this.attempt('true')).code === 0;
+    const up = await until(async () => this.#machine === null || isUp(), BOOT_MS, 200);
     if (up && this.#machine !== null) return;
     const console = await readFile(this.#rack.path(`/run/hosts/${this.name}/console`), 'utf8').catch(() => '');
     throw new Error(`${this.name} did not start. Its console: ${console.slice(-2000)}`);
   }
 
-  #powerOn(): void {
+  /** Switches the host on, and does not wait for it. */
+  powerOn(): void {
+    if (this.#machine !== null) return;
     const [program, ...args] = endsWithUs(
       this.#rack.inside([
         // All processes of the host are in one namespace, so that they end at the same moment, as in a power cut.
         ...IN_OWN_NAMESPACES,
+        // Its uptime begins now (time_namespaces(7)).
+        '--time',
+        `--boottime=-${Math.floor(uptime())}`,
+        `--monotonic=-${process.hrtime()[0]}`,
         'sh',
         '-c',
         BOOT,
@@ -124,12 +172,17 @@ export class Host {
     this.#machine = machine;
     machine.once('exit', (code) => {
       this.#machine = null;
-      if (code === REBOOT) this.#powerOn();
+      for (const listener of this.#powerOffListeners) listener();
+      if (code === REBOOT) this.powerOn();
     });
   }
 
   /** Ends all processes of the host at once. */
   async cutPower(): Promise<void> {
+    if (this.#machine !== null && this.isPowerCutSilent) {
+      const unplug = Object.keys(SWITCHES).map((nic) => `ip link set ${nic}-${this.name} nomaster || :`);
+      await this.#rack.run(unplug.join('\n'));
+    }
     if (this.#machine === null) return;
     const off = this.#off(this.#machine);
     this.#machine.kill('SIGKILL');
@@ -148,6 +201,14 @@ export class Host {
   async #off(machine: ChildProcess): Promise<void> {
     machine.ref();
     await once(machine, 'exit');
+  }
+
+  /** Connects a NIC to its switch, or disconnects it. The NIC keeps its carrier, and the setting lasts across boots. */
+  async setLink(nic: keyof typeof SWITCHES, isConnected: boolean): Promise<void> {
+    const marker = `/run/hosts/${this.name}/unplugged-${nic}`;
+    await this.#rack.run(isConnected ? `rm -f ${marker}` : `touch ${marker}`);
+    if (this.isOn)
+      await this.#rack.run(`ip link set ${nic}-${this.name} ${isConnected ? `master ${SWITCHES[nic]}` : 'nomaster'}`);
   }
 
   /** The command line that runs a shell script on the host as root. */
@@ -180,7 +241,19 @@ export class Host {
 
   /** Runs a shell script that must succeed, and resolves to its output. */
   async run(script: string): Promise<string> {
-    const { code, stdout, stderr } = await this.attempt(script);
+    return this.#outputOf(script, await this.attempt(script));
+  }
+
+  /** Like `attempt`, but needs neither the network nor a login, and costs less. The code is 255 when the host is off. */
+  attemptOnConsole(script: string): Promise<Ran> {
+    return run('sh', ['-c', CONSOLE, 'sh', `${this.#machine?.pid ?? 'none'}`, script]);
+  }
+
+  async runOnConsole(script: string): Promise<string> {
+    return this.#outputOf(script, await this.attemptOnConsole(script));
+  }
+
+  #outputOf(script: string, { code, stdout, stderr }: Ran): string {
     if (code !== 0) throw new Error(`${this.name}: "${script}" ended with ${code}: ${stdout}${stderr}`);
     return stdout;
   }

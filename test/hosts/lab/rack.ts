@@ -3,7 +3,7 @@
  * small process, the keeper, which ends when the test ends in any way; the kernel then removes them.
  *
  *   this machine                    rack
- *   rmh<id> (.254) ---------------- uplink | switch | vb-hp1 ----- host0 of hp1 (.1)
+ *   rmh<id> (.254) ---------------- uplink | switch | host0-hp1 -- host0 of hp1 (.1)
  *                                            net10  | net10-hp1 -- net10 of hp1 (10.10.10.1)
  *                                            net20  | net20-hp1 -- net20 of hp1 (10.10.20.1)
  */
@@ -23,13 +23,16 @@ import { must } from '../../../electron/lab/run.ts';
  */
 export const PRIVATE_NETWORKS = { net10: '10.10.10', net20: '10.10.20' } as const;
 
+/** A directory that all hosts of a lab have in common, and that outlasts their power cuts. */
+export const SHARED_DIRECTORY = { inRack: '/run/shared', onHosts: '/var/log/shared' } as const;
+
 /**
  * The keeper's script. /run is in memory and private to the lab: it has the disks, and the locks of systemd-nspawn, so that
  * two labs can have hosts of the same names. `cat` returns when the test has ended. The loop then removes the control
  * groups, which outlive the namespaces; it repeats because hosts take a moment to end.
  */
 const SCRIPT = `
-mount -t tmpfs -o mode=755,size=75% rack /run &&
+mount -t tmpfs -o mode=755,size=75% rack /run && mkdir ${SHARED_DIRECTORY.inRack} &&
 ip link add switch type bridge stp_state 0 forward_delay 0 mcast_snooping 0 &&
 ip link set lo up && ip link set switch up &&
 for network in ${Object.keys(PRIVATE_NETWORKS).join(' ')}; do
