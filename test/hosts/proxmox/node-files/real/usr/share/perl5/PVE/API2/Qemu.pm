@@ -1,0 +1,21 @@
+# Passes the calls of the real HA manager on to the stand-in for qm. Each runs as a real task, and returns its UPID.
+package PVE::API2::Qemu;
+
+use strict;
+use warnings;
+
+use PVE::RPCEnvironment;
+use PVE::Tools;
+
+sub run_task {
+    my ($command, $vmid, @arguments) = @_;
+    my $work = sub { PVE::Tools::run_command(['env', 'PVE_CALLER=ha', '/usr/sbin/qm', $command, $vmid, @arguments]) };
+    return PVE::RPCEnvironment::get()->fork_worker("qm$command", $vmid, 'root@pam', $work);
+}
+
+sub vm_start { run_task('start', $_[1]{vmid}) }
+sub vm_stop { run_task('stop', $_[1]{vmid}) }
+sub vm_shutdown { run_task('shutdown', $_[1]{vmid}) }
+sub migrate_vm { run_task('migrate', $_[1]{vmid}, $_[1]{target}) }
+
+1;

@@ -1,0 +1,53 @@
+/** Chooses the programs of a Proxmox VE test host: the real ones if the environment names their directory, otherwise the stand-ins. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { debianOfRun, type Debian } from '../lab/base-root.ts';
+
+const VARIABLE = 'RINGMASTER_TEST_PROXMOX';
+
+/** The major release of Proxmox VE. Only the HA manager and the reported versions differ. */
+export type Release = 8 | 9;
+
+const PACKAGES = ['corosync', 'corosync-qdevice', 'corosync-qnetd', 'python3', 'sqlite3', 'openssl', 'rsync'];
+
+const VERSIONS = {
+  8: { 'pve-manager': '8.4.1', 'pve-cluster': '8.1.0', 'pve-ha-manager': '4.0.7' },
+  9: { 'pve-manager': '9.1.6', 'pve-cluster': '9.1.6', 'pve-ha-manager': '5.2.0' },
+} as const;
+
+export interface Programs {
+  readonly isReal: boolean;
+  readonly description: string;
+  readonly release: Release;
+  readonly debian: Debian;
+  readonly packages: readonly string[];
+  /** The directories that lie over Debian, the uppermost first. */
+  readonly overlays: readonly string[];
+  /** The packages that dpkg is to list, with their versions. */
+  readonly versions: Readonly<Record<string, string>>;
+}
+
+export function choosePrograms(release: Release): Programs {
+  const directory = process.env[VARIABLE] ?? '';
+  const versions = VERSIONS[release];
+  if (directory === '') {
+    const description = `the stand-ins for Proxmox VE ${release} (${VARIABLE} is not set)`;
+    return { isReal: false, description, release, debian: debianOfRun(), packages: PACKAGES, overlays: [], versions };
+  }
+  const find = (name: string): string => {
+    const path = join(resolve(directory), name);
+    if (!existsSync(path)) throw new Error(`${VARIABLE} is set, but ${path} does not exist. See test/README.md.`);
+    return path;
+  };
+  const readLines = (name: string): string[] => readFileSync(find(name), 'utf8').split('\n').filter(Boolean);
+  const replaced = readLines('versions').map((line) => line.split(' ') as [string, string]);
+  return {
+    isReal: true,
+    description: `the real programs in ${directory}, with pve-ha-manager ${versions['pve-ha-manager']}`,
+    release,
+    debian: 13,
+    packages: [...PACKAGES, ...readLines('packages')],
+    overlays: [find(`release-${release}`), find('root')],
+    versions: { ...versions, ...Object.fromEntries(replaced) },
+  };
+}
