@@ -18,6 +18,8 @@ export interface PreflightFacts {
   readonly maskedServices?: readonly string[] | undefined;
   /** dlm_controld runs, as for GFS2 or shared LVM. */
   readonly runsDlm?: boolean | undefined;
+  /** SBD_DELAY_START, and the start timeout of sbd.service. 0 stands for none. */
+  readonly sbdStart?: { readonly delayS: number; readonly timeoutS: number } | undefined;
 }
 
 export interface Preflight {
@@ -68,6 +70,22 @@ const refuseRestartUnderDlm: Rule = ({ method, nodes }) => {
     : `This change restarts Corosync, and DLM is running on ${listed(names)}. A node that leaves with active lockspaces is fenced. Stop GFS2, shared LVM and DLM first.`;
 };
 
+const refuseSbdThatCannotStart: Rule = ({ method, nodes }) => {
+  for (const { facts, name } of method === 'reload' ? [] : nodes) {
+    const { delayS = 0, timeoutS = 0 } = facts.sbdStart ?? {};
+    if (timeoutS > 0 && delayS >= timeoutS)
+      return `This change restarts sbd, which would not start again on ${name}: SBD_DELAY_START is ${delayS} s, but sbd.service times out after ${timeoutS} s. Raise TimeoutStartSec with "systemctl edit sbd" first.`;
+  }
+  return null;
+};
+
+function describeSbdDelay({ method, nodes }: Preflight): string[] {
+  const delayS = Math.max(0, ...nodes.map(({ facts }) => facts.sbdStart?.delayS ?? 0));
+  return method === 'reload' || delayS === 0
+    ? []
+    : [`SBD_DELAY_START delays each start of Pacemaker by up to ${delayS} s, also in a rollback.`];
+}
+
 const refuseQDeviceRestartWithoutSpareVote: Rule = ({ after, before, needsQDeviceVote }) =>
   needsQDeviceVote && changesQDevice(before, after)
     ? 'This change restarts the QDevice client, but the cluster currently needs the QDevice vote for quorum. Bring the offline nodes back first.'
@@ -78,6 +96,7 @@ const RULES: readonly Rule[] = [
   refuseDifferentKeys,
   refuseMaskedService,
   refuseRestartUnderDlm,
+  refuseSbdThatCannotStart,
   refuseQDeviceRestartWithoutSpareVote,
 ];
 
@@ -95,7 +114,10 @@ export function runPreflight(preflight: Preflight): Result<string[], string> {
     if (refusal !== null) return err(refusal);
   }
   const rollbackFaults = describeFaults(preflight, 'rollbackFault');
-  return ok(rollbackFaults === null ? [] : [`${NO_SAFE_ROLLBACK} ${rollbackFaults}`]);
+  return ok([
+    ...(rollbackFaults === null ? [] : [`${NO_SAFE_ROLLBACK} ${rollbackFaults}`]),
+    ...describeSbdDelay(preflight),
+  ]);
 }
 
 /** Tells whether the nodes that are online would lack quorum without the QDevice. */

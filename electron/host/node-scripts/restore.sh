@@ -35,10 +35,30 @@ can_restore() {
   check_file "$dir/back.conf" >/dev/null || ! check_file "$dir/after.conf" >/dev/null
 }
 
-restore_local_file() {
-  cmp -s "$dir/back.conf" "$local" && return
+install_local_file() {
+  cmp -s "$1" "$local" && return
   cp -p "$local" "$local.back" 2>/dev/null || (umask 022; : > "$local.back")
-  cat "$dir/back.conf" > "$local.back" && durable "$local.back" && mv -f "$local.back" "$local" && durable "${local%/*}"
+  cat "$1" > "$local.back" && durable "$local.back" && mv -f "$local.back" "$local" && durable "${local%/*}"
+}
+
+# A starting Corosync exits when it meets a higher config_version, and may leave a ghost CPG member on the other nodes. On
+# Proxmox VE the old file has the highest version. Elsewhere it keeps its own, so that a node that was off can still join, and
+# Corosync starts without one, which skips the check (cmap_sync_activate in exec/cmap.c). reload_version gives it back.
+hide_version() {
+  needs_hidden_version || return 0
+  sed '/^[[:space:]]*config_version[[:space:]]*:/d' "$dir/back.conf" > "$dir/start.conf" && durable "$dir/start.conf" "$dir" &&
+    install_local_file "$dir/start.conf"
+}
+needs_hidden_version() { [ "$manager" != proxmox ] && [ "$back_version" != 0 ] && cmp -s "$dir/back.conf" "$local"; }
+is_version_hidden() { cmp -s "$dir/start.conf" "$local"; }
+
+# Runs before Corosync starts. The power may have failed before pmxcfs installed the file that the other nodes run.
+restore_at_boot() {
+  case $(digest "$local") in
+    "$after") can_restore && install_local_file "$dir/back.conf" ;;
+    "$original") [ -e "$dir/installed" ] && can_restore && install_local_file "$dir/back.conf" ;;
+  esac
+  hide_version
 }
 
 # Fails with 2 for a file that somebody else has written meanwhile, and with 1 while /etc/pve cannot be written.
@@ -66,11 +86,15 @@ restore_file() {
     write_shared_file
     state=$?
     [ "$state" != 1 ] || shared_pending=yes
+  elif is_version_hidden; then return 0
   else
     case $(digest "$conf") in "$after" | "$original" | "$(digest "$dir/back.conf")") ;; *) state=2 ;; esac
   fi
-  if [ "$state" = 2 ]; then result='corosync.conf was replaced in the meantime, and was not restored'; return 1; fi
-  restore_local_file || { leave_incomplete 'The old file could not be written.'; return 1; }
+  if [ "$state" = 2 ]; then
+    leave_incomplete 'corosync.conf was edited during the trial, so it was not restored and may still have the new settings.'
+    return 1
+  fi
+  install_local_file "$dir/back.conf" || { leave_incomplete 'The old file could not be written.'; return 1; }
 }
 
 # A reload reaches all members, so it waits until they have restored their files: new and old crypto settings cannot talk to
@@ -109,15 +133,22 @@ stop_for_restart() {
 }
 
 # Pacemaker stops on all nodes before Corosync stops on any, as in "pcs cluster stop --all". Otherwise the first nodes would
-# return while the DC is still stopping.
+# return while the DC is still stopping. The DC stops last, because an election among stopping nodes can stall for two minutes.
 restart_together() {
   can_start_again || return
-  if ran_before pacemaker && stop_service pacemaker; then
-    end=$(( $(now) + 300 ))
-    while [ -n "$(pacemaker_nodes)" ] && [ "$(now)" -lt "$end" ]; do sleep 1; done
+  if ran_before pacemaker; then
+    stop_by=$(( $(now) + 300 ))
+    ! is_dc || wait_for_pacemaker_stops 1
+    ! stop_service pacemaker || wait_for_pacemaker_stops 0
   fi
   stop_for_restart
   sleep "$skew"
+}
+
+# wait_for_pacemaker_stops COUNT: until Pacemaker runs on at most so many nodes.
+wait_for_pacemaker_stops() {
+  log 'Waiting for Pacemaker to stop on the other nodes.'
+  while [ "$(pacemaker_nodes | wc -l)" -gt "$1" ] && [ "$(now)" -lt "$stop_by" ]; do sleep 1; done
 }
 
 # Prints how often each node before this one has joined. Corosync counts that from its own start.
@@ -130,8 +161,9 @@ have_earlier_rejoined() { [ -z "$earlier" ] || ! count_joins | grep -qxF -e "$jo
 # Waits until all nodes before this one have restarted and the cluster is complete again.
 restart_in_turn() {
   [ -e "$dir/loaded" ] && has_process corosync || return 0
-  end=$(( $(now) + membership + 90 )) last_complete=$(now)
-  for node in $earlier; do end=$(( end + membership + 90 )); done
+  turn=$(( membership + 90 + $(sbd_start_delay) ))
+  end=$(( $(now) + turn )) last_complete=$(now)
+  for node in $earlier; do end=$(( end + turn )); done
   while [ "$(now)" -lt "$end" ]; do
     members=$(ring)
     [ "${members%% *}" = yes ] || break
@@ -154,20 +186,41 @@ is_missing() { ran_before "$1" && ! is_running "$1"; }
 find_missing() {
   ring_lacks "$before" "$(ring)" "$quorum_later" | grep . && return
   for unit in corosync-qdevice pacemaker; do ! is_missing "$unit" || { echo "$unit is not running."; return; }; done
+  if [ -e "$dir/start.conf" ]; then echo 'Corosync has not reloaded its config_version.'; return; fi
   if [ -e "$dir/qdevice-vote" ] && ! has_qdevice_vote; then echo 'The QDevice is not voting.'; return; fi
   [ ! -s "$dir/pacemaker-nodes" ] ||
     grep -vxF -e "$(pacemaker_nodes)" "$dir/pacemaker-nodes" | sed -n '1s/.*/Pacemaker is not running on node &./p'
 }
 
-# Starts what is missing, in the order of "pcs cluster start". Corosync exits when it meets nodes with a higher config_version,
-# so it may need several starts. Pacemaker waits for the other nodes, because it would fence those that it does not see.
+# The cluster has a later version than the trial's, because it was changed again while this node was off.
+is_outdated() {
+  if has_process corosync; then
+    [ -e "$dir/start.conf" ] && member_versions | awk -v version="$version" '$2 > version { found = 1 } END { exit !found }'
+  else ! needs_hidden_version && has_exited_for_version "$local"; fi
+}
+
+# Corosync checks the version when it first meets another node, so the reload waits for that.
+reload_version() {
+  [ -e "$dir/start.conf" ] || return 0
+  members=$(ring)
+  case $members in *' '*' '*) ;; *) [ "$members" = "$before" ] || return 0 ;; esac
+  ! is_outdated || return 1
+  runs_version 0 && limited 10 corosync-cfgtool -R >/dev/null 2>&1
+  runs_version 0 || rm -f "$dir/start.conf"
+}
+
+# Starts what is missing, in the order of "pcs cluster start". Corosync may need several starts, as before DNS is up at a boot.
+# Pacemaker waits for the other nodes, because it would fence those that it does not see.
 start_missing() {
-  if is_missing corosync; then
+  # At a boot, systemd may be starting Corosync already. start_service then waits until it has read the file.
+  if is_missing corosync || is_version_hidden; then
     [ "$(now)" -ge "$next_start" ] || return
+    hide_version
     start_service corosync
+    ! is_version_hidden || install_local_file "$dir/back.conf"
     started=$(now) next_start=$(( $(now) + skew + 2 ))
   fi
-  has_process corosync || return
+  has_process corosync && reload_version || return
   ! is_missing corosync-qdevice || start_service corosync-qdevice
   is_missing pacemaker || return
   if [ $(( $(now) - started )) -lt $(( grace * 2 )) ]; then
@@ -183,7 +236,15 @@ restore_stack() {
   # The time that the other nodes get to return.
   rejoin=$(( grace * 3 ))
   [ "$method" != reload ] || rejoin=$grace
+  start_delay=$(sbd_start_delay)
   while is_current; do
+    if is_outdated; then
+      stop_stack
+      ! is_version_hidden || install_local_file "$dir/back.conf"
+      rm -f "$dir/start.conf"
+      leave_incomplete "The cluster has a newer corosync.conf. Copy it from another node to $local before you start Corosync here."
+      report "$result."; break
+    fi
     start_missing
     elapsed=$(( $(now) - begun ))
     if [ -n "$shared_pending" ]; then
@@ -212,6 +273,8 @@ restore_stack() {
     else
       [ -z "$complete_since" ] || begun=$(now) elapsed=0
       complete_since=''
+      # sbd may delay Pacemaker on the other nodes. A node that is gone gets no extra time.
+      case $missing in [Pp]acemaker*) elapsed=$(( elapsed - start_delay )) ;; esac
       [ "$elapsed" -lt "$rejoin" ] || allow_failover
       if [ "$elapsed" -ge $(( grace * 3 )) ]; then
         [ "$reported" = "$missing" ] || report "$result. $missing"
@@ -221,5 +284,7 @@ restore_stack() {
     fi
     sleep 1
   done
+  # No other node has appeared.
+  [ ! -e "$dir/start.conf" ] || ! is_current || limited 10 corosync-cfgtool -R >/dev/null 2>&1
   [ -z "$temporary" ] || limited 5 rm -f "$temporary" 2>/dev/null
 }

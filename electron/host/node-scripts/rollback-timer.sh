@@ -39,7 +39,7 @@ if [ "$2" = boot ]; then
   decide "$dir" reverted
   if [ "$(decided)" = reverted ] && ! is_over; then
     touch "$dir/restarted"
-    [ "$subject" = firewall ] || [ "$(digest "$local")" != "$after" ] || ! can_restore || restore_local_file
+    [ "$subject" != corosync.conf ] || restore_at_boot
   fi
   exit 0
 fi

@@ -12,11 +12,51 @@ running_stack() {
   for unit in corosync corosync-qdevice pacemaker; do ! has_process "$unit" || echo "$unit"; done
 }
 
+sbd_setting() {
+  cat /etc/default/sbd /etc/sysconfig/sbd 2>/dev/null | sed -n "s/^[[:space:]]*$1[[:space:]]*=//p" | tail -n 1 | tr -d "\"'\r"
+}
+
+# Prints the whole seconds of a time as sbd or systemd writes it: "200", "3m", "2min 30s". "infinity" gives 0.
+to_seconds() {
+  echo "$1" | awk '{
+    for (text = tolower($0); match(text, /[0-9.]+ *[a-z]*/); text = substr(text, RSTART + RLENGTH)) {
+      part = substr(text, RSTART, RLENGTH)
+      total += part * (part ~ /[mu]s/ ? 0 : part ~ /m/ ? 60 : part ~ /h/ ? 3600 : 1)
+    }
+    print int(total) }'
+}
+
+# Prints the seconds for which sbd sleeps at each start of Corosync, while Pacemaker waits for it (SBD_DELAY_START in sbd(8)).
+sbd_sleep() (
+  value=$(sbd_setting SBD_DELAY_START | tr -d ' ' | tr '[:upper:]' '[:lower:]')
+  case $value in yes | y | true | on | 1) ;; *) to_seconds "$value"; exit ;; esac
+  device=$(sbd_setting SBD_DEVICE | cut -d ';' -f 1 | tr -d ' ')
+  [ -n "$device" ] && limited 10 sbd -d "$device" dump 2>/dev/null | awk '/msgwait/ { print $NF }' | grep . && exit
+  watchdog=$(sbd_setting SBD_WATCHDOG_TIMEOUT)
+  echo $(( 2 * $(to_seconds "${watchdog:-5}") ))
+)
+
+# Prints after how many seconds systemd gives up the start of sbd; 0 for never, and where sbd does not start with Corosync.
+sbd_start_timeout() {
+  if has_systemd && systemctl --quiet is-enabled sbd 2>/dev/null
+  then to_seconds "$(systemctl show -p TimeoutStartUSec sbd 2>/dev/null)"; else echo 0; fi
+}
+
+# Prints the seconds that every wait for Pacemaker must add for sbd. The unit's timeout counts too, because a drop-in or
+# SBD_OPTS may set what the file does not show.
+sbd_start_delay() (
+  delay=$(sbd_sleep) timeout=$(sbd_start_timeout)
+  [ "$timeout" -le "$delay" ] || { [ "$delay" = 0 ] && [ "$timeout" -le 90 ]; } || delay=$timeout
+  echo "$delay"
+)
+
 start_service() {
   if has_systemd; then
+    limit=90
+    [ "$1" != pacemaker ] || limit=$(( limit + $(sbd_start_delay) ))
     # Several starts within ten seconds count as a failure of the unit.
     systemctl reset-failed "$1" 2>/dev/null
-    limited 90 systemctl start "$1"
+    limited "$limit" systemctl start "$1"
   else
     limited 60 service "$1" start >/dev/null 2>&1
   fi
@@ -72,6 +112,12 @@ runs_version() {
   [ "${found:-0}" = "$1" ]
 }
 
+# has_exited_for_version FILE: since the boot, Corosync has started with this file's config_version and met a higher one.
+has_exited_for_version() {
+  own=$(sed -n 's/^[[:space:]]*config_version[[:space:]]*:[[:space:]]*\([0-9]*\).*/\1/p' "$1" | tail -n 1)
+  has_systemd && limited 10 journalctl -b -n 200 -o cat -u corosync 2>/dev/null | grep -qF "than my config version ($own)"
+}
+
 # Prints the id and the config_version of each member. A node announces its version when it joins and when it reloads.
 member_versions() {
   limited 5 corosync-cmapctl runtime.members. 2>/dev/null | awk '
@@ -84,6 +130,12 @@ member_versions() {
 # Prints the ids of the members on which Pacemaker's controller runs.
 pacemaker_nodes() {
   limited 5 corosync-cpgtool 2>/dev/null | awk '/^[^ \t]/ { inside = /^crmd/; next } inside { print $2 }' | sort -u
+}
+
+# This node is Pacemaker's designated controller.
+is_dc() {
+  own=$(limited 5 crm_node --cluster-id 2>/dev/null) &&
+    limited 5 cibadmin --query --no-children --xpath "/cib[@dc-uuid='$own']" >/dev/null 2>&1
 }
 
 # The controller of this node has completed its join.

@@ -88,6 +88,14 @@ test('masked services and DLM are refused only by a change that restarts them', 
   assert.match(preflight({ runsDlm: true }, restart), /DLM is running on n3/);
 });
 
+test('a restart names the delay of sbd, and is refused when systemd would give up first', () => {
+  const restart = { method: 'rolling-restart' } as const;
+  assert.equal(preflight({ sbdStart: { delayS: 200, timeoutS: 90 } }), 'ok');
+  assert.match(preflight({ sbdStart: { delayS: 200, timeoutS: 90 } }, restart), /would not start again on n3/);
+  for (const timeoutS of [0, 240])
+    assert.match(preflight({ sbdStart: { delayS: 200, timeoutS } }, restart), /^ok: SBD_DELAY_START .* 200 s/);
+});
+
 test('the QDevice client is not restarted while quorum depends on its vote', () => {
   const pair = (state: 'member' | 'absent') => ({
     members: [

@@ -4,9 +4,12 @@ import { changesQDevice } from '../../../../../agent/health/baseline/promises.ts
 import { evidenceTimeouts } from '../../../../../agent/health/baseline/timeouts.ts';
 import type { Say } from '../../../../../agent/procedure.ts';
 import { model, parse } from '../../../../../agent/conf/index.ts';
+import { listed } from '../../../../../agent/conf/named-node.ts';
 import type { AdoptedFacts } from '../../../inspect/facts.ts';
+import { STACK_SHELL } from '../../../node-scripts/scripts.ts';
 import type { SurveyedNode } from '../survey.ts';
 import { firstMissing, RolledBack, until } from '../wait.ts';
+import { sortedNodeNames } from './file-state.ts';
 import { onAll, type RunningTrial } from './trial-end.ts';
 
 /** The time for a reload, and for a restart, on top of that for a new membership (measured on nine nodes). */
@@ -14,6 +17,9 @@ const RELOAD_MS = 5_000;
 const RESTART_MS = 45_000;
 /** A restarted Pacemaker may wait 20 s for a DC (dc-deadtime). */
 const PACEMAKER_MS = 120_000;
+const ASK_MS = 20_000;
+
+const DC_SCRIPT = `${STACK_SHELL}\n! is_dc || echo dc`;
 
 const effectMs = ({ baseline, meta }: RunningTrial): number =>
   evidenceTimeouts(baseline.before, baseline.after).membershipMs + (meta.method === 'reload' ? RELOAD_MS : RESTART_MS);
@@ -47,7 +53,7 @@ async function startQDevice({ baseline, meta }: RunningTrial, { host, name }: Su
 async function restartTogether(trial: RunningTrial, say: Say): Promise<void> {
   const { meta, nodes } = trial;
   await onAll(nodes, ({ host }) => host.checkStart(meta.id));
-  await onAll(nodes, ({ host }) => host.stop(meta.id, 'pacemaker'));
+  await stopPacemaker(trial, say);
   await onAll(nodes, ({ host }) => host.markLoaded(meta.id));
   await onAll(nodes, ({ host }) => host.stop(meta.id, 'corosync-qdevice', 'corosync'));
   say('stopped on all nodes');
@@ -58,7 +64,25 @@ async function restartTogether(trial: RunningTrial, say: Say): Promise<void> {
   });
   // Pacemaker would fence the nodes that it does not see.
   await until(effectMs(trial), () => findMissingMember(trial));
-  await onAll(nodes, ({ host }) => host.start(meta.id, 'pacemaker'));
+  await onAll(nodes, (node) => startPacemaker(trial, node, say));
+}
+
+/** The DC stops last, because an election among stopping nodes can stall for two minutes (election-timeout). */
+async function stopPacemaker({ meta, nodes }: RunningTrial, say: Say): Promise<void> {
+  const running = nodes.filter(({ facts }) => facts.running.pacemaker);
+  const answers = await Promise.all(running.map(({ host }) => host.shell(DC_SCRIPT, ASK_MS)));
+  const dcs = running.filter((_, index) => answers[index] === 'dc');
+  const others = nodes.filter((node) => !dcs.includes(node));
+  for (const group of [others, dcs]) {
+    const names = sortedNodeNames(group.filter((node) => running.includes(node)));
+    if (names.length > 0) say(`waiting for Pacemaker to stop on ${listed(names)}${group === dcs ? ' (the DC)' : ''}`);
+    await onAll(group, ({ host }) => host.stop(meta.id, 'pacemaker'));
+  }
+}
+
+async function startPacemaker({ meta }: RunningTrial, { facts, host, name }: SurveyedNode, say: Say): Promise<void> {
+  if (facts.running.pacemaker) say(`${name}: waiting for Pacemaker to start`);
+  await host.start(meta.id, 'pacemaker');
 }
 
 async function restartInTurn(trial: RunningTrial, say: Say, signal: AbortSignal): Promise<void> {
@@ -67,6 +91,7 @@ async function restartInTurn(trial: RunningTrial, say: Say, signal: AbortSignal)
     if (signal.aborted) throw new Error('Canceled.');
     const { host, name } = node;
     await host.checkStart(meta.id);
+    if (node.facts.running.pacemaker) say(`${name}: waiting for Pacemaker to stop`);
     await host.stop(meta.id, 'pacemaker');
     await host.markLoaded(meta.id);
     await host.stop(meta.id, 'corosync-qdevice', 'corosync');
@@ -74,7 +99,7 @@ async function restartInTurn(trial: RunningTrial, say: Say, signal: AbortSignal)
     await startQDevice(trial, node, say);
     await until(effectMs(trial), () => findUnread(trial, [node]));
     await until(effectMs(trial), () => findMissingMember(trial));
-    await host.start(meta.id, 'pacemaker');
+    await startPacemaker(trial, node, say);
     await host.waitForStack(meta.id, PACEMAKER_MS);
     say(`${name}: restarted, and online again`);
   }

@@ -22,6 +22,7 @@ export function rollbackFileOf(survey: Survey, { facts: { conf } }: SurveyedNode
 // The files come on standard input, because they may hold the cluster's key.
 const PREFLIGHT_SCRIPT = `${STACK_SHELL}${HEALTH_SHELL}
 print_preflight
+! has_process sbd || echo "sbd-start $(sbd_sleep) $(sbd_start_timeout)"
 while read -r name data; do
   fault=$(printf %s "$data" | base64 -d | check_file -) || echo "$name \${fault:-the file could not be checked}"
 done`;
@@ -30,7 +31,9 @@ async function askNode(node: SurveyedNode, files: Readonly<Record<'new' | 'old',
   const stdin = Object.entries(files).map(([name, text]) => `${name} ${Buffer.from(text).toString('base64')}\n`);
   const printed = await node.host.shell(PREFLIGHT_SCRIPT, ASK_MS, stdin.join(''));
   const lineOf = (name: string): string | null => new RegExp(`^${name} (.*)$`, 'm').exec(printed)?.[1] ?? null;
+  const [delayS = 0, timeoutS = 0] = (lineOf('sbd-start') ?? '').split(' ').map(Number);
   return {
+    sbdStart: { delayS, timeoutS },
     newFileFault: lineOf('new'),
     rollbackFault: lineOf('old'),
     keyDigest: node.facts.keyDigest,

@@ -65,11 +65,12 @@ export interface Rollback {
 export async function rollBackTrial(trial: EndingTrial, reason: string): Promise<Rollback> {
   const { baseline, meta, nodes, survey, texts } = trial;
   const turns = meta.method === 'rolling-restart' ? nodes.length : 1;
-  const waitMs = (RESTART_WAIT_MS + 2 * evidenceTimeouts(texts.before, texts.after).membershipMs) * turns;
+  const turnMs = RESTART_WAIT_MS + 2 * evidenceTimeouts(texts.before, texts.after).membershipMs;
   const reports = await Promise.all(
-    nodes.map(({ host, name }) =>
-      host.rollBack(meta.id, reason, waitMs).then((words) => `${name}: ${words}`, messageOf),
-    ),
+    nodes.map(async ({ host, name }) => {
+      const delayMs = meta.method === 'reload' ? 0 : await host.sbdStartDelayMs().catch(() => 0);
+      return host.rollBack(meta.id, reason, (turnMs + delayMs) * turns).then((words) => `${name}: ${words}`, messageOf);
+    }),
   );
   const isHaAffected = meta.disarmed || meta.method !== 'reload';
   const links = survey.nodes.map(({ link }) => link);

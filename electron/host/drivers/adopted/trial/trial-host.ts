@@ -214,7 +214,12 @@ durable ${dir}/mtime.*`;
   /** Starts the service if it ran before the trial. */
   async start(id: string, service: Service): Promise<void> {
     const script = `${STACK_SHELL}\n${NOT_ROLLED_BACK}\n! grep -qx ${service} ${dir}/stack || start_service ${service} 2>&1`;
-    await this.#step(id, script, START_MS);
+    await this.#step(id, script, START_MS + (service === 'pacemaker' ? await this.sbdStartDelayMs() : 0));
+  }
+
+  /** The time that every wait for a starting Pacemaker must add for SBD_DELAY_START. */
+  async sbdStartDelayMs(): Promise<number> {
+    return Number(await this.shell(`${STACK_SHELL}\nsbd_start_delay`, STEP_MS)) * 1000 || 0;
   }
 
   /** Waits until the node has the QDevice vote, and Pacemaker has taken it back, where that was so before the trial. */
