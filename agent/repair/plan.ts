@@ -1,5 +1,5 @@
 /** Plans the repair of a broken cluster from the evidence of its nodes. The same plan serves our agent, Proxmox VE and Pacemaker. */
-import { diagnose, withoutDevice } from '../conf/index.ts';
+import { configVersionOf, diagnose, withoutDevice } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
 import { checkAddresses, fixAddresses } from './addresses.ts';
 import { planKey } from './authkey.ts';
@@ -124,6 +124,7 @@ function planWith(survey: Survey, request: RepairRequest, dropsQDevice = false):
       : {},
     { blockers: key.blockers ?? [], warnings: dropsQDevice ? [DROPS_QDEVICE] : [] },
     restarts,
+    choice === 'wait' && roster.missing.length > 0 ? checkNewerNodes(text, restarts.starting) : {},
     checkServices(services, members, evidence, (member) => isExplained(member) || refused.includes(member)),
     qdevice,
     majority,
@@ -232,6 +233,19 @@ function checkPreconditions({ all, evidence }: Survey, members: readonly Member[
       ),
     ],
   };
+}
+
+/** The proposed version is not below that of any reachable node. Only the log tells of a higher one on the others. */
+function checkNewerNodes(text: string, starting: readonly Member[]): Findings {
+  const version = configVersionOf(text) ?? 0;
+  const blockers = starting.flatMap(({ name, node }) => {
+    const seen = node.log.map((line) => Number(/Received config version \((\d+)\)/.exec(line)?.[1] ?? 0));
+    const newest = Math.max(0, ...seen);
+    return version === 0 || newest <= version
+      ? []
+      : `Corosync on ${name} exited because another node had config_version ${newest}. Starting it with version ${version} can hang the running nodes. Add one of those nodes as a host first.`;
+  });
+  return { blockers };
 }
 
 const isRefusedByCorosync = ({ node }: Member, text: string): boolean =>

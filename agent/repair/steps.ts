@@ -106,6 +106,11 @@ function listChangeTasks(decisions: Decisions): Task[] {
   const runningCibs = withCib.filter((member) => !stoppedCibs.includes(member)).slice(0, 1);
   const removeOn = (some: readonly Member[]): readonly Task[] =>
     when(removed.length > 0, on(some, { kind: 'remove-nodes', names: removed }));
+  const startPmxcfs = (some: readonly Member[]): Task[] =>
+    on(
+      starts('pmxcfs').filter((member) => some.includes(member)),
+      { kind: 'start', service: 'pmxcfs' },
+    );
   const installations = listInstallations(decisions);
   const stopTasks = (['qdevice', 'corosync'] as const).flatMap((service) =>
     on(stops(service), { kind: 'stop', service }),
@@ -117,12 +122,14 @@ function listChangeTasks(decisions: Decisions): Task[] {
     ...removeOn(isPacemaker ? stoppedCibs : []),
     // While it has quorum, our agent replaces a local file that differs from the one in /etc/pve.
     ...(evidence.kind === 'agent' ? [...stopTasks, ...installations] : [...installations, ...stopTasks]),
+    ...when(restarts.needsReload, on(evidence.dialect === 'bundled' ? staying : leader, { kind: 'reload' })),
     ...(merge.keeper === null || merge.raiseTo === null
       ? []
       : on([merge.keeper], { kind: 'prefer-data', count: merge.raiseTo })),
-    ...when(restarts.needsReload, on(evidence.dialect === 'bundled' ? staying : leader, { kind: 'reload' })),
-    ...on(starts('pmxcfs'), { kind: 'start', service: 'pmxcfs' }),
+    ...startPmxcfs(staying),
     ...starting.flatMap((member, index) => [
+      // pve-cluster starts Corosync too (Wants=), so it waits for the node's turn.
+      ...startPmxcfs([member]),
       ...on([member], { kind: 'start', service: 'corosync' }),
       ...on([member], { kind: 'wait-for-members', count: online + index + 1 }),
     ]),

@@ -9,7 +9,7 @@ import { readEvidence } from '../../../electron/host/drivers/repair/read-evidenc
 import { readCib, readPveStore } from '../../../electron/host/drivers/repair/read-stores.ts';
 import { Cabling } from '../../../electron/simulator/cabling.ts';
 import { Machine } from '../../../electron/simulator/machine/machine.ts';
-import { SimulatedCluster } from './simulated-cluster.ts';
+import { FAULTS, SimulatedCluster } from './simulated-cluster.ts';
 
 const LOGIN = { hostId: 'a', sshArguments: [], needsSudo: false };
 
@@ -50,6 +50,19 @@ test('a CIB is compared by resources, constraints and properties, without their 
     ['resource power'],
   );
   assert.doesNotMatch(JSON.stringify([...entries]), /secret/);
+});
+
+test('a node that runs only a bundle has its resources stopped with a confirmation', () => {
+  const cib = `<cib epoch="7"><configuration><resources><bundle id="shop"><podman image="httpd"/>
+<primitive id="httpd" class="ocf"/></bundle></resources></configuration></cib>`;
+  // Written by hand after Pacemaker's xml/api/resources-2.4.rng. The primitive runs on the bundle's guest node.
+  const monitor = `<bundle id="shop" type="podman"><replica id="0">
+<resource id="httpd" role="Started" active="true"><node name="shop-0" id="shop-0"/></resource>
+<resource id="shop-podman-0" role="Started" active="true"><node name="n3" id="3"/></resource></replica></bundle>`;
+  const cluster = new SimulatedCluster('pacemaker', 3);
+  FAULTS['other key'](cluster, cluster.node(2));
+  const evidence = cluster.evidence(() => ({ ha: readCib(cib, monitor)?.ha ?? null }));
+  assert.match(cluster.plan({}, evidence).confirmations[0]?.text ?? '', /restarts on n3, which stops shop there/);
 });
 
 test('the HA resources of Proxmox VE are read with their nodes', () => {

@@ -442,3 +442,30 @@ test('an edit that drops the lost nodes leaves no choice about them, and still n
     [null, [null], ['powered-off:n2', 'powered-off:n3']],
   );
 });
+
+test('pve-cluster, which starts Corosync too, waits for the turn of its node', () => {
+  const cluster = new SimulatedCluster('proxmox', 3);
+  for (const node of cluster.nodes) {
+    cluster.stop(node);
+    node.running.clear();
+  }
+  const plan = cluster.plan();
+  for (const step of plan.steps) {
+    assert.ok(cluster.apply(step, plan));
+    if (step.action.kind === 'wait-for-members')
+      assert.equal(cluster.nodes.filter(({ loaded }) => loaded !== null).length, step.action.count);
+  }
+  assert.ok(cluster.isQuorate(cluster.node(2)));
+});
+
+test('Corosync is not started again beside unreachable nodes that had a newer version', () => {
+  const cluster = new SimulatedCluster('proxmox', 3);
+  cluster.stop(cluster.node(0));
+  for (const node of cluster.nodes.slice(1)) cluster.powerOff(node);
+  // The message of cmap_sync_activate in Corosync's exec/cmap.c.
+  const log = ['[CMAP  ] Received config version (6) is different than my config version (5)! Exiting'];
+  const evidence = cluster.evidence(() => ({ log }));
+  assert.ok(changesOf(cluster.plan()).includes('n1 start corosync'));
+  assert.match(cluster.plan({}, evidence).blockers.join(), /another node had config_version 6/);
+  assert.deepEqual(cluster.plan({ missingNodes: 'temporary' }, evidence).blockers, []);
+});

@@ -275,6 +275,8 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
     if (kind === 'reload') this.reload(node);
     if (kind === 'unmask') node.masked.delete(action.service);
     if (kind === 'start') this.start(node, action.service);
+    // pve-cluster.service has Wants=corosync.service.
+    if (kind === 'start' && action.service === 'pmxcfs' && this.kind === 'proxmox') this.start(node, 'corosync');
     if (kind === 'stop' && action.service === 'corosync') this.stop(node);
     if (kind === 'stop') node.running.delete(action.service);
     if (kind === 'prefer-data') node.store[this.kind === 'proxmox' ? 'counter' : 'generation'] = action.count;

@@ -71,12 +71,17 @@ function nameElement(tag: string, attributes: string, parent: string): string | 
   return /^(fencing-topology|alerts|acls|tags|rsc_defaults|op_defaults)$/.test(parent) ? `${parent} ${id}` : null;
 }
 
+const listPlacements = (monitorXml: string): { id: string; node: string }[] =>
+  [...monitorXml.matchAll(/<resource id="([^":]*)[^>]* active="true"[^>]*>\s*<node name="([^"]*)"/g)].map(
+    ([, id = '', node = '']) => ({ id, node }),
+  );
+
 export function readCib(xml: string, monitorXml: string): ReadStore | null {
   const root = /<cib(\s[^>]*)>/.exec(xml)?.[1];
   if (root === undefined) return null;
   const configuration = /<configuration>(.*)<\/configuration>/s.exec(xml)?.[1] ?? '';
   const contents = new Map<string, string>();
-  const primitives: string[] = [];
+  const resourceIds: string[] = [];
   const open: { tag: string; name: string | null }[] = [];
   for (const [, closes, tag = '', attributes = '', isEmpty] of configuration.matchAll(TAG)) {
     if (closes === '/') {
@@ -88,11 +93,17 @@ export function readCib(xml: string, monitorXml: string): ReadStore | null {
     const sorted = (attributes.match(/[\w:-]+="[^"]*"/g) ?? []).sort().join(' ');
     if (name !== null && !AUTOMATIC.test(name.replace('property ', '')))
       contents.set(name, `${contents.get(name) ?? ''}<${tag} ${sorted}>`);
-    if (tag === 'primitive' && readAttribute(attributes, 'class') !== 'stonith')
-      primitives.push(readAttribute(attributes, 'id') ?? '');
+    if (tag === 'bundle' || (tag === 'primitive' && readAttribute(attributes, 'class') !== 'stonith'))
+      resourceIds.push(readAttribute(attributes, 'id') ?? '');
     if (isEmpty !== '/') open.push({ tag, name });
   }
-  const placed = [...monitorXml.matchAll(/<resource id="([^":]*)[^>]* active="true"[^>]*>\s*<node name="([^"]*)"/g)];
+  // A bundle runs where its containers do, which have no primitive in the CIB.
+  const placed = [
+    ...listPlacements(monitorXml),
+    ...[...monitorXml.matchAll(/<bundle id="([^"]*)".*?<\/bundle>/gs)].flatMap(([replicas, id = '']) =>
+      listPlacements(replicas).map(({ node }) => ({ id, node })),
+    ),
+  ];
   return {
     store: {
       generation: Number(readAttribute(root, 'admin_epoch') ?? 0),
@@ -100,9 +111,9 @@ export function readCib(xml: string, monitorXml: string): ReadStore | null {
       entries: new Map([...contents].map(([name, text]) => [name, { stamp: hash('sha256', text), changedAt: null }])),
     },
     ha: {
-      resources: primitives.map((id) => ({
+      resources: resourceIds.map((id) => ({
         id,
-        nodes: placed.flatMap(([, resource, node = '']) => (resource === id ? node : [])),
+        nodes: [...new Set(placed.flatMap((place) => (place.id === id ? place.node : [])))],
       })),
       hasFencing: !['stonith-enabled', 'fencing-enabled'].some((name) =>
         /value="(false|no|off|n|0)"/i.test(contents.get(`property ${name}`) ?? ''),

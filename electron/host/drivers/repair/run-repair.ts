@@ -17,9 +17,9 @@ import { until } from '../adopted/wait.ts';
 import type { DriverContext } from '../driver.ts';
 import { collectEvidence } from './collect-evidence.ts';
 
-/** The commands limit their own waits. Stopping Pacemaker may take the 30 minutes that its unit allows. */
+/** The commands limit their own waits. Pacemaker's unit allows 30 minutes for a stop, and SBD_DELAY_START delays its start. */
 const STEP_MS = 15 * 60_000;
-const STOP_MS = 31 * 60_000;
+const UNIT_MS = 31 * 60_000;
 const SETTLE_MS = 90_000;
 const STAMP_LENGTH = 'YYYYMMDD-hhmmss'.length;
 
@@ -117,7 +117,7 @@ async function runStep(
     const source = input === null ? null : await execute(fleet, input.hostId, input.command, STEP_MS);
     // Its standard output is the key.
     if (source !== null && source.code !== 0) throw new Error(`${input?.where}: ${source.stderr.trim()}`);
-    const timeoutMs = action.kind === 'stop' ? STOP_MS : STEP_MS;
+    const timeoutMs = action.kind === 'stop' || action.kind === 'start' ? UNIT_MS : STEP_MS;
     const { code, stderr, stdout } = await execute(fleet, hostId, command, timeoutMs, source?.stdout);
     const lines = `${stderr}\n${stdout}`.split('\n').filter((line) => line.trim() !== '');
     for (const line of lines) log(line);
