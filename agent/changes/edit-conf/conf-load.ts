@@ -11,6 +11,7 @@ import type { ConfPartPorts } from './conf-ports.ts';
 import type { ConfTrial } from './conf-trial.ts';
 import { restartStack, startPacemaker } from './restart-stack.ts';
 import { faultWords } from '../../rollout/last-good/choose-conf.ts';
+import { withoutVersion } from '../../rollout/last-good/outdated-conf.ts';
 import type { Said } from '../../rollout/follower.ts';
 import { regainVotes } from '../../rollout/expected-votes.ts';
 import { keepsAddresses, silentLinks } from '../../rollout/links.ts';
@@ -228,8 +229,38 @@ export class ConfLoading {
       );
       if (!restarts) return;
     }
-    const refusal = await restartStack(this.#ports, this.#trial, before);
+    const refusal = await this.#restartWithOld(change);
     if (refusal !== null) log('error', `the cluster engine is not running with the previous file: ${refusal}`);
+  }
+
+  /** Other nodes may still run the newer file, so Corosync starts without a version (outdated-conf.ts) and reloads it later. */
+  async #restartWithOld({ after, before }: ConfChange): Promise<string | null> {
+    const { clock, disk, engine, log, monotonic } = this.#ports;
+    const restart = (): Promise<string | null> => restartStack(this.#ports, this.#trial, before);
+    if (engine.kind() !== 'corosync' || versionOf(before) === null) return restart();
+    try {
+      disk.writeConf(withoutVersion(before));
+    } catch {
+      // A full disk must not stop the rollback.
+      return restart();
+    }
+    // Corosync compares the versions when it first meets another node.
+    const hasJoined = (): boolean => {
+      const { members, state } = engine.status();
+      const online = members.filter((member) => member.state === 'member').length;
+      return state.kind === 'operational' && online >= Math.min(2, members.length);
+    };
+    try {
+      const refusal = await restart();
+      if (refusal !== null) return refusal;
+      const end = monotonic() + evidenceTimeouts(before, after).membershipMs;
+      do await clock.sleep(POLL_MS);
+      while (!hasJoined() && monotonic() < end);
+    } finally {
+      disk.writeConf(before);
+    }
+    await engine.reload().catch((error: unknown) => log('warning', `the reload failed: ${messageOf(error)}`));
+    return null;
   }
 
   /** Null when the engine runs the old file. `mayRestart`: there is another way, so it does not wait for a new membership. */

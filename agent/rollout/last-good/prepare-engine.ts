@@ -11,6 +11,7 @@ import type { EventSeverity } from '../../os/event-log.ts';
 import { readFileOrNull } from '../../os/durable-file.ts';
 import { localConf } from '../../os/local-conf.ts';
 import type { NodeLayout } from '../../os/layout.ts';
+import { newerFileIn } from '../news/news.ts';
 import { askMembers } from '../news/watch-news.ts';
 import { readLeftCluster } from '../../node/left-cluster/left-cluster.ts';
 import { takeNotice } from '../../node/left-cluster/take-notice.ts';
@@ -21,6 +22,7 @@ import { localAddresses } from '../../node/network.ts';
 import { isClusterConf, versionOf } from '../../node/conf-write.ts';
 import { faultOfStarts, faultWords, isKept, startWith, type Candidate } from './choose-conf.ts';
 import { readConfRecord, writeConfRecord } from '../../node/conf-record.ts';
+import { joinWithoutVersion } from './outdated-conf.ts';
 import { startFault } from './start-check.ts';
 import { messageOf } from '../../result.ts';
 
@@ -48,6 +50,8 @@ async function takeNews(layout: NodeLayout, conf: string, log: Log): Promise<voi
   const member = answers.find((one) => one.kind === 'member');
   const changed = followKey(keyDisk(layout), member?.key ?? null);
   if (changed !== null) log('notice', changed);
+  if (preferredEngine(layout) === 'corosync' && newerFileIn(answers, [conf])?.engine === 'corosync')
+    joinWithoutVersion(layout, log);
 }
 
 async function prepareConf(layout: NodeLayout, log: Log): Promise<void> {
@@ -55,11 +59,12 @@ async function prepareConf(layout: NodeLayout, log: Log): Promise<void> {
   if (overdue !== null) log('warning', overdue);
   // A file on trial is rolled back by its own clock.
   if (trialOn(layout)?.undone === false) return;
-  const text = restoreMissingConf(layout, log);
+  const found = restoreMissingConf(layout, log);
   // This node is in no cluster.
-  if (text === null) return;
-  await takeNews(layout, text, log);
+  if (found === null) return;
+  await takeNews(layout, found, log);
   const conf = localConf(layout);
+  const text = conf.read() ?? found;
   const record = readConfRecord(layout);
   const engine = preferredEngine(layout);
   if (isKept(record, text)) return engine === 'corosync' ? makeLogFolder(layout, text, log) : undefined;

@@ -34,11 +34,19 @@ async function rollBack({
   const steps: string[] = [];
   let now = 0;
   let configVersion = 2;
+  let onDisk = AFTER;
   const ports = {
     monotonic: () => now,
     clock: { sleep: async (ms: number) => void (now += ms) },
     log: () => undefined,
-    disk: { readConf: () => AFTER, putBack: () => steps.push('old file') },
+    disk: {
+      readConf: () => AFTER,
+      putBack: (text: string) => {
+        onDisk = text;
+        steps.push('old file');
+      },
+      writeConf: (text: string) => void (onDisk = text),
+    },
     witness: { follow: async () => undefined },
     startFault: async (text: string) => (cannotStart.includes(text) ? { reason: 'broken', line: null } : null),
     stack: {
@@ -54,16 +62,19 @@ async function rollBack({
         configVersion = 1;
       },
       readBack: async () => (configVersion === 1 ? [] : ['another file runs']),
-      restart: async () => steps.push('restart corosync'),
+      restart: async () =>
+        steps.push(`restart corosync ${onDisk.includes('config_version') ? 'with' : 'without'} a version`),
     },
   };
   const present = { loaded: true, change: { before: BEFORE, after: AFTER, method } };
   const trial = { present, note: (change: object) => Object.assign(present, change) };
   await new ConfLoading(ports as unknown as ConfPartPorts, trial as unknown as ConfTrial).rollBack('test', false);
+  assert.equal(onDisk, steps.length === 0 ? AFTER : BEFORE);
+  if (reloadError === undefined && steps.length > 1) assert.equal(configVersion, 1);
   return steps;
 }
 
-const RESTART = ['stop pacemaker', 'stop qdevice', 'restart corosync', 'start qdevice'];
+const RESTART = ['stop pacemaker', 'stop qdevice', 'restart corosync without a version', 'start qdevice'];
 
 test('the stack restarts in the order of pcs, and Pacemaker waits for the others after a restart of all nodes', async () => {
   assert.deepEqual(await rollBack({ method: 'rolling-restart' }), ['old file', ...RESTART, 'start pacemaker']);
