@@ -14,7 +14,7 @@ export const isOnTrial = ({ reportedBy, trial }: Pick<ClusterView, 'reportedBy' 
 
 export interface TrialStory {
   readonly tone: 'quiet' | 'warn' | 'bad';
-  /** The effect of the version so far: `Version 5 broke the ring.` */
+  /** What was seen so far: `Version 5 is not confirmed yet.` */
   readonly headline: string;
   /** The next step of the nodes: `Rolling back in 18 s.` It changes every second. */
   readonly next: string;
@@ -65,8 +65,10 @@ export function trialStory(cluster: Told, trial: ConfTrial, nowMs: number, name:
   // Our agents agree on the end of a trial through /etc/pve. A rollback timer is told over SSH.
   const canEnd = phase === 'confirm' && !isBack && (cluster.quorum.quorate || cluster.adopted !== null);
   if (brokenFromMs !== null && brokenFromMs <= nowMs) {
-    const did = trial.lost.length > 0 || isBack ? 'broke cluster communication' : 'caused a loss of quorum';
-    return { ...story('bad', `${version} ${did}.`, rollback, harm), offers: canEnd ? 'roll-back' : 'nothing' };
+    // The cause is unknown: a node may have been rebooted.
+    const seen = trial.lost.length > 0 || isBack ? 'Cluster communication was interrupted' : 'Quorum was lost';
+    const headline = `${seen} after ${version.replace('V', 'v')} was applied.`;
+    return { ...story('bad', headline, rollback, harm), offers: canEnd ? 'roll-back' : 'nothing' };
   }
   if (isBack) return story('warn', `${version} will not be kept.`, rollback, harm);
   if (phase === 'confirm') {
@@ -129,7 +131,7 @@ export function trialEndWords(
     return `Version ${version} was not confirmed, and its rollback ${state}`;
   }
   return phase === 'revert' && brokenFromMs !== null
-    ? `Version ${version} broke cluster communication and was rolled back.`
+    ? `Version ${version} was rolled back after cluster communication was interrupted.`
     : null;
 }
 

@@ -93,6 +93,8 @@ export interface EndedApply {
   readonly changes: readonly string[];
   readonly outcome: 'confirmed' | 'reverted' | 'refused';
   readonly reason: string;
+  /** Why a rollback did not restore the old configuration on every node. */
+  readonly incomplete?: string;
   /** The person who ended it, or the node whose clock did. */
   readonly by: string;
   readonly before: string;

@@ -39,6 +39,8 @@ const line = z.union([
   }),
   // The id of an apply whose rollback was seen to be complete.
   z.object({ format, cluster: z.string(), verified: z.string() }),
+  // A node may report this after the end of the apply has been recorded.
+  z.object({ format, cluster: z.string(), incomplete: z.object({ id: z.string(), reason: z.string() }) }),
 ]);
 
 type Line = z.infer<typeof line>;
@@ -89,10 +91,16 @@ export class AdoptedHistory {
     if (this.unverified(cluster)?.begun.id === id) this.#append({ format: 1, cluster, verified: id });
   }
 
+  /** Records that the rollback of this apply did not restore a node. The first reason counts. */
+  markIncomplete(cluster: string, id: string, reason: string): void {
+    const ended = this.of(cluster).find((apply) => apply.id === id);
+    if (ended?.outcome === 'reverted' && ended.incomplete === undefined)
+      this.#append({ format: 1, cluster, incomplete: { id, reason } });
+  }
+
   /** The applies of one cluster, by its name; the newest first. */
   of(cluster: string): EndedApply[] {
-    return this.#read()
-      .flatMap((one) => ('ended' in one && one.cluster === cluster ? [one.ended] : []))
+    return listEnded(this.#read().filter((entry) => entry.cluster === cluster))
       .sort((a, b) => a.endedMs - b.endedMs)
       .slice(-MAX_ENTRIES)
       .reverse();
@@ -100,7 +108,7 @@ export class AdoptedHistory {
 
   /** The applies of all clusters. */
   all(): EndedApply[] {
-    return this.#read().flatMap((one) => ('ended' in one ? [one.ended] : []));
+    return listEnded(this.#read());
   }
 
   /** Only the first end of an apply counts: a confirmation after a node has rolled back is too late. */
@@ -129,6 +137,15 @@ export class AdoptedHistory {
     this.#size = size;
     return [...this.#lines, ...this.#unsaved];
   }
+}
+
+function listEnded(lines: readonly Line[]): EndedApply[] {
+  const marks = lines.flatMap((entry) => ('incomplete' in entry ? entry.incomplete : []));
+  return lines.flatMap((entry) => {
+    if (!('ended' in entry)) return [];
+    const mark = marks.find(({ id }) => id === entry.ended.id);
+    return mark === undefined ? entry.ended : { ...entry.ended, incomplete: mark.reason };
+  });
 }
 
 function readLines(file: string): Line[] {

@@ -99,6 +99,7 @@ function taskOfApply({
   changes,
   endedMs,
   id,
+  incomplete,
   leader,
   outcome,
   reason,
@@ -115,7 +116,7 @@ function taskOfApply({
     node: leader,
     startedMs,
     endedMs,
-    outcome: OUTCOME[outcome],
+    outcome: incomplete === undefined ? OUTCOME[outcome] : 'failed',
     detail: by === author ? reason : `${reason} (${by})`,
     steps: [{ title: 'Changes', state: 'done', output: [...changes] }],
   };

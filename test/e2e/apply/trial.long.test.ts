@@ -25,7 +25,7 @@ const NOTE_ALL = `(() => {
 })()`;
 
 const broke = (page: Page) =>
-  page.getByTestId('trial-story').getByText(/broke cluster communication\. Rolling back in \d+ s\./);
+  page.getByTestId('trial-story').getByText(/interrupted after version \d+ was applied\. Rolling back in \d+ s\./);
 
 const primaryButtons = (page: Page): Promise<string[]> =>
   page.getByTestId('trial-bar').locator('button.primary').allInnerTexts();
@@ -39,7 +39,7 @@ async function assertRollbackIsPrimary(page: Page): Promise<void> {
 async function toldToItsEnd(page: Page): Promise<string[]> {
   await page.getByTestId('trial-bar').waitFor({ state: 'detached' });
   await page
-    .getByText(/^Version \d+ broke cluster communication and was rolled back\.$/)
+    .getByText(/^Version \d+ was rolled back after cluster communication was interrupted\.$/)
     .first()
     .waitFor();
   await page.getByTestId('quorum-summary').getByText('3 of 3 votes').waitFor();
@@ -51,7 +51,7 @@ async function toldToItsEnd(page: Page): Promise<string[]> {
   const all = noted.join('\n');
   assert.doesNotMatch(told.join('\n'), /no bar|ADVICE|question/, all);
   assert.doesNotMatch(all, /ADVICE (cluster-trouble|conf-no-quorum)/, all);
-  assert.match(told.at(-1) ?? '', /broke cluster communication\. Rolling back to version \d+ now\./, all);
+  assert.match(told.at(-1) ?? '', /interrupted after version \d+ was applied\. Rolling back to version \d+ now\./, all);
   return told;
 }
 
@@ -73,7 +73,7 @@ describe('on the demo', () => {
     await demo?.close();
   });
 
-  test('the page says that the version broke cluster communication and when the nodes roll back, and offers nothing else', async (t) => {
+  test('the page says that cluster communication was interrupted and when the nodes roll back, and offers nothing else', async (t) => {
     const { file } = await demo.api.openConf(demo.cluster().id);
     const buffer = Buffer.from(file.text.replaceAll(/linknumber: (\d)/g, '$&\n    mcastport: 600$1'));
     await show('configuration');

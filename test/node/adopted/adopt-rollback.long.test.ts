@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setValue } from '../../../agent/conf/index.ts';
+import { withoutVersion } from '../../../agent/rollout/last-good/outdated-conf.ts';
 import { rollbackCause } from '../../../renderer/apply/last-rollback.ts';
 import { AppOnCluster, dropDeafPort, toDeafPort } from '../app-on-cluster.ts';
 import { CorosyncHosts } from '../corosync-hosts.ts';
@@ -12,6 +13,7 @@ import { until, whyNoCorosyncLab } from '../lab-nodes.ts';
 import { trialAsTold } from './trial-as-told.ts';
 
 const MEMBERS = ['db1', 'db2', 'db3'];
+const LOG = '/var/log/corosync/corosync.log';
 const ROLLBACK_WITHIN_MS = 40_000;
 
 describe('a change that costs an adopted cluster its quorum', { skip: whyNoCorosyncLab, timeout: 500_000 }, () => {
@@ -37,7 +39,8 @@ describe('a change that costs an adopted cluster its quorum', { skip: whyNoCoros
 
   before(async () => {
     hosts = await CorosyncHosts.make(MEMBERS);
-    await hosts.startCorosync(MEMBERS, hosts.conf('ledger', MEMBERS, 2000));
+    const logged = setValue(hosts.conf('ledger', MEMBERS, 2000), 'logging', 'to_logfile', 'yes');
+    await hosts.startCorosync(MEMBERS, setValue(logged, 'logging', 'logfile', LOG));
     await dropDeafPort(hosts, MEMBERS);
     on = new AppOnCluster(hosts, 'ledger');
     for (const name of MEMBERS) await on.app.api.addHost(hosts.host(name));
@@ -61,9 +64,9 @@ describe('a change that costs an adopted cluster its quorum', { skip: whyNoCoros
     // The timers give a broken ring 14 s, and not the rest of the trial.
     assert.match(
       told,
-      /broke cluster communication\. Rolling back in [1-9] s\.\n(.*\n)*.*broke cluster communication\. Rolling back to version 1 now/,
+      /interrupted after version \d+ was applied\. Rolling back in [1-9] s\.\n(.*\n)*.*interrupted after version \d+ was applied\. Rolling back to version 1 now/,
     );
-    assert.doesNotMatch(told, /ADVICE|broke cluster communication\. Rolling back in ([2-9]\d|\d{3}) s/);
+    assert.doesNotMatch(told, /ADVICE|interrupted after version \d+ was applied\. Rolling back in ([2-9]\d|\d{3}) s/);
     assert.ok(on.ringOf(3));
     const [last] = await until('the end in the history', 20_000, async () => {
       const history = await on.app.api.confHistory(on.cluster.id);
@@ -102,7 +105,7 @@ describe('a change that costs an adopted cluster its quorum', { skip: whyNoCoros
     await hosts.cutPower(MEMBERS);
     assert.notEqual(on.onDisk('db1'), text);
     await hosts.boot(MEMBERS);
-    assert.equal(on.onDisk('db1'), text);
+    assert.equal(withoutVersion(on.onDisk('db1')), withoutVersion(text));
     await until('the old file, and quorum', ROLLBACK_WITHIN_MS, isBack(text));
     assert.equal((await on.ended(operation)).state, 'failed');
   });
@@ -113,5 +116,13 @@ describe('a change that costs an adopted cluster its quorum', { skip: whyNoCoros
     await hosts.cutPower(['db3']);
     await hosts.boot(['db3']);
     await until('the old file, and the ring of three', 60_000, isBack(text));
+    for (const name of MEMBERS) {
+      await until(`the old version on ${name}`, 30_000, async () =>
+        (await hosts.on(name, 'corosync-cmapctl -g totem.config_version')).stdout.endsWith('= 1\n'),
+      );
+      const log = await hosts.run(name, `cat ${LOG}`);
+      assert.match(log, /Members\[3\]/);
+      assert.doesNotMatch(log, /different than my config version/);
+    }
   });
 });

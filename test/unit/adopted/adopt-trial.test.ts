@@ -139,6 +139,9 @@ describe('after a trial', () => {
       new AdoptedHistory(folder, assert.fail).of('virt').map(({ outcome, by }) => [outcome, by]),
       [['reverted', 'n1']],
     );
+    assert.equal(later.of('virt')[0]?.incomplete, undefined);
+    noteEnded(later, 'n2', factsWith(after, `${told}incomplete corosync.conf was edited.\n`), 4);
+    assert.equal(new AdoptedHistory(folder, assert.fail).of('virt')[0]?.incomplete, 'n2: corosync.conf was edited.');
   });
 });
 

@@ -67,17 +67,20 @@ test('a ring that is still forming is not called broken, and one that stays apar
   assert.match(at(1, { apply: ['effect', 24], apart: [3] }), /^Version 14 is being applied: all nodes are restarting/);
   assert.equal(
     at(6, { apply: ['effect', 24], apart: [3] }),
-    'Version 14 broke cluster communication. Rolling back in 18 s. pve3 is running, but no longer in the cluster. [nothing]',
+    'Cluster communication was interrupted after version 14 was applied. Rolling back in 18 s. pve3 is running, but no longer in the cluster. [nothing]',
   );
   assert.match(
     at(24, { apply: ['effect', 24], apart: [3] }),
-    /broke cluster communication\. Rolling back to version 13 now\./,
+    /interrupted after version \d+ was applied\. Rolling back to version 13 now\./,
   );
   // The record has ended, and the third node is not back yet.
-  assert.match(at(26, { apart: [3], behind: ALL }), /broke cluster communication\. Rolling back to version 13 now\./);
+  assert.match(
+    at(26, { apart: [3], behind: ALL }),
+    /interrupted after version \d+ was applied\. Rolling back to version 13 now\./,
+  );
   const last = view().trial ?? assert.fail();
   assert.equal(at(28, { behind: ALL }), 'no trial');
-  assert.equal(trialEndWords(view(), last), 'Version 14 broke cluster communication and was rolled back.');
+  assert.equal(trialEndWords(view(), last), 'Version 14 was rolled back after cluster communication was interrupted.');
   const endWith = (applyCheck: ApplyCheck) => trialEndWords({ ...view(), applyCheck }, last);
   assert.equal(
     endWith(compared('rollback', LINK)),
@@ -89,7 +92,7 @@ test('a ring that is still forming is not called broken, and one that stays apar
 test('a ring that forms late takes the blame off the version', () => {
   const { at } = watching();
   at(0, { apply: ['effect', 20], apart: [3] });
-  assert.match(at(9, { apply: ['effect', 20], apart: [3] }), /broke cluster communication/);
+  assert.match(at(9, { apply: ['effect', 20], apart: [3] }), /interrupted after version \d+ was applied/);
   assert.equal(
     at(10, { apply: ['confirm', 70] }),
     'Version 14 is not confirmed yet. Rolling back in 60 s. [keep-or-roll-back]',
@@ -172,7 +175,7 @@ test('a long token timeout gives the nodes more time to form a membership, and t
   const slow = { apply: ['effect', 100], apart: [3], membershipMs: 72_430 } as const;
   at(0, slow);
   assert.doesNotMatch(at(40, slow), /broke/);
-  assert.match(at(60, slow), /broke cluster communication/);
+  assert.match(at(60, slow), /interrupted after version \d+ was applied/);
   // No node reports the apply and its timeouts any more.
   const apart = { apart: [3], behind: ALL };
   at(101, apart);

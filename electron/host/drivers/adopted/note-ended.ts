@@ -54,7 +54,14 @@ export function noteEnded(
         reason,
         by: nodeName,
       });
+      if (!isKnown) history.markIncomplete(cluster, begun.id, `${nodeName} does not have the old corosync.conf.`);
     }
   }
+  if (trial?.incomplete !== undefined)
+    history.markIncomplete(
+      asReport(facts).engine?.clusterName ?? '',
+      trial.meta.id,
+      `${nodeName}: ${trial.incomplete}`,
+    );
   return news;
 }
