@@ -90,6 +90,8 @@ export interface NodeEvidence extends HostLogin {
   readonly draftedConf: string | null;
   /** The result of `corosync -t`; null when it did not run. */
   readonly startCheck: { readonly isAccepted: boolean; readonly message: string } | null;
+  /** The version of the package corosync; null when it is not known. */
+  readonly corosyncPackage: string | null;
   /** Null while Corosync is not running. */
   readonly ring: RingEvidence | null;
   /** `isFloating`: a secondary address or a host route, such as that of a service. */

@@ -1,6 +1,7 @@
 /** Plans the repair of a broken cluster from the evidence of its nodes. The same plan serves our agent, Proxmox VE and Pacemaker. */
 import { configVersionOf, diagnose, withoutDevice } from '../conf/index.ts';
 import { listed } from '../conf/named-node.ts';
+import { warnOfOfflineNodes } from '../health/cluster/missed-change.ts';
 import { checkAddresses, fixAddresses } from './addresses.ts';
 import { planKey } from './authkey.ts';
 import { chooseConf, fitVersion, fixQDeviceVotes, type BaseConf } from './choose-conf.ts';
@@ -10,7 +11,15 @@ import { isRunning, type ClusterEvidence, type NodeEvidence } from './evidence.t
 import { findFileCauses } from './file-causes.ts';
 import { forecastHa } from './ha-forecast.ts';
 import { planMajority, reachesMajority, removeNodes } from './majority.ts';
-import { findPartitions, matchNodes, nodeNames, selectClusterHosts, shortName, type Member } from './members.ts';
+import {
+  findPartitions,
+  matchNodes,
+  nodeNames,
+  selectClusterHosts,
+  shortName,
+  type ListedNode,
+  type Member,
+} from './members.ts';
 import { planMerge } from './merge.ts';
 import type { Findings, RepairCause, RepairPlan, RepairRequest } from './plan-types.ts';
 import { planQDevice } from './qdevice.ts';
@@ -148,6 +157,7 @@ function planWith(survey: Survey, request: RepairRequest, dropsQDevice = false):
             ]
           : [],
     },
+    steps.length === 0 ? {} : describeOfflineNodes(absent, original, text, members, evidence),
   ]);
   const isDecidedByEdit = request.text !== undefined && choice === 'wait' && reachesMajority(text, roster, false);
   const isFixed = !haveSameSettings(draft, text);
@@ -233,6 +243,20 @@ function checkPreconditions({ all, evidence }: Survey, members: readonly Member[
       ),
     ],
   };
+}
+
+/** Our agent asks the members for their version before it starts Corosync. */
+function describeOfflineNodes(
+  absent: readonly ListedNode[],
+  original: string,
+  conf: string,
+  members: readonly Member[],
+  { kind }: ClusterEvidence,
+): Findings {
+  const version = configVersionOf(original) ?? 0;
+  if (kind === 'agent' || version >= (configVersionOf(conf) ?? 0)) return {};
+  const online = members.map(({ node, nodeId }) => ({ nodeId, corosyncPackage: node.corosyncPackage }));
+  return { warnings: warnOfOfflineNodes(nodeNames(absent), version, { isProxmox: kind === 'proxmox', conf, online }) };
 }
 
 /** The proposed version is not below that of any reachable node. Only the log tells of a higher one on the others. */

@@ -3,6 +3,7 @@
  * without a window. The calls are in calls/.
  */
 import type { FetchRuntime } from './agent/bootstrap.ts';
+import { worstFirst } from '../../agent/health/finding.ts';
 import type { EventEntry } from '../../agent/rpc/api.ts';
 import { within } from '../../agent/os/wait.ts';
 import type { Lab } from '../lab/lab.ts';
@@ -11,6 +12,7 @@ import { author } from './author.ts';
 import type { CallContext } from './calls/call.ts';
 import { unguardedApi, withoutChanges } from './calls/guarded-api.ts';
 import { Consoles } from './consoles.ts';
+import { findMissedChanges, noteVersions } from './drivers/adopted/missed-changes.ts';
 import { noteEnded, releaseEnded } from './drivers/adopted/note-ended.ts';
 import { capabilitiesOf, requireFeature } from './drivers/capabilities.ts';
 import { driverOf } from './drivers/pick-driver.ts';
@@ -129,6 +131,7 @@ export class HostApp {
         if (this.#checkups.treeChanged(clusterId, path)) changed();
       },
       inspected: (host, facts) => {
+        noteVersions(this.#adopted, facts);
         const message = noteEnded(this.#adopted, host.entry.name, facts, Date.now());
         if (message !== null)
           this.#event(host, { timeMs: Date.now(), severity: 'warning', source: 'cluster', message });
@@ -239,7 +242,14 @@ export class HostApp {
   }
 
   #clusters(): ClusterView[] {
-    return this.#fleet.clusters().map((cluster) => this.#rolling.addTo(cluster));
+    return this.#fleet.clusters().map((cluster) => this.#rolling.addTo(this.#withMissedChanges(cluster)));
+  }
+
+  #withMissedChanges(cluster: ClusterView): ClusterView {
+    if (cluster.adopted === null || cluster.members.every(({ state }) => state === 'member')) return cluster;
+    const answering = this.#fleet.adoptedMembers(cluster.id).flatMap(({ adopted }) => adopted ?? []);
+    const missed = findMissedChanges(this.#adopted, cluster, answering);
+    return missed.length === 0 ? cluster : { ...cluster, findings: worstFirst([...cluster.findings, ...missed]) };
   }
 
   #event(host: RemoteHost | null, entry: EventEntry): void {

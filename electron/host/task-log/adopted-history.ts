@@ -30,6 +30,7 @@ const end = trial.extend({
 });
 /** Number of the stored format: raised when an older app would misread a line. The first release wrote none. */
 const format = z.literal(1).optional();
+const nodeVersion = z.object({ nodeId: z.number(), version: z.number() });
 const line = z.union([
   z.object({ format, cluster: z.string(), ended: end }),
   z.object({
@@ -41,6 +42,8 @@ const line = z.union([
   z.object({ format, cluster: z.string(), verified: z.string() }),
   // A node may report this after the end of the apply has been recorded.
   z.object({ format, cluster: z.string(), incomplete: z.object({ id: z.string(), reason: z.string() }) }),
+  // The config_version with which nodes were last seen.
+  z.object({ format, cluster: z.string(), nodeVersions: z.array(nodeVersion) }),
 ]);
 
 type Line = z.infer<typeof line>;
@@ -96,6 +99,18 @@ export class AdoptedHistory {
     const ended = this.of(cluster).find((apply) => apply.id === id);
     if (ended?.outcome === 'reverted' && ended.incomplete === undefined)
       this.#append({ format: 1, cluster, incomplete: { id, reason } });
+  }
+
+  /** The last known config_version of each node, by its id. */
+  nodeVersions(cluster: string): ReadonlyMap<number, number> {
+    const all = this.#read().flatMap((entry) =>
+      'nodeVersions' in entry && entry.cluster === cluster ? entry.nodeVersions : [],
+    );
+    return new Map(all.map(({ nodeId, version }) => [nodeId, version]));
+  }
+
+  recordNodeVersions(cluster: string, nodeVersions: z.infer<typeof nodeVersion>[]): void {
+    this.#append({ format: 1, cluster, nodeVersions });
   }
 
   /** The applies of one cluster, by its name; the newest first. */

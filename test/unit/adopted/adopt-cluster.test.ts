@@ -1,7 +1,8 @@
 /** An adopted cluster as a picture: reports from answers, findings by comparison, plans. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { newConf, removeNode, rrpToKnet, setConfigVersion, setValue } from '../../../agent/conf/index.ts';
@@ -9,6 +10,8 @@ import { adoptedCluster } from '../../../electron/host/inspect/adopted-cluster.t
 import { asReport } from '../../../electron/host/inspect/as-report.ts';
 import { readFacts, readStanding, withRetransmits } from '../../../electron/host/inspect/facts.ts';
 import type { AdoptedFacts } from '../../../electron/host/inspect/facts.ts';
+import { findMissedChanges, noteVersions } from '../../../electron/host/drivers/adopted/missed-changes.ts';
+import { AdoptedHistory } from '../../../electron/host/task-log/adopted-history.ts';
 import { planAdopted } from '../../../electron/host/drivers/adopted/plan.ts';
 import { whyNotChanged, type Survey } from '../../../electron/host/drivers/adopted/survey.ts';
 import { whyNotRemoved } from '../../../electron/host/drivers/adopted/proxmox/removal-rules.ts';
@@ -312,6 +315,34 @@ describe('a change of an adopted cluster', () => {
     const plan = planAdopted(survey(own), wanted(setValue(conf, 'quorum', 'auto_tie_breaker', '1')), [], digest);
     assert.ok(plan.ok);
     assert.match(plan.value.warnings.join(' '), /maintenance mode/);
+  });
+  test('says how to bring an offline node back, and a finding says so until it is back, also after restarts', (t) => {
+    const own = survey(facts('db1'));
+    const members = own.status.members.map((member) =>
+      member.nodeId === 3 ? { ...member, state: 'absent' as const } : member,
+    );
+    const edit = wanted(setValue(conf, 'totem', 'token', '9000'));
+    const plan = planAdopted({ ...own, status: { ...own.status, members } }, edit, [], digest);
+    assert.ok(plan.ok);
+    const copy = /systemd\.mask=corosync\.service.*scp root@10\.243\.114\.1:\/etc\/corosync\/corosync\.conf/;
+    assert.match(plan.value.warnings.find((warning) => warning.startsWith('db3 is offline')) ?? '', copy);
+
+    const folder = mkdtempSync(join(tmpdir(), 'ringmaster-history-'));
+    t.after(() => rmSync(folder, { recursive: true }));
+    const history = (): AdoptedHistory => new AdoptedHistory(folder, assert.fail);
+    const cluster = { name: 'payroll', members: members.map((member) => ({ ...member, name: member.name ?? '' })) };
+    // A Corosync that has restarted knows nothing of db3.
+    const cmap = said(recorded('knet.cmap').replace(/^runtime\.members\.3\..*\n/gm, ''));
+    const changed = facts('db1', { conf: said(plan.value.text), cmap });
+    noteVersions(history(), facts('db1'));
+    assert.deepEqual(findMissedChanges(history(), cluster, [facts('db1')]), []);
+    noteVersions(history(), changed);
+    const [found, ...others] = findMissedChanges(history(), cluster, [changed]);
+    assert.deepEqual([found?.nodes, others], [['db3'], []]);
+    assert.match(found?.message ?? '', /from version 1 to 2/);
+    assert.match(found?.remedy?.text ?? '', copy);
+    noteVersions(history(), facts('db3', { conf: said(plan.value.text) }));
+    assert.deepEqual(findMissedChanges(history(), cluster, [changed]), []);
   });
   test('of Proxmox VE waits for nodes that are off, and renames none', () => {
     const own = survey(facts('db1'));

@@ -469,3 +469,24 @@ test('Corosync is not started again beside unreachable nodes that had a newer ve
   assert.match(cluster.plan({}, evidence).blockers.join(), /another node had config_version 6/);
   assert.deepEqual(cluster.plan({ missingNodes: 'temporary' }, evidence).blockers, []);
 });
+
+test('a repair that raises the version while a node is off says how to bring it back, unless Corosync has the fix', () => {
+  const advice = (kind: 'proxmox' | 'pacemaker', corosyncPackage: string | null): string => {
+    const cluster = new SimulatedCluster(kind, 5);
+    cluster.powerOff(cluster.node(4));
+    FAULTS['typo while running'](cluster);
+    const { warnings } = cluster.plan(
+      {},
+      cluster.evidence(() => ({ corosyncPackage })),
+    );
+    return warnings.find((warning) => warning.includes('systemd.mask')) ?? '';
+  };
+  for (const affected of [null, '3.1.9-pve4', '3.1.10-pve2', '3.1.11-1'])
+    assert.match(
+      advice('proxmox', affected),
+      /^n5 is offline.*"scp root@192\.0\.2\.1:\/etc\/pve\/corosync\.conf \/etc\/corosync\//,
+    );
+  for (const fixed of ['3.1.10-pve3', '3.1.10-pve12+bpo12', '3.2.0-pve1']) assert.equal(advice('proxmox', fixed), '');
+  // This file has no config_version.
+  assert.equal(advice('pacemaker', null), '');
+});

@@ -199,6 +199,7 @@ totem {\n  cluster_name: demo\n${hasShared ? '  config_version: 5\n' : ''}  inte
       backupConf: null,
       draftedConf: null,
       startCheck: { isAccepted: isParsable(disk) && key !== null, message: 'parse error in config' },
+      corosyncPackage: null,
       ring: loaded && {
         nodeId: node.nodeId,
         members,

@@ -8,6 +8,7 @@ import {
 } from '../../../../agent/changes/edit-conf/plan.ts';
 import { waitingEdits, whyNoReload } from '../../../../agent/changes/edit-conf/waiting-edits.ts';
 import { clusterConf, versionOf } from '../../../../agent/health/cluster/inspected.ts';
+import { warnOfOfflineNodes } from '../../../../agent/health/cluster/missed-change.ts';
 import type { NodeFacts } from '../../../../agent/rollout/record.ts';
 import { model, parse, type Machine } from '../../../../agent/conf/index.ts';
 import { listed, nameOrId } from '../../../../agent/conf/named-node.ts';
@@ -75,6 +76,7 @@ export function planAdopted(
   const warnings = [
     ...planned.value.warnings,
     ...(running === present ? [] : [describeFileOnDisk(survey, facts)]),
+    ...describeOfflineNodes(survey, text),
     ...ofManager(manager, planned.value, nodes),
   ];
   const [oldName, newName] = [running, text].map((conf) => model(parse(conf)).totem.clusterName);
@@ -82,14 +84,22 @@ export function planAdopted(
     warnings.push('According to the Proxmox VE documentation, a cluster cannot be renamed after it is created.');
   const nodesOf = planned.value.nodes.map((node) =>
     node.state === 'absent' && manager !== 'proxmox'
-      ? {
-          ...node,
-          effect:
-            'is offline and keeps its old file. When it is back up, choose "Repair…", or copy the new file there before Corosync starts.',
-        }
+      ? { ...node, effect: 'is offline and keeps its old file. Copy the new file there before Corosync starts.' }
       : node,
   );
   return ok({ ...planned.value, warnings, nodes: nodesOf });
+}
+
+function describeOfflineNodes(
+  { manager, nodes, present, running = present, status }: PlanSurvey,
+  conf: string,
+): string[] {
+  const kept = model(parse(conf)).nodelist.map(({ nodeId }) => nodeId);
+  const names = status.members.filter(({ nodeId, state }) => state === 'absent' && kept.includes(nodeId)).map(nameOrId);
+  const online = nodes
+    .filter(({ facts }) => facts.running.corosync)
+    .map(({ facts, nodeId }) => ({ nodeId, corosyncPackage: facts.versions.packages.get('corosync') ?? null }));
+  return warnOfOfflineNodes(names, versionOf(running) ?? 0, { isProxmox: manager === 'proxmox', conf, online });
 }
 
 /** The warning for a file on disk that Corosync does not run. */

@@ -79,6 +79,7 @@ export function listStateQuestions({ dialect, kind }: Pick<ClusterEvidence, 'dia
     log: dialect === 'bundled' ? 'tail -n 20 "$RINGMASTER_ROOT/var/log/ringmaster/supervisor.log"' : LOG_SCRIPT,
     shared: kind === 'agent' && readFile(SHARED_FILE),
     services: kind !== 'agent' && SERVICES_SCRIPT,
+    package: kind !== 'agent' && 'dpkg-query -W corosync',
     addresses: kind !== 'agent' && 'ip -o addr show',
     quorum: kind !== 'agent' && 'corosync-quorumtool -s -i',
     stats: kind !== 'agent' && READ_STATS,

@@ -209,6 +209,7 @@ export function readEvidence(
             message: visibleText(linesOf(check.text).findLast((line) => !line.includes('Engine exiting')) ?? ''),
           }
         : null,
+    corosyncPackage: /^corosync\s+(\S+)/.exec(textOf(answers, 'package') ?? '')?.[1] ?? null,
     resolved: new Map(
       linesOf(outputOf(answers, 'names')).flatMap((line) => {
         const [name = '', address = ''] = line.split(/\s+/);

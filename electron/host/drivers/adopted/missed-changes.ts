@@ -1,0 +1,68 @@
+/** Remembers the config_version of each node, and reports the offline nodes that have missed a change. */
+import { model, parse } from '../../../../agent/conf/index.ts';
+import { clusterConf, versionOf } from '../../../../agent/health/cluster/inspected.ts';
+import { findMissedChange } from '../../../../agent/health/cluster/missed-change.ts';
+import type { Finding } from '../../../../agent/health/finding.ts';
+import { runtimeMembers } from '../../../../agent/health/readers/read-cmap.ts';
+import type { ClusterState } from '../../api.ts';
+import { asReport } from '../../inspect/as-report.ts';
+import type { AdoptedFacts } from '../../inspect/facts.ts';
+import type { AdoptedHistory } from '../../task-log/adopted-history.ts';
+
+/** Corosync knows the version of a member that has left, but only until it restarts. */
+export function noteVersions(history: AdoptedHistory, facts: AdoptedFacts): void {
+  const status = asReport(facts).engine;
+  const version = versionOf(facts.conf);
+  if (status === null || version === null) return;
+  const known = history.nodeVersions(status.clusterName);
+  const members = runtimeMembers(facts.cmap);
+  const changed = status.members.flatMap(({ local, nodeId }) => {
+    const member = members.find((candidate) => candidate.nodeId === nodeId);
+    const seen = member?.configVersion ?? null;
+    const recorded = known.get(nodeId);
+    // A node that was never seen misses at least the changes from now on.
+    const other = recorded === undefined ? (seen ?? version) : Math.max(recorded, member?.joined ? (seen ?? 0) : 0);
+    const latest = local ? Math.max(version, seen ?? 0) : other;
+    return latest === recorded ? [] : { nodeId, version: latest };
+  });
+  if (changed.length > 0) history.recordNodeVersions(status.clusterName, changed);
+}
+
+/** `answering`: the facts of the hosts that respond now. The rules of agent/health/cluster compare the files of those. */
+export function findMissedChanges(
+  history: AdoptedHistory,
+  {
+    members,
+    name,
+  }: Pick<ClusterState, 'name'> & {
+    readonly members: readonly Pick<ClusterState['members'][number], 'name' | 'nodeId' | 'state'>[];
+  },
+  answering: readonly AdoptedFacts[],
+): Finding[] {
+  const absent = members.filter(({ state }) => state === 'absent');
+  if (absent.length === 0) return [];
+  const nodes = answering.map((facts) => ({ facts, nodeId: asReport(facts).engine?.localNode ?? 0 }));
+  const running = nodes.filter(({ facts }) => facts.running.corosync);
+  const facts = running[0]?.facts;
+  const conf = facts === undefined ? null : clusterConf(facts);
+  if (facts === undefined || conf === null) return [];
+  const isProxmox = facts.manager === 'proxmox';
+  const online = running.map((node) => ({
+    nodeId: node.nodeId,
+    corosyncPackage: node.facts.versions.packages.get('corosync') ?? null,
+  }));
+  const { nodelist, totem } = model(parse(conf));
+  const recorded = history.nodeVersions(name);
+  const seen = running.flatMap((node) => runtimeMembers(node.facts.cmap));
+  // The timer of a node that lost power in a trial installs the version of the rollback before Corosync starts.
+  const rolledBack = history
+    .of(name)
+    .find(({ outcome, version }) => isProxmox && outcome === 'reverted' && version + 1 === totem.configVersion);
+  return absent.flatMap((member) => {
+    const isMember = ({ nodeId }: { readonly nodeId: number | null }): boolean => nodeId === member.nodeId;
+    if (nodes.some(isMember) || !nodelist.some(isMember)) return [];
+    const versions = seen.filter(isMember).map(({ configVersion }) => configVersion ?? 0);
+    const last = Math.max(recorded.get(member.nodeId) ?? 0, ...versions);
+    return last === rolledBack?.version ? [] : findMissedChange(member.name, last, { isProxmox, conf, online });
+  });
+}
