@@ -111,6 +111,8 @@ class Replica:
         self.store_files()
         self.members = []
         self.states = {}
+        # Each node reports its own address, because /etc/hosts need not name the others.
+        self.addresses = {}
         self.waiting = {}
         self.request_ids = itertools.count()
         self.lock = threading.Lock()
@@ -207,7 +209,7 @@ class Replica:
         self.members, self.states = members, {}
         self.write_members()
         if members:
-            self.group.send(pickle.dumps(('state', members, (self.version, export_files()))))
+            self.group.send(pickle.dumps(('state', members, (self.version, export_files(), resolve(NODE)))))
         else:
             for answers in list(self.waiting.values()):
                 answers.put(errno.EACCES)
@@ -220,7 +222,8 @@ class Replica:
             if is_own and subject in self.waiting:
                 self.waiting[subject].put(result)
         elif subject == self.members and node not in self.states:
-            self.states[node] = content
+            *self.states[node], self.addresses[node] = content
+            self.write_members()
             if len(self.states) == len(self.members):
                 self.synchronize()
 
@@ -244,7 +247,7 @@ class Replica:
                 for section in re.findall(r'\bnode\s*\{([^}]*)\}', conf):
                     keys = dict(re.findall(r'(\w+):\s*(\S+)', section))
                     name, node_id = keys.get('name', keys.get('ring0_addr', '')), int(keys.get('nodeid', 0))
-                    node = {'id': node_id, 'online': int(node_id in self.members), **resolve(name)}
+                    node = {'id': node_id, 'online': int(node_id in self.members), **self.addresses.get(node_id, {})}
                     nodes.append(f'  "{name}": {{ {json.dumps(node)[1:]}')
                 cluster = {
                     'name': ''.join(re.findall(r'cluster_name:\s*(\S+)', conf)[:1]),
