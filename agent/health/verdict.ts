@@ -8,6 +8,7 @@ import { counted } from '../counted.ts';
 import { survivableFailures } from '../quorum/failures.ts';
 import { partAfter } from '../quorum/part-after.ts';
 import type { NodeFacts, ReportedFacts } from './cluster/facts.ts';
+import { FROZEN_GUESTS } from './cluster/ha-rules.ts';
 import { worstFirst, type Finding } from './finding.ts';
 
 /**
@@ -43,15 +44,17 @@ type RingVerdict = Pick<Verdict, 'headline' | 'label' | 'level' | 'survives'> & 
   readonly fault?: string;
 };
 
-const HA_GAPS = new Set(['no-fencing', 'pacemaker-stopped', 'ha-stopped', 'ha-paused', 'ha-lacks']);
+const HA_GAPS = new Set(['no-fencing', 'pacemaker-stopped', 'ha-stopped', 'ha-paused', 'ha-lacks', FROZEN_GUESTS]);
 
 /** `live`: the findings of the rules for clusters. `examined`: those that the last check-up has added, also when it is old. */
 export function verdictOf(cluster: ReportedFacts, live: readonly Finding[], examined: readonly Finding[]): Verdict {
   const { nodes, reporter } = cluster;
   const isOut = (name: string): boolean =>
     nodes.some((one) => one.name === name && (one.state === 'away' || one.fault === 'files'));
-  // These say why a node is out, and the verdict on the ring already weighs that.
-  const unexplained = live.filter((one) => one.nodes.length === 0 || !one.nodes.every(isOut));
+  // These say why a node is out, and the verdict on the ring already weighs that. It does not weigh guests that stay down.
+  const unexplained = live.filter(
+    (one) => one.id === FROZEN_GUESTS || one.nodes.length === 0 || !one.nodes.every(isOut),
+  );
   const found = worstFirst([...examined, ...unexplained]).filter(({ severity }) => severity !== 'info');
   const risks = found.filter(({ severity }) => severity === 'error');
   const haGaps = found.filter(({ id }) => HA_GAPS.has(id));

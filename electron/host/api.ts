@@ -305,6 +305,10 @@ export interface ActiveHa {
   /** The step that the user must do first; null when it can be disarmed automatically. */
   readonly advice: string | null;
   readonly canDisarm: boolean;
+  /** The change can cut the ring or restarts Corosync. Otherwise HA should stay armed. */
+  readonly needsDisarm?: boolean;
+  /** Sentences on what HA does not do by itself after a node has failed while it was disarmed. */
+  readonly warningWhileDisarmed?: string;
   /** The sentence with which the apply is refused unless HA is disarmed for it. */
   readonly refusalWhileArmed?: string;
 }

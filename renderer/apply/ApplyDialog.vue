@@ -28,13 +28,14 @@ const drawer = useDrawer();
 const plan = shallowRef<ConfPlan | null>(null);
 const planning = useCall();
 const starting = useCall();
-const disarmHa = ref(true);
+const disarmHa = ref(false);
 const within = ref<'30' | '60' | '120' | '300'>('60');
 
 function look(): void {
   void planning.runLatest(async () => {
     plan.value = null;
     plan.value = await backend.planConf(cluster.id, text, digest);
+    disarmHa.value = plan.value.ha?.needsDisarm ?? false;
   });
 }
 // Another apply may take the version while this dialog is open.
@@ -59,6 +60,9 @@ const refusal = computed(() => {
   return ha === null || (ha.canDisarm && disarmHa.value) ? null : (ha.refusalWhileArmed ?? null);
 });
 
+const describeHa = ({ advice, sentence, warningWhileDisarmed }: NonNullable<ConfPlan['ha']>): string =>
+  [sentence, advice ?? [], (disarmHa.value && warningWhileDisarmed) || []].flat().join(' ');
+
 const describeChange = ({ ha, method, nodes, text: after, warnings }: ConfPlan): ProposedChange => ({
   before: current,
   after,
@@ -67,7 +71,7 @@ const describeChange = ({ ha, method, nodes, text: after, warnings }: ConfPlan):
   live: {
     method,
     nodes,
-    warnings: ha === null ? warnings : [[ha.sentence, ha.advice ?? ''].join(' ').trim(), ...warnings],
+    warnings: ha === null ? warnings : [describeHa(ha), ...warnings],
     confirmWithinS: Number(within.value),
   },
 });

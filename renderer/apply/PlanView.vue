@@ -14,6 +14,7 @@ const { plan, hasFiles } = defineProps<{ plan: ConfPlan; hasFiles: boolean }>();
 /** Whether to disarm high availability during the trial, where the plan offers it. */
 const disarmHa = defineModel<boolean>('disarmHa', { required: true });
 defineSlots<{ export(props: { shown: ConfPlan }): unknown }>();
+const isHaAsAdvised = computed(() => plan.ha?.canDisarm === true && disarmHa.value === plan.ha.needsDisarm);
 const warnings = computed(() => plan.warnings.filter((one) => !plan.dependents?.some(({ detail }) => detail === one)));
 /** The line of the method tells of the restart. */
 const consequences = computed(
@@ -46,13 +47,21 @@ const METHODS = {
 
 <template>
   <div class="plan" data-testid="apply-plan">
-    <Banner v-if="plan.ha !== null" :tone="plan.ha.canDisarm && disarmHa ? 'accent' : 'warn'" data-testid="plan-ha">
-      <p>{{ plan.ha.sentence }}</p>
+    <Banner v-if="plan.ha !== null" :tone="isHaAsAdvised ? 'accent' : 'warn'" data-testid="plan-ha">
+      <p>
+        {{ plan.ha.sentence }}
+        <template v-if="plan.ha.canDisarm && !plan.ha.needsDisarm"
+          >This change keeps quorum, so HA can stay armed.</template
+        >
+      </p>
       <p v-if="plan.ha.advice !== null">{{ plan.ha.advice }}</p>
       <label v-if="plan.ha.canDisarm" class="disarm">
         <input v-model="disarmHa" type="checkbox" data-testid="disarm-ha" />
-        Disarm HA during the confirmation period. It is rearmed automatically.
+        Disarm HA until the change is kept or rolled back. It is armed again automatically.
       </label>
+      <p v-if="disarmHa && plan.ha.warningWhileDisarmed" class="while-disarmed" data-testid="while-disarmed">
+        {{ plan.ha.warningWhileDisarmed }}
+      </p>
     </Banner>
     <p class="method">
       <Badge :tone="METHODS[plan.method].tone">{{ METHODS[plan.method].name }}</Badge>
@@ -122,6 +131,10 @@ const METHODS = {
   gap: var(--gap-2);
   margin-top: var(--gap-2);
   cursor: pointer;
+}
+
+.while-disarmed {
+  margin-top: var(--gap-2);
 }
 
 .disarm input {

@@ -1,15 +1,21 @@
 <script setup lang="ts">
+import { computed } from 'vue';
 import { backend } from '../connection/backend.ts';
 import type { HaQuestion } from '../stores/dialogs.ts';
 import { useDrawer } from '../stores/drawer.ts';
+import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
+import { disarmWords } from '../words/disarm-words.ts';
 import AddToHaDialog from './AddToHaDialog.vue';
+import RecoverGuestsDialog from './RecoverGuestsDialog.vue';
 import RuleDialog from './RuleDialog.vue';
 
 const { clusterId } = defineProps<{ clusterId: string; ask: HaQuestion }>();
 const emit = defineEmits<{ close: [] }>();
 const drawer = useDrawer();
+const fleet = useFleet();
+const words = computed(() => disarmWords(fleet.clusters.find(({ id }) => id === clusterId)));
 const removeFromHa = async (name: string): Promise<void> =>
   drawer.follow(await backend.removeFromHa(clusterId, [name]));
 async function clear(name: string): Promise<void> {
@@ -34,6 +40,14 @@ async function clear(name: string): Promise<void> {
     :done="ask.done"
     @close="emit('close')"
   />
+  <RecoverGuestsDialog
+    v-else-if="ask.kind === 'recover'"
+    :cluster-id="clusterId"
+    :node-id="ask.nodeId"
+    :name="ask.name"
+    :alarm="ask.alarm"
+    @close="emit('close')"
+  />
   <ActionDialog
     v-else-if="ask.kind === 'clear'"
     :title="`Clear the HA error of ${ask.about.title}?`"
@@ -52,16 +66,13 @@ async function clear(name: string): Promise<void> {
   </ActionDialog>
   <ActionDialog
     v-else-if="ask.kind === 'pause'"
-    title="Put HA into maintenance mode?"
-    action="Enter maintenance mode"
+    :title="words.question"
+    :action="words.disarm"
     action-test-id="ha-pause-ok"
     :act="() => backend.pauseHa(clusterId, true)"
     @close="emit('close')"
   >
-    <p>
-      Guests keep running. Until you end maintenance mode, HA does not restart guests or fence nodes. Only sbd, if
-      configured, still resets a node that loses quorum.
-    </p>
+    <p>{{ words.effect }}</p>
   </ActionDialog>
   <ActionDialog
     v-else-if="ask.kind === 'remove'"

@@ -9,6 +9,7 @@ import { useDialogs } from '../stores/dialogs.ts';
 import { useToasts } from '../stores/toasts.ts';
 import Badge from '../ui/Badge.vue';
 import Banner from '../ui/Banner.vue';
+import { disarmWords } from '../words/disarm-words.ts';
 import Button from '../ui/Button.vue';
 import EmptyState from '../ui/EmptyState.vue';
 import Fold from '../ui/Fold.vue';
@@ -70,11 +71,13 @@ const empty = computed(() => {
       };
 });
 
+const disarming = computed(() => disarmWords(cluster));
+
 /** HA of Proxmox VE takes some rounds of ten seconds for it. */
 const isResuming = ref(false);
 async function resume(): Promise<void> {
   isResuming.value = true;
-  await toasts.attempt('Could not end maintenance mode', async () => {
+  await toasts.attempt(disarming.value.armFailed, async () => {
     await backend.pauseHa(cluster.id, false);
     await ask();
   });
@@ -118,14 +121,14 @@ const keyOf = ({ id }: HaRule): string => id;
 
 const MANAGER_NAMES = { pacemaker: 'Pacemaker', proxmox: 'Proxmox VE HA' };
 
-const NODE_STATE_LABELS = {
+const nodeStateLabels = computed(() => ({
   online: 'Online',
   pending: 'Starting',
   standby: 'Standby',
-  maintenance: 'Maintenance mode',
+  maintenance: disarming.value.nodeState,
   offline: 'Offline',
   unclean: 'Failed, awaiting fencing',
-};
+}));
 
 const FENCING_NAMES = { none: 'None', watchdog: 'Watchdogs', devices: 'Fence devices' };
 
@@ -167,9 +170,9 @@ const RESET_WORDS = {
           HA is in maintenance mode: nothing is started or stopped until you end it. sbd ignores this mode and still
           resets a node that loses quorum.
         </template>
-        <template v-else>HA is in maintenance mode: nothing is started, stopped or fenced until you end it.</template>
+        <template v-else>{{ disarming.banner }}</template>
         <template #action>
-          <Button size="s" :busy="isResuming" data-testid="ha-resume" @click="resume()">End maintenance mode</Button>
+          <Button size="s" :busy="isResuming" data-testid="ha-resume" @click="resume()">{{ disarming.arm }}</Button>
         </template>
       </Banner>
       <Fold v-if="lacking.length > 0" text="Unmet HA requirements" :icon="CircleHelp" data-testid="ha-lacking">
@@ -221,7 +224,7 @@ const RESET_WORDS = {
           v-for="node in state.nodes"
           :key="node.name"
           :name="node.name"
-          :state="node.isOutside ? 'Not in HA' : NODE_STATE_LABELS[node.state]"
+          :state="node.isOutside ? 'Not in HA' : nodeStateLabels[node.state]"
           :tone="nodeTone(node)"
         />
       </section>
@@ -272,7 +275,7 @@ const RESET_WORDS = {
       <section class="foot">
         <span class="muted">{{ MANAGER_NAMES[state.by] }} · {{ count(state.resources.length, 'resource') }}</span>
         <Button v-if="!state.isPaused" size="s" data-testid="ha-pause" @click="open('pause')">
-          Enter maintenance mode
+          {{ disarming.disarm }}
         </Button>
       </section>
     </aside>

@@ -35,6 +35,10 @@ function offerFor(action: Action): Offer | null {
   switch (action.kind) {
     case 'bring-back':
       return offerRepair();
+    case 'recover-guests': {
+      const ask = { kind: 'recover', nodeId: action.nodeId, name: action.name, alarm: finding.message } as const;
+      return { text: 'Recover guests…', changes: true, run: () => dialogs.open({ kind: 'ha', clusterId, ask }) };
+    }
     case 'add-link':
       if (newLink(cluster) === null) return null;
       if (!capabilities.changeLive) return editConf;

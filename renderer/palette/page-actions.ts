@@ -34,6 +34,7 @@ import type { MenuEntry } from '../ui/Menu.vue';
 import { procedureEntries, type MenuItem } from '../ui/procedure-entry.ts';
 import { acceptsChanges } from '../words/procedure-words.ts';
 import { isOnTrial } from '../words/trial-words.ts';
+import { disarmWords } from '../words/disarm-words.ts';
 
 interface Part {
   readonly text: string;
@@ -131,7 +132,7 @@ export function actionsOfPages(cluster: ClusterView, hasEdit: boolean): MenuEntr
       'bridges',
       item('Create the bridge vmbr0…', Cable, () => dialogs.open({ kind: 'bridge', clusterId })),
     ),
-    ...procedureEntries(cluster, 'haControl', item('Put HA into maintenance mode…', Pause, ha('pause'))),
+    ...procedureEntries(cluster, 'haControl', item(disarmWords(cluster).command, Pause, ha('pause'))),
     ...procedureEntries(
       cluster,
       'storageEditing',

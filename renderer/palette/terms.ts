@@ -42,7 +42,7 @@ const BY_TEXT: readonly (readonly [RegExp, string])[] = [
   [/^(Add a|Remove the) QDevice/, 'witness qnetd quorum device arbiter arbitrator tiebreaker tie-breaker'],
   [/^Set up fencing/, 'fence stonith sbd watchdog softdog ipmi bmc ha'],
   [/ (to|from) HA/, 'high availability failover resource ha-manager'],
-  [/^Put HA into maintenance/, 'high availability pause freeze disarm unmanage maintenance-mode'],
+  [/^(Put HA into maintenance|Disarm HA)/, 'high availability pause freeze disarm unmanage maintenance-mode'],
   [/^Join /, 'add node addnode'],
   [/^Remove .+ from (?!the list|HA)/, 'delnode delete node'],
   [/^Separate /, 'standalone leave detach node'],

@@ -7,6 +7,7 @@ import { useNow } from '../design/environment.ts';
 import CheckupDialog from '../health/CheckupDialog.vue';
 import { isAsPlanned } from '../rolling/run-state.ts';
 import { goTo, route } from '../routing/route.ts';
+import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { needsRepair, openRepair } from '../stores/repair-offer.ts';
 import Button from '../ui/Button.vue';
@@ -23,7 +24,7 @@ import { isOnTrial } from '../words/trial-words.ts';
 
 /** Says on every screen when the data is old, or the cluster is not as it should be. */
 interface Strip {
-  readonly id: 'old-state' | 'countdown' | 'cluster-trouble' | 'conf-in-the-way';
+  readonly id: 'old-state' | 'countdown' | 'frozen-guests' | 'cluster-trouble' | 'conf-in-the-way';
   readonly isBad: boolean;
   readonly headline: string;
   readonly why: string;
@@ -35,6 +36,7 @@ interface Strip {
 const MAX_NAME_ON_BUTTON = 16;
 
 const fleet = useFleet();
+const dialogs = useDialogs();
 const now = useNow();
 const isExplained = ref(false);
 const showsCheckup = ref(false);
@@ -43,7 +45,8 @@ const strips = computed<readonly Strip[]>(() => {
   if (silentSince.value !== null) return [oldState(silentSince.value)];
   // The bar of a trial tells the state of the ring. It cannot tell of a watchdog, or that its own facts are old.
   const isTold = fleet.cluster !== null && isOnTrial(fleet.cluster) && fleet.cluster.asOfMs === null;
-  return [countdown.value, ...(isTold ? [] : [trouble.value, rejected.value])].filter((strip) => strip !== null);
+  const others = isTold ? [] : [trouble.value, rejected.value];
+  return [countdown.value, ...frozen.value, ...others].filter((strip) => strip !== null);
 });
 
 function oldState(sinceMs: number): Strip {
@@ -72,6 +75,19 @@ const countdown = computed<Strip | null>(() => {
   return { id: 'countdown', isBad: true, headline, why, actions: [] };
 });
 
+/** These guests stay down until somebody acts, so each such node has a strip of its own, also during a trial. */
+const frozen = computed<Strip[]>(() => {
+  const { cluster } = fleet;
+  if (cluster === null || cluster.asOfMs !== null) return [];
+  return cluster.findings.flatMap(({ message, remedy }): Strip[] => {
+    if (remedy?.action?.kind !== 'recover-guests') return [];
+    const ask = { ...remedy.action, kind: 'recover', alarm: message } as const;
+    const run = (): void => dialogs.open({ kind: 'ha', clusterId: cluster.id, ask });
+    const actions = fleet.whyReadOnly === null ? [{ text: 'Recover guests…', run }] : [];
+    return [{ id: 'frozen-guests', isBad: true, headline: message, why: remedy.text, actions }];
+  });
+});
+
 /** Only nodes that are joining are absent. The ring shows their progress. */
 function awaitsNewNodes({ health, members }: ClusterView): boolean {
   const absent = members.filter(({ down }) => down !== null);
@@ -89,13 +105,14 @@ const trouble = computed<Strip | null>(() => {
   const { screen, rest } = route.value;
   const examined = checkup.last?.news.some(({ severity }) => severity === 'error') === true ? checkup.last : null;
   const isRingWhole = health.level === 'at-risk' && cluster.members.every(({ down }) => down === null);
+  const told = [health.reset ?? '', ...frozen.value.map(({ headline }) => headline)];
   const age = examined !== null && checkup.isOld ? `Last health check: ${clockTime(examined.atMs)}.` : '';
   return {
     id: 'cluster-trouble',
     isBad: verdictTone({ ...health, reset: null }) === 'bad',
     headline: health.isSound
       ? 'The nodes are responding slowly.'
-      : health.headline.replace(health.reset ?? '', '').trim(),
+      : told.reduce((rest, sentence) => rest.replace(sentence, ''), health.headline).trim(),
     why: asOfMs === null ? `${culpritWords(cluster)} ${age}`.trim() : `Showing the state as of ${clockTime(asOfMs)}.`,
     more: healthProblemWords(cluster, hosts),
     actions: [
@@ -132,7 +149,7 @@ const rejected = computed<Strip | null>(() => {
 <template>
   <div
     v-for="{ id, isBad, headline, why, more = '', actions } in strips"
-    :key="id"
+    :key="id === 'frozen-guests' ? headline : id"
     class="strip"
     :class="{ bad: isBad }"
     :role="isBad ? 'alert' : 'status'"

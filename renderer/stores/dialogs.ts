@@ -41,6 +41,8 @@ export type HaQuestion =
   /** `guest`: null to choose one. */
   | { readonly kind: 'add'; readonly guest: GuestView | null }
   | { readonly kind: 'pause' | 'fencing'; readonly guest: null }
+  /** `alarm`: the sentence that names the frozen guests. */
+  | { readonly kind: 'recover'; readonly nodeId: number; readonly name: string; readonly alarm: string }
   | { readonly kind: 'remove'; readonly about: NamedResource }
   | { readonly kind: 'clear'; readonly about: NamedResource; readonly by: 'pacemaker' | 'proxmox' }
   | {

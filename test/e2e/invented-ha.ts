@@ -106,6 +106,7 @@ export function inventedHaCalls(): InventedHa {
       removeFromHa: () => Promise.resolve(begun),
       setHaRule: (_cluster, rule) => (state.rules.push(rule), Promise.resolve('Done.')),
       clearHaError: (_cluster, name) => (state.cleared.push(name), Promise.resolve('Done.')),
+      recoverGuests: () => Promise.resolve(begun),
       pauseHa: (_cluster, isPaused) => {
         state.shown = { ...state.shown, isPaused };
         return Promise.resolve();

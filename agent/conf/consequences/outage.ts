@@ -4,7 +4,7 @@ import { changesNodelist, isKeyOf } from '../difference.ts';
 import type { ArmedWatchdog } from '../facts.ts';
 import { model } from '../model.ts';
 import { entryAt, sectionsAt } from '../syntax.ts';
-import { PROXMOX_RING_S } from '../watchdogs/self-fencing.ts';
+import { adviseOnRecovery, RECOVERY_LIMITS_S } from '../watchdogs/proxmox-limits.ts';
 import { type Judgement, type Topic } from './topic.ts';
 
 const KEYS = ['token', 'consensus', 'token_coefficient'];
@@ -21,7 +21,15 @@ interface Outage extends Judgement {
 const seconds = (ms: number): string => `${Number((ms / 1000).toFixed(ms < 2000 ? 2 : 1))} s`;
 
 const outlasts = (ms: number, { by, timeoutS }: ArmedWatchdog): boolean =>
-  ms > 1000 * (by === 'Proxmox VE' ? PROXMOX_RING_S : timeoutS);
+  ms > 1000 * (by === 'Proxmox VE' ? RECOVERY_LIMITS_S.most : timeoutS);
+
+function describeWatchdog(ms: number, watchdog: ArmedWatchdog | null, isProxmox: boolean): string | null {
+  const advice = isProxmox || watchdog?.by === 'Proxmox VE' ? adviseOnRecovery(ms) : null;
+  if (watchdog === null) return advice;
+  const subject = `The ${watchdog.by} watchdog (${watchdog.timeoutS} s)`;
+  if (outlasts(ms, watchdog)) return `${subject} may reset healthy nodes first.`;
+  return advice ?? `${subject} is long enough for this recovery time.`;
+}
 
 export const OUTAGE: Topic<Outage> = {
   topic: 'outage',
@@ -33,12 +41,7 @@ export const OUTAGE: Topic<Outage> = {
     const { totem } = model(document);
     const [place = sectionsAt(document, 'totem')[0]] = KEYS.flatMap((name) => entryAt(document, 'totem', name) ?? []);
     const outlastsWatchdog = watchdog !== null && outlasts(ms, watchdog);
-    const detail =
-      watchdog === null
-        ? proxmox === true && ms > PROXMOX_RING_S * 1000
-          ? 'With HA, the Proxmox VE watchdog (60 s) may reset healthy nodes before the cluster recovers.'
-          : null
-        : `The ${watchdog.by} watchdog (${watchdog.timeoutS} s) ${outlastsWatchdog ? 'may reset healthy nodes first' : 'is long enough for this recovery time'}.`;
+    const detail = describeWatchdog(ms, watchdog, proxmox === true);
     const given = [totem.token, totem.consensus, totem.tokenCoefficient].join();
     return { words: seconds(ms), detail, line: place?.line ?? null, ms, given, outlastsWatchdog };
   },

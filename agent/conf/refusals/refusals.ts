@@ -6,7 +6,8 @@ import type { ConfFacts } from '../facts.ts';
 import { causeAmong } from '../restore.ts';
 import type { Diagnostic } from '../rules/report.ts';
 import { parse, placeOfKey, print } from '../syntax.ts';
-import { judgeProxmoxFencing, judgeSelfFencing } from '../watchdogs/self-fencing.ts';
+import { checkProxmoxTimeouts } from '../watchdogs/proxmox-limits.ts';
+import { judgeSelfFencing } from '../watchdogs/self-fencing.ts';
 import { changesProxmoxWitness, locksAbsentNodeOut, renamesPacemakerNode, renamesProxmoxNode } from './adopted.ts';
 import { leavesMemberBehind } from './links.ts';
 import { hasStrangeName, outdatesQDeviceCertificate, strandsDependent } from './names.ts';
@@ -23,7 +24,7 @@ const firesWatchdog: RefusalRule = ({ before, after, changes, restarts, facts: {
   const { refusal } =
     watchdog.by === 'sbd'
       ? judgeSelfFencing(ring, step, { keeper: hasTree ? 'agent' : 'administrator', nodes })
-      : judgeProxmoxFencing(ring, step);
+      : checkProxmoxTimeouts(step);
   return refusal === null ? null : { rule: 'watchdog', reason: refusal, causes: changes };
 };
 

@@ -3,12 +3,15 @@
  * PVE::Corosync in pve-cluster), and pmxcfs with a regular expression. When the tools cannot parse it, `pvecm` and the cluster pages
  * of the web interface fail, while Corosync keeps running.
  */
+import { effectiveTimers } from '../defaults.ts';
 import { linkOfKey, linksOf } from '../model.ts';
 import {
   allSections,
   entryAt,
   lineRange,
   nameRange,
+  parse,
+  placeOfKey,
   sectionsAt,
   valueRange,
   type ConfDocument,
@@ -16,7 +19,8 @@ import {
   type Section,
 } from '../syntax.ts';
 import { findVersionMatches, HARMLESS_WORDS } from '../pmxcfs-version.ts';
-import { addInterface, setInSection } from '../edits.ts';
+import { addInterface, setInSection, setValue } from '../edits.ts';
+import { adviseOnRecovery, LOW_COEFFICIENT, RECOVERY_LIMITS_S } from '../watchdogs/proxmox-limits.ts';
 import { editing, removingLine, removingLines, replacing, type Report, type Subject } from './report.ts';
 
 const NO_JOIN =
@@ -29,6 +33,33 @@ export function checkProxmox({ document, proxmox }: Subject, plain: Report): voi
   for (const section of [document.root, ...allSections(document.root)]) checkRepeatedNames(section, report);
   checkInterfaces(document, report);
   checkVersionMatches(document, report);
+  checkRecoveryTime(document, report);
+}
+
+const recoveryMs = (document: ConfDocument): number => {
+  const { consensus, token } = effectiveTimers(document);
+  return token + consensus;
+};
+
+function checkRecoveryTime(document: ConfDocument, report: Report): void {
+  const ms = recoveryMs(document);
+  const advice = adviseOnRecovery(ms);
+  if (advice === null) return;
+  const lower = (text: string): string => setValue(text, 'totem', 'token_coefficient', String(LOW_COEFFICIENT));
+  const lowered = recoveryMs(parse(lower(document.text)));
+  const [cause] = ['consensus', 'token', 'token_coefficient'].flatMap((key) => entryAt(document, 'totem', key) ?? []);
+  // The coefficient is no fix where the token or the consensus timeout alone is too long.
+  const fix =
+    adviseOnRecovery(lowered) !== advice && lowered < ms
+      ? editing(`Set "token_coefficient: ${LOW_COEFFICIENT}"`, document, lower)
+      : null;
+  report[ms > RECOVERY_LIMITS_S.recommended * 1000 ? 'warn' : 'info']({
+    rule: 'proxmox-recovery-time',
+    at: cause === undefined ? placeOfKey(document, 'totem', 'token_coefficient') : valueRange(cause),
+    message: `A new membership takes ${Number((ms / 1000).toFixed(1))} s after a node failure (token plus consensus).`,
+    why: `${advice} Its watchdog resets healthy nodes that have to wait for 60 s.`,
+    fix,
+  });
 }
 
 function checkVersionMatches(document: ConfDocument, report: Report): void {

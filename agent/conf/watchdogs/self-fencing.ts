@@ -1,5 +1,4 @@
-/** Decides whether a change of corosync.conf may make a healthy node reset itself by its watchdog. Pure. */
-import { effectiveTimers } from '../defaults.ts';
+/** Decides whether a change of corosync.conf may make a healthy node reset itself through sbd. Pure. */
 import type { ArmedWatchdog } from '../facts.ts';
 import { model } from '../model.ts';
 import { parse } from '../syntax.ts';
@@ -35,7 +34,7 @@ export interface FencingRisk {
   readonly warnings: readonly string[];
 }
 
-const SAFE: FencingRisk = { refusal: null, warnings: [] };
+export const SAFE: FencingRisk = { refusal: null, warnings: [] };
 
 /** Without a disk, sbd resets a node that lost quorum. It ignores maintenance mode (compute_status in sbd-pacemaker.c). */
 export const isArmed = (sbd: SbdState | null): boolean => sbd !== null && sbd.runs && !sbd.hasDisk;
@@ -93,44 +92,9 @@ export function judgeSelfFencing(ring: Ring, step: ConfStep, { keeper, nodes }: 
 }
 
 /** Each node lengthens the token timeout a little (token_coefficient). That is worth a warning, and no reason to keep it out. */
-const isJoin = ({ after, before }: Pick<ConfStep, 'after' | 'before'>): boolean => {
+export const isJoin = ({ after, before }: Pick<ConfStep, 'after' | 'before'>): boolean => {
   const old = model(parse(before));
   const next = model(parse(after));
   const timers = ({ totem }: typeof old): string => [totem.token, totem.consensus, totem.tokenCoefficient].join();
   return next.nodelist.length > old.nodelist.length && timers(old) === timers(next);
 };
-
-/** Proxmox VE's watchdog fires after 60 s, and warns from 50 s on (watchdog-mux.c). A node cannot feed it while the ring stands still. */
-export const PROXMOX_RING_S = 50;
-
-/** HA feeds the watchdog once in each round of 10 s (do_one_iteration in src/PVE/HA/LRM.pm). */
-const PROXMOX_ROUND_S = 10;
-const USE_MAINTENANCE_MODE = 'Put HA into maintenance mode for the duration of the change.';
-
-/** The same question where HA of Proxmox VE is active. It is armed again after a trial, so disarming does not help. */
-export function judgeProxmoxFencing(ring: Ring, step: ConfStep): FencingRisk {
-  // pvecm has no rollback timer: the quorum would stay lost if the new node did not come.
-  const risk = isJoin(step) && !step.restarts ? quorumRisk(ring, step) : null;
-  if (risk !== null) {
-    const refusal = `This change may cause a loss of quorum: ${risk}. HA fences a node 60 s after it loses quorum. ${USE_MAINTENANCE_MODE}`;
-    return { refusal, warnings: [] };
-  }
-  const old = fencingTimes({ conf: step.before });
-  const next = fencingTimes({ conf: step.after });
-  if (next.ringS <= Math.max(old.ringS, PROXMOX_RING_S)) return SAFE;
-  const slow = `After a node failure, the cluster would stall for ${next.ringS} s (token plus consensus), and HA fences healthy nodes after 60 s. Lower token or token_coefficient to stay within ${PROXMOX_RING_S} s.`;
-  return isJoin(step) ? { refusal: null, warnings: [slow] } : { refusal: slow, warnings: [] };
-}
-
-/**
- * Why a trial that may cut the ring is refused while HA of Proxmox VE stays armed; null when the rollback comes before fencing.
- * The ring notices the cut, the rollback timer waits `patienceS`, and a new ring forms within one token timeout.
- */
-export function whyRollbackTooLate(confs: readonly string[], patienceS: number): string | null {
-  const ringsS = confs.map((conf) => fencingTimes({ conf }).ringS + effectiveTimers(parse(conf)).token / 1000);
-  const lostS = Math.ceil(Math.max(...ringsS)) + patienceS;
-  const mostS = 60 - PROXMOX_ROUND_S;
-  return lostS <= mostS
-    ? null
-    : `If this change broke cluster communication, the rollback would take ${lostS} s, but HA may fence a node after ${mostS} s without quorum. ${USE_MAINTENANCE_MODE}`;
-}

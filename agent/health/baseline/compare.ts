@@ -238,7 +238,9 @@ const checkServices: Check = ({ baseline, now, pairs, promises }) => {
       const [before, after] = [was, is].map(
         ({ services }) => services.find((service) => service.name === name)?.[state],
       );
-      return before === true && after === false;
+      // Proxmox VE 8 is disarmed by stopping these.
+      const isPromised = promises.pausesHa && state === 'running' && name.startsWith('pve-ha-');
+      return before === true && after === false && !isPromised;
     });
   const countRunning = ({ nodes }: ClusterSnapshot): string =>
     `${nodes.flatMap(({ services }) => services).filter(({ running }) => running === true).length} running`;

@@ -2,6 +2,7 @@
 import type { Deciding, Votes } from '../../quorum/failures.ts';
 import type { EngineStateFacts } from '../node/facts.ts';
 import type { NodeFinding } from '../node/fault.ts';
+import type { ProxmoxHa } from '../readers/proxmox-ha.ts';
 import type { Pause } from '../readers/read-cmap.ts';
 import type { RetransmitCount } from './retransmits.ts';
 
@@ -86,6 +87,8 @@ export interface Inspection {
   readonly isRunningUnknown?: true;
   /** The CIB on its disk has resources. */
   readonly hasHaResources?: boolean;
+  /** Null unless a node of Proxmox VE has told it. */
+  readonly ha?: ProxmoxHa | null;
   /** The signs that pcs or crmsh is installed and in use (electron/host/inspect/cluster-tool.ts). */
   readonly toolSigns?: readonly string[];
   readonly treeMounted: boolean;

@@ -3,11 +3,12 @@ import { applyRules, worstFirst, type Finding } from '../finding.ts';
 import type { NodeFinding } from '../node/fault.ts';
 import { CONF_RULES } from './conf-rules.ts';
 import type { Facts, HostFacts } from './facts.ts';
+import { HA_RULES } from './ha-rules.ts';
 import { HOST_RULES } from './host-rules.ts';
 import { LINK_RULES } from './link-rules.ts';
 import { VERSION_RULES } from './version-rules.ts';
 
-const RULES = [...HOST_RULES, ...CONF_RULES, ...VERSION_RULES, ...LINK_RULES];
+const RULES = [...HA_RULES, ...HOST_RULES, ...CONF_RULES, ...VERSION_RULES, ...LINK_RULES];
 
 /** The worst first. */
 export const clusterFindings = (facts: Facts): Finding[] => applyRules(RULES, facts);

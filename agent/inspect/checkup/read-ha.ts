@@ -5,7 +5,8 @@ import { readStorages } from '../../guests/conf/storage-conf.ts';
 import type { PacemakerFacts, ProxmoxFacts, Watchdog } from '../../health/checkup/facts.ts';
 import { fencingOption, isTrue, readConfiguration, watchdogWaitOf } from '../../pacemaker/configuration.ts';
 import type { Sbd } from '../../pacemaker/fencing/sbd.ts';
-import { isArmed, PROXMOX_RING_S } from '../../conf/watchdogs/self-fencing.ts';
+import { PROXMOX_WATCHDOG, RECOVERY_LIMITS_S } from '../../conf/watchdogs/proxmox-limits.ts';
+import { isArmed } from '../../conf/watchdogs/self-fencing.ts';
 import { readMonitor } from '../../pacemaker/monitor.ts';
 
 /** Null where Pacemaker does not run. Throws when the answer is no XML. */
@@ -58,6 +59,6 @@ const serversIn = (text: string): ProxmoxFacts['storages'] =>
 export function watchdogOf(sbd: Sbd | null, proxmox: ProxmoxFacts | null): Watchdog | null {
   if (sbd !== null && isArmed(sbd)) return { by: 'sbd', timeoutS: sbd.timeoutS, mostRingS: sbd.timeoutS };
   return proxmox !== null && proxmox.haResources > 0
-    ? { by: 'Proxmox VE', timeoutS: 60, mostRingS: PROXMOX_RING_S }
+    ? { ...PROXMOX_WATCHDOG, mostRingS: RECOVERY_LIMITS_S.most }
     : null;
 }

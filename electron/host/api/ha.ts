@@ -54,6 +54,8 @@ export interface HaCalls {
   setHaRule(clusterId: string, rule: HaRuleRequest, isWanted: boolean): Promise<string>;
   /** Has HA forget that a resource has failed. `name`: such as vm:100, or its id. Resolves to a sentence. */
   clearHaError(clusterId: string, name: string): Promise<string>;
-  /** In maintenance mode, nothing is started, stopped or fenced. */
+  /** Pacemaker enters maintenance mode, and Proxmox VE is disarmed: nothing is started, stopped or fenced. */
   pauseHa(clusterId: string, isPaused: boolean): Promise<void>;
+  /** Has HA of Proxmox VE recover the frozen guests of a node. `isOff`: the administrator confirms that it is powered off. */
+  recoverGuests(clusterId: string, nodeId: number, isOff: true): Promise<{ operation: string }>;
 }

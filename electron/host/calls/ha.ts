@@ -1,7 +1,7 @@
 /** The calls about high availability (HA). */
 import * as z from 'zod';
 import { byDriver, byFeature, starts, type Calls } from './call.ts';
-import { id, nodeName, optionName, presentName, secret } from './schemas.ts';
+import { id, nodeId, nodeName, optionName, presentName, secret } from './schemas.ts';
 
 const resourceName = z
   .string()
@@ -34,6 +34,10 @@ const haRule = z.discriminatedUnion('kind', [
   z.object({ kind: z.enum(['together', 'apart']), names: z.tuple([resourceName, resourceName]) }),
   z.object({ kind: z.literal('prefer'), names: z.tuple([resourceName]), node: presentName }),
 ]);
+
+function hasNoFrozenGuests(): never {
+  throw new Error('Only Proxmox VE HA freezes guests, and this cluster does not use it.');
+}
 
 export const haCalls = {
   haState: {
@@ -75,5 +79,10 @@ export const haCalls = {
     input: z.tuple([id, z.boolean()]),
     permission: 'changes',
     run: byFeature('haControl', (feature) => feature.pauseHa),
+  },
+  recoverGuests: {
+    input: z.tuple([id, nodeId, z.literal(true, 'Confirm that the node is powered off.')]),
+    permission: 'changes',
+    run: starts(byDriver((driver) => driver.recoverGuests ?? hasNoFrozenGuests)),
   },
 } satisfies Partial<Calls>;

@@ -166,6 +166,8 @@ export interface Features {
 interface FormerRepairs {
   readonly emergencyConf?: Starts<'emergencyConf'>;
   readonly bringBack?: Starts<'bringBack'>;
+  /** Missing where HA does not freeze guests. */
+  readonly recoverGuests?: Starts<'recoverGuests'>;
 }
 
 export type ClusterDriver = DriverCore & Partial<Features> & FormerRepairs;

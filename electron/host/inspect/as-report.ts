@@ -11,11 +11,12 @@ import type {
 import type { ArmedWatchdog } from '../../../agent/health/cluster/facts.ts';
 import { versionOf } from '../../../agent/health/cluster/inspected.ts';
 import { fault } from '../../../agent/health/node/fault.ts';
+import { PROXMOX_WATCHDOG } from '../../../agent/conf/watchdogs/proxmox-limits.ts';
 import { watchdogOfSbd } from '../../../agent/conf/watchdogs/self-fencing.ts';
 import type { NodeReport, OpenApply, OpenFirewallChange } from '../../../agent/rpc/api.ts';
 import { nodeId, type NodeId } from '../../../agent/totem/ids.ts';
 import { isConfigured, localNode, readableConf, type AdoptedFacts } from './facts.ts';
-import { pacemakerStandby, proxmoxStandby, proxmoxWatchdog } from './read-standby.ts';
+import { pacemakerStandby, proxmoxStandby } from './read-standby.ts';
 
 const TREE_HANGS = 'requests to /etc/pve time out: see "journalctl -u pve-cluster"';
 
@@ -53,8 +54,8 @@ export function asReport(facts: AdoptedFacts): NodeReport {
   };
 }
 
-const watchdogOf = ({ hostname, manager, sbd = null, standby }: AdoptedFacts): ArmedWatchdog | null =>
-  manager === 'proxmox' ? proxmoxWatchdog(standby ?? '', hostname.replace(/\..*/, '')) : watchdogOfSbd(sbd);
+const watchdogOf = ({ ha, sbd = null }: AdoptedFacts): ArmedWatchdog | null =>
+  ha?.isWatchdogArmed === true ? PROXMOX_WATCHDOG : watchdogOfSbd(sbd);
 
 function standbyOf({ manager, standby = null }: AdoptedFacts, members: readonly MemberStatus[]): NodeReport['standby'] {
   if (standby === null) return undefined;

@@ -11,6 +11,7 @@ import {
   type LoadCounters,
   type MachineLoad,
 } from '../../../agent/health/readers/machine-questions.ts';
+import { readProxmoxHa, type ProxmoxHa } from '../../../agent/health/readers/proxmox-ha.ts';
 import { readSbd, type Sbd } from '../../../agent/pacemaker/fencing/sbd.ts';
 import { fixSyntax } from '../../../agent/repair/conf-files.ts';
 import { draftConfFromCib } from '../../../agent/repair/conf-from-cib.ts';
@@ -82,6 +83,8 @@ export interface AdoptedFacts extends Standing {
   readonly trial: TrialState | null;
   /** The text in which HA tells the nodes in standby (read-standby.ts); null where it does not answer. */
   readonly standby?: string | null;
+  /** Null unless a node of Proxmox VE has told it. */
+  readonly ha?: ProxmoxHa | null;
   /** A checksum of the resource operations that Pacemaker has recorded; null where it does not run. */
   readonly haActivity?: string | null;
   /** The CIB on its disk has resources. */
@@ -162,6 +165,10 @@ export function readFacts(answers: Answers, standing: Standing): AdoptedFacts | 
     statistics: ringStatistics(stats, cmap),
     trial: readTrialState(textOf(answers, 'trial') ?? ''),
     standby: textOf(answers, 'standby'),
+    ha:
+      manager === 'proxmox'
+        ? readProxmoxHa(textOf(answers, 'ha-node'), textOf(answers, 'ha-commands'), textOf(answers, 'standby'))
+        : null,
     haActivity: textOf(answers, 'ha-activity'),
     hasHaResources: textOf(answers, 'ha-resources')?.trim() === 'yes',
     sbd: readSbd(textOf(answers, 'sbd') ?? ''),

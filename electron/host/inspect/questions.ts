@@ -5,6 +5,7 @@ import {
   KEY_DIGEST,
   LOAD_COUNTERS,
 } from '../../../agent/health/readers/machine-questions.ts';
+import { HA_COMMANDS_SHELL, haNodeShell } from '../../../agent/health/readers/proxmox-ha.ts';
 import { READ_STATS } from '../../../agent/health/readers/read-cmap.ts';
 import { SBD_SHELL } from '../../../agent/pacemaker/fencing/sbd.ts';
 import { TRIAL_DIRECTORY } from '../node-scripts/scripts.ts';
@@ -16,7 +17,7 @@ import type { Question } from '../../../agent/health/readers/sections.ts';
 export const LOCAL_CONF = '/etc/corosync/corosync.conf';
 export const TREE_CONF = '/etc/pve/corosync.conf';
 
-const PACKAGES = 'corosync pacemaker pcs crmsh libknet1 pve-cluster pve-manager';
+const PACKAGES = 'corosync pacemaker pcs crmsh libknet1 pve-cluster pve-ha-manager pve-manager';
 
 export const RUNNING: Question = {
   name: 'running',
@@ -41,10 +42,13 @@ export const BRIEF: readonly Question[] = [
   { name: 'objects', command: 'corosync-objctl' },
   { name: 'quorum', command: 'corosync-quorumtool -s' },
   { name: 'links', command: 'corosync-cfgtool -s' },
+  // Before the manager's status, so that a command which is processed in between shows in one of them.
+  { name: 'ha-commands', command: HA_COMMANDS_SHELL },
   {
     name: 'standby',
     command: `if [ -d /etc/pve/ha ]; then cat /etc/pve/ha/manager_status 2>/dev/null || :; else pidof -s pacemakerd >/dev/null && { ${CIB_STANDBY}; }; fi`,
   },
+  { name: 'ha-node', command: haNodeShell(TRIAL_DIRECTORY) },
   {
     name: 'ha-activity',
     command: 'pidof -s pacemakerd >/dev/null && cibadmin --query --xpath //lrm_rsc_op 2>/dev/null | cksum',

@@ -1,6 +1,5 @@
-/** Reads which nodes Pacemaker or the HA of Proxmox VE has in standby, and on which the latter has armed the watchdog. Pure. */
+/** Reads which nodes Pacemaker or the HA of Proxmox VE has in standby. Pure. */
 import * as z from 'zod';
-import type { ArmedWatchdog } from '../../../agent/health/cluster/facts.ts';
 import type { Standby } from '../../../agent/rpc/api.ts';
 
 /** The values that Pacemaker takes for true: crm_str_to_boolean in its lib/common/strings.c. */
@@ -45,33 +44,5 @@ export function proxmoxStandby(
     );
   } catch {
     return undefined;
-  }
-}
-
-const managerWork = z.looseObject({
-  disarm: z.looseObject({ state: z.string() }).nullish(),
-  service_status: z.record(
-    z.string(),
-    z.looseObject({ node: z.string().nullish(), target: z.string().nullish(), state: z.string().nullish() }),
-  ),
-});
-
-/** In every other state a service keeps the LRMs of its node and of its target active (count_active_services in src/PVE/HA/Tools.pm). */
-const IDLE_STATES = ['stopped', 'freeze', 'error', 'request_start'];
-
-/**
- * Follows pve-ha-manager 5.2.0. An active LRM feeds the watchdog, which fires after 60 s (CLIENT_WATCHDOG_TIMEOUT in
- * src/watchdog-mux.c). The manager alone resets no node: it closes its watchdog when it loses its lock (work in src/PVE/HA/CRM.pm).
- * Only the state `disarmed` says that all LRMs have heard of a request to disarm (handle_disarm in src/PVE/HA/Manager.pm).
- * Null on the other nodes, although an LRM that has been active may still be: the file does not tell that.
- */
-export function proxmoxWatchdog(text: string, node: string): ArmedWatchdog | null {
-  try {
-    const { disarm, service_status: services } = managerWork.parse(JSON.parse(text));
-    const active = Object.values(services).filter(({ state }) => !IDLE_STATES.includes(state ?? 'stopped'));
-    const isArmed = disarm?.state !== 'disarmed' && active.some((one) => one.node === node || one.target === node);
-    return isArmed ? { by: 'Proxmox VE', timeoutS: 60 } : null;
-  } catch {
-    return null;
   }
 }

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Ringmaster's rollback timer. It runs as root on every node while a change of corosync.conf, or of the Proxmox VE firewall,
 # is on trial. It rolls back when the change costs a node or the quorum, when nobody confirms it in time, and after a reboot.
+# With the subject "ha" it has nothing to roll back, and only arms HA again after a join, a removal or a repair.
 # It needs neither the app nor the network, and removes itself when the trial is over.
 #
 #   rollback-timer.sh DIRECTORY [boot]
@@ -12,6 +13,7 @@
 #   deadline, due          the uptime at which it rolls back; "due" is earlier, while a node or the quorum is missing
 #   phase                  "effect" while the app applies the change, then "confirm"
 #   installed, loaded      the app has replaced the file; it has begun to restart services
+#   disarmed, stopped.*    this node has yet to arm HA; the HA services that the app has stopped for that
 #   restarted              this node has rebooted during the trial
 #   revert                 the app asks for a rollback, with the reason
 #   decided, why           "confirmed" or "reverted", and the reason
@@ -55,12 +57,12 @@ rollback_reason() {
 echo $$ > "$timer_pid.new" && mv "$timer_pid.new" "$timer_pid"
 before=$(cat "$dir/ring" 2>/dev/null)
 last=$(( $(now) + 600 ))
-since=''
+since='' lacks=''
 while [ ! -e "$dir/decided" ]; do
   is_current || exit 0
   deadline=$(cat "$dir/deadline" 2>/dev/null)
   case $deadline in '' | *[!0-9]*) deadline=$last ;; *) last=$deadline ;; esac
-  lacks=$(ring_lacks "$before" "$(ring)" "$quorum_later")
+  [ "$subject" = ha ] || lacks=$(ring_lacks "$before" "$(ring)" "$quorum_later")
   if [ -z "$lacks" ]; then since=''; [ ! -e "$dir/due" ] || rm -f "$dir/due"
   elif [ -z "$since" ]; then since=$(now); echo $(( since + grace )) > "$dir/due"; fi
   [ "$subject" = firewall ] || ! is_confirm_phase || note_joins
@@ -68,7 +70,7 @@ while [ ! -e "$dir/decided" ]; do
   if [ -n "$why" ]; then echo "$why" > "$dir/why"; decide "$dir" reverted; else sleep 1; fi
 done
 
-if [ "$(decided)" = reverted ] && ! is_over; then
+if [ "$subject" != ha ] && [ "$(decided)" = reverted ] && ! is_over; then
   why=$(cat "$dir/why" 2>/dev/null)
   if [ ! -e "$dir/installed" ] && [ ! -e "$dir/restarted" ]; then report 'The new file was not installed yet.'
   elif [ "$subject" = firewall ]; then put_back_firewall
@@ -76,8 +78,11 @@ if [ "$(decided)" = reverted ] && ! is_over; then
 fi
 
 end=$(( $(now) + linger ))
-until ! is_current || arm_ha || [ "$(now)" -ge "$end" ]; do sleep 5; done
-if [ "$(decided)" = confirmed ]; then log "The new $subject was confirmed."
+# Proxmox VE may be without quorum for longer than that. Pacemaker may have been stopped on this node for good.
+until ! is_current || arm_ha || { [ "$ha" = pacemaker ] && [ "$(now)" -ge "$end" ]; }; do sleep 2; done
+! is_current || rm -f "$dir/disarmed"
+if [ "$subject" = ha ]; then log 'Requested that HA is armed again.'
+elif [ "$(decided)" = confirmed ]; then log "The new $subject was confirmed."
 else
   [ ! -e "$dir/incomplete" ] || keep=$linger
   reported=$(now) read_at=''

@@ -10,7 +10,6 @@ import { readFacts, readStanding } from '../../../electron/host/inspect/facts.ts
 import type { AdoptedFacts } from '../../../electron/host/inspect/facts.ts';
 import { isFinished } from '../../../electron/host/inspect/trial-state.ts';
 import { fencingOfPacemaker } from '../../../electron/host/drivers/adopted/pacemaker/fencing.ts';
-import { fencingOfProxmox } from '../../../electron/host/drivers/adopted/proxmox/fencing.ts';
 import { AdoptedHistory } from '../../../electron/host/task-log/adopted-history.ts';
 import { NODE_SHELL, TIMER_SERVICE_SHELL } from '../../../electron/host/node-scripts/scripts.ts';
 import { noteEnded } from '../../../electron/host/drivers/adopted/note-ended.ts';
@@ -146,29 +145,7 @@ describe('after a trial', () => {
 });
 
 describe('high availability', () => {
-  const ARMED = 'quorum OK\nmaster pve1 (active, Tue Nov 10 06:33:47 2026)\nfencing armed (CRM watchdog active)\n';
-  test('of Proxmox VE is disarmed where its version can', () => {
-    assert.equal(fencingOfProxmox('5.1.3', ARMED)?.canDisarm, true);
-    const older = fencingOfProxmox(
-      '4.0.6',
-      'quorum OK\nlrm pve1 (active, Tue Nov 10 2026)\nservice vm:100 (pve1, started)\n',
-    );
-    assert.equal(older?.canDisarm, false);
-    assert.match(older?.advice ?? '', /stop pve-ha-lrm on every node/);
-  });
-  test('of Proxmox VE counts where a node has its watchdog open, though the master stands by', () => {
-    const status =
-      'quorum OK\nfencing standby\nlrm pve1 (active, watchdog active, Tue)\nlrm pve2 (idle, watchdog standby, Tue)\n';
-    assert.notEqual(fencingOfProxmox('5.1.3', status), null);
-    assert.notEqual(fencingOfProxmox('4.0.6', 'quorum OK\nlrm pve1 (lost_agent_lock, Tue)\n'), null);
-    assert.equal(fencingOfProxmox('5.1.3', status.replace('watchdog active', 'watchdog released')), null);
-  });
-  test('that nobody uses, or that is disarmed, is not mentioned', () => {
-    assert.equal(
-      fencingOfProxmox('5.1.3', 'quorum OK\nfencing disarmed, resource mode: freeze (CRM watchdog released)\n'),
-      null,
-    );
-    assert.equal(fencingOfProxmox('4.0.6', 'quorum OK\nmaster pve1 (idle, Tue)\nlrm pve1 (idle, Tue)\n'), null);
+  test('that nobody uses, or that is in maintenance mode, is not mentioned', () => {
     assert.equal(fencingOfPacemaker('resources=0\nmaintenance-mode=\nstonith-enabled=\n'), null);
     assert.equal(fencingOfPacemaker('resources=2\nmaintenance-mode=true\nstonith-enabled=\n'), null);
   });

@@ -7,7 +7,7 @@ import { NO_ANSWERS, prepareProcedure } from '../../../electron/host/drivers/ado
 import type { HostStep, ProcedureParts } from '../../../electron/host/drivers/adopted/membership/procedure.ts';
 import { compareTolerance } from '../../../electron/host/drivers/adopted/membership/tolerance.ts';
 
-/** Each step is `ID`, with `!` if it fails, `.` if it commits and `~` if the administrator cancels during it. */
+/** Each step is `ID`, with `!` if it fails, `.` if it commits, `+` if it has a release and `~` if the administrator cancels during it. */
 async function play(script: string, parts: Partial<ProcedureParts> = {}, answers: PlanAnswers = NO_ANSWERS) {
   const ran: string[] = [];
   const shown: unknown[] = [];
@@ -19,6 +19,9 @@ async function play(script: string, parts: Partial<ProcedureParts> = {}, answers
       ...step,
       commits: word.includes('.'),
       undo: { ...step, id: `undo-${id}`, run: async () => ran.push(`undo-${id}`) },
+      ...(word.includes('+') && {
+        release: { ...step, id: `release-${id}`, run: async () => ran.push(`release-${id}`) },
+      }),
       async run({ log, passwords }) {
         ran.push(id);
         log(`echo ${passwords['root'] ?? ''}`);
@@ -40,6 +43,20 @@ describe('a membership procedure', () => {
   test('undoes a failed step and those before it in reverse order, and compares the health', async () => {
     const { error, ran } = await play('a b! c');
     assert.deepEqual([ran, error], ['record a b undo-b undo-a', 'b failed. As before.']);
+  });
+
+  test('releases once at the end, whether it succeeds, fails or is canceled', async () => {
+    const ran = await Promise.all(
+      ['a+ b', 'a+ b!', 'a+!', 'a! b+', 'a+~ b c', 'a+ b. c!'].map(async (script) => (await play(script)).ran),
+    );
+    assert.deepEqual(ran, [
+      'record a b release-a compare',
+      'record a b undo-b undo-a release-a',
+      'record a undo-a release-a',
+      'record a undo-a',
+      'record a undo-a release-a',
+      'record a b c undo-c release-a',
+    ]);
   });
 
   test('undoes nothing before a commit', async () => {

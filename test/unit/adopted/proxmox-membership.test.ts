@@ -2,10 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { newConf, setValue, withDevice } from '../../../agent/conf/index.ts';
-import { judgeProxmoxFencing } from '../../../agent/conf/watchdogs/self-fencing.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 import { NO_ANSWERS, prepareProcedure } from '../../../electron/host/drivers/adopted/membership/procedure.ts';
-import { predictJoins } from '../../../electron/host/drivers/adopted/proxmox/join-forecast.ts';
+import { predictJoins, whyQuorumAtRisk } from '../../../electron/host/drivers/adopted/proxmox/join-forecast.ts';
 import { planRejoin } from '../../../electron/host/drivers/adopted/proxmox/join-former-node.ts';
 import { describeHostLosses } from '../../../electron/host/drivers/adopted/proxmox/join-losses.ts';
 import { reportProgress } from '../../../electron/host/drivers/adopted/proxmox/join-progress.ts';
@@ -15,7 +14,7 @@ import {
   describeLeftBehind,
   describeStaleVotes,
   planDeletions,
-  whyNotWithHa,
+  whyQuorumIsLost,
 } from '../../../electron/host/drivers/adopted/proxmox/removal-rules.ts';
 
 const toNode = (id: number) => ({
@@ -109,13 +108,9 @@ describe('a join', () => {
     await assert.rejects(failAt('pve4'), /It failed\. pve3 has joined the cluster\. The QDevice was removed/);
   });
 
-  test('with armed HA is refused only where one pvecm add can cost the quorum', () => {
-    const isRefused = (cluster: ReturnType<typeof clusterOf>, ids: readonly number[]): boolean[] =>
-      predictJoins(cluster, ids.map(toNode)).map(
-        ({ status, step }) => judgeProxmoxFencing(status, step).refusal !== null,
-      );
-    assert.deepEqual(isRefused(clusterOf(1, 1), [2, 3]), [true, false]);
-    assert.deepEqual(isRefused(clusterOf(2, 2, { hasQDevice: true }), [3, 4, 5]), [false, false, false]);
+  test('needs HA disarmed only where one pvecm add can cost the quorum', () => {
+    assert.match(whyQuorumAtRisk(clusterOf(1, 1), [2, 3].map(toNode)) ?? '', /2 votes are needed/);
+    assert.equal(whyQuorumAtRisk(clusterOf(2, 2, { hasQDevice: true }), [3, 4, 5].map(toNode)), null);
   });
 });
 
@@ -161,9 +156,9 @@ describe('a removal', () => {
     assert.deepEqual(listStale(2, 4), [false, false]);
   });
 
-  test('is refused with armed HA where it passes through a state without quorum', () => {
+  test('needs HA disarmed where it passes through a state without quorum', () => {
     const judge = (cluster: ReturnType<typeof clusterOf>, ids: readonly number[]): string | null =>
-      whyNotWithHa(planDeletions(cluster, ids));
+      whyQuorumIsLost(planDeletions(cluster, ids));
     assert.match(judge(clusterOf(1, 3), [2, 3]) ?? '', /between one node removal and the next/);
     assert.match(judge(clusterOf(1, 2, { hasQDevice: true }), [2]) ?? '', /while its QDevice is removed/);
     assert.equal(judge(clusterOf(1, 2), [2]), null);

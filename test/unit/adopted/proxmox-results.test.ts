@@ -17,7 +17,6 @@ import {
   type Progress,
 } from '../../../electron/host/drivers/adopted/until-seen.ts';
 import { progressOf, taskError, whyRefused } from '../../../electron/host/drivers/adopted/proxmox/guest-progress.ts';
-import { maintenanceModeProgress } from '../../../electron/host/drivers/adopted/maintenance-mode.ts';
 import { readState, type ProxmoxState } from '../../../electron/host/drivers/adopted/proxmox/state.ts';
 import { proxmoxHaView } from '../../../electron/host/drivers/adopted/proxmox/ha-view.ts';
 import { limitsOf } from '../../../electron/host/drivers/adopted/proxmox/may-stop.ts';
@@ -110,7 +109,7 @@ test('a migration is refused where the real manager undid it, and allowed where 
     'The HA rule "spread" does not allow the guest on the same node as vm:106, which is on pve2.',
   );
   assert.match(why(stateAt('maintenance', 8), 100) ?? '', /pve2 is in standby/);
-  assert.match(why(stateAt('pause', 4), 100) ?? '', /HA is in maintenance mode/);
+  assert.match(why(stateAt('pause', 4), 100) ?? '', /HA is disarmed/);
   // Proxmox VE 8 has groups only. The format is that of src/test/test-group-migrate1/groups in pve-ha-manager.
   const grouped = (options: string) =>
     stateAt('group', 0, { rules: '', groups: `group: fast\n\tnodes pve1,pve3\n${options}` });
@@ -141,9 +140,6 @@ const labels = (state: ProxmoxState): string => {
 
 test('HA in maintenance mode leaves its nodes alone, and a frozen guest is as the list of guests says', () => {
   assert.equal(labels(stateAt('pause', 4)), 'maintenance, maintenance, maintenance, Running, Blocked, Stopped');
-  const resumed = statesOf('pause').slice(4);
-  const progress = (state: ProxmoxState): Progress => maintenanceModeProgress(proxmoxHaView(state), false);
-  assert.equal(course(resumed, progress), 'queued queued queued queued seen');
   assert.equal(labels(stateAt('start', 1)), 'online, online, online, Queued');
 });
 

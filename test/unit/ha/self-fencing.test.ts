@@ -15,20 +15,12 @@ import {
 import { whyNoNewcomer } from '../../../agent/pacemaker/fencing/newcomer.ts';
 import { restartRisk, type Ring } from '../../../agent/conf/watchdogs/quorum-risk.ts';
 import { readSbd, secondsOf, type Sbd } from '../../../agent/pacemaker/fencing/sbd.ts';
-import {
-  isRefusedForSbd,
-  judgeProxmoxFencing,
-  judgeSelfFencing,
-  whyNotBeside,
-  whyRollbackTooLate,
-} from '../../../agent/conf/watchdogs/self-fencing.ts';
+import { isRefusedForSbd, judgeSelfFencing, whyNotBeside } from '../../../agent/conf/watchdogs/self-fencing.ts';
 import { fencingTimes } from '../../../agent/conf/watchdogs/times.ts';
 import type { Result } from '../../../agent/result.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 import { withSbd } from '../../../electron/host/drivers/adopted/fencing.ts';
 import { fencingOfPacemaker } from '../../../electron/host/drivers/adopted/pacemaker/fencing.ts';
-import { whyNotWhileArmed } from '../../../electron/host/drivers/adopted/self-fencing.ts';
-import { graceS } from '../../../electron/host/drivers/adopted/trial/timer-settings.ts';
 import { confOf, sbd } from './sbd-cluster.ts';
 
 const ONE = confOf(1);
@@ -153,10 +145,6 @@ void test('a longer token must end before the watchdog', () => {
   assert.match(said(THREE, totem(THREE, 'consensus', '40000'), LONG), /^After a node failure/);
   assert.equal(said(totem(THREE, 'token', '20000'), totem(THREE, 'token', '19000'), LONG), 'safe');
   assert.match(said(THREE, confOf(4), sbd()), /^warning: After a node failure/);
-  const onProxmox = (token: string) =>
-    judgeProxmoxFencing(ringOf(THREE), { before: THREE, after: totem(THREE, 'token', token), restarts: false }).refusal;
-  assert.equal(onProxmox('10000'), null);
-  assert.match(onProxmox('30000') ?? '', /68 s.*after 60 s/);
 });
 
 void test('the settings of sbd are read as sbd reads them', () => {
@@ -203,21 +191,4 @@ void test('only an armed sbd refuses a change, and its refusal is recognised in 
   assert.ok(isRefusedForSbd(`pve2: ${whyNotBeside(sbd(), 'A new key may cause a loss of quorum.')}`));
   assert.ok(!isRefusedForSbd('pve2: the new key in the tree is damaged'));
   for (const own of [null, sbd({ runs: false }), sbd({ hasDisk: true })]) assert.equal(whyNotBeside(own, ''), null);
-});
-
-void test('while HA of Proxmox VE is armed, a trial must be rolled back before the reset', () => {
-  const firewall = (conf: string) => whyRollbackTooLate([conf], graceS(conf, conf));
-  for (const nodes of [2, 3, 9]) assert.equal(firewall(confOf(nodes)), null);
-  const slow = totem(THREE, 'token', '10000');
-  for (const conf of [confOf(16), slow])
-    assert.match(firewall(conf) ?? '', /would take \d+ s.*Put HA into maintenance mode for the duration/);
-  const apply = (before: string, key: string) =>
-    whyNotWhileArmed({ status: ringOf(before) }, { before, after: totem(before, key, '50'), restarts: false });
-  assert.equal(apply(THREE, 'max_messages'), null);
-  assert.equal(apply(slow, 'token_warning'), null);
-  assert.match(apply(slow, 'max_messages') ?? '', /Put HA into maintenance mode for the duration/);
-  const join = (before: string, after: string) =>
-    judgeProxmoxFencing(ringOf(before), { before, after, restarts: false }).refusal;
-  assert.match(join(ONE, TWO) ?? '', /2 votes are needed.*Put HA into maintenance mode for the duration/);
-  assert.equal(join(TWO, THREE), null);
 });

@@ -9,7 +9,6 @@ import type { NodeReport } from '../../../agent/rpc/api.ts';
 import type { ClusterState, ClusterView } from '../../../electron/host/api.ts';
 import { proxmoxHaView } from '../../../electron/host/drivers/adopted/proxmox/ha-view.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
-import { proxmoxWatchdog } from '../../../electron/host/inspect/read-standby.ts';
 import { seeded, type Chance } from '../../../electron/simulator/chance.ts';
 import { haVerdict } from '../../../renderer/ha/ha-verdict.ts';
 import { resourceWords } from '../../../renderer/ha/ha-words.ts';
@@ -108,24 +107,6 @@ test('a node that loses quorum beside an armed watchdog has a countdown, and one
     [reset, booted].map((one) => one.members[2]?.resetsAtMs),
     [undefined, undefined],
   );
-});
-
-test('HA of Proxmox VE resets the nodes with active services, and not its manager', () => {
-  // The fields are those of flush_master_status and handle_disarm in src/PVE/HA/Manager.pm of pve-ha-manager 5.2.0.
-  const armed = (service: object, more: object = {}): string[] => {
-    const text = JSON.stringify({ master_node: 'pve1', service_status: { 'vm:100': service }, ...more });
-    return ['pve1', 'pve2', 'pve3'].filter((node) => proxmoxWatchdog(text, node)?.timeoutS === 60);
-  };
-  for (const state of ['started', 'request_stop', 'fence', 'recovery'])
-    assert.deepEqual(armed({ node: 'pve2', state }), ['pve2'], state);
-  for (const state of ['migrate', 'relocate', 'request_start_balance'])
-    assert.deepEqual(armed({ node: 'pve2', target: 'pve3', state }), ['pve2', 'pve3'], state);
-  for (const state of ['stopped', 'freeze', 'error', 'request_start'])
-    assert.deepEqual(armed({ node: 'pve2', state }), [], state);
-  const disarming = (state: string): string[] =>
-    armed({ node: 'pve2', state: 'started' }, { disarm: { mode: 'ignore', state } });
-  assert.deepEqual([disarming('disarming'), disarming('disarmed')], [['pve2'], []]);
-  assert.equal(proxmoxWatchdog('', 'pve1'), null);
 });
 
 test('a pve-ha-lrm that has stopped on a node in the ring is an error, and so is a guest that HA has given up', () => {

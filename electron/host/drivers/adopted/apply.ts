@@ -18,7 +18,7 @@ import type { Fencing } from './active-ha.ts';
 import { askFencing, withSbd } from './fencing.ts';
 import { nextVersionOf, planAdopted } from './plan.ts';
 import { holdAgainstFirewall } from './proxmox/firewall-flows.ts';
-import { askSbd, judgeFencing, stepOf, whyNotWhileArmed } from './self-fencing.ts';
+import { askSbd, checkTimers, judgeFencing, stepOf, whyNotWhileArmed } from './self-fencing.ts';
 import { digestOf, surveyCluster, whyNotChanged, type Survey } from './survey.ts';
 import { applyOf } from './open-trial.ts';
 import { preflightTrial } from './trial/preflight.ts';
@@ -86,6 +86,9 @@ export async function planAdoptedConf(
   ]);
   const plan = planAdopted({ ...survey, machines }, { ...wanted, editedMs: null }, records, digestOf);
   if (!plan.ok) throw new Error(plan.error);
+  const step = stepOf(survey, plan.value);
+  const timers = checkTimers(survey, step);
+  if (timers.refusal !== null) throw new Error(timers.refusal);
   const [sbd, fencing, preflight, leftTrials, linkWarnings] = await Promise.all([
     askSbd(survey),
     askFencing(survey),
@@ -93,7 +96,7 @@ export async function planAdoptedConf(
     askOtherTrials(survey),
     testsLinks ? testChangedLinks(survey.running, plan.value.text, survey.nodes) : [],
   ]);
-  const { refusal, warnings } = await judgeFencing(survey, stepOf(survey, plan.value), sbd);
+  const { refusal, warnings } = await judgeFencing(survey, step, sbd);
   if (refusal !== null) throw new Error(refusal);
   if (!preflight.ok) throw new Error(preflight.error);
   const blocked = survey.manager === 'proxmox' ? await holdAgainstFirewall(fleet, survey, plan.value.text) : [];
@@ -101,7 +104,15 @@ export async function planAdoptedConf(
     survey,
     plan: {
       ...plan.value,
-      warnings: [...linkWarnings, ...preflight.value, ...plan.value.warnings, ...warnings, ...blocked, ...leftTrials],
+      warnings: [
+        ...linkWarnings,
+        ...preflight.value,
+        ...plan.value.warnings,
+        ...timers.warnings,
+        ...warnings,
+        ...blocked,
+        ...leftTrials,
+      ],
     },
     fencing: withSbd(fencing, sbd),
   };
@@ -145,7 +156,7 @@ export async function applyAdopted(
   try {
     const trial = await runTrial(
       survey,
-      { plan, author, leader: hostname(), confirmWithinMs, without, disarm, onArmed, comparesHealth: true },
+      { plan, author, leader: hostname(), confirmWithinMs, without, disarm, staysArmed, onArmed, comparesHealth: true },
       procedure,
       watch.signal,
     );

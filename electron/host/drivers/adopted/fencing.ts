@@ -3,34 +3,26 @@
  * costs the ring. Asks its nodes, and adds what a plan says of sbd.
  */
 import { cannotBeDisarmed, isArmed, type NodeSbd } from '../../../../agent/conf/watchdogs/self-fencing.ts';
-import { messageOf } from '../../../../agent/result.ts';
 import type { Fencing } from './active-ha.ts';
+import { onAnyNode } from './disarm.ts';
 import { askPacemakerFencing } from './pacemaker/fencing.ts';
-import { askProxmoxFencing } from './proxmox/fencing.ts';
-import type { Survey, SurveyedNode } from './survey.ts';
+import { fencingOfProxmox } from './proxmox/fencing.ts';
+import { unconnectedOf, type Survey, type SurveyedNode } from './survey.ts';
 
 type Asked = Pick<Survey, 'manager' | 'nodes'>;
 
+export const nodesWithHa = ({ manager, nodes }: Asked): SurveyedNode[] =>
+  nodes.filter(({ facts }) => manager === 'proxmox' || facts.running.pacemaker);
+
 /** Tries one node with HA after the other, until the work succeeds. Null without such a node. Rejects with every failure. */
-export async function onNodeWithHa<T>(
-  { manager, nodes }: Asked,
-  work: (node: SurveyedNode) => Promise<T>,
-): Promise<T | null> {
-  const reasons: string[] = [];
-  for (const node of nodes.filter(({ facts }) => manager === 'proxmox' || facts.running.pacemaker)) {
-    try {
-      return await work(node);
-    } catch (error) {
-      reasons.push(messageOf(error));
-    }
-  }
-  if (reasons.length > 0) throw new Error(reasons.join('; '));
-  return null;
-}
+export const onNodeWithHa = <T>(asked: Asked, work: (node: SurveyedNode) => Promise<T>): Promise<T | null> =>
+  onAnyNode(nodesWithHa(asked), work);
 
 /** Null where nothing is active. */
-export const askFencing = (asked: Asked): Promise<Fencing | null> =>
-  onNodeWithHa(asked, asked.manager === 'proxmox' ? askProxmoxFencing : askPacemakerFencing);
+export const askFencing = async (survey: Pick<Survey, 'manager' | 'nodes' | 'status'>): Promise<Fencing | null> =>
+  survey.manager === 'proxmox'
+    ? fencingOfProxmox(survey.nodes, unconnectedOf(survey).length > 0)
+    : onNodeWithHa(survey, askPacemakerFencing);
 
 /** Adds what a plan says of sbd without a disk. Maintenance mode is not offered then, because it would promise safety. */
 export function withSbd(fencing: Fencing | null, nodes: readonly NodeSbd[]): Fencing | null {

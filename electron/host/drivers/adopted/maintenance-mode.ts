@@ -1,9 +1,11 @@
-/** Pauses high availability (HA) in the same way as a trial of corosync.conf does (node-scripts/ha.sh), and resumes it. */
+/** Disarms high availability (HA) at the administrator's request, in the same way as a change does, and arms it again. */
 import { messageOf } from '../../../../agent/result.ts';
 import type { HaView } from '../../api.ts';
 import { runOn, type Member } from '../../inspect/ask-members.ts';
 import { HA_SHELL } from '../../node-scripts/scripts.ts';
-import { queued, SEEN, untilSeen, type Progress } from './until-seen.ts';
+import type { Disarmed } from './active-ha.ts';
+import { armHa, disarmHa, HA_STEP_MS } from './disarm.ts';
+import { queued, SEEN, untilSeen } from './until-seen.ts';
 
 export interface HaAnswer {
   readonly view: HaView;
@@ -11,34 +13,27 @@ export interface HaAnswer {
   readonly member: Member;
 }
 
-const PAUSE_MS = 150_000;
-
 export const NO_HA_RUNS = 'High availability is not running on any reachable node.';
 
-/** `ask` resolves to null where no HA runs. */
-export async function pauseHa(by: HaView['by'], ask: () => Promise<HaAnswer | null>, isPaused: boolean): Promise<void> {
-  const { member } = (await ask()) ?? {};
-  if (member === undefined) throw new Error(NO_HA_RUNS);
-  // shellcheck allow SC2034 ha ha_before: The functions of ha.sh read them.
-  const script = `ha=${by} ha_before=\n${HA_SHELL}\n${isPaused ? 'disarm_ha' : 'arm_ha'}`;
-  await runOn(member, script, PAUSE_MS).catch((error: unknown) => {
-    throw new Error(`${member.name}: ${messageOf(error)}`, { cause: error });
-  });
-  await untilSeen(async () =>
-    maintenanceModeProgress((await ask())?.view ?? { by, isPaused: false, nodes: [] }, isPaused),
+export async function switchHa(by: Disarmed['by'], members: readonly Member[], isDisarmed: boolean): Promise<void> {
+  await (isDisarmed ? disarmHa : armHa)(by, members, (member, command) =>
+    // shellcheck allow SC2034 ha ha_before id dir: The functions of ha.sh read them.
+    runOn(member, `ha=${by} ha_before='' id='' dir=''\n${HA_SHELL}\n${command}`, HA_STEP_MS).catch((error: unknown) => {
+      throw new Error(`${member.name}: ${messageOf(error)}`, { cause: error });
+    }),
   );
 }
 
-/** Proxmox VE is armed again when each node has left the mode "disarm", a round after the manager. */
-export function maintenanceModeProgress(
-  { by, isPaused, nodes }: Pick<HaView, 'by' | 'isPaused' | 'nodes'>,
-  isWanted: boolean,
-): Progress {
-  const isNodeDisarmed = by === 'proxmox' && nodes.some(({ state }) => state === 'maintenance');
-  if (isWanted) return isPaused ? SEEN : queued('HA is not in maintenance mode yet.');
-  return isPaused || isNodeDisarmed ? queued('HA is still in maintenance mode.') : SEEN;
+/** `ask` resolves to null where Pacemaker does not run. */
+export async function setMaintenanceMode(ask: () => Promise<HaAnswer | null>, isOn: boolean): Promise<void> {
+  const { member } = (await ask()) ?? {};
+  if (member === undefined) throw new Error(NO_HA_RUNS);
+  await switchHa('pacemaker', [member], isOn);
+  const waiting = queued(isOn ? 'HA is not in maintenance mode yet.' : 'HA is still in maintenance mode.');
+  await untilSeen(async () => ((await ask())?.view.isPaused === isOn ? SEEN : waiting));
 }
 
 export const HA_QUEUED = 'Queued: HA has not processed the request yet.';
+export const HA_IS_DISARMED = 'HA is disarmed and would not carry out this request. Arm HA first.';
 export const HA_IN_MAINTENANCE_MODE =
   'HA is in maintenance mode and would not carry out this request. End maintenance mode first.';

@@ -2,7 +2,6 @@
 import { listed } from '../../../../agent/conf/named-node.ts';
 import { compareHealth, whyNotKept, type ApplyHealth } from '../../../../agent/health/baseline/compare.ts';
 import { NO_PROMISES } from '../../../../agent/health/baseline/promises.ts';
-import { evidenceTimeouts } from '../../../../agent/health/baseline/timeouts.ts';
 import { clusterConf } from '../../../../agent/health/cluster/inspected.ts';
 import type { EndedApply } from '../../api.ts';
 import type { AdoptedFacts } from '../../inspect/facts.ts';
@@ -10,10 +9,13 @@ import type { TrialMeta } from '../../inspect/trial-state.ts';
 import type { BegunApply } from '../../task-log/adopted-history.ts';
 import type { DriverContext } from '../driver.ts';
 import { askFencing, onNodeWithHa } from './fencing.ts';
+import { waitUntilArmed } from './proxmox/disarm.ts';
 import { inspectNodes, surveyCluster, type Survey } from './survey.ts';
 import { sortedNodeNames } from './trial/file-state.ts';
 import { takeSnapshot } from './trial/health.ts';
-import { onAll, rollBackTrial, sendConfirmation, type EndingTrial } from './trial/trial-end.ts';
+import { LEASE_S, renewLease } from './trial/lease.ts';
+import { TrialHost } from './trial/trial-host.ts';
+import { rollBackTrial, sendConfirmation, type EndingTrial } from './trial/trial-end.ts';
 import { NOT_YET_ON_EVERY_NODE, wouldRollBackAlone } from './trial/trial.ts';
 import { compareWithBaseline } from './trial/verify.ts';
 import { until } from './wait.ts';
@@ -104,15 +106,30 @@ export async function readApplyHealth(context: Context, clusterId: string): Prom
   return { ...comparison, id, version, stage: 'rollback' };
 }
 
-/** Besides the wait for the token, Keep needs this long to ask the nodes. */
-const KEEP_S = 25;
-
 /** Keeps the change if fresh evidence shows no loss but the accepted ones. Resolves to a sentence. */
 export async function confirmAdopted(
   context: Context,
   clusterId: string,
   by: string,
   acceptedLosses: readonly string[] = [],
+): Promise<string> {
+  // Verification can take a minute on a busy cluster, so the countdown is held before anything is read.
+  const timers = context.fleet.adoptedMembers(clusterId).flatMap(({ adopted, entry, ssh }) => {
+    const id = isOnTrial(adopted) ? adopted?.trial?.meta.id : undefined;
+    return id === undefined || ssh === null ? [] : { id, host: new TrialHost(entry.name, 0, ssh) };
+  });
+  const postpone = ({ host, id }: (typeof timers)[number]): Promise<void> => host.postpone(id, LEASE_S);
+  for (const timer of timers) postpone(timer).catch(() => undefined);
+  const endLease = renewLease(timers, postpone);
+  // A node that has died must not delay the answer.
+  return verifyAndConfirm(context, clusterId, by, acceptedLosses).finally(() => void endLease());
+}
+
+async function verifyAndConfirm(
+  context: Context,
+  clusterId: string,
+  by: string,
+  acceptedLosses: readonly string[],
 ): Promise<string> {
   const { baseline, ended, meta, nodes, survey, texts } = await requireOpenTrial(context, clusterId);
   if (nodes.some(({ facts }) => facts.trial?.phase === 'effect')) throw new Error(NOT_YET_ON_EVERY_NODE);
@@ -124,9 +141,6 @@ export async function confirmAdopted(
       survey.view.members.find((member) => member.nodeId === nodeId)?.name ?? `node ${nodeId}`;
     throw new Error(wouldRollBackAlone(silent.map(nameOf)));
   }
-  const neededS = evidenceTimeouts(texts.before, texts.after).tokenMs / 1000 + KEEP_S;
-  if (nodes.some(({ facts }) => (facts.trial?.deadline ?? 0) - facts.uptime < neededS))
-    await onAll(nodes, ({ host }) => host.extend(meta.id, neededS, 'confirm'));
   // Without a baseline only the token can be judged.
   const comparison = await (baseline === null
     ? takeSnapshot(nodes, { ...texts, depth: 'proof', expected: null }).then((now) =>
@@ -151,15 +165,22 @@ const ARMED_MS = 60_000;
 const HA_NOT_ARMED_YET = 'HA has not been re-armed yet. The nodes keep retrying: check the High availability page.';
 
 /** The rollback timers arm HA when the trial is over. Resolves to a sentence that says whether that was seen. */
-const untilArmed = (survey: Survey): Promise<string> =>
-  until(ARMED_MS, async () => ((await askFencing(survey)) === null ? HA_NOT_ARMED_YET : null)).then(
+function untilArmed(survey: Survey): Promise<string> {
+  const links = survey.nodes.map(({ link }) => link);
+  const waiting =
+    survey.manager === 'proxmox'
+      ? waitUntilArmed(links, ARMED_MS)
+      : until(ARMED_MS, async () => ((await askFencing(survey)) === null ? HA_NOT_ARMED_YET : null));
+  return waiting.then(
     () => 'HA is armed again.',
     () => HA_NOT_ARMED_YET,
   );
+}
 
 /** Spares the wait for the timers' next round. They do the same, also when this fails. */
 async function armHa(survey: Survey, nodes: Survey['nodes'], id: string): Promise<string> {
-  await onNodeWithHa({ manager: survey.manager, nodes }, ({ host }) => host.armHa(id)).catch(() => undefined);
+  const { manager } = survey;
+  await onNodeWithHa({ manager, nodes }, ({ host }) => host.runHa(id, 'arm_ha', ARMED_MS)).catch(() => undefined);
   return untilArmed(survey);
 }
 

@@ -1,4 +1,5 @@
 /** The procedures on an adopted cluster, as operations with live steps where they take time. */
+import { quorumRisk } from '../../../../agent/conf/watchdogs/quorum-risk.ts';
 import type { ApplyConfRequest, ConfPlan } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { ClusterDriver, DriverContext } from '../driver.ts';
@@ -16,9 +17,12 @@ export async function planConf(
 ): Promise<ConfPlan> {
   const { survey, plan, fencing } = await planAdoptedConf(fleet, history, clusterId, { text, baseDigest });
   if (fencing === null) return { ...plan, ha: null };
-  const { sentence, advice, canDisarm } = fencing;
-  const armed = survey.manager === 'proxmox' ? whyNotWhileArmed(survey, stepOf(survey, plan)) : null;
-  return { ...plan, ha: { sentence, advice, canDisarm, ...(armed !== null && { refusalWhileArmed: armed }) } };
+  const { disarm: _, ...ha } = fencing;
+  const step = stepOf(survey, plan);
+  const armed = survey.manager === 'proxmox' ? whyNotWhileArmed(survey, step) : null;
+  // A disarmed HA recovers no failed node, so a change that cannot cut the ring is safer without that.
+  const needsDisarm = ha.canDisarm && quorumRisk(survey.status, step) !== null;
+  return { ...plan, ha: { ...ha, needsDisarm, ...(armed !== null && { refusalWhileArmed: armed }) } };
 }
 
 export function applyConf(context: DriverContext, clusterId: string, request: ApplyConfRequest): string {

@@ -1,16 +1,17 @@
 /** Holds a change of an adopted cluster against the watchdogs of its nodes. */
 import { type ConfStep, quorumRisk, type Ring } from '../../../../agent/conf/watchdogs/quorum-risk.ts';
 import { readSbd, SBD_SHELL, type Sbd } from '../../../../agent/pacemaker/fencing/sbd.ts';
+import { listed } from '../../../../agent/conf/named-node.ts';
+import { checkProxmoxTimeouts, whyRollbackTooLate } from '../../../../agent/conf/watchdogs/proxmox-limits.ts';
 import {
-  judgeProxmoxFencing,
   judgeSelfFencing,
-  whyRollbackTooLate,
+  SAFE,
   type NodeSbd,
   type FencingRisk,
 } from '../../../../agent/conf/watchdogs/self-fencing.ts';
 import type { ApplyPlan, Check } from '../../api.ts';
-import { askFencing } from './fencing.ts';
-import type { Survey } from './survey.ts';
+import { findManager, isHaArmed } from './proxmox/fencing.ts';
+import { unconnectedOf, type Survey } from './survey.ts';
 import { graceS } from './trial/timer-settings.ts';
 import type { TrialHost } from './trial/trial-host.ts';
 
@@ -27,16 +28,32 @@ export const askSbd = async ({ manager, nodes }: Survey): Promise<NodeSbd[]> =>
 export async function judgeFencing(survey: Survey, step: ConfStep, sbd?: readonly NodeSbd[]): Promise<FencingRisk> {
   if (survey.manager !== 'proxmox')
     return judgeSelfFencing(survey.status, step, { keeper: 'administrator', nodes: sbd ?? (await askSbd(survey)) });
-  const verdict = judgeProxmoxFencing(survey.status, step);
-  const matters = verdict.refusal !== null || verdict.warnings.length > 0;
-  return matters && (await askFencing(survey)) === null ? { refusal: null, warnings: [] } : verdict;
+  // The new timeouts stay when HA is armed again.
+  const usesHa = isHaArmed(survey.nodes) || (findManager(survey.nodes)?.services.length ?? 0) > 0;
+  return usesHa ? checkProxmoxTimeouts(step) : SAFE;
 }
 
 /** Why this trial is refused while HA of Proxmox VE stays armed, or null. */
-export const whyNotWhileArmed = ({ status }: { readonly status: Ring }, step: ConfStep): string | null =>
-  quorumRisk(status, step) === null
-    ? null
-    : whyRollbackTooLate([step.before, step.after], graceS(step.before, step.after));
+export function whyNotWhileArmed({ status }: { readonly status: Ring }, step: ConfStep): string | null {
+  if (step.restarts)
+    return 'Corosync restarts for this change, and again for its rollback. That may take longer than the 60 s after which HA fences a node. Disarm HA for this change.';
+  const { after, before } = step;
+  return quorumRisk(status, step) === null ? null : whyRollbackTooLate([before, after], graceS(before, after, true));
+}
+
+/** pmxcfs gives the file to every online node, but only those that the app is connected to get a rollback timer. */
+export function checkTimers(survey: Pick<Survey, 'nodes' | 'status'>, step: ConfStep): FencingRisk {
+  const unconnected = unconnectedOf(survey);
+  if (unconnected.length === 0) return SAFE;
+  const names = listed(unconnected);
+  const risk = quorumRisk(survey.status, step);
+  if (risk !== null) {
+    const refusal = `This change can break cluster communication: ${risk}. ${names} would get no rollback timer, because this app is not connected there. Add every node as a host first.`;
+    return { refusal, warnings: [] };
+  }
+  const warning = `This app is not connected to ${names}, so no rollback timer runs there. The other nodes roll the change back through /etc/pve.`;
+  return { refusal: null, warnings: [warning] };
+}
 
 export const stepOf = ({ running }: Survey, { method, text }: ApplyPlan): ConfStep => ({
   before: running,

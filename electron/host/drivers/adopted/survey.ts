@@ -95,6 +95,12 @@ export const absentOf = ({ status }: Pick<Survey, 'status'>): { nodeId: number; 
     state === 'absent' ? [{ nodeId, name: name ?? `node ${nodeId}` }] : [],
   );
 
+/** The names of the nodes that are online, and on which this app can run nothing. */
+export const unconnectedOf = ({ nodes, status }: Pick<Survey, 'nodes' | 'status'>): string[] =>
+  status.members.flatMap(({ nodeId, name, state }) =>
+    state === 'member' && !nodes.some((node) => node.nodeId === nodeId) ? (name ?? `node ${nodeId}`) : [],
+  );
+
 export const NO_QUORUM_FOR_TREE = `The cluster has no quorum, so /etc/pve is read-only. ${describeQuorumRecovery(true)}`;
 
 const unreachableInRing = (names: readonly string[]): string =>
@@ -125,13 +131,9 @@ export function whyNotChanged({ nodes, status, manager }: Survey): string | null
   }
   if (!status.quorum.quorate)
     return `The cluster has no quorum, and a change now could split it. ${describeQuorumRecovery(false)}`;
-  const known = new Set(nodes.map(({ nodeId }) => nodeId));
-  const strangers = status.members.filter(({ nodeId, state }) => state === 'member' && !known.has(nodeId));
+  const unconnected = unconnectedOf({ nodes, status });
   // pmxcfs carries the file to nodes that we do not reach; elsewhere nobody would.
-  if (manager !== 'proxmox' && strangers.length > 0) {
-    return unreachableInRing(strangers.map(({ nodeId, name }) => name ?? `node ${nodeId}`));
-  }
-  return null;
+  return manager !== 'proxmox' && unconnected.length > 0 ? unreachableInRing(unconnected) : null;
 }
 
 export const treeUnread = (name: string): string => `/etc/pve/corosync.conf cannot be read on ${name}`;

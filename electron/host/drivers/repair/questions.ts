@@ -1,4 +1,5 @@
 /** The commands that collect the evidence for a repair. They change nothing, and need neither Corosync nor /etc/pve. Pure. */
+import { WATCHDOG_SHELL } from '../../../../agent/health/readers/proxmox-ha.ts';
 import { READ_STATS } from '../../../../agent/health/readers/read-cmap.ts';
 import type { Question } from '../../../../agent/health/readers/sections.ts';
 import { CIB_FILE, PVE_DATABASE, UNITS } from '../../../../agent/repair/commands.ts';
@@ -52,6 +53,7 @@ else
     SELECT tree.inode, path || '/' || name FROM tree JOIN paths ON parent = paths.inode WHERE tree.inode != 0)
     SELECT writefile(path, coalesce(data, ''), 33152, mtime) FROM tree JOIN paths USING (inode) WHERE type = 8 AND inode != 0" >/dev/null 2>&1
 fi
+${WATCHDOG_SHELL}
 cd files 2>/dev/null || cd /etc/pve || exit 1
 find . -type f ! -path './.*' -printf 'time %T@ %p\\n' -exec sha256sum {} + 2>/dev/null
 for file in corosync.conf ha/resources.cfg ha/manager_status; do

@@ -186,7 +186,7 @@ export function readEvidence(
   const hostname = report?.hostname ?? outputOf(answers, 'hostname').trim();
   const cmap = new Map([...readCmap(textOf(answers, 'cmap') ?? '')].filter(([key]) => key !== 'totem.key'));
   const state = report === null ? readState(answers, cmap) : readAgentState(report, answers, cmap);
-  const pve = readPveStore(textOf(answers, 'store') ?? '', shortName(hostname));
+  const pve = readPveStore(textOf(answers, 'store') ?? '');
   const data = pve ?? readCib(textOf(answers, 'cib') ?? '', textOf(answers, 'monitor') ?? '');
   const hide = (text: string | null): string | null => (text === null ? null : hideInlineKey(text));
   const check = answers.get('check');

@@ -1,8 +1,8 @@
 /** Reads config.db and the CIB for a repair. Both may hold passwords, so only names and digests leave this file. Pure. */
+import { readWatchdog } from '../../../../agent/health/readers/proxmox-ha.ts';
 import { hash } from 'node:crypto';
 import * as z from 'zod';
 import type { HaEvidence, StoreEntry, StoreEvidence } from '../../../../agent/repair/evidence.ts';
-import { proxmoxWatchdog } from '../../inspect/read-standby.ts';
 
 interface ReadStore {
   readonly store: StoreEvidence;
@@ -24,7 +24,6 @@ function readAssignments(text: string): z.infer<typeof managerStatus>['service_s
 
 export function readPveStore(
   output: string,
-  nodeName: string,
 ): (ReadStore & { readonly sharedConf: string | null; readonly isLocalMode: boolean }) | null {
   const counter = /^counter (\d+)$/m.exec(output)?.[1];
   if (counter === undefined) return null;
@@ -48,7 +47,7 @@ export function readPveStore(
   });
   return {
     store: { generation: 0, counter: Number(counter), entries: new Map(entries) },
-    ha: { resources, hasFencing: true, isWatchdogArmed: proxmoxWatchdog(status, nodeName) !== null },
+    ha: { resources, hasFencing: true, isWatchdogArmed: readWatchdog(output) !== false },
     sharedConf: texts.get('corosync.conf') ?? null,
     isLocalMode: /^local-mode$/m.test(output),
   };

@@ -36,6 +36,7 @@ interface Operation {
   /** Missing where there is no cluster yet. */
   readonly clusterId?: string;
   readonly hostIds: readonly string[];
+  readonly canRetry?: false;
 }
 
 export function startProcedure(
@@ -44,13 +45,14 @@ export function startProcedure(
   prepare: () => Promise<PreparedProcedure>,
   answers: PlanAnswers = NO_ANSWERS,
 ): string {
+  const { canRetry: isRepeatable = true, ...described } = operation;
   const { clusterId, hostIds } = operation;
   const { fleet, operations } = context;
   // A retry would keep the passwords in memory for as long as the operation is listed.
-  const canRetry = Object.keys(answers.passwords).length === 0;
+  const canRetry = isRepeatable && Object.keys(answers.passwords).length === 0;
   return operations.start(
     {
-      ...operation,
+      ...described,
       cancellable: true,
       locks: clusterId === undefined ? hostIds : [clusterId, ...hostIds],
       ...(canRetry && { again: () => startProcedure(context, operation, prepare, answers) }),

@@ -19,6 +19,8 @@ export interface HostAction extends PlannedHostStep {
 export interface HostStep extends HostAction {
   /** Runs when this step or a later one fails, so it must cope with a step that is half done. */
   readonly undo?: HostAction;
+  /** Runs after the last step of the change, and after the undo steps when it fails, if this step has begun. */
+  readonly release?: HostAction;
   /** Once this step is done, a failure undoes neither it nor any step before it. */
   readonly commits?: boolean;
   /** Runs although the administrator has cancelled, because it completes a change that is committed. */
@@ -55,7 +57,8 @@ export const NO_ANSWERS: PlanAnswers = { confirmed: [], passwords: {} };
 export function prepareProcedure({ health, steps: own, ...parts }: ProcedureParts): PreparedProcedure {
   // The change is complete after its last step. A cluster that is worse then needs an administrator, not an automatic second change.
   const change = own.map((step, index) => (index === own.length - 1 ? { ...step, commits: true } : step));
-  const all = health === undefined ? change : [health.record, ...change, health.compare];
+  const released: HostStep[] = [...change, ...own.flatMap(({ release }) => release ?? [])];
+  const all = health === undefined ? released : [health.record, ...released, health.compare];
   // A cancel cannot take back a committed change. It would only skip the rest, and report a finished change as cancelled.
   const lastCommit = own.findLast(({ commits }) => commits === true) ?? own.at(-1);
   const pointOfNoReturn = all.findIndex(({ id }) => id === lastCommit?.id);
@@ -107,11 +110,13 @@ async function runSteps(
   const runUncancelled = ({ command, id, title }: HostAction, work: (log: Say) => Promise<void>): Promise<void> =>
     procedure.rollBack({ id, title, command }, work);
   let undos: HostAction[] = [];
+  let releases: HostAction[] = [];
   let isCommitted = false;
   try {
     for (const step of steps) {
       const work = (log: Say): Promise<void> => {
         if (step.undo !== undefined) undos.unshift(step.undo);
+        releases = [...releases.filter(({ id }) => id !== step.id), ...(step.release ? [step.release] : [])];
         return perform(step)(log);
       };
       await (step.ignoresCancel === true ? runUncancelled(step, work) : procedure.step(step.id, work));
@@ -129,6 +134,10 @@ async function runSteps(
         sentences.push(`The rollback step "${undo.title}" failed: ${fullSentence(failure)}`);
       });
     }
+    for (const release of releases)
+      await runUncancelled(release, perform(release)).catch((failure: unknown) =>
+        sentences.push(fullSentence(failure)),
+      );
     if (isCommitted && error instanceof Cancelled) sentences.push('The completed steps remain in effect.');
     if (health !== undefined && undos.length > 0 && !isCommitted) sentences.push(await health.describeAfterUndo());
     throw new Error(sentences.join(' '), { cause: error });

@@ -5,7 +5,7 @@ import { adoptedDriver } from '../driver.ts';
 import { membersOf } from '../members.ts';
 import { changeQDeviceWith, joinWith, removeWith } from '../membership/operations.ts';
 import { expectVotesThrough } from '../operations.ts';
-import { pauseHa } from '../maintenance-mode.ts';
+import { setMaintenanceMode } from '../maintenance-mode.ts';
 import { AdoptedEdge } from '../rolling/edge.ts';
 import { standbyThrough } from '../standby.ts';
 import { askPacemakerHa, clearHaError, NO_HA, pacemakerHa } from './ha.ts';
@@ -37,7 +37,7 @@ export const pacemakerDriver: ClusterDriver = {
   haState: ({ fleet }, clusterId) => pacemakerHa(fleet, clusterId),
   haControl: {
     clearHaError,
-    pauseHa: ({ fleet }, clusterId, isPaused) => pauseHa('pacemaker', () => askPacemakerHa(fleet, clusterId), isPaused),
+    pauseHa: ({ fleet }, clusterId, isPaused) => setMaintenanceMode(() => askPacemakerHa(fleet, clusterId), isPaused),
   },
   rolling: {
     ledBy: 'app',

@@ -5,7 +5,6 @@ import type { ClusterDriver } from '../../driver.ts';
 import { adoptedDriver } from '../driver.ts';
 import { changeQDeviceWith, joinWith, removeWith } from '../membership/operations.ts';
 import { expectVotesThrough } from '../operations.ts';
-import { pauseHa } from '../maintenance-mode.ts';
 import { AdoptedEdge } from '../rolling/edge.ts';
 import { standbyThrough } from '../standby.ts';
 import { bringBack } from './bring-back.ts';
@@ -17,10 +16,11 @@ import { confirmFirewallTrial, rollBackFirewall } from './firewall-trial-end.ts'
 import { firewallState, reaches } from './firewall.ts';
 import { guestBackups, guestDetails } from './guest-details.ts';
 import { guestsOnProxmox } from './guests.ts';
-import { askProxmoxHa, clearHaError } from './ha.ts';
+import { askProxmoxHa, clearHaError, pauseHa } from './ha.ts';
 import { planProxmoxJoin } from './join.ts';
 import { askProxmox } from './may-stop.ts';
 import { proxmoxQDevice } from './qdevice.ts';
+import { recoverGuests } from './recover-guests.ts';
 import { planProxmoxRemoval } from './remove-node.ts';
 import { proxmoxWorkloads } from './rolling.ts';
 import { proxmoxSeparation } from './separation.ts';
@@ -52,6 +52,7 @@ export const proxmoxDriver: ClusterDriver = {
   qdevice: changeQDeviceWith(proxmoxQDevice),
 
   bringBack,
+  recoverGuests,
   rolling: {
     ledBy: 'app',
     edge: ({ fleet }, clusterId) => new AdoptedEdge(fleet, clusterId, proxmoxWorkloads(fleet, clusterId)),
@@ -77,6 +78,6 @@ export const proxmoxDriver: ClusterDriver = {
   },
   haControl: {
     clearHaError,
-    pauseHa: ({ fleet }, clusterId, isPaused) => pauseHa('proxmox', () => askProxmoxHa(fleet, clusterId), isPaused),
+    pauseHa,
   },
 };

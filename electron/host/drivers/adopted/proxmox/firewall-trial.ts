@@ -11,9 +11,8 @@ import { blockedWords } from '../../../../../agent/firewall/rules/judge-files.ts
 import { fullSentence, Procedure, type Say } from '../../../../../agent/procedure.ts';
 import type { FirewallChange } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
-import { whyRollbackTooLate } from '../../../../../agent/conf/watchdogs/self-fencing.ts';
+import { whyRollbackTooLate } from '../../../../../agent/conf/watchdogs/proxmox-limits.ts';
 import { notConnected } from '../../../fleet/remote-host.ts';
-import { askFencing } from '../fencing.ts';
 import { fileScript } from './file-script.ts';
 import { type ProxmoxNode, readFile, removeFile, writeFile } from './files.ts';
 import { beginProof, flowsOf, type ClusterFlows } from './firewall-flows.ts';
@@ -29,6 +28,7 @@ import {
   type SurveyedNode,
 } from '../survey.ts';
 import { onAll } from '../trial/trial-end.ts';
+import { isHaArmed } from './fencing.ts';
 import { graceS } from '../trial/timer-settings.ts';
 import { TrialOver } from '../trial/trial-host.ts';
 import type { TrialMeta } from '../../../inspect/trial-state.ts';
@@ -210,8 +210,8 @@ async function check(
   });
   // Proxmox VE lets the ring in only after the rules of the files, so any of them may cut it. A guest's file cannot.
   const ofNodes = edits.some(({ path }) => guestOfFile(path) === null);
-  if (ofNodes && (await askFencing({ manager: 'proxmox', nodes })) !== null) {
-    const reset = whyRollbackTooLate([present], graceS(present, present));
+  if (ofNodes && isHaArmed(nodes)) {
+    const reset = whyRollbackTooLate([present], graceS(present, present, true));
     if (reset !== null) throw new Error(reset);
     say('HA stays armed. If the rules block cluster traffic, the nodes roll back before HA resets them.');
   }
@@ -296,7 +296,10 @@ async function arm(
         [`undo.${number}`, rollbackScript(edit, `${nodeId}-${meta.id}`)],
       ]);
       const files = { ...Object.fromEntries(undo), files: list.join(''), peers: peers.join('') };
-      return host.armForFirewall(meta, files, { graceS: graceS(present, present), withinS: EFFECT_S });
+      return host.armForFirewall(meta, files, {
+        graceS: graceS(present, present, isHaArmed(nodes)),
+        withinS: EFFECT_S,
+      });
     });
   } catch (error) {
     await Promise.allSettled(nodes.map(({ host }) => host.rollBack(meta.id, NOT_EVERY_NODE_TOOK_PART, 5_000)));

@@ -8,7 +8,7 @@ import { failed, MIGRATION_MS, queued, SEEN, START_STOP_MS, working, type Progre
 import { sanitized } from '../../../agent/received.ts';
 import type { GuestView } from '../../../api.ts';
 import { guestGone } from '../../guest-operation.ts';
-import { HA_IN_MAINTENANCE_MODE, HA_QUEUED } from '../maintenance-mode.ts';
+import { HA_IS_DISARMED, HA_QUEUED } from '../maintenance-mode.ts';
 import { whyNotMigrated } from './ha-rules.ts';
 import type { ProxmoxState } from './state.ts';
 import { isMigrating, serviceOfGuest, type Service } from './ha-status.ts';
@@ -23,7 +23,7 @@ export function whyRefused({ ha }: ProxmoxState, vmid: number, request: ProxmoxR
   if (service === undefined) return null;
   if (service.state === 'error') return haGaveUp(service.sid);
   // A start would wait, and surprise whoever resumes HA. The manager forgets the other requests.
-  if (ha.isDisarmed && request.kind !== 'reboot' && request.kind !== 'resume') return HA_IN_MAINTENANCE_MODE;
+  if (ha.isDisarmed && request.kind !== 'reboot' && request.kind !== 'resume') return HA_IS_DISARMED;
   return request.kind === 'move' ? whyNotMigrated(ha, service, request.target) : null;
 }
 
@@ -41,7 +41,7 @@ export function progressOf(before: GuestView, request: ProxmoxRequest, beforeS =
     const service = serviceOfGuest(ha, guest.vmid);
     hasMigrated ||= service !== undefined && isMigrating(service);
     const ofHa = service === undefined ? null : haProgress(service, request, hasMigrated);
-    if (ofHa !== null) return ofHa.kind === 'queued' && ha.isDisarmed ? failed(HA_IN_MAINTENANCE_MODE) : ofHa;
+    if (ofHa !== null) return ofHa.kind === 'queued' && ha.isDisarmed ? failed(HA_IS_DISARMED) : ofHa;
     const mustRun = service === undefined ? isAtWork(before) : service.wanted === 'started';
     const upMs = guest.upMs ?? Infinity;
     const formerMs = before.upMs ?? 0;

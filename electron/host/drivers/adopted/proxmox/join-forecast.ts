@@ -1,6 +1,6 @@
 /** Predicts corosync.conf and the membership while hosts join a Proxmox VE cluster. Pure. */
 import { addNode, deviceOf, withoutDevice } from '../../../../../agent/conf/index.ts';
-import type { ConfStep } from '../../../../../agent/conf/watchdogs/quorum-risk.ts';
+import { quorumRisk, type ConfStep } from '../../../../../agent/conf/watchdogs/quorum-risk.ts';
 import { nodeId as toNodeId } from '../../../../../agent/totem/ids.ts';
 import type { NewNode } from '../new-node.ts';
 import type { Survey } from '../survey.ts';
@@ -33,4 +33,10 @@ export function predictJoins<Status extends Votes>(
       step: { before, after: predictConf(before, [node]), restarts: false },
     };
   });
+}
+
+/** Why HA must be disarmed, or null. pvecm has no rollback timer: quorum would stay lost if the new node did not come. */
+export function whyQuorumAtRisk(...joins: Parameters<typeof predictJoins>): string | null {
+  const [risk] = predictJoins(...joins).flatMap(({ status, step }) => quorumRisk(status, step) ?? []);
+  return risk === undefined ? null : `The join may cause a loss of quorum: ${risk}.`;
 }

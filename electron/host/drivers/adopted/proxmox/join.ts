@@ -15,8 +15,9 @@ import { checkWatchdogs } from '../self-fencing.ts';
 import { absentOf, type Survey, type SurveyedNode } from '../survey.ts';
 import { describeLostComments, failIf, refuse } from './checks.ts';
 import { OWN_KEYS } from './clean-up.ts';
+import { planDisarm } from './disarm.ts';
 import { hasFolder, readHostState, type HostState } from './pve-contents.ts';
-import { predictConf, predictJoins } from './join-forecast.ts';
+import { predictConf, predictJoins, whyQuorumAtRisk } from './join-forecast.ts';
 import { planRejoin, type KeysInUse } from './join-former-node.ts';
 import { describeHostLosses, findLostKeys } from './join-losses.ts';
 import { reportProgress } from './join-progress.ts';
@@ -46,14 +47,10 @@ function whyNotWithAbsent(survey: Survey): string | null {
   return away.length > 0 ? couldNotReturn(away.join(', '), away.length) : null;
 }
 
-/** Reports the first join that is refused, or else the last one, which has the longest timeouts. */
+/** Checks the last join, which has the longest timeouts. */
 async function checkSelfFencing(survey: Survey, nodes: readonly NewNode[]): Promise<Check[]> {
-  let checks: Check[] = [];
-  for (const { status, step } of predictJoins(survey, nodes)) {
-    checks = await checkWatchdogs({ ...survey, status }, step);
-    if (checks.some(({ state }) => state === 'fail')) break;
-  }
-  return checks;
+  const last = predictJoins(survey, nodes).at(-1);
+  return last === undefined ? [] : checkWatchdogs({ ...survey, status: last.status }, last.step);
 }
 
 async function readKeysInUse({ nodes, status }: Survey, joining: readonly JoiningNode[]): Promise<KeysInUse> {
@@ -161,6 +158,7 @@ export const planProxmoxJoin: PlanJoin = async (fleet, clusterId, links, chosen 
     `/etc/pve/${KNOWN_HOSTS}`,
     ...folders,
   ]);
+  const disarm = planDisarm(survey, whyQuorumAtRisk(survey, nodes));
   const progress = reportProgress(parts, qdevice.remove.length > 0);
   const procedure = prepareProcedure({
     tool: 'pvecm',
@@ -170,12 +168,13 @@ export const planProxmoxJoin: PlanJoin = async (fleet, clusterId, links, chosen 
       ...qdevice.checks,
       ...checkVotes(after),
       ...(await checkSelfFencing(survey, nodes)),
+      ...disarm.checks,
     ],
     confirmations: qdevice.confirmations,
     losses: [...parts.flatMap(({ losses }) => losses), ...describeLostComments(present), ...qdevice.losses],
     tolerance: compareTolerance(present, after),
     health: guardHealth(survey, { after, joining: links }),
-    steps: [backup, ...qdevice.prepare, ...qdevice.remove, ...progress.steps, ...qdevice.setUp],
+    steps: [backup, ...qdevice.prepare, ...disarm.steps, ...qdevice.remove, ...progress.steps, ...qdevice.setUp],
   });
   return { ...outline, ...progress.wrap(procedure) };
 };

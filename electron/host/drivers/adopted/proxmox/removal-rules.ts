@@ -80,16 +80,14 @@ export function planDeletions(
   return { deletions, after };
 }
 
-/** The reason for refusing this removal while HA is armed; null when the cluster keeps the quorum that it has or regains. */
-export function whyNotWithHa({ after, deletions }: ReturnType<typeof planDeletions>): string | null {
-  const fencing = 'and HA fences a node 60 s after it loses quorum';
-  const votes = deletions.slice(1).find(({ expectedVotes }) => expectedVotes !== null)?.expectedVotes ?? null;
-  if (votes !== null)
-    return `The cluster would lose quorum again between one node removal and the next, ${fencing}. If the nodes are permanently offline, run "pvecm expected ${votes}", put HA into maintenance mode, and then remove the nodes.`;
+/** Why HA must be disarmed for this removal; null when the cluster keeps the quorum that it has or regains. */
+export function whyQuorumIsLost({ after, deletions }: ReturnType<typeof planDeletions>): string | null {
+  if (deletions.slice(1).some(({ expectedVotes }) => expectedVotes !== null))
+    return 'The cluster loses quorum again between one node removal and the next.';
   const { nodelist, quorum } = model(parse(after));
   // Seen with pvecm 9.1.6 and Corosync 3.1.7.
   return nodelist.length === 1 && (quorum.device?.votes ?? 0) > 0
-    ? `The last node briefly loses quorum while its QDevice is removed, ${fencing}. Put HA into maintenance mode first, and end maintenance mode afterwards.`
+    ? 'The last node briefly loses quorum while its QDevice is removed.'
     : null;
 }
 

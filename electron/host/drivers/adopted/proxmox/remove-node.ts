@@ -1,12 +1,9 @@
 /** Plans the removal of dead nodes from a Proxmox VE cluster with "pvecm delnode". leftovers.ts covers what stays of them. */
-import { model, parse } from '../../../../../agent/conf/index.ts';
 import { listed } from '../../../../../agent/conf/named-node.ts';
 import { fullSentence } from '../../../../../agent/procedure.ts';
 import { mayGoOnElsewhere } from '../../../../../agent/quorum/absent-votes.ts';
-import { quote } from '../../../../../agent/shell-word.ts';
 import type { Check } from '../../../api.ts';
 import { TREE_CONF } from '../../../inspect/questions.ts';
-import { askFencing } from '../fencing.ts';
 import { backupStep } from '../membership/backup.ts';
 import { guardHealth } from '../membership/health-guard.ts';
 import type { PlanRemoval } from '../membership/operations.ts';
@@ -16,6 +13,8 @@ import { compareTolerance } from '../membership/tolerance.ts';
 import { NO_QUORUM_FOR_TREE, surveyCluster, whyNotChanged, type Survey, type SurveyedNode } from '../survey.ts';
 import { describeLostComments, failIf, passOrFail } from './checks.ts';
 import { leftoverWords } from './clean-up.ts';
+import { planDisarm } from './disarm.ts';
+import { pingNodes } from './ping-nodes.ts';
 import { listGuests, readHostState } from './pve-contents.ts';
 import { deleteNode, deleteNodeCommand, waitForWritable } from './pvecm-steps.ts';
 import { planQDeviceRenewal } from './qdevice-renewal.ts';
@@ -25,33 +24,17 @@ import {
   describeStaleVotes,
   planDeletions,
   whyNotRemoved,
-  whyNotWithHa,
+  whyQuorumIsLost,
 } from './removal-rules.ts';
 
 type Deletions = ReturnType<typeof planDeletions>['deletions'];
 
-const PING_MS = 30_000;
-
 /** A reply does not prove that the node runs: a reinstalled host may have its address. */
 async function checkAddresses({ present }: Survey, member: SurveyedNode, nodeIds: readonly number[]): Promise<Check[]> {
-  const addresses = model(parse(present)).nodelist.flatMap((node) =>
-    nodeIds.includes(node.nodeId ?? 0) ? node.addresses.map(({ address }) => address) : [],
-  );
-  const pings = addresses
-    .map(quote)
-    .map((word) => `{ limited 5 ping -c 1 -W 1 -- ${word} >/dev/null 2>&1 && echo ${word}; } &`);
-  const replying = (await member.host.shell(`${pings.join('\n')}\nwait`, PING_MS))
-    .split('\n')
-    .filter((line) => line !== '');
+  const replying = await pingNodes(member.host, present, nodeIds);
   if (replying.length === 0) return [];
-  const detail = `A host replies to ping at ${listed(replying.sort())}. Make sure that it is not the node that you are removing, still running with its old configuration.`;
+  const detail = `A host replies to ping at ${listed(replying)}. Make sure that it is not the node that you are removing, still running with its old configuration.`;
   return [{ id: 'ping', title: 'An address is still in use', state: 'warn', detail }];
-}
-
-async function checkSelfFencing(survey: Survey, reason: string | null): Promise<Check[]> {
-  return reason === null || (await askFencing(survey)) === null
-    ? []
-    : failIf('watchdog', 'No node fences itself', reason);
 }
 
 /** The lock would expire only after 120 s, and pvecm waits 10 s for it (seen with 9.1.6). */
@@ -62,7 +45,8 @@ function releaseLockStep({ host }: SurveyedNode, name: string): HostStep {
   return { ...step, ignoresCancel: true, run: (context) => waitForWritable(host).then(() => step.run(context)) };
 }
 
-function planSteps({ nodes }: Survey, member: SurveyedNode, deletions: Deletions): HostStep[] {
+/** `disarming` needs quorum, so it comes directly before the first deletion. */
+function planSteps({ nodes }: Survey, member: SurveyedNode, deletions: Deletions, disarming: HostStep[]): HostStep[] {
   return deletions.flatMap(({ expectedVotes, hasStaleLock, name }, index) => {
     const removed = deletions.slice(0, index).map((deletion) => deletion.name);
     const state = [
@@ -84,12 +68,18 @@ function planSteps({ nodes }: Survey, member: SurveyedNode, deletions: Deletions
           throw new Error([`Removing ${name} failed: ${fullSentence(error)}`, ...state].join(' '), { cause: error });
         }),
     };
-    if (expectedVotes === null) return deletion;
+    const preparation = (index === 0 ? disarming : []).map((step): HostStep => ({
+      ...step,
+      ignoresCancel: expectedVotes !== null,
+      run: (context) => waitForWritable(member.host).then(() => step.run(context)),
+    }));
+    if (expectedVotes === null) return [...preparation, deletion];
     const command = `pvecm expected ${expectedVotes}`;
     const lowering = commandStep(member.host, { id: `expected-${name}`, title: 'Regain quorum', command });
     return [
       { ...lowering, ignoresCancel: index > 0 },
       ...(hasStaleLock ? [releaseLockStep(member, name)] : []),
+      ...preparation,
       deletion,
     ];
   });
@@ -126,12 +116,12 @@ export const planProxmoxRemoval: PlanRemoval = async (fleet, clusterId, wanted) 
   // Callers of planRemoval take a plan as the answer that the nodes are off.
   if (member === undefined || refusals.length > 0) throw new Error(refusals.join(' '));
 
-  const [contents, qdevice, pingChecks, fencingChecks] = await Promise.all([
+  const [contents, qdevice, pingChecks] = await Promise.all([
     readHostState(member.host),
     planQDeviceRenewal(fleet, survey, { after: withoutNodes, staying: nodes }),
     checkAddresses(survey, member, nodeIds),
-    checkSelfFencing(survey, whyNotWithHa({ after: withoutNodes, deletions })),
   ]);
+  const disarm = planDisarm(survey, whyQuorumIsLost({ after: withoutNodes, deletions }));
   const { after } = qdevice;
   const listLeftovers: HostStep = {
     id: 'left',
@@ -145,7 +135,7 @@ export const planProxmoxRemoval: PlanRemoval = async (fleet, clusterId, wanted) 
   };
   const procedure = prepareProcedure({
     tool: 'pvecm',
-    checks: [...checks, ...pingChecks, ...fencingChecks, ...qdevice.checks],
+    checks: [...checks, ...pingChecks, ...disarm.checks, ...qdevice.checks],
     confirmations: qdevice.confirmations,
     losses: [
       ...names.flatMap((name) => describeLeftBehind(contents, name)),
@@ -157,7 +147,7 @@ export const planProxmoxRemoval: PlanRemoval = async (fleet, clusterId, wanted) 
     steps: [
       backupStep(member.host, 'before-removal', [TREE_CONF]),
       ...qdevice.prepare,
-      ...planSteps(survey, member, deletions),
+      ...planSteps(survey, member, deletions, disarm.steps),
       // "pvecm qdevice remove" refuses while a listed node is offline.
       ...qdevice.remove.map(afterDeletions),
       ...qdevice.setUp,

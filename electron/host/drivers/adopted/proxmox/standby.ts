@@ -2,7 +2,7 @@
 import { quote } from '../../../../../agent/shell-word.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import type { StandbyNode } from '../../driver.ts';
-import { HA_IN_MAINTENANCE_MODE, HA_QUEUED } from '../maintenance-mode.ts';
+import { HA_IS_DISARMED, HA_QUEUED } from '../maintenance-mode.ts';
 import { silentNodes } from '../members.ts';
 import { ABSENT, haLeftOn, haMigratesAway, requestOnAnyNode, type Look } from '../standby.ts';
 import type { Survey } from '../survey.ts';
@@ -25,7 +25,7 @@ export function proxmoxBegins(node: string): (state: ProxmoxState) => Progress {
   let count = Infinity;
   const ran = new Set<string>();
   return ({ ha }) => {
-    if (ha.isDisarmed) return failed(HA_IN_MAINTENANCE_MODE);
+    if (ha.isDisarmed) return failed(HA_IS_DISARMED);
     for (const one of ha.services) if (one.node === node && one.state !== 'error') ran.add(one.sid);
     if (!ha.nodes.some(({ name, state }) => name === node && state === 'standby')) return queued(HA_QUEUED);
     // Services that are stopped, or in error, stay on the node: next_state_stopped in src/PVE/HA/Manager.pm.
@@ -70,7 +70,7 @@ export async function requestProxmoxStandby(
   const { ha } = await proxmoxState(fleet, survey.view.id, false);
   const hasServices = ha.services.length > 0;
   // The manager ignores the request in both cases, and ha-manager ends with 0: update_crm_commands in Manager.pm.
-  if (begins && ha.isDisarmed && hasServices) throw new Error(HA_IN_MAINTENANCE_MODE);
+  if (begins && ha.isDisarmed && hasServices) throw new Error(HA_IS_DISARMED);
   if (begins && survey.view.members.some((one) => one.name === name && one.state === 'absent')) return null;
   if (begins && hasServices && silentNodes(survey.view).has(name)) throw new Error(haSilentOn(name));
   const script = `command -v ha-manager >/dev/null || { echo ${ABSENT}; exit 0; }

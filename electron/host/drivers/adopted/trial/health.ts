@@ -19,6 +19,7 @@ import type { AdoptedFacts } from '../../../inspect/facts.ts';
 import { isFinished } from '../../../inspect/trial-state.ts';
 import { HEALTH_SHELL, STACK_SHELL } from '../../../node-scripts/scripts.ts';
 import { askPacemakerHaOn } from '../pacemaker/ha.ts';
+import { isHaDisarmed } from '../proxmox/fencing.ts';
 import { proxmoxHaView } from '../proxmox/ha-view.ts';
 import { readState, stateScript } from '../proxmox/state.ts';
 import type { SurveyedNode } from '../survey.ts';
@@ -132,9 +133,12 @@ async function askWorkloads(nodes: readonly SurveyedNode[]): Promise<Workloads> 
   );
   if (nodes.some(({ facts }) => facts.manager === 'proxmox')) {
     const state = await askMembers(members, stateScript(false), (printed) => readState(printed, new Set()));
+    // Proxmox VE 8 is disarmed by stopping the LRMs, and its status then lists their nodes as dead.
+    const isStopped = !state.ha.isDisarmed && isHaDisarmed(nodes);
+    const stopped = { maintenance: true, online: members.map(({ name }) => name) };
     const guests = state.guests.filter((guest) => guest.state === 'running' || guest.state === 'paused');
     return {
-      ha: state.ha.services.length === 0 ? null : readHaState(proxmoxHaView(state)),
+      ha: state.ha.services.length === 0 ? null : isStopped ? stopped : readHaState(proxmoxHaView(state)),
       workloads: listWorkloads(
         guests.map((guest) => ({ ...guest, name: guestName(guest) })),
         [],

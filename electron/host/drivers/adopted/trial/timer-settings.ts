@@ -29,7 +29,7 @@ export interface TimerSettings {
   readonly disarmed: Disarmed | null;
 }
 
-/** How long the timer tries to write /etc/pve and to arm HA again. */
+/** How long the timer tries to write /etc/pve and to end Pacemaker's maintenance mode. */
 const LINGER_S = 3600;
 /** How long the timer keeps its report for an app that is gone. An app that comes later compares the files (note-ended.ts). */
 const KEEP_S = 120;
@@ -38,6 +38,11 @@ const asVariables = (values: Readonly<Record<string, string | number>>): string 
   Object.entries({ ...values, linger: LINGER_S, keep: KEEP_S })
     .map(([name, value]) => `${name}=${value}\n`)
     .join('');
+
+const haVariables = (disarmed: Disarmed | null) => ({
+  ha: disarmed?.by ?? '',
+  ha_before: disarmed?.by === 'pacemaker' ? disarmed.before : '',
+});
 
 export const settingsFile = (settings: TimerSettings): string =>
   asVariables({
@@ -58,20 +63,25 @@ export const settingsFile = (settings: TimerSettings): string =>
     quorum_later: settings.quorumComesLater ? 'yes' : 'no',
     qdevice_changed: settings.changesQDevice ? 'yes' : 'no',
     safe_rollback: settings.hasSafeRollback ? 'yes' : 'no',
-    ha: settings.disarmed?.by ?? '',
-    ha_before: settings.disarmed?.by === 'pacemaker' ? settings.disarmed.before : '',
+    ...haVariables(settings.disarmed),
   });
 
 export const firewallSettingsFile = (id: string, grace: number): string =>
   asVariables({ id, subject: 'firewall', grace });
 
+/** For a timer that only arms HA again. */
+export const haSettingsFile = (id: string, disarmed: Disarmed): string =>
+  asVariables({ id, subject: 'ha', grace: 0, ...haVariables(disarmed) });
+
 /** For the restart of a service on a busy machine. */
 const RESTART_S = 12;
+/** Nothing restarts while the HA watchdog is armed, and every second counts against it. */
+const ARMED_S = 5;
 
 /**
  * How long the timer lets a node or the quorum be missing. Corosync forms a membership within one token timeout (2.7 s of 3.7
- * with three nodes, 7.5 of 7.6 with nine, measured). With the rollback and another membership, a cluster of nine is back within
- * 40 s. Proxmox VE resets a node 60 s after it lost quorum.
+ * with three nodes, 7.5 of 7.6 with nine, measured).
  */
-export const graceS = (before: string, after: string): number =>
-  Math.ceil(Math.max(...[before, after].map((text) => effectiveTimers(parse(text)).token)) / 1000) + RESTART_S;
+export const graceS = (before: string, after: string, isWatchdogArmed = false): number =>
+  Math.ceil(Math.max(...[before, after].map((text) => effectiveTimers(parse(text)).token)) / 1000) +
+  (isWatchdogArmed ? ARMED_S : RESTART_S);

@@ -15,7 +15,8 @@ import {
 } from '../../../node-scripts/scripts.ts';
 import type { SshConnection } from '../../../ssh/connection.ts';
 import { PACEMAKER_STOP_S } from '../pacemaker/stop-shell.ts';
-import { firewallSettingsFile, settingsFile, type TimerSettings } from './timer-settings.ts';
+import type { Disarmed } from '../active-ha.ts';
+import { firewallSettingsFile, haSettingsFile, settingsFile, type TimerSettings } from './timer-settings.ts';
 
 export interface ArmRequest {
   readonly meta: TrialMeta;
@@ -36,7 +37,6 @@ const dir = TRIAL_DIRECTORY;
 const STEP_MS = 20_000;
 const START_MS = 120_000;
 const CHECK_MS = 60_000;
-const DISARM_MS = 110_000;
 
 const oneLine = (words: string): string => words.replace(/\s+/g, ' ').trim().slice(0, 400);
 
@@ -44,6 +44,9 @@ const oneLine = (words: string): string => words.replace(/\s+/g, ' ').trim().sli
 const EXIT = { otherTrial: 72, rolledBack: 78 } as const;
 
 const NOT_ROLLED_BACK = `[ ! -e ${dir}/decided ] || { echo 'it has already rolled back'; exit ${EXIT.rolledBack}; }`;
+
+const NOTE_RING = `ring > ${dir}/ring
+[ -s ${dir}/ring ] || give_up 77 'Corosync is not responding'`;
 
 const ON_TRIAL = `echo 'another change is waiting for confirmation here'; exit 73`;
 
@@ -79,13 +82,15 @@ export class TrialHost {
       'baseline.json': JSON.stringify(baseline),
       'after.conf': baseline.after,
       'back.conf': backText,
+      ...(settings.disarmed !== null && { disarmed: '' }),
     };
     const conf = settings.proxmox ? TREE_CONF : LOCAL_CONF;
     const script = `[ "$(digest ${conf})" = ${settings.original} ] || give_up 75 'its corosync.conf has changed in the meantime'
 running_stack > ${dir}/stack
 pacemaker_nodes > ${dir}/pacemaker-nodes
-! has_qdevice_vote || touch ${dir}/qdevice-vote`;
-    await this.#arm(meta, files, script, withinS);
+! has_qdevice_vote || touch ${dir}/qdevice-vote
+${NOTE_RING}`;
+    await this.#arm({ 'meta.json': JSON.stringify(meta), ...files }, script, withinS);
   }
 
   /** Starts the rollback timer for a trial of the firewall. node-scripts/firewall.sh names the files. */
@@ -94,12 +99,18 @@ pacemaker_nodes > ${dir}/pacemaker-nodes
     files: TrialFiles,
     { graceS, withinS }: { readonly graceS: number; readonly withinS: number },
   ): Promise<void> {
-    await this.#arm(meta, { ...files, settings: firewallSettingsFile(meta.id, graceS) }, ':', withinS);
+    const settings = firewallSettingsFile(meta.id, graceS);
+    await this.#arm({ 'meta.json': JSON.stringify(meta), ...files, settings }, NOTE_RING, withinS);
+  }
+
+  /** Starts a timer that only arms HA again. Without meta.json no app takes it for a change that awaits confirmation. */
+  async startHaTimer(id: string, disarmed: Disarmed, withinS: number): Promise<void> {
+    await this.#arm({ settings: haSettingsFile(id, disarmed), disarmed: '' }, ':', withinS);
   }
 
   /** `prepare` is shell that runs once the files are there. It may call `give_up`. */
-  async #arm(meta: TrialMeta, own: TrialFiles, prepare: string, withinS: number): Promise<void> {
-    const all: TrialFiles = { 'meta.json': JSON.stringify(meta), ...TIMER_FILES, ...own };
+  async #arm(own: TrialFiles, prepare: string, withinS: number): Promise<void> {
+    const all: TrialFiles = { ...TIMER_FILES, ...own };
     const sums = Object.entries(all).map(
       ([name, text]) => `${createHash('sha256').update(text).digest('hex')}  ${name}\n`,
     );
@@ -112,7 +123,7 @@ pacemaker_nodes > ${dir}/pacemaker-nodes
 umask 077
 give_up() { leave_no_trace; echo "$2"; exit "$1"; }
 decided() { [ -e ${dir}/decided ]; }
-over() { decided && [ -s ${dir}/outcome ] && ! grep -q '^waits ' ${dir}/outcome; }
+over() { decided && [ -s ${dir}/outcome ] && ! grep -q '^waits ' ${dir}/outcome && { [ ! -e ${dir}/disarmed ] || ! rollback_timer_runs; }; }
 # A trial that is decided is over within seconds: its own rollback timer takes it away, or says how it rolled back.
 for _ in 1 2 3 4 5 6 7 8; do if ! decided || over; then break; fi; sleep 1; done
 if over; then leave_no_trace; fi
@@ -128,8 +139,6 @@ echo starting > "$timer_pid"
 while read -r name data; do printf %s "$data" | base64 -d > "${dir}/$name" || give_up 74 'the files did not arrive'; done
 (cd ${dir} && sha256sum --status -c sums) || give_up 74 'the files did not arrive whole'
 ${prepare}
-ring > ${dir}/ring
-[ -s ${dir}/ring ] || give_up 77 'Corosync is not responding'
 echo effect > ${dir}/phase
 echo $(( $(now) + ${Math.ceil(withinS)} )) > ${dir}/deadline
 start_rollback_timer >/dev/null 2>&1 || give_up 77 'its rollback timer cannot be started'
@@ -182,13 +191,10 @@ durable ${dir}/mtime.*`;
     return (await this.#run(`${NODE_SHELL}\n[ "$(digest ${LOCAL_CONF})" = ${digest} ]`, STEP_MS)).code === 0;
   }
 
-  /** No node is reset or stopped by its high availability from now on; the rollback timer of every node arms it again. */
-  async disarm(id: string): Promise<void> {
-    await this.#step(id, `. ${dir}/settings\n${HA_SHELL}\ndisarm_ha`, DISARM_MS);
-  }
-
-  async armHa(id: string): Promise<void> {
-    await this.#step(id, `. ${dir}/settings\n${HA_SHELL}\narm_ha`, DISARM_MS);
+  /** Runs a function of ha.sh with the settings of this change. */
+  async runHa(id: string, command: string, withinMs: number): Promise<void> {
+    const guard = command === 'arm_ha' ? ':' : NOT_ROLLED_BACK;
+    await this.#step(id, `${guard}\ndir=${dir}\n. "$dir/settings"\n${HA_SHELL}\n${command}`, withinMs);
   }
 
   /** From now on a rollback restarts the services too. */
@@ -244,6 +250,14 @@ done`;
   async extend(id: string, withinS: number, phase: 'effect' | 'confirm'): Promise<void> {
     const script = `${NOT_ROLLED_BACK}
 echo $(( $(now) + ${Math.ceil(withinS)} )) > ${dir}/deadline.new && mv ${dir}/deadline.new ${dir}/deadline && echo ${phase} > ${dir}/phase`;
+    await this.#step(id, script, STEP_MS);
+  }
+
+  /** Leaves at least so many seconds until the deadline. */
+  async postpone(id: string, withinS: number): Promise<void> {
+    const script = `${NOT_ROLLED_BACK}
+least=$(( $(now) + ${Math.ceil(withinS)} ))
+[ "$(cat ${dir}/deadline)" -ge "$least" ] || { echo "$least" > ${dir}/deadline.$$ && mv ${dir}/deadline.$$ ${dir}/deadline; }`;
     await this.#step(id, script, STEP_MS);
   }
 

@@ -15,19 +15,18 @@ import { messageOf } from '../../../../../agent/result.ts';
 import type { ApplyPlan } from '../../../api.ts';
 import type { TrialBaseline, TrialMeta } from '../../../inspect/trial-state.ts';
 import type { Disarmed } from '../active-ha.ts';
-import { onNodeWithHa } from '../fencing.ts';
+import { DISARM_COMMANDS, disarmHa, HA_STEP_MS } from '../disarm.ts';
+import { nodesWithHa } from '../fencing.ts';
 import { digestOf, type Survey, type SurveyedNode } from '../survey.ts';
 import { until } from '../wait.ts';
 import { effectTrial, readBackTrial, throwIfRolledBack } from './effect.ts';
 import { takeSnapshot } from './health.ts';
+import { LEASE_S, renewLease } from './lease.ts';
 import { rollbackFileOf } from './preflight.ts';
 import { graceS, type TimerSettings } from './timer-settings.ts';
 import { onAll, takeBack, type RunningTrial } from './trial-end.ts';
 import { waitForBaseline } from './verify.ts';
 
-/** While the app applies a change, it renews the nodes' deadlines. They roll back this long after it has gone. */
-const LEASE_S = 45;
-const RENEW_MS = 8_000;
 /** pmxcfs installs a new file within 2 s (measured). */
 const PMXCFS_MS = 15_000;
 
@@ -43,6 +42,8 @@ export interface TrialRequest {
   readonly quorumComesLater?: boolean;
   /** High availability that is to be disarmed for the time of the trial. */
   readonly disarm?: Disarmed | null;
+  /** The HA watchdog of Proxmox VE stays armed, so a rollback must begin sooner. */
+  readonly staysArmed?: boolean;
   /** Ends with the step HEALTH_STEP. A join or a removal checks its own result. */
   readonly comparesHealth?: boolean;
   /** Every node is armed, and nothing is changed yet. */
@@ -67,7 +68,7 @@ export function trialSteps(
       title: 'Record the current health, and start the rollback timer on every node',
       command: 'corosync-quorumtool -s && corosync-cfgtool -s',
     },
-    ...(disarm === null ? [] : [{ id: 'disarm', ...DISARM_STEP[disarm.by] }]),
+    ...(disarm === null ? [] : [disarmStep(disarm)]),
     {
       id: 'install',
       title: 'Install the new corosync.conf, and keep the old one as corosync.conf.bak',
@@ -85,16 +86,11 @@ export const HEALTH_STEP = {
   command: 'corosync-cmapctl -m stats -g stats.srp.orf_token_rx && corosync-cfgtool -s',
 } as const;
 
-const DISARM_STEP = {
-  proxmox: {
-    title: 'Disarm HA until the change is confirmed or rolled back',
-    command: 'ha-manager crm-command disarm-ha freeze',
-  },
-  pacemaker: {
-    title: 'Put Pacemaker into maintenance mode until the change is confirmed or rolled back',
-    command: 'crm_attribute --type crm_config --name maintenance-mode --update true',
-  },
-} as const;
+const disarmStep = ({ by }: Disarmed) => ({
+  id: 'disarm',
+  title: `${by === 'pacemaker' ? 'Put Pacemaker into maintenance mode' : 'Disarm HA'} until the change is confirmed or rolled back`,
+  command: DISARM_COMMANDS[by].disarm,
+});
 
 export const NOT_EVERY_NODE_TOOK_PART = 'At least one node could not be prepared for the change.';
 
@@ -134,7 +130,7 @@ async function armTrial(survey: Survey, request: TrialRequest, say: Say): Promis
         backVersion: versionOf(backText) ?? 0,
         earlier: nodes.slice(0, turn).map((other) => other.nodeId),
         votes: survey.status.members.find((member) => member.nodeId === nodeId)?.votes ?? 1,
-        graceS: graceS(survey.running, plan.text),
+        graceS: graceS(survey.running, plan.text, request.staysArmed),
         membershipS: Math.ceil(evidenceTimeouts(survey.running, plan.text).membershipMs / 1000),
         quorumComesLater,
         changesQDevice: changesQDevice(survey.running, plan.text),
@@ -224,21 +220,8 @@ async function compareTrial(trial: RunningTrial, say: Say, signal: AbortSignal):
   for (const { text } of losses) say(text);
 }
 
-/** Renews the deadline of each node until the work has ended. A node that misses its renewals rolls back by itself. */
 async function withLease({ meta, nodes }: RunningTrial, work: () => Promise<void>): Promise<void> {
-  const renewals = new Map<number, Promise<unknown>>();
-  const timer = setInterval(() => {
-    for (const { host, nodeId } of nodes.filter((node) => !renewals.has(node.nodeId))) {
-      const renewal = host.extend(meta.id, LEASE_S, 'effect').catch(() => undefined);
-      renewals.set(
-        nodeId,
-        renewal.finally(() => renewals.delete(nodeId)),
-      );
-    }
-  }, RENEW_MS);
-  await work().finally(() => clearInterval(timer));
-  // A late renewal would overwrite the deadline that the caller sets next.
-  await Promise.all(renewals.values());
+  await work().finally(renewLease(nodes, ({ host }) => host.extend(meta.id, LEASE_S, 'effect')));
 }
 
 /** From now on a person is waited for. */
@@ -262,9 +245,12 @@ export async function runTrial(
   const trial = await procedure.step('arm', (say) => armTrial(survey, request, say));
   try {
     await withLease(trial, async () => {
-      const asked = { manager: survey.manager, nodes: trial.nodes };
-      if (trial.meta.disarmed)
-        await procedure.step('disarm', () => onNodeWithHa(asked, ({ host }) => host.disarm(trial.meta.id)));
+      const { disarm = null } = request;
+      const nodes = nodesWithHa({ manager: survey.manager, nodes: trial.nodes });
+      if (disarm !== null)
+        await procedure.step('disarm', () =>
+          disarmHa(disarm.by, nodes, ({ host }, command) => host.runHa(trial.meta.id, command, HA_STEP_MS)),
+        );
       await procedure.step('install', (say) => installTrial(trial, say));
       await procedure.step('effect', (say) => effectTrial(trial, say, signal));
       await procedure.step('read-back', (say) => readBackTrial(trial, say));

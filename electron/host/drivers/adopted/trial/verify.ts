@@ -28,7 +28,7 @@ export async function compareWithBaseline(
 const HA_SETTLE_MS = 120_000;
 const POLL_MS = 500;
 
-const waitsForHa = ({ key }: Loss): boolean => /^(ha|workloads|guest|resource|promoted)\b/.test(key);
+const waitsForHa = ({ key }: Loss): boolean => /^(ha|service:pve-ha|workloads|guest|resource|promoted)\b/.test(key);
 
 interface Wait {
   readonly stage: Stage;

@@ -1,0 +1,68 @@
+/** Disarms HA with the functions of node-scripts/ha.sh, for a change or at the administrator's request. */
+import { messageOf } from '../../../../agent/result.ts';
+import type { Disarmed } from './active-ha.ts';
+import { onAll } from './trial/trial-end.ts';
+
+/** The manager finishes migrations and recoveries first, and a new manager waits 120 s for the lock of a dead one. */
+const DISARM_S = 200;
+export const HA_STEP_MS = (DISARM_S + 30) * 1000;
+
+interface Phase {
+  readonly on: 'any' | 'all';
+  readonly command: string;
+}
+
+const WAIT: Phase = { on: 'all', command: `wait_until_disarmed ${DISARM_S}` };
+
+const PHASES: Readonly<Record<Disarmed['by'], readonly Phase[]>> = {
+  proxmox: [{ on: 'any', command: 'request_disarm' }, WAIT],
+  'proxmox-services': [
+    { on: 'all', command: `stop_ha_service pve-ha-lrm ${DISARM_S}` },
+    { on: 'all', command: `stop_ha_service pve-ha-crm ${DISARM_S}` },
+    WAIT,
+  ],
+  pacemaker: [{ on: 'any', command: 'start_maintenance' }],
+};
+
+/** What an administrator would type instead. The services are stopped and started on every node. */
+export const DISARM_COMMANDS: Readonly<Record<Disarmed['by'], { readonly disarm: string; readonly arm: string }>> = {
+  proxmox: { disarm: 'ha-manager crm-command disarm-ha freeze', arm: 'ha-manager crm-command arm-ha' },
+  'proxmox-services': {
+    disarm: 'systemctl stop pve-ha-lrm; systemctl stop pve-ha-crm',
+    arm: 'systemctl start pve-ha-crm pve-ha-lrm',
+  },
+  pacemaker: {
+    disarm: 'crm_attribute --type crm_config --name maintenance-mode --update true',
+    arm: 'crm_attribute --type crm_config --name maintenance-mode --delete',
+  },
+};
+
+type Run<Node> = (node: Node, command: string) => Promise<unknown>;
+
+/** Tries one node after the other until the work succeeds. Null without a node. Rejects with every failure. */
+export async function onAnyNode<Node, T>(nodes: readonly Node[], work: (node: Node) => Promise<T>): Promise<T | null> {
+  const reasons: string[] = [];
+  for (const node of nodes) {
+    try {
+      return await work(node);
+    } catch (error) {
+      reasons.push(messageOf(error));
+    }
+  }
+  if (reasons.length > 0) throw new Error(reasons.join('; '));
+  return null;
+}
+
+function runPhase<Node>({ command, on }: Phase, nodes: readonly Node[], run: Run<Node>): Promise<unknown> {
+  const work = (node: Node): Promise<unknown> => run(node, command);
+  return on === 'all' ? onAll(nodes, work) : onAnyNode(nodes, work);
+}
+
+/** On Proxmox VE this resolves when each of the nodes has closed its watchdog. */
+export async function disarmHa<Node>(by: Disarmed['by'], nodes: readonly Node[], run: Run<Node>): Promise<void> {
+  for (const phase of PHASES[by]) await runPhase(phase, nodes, run);
+}
+
+/** Only requests it. */
+export const armHa = <Node>(by: Disarmed['by'], nodes: readonly Node[], run: Run<Node>): Promise<unknown> =>
+  runPhase({ on: by === 'proxmox-services' ? 'all' : 'any', command: 'arm_ha' }, nodes, run);
