@@ -1,7 +1,6 @@
 /** Disarms HA with the functions of node-scripts/ha.sh, for a change or at the administrator's request. */
-import { messageOf } from '../../../../agent/result.ts';
 import type { Disarmed } from './active-ha.ts';
-import { onAll } from './trial/trial-end.ts';
+import { onAll, onAnyNode } from './on-nodes.ts';
 
 /** The manager finishes migrations and recoveries first, and a new manager waits 120 s for the lock of a dead one. */
 const DISARM_S = 200;
@@ -38,20 +37,6 @@ export const DISARM_COMMANDS: Readonly<Record<Disarmed['by'], { readonly disarm:
 };
 
 type Run<Node> = (node: Node, command: string) => Promise<unknown>;
-
-/** Tries one node after the other until the work succeeds. Null without a node. Rejects with every failure. */
-export async function onAnyNode<Node, T>(nodes: readonly Node[], work: (node: Node) => Promise<T>): Promise<T | null> {
-  const reasons: string[] = [];
-  for (const node of nodes) {
-    try {
-      return await work(node);
-    } catch (error) {
-      reasons.push(messageOf(error));
-    }
-  }
-  if (reasons.length > 0) throw new Error(reasons.join('; '));
-  return null;
-}
 
 function runPhase<Node>({ command, on }: Phase, nodes: readonly Node[], run: Run<Node>): Promise<unknown> {
   const work = (node: Node): Promise<unknown> => run(node, command);

@@ -4,7 +4,7 @@
  */
 import { cannotBeDisarmed, isArmed, type NodeSbd } from '../../../../agent/conf/watchdogs/self-fencing.ts';
 import type { Fencing } from './active-ha.ts';
-import { onAnyNode } from './disarm.ts';
+import { onAnyNode } from './on-nodes.ts';
 import { askPacemakerFencing } from './pacemaker/fencing.ts';
 import { fencingOfProxmox } from './proxmox/fencing.ts';
 import { unconnectedOf, type Survey, type SurveyedNode } from './survey.ts';

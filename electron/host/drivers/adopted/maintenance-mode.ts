@@ -17,7 +17,6 @@ export const NO_HA_RUNS = 'High availability is not running on any reachable nod
 
 export async function switchHa(by: Disarmed['by'], members: readonly Member[], isDisarmed: boolean): Promise<void> {
   await (isDisarmed ? disarmHa : armHa)(by, members, (member, command) =>
-    // shellcheck allow SC2034 ha ha_before id dir: The functions of ha.sh read them.
     runOn(member, `ha=${by} ha_before='' id='' dir=''\n${HA_SHELL}\n${command}`, HA_STEP_MS).catch((error: unknown) => {
       throw new Error(`${member.name}: ${messageOf(error)}`, { cause: error });
     }),

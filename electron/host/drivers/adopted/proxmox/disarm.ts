@@ -10,7 +10,7 @@ import { DISARM_COMMANDS, disarmHa, HA_STEP_MS } from '../disarm.ts';
 import type { HostStep } from '../membership/procedure.ts';
 import { inspectNodes, unconnectedOf, type Survey } from '../survey.ts';
 import { LEASE_S, renewLease } from '../trial/lease.ts';
-import { onAll } from '../trial/trial-end.ts';
+import { onAll } from '../on-nodes.ts';
 import { TrialHost } from '../trial/trial-host.ts';
 import { until } from '../wait.ts';
 import { disarmMethodOf, isHaArmed, WHILE_DISARMED, whyNotArmed } from './fencing.ts';

@@ -3,7 +3,8 @@ import { listed } from '../../../../../agent/conf/named-node.ts';
 import { messageOf } from '../../../../../agent/result.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { type Survey, type SurveyedNode, surveyCluster } from '../survey.ts';
-import { confirmTrial, onAll } from '../trial/trial-end.ts';
+import { onAll } from '../on-nodes.ts';
+import { confirmTrial } from '../trial/trial-end.ts';
 import type { TrialState } from '../../../inspect/trial-state.ts';
 import { NOT_YET_ON_EVERY_NODE, wouldRollBackAlone } from '../trial/trial.ts';
 

@@ -27,7 +27,7 @@ import {
   type Survey,
   type SurveyedNode,
 } from '../survey.ts';
-import { onAll } from '../trial/trial-end.ts';
+import { onAll } from '../on-nodes.ts';
 import { isHaArmed } from './fencing.ts';
 import { graceS } from '../trial/timer-settings.ts';
 import { TrialOver } from '../trial/trial-host.ts';

@@ -10,7 +10,8 @@ import { STACK_SHELL } from '../../../node-scripts/scripts.ts';
 import type { SurveyedNode } from '../survey.ts';
 import { firstMissing, RolledBack, until } from '../wait.ts';
 import { sortedNodeNames } from './file-state.ts';
-import { onAll, type RunningTrial } from './trial-end.ts';
+import { onAll } from '../on-nodes.ts';
+import type { RunningTrial } from './trial-end.ts';
 
 /** The time for a reload, and for a restart, on top of that for a new membership (measured on nine nodes). */
 const RELOAD_MS = 5_000;

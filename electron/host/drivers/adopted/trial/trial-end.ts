@@ -4,6 +4,7 @@ import { evidenceTimeouts } from '../../../../../agent/health/baseline/timeouts.
 import type { Procedure } from '../../../../../agent/procedure.ts';
 import { messageOf } from '../../../../../agent/result.ts';
 import type { TrialBaseline, TrialMeta } from '../../../inspect/trial-state.ts';
+import { onAll } from '../on-nodes.ts';
 import type { Survey, SurveyedNode } from '../survey.ts';
 import { fileState, isRolledBack, type TrialTexts } from './file-state.ts';
 import type { TimerSettings } from './timer-settings.ts';
@@ -98,13 +99,6 @@ export async function takeBack(trial: RunningTrial, reason: string, procedure: P
     for (const line of reports) say(line);
     return state;
   });
-}
-
-/** Does it on all nodes at once. Rejects with every failure, when all have ended. */
-export async function onAll<T>(nodes: readonly T[], work: (node: T) => Promise<unknown>): Promise<void> {
-  const results = await Promise.allSettled(nodes.map(work));
-  const failed = results.flatMap((result) => (result.status === 'rejected' ? [messageOf(result.reason)] : []));
-  if (failed.length > 0) throw new Error(failed.join('; ').replaceAll('.; ', '. '));
 }
 
 async function retried<T>(times: number, work: () => Promise<T>): Promise<T> {

@@ -24,7 +24,8 @@ import { takeSnapshot } from './health.ts';
 import { LEASE_S, renewLease } from './lease.ts';
 import { rollbackFileOf } from './preflight.ts';
 import { graceS, type TimerSettings } from './timer-settings.ts';
-import { onAll, takeBack, type RunningTrial } from './trial-end.ts';
+import { onAll } from '../on-nodes.ts';
+import { takeBack, type RunningTrial } from './trial-end.ts';
 import { waitForBaseline } from './verify.ts';
 
 /** pmxcfs installs a new file within 2 s (measured). */
