@@ -47,6 +47,9 @@ const OUTCOME = {
   reverted: { tone: 'warn', words: 'rolled back' },
   refused: { tone: 'bad', words: 'refused' },
 } as const;
+const INCOMPLETE = { tone: 'bad', words: 'not fully rolled back' } as const;
+
+const outcomeOf = ({ incomplete, outcome }: EndedApply) => (incomplete === undefined ? OUTCOME[outcome] : INCOMPLETE);
 </script>
 
 <template>
@@ -85,13 +88,14 @@ const OUTCOME = {
             <template v-if="entry.changes.length > 1">And {{ entry.changes.length - 1 }} more.</template>
             <span class="faint">{{ entry.author }} on {{ entry.leader }}, {{ shortDate(entry.startedMs) }}</span>
           </span>
-          <Badge :tone="OUTCOME[entry.outcome].tone">{{ OUTCOME[entry.outcome].words }}</Badge>
+          <Badge :tone="outcomeOf(entry).tone">{{ outcomeOf(entry).words }}</Badge>
           <span class="open">{{ chosen === entry.id ? 'Hide' : 'Show' }} differences</span>
         </button>
         <div v-if="chosen === entry.id" class="more">
           <p v-if="entry.outcome !== 'confirmed'">
-            Version {{ entry.version }} was {{ OUTCOME[entry.outcome].words }}: {{ entry.reason.replace(/\.$/, '') }}.
+            Version {{ entry.version }} was {{ outcomeOf(entry).words }}: {{ entry.reason.replace(/\.$/, '') }}.
           </p>
+          <p v-if="entry.incomplete !== undefined">{{ entry.incomplete }}</p>
           <ul v-if="entry.changes.length > 1">
             <li v-for="change in entry.changes" :key="change">{{ change }}</li>
           </ul>

@@ -4,11 +4,11 @@ import { parse, type Diagnostic } from '../../agent/conf/index.ts';
 import { listed } from '../../agent/conf/named-node.ts';
 import type { EndedApply } from '../../electron/host/api.ts';
 
-type Ended = Pick<EndedApply, 'after' | 'before' | 'outcome' | 'reason' | 'version'>;
+type Ended = Pick<EndedApply, 'after' | 'before' | 'incomplete' | 'outcome' | 'reason' | 'version'>;
 
 export interface RollbackCause {
   readonly version: number;
-  /** For a banner: `Version 5 broke the ring and was rolled back.` */
+  /** For a banner: `Version 5 was rolled back because it was not confirmed in time.` */
   readonly sentence: string;
   /** Warnings on the lines of the draft; none where no line is to blame. */
   readonly diagnostics: readonly Diagnostic[];
@@ -37,7 +37,7 @@ export function rollbackCause(history: readonly Ended[], draft: string, isRestor
   const kept = changesOf(last.before, draft).filter((change) => tried.has(wordsOf(change)));
   if (kept.length === 0) return null;
 
-  const undone = isRestored ? 'rolled back' : 'not kept';
+  const undone = isRestored && last.incomplete === undefined ? 'rolled back' : 'not kept';
   const ended = `Version ${version} was ${outcome === 'refused' ? 'refused' : undone}`;
   const said = `${ended}: ${reason.replace(/\.$/, '')}.`;
   if (BY_PERSON.test(reason)) return { version, sentence: isRestored ? said : `${ended}.`, diagnostics: [] };
@@ -62,7 +62,7 @@ export function rollbackCause(history: readonly Ended[], draft: string, isRestor
     : `This change may have prevented version ${version} from taking effect.`;
   return {
     version,
-    sentence: isRing ? `Version ${version} broke cluster communication and was ${undone}.` : said,
+    sentence: isRing ? `${ended} after cluster communication was interrupted.` : said,
     diagnostics: kept
       .filter((change) => suspects.has(wordsOf(change)))
       .map((change) => warning('rollback-suspect', change.at, message, `${wordsOf(change)} ${hintOf(change)}`.trim())),

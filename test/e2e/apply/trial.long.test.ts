@@ -93,7 +93,7 @@ describe('on the demo', () => {
     await show('configuration');
     await page
       .getByTestId('conf-rolled-back')
-      .getByText('Version 2 broke cluster communication and was rolled back.')
+      .getByText('Version 2 was rolled back after cluster communication was interrupted.')
       .waitFor();
     const suspects = page
       .getByTestId('problems')

@@ -54,7 +54,7 @@ test('a broken ring makes the port a suspect, in the words of our agent and of t
     'pve1 does not see pve2. The old file is back, and the ring is whole.',
   ]) {
     const cause = rollbackCause(ended(reason), DRAFT);
-    assert.equal(cause?.sentence, 'Version 5 broke cluster communication and was rolled back.');
+    assert.equal(cause?.sentence, 'Version 5 was rolled back after cluster communication was interrupted.');
     assert.deepEqual(blamed(ended(reason), DRAFT), ['mcastport: 6000']);
     assert.match(`${cause.diagnostics[0]?.message} ${cause.diagnostics[0]?.why}`, /may have .* UDP port 6000\.$/);
   }
@@ -119,6 +119,6 @@ test('a rollback that is not verified is not called one', () => {
   assert.deepEqual(sentences, [
     'Version 5 was not kept.',
     'Version 5 was not kept because it was not confirmed in time.',
-    'Version 5 broke cluster communication and was not kept.',
+    'Version 5 was not kept after cluster communication was interrupted.',
   ]);
 });
