@@ -22,7 +22,8 @@ export const TIMER_SERVICE_SHELL = readScript('timer-service.sh');
 export const SSH_TRUST_SHELL = readScript('ssh-trust.sh');
 export const PROXMOX_DATABASE_SHELL = readScript('proxmox-database.sh');
 export const QDEVICE_SHELL = readScript('qdevice.sh');
-export const SEPARATE_SHELL = readScript('separate.sh');
+export const STANDALONE_SHELL = `${STACK_SHELL}${readScript('standalone.sh')}`;
+export const SEPARATE_SHELL = `${STANDALONE_SHELL}${readScript('separate.sh')}`;
 
 /** The files of the rollback timer, by their names in the trial's directory. Earlier apps also read `unit` and `init`. */
 export const TIMER_FILES: Readonly<Record<string, string>> = {

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Makes this Proxmox VE node standalone, as pvecm(1) describes in "Separate a Node Without Reinstalling". Needs node.sh and stack.sh.
+# Makes this Proxmox VE node standalone, as pvecm(1) describes in "Separate a Node Without Reinstalling". Needs standalone.sh.
 #
 # It runs detached from the SSH session: root's authorized_keys is in /etc/pve, so nobody could log in to continue it.
 # Usage: separate.sh DIRECTORY [drop-ha]. The directory gets backup.tar.gz and, last, "outcome": separated, restored or broken.
@@ -23,15 +23,7 @@ run() {
   "$@" || { echo "Failed: $title"; return 1; }
 }
 
-wait_until() {
-  end=$(( $(now) + $1 )); shift
-  until "$@"; do [ "$(now)" -lt "$end" ] || return 1; sleep 1; done
-}
-
-is_mounted() { limited 5 test -e /etc/pve/.members; }
 is_pmxcfs_stopped() { ! has_process pve-cluster; }
-# watchdog-mux keeps this directory while a daemon has armed the watchdog.
-is_watchdog_closed() { [ ! -e /run/watchdog-mux.active ]; }
 
 # systemd does not know a pmxcfs that was started by hand.
 stop_local_pmxcfs() {
@@ -59,12 +51,10 @@ delete_corosync_files() {
   [ ! -d /var/lib/corosync ] || find /var/lib/corosync -maxdepth 1 ! -type d -delete
 }
 
-# A standalone node has quorum. Its HA manager would take the other nodes for dead, and start their guests.
-delete_ha_files() {
-  (cd /etc/pve && limited 30 rm -f ha/resources.cfg ha/manager_status ha/groups.cfg ha/rules.cfg ha/crm_commands)
+# One command deletes both, so that an interruption cannot leave a standalone node with the cluster's HA configuration.
+delete_cluster_files() {
+  if [ -z "$drops_ha" ]; then limited 30 rm -f /etc/pve/corosync.conf; else delete_ha_files corosync.conf; fi
 }
-
-is_standalone() { is_mounted && ! limited 5 grep -q '"cluster"' /etc/pve/.members && ! has_process corosync; }
 
 separate() {
   stop_ha || return 1
@@ -72,8 +62,7 @@ separate() {
   run 'Back up the Corosync files and config.db' save_files &&
     run 'Start pmxcfs in local mode' limited 60 pmxcfs -l &&
     run 'Wait for /etc/pve' wait_until 30 is_mounted &&
-    run 'Delete /etc/pve/corosync.conf' limited 30 rm -f /etc/pve/corosync.conf &&
-    { [ -z "$drops_ha" ] || run 'Delete the copy of the HA configuration' delete_ha_files; } &&
+    run "Delete /etc/pve/corosync.conf${drops_ha:+ and the copy of the HA configuration}" delete_cluster_files &&
     run 'Delete the Corosync files' delete_corosync_files &&
     run 'Stop pmxcfs' stop_local_pmxcfs &&
     run 'Start pve-cluster' start_service pve-cluster &&
@@ -100,10 +89,7 @@ restore() {
 }
 
 stack=$(running_stack)
-ha_units=
-for unit in pve-ha-lrm pve-ha-crm; do
-  ! has_systemd || ! systemctl is-active --quiet "$unit" || ha_units="$ha_units $unit"
-done
+ha_units=$(active_ha_units)
 
 if separate; then
   systemctl disable corosync-qdevice >/dev/null 2>&1

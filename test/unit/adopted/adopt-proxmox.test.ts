@@ -24,26 +24,17 @@ describe('a host that is to join a cluster of Proxmox VE', () => {
     isMounted: true,
     paths: [],
     hasAuthkey: false,
+    guests: { stale: [], runningTwice: [], doubtful: [], own: [] },
   };
   const failed = (text: string, more: Partial<JoiningHost> = {}): string[] =>
-    checkJoiningHost(text, { ...fresh, ...more }, { paths: [] }).flatMap(({ id, state }) =>
-      state === 'fail' ? [id] : [],
-    );
+    checkJoiningHost(text, { ...fresh, ...more }).flatMap(({ id, state }) => (state === 'fail' ? [id] : []));
 
   test('is refused for what pvecm refuses', () => {
     assert.deepEqual(failed(conf), []);
     assert.deepEqual(failed(conf, { version: null }), ['proxmox']);
-    assert.deepEqual(failed(conf, { paths: ['nodes/former-name/lxc/100.conf'] }), ['guests']);
+    assert.deepEqual(failed(conf, { guests: { ...fresh.guests, own: [100] } }), ['guests']);
     assert.deepEqual(failed(conf, { hasAuthkey: true }), ['key']);
     assert.deepEqual(failed(conf, { runsCorosync: true }), ['running']);
-  });
-  test("is never told to destroy a copy of one of the cluster's guests", () => {
-    const paths = ['nodes/pve1/qemu-server/100.conf', 'nodes/pve4/lxc/101.conf', 'nodes/pve4/lxc/102.conf'];
-    const cluster = { paths: ['nodes/pve1/qemu-server/100.conf', 'nodes/pve2/lxc/101.conf'] };
-    const detail = checkJoiningHost(conf, { ...fresh, paths }, cluster).find(({ id }) => id === 'guests')?.detail ?? '';
-    assert.match(detail, /Do not destroy guests 100 and 101: the cluster may be using the same disks/);
-    assert.match(detail, /Back up guest 102,/);
-    assert.doesNotMatch(detail, /remove them/);
   });
   test('is refused while its database is unknown, or could replace that of the cluster', () => {
     assert.deepEqual(failed(conf, { isMounted: false }), ['proxmox']);

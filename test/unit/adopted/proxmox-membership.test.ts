@@ -52,7 +52,15 @@ function clusterOf(online: number, total: number, { hasQDevice = false, isQuorat
 
 function stateOf(files: Readonly<Record<string, string>>, publicKeys = ''): HostState {
   const texts = new Map(Object.entries(files));
-  return { isMounted: true, hasAuthkey: false, isCorosyncMasked: false, paths: [...texts.keys()], texts, publicKeys };
+  return {
+    isMounted: true,
+    hasAuthkey: false,
+    isCorosyncMasked: false,
+    paths: [...texts.keys()],
+    texts,
+    publicKeys,
+    runningGuests: [],
+  };
 }
 
 const keyOf = (name: string, comment: string): string => `ssh-rsa AAAA${name.padEnd(30, 'x')} ${comment}`;

@@ -3,12 +3,12 @@ import { listed } from '../../../../../agent/conf/named-node.ts';
 import { readSections, type Section } from '../../../../../agent/guests/conf/sections.ts';
 import { BACKUP_DIRECTORY } from '../membership/backup.ts';
 import { keysIn } from './former-nodes.ts';
-import type { HostState, PveContents } from './pve-contents.ts';
+import { hasFolder, listGuestPaths, type HostState, type PveContents } from './pve-contents.ts';
 import { KEYS } from './leftovers.ts';
 
 /** Status files, files that every installation generates, and files whose entries are named one by one. */
 const UNNAMED_FILES =
-  /\/$|^\.|^(storage\.cfg|user\.cfg|authkey\.pub.*|pve-root-ca\.pem|pve-www\.key|vzdump\.cron|ha\/(crm_commands|manager_status))$|^priv\/(authkey\.key|authorized_keys|known_hosts|pve-root-ca\.\w+|lock\/.*)$|^nodes\/[^/]+\/(pve-ssl\.\w+|ssh_known_hosts|lrm_status)$/;
+  /\/$|^\.|^(storage\.cfg|user\.cfg|authkey\.pub.*|pve-root-ca\.pem|pve-www\.key|vzdump\.cron|ha\/(crm_commands|manager_status|resources\.cfg))$|^priv\/(authkey\.key|authorized_keys|known_hosts|pve-root-ca\.\w+|lock\/.*)$|^nodes\/[^/]+\/(pve-ssl\.\w+|ssh_known_hosts|lrm_status)$/;
 
 const MAX_NAMES = 12;
 
@@ -22,8 +22,8 @@ const formatStorage = ({ id, options, type }: Section): string =>
   JSON.stringify([id, type, [...options].filter(([key]) => key !== 'content').sort()]);
 
 /** A line of user.cfg begins with its kind and its name. */
-const listAccounts = ({ texts }: PveContents, kind: string): string[] =>
-  (texts.get('user.cfg') ?? '').split('\n').flatMap((line) => {
+const listAccounts = (lines: readonly string[], kind: string): string[] =>
+  lines.flatMap((line) => {
     const [found, name] = line.split(':');
     return found === kind && name !== undefined && name !== 'root@pam' ? name : [];
   });
@@ -42,9 +42,12 @@ function describeStorages(name: string, host: PveContents, cluster: PveContents)
   ];
 }
 
-function describeAccounts(name: string, host: PveContents): string[] {
+function describeAccounts(name: string, host: PveContents, cluster: PveContents): string[] {
+  const listLines = ({ texts }: PveContents): string[] => (texts.get('user.cfg') ?? '').split('\n');
+  const kept = new Set(listLines(cluster));
+  const lost = listLines(host).filter((line) => !kept.has(line));
   const parts = Object.entries(ACCOUNT_KINDS).flatMap(([kind, label]) => {
-    const names = listAccounts(host, kind);
+    const names = listAccounts(lost, kind);
     return names.length === 0 ? [] : `${label} ${formatList(names)}`;
   });
   return parts.length === 0 ? [] : [`${name} loses these user.cfg entries and their permissions: ${parts.join('; ')}.`];
@@ -61,14 +64,20 @@ export function findLostKeys(host: HostState, cluster: PveContents): string[] {
 }
 
 export function describeHostLosses(name: string, host: HostState, cluster: PveContents): string[] {
-  const files = host.paths.filter((path) => !UNNAMED_FILES.test(path)).sort();
+  // A former member has copies of the other nodes' directories. The plan names its stale guest files separately.
+  const guests = new Set(listGuestPaths(host).map(({ path }) => path));
+  const isCopy = (path: string): boolean => {
+    const [, node = name] = /^nodes\/([^/]+)\//.exec(path) ?? [];
+    return guests.has(path) || (node !== name && hasFolder(cluster, node));
+  };
+  const files = host.paths.filter((path) => !UNNAMED_FILES.test(path) && !isCopy(path)).sort();
   const hasCronJobs = /^\s*[\d*@]/m.test(host.texts.get('vzdump.cron') ?? '');
   const named = [...files, ...(hasCronJobs ? ['vzdump.cron'] : [])];
   const keys = findLostKeys(host, cluster);
   return [
     `The cluster's /etc/pve replaces the one on ${name}, including the host's storages, users and TLS certificate. The host's /etc/pve and its database are first backed up to ${BACKUP_DIRECTORY} on ${name}.`,
     ...describeStorages(name, host, cluster),
-    ...describeAccounts(name, host),
+    ...describeAccounts(name, host, cluster),
     ...(named.length === 0 ? [] : [`${name} loses these files in /etc/pve: ${formatList(named)}.`]),
     ...(keys.length === 0 ? [] : [`These SSH keys can no longer log in as root on ${name}: ${formatList(keys)}.`]),
   ];

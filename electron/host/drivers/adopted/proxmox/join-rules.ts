@@ -3,46 +3,22 @@
  * in PVE/API2/ClusterConfig.pm, `verify_conf` in PVE/Corosync.pm, and pvecm(1). Pure.
  */
 import { model, parse } from '../../../../../agent/conf/index.ts';
-import { listed, proxmoxName } from '../../../../../agent/conf/named-node.ts';
+import { proxmoxName } from '../../../../../agent/conf/named-node.ts';
 import { twoQuorumsOf } from '../../../../../agent/conf/two-quorums.ts';
 import type { Check } from '../../../api.ts';
 import { failIf, passOrFail } from './checks.ts';
-import { listGuests, type HostState } from './pve-contents.ts';
+import { checkGuests, type HostGuests } from './join-stale-guests.ts';
+import type { HostState } from './pve-contents.ts';
 
 export interface JoiningHost extends Pick<HostState, 'hasAuthkey' | 'isMounted' | 'paths'> {
   readonly name: string;
   /** Null where it has no Proxmox VE. */
   readonly version: string | null;
   readonly runsCorosync: boolean;
+  readonly guests: HostGuests;
 }
 
-type ClusterPaths = Pick<HostState, 'paths'>;
-
-const describeGuests = (ids: readonly number[]): string =>
-  `${ids.length === 1 ? 'guest' : 'guests'} ${listed(ids.map(String))}`;
-
-/** Destroying a copy of one of the cluster's guests would delete the disks of the original on shared storage. */
-function whyGuestsRefused(host: JoiningHost, cluster: ClusterPaths): string | null {
-  const guests = listGuests(host);
-  if (guests.length === 0) return null;
-  const copies = guests.filter((id) => listGuests(cluster).includes(id) || !listGuests(host, host.name).includes(id));
-  const own = guests.filter((id) => !copies.includes(id));
-  return [
-    `${host.name} has ${describeGuests(guests)}, and pvecm joins only a host without guests.`,
-    ...(copies.length === 0
-      ? []
-      : [
-          `Do not destroy ${describeGuests(copies)}: the cluster may be using the same disks. Make sure that no copy is running on ${host.name}, and move only the configuration files out of /etc/pve/nodes on ${host.name}.`,
-        ]),
-    ...(own.length === 0
-      ? []
-      : [
-          `Back up ${describeGuests(own)}, move the configuration files out of /etc/pve/nodes on ${host.name}, and restore them after the join.`,
-        ]),
-  ].join(' ');
-}
-
-export function checkJoiningHost(conf: string, host: JoiningHost, cluster: ClusterPaths): Check[] {
+export function checkJoiningHost(conf: string, host: JoiningHost): Check[] {
   const { hasAuthkey, isMounted, name, paths, runsCorosync, version } = host;
   const title = 'It is a Proxmox VE host';
   if (version === null) return failIf('proxmox', title, `Proxmox VE is not installed on ${name}. Install it first.`);
@@ -54,7 +30,7 @@ export function checkJoiningHost(conf: string, host: JoiningHost, cluster: Clust
     );
   return [
     passOrFail('proxmox', title, null, `Proxmox VE ${version}.`),
-    passOrFail('guests', 'It has no guests', whyGuestsRefused(host, cluster), 'It has no VMs or containers.'),
+    checkGuests(name, host.guests),
     // Over SSH, pvecm calls addnode with --force: the new host would then take the place of a node with the same name.
     ...failIf(
       'name',

@@ -30,6 +30,8 @@ interface HostJoin {
   readonly memberAddress: string;
   /** All members that the app reaches, including the hosts that have joined before this one. */
   readonly members: readonly Member[];
+  /** These delete stale files. They run between the two backups, so that a rollback does not bring the files back. */
+  readonly cleanup: readonly HostStep[];
   /** Steps that run after the backups and before pvecm, such as those for SSH trust. */
   readonly preparation: readonly HostStep[];
 }
@@ -198,6 +200,7 @@ export function planHostJoin(join: HostJoin): HostStep[] {
   };
   return [
     backupStep(host, 'before-join', ['/etc/pve', '/etc/corosync']),
+    ...join.cleanup,
     database,
     ...join.preparation,
     ...(join.isCorosyncMasked ? [unmaskStep(host)] : []),

@@ -1,6 +1,6 @@
 /** Plans the join of standalone hosts to a Proxmox VE cluster. Each host runs "pvecm add", which logs in at a member over SSH. */
 import { model, parse } from '../../../../../agent/conf/index.ts';
-import { listed } from '../../../../../agent/conf/named-node.ts';
+import { listed, proxmoxName } from '../../../../../agent/conf/named-node.ts';
 import { couldNotReturn } from '../../../../../agent/conf/refusals/adopted.ts';
 import type { Check } from '../../../api.ts';
 import { TREE_CONF } from '../../../inspect/questions.ts';
@@ -16,18 +16,21 @@ import { absentOf, type Survey, type SurveyedNode } from '../survey.ts';
 import { describeLostComments, failIf, refuse } from './checks.ts';
 import { OWN_KEYS } from './clean-up.ts';
 import { planDisarm } from './disarm.ts';
-import { hasFolder, readHostState, type HostState } from './pve-contents.ts';
 import { predictConf, predictJoins, whyQuorumAtRisk } from './join-forecast.ts';
+import { hasFolder, listGuestPaths, readGuestFiles, readHostState, type HostState } from './pve-contents.ts';
 import { planRejoin, type KeysInUse } from './join-former-node.ts';
 import { describeHostLosses, findLostKeys } from './join-losses.ts';
 import { reportProgress } from './join-progress.ts';
 import { checkJoiningHost, checkVotes, whyLinksRefused } from './join-rules.ts';
+import { checkStaleHa, planStaleFiles } from './join-stale-files.ts';
+import { classifyGuests, type HostGuests } from './join-stale-guests.ts';
 import { planHostJoin } from './join-steps.ts';
 import { KEYS, KNOWN_HOSTS } from './leftovers.ts';
 import { planQDeviceRenewal } from './qdevice-renewal.ts';
 
 interface JoiningNode extends NewNode {
   readonly state: HostState;
+  readonly guests: HostGuests;
 }
 
 interface Cluster {
@@ -51,6 +54,25 @@ function whyNotWithAbsent(survey: Survey): string | null {
 async function checkSelfFencing(survey: Survey, nodes: readonly NewNode[]): Promise<Check[]> {
   const last = predictJoins(survey, nodes).at(-1);
   return last === undefined ? [] : checkWatchdogs({ ...survey, status: last.status }, last.step);
+}
+
+async function readJoiningNode(
+  node: NewNode,
+  { contents, member, survey }: Omit<Cluster, 'keys'>,
+): Promise<JoiningNode> {
+  const state = await readHostState(node.host);
+  const paths = listGuestPaths(state);
+  const originals = listGuestPaths(contents).filter(({ vmid }) => paths.some((guest) => guest.vmid === vmid));
+  const [onHost, inCluster] = await Promise.all([
+    readGuestFiles(node.host, paths),
+    readGuestFiles(member.host, originals),
+  ]);
+  const members = model(parse(survey.present)).nodelist.flatMap((entry) => proxmoxName(entry) ?? []);
+  const guests = classifyGuests(
+    { ...state, name: node.name, guests: onHost },
+    { ...contents, members, guests: inCluster },
+  );
+  return { ...node, state, guests };
 }
 
 async function readKeysInUse({ nodes, status }: Survey, joining: readonly JoiningNode[]): Promise<KeysInUse> {
@@ -82,6 +104,7 @@ async function planHost(cluster: Cluster, node: JoiningNode, earlier: readonly J
   const memberAddress = found ?? member.link.entry.address;
   const trust = await planSshTrust([{ from: host, to: member.host, address: memberAddress }]);
   const rejoin = planRejoin(member.host, name, contents, keys);
+  const staleFiles = planStaleFiles(host, state, node.guests.stale);
   const isRejoin = hasFolder(contents, name);
   const knownAs = isRejoin ? [...new Set([name, ...addresses.map(({ address }) => address)])] : [];
   const hostKeys = await planHostKeyRenewal(
@@ -98,7 +121,8 @@ async function planHost(cluster: Cluster, node: JoiningNode, earlier: readonly J
   };
   return {
     checks: [login, ...trust.checks, ...checkAccess(node, cluster), ...rejoin.checks],
-    losses: [...describeHostLosses(name, state, contents), ...rejoin.losses],
+    confirmations: staleFiles.confirmations,
+    losses: [...describeHostLosses(name, state, contents), ...staleFiles.losses, ...rejoin.losses],
     steps: planHostJoin({
       host,
       nodeId,
@@ -109,6 +133,7 @@ async function planHost(cluster: Cluster, node: JoiningNode, earlier: readonly J
       member,
       memberAddress,
       members: [...survey.nodes, ...earlier],
+      cleanup: staleFiles.steps,
       preparation: [...trust.steps, ...rejoin.steps, ...hostKeys],
     }),
   };
@@ -119,22 +144,25 @@ export const planProxmoxJoin: PlanJoin = async (fleet, clusterId, links, chosen 
   const { places, survey } = described;
   const { present } = survey;
   const outline = { places, apart: links.length > 1 ? ONE_BY_ONE : null };
-  const nodes = await Promise.all(
-    described.nodes.map(async (node) => ({ ...node, state: await readHostState(node.host) })),
-  );
   const [member] = survey.nodes;
   if (member === undefined) return { ...outline, ...refuse(described.checks) };
   const contents = await readHostState(member.host);
+  const nodes = await Promise.all(described.nodes.map((node) => readJoiningNode(node, { survey, member, contents })));
   const checks = [
     ...described.checks,
-    ...nodes.flatMap(({ facts, name, state }) => {
+    ...nodes.flatMap(({ facts, guests, name, state }) => {
       const host = {
         ...state,
+        guests,
         name,
         version: facts?.versions.proxmox ?? null,
         runsCorosync: facts?.running.corosync ?? false,
       };
-      return labelChecks(checkJoiningHost(present, host, contents), name, nodes.length);
+      return labelChecks(
+        [...checkJoiningHost(present, host), ...checkStaleHa(name, state, contents)],
+        name,
+        nodes.length,
+      );
     }),
     ...failIf('links', 'Every member has an address on every link', whyLinksRefused(present)),
   ];
@@ -170,7 +198,7 @@ export const planProxmoxJoin: PlanJoin = async (fleet, clusterId, links, chosen 
       ...(await checkSelfFencing(survey, nodes)),
       ...disarm.checks,
     ],
-    confirmations: qdevice.confirmations,
+    confirmations: [...parts.flatMap(({ confirmations }) => confirmations), ...qdevice.confirmations],
     losses: [...parts.flatMap(({ losses }) => losses), ...describeLostComments(present), ...qdevice.losses],
     tolerance: compareTolerance(present, after),
     health: guardHealth(survey, { after, joining: links }),

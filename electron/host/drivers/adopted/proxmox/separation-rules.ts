@@ -153,7 +153,7 @@ export function describeSeparationLosses(facts: SeparationFacts): string[] {
     ),
     ...when(
       foreign.length > 0,
-      `${name} keeps copies of the configuration files of the cluster's ${describeGuests(foreign)} in /etc/pve/nodes. It cannot join a cluster until you delete these copies. ${removal}`,
+      `${name} keeps copies of the configuration files of the cluster's ${describeGuests(foreign)} in /etc/pve/nodes. Do not destroy these guests on ${name}, because that would delete the cluster's disks. Joining this cluster again deletes the copies.`,
     ),
     `Root SSH logins still work in both directions between ${name} and ${listed(others)}. Edit /etc/pve/priv/authorized_keys on both sides: on the separated node, remove the cluster's keys; on the cluster, remove that node's keys.`,
     `${name} keeps a copy of the cluster's users, API tokens, backup jobs, storage passwords and CA key.`,

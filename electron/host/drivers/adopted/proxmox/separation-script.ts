@@ -4,7 +4,7 @@ import { until } from '../../../../../agent/os/wait.ts';
 import type { Say } from '../../../../../agent/procedure.ts';
 import { messageOf } from '../../../../../agent/result.ts';
 import { notConnected, type RemoteHost } from '../../../fleet/remote-host.ts';
-import { NODE_SHELL, SEPARATE_SHELL, STACK_SHELL } from '../../../node-scripts/scripts.ts';
+import { NODE_SHELL, SEPARATE_SHELL } from '../../../node-scripts/scripts.ts';
 import { BACKUP_DIRECTORY } from '../membership/backup.ts';
 import { TrialHost } from '../trial/trial-host.ts';
 
@@ -41,7 +41,7 @@ export async function runSeparationScript(link: RemoteHost, dropsHa: boolean, lo
     .replaceAll(/[-:]|\..*/g, '')
     .replace('T', '-');
   const directory = `${BACKUP_DIRECTORY}/${stamp}-separation-${randomBytes(3).toString('hex')}`;
-  const script = `${NODE_SHELL}${STACK_SHELL}${SEPARATE_SHELL}`;
+  const script = `${NODE_SHELL}${SEPARATE_SHELL}`;
   const start = `cd / && (umask 077 && mkdir -p ${directory}) && cat > ${directory}/separate.sh || exit 1
 [ "$(wc -c < ${directory}/separate.sh)" -eq ${Buffer.byteLength(script)} ] || { echo 'The script did not arrive completely.'; exit 1; }
 setsid sh ${directory}/separate.sh ${directory} ${dropsHa ? 'drop-ha' : ''} </dev/null >${directory}/log 2>&1 &
