@@ -3,10 +3,11 @@ import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { runProgram } from '../../os/run-program.ts';
+import { runProgram, tryProgram } from '../../os/run-program.ts';
 import { messageOf } from '../../result.ts';
 
 const ANSWER_S = 10;
+const KEY_TYPES = ['ed25519', 'ecdsa', 'rsa'];
 /** The ssh that the person would get. Its settings may run commands and look up names. */
 const AS_USER = { inheritsEnv: true, timeoutMs: 300_000 };
 
@@ -17,21 +18,37 @@ export interface PinnedKey {
   forget(): void;
 }
 
+interface HostKey {
+  readonly type: string;
+  readonly key: string;
+}
+
+/** ssh-keyscan exits with 1 when it has found no key. */
+async function scanKey(host: string, port: string, wanted: string): Promise<HostKey[]> {
+  const args = ['-T', String(ANSWER_S), '-t', wanted, '-p', port, host];
+  const { stdout } = await tryProgram('ssh-keyscan', args, AS_USER).catch((error: unknown) => {
+    throw new Error(`the host key of ${host} could not be read: ${messageOf(error)}`, { cause: error });
+  });
+  return stdout.split('\n').flatMap((line) => {
+    const [, type, key] = line.split(' ');
+    return line.startsWith('#') || type === undefined || key === undefined ? [] : [{ type, key }];
+  });
+}
+
 /** `target`: the arguments of ssh that name the server. Rejects when the server has no key with that fingerprint. */
 export async function pinHostKey(target: readonly string[], fingerprint: string): Promise<PinnedKey> {
   const wanted = digestOf(fingerprint);
   const { host, port } = await placeOf(target);
-  let scanned: string;
-  try {
-    scanned = await runProgram('ssh-keyscan', ['-T', String(ANSWER_S), '-p', port, host], AS_USER);
-  } catch (error) {
-    throw new Error(`the host key of ${host} could not be read: ${messageOf(error)}`, { cause: error });
+  const keys: HostKey[] = [];
+  // Each type takes a connection without a login, and sshd bans an address for too many of those.
+  for (const type of KEY_TYPES) {
+    keys.push(...(await scanKey(host, port, type)));
+    if (keys.some(({ key }) => sha256(key) === wanted)) break;
   }
-  const keys = scanned.split('\n').flatMap((line) => {
-    const [, type, key] = line.split(' ');
-    return line.startsWith('#') || type === undefined || key === undefined ? [] : [{ type, key }];
-  });
-  if (keys.length === 0) throw new Error(`no SSH server is responding at ${host}, port ${port}`);
+  if (keys.length === 0)
+    throw new Error(
+      `no SSH server is responding at ${host}, port ${port}. If sshd is running there, it may have banned this host for up to 10 minutes after failed logins`,
+    );
   const found = keys.find(({ key }) => sha256(key) === wanted);
   if (found === undefined) {
     const has = keys.map(({ type, key }) => `SHA256:${sha256(key)} (${type})`).join(', ');

@@ -1,5 +1,6 @@
 /** Runs scripts as root on another host through the system's ssh, and through sudo for other accounts. */
 import { spawn } from 'node:child_process';
+import { hintAtBan } from '../../os/ssh-ban.ts';
 import { asRootAfterGreeting, becomeRoot, refusalWords, skipGreeting } from '../../os/sudo.ts';
 import { askPassword } from '../terminal.ts';
 
@@ -43,6 +44,11 @@ export function rootAt(
   return async (script, input = '') => {
     const ssh = spawn('ssh', [...sshTarget(access), asRootAfterGreeting(script)]);
     let output = '';
+    let errors = '';
+    const showError = (text: string): void => {
+      errors += text;
+      process.stderr.write(text);
+    };
     const begun = skipGreeting(ssh.stdout).then(() => {
       ssh.stdout.setEncoding('utf8').on('data', (text: string) => (output += text));
     });
@@ -53,13 +59,15 @@ export function rootAt(
       ssh.once('close', resolve);
     });
     ended.catch(() => undefined);
-    const refusal = await becomeRoot(ssh, { password, onSaid: (text) => process.stderr.write(text) });
+    const refusal = await becomeRoot(ssh, { password, onSaid: showError });
     ssh.stderr.pipe(process.stderr, { end: false });
     ssh.stdin.end(input);
     const code = await ended;
     await begun;
     if (code === 0 && refusal === null) return output;
     if (code === 255) {
+      const ban = hintAtBan(errors);
+      if (ban !== null) throw new Error(`SSH login to ${member} failed: ${ban}.`);
       const other =
         member === host
           ? ` If root login is disabled on that host, specify a user with sudo rights: ${command} USER@${host}`

@@ -12,6 +12,7 @@ import { mustSucceed, startBound } from '../../os/bound-program.ts';
 import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
 import { jsonLines } from '../../os/json-lines.ts';
 import { DISK_JOB_MS, outputOf, type Ran, type Started } from '../../os/run-program.ts';
+import { hintAtBan } from '../../os/ssh-ban.ts';
 import { forAnyShell } from '../../os/sudo.ts';
 import { until, withinOr } from '../../os/wait.ts';
 import { Cancelled } from '../../procedure.ts';
@@ -200,6 +201,8 @@ export class Peers {
       reasons.push(said.message.includes(address) ? said.message : `${address}: ${said.message}`);
     }
     const reason = reasons.join('; ') || 'it has no address in corosync.conf';
+    const ban = hintAtBan(reason);
+    if (ban !== null) throw new Unreachable(node, `${reason}. ${ban}`);
     if (!KEYS_REFUSED.test(reason)) throw new Unreachable(node, reason);
     throw new Unreachable(node, `${reason.replace(/\.$/, '')}. Run "pvecm updatecerts" on ${node} and on this node`);
   }

@@ -1,24 +1,5 @@
 #!/bin/sh
-# Functions around "pvecm qdevice". Needs node.sh and stack.sh.
-
-# probe_tcp ADDRESS PORT: prints "open", "refused" or another reason.
-probe_tcp() {
-  # shellcheck disable=SC2016 # bash expands them.
-  output=$(limited 8 bash -c 'exec 3<>"/dev/tcp/$0/$1"' "$1" "$2" 2>&1)
-  case $?:$output in
-    0:*) echo open ;;
-    124:* | 137:*) echo 'no answer' ;;
-    *refused*) echo refused ;;
-    *) echo "$output" | sed -n '$s/.*: //p' ;;
-  esac
-}
-
-# try_login SSH_ARGUMENTS...: prints "ok", or the last line of the error. Changes no known_hosts file.
-try_login() {
-  if output=$(limited 20 ssh -n -o BatchMode=yes -o ConnectTimeout=10 -o StrictHostKeyChecking=yes -o UpdateHostKeys=no \
-    -o ControlMaster=no -o ControlPath=none "$@" true 2>&1)
-  then echo ok; else echo "${output:-no answer}" | tr -d '\r' | tail -n 1; fi
-}
+# Functions around "pvecm qdevice". Needs node.sh, stack.sh and ssh-trust.sh.
 
 # Prints the name and the address of each node that pmxcfs sees online.
 online_members() { limited 5 sed -n 's/^ *"\([^"]*\)": {.*"online": 1, "ip": "\([^"]*\)".*/\1 \2/p' /etc/pve/.members; }

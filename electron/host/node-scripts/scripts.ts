@@ -21,7 +21,8 @@ export const PCS_SHELL = readScript('pcs.sh');
 export const TIMER_SERVICE_SHELL = readScript('timer-service.sh');
 export const SSH_TRUST_SHELL = readScript('ssh-trust.sh');
 export const PROXMOX_DATABASE_SHELL = readScript('proxmox-database.sh');
-export const QDEVICE_SHELL = readScript('qdevice.sh');
+export const PROBE_TCP_SHELL = readScript('probe-tcp.sh');
+export const QDEVICE_SHELL = `${SSH_TRUST_SHELL}${PROBE_TCP_SHELL}${readScript('qdevice.sh')}`;
 export const STANDALONE_SHELL = `${STACK_SHELL}${readScript('standalone.sh')}`;
 export const SEPARATE_SHELL = `${STANDALONE_SHELL}${readScript('separate.sh')}`;
 

@@ -60,3 +60,18 @@ list_authorized_keys() {
   [ -e "$authorized_keys" ] || [ -L "$authorized_keys" ] || return 0
   limited 10 grep -v '^[[:space:]]*#' "$authorized_keys" || [ $? = 1 ]
 }
+
+# try_login SSH_ARGUMENTS...: prints "ok", "banned", or the last line of the error. Changes no known_hosts file.
+# Only with -v does ssh print the line that sshd sends to a banned address.
+try_login() {
+  if output=$(limited 40 ssh -v -n -o BatchMode=yes -o ConnectTimeout=15 -o StrictHostKeyChecking=yes -o UpdateHostKeys=no \
+    -o ControlMaster=no -o ControlPath=none "$@" true 2>&1)
+  then echo ok; return; fi
+  case $output in
+    *'Not allowed at this time'*) echo banned ;;
+    *) echo "$output" | tr -d '\r' | grep -vE '^(debug[0-9]:|OpenSSH_|Transferred:|Bytes per second:|Authenticated to )' | tail -n 1 | grep . || echo 'no answer' ;;
+  esac
+}
+
+# Prints the addresses of this host.
+list_own_addresses() { ip -o address show | awk '{ sub("/.*", "", $4); print $4 }'; }

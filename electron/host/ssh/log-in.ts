@@ -2,6 +2,7 @@
 import type { Duplex } from 'node:stream';
 import ssh2 from 'ssh2';
 import type { Client, ClientChannel, ConnectConfig, KexAlgorithm, NextAuthHandler, VerifyCallback } from 'ssh2';
+import { BAN_NOTICE, describeBan } from '../../../agent/os/ssh-ban.ts';
 import { quote } from '../../../agent/shell-word.ts';
 import { messageOf, err, ok, type Result } from '../../../agent/result.ts';
 import { type Attendant, Authentication } from './authentication.ts';
@@ -18,12 +19,13 @@ import {
   recordedTypes,
 } from './known-hosts.ts';
 import { CONNECTION_CLOSED, describeError, rejectedByPam, withNotes, type ConnectFailure } from './login-failures.ts';
+import { hasPenalties, penalties, PENALTY_MS } from './penalties.ts';
 import { runProxyCommand } from './proxy-command.ts';
 import type { Session, SharedSessions } from './sessions.ts';
 import { resolveWithSsh } from './ssh-program.ts';
 import { nameUnsafeForShells, type ResolvedTarget, type SshTarget } from './target.ts';
 import { resolveTarget } from './user-config.ts';
-import { extendLogin } from './wire.ts';
+import { extendLogin, readGreeting } from './wire.ts';
 import { planKeyReplacement } from './replace-host-key.ts';
 
 /** sshd closes a login after two minutes (sshd_config(5), LoginGraceTime). */
@@ -140,6 +142,7 @@ async function connect(
   const shared = options.isNewLogin === true && depth === 0 ? undefined : options.shared;
   const open = shared?.lend(target) ?? null;
   if (open !== null) return ok(open);
+  await waitForPenalty(target);
   const found = await routeTo(target, options, depth);
   if (!found.ok) return found;
   const route = found.value;
@@ -214,6 +217,20 @@ export const jumpWords = ({ user, address, port }: SshTarget): string =>
 const systemAgent = (): string | null =>
   process.env['SSH_AUTH_SOCK'] ?? (process.platform === 'win32' ? '//./pipe/openssh-ssh-agent' : null);
 
+const penaltyRoute = (target: ResolvedTarget): string => `${routeLabel(target) ?? ''} ${target.address} ${target.port}`;
+
+export const waitForPenalty = (target: ResolvedTarget): Promise<void> => penalties.wait(penaltyRoute(target));
+
+/** For a connection that has ended without a login. The host key tells which addresses belong to one server. */
+export function notePenalty(client: Client, target: ResolvedTarget, key: Buffer | null, ms: number): void {
+  if (hasPenalties(readGreeting(client))) penalties.add(penaltyRoute(target), ms, key?.toString('base64'));
+}
+
+export const describeConnectError = (client: Client, error: Error, target: ResolvedTarget): string =>
+  readGreeting(client).includes(BAN_NOTICE)
+    ? describeBan(target.address, 'your address')
+    : describeError(error, target);
+
 function logIn(
   target: ResolvedTarget,
   options: ConnectOptions,
@@ -232,8 +249,10 @@ function logIn(
   const course = new Authentication(target, { secrets, agent, attendant: options.attendant, waits, giveUp });
   const label = serverLabel(target);
   let keyFailure: ConnectFailure | null = null;
+  let hostKey: Buffer | null = null;
 
   const verifyKey = async (key: Buffer): Promise<boolean> => {
+    hostKey = key;
     // Read again: the key may have been added while the connection waited for the host to start.
     const files = knownHostsFor(target, options);
     const route = routeLabel(target);
@@ -272,7 +291,7 @@ function logIn(
     forceIPv6: target.family === 6,
   };
 
-  return new Promise((resolve) => {
+  const result = new Promise<Result<Session, ConnectFailure>>((resolve) => {
     let ended: (reason: string) => void = () => undefined;
     const closed = new Promise<string>((done) => (ended = done));
     let lastError: Error | null = null;
@@ -290,7 +309,11 @@ function logIn(
       } else if (!isLoggingIn || error.level === 'client-timeout') {
         // For ECONNRESET and similar errors during the login, the close event follows.
         const refused = error.code === 'ECONNREFUSED' && ({ refused: true } as const);
-        const failure = { kind: 'unreachable', reason: describeError(error, target), ...refused } as const;
+        const failure = {
+          kind: 'unreachable',
+          reason: describeConnectError(client, error, target),
+          ...refused,
+        } as const;
         resolve(err(keyFailure ?? course.brokenOff(failure)));
       }
       course.end();
@@ -318,6 +341,11 @@ function logIn(
     } catch (error) {
       resolve(err({ kind: 'unreachable', reason: messageOf(error) }));
     }
+  });
+  return result.then((session) => {
+    if (!session.ok)
+      notePenalty(client, target, hostKey, course.last === null ? PENALTY_MS.noauth : PENALTY_MS.authfail);
+    return session;
   });
 }
 

@@ -3,8 +3,18 @@ import type { Duplex } from 'node:stream';
 import ssh2 from 'ssh2';
 import { withinOr } from '../../../agent/os/wait.ts';
 import { err, ok, type Result } from '../../../agent/result.ts';
-import { type ConnectOptions, hostKeyOrder, KEY_EXCHANGES, routeTo, settingsOf } from './log-in.ts';
-import { closedConnection, describeError, nobodyThere } from './login-failures.ts';
+import {
+  type ConnectOptions,
+  describeConnectError,
+  hostKeyOrder,
+  KEY_EXCHANGES,
+  notePenalty,
+  routeTo,
+  settingsOf,
+  waitForPenalty,
+} from './log-in.ts';
+import { closedConnection, nobodyThere } from './login-failures.ts';
+import { PENALTY_MS } from './penalties.ts';
 import type { ResolvedTarget, SshTarget } from './target.ts';
 
 /** The key, or why there is none. `types` are requested first. The time limit holds for the route and for the server, each. */
@@ -14,6 +24,7 @@ export async function presentedKey(
   types: readonly string[],
 ): Promise<Result<Buffer, string>> {
   const silent = err(nobodyThere(`${target.address} port ${target.port}`));
+  await waitForPenalty(target);
   const routing = routeTo(target, options, 0);
   const route = await withinOr(routing, 2 * options.timeoutMs, null);
   const client = new ssh2.Client();
@@ -42,7 +53,7 @@ const exchangeKeys = (
   types: readonly string[],
 ): Promise<Result<Buffer, string>> =>
   new Promise((resolve) => {
-    client.on('error', (error) => resolve(err(describeError(error, target))));
+    client.on('error', (error) => resolve(err(describeConnectError(client, error, target))));
     client.on('close', () => resolve(err(closedConnection(`${target.address} port ${target.port}`))));
     client.connect({
       host: target.address,
@@ -51,6 +62,7 @@ const exchangeKeys = (
       readyTimeout: 0,
       algorithms: { kex: KEY_EXCHANGES, serverHostKey: hostKeyOrder(types) },
       hostVerifier: (key: Buffer) => {
+        notePenalty(client, target, key, PENALTY_MS.noauth);
         resolve(ok(key));
         return false;
       },

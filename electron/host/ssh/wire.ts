@@ -73,6 +73,9 @@ export function withSha512(key: ParsedKey): ParsedKey {
 
 /** The inner parts of ssh2 that send a login request and take its answer. */
 interface Protocol {
+  /** What the server has sent while its version is still missing. */
+  readonly _buffer?: Buffer;
+  readonly _remoteIdentRaw?: Buffer;
   readonly _kex: { readonly sessionID: Buffer };
   readonly _authsQueue: string[];
   readonly _packetRW: {
@@ -92,6 +95,12 @@ export interface LoginListener {
   wantsMore(methods: readonly string[], isPartial: boolean): void;
   /** A text of keyboard-interactive, which may come without any prompt (RFC 4256, 3.2). */
   told(text: string): void;
+}
+
+/** The server's version, or else what it has sent in its place. */
+export function readGreeting(client: Client): string {
+  const protocol = (client as Client & { readonly _protocol?: Protocol })._protocol;
+  return (protocol?._remoteIdentRaw ?? protocol?._buffer)?.toString('latin1') ?? '';
 }
 
 const USERAUTH_REQUEST = 50;

@@ -63,23 +63,21 @@ describe('the members’ addresses, as a new host sees them', () => {
   const expected = [1, 2, 3].map((id) => ({
     address: `10.0.0.${id}`,
     name: `pve${id}`,
-    keys: [`ssh-ed25519 KEY${id}`],
+    macs: [`02:00:00:00:00:0${id}`],
   }));
-  const keys = [1, 2, 3].map((id) => `key 10.0.0.${id} ssh-ed25519 KEY${id}`);
-  test('every member answers', () => assert.equal(reachResult('virt', keys.join('\n'), expected).state, 'pass'));
-  test('nobody, a refusal and another host are told apart', () => {
-    const output = [
-      'ssh 10.0.0.1 ssh: connect to host 10.0.0.1 port 22: No route to host',
-      'ssh 10.0.0.2 ssh: connect to host 10.0.0.2 port 22: Connection refused',
-      'ping 10.0.0.3',
-      'key 10.0.0.3 ssh-ed25519 STRANGER',
-    ];
-    const { state, detail } = reachResult('virt', output.join('\n'), expected);
-    assert.equal(state, 'fail');
-    assert.match(detail, /^No response from 10\.0\.0\.1, the address of pve1\./);
-    assert.match(detail, /A host responds at 10\.0\.0\.2, the address of pve2, but refuses SSH\./);
-    assert.match(detail, /A different host is responding at 10\.0\.0\.3: it does not have the SSH host key of pve3\./);
+  const all = [1, 2, 3].map((id) => `up 10.0.0.${id}\nmac 10.0.0.${id} 02:00:00:00:00:0${id}`).join('\n');
+  test('every member answers', () => assert.equal(reachResult('virt', all, expected, false).state, 'pass'));
+  test('nobody and another host are told apart', () => {
+    const output = 'up 10.0.0.2\nup 10.0.0.3\nmac 10.0.0.3 02:00:00:00:00:99';
+    const { state, detail } = reachResult('virt', output, expected, false);
+    assert.equal(state, 'warn');
+    assert.match(
+      detail,
+      /^No response from 10\.0\.0\.1, the address of pve1\. A different host may be responding at 10\.0\.0\.3/,
+    );
   });
+  test('proxy ARP is no fault when the link test has passed', () =>
+    assert.equal(reachResult('virt', all.replaceAll(/:0\d$/gm, ':99'), expected, true).state, 'pass'));
 });
 
 test('the plan of a removal names the guests that stay, and prints no command while the node is a member', () => {

@@ -1,6 +1,6 @@
 /**
- * Checks the network between joining hosts and the members. A ping does not tell which host answers at an address, so the SSH host keys
- * are compared too. Writes nothing anywhere.
+ * Checks the network between joining hosts and the members. It opens no connection to sshd, which would ban a host that does not
+ * log in. Writes nothing anywhere.
  */
 import { model, parse, type ConfNode } from '../../../../agent/conf/index.ts';
 import { messageOf } from '../../../../agent/result.ts';
@@ -10,6 +10,7 @@ import type { Check } from '../../api.ts';
 import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
 import { listSshHosts } from '../../network/ssh-probe/changed-links.ts';
 import { checkLinksOverSsh } from '../../network/ssh-probe/short-test.ts';
+import { PROBE_TCP_SHELL } from '../../node-scripts/scripts.ts';
 import type { Survey } from './survey.ts';
 import { TrialHost } from './trial/trial-host.ts';
 
@@ -17,88 +18,65 @@ export interface Expected {
   readonly address: string;
   /** The node that corosync.conf gives the address to. */
   readonly name: string;
-  /** The host keys that this node offers; empty where it could not be asked. */
-  readonly keys: readonly string[];
+  /** The MAC addresses of this node; empty where it could not be asked. */
+  readonly macs: readonly string[];
 }
 
-/** `refused`: a machine is there, and it refuses SSH. `other`: it has the host keys of another machine. */
-type Answering = 'expected' | 'refused' | 'other' | 'nobody';
+/** `other`: a host with another MAC address responds. */
+type Responder = 'expected' | 'other' | 'nobody';
 
-/** These options keep ssh(1) from adding a key or making a folder. */
-const KNOCK =
-  'ssh -F /dev/null -o BatchMode=yes -o ConnectTimeout=3 -o StrictHostKeyChecking=yes -o UserKnownHostsFile=/dev/null -o GlobalKnownHostsFile=/dev/null';
-
-const KEYS = 'ssh-keyscan -T 3';
-
-function knockScript(addresses: readonly string[]): string {
-  const targets = addresses.map(quote).join(' ');
-  return `for one in ${targets}; do (
-  ! ping -c 1 -W 2 "$one" >/dev/null 2>&1 || echo "ping $one"
-  said=$(limited 5 ${KNOCK} root@"$one" true 2>&1 </dev/null | tail -n 1)
-  echo "ssh $one $said"
+/** Prints "up ADDRESS" for each address that responds, and "mac ADDRESS MAC" for those on a local network. */
+const formatReachScript = (addresses: readonly string[]): string => `${PROBE_TCP_SHELL}
+for address in ${addresses.map(quote).join(' ')}; do (
+  ping -c 1 -W 2 "$address" >/dev/null 2>&1 || probe_tcp "$address" 22 | grep -qxE 'open|refused' || exit
+  echo "up $address"
+  ip=$(limited 5 getent ahosts -- "$address" | awk '{ print $1; exit }')
+  ip neighbour show to "\${ip:-$address}" 2>/dev/null | awk -v address="$address" '$4 == "lladdr" { print "mac", address, $5 }'
 ) & done
-wait
-limited 8 ${KEYS} ${targets} 2>/dev/null | sed 's/^/key /'
-exit 0`;
+wait`;
+
+function findResponder(output: string, { address, macs }: Expected): Responder {
+  const lines = output.split('\n').map((line) => line.split(' '));
+  const find = (kind: string) => lines.filter((words) => words[0] === kind && words[1] === address);
+  if (find('up').length === 0) return 'nobody';
+  const seen = find('mac').map(([, , mac = '']) => mac);
+  return seen.length > 0 && macs.length > 0 && !seen.some((mac) => macs.includes(mac)) ? 'other' : 'expected';
 }
 
-/** Reads the output of knockScript. */
-function whoAnswers(output: string, { address, keys }: Expected): Answering {
-  const lines = output.split('\n');
-  const after = (start: string): string[] =>
-    lines.flatMap((line) =>
-      line.startsWith(`${start} ${address} `) ? [line.slice(start.length + address.length + 2)] : [],
-    );
-  const seen = after('key').map(keyOf);
-  if (seen.length > 0 && keys.length > 0 && !seen.some((key) => keys.includes(key))) return 'other';
-  const said = after('ssh').join(' ');
-  if (seen.length > 0 || lines.includes(`ping ${address}`) || /host key|denied/i.test(said)) return 'expected';
-  return /refused/i.test(said) ? 'refused' : 'nobody';
-}
+const readMacs = (host: TrialHost): Promise<string[]> =>
+  host.shell('ip -o link show', 10_000).then(
+    (output) => output.match(/(?<=link\/\w+ )[\da-f:]+/g) ?? [],
+    () => [],
+  );
 
-/** `ssh-ed25519 AAAA...`, without a comment. */
-const keyOf = (line: string): string => line.split(' ').slice(0, 2).join(' ');
-
-async function keysOf(host: TrialHost): Promise<string[]> {
-  const said = await host.shell(`limited 5 ${KEYS} 127.0.0.1 2>/dev/null; exit 0`, 10_000).catch(() => '');
-  return said.split('\n').flatMap((line) => {
-    const [, ...key] = line.split(' ');
-    return key.length < 2 ? [] : [keyOf(key.join(' '))];
-  });
-}
-
-/** Adds the host keys of each node that can be asked to its addresses. */
-async function expectedAt({ nodes }: Pick<Survey, 'nodes'>, listed: readonly ConfNode[]): Promise<Expected[]> {
-  const keys = new Map(await Promise.all(nodes.map(async (node) => [node.nodeId, await keysOf(node.host)] as const)));
+async function listExpected({ nodes }: Pick<Survey, 'nodes'>, listed: readonly ConfNode[]): Promise<Expected[]> {
+  const macs = new Map(await Promise.all(nodes.map(async (node) => [node.nodeId, await readMacs(node.host)] as const)));
   return listed.flatMap(({ nodeId, name, addresses }) =>
     addresses.map(({ address }) => {
-      return { address, name: name ?? `node ${nodeId ?? 0}`, keys: keys.get(nodeId ?? 0) ?? [] };
+      return { address, name: name ?? `node ${nodeId ?? 0}`, macs: macs.get(nodeId ?? 0) ?? [] };
     }),
   );
 }
 
-async function reachCheck(cluster: string, host: TrialHost, expected: readonly Expected[]): Promise<Check> {
-  const addresses = expected.map(({ address }) => address);
-  return reachResult(cluster, await host.shell(knockScript(addresses), 60_000), expected);
-}
-
-const nobodyAt = (address: string, name = ''): string =>
-  `No response from ${address}${name === '' ? '' : `, the address of ${name}`}.`;
-
-const otherHostAt = (address: string, name: string): string =>
-  `A different host is responding at ${address}: it does not have the SSH host key of ${name}. Correct the address, or resolve the address conflict.`;
-
-const refusesSsh = (address: string, name = ''): string =>
-  `A host responds at ${address}${name === '' ? '' : `, the address of ${name},`} but refuses SSH.`;
-
-export function reachResult(cluster: string, output: string, expected: readonly Expected[]): Check {
+/** `hasPassedLinkTest`: the members themselves have received the host's packets, so another MAC address is that of a proxy. */
+export function reachResult(
+  cluster: string,
+  output: string,
+  expected: readonly Expected[],
+  hasPassedLinkTest: boolean,
+): Check {
   const check = { id: 'network', title: 'The host can reach the cluster members' };
-  const sentences = { expected: null, refused: refusesSsh, other: otherHostAt, nobody: nobodyAt };
-  const found = expected.map((one) => ({ ...one, answering: whoAnswers(output, one) }));
-  const faults = found.flatMap(({ address, answering, name }) => sentences[answering]?.(address, name) ?? []);
-  if (faults.length === 0) return { ...check, state: 'pass', detail: `Every address of ${cluster} is reachable.` };
-  const isWrong = found.some(({ answering }) => answering === 'other');
-  return { ...check, state: isWrong ? 'fail' : 'warn', detail: faults.join(' ') };
+  const faults = expected.flatMap((member) => {
+    const { address, name } = member;
+    const responder = findResponder(output, member);
+    if (responder === 'nobody') return `No response from ${address}, the address of ${name}.`;
+    return responder === 'other' && !hasPassedLinkTest
+      ? `A different host may be responding at ${address}: its MAC address does not belong to ${name}. Check for an address conflict.`
+      : [];
+  });
+  return faults.length === 0
+    ? { ...check, state: 'pass', detail: `Every address of ${cluster} is reachable.` }
+    : { ...check, state: 'warn', detail: faults.join(' ') };
 }
 
 export interface JoiningHost {
@@ -108,15 +86,18 @@ export interface JoiningHost {
   readonly addresses: readonly LinkAddress[];
 }
 
-async function checkHostKeys(survey: Survey, joining: readonly JoiningHost[]): Promise<Check[]> {
-  const expected = await expectedAt(survey, model(parse(survey.present)).nodelist);
+async function checkReach(survey: Survey, joining: readonly JoiningHost[], links: Promise<Check[]>): Promise<Check[]> {
+  const expected = await listExpected(survey, model(parse(survey.present)).nodelist);
+  const script = formatReachScript(expected.map(({ address }) => address));
   return Promise.all(
     joining.map(async ({ name, link: { ssh } }, index): Promise<Check> => {
       const id = index === 0 ? 'network' : `network-${index + 1}`;
       const title = `${joining.length === 1 ? 'It' : name} can reach the cluster members`;
       try {
         if (ssh === null) throw new Error(notConnected(name));
-        return { ...(await reachCheck(survey.view.name, new TrialHost(name, 0, ssh), expected)), id, title };
+        const output = await new TrialHost(name, 0, ssh).shell(script, 60_000);
+        const hasPassed = (await links).every(({ state }) => state === 'pass');
+        return { ...reachResult(survey.view.name, output, expected, hasPassed), id, title };
       } catch (error) {
         return { id, title, state: 'warn', detail: `This could not be tested: ${messageOf(error)}` };
       }
@@ -133,15 +114,12 @@ export async function checkJoinNetwork(
   const members = listSshHosts(survey.present, survey.nodes);
   const firstId = Math.max(0, ...members.map(({ id }) => id)) + 1;
   const hosts = joining.map(({ name, link, addresses }, at) => ({ id: firstId + at, name, ssh: link.ssh, addresses }));
-  const checks = await Promise.all([
-    checkHostKeys(survey, joining),
-    checkLinksOverSsh({
-      hosts: [...members, ...hosts],
-      conf: survey.present,
-      running: survey.running,
-      isTested: ({ from, to }) => from >= firstId || to >= firstId,
-      signal,
-    }),
-  ]);
-  return checks.flat();
+  const links = checkLinksOverSsh({
+    hosts: [...members, ...hosts],
+    conf: survey.present,
+    running: survey.running,
+    isTested: ({ from, to }) => from >= firstId || to >= firstId,
+    signal,
+  });
+  return [...(await checkReach(survey, joining, links)), ...(await links)];
 }

@@ -2,10 +2,12 @@
  * Plans the steps that let root of one host log in at another by key, as pvecm and crm need it. The app is root on both hosts,
  * so it needs no password, and it reads the host keys over its own authenticated connection.
  */
+import { describeBan } from '../../../../../agent/os/ssh-ban.ts';
 import { messageOf } from '../../../../../agent/result.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
 import type { Check } from '../../../api.ts';
-import { SSH_TRUST_SHELL } from '../../../node-scripts/scripts.ts';
+import { PROBE_TCP_SHELL, SSH_TRUST_SHELL } from '../../../node-scripts/scripts.ts';
+import { penalties, PENALTY_MS } from '../../../ssh/penalties.ts';
 import type { TrialHost } from '../trial/trial-host.ts';
 import type { HostAction, HostStep } from './procedure.ts';
 
@@ -146,20 +148,29 @@ echo "$name"; find_known_host "$name"`;
   };
 }
 
+/** Resolves to the output of try_login in ssh-trust.sh. `options`: further arguments of ssh. */
+export async function tryLogin(from: TrialHost, address: string, options = ''): Promise<string> {
+  const route = `${from.name} to ${address}`;
+  await penalties.wait(route);
+  const result = await runScript(from, `try_login ${options} ${quote(`root@${address}`)}`);
+  if (result !== 'ok' && result !== 'banned')
+    penalties.add(route, /denied|authentication/i.test(result) ? PENALTY_MS.authfail : PENALTY_MS.noauth);
+  return result;
+}
+
 function testLoginStep({ address, from, to }: Login): HostStep {
-  const options = ['BatchMode=yes', 'StrictHostKeyChecking=yes', 'ConnectTimeout=15', 'ControlPath=none'];
-  const command = `ssh ${options.map((option) => `-o ${option}`).join(' ')} ${quote(`root@${address}`)} true`;
   return {
     id: `test-login-${from.name}-${address}`,
     title: `Test the SSH login to ${to.name}`,
     where: from.name,
-    command,
-    run: () =>
-      from.shell(`limited 40 ${command} 2>&1 </dev/null`, STEP_MS).catch((error: unknown) => {
-        const advice = `Check that sshd on ${to.name} is reachable at that address, and allows root to log in by key.`;
-        const reason = splitLines(messageOf(error)).at(-1) ?? '';
-        throw new Error(`root@${from.name} cannot log in to ${address} (${reason}). ${advice}`, { cause: error });
-      }),
+    command: `ssh -o BatchMode=yes -o StrictHostKeyChecking=yes ${quote(`root@${address}`)} true`,
+    async run() {
+      const result = await tryLogin(from, address);
+      if (result === 'ok') return;
+      if (result === 'banned') throw new Error(describeBan(to.name, from.name));
+      const advice = `Check that sshd on ${to.name} is reachable at that address, and allows root to log in by key.`;
+      throw new Error(`root@${from.name} cannot log in to ${address} (${result}). ${advice}`);
+    },
   };
 }
 
@@ -203,18 +214,34 @@ export async function planHostKeyRenewal(logins: readonly Login[]): Promise<Host
 }
 
 /**
- * Resolves to the first of these addresses at which `from` sees a host key of `to`, or null. The address that the app uses may be
- * an alias, or lie behind a jump host.
+ * Resolves to the first of these addresses that belongs to `to`, and at which `from` reaches port 22, or null. The address that
+ * the app uses may be an alias, or lie behind a jump host. The login test checks the host key later: ssh-keyscan would get `from` banned.
  */
 export async function findSshAddress(
   from: TrialHost,
   to: TrialHost,
   addresses: readonly string[],
 ): Promise<string | null> {
-  const hostKeys = splitLines(await runScript(to, 'list_host_keys')).map(findKey);
+  const own = splitLines(await runScript(to, 'list_own_addresses'));
   for (const address of new Set(addresses)) {
-    const seen = await from.shell(`limited 20 ssh-keyscan -T 8 -- ${quote(address)} 2>/dev/null; exit 0`, STEP_MS);
-    if (splitLines(seen).some((line) => hostKeys.includes(findKey(line)))) return address;
+    const script = `${PROBE_TCP_SHELL}
+address=$(limited 10 getent ahosts -- ${quote(address)} | awk '{ print $1; exit }')
+case $address in '' | 127.* | ::1) exit 0 ;; esac
+! grep -qxF -e "$address" || probe_tcp "$address" 22`;
+    if ((await runScript(from, script, own)) === 'open') return address;
   }
   return null;
+}
+
+/** Whether a login by key can succeed, as far as the files tell. A failed login would count towards a ban. */
+export async function mayLogIn(from: TrialHost, address: string, to: TrialHost | null): Promise<boolean> {
+  const script = `name=$(known_hosts_name ${quote(address)})
+for known_hosts in $(ssh -G ${quote(`root@${address}`)} 2>/dev/null </dev/null | sed -n 's/^\(user\|global\)knownhostsfile //p' | sed 's|~/|/root/|g'); do
+  [ ! -e "$known_hosts" ] || ssh-keygen -F "$name" -f "$known_hosts" 2>/dev/null
+done
+exit 0`;
+  if ((await runScript(from, script)) === '') return false;
+  if (to === null) return true;
+  const publicKey = await readPublicKey(from).catch(() => null);
+  return publicKey !== null && isAuthorized(to, publicKey).catch(() => true);
 }

@@ -6,7 +6,8 @@ import { quote } from '../../../../../agent/shell-word.ts';
  * All nodes run it at the same time. Corosync has the ports of the ring, so no other socket can be opened there. A raw socket gets a
  * copy of each packet that has passed the firewall instead (raw(7)); its filter takes only empty datagrams. knet drops those without
  * a word (udp_transport_rx_is_data in libknet/transport_udp.c). Each comes from a new port, so it belongs to no known flow, and
- * sendto(2) fails with EPERM when the firewall does not let it out.
+ * sendto(2) fails with EPERM when the firewall does not let it out. A TCP handshake is reset before its last packet, as in
+ * node-scripts/probe-tcp.sh, so that sshd does not count it towards a ban.
  */
 // shellcheck skip: This is Perl.
 const PROBE = `use strict; use Socket qw(:all); use Fcntl; use Errno;
@@ -32,6 +33,8 @@ for my $flow (grep { $_->[0] eq 'send' && $_->[1] eq 'tcp' } @flows) {
   my (undef, @key) = @$flow;
   socket(my $socket, family($key[2]), SOCK_STREAM, 0) or die "socket: $!\\n";
   fcntl($socket, F_SETFL, O_NONBLOCK);
+  setsockopt($socket, IPPROTO_TCP, 12, 0);
+  setsockopt($socket, SOL_SOCKET, SO_LINGER, pack('ii', 1, 0));
   $opening{"@key"} = [$socket, place(@key[2, 3])];
 }
 for (1 .. $rounds) {
@@ -42,14 +45,17 @@ for (1 .. $rounds) {
     if (defined send($socket, '', 0, place(@key[2, 3]))) { $said{"sent @key"} = 1 }
     elsif ($!{EPERM}) { $said{"denied @key"} = 1 }
   }
-  for my $key (keys %opening) {
-    my ($socket, $place) = @{$opening{$key}};
-    my $isOpen = connect($socket, $place) || $!{EISCONN};
-    next if !$isOpen && ($!{EINPROGRESS} || $!{EALREADY});
-    $said{($isOpen ? 'open' : $!{ECONNREFUSED} ? 'refused' : 'silent') . " $key"} = 1;
-    delete $opening{$key};
+  for (1 .. 10) {
+    for my $key (keys %opening) {
+      my ($socket, $place) = @{$opening{$key}};
+      my $isOpen = connect($socket, $place) || $!{EISCONN};
+      next if !$isOpen && ($!{EINPROGRESS} || $!{EALREADY});
+      $said{($isOpen ? 'open' : $!{ECONNREFUSED} ? 'refused' : 'silent') . " $key"} = 1;
+      close $socket;
+      delete $opening{$key};
+    }
+    select undef, undef, undef, 0.025;
   }
-  select undef, undef, undef, 0.25;
   for (@ears) {
     my ($ear, $to) = @$_;
     while (my $peer = recv($ear, my $packet, 128, MSG_DONTWAIT)) {

@@ -2,6 +2,7 @@
 import type { LinkAddress } from '../../../../../agent/changes/join/new-node.ts';
 import { model, parse } from '../../../../../agent/conf/index.ts';
 import { proxmoxName } from '../../../../../agent/conf/named-node.ts';
+import { hintAtBan } from '../../../../../agent/os/ssh-ban.ts';
 import { fullSentence } from '../../../../../agent/procedure.ts';
 import { messageOf } from '../../../../../agent/result.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
@@ -156,7 +157,9 @@ case $? in 124 | 137) echo 'error: pvecm did not finish within ${PVECM_S} s' ;; 
   const lines = output.split('\n').filter((line) => line.trim() !== '');
   for (const line of lines) log(line);
   if (/successfully added node/.test(output)) return null;
-  return findPvecmError(output) ?? lines.at(-1) ?? 'no output';
+  const reason = findPvecmError(output) ?? lines.at(-1) ?? 'no output';
+  const ban = hintAtBan(output);
+  return ban === null ? reason : `${fullSentence(reason)} ${ban}`;
 }
 
 /** The host stays in the cluster once it has the cluster's files, because HA may use it from then on. */

@@ -1,8 +1,11 @@
 /** Asks the nodes and the QDevice host what qdevice-rules.ts needs. Changes nothing. */
 import { familyOf } from '../../../../../agent/conf/address.ts';
+import { describeBan } from '../../../../../agent/os/ssh-ban.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
 import type { Check } from '../../../api.ts';
 import { QDEVICE_SHELL, STACK_SHELL } from '../../../node-scripts/scripts.ts';
+import { penalties, PENALTY_MS } from '../../../ssh/penalties.ts';
+import { mayLogIn, tryLogin } from '../membership/ssh-trust.ts';
 import type { TrialHost } from '../trial/trial-host.ts';
 import { withoutDomain } from './former-nodes.ts';
 import { checkMemberLogins, QNETD_PORT, readQnetd, type ProbeResult, type Qnetd } from './qdevice-rules.ts';
@@ -23,17 +26,25 @@ export const askQnetd = async (server: TrialHost): Promise<Qnetd> =>
 export const probeQnetdPort = (hosts: readonly TrialHost[], address: string): Promise<ProbeResult[]> =>
   askEach(hosts, `probe_tcp ${quote(address)} ${QNETD_PORT}`);
 
-export const tryMemberLogins = async (from: TrialHost, nodes: readonly TrialHost[]): Promise<Check> =>
-  checkMemberLogins(
-    from.name,
-    nodes.map(({ name }) => withoutDomain(name)),
-    await runQDeviceShell(from, 'try_member_logins'),
-  );
+export async function tryMemberLogins(from: TrialHost, nodes: readonly TrialHost[]): Promise<Check> {
+  const route = `${from.name} to the members`;
+  await penalties.wait(route);
+  const names = nodes.map(({ name }) => withoutDomain(name));
+  const check = checkMemberLogins(from.name, names, await runQDeviceShell(from, 'try_member_logins'));
+  if (check.state === 'fail') penalties.add(route, PENALTY_MS.authfail);
+  return check;
+}
 
-/** Finds a node whose root can log in to this address with the key that pvecm uses. */
-export async function findTrustedNode(hosts: readonly TrialHost[], address: string): Promise<TrialHost | null> {
+/** Finds a node whose root can log in to this address with the key that pvecm uses. `server`: null unless the app has that host. */
+export async function findTrustedNode(
+  hosts: readonly TrialHost[],
+  address: string,
+  server: TrialHost | null,
+): Promise<TrialHost | null> {
   for (const host of hosts) {
-    const result = await runQDeviceShell(host, `try_login -i /root/.ssh/id_rsa ${quote(`root@${address}`)}`);
+    if (!(await mayLogIn(host, address, server))) continue;
+    const result = await tryLogin(host, address, '-i /root/.ssh/id_rsa');
+    if (result === 'banned') throw new Error(describeBan(address, host.name));
     if (result === 'ok') return host;
   }
   return null;

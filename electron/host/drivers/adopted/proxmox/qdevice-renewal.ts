@@ -46,8 +46,6 @@ async function planLogin(
   [first, ...others]: readonly [TrialHost, ...TrialHost[]],
   address: string,
 ): Promise<Partial<Preparation> & { readonly runner: TrialHost }> {
-  const trusted = await findTrustedNode([first, ...others], address);
-  if (trusted !== null) return { runner: trusted };
   const server = fleet
     .hosts()
     .map(({ id }) => fleet.host(id))
@@ -55,8 +53,11 @@ async function planLogin(
       ({ entry, report, ssh }) =>
         ssh !== null && [entry, ...(report?.addresses ?? [])].some((known) => isSameAddress(known.address, address)),
     );
-  if (server !== undefined && server.ssh !== null && fleet.refusal(server.id) === null)
-    return { runner: first, ...(await prepareLogin(first, new TrialHost(server.entry.name, 0, server.ssh), address)) };
+  const host = server === undefined || server.ssh === null ? null : new TrialHost(server.entry.name, 0, server.ssh);
+  const trusted = await findTrustedNode([first, ...others], address, host);
+  if (trusted !== null) return { runner: trusted };
+  if (server !== undefined && host !== null && fleet.refusal(server.id) === null)
+    return { runner: first, ...(await prepareLogin(first, host, address)) };
   const reason = `No remaining node can log in to the QDevice host ${address}. pvecm needs this access to set up the QDevice again. Add that host to this app, run "ssh-copy-id root@${address}" on ${first.name}, or remove the QDevice first.`;
   return { runner: first, checks: failIf('qdevice-login', 'SSH login to the QDevice host', reason) };
 }

@@ -2,6 +2,7 @@
 import { cmapOf, model, parse } from '../../../../../agent/conf/index.ts';
 import { listed, proxmoxName } from '../../../../../agent/conf/named-node.ts';
 import { counted, hasOrHave, isOrAre } from '../../../../../agent/counted.ts';
+import { describeBan } from '../../../../../agent/os/ssh-ban.ts';
 import type { Check, Confirmation } from '../../../api.ts';
 import { failIf, passOrFail } from './checks.ts';
 
@@ -106,7 +107,7 @@ export function checkQnetd(server: string, { clusters, hasTlsOff }: Qnetd, clust
 
 export interface ProbeResult {
   readonly node: string;
-  /** The output of probe_tcp or try_login in qdevice.sh. */
+  /** The output of probe_tcp or try_login in node-scripts. */
   readonly result: string;
 }
 
@@ -134,12 +135,15 @@ export function checkMemberLogins(from: string, nodes: readonly string[], output
   const failures = nodes
     .map((node) => ({ node, result: results.get(node) ?? 'not online in /etc/pve/.members' }))
     .filter(({ result }) => result !== 'ok');
+  const banning = failures.flatMap(({ node, result }) => (result === 'banned' ? node : []));
+  const reason =
+    banning.length > 0
+      ? describeBan(listed(banning), from)
+      : `pvecm on ${from} cannot log in to ${describeFailures(failures)}. Run "pvecm updatecerts" on each of these nodes and on ${from}.`;
   return passOrFail(
     'qdevice-member-logins',
     'SSH between the nodes',
-    failures.length === 0
-      ? null
-      : `pvecm on ${from} cannot log in to ${describeFailures(failures)}. Run "pvecm updatecerts" on each of these nodes and on ${from}.`,
+    failures.length === 0 ? null : reason,
     `pvecm on ${from} can log in to every node.`,
   );
 }

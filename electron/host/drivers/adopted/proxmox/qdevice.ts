@@ -68,7 +68,7 @@ async function planAddition(fleet: Fleet, clusterId: string, server: RemoteHost)
 
   const [qnetd, trusted, withCertificates] = await Promise.all([
     askQnetd(host),
-    findTrustedNode(nodes, address),
+    findTrustedNode(nodes, address, host),
     findHostsWithCertificates(nodes),
   ]);
   const runner = trusted ?? first;
