@@ -170,6 +170,15 @@ describe('the fencing delays of crmsh', () => {
       'crm_resource --resource power --set-parameter pcmk_delay_max --parameter-value 30s',
     ]);
   });
+
+  test('a rollback also restores the properties that crmsh 5.1 has replaced by their fencing-* names', () => {
+    const changed = readCib({ 'fencing-timeout': '119', 'fencing-watchdog-timeout': '70' });
+    assert.deepEqual(settings.findChanges(changed, readCib({ 'stonith-timeout': '60' })).map(settings.toCommand), [
+      'crm_attribute --type crm_config --name stonith-timeout --update 60',
+      'crm_attribute --type crm_config --name fencing-timeout --delete',
+      'crm_attribute --type crm_config --name fencing-watchdog-timeout --delete',
+    ]);
+  });
 });
 
 describe('a removal with crmsh', () => {

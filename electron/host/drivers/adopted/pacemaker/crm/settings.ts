@@ -16,7 +16,12 @@ interface SettingChange extends Setting {
   readonly from: string | null;
 }
 
-const PROPERTIES = ['no-quorum-policy', 'priority-fencing-delay', 'stonith-timeout', 'stonith-watchdog-timeout'];
+/** With Pacemaker 3.0.2 and later, crmsh 5.1 writes the fencing-* names, and deletes the stonith-* ones that they replace. */
+const PROPERTIES = [
+  'no-quorum-policy',
+  'priority-fencing-delay',
+  ...['timeout', 'watchdog-timeout', 'enabled'].flatMap((name) => [`stonith-${name}`, `fencing-${name}`]),
+];
 const PAIR_DELAY_S = 30;
 
 /** `cib`: the output of `cibadmin --query`. */
