@@ -13,10 +13,10 @@ export interface SimulatedResource {
 /** The copies of a clone have the same id, or their number behind a colon. */
 const idOf = (copy: string): string => copy.replace(/:\d+$/, '');
 
-/** The resources before or after the transition, by their ids. Throws when the answer has no such section. */
+/** The resources before or after the transition, by their ids; `resources` is crm_mon's section. Throws when the answer has no such section. */
 export function resourcesIn(
   answer: Element,
-  section: 'cluster_status' | 'revised_cluster_status',
+  section: 'cluster_status' | 'revised_cluster_status' | 'resources',
 ): ReadonlyMap<string, SimulatedResource> {
   const status = childOf(answer, section);
   if (status === null) throw new Error(`the output of crm_simulate has no ${section}`);

@@ -210,6 +210,7 @@ ${PACEMAKER_AT_REST}`);
     assert.equal(failuresOf(plan), '');
     assert.match(plan.losses.join('\n'), /Rules that refer to hp3 .*: not-hp3\.\nFence devices .*: power\./);
     assert.match((await finish(app.api.removeNodes(id, [3], false))).error ?? '', /^Confirm this first: Stop dongle,/);
+    assert.match((await app.api.planRemoval(id, [3]))?.sentences.join() ?? '', /two_node: 1 will be set/);
     const answers = { confirmed: plan.confirmations.map((confirmation) => confirmation.id), passwords: {} };
     const blocked = '/var/lib/ringmaster-trial';
     await hp2.run(

@@ -113,19 +113,25 @@ export function planHostJoin(join: HostJoin): HostStep[] {
   );
   const members: [TrialHost, ...TrialHost[]] = [seed.host, ...others.map((member) => member.host)];
   // A running node that vanishes from the node list looks lost. Pacemaker would block until it is fenced.
-  const waitUntilLeft = scriptStep(seed.host, {
-    id: `left-${name}`,
-    title: `Wait until ${name} has left`,
-    command: null,
-    script: `wait_until_left ${quote(name)} && rm -rf ${CRM_LOCK}`,
-  });
+  const waitUntilLeft = (member: TrialHost): HostAction =>
+    scriptStep(member, {
+      id: `left-${name}`,
+      title: `Wait until ${name} has left`,
+      command: null,
+      script: `wait_until_left ${quote(name)} && rm -rf ${CRM_LOCK}`,
+    });
   const restoreMembers: HostAction = chainActions(
     {
       id: `undo-members-${name}`,
       title: 'Restore the saved files on the existing cluster nodes and reload corosync.conf',
       where: seed.host.name,
     },
-    [waitUntilLeft, ...onMembers.map(({ restore }) => restore), reloadStep(`undo-reload-${name}`, members)],
+    members,
+    (survivors) => [
+      waitUntilLeft(survivors[0]),
+      ...onMembers.map(({ restore }) => restore),
+      reloadStep(`undo-reload-${name}`, survivors),
+    ],
   );
   const timeoutS = JOIN_S + Math.ceil(startTimeoutMs / 1000);
   return [

@@ -82,7 +82,7 @@ async function planWithCrm({ cib, guards, leaving, settings, staying }: Removal)
   const from = runner.host;
   const trust = await planSshTrust(listLoginsOf(runner, [...others, ...leaving]));
   const removals = leaving.flatMap((node, index) =>
-    planNodeRemoval(node, cib, [from, ...[...others, ...leaving.slice(index + 1)].map(({ host }) => host)]),
+    planNodeRemoval(node, { cib, guards }, [from, ...[...others, ...leaving.slice(index + 1)].map(({ host }) => host)]),
   );
   const [saveCib, ...backups] = guards.steps.backup;
   return {
@@ -108,7 +108,7 @@ async function planWithCrm({ cib, guards, leaving, settings, staying }: Removal)
 /** `members`: the nodes that remain after this one has left. The first one runs crmsh. */
 function planNodeRemoval(
   { crm, host }: CrmHost,
-  cib: string,
+  { cib, guards }: Pick<Removal, 'cib' | 'guards'>,
   members: readonly [TrialHost, ...TrialHost[]],
 ): HostStep[] {
   const { name } = host;
@@ -124,19 +124,20 @@ function planNodeRemoval(
   ].filter((command) => !command.endsWith(' '));
   const entry = allIn(readXml(cib, 'The CIB'), 'node').find((node) => valueOf(node, 'uname') === name);
   // The entry has the node's attributes, such as standby. The node is first recorded as down, so that it is not fenced.
-  const restoreEntry = scriptStep(members[0], {
-    id: `entry-${name}`,
-    title: `Restore the entry of ${name} in the CIB if crmsh has deleted it`,
-    command: null,
-    script: `limited 30 cibadmin --query --scope nodes | grep -qF ${quote(`uname="${name}"`)} ||
+  const restoreEntry = (member: TrialHost): HostStep =>
+    scriptStep(member, {
+      id: `entry-${name}`,
+      title: `Restore the entry of ${name} in the CIB if crmsh has deleted it`,
+      command: null,
+      script: `limited 30 cibadmin --query --scope nodes | grep -qF ${quote(`uname="${name}"`)} ||
   { ${formatHold(name, host.nodeId, ['status'])} 2>&1 && put_in_cib nodes ${quote(String(entry))}; }`,
-  });
+    });
   const start = scriptStep(host, {
     id: `start-${name}`,
     title: 'Start the cluster services again',
     command: null,
     script: `{ ${commands.join(' && ')}; } 2>&1`,
-    timeoutMs: STOP_MS,
+    timeoutMs: STOP_MS + guards.startDelayMs,
   });
   return [
     ...saved.map(({ backup }) => backup),
@@ -147,12 +148,16 @@ function planNodeRemoval(
         command: `crm cluster remove -y -c ${quote(name)}`,
         timeoutS: STOP_MS / 1000,
       }),
-      undo: chainActions({ id: `undo-crm-remove-${name}`, title: `Return ${name} to the cluster`, where: name }, [
-        ...saved.map(({ restore }) => restore),
-        reloadStep(`undo-reload-${name}`, members),
-        restoreEntry,
-        start,
-      ]),
+      undo: chainActions(
+        { id: `undo-crm-remove-${name}`, title: `Return ${name} to the cluster`, where: name },
+        members,
+        (survivors) => [
+          ...saved.map(({ restore }) => restore),
+          reloadStep(`undo-reload-${name}`, survivors),
+          restoreEntry(survivors[0]),
+          start,
+        ],
+      ),
     },
     { ...reloadStep(`reload-${name}`, members), commits: true },
     // Without csync2, crmsh 5.0 copies the new file to the removed node too. Every version leaves Pacemaker enabled there.

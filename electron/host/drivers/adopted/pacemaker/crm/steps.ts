@@ -4,6 +4,7 @@ import { quote } from '../../../../../../agent/shell-word.ts';
 import { backupStep } from '../../membership/backup.ts';
 import type { HostAction, HostStep } from '../../membership/procedure.ts';
 import type { Login } from '../../membership/ssh-trust.ts';
+import { restoreOnSurvivors } from '../../membership/survivors.ts';
 import type { TrialHost } from '../../trial/trial-host.ts';
 import { queryCib } from '../membership/standby-steps.ts';
 import type { CrmHost } from './facts.ts';
@@ -84,19 +85,22 @@ done`;
   };
 }
 
-/** One rollback step that performs several actions in order, and stops at the first failure. */
+/** One rollback step that performs several actions in order on the members that respond, and stops at the first failure. */
 export const chainActions = (
   step: Pick<HostAction, 'id' | 'title' | 'where'>,
-  actions: readonly HostAction[],
+  members: readonly TrialHost[],
+  listActions: (survivors: readonly [TrialHost, ...TrialHost[]]) => readonly HostAction[],
 ): HostAction => ({
   ...step,
   command: null,
-  async run(context) {
-    for (const action of actions) {
-      context.log(`${action.where}: ${action.title}`);
-      await action.run(context);
-    }
-  },
+  run: (context) =>
+    restoreOnSurvivors(members, async (survivors) => {
+      const missing = members.flatMap((host) => (survivors.includes(host) ? [] : host.name));
+      for (const action of listActions(survivors).filter(({ where }) => !missing.includes(where))) {
+        context.log(`${action.where}: ${action.title}`);
+        await action.run(context);
+      }
+    }),
 });
 
 /**

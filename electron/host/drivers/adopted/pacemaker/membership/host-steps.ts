@@ -1,9 +1,12 @@
 /** The steps of a join that run on the new host, whichever tool adds it. */
+import { configVersionOf, model, parse } from '../../../../../../agent/conf/index.ts';
 import { listed } from '../../../../../../agent/conf/named-node.ts';
 import { quote } from '../../../../../../agent/shell-word.ts';
-import { MEMBERSHIP_SHELL } from '../../../../node-scripts/scripts.ts';
+import { LOCAL_CONF } from '../../../../inspect/questions.ts';
+import { MEMBERSHIP_SHELL, PCS_SHELL } from '../../../../node-scripts/scripts.ts';
 import { backupStep } from '../../membership/backup.ts';
 import type { HostAction, HostStep } from '../../membership/procedure.ts';
+import { findSurvivors } from '../../membership/survivors.ts';
 import type { TrialHost } from '../../trial/trial-host.ts';
 import { PACEMAKER_STOP_S } from '../stop-shell.ts';
 
@@ -106,4 +109,26 @@ export function setBootStep(host: TrialHost, enabled: readonly string[]): HostSt
     command: commands.join(' && '),
     script: setBootScript(enabled),
   });
+}
+
+/** In base64, because the output of a script loses the white space at its ends. */
+const readConf = async (host: Pick<TrialHost, 'shell'>): Promise<string> =>
+  Buffer.from(await host.shell(`base64 ${LOCAL_CONF}`, STEP_MS), 'base64').toString();
+
+/**
+ * For the rollback of a removal. The members' file may have a higher config_version by now. Corosync would exit with the older
+ * one, and could leave a ghost member behind. So the node gets the members' file first, and stays stopped if that does not list it.
+ */
+export async function refreshConf(
+  host: Pick<TrialHost, 'name' | 'nodeId' | 'shell'>,
+  members: readonly Pick<TrialHost, 'name' | 'shell'>[],
+): Promise<void> {
+  const [member] = await findSurvivors(members);
+  const [current = '', own = ''] = await Promise.all([member, host].map((node) => readConf(node)));
+  if (!model(parse(current)).nodelist.some(({ nodeId }) => nodeId === host.nodeId))
+    throw new Error(
+      `corosync.conf on ${member.name} no longer lists ${host.name}, so ${host.name} stays stopped. Run the removal again, or join it again.`,
+    );
+  if ((configVersionOf(own) ?? 0) < (configVersionOf(current) ?? 0))
+    await host.shell(`${PCS_SHELL}\nrestore_corosync_conf`, STEP_MS, current);
 }

@@ -14,9 +14,9 @@ import { absentOf, digestOf, surveyCluster, type Survey } from '../../survey.ts'
 import type { TrialHost } from '../../trial/trial-host.ts';
 import { firstMissing, until } from '../../wait.ts';
 import { checkConfChange, planConfTrial } from './conf-trial.ts';
-import { CLUSTER_FILES, scriptStep, STACK_UNITS, STOP_MS, stopStackStep } from './host-steps.ts';
+import { CLUSTER_FILES, refreshConf, scriptStep, STACK_UNITS, STOP_MS, stopStackStep } from './host-steps.ts';
 import { predictRemoval } from './predict-conf.ts';
-import { prepareRemovalGuards, type RemovalGuards } from './removal-guards.ts';
+import { prepareRemovalGuards, type RemovalGuards, type Restart } from './removal-guards.ts';
 
 /** Corosync notices a clean stop within a second, and a dead node after up to 17 s (measured on nine nodes). */
 const GONE_MS = 30_000;
@@ -56,7 +56,7 @@ export async function planOwnRemovalParts(fleet: Fleet, guards: RemovalGuards): 
     health: guards.health,
     steps: [
       ...steps.backup,
-      ...reachable.map(stopNodeStep),
+      ...reachable.map((host) => stopNodeStep(host, guards)),
       waitGoneStep(guards),
       trial.install,
       trial.confirm,
@@ -80,7 +80,7 @@ function planConf(survey: Survey, nodeIds: readonly number[]): Result<ApplyPlan,
 }
 
 /** The boot settings stay until the removal is final, so the rollback only starts what was running. */
-function stopNodeStep(host: TrialHost): HostStep {
+export function stopNodeStep(host: TrialHost, { startDelayMs, staying }: Restart): HostStep {
   const { name } = host;
   let running: string[] = [];
   return {
@@ -97,11 +97,14 @@ function stopNodeStep(host: TrialHost): HostStep {
       title: `Start the cluster services on ${name} again`,
       where: name,
       command: null,
-      run: () =>
-        host.shell(
-          `${MEMBERSHIP_SHELL}\nfor unit in ${running.join(' ')}; do start_and_check "$unit" 120 || exit; done`,
-          START_MS,
-        ),
+      async run() {
+        await refreshConf(
+          host,
+          staying.map((node) => node.host),
+        );
+        const script = `for unit in ${running.join(' ')}; do start_and_check "$unit" ${120 + Math.ceil(startDelayMs / 1000)} || exit; done`;
+        await host.shell(`${MEMBERSHIP_SHELL}\n${script}`, START_MS + startDelayMs);
+      },
     },
   };
 }

@@ -35,7 +35,7 @@ export function checkTwoNode(before: string, after: string, cib: string | null):
   if (model(parse(before)).quorum.twoNode || !model(parse(after)).quorum.twoNode) return [];
   const check = { id: 'two-node', title: 'A two-node cluster remains quorate when one node fails' };
   const detail =
-    'two_node is set: either node keeps quorum alone. After a full shutdown, both nodes must start before there is quorum.';
+    'two_node: 1 will be set in corosync.conf: either node keeps quorum alone. After a full shutdown, both nodes must start before there is quorum.';
   return cib !== null && fencingKind(readConfiguration(cib)) !== 'none'
     ? [{ ...check, state: 'pass', detail }]
     : [

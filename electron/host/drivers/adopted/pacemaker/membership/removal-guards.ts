@@ -17,7 +17,7 @@ import { compareTolerance } from '../../membership/tolerance.ts';
 import { checkWatchdogs } from '../../self-fencing.ts';
 import { absentOf, surveyCluster, whyNotChanged, type Survey, type SurveyedNode } from '../../survey.ts';
 import { CIB_DIRECTORY, CLUSTER_FILES, scriptStep } from './host-steps.ts';
-import type { PacemakerTool } from './member-facts.ts';
+import { askStack, type PacemakerTool } from './member-facts.ts';
 import { predictRemoval } from './predict-conf.ts';
 import { checkRemovalQuorum, checkTwoNode } from './quorum-checks.ts';
 import { forecastResources, unknownForecast } from './resource-forecast.ts';
@@ -40,12 +40,19 @@ export interface RemovalGuards extends Pick<ProcedurePlan, 'checks' | 'confirmat
   /** corosync.conf after the removal. */
   readonly after: string;
   readonly removal: PreparedRemoval['removal'];
+  /** For how long sbd may hold up Pacemaker when a rollback starts a leaving node again (SBD_DELAY_START). */
+  readonly startDelayMs: number;
   readonly health: HealthGuard;
   /** In this order. The nodes are stopped and removed after `backup`. */
   readonly steps: Readonly<Record<'backup' | 'forget' | 'clear', readonly HostStep[]>>;
 }
 
-const SIMULATE_MS = 150_000;
+/** What the rollback needs to start a leaving node again. */
+export interface Restart extends Pick<RemovalGuards, 'startDelayMs'> {
+  readonly staying: readonly Pick<SurveyedNode, 'host'>[];
+}
+
+const SIMULATE_MS = 180_000;
 const FORGET_MS = 180_000;
 
 export async function prepareRemovalGuards(
@@ -72,22 +79,31 @@ export async function prepareRemovalGuards(
   const forecast = await pacemaker
     ?.shell(`${MEMBERSHIP_SHELL}\nsimulate_without ${ids.join(' ')} 2>/dev/null`, SIMULATE_MS)
     .then((output) => forecastResources(output, leaving))
-    .catch((error: unknown) => unknownForecast(messageOf(error).slice(0, 200)));
+    .catch((error: unknown) => unknownForecast(messageOf(error).slice(0, 200), leaving));
   const clusterSbd = findClusterSbd(survey.nodes.map(({ facts }) => facts.sbd ?? null));
   // Dropping a dead node from the list makes the cluster no more fragile than it is, but pcs refuses that too.
   const needsTieBreaker = tool === 'pcs' || leaving.some(({ state }) => state === 'member');
   const reachable = leaving.flatMap(({ node }) => node ?? []);
   const hasPacemaker = staying.some(({ facts }) => facts.running.pacemaker);
+  const stacks = await Promise.all(reachable.map(({ host }) => askStack(host)));
+  const removal = describeRemoval(survey, ids, after);
+  const twoNode = checkTwoNode(survey.running, after, cib);
+  // The page folds the checks that have passed.
+  const effects = [
+    ...(forecast?.moves ?? []),
+    ...twoNode.flatMap(({ detail, state }) => (state === 'pass' ? detail : [])),
+  ];
   return {
     survey,
     leaving,
     staying,
     after,
-    removal: describeRemoval(survey, ids, after),
+    removal: { ...removal, sentences: [...removal.sentences, ...effects] },
+    startDelayMs: 1000 * Math.max(0, ...stacks.map(({ sbdDelayS }) => sbdDelayS)),
     checks: [
       checkMembers(survey),
       checkRemovalQuorum(survey, leaving, after, pacemaker !== null),
-      ...checkTwoNode(survey.running, after, cib),
+      ...twoNode,
       ...(forecast?.checks ?? []),
       ...checkTieBreaker(clusterSbd, after, needsTieBreaker ? 'fail' : 'warn'),
       ...(await checkWatchdogs(survey, { before: survey.running, after, restarts: false })),

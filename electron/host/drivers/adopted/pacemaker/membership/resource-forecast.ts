@@ -1,4 +1,4 @@
-/** Predicts which resources a removal would stop. Pure. */
+/** Predicts which resources a removal would move or stop. Pure. */
 import { listed } from '../../../../../../agent/conf/named-node.ts';
 import { resourcesIn } from '../../../../../../agent/pacemaker/transition.ts';
 import { allIn, readXml, valueOf } from '../../../../../../agent/pacemaker/xml.ts';
@@ -7,18 +7,26 @@ import type { Check, Confirmation } from '../../../../api.ts';
 interface Leaving {
   readonly nodeId: number;
   readonly name: string;
+  readonly state: 'member' | 'absent';
 }
 
 interface ResourceForecast {
   readonly checks: readonly Check[];
   readonly confirmations: readonly Confirmation[];
+  /** A sentence for each move from one node to another. */
+  readonly moves: readonly string[];
   /** The keys of the health comparison for the losses that the confirmations cover. */
   readonly accepted: readonly string[];
 }
 
 const RESOURCES = { id: 'resources', title: 'The resources keep running' };
 
-export const unknownForecast = (reason: string): ResourceForecast => ({
+const confirmOff = (name: string, fencing: string): Confirmation => ({
+  id: `is-off-${name}`,
+  text: `${name} is powered off. It ${fencing} been fenced, and other nodes will start its resources`,
+});
+
+export const unknownForecast = (reason: string, leaving: readonly Leaving[]): ResourceForecast => ({
   checks: [
     {
       ...RESOURCES,
@@ -26,16 +34,40 @@ export const unknownForecast = (reason: string): ResourceForecast => ({
       detail: `Pacemaker could not simulate the removal, so a resource may stop: ${reason}`,
     },
   ],
-  confirmations: [],
+  confirmations: leaving.flatMap(({ name, state }) => (state === 'absent' ? confirmOff(name, 'may not have') : [])),
+  moves: [],
   accepted: [],
 });
 
+type Resources = ReturnType<typeof resourcesIn>;
+
+/** Fence devices are left out, because they work wherever they run. */
+function describeMoves(now: Resources, then: Resources): string[] {
+  const moves = [...now].flatMap(([id, before]) =>
+    (['nodes', 'promotedOn'] as const).flatMap((role) => {
+      const after = then.get(id)?.[role] ?? [];
+      const from = before[role].filter((node) => !after.includes(node));
+      const to = after.filter((node) => !before[role].includes(node));
+      if (from.length === 0 || to.length === 0 || before.agent.startsWith('stonith:')) return [];
+      return {
+        subject: role === 'nodes' ? id : `the promoted role of ${id}`,
+        route: `from ${listed(from)} to ${listed(to)}`,
+      };
+    }),
+  );
+  return [...Map.groupBy(moves, ({ route }) => route)].map(
+    ([route, group]) =>
+      `Pacemaker moves ${listed(group.map(({ subject }) => subject))} ${route}. The move interrupts the service, unless it is a live migration.`,
+  );
+}
+
 /** `output`: that of simulate_without in membership.sh. Throws when it cannot be read. */
 export function forecastResources(output: string, leaving: readonly Leaving[]): ResourceForecast {
-  const [first = '', second = ''] = output.split('\f');
-  const present = readXml(first, 'the output of crm_simulate');
-  const now = resourcesIn(present, 'revised_cluster_status');
-  const then = resourcesIn(readXml(second, 'the output of crm_simulate'), 'revised_cluster_status');
+  const reports = output.split('\f');
+  const readReport = (index: number) => readXml(reports[index] ?? '', 'the output of crm_mon');
+  const present = readReport(0);
+  const now = resourcesIn(readReport(1), 'resources');
+  const then = resourcesIn(readReport(2), 'resources');
   const findLost = (role: 'nodes' | 'promotedOn'): string[] =>
     [...now].flatMap(([id, resource]) =>
       resource[role].length > 0 && (then.get(id)?.[role].length ?? 0) === 0 ? id : [],
@@ -82,11 +114,9 @@ export function forecastResources(output: string, leaving: readonly Leaving[]): 
               text: `Stop ${listed(lost)}, which no remaining node can run`,
             },
           ]),
-      ...unclean.map((name) => ({
-        id: `is-off-${name}`,
-        text: `${name} is powered off. It has not been fenced, and other nodes will start its resources`,
-      })),
+      ...unclean.map((name) => confirmOff(name, 'has not')),
     ],
+    moves: describeMoves(now, then),
     accepted: [...stopped.map((id) => `resource:${id}`), ...[...stopped, ...demoted].map((id) => `promoted:${id}`)],
   };
 }

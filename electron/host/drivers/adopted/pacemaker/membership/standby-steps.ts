@@ -12,6 +12,7 @@ import { quote } from '../../../../../../agent/shell-word.ts';
 import type { Check } from '../../../../api.ts';
 import { MEMBERSHIP_SHELL } from '../../../../node-scripts/scripts.ts';
 import { commandStep, type HostStep } from '../../membership/procedure.ts';
+import { findSurvivors } from '../../membership/survivors.ts';
 import type { TrialHost } from '../../trial/trial-host.ts';
 import { until } from '../../wait.ts';
 import { scriptStep } from './host-steps.ts';
@@ -119,15 +120,18 @@ export function releaseStep(members: PacemakerMembers, host: TrialHost, tool: Pa
   const word = quote(name);
   let outcome: string | null = null;
   const release = async (): Promise<Check> => {
+    // If a member has died, the new node may be the only one that can take over its resources.
+    const survivors = await findSurvivors([...members, host]);
+    const [runner] = survivors;
     const sbd = readSbd(await host.shell(SBD_SHELL, ASK_MS));
-    const verdict = await askFenceability(members, await queryCib(member), {
+    const verdict = await askFenceability(survivors, await queryCib(runner), {
       name,
       sbd: sbd?.runs === true ? sbd : null,
     });
     outcome = describeStandby(name, verdict, tool);
     // The standby is set again, because Pacemaker drops the prepared entry when the node has got another id.
     const standby = `limited 30 crm_attribute --node ${word} --name standby ${outcome === null ? '--delete' : '--update on'} 2>&1`;
-    await member.shell(`${MEMBERSHIP_SHELL}\n${standby} && lift_ban ${word}`, ASK_MS);
+    await runner.shell(`${MEMBERSHIP_SHELL}\n${standby} && lift_ban ${word}`, ASK_MS);
     return checkFencing(name, verdict, tool);
   };
   return {

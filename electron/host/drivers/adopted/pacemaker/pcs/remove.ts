@@ -3,8 +3,8 @@ import { listed } from '../../../../../../agent/conf/named-node.ts';
 import { quoteAll } from '../../../../../../agent/shell-word.ts';
 import type { PlanRemoval } from '../../membership/operations.ts';
 import { commandStep, prepareProcedure, type HostStep } from '../../membership/procedure.ts';
-import { STOP_MS } from '../membership/host-steps.ts';
-import { prepareRemovalGuards, type LeavingNode } from '../membership/removal-guards.ts';
+import { refreshConf, STOP_MS } from '../membership/host-steps.ts';
+import { prepareRemovalGuards, type LeavingNode, type Restart } from '../membership/removal-guards.ts';
 import { checkConf, checkVersions, describeRewrite, skipOffline } from './checks.ts';
 import { collectNodes, listUnreachable, PCS_PACKAGE, planPackages } from './collect.ts';
 import { isAtLeast, type PcsHost } from './facts.ts';
@@ -56,7 +56,7 @@ export const planPcsRemoval: PlanRemoval = async (fleet, clusterId, nodeIds) => 
         ...installation.steps,
         ...trust.steps,
         ...guards.steps.backup,
-        ...reachable.filter(({ facts }) => facts.running.pacemaker).map(({ host }) => stopPacemaker(host)),
+        ...reachable.filter(({ facts }) => facts.running.pacemaker).map(({ host }) => stopPacemaker(host, guards)),
         { ...remove, commits: true },
         ...[...others.map(checkDestroyed), ...guards.steps.forget].map((step) => ({ ...step, ignoresCancel: true })),
       ],
@@ -78,23 +78,35 @@ const describeTokens = (names: readonly string[]): string =>
   `The pcsd tokens on ${listed(names)} stay valid, and give full control of the cluster. To revoke them, run "pcs pcsd deauth" on every node, and then "pcs cluster auth".`;
 
 /** pcs waits only 60 s for a node to stop, and then takes it out of corosync.conf while its resources may still run. */
-const stopPacemaker = (host: PcsHost['host']): HostStep => ({
-  ...scriptOnEach([host], {
-    id: `stop-${host.name}`,
-    title: 'Move the resources away and stop Pacemaker',
-    command: 'systemctl stop pacemaker',
-    script: 'stop_service pacemaker',
-    timeoutMs: STOP_MS,
-  }),
-  undo: scriptOnEach([host], {
+export function stopPacemaker(host: PcsHost['host'], { startDelayMs, staying }: Restart): HostStep {
+  const start = commandStep(host, {
     id: `undo-stop-${host.name}`,
     title: 'Start the cluster services again',
     command: 'pcs cluster start',
-    script: `[ -e ${CONF_FILE} ] || { echo 'pcs has already deleted its cluster files. Run the removal again.'; exit 1; }
-pcs cluster start`,
-    timeoutMs: PCS_MS,
-  }),
-});
+    timeoutMs: PCS_MS + startDelayMs,
+  });
+  return {
+    ...scriptOnEach([host], {
+      id: `stop-${host.name}`,
+      title: 'Move the resources away and stop Pacemaker',
+      command: 'systemctl stop pacemaker',
+      script: 'stop_service pacemaker',
+      timeoutMs: STOP_MS,
+    }),
+    undo: {
+      ...start,
+      async run(context) {
+        const check = `[ -e ${CONF_FILE} ] || { echo 'pcs has already deleted its cluster files. Run the removal again.'; exit 1; }`;
+        await host.shell(check, PCS_MS);
+        await refreshConf(
+          host,
+          staying.map((node) => node.host),
+        );
+        await start.run(context);
+      },
+    },
+  };
+}
 
 /** pcs only warns when it could not stop a node and delete its files. */
 function checkDestroyed({ facts, host }: PcsHost): HostStep {

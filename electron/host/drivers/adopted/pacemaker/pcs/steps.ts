@@ -4,6 +4,7 @@ import { quoteAll } from '../../../../../../agent/shell-word.ts';
 import { PCS_SHELL, STACK_SHELL } from '../../../../node-scripts/scripts.ts';
 import { backupStep } from '../../membership/backup.ts';
 import { commandStep, type HostAction, type HostStep } from '../../membership/procedure.ts';
+import { restoreOnSurvivors } from '../../membership/survivors.ts';
 import type { TrialHost } from '../../trial/trial-host.ts';
 import { until } from '../../wait.ts';
 
@@ -82,10 +83,13 @@ export function backupWithUndo(host: TrialHost, label: string, paths: readonly s
  * Writes the former corosync.conf to all hosts, and reloads it from the first. It does not use pcs, because the failure may be that of
  * a pcsd, and pcs would not bring the comments back.
  */
-export async function restoreConf(hosts: readonly TrialHost[], text: string): Promise<void> {
-  const results = await runAll(hosts.map((host) => host.shell(`${PCS_SHELL}\nrestore_corosync_conf`, 60_000, text)));
-  if (results.includes('changed')) await hosts[0]?.shell('limited 60 corosync-cfgtool -R 2>&1', 90_000);
-}
+export const restoreConf = (hosts: readonly TrialHost[], text: string): Promise<void> =>
+  restoreOnSurvivors(hosts, async (survivors) => {
+    const results = await runAll(
+      survivors.map((host) => host.shell(`${PCS_SHELL}\nrestore_corosync_conf`, 60_000, text)),
+    );
+    if (results.includes('changed')) await survivors[0].shell('limited 60 corosync-cfgtool -R 2>&1', 90_000);
+  });
 
 export const waitForVote = (hosts: readonly TrialHost[], id: string): HostAction => ({
   id,
