@@ -2,10 +2,12 @@
 # Makes this Proxmox VE node standalone, as pvecm(1) describes in "Separate a Node Without Reinstalling". Needs standalone.sh.
 #
 # It runs detached from the SSH session: root's authorized_keys is in /etc/pve, so nobody could log in to continue it.
-# Usage: separate.sh DIRECTORY [drop-ha]. The directory gets backup.tar.gz and, last, "outcome": separated, restored or broken.
+# Usage: separate.sh DIRECTORY [drop-ha] [outdated]. outdated: the cluster has a higher config_version than this node.
+# The directory gets backup.tar.gz and, last, "outcome": separated, restored or broken.
 # shellcheck disable=SC2317 # run and wait_until call the functions.
 directory=$1
-drops_ha=$2
+drops_ha='' is_outdated=''
+for word; do case $word in drop-ha) drops_ha=yes ;; outdated) is_outdated=yes ;; esac; done
 backup=$directory/backup.tar.gz
 database=/var/lib/pve-cluster/config.db
 cd / || exit 1
@@ -36,7 +38,15 @@ stop_ha() {
   run 'Check that the HA watchdog is not armed' wait_until 10 is_watchdog_closed
 }
 
-start_ha() { for unit in $ha_units; do run "Start $unit" start_service "$unit"; done; }
+# pve-cluster wants Corosync, and the HA services want pve-cluster.
+start_without_corosync() {
+  has_systemd || { start_service "$1"; return; }
+  systemctl reset-failed "$1" 2>/dev/null
+  limited 90 systemctl start --job-mode=ignore-dependencies "$1"
+}
+
+start=start_service
+start_ha() { for unit in $ha_units; do run "Start $unit" "$start" "$unit"; done; }
 
 # The database is consistent only while pmxcfs is stopped.
 save_files() {
@@ -83,7 +93,10 @@ restore() {
     return 1
   fi
   failed=
-  for unit in pve-cluster $stack; do run "Start $unit" start_service "$unit" || failed=yes; done
+  # With an older config_version, Corosync could leave a ghost member, which blocks /etc/pve on every node of the cluster.
+  [ -z "$is_outdated" ] || { stack=''; echo 'Corosync stays stopped, because its configuration is outdated.'; }
+  [ -n "$stack" ] || start=start_without_corosync
+  for unit in pve-cluster $stack; do run "Start $unit" "$start" "$unit" || failed=yes; done
   run 'Wait for /etc/pve' wait_until 30 is_mounted && start_ha
   [ -z "$failed" ] && is_mounted
 }

@@ -7,7 +7,7 @@ is_mounted() { limited 5 test -e /etc/pve/.members; }
 is_standalone() {
   members=$(limited 5 cat /etc/pve/.members) || return 1
   case $members in *'"cluster"'*) return 1 ;; esac
-  [ ! -e /etc/pve/corosync.conf ] && [ ! -e /etc/corosync/corosync.conf ] && ! has_process corosync
+  [ ! -e /etc/pve/corosync.conf ] && ! has_process corosync
 }
 
 # On a cluster node, a deletion in /etc/pve would reach every node.

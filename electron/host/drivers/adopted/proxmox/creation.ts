@@ -49,7 +49,7 @@ function undoCreation(link: RemoteHost, backup: Backup): HostAction {
         `[ -e /etc/pve/.members ] && [ ! -e ${TREE_CONF} ] || echo changed`,
         ASK_MS,
       );
-      if (state !== '') await runSeparationScript(link, false, log);
+      if (state !== '') await runSeparationScript(link, log);
       const archive = quote(backup.archive() ?? '');
       const restore = `rm -f ${AUTHKEY}
 ! tar -tzf ${archive} etc/corosync >/dev/null 2>&1 || tar -xzf ${archive} -C / etc/corosync 2>&1`;

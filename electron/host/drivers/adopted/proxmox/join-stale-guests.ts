@@ -114,9 +114,13 @@ export function checkGuests(name: string, { doubtful, own, runningTwice, stale }
         `${name} has ${guests}, and pvecm joins only a host without guests. Shut down and back up ${guests}, ${move}, and move them back after the join.`,
     ),
   ];
-  const finding =
-    stale.length === 0
-      ? 'It has no VMs or containers.'
-      : `It has only stale copies of the cluster's ${describeGuests(stale.map(({ vmid }) => vmid))}. The join backs up and deletes these configuration files. Do not destroy the guests on ${name}: that would delete the cluster's disks.`;
-  return passOrFail('guests', 'It has no guests of its own', reasons.length === 0 ? null : reasons.join(' '), finding);
+  const check = passOrFail(
+    'guests',
+    'It has no guests',
+    reasons.length === 0 ? null : reasons.join(' '),
+    'It has no VMs or containers.',
+  );
+  if (check.state === 'fail' || stale.length === 0) return check;
+  const detail = `${name} has stale copies of the cluster's ${describeGuests(stale.map(({ vmid }) => vmid))}. The join backs up and deletes these configuration files. Do not destroy the guests on ${name}: that would delete the cluster's disks.`;
+  return { ...check, state: 'warn', detail };
 }

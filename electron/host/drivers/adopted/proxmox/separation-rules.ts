@@ -19,7 +19,6 @@ export interface SeparationFacts {
   readonly haResourcesCfg: string;
   /** The Ceph services that have their data on the node, such as `osd.3`. */
   readonly cephServices: readonly string[];
-  readonly isWatchdogArmed: boolean;
   /** HA is active in the cluster, and the remaining nodes lose quorum until the node is deleted. */
   readonly wouldFenceOthers: boolean;
 }
@@ -36,14 +35,12 @@ for kind in mon mgr mds osd; do
   for path in /var/lib/ceph/"$kind"/*-*; do [ ! -e "$path/keyring" ] || echo "$kind.\${path#*-}"; done
 done
 printf '\\f'
-[ ! -e /run/watchdog-mux.active ] || echo armed
 echo end`;
 
 export function readSeparationAnswers(
   output: string,
 ): Omit<SeparationFacts, 'name' | 'others' | 'clusterGuests' | 'wouldFenceOthers'> {
-  const [files = '', storageCfg = '', replicationCfg = '', haResourcesCfg = '', ceph = '', watchdog = ''] =
-    output.split('\f');
+  const [files = '', storageCfg = '', replicationCfg = '', haResourcesCfg = '', ceph = ''] = output.split('\f');
   const guests = [...files.matchAll(/^\/etc\/pve\/nodes\/([^/]+)\/[^/]+\/(\d+)\.conf$/gm)];
   return {
     guests: guests.map(([, node = '', id = '']) => ({ id, node })),
@@ -51,7 +48,6 @@ export function readSeparationAnswers(
     replicationCfg,
     haResourcesCfg,
     cephServices: ceph.split('\n').filter((line) => line !== ''),
-    isWatchdogArmed: watchdog.includes('armed'),
   };
 }
 
@@ -64,13 +60,12 @@ const listGuests = ({ guests, name }: SeparationFacts, isOwn: boolean): string[]
 const listHaResources = ({ haResourcesCfg }: SeparationFacts): string[] =>
   readSections(haResourcesCfg).sections.map(({ id }) => id);
 
+/** The node's own watchdog is no reason: the script stops its HA services first, and goes on only when the watchdog is closed. */
 function whyNotWithHa(facts: SeparationFacts): string | null {
-  const { isWatchdogArmed, name, wouldFenceOthers } = facts;
+  const { name, wouldFenceOthers } = facts;
   const own = listGuests(facts, true).filter((id) => listHaResources(facts).includes(id));
   if (own.length > 0)
     return `HA manages ${describeGuests(own)} on ${name}, so the cluster would start a duplicate on another node. Migrate each guest, or remove it from HA.`;
-  if (isWatchdogArmed)
-    return `HA has armed the watchdog of ${name}, so the node would be reset 60 s after it leaves the cluster. Run "systemctl stop pve-ha-lrm pve-ha-crm" on that node first.`;
   return wouldFenceOthers
     ? 'The remaining nodes would briefly lose quorum, and HA resets a node after 60 s without quorum. Stop pve-ha-lrm and then pve-ha-crm on every node first.'
     : null;
@@ -90,7 +85,7 @@ export function checkSeparation(facts: SeparationFacts): Check[] {
       'ha',
       'High availability',
       whyNotWithHa(facts),
-      `HA manages no guest on ${name}, and its watchdog is not armed.`,
+      `HA manages no guest on ${name}. Its HA services are stopped first, which closes its watchdog.`,
     ),
     ...failIf(
       'moved-guests',

@@ -30,11 +30,19 @@ export function connectTo(link: RemoteHost): TrialHost {
   return new TrialHost(link.entry.name, 0, link.ssh);
 }
 
-/**
- * Resolves when the node is standalone. `dropsHa`: the HA configuration on the node belongs to the cluster that it leaves.
- * Rejects with the state in which the node is.
- */
-export async function runSeparationScript(link: RemoteHost, dropsHa: boolean, log: Say): Promise<void> {
+interface Options {
+  /** The HA configuration on the node belongs to the cluster that it leaves. */
+  readonly dropsHa?: boolean;
+  /** The cluster has a higher config_version, so a rollback must not start Corosync. */
+  readonly isOutdated?: boolean;
+}
+
+/** Resolves when the node is standalone. Rejects with the state in which the node is. */
+export async function runSeparationScript(
+  link: RemoteHost,
+  log: Say,
+  { dropsHa = false, isOutdated = false }: Options = {},
+): Promise<void> {
   const { name } = link.entry;
   const stamp = new Date()
     .toISOString()
@@ -44,7 +52,7 @@ export async function runSeparationScript(link: RemoteHost, dropsHa: boolean, lo
   const script = `${NODE_SHELL}${SEPARATE_SHELL}`;
   const start = `cd / && (umask 077 && mkdir -p ${directory}) && cat > ${directory}/separate.sh || exit 1
 [ "$(wc -c < ${directory}/separate.sh)" -eq ${Buffer.byteLength(script)} ] || { echo 'The script did not arrive completely.'; exit 1; }
-setsid sh ${directory}/separate.sh ${directory} ${dropsHa ? 'drop-ha' : ''} </dev/null >${directory}/log 2>&1 &
+setsid sh ${directory}/separate.sh ${directory} ${dropsHa ? 'drop-ha' : ''} ${isOutdated ? 'outdated' : ''} </dev/null >${directory}/log 2>&1 &
 until [ -e ${directory}/log ]; do sleep 1; done`;
   // The script may have started although the answer was lost, so only the node can tell.
   const startError = await connectTo(link)
@@ -85,8 +93,8 @@ cat ${directory}/log`;
   const cause = lines.find((line) => line.startsWith('Failed: ')) ?? 'see the log of this step';
   const failures: Readonly<Record<string, string>> = {
     'not-started': `The script could not be started, so nothing was changed on ${name}. ${startError ?? ''}`,
-    restored: `${name} could not be separated (${cause}). Its files and services were restored.`,
-    broken: `${name} could not be separated (${cause}), and restoring it failed too. On its console, read ${directory}/log, stop pmxcfs, remove /var/lib/pve-cluster/config.db-*, run "tar -xzf ${directory}/backup.tar.gz -C /", and start pve-cluster and corosync.`,
+    restored: `${name} could not be separated (${cause}). Its files and services were restored.${isOutdated ? ' Corosync stays stopped there, because the cluster has a newer corosync.conf.' : ''}`,
+    broken: `${name} could not be separated (${cause}), and restoring it failed too. On its console, read ${directory}/log, stop pmxcfs, remove /var/lib/pve-cluster/config.db-*, run "tar -xzf ${directory}/backup.tar.gz -C /", and ${isOutdated ? 'run "systemctl start --job-mode=ignore-dependencies pve-cluster". Do not start Corosync: the cluster has a newer corosync.conf' : 'start pve-cluster and corosync'}.`,
   };
   throw new Error(
     failures[outcome] ??

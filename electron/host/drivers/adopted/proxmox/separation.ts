@@ -1,5 +1,5 @@
 /** Plans "Separate a Node Without Reinstalling" of pvecm(1): one script on the node, and then "pvecm delnode" on another. */
-import { model, parse, removeNode } from '../../../../../agent/conf/index.ts';
+import { configVersionOf, model, parse, removeNode } from '../../../../../agent/conf/index.ts';
 import { proxmoxName } from '../../../../../agent/conf/named-node.ts';
 import { fullSentence } from '../../../../../agent/procedure.ts';
 import type { ProcedurePlan } from '../../../api.ts';
@@ -24,14 +24,15 @@ import { runSeparationScript, SEPARATION_COMMANDS } from './separation-script.ts
 const ASK_MS = 30_000;
 const SETTLE_MS = 90_000;
 
-function separateStep({ link, name }: SurveyedNode): HostStep {
+function separateStep({ facts, link, name }: SurveyedNode, { present }: Survey): HostStep {
+  const isOutdated = (configVersionOf(facts.conf ?? '') ?? 0) < (configVersionOf(present) ?? 0);
   return {
     id: 'separate',
     title: 'Back up the node and make it standalone, with automatic rollback on failure',
     where: name,
     command: SEPARATION_COMMANDS,
     commits: true,
-    run: ({ log }) => runSeparationScript(link, true, log),
+    run: ({ log }) => runSeparationScript(link, log, { dropsHa: true, isOutdated }),
   };
 }
 
@@ -126,7 +127,7 @@ async function planSeparation(fleet: Fleet, clusterId: string, nodeId: number): 
   // Nothing is left to do in the cluster for its last node, or for one that it has removed already.
   if (entry === undefined || rest.length === 0) {
     const findings = await askNode(leaving, survey.nodes[0] ?? leaving, { others, wouldFenceOthers: false });
-    return prepareProcedure({ tool: 'pvecm', ...findings, steps: [separateStep(leaving)] });
+    return prepareProcedure({ tool: 'pvecm', ...findings, steps: [separateStep(leaving, survey)] });
   }
 
   const isOnline = (id: number): boolean =>
@@ -179,7 +180,7 @@ async function planSeparation(fleet: Fleet, clusterId: string, nodeId: number): 
     run: () => until(SETTLE_MS, () => notSeen([...staying, leaving], nodeId, leaving.name)),
   };
   const change = [
-    { ...separateStep(leaving), ...(isMember && { undo: rejoin }) },
+    { ...separateStep(leaving, survey), ...(isMember && { undo: rejoin }) },
     ...deletionSteps(leaving, listedName, [first, ...further], losesQuorum ? votes : null),
   ];
   return prepareProcedure({
