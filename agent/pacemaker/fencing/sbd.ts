@@ -73,15 +73,3 @@ export function watchdogSettings(text: string, timeoutS: number): string {
   }
   return lines.join('\n');
 }
-
-/** With a disk, "yes" means its msgwait, which is only in the header of the disk. Multipath setups use up to this. */
-const LONG_MSGWAIT_S = 300;
-
-/** The seconds for which SBD_DELAY_START may hold up the start of Pacemaker. `answer`: what SBD_SHELL prints. */
-export function readStartDelay(answer: string): number {
-  const sbd = readSbd(answer);
-  const value = settingsIn(answer).get('SBD_DELAY_START') ?? 'no';
-  if (sbd === null) return 0;
-  if (/^(?:yes|y|true|on|1)$/i.test(value)) return sbd.hasDisk ? LONG_MSGWAIT_S : 2 * sbd.timeoutS;
-  return Math.max(0, secondsOf(value) ?? 0);
-}

@@ -10,7 +10,7 @@ set_boot() {
   done
 }
 
-# start_and_check UNIT SECONDS: sbd may hold up the start for longer than start_service waits (SBD_DELAY_START).
+# start_and_check UNIT SECONDS: the caller has added sbd_start_delay, of this host or of the members.
 start_and_check() {
   if has_systemd; then
     systemctl reset-failed "$1" 2>/dev/null

@@ -13,8 +13,8 @@ is_standalone() {
 # On a cluster node, a deletion in /etc/pve would reach every node.
 require_standalone() { is_standalone || { echo 'The host is no longer standalone, so nothing was deleted.'; return 1; }; }
 
-# watchdog-mux keeps this directory while a daemon has armed the watchdog.
-is_watchdog_closed() { [ ! -e /run/watchdog-mux.active ]; }
+# scripts.ts defines print_watchdog.
+is_watchdog_closed() { [ "$(print_watchdog)" = 'watchdog closed' ]; }
 
 wait_until() {
   end=$(( $(now) + $1 )); shift
@@ -28,6 +28,7 @@ active_ha_units() {
 
 # A standalone node has quorum. Its HA manager would take the other nodes for dead, and start their guests.
 # Further arguments name other files in /etc/pve.
+# shellcheck disable=SC2120 # separate.sh passes one.
 delete_ha_files() {
   (cd /etc/pve && limited 30 rm -f "$@" ha/resources.cfg ha/manager_status ha/groups.cfg ha/rules.cfg ha/crm_commands)
 }

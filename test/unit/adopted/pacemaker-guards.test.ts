@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { model, parse, setValue, withDevice } from '../../../agent/conf/index.ts';
 import { judgeFenceability, type FenceTarget } from '../../../agent/pacemaker/fencing/can-fence.ts';
-import { readSbd, readStartDelay } from '../../../agent/pacemaker/fencing/sbd.ts';
+import { readSbd } from '../../../agent/pacemaker/fencing/sbd.ts';
 import { describeNodeReferences } from '../../../agent/pacemaker/node-references.ts';
 import type { Result } from '../../../agent/result.ts';
 import { findBootUnits } from '../../../electron/host/drivers/adopted/pacemaker/membership/member-facts.ts';
@@ -141,13 +141,6 @@ test('diskless sbd needs a tie breaker at an even number of nodes', () => {
   for (const conf of [confOf(3), withOption(confOf(4), 'auto_tie_breaker'), withDevice(confOf(4), 'q')])
     assert.equal(count(DISKLESS, conf), 0);
   assert.equal(count(WITH_DISK, confOf(4)), 0);
-});
-
-test('SBD_DELAY_START is read as sbd reads it', () => {
-  const delays = ['no', 'yes', '1', '200', '3min'].map((value) =>
-    readStartDelay(`${DISKLESS}\nSBD_DELAY_START=${value}`),
-  );
-  assert.deepEqual([...delays, readStartDelay(DISKLESS), readStartDelay('')], [0, 140, 140, 200, 180, 0, 0]);
 });
 
 test('a new node starts at boot what most members do', () => {

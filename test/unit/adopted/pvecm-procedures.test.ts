@@ -179,7 +179,6 @@ describe('a separation', () => {
     replicationCfg: 'local: 100-0\n\ttarget pve2\n',
     haResourcesCfg: 'vm: 100\n',
     cephServices: [],
-    wouldFenceOthers: false,
   };
   const refusal = (change: Partial<separation.SeparationFacts>): string =>
     failures(separation.checkSeparation({ ...node, ...change }));
@@ -189,7 +188,6 @@ describe('a separation', () => {
     assert.match(refusal({ haResourcesCfg: 'ct: 300\n\tstate stopped\n' }), /HA manages guest 300/);
     assert.match(refusal({ haResourcesCfg: 'vm:300\n' }), /HA manages guest 300/);
     assert.match(refusal({ clusterGuests: [{ id: '300', node: 'pve1' }] }), /moved guest 300 to another node/);
-    assert.match(refusal({ wouldFenceOthers: true }), /remaining nodes would briefly lose quorum/);
     assert.match(refusal({ cephServices: ['osd.3'] }), /osd\.3/);
     assert.match(
       refusal({ replicationCfg: 'local: 100-0\n\ttarget pve3\n\nlocal: 300-1\n\ttarget pve1\n' }),

@@ -90,7 +90,7 @@ export function planAdopted(
   return ok({ ...planned.value, warnings, nodes: nodesOf });
 }
 
-function describeOfflineNodes(
+export function describeOfflineNodes(
   { manager, nodes, present, running = present, status }: PlanSurvey,
   conf: string,
 ): string[] {

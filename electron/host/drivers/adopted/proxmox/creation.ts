@@ -1,6 +1,7 @@
 /** Creates a cluster on a standalone Proxmox VE host with "pvecm create". */
 import { familyOf } from '../../../../../agent/conf/address.ts';
 import { isHostName, model, parse } from '../../../../../agent/conf/index.ts';
+import { readWatchdog, WATCHDOG_SHELL } from '../../../../../agent/health/readers/proxmox-ha.ts';
 import type { CreateRequest } from '../../../../../agent/rpc/api.ts';
 import { quote, quoteAll } from '../../../../../agent/shell-word.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
@@ -27,7 +28,7 @@ const AUTHKEY = '/etc/corosync/authkey';
 /** One short command, because the page asks while the administrator types. */
 const questionsFor = (names: readonly string[]): string => `limited 3 test -e /etc/pve/.members && echo mounted
 limited 3 test -e ${TREE_CONF} && echo in-cluster
-[ ! -e /run/watchdog-mux.active ] || echo watchdog
+${WATCHDOG_SHELL}
 [ "$(readlink /etc/systemd/system/corosync.service)" != /dev/null ] || echo masked
 for file in ${AUTHKEY} ${LOCAL_CONF}; do [ ! -e $file ] || echo $file; done
 grep -Eq '^PermitRootLogin[[:space:]]+yes[[:space:]]*$' /etc/ssh/sshd_config || echo restricts-root
@@ -111,7 +112,7 @@ async function prepareCreation(fleet: Fleet, hostId: string, request: CreateRequ
       version: link.adopted?.versions.proxmox ?? null,
       isMounted: lines.includes('mounted'),
       isInCluster: lines.includes('in-cluster') || (link.adopted !== null && isConfigured(link.adopted)),
-      isWatchdogArmed: lines.includes('watchdog'),
+      isWatchdogArmed: readWatchdog(lines.join('\n')) !== false,
       addresses: valuesOf('address').flat(),
       resolved: new Map(names.map((name) => [name, resolve(name)])),
       clusterNames: fleet.clusters().map(({ name }) => name),

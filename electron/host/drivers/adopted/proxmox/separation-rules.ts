@@ -19,8 +19,6 @@ export interface SeparationFacts {
   readonly haResourcesCfg: string;
   /** The Ceph services that have their data on the node, such as `osd.3`. */
   readonly cephServices: readonly string[];
-  /** HA is active in the cluster, and the remaining nodes lose quorum until the node is deleted. */
-  readonly wouldFenceOthers: boolean;
 }
 
 export const SEPARATION_QUESTIONS = `limited 5 test -e /etc/pve/.members || { echo '/etc/pve is not mounted. Start pve-cluster first.'; exit 1; }
@@ -37,9 +35,7 @@ done
 printf '\\f'
 echo end`;
 
-export function readSeparationAnswers(
-  output: string,
-): Omit<SeparationFacts, 'name' | 'others' | 'clusterGuests' | 'wouldFenceOthers'> {
+export function readSeparationAnswers(output: string): Omit<SeparationFacts, 'name' | 'others' | 'clusterGuests'> {
   const [files = '', storageCfg = '', replicationCfg = '', haResourcesCfg = '', ceph = ''] = output.split('\f');
   const guests = [...files.matchAll(/^\/etc\/pve\/nodes\/([^/]+)\/[^/]+\/(\d+)\.conf$/gm)];
   return {
@@ -62,13 +58,10 @@ const listHaResources = ({ haResourcesCfg }: SeparationFacts): string[] =>
 
 /** The node's own watchdog is no reason: the script stops its HA services first, and goes on only when the watchdog is closed. */
 function whyNotWithHa(facts: SeparationFacts): string | null {
-  const { name, wouldFenceOthers } = facts;
   const own = listGuests(facts, true).filter((id) => listHaResources(facts).includes(id));
-  if (own.length > 0)
-    return `HA manages ${describeGuests(own)} on ${name}, so the cluster would start a duplicate on another node. Migrate each guest, or remove it from HA.`;
-  return wouldFenceOthers
-    ? 'The remaining nodes would briefly lose quorum, and HA resets a node after 60 s without quorum. Stop pve-ha-lrm and then pve-ha-crm on every node first.'
-    : null;
+  return own.length === 0
+    ? null
+    : `HA manages ${describeGuests(own)} on ${facts.name}, so the cluster would start a duplicate on another node. Migrate each guest, or remove it from HA.`;
 }
 
 const describeGuests = (ids: readonly string[]): string => `${ids.length === 1 ? 'guest' : 'guests'} ${listed(ids)}`;

@@ -6,7 +6,6 @@ import type { ProcedurePlan } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { LOCAL_CONF } from '../../../inspect/questions.ts';
 import { noSuchNode, type Features } from '../../driver.ts';
-import { askFencing } from '../fencing.ts';
 import { backupStep } from '../membership/backup.ts';
 import { guardHealth } from '../membership/health-guard.ts';
 import { startProcedure } from '../membership/operations.ts';
@@ -15,6 +14,7 @@ import { compareTolerance } from '../membership/tolerance.ts';
 import { absentOf, surveyCluster, whyNotChanged, type Survey, type SurveyedNode } from '../survey.ts';
 import { firstMissing, notSeen, until } from '../wait.ts';
 import { checkOnline, describeLostComments, failIf, refuse } from './checks.ts';
+import { planDisarm } from './disarm.ts';
 import { withoutDomain } from './former-nodes.ts';
 import { deleteNode, deleteNodeCommand } from './pvecm-steps.ts';
 import { planQDeviceRenewal } from './qdevice-renewal.ts';
@@ -87,7 +87,7 @@ function deletionSteps(
 async function askNode(
   node: SurveyedNode,
   informed: SurveyedNode,
-  cluster: Pick<rules.SeparationFacts, 'others' | 'wouldFenceOthers'>,
+  others: readonly string[],
 ): Promise<Pick<ProcedurePlan, 'checks' | 'confirmations' | 'losses'>> {
   const ask = async ({ host }: SurveyedNode) =>
     rules.readSeparationAnswers(await host.shell(rules.SEPARATION_QUESTIONS, ASK_MS));
@@ -96,7 +96,7 @@ async function askNode(
     ask(informed),
   ]);
   const name = withoutDomain(node.facts.hostname);
-  const facts = { ...own, ...cluster, name, clusterGuests, haResourcesCfg, replicationCfg };
+  const facts = { ...own, others, name, clusterGuests, haResourcesCfg, replicationCfg };
   return {
     checks: rules.checkSeparation(facts),
     confirmations: rules.confirmSharedStorages(facts),
@@ -126,7 +126,7 @@ async function planSeparation(fleet: Fleet, clusterId: string, nodeId: number): 
   const others = rest.map((node) => proxmoxName(node) ?? `node ${node.nodeId}`);
   // Nothing is left to do in the cluster for its last node, or for one that it has removed already.
   if (entry === undefined || rest.length === 0) {
-    const findings = await askNode(leaving, survey.nodes[0] ?? leaving, { others, wouldFenceOthers: false });
+    const findings = await askNode(leaving, survey.nodes[0] ?? leaving, others);
     return prepareProcedure({ tool: 'pvecm', ...findings, steps: [separateStep(leaving, survey)] });
   }
 
@@ -168,10 +168,10 @@ async function planSeparation(fleet: Fleet, clusterId: string, nodeId: number): 
   const losesQuorum = isMember && !quorum.twoNode && votes <= entry.votes;
   const [qdevice, findings] = await Promise.all([
     planQDeviceRenewal(fleet, survey, { after: after.value, staying, leaving: isMember ? [leaving] : [] }),
-    (losesQuorum ? askFencing(survey) : Promise.resolve(null)).then((fencing) =>
-      askNode(leaving, first, { others, wouldFenceOthers: fencing !== null }),
-    ),
+    askNode(leaving, first, others),
   ]);
+  const reason = `The remaining nodes have no quorum between the departure of ${leaving.name} and its deletion.`;
+  const disarm = planDisarm(survey, losesQuorum ? reason : null, [nodeId]);
   const rejoin = {
     id: 'separate-undo',
     title: `Wait until ${leaving.name} is back in the cluster`,
@@ -185,7 +185,7 @@ async function planSeparation(fleet: Fleet, clusterId: string, nodeId: number): 
   ];
   return prepareProcedure({
     tool: 'pvecm',
-    checks: [...findings.checks, ...qdevice.checks],
+    checks: [...findings.checks, ...disarm.checks, ...qdevice.checks],
     confirmations: [...findings.confirmations, ...qdevice.confirmations],
     losses: [...findings.losses, ...qdevice.losses, ...describeLostComments(present)],
     tolerance: compareTolerance(present, qdevice.after, isMember ? [] : [nodeId]),
@@ -193,6 +193,7 @@ async function planSeparation(fleet: Fleet, clusterId: string, nodeId: number): 
     steps: [
       backupStep(first.host, 'separation', [LOCAL_CONF]),
       ...qdevice.prepare,
+      ...disarm.steps,
       ...(isMember ? [...qdevice.remove, ...change] : [...change, ...qdevice.remove]),
       ...qdevice.setUp,
     ],

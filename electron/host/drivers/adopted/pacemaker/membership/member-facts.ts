@@ -1,5 +1,5 @@
 /** Asks the nodes for the facts that a join or a removal needs besides the survey. Changes nothing. */
-import { readSbd, readStartDelay, SBD_SHELL, type Sbd } from '../../../../../../agent/pacemaker/fencing/sbd.ts';
+import { readSbd, SBD_SHELL, type Sbd } from '../../../../../../agent/pacemaker/fencing/sbd.ts';
 import type { ClusterTool } from '../../../../api.ts';
 import { HEALTH_SHELL, STACK_SHELL } from '../../../../node-scripts/scripts.ts';
 import { readServices } from '../../trial/health.ts';
@@ -28,7 +28,7 @@ export async function askStack(host: TrialHost): Promise<StackFacts> {
     host,
     enabled: STACK_UNITS.filter((unit) => services.some(({ enabled, name }) => name === unit && enabled === true)),
     sbd: readSbd(output),
-    sbdDelayS: readStartDelay(output),
+    sbdDelayS: (await host.sbdStartDelayMs()) / 1000,
     hasPacemakerKey: output.split('\n').includes('pacemaker-key'),
     runsPacemakerRemote: output.split('\n').includes('remote'),
   };

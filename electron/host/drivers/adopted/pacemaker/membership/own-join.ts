@@ -10,7 +10,7 @@ import { backupStep } from '../../membership/backup.ts';
 import type { PlanJoin } from '../../membership/operations.ts';
 import { mergeInstallations, planInstallation } from '../../membership/packages.ts';
 import { prepareProcedure, type HostStep } from '../../membership/procedure.ts';
-import { planAdopted } from '../../plan.ts';
+import { describeOfflineNodes, planAdopted } from '../../plan.ts';
 import { absentOf, digestOf } from '../../survey.ts';
 import type { TrialHost } from '../../trial/trial-host.ts';
 import { notSeen, until } from '../../wait.ts';
@@ -58,6 +58,7 @@ export const planOwnJoin: PlanJoin = async (fleet, clusterId, hosts, chosen) => 
         ({ name }) =>
           `${name} is offline and keeps its old corosync.conf. Copy the new file to that node before Corosync starts there.`,
       ),
+      ...describeOfflineNodes(survey, text),
     ],
     tolerance: guards.tolerance,
     health: guards.health,

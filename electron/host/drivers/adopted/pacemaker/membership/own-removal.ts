@@ -9,7 +9,7 @@ import type { Fleet } from '../../../../fleet/fleet.ts';
 import { MEMBERSHIP_SHELL } from '../../../../node-scripts/scripts.ts';
 import type { PlanRemoval } from '../../membership/operations.ts';
 import { prepareProcedure, type HostStep, type ProcedureParts } from '../../membership/procedure.ts';
-import { planAdopted, whyNoReloadAdopted } from '../../plan.ts';
+import { describeOfflineNodes, planAdopted, whyNoReloadAdopted } from '../../plan.ts';
 import { absentOf, digestOf, surveyCluster, type Survey } from '../../survey.ts';
 import type { TrialHost } from '../../trial/trial-host.ts';
 import { firstMissing, until } from '../../wait.ts';
@@ -51,6 +51,7 @@ export async function planOwnRemovalParts(fleet: Fleet, guards: RemovalGuards): 
         ({ name }) =>
           `${name} is offline and keeps its old corosync.conf. Copy the new file to that node before Corosync starts there.`,
       ),
+      ...(planned.ok ? describeOfflineNodes(survey, planned.value.text) : []),
     ],
     tolerance: guards.tolerance,
     health: guards.health,

@@ -17,7 +17,7 @@ import { compareTolerance } from '../../membership/tolerance.ts';
 import { checkWatchdogs } from '../../self-fencing.ts';
 import { absentOf, surveyCluster, whyNotChanged, type Survey, type SurveyedNode } from '../../survey.ts';
 import { CIB_DIRECTORY, CLUSTER_FILES, scriptStep } from './host-steps.ts';
-import { askStack, type PacemakerTool } from './member-facts.ts';
+import type { PacemakerTool } from './member-facts.ts';
 import { predictRemoval } from './predict-conf.ts';
 import { checkRemovalQuorum, checkTwoNode } from './quorum-checks.ts';
 import { forecastResources, unknownForecast } from './resource-forecast.ts';
@@ -85,7 +85,7 @@ export async function prepareRemovalGuards(
   const needsTieBreaker = tool === 'pcs' || leaving.some(({ state }) => state === 'member');
   const reachable = leaving.flatMap(({ node }) => node ?? []);
   const hasPacemaker = staying.some(({ facts }) => facts.running.pacemaker);
-  const stacks = await Promise.all(reachable.map(({ host }) => askStack(host)));
+  const delaysMs = await Promise.all(reachable.map(({ host }) => host.sbdStartDelayMs()));
   const removal = describeRemoval(survey, ids, after);
   const twoNode = checkTwoNode(survey.running, after, cib);
   // The page folds the checks that have passed.
@@ -99,7 +99,7 @@ export async function prepareRemovalGuards(
     staying,
     after,
     removal: { ...removal, sentences: [...removal.sentences, ...effects] },
-    startDelayMs: 1000 * Math.max(0, ...stacks.map(({ sbdDelayS }) => sbdDelayS)),
+    startDelayMs: Math.max(0, ...delaysMs),
     checks: [
       checkMembers(survey),
       checkRemovalQuorum(survey, leaving, after, pacemaker !== null),
